@@ -62,8 +62,8 @@ func newMachine(m *Model, ops []generalOp) (*machine, []object.Op) {
 }
 
 // unseen stands for all texts with which no answer begins. They are the same state: whatever is
-// appended, no answer can follow before the next put. It also stands for all elements that no answer
-// has, since their order does not matter. JSON has no such text.
+// appended, no answer can follow before the next put. It also stands for all elements that no
+// answer has, since their order does not matter. JSON has no such text.
 const unseen = "\"\x00\""
 
 func (k *machine) id(state string) object.State {

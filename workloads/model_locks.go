@@ -46,8 +46,8 @@ func acquired(h *history.History) *history.History {
 // client.
 type reentrant struct{ check.Checker }
 
-// newReentrant returns the model. A state is "" if the lock is free, or else its owner and how often
-// the owner has acquired it without a release.
+// newReentrant returns the model. A state is "" if the lock is free, or else its owner and how
+// often the owner has acquired it without a release.
 func newReentrant() *linearizability.Model {
 	return &linearizability.Model{
 		Name: "reentrant-mutex", PerKey: true,
@@ -72,8 +72,8 @@ func stepReentrant(state string, op *linearizability.Operation) []string {
 }
 
 // Check implements [check.Checker]. A client that is not heard of again after an operation without
-// an answer may have lost its session, and all its locks with that: it may vanish. Otherwise such an
-// operation has its usual effect or none.
+// an answer may have lost its session, and all its locks with that: it may vanish. Otherwise such
+// an operation has its usual effect or none.
 func (r reentrant) Check(ctx context.Context, in *check.Input) check.Result {
 	type owner struct {
 		process history.Process

@@ -117,8 +117,8 @@ func newMapping(text string) (*mapping, error) {
 		}
 		query, err := gojq.Parse(expression)
 		if err != nil {
-			e := &Error{Text: fmt.Sprintf("--map: %s=%s: %v", name, expression, err), hint: "it is to be an " +
-				"expression of jq, such as .op or .status==\"done\""}
+			e := &Error{Text: fmt.Sprintf("--map: %s=%s: %v", name, expression, err),
+				hint: "it must be an expression of jq, such as .op or .status==\"done\""}
 			if bare := foreignName.FindStringSubmatch(expression); bare != nil {
 				e.hint = fmt.Sprintf("put names with such letters in quotes: .%q", bare[1])
 			}

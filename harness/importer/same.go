@@ -56,7 +56,8 @@ func nullAnswers(all []*call) {
 	}
 }
 
-// alike writes equal values in one way, and changes few histories: most write each value in one way.
+// alike writes equal values in one way, and changes few histories: most write each value in one
+// way.
 func (b *builder) alike(all []*call) {
 	s := b.spelling(all)
 	if s == nil {
@@ -116,7 +117,7 @@ func (s *spelling) write(scalar []byte) []byte {
 	switch {
 	case s.texts && !isText:
 		return quoted(scalar)
-	case s.texts, isText && !s.bare[plain] && !(s.numbers && isPrinted(scalar)):
+	case s.texts, isText && !s.bare[plain] && (!s.numbers || !isPrinted(scalar)):
 		return scalar
 	}
 	s.changed = s.changed || isText

@@ -246,7 +246,8 @@ func TestAnUnusedPathMayBeTheKey(t *testing.T) {
 
 // TestARuleGivenTwice holds that each counts, as in the maps that raftcheck proposes.
 func TestARuleGivenTwice(t *testing.T) {
-	wantHistory(t, "op,value,other,how,start,end\nsave,1,,late,1,2\nstore,,2,lost,3,4\nget,1,,fine,5,6\n",
+	wantHistory(t,
+		"op,value,other,how,start,end\nsave,1,,late,1,2\nstore,,2,lost,3,4\nget,1,,fine,5,6\n",
 		Options{Map: `unknown=.how=="late" unknown=.how=="lost" write=.op=="save" write=.op=="store" ` +
 			`value=.value value=.other`},
 		"0 invoke write 1\n0 info write\n0 invoke write 2\n0 info write\n0 invoke get null\n0 ok get 1\n")

@@ -128,9 +128,9 @@ func (s *junitSuite) add(c junitCase) {
 	s.Cases = append(s.Cases, c)
 }
 
-// newCase returns a case with its outcome. Only invalid is a failure, and only known issues and what
-// cannot be told are skipped; everything else is an error, never a pass. Some servers show only the
-// text, others only the message, so both contain it; more is only in the text.
+// newCase returns a case with its outcome. Only invalid is a failure, and only known issues and
+// what cannot be told are skipped; everything else is an error, never a pass. Some servers show
+// only the text, others only the message, so both contain it; more is only in the text.
 func newCase(class, name string, o Outcome, kind, message, more string) junitCase {
 	c, message := junitCase{Class: class, Name: name}, cmp.Or(message, kind)
 	out := &junitOutcome{Message: message, Type: kind, Text: message + more}

@@ -149,8 +149,9 @@ func facts(r *Report) []fact {
 		limit = human(r.Run.TimeLimit)
 	}
 	all := []fact{
-		{"run", r.Run.ID}, {"started", started}, {"system", r.Run.System}, {"build", buildsOf(r.Run.Builds)},
-		{"image", r.Run.Image}, {"runtime", r.Run.Runtime}, {"workload", r.Run.Workload},
+		{"run", r.Run.ID}, {"started", started}, {"system", r.Run.System},
+		{"build", buildsOf(r.Run.Builds)}, {"image", r.Run.Image}, {"runtime", r.Run.Runtime},
+		{"workload", r.Run.Workload},
 		{"faults", strings.Join(r.Run.Faults, ", ")}, {"nodes", strings.Join(r.Run.Nodes, ", ")},
 		{"seed", fmt.Sprint(r.Run.Seed)}, {"time limit", limit},
 		{"rate", count(int(r.Run.Rate), "%d operations a second")},

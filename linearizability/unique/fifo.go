@@ -168,7 +168,8 @@ func firsts[T any](all []T, key func(*T) int64) []int {
 }
 
 // schedule adds each element as late and takes it as early as the order of the elements allows. So
-// the queue is empty as often as it can be, and each dequeue that found it empty gets such a moment.
+// the queue is empty as often as it can be, and each dequeue that found it empty gets such a
+// moment.
 func schedule(ops []Op, order []span, empty []int32) register.Decision {
 	var p plan
 	added := make([]int64, len(order))

@@ -145,8 +145,8 @@ func allThreadsStopped(pid int) (bool, error) {
 	return signalStopped(pid) // it may have handled the signal in between
 }
 
-// signalStopped reports whether SIGSTOP has stopped a thread of the process, or whether no thread is
-// left that could run: debuggers hold them, or they have ended.
+// signalStopped reports whether SIGSTOP has stopped a thread of the process, or whether no thread
+// is left that could run: debuggers hold them, or they have ended.
 func signalStopped(pid int) (bool, error) {
 	tasks := fmt.Sprintf("/proc/%d/task/", pid)
 	held := map[string]bool{}

@@ -15,7 +15,8 @@ type Exit struct {
 	// Killed says that raftcheck ended the process, or a part of the processes that belong to it.
 	// Otherwise it exited, if only because a fault gave it a reason.
 	Killed bool
-	// BadDisk says that its disk was broken, so that it may have crashed on that before it was killed.
+	// BadDisk says that its disk was broken, so that it may have crashed on that before it was
+	// killed.
 	BadDisk bool
 	// Booting says that it had not answered since its start.
 	Booting bool
@@ -125,10 +126,10 @@ func (t *Timeline) inForce(node string, at time.Duration, harm Harm) Cause {
 	return likely
 }
 
-// Damage returns the fault that most likely led to trouble of a node; false if there was none. A node
-// that does not boot has found something on its disk: what the last fault left there that lost or
-// damaged data, however many have followed, and even if it is still being healed. Otherwise it is
-// the last fault on the node that was over by then.
+// Damage returns the fault that most likely led to trouble of a node; false if there was none. A
+// node that does not boot has found something on its disk: what the last fault left there that lost
+// or damaged data, however many have followed, and even if it is still being healed. Otherwise it
+// is the last fault on the node that was over by then.
 func (t *Timeline) Damage(
 	node string, at time.Duration, booting bool,
 ) (worst history.Fault, ok bool) {

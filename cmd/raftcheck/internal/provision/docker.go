@@ -35,7 +35,8 @@ func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
 	r, tools, abilities := &Ready{}, "", []wire.Ability(nil)
 	g, making := errgroup.WithContext(ctx)
 	g.Go(func() (err error) {
-		if tools, err = ToolImage(making, engine, ""); err == nil { // an agent finds out which faults work
+		if tools, err = ToolImage(making, engine, ""); err == nil {
+			// An agent finds out which faults work.
 			abilities = q.probe(making, docker.New(engine, docker.Config{ToolImage: tools}))
 		}
 		return err

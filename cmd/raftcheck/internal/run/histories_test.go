@@ -137,8 +137,8 @@ func plainLines(ops string) string {
 	for op := range strings.Lines(ops) {
 		f, value, _ := strings.Cut(strings.TrimSpace(op), " ")
 		more := map[string]string{"cas": `,"result":true`}[f]
-		fmt.Fprintf(&b, "{\"op\":%q,\"client\":1,\"value\":%s,\"start\":%d,\"end\":%d%s}\n", f, value, time,
-			time+1, more)
+		fmt.Fprintf(&b, "{\"op\":%q,\"client\":1,\"value\":%s,\"start\":%d,\"end\":%d%s}\n", f, value,
+			time, time+1, more)
 		time += 2
 	}
 	return b.String()
