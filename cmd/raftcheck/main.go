@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -95,6 +96,9 @@ func main() {
 	os.Exit(program(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
 
+// sameSignal is the time in which two signals count as one.
+const sameSignal = time.Second
+
 // program runs raftcheck and returns its exit code.
 func program(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	signals := []os.Signal{syscall.SIGINT, syscall.SIGTERM}
@@ -103,9 +107,10 @@ func program(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), signals...)
 	defer stop()
-	// The first signal asks for an orderly end. After it signals have their default effect, so that a
-	// second one kills the program; the guardian then cleans up.
-	context.AfterFunc(ctx, stop)
+	// The first signal asks for an orderly end. Soon after it signals have their default effect, so
+	// that a second one kills the program; the guardian then cleans up. Some programs, such as
+	// timeout, send their signal twice at once.
+	context.AfterFunc(ctx, func() { time.AfterFunc(sameSignal, stop) })
 
 	root, parsed := newRoot(), false
 	root.SetArgs(args)
