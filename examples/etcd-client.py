@@ -17,7 +17,7 @@ def b64(text):
 
 
 def ask(path, body):
-    node.request("POST", "/v3/kv/" + path, json.dumps(body))
+    node.request("POST", "/v3/" + path, json.dumps(body))
     answer = node.getresponse()
     text = answer.read()
     if answer.status != 200:
@@ -28,7 +28,7 @@ def ask(path, body):
 def transact(keys, work):
     """Calls work with the values of keys, which it may replace, and returns what it returns."""
     keys = sorted(set(keys))
-    read = ask("txn", {"success": [{"request_range": {"key": b64(key)}} for key in keys]})
+    read = ask("kv/txn", {"success": [{"request_range": {"key": b64(key)}} for key in keys]})
     found = [r["response_range"].get("kvs", [{}])[0] for r in read["responses"]]
     old = {key: base64.b64decode(kv.get("value", "")).decode() for key, kv in zip(keys, found)}
     values = {key: json.loads(text or "null") for key, text in old.items()}
@@ -38,7 +38,7 @@ def transact(keys, work):
             for key in keys if new[key] != (old[key] or "null")]
     same = [{"key": b64(key), "target": "MOD", "mod_revision": kv.get("mod_revision", "0")}
             for key, kv in zip(keys, found)]
-    if puts and not ask("txn", {"compare": same, "success": puts}).get("succeeded"):
+    if puts and not ask("kv/txn", {"compare": same, "success": puts}).get("succeeded"):
         raise Changed
     return answer
 
@@ -55,8 +55,23 @@ def steps(all, values):
     return {"value": answer}
 
 
+def lease(f, key, value):
+    """Carries out an operation on a lease."""
+    if f == "grant":
+        got = ask("lease/grant", {"TTL": value["ttl_ms"] // 1000})
+        ask("kv/put", {"key": b64(key), "lease": got["ID"]})
+        return {"id": got["ID"], "ttl_ms": 1000 * int(got["TTL"])}
+    if f == "renew":
+        return "TTL" in ask("lease/keepalive", {"ID": value})["result"]
+    if f == "revoke":
+        return bool(ask("lease/revoke", {"ID": value}))
+    return "kvs" in ask("kv/range", {"key": b64(key)})
+
+
 def carry_out(op):
     f, key, value = op["f"], op.get("key"), op.get("value")
+    if op.get("workload") == "lease":
+        return {"value": lease(f, key, value)}
 
     def work(values):
         now = values[key]
@@ -75,7 +90,7 @@ def carry_out(op):
         return {"value": now}
 
     if f == "put":
-        ask("put", {"key": b64(key), "value": b64(json.dumps(value))})
+        ask("kv/put", {"key": b64(key), "value": b64(json.dumps(value))})
         return {}
     if f == "txn":
         return transact([step[1] for step in value], lambda values: steps(value, values))

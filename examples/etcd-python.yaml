@@ -20,5 +20,5 @@ node:
 election_timeout: 1s
 program:
   binary: etcd-client.py
-  workloads: [register, append, counter, queue, set]
+  workloads: [register, append, counter, queue, set, lease]
   lacks: [status]

@@ -25,6 +25,8 @@ func TestEveryWorkloadTakesTheShapeOfTheLoad(t *testing.T) {
 		t.Run(w.Name(), func(t *testing.T) {
 			read := "read"
 			switch w.(type) {
+			case Lease: // its operations depend on answers and on the time
+				return
 			case Watch: // the number of watches does not depend on the load
 				read = ""
 			case Queue:

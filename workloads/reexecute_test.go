@@ -330,7 +330,9 @@ func checkAgainst(t *testing.T, w Workload, h *history.History, log []byte) chec
 // some with bugs.
 func TestClientsAreCheckedAgainstTheLog(t *testing.T) {
 	for _, w := range All() {
-		if slices.Contains(w.Needs(), sut.AbleWatch) || slices.Contains(w.Needs(), sut.AbleStale) {
+		if slices.ContainsFunc(w.Needs(), func(a sut.Ability) bool {
+			return a == sut.AbleWatch || a == sut.AbleStale || a == sut.AbleLease
+		}) {
 			continue
 		}
 		for _, wrong := range []string{"", "loses", "reads what was", "denies", "writes twice"} {

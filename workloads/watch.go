@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -37,7 +38,15 @@ const impossible = math.MaxUint64 - 1
 // null is a deleted key, and "broken" if the watch ended with an error. If the system has compacted
 // changes that the watch asked for, the watch continues after them, and "compacted" is the last
 // compacted version.
-type Watch struct{}
+//
+// A read answers [key,value,version]. If the system keeps old versions, some reads take {"at":n}:
+// they must find what the key held at that version, and answer "compacted" if it is gone.
+type Watch struct{ oldReads bool }
+
+// For implements [Fitted].
+func (Watch) For(s sut.System) Workload {
+	return Watch{oldReads: slices.Contains(sut.Abilities(s), sut.AbleOldRead)}
+}
 
 // Name implements [Workload].
 func (Watch) Name() string { return "watch" }
@@ -62,8 +71,12 @@ func (Watch) Needs() []sut.Ability {
 func (Watch) Checkers() []check.Checker { return []check.Checker{watchChecker} }
 
 // Operations implements [Workload].
-func (Watch) Operations(rng *rand.Rand, load Load) Operations {
-	return &watchOps{workingSet: load.workingSet(rng, watchPrefix, watchedKeys, 0)}
+func (w Watch) Operations(rng *rand.Rand, load Load) Operations {
+	g := &watchOps{workingSet: load.workingSet(rng, watchPrefix, watchedKeys, 0.2)}
+	if !w.oldReads {
+		g.reads = 0
+	}
+	return g
 }
 
 // Deeds implements [Workload]. A watch has no effects: it reports changes of many moments.
@@ -71,7 +84,7 @@ func (Watch) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bo
 	if begin.F == "write" {
 		return writeEffect(begin.Key, string(begin.Value), check.Wrote, how), true
 	}
-	if begin.F != "read" || how != history.Ok {
+	if begin.F != "read" || how != history.Ok || begin.Value != nil {
 		return nil, begin.F == "read" || begin.F == "delete"
 	}
 	var e event
@@ -95,6 +108,14 @@ type watching struct {
 
 	Compacted uint64 `json:"compacted,omitempty"`
 }
+
+// oldRead is the argument of a read at an old version.
+type oldRead struct {
+	At uint64 `json:"at"`
+}
+
+// compacted is the answer to a read at a version that is gone.
+const compacted = "compacted"
 
 // event is a change of a key. In JSON it is a list of three.
 type event struct {
@@ -146,6 +167,11 @@ func (g *watchOps) Next(time.Duration, int) (history.Op, generator.State) {
 		return history.Op{F: "watch", Value: toJSON(w)}, generator.Ready
 	}
 	key := g.key(g.pick())
+	if g.version > 0 && g.rng.Float64() < g.reads {
+		// The version is 1 to 10 changes old as often as 10 to 100, and so on.
+		age := uint64(math.Pow(float64(g.version), g.rng.Float64())) - 1
+		return history.Op{F: "read", Key: key, Value: toJSON(oldRead{g.version - age})}, generator.Ready
+	}
 	if g.rng.IntN(4) == 0 {
 		return history.Op{F: "delete", Key: key}, generator.Ready
 	}
@@ -155,7 +181,7 @@ func (g *watchOps) Next(time.Duration, int) (history.Op, generator.State) {
 // Update implements [generator.Generator].
 func (g *watchOps) Update(done history.Op) {
 	var answer struct{ Version uint64 }
-	if done.F != "watch" && done.Type == history.Ok &&
+	if !done.OnlyReads() && done.Type == history.Ok &&
 		json.Unmarshal(done.Value, &answer) == nil {
 		g.version = max(g.version, answer.Version)
 	}
@@ -171,7 +197,10 @@ func (g *watchOps) Final() []history.Op {
 func (Watch) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	switch op.F {
 	case "read":
-		v, err := conn.(sut.KV).Get(ctx, op.Key)
+		v, err := readAt(ctx, conn, op)
+		if _, gone := errors.AsType[sut.CompactedError](err); gone {
+			return complete(op, true, compacted, nil)
+		}
 		return complete(op, true, event{op.Key, registerValue(v), v.Version}, err)
 	case "write":
 		v, err := conn.(sut.VersionedWriter).PutVersioned(ctx, op.Key, string(op.Value))
@@ -196,6 +225,18 @@ func (Watch) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	return complete(op, false, nil, unknownFunction(op))
 }
 
+// readAt reads a key at the version that op names, or else at the newest one.
+func readAt(ctx context.Context, conn sut.Conn, op history.Op) (sut.Value, error) {
+	if op.Value == nil {
+		return conn.(sut.KV).Get(ctx, op.Key)
+	}
+	var r oldRead
+	if err := json.Unmarshal(op.Value, &r); err != nil {
+		return sut.Value{}, err
+	}
+	return conn.(sut.OldReader).GetAt(ctx, op.Key, r.At)
+}
+
 // listen collects events for a while. ready reports whether the system confirmed the watch.
 func (w *watching) listen(ctx context.Context, watcher sut.Watcher) (ready bool, err error) {
 	limit := watchTime
@@ -208,8 +249,8 @@ func (w *watching) listen(ctx context.Context, watcher sut.Watcher) (ready bool,
 		err = watcher.Watch(ctx, watchPrefix, w.After, func() { ready = true }, func(e sut.Event) {
 			w.Events = append(w.Events, event{e.Key, registerValue(e.Value), e.Version})
 		})
-		gone, compacted := errors.AsType[sut.CompactedError](err)
-		if !compacted || len(w.Events) > 0 || gone.Version <= w.After {
+		gone, ok := errors.AsType[sut.CompactedError](err)
+		if !ok || len(w.Events) > 0 || gone.Version <= w.After {
 			return ready, err
 		}
 		w.After, w.Compacted = gone.Version, gone.Version

@@ -21,6 +21,7 @@ var watchChecker = callChecker{"watch", "every watcher sees every change once, i
 // stream is a watch, or a read, with the events it returned.
 type stream struct {
 	watching
+	oldRead // zero for a read of the newest version
 	*call
 }
 
@@ -44,10 +45,11 @@ func (w *written) String() string {
 type watchJudge struct {
 	*judgement
 	streams []*stream
-	reads   []*stream           // each has exactly one event
-	byValue map[string]*written // by key, a line feed and value
-	writes  []*written          // all writes, and the deletes that may have removed a key
-	at      map[uint64]event    // the known changes by version
+	reads   []*stream             // each has exactly one event
+	byValue map[string]*written   // by key, a line feed and value
+	writes  []*written            // all writes, and the deletes that may have removed a key
+	ofKey   map[string][]*written // the same by key
+	at      map[uint64]event      // the known changes by version
 	events  int
 }
 
@@ -61,6 +63,10 @@ func judgeWatches(_ context.Context, all *judgement) (untested string, err error
 	j := &watchJudge{judgement: all, byValue: map[string]*written{}, at: map[uint64]event{}}
 	if err := j.decode(); err != nil {
 		return "", err
+	}
+	j.ofKey = map[string][]*written{}
+	for _, w := range j.writes {
+		j.ofKey[w.begin.Key] = append(j.ofKey[w.begin.Key], w)
 	}
 	for _, s := range j.streams {
 		j.checkEvents(s)
@@ -134,10 +140,14 @@ func (j *watchJudge) decode() error {
 			}
 		case "read":
 			s := &stream{call: c, watching: watching{Events: make([]event, 1)}}
-			if !ok {
+			if !ok || string(c.answer) == jsonText(compacted) {
 				continue
 			}
-			if err := json.Unmarshal(c.answer, &s.Events[0]); err != nil {
+			err := json.Unmarshal(c.answer, &s.Events[0])
+			if err == nil && c.begin.Value != nil {
+				err = json.Unmarshal(c.begin.Value, &s.oldRead)
+			}
+			if err != nil {
 				return c.errorf("%w", err)
 			}
 			j.reads = append(j.reads, s)
@@ -180,25 +190,41 @@ func (j *watchJudge) checkEvents(s *stream) {
 	}
 }
 
-// checkRead checks that a read returned a real change, and not one older than a write that had
-// completed before the read began.
+// includes reports whether the read s must reflect a change.
+func (s *stream) includes(w *written) bool {
+	if s.At > 0 {
+		return 0 < w.version && w.version <= s.At
+	}
+	return w.To < s.From
+}
+
+// checkRead checks that a read returned a real change, and not one older than a change that it must
+// reflect, or newer than the version that it asked for.
 func (j *watchJudge) checkRead(s *stream) {
 	e := s.Events[0]
-	var newest *written // of the changes that had completed
-	for _, w := range j.writes {
-		if w.begin.Key == e.key && w.To < s.From && (newest == nil || w.version > newest.version) {
+	var newest *written // of the changes that it must reflect
+	for _, w := range j.ofKey[e.key] {
+		if s.includes(w) && (newest == nil || w.version > newest.version) {
 			newest = w
 		}
 	}
 	if string(e.value) != "null" {
 		j.checkChange(s, e)
-	} else if newest == nil || slices.ContainsFunc(j.writes, func(w *written) bool {
-		return w.deletes() && w.begin.Key == e.key && w.From < s.To &&
-			(w.version == 0 || w.version >= newest.version)
+	} else if newest == nil || slices.ContainsFunc(j.ofKey[e.key], func(w *written) bool {
+		return w.deletes() && w.From < s.To && (w.version == 0 ||
+			w.version >= newest.version && (s.At == 0 || w.version <= s.At))
 	}) {
 		return
 	}
-	if newest != nil && newest.version > e.version {
+	switch stale := newest != nil && newest.version > e.version; {
+	case s.At > 0 && e.version > s.At:
+		j.found("wrong old version", s, e.key, "Process %v on %s read %s at version %d, and found "+
+			"version %d (%s).", s.begin.Process, s.begin.Node, e.key, s.At, e.version, span(s.Call))
+	case s.At > 0 && stale:
+		j.found("wrong old version", s, e.key, "Process %v on %s read %s at version %d, and found %s "+
+			"(%s), although the %v has version %d.", s.begin.Process, s.begin.Node, e.key, s.At, e.value,
+			span(s.Call), newest, newest.version)
+	case stale:
 		j.found("stale read", s, e.key, "Process %v on %s read version %d (%s), and version %d had "+
 			"been acknowledged (%s).", s.begin.Process, s.begin.Node, e.version, span(s.Call),
 			newest.version, span(newest.Call))
@@ -212,9 +238,9 @@ func (j *watchJudge) causeOf(e event) *written {
 		return j.byValue[e.key+"\n"+string(e.value)]
 	}
 	var open *written
-	for _, w := range j.writes {
+	for _, w := range j.ofKey[e.key] {
 		switch {
-		case !w.deletes() || w.begin.Key != e.key:
+		case !w.deletes():
 		case w.version == e.version:
 			return w
 		case w.version == 0 && open == nil:

@@ -2,7 +2,9 @@ package workloads
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -27,6 +29,11 @@ func TestAWatcherIsToldEveryChangeOnceAndInOrder(t *testing.T) {
 	unsure := remove
 	unsure.how, unsure.answer = history.Info, ""
 	absent := testOp{f: "read", key: "w1", answer: `["w1",null,0]`, from: 9, to: 10}
+	readAt := func(version int, answer string) []testOp {
+		return with(remove, watch(0, one+","+two+","+three+","+gone, 1, 20), testOp{f: "read",
+			key: "w1", arg: fmt.Sprintf(`{"at":%d}`, version), answer: answer, from: 9, to: 10})
+	}
+	none, wrongOld := `["w1",null,0]`, []string{"wrong old version"}
 	open := testOp{f: "write", key: "w1", arg: "9", from: 1, to: 2, how: history.Info}
 	refused := open
 	refused.how = history.Fail
@@ -90,6 +97,16 @@ func TestAWatcherIsToldEveryChangeOnceAndInOrder(t *testing.T) {
 		{name: "a read finds what was never written", want: check.Invalid,
 			classes: []string{"phantom"}, ops: with(watch(0, one+","+two+","+three, 1, 20),
 				testOp{f: "read", key: "w1", answer: `["w1",77,8]`, from: 7, to: 8})},
+		{name: "an old version is read", want: check.Valid, ops: readAt(6, two)},
+		{name: "a version before the first write is read", want: check.Valid, ops: readAt(4, none)},
+		{name: "the version of a delete is read", want: check.Valid, ops: readAt(8, none)},
+		{name: "an old version is gone", want: check.Valid, ops: readAt(6, `"compacted"`)},
+		{name: "an old version has a newer value", want: check.Invalid, classes: wrongOld,
+			ops: readAt(6, three)},
+		{name: "an old version has an older value", want: check.Invalid, classes: wrongOld,
+			ops: readAt(6, one)},
+		{name: "an old version has lost its value", want: check.Invalid, classes: wrongOld,
+			contains: "the write of 2 to w1 has version 6", ops: readAt(6, none)},
 		{name: "what is left of the changes is told", want: check.Valid, ops: with(
 			watch(0, one, 1, 3), testOp{f: "watch", arg: `{"after":0}`, from: 7, to: 20,
 				answer: `{"after":6,"compacted":6,"events":[` + three + `]}`})},
@@ -122,5 +139,28 @@ func TestAWatcherGoesOnBehindWhatWasCompacted(t *testing.T) {
 	got := Watch{}.Do(t.Context(), compactedConn{}, op)
 	if want := `{"after":6,"events":[["w1",3,7]],"compacted":6}`; string(got.Value) != want {
 		t.Errorf("got %s, want %s", got.Value, want)
+	}
+}
+
+func TestOldVersionsAreReadOnlyIfTheSystemKeepsThem(t *testing.T) {
+	for _, keeps := range []bool{false, true} {
+		system := systemWith{can: Watch{}.Needs()}
+		if keeps {
+			system.can = append(system.can, sut.AbleOldRead)
+		}
+		ops := Watch{}.For(system).Operations(rand.New(rand.NewPCG(1, 2)), Load{})
+		ops.Update(history.Op{F: "write", Type: history.Ok, Value: []byte(`{"version":500}`)})
+		reads := 0
+		for range 1000 {
+			if op, _ := ops.Next(0, 0); op.F == "read" {
+				var r oldRead
+				if reads++; json.Unmarshal(op.Value, &r) != nil || r.At < 1 || r.At > 500 {
+					t.Fatalf("a read of %s in a store at version 500", op.Value)
+				}
+			}
+		}
+		if reads > 0 != keeps {
+			t.Errorf("the system keeps old versions: %v; got %d reads", keeps, reads)
+		}
 	}
 }

@@ -46,8 +46,8 @@ type Workload interface {
 
 // Fitted is a Workload that adapts to what a system supports.
 type Fitted interface {
-	// For returns the workload without what s does not support. The checkers of the full workload also
-	// check the reduced one.
+	// For returns the variant of the workload that uses what s supports. The checkers of the workload
+	// check all its variants.
 	For(s sut.System) Workload
 }
 
@@ -61,8 +61,8 @@ type Operations interface {
 
 // All lists the workloads in order of their names.
 func All() []Workload {
-	return []Workload{Append{}, Bank{}, Counter{}, Retry{}, Lock{}, Membership{}, Mixed{}, Queue{},
-		Register{}, Stale{}, Set{}, Watch{}}
+	return []Workload{Append{}, Bank{}, Counter{}, Retry{}, Lease{}, Lock{}, Membership{}, Mixed{},
+		Queue{}, Register{}, Stale{}, Set{}, Watch{}}
 }
 
 // Fits returns an error that names what w needs and s does not support, or nil.

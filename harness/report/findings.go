@@ -144,6 +144,7 @@ var promises = map[string]promise{
 	"transactions":         {"strict serializability", true},
 	"snapshots":            {"strict serializability", false},
 	"versions":             {"monotonic versions", false},
+	"lease":                {"leases", false},
 	"lock":                 {"mutual exclusion", false},
 	"membership":           {"availability during membership changes", true},
 }

@@ -25,6 +25,9 @@ const (
 	AbleStale     Ability = "stale read"  // [StaleReader]
 	AbleVersions  Ability = "versions"    // [VersionedWriter]; [Value.Version] is filled in
 	AbleWatch     Ability = "watch"       // [Watcher]
+	AbleLease     Ability = "lease"       // [Leaser]
+	// AbleOldRead is about [OldReader].
+	AbleOldRead Ability = "read at a version"
 	// AbleVersionedDelete is about [VersionedDeleter].
 	AbleVersionedDelete Ability = "delete with a version"
 	// AbleText means that the [KV] keeps any text as written, including blanks at its end, up to a MiB
@@ -89,6 +92,10 @@ func Can(c Conn, a Ability) (ok bool) {
 		_, ok = c.(VersionedWriter)
 	case AbleWatch:
 		_, ok = c.(Watcher)
+	case AbleLease:
+		_, ok = c.(Leaser)
+	case AbleOldRead:
+		_, ok = c.(OldReader)
 	case AbleVersionedDelete:
 		_, ok = c.(VersionedDeleter)
 	}
@@ -256,6 +263,13 @@ type VersionedDeleter interface {
 	DeleteVersioned(ctx context.Context, key string) (version uint64, err error)
 }
 
+// OldReader reads what a key held at an earlier version of the store.
+type OldReader interface {
+	// GetAt returns the value of key after all changes up to version. The error is a [CompactedError]
+	// if the system no longer has that version.
+	GetAt(ctx context.Context, key string, version uint64) (Value, error)
+}
+
 // Watcher receives changes.
 type Watcher interface {
 	// Watch calls each for every change of a key that begins with prefix and whose version is larger
@@ -265,7 +279,7 @@ type Watcher interface {
 	Watch(ctx context.Context, prefix string, after uint64, ready func(), each func(Event)) error
 }
 
-// CompactedError reports that changes up to a version are gone and cannot be watched.
+// CompactedError reports that changes up to a version are gone: they cannot be watched or read.
 type CompactedError struct{ Version uint64 }
 
 func (e CompactedError) Error() string {

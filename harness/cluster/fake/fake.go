@@ -127,6 +127,7 @@ type memory struct {
 type cell struct {
 	text    string
 	version uint64
+	lease
 }
 
 // node is one node. Its data is what it has received; the leader's data is the current state.

@@ -16,7 +16,7 @@ import (
 func (*Store) Abilities() []sut.Ability {
 	return []sut.Ability{
 		sut.AbleKV, sut.AbleDelete, sut.AbleAppend, sut.AbleIncrement, sut.AbleRange, sut.AblePages,
-		sut.AbleTxn, sut.AbleRetry, sut.AbleStale, sut.AbleVersions, sut.AbleText,
+		sut.AbleTxn, sut.AbleRetry, sut.AbleStale, sut.AbleVersions, sut.AbleText, sut.AbleLease,
 	}
 }
 
@@ -67,7 +67,7 @@ type batch struct {
 
 func (b *batch) put(key, text string) {
 	b.change(key)
-	b.data[key] = cell{text, b.version}
+	b.data[key] = cell{text: text, version: b.version}
 }
 
 func (b *batch) delete(key string) {
@@ -85,6 +85,9 @@ func (b *batch) change(key string) {
 
 func (b *batch) get(key string) sut.Value {
 	v, present := b.data[key]
+	if v.expired() {
+		return sut.Value{}
+	}
 	return sut.Value{Data: v.text, Present: present, Version: v.version}
 }
 

@@ -277,7 +277,7 @@ func badHeader(name string) bool {
 }
 
 // ofPrograms lists the workloads that a program can serve.
-var ofPrograms = []string{"append", "counter", "queue", ofRegisters, "set"}
+var ofPrograms = []string{"append", "counter", "lease", "queue", ofRegisters, "set"}
 
 // count returns the number of non-empty strings.
 func count(all ...string) (n int) {

@@ -67,3 +67,8 @@ func refused(status int, body []byte) error {
 	}
 	return err
 }
+
+// refusedWith reports whether err is a definite refusal whose message ends with text.
+func refusedWith(err error, text string) bool {
+	return sut.Definite(err) && strings.HasSuffix(err.Error(), text)
+}

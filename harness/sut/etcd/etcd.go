@@ -157,7 +157,8 @@ func (s *System) command(self sut.Node, all []sut.Node, state string) sut.Comman
 func (s *System) Abilities() []sut.Ability {
 	all := []sut.Ability{
 		sut.AbleKV, sut.AbleDelete, sut.AbleRange, sut.AbleTxn, sut.AbleGuard, sut.AbleStale,
-		sut.AbleVersions, sut.AbleWatch, sut.AbleVersionedDelete, sut.AbleText,
+		sut.AbleVersions, sut.AbleWatch, sut.AbleVersionedDelete, sut.AbleText, sut.AbleLease,
+		sut.AbleOldRead,
 	}
 	if s.failingTxns {
 		all = append(all, sut.AbleTxnFail)

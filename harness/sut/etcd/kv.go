@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
@@ -43,6 +44,16 @@ func (c *Conn) Get(ctx context.Context, key string) (sut.Value, error) {
 		return sut.Value{}, err
 	}
 	return a.value(), nil
+}
+
+// GetAt implements [sut.OldReader].
+func (c *Conn) GetAt(ctx context.Context, key string, version uint64) (sut.Value, error) {
+	var a rangeAnswer
+	err := c.call(ctx, "kv/range", object{"key": text(key), "revision": fmt.Sprint(version)}, &a)
+	if refusedWith(err, "required revision has been compacted") {
+		err = sut.CompactedError{Version: version}
+	}
+	return a.value(), err
 }
 
 // GetStale implements [sut.StaleReader].

@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"os"
@@ -95,6 +96,8 @@ func TestRealEtcdDoesWhatTheAdapterSays(t *testing.T) {
 	t.Run("keys", r.keys)
 	t.Run("transactions", r.transactions)
 	t.Run("watch", r.watch)
+	t.Run("leases", r.leases)
+	t.Run("old versions", r.oldVersions)
 	t.Run("digests agree when all is quiet", r.digests)
 	t.Run("leadership is handed over", r.transfer)
 	t.Run("a member joins and another leaves", r.members)
@@ -203,6 +206,42 @@ func (r *real) watch(t *testing.T) {
 	want := []string{"w/1beforetrue", "w/2aftertrue", "w/1false"}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %v, %v, want %v", got, err, want)
+	}
+}
+
+func (r *real) leases(t *testing.T) {
+	c, ctx := r.conn(r.nodes[0]), t.Context()
+	id, ttl, err := c.Grant(ctx, "l/1", time.Minute)
+	if err != nil || ttl != time.Minute {
+		t.Fatalf("grant: %v, %v", ttl, err)
+	}
+	for _, want := range []bool{true, false} {
+		if v, err := c.Get(ctx, "l/1"); err != nil || v.Present != want {
+			t.Errorf("get: %v, %v, want %v", v, err, want)
+		}
+		if got, err := r.conn(r.nodes[1]).Renew(ctx, id); err != nil || got != want {
+			t.Errorf("renew: %v, %v, want %v", got, err, want)
+		}
+		if got, err := c.Revoke(ctx, id); err != nil || got != want {
+			t.Errorf("revoke: %v, %v, want %v", got, err, want)
+		}
+	}
+}
+
+func (r *real) oldVersions(t *testing.T) {
+	c, ctx := r.conn(r.nodes[0]), t.Context()
+	old, err := c.PutVersioned(ctx, "o/1", "old")
+	if err := errors.Join(err, c.Put(ctx, "o/1", "new")); err != nil {
+		t.Fatal(err)
+	}
+	if v, err := c.GetAt(ctx, "o/1", old); err != nil || v.Data != "old" {
+		t.Errorf("got %v, %v, want the old value", v, err)
+	}
+	if err := r.system.Maintain(ctx, r.nodes[0], "compact"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := c.GetAt(ctx, "o/1", old); !errors.As(err, &sut.CompactedError{}) {
+		t.Errorf("after a compaction: %v", err)
 	}
 }
 

@@ -1,0 +1,174 @@
+package workloads
+
+import (
+	"context"
+	"encoding/json"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/generator"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+const (
+	// leasesAtOnce is how many leases clients renew at the same time.
+	leasesAtOnce = 8
+	// longestTTL is the longest time to live that clients ask for, in seconds.
+	longestTTL = 2
+	// leaseLives is how many times to live a lease is renewed for, on average.
+	leaseLives = 4
+	// grantPause is the shortest time between two grants, so that few are sent before one is
+	// answered.
+	grantPause = 50 * time.Millisecond
+)
+
+// Lease tests keys that the store removes unless their lease is renewed in time. Clients renew each
+// lease for a while, through any node. Then they revoke it, abandon it, or renew it about when it
+// expires.
+//
+// Each key is used for one lease. A grant takes {"ttl_ms":n}, and answers the time to live that the
+// store gave and an "id", a text. "renew" and "revoke" take the ID. They and "read" answer whether
+// the lease, or its key, existed.
+type Lease struct{}
+
+// Name implements [Workload].
+func (Lease) Name() string { return "lease" }
+
+// Doc implements [Workload].
+func (Lease) Doc() string {
+	return "keys with a lease stay while it is renewed, and are gone for good after it"
+}
+
+// Model implements [Workload].
+func (Lease) Model() string { return "lease" }
+
+// Functions implements [Workload]. A short run may end before any lease is revoked.
+func (Lease) Functions() []string { return []string{"grant", "renew", "read"} }
+
+// Needs implements [Workload].
+func (Lease) Needs() []sut.Ability { return []sut.Ability{sut.AbleKV, sut.AbleLease} }
+
+// Checkers implements [Workload].
+func (Lease) Checkers() []check.Checker { return []check.Checker{leaseChecker} }
+
+// Operations implements [Workload].
+func (Lease) Operations(rng *rand.Rand, load Load) Operations {
+	return &leaseOps{workingSet: load.workingSet(rng, "l", leasesAtOnce, 0.4)}
+}
+
+// Deeds implements [Workload]. The store also changes these keys by itself, so its log cannot be
+// matched with what clients did.
+func (Lease) Deeds(*history.Op, *history.Op, history.Type) ([]check.Effect, bool) {
+	return nil, true
+}
+
+// grant is the argument and the answer of a grant.
+type grant struct {
+	ID     string `json:"id,omitempty"`
+	Millis int64  `json:"ttl_ms"`
+}
+
+func (g grant) ttl() time.Duration { return time.Duration(g.Millis) * time.Millisecond }
+
+// leaseOps draws operations on the leases that clients hold. The n-th lease has the n-th key.
+type leaseOps struct {
+	workingSet
+	held      []*heldLease
+	nextGrant time.Duration
+}
+
+// heldLease is a lease that clients renew.
+type heldLease struct {
+	grant
+	key string
+	// Clients renew it between these times.
+	from, until time.Duration
+}
+
+// Next implements [generator.Generator].
+func (g *leaseOps) Next(now time.Duration, _ int) (history.Op, generator.State) {
+	if len(g.held) < g.n && now >= g.nextGrant {
+		g.nextGrant = now + grantPause
+		wish := grant{Millis: 1000 * (1 + g.rng.Int64N(longestTTL))}
+		return history.Op{F: "grant", Key: g.key(int(g.number() - 1)), Value: toJSON(wish)},
+			generator.Ready
+	}
+	if len(g.held) > 0 && g.rng.Float64() >= g.reads {
+		if op, ok := g.tend(g.held[g.pick()%len(g.held)], now); ok {
+			return op, generator.Ready
+		}
+	}
+	// The newest keys: those of the leases that are held, and as many whose leases have ended.
+	back := g.rng.IntN(min(2*g.n, int(g.last)))
+	return history.Op{F: "read", Key: g.key(int(g.last) - 1 - back)}, generator.Ready
+}
+
+// tend returns the next operation on a lease, if one is due.
+func (g *leaseOps) tend(l *heldLease, now time.Duration) (history.Op, bool) {
+	op := history.Op{F: "renew", Key: l.key, Value: toJSON(l.ID)}
+	if now < l.until {
+		return op, now >= l.from
+	}
+	switch g.rng.IntN(3) {
+	case 0: // one more renewal, and the next ones about when that expires
+		l.from = now + time.Duration((0.9+0.6*g.rng.Float64())*float64(l.ttl()))
+		l.until = l.from + l.ttl()
+		return op, true
+	case 1:
+		g.release(l.key)
+		op.F = "revoke"
+		return op, true
+	}
+	g.release(l.key)
+	return op, false
+}
+
+// release stops renewing the lease of a key.
+func (g *leaseOps) release(key string) {
+	g.held = slices.DeleteFunc(g.held, func(l *heldLease) bool { return l.key == key })
+}
+
+// Update implements [generator.Generator].
+func (g *leaseOps) Update(done history.Op) {
+	l := &heldLease{key: done.Key}
+	switch {
+	case done.Type != history.Ok:
+	case done.F == "grant" && json.Unmarshal(done.Value, &l.grant) == nil:
+		l.until = done.Time + time.Duration(2*leaseLives*g.rng.Float64()*float64(l.ttl()))
+		g.held = append(g.held, l)
+	case done.F == "renew" && string(done.Value) == "false":
+		g.release(done.Key)
+	}
+}
+
+// Final implements [Operations].
+func (g *leaseOps) Final() []history.Op { return each(int(g.last), "read", g.key) }
+
+// Do implements [Workload].
+func (Lease) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
+	if client, ok := conn.(sut.Doer); ok {
+		if op.F == "grant" {
+			return carryOut(ctx, client, "lease", op, new(grant))
+		}
+		return carryOut(ctx, client, "lease", op, new(bool))
+	}
+	var g grant
+	switch leaser := conn.(sut.Leaser); {
+	case op.F == "read":
+		v, err := conn.(sut.KV).Get(ctx, op.Key)
+		return complete(op, true, v.Present, err)
+	case op.F == "grant" && json.Unmarshal(op.Value, &g) == nil:
+		id, ttl, err := leaser.Grant(ctx, op.Key, g.ttl())
+		return complete(op, false, grant{id, ttl.Milliseconds()}, err)
+	case op.F == "renew" && json.Unmarshal(op.Value, &g.ID) == nil:
+		existed, err := leaser.Renew(ctx, g.ID)
+		return complete(op, false, existed, err)
+	case op.F == "revoke" && json.Unmarshal(op.Value, &g.ID) == nil:
+		existed, err := leaser.Revoke(ctx, g.ID)
+		return complete(op, false, existed, err)
+	}
+	return complete(op, false, nil, unknownFunction(op))
+}

@@ -1,0 +1,197 @@
+package workloads
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+// leaseChecker checks that each lease has one moment at which it ends. That moment is
+//
+//   - before the end of each operation that revoked it, or missed it after it was known to exist;
+//   - after the start of each operation that found it;
+//   - at least its time to live after the start of each grant or renewal that succeeded, unless a
+//     client had begun to revoke it by then, or a node's clock was wrong.
+//
+// The check is sound. A store may let a lease last longer, and many do after an election, so one
+// that does not expire makes the result Unknown.
+var leaseChecker = callChecker{"lease", "a lease lasts as long as promised, and ends for good",
+	judgeLeases}
+
+// leaseLife holds the operations on one lease.
+type leaseLife struct {
+	grant *call
+	ttl   time.Duration // 0 if the grant got no answer
+	// found are the operations that found it or its key, and missed those that did not, or ended it.
+	found, missed []*call
+	// renewals and revokes are those that may have happened.
+	renewals, revokes []*call
+}
+
+func judgeLeases(_ context.Context, j *judgement) (untested string, err error) {
+	var leases byKey[leaseLife]
+	for c := range j.all() {
+		if c.Outcome == history.Fail {
+			continue
+		}
+		if err := leases.of(c.begin.Key).add(c); err != nil {
+			return "", c.errorf("%w", err)
+		}
+	}
+	var granted, renewed, expired int
+	faults := j.History.Faults()
+	for _, l := range leases.all {
+		end := l.end()
+		l.judge(j, end)
+		if l.ttl > 0 {
+			granted++
+		}
+		renewed += len(l.renewals)
+		if end != nil && !beganBy(l.revokes, end.To) {
+			expired++
+		}
+		if untested == "" {
+			untested = l.overdue(faults, j.Promises.RecoveryLimit)
+		}
+	}
+	j.res.Summary = fmt.Sprintf("%d leases with %d renewals; %d expired", granted, renewed, expired)
+	j.res.Details = toJSON(map[string]any{"leases": granted, "renewals": renewed, "expired": expired,
+		"violations": j.classes})
+	if granted == 0 {
+		untested = "no lease was granted"
+	}
+	return untested, nil
+}
+
+// add adds an operation that may have happened.
+func (l *leaseLife) add(c *call) error {
+	switch c.begin.F {
+	case "grant":
+		if l.grant != nil {
+			return fmt.Errorf("%s gets a second lease", c.begin.Key)
+		}
+		if l.grant = c; c.Outcome != history.Ok {
+			return nil
+		}
+		var g grant
+		if json.Unmarshal(c.answer, &g) != nil || g.Millis <= 0 {
+			return fmt.Errorf("the answer %.60s has no time to live", c.answer)
+		}
+		l.ttl, l.found = g.ttl(), append(l.found, c)
+		return nil
+	case "renew":
+		l.renewals = append(l.renewals, c)
+	case "revoke":
+		l.revokes = append(l.revokes, c)
+	case "read":
+	default:
+		return fmt.Errorf("a lease has no function %q", c.begin.F)
+	}
+	if c.Outcome != history.Ok {
+		return nil
+	}
+	var existed bool
+	if err := json.Unmarshal(c.answer, &existed); err != nil {
+		return fmt.Errorf("the answer %.60s: %w", c.answer, err)
+	}
+	if existed {
+		l.found = append(l.found, c)
+	}
+	if !existed || c.begin.F == "revoke" {
+		l.missed = append(l.missed, c)
+	}
+	return nil
+}
+
+// end returns the first operation to complete that proves that the lease had ended, or nil.
+func (l *leaseLife) end() (first *call) {
+	exists := history.Never
+	for _, c := range l.found {
+		exists = min(exists, c.To)
+	}
+	for _, c := range l.missed {
+		if c.From > exists && (first == nil || c.To < first.To) {
+			first = c
+		}
+	}
+	return first
+}
+
+// judge reports the violation of a lease, if there is one. end is the result of [leaseLife.end].
+func (l *leaseLife) judge(j *judgement, end *call) {
+	for _, c := range l.found {
+		switch {
+		case l.grant == nil || c.To < l.grant.From:
+			j.found("phantom", c, nil, "%s, although no lease had been granted for it.", leaseAnswer(c))
+			return
+		case end != nil && c.From > end.To:
+			j.found("lease came back", c, []*call{end, c}, "%s. Later: %s.", leaseAnswer(end),
+				leaseAnswer(c))
+			return
+		}
+	}
+	if end == nil || l.ttl == 0 || beganBy(l.revokes, end.To) ||
+		j.HadWrongClock(l.grant.From, end.To) {
+		return
+	}
+	last := l.grant // of the operations that started the time to live
+	for _, c := range l.found {
+		if c.begin.F == "renew" {
+			last = c
+		}
+	}
+	// Stores count time in ticks, so a tenth may be missing.
+	if lasted := end.To - last.From; lasted < l.ttl*9/10 {
+		j.found("lease ended early", end, []*call{last, end}, "%s, with a time to live of %v. %s: at "+
+			"most %.3f s later, and no client had revoked it.", leaseAnswer(last), l.ttl,
+			leaseAnswer(end), lasted.Seconds())
+	}
+}
+
+// overdue says how long the lease outlasted its last renewal and all faults, if that is more than
+// twice its time to live and the time that a recovery may take. Otherwise it returns "".
+func (l *leaseLife) overdue(faults []history.Fault, recovery time.Duration) string {
+	if l.ttl == 0 || recovery == 0 {
+		return ""
+	}
+	last, since := l.found[len(l.found)-1], l.grant.To
+	for _, c := range l.renewals {
+		if c.From < last.To {
+			since = max(since, c.To)
+		}
+	}
+	for _, f := range faults {
+		if f.Asked < last.To {
+			since = max(since, f.To)
+		}
+	}
+	if last.From-since <= 2*l.ttl+recovery {
+		return ""
+	}
+	return fmt.Sprintf("the lease of %s, with a time to live of %v, had not expired after %.3f s "+
+		"without a renewal or a fault", last.begin.Key, l.ttl, (last.From - since).Seconds())
+}
+
+// beganBy reports whether one of the calls had begun at a time.
+func beganBy(calls []*call, t time.Duration) bool {
+	return slices.ContainsFunc(calls, func(c *call) bool { return c.From <= t })
+}
+
+// leaseAnswer returns a sentence, without its full stop, about an operation that succeeded.
+func leaseAnswer(c *call) string {
+	did := map[string]string{"grant": "got a lease for %s", "renew": "renewed the lease of %s",
+		"revoke": "revoked the lease of %s", "read": "found the key %s"}[c.begin.F]
+	switch {
+	case string(c.answer) != "false":
+	case c.begin.F == "read":
+		did = "did not find the key %s"
+	default:
+		did = "was told that the lease of %s does not exist"
+	}
+	return fmt.Sprintf("Process %v on %s "+did+" (%s)", c.begin.Process, c.begin.Node, c.begin.Key,
+		span(c.Call))
+}
