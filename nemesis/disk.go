@@ -35,6 +35,9 @@ func disks() []fault {
 	power := disk("power", "the power fails: what was not synced is lost", powerFailure(false),
 		most...)
 	power.isDefault = true
+	stall := disk("stall", "no fsync returns until the disk is healed",
+		fixed(breakDisk(badDisk{draw: stalled})), Leader, Leader, Follower, Minority)
+	stall.solitary = true // no signal ends or stops a process that waits for an fsync
 	return []fault{
 		power,
 		disk("torn", "the power fails in the middle of a write, and tears it", powerFailure(true),
@@ -50,6 +53,7 @@ func disks() []fault {
 			fixed(breakDisk(badDisk{draw: full, restart: true})), some...),
 		disk("slow", "each fsync takes 20 to 300 ms longer", fixed(breakDisk(badDisk{draw: slowSync})),
 			some...),
+		stall,
 		damaged("flip", "a bit in a stopped node's files flips; it is started alone, then repaired",
 			fixed(damage(inFiles("flip")))),
 		damaged("truncate", "a stopped node's file loses its end; it is started alone, then repaired",
@@ -189,6 +193,8 @@ func full(rng *rand.Rand) cluster.DiskFaults {
 func slowSync(rng *rand.Rand) cluster.DiskFaults {
 	return cluster.DiskFaults{SyncDelay: time.Duration(20+rng.IntN(281)) * time.Millisecond}
 }
+
+func stalled(*rand.Rand) cluster.DiskFaults { return cluster.DiskFaults{SyncDelay: wire.Stall} }
 
 const (
 	// roomPatience is how long a store may use preallocated space on a full disk. After that all

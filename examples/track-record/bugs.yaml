@@ -375,3 +375,16 @@
   affected: {3.8.0: 3 of 3}
   control: {3.8.0: 0 of 1}
   but: {trust_empty=false: trust_empty=true}
+
+- bug: etcd-io/etcd#15247
+  about: keys vanish although their leases were renewed in time, after the leader's disk hung
+  cause: >-
+    A leader that waits for an `fsync` does not notice that another member leads and renews the
+    leases. It lets them expire by its own clock, and revokes them when its disk is back.
+  finds: lease ended early
+  besides: lease came back
+  test: >-
+    raftcheck test --system etcd --binary bin/etcd-VERSION --nodes 3 --workload lease --time-limit 20s
+    --faults disk-stall:target=leader:for=4s --fault-interval 6s
+  affected: {3.5.12: 3 of 3}
+  control: {3.5.13: 0 of 3}

@@ -68,7 +68,9 @@ func (h *Host) BreakDisk(
 	ctx context.Context, faults cluster.DiskFaults,
 ) (cluster.DiskCounts, error) {
 	hard := faults
-	hard.SyncDelay = 0 // a slow disk is no reason to exit
+	if hard.SyncDelay < wire.Stall { // a slow disk is no reason to exit, but one that hangs is
+		hard.SyncDelay = 0
+	}
 	isHard := hard != (cluster.DiskFaults{})
 	if isHard {
 		h.disk.set(&h.disk.broken, true)

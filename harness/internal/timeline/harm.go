@@ -77,6 +77,7 @@ var harms = map[string]Harm{
 	"disk-fsync":      FailsDisk | LosesData,
 	"disk-full":       FailsDisk | LosesData | FillsDisk,
 	"disk-slow":       SlowsDisk,
+	"disk-stall":      SlowsDisk,
 	"disk-truncate":   FailsDisk | Cuts | ShortensFiles,
 	"disk-flip":       FailsDisk | Cuts,
 	"disk-empty":      FailsDisk | Cuts | ShortensFiles,

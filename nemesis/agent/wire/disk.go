@@ -58,9 +58,12 @@ type DiskFaults struct {
 	// Reverts undoes the changes that a failed sync did not write at once; otherwise they can still
 	// be read until the power fails.
 	Reverts bool `json:"reverts,omitempty"`
-	// SyncDelay is added to the duration of each fsync.
+	// SyncDelay is added to the duration of each fsync; see also [Stall].
 	SyncDelay time.Duration `json:"sync_delay_ns,omitempty"`
 }
+
+// Stall is the SyncDelay of a disk on which no fsync returns until the disk is healed.
+const Stall = 24 * time.Hour
 
 // DiskIlls is the former name of DiskFaults.
 //
