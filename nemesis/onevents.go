@@ -21,12 +21,26 @@ var moments = []string{
 // none.
 const patience = 1500 * time.Millisecond
 
+// EventsOf lists the events that drawn plans for a system can wait for.
+func EventsOf(system sut.System) []string {
+	return slices.Compact(momentsOf(system))
+}
+
+// momentsOf returns those of the moments that the system reports.
+func momentsOf(system sut.System) []string {
+	return slices.DeleteFunc(slices.Clone(moments), func(name string) bool {
+		return !tells(system, name)
+	})
+}
+
 // OnEvents makes a share of the steps wait for an event that the nodes of the system report. If the
 // fault can target a single node, its target becomes the node in which the event happened.
 func (s Schedule) OnEvents(share float64, system sut.System, rng *rand.Rand) Schedule {
-	events := slices.DeleteFunc(slices.Clone(moments), func(name string) bool {
-		return !tells(system, name)
-	})
+	return s.On(momentsOf(system), share, rng)
+}
+
+// On is like [Schedule.OnEvents] with the given events.
+func (s Schedule) On(events []string, share float64, rng *rand.Rand) Schedule {
 	s.Steps = slices.Clone(s.Steps)
 	for i := range s.Steps {
 		step := &s.Steps[i]

@@ -116,7 +116,7 @@ func spaceOf(cfg config.Config, set *pflag.FlagSet) (explore.Space, error) {
 		return explore.Space{}, err
 	}
 	cfg.SystemOptions, cfg.Secrets = spec.Config.SystemOptions, spec.Config.Secrets
-	space := explore.Space{Base: cfg, Faults: spec.Faults,
+	space := explore.Space{Base: cfg, Faults: spec.Faults, Events: nemesis.EventsOf(spec.System),
 		Fixed: func(setting string) bool { return setting != "faults" && set.Changed(setting) }}
 	for _, name := range workloads.FitFor(spec.System) {
 		if name != (workloads.Stale{}).Name() { // a control that breaks promises on purpose
@@ -243,9 +243,9 @@ func (x *explorer) status() {
 	for _, f := range x.search.Finds {
 		runs += f.Tried
 	}
-	fmt.Fprintf(x.cmd.ErrOrStderr(), "%d runs, %.1f a minute; %d situations; %d kinds of failure\n",
-		runs, float64(runs)/time.Since(x.sum.Began).Minutes(), len(x.search.Situations),
-		len(x.search.Finds))
+	fmt.Fprintf(x.cmd.ErrOrStderr(), "%d runs, %.1f a minute; %d situations, %d pairs of event and "+
+		"fault; %d kinds of failure\n", runs, float64(runs)/time.Since(x.sum.Began).Minutes(),
+		len(x.search.Situations), x.search.Aims.Covered(), len(x.search.Finds))
 }
 
 // finish shrinks the plans of the finds, and prints the results.

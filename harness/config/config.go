@@ -67,8 +67,9 @@ type Config struct {
 	// Paced says that the times above may be multiplied for a slow cluster, see [Config.Stretch].
 	Paced bool `json:"-"`
 	// OnEvents is the share of the faults, from 0 to 1, that wait for an event and hit the node where
-	// it happened.
+	// it happened. Event is its name; if that is empty, each fault draws one.
 	OnEvents float64 `json:"on_events,omitempty"`
+	Event    string  `json:"event,omitempty"`
 	// OpTimeout is how long a client waits for the answer to an operation.
 	OpTimeout time.Duration `json:"op_timeout_ns"`
 	// BootLimit bounds the time until every node knows a leader.
@@ -172,6 +173,8 @@ func (c Config) Validate() error {
 		"max concurrent faults %d: want 1 to %d", c.Overlap, MaxNodes)
 	wrong("on_events", !(c.OnEvents >= 0 && c.OnEvents <= 1),
 		"on events %v: want a share from 0 to 1", c.OnEvents)
+	wrong("event", c.Event != "" && c.OnEvents == 0,
+		"event %q: no fault waits for it; set --on-events to the share that should", c.Event)
 	wrong("op_timeout", c.OpTimeout <= 0,
 		"operation timeout %v: want more than nothing", c.OpTimeout)
 	wrong("boot_limit", c.BootLimit <= 0, "boot limit %v: want more than nothing", c.BootLimit)

@@ -164,6 +164,8 @@ type Fault struct {
 	Name   string   `json:"fault"`
 	Target string   `json:"target,omitempty"`
 	Nodes  []string `json:"nodes"`
+	// Event is the event at which it began, if it waited for one.
+	Event string `json:"event,omitempty"`
 	// Outcome is installed, skipped or indeterminate. Reason explains the latter two.
 	Outcome string `json:"outcome"`
 	Reason  string `json:"reason,omitempty"`
@@ -215,6 +217,15 @@ type faultValue struct {
 	Outcome string   `json:"outcome"`
 	Reason  string   `json:"reason"`
 	Nodes   []string `json:"nodes"`
+	// Evidence has another form for each fault.
+	Evidence json.RawMessage `json:"evidence"`
+}
+
+// event returns the event at which the fault began, or "".
+func (v faultValue) event() string {
+	var e struct{ Event string }
+	_ = json.Unmarshal(v.Evidence, &e) // evidence of another form names none
+	return e.Event
 }
 
 // healAll is the name of the operation with which the nemesis heals all faults.
@@ -250,7 +261,7 @@ func faults(h *history.History) []Fault {
 		}
 		if f := &fs[at]; ends {
 			f.Outcome, f.Reason = cmp.Or(v.Outcome, Indeterminate), cmp.Or(v.Reason, op.Error)
-			f.Nodes, f.Op = nonNil(v.Nodes), op.Index
+			f.Nodes, f.Event, f.Op = nonNil(v.Nodes), v.event(), op.Index
 			if f.Outcome == Skipped {
 				f.To = op.Time
 			}

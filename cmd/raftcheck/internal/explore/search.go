@@ -51,6 +51,8 @@ type Search struct {
 	Unsure   map[string]int
 	// Situations counts what the runs went through: a fault on a role while others were in force.
 	Situations map[string]int
+	// Aims counts the faults that began at an event.
+	Aims Aims
 
 	again []*Find // the failures whose run is to be repeated, each as often as needed
 	stop  func()  // interrupts all runs
@@ -152,6 +154,9 @@ func (s *Search) draw() (q run.Request, err error) {
 		if cfg.TimeLimit > s.Space.Base.TimeLimit && !s.Drive.Fits(cfg.TimeLimit) {
 			continue // a longer one
 		}
+		if cfg.OnEvents > 0 && cfg.Event == "" && len(s.Space.Events) > 0 {
+			cfg.Event = s.Aims.choose(cfg, s.Space.Events)
+		}
 		q, err = s.Request(cfg, plan)
 		if _, short := errors.AsType[*nemesis.TooShortError](err); !short {
 			return q, err
@@ -244,6 +249,7 @@ func (s *Search) situations(rep *report.Report) {
 	if rep == nil {
 		return
 	}
+	s.Aims.add(rep.Faults)
 	for i, f := range rep.Faults {
 		if f.Outcome != report.Installed {
 			continue

@@ -1,8 +1,9 @@
 // Package explore searches for bugs with many short runs. [Space] draws different settings for each
 // run, and [Search] sorts the failures that the runs find.
 //
-// The search does not learn from earlier runs. Frequent faults, short timeouts of the store and
-// varied work find more in the same time than plans that are derived from what runs have covered.
+// Earlier runs decide only which event the faults of a run wait for, see [Aims]. Frequent faults,
+// short timeouts of the store and varied work find more in the same time than whole plans that are
+// derived from what runs have covered.
 package explore
 
 import (
@@ -24,9 +25,9 @@ type Space struct {
 	// flag, is one of them. All others are drawn.
 	Base  config.Config
 	Fixed func(setting string) bool
-	// Faults and Workloads are those that the system supports.
-	Faults    []nemesis.Fault
-	Workloads []string
+	// Faults, Workloads and Events are those that the system supports.
+	Faults            []nemesis.Fault
+	Workloads, Events []string
 	// Quick holds options of the system for short timeouts and frequent snapshots, if it has any.
 	Quick map[string]string
 	// Variants are other ways to run the system.
@@ -118,6 +119,9 @@ func (s Space) Draw(n int) config.Config {
 		if rng.IntN(2) == 0 && !s.fixed("op-timeout") {
 			c.OpTimeout = c.FaultDuration - time.Second // stores return an error after some seconds
 		}
+	}
+	if c.OnEvents == 0 {
+		c.Event = ""
 	}
 	if c.Workload == (workloads.Membership{}).Name() && !s.fixed("workload") && !s.changesMembers(c) {
 		c.Workload = (workloads.Register{}).Name() // it does the same, but has other checkers

@@ -61,8 +61,10 @@ func (s *Spec) Draw(missing Missing) (dropped Dropped, err error) {
 	if err != nil {
 		return dropped, err
 	}
-	if cfg.OnEvents > 0 {
-		plan = plan.OnEvents(cfg.OnEvents, s.System, source(cfg.Seed, "events"))
+	if rng := source(cfg.Seed, "events"); cfg.Event != "" {
+		plan = plan.On([]string{cfg.Event}, cfg.OnEvents, rng)
+	} else {
+		plan = plan.OnEvents(cfg.OnEvents, s.System, rng)
 	}
 	s.Plan = &plan
 	var names []string

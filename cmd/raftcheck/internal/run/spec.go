@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/suggest"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -76,6 +77,10 @@ func Resolve(cfg config.Config, plan *nemesis.Schedule) (s Spec, err error) {
 	}
 	if w, ok := s.Workload.(workloads.Fitted); ok {
 		s.Workload = w.For(s.System)
+	}
+	if events := nemesis.EventsOf(s.System); cfg.Event != "" && !slices.Contains(events, cfg.Event) {
+		return s, mistake("event", fmt.Errorf("%s reports no event %q%s", s.System.Name(), cfg.Event,
+			suggest.Name(cfg.Event, events)))
 	}
 	if err := s.addUpgrade(); err != nil {
 		return s, mistake("upgrade_to", fmt.Errorf("upgrade to %s: %w", cfg.UpgradeTo, err))

@@ -64,7 +64,7 @@ func random(rng *rand.Rand) config.Config {
 	maybe(func() { c.Load.Burst, c.Load.BurstEvery = 2, long() })
 	maybe(func() { c.Concurrency = text() })
 	maybe(func() { c.Overlap = 1 + rng.IntN(4) })
-	maybe(func() { c.OnEvents = rng.Float64() })
+	maybe(func() { c.OnEvents, c.Event = rng.Float64(), text() })
 	maybe(func() { c.KeepMajority, c.Keep = true, rng.IntN(2) == 0 })
 	maybe(func() { c.SystemOptions = map[string]string{"a b": text(), "read": text()} })
 	maybe(func() { c.Image, c.Binary, c.Dockerfile = text(), text(), text() })

@@ -37,6 +37,7 @@ fault_duration: 3s # how long each lasts, plus or minus a quarter
 max_concurrent_faults: 1 # number of faults that may be in force at once
 keep_majority: false # skip faults that would leave no working majority
 on_events: 0 # share of the faults that wait for an event, such as an election, and hit its node
+#event: disk_sync # the event that they wait for; otherwise each draws one
 quiet_time: 1500ms # time without faults at the beginning and at the end
 
 # Time limits.
