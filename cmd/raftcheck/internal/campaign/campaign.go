@@ -31,8 +31,8 @@ type Campaign struct {
 
 	// do makes a run; nil is [run.Do].
 	do func(context.Context, run.Request) run.Result
-	// carries reports whether the machine can take another run beside so many; nil measures that.
-	carries func(runs int) bool
+	// measure returns how many runs fit on the machine, which has so many now; nil is [gauge.room].
+	measure func(runs int) int
 	// overheads are the times that runs took in addition to their clients' work, the shortest first.
 	overheads []time.Duration
 }
@@ -67,17 +67,16 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 		job *Job
 		res run.Result
 	}
-	carries := c.carries
-	if carries == nil {
-		carries = newGauge().carries
+	measure := c.measure
+	if measure == nil {
+		measure = newGauge().room
 	}
 	results, held := make(chan ended), map[int]ended{}
 	begun, told, failures := 0, 0, 0
 	look := time.NewTicker(lookEvery)
 	defer look.Stop()
-	for underWay := 0; ; {
-		for err == nil && ctx.Err() == nil &&
-			(underWay == 0 || underWay < c.AtOnce && carries(underWay)) {
+	for underWay, room := 0, measure(0); ; {
+		for err == nil && ctx.Err() == nil && underWay < min(room, max(c.AtOnce, 1)) {
 			var job *Job
 			if job, err = next(); err != nil || job == nil {
 				break
@@ -94,6 +93,7 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 		select {
 		case e = <-results:
 		case <-look.C:
+			room = measure(underWay)
 			continue
 		}
 		underWay--

@@ -37,55 +37,54 @@ func carryOut(t *testing.T, c *Campaign, next func() (*Job, error)) {
 	}
 }
 
-func always(int) bool { return true }
+func always(int) int { return 100 }
 
-// TestABusyMachineGetsFewerRuns has a machine that carries two runs, and then one.
+// TestABusyMachineGetsFewerRuns has a machine with room for two runs, and then for one. A run that
+// ends is replaced at once, without another measurement.
 func TestABusyMachineGetsFewerRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		room, underWay, asked := 2, 0, 0
-		c := Campaign{AtOnce: 4, do: lasting, carries: func(runs int) bool { return runs < room }}
+		began := time.Now()
+		c := Campaign{AtOnce: 4, do: lasting, measure: func(int) int {
+			if time.Since(began) < lookEvery {
+				return 2
+			}
+			return 1
+		}}
+		const each = lookEvery * 3 / 5
+		var starts []time.Duration // in runs
 		carryOut(t, &c, func() (*Job, error) {
-			if asked++; asked > 10 {
+			if len(starts) == 8 {
 				return nil, nil
 			}
-			if underWay++; underWay > room {
-				t.Errorf("%d runs are under way, and the machine carries %d", underWay, room)
-			}
-			return job(time.Second, func(run.Result) {
-				if underWay--; asked > 5 {
-					room = 1
-				}
-			}), nil
+			starts = append(starts, time.Since(began)/each)
+			return job(each-time.Second, func(run.Result) {}), nil
 		})
-		if underWay != 0 || asked < 10 {
-			t.Errorf("%d runs, %d of them under way", asked, underWay)
+		if want := []time.Duration{0, 0, 1, 1, 2, 3, 4, 5}; !slices.Equal(starts, want) {
+			t.Errorf("runs began at %d, want %d", starts, want)
 		}
 	})
 }
 
 func TestTheGaugeSeesABusyMachine(t *testing.T) {
-	now := newGauge()
-	if now.busy == 0 || now.idle == 0 {
+	if now := newGauge(); now.busy == 0 || now.idle == 0 {
 		t.Fatalf("got %+v", now)
 	}
 	for _, c := range []struct {
 		busy, idle float64 // since the last look
-		runs       int
-		want       bool
-	}{{10, 1e9, 1, true}, {1e9, 10, 1, false}, {3e9, 1.1e9, 3, true}, {3e9, 0.9e9, 3, false}} {
-		last := &gauge{busy: now.busy - c.busy, idle: now.idle - c.idle}
-		if got := last.carries(c.runs); got != c.want {
-			t.Errorf("busy %v, idle %v, %d runs: got %v", c.busy, c.idle, c.runs, got)
-		}
-		if last.carries(1) {
-			t.Error("another run at once")
+		runs, want int
+	}{
+		{0, 0, 0, 1}, {0, 0, 3, 4}, {1, 99, 1, 2}, {100, 0, 1, 1}, {60, 40, 1, 1}, {60, 40, 3, 4},
+		{80, 20, 3, 3}, {100, 0, 3, 2},
+	} {
+		if got := fitting(c.runs, c.busy, c.idle); got != c.want {
+			t.Errorf("%d runs, busy %v, idle %v: got %d, want %d", c.runs, c.busy, c.idle, got, c.want)
 		}
 	}
 }
 
 func TestSoManyRunsAreUnderWayAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := Campaign{AtOnce: 3, do: lasting, carries: always}
+		c := Campaign{AtOnce: 3, do: lasting, measure: always}
 		began, asked, ended := time.Now(), 0, 0
 		carryOut(t, &c, func() (*Job, error) {
 			if asked == 7 {
@@ -105,7 +104,7 @@ func TestSoManyRunsAreUnderWayAtOnce(t *testing.T) {
 
 func TestWhoGivesRunsMayWaitForResults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := Campaign{AtOnce: 4, do: lasting, carries: always}
+		c := Campaign{AtOnce: 4, do: lasting, measure: always}
 		runs, failures := 0, 0
 		carryOut(t, &c, func() (*Job, error) {
 			if runs > 0 && failures == 0 || runs == 3 { // replays come once the first has failed
@@ -141,7 +140,7 @@ func TestAnInterruptedCampaignWaitsForWhatIsUnderWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancelCause(t.Context())
 		time.AfterFunc(5*time.Second, func() { stop(errors.New("enough")) })
-		c := Campaign{AtOnce: 2, do: lasting, carries: always}
+		c := Campaign{AtOnce: 2, do: lasting, measure: always}
 		whole, cut := 0, 0
 		err := c.Run(ctx, func() (*Job, error) {
 			j := job(2*time.Second, func(run.Result) { whole++ })
@@ -183,7 +182,7 @@ func TestOneSlowRunDoesNotEndACampaign(t *testing.T) {
 
 func TestAnErrorEndsACampaignOnceItsRunsHaveEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := Campaign{AtOnce: 3, do: lasting, carries: always}
+		c := Campaign{AtOnce: 3, do: lasting, measure: always}
 		wrong, begun, ended := errors.New("no such system"), 0, 0
 		err := c.Run(t.Context(), func() (*Job, error) {
 			if begun == 2 {
@@ -202,7 +201,7 @@ func TestAnErrorEndsACampaignOnceItsRunsHaveEnded(t *testing.T) {
 func TestResultsInTheOrderInWhichRunsBegan(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Campaign{AtOnce: 3, InOrder: true, do: lasting,
-			carries: func(int) bool { return true }}
+			measure: always}
 		var limits, told []time.Duration
 		for _, s := range []time.Duration{9, 1, 2, 1} {
 			limits = append(limits, s*time.Second)

@@ -10,29 +10,36 @@ import (
 // lookEvery is the time between two measurements of the machine's load.
 const lookEvery = 2 * time.Second
 
+// fullLoad is the share of the processors' time that runs may use. It is less than all, so that a
+// machine without idle time gets fewer runs.
+const fullLoad = 0.97
+
 // gauge measures how busy the processors of the machine are.
 type gauge struct {
-	at         time.Time // of the last measurement
-	busy, idle float64   // ticks of all processors since the machine started
+	busy, idle float64 // ticks of all processors since the machine started
 }
 
-// carries reports whether another run fits beside so many: since the last measurement, the
-// processors must have been idle for as long as each run kept them busy. Other programs count as
-// part of the runs, so a campaign gives way to them. Soon after the last measurement it returns
-// false.
-func (g *gauge) carries(runs int) bool {
-	if time.Since(g.at) < lookEvery {
-		return false
-	}
+// room returns how many runs fit on the machine, if so many have kept it busy since the last
+// measurement. Other programs count as part of the runs, so a campaign gives way to them. The
+// result is at most one more than runs, since a cluster takes time to show what it needs.
+func (g *gauge) room(runs int) int {
 	last := *g
 	*g = *newGauge()
-	return g.idle-last.idle >= (g.busy-last.busy)/float64(runs)
+	return fitting(runs, g.busy-last.busy, g.idle-last.idle)
+}
+
+// fitting is [gauge.room] for the given times.
+func fitting(runs int, busy, idle float64) int {
+	if busy <= 0 {
+		return runs + 1
+	}
+	return max(1, int(min(float64(runs+1), float64(runs)*fullLoad*(busy+idle)/busy)))
 }
 
 // newGauge makes the first measurement. If the system does not say how busy it is, any number of
 // runs fits.
 func newGauge() *gauge {
-	g := &gauge{at: time.Now()}
+	g := &gauge{}
 	raw, err := os.ReadFile("/proc/stat")
 	if err != nil {
 		return g
