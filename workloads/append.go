@@ -33,7 +33,8 @@ const (
 //
 // If the system supports appends, transactions are sent as they are. If it does not, and for every
 // fourth transaction if it does, the client reads the keys and then writes on the condition that
-// nothing has changed; if something has changed, the transaction has failed.
+// nothing has changed; if something has changed, the transaction has failed. If the system has
+// sessions, another fourth is sent in one, and again after its answer.
 type Append struct{}
 
 // Name implements [Workload].
@@ -222,25 +223,40 @@ func (Append) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		_, err := do(ctx, conn, []step{{"append", op.Key, op.Value}})
 		return complete(op, false, nil, err)
 	case "txn":
-		var steps []step
-		if err := json.Unmarshal(op.Value, &steps); err != nil {
-			return complete(op, false, nil, sut.Failed(err))
-		}
-		readOnly := true
-		var sum int64
-		for _, s := range steps {
-			readOnly = readOnly && s.f == "r"
-			n, _ := strconv.ParseInt(string(s.value), 10, 64) // null counts as 0
-			sum += n
-		}
-		do := directly
-		if _, ok := conn.(sut.Appender); whole {
-			do = byClient
-		} else if !ok || sum%4 == 1 && !mustFail(steps) {
-			do = compareAndWrite
-		}
+		return transact(ctx, conn, op)
+	}
+	return complete(op, false, nil, unknownFunction(op))
+}
+
+// transact carries out a transaction in one of the ways that conn supports. The values that it
+// writes decide which.
+func transact(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
+	var steps []step
+	if err := json.Unmarshal(op.Value, &steps); err != nil {
+		return complete(op, false, nil, sut.Failed(err))
+	}
+	readOnly := true
+	var sum int64
+	for _, s := range steps {
+		readOnly = readOnly && s.f == "r"
+		n, _ := strconv.ParseInt(string(s.value), 10, 64) // null counts as 0
+		sum += n
+	}
+	do := directly
+	send := func(conn sut.Conn) history.Op {
 		answer, err := do(ctx, conn, steps)
 		return complete(op, readOnly, answer, err)
 	}
-	return complete(op, false, nil, unknownFunction(op))
+	_, whole := conn.(sut.Doer)
+	_, appends := conn.(sut.Appender)
+	_, retries := conn.(sut.Retrier)
+	switch {
+	case whole:
+		do = byClient
+	case !appends || sum%4 == 1 && !mustFail(steps):
+		do = compareAndWrite
+	case retries && sum%4 == 2:
+		return twice(ctx, conn, op, send)
+	}
+	return send(conn)
 }

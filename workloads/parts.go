@@ -102,14 +102,22 @@ func (r retried) Do(ctx context.Context, conn sut.Conn, op history.Op) history.O
 	if op.F == "read" {
 		return r.deletes.Do(ctx, conn, op)
 	}
+	return twice(ctx, conn, op, func(view sut.Conn) history.Op { return r.deletes.Do(ctx, view, op) })
+}
+
+// twice carries out op with send, which must make a single request, and sends that request again if
+// it succeeded. conn is a [sut.Retrier], so the second one must have no effect.
+func twice(
+	ctx context.Context, conn sut.Conn, op history.Op, send func(sut.Conn) history.Op,
+) history.Op {
 	view, err := conn.(sut.Retrier).Once(ctx)
 	if err != nil {
 		return complete(op, false, nil, sut.Failed(err))
 	}
-	done := r.deletes.Do(ctx, view, op)
+	done := send(view)
 	if done.Type == history.Ok {
-		pause(ctx, attempt/20) // gives others time to change the key
-		r.deletes.Do(ctx, view, op)
+		pause(ctx, attempt/20) // gives others time to change the keys
+		send(view)
 	}
 	return done
 }
