@@ -39,6 +39,7 @@
     --workload register --faults membership-remove --fault-interval 2s --fault-duration 500ms
     --time-limit 20s
   affected: {3.7.4: 5 of 6, 3.6.16: 4 of 4}
+  search: within 25 runs, in 3.5.12
 
 - bug: etcd-io/etcd#13766
   about: writes are missing on one member for ever
@@ -173,6 +174,7 @@
     --faults none --time-limit 15s
   affected: {3.6.14: 3 of 3}
   control: {3.7.4: 0 of 3}
+  search: within 8 runs, in 3.5.12
 
 - bug: etcd-io/etcd#20221
   about: a watcher that asked for later revisions gets old ones after a snapshot
@@ -388,3 +390,4 @@
     --faults disk-stall:target=leader:for=4s --fault-interval 6s
   affected: {3.5.12: 3 of 3}
   control: {3.5.13: 0 of 3}
+  search: not in 7 min

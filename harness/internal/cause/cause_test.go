@@ -10,6 +10,7 @@ func TestSignsOfOneFailure(t *testing.T) {
 		{"stale read", "version went back", true},
 		{"stale read", "G-single-realtime", true},
 		{"lost update", "conflicting cas", true},
+		{"lost update", "swapped before it was written", true},
 		{"committed without a majority", "two entries committed", false},
 		{"two entries committed", "node panicked", false},
 		{"node panicked", "lost update", false},
