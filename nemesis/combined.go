@@ -33,7 +33,8 @@ func together(first, last Effect) Effect {
 		}
 		return evidence, errors.Join(errs...)
 	}
-	return Effect{Nodes: slices.Concat(first.Nodes, last.Nodes), InForce: last.InForce, Undo: undo}
+	nodes := slices.Concat(first.Nodes, without(last.Nodes, first.Nodes))
+	return Effect{Nodes: nodes, InForce: last.InForce, Undo: undo}
 }
 
 func pauseSlowly() fault {
