@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // upWithDisk starts one node whose disk supports faults. The returned function sends a command to
@@ -112,6 +113,24 @@ func testSickDisk(t *testing.T, cfg Config) {
 	must(t, err)
 	if after.Delayed == before.Delayed {
 		t.Error("no delay was counted")
+	}
+}
+
+// testStalledDisk lets a node exit on a slow disk, which does not explain that, and on one that
+// hangs, which does.
+func testStalledDisk(t *testing.T, cfg Config) {
+	c, d, spec, say := upWithDisk(t, cfg)
+	for i, delay := range []time.Duration{time.Second, wire.Stall} {
+		_, err := d.BreakDisk(t.Context(), cluster.DiskFaults{SyncDelay: delay})
+		must(t, err)
+		say("exit 2")
+		if x := nextExit(t, c, "it exited"); x.BadDisk != (delay == wire.Stall) {
+			t.Errorf("exit while each fsync takes %v: got %+v", delay, x)
+		}
+		_, err = d.BreakDisk(t.Context(), cluster.DiskFaults{})
+		must(t, err)
+		must(t, c.Host("n1").Start(t.Context()))
+		booted(t, spec, "n1", i+2)
 	}
 }
 
