@@ -30,7 +30,30 @@ const (
 // lastWords returns the last lines of a node's log, as far as it has been written.
 func (r *run) lastWords(id sut.NodeID) []string {
 	_, last := r.ends(id)
-	return last[max(0, len(last)-lastLines):]
+	return lastOf(last)
+}
+
+const (
+	// traceGap is the largest number of other lines between two indented lines of a stack trace.
+	traceGap = 3
+	// traceEnd is how many lines are shown of each end of a long stack trace.
+	traceEnd = 3
+)
+
+// lastOf returns the last lines of a log. If it ends with a long stack trace, lastOf leaves out the
+// middle of the trace, since the reason for a crash is printed before or after it.
+func lastOf(lines []string) []string {
+	trace := len(lines)
+	for i := len(lines) - 1; i >= 0 && trace-i <= traceGap+1; i-- {
+		if strings.HasPrefix(lines[i], "\t") || strings.HasPrefix(lines[i], "  ") {
+			trace = i
+		}
+	}
+	if len(lines)-trace <= 2*traceEnd+1 {
+		return lines[max(0, min(len(lines), trace+traceEnd)-lastLines):]
+	}
+	return slices.Concat(lines[max(0, trace+traceEnd-lastLines):trace+traceEnd], []string{"…"},
+		lines[len(lines)-traceEnd:])
 }
 
 // tail returns the beginning and the end of a node's log, for an error message.
@@ -38,7 +61,7 @@ func (r *run) tail(id sut.NodeID) string {
 	first, lines := r.ends(id)
 	if len(lines) > firstLines+lastLines {
 		lines = slices.Concat(first[:min(firstLines, len(first))], []string{"…"},
-			lines[len(lines)-lastLines:])
+			lastOf(lines[firstLines:]))
 	}
 	if len(lines) == 0 {
 		return ""
