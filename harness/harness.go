@@ -127,6 +127,7 @@ type Progress struct {
 	Nodes          []sut.Node
 	Leader         sut.NodeID
 	Term           uint64
+	Leaderless     bool // the nodes do not report who leads
 }
 
 // Outcome is the result of Run besides the history.

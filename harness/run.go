@@ -256,7 +256,7 @@ func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
 		in.nemesis = nemesis
 	}
 	end := start + r.TimeLimit
-	in.counts.TimeLimit = r.TimeLimit
+	in.counts.TimeLimit, in.counts.Leaderless = r.TimeLimit, r.leaderless()
 	err := in.run(ctx, generator.Unless(
 		func() bool { return in.nobodyLeft() || in.faultsOver && r.now() >= end },
 		generator.Until(end+r.Overtime, r.Operations)), true)

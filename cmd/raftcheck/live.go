@@ -111,8 +111,11 @@ func (l *live) line(p harness.Progress) string {
 	if dt := p.At - l.prev.At; dt > 0 {
 		rate = float64(p.Ok-l.prev.Ok) / dt.Seconds()
 	}
-	return strings.Join([]string{l.stage(p), fmt.Sprintf("%.0f ok/s", rate), leaderOf(p),
-		l.broken(p)}, "  ")
+	parts := []string{l.stage(p), fmt.Sprintf("%.0f ok/s", rate)}
+	if !p.Leaderless {
+		parts = append(parts, leaderOf(p))
+	}
+	return strings.Join(append(parts, l.broken(p)), "  ")
 }
 
 // stage returns the phase of the run, or how long clients have worked.
