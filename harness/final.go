@@ -1,6 +1,8 @@
 package harness
 
 import (
+	"context"
+	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/generator"
@@ -70,4 +72,67 @@ func (l *toLeader) Update(done history.Op) {
 	l.failed = done.Type != history.Ok
 	done.Node = "" // as the generator offered it
 	l.Generator.Update(done)
+}
+
+// finalStatus records the status of every node once all have applied the same entries, or when
+// quietLimit is over.
+func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) error {
+	limit := in.patience(max(quietLimit, r.RecoverLimit))
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	calm := 0 // quiescent answers in a row: some nodes only have a digest when idle
+	all, quiescent := w.await(limited, func(all map[sut.NodeID]sut.Status) bool {
+		calm++
+		if _, quiescent := settled(all, len(w.members()), r.leaderless()); !quiescent {
+			calm = 0
+		}
+		return calm == 2
+	})
+	for _, n := range w.members() {
+		if st, ok := all[n.ID]; ok {
+			if err := in.observe("final_status", string(n.ID), st); err != nil {
+				return err
+			}
+		}
+	}
+	if _, changeable := r.Spec.System.(sut.Membership); changeable && quiescent {
+		if err := finalMembers(ctx, in, limit); err != nil {
+			return err
+		}
+	}
+	return in.phase("done")
+}
+
+// finalMembers records the voters that each member names, once these are the members or when limit
+// is over. It records nothing for a node that does not answer.
+func finalMembers(ctx context.Context, in *interpreter, limit time.Duration) error {
+	want, end := slices.Sorted(slices.Values(in.memberNames())), in.now()+limit
+	for _, node := range want {
+		have, err := voters(ctx, in.clients, node)
+		for err == nil && !slices.Equal(have, want) && in.now() < end {
+			time.Sleep(retryPause)
+			have, err = voters(ctx, in.clients, node)
+		}
+		if err != nil {
+			continue
+		}
+		value := map[string][]string{"members": have}
+		if err := in.observe(history.FinalMembers, node, value); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// voters asks a node for the voting members, and returns them in sorted order.
+func voters(ctx context.Context, clients Clients, node string) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, askLimit)
+	defer cancel()
+	ids, err := clients.Members(ctx, sut.NodeID(node))
+	var names []string
+	for _, id := range ids {
+		names = append(names, string(id))
+	}
+	slices.Sort(names)
+	return names, err
 }

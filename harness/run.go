@@ -321,29 +321,6 @@ func (r *run) heal(ctx context.Context, in *interpreter) error {
 	return errors.Join(err, failed, in.record(done), in.rec.Flush())
 }
 
-// finalStatus records the status of every node once all have applied the same entries, or when
-// quietLimit is over.
-func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) error {
-	ctx, cancel := context.WithTimeout(ctx, in.patience(max(quietLimit, r.RecoverLimit)))
-	defer cancel()
-	calm := 0 // quiescent answers in a row: some nodes only have a digest when idle
-	all, _ := w.await(ctx, func(all map[sut.NodeID]sut.Status) bool {
-		calm++
-		if _, quiescent := settled(all, len(w.members()), r.leaderless()); !quiescent {
-			calm = 0
-		}
-		return calm == 2
-	})
-	for _, n := range w.members() {
-		if st, ok := all[n.ID]; ok {
-			if err := in.observe("final_status", string(n.ID), st); err != nil {
-				return err
-			}
-		}
-	}
-	return in.phase("done")
-}
-
 func (r *run) collect(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanLimit)
 	defer cancel()

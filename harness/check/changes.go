@@ -12,7 +12,7 @@ import (
 // Changes judges whether changes of members were in force when they were reported done: the same
 // node was asked for the members right afterwards. An operator who relies on the report may
 // otherwise stop nodes that are still needed. If nothing else is broken, each change must also
-// succeed.
+// succeed. At the end, every node must name the members that were asked for.
 type Changes struct{}
 
 // Name implements [Checker].
@@ -20,8 +20,8 @@ func (Changes) Name() string { return "membership-changes" }
 
 // Check implements [Checker].
 func (Changes) Check(_ context.Context, in *Input) Result {
-	const property = "changes of members come about, and are in force when reported done"
-	var found findings
+	const property = "members change as requested, and only then"
+	found, answered := judgeFinalMembers(in)
 	asked := 0
 	var before observation
 	for _, s := range timeline.Observed(in.History, "membership") {
@@ -45,10 +45,14 @@ func (Changes) Check(_ context.Context, in *Input) Result {
 			"clients were served and nothing else was broken.", at(c.From), at(c.To),
 			list(c.want)).Time = c.From
 	}
-	if asked == 0 {
+	if asked+answered == 0 {
 		return notObservable(property, "no change of members was reported done")
 	}
-	return judged(property, count(asked, "change"), found)
+	summary := count(asked, "change")
+	if answered > 0 {
+		summary += ", the voters of " + count(answered, "node") + " at the end"
+	}
+	return judged(property, summary, found)
 }
 
 // stalledChange is a time in which a node was asked to change the members, without success.

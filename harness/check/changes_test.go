@@ -31,6 +31,38 @@ func TestChanges(t *testing.T) {
 	})
 }
 
+func TestMembersAtTheEnd(t *testing.T) {
+	const all, two = `"n1","n2","n3"`, `"n1","n2"`
+	// named lets n1, n2 and so on name voters, after a request that ended as typ.
+	named := func(typ, request string, voters ...string) func(*run) {
+		return func(r *run) {
+			if typ != "" {
+				r.see("membership", "n1",
+					fmt.Sprintf(`{"op":"set-members","members":[%s],"type":%q}`, request, typ))
+			}
+			for i, v := range voters {
+				r.see(history.FinalMembers, fmt.Sprint("n", i+1), `{"members":[`+v+`]}`)
+			}
+		}
+	}
+	three := Promises{Nodes: []string{"n1", "n2", "n3"}}
+	testChecker(t, Changes{}, []checkCase{
+		{name: "unchanged", promises: three, want: Valid, run: named("", "", all, all, all)},
+		{name: "a member is forgotten", promises: three, want: Invalid, run: named("", "", two, two),
+			says: "n1 named n1 and n2 as the voters. They should have been n1, n2 and n3."},
+		{name: "one node has a member too many", promises: three, want: Invalid,
+			run: named("", "", all, all+`,"n4"`), says: "n2 named n1, n2, n3 and n4"},
+		{name: "a refused request took effect", promises: three, want: Invalid,
+			run: named("fail", two, two, two)},
+		{name: "a request without an answer took effect late", promises: three, want: Valid,
+			run: named("info", two, two, two)},
+		{name: "but not on every node", promises: three, want: Invalid,
+			run: named("info", two, two, all), says: "but n2 named n1, n2 and n3"},
+		{name: "it excuses only its own change", promises: three, want: Invalid,
+			run: named("info", two, `"n1"`, `"n1"`)},
+	})
+}
+
 // TestAChangeThatNeverComesAbout: it is one only if nothing else stands in its way.
 func TestAChangeThatNeverComesAbout(t *testing.T) {
 	// vain asks for so many seconds, while clients are served and something may happen in each.

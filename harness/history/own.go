@@ -9,6 +9,9 @@ const HelperLost = "helper_lost"
 // LastWords is the observation of the end of a node's log, after the node exited by itself.
 const LastWords = "last_words"
 
+// FinalMembers is the observation of the voting members that a node names at the end of a run.
+const FinalMembers = "final_members"
+
 // Starved is the observation that a node waited for a processor for most of about a second.
 const Starved = "starved"
 
