@@ -35,6 +35,10 @@ type agenda struct {
 	// always.
 	works     func() bool
 	holdLimit time.Duration
+	// paced says that the plan follows the cluster, see [Nemesis.FollowPace]. healed is when the
+	// latest step was healed.
+	paced  bool
+	healed time.Duration
 }
 
 // planned is a step and the next action for it.
@@ -77,9 +81,9 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 			if p.at < onRequest && (wake == 0 || p.at < wake) {
 				wake = p.at
 			}
-		case p.heal && a.holds(p, now):
-			wake = now + holdPause
 		case !p.heal && a.mustWait(p):
+		case p.heal && a.holds(p, p.at, now), !p.heal && a.paced && a.holds(p, a.healed, now):
+			wake = now + holdPause
 		case due == nil || p.at < due.at:
 			due = p
 		}
@@ -88,6 +92,9 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 		return nil, wake
 	}
 	due.busy, due.open = true, true
+	if !due.heal && a.paced {
+		due.until = now + due.step.For
+	}
 	if !due.heal && due.step.On != "" && a.hurry > 0 && (now > a.hurry || due.again) {
 		due.step.On = "" // there is no time to wait for an event
 		if due.step.Target == Struck {
@@ -98,24 +105,26 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 	return due, 0
 }
 
-// holds reports whether p is the only fault in effect, and must not be healed yet. Once a fault was
-// held in vain, no other begins: the cluster has shown that it does not serve.
-func (a *agenda) holds(p *planned, now time.Duration) bool {
+// holds reports whether p has to wait until the cluster works: no other fault is in effect, and the
+// cluster has not had holdLimit since the given time. Once a step was held in vain, no other
+// begins: the cluster has shown that it does not serve.
+func (a *agenda) holds(p *planned, since, now time.Duration) bool {
 	if a.works == nil || slices.ContainsFunc(a.steps, func(q *planned) bool {
 		return q != p && q.open
 	}) || a.works() {
 		return false
 	}
-	if now >= p.at+a.holdLimit {
+	if now >= since+a.holdLimit {
 		a.works, a.latest = nil, now
+		return !p.heal
 	}
-	return a.works != nil
+	return true
 }
 
 // isTooLate reports whether a step that is not open should no longer begin. Faults that could not
 // be healed by then are healed at the end of the run.
 func (a *agenda) isTooLate(p *planned, now time.Duration) bool {
-	if a.latest > 0 && now > a.latest {
+	if a.latest > 0 && now >= a.latest {
 		return true
 	}
 	return a.hurry > 0 && now > a.hurry && a.tested[p.step.Fault] && (a.deposed || !p.deposes)
@@ -160,7 +169,7 @@ func (a *agenda) ended(v Value, now time.Duration, retry bool) {
 		}
 		return
 	}
-	p.open, p.over = false, true
+	p.open, p.over, a.healed = false, true, now
 	if !retry || p.tries >= mostTries {
 		return
 	}

@@ -232,3 +232,40 @@ func TestNoFaultFollowsOneThatWasHeldInVain(t *testing.T) {
 		t.Errorf("after the pause: got %+v, want no other fault", p)
 	}
 }
+
+// The first heal takes a minute. The next fault is overdue then, but waits until the cluster works,
+// and lasts as long as planned.
+func TestAPlanFollowsASlowCluster(t *testing.T) {
+	const s = time.Second
+	works := true
+	a := agenda{tested: map[string]bool{}, deposes: func(Step) bool { return false }, atOnce: 1,
+		works: func() bool { return works }, holdLimit: 30 * s, paced: true}
+	for id := range time.Duration(3) {
+		a.add(Step{ID: int(id), Fault: "kill", For: 4 * s}, fault{}, id*5*s, id*5*s+4*s)
+	}
+	// do checks what is due at a time, and lets it end at another.
+	do := func(at, end time.Duration, want string) {
+		t.Helper()
+		got := "nothing"
+		if p, _ := a.next(at); p != nil {
+			got = map[bool]string{false: "inject", true: "heal"}[p.heal]
+			a.ended(Value{Step: p.step.ID, Action: got, Outcome: Installed}, end, false)
+		}
+		if got != want {
+			t.Fatalf("at %v: %s, want %s", at, got, want)
+		}
+	}
+	do(0, 0, "inject")
+	do(4*s, 60*s, "heal")
+	works = false
+	do(70*s, 0, "nothing")
+	works = true
+	do(71*s, 71*s, "inject")
+	do(74*s, 0, "nothing")
+	do(75*s, 75*s, "heal")
+	works = false // and it never does again
+	do(105*s, 0, "nothing")
+	if do(106*s, 0, "nothing"); !a.isDone() {
+		t.Error("a fault still waits for a cluster that has shown that it does not work")
+	}
+}

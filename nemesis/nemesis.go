@@ -55,7 +55,8 @@ type task struct {
 // New returns a Nemesis that runs s on the cluster of env. start is when the clients begin.
 func New(env *Env, s Schedule, start time.Duration, log *slog.Logger) (*Nemesis, error) {
 	n := &Nemesis{env: env, log: log, tasks: map[int]*task{}, unsure: map[int]bool{}}
-	n.agenda = agenda{atOnce: s.AtOnce(), tested: map[string]bool{}, deposes: n.deposes}
+	n.agenda = agenda{atOnce: s.AtOnce(), tested: map[string]bool{}, deposes: n.deposes,
+		healed: start}
 	for _, step := range s.Steps {
 		f, err := n.add(step)
 		if err != nil {
@@ -87,6 +88,11 @@ func (n *Nemesis) HoldUntil(works func() bool, limit time.Duration) {
 	n.agenda.holdLimit = limit
 	n.agenda.works = func() bool { return !n.env.majorityWorks() || works() }
 }
+
+// FollowPace delays the plan for a cluster that is slower than planned. After a heal, the next
+// fault waits until the cluster works as [Nemesis.HoldUntil] defines it, and a fault that begins
+// late lasts as long as planned.
+func (n *Nemesis) FollowPace() { n.agenda.paced = true }
 
 // HurryAfter limits the faults that start after t to those that the run still needs: kinds of fault
 // that were never in effect, and the first fault that costs a leader its place. These faults do not

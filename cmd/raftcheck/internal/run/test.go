@@ -156,6 +156,8 @@ func (r *running) addFaults(test *harness.Test, events *nemesis.Events) {
 		n.HoldUntil(at.Works, test.RecoverLimit*3/2)
 		if r.external() {
 			n.Drive(r.Commands, r.Answers)
+		} else if r.Config.Paced && !r.Hurry {
+			n.FollowPace()
 		}
 		return n, nil
 	}
