@@ -24,6 +24,8 @@ node:
       echo raftcheck > /data/.erlang.cookie
       cat > /data/rabbitmq.conf <<END
       loopback_users = none
+      # No client is served while a node hangs, until the others give it up: by default after a minute.
+      net_ticktime = 10
       cluster_formation.peer_discovery_backend = classic_config
       {{range .Nodes}}cluster_formation.classic_config.nodes.{{.Number}} = rabbit@{{.Addr}}
       {{end}}
