@@ -53,8 +53,12 @@ func (j *queueJudge) explain() {
 // overtaken reports that b was dequeued before a, which had certainly been enqueued earlier.
 func (j *queueJudge) overtaken(a, b *item) {
 	fate, class := "is still there, or gone", "lost element"
-	if a.out != nil {
+	switch {
+	case a.sure:
 		fate, class = "was dequeued "+span(a.out.Call), "out of order"
+	case a.out != nil:
+		fate = "was never returned; no dequeue without an answer can have taken it before " +
+			at(a.out.From)
 	}
 	j.found(class, b.out, []*call{a.in, b.in, b.out},
 		"%s was enqueued (%s) before %s was (%s). But %s was dequeued first (%s), and %s %s.",
