@@ -313,7 +313,10 @@ func failSyncs(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (E
 		return sick, err
 	}
 	pause("fails again", 300*time.Millisecond, time.Second)
-	off, err := failPower(false, "")(ctx, env, step.part(1))
+	fileSystem := choose(c, "file system", func(rng *rand.Rand) string {
+		return []string{wire.Ext4, wire.XFS}[rng.IntN(2)] // Btrfs drops such data from the cache, too
+	})
+	off, err := failPower(false, fileSystem)(ctx, env, step.part(1))
 	both := together(sick, off)
 	both.Nodes = nodes
 	both.Evidence = map[string]any{"fsync": sick.Evidence, "power": off.Evidence}
