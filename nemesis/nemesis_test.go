@@ -98,6 +98,21 @@ func TestSameSeedGivesSamePlan(t *testing.T) {
 	}
 }
 
+func TestOtherFaultsComeDuringALongOne(t *testing.T) {
+	w := wishes()
+	usual, _ := Plan(w, rand.New(rand.NewPCG(1, 2)))
+	w.Long = 20 * time.Second
+	got, err := Plan(w, rand.New(rand.NewPCG(1, 2)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	usual.Steps[0].For = w.Long
+	if diff := cmp.Diff(usual, got); diff != "" || got.AtOnce() != 2 {
+		t.Errorf("%d faults at once, want 2; the plan differs in more than the first duration:\n%s",
+			got.AtOnce(), diff)
+	}
+}
+
 func TestPlanHasTimeForEveryFault(t *testing.T) {
 	for seed := range uint64(200) {
 		s, err := Plan(wishes(), rand.New(rand.NewPCG(seed, 2)))

@@ -84,6 +84,8 @@ type Wishes struct {
 	// Interval is the time between the starts of two faults, and Duration how long each lasts, plus or
 	// minus a quarter. Both are shortened if there is not enough time for every fault.
 	Interval, Duration time.Duration
+	// Long is how long the first fault lasts; 0 for Duration. It does not count towards Overlap.
+	Long time.Duration
 	// Overlap is how many faults may be in effect at once; 0 means 1. Each fault has a time slot as
 	// long as Interval, and these slots overlap.
 	Overlap int
@@ -199,6 +201,9 @@ func Plan(w Wishes, rng *rand.Rand) (Schedule, error) {
 		}
 		step.ID, step.At = len(s.Steps)+1, w.quiet()+time.Duration(i)*interval/at
 		s.Steps = append(s.Steps, step)
+	}
+	if w.Long > 0 && len(s.Steps) > 0 {
+		s.Steps[0].For = w.Long
 	}
 	return s, nil
 }

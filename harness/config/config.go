@@ -60,6 +60,8 @@ type Config struct {
 	// Both are shortened if there would not be enough time for every fault.
 	FaultInterval time.Duration `json:"fault_interval_ns"`
 	FaultDuration time.Duration `json:"fault_duration_ns"`
+	// LongFault is how long the first fault lasts, while the others come and go; 0 for FaultDuration.
+	LongFault time.Duration `json:"long_fault_ns,omitempty"`
 	// Overlap is how many faults may be in force at once (--max-concurrent-faults); 0 means 1.
 	// KeepMajority skips faults that would leave no majority of healthy nodes.
 	Overlap      int  `json:"overlap,omitempty"`
@@ -111,7 +113,9 @@ func Default() Config {
 
 // Stretch multiplies the time limit, and with it the times of the faults.
 func (c *Config) Stretch(by float64) {
-	for _, d := range []*time.Duration{&c.TimeLimit, &c.Quiet, &c.FaultInterval, &c.FaultDuration} {
+	for _, d := range []*time.Duration{
+		&c.TimeLimit, &c.Quiet, &c.FaultInterval, &c.FaultDuration, &c.LongFault,
+	} {
 		*d = time.Duration(float64(*d) * by)
 	}
 }
@@ -169,6 +173,8 @@ func (c Config) Validate() error {
 		"fault duration %v: want more than nothing", c.FaultDuration)
 	wrong("fault_duration", c.FaultDuration >= c.FaultInterval && c.FaultInterval > 0,
 		"fault duration %v: want less than the fault interval of %v", c.FaultDuration, c.FaultInterval)
+	wrong("long_fault", c.LongFault < 0 || c.LongFault > 0 && c.LongFault >= c.TimeLimit,
+		"long fault %v: want 0 or more, and less than the time limit of %v", c.LongFault, c.TimeLimit)
 	wrong("max_concurrent_faults", c.Overlap < 0 || c.Overlap > MaxNodes,
 		"max concurrent faults %d: want 1 to %d", c.Overlap, MaxNodes)
 	wrong("on_events", !(c.OnEvents >= 0 && c.OnEvents <= 1),

@@ -119,6 +119,9 @@ func (s Space) Draw(n int) config.Config {
 		if rng.IntN(2) == 0 && !s.fixed("op-timeout") {
 			c.OpTimeout = c.FaultDuration - time.Second // stores return an error after some seconds
 		}
+	case n%meanwhile == meanwhile/2 && !slices.ContainsFunc(outlasting, s.fixed):
+		c.TimeLimit *= 3
+		c.LongFault, c.Overlap, c.OnEvents = c.TimeLimit*2/3, 1, 0
 	}
 	if c.OnEvents == 0 {
 		c.Event = ""
@@ -155,7 +158,7 @@ const shortest = 5 * time.Millisecond
 
 // outlasting lists the settings that [outlast] changes.
 var outlasting = []string{"time-limit", "fault-interval", "fault-duration", "max-concurrent-faults",
-	"on-events"}
+	"on-events", "long-fault"}
 
 // outlast makes a run several times as long, with one fault for most of the time. Bugs that show
 // after all timeouts of a store, or when a node has missed a lot, need that.
@@ -165,6 +168,10 @@ func outlast(c *config.Config, times time.Duration) {
 	c.FaultInterval, c.FaultDuration = c.TimeLimit, c.TimeLimit*2/3
 	c.Overlap, c.OnEvents = 1, 0
 }
+
+// meanwhile: in one run in so many, short faults come and go during a long one. Nodes then restart
+// into a cluster that stays broken for longer than their timeouts.
+const meanwhile = 9
 
 // outages: one run in so many starts with half a minute in which no node can talk to another. A
 // node that waits longer after each failed attempt to connect, or to be elected, still waits

@@ -35,7 +35,10 @@ func TestWhatIsDrawnIsRightAndVaried(t *testing.T) {
 		if err := c.Validate(); err != nil {
 			t.Fatalf("run %d: %v", n, err)
 		}
-		long := c.TimeLimit > s.Base.TimeLimit
+		long := c.TimeLimit > s.Base.TimeLimit && c.LongFault == 0
+		if c.LongFault > s.Base.TimeLimit {
+			seen["short faults during a long one"]++
+		}
 		faults, err := nemesis.Select(c.Faults, c.Nodes)
 		if err != nil || len(faults) < 2 && !long {
 			t.Errorf("run %d with %d nodes: %v: %v", n, c.Nodes, c.Faults, err)
@@ -60,7 +63,7 @@ func TestWhatIsDrawnIsRightAndVaried(t *testing.T) {
 		}
 	}
 	for _, what := range []string{"register", "set", "every 300ms", "every 2s", "quick", "on events",
-		"10n clients", "one long fault"} {
+		"10n clients", "one long fault", "short faults during a long one"} {
 		if seen[what] < 30 {
 			t.Errorf("%q in %d of 400 runs", what, seen[what])
 		}

@@ -86,7 +86,7 @@ func (s *Spec) wishes(faults []nemesis.Fault) nemesis.Wishes {
 	cfg := s.Config
 	return nemesis.Wishes{
 		Faults: faults, Nodes: cfg.Nodes, TimeLimit: cfg.TimeLimit, Quiet: cfg.Quiet,
-		Interval: cfg.FaultInterval, Duration: cfg.FaultDuration,
+		Interval: cfg.FaultInterval, Duration: cfg.FaultDuration, Long: cfg.LongFault,
 		Overlap: cfg.Overlap, KeepMajority: cfg.KeepMajority,
 		Leaderless: s.leaderless(),
 	}

@@ -57,7 +57,7 @@ func random(rng *rand.Rand) config.Config {
 	maybe(func() { c.System = text() })
 	maybe(func() { c.Faults = []string{"kill:target=n1+n2", text()}[:1+rng.IntN(2)] })
 	maybe(func() { c.Faults = []string{"none"} })
-	maybe(func() { c.TimeLimit, c.Quiet = long(), long() })
+	maybe(func() { c.TimeLimit, c.Quiet, c.LongFault = long(), long(), long() })
 	maybe(func() { c.FaultInterval, c.FaultDuration = long(), long() })
 	maybe(func() { c.Rate = rng.ExpFloat64() })
 	maybe(func() { c.Load.Keys, c.Load.Skew, c.Load.Clients = 3, rng.Float64(), "pinned" })

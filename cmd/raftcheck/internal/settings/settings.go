@@ -46,6 +46,8 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 		"time between the starts of two faults")
 	f.DurationVar(&cfg.FaultDuration, "fault-duration", cfg.FaultDuration,
 		"how long a fault lasts, plus or minus a quarter")
+	f.DurationVar(&cfg.LongFault, "long-fault", cfg.LongFault,
+		"let the first fault last this long, while the others come and go")
 	f.StringVar(&cfg.System, "system", cfg.System,
 		"system under test: a name from raftcheck list, or a YAML file that describes it")
 	f.Var(&optionsFlag{all: &cfg.SystemOptions}, "system-option",
@@ -96,7 +98,7 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 // one of the times was set.
 func ArePaced(flags *pflag.FlagSet) bool {
 	return !slices.ContainsFunc([]string{"time-limit", "fault-interval", "fault-duration",
-		"quiet-time", "plan"}, flags.Changed)
+		"long-fault", "quiet-time", "plan"}, flags.Changed)
 }
 
 // Renamed returns the current name of a flag or setting. Former names still work, but are not

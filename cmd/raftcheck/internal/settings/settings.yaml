@@ -34,6 +34,7 @@ faults: [usual]
 #plan: plan.yaml # the faults and their times, instead of faults; see docs/FAULTS.md
 fault_interval: 5s # time between the starts of two faults
 fault_duration: 3s # how long each lasts, plus or minus a quarter
+long_fault: 0s # how long the first one lasts, while the others come and go; 0s for the same
 max_concurrent_faults: 1 # number of faults that may be in force at once
 keep_majority: false # skip faults that would leave no working majority
 on_events: 0 # share of the faults that wait for an event, such as an election, and hit its node
