@@ -32,7 +32,7 @@ func (h harms) effects() map[sut.NodeID]history.Effect {
 		case d.SyncDelay > 0:
 			eff.Disk = "slow"
 		}
-		eff.NoClients, eff.Repeated = h.noClients, h.repeated
+		eff.NoClients, eff.Repeated = h.noClients || h.moved, h.repeated
 		eff.WrongClock = h.wall != nil || h.monotonic != nil
 		eff.Limited = h.limits.CPU > 0 || h.limits.Memory > 0
 		all[id] = eff

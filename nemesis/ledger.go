@@ -31,6 +31,8 @@ type harm struct {
 	disk            cluster.DiskFaults
 	// damaged: its files are damaged. It runs only while it is isolated.
 	damaged bool
+	// moved: it has an address that its peers and clients were not told.
+	moved bool
 	// doubled: its program runs a second time on the same data.
 	doubled bool
 	// repeated: it is broken and healed again and again.
@@ -68,6 +70,7 @@ func (h harm) plus(o harm) harm {
 	h.disk = worseDisk(h.disk, o.disk)
 	h.noClients = h.noClients || o.noClients
 	h.damaged = h.damaged || o.damaged
+	h.moved = h.moved || o.moved
 	h.doubled = h.doubled || o.doubled
 	h.repeated = h.repeated || o.repeated
 	return h
@@ -135,9 +138,12 @@ func (h harm) hasNoProcess() bool { return severity(h.process) >= severity(clust
 // badDisk reports whether the node may exit because of its disk.
 func (h harm) badDisk() bool { return h.damaged || h.disk != cluster.DiskFaults{} }
 
+// mayExit reports whether a fault gives the node a reason to exit.
+func (h harm) mayExit() bool { return h.badDisk() || h.moved }
+
 // isHeld reports whether a fault stops the node or may make it exit, so that no other fault may
 // start it.
-func (h harm) isHeld() bool { return h.process != "" || h.badDisk() }
+func (h harm) isHeld() bool { return h.process != "" || h.mayExit() }
 
 // isUnreliable reports whether Raft guarantees nothing about the node.
 func (h harm) isUnreliable() bool {

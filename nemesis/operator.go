@@ -2,6 +2,7 @@ package nemesis
 
 import (
 	"context"
+	"net/netip"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -10,11 +11,56 @@ import (
 
 // operators returns the mistakes that operators make and that a store must survive or refuse.
 func operators() []fault {
-	return []fault{{name: "start-twice", family: "operator",
+	twice := fault{name: "start-twice", family: "operator",
 		doc:     "the node's program is started a second time, with the same data and addresses",
 		targets: []Target{Leader, Follower}, needs: []string{wire.SignalProcesses}, majority: always,
 		available: true,
-		configure: fixed(onTarget(func(*chooser) harm { return harm{doubled: true} }))}}
+		configure: fixed(onTarget(func(*chooser) harm { return harm{doubled: true} }))}
+	// Other faults find a node by its first address. Some stores take it for the node's identity.
+	elsewhere := fault{name: "start-elsewhere", family: "operator",
+		doc:     "the node is started with its data at another address, and later at its own again",
+		targets: []Target{Leader, Follower}, needs: []string{wire.SignalProcesses, wire.CutLinks},
+		majority: never, solitary: true, optional: true, configure: fixed(aimed(startElsewhere))}
+	return []fault{twice, elsewhere}
+}
+
+// startElsewhere restarts nodes at other addresses, which neither their peers nor clients are told.
+// Healing restarts them at their first addresses.
+func startElsewhere(
+	ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
+) (Effect, error) {
+	by, dead := c.step.piece(), harm{process: cluster.Kill, moved: true}
+	nodes, err := env.reachable(nodes, dead)
+	if err == nil {
+		err = env.allow(c.step, forEach(nodes, dead))
+	}
+	if err != nil {
+		return Effect{}, err
+	}
+	move := func(ctx context.Context, away bool) (map[sut.NodeID]netip.Addr, error) {
+		if err := env.impose(ctx, by, forEach(nodes, dead)); err != nil {
+			return nil, err
+		}
+		return onHosts(env, nodes, func(_ sut.NodeID, host cluster.Mover) (netip.Addr, error) {
+			return host.Move(ctx, away)
+		})
+	}
+	eff := Effect{Nodes: nodes, Undo: func(ctx context.Context) (any, error) {
+		if _, err := move(ctx, false); err != nil && !Skipped(asSkip(err)) {
+			return nil, err
+		}
+		return nil, env.impose(ctx, by, nil)
+	}}
+	at, err := move(ctx, true)
+	if err != nil {
+		return eff, asSkip(err)
+	}
+	eff.Evidence = map[string]any{"address": at}
+	err = env.impose(ctx, by, forEach(nodes, harm{moved: true}))
+	for _, id := range nodes {
+		_ = env.Cluster.Host(id).Start(ctx) // it may refuse to start
+	}
+	return eff, err
 }
 
 // doublingProcesses is the kind of harm that starts a node's program while it already runs.

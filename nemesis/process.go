@@ -73,8 +73,8 @@ func holdingProcesses() kind {
 func holdProcess(ctx context.Context, env *Env, id sut.NodeID, sum, _ harm) error {
 	host, want := env.Cluster.Host(id), cluster.Stopped
 	switch {
-	case sum.process == "" && sum.badDisk():
-		return nil // it may have exited, and is started when the disk is healed
+	case sum.process == "" && sum.mayExit():
+		return nil // it is started when the reason for that is healed
 	case sum.process == "":
 		return revive(ctx, env, id)
 	case sum.hasNoProcess():

@@ -154,6 +154,11 @@ func TestANodeIsNotBlamedForWhatWeLost(t *testing.T) {
 			r.see("exit", "n1", `{"code":137}`).wait(20000)
 			r.see(history.HelperLost, "n1", `{"helper":"agent"}`)
 		}},
+		{name: "it refuses another address", want: Valid, promises: one, files: log, run: func(r *run) {
+			r.add(history.Op{Process: history.Nemesis, Type: history.Info, F: "start-elsewhere",
+				Value: []byte(`{"step":1,"action":"inject","outcome":"installed","nodes":["n1"]}`)})
+			r.wait(10).see("exit", "n1", `{"code":1}`)
+		}},
 		{name: "its last words are told", want: Invalid, promises: one, says: "out of luck",
 			run: func(r *run) {
 				r.see("exit", "n1", `{"code":2}`).see(history.LastWords, "n1", `{"lines":["out of luck"]}`)

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"net/netip"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -73,6 +74,14 @@ type Doubler interface {
 	// process runs, or ends that second process. runs says whether it had not exited by itself, and
 	// said is the end of its output.
 	Double(ctx context.Context, run bool) (runs bool, said string, err error)
+}
+
+// Mover gives a node another address.
+type Mover interface {
+	// Move gives a node without a process its second address if away is set, and otherwise its first
+	// one, and returns it. From then on the node is started with that address in its command. The
+	// commands of other nodes, clients and faults keep the first address.
+	Move(ctx context.Context, away bool) (netip.Addr, error)
 }
 
 // Freezer stops a node's processes without a signal.

@@ -16,7 +16,8 @@ func newFamilies() []family {
 	return []family{p.family(), (&second{processes: p}).family(), (&firewall{}).family(),
 		(&resetter{}).family(), (&shaper{}).family(), (&relay{}).family(),
 		(&clocks{processes: p}).family(), d.family(),
-		{ops: map[string]handler{wire.OpUsage: m.usage, wire.OpObserve: takes(m.observe)}}}
+		{ops: map[string]handler{wire.OpUsage: m.usage, wire.OpObserve: takes(m.observe),
+			wire.OpMove: takes(move)}}}
 }
 
 func hello() wire.Hello {

@@ -64,7 +64,7 @@ func Run(t *testing.T, cfg Config) {
 		{"Shape", testShape}, {"Mail", testMail}, {"Freeze", testFreeze}, {"Clocks", testClocks},
 		{"Limits", testLimits}, {"Usage", testUsage}, {"Join", testJoin}, {"Upgrade", testUpgrade},
 		{"Power", testPower}, {"SickDisk", testSickDisk}, {"DamagedDisk", testDamagedDisk},
-		{"ReplacedDisk", testReplacedDisk}, {"StalledDisk", testStalledDisk},
+		{"ReplacedDisk", testReplacedDisk}, {"StalledDisk", testStalledDisk}, {"Move", testMove},
 	} {
 		if (cfg.Quick || testing.Short()) && !slices.Contains(quick, test.name) {
 			continue

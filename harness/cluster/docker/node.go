@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 
 	"github.com/containerd/errdefs"
 	"github.com/docker/docker/api/types/container"
@@ -32,6 +33,7 @@ type node struct {
 
 	container testcontainers.Container // nil if there is none
 	image     string                   // the image of the container
+	command   sut.Command              // the command of the container
 	limits    container.Resources      // resource limits; zero for none
 	logs      *follower                // copies its output
 	dataDir   string                   // path of the node's data in the container
@@ -117,7 +119,7 @@ func (n *node) createNode(ctx context.Context, cmd sut.Command, image string) er
 		mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Source: n.name(""),
 			Target: cmd.DataDir})
 	}
-	n.dataDir = cmd.DataDir
+	n.dataDir, n.command = cmd.DataDir, cmd
 	cmd, err := n.gated(ctx, cmd, image)
 	if err != nil {
 		return err
@@ -153,13 +155,13 @@ func (n *node) createNode(ctx context.Context, cmd sut.Command, image string) er
 	return nil
 }
 
-// prepare creates the node's container unless there is already one with the right image.
+// prepare creates the node's container unless there is already one with this image and command.
 func (n *node) prepare(ctx context.Context, s pod.Start) error {
 	image := n.c.spec.Image
 	if s.Next {
 		image = n.c.spec.Next
 	}
-	if n.container != nil && n.image == image {
+	if n.container != nil && n.image == image && reflect.DeepEqual(n.command, s.Command) {
 		return nil
 	}
 	if err := n.removeContainer(ctx); err != nil {

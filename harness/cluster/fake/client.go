@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -36,6 +37,9 @@ func (n *node) Limit(context.Context, cluster.Limits) error { return nil }
 func (n *node) Double(context.Context, bool) (runs bool, said string, err error) {
 	return false, "already running", nil
 }
+
+// Move implements [cluster.Mover]. The in-memory store does not use addresses.
+func (n *node) Move(context.Context, bool) (netip.Addr, error) { return n.Addr, nil }
 
 // Reset implements [cluster.Resetter]: there is one connection to each peer.
 func (n *node) Reset(_ context.Context, peers []sut.NodeID) (int, error) { return len(peers), nil }

@@ -96,6 +96,9 @@ func (t *Timeline) explain(x *Exit) {
 		if harm&^LosesData == Ends && f.Asked <= at && at <= f.From {
 			x.Cause, x.Killed = Cause(i), true
 		}
+		if harm.Is(Misconfigures) && f.Asked <= at && at <= f.To {
+			x.Cause = Cause(i)
+		}
 		if harm == LimitsMemory && x.OOM && f.From-memorySlack <= at && at-memorySlack <= f.To {
 			x.Cause = Cause(i)
 		}

@@ -7,7 +7,7 @@ import (
 )
 
 // Harm is what a fault can do to the nodes that it names, as a set.
-type Harm uint16
+type Harm uint32
 
 const (
 	// Ends: their processes end, and start again when the fault is healed.
@@ -40,6 +40,8 @@ const (
 	ChangesMembers
 	// FillsDisk: their disks refuse to store more, and keep what they have.
 	FillsDisk
+	// Misconfigures: they are started with wrong settings, and may refuse to run.
+	Misconfigures
 
 	// HitsDisk is any of the harms to a disk.
 	HitsDisk = FailsDisk | SlowsDisk | LosesData
@@ -51,6 +53,7 @@ var harms = map[string]Harm{
 	"stop":            Ends,
 	"rolling":         Restarts,
 	"upgrade":         Restarts,
+	"start-elsewhere": Ends | Cuts | Misconfigures,
 	"pause":           Pauses,
 	"pause-slow":      Pauses | Slows,
 	"freeze":          Pauses,

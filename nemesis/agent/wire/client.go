@@ -210,6 +210,11 @@ func (c *Client) Second(ctx context.Context, run bool) (SecondResult, error) {
 	return call[SecondResult](ctx, c, OpSecond, SecondArgs{Run: run})
 }
 
+// Move gives the node another address.
+func (c *Client) Move(ctx context.Context, args MoveArgs) error {
+	return c.Call(ctx, OpMove, args, nil)
+}
+
 // Cut replaces the sets of addresses whose packets are dropped on arrival.
 func (c *Client) Cut(ctx context.Context, args CutArgs) (CutResult, error) {
 	return call[CutResult](ctx, c, OpCut, args)

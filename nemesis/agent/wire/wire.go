@@ -36,6 +36,7 @@ const (
 	OpBoot    = "boot"    // [BootArgs] -> [ClocksResult]
 	OpClocks  = "clocks"  // -> [ClocksResult]
 	OpSecond  = "second"  // [SecondArgs] -> [SecondResult]
+	OpMove    = "move"    // [MoveArgs]
 	OpUsage   = "usage"   // -> [UsageResult]
 	OpObserve = "observe" // [ObserveArgs] -> [ObserveResult]
 
@@ -158,6 +159,12 @@ type SecondResult struct {
 	Runs bool `json:"runs"`
 	// Said is the end of its output.
 	Said string `json:"said,omitempty"`
+}
+
+// MoveArgs replaces an address of the node by another one in the same network.
+type MoveArgs struct {
+	From netip.Addr `json:"from"`
+	To   netip.Addr `json:"to"`
 }
 
 // SignalArgs chooses a signal for all processes of the node.

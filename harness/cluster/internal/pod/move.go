@@ -1,0 +1,68 @@
+package pod
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"math"
+	"net/netip"
+	"regexp"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+)
+
+var _ cluster.Mover = (*Pod)(nil)
+
+// Move implements [cluster.Mover].
+func (p *Pod) Move(ctx context.Context, away bool) (at netip.Addr, err error) {
+	other, ok := otherAddress(p.Node.Addr)
+	if !ok {
+		return at, cluster.Unable{Err: errors.New("the network has no free address for this node")}
+	}
+	args := wire.MoveArgs{From: other, To: p.Node.Addr}
+	if away {
+		args = wire.MoveArgs{From: p.Node.Addr, To: other}
+	}
+	return args.To, p.change("move", func() error {
+		err := p.Agent.Move(ctx, args)
+		if err == nil && p.command != nil {
+			p.command = new(withAddress(*p.command, args.From, args.To))
+		}
+		return err
+	})
+}
+
+// otherAddress returns the second address of a node. These follow the first addresses of all nodes.
+func otherAddress(first netip.Addr) (other netip.Addr, ok bool) {
+	n := int(first.As4()[3]) + maxNodes
+	return Address(netip.PrefixFrom(first, 24), n), n < math.MaxUint8
+}
+
+// addresses matches IPv4 addresses in text.
+var addresses = regexp.MustCompile(`\d+\.\d+\.\d+\.\d+`)
+
+// withAddress returns cmd with the address to in place of from.
+func withAddress(cmd sut.Command, from, to netip.Addr) sut.Command {
+	replace := func(text string) string {
+		return addresses.ReplaceAllStringFunc(text, func(a string) string {
+			if a == from.String() {
+				return to.String()
+			}
+			return a
+		})
+	}
+	cmd.Args, cmd.Entrypoint = slices.Clone(cmd.Args), slices.Clone(cmd.Entrypoint)
+	for _, words := range [][]string{cmd.Args, cmd.Entrypoint} {
+		for i, word := range words {
+			words[i] = replace(word)
+		}
+	}
+	cmd.Env = maps.Clone(cmd.Env)
+	for name, value := range cmd.Env {
+		cmd.Env[name] = replace(value)
+	}
+	return cmd
+}
