@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // onlyLeader reports whether only the leader serves clients.
@@ -106,14 +107,17 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 // finalMembers records the voters that each member names, once these are the members or when limit
 // is over. It records nothing for a node that does not answer.
 func finalMembers(ctx context.Context, in *interpreter, limit time.Duration) error {
-	want, end := slices.Sorted(slices.Values(in.memberNames())), in.now()+limit
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	want := slices.Sorted(slices.Values(in.memberNames()))
 	for _, node := range want {
-		have, err := voters(ctx, in.clients, node)
-		for err == nil && !slices.Equal(have, want) && in.now() < end {
-			time.Sleep(retryPause)
+		var have []string
+		var err error
+		_ = wait.Until(limited, wait.Usual, func() bool { // a checker judges the last answer
 			have, err = voters(ctx, in.clients, node)
-		}
-		if err != nil {
+			return err != nil || slices.Equal(have, want)
+		})
+		if err != nil || ctx.Err() != nil { // after an interrupt it has not had its time
 			continue
 		}
 		value := map[string][]string{"members": have}

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 const (
@@ -242,22 +243,14 @@ func settled(
 func (w *watcher) await(
 	ctx context.Context, done func(map[sut.NodeID]sut.Status) bool,
 ) (map[sut.NodeID]sut.Status, bool) {
-	ticker := time.NewTicker(20 * time.Millisecond)
-	defer ticker.Stop()
 	var last map[sut.NodeID]sut.Status
-	for {
+	err := wait.Until(ctx, wait.Usual, func() bool {
 		all := w.ask(ctx)
-		if done(all) {
-			return all, true
+		ok := done(all)
+		if ok || ctx.Err() == nil { // otherwise the round was cut short
+			last = all
 		}
-		if ctx.Err() != nil { // the last round was cut short
-			return last, false
-		}
-		last = all
-		select {
-		case <-ctx.Done():
-			return all, false
-		case <-ticker.C:
-		}
-	}
+		return ok
+	})
+	return last, err == nil
 }

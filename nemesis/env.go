@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // Env is the running cluster and everything else that faults need.
@@ -67,8 +68,6 @@ const (
 	// verifyLimit bounds the wait for evidence. A node on a JVM takes two seconds until it reads its
 	// disk, and a node may send nothing for as long during an election.
 	verifyLimit = 3 * time.Second
-	// pollPause is the longest pause between two looks; the first ones are shorter.
-	pollPause = 20 * time.Millisecond
 )
 
 // within returns a context that ends after limit, or later if the cluster is slow.
@@ -264,14 +263,7 @@ func draw(ids []sut.NodeID, n int, rng *rand.Rand, t Target) ([]sut.NodeID, erro
 
 // poll waits until done returns true. It returns an error if ctx ends first.
 func poll(ctx context.Context, done func() bool) error {
-	for pause := time.Millisecond; !done(); pause = min(2*pause, pollPause) {
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-time.After(pause):
-		}
-	}
-	return nil
+	return wait.Until(ctx, time.Millisecond, done)
 }
 
 // sleep waits for d or for the end of ctx.

@@ -52,7 +52,7 @@ var layout = []rule{
 	// The harness uses the interfaces of faults, workloads, systems and checkers, but none of them.
 	{"harness", []string{"=harness/cluster", "=harness/config", "=harness/driver",
 		"=harness/generator", "=harness/history", "=harness/internal/timeline",
-		"=harness/internal/usage", "=harness/sut"}, nil},
+		"=harness/internal/usage", "=harness/sut", "=internal/wait"}, nil},
 	{"harness/internal", nil, nil},
 	{"harness/internal/timeline", []string{"=harness/history"}, nil},
 	{"harness/config", []string{"=internal/document", "=internal/suggest"}, nil},
@@ -104,7 +104,8 @@ var layout = []rule{
 
 	// Faults name their requirements as the agents do.
 	{"nemesis", []string{"=harness/history", "=harness/generator", "=harness/cluster",
-		"=harness/sut", "=internal/document", "=internal/suggest", "=nemesis/agent/wire"}, nil},
+		"=harness/sut", "=internal/document", "=internal/suggest", "=internal/wait",
+		"=nemesis/agent/wire"}, nil},
 	{"nemesis/agent", []string{"nemesis/agent", "=internal/tail"},
 		[]string{"github.com/google/nftables", "github.com/hanwen/go-fuse/v2", "github.com/vishvananda/",
 			"golang.org/x/"}},
