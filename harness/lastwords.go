@@ -33,27 +33,29 @@ func (r *run) lastWords(id sut.NodeID) []string {
 	return lastOf(last)
 }
 
-const (
-	// traceGap is the largest number of other lines between two indented lines of a stack trace.
-	traceGap = 3
-	// traceEnd is how many lines are shown of each end of a long stack trace.
-	traceEnd = 3
-)
+// firstFrames is how many lines of a stack trace are shown.
+const firstFrames = 2
 
-// lastOf returns the last lines of a log. If it ends with a long stack trace, lastOf leaves out the
-// middle of the trace, since the reason for a crash is printed before or after it.
-func lastOf(lines []string) []string {
-	trace := len(lines)
-	for i := len(lines) - 1; i >= 0 && trace-i <= traceGap+1; i-- {
-		if strings.HasPrefix(lines[i], "\t") || strings.HasPrefix(lines[i], "  ") {
-			trace = i
+// lastOf returns the last lines of a log, without empty ones. It shortens stack traces, so that the
+// reason for a crash is among these lines. A frame is an indented line, or as in Go a line with one
+// indented line after it.
+func lastOf(lines []string) (last []string) {
+	indented := func(i int) bool {
+		return i < len(lines) && (strings.HasPrefix(lines[i], "\t") || strings.HasPrefix(lines[i], "  "))
+	}
+	frames := 0 // lines of frames in a row
+	for i, line := range lines {
+		if frames++; !indented(i) && (!indented(i+1) || indented(i+2)) {
+			frames = 0
+		}
+		switch {
+		case frames <= firstFrames && line != "":
+			last = append(last, line)
+		case frames == firstFrames+1:
+			last = append(last, "\t…")
 		}
 	}
-	if len(lines)-trace <= 2*traceEnd+1 {
-		return lines[max(0, min(len(lines), trace+traceEnd)-lastLines):]
-	}
-	return slices.Concat(lines[max(0, trace+traceEnd-lastLines):trace+traceEnd], []string{"…"},
-		lines[len(lines)-traceEnd:])
+	return last[max(0, len(last)-lastLines):]
 }
 
 // tail returns the beginning and the end of a node's log, for an error message.

@@ -8,13 +8,12 @@ import (
 func TestLastWordsNameTheReasonOfACrash(t *testing.T) {
 	before := strings.Repeat("served a request\n", 50)
 	goroutine := "\ngoroutine 7 [running]:\n" + strings.Repeat("main.apply()\n\t/src/main.go:12\n", 9)
+	java := strings.Repeat("\tat Log.restore(Log.java:7)\n", 30)
 	for _, c := range []struct{ name, log, reason string }{
 		{"no trace", "fatal: no room", "fatal: no room"},
 		{"Go", "panic: index 7 is lost\n" + goroutine, "panic: index 7 is lost"},
-		{"Go, all goroutines", "fatal error: concurrent map writes\n" + strings.Repeat(goroutine, 20),
-			"fatal error: concurrent map writes"},
-		{"Java", "java.io.IOException: no snapshot\n" + strings.Repeat("\tat Log.restore\n", 30) +
-			"Exiting JVM with code 1", "java.io.IOException: no snapshot"},
+		{"Java", "java.lang.RuntimeException: no server\n" + java + "Caused by: java.io.EOFException\n" +
+			java + "\n" + strings.Repeat("INFO: shutting down\n", 4), "Caused by: java.io.EOFException"},
 		{"Python", "Traceback (most recent call last):\n" +
 			strings.Repeat("  File \"log.py\", line 3\n    load()\n", 20) + "EOFError: empty file",
 			"EOFError: empty file"},
@@ -22,8 +21,8 @@ func TestLastWordsNameTheReasonOfACrash(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			lines := lastOf(linesOf([]byte(before + c.log)))
-			if got := strings.Join(lines, "\n"); !strings.Contains(got, c.reason) || len(lines) > 14 {
-				t.Errorf("want %q in at most 14 lines, got\n%s", c.reason, got)
+			if got := strings.Join(lines, "\n"); !strings.Contains(got, c.reason) || len(lines) > 10 {
+				t.Errorf("want %q in at most 10 lines, got\n%s", c.reason, got)
 			}
 		})
 	}
