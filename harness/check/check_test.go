@@ -258,6 +258,16 @@ func TestCoverage(t *testing.T) {
 				r.add(injected)
 				r.fault("reset", 1, "heal", "healed", true).wait(5)
 			}},
+		{name: "so does one that takes long to inject", want: Valid, files: logs,
+			promises: Promises{Faults: []string{"rolling-restart"}},
+			run: func(r *run) {
+				r.fault("rolling-restart", 1, "inject", "installed", true)
+				injected := r.h.Ops.At(r.h.Ops.Len() - 1)
+				r.h.Ops = history.List(slices.Collect(r.h.Ops.All())[:injected.Index]...)
+				r.wait(5).ask(0, "n1", "read", "k", history.Ok).wait(9000)
+				r.add(injected)
+				r.wait(50).fault("rolling-restart", 1, "heal", "healed", true).wait(5)
+			}},
 		{name: "no time for a fault", promises: Promises{Faults: []string{"kill", "pause"}}, run: good,
 			want: Unknown, says: "There was no time for a pause"},
 		{name: "no time for a fault of a group", files: logs, run: good, want: Valid,

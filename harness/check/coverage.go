@@ -80,8 +80,8 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	return res
 }
 
-// A fault that lasts less than momentary, such as broken connections, was in force at some moment
-// during its injection.
+// A fault that stays for less than momentary, or than its injection took, did its harm while it was
+// injected: it broke connections, or restarted nodes.
 const momentary = 10 * time.Millisecond
 
 // faults checks that each intended fault was in force while clients worked. Those that were drawn
@@ -97,7 +97,7 @@ func (Coverage) faults(in *Input, calls []history.Call, missing *findings) (whol
 			if f.Name == name && f.Installed {
 				installed = true
 				from := f.From
-				if f.To-f.From < momentary {
+				if f.To-f.From < max(momentary, f.From-f.Asked) {
 					from = f.Asked
 				}
 				met = met || slices.ContainsFunc(calls, func(c history.Call) bool {
