@@ -412,6 +412,7 @@ func (in *interpreter) startFault(ctx context.Context) (generator.State, time.Du
 	}
 	in.nemesisBusy++
 	in.served.change(now)
+	in.counts.Broken = in.nemesis.Active()
 	in.calm.faultBegins(&op)
 	go func() {
 		done := in.callNemesis(func() history.Op { return in.nemesis.Do(ctx, op) })

@@ -269,3 +269,21 @@ func TestAPlanFollowsASlowCluster(t *testing.T) {
 		t.Error("a fault still waits for a cluster that has shown that it does not work")
 	}
 }
+
+func TestAFaultIsActiveWhileItIsInjected(t *testing.T) {
+	s := Schedule{Steps: []Step{{ID: 1, Fault: "rolling-restart", Target: All}}}
+	n, err := New(up(t, 3), s, 0, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range [][]string{{"rolling-restart all"}, {}} {
+		op, _ := n.Next(time.Hour, 0)
+		if got := n.Active(); !slices.Equal(got, []string{"rolling-restart all"}) {
+			t.Errorf("during %s: got %v", op.Value, got)
+		}
+		done := n.Do(t.Context(), op)
+		if n.Update(done); !slices.Equal(n.Active(), want) {
+			t.Errorf("after %s: got %v, want %v", op.Value, n.Active(), want)
+		}
+	}
+}

@@ -35,7 +35,7 @@ type Nemesis struct {
 	log      *slog.Logger
 	external *external // nil unless another program drives the faults
 	agenda   agenda    // belongs to Next, Update and Heal
-	active   []string  // belongs to Update
+	active   []string  // belongs to Next and Update
 
 	mu     sync.Mutex
 	tasks  map[int]*task // by step, guarded by mu
@@ -114,6 +114,9 @@ func (n *Nemesis) Next(now time.Duration, _ int) (history.Op, generator.State) {
 		n.mu.Lock()
 		n.tasks[next.step.ID].step = next.step
 		n.mu.Unlock()
+		if !next.heal && next.step.On == "" { // some take minutes to inject, such as restarts in turn
+			n.active = append(n.active, activeName(next.step.Fault, next.step.Target))
+		}
 		return n.invocation(next).op(next.step.Fault), generator.Ready
 	case open:
 		return history.Op{Time: now + externalPause}, generator.Wait
@@ -150,14 +153,16 @@ func (n *Nemesis) Update(done history.Op) {
 	retry := n.external == nil && t != nil && !t.hopeless
 	n.mu.Unlock()
 	n.agenda.ended(v, done.Time, retry)
-	name := fmt.Sprintf("%s %s", done.F, v.Target)
+	name := activeName(done.F, v.Target)
 	n.active = slices.DeleteFunc(n.active, func(s string) bool { return s == name })
 	if v.Action == "inject" && v.Outcome != SkippedFault {
 		n.active = append(n.active, name)
 	}
 }
 
-// Active lists the faults that are in effect now.
+func activeName(fault string, t Target) string { return fmt.Sprintf("%s %s", fault, t) }
+
+// Active lists the faults that are in effect now, or are being injected.
 func (n *Nemesis) Active() []string { return slices.Clone(n.active) }
 
 // Members lists the nodes that should serve clients from now on; nil if the members have not
