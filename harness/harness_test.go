@@ -21,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
@@ -256,6 +257,10 @@ func TestHistoryRecordsFaultsAndTheirOutcome(t *testing.T) {
 		}
 		if !w.history.Complete {
 			t.Error("the history is not complete")
+		}
+		members, _ := w.history.Members()
+		if named := timeline.Observed(w.history, history.FinalMembers); len(named) != len(members) {
+			t.Errorf("%d of the members %v named the voters at the end", len(named), members)
 		}
 	})
 }
