@@ -67,7 +67,7 @@ func (n *node) gated(ctx context.Context, cmd sut.Command, image string) (sut.Co
 	return cmd, nil
 }
 
-func (n *node) hasDisk() bool { return n.c.spec.Disk && n.dataDir != "" }
+func (n *node) hasDisk() bool { return n.c.spec.Disk && n.command.DataDir != "" }
 
 // openDisk prepares the volume for disk faults. It deletes the data first if wipe is set.
 func (n *node) openDisk(ctx context.Context, wipe bool) error {
@@ -90,7 +90,7 @@ func (n *node) mountDisk(ctx context.Context) func(started bool) error {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	mounted := make(chan error, 1)
-	go func() { mounted <- n.Agent.DiskMount(ctx, wire.DiskArgs{Target: n.dataDir}) }()
+	go func() { mounted <- n.Agent.DiskMount(ctx, wire.DiskArgs{Target: n.command.DataDir}) }()
 	return func(started bool) error {
 		if !started {
 			cancel()

@@ -36,7 +36,6 @@ type node struct {
 	command   sut.Command              // the command of the container
 	limits    container.Resources      // resource limits; zero for none
 	logs      *follower                // copies its output
-	dataDir   string                   // path of the node's data in the container
 	wiped     bool                     // it must start with an empty disk
 }
 
@@ -119,7 +118,7 @@ func (n *node) createNode(ctx context.Context, cmd sut.Command, image string) er
 		mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Source: n.name(""),
 			Target: cmd.DataDir})
 	}
-	n.dataDir, n.command = cmd.DataDir, cmd
+	n.command = cmd
 	cmd, err := n.gated(ctx, cmd, image)
 	if err != nil {
 		return err
