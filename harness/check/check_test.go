@@ -194,6 +194,19 @@ func testChecker(t *testing.T, c Checker, cases []checkCase) {
 	}
 }
 
+// readWhileInjected returns a run whose only read ends before a fault is injected. The injection
+// takes so many milliseconds more, and then the fault stays for so many.
+func readWhileInjected(fault string, more, stays int) func(*run) {
+	return func(r *run) {
+		r.fault(fault, 1, "inject", "installed", true)
+		injected := r.h.Ops.At(r.h.Ops.Len() - 1)
+		r.h.Ops = history.List(slices.Collect(r.h.Ops.All())[:injected.Index]...)
+		r.wait(5).ask(0, "n1", "read", "k", history.Ok).wait(more)
+		r.add(injected)
+		r.wait(stays).fault(fault, 1, "heal", "healed", true).wait(5)
+	}
+}
+
 func TestCoverage(t *testing.T) {
 	good := func(r *run) {
 		r.ask(0, "n1", "read", "k", history.Ok)
@@ -249,25 +262,10 @@ func TestCoverage(t *testing.T) {
 				r.ask(0, "n1", "read", "k", history.Ok)
 			}, says: "No operation ran while a kill"},
 		{name: "a fault of a moment counts from when it was asked for", want: Valid, files: logs,
-			promises: Promises{Faults: []string{"reset"}},
-			run: func(r *run) {
-				r.fault("reset", 1, "inject", "installed", true)
-				injected := r.h.Ops.At(r.h.Ops.Len() - 1)
-				r.h.Ops = history.List(slices.Collect(r.h.Ops.All())[:injected.Index]...)
-				r.wait(5).ask(0, "n1", "read", "k", history.Ok).wait(5)
-				r.add(injected)
-				r.fault("reset", 1, "heal", "healed", true).wait(5)
-			}},
+			promises: Promises{Faults: []string{"reset"}}, run: readWhileInjected("reset", 5, 0)},
 		{name: "so does one that takes long to inject", want: Valid, files: logs,
 			promises: Promises{Faults: []string{"rolling-restart"}},
-			run: func(r *run) {
-				r.fault("rolling-restart", 1, "inject", "installed", true)
-				injected := r.h.Ops.At(r.h.Ops.Len() - 1)
-				r.h.Ops = history.List(slices.Collect(r.h.Ops.All())[:injected.Index]...)
-				r.wait(5).ask(0, "n1", "read", "k", history.Ok).wait(9000)
-				r.add(injected)
-				r.wait(50).fault("rolling-restart", 1, "heal", "healed", true).wait(5)
-			}},
+			run:      readWhileInjected("rolling-restart", 9000, 50)},
 		{name: "no time for a fault", promises: Promises{Faults: []string{"kill", "pause"}}, run: good,
 			want: Unknown, says: "There was no time for a pause"},
 		{name: "no time for a fault of a group", files: logs, run: good, want: Valid,
