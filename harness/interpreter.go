@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/driver"
@@ -39,7 +40,8 @@ type interpreter struct {
 	busy         int   // how many workers have an operation
 	readers      readers
 	next         history.Process
-	ended        chan ended // has room for every worker
+	ended        chan ended
+	startWorker  func(i int) // nil until the workers run
 
 	served      served
 	calm        calm
@@ -83,7 +85,7 @@ type worker struct {
 	process history.Process
 	began   time.Duration // its latest operation
 	reads   bool          // it only reads
-	home    int           // index of its first node
+	seat    int           // its number among the workers of its kind, which share the nodes
 	at      int           // index of its current node
 	roams   bool
 }
@@ -102,29 +104,32 @@ func newInterpreter(
 		calm:        calm{limit: t.RecoverLimit * 5 / 4},
 	}
 	in.counts.Nodes = nodes
+	seats := map[bool]int{} // by whether they roam
 	for i := range all {
-		home := i % len(nodes)
-		in.workers = append(in.workers, &worker{
-			queue: make(chan history.Op, 1), process: history.Process(i), home: home, at: home,
-			roams: t.Roaming.roams(i, len(nodes)),
-		})
+		roams := t.Roaming.roams(i, len(nodes))
+		in.addWorker(&worker{seat: seats[roams], roams: roams})
+		seats[roams]++
 		if i < t.Concurrency {
 			in.free.add(i, false)
 		} else {
 			in.finalWorkers = append(in.finalWorkers, i)
 		}
 	}
-	if t.Readers.Rate > 0 {
-		in.readers = readers{Readers: t.Readers, final: t.Final}
-		for i := range nodes {
-			at := len(in.workers)
-			in.workers = append(in.workers, &worker{queue: make(chan history.Op, 1),
-				process: history.Process(at), reads: true, home: i, at: i})
-			in.readers.idle = append(in.readers.idle, at)
-		}
-	}
-	in.next = history.Process(len(in.workers))
+	in.readers = readers{Readers: t.Readers, final: t.Final}
+	in.addReaders()
 	return in
+}
+
+// addWorker gives w a process and a node, and returns its index.
+func (in *interpreter) addWorker(w *worker) int {
+	w.queue, w.process, w.at = make(chan history.Op, 1), in.next, w.seat%len(in.counts.Nodes)
+	in.next++
+	in.workers = append(in.workers, w)
+	i := len(in.workers) - 1
+	if in.startWorker != nil {
+		in.startWorker(i)
+	}
+	return i
 }
 
 // addFinalWorkers starts the workers that only work once all faults are healed.
@@ -138,22 +143,23 @@ func (in *interpreter) addFinalWorkers() {
 
 // start starts the workers. The function that it returns stops them; no operation may be pending.
 func (in *interpreter) start(ctx context.Context) (stop func()) {
-	joined := make(chan struct{}, len(in.workers))
-	for i, w := range in.workers {
-		go func() {
-			defer func() { joined <- struct{}{} }()
-			for op := range w.queue {
+	var running sync.WaitGroup
+	in.startWorker = func(i int) {
+		queue := in.workers[i].queue
+		running.Go(func() {
+			for op := range queue {
 				in.ended <- ended{i, in.clients.Do(ctx, op)}
 			}
-		}()
+		})
+	}
+	for i := range in.workers {
+		in.startWorker(i)
 	}
 	return func() {
 		for _, w := range in.workers {
 			close(w.queue)
 		}
-		for range in.workers {
-			<-joined
-		}
+		running.Wait()
 	}
 }
 
@@ -443,7 +449,8 @@ func (in *interpreter) recordFault(s faultResult) error {
 	return in.record(s.op)
 }
 
-// follow sends clients to the current members. Clients of a node that has left go to another one.
+// follow spreads the clients over the current members. Those that roam keep their node, unless it
+// has left.
 func (in *interpreter) follow(members []sut.NodeID) {
 	if len(members) == 0 {
 		return
@@ -459,10 +466,11 @@ func (in *interpreter) follow(members []sut.NodeID) {
 			return n.ID == before[w.at].ID
 		})
 		if at < 0 || !w.roams {
-			at = w.home % len(in.counts.Nodes)
+			at = w.seat % len(in.counts.Nodes)
 		}
 		w.at = at
 	}
+	in.addReaders()
 	in.onMembers(in.counts.Nodes)
 }
 

@@ -23,11 +23,19 @@ type Readers struct {
 type readers struct {
 	Readers
 	final       func() []history.Op
+	count       int
 	idle        []int // workers
 	next        time.Duration
 	ops         []history.Op
 	looked      time.Duration // when ops was last updated
 	lastWritten string        // the key of the latest successful write
+}
+
+// addReaders adds readers until each member has one.
+func (in *interpreter) addReaders() {
+	for r := &in.readers; r.Rate > 0 && r.count < len(in.counts.Nodes); r.count++ {
+		r.idle = append(r.idle, in.addWorker(&worker{seat: r.count, reads: true}))
+	}
 }
 
 // done takes note of a successful operation of another client.

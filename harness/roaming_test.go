@@ -1,6 +1,8 @@
 package harness
 
 import (
+	"context"
+	"slices"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/driver"
@@ -39,5 +41,42 @@ func TestRoamingClientsFollowTheLeaderAndPinnedOnesStay(t *testing.T) {
 		if w.at != c.want {
 			t.Errorf("%s: went to node %d, want %d", c.name, w.at, c.want)
 		}
+	}
+}
+
+// echoClients answers each operation with itself.
+type echoClients struct{ Clients }
+
+func (echoClients) Do(_ context.Context, op history.Op) driver.Done { return driver.Done{Op: op} }
+
+// A run waits until every member answers, which it can only if somebody asks.
+func TestANewMemberGetsAReaderAndClients(t *testing.T) {
+	nodes := []sut.Node{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}, {ID: "n4"}}
+	test := &Test{Concurrency: 12, Readers: Readers{Rate: 1}}
+	in := newInterpreter(test, nil, echoClients{}, nodes[:3], nil)
+	in.named = func(ids []sut.NodeID) []sut.Node { return nodes[:len(ids)] }
+	in.onMembers = func([]sut.Node) {}
+	defer in.start(t.Context())()
+	in.follow([]sut.NodeID{"n1", "n2", "n3", "n4"})
+
+	readers, pinned := make([]int, len(nodes)), make([]int, len(nodes))
+	processes := map[history.Process]bool{}
+	for i, w := range in.workers {
+		processes[w.process] = true
+		if w.reads {
+			readers[w.at]++
+		} else if !w.roams {
+			pinned[w.at]++
+		}
+		w.queue <- history.Op{}
+		if e := <-in.ended; e.worker != i {
+			t.Errorf("worker %d answered, want %d", e.worker, i)
+		}
+	}
+	if !slices.Equal(readers, []int{1, 1, 1, 1}) || !slices.Equal(pinned, []int{2, 2, 1, 1}) {
+		t.Errorf("the nodes have %v readers and %v other clients that stay", readers, pinned)
+	}
+	if len(processes) != len(in.workers) {
+		t.Errorf("%d workers share %d processes", len(in.workers), len(processes))
 	}
 }
