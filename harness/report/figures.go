@@ -180,6 +180,16 @@ type Fault struct {
 	Op int64 `json:"op"`
 }
 
+// overtime returns how long a run went on after its time limit because faults began only then.
+func overtime(h *history.History, faults []Fault, limit time.Duration) time.Duration {
+	began, ended := timeline.Phase(h, "work"), timeline.Phase(h, "heal")
+	late := func(f Fault) bool { return f.From-began > limit }
+	if limit == 0 || ended == history.Never || !slices.ContainsFunc(faults, late) {
+		return 0
+	}
+	return ended - began - limit
+}
+
 // FaultCount counts the outcomes of the faults with one name.
 type FaultCount struct {
 	Name          string `json:"fault"`

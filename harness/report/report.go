@@ -110,9 +110,10 @@ type Report struct {
 	// Moments are excerpts of the history around the first violations.
 	Moments []Moment `json:"moments,omitempty"`
 
-	nodes  []nodeLane
-	series series
-	logs   []nodeLog
+	nodes    []nodeLane
+	series   series
+	logs     []nodeLog
+	overtime time.Duration
 
 	pictures []picture
 }
@@ -143,6 +144,7 @@ func Build(in Input) *Report {
 	r.Run.Builds = withVersions(r.Run.Builds, h)
 	calls, _ := h.Calls() // none if the history is malformed; checkers say what is wrong
 	r.Faults = nonNil(faults(h))
+	r.overtime = overtime(h, r.Faults, r.Run.TimeLimit)
 	nodes := timeline.New(h)
 	r.Leaders = nodes.Reigns
 	r.nodes = nodeLanes(r, nodes)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"encoding/xml"
 	"flag"
+	"go/token"
 	"io"
 	"io/fs"
 	"os"
@@ -184,8 +185,7 @@ func TestJSONRoundTrip(t *testing.T) {
 	opts := cmp.Options{
 		cmp.FilterPath(func(p cmp.Path) bool {
 			f, ok := p.Last().(cmp.StructField)
-			return ok && (f.Name() == "series" || f.Name() == "logs" || f.Name() == "said" ||
-				f.Name() == "pictures" || f.Name() == "nodes" || f.Name() == "Plan")
+			return ok && (!token.IsExported(f.Name()) || f.Name() == "Plan")
 		}, cmp.Ignore()),
 	}
 	if d := cmp.Diff(&got, want, opts); d != "" {
@@ -435,4 +435,25 @@ func TestEveryFieldOfTheDocumentIsDocumented(t *testing.T) {
 		}
 	}
 	walk("", v)
+}
+
+func TestASummarySaysThatFaultsCameLate(t *testing.T) {
+	const line = "time      13 s more for late faults"
+	for from, want := range map[int]bool{31_000: false, 33_000: true} {
+		s := newSampler(t)
+		for phase, at := range map[string]int{"work": 2000, "heal": 45_500} {
+			s.ops = append(s.ops, history.Op{Process: history.Observer, Type: history.Info,
+				F: "phase", Value: raw(t, phase), Time: ms(at)})
+		}
+		s.fault(1, "kill", "leader", []string{"n1"}, from, 45_000)
+		r := report.Build(report.Input{History: s.done(true),
+			Run: report.Run{TimeLimit: 30 * time.Second}})
+		var b strings.Builder
+		if err := r.WriteText(&b, report.Options{Brief: true}); err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(b.String(), line) != want {
+			t.Errorf("a fault at %v: want %q to be there: %v\n%s", ms(from), line, want, &b)
+		}
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 )
@@ -33,6 +34,10 @@ func (t *text) summary(r *Report, opt Options) {
 	t.line("")
 	t.fact("promises", countPromises(r.Properties))
 	t.fact("faults", t.countFaults(r.Figures.Faults)+noTime(r))
+	if r.overtime >= time.Second {
+		t.fact("time", fmt.Sprintf("%d s more for late faults: the machine or the store was slow",
+			r.overtime/time.Second))
+	}
 	f := &r.Figures
 	t.fact("clients", fmt.Sprintf("%d %s, %.0f ok a second; p50 %s, p99 %s", f.Total.All(),
 		plural(f.Total.All(), "operation"), f.Rate, human(f.Total.P50), human(f.Total.P99)))
