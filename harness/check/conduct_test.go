@@ -9,6 +9,13 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
+// demoted is what n2 tells when it makes itself a learner, then the given events, and a write.
+func demoted(then ...string) []string {
+	return slices.Concat([]string{"append term 2 first 2 index 2 t 500",
+		"config term 2 index 2 detail n1+n3+(learning+n2) t 500"}, then,
+		[]string{"append term 2 first 3 index 3 t 510"})
+}
+
 // attentive is what three nodes tell that hear each other well: n1 is elected, answers a read of
 // its own and one of n3, and hands over to n2.
 func attentive() map[string][]string {
@@ -173,6 +180,11 @@ func TestTracesShowNodesThatDisturbEachOther(t *testing.T) {
 		{"writes during a transfer", "n1", "transfer term 1 peer n2 t 480",
 			[]string{"append term 1 first 2 index 2 t 481"}, "writes taken during a transfer",
 			"trace-leadership"},
+		{"writes after its removal began", "n2", "", demoted(), "", ""},
+		{"writes after its removal was committed", "n2", "", demoted(
+			"recv detail append_resp term 2 index 2 peer n1 t 502 mid a2",
+			"recv detail append_resp term 2 index 2 peer n3 t 502 mid a3", "commit term 2 index 2 t 503"),
+			"leads without a vote", "trace-leadership"},
 		{"a transfer that is never given up", "n2", "", slices.Concat(
 			[]string{"transfer term 2 peer n1 t 500"},
 			asks(1101, mostOverdue)), "transfer never given up", "trace-leadership"},

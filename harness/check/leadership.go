@@ -6,8 +6,8 @@ import (
 )
 
 // judgeLeadership: a leader steps down if no majority answers it (thesis, §6.2), and not otherwise,
-// until the others know of its removal (§4.2.2). During a transfer of leadership it accepts no
-// writes, and it gives up a transfer that takes too long (§3.10).
+// until the others know that it no longer votes (§4.2.2). From then on it accepts no writes, nor
+// during a transfer of leadership, and it gives up a transfer that takes too long (§3.10).
 func judgeLeadership(all *traceSet) (string, []Finding) {
 	var found findings
 	leaders := 0
@@ -91,14 +91,18 @@ func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
 			list(half), 2*patience, patience)
 		r.since = e.Time // report it once
 	case "append":
-		if r.heir == "" {
+		switch {
+		case r.heir != "":
+			found.add(n.node, "writes taken during a transfer", "Node %s accepted entries up to index %d "+
+				"while it was handing leadership to %s.", n.node, e.Index, r.heir)
+		case n.isOut() && n.now.index > 0:
+			found.add(n.node, "leads without a vote", "Node %s accepted entries up to index %d as leader "+
+				"of term %d, although it knew that the voters were %s.", n.node, e.Index, n.leads, &n.now)
+		default:
 			return false
 		}
-		found.add(n.node, "writes taken during a transfer", "Node %s accepted entries up to index %d "+
-			"while it was handing leadership to %s.", n.node, e.Index, r.heir)
 	case "become_follower":
-		removed := n.now.known && !n.now.votes(n.node) && n.committed >= n.now.index
-		if e.Term != n.leads || removed || !n.now.known || r.silent(n, e.Time-patience/2) != nil {
+		if e.Term != n.leads || n.isOut() || !n.now.known || r.silent(n, e.Time-patience/2) != nil {
 			return false
 		}
 		found.add(n.node, "working leader stepped down", "Node %s stopped leading in term %d although a "+

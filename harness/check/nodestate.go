@@ -37,6 +37,11 @@ func (n *nodeState) take(e *event) {
 	}
 }
 
+// isOut reports whether the node is no voter, and has committed the membership that says so.
+func (n *nodeState) isOut() bool {
+	return n.now.known && !n.now.votes(n.node) && n.committed >= n.now.index
+}
+
 // visitor receives an event of a node, with the node's state before and after it.
 type visitor func(before, now *nodeState, e *event)
 

@@ -31,8 +31,8 @@ var signs = []sign{
 	{"read without a majority", []string{"read without a majority", "read after its lease"}},
 	{"", []string{"request carried out twice",
 		"entry applied twice", "writes taken during a transfer", "transfer never given up",
-		"leads without a majority", "working leader stepped down", "order of another term obeyed",
-		"stood without asking", "vote against a leader that is heard",
+		"leads without a majority", "leads without a vote", "working leader stepped down",
+		"order of another term obeyed", "stood without asking", "vote against a leader that is heard",
 		"old leader not told", "equal election timeouts", "timeouts go by the wall clock"}},
 	// Logs or states differ.
 	{"", []string{"two leaders in a term", "term went back", "entry that no leader made",
