@@ -15,6 +15,8 @@ import (
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/pkg/stdcopy"
+
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 )
 
 // follower copies the output of a node's container to a log, across restarts, each line exactly
@@ -34,11 +36,9 @@ type follower struct {
 	cancel  context.CancelFunc
 	ended   sync.WaitGroup
 
-	log io.Writer // receives complete lines
-
-	mu     sync.Mutex // guards the fields below; several streams may be copied at once
-	copied [3]mark    // by stream
-	begun  [3][]byte  // an incomplete line, by stream
+	mu     sync.Mutex   // guards the fields below; several streams may be copied at once
+	copied [3]mark      // by stream
+	lines  [3]pod.Lines // by stream
 }
 
 // mark is the position of a line in a stream.
@@ -57,7 +57,10 @@ const resumeSlack = 2 * time.Second
 
 // newFollower returns a follower that copies the output of a container to log. It must be stopped.
 func newFollower(e *Engine, container string, log io.Writer) *follower {
-	f := &follower{engine: e, container: container, log: log, started: make(chan struct{}, 1)}
+	f := &follower{engine: e, container: container, started: make(chan struct{}, 1)}
+	for stream := range f.lines {
+		f.lines[stream].Log = log
+	}
 	f.ctx, f.cancel = context.WithCancel(context.Background())
 	f.ended.Go(f.run)
 	return f
@@ -166,32 +169,14 @@ func (f *follower) line(stream stdcopy.StdType, payload []byte, here *mark) erro
 		return nil
 	}
 	*done = *here
-	f.begun[stream] = append(f.begun[stream], text...)
-	if !bytes.HasSuffix(f.begun[stream], []byte("\n")) {
-		return nil // the engine splits lines of more than 16 KiB
-	}
-	return f.flush(stream)
+	return f.lines[stream].Add(text) // the engine splits lines of more than 16 KiB
 }
 
 // endLines writes incomplete lines after the process has ended.
 func (f *follower) endLines() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	var errs []error
-	for s, begun := range f.begun {
-		if len(begun) > 0 {
-			f.begun[s] = append(begun, '\n')
-			errs = append(errs, f.flush(stdcopy.StdType(s)))
-		}
-	}
-	return errors.Join(errs...)
-}
-
-// flush writes the buffered line of a stream. The caller holds mu.
-func (f *follower) flush(stream stdcopy.StdType) error {
-	_, err := f.log.Write(f.begun[stream])
-	f.begun[stream] = f.begun[stream][:0]
-	return err
+	return errors.Join(f.lines[stdcopy.Stdout].End(), f.lines[stdcopy.Stderr].End())
 }
 
 // maxFrame bounds a frame of the engine's stream, in bytes; lines are split into pieces of 16 KiB.

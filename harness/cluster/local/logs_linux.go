@@ -1,7 +1,6 @@
 package local
 
 import (
-	"bytes"
 	"errors"
 	"io"
 	"os"
@@ -14,17 +13,21 @@ import (
 
 // nodeLog copies the output of a node to its log, across restarts. Each process has its own pipes,
 // so that an incomplete line of a killed process is not joined with the first line of the next one.
-// Standard output and standard error have separate pipes, so that their lines do not mix.
+// Standard output and standard error have separate pipes, so that their lines do not mix. Errors of
+// the log are ignored: they must not block the node.
 type nodeLog struct {
 	log *pod.Log
 
-	mu    sync.Mutex // guards pipes, and is held from a read to the end of its write
-	pipes map[*os.File]bool
+	mu    sync.Mutex // guards the fields below, and is held from a read to the end of its write
+	pipes map[*os.File]*pod.Lines
+	buf   []byte
 
 	copying sync.WaitGroup
 }
 
-func newLog(log *pod.Log) *nodeLog { return &nodeLog{log: log, pipes: map[*os.File]bool{}} }
+func newLog(log *pod.Log) *nodeLog {
+	return &nodeLog{log: log, pipes: map[*os.File]*pod.Lines{}, buf: make([]byte, 64<<10)}
+}
 
 // pipe returns the write end of a new pipe for a process that is about to start. The caller must
 // close it.
@@ -34,79 +37,61 @@ func (l *nodeLog) pipe() (*os.File, error) {
 		return nil, err
 	}
 	l.mu.Lock()
-	l.pipes[r] = true
+	l.pipes[r] = &pod.Lines{Log: l.log}
 	l.mu.Unlock()
 	l.copying.Go(func() { l.copy(r) })
 	return w, nil
 }
 
-// copy copies complete lines until the pipe ends. It adds a newline to the last line if necessary.
+// copy copies lines until the pipe ends.
 func (l *nodeLog) copy(r *os.File) {
 	defer r.Close()
 	raw, err := r.SyscallConn()
-	if err != nil {
-		return
-	}
-	var rest []byte
-	buf := make([]byte, 64<<10)
 	for err == nil {
 		rerr := raw.Read(func(fd uintptr) bool {
 			l.mu.Lock()
 			defer l.mu.Unlock()
-			var n int
-			n, err = unix.Read(int(fd), buf)
-			switch {
-			case errors.Is(err, unix.EAGAIN):
-				err = nil
-				return false // wait until there is something
-			case errors.Is(err, unix.EINTR):
-				err = nil
-			case err == nil && n == 0:
-				err = io.EOF
-			case err == nil:
-				rest = l.write(append(rest, buf[:n]...))
-			}
-			return true
+			_, err = l.read(fd, l.pipes[r])
+			return !errors.Is(err, unix.EAGAIN) // or else wait until there is something
 		})
 		err = errors.Join(err, rerr)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(rest) > 0 {
-		l.write(append(rest, '\n'))
-	}
+	_ = l.pipes[r].End()
 	delete(l.pipes, r)
 }
 
-// write writes the complete lines of data, and returns the rest. The caller holds mu.
-func (l *nodeLog) write(data []byte) []byte {
-	end := bytes.LastIndexByte(data, '\n') + 1
-	if end > 0 {
-		// An error of the log must not block the node.
-		_, _ = l.log.Write(data[:end])
+// read reads from a pipe once, without waiting. The caller holds mu.
+func (l *nodeLog) read(fd uintptr, lines *pod.Lines) (int, error) {
+	n, err := unix.Read(int(fd), l.buf)
+	switch {
+	case errors.Is(err, unix.EINTR):
+		return 0, nil
+	case err != nil:
+		return 0, err
+	case n == 0:
+		return 0, io.EOF
 	}
-	return bytes.Clone(data[end:])
+	_ = lines.Add(l.buf[:n])
+	return n, nil
 }
 
-// drain waits until everything that the node has written so far is in the file.
+// drain copies the lines that the node has written so far, but not what it writes meanwhile.
 func (l *nodeLog) drain() {
-	for {
-		l.mu.Lock()
-		waits := false
-		for r := range l.pipes {
-			raw, err := r.SyscallConn()
-			if err != nil {
-				continue // it is closed
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for r, lines := range l.pipes {
+		raw, err := r.SyscallConn()
+		if err != nil {
+			continue
+		}
+		_ = raw.Control(func(fd uintptr) {
+			left, err := unix.IoctlGetInt(int(fd), unix.TIOCINQ)
+			for n := 0; err == nil && left > 0; left -= n {
+				n, err = l.read(fd, lines)
 			}
-			_ = raw.Control(func(fd uintptr) {
-				n, err := unix.IoctlGetInt(int(fd), unix.TIOCINQ)
-				waits = waits || err == nil && n > 0
-			})
-		}
-		l.mu.Unlock()
-		if !waits {
-			return
-		}
+		})
 	}
 }
 
