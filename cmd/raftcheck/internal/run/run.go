@@ -197,8 +197,8 @@ func (r *running) begin(h history.Header, nodes []sut.Node) (_ harness.Recorder,
 	}
 	r.say("working for %v; first operation %v after the command",
 		r.Config.TimeLimit, time.Since(r.began).Round(time.Millisecond))
-	r.watched = watch(filteredRecorder{r.recorder, r.secrets}, r.Workload.Model(), r.Watch.Anomaly)
-	return r.watched, nil
+	r.watched = watch(r.recorder, r.Workload.Model(), r.Watch.Anomaly)
+	return r.secrets.recorder(r.watched), nil
 }
 
 // judge judges the history and writes the reports. failed is the error of the run itself, or nil.
@@ -264,6 +264,6 @@ func holdsText(dir string) bool {
 
 func (r *running) say(format string, args ...any) {
 	if r.Watch.Say != nil {
-		r.Watch.Say(r.secrets.Replace(fmt.Sprintf(format, args...)))
+		r.Watch.Say(r.secrets.text(fmt.Sprintf(format, args...)))
 	}
 }

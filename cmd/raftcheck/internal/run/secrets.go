@@ -1,12 +1,17 @@
 package run
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/base64"
-	"encoding/json"
+	"fmt"
 	"io"
-	"net/url"
 	"regexp"
+	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf16"
+	"unicode/utf8"
 
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -14,51 +19,88 @@ import (
 )
 
 // filter takes the values of secret options out of text: what nodes write, what is logged, and the
-// errors in a history. All that raftcheck keeps or prints of a run is made of these and of the
-// settings, which do not hold secrets.
-type filter struct{ *strings.Replacer }
+// history. All that raftcheck keeps or prints of a run is made of these and of the settings, which
+// do not hold secrets.
+type filter []*regexp.Regexp
 
 // shortestSecret is the length of the shortest value that is looked for. A shorter one would be
 // found in words and numbers that have nothing to do with it.
 const shortestSecret = 4
 
-func newFilter(secrets map[string]config.Secret) filter {
-	var pairs []string
+func newFilter(secrets map[string]config.Secret) (f filter) {
+	var forms []string
 	for _, secret := range secrets {
-		if len(secret) < shortestSecret {
-			continue
-		}
-		for _, form := range formsOf(string(secret)) {
-			pairs = append(pairs, form, config.Hidden)
+		if len(secret) >= shortestSecret {
+			forms = append(forms, formsOf(string(secret))...)
 		}
 	}
-	return filter{strings.NewReplacer(pairs...)}
+	// The longest comes first, since one secret may be a part of another.
+	slices.SortFunc(forms, func(a, b string) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) })
+	for _, form := range slices.Compact(forms) {
+		var pattern strings.Builder
+		for _, r := range form {
+			pattern.WriteString(spellings(r))
+		}
+		f = append(f, regexp.MustCompile(pattern.String()))
+	}
+	return f
 }
 
-// formsOf lists how a text may be written: as it is, in JSON, in an address, and in Base64, where
-// it looks different at each of three offsets.
+// formsOf returns a text as it is and in Base64, where it looks different at each of three offsets.
 func formsOf(text string) []string {
-	quoted, _ := json.Marshal(text) // a string never fails
-	forms := []string{text, string(quoted[1 : len(quoted)-1]), url.QueryEscape(text),
-		url.PathEscape(text)}
+	forms := []string{text}
 	for offset := range 3 {
 		padded := append(make([]byte, offset), text...)
-		whole := base64.StdEncoding.EncodeToString(padded)
 		from, to := (offset*8+5)/6, len(padded)*8/6 // the digits that depend on the text alone
-		forms = append(forms, whole[from:to])
+		forms = append(forms, base64.StdEncoding.EncodeToString(padded)[from:to],
+			base64.URLEncoding.EncodeToString(padded)[from:to])
 	}
 	return forms
 }
 
+// spellings returns a pattern for a character, as it is or escaped for a string literal, a URL or
+// HTML. Programs differ in which characters they escape, except for ASCII letters and digits.
+func spellings(r rune) string {
+	if r < utf8.RuneSelf && (unicode.IsLetter(r) || unicode.IsDigit(r)) {
+		return string(r)
+	}
+	var units, octets string
+	for _, u := range utf16.Encode([]rune{r}) {
+		units += fmt.Sprintf(`\\+u%04x`, u)
+	}
+	for _, b := range []byte(string(r)) {
+		octets += fmt.Sprintf(`(?:%%|\\+x)%02x`, b)
+	}
+	escapes := []string{units, octets, fmt.Sprintf(`&#0*%d;|&#x0*%[1]x;`, r)}
+	if name, ok := escapeNames[r]; ok {
+		escapes = append(escapes, name)
+	}
+	return `(?:(?i:` + strings.Join(escapes, "|") + `)|\\*` + regexp.QuoteMeta(string(r)) + `)`
+}
+
+// escapeNames has patterns for the escapes that are not made of a character's code.
+var escapeNames = map[rune]string{' ': `\+`, '\n': `\\+n`, '\r': `\\+r`, '\t': `\\+t`,
+	'&': "&amp;", '<': "&lt;", '>': "&gt;", '"': "&quot;", '\'': "&apos;"}
+
 // bytes is b without secrets.
-func (f filter) bytes(b []byte) []byte { return []byte(f.Replace(string(b))) }
+func (f filter) bytes(b []byte) []byte {
+	for _, secret := range f {
+		if secret.Match(b) {
+			b = secret.ReplaceAllLiteral(b, []byte(config.Hidden))
+		}
+	}
+	return b
+}
+
+// text is s without secrets.
+func (f filter) text(s string) string { return string(f.bytes([]byte(s))) }
 
 // error is err without secrets in its text.
 func (f filter) error(err error) error {
-	if err == nil || f.Replace(err.Error()) == err.Error() {
+	if err == nil || f.text(err.Error()) == err.Error() {
 		return err
 	}
-	return &filteredError{err, f.Replace(err.Error())}
+	return &filteredError{err, f.text(err.Error())}
 }
 
 type filteredError struct {
@@ -84,25 +126,39 @@ func (w filteredWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// filteredRecorder records without secrets. What clients wrote and read stays as it is.
+// filteredRecorder records without secrets. A secret that clients send themselves, such as 1234, is
+// a value of the workload by chance: it stays in their values, which checkers compare.
 type filteredRecorder struct {
 	harness.Recorder
-	filter
+	all, unsent filter
 }
 
-// jsonText finds the strings in JSON that are no keys.
+// recorder records to rec without secrets.
+func (f filter) recorder(rec harness.Recorder) harness.Recorder {
+	return &filteredRecorder{rec, f, slices.Clone(f)}
+}
+
+// jsonText finds the strings in JSON, and the colon after those that are keys.
 var jsonText = regexp.MustCompile(`"(?:[^"\\]|\\.)*"\s*:?`)
 
 // Append implements the harness's Recorder.
-func (r filteredRecorder) Append(op history.Op) error {
-	op.Error = r.Replace(op.Error)
-	if !op.Process.IsClient() {
+func (r *filteredRecorder) Append(op history.Op) error {
+	f := r.all
+	if op.Process.IsClient() {
+		r.unsent = slices.DeleteFunc(r.unsent, func(secret *regexp.Regexp) bool {
+			return op.Type == history.Invoke && (secret.Match(op.Value) || secret.MatchString(op.Key))
+		})
+		f = r.unsent
+	}
+	if slices.ContainsFunc(f, func(secret *regexp.Regexp) bool { return secret.Match(op.Value) }) {
 		op.Value = jsonText.ReplaceAllFunc(op.Value, func(text []byte) []byte {
 			if text[len(text)-1] == ':' {
 				return text
 			}
-			return r.bytes(text)
+			end := bytes.LastIndexByte(text, '"')
+			return slices.Concat(text[:1], f.bytes(text[1:end]), text[end:])
 		})
 	}
+	op.Error = r.all.text(op.Error)
 	return r.Recorder.Append(op)
 }

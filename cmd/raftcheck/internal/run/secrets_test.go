@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"html"
 	"io"
 	"net/url"
 	"strings"
@@ -22,12 +23,14 @@ func TestSecretsAreFoundHoweverTheyAreWritten(t *testing.T) {
 	quoted, _ := json.Marshal(secret)
 	for _, text := range []string{
 		secret, string(quoted), url.QueryEscape(secret), url.PathEscape(secret),
+		`p4ss\"w\u00F6rd&\/+`, `p4ss\\\"wörd\\u0026/+`, `p4ss"w\xc3\xb6rd&/+`, "p4ss%22w%c3%b6rd%26/+",
+		html.EscapeString(secret), base64.RawURLEncoding.EncodeToString([]byte("a:" + secret)),
 		base64.StdEncoding.EncodeToString([]byte(secret)),
 		base64.StdEncoding.EncodeToString([]byte("a:" + secret)),
 		base64.StdEncoding.EncodeToString([]byte("bob:" + secret + "!")),
 		base64.StdEncoding.EncodeToString([]byte("user:" + secret)),
 	} {
-		if got := f.Replace("before " + text + " after"); !strings.Contains(got, config.Hidden) ||
+		if got := f.text("before " + text + " after"); !strings.Contains(got, config.Hidden) ||
 			!strings.HasPrefix(got, "before ") || !strings.HasSuffix(got, " after") {
 			t.Errorf("%s became %s", text, got)
 		}
@@ -45,8 +48,10 @@ func (*kept) Flush() error                 { return nil }
 
 func TestAHistoryKeepsItsValuesAndLosesSecrets(t *testing.T) {
 	var got kept
-	rec := filteredRecorder{&got, newFilter(map[string]config.Secret{"env:A": "1234"})}
+	rec := newFilter(map[string]config.Secret{"env:A": "1234", "env:B": `s3cr\`}).recorder(&got)
 	for _, op := range []history.Op{
+		{Process: 1, Type: history.Invoke, Value: json.RawMessage(`"1234"`)},
+		{Process: 2, Type: history.Ok, Value: json.RawMessage(`["is s3cr\\" ,"1234"]`)},
 		{Process: 1, Value: json.RawMessage(`"1234"`), Error: "refused 1234"},
 		{Process: history.Observer, Value: json.RawMessage(`{"lines":["is 1234"],"1234":51234}`)},
 	} {
@@ -55,6 +60,8 @@ func TestAHistoryKeepsItsValuesAndLosesSecrets(t *testing.T) {
 		}
 	}
 	want := []history.Op{
+		{Process: 1, Type: history.Invoke, Value: json.RawMessage(`"1234"`)},
+		{Process: 2, Type: history.Ok, Value: json.RawMessage(`["is [secret]" ,"1234"]`)},
 		{Process: 1, Value: json.RawMessage(`"1234"`), Error: "refused [secret]"},
 		{Process: history.Observer, Value: json.RawMessage(`{"lines":["is [secret]"],"1234":51234}`)},
 	}
