@@ -18,8 +18,8 @@ func (e *OwnError) Error() string { return e.Text }
 
 // Hint says what to do about it.
 func (e *OwnError) Hint() string {
-	return "check that raftcheck may open enough files (ulimit -n) and has enough memory, and that " +
-		"the client program of the system works when it is run by hand"
+	return "run the system's client program by hand, if it has one; and check that raftcheck may " +
+		"open enough files (ulimit -n) and has enough memory"
 }
 
 // ownTroubles finds nodes that do not answer during boot because of an error of our own.

@@ -21,6 +21,8 @@ type Figures struct {
 	// Total counts all client operations, Functions those of each function, sorted by name.
 	Total     Count   `json:"total"`
 	Functions []Count `json:"functions"`
+	// Errors counts the most frequent errors of client operations.
+	Errors []ErrorCount `json:"errors,omitempty"`
 	// Rate is the number of operations a second that ended in ok, from the first invocation to the
 	// last completion.
 	Rate float64 `json:"ok_per_s"`

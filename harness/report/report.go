@@ -114,6 +114,7 @@ type Report struct {
 	series   series
 	logs     []nodeLog
 	overtime time.Duration
+	crashes  ErrorCount // of client programs
 
 	pictures []picture
 }
@@ -149,6 +150,7 @@ func Build(in Input) *Report {
 	r.Leaders = nodes.Reigns
 	r.nodes = nodeLanes(r, nodes)
 	r.Figures = figures(h, calls, r.Faults)
+	r.Figures.Errors, r.crashes = countErrors(h, calls)
 	terms := map[uint64]bool{}
 	for _, l := range r.Leaders {
 		terms[l.Term] = true

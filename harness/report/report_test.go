@@ -457,3 +457,24 @@ func TestASummarySaysThatFaultsCameLate(t *testing.T) {
 		}
 	}
 }
+
+func TestAReportCountsTheErrorsOfClients(t *testing.T) {
+	const crash = "the client program: it ended with exit code 1; it said:\n  Traceback\n  KeyError"
+	s := newSampler(t)
+	for i, text := range []string{crash, "dial 10.0.0.2: refused", "dial 10.0.0.13: refused", ""} {
+		begin, end := op(history.Process(i), history.Invoke, i), op(history.Process(i), history.Fail, 9)
+		end.Error = text
+		s.ops = append(s.ops, begin, end)
+	}
+	r := report.Build(report.Input{History: s.done(true)})
+	want := []report.ErrorCount{{Example: "dial 10.0.0.2: refused", Count: 2},
+		{Example: "the client program: it ended with exit code 1; it said: KeyError", Count: 1}}
+	if d := cmp.Diff(want, r.Figures.Errors); d != "" {
+		t.Errorf("(-want +got)\n%s", d)
+	}
+	var b strings.Builder
+	err := r.WriteText(&b, report.Options{Brief: true})
+	if line := "the client program ended 1 time: KeyError"; !strings.Contains(b.String(), line) {
+		t.Errorf("the summary lacks %q (%v):\n%s", line, err, &b)
+	}
+}

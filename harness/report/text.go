@@ -189,6 +189,7 @@ func (t *text) figures(f *Figures) {
 	if u := f.Unavailable; u.Length() > 0 {
 		t.linef("  longest time without a success: %s, from %s s", human(u.Length()), clock(u.From))
 	}
+	t.section(errorTable(f))
 	if len(f.Faults) == 0 {
 		t.line("  no faults were injected")
 		return

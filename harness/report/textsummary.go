@@ -41,6 +41,10 @@ func (t *text) summary(r *Report, opt Options) {
 	f := &r.Figures
 	t.fact("clients", fmt.Sprintf("%d %s, %.0f ok a second; p50 %s, p99 %s", f.Total.All(),
 		plural(f.Total.All(), "operation"), f.Rate, human(f.Total.P50), human(f.Total.P99)))
+	if c := r.crashes; c.Count > 0 {
+		t.fact("crashes", fmt.Sprintf("the client program ended %d %s: %s", c.Count,
+			plural(c.Count, "time"), plain(c.Example)))
+	}
 	if u := f.Unavailable; u.Length() > 0 {
 		t.fact("outage", fmt.Sprintf("%s without a success at the longest, from %s s", human(u.Length()),
 			clock(u.From)))

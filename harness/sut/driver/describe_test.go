@@ -157,7 +157,7 @@ func TestAProgramThatDoesNotWorkSaysItselfWhy(t *testing.T) {
 		says         []string
 	}{
 		{"it fails at its start", "echo no module named redis >&2; exit 3", false,
-			[]string{"ended with exit code 3", "no module named redis"}},
+			[]string{"the client program: it ended with exit code 3", "no module named redis"}},
 		{"it prints other things", "echo Connected; cat", true,
 			[]string{`wrote "Connected"`, "standard error"}},
 		{"it ends as if all were well", "true", false, []string{"exit code 0"}},
