@@ -2,6 +2,7 @@ package workloads
 
 import (
 	"encoding/json"
+	"fmt"
 	"math/rand/v2"
 	"strconv"
 	"strings"
@@ -147,4 +148,14 @@ func padded(text string) string {
 	}
 	size := 1 << (n % sizedSpan)
 	return text + strings.Repeat(" ", max(0, size-len(text)))
+}
+
+// altered describes a stored text that no client wrote. If only its blanks are wrong it says so,
+// since they are not visible.
+func altered(data string) string {
+	text := strings.TrimRight(data, " ")
+	if want := len(padded(text)) - len(text); want > 0 {
+		return fmt.Sprintf("%s with %d blanks at its end instead of %d", text, len(data)-len(text), want)
+	}
+	return data
 }

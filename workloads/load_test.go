@@ -2,6 +2,7 @@ package workloads
 
 import (
 	"math/rand/v2"
+	"strconv"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -84,5 +85,13 @@ func TestValuesArePaddedAndReadBackAsTheyWere(t *testing.T) {
 	}
 	if raw := registerValue(sut.Value{Data: "17 ", Present: true}); string(raw) != `"17 "` {
 		t.Errorf("a value with a blank that nobody wrote: %s", raw)
+	}
+}
+
+func TestAValueThatLostItsBlanksSaysSo(t *testing.T) {
+	value := strconv.FormatInt(sized(1, 5), 10)
+	got := registerValue(sut.Value{Data: value, Present: true})
+	if want := `"` + value + ` with 0 blanks at its end instead of 16"`; string(got) != want {
+		t.Errorf("read %s, want %s", got, want)
 	}
 }

@@ -228,5 +228,5 @@ func registerValue(v sut.Value) json.RawMessage {
 			return json.RawMessage(text)
 		}
 	}
-	return toJSON(v.Data)
+	return toJSON(altered(v.Data))
 }

@@ -152,7 +152,7 @@ func setElements(prefix string, items []sut.Item) []json.RawMessage {
 	for _, it := range items {
 		name := strings.TrimPrefix(it.Key, prefix)
 		if _, err := strconv.ParseInt(name, 10, 64); err != nil || it.Data != padded(name) {
-			name = jsonText(fmt.Sprintf("%.40s=%.40s", name, it.Data))
+			name = jsonText(fmt.Sprintf("%.40s=%.60s", name, altered(it.Data)))
 		}
 		all = append(all, json.RawMessage(name))
 	}
