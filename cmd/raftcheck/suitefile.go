@@ -218,7 +218,8 @@ func (s *suiteFile) assemble(pick [3]int, seed uint64, over *pflag.FlagSet) (*su
 		}
 	})
 	cfg.Seed, cfg.SeedDrawn = seed, !slices.Contains(s.seeds, seed)
-	cfg.Paced, cfg.Fake = settings.ArePaced(flags), s.fake
+	cfg.Fake = s.fake
+	settings.Derive(&cfg, flags)
 	r.TimeLimit = cfg.TimeLimit
 	err := cfg.Validate()
 	if err == nil {

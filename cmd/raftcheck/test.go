@@ -47,7 +47,7 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 	if err != nil {
 		return q, err
 	}
-	o.cfg.Paced = settings.ArePaced(flags)
+	settings.Derive(&o.cfg, flags)
 	if o.cfg.Plan != "" && flags.Changed("faults") {
 		return q, usage("leave one of them out", "--plan and --faults contradict each other")
 	}

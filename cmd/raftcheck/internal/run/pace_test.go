@@ -86,9 +86,32 @@ func TestTimesThatAFlagSetsAreExact(t *testing.T) {
 		{nil, true}, {[]string{"--rate", "10"}, true}, {[]string{"--time-limit", "30s"}, false},
 		{[]string{"--fault-duration", "1s"}, false}, {[]string{"--plan", "plan.yaml"}, false},
 	} {
-		f := settings.Flags(new(config.Default()))
-		if err := f.Parse(c.args); err != nil || settings.ArePaced(f) != c.paced {
-			t.Errorf("%v: paced %v, want %v (%v)", c.args, settings.ArePaced(f), c.paced, err)
+		if got := derived(t, c.args...).Paced; got != c.paced {
+			t.Errorf("%v: paced %v, want %v", c.args, got, c.paced)
 		}
 	}
+}
+
+func TestTheDefaultDurationFitsTheInterval(t *testing.T) {
+	for args, want := range map[string]time.Duration{
+		"--fault-interval 4s":                     3 * time.Second,
+		"--fault-interval 2s":                     1200 * time.Millisecond,
+		"--fault-interval 2s --fault-duration 3s": 3 * time.Second, // which is refused
+	} {
+		if got := derived(t, strings.Fields(args)...).FaultDuration; got != want {
+			t.Errorf("%s: faults last %v, want %v", args, got, want)
+		}
+	}
+}
+
+// derived returns the settings that follow from flags.
+func derived(t *testing.T, args ...string) config.Config {
+	t.Helper()
+	cfg := config.Default()
+	f := settings.Flags(&cfg)
+	if err := f.Parse(args); err != nil {
+		t.Fatal(err)
+	}
+	settings.Derive(&cfg, f)
+	return cfg
 }

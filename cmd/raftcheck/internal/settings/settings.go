@@ -86,19 +86,22 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 	f.DurationVar(&cfg.CheckLimit, "check-limit", cfg.CheckLimit, "how long checking the history "+
 		"may take")
 	f.IntVar(&cfg.NodeLogLimit, "node-log-limit", cfg.NodeLogLimit,
-		"size of the beginning and end of each node's log to keep, in MiB; 0 keeps everything")
-	for _, name := range []string{"node-log-limit", "quiet-time", "recovery-limit",
-		"availability-limit"} {
+		"MiB of each node's log to keep, from its beginning and its end; 0 keeps all")
+	for _, name := range []string{"quiet-time", "recovery-limit", "availability-limit"} {
 		_ = f.MarkHidden(name) // it exists
 	}
 	return f
 }
 
-// ArePaced reports whether a slow cluster may get more time than the settings say. It may not if
-// one of the times was set.
-func ArePaced(flags *pflag.FlagSet) bool {
-	return !slices.ContainsFunc([]string{"time-limit", "fault-interval", "fault-duration",
+// Derive sets what follows from the times that were set and those that were not. A slow cluster may
+// get more time if none was set, and the default duration of a fault shrinks to fit the interval.
+func Derive(cfg *config.Config, flags *pflag.FlagSet) {
+	cfg.Paced = !slices.ContainsFunc([]string{"time-limit", "fault-interval", "fault-duration",
 		"long-fault", "quiet-time", "plan"}, flags.Changed)
+	if !flags.Changed("fault-duration") && cfg.FaultDuration >= cfg.FaultInterval &&
+		cfg.FaultInterval > 0 {
+		cfg.FaultDuration = cfg.FaultInterval * 3 / 5
+	}
 }
 
 // Renamed returns the current name of a flag or setting. Former names still work, but are not
