@@ -256,7 +256,7 @@ func (x *explorer) finish(interrupted bool) error {
 	if quiet > 0 {
 		x.sum.Runs = append(x.sum.Runs, report.SuiteRun{Outcome: report.RunValid,
 			Name: fmt.Sprintf("%d runs that broke no promise", quiet), Group: "runs that broke no promise",
-			Number: 1})
+			Number: 1, Ops: x.search.Ops, Faults: x.search.Faults})
 	}
 	x.printUndecided()
 	if len(x.sum.Runs) == 0 {

@@ -49,6 +49,8 @@ type Search struct {
 	// Outcomes counts the drawn runs by outcome, and Unsure those without a verdict by the reason.
 	Outcomes map[report.Outcome]int
 	Unsure   map[string]int
+	// Ops and Faults count the operations and the installed faults of the valid runs.
+	Ops, Faults int
 	// Situations counts what the runs went through: a fault on a role while others were in force.
 	Situations map[string]int
 	// Aims counts the faults that began at an event.
@@ -175,6 +177,11 @@ func (s *Search) ended(f Find, res run.Result) {
 		return
 	}
 	s.Outcomes[res.Outcome()]++
+	if res.Report != nil && res.Outcome() == report.RunValid {
+		var row report.SuiteRun
+		row.Tell(res.Report)
+		s.Ops, s.Faults = s.Ops+row.Ops, s.Faults+row.Faults
+	}
 	s.situations(res.Report)
 	switch p := s.problemOf(res); {
 	case p == nil || s.Fails != nil && !s.Fails(res):
