@@ -88,8 +88,10 @@ func (l *nodeLog) drain() {
 		}
 		_ = raw.Control(func(fd uintptr) {
 			left, err := unix.IoctlGetInt(int(fd), unix.TIOCINQ)
-			for n := 0; err == nil && left > 0; left -= n {
+			for err == nil && left > 0 {
+				var n int
 				n, err = l.read(fd, lines)
+				left -= n
 			}
 		})
 	}
