@@ -60,6 +60,7 @@ func compareCmd() *cobra.Command {
 			if _, err := readSettings(&cfg, flags.configFile, cmd.Flags()); err != nil {
 				return err
 			}
+			cfg.Paced = false // both builds get the same times
 			flags.all = cmd.Flags().Changed("pairs")
 			return runCompare(cmd, args, cfg, flags)
 		},

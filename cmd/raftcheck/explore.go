@@ -85,7 +85,6 @@ func runExplore(cmd *cobra.Command, flags exploreFlags) error {
 	if err != nil {
 		return err
 	}
-	settings.Derive(&flags.cfg, cmd.Flags())
 	if flags.cfg.Plan != "" {
 		return usage("raftcheck replay runs one plan many times", "--plan: explore draws its plans")
 	}

@@ -47,7 +47,6 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 	if err != nil {
 		return q, err
 	}
-	settings.Derive(&o.cfg, flags)
 	if o.cfg.Plan != "" && flags.Changed("faults") {
 		return q, usage("leave one of them out", "--plan and --faults contradict each other")
 	}
@@ -75,6 +74,7 @@ func readSettings(
 ) (from settings.Places, err error) {
 	from, err = settings.Read(file, flags)
 	if err == nil {
+		settings.Derive(cfg, flags)
 		err = from.Locate(cfg.Validate())
 	}
 	if err != nil {
