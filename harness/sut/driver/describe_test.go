@@ -160,6 +160,7 @@ func TestAProgramThatDoesNotWorkSaysItselfWhy(t *testing.T) {
 			[]string{"the client program: it ended with exit code 3", "no module named redis"}},
 		{"it prints other things", "echo Connected; cat", true,
 			[]string{`wrote "Connected"`, "standard error"}},
+		{"it never ends its line", `tr "\0" x </dev/zero`, true, []string{`wrote "xxx`}},
 		{"it ends as if all were well", "true", false, []string{"exit code 0"}},
 		{"it colours what it says", `printf '\033[31mred\n' >&2; exit 1`, false, []string{`\x1b[31mred`}},
 	} {

@@ -68,7 +68,7 @@ func startProcess(argv []string) (*process, error) {
 func (p *process) listen(out *bufio.Reader) {
 	defer close(p.results)
 	for {
-		line, err := out.ReadBytes('\n')
+		line, err := readLine(out)
 		if err != nil {
 			p.results <- result{err: p.ended(line)}
 			return
@@ -84,6 +84,20 @@ func (p *process) listen(out *bufio.Reader) {
 		}
 		p.results <- t
 	}
+}
+
+// longestAnswer bounds the memory for a program that writes without line feeds.
+const longestAnswer = 64 << 20
+
+// readLine reads a line, or its beginning if it is longer than any answer.
+func readLine(out *bufio.Reader) (line []byte, _ error) {
+	for len(line) < longestAnswer {
+		piece, err := out.ReadSlice('\n')
+		if line = append(line, piece...); !errors.Is(err, bufio.ErrBufferFull) {
+			return line, err
+		}
+	}
+	return line, nil
 }
 
 // notAnswer is the error of a program that violates the protocol.
