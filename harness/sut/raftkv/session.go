@@ -15,11 +15,7 @@ const sessionRequests = 20
 // Once implements [sut.Retrier] with a session, which it opens when needed.
 func (c *Conn) Once(ctx context.Context) (sut.Conn, error) {
 	if c.session != 0 && c.seq == sessionRequests {
-		// Close it twice, like a client that got no answer to the first request. The answers do not
-		// matter.
-		for range 2 {
-			_ = c.post(ctx, "session/close", map[string]uint64{"session": c.session}, &struct{}{})
-		}
+		c.closeSession(ctx, c.session)
 		c.session = 0
 	}
 	if c.session == 0 {
@@ -52,12 +48,26 @@ func (c *Conn) openSession(ctx context.Context) (uint64, error) {
 	return a.Session, nil
 }
 
-// keptAnswers is the number of answers that a node keeps for a session.
-const keptAnswers = 64
+// closeSession closes a session twice, like a client that got no answer to the first request. The
+// answers do not matter.
+func (c *Conn) closeSession(ctx context.Context, session uint64) {
+	for range 2 {
+		_ = c.post(ctx, "session/close", map[string]uint64{"session": session}, &struct{}{})
+	}
+}
+
+// keptAnswers is the number of answers that a node keeps for a session, and fewRequests the number
+// of requests in a short one.
+const keptAnswers, fewRequests = 64, 2
 
 // Lasting implements [sut.Repeater]. Such requests have sessions of their own, in which no request
-// is acknowledged, so that the node keeps all answers.
+// is acknowledged, so that the node keeps all answers. Half of the sessions are short, so that
+// some requests come again when theirs is closed.
 func (c *Conn) Lasting(ctx context.Context) (sut.Conn, string, error) {
+	if c.lasting.Session%2 == 1 && c.lasting.Seq == fewRequests {
+		c.closeSession(ctx, c.lasting.Session)
+		c.lasting.Session = 0
+	}
 	if c.lasting.Session == 0 || c.lasting.Seq == keptAnswers {
 		session, err := c.openSession(ctx)
 		if err != nil {

@@ -51,7 +51,7 @@ func TestAViewSendsTheSameIdentityAgainAndTheNextAnother(t *testing.T) {
 }
 
 func TestALastingRequestIsSentAgainByAnotherConnection(t *testing.T) {
-	answers := map[string]string{"/v1/session/open": `{"session":7}`, "/v1/increment": `{"value":"1"}`}
+	answers := map[string]string{"/v1/session/open": `{"session":8}`, "/v1/increment": `{"value":"1"}`}
 	conn, asked := script(t, answers)
 	other, askedOther := script(t, answers)
 	var request string
@@ -77,7 +77,7 @@ func TestALastingRequestIsSentAgainByAnotherConnection(t *testing.T) {
 	if _, err := view.(sut.Incrementer).Increment(t.Context(), "c", 1); err != nil {
 		t.Fatal(err)
 	}
-	want := []string{`/v1/increment {"ack":0,"delta":1,"key":"c","seq":1,"session":7}`}
+	want := []string{`/v1/increment {"ack":0,"delta":1,"key":"c","seq":1,"session":8}`}
 	if diff := cmp.Diff(want, *askedOther); diff != "" || (*asked)[1] != want[0] {
 		t.Errorf("got %s first, and then %s", (*asked)[1], diff)
 	}
@@ -117,5 +117,21 @@ func TestSomeRequestsOfASessionAreUnderWayTogether(t *testing.T) {
 		}
 	case <-time.After(10 * time.Second):
 		t.Error("no request went along")
+	}
+}
+
+func TestHalfOfTheLastingSessionsAreClosedSoon(t *testing.T) {
+	for session, want := range map[string]int{"7": 4, "8": 1} { // open, close twice, open
+		conn, asked := script(t, map[string]string{
+			"/v1/session/open": `{"session":` + session + `}`, "/v1/session/close": `{"ok":true}`,
+		})
+		for range fewRequests + 1 {
+			if _, _, err := conn.Lasting(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if len(*asked) != want {
+			t.Errorf("session %s: sent %q, want %d requests", session, *asked, want)
+		}
 	}
 }
