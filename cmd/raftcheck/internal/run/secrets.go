@@ -126,31 +126,41 @@ func (w filteredWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// filteredRecorder records without secrets. A secret that clients send themselves, such as 1234, is
-// a value of the workload by chance: it stays in their values, which checkers compare.
+// filteredRecorder records without secrets. A secret that a client sends before any answer has it,
+// such as 1234, is a value of the workload by chance: it stays in values, which checkers compare.
 type filteredRecorder struct {
 	harness.Recorder
-	all, unsent filter
+	secrets  filter
+	byChance map[*regexp.Regexp]bool // of the secrets that were in a client's operation
 }
 
 // recorder records to rec without secrets.
 func (f filter) recorder(rec harness.Recorder) harness.Recorder {
-	return &filteredRecorder{rec, f, slices.Clone(f)}
+	return filteredRecorder{rec, f, map[*regexp.Regexp]bool{}}
+}
+
+// toHide returns the secrets in the value of op that must not be recorded.
+func (r filteredRecorder) toHide(op *history.Op) (found filter) {
+	for _, secret := range r.secrets {
+		if !secret.Match(op.Value) && !secret.MatchString(op.Key) {
+			continue
+		}
+		if _, seen := r.byChance[secret]; !seen && op.Process.IsClient() {
+			r.byChance[secret] = op.Type == history.Invoke
+		}
+		if !op.Process.IsClient() || !r.byChance[secret] {
+			found = append(found, secret)
+		}
+	}
+	return found
 }
 
 // jsonText finds the strings in JSON, and the colon after those that are keys.
 var jsonText = regexp.MustCompile(`"(?:[^"\\]|\\.)*"\s*:?`)
 
 // Append implements the harness's Recorder.
-func (r *filteredRecorder) Append(op history.Op) error {
-	f := r.all
-	if op.Process.IsClient() {
-		r.unsent = slices.DeleteFunc(r.unsent, func(secret *regexp.Regexp) bool {
-			return op.Type == history.Invoke && (secret.Match(op.Value) || secret.MatchString(op.Key))
-		})
-		f = r.unsent
-	}
-	if slices.ContainsFunc(f, func(secret *regexp.Regexp) bool { return secret.Match(op.Value) }) {
+func (r filteredRecorder) Append(op history.Op) error {
+	if f := r.toHide(&op); f != nil {
 		op.Value = jsonText.ReplaceAllFunc(op.Value, func(text []byte) []byte {
 			if text[len(text)-1] == ':' {
 				return text
@@ -159,6 +169,6 @@ func (r *filteredRecorder) Append(op history.Op) error {
 			return slices.Concat(text[:1], f.bytes(text[1:end]), text[end:])
 		})
 	}
-	op.Error = r.all.text(op.Error)
+	op.Error = r.secrets.text(op.Error)
 	return r.Recorder.Append(op)
 }

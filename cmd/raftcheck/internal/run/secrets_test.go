@@ -52,6 +52,7 @@ func TestAHistoryKeepsItsValuesAndLosesSecrets(t *testing.T) {
 	for _, op := range []history.Op{
 		{Process: 1, Type: history.Invoke, Value: json.RawMessage(`"1234"`)},
 		{Process: 2, Type: history.Ok, Value: json.RawMessage(`["is s3cr\\" ,"1234"]`)},
+		{Process: 2, Type: history.Invoke, Value: json.RawMessage(`"s3cr\\"`)},
 		{Process: 1, Value: json.RawMessage(`"1234"`), Error: "refused 1234"},
 		{Process: history.Observer, Value: json.RawMessage(`{"lines":["is 1234"],"1234":51234}`)},
 	} {
@@ -62,6 +63,7 @@ func TestAHistoryKeepsItsValuesAndLosesSecrets(t *testing.T) {
 	want := []history.Op{
 		{Process: 1, Type: history.Invoke, Value: json.RawMessage(`"1234"`)},
 		{Process: 2, Type: history.Ok, Value: json.RawMessage(`["is [secret]" ,"1234"]`)},
+		{Process: 2, Type: history.Invoke, Value: json.RawMessage(`"[secret]"`)},
 		{Process: 1, Value: json.RawMessage(`"1234"`), Error: "refused [secret]"},
 		{Process: history.Observer, Value: json.RawMessage(`{"lines":["is [secret]"],"1234":51234}`)},
 	}
