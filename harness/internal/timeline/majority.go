@@ -291,13 +291,24 @@ func (t *Timeline) hit(now []Span, at time.Duration) bool {
 }
 
 // unaware reports whether some members cannot serve without the nemesis knowing it: it has counted
-// those that its own faults hit, but not those that exited or are still booting.
+// those that its own faults hit, but not those that exited or are still booting. Nor did it know
+// which members a change would take out, which matters if a fault hits one of the others.
 func (t *Timeline) unaware(members []string, at time.Duration, now map[string][]Span) bool {
-	return slices.ContainsFunc(members, func(node string) bool {
-		return slices.ContainsFunc(now[node], func(s Span) bool {
-			return at < t.due(&s) && (s.State == Exited || s.State == Booting)
-		})
-	})
+	leaves, hit := false, false
+	for _, node := range members {
+		for _, s := range now[node] {
+			switch {
+			case at >= t.due(&s) || s.State == Starved:
+			case s.State == Exited || s.State == Booting:
+				return true
+			case s.State == Outside:
+				leaves = true
+			default:
+				hit = true
+			}
+		}
+	}
+	return leaves && hit
 }
 
 // due returns when a node must serve at the latest. One that is booting may take as long as the

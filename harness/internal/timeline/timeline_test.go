@@ -249,6 +249,10 @@ func TestMajorities(t *testing.T) {
 			[]string{"2 inject network-loss n1", "4 heal network-loss n1"}, "0-2 4.1-"},
 		{"one exits while another is paused", []string{"1 inject pause n2", `2 exit n1 {"code":2}`},
 			"0-1.1 1.1-2"},
+		{"one is asked to leave while another is paused", []string{"1 inject pause n2",
+			`2 membership n1 {"op":"set-members","members":["n2","n3"],"type":"invoke"}`}, "0-1.1 1.1-2"},
+		{"two are asked to leave, and nothing is broken", append(leads,
+			`2 membership n1 {"op":"set-members","members":["n1"],"type":"invoke"}`), "0-2 2-"},
 	} {
 		got := ""
 		for _, s := range read(t, c.lines...).Majorities() {
