@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -49,7 +48,7 @@ func countErrors(h *history.History, calls []history.Call) (most []ErrorCount, e
 			kinds[kind] = &ErrorCount{text, 1}
 		}
 	}
-	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
+	for _, kind := range sortedKeys(kinds) {
 		most = append(most, *kinds[kind])
 	}
 	slices.SortStableFunc(most, func(a, b ErrorCount) int { return b.Count - a.Count })
