@@ -88,17 +88,12 @@ func longestOfFunctions(
 	return worst, strings.Join(out, " or ")
 }
 
-// byFunction returns the tries of each function. With its disk full a leader may refuse writes, and
-// still answer reads.
+// byFunction returns the tries of each function. A write that the store may refuse counts as done.
 func byFunction(in *Input, calls []history.Call, all []try) map[string][]try {
 	of := map[string][]try{}
 	for _, t := range all {
 		begin := in.History.Invocation(&calls[t.call])
-		if !t.done && !begin.OnlyReads() {
-			for _, f := range in.timeline().During(t.gap) {
-				t.done = t.done || timeline.HarmOf(f.Name).Is(timeline.HitsDisk)
-			}
-		}
+		t.done = t.done || !begin.OnlyReads() && in.timeline().MayRefuseWrites(t.gap)
 		of[begin.F] = append(of[begin.F], t)
 	}
 	return of

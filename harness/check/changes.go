@@ -99,28 +99,16 @@ func longestStalledChange(in *Input) (worst stalledChange) {
 		if long.Length() <= changeLimit {
 			long.From = request.Time
 		}
-		if long.Length() > max(worst.Length(), requestLimit) && undisturbed(in, long.gap) {
+		if long.Length() > max(worst.Length(), requestLimit) &&
+			in.timeline().MustChangeMembers(long.gap) && servedThroughout(in, long.gap) {
 			worst = long
 		}
 	}
 	return worst
 }
 
-// undisturbed reports whether clients were served throughout g, at most one fault was in force and
-// only changed the members, and no node exited by itself.
-func undisturbed(in *Input, g gap) bool {
-	t := in.timeline()
-	changes := 0
-	for _, f := range t.During(g) {
-		if changes++; changes > 1 || !timeline.HarmOf(f.Name).Only(timeline.ChangesMembers) {
-			return false
-		}
-	}
-	if slices.ContainsFunc(t.Exits, func(x timeline.Exit) bool {
-		return x.Op.Time >= g.From && x.Op.Time <= g.To && !x.Killed
-	}) {
-		return false
-	}
+// servedThroughout reports whether clients were served throughout g.
+func servedThroughout(in *Input, g gap) bool {
 	served := []time.Duration{g.From, g.To}
 	calls, _ := in.Calls() // without calls no client was served
 	for i := range calls {

@@ -143,12 +143,7 @@ func (in *Input) Calls() ([]history.Call, error) { return in.History.Calls() }
 
 // HadWrongClock reports whether a fault may have made the clock of a node wrong between two times.
 func (in *Input) HadWrongClock(from, to time.Duration) bool {
-	for _, f := range in.timeline().During(timeline.Stretch{From: from, To: to}) {
-		if timeline.HarmOf(f.Name).Is(timeline.SetsWallClock | timeline.SetsTimers) {
-			return true
-		}
-	}
-	return false
+	return in.timeline().HadWrongClock(timeline.Stretch{From: from, To: to})
 }
 
 // timeline returns the states of all nodes over the run, and their causes. Checkers report nothing

@@ -75,8 +75,9 @@ type traceSet struct {
 	blocks lineage
 	// kinds are the events that some node printed at least once. After an upgrade, both builds did.
 	kinds    map[string]bool
-	upgraded bool          // a node was upgraded to another build
-	lasted   time.Duration // see the function
+	upgraded bool // a node was upgraded to another build
+	// lasted is how long the run took if its faults set wall clocks and no monotonic ones; otherwise 0.
+	lasted time.Duration
 }
 
 // traceSet returns the traces of the nodes. Checkers share them and must not change them.
@@ -93,8 +94,8 @@ func readTraces(in *Input) (*traceSet, error) {
 	if in.Dir == nil {
 		return nil, errors.New("there are no node logs")
 	}
-	did := timeline.Attempted(in.History)
-	r := &traceReader{cuts: did.Is(timeline.ShortensFiles),
+	tried := timeline.Attempted(in.History)
+	r := &traceReader{cuts: tried.ShortenFiles,
 		kinds: [2]map[string]bool{{}, {}},
 		all:   &traceSet{applied: appliedLog{entries: map[uint64]*applied{}}}}
 	for _, id := range in.Promises.Nodes {
@@ -114,11 +115,13 @@ func readTraces(in *Input) (*traceSet, error) {
 		maps.DeleteFunc(r.all.kinds, func(ev string, _ bool) bool { return !r.kinds[1][ev] })
 	}
 	r.all.blocks = newLineage(r.all.traces)
-	r.all.lasted = lasted(in.History, did)
+	if tried.SetOnlyWallClocks {
+		r.all.lasted = in.History.Ops.End()
+	}
 	r.all.kinds[ofTwo] = len(r.all.traces) > 1
 	r.all.kinds[appliedByTwo] = r.all.applied.compared
 	r.all.kinds[eachTerm] = r.all.kinds["become_follower"] && r.all.reportTerms()
-	if !r.all.kinds["config"] && (did.Is(timeline.ChangesMembers) || !r.all.sameStart()) {
+	if !r.all.kinds["config"] && (tried.ChangeMembers || !r.all.sameStart()) {
 		r.all.kinds[withMembers] = false // only the first members are known, not the changes
 	}
 	return r.all, nil

@@ -53,7 +53,7 @@ func (t *trace) lastRestart(index uint64) (last string) {
 
 // lastDisturbance returns [trace.lastRestart] for the time of an observation. Without a trace it
 // names the last fault on the node.
-func (in *Input) lastDisturbance(s *observation) (last string) {
+func (in *Input) lastDisturbance(s *observation) string {
 	if all, err := in.traceSet(); err == nil {
 		for i := range all.traces {
 			if t := &all.traces[i]; t.node == s.Op.Node {
@@ -61,11 +61,5 @@ func (in *Input) lastDisturbance(s *observation) (last string) {
 			}
 		}
 	}
-	for _, f := range in.timeline().Faults {
-		if f.From < s.Op.Time && slices.Contains(f.Nodes, s.Op.Node) {
-			last = fmt.Sprintf(" The last fault on %s before that was %s at %s.", s.Op.Node, f.Name,
-				at(f.From))
-		}
-	}
-	return last
+	return damage(in, s.Op.Node, s.Op.Time, false)
 }

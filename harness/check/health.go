@@ -31,16 +31,7 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 	const property = "no node died by itself, panicked or raced"
 	res := Result{Property: property}
 	exits := in.timeline().Exits
-	// By node, the number of crashes that its broken disk explains. A program may give up when its
-	// disk is full, but it has read nothing wrong that could lead to a runtime error.
-	excused, misled := map[string]int{}, map[string]int{}
 	for _, x := range exits {
-		if x.BadDisk {
-			excused[x.Op.Node]++
-			if x.Cause < 0 || !timeline.HarmOf(in.timeline().Faults[x.Cause].Name).Is(timeline.FillsDisk) {
-				misled[x.Op.Node]++
-			}
-		}
 		if x.Cause == timeline.Itself {
 			res.Findings = append(res.Findings, died(in, x))
 		}
@@ -52,18 +43,9 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 			break
 		}
 		alarms, err := scanLog(ctx, in.Dir, node)
+		excused := in.timeline().ExcusedCrashes(node)
 		alarms = slices.DeleteFunc(alarms, func(f Finding) bool {
-			if f.Class == "data race" || excused[node] == 0 {
-				return false
-			}
-			if strings.Contains(f.Text, "panic: runtime error: ") {
-				if misled[node] == 0 {
-					return false
-				}
-				misled[node]--
-			}
-			excused[node]--
-			return true
+			return f.Class != "data race" && excused.Take(strings.Contains(f.Text, "panic: runtime error: "))
 		})
 		res.Findings = append(res.Findings, alarms...)
 		if err != nil {
@@ -128,7 +110,7 @@ func damage(in *Input, node string, t time.Duration, booting bool) string {
 		return ""
 	}
 	what, lost := "on it before", ""
-	if booting && timeline.HarmOf(f.Name).Is(timeline.LosesData) {
+	if f.OnDisk {
 		what = "that damaged its disk"
 	}
 	if f.FileSystem != "" {

@@ -31,13 +31,10 @@ const (
 	settling = time.Second
 )
 
-// slow are the effects that only make a node slow or unavailable.
-const slow = timeline.Ends | timeline.Pauses | timeline.Slows | timeline.SlowsDisk
-
 // period is a time in a run, and the nodes without a fault in it.
 type period struct {
 	timeline.Stretch
-	whole []string
+	healthy []string
 }
 
 // throughput is the speed at which clients were served.
@@ -102,27 +99,18 @@ func stretches(in *Input, calls []history.Call) (quiet, hit []period) {
 		first = min(first, calls[i].From)
 		end = max(end, min(calls[i].From, over))
 	}
-	for _, s := range t.Whole("") {
+	for _, s := range t.Healthy("") {
 		// A cluster is slow right after its start, and after a heal.
 		s = timeline.Stretch{From: max(s.From, first) + settling, To: min(s.To, end)}
 		if s.Length() > 0 {
 			quiet = append(quiet, period{s, nodes})
 		}
 	}
-	for _, f := range t.Faults {
-		alone := true
-		for _, o := range t.During(timeline.Stretch{From: f.From - settling, To: f.To}) {
-			alone = alone && o.Index == f.Index
-		}
-		minority := len(f.Nodes) > 0 && 2*len(f.Nodes) < len(nodes)
-		leader := t.Leader(f.From)
-		if alone && f.Installed && f.To != history.Never && minority &&
-			timeline.HarmOf(f.Name).Only(slow) && leader != "" && !slices.Contains(f.Nodes, leader) {
-			whole := slices.DeleteFunc(slices.Clone(nodes), func(n string) bool {
-				return slices.Contains(f.Nodes, n)
-			})
-			hit = append(hit, period{timeline.Stretch{From: f.From, To: min(f.To, end)}, whole})
-		}
+	for _, f := range t.SlowMinorities(len(nodes), settling) {
+		others := slices.DeleteFunc(slices.Clone(nodes), func(n string) bool {
+			return slices.Contains(f.Nodes, n)
+		})
+		hit = append(hit, period{timeline.Stretch{From: f.From, To: min(f.To, end)}, others})
 	}
 	return quiet, hit
 }
@@ -133,7 +121,7 @@ func paceOf(
 	h *history.History, calls []history.Call, in []period, wants func(f string) bool,
 ) (p throughput) {
 	for _, s := range in {
-		p.nodeTime += s.Length().Seconds() * float64(len(s.whole))
+		p.nodeTime += s.Length().Seconds() * float64(len(s.healthy))
 	}
 	for i := range calls {
 		c := &calls[i]
@@ -145,7 +133,7 @@ func paceOf(
 			continue
 		}
 		for _, s := range in {
-			if c.From >= s.From && c.From < s.To && slices.Contains(s.whole, op.Node) {
+			if c.From >= s.From && c.From < s.To && slices.Contains(s.healthy, op.Node) {
 				p.ok++
 				p.latencies = append(p.latencies, c.To-c.From)
 				break

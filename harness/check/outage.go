@@ -31,7 +31,7 @@ func tries(in *Input, calls []history.Call) (all []try) {
 	declined := timeline.Declined(h, calls)
 	for i := range calls {
 		c := &calls[i]
-		if c.Done < 0 || ownTrouble(h, c) { // its duration is not known
+		if c.Done < 0 || timeline.OwnTrouble(h, c) { // its duration is not known
 			continue
 		}
 		all = append(all, try{gap: gap{From: c.From, To: h.Ended(c)}, call: int32(i),

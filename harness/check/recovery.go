@@ -108,18 +108,17 @@ func newRecovered(in *Input, calls []history.Call, healed time.Duration) *recove
 			add("", n, "")
 		}
 	}
-	whole := map[string][]timeline.Stretch{} // by node
+	healthy := map[string][]timeline.Stretch{} // by node
 	everywhere := in.timeline().Baseline(in.History, calls).Everywhere()
 	final := timeline.Phase(in.History, "final") // when every node is asked for everything
 	for _, t := range tries(in, calls) {
 		op := in.History.Invocation(&calls[t.call])
-		if _, known := whole[op.Node]; !known {
-			whole[op.Node] = in.timeline().Whole(op.Node)
+		if _, known := healthy[op.Node]; !known {
+			healthy[op.Node] = in.timeline().Healthy(op.Node)
 		}
+		began := func(s timeline.Stretch) bool { return s.From <= t.From && t.From < s.To }
 		// A transaction over many keys has no key. What one node refuses may be available on others.
-		if op.Key != "" && (t.done || slices.ContainsFunc(whole[op.Node], func(s timeline.Stretch) bool {
-			return s.From <= t.From && t.From < s.To
-		})) {
+		if op.Key != "" && (t.done || slices.ContainsFunc(healthy[op.Node], began)) {
 			add(op.Key, "", "", t)
 		}
 		if each && op.Node != "" && (members == nil || slices.Contains(members, op.Node)) {
@@ -133,7 +132,7 @@ func newRecovered(in *Input, calls []history.Call, healed time.Duration) *recove
 		r.answered = r.answered || t.done && t.From >= healed
 	}
 	for i := range calls {
-		r.hindered = r.hindered || calls[i].From >= healed && ownTrouble(in.History, &calls[i])
+		r.hindered = r.hindered || calls[i].From >= healed && timeline.OwnTrouble(in.History, &calls[i])
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(services), func(a, b [3]string) int {
 		return slices.Compare(a[:], b[:])
@@ -163,7 +162,7 @@ func (r *recovered) judge(ctx context.Context, res *Result, s *service) (took ti
 	if s.key != "" { // it only has to be served once
 		s.tries = slices.DeleteFunc(s.tries, func(t try) bool { return t.From > first })
 	}
-	worst := longestOutage(r.in, s.tries, nodes.Whole(s.node), limit)
+	worst := longestOutage(r.in, s.tries, nodes.Healthy(s.node), limit)
 	f := Finding{Time: r.healed, Key: s.key, Node: s.node}
 	switch {
 	case first == history.Never && s.f != "" && !r.stuck(s, &worst):
@@ -226,7 +225,5 @@ func (r *recovered) said(s *service) (text string) {
 func (r *recovered) stuck(s *service, o *outage) bool {
 	limit := r.in.Promises.RecoveryLimit
 	return limit > 0 && r.answered && o.Length() > limit && o.Length()-o.lacked >= limit/3 &&
-		!slices.ContainsFunc(r.in.timeline().Exits, func(x timeline.Exit) bool {
-			return x.Op.Node == s.node && x.Op.Time >= r.healed // the checker of node health judges that
-		})
+		!r.in.timeline().EndedSince(s.node, r.healed) // the checker of node health judges that
 }

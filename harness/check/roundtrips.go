@@ -41,7 +41,7 @@ func (RoundTrips) Check(_ context.Context, in *Input) Result {
 		if delay == 0 || f.To == history.Never || len(f.Nodes) < len(nodes) || leader == "" {
 			continue
 		}
-		atLeader := func(s period) period { s.whole = []string{leader}; return s }
+		atLeader := func(s period) period { s.healthy = []string{leader}; return s }
 		for i := range quiet {
 			quiet[i] = atLeader(quiet[i])
 		}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
 
@@ -39,15 +38,6 @@ func judged(property, summary string, found []Finding) Result {
 
 // observation is something that raftcheck observed itself, not through a client.
 type observation = timeline.Observation
-
-// ownTrouble reports whether c ended as it did because of raftcheck itself.
-func ownTrouble(h *history.History, c *history.Call) bool {
-	if c.Outcome == history.Ok || c.Done < 0 {
-		return false
-	}
-	op := h.Completion(c)
-	return op.IsOwnTrouble()
-}
 
 // details encodes figures as JSON.
 func details(v any) json.RawMessage {

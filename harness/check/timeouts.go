@@ -4,9 +4,6 @@ import (
 	"math"
 	"slices"
 	"time"
-
-	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
 
 // judgeTimeouts: election timeouts are random, or candidates would keep interrupting each other
@@ -68,15 +65,6 @@ func judgeTimeouts(all *traceSet) (string, []Finding) {
 
 // leeway allows for the time before the run's clock starts and after the last operation.
 const leeway = 20 * time.Second
-
-// lasted returns how long a run took if its faults set wall clocks and no monotonic ones; otherwise
-// 0.
-func lasted(h *history.History, did timeline.Harm) time.Duration {
-	if !did.Is(timeline.SetsWallClock) || did.Is(timeline.SetsTimers) {
-		return 0
-	}
-	return h.Ops.End()
-}
 
 const (
 	// Timeouts are close together if they differ by at most 1/closeness of the range that they are

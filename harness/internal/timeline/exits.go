@@ -34,8 +34,8 @@ const (
 	memorySlack = time.Second
 )
 
-// addExits finds what ended each process, and when the next one answered. A node that comes back is
-// asked how it stands, and its answer noted.
+// addExits finds what ended each process, and when the next one answered. raftcheck records the
+// first status of a node that comes back.
 func (t *Timeline) addExits(h *history.History) {
 	away := map[string]int{} // by node, the exit after which it has not answered yet
 	for _, o := range Observed(h, "exit", "status", "final_status") {
@@ -57,7 +57,7 @@ func (t *Timeline) addExits(h *history.History) {
 		state, restarted := Exited, t.HealedAll(at)
 		if x.Killed {
 			state, restarted = Stopped, at
-			if x.Cause >= 0 && !HarmOf(t.Faults[x.Cause].Name).Is(Restarts) {
+			if x.Cause >= 0 && !harmOf(t.Faults[x.Cause].Name).is(restarts) {
 				restarted = t.Faults[x.Cause].To
 			}
 		}
@@ -74,13 +74,13 @@ func (t *Timeline) explain(x *Exit) {
 	x.BadDisk = did.DiskBroken || x.Observation.BadDisk || x.Asked && !x.Killed
 	switch {
 	case x.Killed:
-		x.Cause = t.inForce(node, at, Ends|Restarts|FailsDisk|LosesData)
+		x.Cause = t.inForce(node, at, ends|restarts|failsDisk|losesData)
 		return
 	case x.BadDisk:
-		x.Cause = t.inForce(node, at, FailsDisk)
+		x.Cause = t.inForce(node, at, failsDisk)
 		return
 	case did.MemoryLimited:
-		x.Cause = t.inForce(node, at, LimitsMemory)
+		x.Cause = t.inForce(node, at, limitsMemory)
 		return
 	case t.Lost != nil && x.Code == killedCode && (t.Lost.Op.Time-at).Abs() <= agentSlack:
 		x.Cause = Raftcheck // the agent holds what the node runs in
@@ -88,18 +88,18 @@ func (t *Timeline) explain(x *Exit) {
 	}
 	x.Cause = Itself
 	for i, f := range t.Faults {
-		harm := HarmOf(f.Name)
+		does := harmOf(f.Name)
 		if !slices.Contains(f.Nodes, node) {
 			continue
 		}
 		// A program that had started the process that was killed exits with a code of its own.
-		if harm&^LosesData == Ends && f.Asked <= at && at <= f.From {
+		if does&^losesData == ends && f.Asked <= at && at <= f.From {
 			x.Cause, x.Killed = Cause(i), true
 		}
-		if harm.Is(Misconfigures) && f.Asked <= at && at <= f.To {
+		if does.is(misconfigures) && f.Asked <= at && at <= f.To {
 			x.Cause = Cause(i)
 		}
-		if harm == LimitsMemory && x.OOM && f.From-memorySlack <= at && at-memorySlack <= f.To {
+		if does == limitsMemory && x.OOM && f.From-memorySlack <= at && at-memorySlack <= f.To {
 			x.Cause = Cause(i)
 		}
 	}
@@ -113,12 +113,12 @@ func (t *Timeline) explain(x *Exit) {
 
 // inForce returns the last fault that was in force on a node, one that can do such harm if there
 // was one; [Raftcheck] if there was none.
-func (t *Timeline) inForce(node string, at time.Duration, harm Harm) Cause {
+func (t *Timeline) inForce(node string, at time.Duration, some harm) Cause {
 	last, likely := Raftcheck, Raftcheck
 	for cause, f := range t.During(Stretch{at, at}) {
-		if slices.Contains(f.Nodes, node) && HarmOf(f.Name) != 0 {
+		if slices.Contains(f.Nodes, node) && harmOf(f.Name) != 0 {
 			last = cause
-			if HarmOf(f.Name).Is(harm) {
+			if harmOf(f.Name).is(some) {
 				likely = cause
 			}
 		}
@@ -129,24 +129,28 @@ func (t *Timeline) inForce(node string, at time.Duration, harm Harm) Cause {
 	return likely
 }
 
+// Damage is a fault that may have led to trouble of a node.
+type Damage struct {
+	history.Fault
+	// OnDisk says that the node is booting, and finds on its disk what the fault left there.
+	OnDisk bool
+}
+
 // Damage returns the fault that most likely led to trouble of a node; false if there was none. A
 // node that does not boot has found something on its disk: what the last fault left there that lost
 // or damaged data, however many have followed, and even if it is still being healed. Otherwise it
 // is the last fault on the node that was over by then.
-func (t *Timeline) Damage(
-	node string, at time.Duration, booting bool,
-) (worst history.Fault, ok bool) {
-	left := func(f history.Fault) bool { return booting && HarmOf(f.Name).Is(LosesData) }
+func (t *Timeline) Damage(node string, at time.Duration, booting bool) (worst Damage, ok bool) {
 	for _, f := range t.Faults {
-		done := f.To
-		if left(f) {
+		d, done := Damage{f, booting && harmOf(f.Name).is(losesData)}, f.To
+		if d.OnDisk {
 			done = f.From
 		}
 		if !f.Installed || done >= at || !slices.Contains(f.Nodes, node) {
 			continue
 		}
-		if left(f) == left(worst) && f.To > worst.To || left(f) && !left(worst) {
-			worst, ok = f, true
+		if d.OnDisk == worst.OnDisk && d.To > worst.To || d.OnDisk && !worst.OnDisk {
+			worst, ok = d, true
 		}
 	}
 	return worst, ok

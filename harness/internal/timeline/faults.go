@@ -39,7 +39,7 @@ func (t *Timeline) under(f *history.Fault, node string) (State, []string) {
 	e := f.Effects[node]
 	if f.Effects == nil || e.Repeated {
 		if named {
-			return stateUnder(HarmOf(f.Name)), nil
+			return stateUnder(harmOf(f.Name)), nil
 		}
 		return Serving, nil
 	}
@@ -75,17 +75,17 @@ func (t *Timeline) under(f *history.Fault, node string) (State, []string) {
 }
 
 // stateUnder returns the state of a node under a fault that can do this.
-func stateUnder(h Harm) State {
+func stateUnder(h harm) State {
 	switch {
-	case h.Only(Restarts | ChangesMembers): // it is over as soon as it has been seen
+	case h.only(restarts | changesMembers): // it is over as soon as it has been seen
 		return Serving
-	case h.Is(Ends):
+	case h.is(ends):
 		return Stopped
-	case h.Is(Pauses):
+	case h.is(pauses):
 		return Paused
-	case h.Is(FailsDisk):
+	case h.is(failsDisk):
 		return BadDisk
-	case h.Is(Cuts):
+	case h.is(cuts):
 		return Cut
 	case h != 0:
 		return Slowed

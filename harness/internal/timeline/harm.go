@@ -1,123 +1,110 @@
 package timeline
 
-import (
-	"strings"
+import "strings"
 
-	"github.com/raftcheck/raftcheck/harness/history"
-)
-
-// Harm is what a fault can do to the nodes that it names, as a set.
-type Harm uint32
+// harm is what a fault can do to the nodes that it names, as a set.
+type harm uint32
 
 const (
-	// Ends: their processes end, and start again when the fault is healed.
-	Ends Harm = 1 << iota
-	// Restarts: their processes end, and start again at once.
-	Restarts
-	// Pauses: their processes are suspended.
-	Pauses
-	// Cuts: some nodes or clients cannot reach them.
-	Cuts
-	// Slows: their links or processors are slow.
-	Slows
-	// Garbles: packets or messages get lost, or arrive twice or out of order.
-	Garbles
-	// FailsDisk: their disks answer with errors, or have damaged files.
-	FailsDisk
-	// SlowsDisk: their disks are slow.
-	SlowsDisk
-	// LosesData: something that they had written is missing on their disks from then on.
-	LosesData
-	// ShortensFiles: files lost their ends, which looks like writes that a crash cut short.
-	ShortensFiles
-	// LimitsMemory: they get little memory, and the kernel may end them.
-	LimitsMemory
-	// SetsWallClock: their wall clocks are wrong.
-	SetsWallClock
-	// SetsTimers: their monotonic clocks are wrong, and timeouts with them.
-	SetsTimers
-	// ChangesMembers: they join or leave the cluster.
-	ChangesMembers
-	// FillsDisk: their disks refuse to store more, and keep what they have.
-	FillsDisk
-	// Misconfigures: they are started with wrong settings, and may refuse to run.
-	Misconfigures
+	// ends: their processes end, and start again when the fault is healed.
+	ends harm = 1 << iota
+	// restarts: their processes end, and start again at once.
+	restarts
+	// pauses: their processes are suspended.
+	pauses
+	// cuts: some nodes or clients cannot reach them.
+	cuts
+	// slows: their links or processors are slow.
+	slows
+	// garbles: packets or messages get lost, or arrive twice or out of order.
+	garbles
+	// failsDisk: their disks answer with errors, or have damaged files.
+	failsDisk
+	// slowsDisk: their disks are slow.
+	slowsDisk
+	// losesData: something that they had written is missing on their disks from then on.
+	losesData
+	// shortensFiles: files lost their ends, which looks like writes that a crash cut short.
+	shortensFiles
+	// limitsMemory: they get little memory, and the kernel may end them.
+	limitsMemory
+	// setsWallClock: their wall clocks are wrong.
+	setsWallClock
+	// setsTimers: their monotonic clocks are wrong, and timeouts with them.
+	setsTimers
+	// changesMembers: they join or leave the cluster.
+	changesMembers
+	// fillsDisk: their disks refuse to store more, and keep what they have.
+	fillsDisk
+	// misconfigures: they are started with wrong settings, and may refuse to run.
+	misconfigures
 
-	// HitsDisk is any of the harms to a disk.
-	HitsDisk = FailsDisk | SlowsDisk | LosesData
+	// hitsDisk is any of the harms to a disk.
+	hitsDisk = failsDisk | slowsDisk | losesData
 )
 
-// harms has the faults by name. A family stands for those of its faults that have no entry.
-var harms = map[string]Harm{
-	"kill":            Ends,
-	"stop":            Ends,
-	"rolling":         Restarts,
-	"upgrade":         Restarts,
-	"start-elsewhere": Ends | Cuts | Misconfigures,
-	"pause":           Pauses,
-	"pause-slow":      Pauses | Slows,
-	"freeze":          Pauses,
-	"cpu":             Slows,
-	"memory":          LimitsMemory,
-	"partition":       Cuts,
-	"network-slow":    Slows,
-	"network-rate":    Slows,
-	"network-jam":     Slows,
-	"network-loss":    Garbles,
-	"network-chaos":   Slows | Garbles,
-	"network-flap":    Cuts | Garbles,
-	"network-reset":   Garbles,
-	"messages":        Garbles,
-	"messages-storm":  Cuts | Garbles,
-	"clock-jump":      SetsWallClock,
-	"clock-strobe":    SetsWallClock,
-	"clock-rate-wall": SetsWallClock,
-	"clock-boot":      SetsWallClock | Restarts,
-	"clock":           SetsTimers,
-	"clock-leader":    SetsTimers | Cuts,
-	"disk-power":      Ends | LosesData,
-	"disk-torn":       Ends | LosesData,
-	"disk-fsync":      FailsDisk | LosesData,
-	"disk-full":       FailsDisk | LosesData | FillsDisk,
-	"disk-slow":       SlowsDisk,
-	"disk-stall":      SlowsDisk,
-	"disk-truncate":   FailsDisk | Cuts | ShortensFiles,
-	"disk-flip":       FailsDisk | Cuts,
-	"disk-empty":      FailsDisk | Cuts | ShortensFiles,
-	"disk-old":        FailsDisk | Cuts | ShortensFiles,
-	"disk-foreign":    FailsDisk | Cuts | ShortensFiles,
-	"disk-read":       FailsDisk,
-	"disk":            FailsDisk | LosesData,
-	"membership":      ChangesMembers,
+// harms has the faults by name. A fault without an entry has that of the first word of its name.
+var harms = map[string]harm{
+	"kill":            ends,
+	"stop":            ends,
+	"rolling":         restarts,
+	"upgrade":         restarts,
+	"start-twice":     0, // the first process goes on
+	"start-elsewhere": ends | cuts | misconfigures,
+	"pause":           pauses,
+	"pause-slow":      pauses | slows,
+	"freeze":          pauses,
+	"cpu":             slows,
+	"memory":          limitsMemory,
+	"partition":       cuts,
+	"network-slow":    slows,
+	"network-rate":    slows,
+	"network-jam":     slows,
+	"network-loss":    garbles,
+	"network-chaos":   slows | garbles,
+	"network-flap":    cuts | garbles,
+	"network-reset":   garbles,
+	"messages":        garbles,
+	"messages-storm":  cuts | garbles,
+	"clock-jump":      setsWallClock,
+	"clock-strobe":    setsWallClock,
+	"clock-rate-wall": setsWallClock,
+	"clock-boot":      setsWallClock | restarts,
+	"clock":           setsTimers,
+	"clock-leader":    setsTimers | cuts,
+	"disk-power":      ends | losesData,
+	"disk-torn":       ends | losesData,
+	"disk-fsync":      failsDisk | losesData,
+	"disk-full":       failsDisk | losesData | fillsDisk,
+	"disk-slow":       slowsDisk,
+	"disk-stall":      slowsDisk,
+	"disk-truncate":   failsDisk | cuts | shortensFiles,
+	"disk-flip":       failsDisk | cuts,
+	"disk-empty":      failsDisk | cuts | shortensFiles,
+	"disk-old":        failsDisk | cuts | shortensFiles,
+	"disk-foreign":    failsDisk | cuts | shortensFiles,
+	"disk-read":       failsDisk,
+	"disk":            failsDisk | losesData,
+	"membership":      changesMembers,
 	// The members stay; the leader hands over.
 	"membership-transfer": 0,
 	"maintenance":         0,
-	"reactive":            Ends | Cuts | Pauses,
+	"reactive":            ends | cuts | pauses,
 	// All members are replaced first.
-	"reactive-config-kill": Ends | ChangesMembers,
+	"reactive-config-kill": ends | changesMembers,
 }
 
-// HarmOf returns what a fault of that name can do.
-func HarmOf(fault string) Harm {
+// harmOf returns what a fault of that name can do.
+func harmOf(fault string) harm {
 	if h, known := harms[fault]; known {
 		return h
 	}
-	family, _, _ := strings.Cut(fault, "-")
-	return harms[family]
+	first, _, _ := strings.Cut(fault, "-")
+	return harms[first]
 }
 
-// Is reports whether h has some of these.
-func (h Harm) Is(some Harm) bool { return h&some != 0 }
+// is reports whether h has some of these.
+func (h harm) is(some harm) bool { return h&some != 0 }
 
-// Only reports whether h has some of these, and nothing else.
-func (h Harm) Only(these Harm) bool { return h != 0 && h&^these == 0 }
-
-// Attempted returns all harm that the faults of a run were meant to do, whatever became of them.
-func Attempted(h *history.History) (all Harm) {
-	for op := range h.Ops.Others() {
-		if op.Process == history.Nemesis {
-			all |= HarmOf(op.F)
-		}
-	}
-	return all
-}
+// only reports whether h has some of these, and nothing else.
+func (h harm) only(these harm) bool { return h != 0 && h&^these == 0 }

@@ -12,12 +12,12 @@ import (
 // change is a moment in which the nemesis begins or ends something.
 type change struct {
 	at time.Duration
-	// whole says that a majority is up and can talk from here on, as far as the nemesis knows. While
-	// it breaks or heals something that is not known, unless it says beforehand that a majority stays.
-	whole bool
-	// underWay says that the nemesis is breaking or healing something. It is also unclear if the
-	// history does not say which nodes that affected.
-	underWay, unclear bool
+	// majority says that a majority is up and can talk from here on, as far as the nemesis knows. It
+	// is false while the nemesis injects or heals a fault, unless that fault keeps a majority.
+	majority bool
+	// running says that the nemesis is injecting or healing a fault, and unclear that the history does
+	// not say which nodes that affected.
+	running, unclear bool
 	// healed says that the nemesis has healed everything, as far as it could.
 	healed  bool
 	members []string // from here on
@@ -29,9 +29,9 @@ func changes(h *history.History) []change {
 		Step   int    `json:"step"`
 		Action string `json:"action"`
 	}
-	underWay := map[action]int{} // the position of the change with which it began
+	running := map[action]int{} // the position of the change with which it began
 	members := h.Header.Nodes
-	all := []change{{whole: true, members: members}}
+	all := []change{{majority: true, members: members}}
 	unclear := func(since int) {
 		for i := range all[since:] {
 			all[since+i].unclear = true
@@ -49,32 +49,32 @@ func changes(h *history.History) []change {
 			continue
 		}
 		c := change{at: op.Time, healed: op.F == "heal" && op.Type != history.Invoke}
-		began, known := underWay[v.action]
+		began, known := running[v.action]
 		switch {
 		case op.Type != history.Invoke:
 			if known && v.Outcome == "skipped" && v.During != nil {
 				unclear(began)
 			}
-			delete(underWay, v.action)
+			delete(running, v.action)
 		case v.Majority:
 			continue
 		default:
-			underWay[v.action] = len(all)
+			running[v.action] = len(all)
 		}
 		if c.healed {
-			for _, began := range underWay {
+			for _, began := range running {
 				unclear(began)
 			}
-			clear(underWay)
+			clear(running)
 		}
 		if v.Members != nil {
 			members = v.Members
 		}
-		c.underWay = len(underWay) > 0
-		c.whole, c.members = v.Majority && !c.underWay, members
+		c.running = len(running) > 0
+		c.majority, c.members = v.Majority && !c.running, members
 		all = append(all, c)
 	}
-	for _, began := range underWay {
+	for _, began := range running {
 		unclear(began)
 	}
 	return all
@@ -130,9 +130,9 @@ func (t *Timeline) Majorities() []Stretch {
 	})
 }
 
-// Whole returns those of [Timeline.Majorities] in which nothing was broken, and nothing known that
-// would keep a node from serving.
-func (t *Timeline) Whole(node string) []Stretch {
+// Healthy returns those of [Timeline.Majorities] in which no fault was in force, and nothing is
+// known that would keep the node from serving.
+func (t *Timeline) Healthy(node string) []Stretch {
 	return t.stretches(func(at time.Duration, now map[string][]Span) bool {
 		for range t.During(Stretch{at, at}) {
 			return false
@@ -141,29 +141,32 @@ func (t *Timeline) Whole(node string) []Stretch {
 	})
 }
 
+// condition reports whether something holds at a time at which the nodes have these spans.
+type condition func(at time.Duration, now map[string][]Span) bool
+
 // moment is a time in which nothing changed.
 type moment struct {
 	Stretch
-	members []string
-	up      []string // the members that nothing is known to keep from serving
-	able    []string // those of them that no fault is just hitting; nil if that is not known
-	serves  bool     // a majority can serve
-	anew    bool     // the store may need an election at its beginning
+	members  []string
+	up       []string // the members that nothing is known to keep from serving
+	spared   []string // those of them that no fault is being injected into; nil if unknown
+	serves   bool     // a majority can serve
+	election bool     // the store may need an election at its beginning
 }
 
-// stretches returns the longest times in which the same majority could serve, there was no need of
-// an election, and something else was true, too.
-func (t *Timeline) stretches(is func(time.Duration, map[string][]Span) bool) (all []Stretch) {
-	moments := t.moments(is)
-	able := map[string]int{} // by node, the moment since which it could serve
-	first := 0               // the moment at which a stretch may begin at the earliest
+// stretches returns the longest times in which the same majority could serve, no election was
+// needed, and the condition held.
+func (t *Timeline) stretches(also condition) (all []Stretch) {
+	moments := t.moments(also)
+	spared := map[string]int{} // by node, the moment since which it could serve
+	first := 0                 // the moment at which a stretch may begin at the earliest
 	for i, m := range moments {
-		if m.anew {
+		if m.election {
 			first = i
 		}
-		if m.able != nil {
-			for _, n := range minus(m.members, m.able) {
-				able[n] = i + 1
+		if m.spared != nil {
+			for _, n := range minus(m.members, m.spared) {
+				spared[n] = i + 1
 			}
 		}
 		if !m.serves {
@@ -174,7 +177,7 @@ func (t *Timeline) stretches(is func(time.Duration, map[string][]Span) bool) (al
 		if n := len(m.members); n > 0 { // histories of other tools do not name the members
 			var since []int
 			for _, node := range m.members {
-				since = append(since, able[node])
+				since = append(since, spared[node])
 			}
 			slices.Sort(since)
 			begin = min(max(first, since[n/2]), i)
@@ -188,7 +191,7 @@ func (t *Timeline) stretches(is func(time.Duration, map[string][]Span) bool) (al
 }
 
 // moments divides the run at every change.
-func (t *Timeline) moments(is func(time.Duration, map[string][]Span) bool) (all []moment) {
+func (t *Timeline) moments(also condition) (all []moment) {
 	var times []time.Duration
 	for _, c := range t.changes {
 		times = append(times, c.at)
@@ -198,7 +201,7 @@ func (t *Timeline) moments(is func(time.Duration, map[string][]Span) bool) (all 
 	}
 	next := 0
 	var last moment
-	var election time.Duration // when the store last may have needed one
+	var elected time.Duration // when the store last may have needed one
 	t.sweep(t.Nodes, times, func(at time.Duration, now map[string][]Span) {
 		before := next
 		for next < len(t.changes) && t.changes[next].at <= at {
@@ -209,19 +212,19 @@ func (t *Timeline) moments(is func(time.Duration, map[string][]Span) bool) (all 
 		m.up = slices.DeleteFunc(slices.Clone(c.members), func(n string) bool {
 			return t.hit(now[n], at)
 		})
-		m.able = t.able(&c, m.up, at)
-		m.serves = c.whole && (2*len(m.up) > len(m.members) || !t.unaware(c.members, at, now))
-		if c.underWay {
-			m.serves = 2*len(m.able) > len(m.members)
+		m.spared = t.spared(&c, m.up, at)
+		m.serves = c.majority && (2*len(m.up) > len(m.members) || !t.nemesisMissed(c.members, at, now))
+		if c.running {
+			m.serves = 2*len(m.spared) > len(m.members)
 		}
-		m.serves = m.serves && at < t.unknown && is(at, now)
+		m.serves = m.serves && at < t.unknown && also(at, now)
 		changed := next > before
-		m.anew = changed &&
-			(m.able == nil || last.able == nil || !slices.Equal(m.members, last.members))
+		m.election = changed &&
+			(m.spared == nil || last.spared == nil || !slices.Equal(m.members, last.members))
 		hit, back := t.leaderHit(last.up, m.up, at), changed && len(minus(m.up, last.up)) > 0
 		if hit || back {
-			m.anew = m.anew || hit || at-election < t.boot
-			election = at
+			m.election = m.election || hit || at-elected < t.boot
+			elected = at
 		}
 		if len(all) > 0 {
 			all[len(all)-1].To = at
@@ -240,9 +243,9 @@ func (t *Timeline) leaderHit(before, now []string, at time.Duration) bool {
 	})
 }
 
-// able returns those of the nodes that are up which no fault is just hitting, or nil if it is not
-// known what faults do.
-func (t *Timeline) able(c *change, up []string, at time.Duration) []string {
+// spared returns the nodes of up that no fault is being injected into, or nil if the effects of the
+// faults are not known.
+func (t *Timeline) spared(c *change, up []string, at time.Duration) []string {
 	if c.unclear {
 		return nil
 	}
@@ -267,9 +270,9 @@ func minus(nodes, others []string) []string {
 // sparesOthers reports whether a fault certainly leaves the nodes that it does not name as they
 // are, and the links between them.
 func sparesOthers(f *history.Fault) bool {
-	harm := HarmOf(f.Name)
-	if len(f.Nodes) == 0 || harm.Is(ChangesMembers) ||
-		f.Effects == nil && harm.Is(Cuts|Slows|Garbles) { // an old history does not name all nodes
+	does := harmOf(f.Name)
+	if len(f.Nodes) == 0 || does.is(changesMembers) ||
+		f.Effects == nil && does.is(cuts|slows|garbles) { // an old history does not name all nodes
 		return false
 	}
 	for node, e := range f.Effects {
@@ -285,15 +288,15 @@ func sparesOthers(f *history.Fault) bool {
 	return true
 }
 
-// hit reports whether some of the trouble of a node keeps it from serving.
+// hit reports whether one of the spans of a node keeps it from serving.
 func (t *Timeline) hit(now []Span, at time.Duration) bool {
 	return slices.ContainsFunc(now, func(s Span) bool { return at < t.due(&s) && s.State != Starved })
 }
 
-// unaware reports whether some members cannot serve without the nemesis knowing it: it has counted
-// those that its own faults hit, but not those that exited or are still booting. Nor did it know
-// which members a change would take out, which matters if a fault hits one of the others.
-func (t *Timeline) unaware(members []string, at time.Duration, now map[string][]Span) bool {
+// nemesisMissed reports whether the nemesis counted members that could not serve. It knows which
+// nodes its faults hit, but not which ones exited or are still booting. Nor does it know which
+// members a change removes, which matters if a fault hits one of the others.
+func (t *Timeline) nemesisMissed(members []string, at time.Duration, now map[string][]Span) bool {
 	leaves, hit := false, false
 	for _, node := range members {
 		for _, s := range now[node] {
@@ -312,7 +315,7 @@ func (t *Timeline) unaware(members []string, at time.Duration, now map[string][]
 }
 
 // due returns when a node must serve at the latest. One that is booting may take as long as the
-// whole cluster did at the beginning of the run.
+// majority cluster did at the beginning of the run.
 func (t *Timeline) due(s *Span) time.Duration {
 	if s.State == Booting {
 		return min(s.From+t.boot, s.To)

@@ -209,13 +209,14 @@ func worst(all []Span) Span {
 	return worst
 }
 
-// UpTo returns when a node was first down in s, which may be before it; otherwise the end of s.
+// UpTo returns when a node was first down or booting in s, which may be before it; otherwise the end
+// of s.
 func (t *Timeline) UpTo(node string, s Stretch) time.Duration {
 	up := s.To
 	for _, x := range t.troubles[node] {
 		switch x.State {
-		case Cut, BadDisk, Paused, Stopped, Exited, Outside:
-			if x.From <= s.To && s.From < x.To {
+		case Cut, BadDisk, Booting, Paused, Stopped, Exited, Outside:
+			if x.From <= s.To && s.From < t.due(&x) {
 				up = min(up, x.From-1)
 			}
 		}

@@ -204,6 +204,18 @@ func TestDamage(t *testing.T) {
 	}
 }
 
+func TestABootingNodeIsNotUp(t *testing.T) {
+	nodes := read(t, "2 phase work", "3 inject kill n1", `3 exit n1 {"code":137,"asked":true}`,
+		"4 heal kill n1", `9 status n1 {"role":"follower"}`)
+	// It may take as long to boot as the cluster did: two seconds.
+	for from, want := range map[time.Duration]bool{5 * time.Second: false, 7 * time.Second: true} {
+		s := timeline.Stretch{From: from, To: from + time.Second}
+		if up := nodes.UpTo("n1", s) == s.To; up != want {
+			t.Errorf("up at %v: %t, want %t", from, up, want)
+		}
+	}
+}
+
 func TestMajorities(t *testing.T) {
 	all := []string{"1 phase work", "2 inject kill-all n1 n2 n3",
 		`2 exit n1 {"code":137,"asked":true}`, `2 exit n2 {"code":137,"asked":true}`,

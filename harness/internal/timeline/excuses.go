@@ -1,0 +1,127 @@
+package timeline
+
+import (
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+// This file answers what faults excuse. Checkers ask here, since they cannot see what a fault does.
+
+// mayHave reports whether a fault that can do some of h may have been in force at a moment of s.
+func (t *Timeline) mayHave(h harm, s Stretch) bool {
+	for _, f := range t.During(s) {
+		if harmOf(f.Name).is(h) {
+			return true
+		}
+	}
+	return false
+}
+
+// MayRefuseWrites reports whether a correct store may refuse writes at a moment of s and still
+// answer reads, as it does when the disk of its leader is full.
+func (t *Timeline) MayRefuseWrites(s Stretch) bool { return t.mayHave(hitsDisk, s) }
+
+// HadWrongClock reports whether the clock of a node may have been wrong at a moment of s.
+func (t *Timeline) HadWrongClock(s Stretch) bool { return t.mayHave(setsWallClock|setsTimers, s) }
+
+// MustChangeMembers reports whether nothing excuses a change of members that does not succeed
+// during s: the only fault, if any, is that change, and no process exited.
+func (t *Timeline) MustChangeMembers(s Stretch) bool {
+	faults := 0
+	for _, f := range t.During(s) {
+		if faults++; faults > 1 || !harmOf(f.Name).only(changesMembers) {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(t.Exits, func(x Exit) bool {
+		return s.From <= x.Op.Time && x.Op.Time <= s.To && !x.Killed
+	})
+}
+
+// EndedSince reports whether a process of the node ended at the given time or later.
+func (t *Timeline) EndedSince(node string, at time.Duration) bool {
+	return slices.ContainsFunc(t.Exits, func(x Exit) bool {
+		return x.Op.Node == node && x.Op.Time >= at
+	})
+}
+
+// Crashes counts the crashes of a node that its broken disk excuses.
+type Crashes struct {
+	all int
+	// runtimeErrors counts those that may be runtime errors. A program may give up when its disk is
+	// full, but it has read nothing wrong that could lead to a runtime error.
+	runtimeErrors int
+}
+
+// ExcusedCrashes returns the crashes that a node may have because of its disk.
+func (t *Timeline) ExcusedCrashes(node string) (c Crashes) {
+	for _, x := range t.Exits {
+		if x.Op.Node != node || !x.BadDisk {
+			continue
+		}
+		c.all++
+		if x.Cause < 0 || !harmOf(t.Faults[x.Cause].Name).is(fillsDisk) {
+			c.runtimeErrors++
+		}
+	}
+	return c
+}
+
+// Take reports whether c excuses one more crash, and if so counts it.
+func (c *Crashes) Take(runtimeError bool) bool {
+	if c.all == 0 || runtimeError && c.runtimeErrors == 0 {
+		return false
+	}
+	if c.all--; runtimeError {
+		c.runtimeErrors--
+	}
+	return true
+}
+
+// SlowMinorities returns the faults that should cost a cluster of n nodes nothing: they made only a
+// minority of followers slow or unavailable, and no other fault was in force during them or in the
+// given time before.
+func (t *Timeline) SlowMinorities(n int, before time.Duration) []history.Fault {
+	return slices.DeleteFunc(slices.Clone(t.Faults), func(f history.Fault) bool {
+		for _, other := range t.During(Stretch{f.From - before, f.To}) {
+			if other.Index != f.Index {
+				return true
+			}
+		}
+		leader := t.Leader(f.From)
+		return !f.Installed || f.To == history.Never || len(f.Nodes) == 0 || 2*len(f.Nodes) >= n ||
+			leader == "" || slices.Contains(f.Nodes, leader) ||
+			!harmOf(f.Name).only(ends|pauses|slows|slowsDisk)
+	})
+}
+
+// Attempts says what the faults of a run were meant to do, whatever became of them. The traces of
+// nodes have their own clocks, so their checkers cannot ask about a certain time.
+type Attempts struct {
+	ShortenFiles, ChangeMembers bool
+	// SetOnlyWallClocks says that they set wall clocks, and no monotonic ones.
+	SetOnlyWallClocks bool
+}
+
+// Attempted returns the attempts of a run.
+func Attempted(h *history.History) Attempts {
+	var all harm
+	for op := range h.Ops.Others() {
+		if op.Process == history.Nemesis {
+			all |= harmOf(op.F)
+		}
+	}
+	return Attempts{ShortenFiles: all.is(shortensFiles), ChangeMembers: all.is(changesMembers),
+		SetOnlyWallClocks: all.is(setsWallClock) && !all.is(setsTimers)}
+}
+
+// OwnTrouble reports whether c ended as it did because of raftcheck itself.
+func OwnTrouble(h *history.History, c *history.Call) bool {
+	if c.Outcome == history.Ok || c.Done < 0 {
+		return false
+	}
+	op := h.Completion(c)
+	return op.IsOwnTrouble()
+}
