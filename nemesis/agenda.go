@@ -53,6 +53,8 @@ type planned struct {
 	over  bool          // finished
 	again bool          // this is another attempt
 	tries int
+	// injected says that the fault may be in effect: its injection has ended, and was not skipped.
+	injected bool
 	// deposes: another leader must be elected because of it.
 	deposes bool
 }
@@ -106,7 +108,7 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 }
 
 // holds reports whether p has to wait until the cluster works: no other fault is in effect, and the
-// cluster has not had holdLimit since the given time. Once a step was held in vain, no other
+// cluster has not had holdLimit since the given time. Once that limit has passed, no other step
 // begins: the cluster has shown that it does not serve.
 func (a *agenda) holds(p *planned, since, now time.Duration) bool {
 	if a.works == nil || slices.ContainsFunc(a.steps, func(q *planned) bool {
@@ -160,7 +162,7 @@ func (a *agenda) ended(v Value, now time.Duration, retry bool) {
 		return
 	}
 	p := a.steps[at]
-	p.busy = false
+	p.busy, p.injected = false, v.Action == "inject" && v.Outcome != SkippedFault
 	if v.Action == "inject" {
 		p.heal, p.at = true, max(p.until, now+min(leastStay, p.step.For/2))
 		if v.Outcome == Installed {

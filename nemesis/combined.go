@@ -84,7 +84,7 @@ func cutLeadersWhileMessagesAreLate(ctx context.Context, env *Env, step Step) (E
 	if err != nil {
 		return late, err
 	}
-	falls, err := repeat(isolate, rhythm{anew: true, on: 700 * time.Millisecond,
+	falls, err := repeat(isolate, rhythm{moves: true, on: 700 * time.Millisecond,
 		off: 300 * time.Millisecond})(ctx, env, step.part(0).at(Leader))
 	both := together(late, falls)
 	both.Nodes = late.Nodes

@@ -48,7 +48,7 @@ func disks() []fault {
 				return breakDisk(badDisk{draw: failing, restart: true, reverts: fs == wire.Btrfs})
 			}, some...),
 		disk("read", "the node is restarted on a disk whose reads fail with EIO, and later on a healthy "+
-			"one", fixed(breakDisk(badDisk{draw: unreadable, restart: true, anew: true})), some...),
+			"one", fixed(breakDisk(badDisk{draw: unreadable, restart: true, reread: true})), some...),
 		disk("full", "writes fail with ENOSPC; then the node is restarted", // some stores need a restart
 			fixed(breakDisk(badDisk{draw: full, restart: true})), some...),
 		disk("slow", "each fsync takes 20 to 300 ms longer", fixed(breakDisk(badDisk{draw: slowSync})),
@@ -175,7 +175,7 @@ func failPower(torn bool, fileSystem string) injector {
 type badDisk struct {
 	draw    func(*rand.Rand) cluster.DiskFaults
 	restart bool // restart the node when healing: after a failed fsync its state is unknown
-	anew    bool // restart the node on the broken disk, so that it has to read
+	reread  bool // restart the node on the broken disk, so that it has to read
 	reverts bool // data that could not be written cannot be read either
 }
 
@@ -217,8 +217,8 @@ func breakDisk(bad badDisk) injector {
 			return nil, env.repairDisks(ctx, step, nodes, bad.restart)
 		}}
 		err := env.impose(ctx, step.piece(), forEach(nodes, h))
-		if err == nil && bad.anew {
-			err = each(nodes, func(id sut.NodeID) error { return startAnew(ctx, env.Cluster.Host(id)) })
+		if err == nil && bad.reread {
+			err = each(nodes, func(id sut.NodeID) error { return killAndStart(ctx, env.Cluster.Host(id)) })
 		}
 		eff.InForce = time.Now()
 		hits := map[sut.NodeID]uint64{}
@@ -244,9 +244,9 @@ func breakDisk(bad badDisk) injector {
 	})
 }
 
-// startAnew restarts a node. It ignores an error of the start, since a node may refuse to start on
+// killAndStart restarts a node. It ignores an error of the start, since a node may refuse to start on
 // a broken disk.
-func startAnew(ctx context.Context, host cluster.Host) error {
+func killAndStart(ctx context.Context, host cluster.Host) error {
 	if err := host.Signal(ctx, cluster.Kill); err != nil {
 		return err
 	}

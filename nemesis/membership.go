@@ -51,7 +51,7 @@ func memberships() []fault {
 	crash.lacks, crash.spares = severalAtOnce, func(int) int { return 2 }
 	crash.isDefault, crash.solitary, crash.available = true, true, false
 	beside := change("beside-dead", "another node becomes a member while one is down, and leaves "+
-		"again", 5, onMembers(addBesideDead), Follower)
+		"again", 5, onMembers(addWithMemberDown), Follower)
 	beside.spares, beside.solitary, beside.available = one, true, false
 	race := change("race", "two administrators change the members at the same time: one adds a "+
 		"node, the other removes one", 3, onMembers(raceAdmins), Follower)

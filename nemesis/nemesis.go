@@ -34,13 +34,11 @@ type Nemesis struct {
 	env      *Env
 	log      *slog.Logger
 	external *external // nil unless another program drives the faults
-	agenda   agenda    // belongs to Next, Update and Heal
-	active   []string  // belongs to Next and Update
+	agenda   agenda    // belongs to Next, Update, Active and Heal
 
-	mu     sync.Mutex
-	tasks  map[int]*task // by step, guarded by mu
-	risky  int           // calls of Do that may stop a majority, guarded by mu
-	unsure map[int]bool  // steps that are not known to be healed, guarded by mu
+	mu    sync.Mutex
+	tasks map[int]*task // by step, guarded by mu
+	risky int           // calls of Do that may stop a majority, guarded by mu
 }
 
 // task is what a [Nemesis] needs to inject and heal a step.
@@ -48,13 +46,15 @@ type task struct {
 	step   Step
 	fault  fault
 	effect Effect // what was injected and not yet healed
-	// hopeless: it was skipped, and another attempt would be, too.
-	hopeless bool
+	// impossible says that it was skipped, and that another attempt would be, too.
+	impossible bool
+	// unhealed says that the last attempt to heal it failed.
+	unhealed bool
 }
 
 // New returns a Nemesis that runs s on the cluster of env. start is when the clients begin.
 func New(env *Env, s Schedule, start time.Duration, log *slog.Logger) (*Nemesis, error) {
-	n := &Nemesis{env: env, log: log, tasks: map[int]*task{}, unsure: map[int]bool{}}
+	n := &Nemesis{env: env, log: log, tasks: map[int]*task{}}
 	n.agenda = agenda{atOnce: s.AtOnce(), tested: map[string]bool{}, deposes: n.deposes,
 		healed: start}
 	for _, step := range s.Steps {
@@ -114,9 +114,6 @@ func (n *Nemesis) Next(now time.Duration, _ int) (history.Op, generator.State) {
 		n.mu.Lock()
 		n.tasks[next.step.ID].step = next.step
 		n.mu.Unlock()
-		if !next.heal && next.step.On == "" { // some take minutes to inject, such as restarts in turn
-			n.active = append(n.active, activeName(next.step.Fault, next.step.Target))
-		}
 		return n.invocation(next).op(next.step.Fault), generator.Ready
 	case open:
 		return history.Op{Time: now + externalPause}, generator.Wait
@@ -150,20 +147,21 @@ func (n *Nemesis) Update(done history.Op) {
 	}
 	n.mu.Lock()
 	t := n.tasks[v.Step]
-	retry := n.external == nil && t != nil && !t.hopeless
+	retry := n.external == nil && t != nil && !t.impossible
 	n.mu.Unlock()
 	n.agenda.ended(v, done.Time, retry)
-	name := activeName(done.F, v.Target)
-	n.active = slices.DeleteFunc(n.active, func(s string) bool { return s == name })
-	if v.Action == "inject" && v.Outcome != SkippedFault {
-		n.active = append(n.active, name)
-	}
 }
 
-func activeName(fault string, t Target) string { return fmt.Sprintf("%s %s", fault, t) }
-
-// Active lists the faults that are in effect now, or are being injected.
-func (n *Nemesis) Active() []string { return slices.Clone(n.active) }
+// Active lists the faults that are in effect now, or are being injected: some take minutes to
+// inject, such as restarts in turn.
+func (n *Nemesis) Active() (names []string) {
+	for _, p := range n.agenda.steps {
+		if p.open && (p.injected || !p.heal && p.step.On == "") {
+			names = append(names, fmt.Sprintf("%s %s", p.step.Fault, p.step.Target))
+		}
+	}
+	return names
+}
 
 // Members lists the nodes that should serve clients from now on; nil if the members have not
 // changed.
@@ -257,7 +255,12 @@ func (n *Nemesis) leave(risky bool) bool {
 	if risky {
 		n.risky--
 	}
-	return n.risky == 0 && len(n.unsure) == 0 && n.env.majorityWorks()
+	for _, t := range n.tasks {
+		if t.unhealed {
+			return false
+		}
+	}
+	return n.risky == 0 && n.env.majorityWorks()
 }
 
 func (n *Nemesis) inject(ctx context.Context, v *Value) {
@@ -284,7 +287,7 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 		}
 	}
 	n.mu.Lock()
-	n.tasks[v.Step].effect, n.tasks[v.Step].hopeless = eff, s.forGood
+	n.tasks[v.Step].effect, n.tasks[v.Step].impossible = eff, s.forGood
 	n.mu.Unlock()
 	switch {
 	case skipped:
@@ -318,13 +321,12 @@ func (n *Nemesis) heal(ctx context.Context, v *Value) {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if err != nil {
+	t := n.tasks[v.Step]
+	if t.unhealed = err != nil; t.unhealed {
 		v.Outcome, v.Reason = Indeterminate, err.Error()
-		n.unsure[v.Step] = true
 		return
 	}
-	delete(n.unsure, v.Step)
-	n.tasks[v.Step].effect = Effect{}
+	t.effect = Effect{}
 }
 
 // Heal heals all faults and everything else that is wrong with the cluster. It restores the members
@@ -335,9 +337,8 @@ func (n *Nemesis) Heal(ctx context.Context) history.Op {
 	}
 	n.mu.Lock()
 	tasks := n.tasks // nothing else uses them now
-	n.risky, n.unsure = 0, map[int]bool{}
 	n.mu.Unlock()
-	n.agenda, n.active = agenda{}, nil
+	n.agenda = agenda{}
 	heal := func(members bool) (errs []error) {
 		for _, step := range slices.Backward(slices.Sorted(maps.Keys(tasks))) {
 			if t := tasks[step]; t.effect.Undo != nil && t.fault.changesMembers == members {

@@ -46,15 +46,18 @@ func crashNewcomer(
 	}}
 	env.members.change.Lock()
 	defer env.members.change.Unlock()
-	j := join{env, c, env.ids(), come[0]}
+	j := join{env: env, step: c.step, members: env.ids(), id: come[0]}
 	trials := []func(context.Context) error{
-		j.comesBack,
-		j.dies, // then the old members are restored
-		func(ctx context.Context) error { return j.makesRoom(ctx, come[1], target[0]) },
-		func(ctx context.Context) error { return j.besideDead(ctx, target[0]) },
+		j.restartAndAdd,
+		j.killAndAdd, // then the old members are restored
+		func(ctx context.Context) error { return j.addAnother(ctx, come[1], target[0]) },
+		func(ctx context.Context) error { return j.addWhileDown(ctx, target[0]) },
 	}
 	began := time.Now()
-	order := choose(j.chooser, "order", func(rng *rand.Rand) []int { return rng.Perm(len(trials)) })
+	order := choose(c, "order", func(rng *rand.Rand) []int { return rng.Perm(len(trials)) })
+	j.lives = choose(c, "lives", func(rng *rand.Rand) time.Duration {
+		return time.Duration(rng.IntN(50)) * time.Millisecond
+	})
 	for _, n := range order {
 		if time.Since(began) > crashLimit {
 			break // on a busy machine elections take long, and other faults wait
@@ -72,9 +75,9 @@ func crashNewcomer(
 	return eff, nil
 }
 
-// addBesideDead adds a newcomer while a member is down. The other members are a majority before and
+// addWithMemberDown adds a newcomer while a member is down. The other members are a majority before and
 // after that, so the change must succeed.
-func addBesideDead(
+func addWithMemberDown(
 	ctx context.Context, env *Env, c *chooser, target []sut.NodeID,
 ) (Effect, error) {
 	come, err := env.newcomers(1, false)
@@ -94,17 +97,18 @@ func addBesideDead(
 // join is the attempt of a newcomer to become a member.
 type join struct {
 	env     *Env
-	chooser *chooser
+	step    Step
 	members []sut.NodeID
 	id      sut.NodeID
+	lives   time.Duration // from its first answer until it is killed
 }
 
 func (j *join) with(id sut.NodeID) []sut.NodeID { return append(slices.Clone(j.members), id) }
 
-// comesBack kills the newcomer and starts it again while the cluster waits for it, after longer
+// restartAndAdd kills the newcomer and starts it again while the cluster waits for it, after longer
 // than an election takes.
-func (j *join) comesBack(ctx context.Context) error {
-	if err := j.dies(ctx); err != nil {
+func (j *join) restartAndAdd(ctx context.Context) error {
+	if err := j.killAndAdd(ctx); err != nil {
 		return err
 	}
 	started := make(chan error, 1)
@@ -116,14 +120,14 @@ func (j *join) comesBack(ctx context.Context) error {
 	return errors.Join(<-started, err)
 }
 
-// makesRoom kills the newcomer and adds another node instead, after a transfer of leadership to
-// heir, which knows the change only from its log.
-func (j *join) makesRoom(ctx context.Context, other, heir sut.NodeID) error {
-	if err := j.dies(ctx); err != nil {
+// addAnother kills the newcomer and adds another node instead, after a transfer of leadership to
+// successor, which knows the change only from its log.
+func (j *join) addAnother(ctx context.Context, other, successor sut.NodeID) error {
+	if err := j.killAndAdd(ctx); err != nil {
 		return err
 	}
-	if via := j.env.leads(ctx); via != "" && via != heir {
-		_ = j.env.transfer(ctx, via, heir) // it may keep its place
+	if via := j.env.leads(ctx); via != "" && via != successor {
+		_ = j.env.transfer(ctx, via, successor) // it may keep its place
 	}
 	if err := j.env.start(ctx, other, j.members); err != nil {
 		return err
@@ -131,18 +135,18 @@ func (j *join) makesRoom(ctx context.Context, other, heir sut.NodeID) error {
 	return j.env.setMembers(ctx, j.with(other), longRetry)
 }
 
-// besideDead adds the newcomer while a member is down.
-func (j *join) besideDead(ctx context.Context, member sut.NodeID) error {
+// addWhileDown adds the newcomer while a member is down.
+func (j *join) addWhileDown(ctx context.Context, member sut.NodeID) error {
 	if err := j.env.start(ctx, j.id, j.members); err != nil {
 		return err
 	}
-	return j.env.restart(ctx, j.chooser.step, []sut.NodeID{member}, func() error {
+	return j.env.restart(ctx, j.step, []sut.NodeID{member}, func() error {
 		return j.env.setMembers(ctx, j.with(j.id), longRetry)
 	})
 }
 
-// dies starts the newcomer, kills it soon after it answers, and asks the cluster to add it.
-func (j *join) dies(ctx context.Context) error {
+// killAndAdd starts the newcomer, kills it soon after it answers, and asks the cluster to add it.
+func (j *join) killAndAdd(ctx context.Context) error {
 	if err := j.env.start(ctx, j.id, j.members); err != nil {
 		return err
 	}
@@ -152,7 +156,7 @@ func (j *join) dies(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%s does not answer: %w", j.id, err)
 	}
-	sleep(ctx, time.Duration(j.chooser.rng.IntN(50))*time.Millisecond)
+	sleep(ctx, j.lives)
 	if err := j.env.Cluster.Host(j.id).Signal(ctx, cluster.Kill); err != nil {
 		return err
 	}

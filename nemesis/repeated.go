@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -16,8 +17,8 @@ type rhythm struct {
 	// on and off are how long it is in effect and healed each time. If zero they are drawn, and are at
 	// least as long as least.
 	on, off, least time.Duration
-	// anew: the target is resolved again each time; otherwise the nodes stay the same.
-	anew bool
+	// moves says that the target is resolved again each time; otherwise the nodes stay the same.
+	moves bool
 }
 
 func flap() fault {
@@ -56,8 +57,20 @@ func repeated(inject injector, r rhythm) func(*settings) injector {
 	}
 }
 
-// spread is the range of a drawn phase, as a multiple of the shortest one.
-const spread = 8
+const (
+	// spread is the range of a drawn phase, as a multiple of the shortest one.
+	spread = 8
+	// drawnPhases is the number of phases that are drawn. A longer loop repeats them.
+	drawnPhases = 32
+)
+
+// drawPhases returns the lengths of successive phases.
+func (r rhythm) drawPhases(rng *rand.Rand) (phases []time.Duration) {
+	for range drawnPhases {
+		phases = append(phases, r.least+time.Duration(rng.Int64N(int64(spread*r.least))))
+	}
+	return phases
+}
 
 // repeat returns an injector that injects and heals another fault again and again, until it is
 // healed itself.
@@ -70,6 +83,9 @@ func repeat(inject injector, r rhythm) injector {
 		}
 		l := &loop{rhythm: r, inject: inject, env: env, step: step, nodes: nodes, chooser: c,
 			stop: make(chan struct{}), done: make(chan struct{})}
+		if r.on == 0 || r.off == 0 {
+			l.phases = choose(c, "phases", r.drawPhases)
+		}
 		l.step.KeepMajority, c.step.Chosen = false, nil
 		env.ledger.set(step.piece(), always)
 		eff, err := l.strike(ctx)
@@ -97,8 +113,9 @@ type loop struct {
 	done chan struct{} // closed when run has ended
 
 	// The fields below are owned by run until done.
-	times   int    // number of injections
-	current Effect // of the last injection
+	phases  []time.Duration // the drawn ones, the next one first
+	times   int             // number of injections
+	current Effect          // of the last injection
 	failed  error
 }
 
@@ -106,7 +123,7 @@ type loop struct {
 func (l *loop) strike(ctx context.Context) (all Effect, err error) {
 	defer func() { l.current = all }()
 	l.times++
-	if l.anew && l.times > 1 {
+	if l.moves && l.times > 1 {
 		if l.nodes, err = l.env.resolve(ctx, l.chooser); err != nil {
 			return all, err
 		}
@@ -157,8 +174,8 @@ func (l *loop) run(ctx context.Context) {
 
 // wait waits for the end of a phase, and reports whether the loop continues.
 func (l *loop) wait(d time.Duration) bool {
-	if d == 0 {
-		d = l.least + time.Duration(l.chooser.rng.Int64N(int64(spread*l.least)))
+	if d == 0 && len(l.phases) > 0 {
+		d, l.phases = l.phases[0], append(l.phases[1:], l.phases[0])
 	}
 	select {
 	case <-l.stop:

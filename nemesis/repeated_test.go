@@ -1,6 +1,8 @@
 package nemesis
 
 import (
+	"context"
+	"encoding/json"
 	"runtime"
 	"testing"
 	"time"
@@ -10,7 +12,7 @@ import (
 
 func TestRepeatedFaultFollowsTheLeader(t *testing.T) {
 	env := up(t, 5)
-	falls := repeat(isolate, rhythm{anew: true, on: 5 * time.Millisecond, off: time.Millisecond})
+	falls := repeat(isolate, rhythm{moves: true, on: 5 * time.Millisecond, off: time.Millisecond})
 	eff, err := falls(t.Context(), env, Step{ID: 1, Target: Leader})
 	if err != nil {
 		t.Fatal(err)
@@ -29,5 +31,31 @@ func TestRepeatedFaultFollowsTheLeader(t *testing.T) {
 	}
 	if _, err := eff.Undo(t.Context()); err != nil || len(cutNow(env)) > 0 {
 		t.Errorf("healed: %v; cut are %v", err, cutNow(env))
+	}
+}
+
+func TestRepeatedFaultKeepsTheTimesOfAnEarlierRun(t *testing.T) {
+	struck := make(chan struct{}, 3)
+	count := func(context.Context, *Env, Step) (Effect, error) {
+		select {
+		case struck <- struct{}{}:
+		default:
+		}
+		return Effect{}, nil
+	}
+	step := Step{ID: 1, Target: Leader, Chosen: Choices{"phases": json.RawMessage("[1000000]")}}
+	eff, err := repeat(count, rhythm{least: time.Hour})(t.Context(), up(t, 3), step)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range cap(struck) {
+		select {
+		case <-struck:
+		case <-time.After(30 * time.Second):
+			t.Errorf("injection %d did not come after the saved millisecond", i+1)
+		}
+	}
+	if _, err := eff.Undo(t.Context()); err != nil {
+		t.Error(err)
 	}
 }
