@@ -177,7 +177,7 @@ func (s *Spec) allows(f nemesis.Fault) error {
 			return err
 		}
 	}
-	if f.Family() == "disk" && cfg.Runtime == "fake" {
+	if breaksDisks(f) && cfg.Runtime == "fake" {
 		return fmt.Errorf("%s needs a disk that can be broken; the fake runtime has none", f.Name())
 	}
 	c, ok := s.System.(sut.Conditional)

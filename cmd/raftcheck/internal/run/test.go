@@ -243,11 +243,13 @@ func (s *Spec) clients(
 
 // needsDisks reports whether the plan breaks the disks of nodes, or waits for what happens on them.
 func (s *Spec) needsDisks() bool {
-	return slices.ContainsFunc(s.Faults, func(f nemesis.Fault) bool { return f.Family() == "disk" }) ||
+	return slices.ContainsFunc(s.Faults, breaksDisks) ||
 		s.Plan != nil && slices.ContainsFunc(s.Plan.Steps, func(step nemesis.Step) bool {
 			return step.On == wire.DiskSync
 		})
 }
+
+func breaksDisks(f nemesis.Fault) bool { return slices.Contains(nemesis.Needs(f), wire.BreakDisks) }
 
 // spares returns the number of nodes that may become members later.
 func (s *Spec) spares() int {
