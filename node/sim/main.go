@@ -3,7 +3,7 @@
 //	go run ./node/sim -seeds 1000         explore seeds 1 to 1000
 //	go run ./node/sim -seed 17 -v         repeat seed 17, and print everything that happens
 //	go run ./node/sim -for 15m -seeds 1000000 -workers 2
-//	go run ./node/sim -seeds 50 -traces DIR   keep what the nodes tell of 50 seeds
+//	go run ./node/sim -seeds 50 -traces DIR   save the nodes' traces of 50 seeds
 //	go run ./node/sim -bench              measure how much faster than the clock it runs
 //
 // It exits with 0 if all invariants held, 1 if one was violated, and 254 for bad arguments.
@@ -68,13 +68,13 @@ func run(args []string, stdout, stderr io.Writer) int {
 	return explore(ctx, stdout, search{run, *from, *seeds, max(1, *workers), *budget, *all})
 }
 
-// simulation is what is done with a seed, and the command that does it.
+// simulation is a function that runs a seed, and the command line that calls it.
 type simulation struct {
 	command string
 	of      func(seed uint64, log io.Writer) simulator.Result
 }
 
-// repeat runs one seed and tells all about it.
+// repeat runs one seed and prints its result.
 func (run simulation) repeat(out io.Writer, seed uint64, verbose bool) int {
 	var log io.Writer
 	if verbose {
@@ -99,12 +99,12 @@ type search struct {
 	all         bool // do not stop at a violation
 }
 
-// over reports whether enough was done.
+// over reports whether the search should stop.
 func (s *search) over(start time.Time, failed uint64) bool {
 	return !s.all && failed > 0 || s.budget > 0 && time.Since(start) > s.budget
 }
 
-// explore runs seeds from … from+count-1. When it is interrupted it tells how far it came.
+// explore runs seeds from … from+count-1. If it is interrupted, it reports how far it got.
 func explore(ctx context.Context, out io.Writer, s search) int {
 	var (
 		next   atomic.Uint64

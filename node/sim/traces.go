@@ -12,8 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/node/sim/simulator"
 )
 
-// writeTraces runs the seeds and keeps what the nodes tell, as a run of raftcheck does: that of a
-// node in SEED/nodes/NODE.log.
+// writeTraces runs the seeds and saves each node's trace in SEED/nodes/NODE.log, as a raftcheck run
+// does.
 func writeTraces(stdout, stderr io.Writer, dir string, from, count uint64) int {
 	violated := 0
 	for seed := from; seed < from+count; seed++ {

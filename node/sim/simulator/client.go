@@ -2,34 +2,34 @@ package simulator
 
 import "github.com/raftcheck/raftcheck/node/raft"
 
-// client does one operation after another: it writes a value that nobody else writes, or reads.
-// The time from invocation to answer is as short as can be, so that what is checked is as strict
-// as can be: an operation must take its place in the log after all that had ended before it began.
+// client performs one operation at a time: it writes a unique value, or reads. The time from
+// invocation to answer is as short as possible, to make the check as strict as possible: an
+// operation must be ordered in the log after every operation that ended before it began.
 type client struct {
 	session uint64 // of the real state machine; 0 until it is open
-	seq     uint32 // of the operation under way; commands that are retried keep it
+	seq     uint32 // of the current operation; retried commands keep it
 	busy    bool
 	write   bool
 	key     uint32
-	node    raft.ID // whom to try next
-	turn    raft.ID // counts whom it has tried since the calm began
+	node    raft.ID // the node to try next
+	turn    raft.ID // counts the nodes tried since faults ended
 	expires raft.Time
 
-	floor  raft.Index // the newest version of the key that was known to anybody at the invocation
-	commit raft.Index // and how much was decided
+	floor  raft.Index // the newest version of the key that any client knew at the invocation
+	commit raft.Index // the commit index at the invocation
 
-	done int // answered since the calm began
+	done int // operations answered since faults ended
 }
 
-// known is, per key, the newest version that any answer has shown.
+// known returns the newest version of key that any answer has shown.
 func (w *World) known(key uint32) *raft.Index { return &w.truth.known[key] }
 
 // clientStep begins, retries or waits for a client's operation.
 func (w *World) clientStep(i int) {
 	c := &w.clients[i]
-	think, patience := w.plan.Think, w.plan.Timeout
-	if w.calm { // a cluster with a backlog must not be buried in retries
-		think, patience = max(think, 100*millisecond), max(patience, second)
+	think, timeout := w.plan.Think, w.plan.Timeout
+	if w.calm { // do not flood a cluster that has a backlog with retries
+		think, timeout = max(think, 100*millisecond), max(timeout, second)
 	}
 	w.after(1+upTo(w.rng, 2*think), event{kind: evClient, node: int16(i)})
 	if c.busy && w.now < c.expires {
@@ -55,18 +55,18 @@ func (w *World) clientStep(i int) {
 		c.node = w.anyNode()
 	}
 	if again && w.calm {
-		// All in turn: chance, or what nodes say that are members no more, may never lead to one that
-		// can serve it.
+		// Try every node in turn: random choice, or hints from former members, may never lead to a node
+		// that can serve the client.
 		c.turn++
 		c.node = c.turn%raft.ID(len(w.nodes)) + 1
 	}
-	c.busy, c.expires = true, w.now+patience
+	c.busy, c.expires = true, w.now+timeout
 	w.invoke(i)
 }
 
 func (w *World) anyNode() raft.ID { return raft.ID(1 + w.rng.IntN(len(w.nodes))) }
 
-// invoke hands a client's operation to a node. A paused one finds it when it goes on.
+// invoke hands a client's operation to a node. A paused node receives it when it resumes.
 func (w *World) invoke(i int) {
 	c := &w.clients[i]
 	p := w.process(c.node)
@@ -80,13 +80,14 @@ func (w *World) invoke(i int) {
 	}
 }
 
-// request is a client's operation reaching a node, unless the client has gone on to another.
+// request delivers a client's operation to a node, unless the client has moved on to another
+// operation.
 func (w *World) request(p *process, i int, seq uint32) {
 	c := &w.clients[i]
 	if !c.busy || c.seq != seq {
 		return
 	}
-	if w.tell != nil {
+	if w.tracer != nil {
 		if p.turn(); p.core == nil {
 			return
 		}
@@ -105,7 +106,7 @@ func (w *World) request(p *process, i int, seq uint32) {
 		id := uint64(i)<<32 | uint64(seq)
 		if err = p.core.Read(p.local(), id); err == nil {
 			p.asking++
-			p.w.tell.event(p, raft.Event{Kind: "ask_read"}, id)
+			p.w.tracer.event(p, raft.Event{Kind: "ask_read"}, id)
 		}
 	}
 	if err != nil {
@@ -122,21 +123,21 @@ func (w *World) encode(c *client, cmd command) []byte {
 	return cmd.encode()
 }
 
-// refused sends a client to try elsewhere, soon.
+// refused makes a client try another node soon.
 func (w *World) refused(i int, hint raft.ID) {
 	c := &w.clients[i]
 	c.node = hint
 	c.expires = w.now
 }
 
-// undecided tells a client that nobody can know what became of its operation.
+// undecided tells a client that the outcome of its operation is unknown.
 func (w *World) undecided(i int, seq uint32) {
 	if c := &w.clients[i]; c.busy && c.seq == seq {
 		c.expires = w.now
 	}
 }
 
-// wrote answers a write: it stands at version.
+// wrote answers a write that took effect at version.
 func (w *World) wrote(i int, seq uint32, version raft.Index) {
 	c := &w.clients[i]
 	if !c.busy || c.seq != seq || !c.write || version == 0 {
@@ -154,7 +155,7 @@ func (w *World) wrote(i int, seq uint32, version raft.Index) {
 	w.answered(c, version)
 }
 
-// checkReadIndex checks the index of a read: nothing decided before it began may be missing.
+// checkReadIndex checks that a read's index covers everything committed before the read began.
 func (w *World) checkReadIndex(p *process, i int, seq uint32, index raft.Index) {
 	c := &w.clients[i]
 	if c.busy && c.seq == seq && !c.write && index < c.commit {

@@ -10,8 +10,8 @@ import (
 	"github.com/raftcheck/raftcheck/node/wal"
 )
 
-// disk is what survives a crash of one node, and what is on its way there. Writes are performed
-// in order; those that wait while one is being synced are synced together with the next.
+// disk holds the state of one node that survives a crash, and the writes in flight. Writes are
+// performed in order; those that arrive during a sync are synced together by the next one.
 type disk struct {
 	hard    raft.HardState
 	base    raft.Index // the log holds base+1 …
@@ -32,12 +32,12 @@ type pendingWrite struct {
 	reset    *raft.SnapshotMeta
 	truncate raft.Index
 	entries  []raft.Entry
-	mark     *raft.SnapshotMeta // our own snapshot is durable: the log may begin behind it
+	mark     *raft.SnapshotMeta // our own snapshot is durable: the log may begin after it
 }
 
 func (d *disk) last() raft.Index { return d.base + raft.Index(len(d.entries)) }
 
-// term is the term of the durable entry at i, from the log or as the snapshot's end.
+// term returns the term of the durable entry at i, from the log or from the snapshot's last entry.
 func (d *disk) term(i raft.Index) (raft.Term, bool) {
 	switch {
 	case i > d.base && i <= d.last():
@@ -48,7 +48,7 @@ func (d *disk) term(i raft.Index) (raft.Term, bool) {
 	return 0, false
 }
 
-// holds reports whether the entry (i, t) is safe here: in the log, or covered by the snapshot.
+// holds reports whether the entry (i, t) is durable here: in the log, or covered by the snapshot.
 func (d *disk) holds(i raft.Index, t raft.Term) bool {
 	if i <= d.snap.Index {
 		return true
@@ -83,8 +83,8 @@ func (d *disk) finish() raft.Ticket {
 	return t
 }
 
-// crash loses what was not synced; or all but a part from its beginning, the last write of which
-// may be torn.
+// crash discards the unsynced writes. With tear, a random prefix of them survives, and the last
+// write of that prefix may be torn.
 func (d *disk) crash(rng *rand.Rand, tear bool) {
 	if tear && len(d.queue) > 0 {
 		whole := rng.IntN(len(d.queue) + 1)
@@ -106,8 +106,8 @@ func (d *disk) crash(rng *rand.Rand, tear bool) {
 	d.queue, d.syncing = d.queue[:0], 0
 }
 
-// recovered takes in what the real log said after a crash. It must be all that was durable, and
-// perhaps the frame that was being written then, as a whole.
+// recovered checks and adopts what the real log returned after a crash. That must be everything
+// that was durable, and optionally the whole frame that was being written.
 func (d *disk) recovered(found *wal.Recovered) error {
 	if !d.agrees(found) {
 		with := *d
@@ -127,7 +127,7 @@ func (d *disk) recovered(found *wal.Recovered) error {
 	return nil
 }
 
-// agrees reports whether the real log is what this one is, but for a beginning that was dropped.
+// agrees reports whether the real log equals this one, except for a compacted prefix.
 func (d *disk) agrees(found *wal.Recovered) bool {
 	if d.hard != found.HardState || d.last() != lastOf(found) {
 		return false
@@ -157,14 +157,14 @@ func lastOf(found *wal.Recovered) raft.Index {
 }
 
 // saveSnapshot makes a snapshot durable. The log stays as it is: if the snapshot is another node's,
-// it may contradict what stands there, and the core says what to do about that.
+// it may conflict with the log, and the core decides how to resolve that.
 func (d *disk) saveSnapshot(meta raft.SnapshotMeta, state *machine) {
 	if meta.Index > d.snap.Index {
 		d.snap, d.state = meta, *state
 	}
 }
 
-// compact drops the entries that our own snapshot covers, but for keep.
+// compact drops the entries that our own snapshot covers, except the last keep.
 func (d *disk) compact(keep raft.Index) {
 	if to := min(d.snap.Index, d.last()); to > d.base+keep && len(d.queue) == 0 {
 		d.entries = slices.Clone(d.entries[to-keep-d.base:])
@@ -172,7 +172,7 @@ func (d *disk) compact(keep raft.Index) {
 	}
 }
 
-// restored is what a process finds when it starts.
+// restored returns the state that a process finds when it starts.
 func (d *disk) restored(first raft.Config) raft.Restored {
 	r := raft.Restored{HardState: d.hard, Snapshot: d.snap, Entries: slices.Clone(d.entries)}
 	if d.snap.Index == 0 {

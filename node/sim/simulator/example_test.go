@@ -6,7 +6,7 @@ import (
 	"github.com/raftcheck/raftcheck/node/sim/simulator"
 )
 
-// The same seed gives the same run, so a failure can be looked at again.
+// The same seed gives the same run, so a failure can be reproduced.
 func ExampleRun() {
 	first := simulator.Run(17, nil)
 	again := simulator.Run(17, nil)

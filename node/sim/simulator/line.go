@@ -7,8 +7,8 @@ import (
 	"github.com/raftcheck/raftcheck/node/snapshot"
 )
 
-// line is a connection between two snapshot stores without a goroutine: the other side answers when
-// its answer is read for the first time. It ends after limit bytes of it.
+// line is a connection between two snapshot stores that needs no goroutine: the server runs at the
+// first Read. The connection is cut after limit bytes of the response.
 type line struct {
 	serve  func(snapshot.Conn) error
 	asked  bytes.Buffer
@@ -17,7 +17,7 @@ type line struct {
 	served bool
 }
 
-// Write takes the request.
+// Write buffers the request.
 func (l *line) Write(p []byte) (int, error) { return l.asked.Write(p) }
 
 // Read returns the answer, up to the limit.
@@ -32,7 +32,7 @@ func (l *line) Read(p []byte) (int, error) {
 	return l.answer.Read(p)
 }
 
-// SetDeadline does nothing: in virtual time a transfer takes none.
+// SetDeadline does nothing: in virtual time a transfer is instantaneous.
 func (l *line) SetDeadline(time.Time) error { return nil }
 
 // farEnd is the line as the serving side sees it.

@@ -72,10 +72,10 @@ func (m *machine) apply(e *raft.Entry) raft.Index {
 	if s.seq == c.seq {
 		return s.version
 	}
-	return 0 // an old duplicate: nobody waits for it
+	return 0 // an old duplicate: no client waits for it
 }
 
-// skip takes in an entry that changes no key.
+// skip applies an entry that changes no key.
 func (m *machine) skip(e *raft.Entry) {
 	m.applied = e.Index
 	m.digest = mix(m.digest, uint64(e.Index)<<8|uint64(e.Kind))

@@ -2,13 +2,13 @@ package simulator
 
 import "github.com/raftcheck/raftcheck/node/raft"
 
-// mirror is a node's log as the effects of its core tell it, with a hash over each prefix: two
-// logs that have the same hash at an index are equal up to there.
+// mirror is a node's log reconstructed from the effects of its core, with a hash over each prefix:
+// two logs that have the same hash at an index are equal up to there.
 type mirror struct {
 	base    raft.Index
 	terms   []raft.Term
 	chains  []uint64
-	configs []placedConfig // the newest is in force
+	configs []placedConfig // the newest is in effect
 }
 
 type placedConfig struct {
@@ -32,7 +32,7 @@ func (m *mirror) chain(i raft.Index) (uint64, bool) {
 	return m.chains[i-m.base-1], true
 }
 
-// configAt is the membership that was in force when the log ended at i.
+// configAt returns the membership that was in effect when the log ended at i.
 func (m *mirror) configAt(i raft.Index) *raft.Config {
 	k := len(m.configs) - 1
 	for k > 0 && m.configs[k].index > i {
@@ -41,7 +41,7 @@ func (m *mirror) configAt(i raft.Index) *raft.Config {
 	return &m.configs[k].config
 }
 
-// config is the membership in force.
+// config returns the current membership.
 func (m *mirror) config() *raft.Config { return &m.configs[len(m.configs)-1].config }
 
 // restore sets the mirror to what a process starts with.
@@ -67,7 +67,7 @@ func (d *disk) contradicted() bool {
 	return d.entries[d.snap.Index-d.base-1].Term != d.snap.Term
 }
 
-// follow takes over what one Output changes.
+// follow applies the changes in one Output.
 func (m *mirror) follow(p *process, o *raft.Output) {
 	switch {
 	case o.Reset != nil:
@@ -115,7 +115,7 @@ func (m *mirror) append(w *World, entries []raft.Entry) {
 	}
 }
 
-// voters are the halves of which each must agree: one, or two while joint.
+// voters returns the sets of voters that must each agree: one, or two while joint.
 func voters(c *raft.Config) [][]raft.ID {
 	if len(c.Old) > 0 {
 		return [][]raft.ID{c.Voters, c.Old}
@@ -123,8 +123,8 @@ func voters(c *raft.Config) [][]raft.ID {
 	return [][]raft.ID{c.Voters}
 }
 
-// quorum reports whether more than half of each half satisfy ok. It is written anew here, so that
-// a mistake in the core's counting is not made twice.
+// quorum reports whether more than half of each half satisfy ok. It is independent of the core's
+// implementation, so that it does not share the core's bugs.
 func quorum(c *raft.Config, ok func(raft.ID) bool) bool {
 	for _, half := range voters(c) {
 		n := 0

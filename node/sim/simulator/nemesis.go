@@ -7,12 +7,12 @@ import (
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
-// fault is something that is broken at the moment: links that are cut.
+// fault is an active partition: the links that it cuts.
 type fault struct {
 	links []int
 }
 
-// nextFault breaks something at random, and plans the next.
+// nextFault injects a random fault and schedules the next one.
 func (w *World) nextFault() {
 	if w.calm {
 		return
@@ -46,9 +46,9 @@ func (w *World) nextFault() {
 	}
 }
 
-// react provokes a fault at the very moments when a protocol is most easily hurt: just elected,
-// just voted, just committed, just given a snapshot. Figure 8 of the paper needs leaders to die
-// right after their elections, several times in a row, which chance hardly ever finds.
+// react injects a fault when the protocol is most vulnerable: right after an election, a vote, a
+// commit or a snapshot. Figure 8 of the paper needs leaders to crash right after their elections,
+// several times in a row, which random timing hardly ever produces.
 func (w *World) react(p *process, events []raft.Event) {
 	if w.plan.React == 0 || w.calm {
 		return
@@ -110,7 +110,7 @@ func (w *World) crash(p *process) {
 	w.schedule(p, evStart, 1+down, 0)
 }
 
-// pause stops a process for a while; its clock and its disk go on.
+// pause stops a process for a while; its clock and its disk keep running.
 func (w *World) pause(p *process) {
 	if p.core == nil || p.paused {
 		return
@@ -134,7 +134,7 @@ func (w *World) leaveOne(p *process) {
 	})
 }
 
-// cutOneWay lets a node speak but not hear, or hear but not speak.
+// cutOneWay lets a node send but not receive, or receive but not send.
 func (w *World) cutOneWay(p *process) {
 	mute := w.rng.IntN(2) == 0
 	w.partition(func(from, to raft.ID) bool {
@@ -143,7 +143,7 @@ func (w *World) cutOneWay(p *process) {
 }
 
 // replaceLeader cuts the leader off, so that another is elected while it may still think that it
-// leads; the others may forget what they promised it, or it may sleep meanwhile.
+// leads. The others may restart and forget that they heard from it, or it may be paused meanwhile.
 func (w *World) replaceLeader() {
 	l := w.leader()
 	if l == nil {
@@ -158,7 +158,7 @@ func (w *World) replaceLeader() {
 		}
 	case 1:
 		w.pause(l)
-	case 2: // and it is cut off when it has just told another to campaign
+	case 2: // cut it off just after it has told another node to campaign
 		_ = l.core.Transfer(l.local(), w.anyNode())
 		l.input()
 		w.schedule(l, evIsolate, 2*w.plan.Delay+upTo(w.rng, w.plan.Jitter+millisecond), 0)
@@ -177,7 +177,7 @@ func (w *World) split() {
 	})
 }
 
-// partition cuts the links that are named, for a while.
+// partition cuts the selected links for a while.
 func (w *World) partition(cuts func(from, to raft.ID) bool) {
 	f := fault{}
 	for _, from := range w.nodes {
@@ -208,7 +208,7 @@ func (w *World) heal(i int) {
 	}
 }
 
-// admin does what an operator does: swaps members, moves the leadership.
+// admin acts as an operator: it changes the membership or transfers leadership.
 func (w *World) admin() {
 	if w.calm {
 		return

@@ -20,7 +20,7 @@ func (n *network) link(from, to raft.ID) int { return int(from-1)*n.n + int(to-1
 // cut reports whether nothing gets from one node to the other.
 func (w *World) cut(from, to raft.ID) bool { return w.net.cuts[w.net.link(from, to)] > 0 }
 
-// latency is how long a message takes.
+// latency returns a random delay for a message.
 func (w *World) latency() raft.Time {
 	if chance(w.rng, w.plan.LongPerMille) && !w.calm {
 		return w.plan.Delay + upTo(w.rng, w.plan.LongDelay)
@@ -28,7 +28,7 @@ func (w *World) latency() raft.Time {
 	return w.plan.Delay + upTo(w.rng, w.plan.Jitter)
 }
 
-// transmit sends a message on its way: it may be lost, doubled, late or overtaken.
+// transmit sends a message, which may be lost, duplicated, delayed or reordered.
 func (w *World) transmit(p *process, m *raft.Message) {
 	if m.To == 0 || int(m.To) > len(w.nodes) {
 		w.fail("addressing", "%s sends to %s: %s", p.id, m.To, describe(m))
@@ -46,9 +46,9 @@ func (w *World) transmit(p *process, m *raft.Message) {
 	if w.log != nil {
 		w.trace(p, "sends to "+m.To.String(), describe(m))
 	}
-	if w.tell != nil {
-		w.tell.mid++
-		w.tell.message(p, "send", m, m.To, w.tell.mid)
+	if w.tracer != nil {
+		w.tracer.mid++
+		w.tracer.message(p, "send", m, m.To, w.tracer.mid)
 	}
 	if w.cut(m.From, m.To) || !w.calm && chance(w.rng, w.plan.LossPerMille) {
 		return
@@ -68,14 +68,14 @@ func (w *World) deliverLater(m *raft.Message) {
 	}
 	to := w.process(m.To)
 	place := w.slab.put(m)
-	if w.tell != nil {
-		w.tell.mids[place] = w.tell.mid
+	if w.tracer != nil {
+		w.tracer.mids[place] = w.tracer.mid
 	}
 	w.queue.push(event{at: at, kind: evDeliver, node: int16(m.To), life: to.life, arg: place})
 }
 
-// deliver hands a message to its receiver, if that runs and the link was not cut meanwhile. A
-// message may outlive the process that it was sent to, and meet its next life.
+// deliver hands a message to its receiver, if the receiver is running and the link was not cut
+// meanwhile. A message may outlive the process that it was sent to, and arrive after a restart.
 func (w *World) deliver(e *event) {
 	p := w.nodes[e.node-1]
 	if p.core != nil && p.paused {
@@ -89,8 +89,8 @@ func (w *World) deliver(e *event) {
 	if w.log != nil {
 		w.trace(p, "hears from "+m.From.String(), describe(&m))
 	}
-	if w.tell != nil {
-		p.inbox = append(p.inbox, arrived{m, w.tell.mids[e.arg]})
+	if w.tracer != nil {
+		p.inbox = append(p.inbox, arrived{m, w.tracer.mids[e.arg]})
 		p.gather()
 		return
 	}

@@ -20,7 +20,7 @@ type Plan struct {
 	Nodes    int // the first members
 	Spares   int // more nodes, for membership changes
 	Duration raft.Time
-	Settle   raft.Time // afterwards nothing breaks any more, and the cluster must recover
+	Settle   raft.Time // time without faults afterwards, in which the cluster must recover
 
 	Raft raft.Options // ID and Rand are set per node
 
@@ -51,16 +51,16 @@ type Plan struct {
 	FaultEvery  raft.Time // mean time between faults; 0 for none
 	FaultLength raft.Time // their longest duration
 	React       int       // how often a protocol event provokes a fault at once
-	Usurp       int       // how often, per mille, a fault is the one that stale reads need
+	Usurp       int       // how often, per mille, a fault replaces the leader (for stale reads)
 	FastRestart bool      // crashed nodes are back within 20 ms
-	StayDown    bool      // some that are not needed stay down for good
+	StayDown    bool      // some nodes that no quorum needs stay down permanently
 	DeadSpares  bool      // the nodes that are to be added never run
 	LateArrival bool      // what was sent before a cut still arrives
 	AdminEvery  raft.Time // mean time between membership changes and transfers; 0 for none
 }
 
-// Draw makes the plan of a seed. About half of the seeds mix everything; the others lean
-// towards what certain mistakes need before they show.
+// Draw makes the plan of a seed. About half of the seeds mix everything; the others favor the
+// conditions that particular bugs need.
 func Draw(rng *rand.Rand) Plan {
 	p := Plan{Duration: 12 * second, Settle: 15 * second}
 	p.Nodes = pick(rng, 3, 3, 3, 3, 5, 5, 5, 4, 2, 1)
@@ -84,18 +84,18 @@ func Draw(rng *rand.Rand) Plan {
 	if chance(rng, 200) {
 		p.leanToMembership(rng)
 	}
-	p.Raft.MaxDriftPPM = max(1, p.DriftPPM) // what the clocks really do
+	p.Raft.MaxDriftPPM = max(1, p.DriftPPM) // the actual drift of the clocks
 	if p.AdminEvery > 0 {
-		p.StayDown = false // a change that is under way may need everybody
+		p.StayDown = false // a change in progress may need every node
 		p.DeadSpares = chance(rng, 250)
 	}
 	p.keepTimely()
 	return p
 }
 
-// keepTimely sees to it that the cluster can work at all once nothing breaks: elections need a
-// round trip and two disk writes well within a timeout (paper, §5.6), and where an append carries
-// one entry only, clients must be held back before the backlog lasts longer than the run.
+// keepTimely ensures that the cluster can work at all once faults end: elections need a round trip
+// and two disk writes well within a timeout (paper, §5.6), and where an append carries one entry
+// only, clients must be throttled so that the backlog does not outlast the run.
 func (p *Plan) keepTimely() {
 	limit := p.Raft.ElectionTimeout / 8
 	p.Jitter, p.SyncJitter = min(p.Jitter, limit), min(p.SyncJitter, limit)
@@ -104,7 +104,7 @@ func (p *Plan) keepTimely() {
 	}
 }
 
-// drawStorage says whether the nodes have raftnode's own storage, and how often that fails.
+// drawStorage sets whether the nodes use raftnode's own storage, and how often that fails.
 func (p *Plan) drawStorage(real bool, rng *rand.Rand) {
 	if p.Real = real; real {
 		p.DiskErrPerMille = pick(rng, 0, 2, 20)
@@ -124,8 +124,8 @@ func (p *Plan) drawMembership(rng *rand.Rand) {
 	p.Spares = rng.IntN(4)
 }
 
-// leanToReads: stale reads need a leader that was replaced without noticing, somebody who still
-// asks it, and somebody else who has written meanwhile.
+// leanToReads favors stale reads. They need a leader that was replaced without noticing, a client
+// that still asks it, and another client that has written meanwhile.
 func (p *Plan) leanToReads(rng *rand.Rand) {
 	p.Clients, p.ReadPct, p.FollowerPct = 16, 70, 60
 	p.Think = pick[raft.Time](rng, 2, 10) * millisecond
@@ -143,8 +143,8 @@ func (p *Plan) leanToReads(rng *rand.Rand) {
 	p.Raft.ElectionTimeout = pick[raft.Time](rng, 20, 60) * millisecond
 }
 
-// leanToElections: many short terms and quick restarts, so that votes, requests and grants of one
-// term meet the next.
+// leanToElections favors many short terms and quick restarts, so that vote requests and grants from
+// one term arrive in the next.
 func (p *Plan) leanToElections(rng *rand.Rand) {
 	p.Raft.NoPreVote = true
 	p.Raft.Heartbeat = 10 * millisecond
@@ -156,7 +156,7 @@ func (p *Plan) leanToElections(rng *rand.Rand) {
 	p.FastRestart = true
 }
 
-// leanToMembership: changes all the time, among many nodes.
+// leanToMembership favors frequent membership changes among many nodes.
 func (p *Plan) leanToMembership(rng *rand.Rand) {
 	p.AdminEvery = pick[raft.Time](rng, 50, 200) * millisecond
 	p.Spares = 2 + rng.IntN(3)
@@ -164,11 +164,11 @@ func (p *Plan) leanToMembership(rng *rand.Rand) {
 	p.SnapEvery = pick(rng, 0, 5, 20)
 }
 
-// denseEvery says how many seeds share a dense one.
+// One seed in denseEvery gets a dense plan.
 const denseEvery = 8
 
-// leanToDensity: a cluster that elects and takes snapshots as quickly as it can, with one fault
-// after the other, so that much happens to it before it has recovered.
+// leanToDensity makes a cluster elect and take snapshots as quickly as it can, with faults in quick
+// succession, so that new faults hit it before it has recovered.
 func (p *Plan) leanToDensity(rng *rand.Rand) {
 	p.Raft.Heartbeat = 10 * millisecond
 	p.Raft.ElectionTimeout = 50 * millisecond
@@ -212,7 +212,8 @@ func (p *Plan) drawWorld(rng *rand.Rand) {
 	p.SnapEvery = pick(rng, 0, 5, 20, 100)
 }
 
-// Benchmark is a healthy cluster under a steady load of ops operations per second.
+// Benchmark returns the plan for a healthy cluster under a steady load of ops operations per
+// second.
 func Benchmark(nodes, ops int, duration raft.Time) Plan {
 	return Plan{
 		Nodes: nodes, Duration: duration, Settle: 10 * second, Timeout: second,
@@ -223,7 +224,7 @@ func Benchmark(nodes, ops int, duration raft.Time) Plan {
 	}
 }
 
-// String is the plan on one line.
+// String returns the plan on one line.
 func (p Plan) String() string {
 	return fmt.Sprintf("%d+%d nodes, real storage %t, heartbeat %s, election %s, batch %d B, "+
 		"window %d, delay %s+%s, loss %d‰, dup %d‰, long %d‰ ≤ %s, sync %s+%s, stall %d‰, drift %d ppm, "+
@@ -244,7 +245,7 @@ func pick[T any](rng *rand.Rand, from ...T) T { return from[rng.IntN(len(from))]
 
 func chance(rng *rand.Rand, perMille int) bool { return perMille > 0 && rng.IntN(1000) < perMille }
 
-// upTo is a random time below limit; zero if limit is zero.
+// upTo returns a random time below limit, or zero if limit is zero.
 func upTo(rng *rand.Rand, limit raft.Time) raft.Time {
 	if limit <= 0 {
 		return 0

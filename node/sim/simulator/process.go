@@ -7,7 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
-// process is one node: its disk, which outlives crashes, and while it runs the core, the state
+// process is one node: its disk, which survives crashes, and, while it runs, the core, the state
 // machine and the driver between them and the simulated world.
 type process struct {
 	w    *World
@@ -15,13 +15,13 @@ type process struct {
 	disk disk
 	real *real // raftnode's own storage and state machine, in some runs
 
-	core   *raft.Node // nil while down
-	told   uint64     // how many events it has told of in this life
-	life   uint32     // counts starts and crashes; events of a former life are void
-	out    raft.Output
-	paused bool
-	queued []event   // what happened to it while paused
-	inbox  []arrived // what it has still to take in; only if it tells
+	core     *raft.Node // nil while down
+	traceSeq uint64     // events traced since the last start
+	life     uint32     // counts starts and crashes; events from before the last are ignored
+	out      raft.Output
+	paused   bool
+	queued   []event   // what happened to it while paused
+	inbox    []arrived // messages not yet processed; only when tracing
 
 	machine machine
 	backlog []raft.Entry      // committed, not yet applied
@@ -40,13 +40,13 @@ type process struct {
 	drift     int64
 
 	heard   map[raft.ID]raft.Time // when each of the others was heard last, by its own clock
-	mirror  mirror                // the core's log, as its effects tell
-	ledFrom raft.Time             // since when it leads, by its own clock
-	leads   raft.Term             // the term that it leads, as its events tell
-	commits raft.Index            // how far it commits, as its events tell
+	mirror  mirror                // the core's log, reconstructed from its effects
+	ledFrom raft.Time             // when it became leader, by its own clock
+	leads   raft.Term             // the term in which it is leader, according to its events
+	commits raft.Index            // its commit index, according to its events
 	inForce raft.Config
-	joined  bool       // belongs to the first members
-	retired bool       // stays down for good
+	joined  bool       // is an initial member
+	retired bool       // stays down permanently
 	atQuiet raft.Index // what it had applied when the clients stopped
 }
 
@@ -63,7 +63,7 @@ type clientRead struct {
 	seq    uint32
 }
 
-// local is what the node's clock shows.
+// local returns the time on the node's clock.
 func (p *process) local() raft.Time {
 	return p.clockBase + p.w.now + p.w.now*raft.Time(p.drift)/1e6
 }
@@ -137,14 +137,14 @@ func (p *process) crash() {
 // input runs after each input to the core: its effects are drained at once, or a little later
 // together with those of more inputs.
 func (p *process) input() {
-	if p.w.tell != nil { // only messages are gathered
+	if p.w.tracer != nil { // only messages are gathered
 		p.turn()
 		return
 	}
 	p.gather()
 }
 
-// gather waits for more inputs, if they are to travel together.
+// gather waits for more inputs if the plan coalesces them.
 func (p *process) gather() {
 	if c := p.w.plan.Coalesce; c > 0 {
 		if !p.turning {
@@ -159,8 +159,8 @@ func (p *process) gather() {
 // turn carries out the core's effects until there are none.
 func (p *process) turn() {
 	p.turning = false
-	if p.w.tell != nil {
-		p.takeIn()
+	if p.w.tracer != nil {
+		p.processInbox()
 	}
 	for p.core != nil && !p.w.failed() && p.core.Drain(&p.out) {
 		p.carryOut()
@@ -173,7 +173,7 @@ func (p *process) turn() {
 func (p *process) carryOut() {
 	o := &p.out
 	for _, e := range o.Events {
-		p.w.tell.event(p, e, 0)
+		p.w.tracer.event(p, e, 0)
 	}
 	p.save(o)
 	p.mirror.follow(p, o)
@@ -215,10 +215,10 @@ func (p *process) setTimer() {
 
 func (p *process) timer(at raft.Time) {
 	if at != p.timerAt {
-		return // an earlier one took its place
+		return // an earlier timer replaced it
 	}
 	p.timerAt = 0
-	if p.w.tell != nil {
+	if p.w.tracer != nil {
 		p.turn()
 		return
 	}
@@ -267,13 +267,13 @@ func (p *process) applyAll() {
 	p.maybeSnapshot()
 }
 
-// answerWrite tells the client whose proposal stood at e's index what became of it.
+// answerWrite reports the outcome to the client whose proposal had e's index.
 func (p *process) answerWrite(e *raft.Entry, version raft.Index) {
 	k := 0
 	for k < len(p.asked) && p.asked[k].index <= e.Index {
 		switch c := p.asked[k]; {
 		case c.index < e.Index:
-			p.w.undecided(c.client, c.seq) // passed over by a snapshot
+			p.w.undecided(c.client, c.seq) // skipped by a snapshot
 		case c.term == e.Term:
 			p.w.wrote(c.client, c.seq, version)
 		default:
@@ -284,7 +284,7 @@ func (p *process) answerWrite(e *raft.Entry, version raft.Index) {
 	p.asked = slices.Delete(p.asked, 0, k)
 }
 
-// forgetFrom drops the proposals from index i on: they were made in a former term and have been
+// forgetFrom drops the proposals from index i on: they were made in an earlier term and have been
 // truncated since.
 func (p *process) forgetFrom(i raft.Index) {
 	for k := len(p.asked) - 1; k >= 0 && p.asked[k].index >= i; k-- {
@@ -300,7 +300,7 @@ func (p *process) readDone(r raft.ReadDone) {
 		p.w.undecided(client, seq)
 		return
 	}
-	p.w.tell.event(p, raft.Event{Kind: "read", Index: r.Index}, r.ID)
+	p.w.tracer.event(p, raft.Event{Kind: "read", Index: r.Index}, r.ID)
 	p.w.checkReadIndex(p, client, seq, r.Index)
 	p.reads = append(p.reads, clientRead{r.Index, client, seq})
 	p.answerReads()

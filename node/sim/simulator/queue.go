@@ -6,26 +6,26 @@ import "github.com/raftcheck/raftcheck/node/raft"
 type eventKind uint8
 
 const (
-	evDeliver eventKind = iota + 1 // a message arrives: arg is its place in the slab
+	evDeliver eventKind = iota + 1 // a message arrives: arg is its index in the slab
 	evTimer                        // a node's deadline
 	evTurn                         // a node drains its effects (when inputs are coalesced)
 	evDisk                         // a node's disk finished what it was writing
-	evApply                        // a node's state machine goes on
+	evApply                        // a node's state machine applies its backlog
 	evFetched                      // a node has fetched a snapshot, or gave up
 	evSaved                        // a node has written its own snapshot
 	evStart                        // a node's process starts
-	evCrash                        // and dies
-	evResume                       // a paused process goes on
+	evCrash                        // a node's process crashes
+	evResume                       // a paused process resumes
 	evClient                       // a client's next step
 	evInvoke                       // a request waits for a paused process: life is its seq
-	evFault                        // the nemesis's next idea
-	evHeal                         // the end of one of its faults: arg is which
+	evFault                        // the nemesis injects its next fault
+	evHeal                         // a fault ends: arg is its index
 	evIsolate                      // a node is cut off from all others
 	evAdmin                        // the operator changes the membership or the leader
 )
 
-// event is something that will happen at a time to a node (or client), unless the node's process
-// has ended before: then life differs.
+// event is scheduled for a node (or client) at a given time. It is dropped if the node's process
+// has ended by then, in which case life differs.
 type event struct {
 	at   raft.Time
 	seq  uint64 // ties are resolved in the order of scheduling
@@ -88,7 +88,7 @@ func (q *queue) pop() event {
 	return top
 }
 
-// slab holds the messages on their way, so that events stay small.
+// slab holds the messages in flight, so that events stay small.
 type slab struct {
 	msgs []raft.Message
 	free []uint32

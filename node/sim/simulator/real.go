@@ -13,15 +13,15 @@ import (
 	"github.com/raftcheck/raftcheck/node/wal"
 )
 
-// realEvery says how many seeds share one in which the nodes run raftnode's own write-ahead log,
-// snapshot store and state machine. They cost several times as much as their models.
+// One seed in realEvery runs raftnode's own write-ahead log, snapshot store and state machine. They
+// cost several times as much as their models.
 const realEvery = 8
 
 // realSegment is small, so that segments are rolled and dropped all the time.
 const realSegment = 4 << 10
 
-// real is what raftnode has around the core: node/wal and node/snapshot on a simulated disk, and
-// node/kv. The models beside it (disk, machine) say what each of them must hold:
+// real holds raftnode's components around the core: node/wal and node/snapshot on a simulated disk,
+// and node/kv. The models (disk, machine) define what each of them must hold:
 //
 //	core ─ pendingWrite ─► wal.Log ── crash, Open ──► must be what the disk model kept
 //	core ─ Apply ────────► kv.Machine ──────────────► must answer as the machine model does
@@ -67,7 +67,7 @@ func (r *real) open(p *process, first raft.Config) (raft.Restored, error) {
 	return raft.Restored{HardState: found.HardState, Snapshot: meta, Entries: found.Entries}, nil
 }
 
-// load reads the state out of the newest snapshot, which must be the one that the disk model has.
+// load reads the state from the newest snapshot, which must be the one that the disk model has.
 func (r *real) load(p *process) (raft.SnapshotMeta, error) {
 	r.kv = kv.New()
 	var meta raft.SnapshotMeta
@@ -119,7 +119,7 @@ func (r *real) sameKey(m *machine, key uint32) error {
 
 func keyName(key uint32) string { return "k" + strconv.FormatUint(uint64(key), 10) }
 
-// encode is the command that a client sends to raftnode: its first opens a session.
+// encodeReal returns the command that a client sends to raftnode. The first one opens a session.
 func (c command) encodeReal(session uint64) []byte {
 	if session == 0 {
 		return (&kv.Command{Op: kv.OpOpenSession}).Encode()
@@ -169,9 +169,9 @@ func (r *real) save(writes []pendingWrite) error {
 	return r.log.Save(batches...)
 }
 
-// crash ends the process in the midst of writing, or cuts the power: then what was not synced is
-// lost, or any part of it. Where the machine runs on, the next process reads what was written,
-// whether it is on the disk or not.
+// crash kills the process in the middle of a write, or cuts the power, which loses any part of the
+// unsynced data. If the machine keeps running, the next process reads what was written, whether or
+// not it is on disk.
 func (r *real) crash(rng *rand.Rand, writing []pendingWrite) {
 	if len(writing) > 0 {
 		r.fs.Fail(rng.IntN(2)) // the write is cut off, or its sync

@@ -2,11 +2,11 @@ package simulator
 
 import "github.com/raftcheck/raftcheck/node/raft"
 
-// recovery is the invariant that a cluster works again once nothing breaks any more.
+// recovery is the invariant that a cluster works again once faults end.
 const recovery = "recovery"
 
-// endFaults ends all faults; from here on the cluster must recover, perhaps without those nodes
-// that it can do without.
+// endFaults ends all faults. From here on the cluster must recover, possibly with some nodes
+// staying down that no quorum needs.
 func (w *World) endFaults() {
 	w.calm = true
 	for i := range w.faults {
@@ -31,8 +31,8 @@ func (w *World) endFaults() {
 	}
 }
 
-// maybeRetire takes a node down for good, if whatever membership anybody believes in can still
-// decide without it.
+// maybeRetire takes a node down permanently, if every configuration known to any node still has a
+// quorum without it.
 func (w *World) maybeRetire(p *process) {
 	p.retired = true
 	alive := func(id raft.ID) bool { return !w.process(id).retired }
@@ -47,9 +47,9 @@ func (w *World) maybeRetire(p *process) {
 	w.trace(p, "stays down", "")
 }
 
-// checkRecovered checks liveness: after calm has reigned for a while, every client is served, no
-// node leaves a read without an answer, and every member has all that was decided up to last, a
-// second ago.
+// checkRecovered checks liveness after a period without faults: every client is served, no node
+// leaves a read unanswered, and every member has applied up to last, the commit index of a second
+// ago.
 func (w *World) checkRecovered(last raft.Index) {
 	if w.failed() || !w.calm {
 		return
@@ -87,7 +87,7 @@ func (w *World) checkRecovered(last raft.Index) {
 			continue
 		}
 		if w.plan.Raft.MaxBatchBytes < 1000 && p.machine.applied > p.atQuiet {
-			continue // an entry a message, and those overtake each other: slow, but it goes on
+			continue // one entry per message, with reordering: slow, but making progress
 		}
 		if p.machine.applied < last {
 			w.fail(recovery, "%s has applied %d of %d after %s of calm",

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// runAll runs the first n multiples of every as seeds, on all processors,
-// and sums up what they saw.
+// runAll runs the first n multiples of every as seeds, on all processors, and sums their
+// statistics.
 func runAll(t *testing.T, n, every uint64) (total Stats) {
 	t.Helper()
 	var next atomic.Uint64
@@ -35,8 +35,8 @@ func runAll(t *testing.T, n, every uint64) (total Stats) {
 	return total
 }
 
-// TestSeeds runs some hundred seeds; each must keep every invariant, and together they must have
-// seen all that they are for.
+// TestSeeds runs a few hundred seeds; each must keep every invariant, and together they must cover
+// every kind of event.
 func TestSeeds(t *testing.T) {
 	seeds := uint64(300)
 	if testing.Short() {
@@ -56,7 +56,7 @@ func TestSeeds(t *testing.T) {
 }
 
 // TestRealStorage runs seeds in which the nodes keep their data with raftnode's own log, snapshots
-// and state machine, on disks that fail, forget and tear.
+// and state machine, on disks that fail, lose writes and tear them.
 func TestRealStorage(t *testing.T) {
 	seeds := uint64(40)
 	if testing.Short() {
@@ -69,8 +69,8 @@ func TestRealStorage(t *testing.T) {
 	}
 }
 
-// TestStarvedClusterElects: where messages and disk writes take up to two election timeouts, the
-// votes arrive when the next candidate is under way already. A leader must be found all the same.
+// TestStarvedClusterElects makes messages and disk writes take up to two election timeouts, so that
+// votes arrive after the next election has begun. A leader must still be elected.
 func TestStarvedClusterElects(t *testing.T) {
 	plan := Benchmark(5, 1, 20*second)
 	plan.Clients = 0
@@ -83,8 +83,8 @@ func TestStarvedClusterElects(t *testing.T) {
 	}
 }
 
-// TestSameSeedSameRun: all that happens has the same digest the second time, and writing it down
-// changes nothing.
+// TestSameSeedSameRun checks that a seed gives the same digest twice, and that logging does not
+// change the run.
 func TestSameSeedSameRun(t *testing.T) {
 	for seed := uint64(1); seed <= 12; seed++ {
 		var log bytes.Buffer

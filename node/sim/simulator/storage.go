@@ -34,12 +34,12 @@ func (p *process) sync() {
 	p.w.schedule(p, evDisk, took, 0)
 }
 
-// synced reports to the core, and lets the messages go that waited.
+// synced reports the completed writes to the core and sends the messages that waited for them.
 func (p *process) synced() {
 	if p.real != nil && !p.saveReal() {
 		return
 	}
-	p.w.tell.saved(p, p.disk.queue[:p.disk.syncing])
+	p.w.tracer.saved(p, p.disk.queue[:p.disk.syncing])
 	t := p.disk.finish()
 	p.sync()
 	if t > 0 {
@@ -93,7 +93,7 @@ func (p *process) maybeSnapshot() {
 	}
 }
 
-// saved writes the snapshot out that was begun a while ago. Another node's may be here by now.
+// saved writes the snapshot that was started earlier. Another node's may have been installed since.
 func (p *process) saved() {
 	s := p.real.saving
 	p.real.saving = nil
@@ -119,7 +119,7 @@ func (p *process) startFetch(meta raft.SnapshotMeta, from raft.ID) {
 	p.w.schedule(p, evFetched, took, uint32(meta.Index))
 }
 
-// fetched installs what the other side has by now, if it can be reached.
+// fetched installs the other node's current snapshot, if that node is reachable.
 func (p *process) fetched(index uint32) {
 	if p.fetch.Index != raft.Index(index) {
 		return
@@ -139,7 +139,8 @@ func (p *process) fetched(index uint32) {
 	p.input()
 }
 
-// fetchReal fetches the file; the line may be cut on the way, and the next attempt goes on there.
+// fetchReal fetches the snapshot file. The connection may be cut, and the next attempt resumes
+// there.
 func (p *process) fetchReal(from *process, least raft.Index) bool {
 	limit := 1 << 30
 	if !p.w.calm && p.w.rng.IntN(3) == 0 {
@@ -149,8 +150,8 @@ func (p *process) fetchReal(from *process, least raft.Index) bool {
 	_, damaged := errors.AsType[*snapshot.DamagedError](err)
 	switch {
 	case errors.Is(err, errLineCut), damaged:
-		// A part that was not synced may be torn by a crash; it was dropped, and the next attempt
-		// begins anew. If it never succeeds, the cluster does not recover, which is checked too.
+		// A part that was not synced may be torn by a crash; it was dropped, and the next attempt starts
+		// over. If it never succeeds, the cluster does not recover, which is checked too.
 		return false
 	case err == nil && meta.Index != from.disk.snap.Index:
 		err = fmt.Errorf("fetched the snapshot of %d, not %d", meta.Index, from.disk.snap.Index)
@@ -161,7 +162,7 @@ func (p *process) fetchReal(from *process, least raft.Index) bool {
 	return err == nil
 }
 
-// restoreState loads the snapshot that the core wants to go on from.
+// restoreState loads the snapshot that the core asked to restore.
 func (p *process) restoreState() {
 	p.machine = p.disk.state
 	p.backlog = p.backlog[:0]
@@ -185,7 +186,7 @@ func (p *process) apply(e *raft.Entry) raft.Index {
 	return version
 }
 
-// crashReal loses what the real disk had not synced. What it kept shows when it is opened.
+// crashReal discards what the real disk had not synced. What it kept is checked when it is opened.
 func (p *process) crashReal(tear bool) {
 	d := &p.disk
 	d.cutOff = nil

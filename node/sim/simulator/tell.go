@@ -8,39 +8,38 @@ import (
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
-// Tell simulates shorter runs than [Run], and writes what the nodes tell in their traces, as
-// raftnode does with --trace-entries, but for what is applied: to gives the trace of a node. Like
-// raftnode's, the nodes ask before they stand for election, and take in together what came in
-// together.
+// Tell simulates a shorter run than [Run] and writes each node's trace to the writer that to
+// returns for it. The traces are those of raftnode with --trace-entries, without the apply events.
+// As in raftnode, the nodes use pre-vote and process inputs that arrive together as one batch.
 func Tell(seed uint64, to func(node string) io.Writer) Result {
 	rng := rand.New(rand.NewPCG(seed, 0x7e11))
 	plan := drawFor(seed, rng)
 	plan.Duration, plan.Settle = plan.Duration/3, 10*second
 	plan.Raft.NoPreVote, plan.Raft.NoCheckQuorum = false, false
 	w := newWorld(plan, rng)
-	w.tell = &teller{to: to, mids: map[uint32]uint64{}}
+	w.tracer = &traceWriter{to: to, mids: map[uint32]uint64{}}
 	return w.run()
 }
 
-// teller writes the traces of all nodes. A nil one writes nothing.
-type teller struct {
+// traceWriter writes the traces of all nodes. A nil traceWriter writes nothing.
+type traceWriter struct {
 	to   func(node string) io.Writer
 	mid  uint64            // of the last message
-	mids map[uint32]uint64 // of those on their way, by their place in the slab
+	mids map[uint32]uint64 // of the messages in flight, by their index in the slab
 }
 
-// arrived is a message that a node has still to take in.
+// arrived is a message that a node has not processed yet.
 type arrived struct {
 	raft.Message
 	mid uint64
 }
 
-// takeIn does what raftnode's loop does in each step before it carries anything out: it takes in
-// the messages that have arrived, and looks at the clock.
-func (p *process) takeIn() {
+// processInbox does what raftnode's loop does in each step before it carries out effects: it
+// processes the messages that have arrived and checks the clock.
+func (p *process) processInbox() {
 	for i := range p.inbox {
 		m := &p.inbox[i]
-		p.w.tell.message(p, "recv", &m.Message, m.From, m.mid)
+		p.w.tracer.message(p, "recv", &m.Message, m.From, m.mid)
 		p.heard[m.From] = p.local()
 		p.core.Step(p.local(), m.Message)
 	}
@@ -50,8 +49,8 @@ func (p *process) takeIn() {
 	}
 }
 
-// told is an event as raftnode writes it.
-type told struct {
+// traceLine is an event in raftnode's trace format.
+type traceLine struct {
 	Seq      uint64 `json:"seq"`
 	Time     uint64 `json:"t"`
 	Node     string `json:"node"`
@@ -66,18 +65,18 @@ type told struct {
 	Lease    uint64 `json:"lease,omitempty"`
 }
 
-// event writes an event of p. Mid is that of a message or read.
-func (t *teller) event(p *process, e raft.Event, mid uint64) {
+// event writes an event of p. mid identifies a message or read.
+func (t *traceWriter) event(p *process, e raft.Event, mid uint64) {
 	if t == nil {
 		return
 	}
-	line := told{Time: uint64(p.local()), Node: p.id.String(), Ev: e.Kind, Term: uint64(e.Term),
+	line := traceLine{Time: uint64(p.local()), Node: p.id.String(), Ev: e.Kind, Term: uint64(e.Term),
 		Index: uint64(e.Index), First: uint64(e.First), Mid: mid, Detail: e.Detail}
 	if e.Peer != 0 {
 		line.Peer = e.Peer.String()
 	}
 	if e.Kind == raft.EventStart {
-		p.told = 0
+		p.traceSeq = 0
 		o := &p.w.plan.Raft
 		line.Patience = uint64(o.ElectionTimeout)
 		if o.LeaseReads {
@@ -85,16 +84,16 @@ func (t *teller) event(p *process, e raft.Event, mid uint64) {
 			line.Lease = uint64(float64(o.ElectionTimeout) * (1 - drift) / (1 + drift))
 		}
 	}
-	p.told++
-	line.Seq = p.told
+	p.traceSeq++
+	line.Seq = p.traceSeq
 	if err := json.NewEncoder(t.to(line.Node)).Encode(line); err != nil {
 		p.w.fail("trace", "%s: %v", p.id, err)
 	}
 }
 
-// message writes that p has sent m to another node, or received it from there. What carries the log
-// is not told.
-func (t *teller) message(p *process, what string, m *raft.Message, other raft.ID, mid uint64) {
+// message writes that p has sent m to another node, or received it from there. Appends are not
+// traced.
+func (t *traceWriter) message(p *process, what string, m *raft.Message, other raft.ID, mid uint64) {
 	if t == nil || m.Kind == raft.MsgAppend {
 		return
 	}
@@ -103,8 +102,8 @@ func (t *teller) message(p *process, what string, m *raft.Message, other raft.ID
 	}
 }
 
-// saved writes what p's disk has finished.
-func (t *teller) saved(p *process, writes []pendingWrite) {
+// saved traces the writes that p's disk has finished.
+func (t *traceWriter) saved(p *process, writes []pendingWrite) {
 	if t == nil {
 		return
 	}

@@ -7,17 +7,18 @@ import (
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
-// truth is what an all-seeing observer knows of the cluster. Every step is compared with it.
+// truth is the global state of the cluster, as an outside observer sees it. Every step is checked
+// against it.
 type truth struct {
-	leaders   []raft.ID     // by term: who led it
-	votes     [][]raft.ID   // by node, by term: whom it voted for, as it told others
-	committed []decided     // by index, from 1: what was decided, and never changes again
-	logs      [][]seenEntry // by index: the entries of all logs ever, one for each term
-	digests   []uint64      // by index: the state machine's digest there
+	leaders   []raft.ID        // by term: its leader
+	votes     [][]raft.ID      // by node, by term: the vote that it sent
+	committed []committedEntry // by index, from 1: the committed entries, which never change
+	logs      [][]seenEntry    // by index: every entry that any log has held, one for each term
+	digests   []uint64         // by index: the state machine's digest there
 	known     [maxKeys]raft.Index
 }
 
-type decided struct {
+type committedEntry struct {
 	term  raft.Term
 	in    raft.Term // the term in which its commit was first seen
 	chain uint64
@@ -28,8 +29,8 @@ type seenEntry struct {
 	chain uint64
 }
 
-// chainBefore is the hash of the committed log before index i. Only committed entries are ever
-// compacted away, so that is where a log whose beginning is missing goes on from.
+// chainBefore returns the hash of the committed log before index i. Only committed entries are ever
+// compacted, so a log whose prefix is missing continues from that hash.
 func (t *truth) chainBefore(i raft.Index) uint64 {
 	if i <= 1 || int(i-1) >= len(t.committed) {
 		return 0
@@ -37,7 +38,8 @@ func (t *truth) chainBefore(i raft.Index) uint64 {
 	return t.committed[i-1].chain
 }
 
-// match checks log matching: an index and a term stand for one entry and one past (paper, §5.3).
+// match checks the Log Matching Property: entries with the same index and term are equal, and so
+// are the logs before them (paper, §5.3).
 func (t *truth) match(w *World, e *raft.Entry, chain uint64) uint64 {
 	for int(e.Index) >= len(t.logs) {
 		t.logs = append(t.logs, nil)
@@ -54,7 +56,7 @@ func (t *truth) match(w *World, e *raft.Entry, chain uint64) uint64 {
 	return chain
 }
 
-// observe checks what the core says happened.
+// observe checks the events that the core reports.
 func (w *World) observe(p *process, o *raft.Output) {
 	for i := range o.Events {
 		e := &o.Events[i]
@@ -80,14 +82,15 @@ func (w *World) observe(p *process, o *raft.Output) {
 	}
 	config := p.mirror.config()
 	p.inForce = *config
-	// What is handed out to be applied is decided. It is checked here, before anybody hears of it.
+	// Entries handed out to be applied are committed. Check them here, before any client or node
+	// learns of them.
 	for i := range o.Apply {
 		w.decide(p, &o.Apply[i])
 	}
 }
 
-// checkLeader checks election safety (one leader a term), leader completeness (it has all that
-// was decided in former terms), and that it was elected by a quorum of those who voted for it.
+// checkLeader checks election safety (one leader per term), leader completeness (it has every entry
+// committed in earlier terms), and that a quorum voted for it.
 func (w *World) checkLeader(p *process, e *raft.Event) {
 	t := &w.truth
 	for int(e.Term) >= len(t.leaders) {
@@ -119,8 +122,8 @@ func (w *World) checkLeader(p *process, e *raft.Event) {
 	}
 }
 
-// checkQuorumHeard checks that a leader steps down when it hears of no quorum any more: its clients
-// would wait for ever. It has three election timeouts, the core needs one.
+// checkQuorumHeard checks that a leader steps down when it no longer hears from a quorum; otherwise
+// its clients would wait forever. The check allows three election timeouts; the core needs one.
 func (w *World) checkQuorumHeard(p *process) {
 	if p.leads == 0 || p.core.Role() != raft.Leader || w.plan.Raft.NoCheckQuorum {
 		return
@@ -151,8 +154,9 @@ func (w *World) checkCommit(p *process, e *raft.Event) {
 	}
 }
 
-// checkConfig checks the steps of a membership change on the leader that takes them: one at a
-// time, each only after the one before is committed, and from set to set only by way of both.
+// checkConfig checks the steps of a membership change on the leader: one at a time, each only after
+// the previous one is committed, and from one set of voters to another only through their joint
+// configuration.
 func (w *World) checkConfig(p *process, e *raft.Event) {
 	if p.leads == 0 || len(p.mirror.configs) < 2 {
 		return
@@ -167,14 +171,14 @@ func (w *World) checkConfig(p *process, e *raft.Event) {
 		w.fail("config", "%s appends %s at %d while %s at %d is not committed",
 			p.id, now.config, now.index, was.config, was.index)
 	}
-	if !lawful(&was.config, &now.config) {
+	if !validTransition(&was.config, &now.config) {
 		w.fail("config", "%s goes from %s to %s", p.id, was.config, now.config)
 	}
 }
 
-// lawful reports whether one membership may follow another: every quorum of one must share a
-// member with every quorum of the other.
-func lawful(was, now *raft.Config) bool {
+// validTransition reports whether one membership may follow another: every quorum of one must share
+// a member with every quorum of the other.
+func validTransition(was, now *raft.Config) bool {
 	switch {
 	case len(was.Old) > 0:
 		return len(now.Old) == 0 && slices.Equal(was.Voters, now.Voters)
@@ -184,7 +188,8 @@ func lawful(was, now *raft.Config) bool {
 	return slices.Equal(was.Voters, now.Voters)
 }
 
-// decide checks state machine safety: what one node takes as decided, all do, for ever.
+// decide checks state machine safety: once a node commits an entry, no node ever commits a
+// different one at that index.
 func (w *World) decide(p *process, e *raft.Entry) {
 	t := &w.truth
 	chain, ok := p.mirror.chain(e.Index)
@@ -199,7 +204,7 @@ func (w *World) decide(p *process, e *raft.Entry) {
 				p.id, e.Index, e.Term, e.Index, d.term)
 		}
 	case i == len(t.committed):
-		t.committed = append(t.committed, decided{e.Term, p.core.Term(), chain})
+		t.committed = append(t.committed, committedEntry{e.Term, p.core.Term(), chain})
 		w.stats.Commits++
 	default:
 		w.fail("commit", "%s commits %d, but %d was never committed", p.id, e.Index, len(t.committed))
@@ -220,8 +225,8 @@ func (w *World) applied(p *process, e *raft.Entry) {
 	}
 }
 
-// checkPromise checks a message as it leaves: what it tells must be on the disk, unless a higher
-// term has since overruled it.
+// checkPromise checks a message as it is sent: the state that it reports must be on disk, unless a
+// higher term has since replaced it.
 func (w *World) checkPromise(p *process, m *raft.Message) {
 	d := &p.disk
 	if d.hard.Term > m.Term {
@@ -234,7 +239,7 @@ func (w *World) checkPromise(p *process, m *raft.Message) {
 	case raft.MsgVote:
 		kept = d.hard == raft.HardState{Term: m.Term, Vote: p.id} &&
 			(p.core.Role() != raft.Candidate || p.core.Term() != m.Term || d.holds(m.Index, m.LogTerm) ||
-				d.snap.Term > m.LogTerm) // a snapshot took the log's place: it has more than is told
+				d.snap.Term > m.LogTerm) // a snapshot replaced the log and is newer than advertised
 	case raft.MsgAppendResp, raft.MsgSnapshotResp:
 		kept = m.Reject || p.kept(m)
 	}
@@ -251,8 +256,8 @@ func (p *process) kept(m *raft.Message) bool {
 	return m.Index <= max(p.disk.snap.Index, p.disk.last())
 }
 
-// noteVote checks that nobody votes for two candidates in a term, across all its lives. A vote
-// counts as cast when it is told to somebody.
+// noteVote checks that no node votes for two candidates in a term, even across restarts. A vote
+// counts as cast when it is sent.
 func (w *World) noteVote(p *process, term raft.Term, candidate raft.ID) {
 	v := &w.truth.votes[p.id-1]
 	for int(term) >= len(*v) {
@@ -271,7 +276,7 @@ func (w *World) votedFor(id raft.ID, term raft.Term) raft.ID {
 	return 0
 }
 
-// describe is a message for people.
+// describe formats a message for display.
 func describe(m *raft.Message) string {
 	return fmt.Sprintf("%s term %d (%d, term %d) +%d commit %d reject %t context %d",
 		m.Kind, m.Term, m.Index, m.LogTerm, len(m.Entries), m.Commit, m.Reject, m.Context)

@@ -1,8 +1,7 @@
 // Package simulator runs whole clusters of the raft core in virtual time. One seed decides
 // everything: the cluster's size and tuning, each message's delay, loss or duplication, what a
-// crash leaves of an unfinished disk write, when clocks drift and when members come and go. The
-// same seed gives the same run, step for step, so a failure can be looked at for as long as it
-// takes.
+// crash leaves of an unfinished disk write, when clocks drift and when members join and leave. The
+// same seed gives the same run, step for step, so a failure can always be reproduced.
 //
 //	            ┌────────── events, by virtual time ◄──────────┐
 //	            ▼                                               │
@@ -10,10 +9,11 @@
 //	            │                                               │
 //	            └── every effect ─► truth: the invariants ◄── clients: every answer
 //
-// After every step the run is compared with what an all-seeing observer knows: one leader a term,
-// logs that match, nothing decided ever lost, one vote a term over all restarts, nothing told that
-// is not on disk, commits on the disks of a quorum, reads no older than what was decided before
-// they began, writes in the order of real time; and in the end, that the cluster recovers.
+// After every step the simulator checks the invariants against the global state: there is one
+// leader per term, logs match, committed entries are never lost, a node votes once per term even
+// across restarts, messages report only what is on disk, committed entries are on the disks of a
+// quorum, reads see everything committed before they began, and writes respect real-time order. At
+// the end it checks that the cluster recovers.
 package simulator
 
 import (
@@ -25,27 +25,27 @@ import (
 	"github.com/raftcheck/raftcheck/node/wal"
 )
 
-// maxEvents is more than any run needs whose messages do not breed: a wide window of appends with
-// one entry each, on links that reorder them, makes do with some millions.
+// maxEvents is more than any run needs unless its messages multiply without bound. Even a wide
+// window of single-entry appends, on links that reorder them, needs only a few million.
 const maxEvents = 10_000_000
 
 // World is one run.
 type World struct {
-	plan  Plan
-	rng   *rand.Rand
-	now   raft.Time
-	queue queue
-	slab  slab
-	log   io.Writer // nil for silence
-	tell  *teller   // nil for no traces
+	plan   Plan
+	rng    *rand.Rand
+	now    raft.Time
+	queue  queue
+	slab   slab
+	log    io.Writer    // nil for no log
+	tracer *traceWriter // nil for no traces
 
 	nodes   []*process
 	first   raft.Config
 	clients []client
 	truth   truth
 	net     network
-	calm    bool // nothing breaks any more
-	quiet   bool // and clients begin nothing new
+	calm    bool // faults have ended
+	quiet   bool // clients start no new operations
 
 	faults []fault
 	stats  Stats
@@ -64,7 +64,7 @@ func (v *Violation) String() string {
 	return fmt.Sprintf("%s, at %s: %s", v.Invariant, show(v.At), v.Detail)
 }
 
-// Stats counts what a run saw, so that a run which tested nothing can be told.
+// Stats counts what happened in a run, so that a run that tested nothing can be recognized.
 type Stats struct {
 	Events, Messages, Elections, Commits int
 	Writes, Reads, Undecided             int
@@ -73,7 +73,7 @@ type Stats struct {
 	Real, DiskErrors                     int // runs with real storage, and its failures
 }
 
-// Add sums two runs up.
+// Add adds the counts of o to s.
 func (s *Stats) Add(o *Stats) {
 	s.Events += o.Events
 	s.Messages += o.Messages
@@ -117,8 +117,8 @@ func drawFor(seed uint64, rng *rand.Rand) Plan {
 	return plan
 }
 
-// Brief simulates shorter runs than [Run], fewer of them with raftnode's own storage. Most mistakes
-// show in the beginning, and in the same time more than twice as many clusters can begin. One that
+// Brief simulates shorter runs than [Run], fewer of them with raftnode's own storage. Most bugs
+// show early in a run, and more than twice as many short runs fit in the same time. A cluster that
 // has not recovered by the end is given the time that it has in [Run].
 func Brief(seed uint64, log io.Writer) Result {
 	res := brief(seed, 10*second, log)
@@ -145,7 +145,7 @@ func RunPlan(plan Plan, rng *rand.Rand, log io.Writer) Result {
 
 func newWorld(plan Plan, rng *rand.Rand) *World {
 	w := &World{plan: plan, rng: rng, digest: 1}
-	w.truth.committed = make([]decided, 1)
+	w.truth.committed = make([]committedEntry, 1)
 	w.truth.votes = make([][]raft.ID, plan.Nodes+plan.Spares)
 	return w
 }
@@ -209,14 +209,15 @@ func (w *World) process(id raft.ID) *process { return w.nodes[id-1] }
 
 func (w *World) failed() bool { return w.broken != nil }
 
-// fail notes the first violation; the run ends there.
+// fail records the first violation; the run ends there.
 func (w *World) fail(invariant, format string, args ...any) {
 	if w.broken == nil {
 		w.broken = &Violation{invariant, fmt.Sprintf(format, args...), w.now}
 	}
 }
 
-// schedule makes something happen to p's present life after a time.
+// schedule schedules an event for p after a delay. The event is dropped if p crashes or restarts
+// first.
 func (w *World) schedule(p *process, kind eventKind, in raft.Time, arg uint32) {
 	w.scheduleAt(p, kind, w.now+in, arg)
 }
@@ -238,12 +239,12 @@ func (w *World) runUntil(end raft.Time) {
 			w.fail("storm", "%d events in %s: messages breed messages", w.stats.Events, show(w.now))
 		}
 		w.digest = mix(w.digest, uint64(e.at)<<8^uint64(e.kind)<<56^uint64(e.node)<<48^uint64(e.arg))
-		w.happen(&e)
+		w.handle(&e)
 	}
 	w.now = end
 }
 
-func (w *World) happen(e *event) {
+func (w *World) handle(e *event) {
 	switch e.kind {
 	case evClient:
 		w.clientStep(int(e.node))
@@ -262,13 +263,13 @@ func (w *World) happen(e *event) {
 		}
 	default:
 		if p := w.nodes[e.node-1]; p.core != nil && p.life == e.life {
-			p.happen(e)
+			p.handle(e)
 		}
 	}
 }
 
-// happen lets an event reach the process, or wait if it is paused.
-func (p *process) happen(e *event) {
+// handle delivers an event to the process, or queues it if the process is paused.
+func (p *process) handle(e *event) {
 	if p.paused && e.kind != evCrash && e.kind != evResume {
 		p.queued = append(p.queued, *e)
 		return
@@ -303,7 +304,7 @@ func (p *process) resume() {
 	p.paused = false
 	queued := p.queued
 	p.queued = nil
-	if p.w.rng.IntN(2) == 0 { // timers, messages and requests are waiting side by side
+	if p.w.rng.IntN(2) == 0 { // pending timers, messages and requests may run in any order
 		p.w.rng.Shuffle(len(queued), func(i, k int) { queued[i], queued[k] = queued[k], queued[i] })
 	}
 	for i := range queued {
@@ -318,13 +319,13 @@ func (p *process) resume() {
 			p.w.request(p, int(e.arg), e.life)
 		default:
 			if e.life == p.life {
-				p.happen(e)
+				p.handle(e)
 			}
 		}
 	}
 }
 
-// note takes an event of the core into the digest and the log.
+// note adds an event of the core to the digest and the log.
 func (w *World) note(p *process, e *raft.Event) {
 	w.digest = mix(w.digest, uint64(p.id)<<56^uint64(e.Term)<<32^uint64(e.Index)^hash([]byte(e.Kind)))
 	if w.log != nil {
