@@ -19,12 +19,12 @@ func runEtcd() {
 	etcdmain.Main(append([]string{"etcd"}, os.Args[2:]...))
 }
 
-// etcd is a cluster of three, with the settings that it comes with.
+// etcd is a cluster of three nodes with default settings.
 type etcd struct {
 	processes
 	urls  []string
 	conns []*clientv3.Client
-	lead  int // the leader's place among the nodes
+	lead  int // the leader's index among the nodes
 }
 
 func (e *etcd) name() string { return "etcd" }

@@ -26,7 +26,8 @@ import (
 // machine and our binary protocol, so that only the consensus and the log differ.
 const hashicorpArgument = "hashicorp-server"
 
-// runHashicorp serves; arguments: id, directory, peer address, client address, all peers.
+// runHashicorp runs the server. The arguments are id, directory, peer address, client address and
+// all peers.
 func runHashicorp(args []string) error {
 	id, dir, peerAddr, clientAddr, peers := args[0], args[1], args[2], args[3], args[4]
 	if err := os.MkdirAll(dir, 0o750); err != nil {
@@ -47,7 +48,7 @@ func runHashicorp(args []string) error {
 	cfg := raft.DefaultConfig()
 	cfg.LocalID = raft.ServerID(id)
 	cfg.Logger = hclog.NewNullLogger()
-	cfg.SnapshotThreshold = 1 << 30 // as ours, which takes none in the time of a measurement
+	cfg.SnapshotThreshold = 1 << 30 // like raftnode, take no snapshot during a measurement
 	machine := &hashicorpMachine{kv: kv.New()}
 	node, err := raft.NewRaft(cfg, machine, store, store, snapshots, transport)
 	if err != nil {
@@ -196,7 +197,7 @@ func (c *hashicorpConn) writeAll(done <-chan struct{}) {
 	}
 }
 
-// hashicorp is a cluster of three of these.
+// hashicorp is a cluster of three hashicorp/raft servers.
 type hashicorp struct {
 	processes
 	addrs []string
@@ -247,7 +248,7 @@ func (h *hashicorp) start(ctx context.Context, dir string) error {
 
 func (h *hashicorp) follower() int { return h.pids()[(h.lead+1)%3] }
 
-// syncs is not known: the library does not count them.
+// syncs returns 0: the library does not count them.
 func (h *hashicorp) syncs() (uint64, error) { return 0, nil }
 
 func (h *hashicorp) stop() error {

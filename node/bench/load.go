@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// result is what one measurement gave.
+// result is the outcome of one measurement.
 type result struct {
 	perSecond  float64
 	p50, p99   time.Duration
@@ -44,7 +44,7 @@ func median(rs []result) result {
 
 const keys = 10000
 
-// measure lets n clients work, each one operation after the other, after a short warm-up.
+// measure runs n clients, each with one operation at a time, after a short warm-up.
 func (b *bench) measure(ctx context.Context, s system, op string, n int, countSyncs bool,
 ) (result, error) {
 	workers := make([]worker, n)
@@ -119,7 +119,7 @@ func (b *bench) run(ctx context.Context, workers []worker, op string, length tim
 	return all, failed
 }
 
-// usage is the processor time and the number of syncs of all nodes so far.
+// usage returns the processor time and the number of syncs of all nodes so far.
 func usage(s system, countSyncs bool) (cpu time.Duration, syncs uint64, err error) {
 	for _, pid := range s.pids() {
 		t, err := processorTime(pid)

@@ -1,14 +1,13 @@
-// Command bench measures raftnode beside etcd and hashicorp/raft: three nodes each on this machine,
+// Command bench compares raftnode with etcd and hashicorp/raft: three nodes each on this machine,
 // fsync on, the same closed loop of clients with the same keys and values, in alternating rounds.
-// It is a module of its own, so that etcd and what it needs stay out of raftcheck's.
+// It is a separate module, so that etcd and its dependencies stay out of raftcheck's.
 //
 //	go build -o /tmp/raftnode ../../cmd/raftnode
 //	go run . -raftnode /tmp/raftnode -rounds 5 -clients 1,8,64,256
 //
 // For each system, operation and number of clients it prints operations per second, the median and
-// the
-// 99th percentile of the time an operation takes, and processor time and syncs of the log per
-// operation, of all three nodes together.
+// the 99th percentile of the time an operation takes, and the processor time and syncs of the log
+// per operation, of all three nodes together.
 package main
 
 import (
@@ -35,7 +34,7 @@ type system interface {
 	// worker returns a client that shares connections with others.
 	worker(i, clients int) (worker, error)
 	pids() []int
-	follower() int // the pid of a node that does not lead
+	follower() int // the pid of a follower
 	syncs() (uint64, error)
 }
 
@@ -160,8 +159,8 @@ func (b *bench) round(ctx context.Context, name string) error {
 // pausedPut is a put while a follower is stopped.
 const pausedPut = "put-paused"
 
-// measurePaused stops a follower for the measurement if the operation says so. Nobody can ask a
-// stopped node for its count of syncs, so there is none then.
+// measurePaused stops a follower during the measurement if op asks for it. A stopped node cannot
+// report its syncs, so they are not counted then.
 func (b *bench) measurePaused(ctx context.Context, s system, op string, n int) (result, error) {
 	if op != pausedPut {
 		return b.measure(ctx, s, op, n, true)

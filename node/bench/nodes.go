@@ -27,7 +27,7 @@ func (p *processes) spawn(dir, name, binary string, args ...string) error {
 	defer log.Close()
 	cmd := exec.Command(binary, args...)
 	cmd.Stderr = log
-	// Nobody outlives the benchmark, whatever becomes of it.
+	// No node outlives the benchmark, however that ends.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Start(); err != nil {
 		return err
@@ -48,7 +48,7 @@ func (p *processes) stop() error {
 	var errs []error
 	for _, c := range p.cmds {
 		errs = append(errs, c.Process.Kill())
-		_ = c.Wait() // says that it was killed
+		_ = c.Wait() // only reports the kill
 	}
 	p.cmds = nil
 	return errors.Join(errs...)
@@ -67,7 +67,7 @@ func freePorts(n int) ([]int, error) {
 	return ports, nil
 }
 
-// waitUntil asks until cond holds.
+// waitUntil polls until cond holds.
 func waitUntil(ctx context.Context, what string, cond func() bool) error {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()

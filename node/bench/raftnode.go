@@ -17,7 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/node/kv"
 )
 
-// raftnodes is a cluster of ours, spoken to in binary or in HTTP and JSON.
+// raftnodes is a raftnode cluster, accessed through the binary protocol or HTTP and JSON.
 type raftnodes struct {
 	processes
 	binary    string
@@ -25,7 +25,7 @@ type raftnodes struct {
 
 	urls   []string
 	leader string // host:port
-	lead   int    // its place among the nodes
+	lead   int    // the leader's index among the nodes
 	conns  []*client.Conn
 	http   []*httpWorker
 }
@@ -127,8 +127,8 @@ func (w *pipeWorker) get(ctx context.Context, key string) error {
 	return err
 }
 
-// httpWorker has a connection of its own. It does without [http.Client], which takes more processor
-// time than the three nodes together, so that the client would be what is measured.
+// httpWorker has its own connection. It avoids [http.Client], which uses more processor time than
+// the three nodes together and would dominate the measurement.
 type httpWorker struct {
 	conn    net.Conn
 	r       *bufio.Reader

@@ -19,8 +19,8 @@ import (
 	"github.com/raftcheck/raftcheck/node/wire"
 )
 
-// swap measures puts while the whole membership is exchanged for three other nodes, once in a
-// while, beside puts in peace. Clients follow the leader; what they wait for it counts.
+// swap measures puts with a steady membership, and while all members are periodically replaced by
+// three other nodes. Clients follow the leader; the time that they wait for one is included.
 func swap(ctx context.Context, binary string, clients int, length, every time.Duration,
 	value string,
 ) error {
@@ -61,7 +61,7 @@ type swapCluster struct {
 	processes
 	addrs []string
 
-	leader atomic.Int64 // index of who is thought to lead
+	leader atomic.Int64 // index of the presumed leader
 	mu     sync.Mutex   // guards conns
 	conns  map[string]*client.Conn
 }
@@ -113,8 +113,8 @@ func (s *swapCluster) conn(ctx context.Context, node, share int) (*client.Conn, 
 	return c, err
 }
 
-// put asks whoever leads until it is done. All puts of a client are to its own key, so that a
-// repetition does no harm.
+// put sends a put to the presumed leader and retries until it succeeds. Each client writes only its
+// own key, so a duplicate is harmless.
 func (s *swapCluster) put(ctx context.Context, share int, command *kv.Command) error {
 	for {
 		at := s.leader.Load()
@@ -173,7 +173,7 @@ func (s *swapCluster) load(ctx context.Context, clients int, length time.Duratio
 	return all, swaps, err
 }
 
-// changeTo asks for a membership until a node says that it is in force.
+// changeTo asks for a membership until a node reports that it is in effect.
 func (s *swapCluster) changeTo(ctx context.Context, voters string) error {
 	body := `{"wait":true,"timeout_ms":5000,"voters":[` + voters + `]}`
 	return waitUntil(ctx, "members "+voters, func() bool {

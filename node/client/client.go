@@ -1,6 +1,5 @@
 // Package client speaks the binary protocol of package wire: many requests at a time over one
-// connection. It retries nothing and redirects nothing, so that whoever uses it knows what
-// happened.
+// connection. It never retries or follows redirects, so that the caller knows what happened.
 package client
 
 import (
@@ -25,7 +24,7 @@ type Conn struct {
 	out     []byte
 	next    uint64
 	waiting map[uint64]chan<- reply
-	err     error // why nothing more can be asked
+	err     error // why the connection is unusable
 }
 
 type reply struct {
@@ -34,11 +33,11 @@ type reply struct {
 	err  error
 }
 
-// ErrBroken says that the connection is gone. What became of requests that were under way is not
-// known; those that got this error from the start have not been sent.
+// ErrBroken reports that the connection is gone. The outcome of requests in flight is unknown;
+// requests made after it broke are not sent.
 var ErrBroken = errors.New("connection is gone")
 
-// ErrNotSent says that a request has not left this program.
+// ErrNotSent reports that a request was not sent.
 var ErrNotSent = errors.New("not sent")
 
 // Dial connects to the client port of a node.
@@ -64,8 +63,8 @@ func (c *Conn) Close() error {
 	return nil
 }
 
-// Do carries out a command. An error of type [wire.Error] is the node's answer; any other leaves it
-// open whether the command was carried out, unless it is [ErrNotSent].
+// Do executes a command. An error of type [wire.Error] is the node's answer. After any other error
+// except [ErrNotSent], the command may or may not have been executed.
 func (c *Conn) Do(ctx context.Context, command *kv.Command) (kv.Result, error) {
 	return c.roundTrip(ctx, wire.KindWrite, command.Encode())
 }
@@ -111,7 +110,7 @@ func (c *Conn) send(kind wire.Kind, body []byte, ch chan<- reply) (id uint64, er
 	return c.next, nil
 }
 
-// fail ends the connection and tells everybody who waits.
+// fail closes the connection and fails all waiting requests.
 func (c *Conn) fail(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -10,11 +10,11 @@ func appendString(dst []byte, s string) []byte {
 	return append(dst, s...)
 }
 
-// decoder takes values off the front of data; after the first mistake it yields zeros.
+// decoder decodes values from the front of data. After the first error it returns zeros.
 type decoder struct {
 	data []byte
 	bad  bool
-	// borrow makes strings that point into data, which then must not change while they live.
+	// borrow makes strings that point into data, which then must not change while they are in use.
 	borrow bool
 }
 
@@ -48,8 +48,8 @@ func (d *decoder) varint() int64 {
 	return v
 }
 
-// count reads a number of things of which each takes at least size bytes, so that a wrong number
-// cannot ask for more memory than the input justifies.
+// count reads the number of items that follow, each at least size bytes long. It rejects a count
+// that the input cannot hold, so that a corrupt count cannot cause a huge allocation.
 func (d *decoder) count(size int) int {
 	n := d.uvarint()
 	if n > uint64(len(d.data)/size) {

@@ -10,13 +10,13 @@ import (
 // Op says what a command does.
 type Op uint8
 
-// The operations. The numbers are in the log: they are never given to something else.
+// The operations. Their numbers are stored in the log and must never be reused.
 const (
 	OpPut Op = iota + 1
 	OpCAS
 	OpDelete
 	OpAppend
-	OpGet // a read through the log, to compare others with
+	OpGet // a read through the log, as a baseline for other reads
 	OpIncrement
 	OpTxn
 	OpOpenSession // the session's id is the index of this entry
@@ -24,7 +24,8 @@ const (
 	OpKeepSession // does nothing but count as a use
 )
 
-// The bounds, in bytes and in number. What would exceed MaxValue by an append changes nothing.
+// Limits on sizes in bytes, and on the number of steps. An append that would exceed MaxValue
+// changes nothing.
 const (
 	MaxKey      = 4 << 10
 	MaxValue    = 1 << 20
@@ -32,12 +33,12 @@ const (
 	MaxCommand  = 4 << 20
 )
 
-// Command is one request to the state machine, as it stands in a log entry.
+// Command is one request to the state machine, as stored in a log entry.
 type Command struct {
 	Op    Op
 	Key   string
 	Value string // put: the value; append: what is added; cas: the new value
-	// CAS: Old must stand there, or nothing if OldAbsent.
+	// CAS: the current value must be Old, or the key must be absent if OldAbsent.
 	Old       string
 	OldAbsent bool
 	Delta     int64 // increment: what is added
@@ -46,32 +47,32 @@ type Command struct {
 	Session Session // zero for none
 }
 
-// Session says which request of which session a command is. Every command with the same ID and Seq
-// is carried out once, however often it is in the log; the others get the first one's answer.
+// Session identifies a command as one request of a session. Commands with the same ID and Seq are
+// executed once, however often they appear in the log; duplicates get the first one's answer.
 type Session struct {
 	ID  uint64 // the answer to OpOpenSession
 	Seq uint64 // numbers the session's requests, from 1
-	// Ack promises that no request below it will come again, so that answers can be forgotten.
+	// Ack promises that no request below it will be sent again, so that their answers can be dropped.
 	Ack uint64
 }
 
-// Txn is carried out as one: Then if all of Compare hold, Else otherwise. If any step cannot be
-// carried out, none is.
+// Txn is executed atomically: Then if all of Compare hold, Else otherwise. If any step fails, no
+// step takes effect.
 type Txn struct {
 	Compare []Compare
 	Then    []Step
 	Else    []Step
 }
 
-// Target says what of an item a Compare looks at.
+// Target is the property of an item that a Compare tests.
 type Target uint8
 
 // The targets.
 const (
 	TargetValue   Target = iota + 1 // the value is Value; false if there is none
 	TargetVersion                   // the version is Version
-	TargetExists                    // something stands there
-	TargetAbsent                    // nothing stands there
+	TargetExists                    // the key exists
+	TargetAbsent                    // the key does not exist
 )
 
 // Compare is one condition.
@@ -90,13 +91,13 @@ type Step struct {
 	Delta int64
 }
 
-// ErrBadCommand is what Validate and Decode say of something that no log should hold.
+// ErrBadCommand is returned by Validate and Decode for a command that must not be in a log.
 var ErrBadCommand = errors.New("bad command")
 
-// ErrTooLarge says that a command, a key or a value exceeds its bound.
+// ErrTooLarge reports that a command, a key or a value exceeds its bound.
 var ErrTooLarge = errors.New("too large")
 
-// Validate tells whether the command may be proposed.
+// Validate returns an error if the command must not be proposed.
 func (c *Command) Validate() error {
 	if c.Op < OpOpenSession && (c.Session.ID == 0) != (c.Session.Seq == 0) {
 		return fmt.Errorf("%w: session and seq go together", ErrBadCommand)
@@ -120,8 +121,8 @@ func (c *Command) Validate() error {
 	return fmt.Errorf("%w: operation %d", ErrBadCommand, c.Op)
 }
 
-// validPair checks a key and the values that go with it. Both are text: over HTTP anything else
-// would come back as something else.
+// validPair checks a key and the values that go with it. All must be UTF-8, because the HTTP API
+// could not return other bytes unchanged.
 func validPair(key string, values ...string) error {
 	switch {
 	case key == "":
@@ -183,7 +184,7 @@ const (
 	flagSession
 )
 
-// Append encodes the command behind dst.
+// Append appends the encoded command to dst.
 func (c *Command) Append(dst []byte) []byte {
 	var flags byte
 	if c.OldAbsent {
@@ -237,13 +238,13 @@ func (t *Txn) append(dst []byte) []byte {
 	return dst
 }
 
-// Encode is Append to nothing.
+// Encode returns the encoded command in a new slice.
 func (c *Command) Encode() []byte {
 	const overhead = 2 + 6*binary.MaxVarintLen64
 	return c.Append(make([]byte, 0, overhead+len(c.Key)+len(c.Value)+len(c.Old)))
 }
 
-// Check decodes and validates a command that comes from outside, without keeping anything of it.
+// Check decodes and validates a command that comes from outside, without keeping any part of it.
 func Check(data []byte) error {
 	c, err := decode(decoder{data: data, borrow: true})
 	if err != nil {

@@ -5,9 +5,9 @@ import (
 	"unsafe"
 )
 
-// Digest sums up the whole state, sessions included: equal states have equal digests, in whatever
-// order they came about, and unequal ones differ with all but a chance of 2⁻⁶⁴ as far as accidents
-// go. It is kept up to date with each change, so asking costs nothing.
+// Digest returns a hash of the whole state, including sessions. Equal states have equal digests,
+// regardless of the order of the changes that led to them; unequal states collide by accident with
+// probability 2⁻⁶⁴. It is updated with each change, so calling it costs nothing.
 //
 // It is a hash of a multiset (Clarke et al., "Incremental Multiset Hash Functions", ASIACRYPT 2003,
 // the additive kind) over key, version and value. It guards against bugs, not against an adversary.
@@ -26,12 +26,13 @@ func itemHash(key string, item Item) uint64 {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// mix spreads each bit over all (the finisher of SplitMix64; Steele, Lea and Flood, OOPSLA 2014).
+// mix is the finalizer of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014): each input bit affects
+// all output bits.
 func mix(x uint64) uint64 {
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
 	x = (x ^ x>>27) * 0x94d049bb133111eb
 	return x ^ x>>31
 }
 
-// stringBytes looks at a string as bytes without copying; they must not be changed.
+// stringBytes returns the bytes of s without copying; they must not be modified.
 func stringBytes(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }

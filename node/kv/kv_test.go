@@ -27,19 +27,19 @@ func TestCommands(t *testing.T) {
 		do     Command
 		want   Result
 	}{
-		{"a put says its version", nil, put("a"), Result{Done: true, Version: 1}},
-		{"cas swaps what it expects", []Command{put("a")}, cas("a", "b"),
+		{"put returns its version", nil, put("a"), Result{Done: true, Version: 1}},
+		{"cas swaps the expected value", []Command{put("a")}, cas("a", "b"),
 			Result{Done: true, Version: 2}},
-		{"cas shows what it met instead", []Command{put("a")}, cas("x", "b"),
+		{"cas returns the actual value", []Command{put("a")}, cas("x", "b"),
 			Result{Found: true, Value: "a", Version: 1}},
-		{"cas on nothing does nothing", nil, cas("", "b"), Result{}},
-		{"cas creates where nothing stands", nil, create, Result{Done: true, Version: 1}},
+		{"cas on a missing key fails", nil, cas("", "b"), Result{}},
+		{"cas creates a missing key", nil, create, Result{Done: true, Version: 1}},
 		{"cas does not create over an empty value", []Command{put("")}, create,
 			Result{Found: true, Version: 1}},
-		{"delete says that there was something", []Command{put("a")}, del, Result{Done: true}},
-		{"delete says that there was nothing", nil, del, Result{}},
-		{"append to nothing", nil, add("1"), Result{Done: true, Value: "1", Version: 1}},
-		{"append to something", []Command{add("1")}, add(" 2"),
+		{"delete reports an existing key", []Command{put("a")}, del, Result{Done: true}},
+		{"delete reports a missing key", nil, del, Result{}},
+		{"append to a missing key", nil, add("1"), Result{Done: true, Value: "1", Version: 1}},
+		{"append to an existing key", []Command{add("1")}, add(" 2"),
 			Result{Done: true, Value: "1 2", Version: 2}},
 		{"append past the bound changes nothing", []Command{put(string(make([]byte, MaxValue)))},
 			add("1"), Result{Code: CodeTooLarge, Version: 1}},
@@ -139,7 +139,7 @@ func TestDigestDependsOnTheStateAlone(t *testing.T) {
 			if d := cmp.Diff(ra, rb); d != "" {
 				t.Fatalf("seed %d: %+v: %s", seed, c, d)
 			}
-			// b comes to the same state another way: out of a snapshot.
+			// b reaches the same state another way: from a snapshot.
 			if i%50 == 49 {
 				var err error
 				if b, err = Restore(bytes.NewReader(encode(b))); err != nil {
@@ -181,7 +181,7 @@ func TestDamagedSnapshotIsRefused(t *testing.T) {
 	data := encode(m)
 	for i := range data {
 		if i == 1 {
-			continue // the applied index is vouched for by whoever keeps the snapshot
+			continue // the code that stores the snapshot protects the applied index
 		}
 		flipped := bytes.Clone(data)
 		flipped[i] ^= 1

@@ -1,10 +1,10 @@
 // Package kv is the replicated state machine: keys with values and versions, and client sessions.
-// It is deterministic: it has no clock, no randomness and no map order in anything that it says, so
-// machines that apply the same entries hold the same state, give the same answers and have the same
+// It is deterministic: no result depends on a clock, randomness or map order, so machines that
+// apply the same entries hold the same state, give the same answers and have the same
 // [Machine.Digest].
 //
-// A key's version is the index of the log entry that changed it last, so a version never comes
-// twice, and whoever compares versions cannot be fooled by a value that came back.
+// A key's version is the index of the log entry that changed it last. Versions never repeat, so
+// comparing them detects a value that was changed and then changed back.
 package kv
 
 import (
@@ -12,30 +12,30 @@ import (
 	"strings"
 )
 
-// Item is what stands under a key.
+// Item is the value and version of a key.
 type Item struct {
 	Value   string
 	Version uint64
 }
 
-// Code says why a command that is in the log changed nothing, in the words of the client API.
+// Code says why a command that is in the log changed nothing, in the terms of the client API.
 type Code string
 
 // The codes; zero means that the command was carried out.
 const (
 	CodeUnsupported    Code = "unsupported"     // from a newer version of this program
 	CodeTooLarge       Code = "too_large"       // the value would have grown too large
-	CodeNotANumber     Code = "not_a_number"    // increment of something else, or past 64 bits
+	CodeNotANumber     Code = "not_a_number"    // increment of a non-number, or overflow
 	CodeSessionUnknown Code = "session_unknown" // never opened, closed, or expired
-	CodeSeqExpired     Code = "seq_expired"     // an answer that the session has forgotten
+	CodeSeqExpired     Code = "seq_expired"     // the session no longer has the answer
 )
 
 // Result answers a command. Everything in it is decided by the log alone.
 type Result struct {
 	Code    Code
 	Done    bool   // cas: swapped; delete: something was deleted; txn: the comparison held
-	Found   bool   // get, cas that did not swap: something stands there
-	Value   string // append, increment: the new value; get, cas that did not swap: what stands there
+	Found   bool   // get, cas that did not swap: the key exists
+	Value   string // append, increment: the new value; get, cas that did not swap: the current one
 	Version uint64 // of the item after the command; of OpOpenSession: the session
 	Steps   []Result
 }
@@ -59,13 +59,13 @@ type undoStep struct {
 // New returns an empty machine.
 func New() *Machine { return &Machine{} }
 
-// Applied is the index of the last entry applied.
+// Applied returns the index of the last entry applied.
 func (m *Machine) Applied() uint64 { return m.applied }
 
-// Len is the number of keys.
+// Len returns the number of keys.
 func (m *Machine) Len() int { return m.items.size }
 
-// Sessions is the number of open sessions.
+// Sessions returns the number of open sessions.
 func (m *Machine) Sessions() int { return m.sessions.len() }
 
 // Get reads a key.
@@ -78,7 +78,7 @@ type Listed struct {
 }
 
 // List returns the keys that begin with prefix and are not before start, in order, at most limit of
-// them; more says that there are others.
+// them; more reports whether there are others.
 func (m *Machine) List(prefix, start string, limit int) (list []Listed, more bool) {
 	for key, item := range m.items.from(max(prefix, start)) {
 		if !strings.HasPrefix(key, prefix) {
@@ -92,12 +92,12 @@ func (m *Machine) List(prefix, start string, limit int) (list []Listed, more boo
 	return list, false
 }
 
-// Skip notes that the entry at index was none for the state machine.
+// Skip records that the entry at index is not a command.
 func (m *Machine) Skip(index uint64) { m.applied = index }
 
-// Apply carries out the command of the entry at index. Indices only grow. A command that it does
-// not know changes nothing, and says so: it never guesses and never panics, since every node must
-// come to the same end.
+// Apply executes the command of the entry at index. Indices must increase. An unknown command
+// changes nothing and returns CodeUnsupported: Apply never guesses or panics, since every node must
+// reach the same state.
 func (m *Machine) Apply(index uint64, data []byte) Result {
 	m.applied = index
 	c, err := Decode(data)
@@ -114,7 +114,7 @@ func (m *Machine) Apply(index uint64, data []byte) Result {
 	return m.inSession(index, &c)
 }
 
-// carryOut does what the command says, whatever its session.
+// carryOut executes the command, ignoring its session.
 func (m *Machine) carryOut(index uint64, c *Command) Result {
 	switch c.Op {
 	case OpCAS:
@@ -136,7 +136,7 @@ func (m *Machine) cas(index uint64, c *Command) Result {
 	return Result{Done: true, Version: index}
 }
 
-// step carries out the operations that may also stand in a transaction.
+// step executes an operation that is also allowed in a transaction.
 func (m *Machine) step(index uint64, s Step) Result {
 	old, found := m.items.get(s.Key)
 	switch s.Op {
@@ -167,13 +167,13 @@ func (m *Machine) step(index uint64, s Step) Result {
 	return Result{Code: CodeUnsupported}
 }
 
-// grow sets an item and answers with what it is now.
+// grow sets an item and returns its new value and version.
 func (m *Machine) grow(key string, old Item, found bool, item Item) Result {
 	m.set(key, old, found, item)
 	return Result{Done: true, Value: item.Value, Version: item.Version}
 }
 
-// add adds to a decimal number; nothing counts as zero.
+// add adds to a decimal number; a missing value counts as zero.
 func add(value string, found bool, delta int64) (sum int64, ok bool) {
 	if found {
 		n, err := strconv.ParseInt(value, 10, 64)
@@ -183,7 +183,7 @@ func add(value string, found bool, delta int64) (sum int64, ok bool) {
 		sum = n
 	}
 	if delta > 0 && sum > sum+delta || delta < 0 && sum < sum+delta {
-		return 0, false // past 64 bits
+		return 0, false // overflow
 	}
 	return sum + delta, true
 }
@@ -197,14 +197,14 @@ func (m *Machine) set(key string, old Item, found bool, item Item) {
 	m.items.set(key, item)
 }
 
-// note keeps what a transaction is about to change.
+// note saves an item that a transaction is about to change, for rollback.
 func (m *Machine) note(key string, old Item, found bool) {
 	if m.undo != nil {
 		m.undo = append(m.undo, undoStep{key, old, found})
 	}
 }
 
-// txn carries out one of the two branches, as a whole or not at all.
+// txn executes one of the two branches atomically.
 func (m *Machine) txn(index uint64, t *Txn) Result {
 	result := Result{Done: true}
 	for _, c := range t.Compare {
@@ -242,7 +242,7 @@ func (m *Machine) holds(c Compare) bool {
 	return false
 }
 
-// rollBack undoes what the transaction has done, last things first.
+// rollBack undoes the transaction's changes in reverse order.
 func (m *Machine) rollBack() {
 	steps := m.undo
 	m.undo = nil

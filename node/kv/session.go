@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// The bounds of sessions. They are part of the state machine: a change of them is a change of what
-// the same log means.
+// Session limits. They are part of the state machine: changing them changes the state that a given
+// log produces.
 const (
-	// MaxSessions may be open. One more, and the one that was used the longest time ago, as the log
-	// counts, is closed.
+	// MaxSessions is the maximum number of open sessions. Opening another closes the least recently
+	// used one, by log index.
 	MaxSessions = 4096
-	// MaxReplies are kept for a session. One more request, and the lowest is forgotten as if it
-	// had been acknowledged.
+	// MaxReplies is the maximum number of replies kept for a session. Beyond it, the reply with the
+	// lowest Seq is dropped as if it had been acknowledged.
 	MaxReplies = 64
 )
 
@@ -22,7 +22,7 @@ const (
 // they are opened, used and closed by entries of the log.
 type sessions struct {
 	byID map[uint64]*session
-	// used has all sessions, the one used last at the front. Values are *session.
+	// used lists all sessions, most recently used first. Values are *session.
 	used list.List
 }
 
@@ -66,7 +66,7 @@ func (m *Machine) closeSession(s *session) {
 	m.digest -= s.hash
 }
 
-// touch notes the use of a session, after all changes to it.
+// touch records the use of a session, after all changes to it.
 func (m *Machine) touch(s *session, index uint64) {
 	s.lastUse = index
 	m.sessions.used.MoveToFront(s.place)
@@ -79,7 +79,7 @@ func (m *Machine) rehash(s *session) {
 	m.digest += s.hash
 }
 
-// inSession carries out a command of a session unless that has been done before.
+// inSession executes a session's command unless it was executed before.
 func (m *Machine) inSession(index uint64, c *Command) Result {
 	s := m.sessions.byID[c.Session.ID]
 	if s == nil {
@@ -126,8 +126,8 @@ func (s *session) forget(ack uint64) {
 	s.replies = slices.Delete(s.replies, 0, n)
 }
 
-// sum is a hash of the whole session. Answers enter by their number alone: they follow from the
-// log, and what they tell of the state is in the digest already.
+// sum returns a hash of the whole session. It includes only the sequence numbers of the replies:
+// their contents follow from the log, and the digest already covers the state that they reflect.
 func (s *session) sum() uint64 {
 	h := mix(s.id) ^ mix(s.lastUse+1)*3 ^ mix(s.floor)*5
 	for _, r := range s.replies {

@@ -12,7 +12,7 @@ func inc(session, seq, ack uint64) Command {
 		Session: Session{ID: session, Seq: seq, Ack: ack}}
 }
 
-func TestRetriesAreCarriedOutOnce(t *testing.T) {
+func TestRetriesAreAppliedOnce(t *testing.T) {
 	m := New()
 	id := apply(m, Command{Op: OpOpenSession}).Version
 	first := apply(m, inc(id, 1, 0))
@@ -21,7 +21,7 @@ func TestRetriesAreCarriedOutOnce(t *testing.T) {
 			t.Errorf("a retry is answered differently: %s", d)
 		}
 	}
-	// Requests may overtake each other.
+	// Requests may arrive out of order.
 	third := apply(m, inc(id, 3, 0))
 	second := apply(m, inc(id, 2, 0))
 	if first.Value != "1" || third.Value != "2" || second.Value != "3" {
@@ -53,7 +53,7 @@ func TestUnknownAndClosedSessions(t *testing.T) {
 	}
 }
 
-func TestTheSessionUsedLongestAgoGoes(t *testing.T) {
+func TestLeastRecentlyUsedSessionIsEvicted(t *testing.T) {
 	m := New()
 	var ids []uint64
 	for range MaxSessions {

@@ -12,11 +12,11 @@ import (
 // SnapshotVersion is the version of the encoding that [View.WriteTo] writes.
 const SnapshotVersion = 1
 
-// ErrSnapshot says that a snapshot cannot be read.
+// ErrSnapshot reports that a snapshot cannot be read.
 var ErrSnapshot = errors.New("bad snapshot")
 
-// View is the state as it was at one index, while the machine goes on. It may be read by another
-// goroutine than the machine's.
+// View is the state at one index, unaffected by later changes to the machine. It may be read from a
+// different goroutine than the machine's.
 type View struct {
 	items    tree
 	sessions []session
@@ -24,10 +24,10 @@ type View struct {
 	digest   uint64
 }
 
-// View takes a picture of the state, at the cost of a copy of the sessions.
+// View returns a read-only view of the current state. Only the sessions are copied.
 func (m *Machine) View() View {
 	v := View{items: m.items.snapshot(), applied: m.applied, digest: m.digest}
-	// From the one used the longest time ago, so that reading them back restores the order.
+	// Least recently used first, so that reading them back restores the order.
 	for e := m.sessions.used.Back(); e != nil; e = e.Prev() {
 		s := *e.Value.(*session)
 		s.replies = slices.Clone(s.replies)
@@ -36,10 +36,10 @@ func (m *Machine) View() View {
 	return v
 }
 
-// Applied is the index of the last entry in the picture.
+// Applied returns the index of the last entry in the view.
 func (v *View) Applied() uint64 { return v.applied }
 
-// WriteTo writes the picture out, keys in order, so that equal states give equal bytes.
+// WriteTo writes the view with its keys in order, so that equal states give equal bytes.
 //
 //	uvarint version, uvarint applied, 8 bytes digest,
 //	uvarint number of items, and each: string key, string value, uvarint version
@@ -101,7 +101,7 @@ func (s *session) append(dst []byte) []byte {
 	return dst
 }
 
-// Append encodes a result behind dst; [DecodeResult] reads it back.
+// Append appends the encoded result to dst; [DecodeResult] reads it back.
 func (r *Result) Append(dst []byte) []byte {
 	dst = appendString(dst, string(r.Code))
 	var flags byte
@@ -121,8 +121,8 @@ func (r *Result) Append(dst []byte) []byte {
 	return dst
 }
 
-// Restore returns the machine that a snapshot describes. It computes the digest anew and refuses a
-// snapshot that does not have it.
+// Restore returns the machine that a snapshot describes. It recomputes the digest and rejects the
+// snapshot if that differs from the stored one.
 func Restore(r io.Reader) (*Machine, error) {
 	d := source{r: bufio.NewReaderSize(r, 64<<10)}
 	if v := d.uvarint(); d.err == nil && v != SnapshotVersion {

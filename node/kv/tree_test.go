@@ -24,17 +24,17 @@ func (t *tree) check(tb testing.TB) {
 			high != "" && n.keys[len(n.keys)-1] >= high {
 			tb.Fatalf("keys out of order")
 		}
-		if n.kids == nil {
+		if n.children == nil {
 			if depth >= 0 && depth != level {
 				tb.Fatalf("leaves at depths %d and %d", depth, level)
 			}
 			depth = level
 			return
 		}
-		if len(n.kids) != len(n.keys)+1 || len(n.vals) != len(n.keys) {
-			tb.Fatalf("%d keys, %d kids", len(n.keys), len(n.kids))
+		if len(n.children) != len(n.keys)+1 || len(n.vals) != len(n.keys) {
+			tb.Fatalf("%d keys, %d kids", len(n.keys), len(n.children))
 		}
-		for i, kid := range n.kids {
+		for i, child := range n.children {
 			l, h := low, high
 			if i > 0 {
 				l = n.keys[i-1]
@@ -42,7 +42,7 @@ func (t *tree) check(tb testing.TB) {
 			if i < len(n.keys) {
 				h = n.keys[i]
 			}
-			visit(kid, level+1, l, h)
+			visit(child, level+1, l, h)
 		}
 	}
 	visit(t.root, 0, "", "")
@@ -56,10 +56,10 @@ func TestTreeIsAMap(t *testing.T) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		keys := 20 + rng.IntN(3000)
 		var tr tree
-		twin := map[string]Item{}
+		model := map[string]Item{}
 		type pair struct {
-			tree tree
-			twin map[string]Item
+			tree  tree
+			model map[string]Item
 		}
 		var copies []pair
 		growing := true
@@ -67,32 +67,32 @@ func TestTreeIsAMap(t *testing.T) {
 			key := fmt.Sprint(rng.IntN(keys))
 			if step%3000 == 2999 {
 				growing = !growing
-				copies = append(copies, pair{tr.snapshot(), maps.Clone(twin)})
+				copies = append(copies, pair{tr.snapshot(), maps.Clone(model)})
 			}
 			if (rng.IntN(4) > 0) == growing {
 				item := Item{Value: key, Version: uint64(step)}
 				tr.set(key, item)
-				twin[key] = item
-			} else if _, ok := twin[key]; ok {
+				model[key] = item
+			} else if _, ok := model[key]; ok {
 				tr.delete(key)
-				delete(twin, key)
+				delete(model, key)
 			}
-			if got, ok := tr.get(key); got != twin[key] || ok != (twin[key] != Item{}) {
+			if got, ok := tr.get(key); got != model[key] || ok != (model[key] != Item{}) {
 				t.Fatalf("seed %d step %d: %s is %v", seed, step, key, got)
 			}
-			if tr.size != len(twin) {
-				t.Fatalf("seed %d step %d: size %d, want %d", seed, step, tr.size, len(twin))
+			if tr.size != len(model) {
+				t.Fatalf("seed %d step %d: size %d, want %d", seed, step, tr.size, len(model))
 			}
 		}
-		copies = append(copies, pair{tr, twin})
+		copies = append(copies, pair{tr, model})
 		for i, c := range copies {
 			c.tree.check(t)
-			if !maps.Equal(contents(&c.tree), c.twin) {
+			if !maps.Equal(contents(&c.tree), c.model) {
 				t.Errorf("seed %d: copy %d has changed", seed, i)
 			}
 			start := fmt.Sprint(rng.IntN(keys))
 			var want, got []string
-			for _, k := range slices.Sorted(maps.Keys(c.twin)) {
+			for _, k := range slices.Sorted(maps.Keys(c.model)) {
 				if k >= start {
 					want = append(want, k)
 				}

@@ -1,13 +1,13 @@
-// Package mutants holds the planted bugs: patches against the node, each with one mistake that
-// somebody has really made, or that the literature warns of. They show what our checks are worth:
-// a simulator that finds nothing is only reassuring if it finds these.
+// Package mutants holds the planted bugs: patches against the node, each with one bug that has
+// occurred in a real system or that the literature warns of. They show what our checks are worth: a
+// simulator that finds nothing is only reassuring if it finds these.
 //
 // A patch is a unified diff below a few header lines:
 //
 //	id: A07                               letter and number, unique; it begins the file's name
 //	title: a vote is granted to a shorter log
 //	source: paper §5.4.1                  where such a mistake was made or is described
-//	fault: partition or crash             what brings it out
+//	fault: partition or crash             what triggers it
 //	symptom: committed writes vanish      what a client sees
 //	killed: seed 7, leader completeness   what finds it: "seed N, invariant" or "test Name"
 //	rate: 57 of 200 seeds                 how often the simulator does
@@ -153,7 +153,7 @@ func (m *Mutant) Overlay(root, dir string) (string, error) {
 	return path, nil
 }
 
-// apply changes the copies in tree. git does it, since it finds code that has moved.
+// apply changes the copies in tree. It uses git, which finds code that has moved.
 func (m *Mutant) apply(tree string) error {
 	patch, err := filepath.Abs(m.Path)
 	if err != nil {

@@ -24,7 +24,7 @@ func load(t *testing.T) []*Mutant {
 	return mutants
 }
 
-// needGit skips a test that applies patches. A checkout that was not cloned may do without git.
+// needGit skips a test that applies patches. A checkout that was not cloned may not have git.
 func needGit(t *testing.T) {
 	t.Helper()
 	if _, err := exec.LookPath("git"); err != nil {
@@ -32,7 +32,7 @@ func needGit(t *testing.T) {
 	}
 }
 
-// TestPatchesApply: a refactoring that moves the code must move the patches too.
+// TestPatchesApply fails when a refactoring changes the code without updating the patches.
 func TestPatchesApply(t *testing.T) {
 	needGit(t)
 	mutants := load(t)
@@ -46,8 +46,8 @@ func TestPatchesApply(t *testing.T) {
 	}
 }
 
-// TestMutantsAreFound builds mutants and lets what their headers name find them. By default a few
-// of each kind; -all hunts every one.
+// TestMutantsAreFound builds mutants and checks that the seed or test in each header finds them. By
+// default it runs a few of each kind; -all runs every one.
 func TestMutantsAreFound(t *testing.T) {
 	if testing.Short() {
 		t.Skip("building mutants takes a while")
@@ -87,7 +87,7 @@ func huntByTest(t *testing.T, overlay, name string) {
 var killedBySeed = regexp.MustCompile(`^seed (\d+), (.+)$`)
 
 // huntBySeed runs the stored seed, which must violate an invariant. Any change of the core may
-// shift what a seed does, so before the mutant counts as lost, some hundred others are tried.
+// shift what a seed does, so before the mutant counts as lost, a few hundred others are tried.
 func huntBySeed(t *testing.T, m *Mutant, overlay string) {
 	t.Helper()
 	f := killedBySeed.FindStringSubmatch(m.Killed)
@@ -121,9 +121,9 @@ func TestHeadersAreChecked(t *testing.T) {
 		"complete":         {"Z01-x.patch", good, ""},
 		"no title":         {"Z01-x.patch", strings.Replace(good, "title: t\n", "", 1), "are needed"},
 		"unknown header":   {"Z01-x.patch", "colour: red\n" + good, "unknown header"},
-		"another's name":   {"Z02-x.patch", good, "does not begin with Z01-"},
+		"wrong file name":  {"Z02-x.patch", good, "does not begin with Z01-"},
 		"no diff":          {"Z01-x.patch", good[:strings.Index(good, "diff")], "nothing is changed"},
-		"no word of kills": {"Z01-x.patch", strings.Replace(good, "killed: test T\n", "", 1), "neither"},
+		"no killed header": {"Z01-x.patch", strings.Replace(good, "killed: test T\n", "", 1), "neither"},
 	} {
 		path := filepath.Join(t.TempDir(), c.file)
 		if err := os.WriteFile(path, []byte(c.text), 0o644); err != nil {

@@ -20,8 +20,7 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// ErrFrame says that what came over a connection is no valid frame. The connection is then of no
-// use.
+// ErrFrame reports an invalid frame. The connection is then unusable.
 var ErrFrame = errors.New("bad frame")
 
 const (
@@ -31,7 +30,7 @@ const (
 	flagSnapshot
 )
 
-// AppendMessage encodes a message behind dst; [DecodeMessage] reads it back.
+// AppendMessage appends the encoded message to dst; [DecodeMessage] reads it back.
 func AppendMessage(dst []byte, m *raft.Message) []byte {
 	var flags byte
 	if m.Reject {
@@ -99,15 +98,15 @@ func DecodeMessage(data []byte) (raft.Message, error) {
 	return m, nil
 }
 
-// Envelope is a message on its way.
+// Envelope is a message in transit.
 type Envelope struct {
 	raft.Message
-	// ID is unique among the messages of all nodes that have one, in all their lives; so that
-	// what was sent can be found in the traces of sender and receiver. Zero for none.
+	// ID is unique across all nodes and restarts, so that a message can be found in the traces of both
+	// sender and receiver. Zero means none.
 	ID uint64
 }
 
-// AppendFrame encodes a message as a frame behind dst.
+// AppendFrame appends the message to dst as a frame.
 func AppendFrame(dst []byte, e *Envelope) []byte {
 	start := len(dst)
 	dst = append(dst, make([]byte, frameHeader)...)

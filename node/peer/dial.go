@@ -12,14 +12,14 @@ import (
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
-// A SYN that was lost is sent again by the kernel only after a second, and then ever more rarely.
-// So that a link that heals is used at once, another one is sent every synEvery, up to synCount at
-// a time; the first connection that comes about is taken.
+// The kernel resends a lost SYN only after a second, and then at growing intervals. To use a healed
+// link at once, connect starts another attempt every synEvery, up to synCount at a time, and takes
+// the first connection that succeeds.
 const (
 	synEvery = 250 * time.Millisecond
 	synCount = 8
-	// helloWait bounds the wait for the answer to a hello. A node that is paused accepts
-	// connections, by its kernel, and answers when it goes on.
+	// helloWait bounds the wait for the answer to a hello. The kernel of a paused node accepts
+	// connections, but the node answers only when it resumes.
 	helloWait = 2 * time.Second
 )
 
@@ -27,7 +27,8 @@ var keepAlive = net.KeepAliveConfig{
 	Enable: true, Idle: time.Second, Interval: time.Second, Count: 3,
 }
 
-// Fetch connects to a peer to read a snapshot from it; its ServeSnapshot has the other end.
+// Fetch connects to a peer to read a snapshot from it; the peer's ServeSnapshot handles the other
+// end.
 func (t *Transport) Fetch(ctx context.Context, from raft.ID) (net.Conn, error) {
 	addr := t.Addr(from)
 	if addr == "" {
@@ -78,13 +79,13 @@ func (t *Transport) dial(ctx context.Context, to raft.ID, addr string, why purpo
 
 var errHungUp = errors.New("it answers, but hangs up on our hello: do both nodes use TLS?")
 
-// hungUp reports whether the other side ended the connection without a word.
+// hungUp reports whether the other side closed the connection without answering.
 func hungUp(err error) bool {
 	op, ok := errors.AsType[*net.OpError](err)
 	return errors.Is(err, io.EOF) || ok && op.Source != nil && !op.Timeout()
 }
 
-// connect dials again and again while nothing answers. An answer, even a refusal, ends it.
+// connect dials repeatedly until it gets an answer, even a refusal.
 func connect(ctx context.Context, addr string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, synEvery*(synCount+1))
 	defer cancel()

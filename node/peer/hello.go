@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
-// Protocol is the version of what nodes say to each other; nodes of different versions do not talk.
+// Protocol is the version of the peer protocol; nodes of different versions reject each other.
 const Protocol = 1
 
 const helloMagic = "RAFTPEER"
@@ -23,8 +23,8 @@ const (
 	purposeSnapshot                    // the dialer fetches a snapshot
 )
 
-// hello opens each connection, from the side that dialed. The other answers with status 0 and its
-// incarnation, or status 1 and the reason why it refuses.
+// hello is the dialer's first message on each connection. The other side answers with status 0 and
+// its incarnation, or with status 1 and the reason for refusing.
 type hello struct {
 	purpose     purpose
 	from, to    raft.ID
@@ -101,12 +101,12 @@ func refuseHello(w io.Writer, reason string) error {
 	return err
 }
 
-// RefusedError says that a peer answered, but one of the two does not want to talk to the other.
+// RefusedError reports that a peer answered, but one side rejected the other.
 type RefusedError struct{ Reason string }
 
 func (e *RefusedError) Error() string { return "refused: " + e.Reason }
 
-// known asks whether the peer may take part.
+// known returns an error if [Options.Known] rejects the peer.
 func (t *Transport) known(id raft.ID, incarnation [16]byte) error {
 	if err := t.opts.Known(id, incarnation); err != nil {
 		return &RefusedError{err.Error()}

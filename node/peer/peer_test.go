@@ -41,7 +41,7 @@ func randomMessage(rng *rand.Rand) raft.Message {
 	return m
 }
 
-func TestMessagesComeBackAsTheyWere(t *testing.T) {
+func TestMessageRoundTrip(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	var stream []byte
 	var want []Envelope
@@ -174,7 +174,7 @@ func TestARestartedPeerIsReachedAgain(t *testing.T) {
 	a := startNode(t, 1, la, func(o *Options) { o.Peers = map[raft.ID]string{2: addrB} })
 	b := startNode(t, 2, lb, nil)
 	sendUntil(t, a, b, 1)
-	// b was not told of a, but a called, and said where it listens.
+	// b was not configured with a's address, but learned it from a's hello.
 	sendUntil(t, b, a, 2)
 	for i := range uint64(3) {
 		if err := b.Close(); err != nil {
@@ -201,10 +201,10 @@ func TestAPeerIsReachedAtItsNewAddress(t *testing.T) {
 	sendUntil(t, a, moved, 2)
 }
 
-func TestStrangersAreRefused(t *testing.T) {
+func TestWrongClusterOrNodeIsRefused(t *testing.T) {
 	cases := map[string]func(*Options){
-		"another cluster":  func(o *Options) { o.Cluster = "other" },
-		"not who it seems": func(o *Options) { o.ID = 3 },
+		"another cluster": func(o *Options) { o.Cluster = "other" },
+		"another node":    func(o *Options) { o.ID = 3 },
 	}
 	for name, change := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -222,9 +222,9 @@ func TestStrangersAreRefused(t *testing.T) {
 	}
 }
 
-// Whatever answers by hanging up, as a node without TLS does to one with TLS, is called again and
-// again. The log says so once, and says what to look at.
-func TestWhoHangsUpIsLoggedOnce(t *testing.T) {
+// A peer that hangs up, as a node without TLS does to one with TLS, is dialed repeatedly. The log
+// reports it once and names the likely cause.
+func TestPeerHangUpIsLoggedOnce(t *testing.T) {
 	ln := listen(t, "127.0.0.1:0")
 	var log bytes.Buffer
 	a := startNode(t, 1, listen(t, "127.0.0.1:0"), func(o *Options) {
@@ -239,7 +239,7 @@ func TestWhoHangsUpIsLoggedOnce(t *testing.T) {
 		if _, err := readHello(conn); err != nil {
 			t.Fatal(err)
 		}
-		// It resets the connection, as who closes it with something unread does.
+		// Reset the connection, as closing it with unread data does.
 		if err := errors.Join(conn.(*net.TCPConn).SetLinger(0), conn.Close()); err != nil {
 			t.Fatal(err)
 		}
@@ -273,7 +273,7 @@ func TestAStuckLinkHealsQuickly(t *testing.T) {
 			t.Fatal("a cut link swallows without end")
 		}
 		a.Send(Envelope{Message: big})
-		time.Sleep(time.Millisecond) // paces the sender; what is waited for is the drop
+		time.Sleep(time.Millisecond) // paces the sender; the loop waits for the drop
 	}
 	relay.cut(false)
 	healed := time.Now()

@@ -59,7 +59,7 @@ func (t *Transport) serve(raw net.Conn) error {
 	}
 	h, err := readHello(conn)
 	if err != nil {
-		return err // it does not speak our protocol, or has no certificate: an answer would help nobody
+		return err // it does not speak our protocol, or has no certificate: do not answer
 	}
 	err = t.check(h)
 	if secure, ok := conn.(*tls.Conn); ok && err == nil {
@@ -101,8 +101,8 @@ func (t *Transport) check(h hello) error {
 	return fmt.Errorf("unknown purpose %d", h.purpose)
 }
 
-// greet notes that a peer called: its older connection is dead, its address may have changed, and
-// it can be reached now.
+// greet handles a new connection from a peer: its older connection is dead, its address may have
+// changed, and it is reachable now.
 func (t *Transport) greet(h hello, conn net.Conn) {
 	t.mu.Lock()
 	old := t.inbound[h.from]
@@ -167,7 +167,7 @@ func ReadFrame(r io.Reader) (Envelope, error) {
 	return decodePayload(payload, crc)
 }
 
-// frameBuffered says that the next frame can be read without waiting.
+// frameBuffered reports whether the next frame can be read without waiting.
 func frameBuffered(r *bufio.Reader) bool {
 	if r.Buffered() < frameHeader {
 		return false
@@ -180,7 +180,7 @@ func frameBuffered(r *bufio.Reader) bool {
 	return err == nil && r.Buffered() >= frameHeader+size
 }
 
-// connSet closes what is still open when the listener ends.
+// connSet tracks the open connections, to close them when the listener ends.
 type connSet struct {
 	mu     sync.Mutex
 	conns  map[net.Conn]struct{}

@@ -13,8 +13,8 @@ import (
 
 // How long to wait before a peer is dialed again.
 const (
-	redialPause = 50 * time.Millisecond // it is not there
-	refusedWait = time.Second           // it is there, and does not want us
+	redialPause = 50 * time.Millisecond // it is unreachable
+	refusedWait = time.Second           // it answered, but the hello was rejected
 )
 
 // sender owns the connection to one peer.
@@ -29,7 +29,7 @@ type sender struct {
 	connected bool
 
 	wake chan struct{} // there is something in the queue
-	call chan struct{} // the peer called us: dial it now
+	call chan struct{} // the peer connected to us: dial it now
 }
 
 func newSender(t *Transport, id raft.ID, addr string) *sender {
@@ -69,7 +69,7 @@ func signal(ch chan struct{}) {
 	}
 }
 
-// take empties the queue into the one given, which becomes the queue.
+// take returns the queued messages and reuses empty as the new queue.
 func (s *sender) take(empty []Envelope) []Envelope {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -118,9 +118,9 @@ func (s *sender) run() {
 	}
 }
 
-// write sends what is queued until the connection fails, which it always does with an error.
+// write sends queued messages until the connection fails. It always returns an error.
 func (s *sender) write(conn net.Conn) error {
-	// The peer never says anything on this connection, so reading tells when it has gone.
+	// The peer never writes on this connection, so a read returns only when it has gone.
 	gone := make(chan error, 1)
 	s.t.wg.Go(func() {
 		var b [1]byte
@@ -150,7 +150,7 @@ func (s *sender) pump(conn net.Conn, gone <-chan error) error {
 		for i := range queue {
 			buf = AppendFrame(buf, &queue[i])
 		}
-		clear(queue) // the entries may go
+		clear(queue) // release the entries
 		if len(buf) == 0 {
 			continue
 		}

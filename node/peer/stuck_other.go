@@ -7,5 +7,6 @@ import (
 	"time"
 )
 
-// setStuckTimeout does nothing where the kernel has no such option: the write deadline must do.
+// setStuckTimeout does nothing where the kernel has no such option: the write deadline has to
+// suffice.
 func setStuckTimeout(net.Conn, time.Duration) {}

@@ -1,14 +1,13 @@
-// Package peer carries messages between nodes: plain TCP, own frames, one connection in each
+// Package peer carries messages between nodes: plain TCP, custom frames, one connection in each
 // direction.
 //
 //	Send ─► queue of n2 (bounded; drops) ─► dial, hello ─► frames ─► n2's reader ─► Receive
 //
-// It promises little, and Raft asks for no more: a message arrives once or not at all, unchanged;
-// those on one connection arrive in order. A queue that is full, or that has no connection, drops:
-// waiting would hold up the leader for the sake of a follower that is gone, and what is dropped is
-// sent again by the protocol. What matters is to be back quickly when a link heals, so a connection
-// whose data nobody acknowledges is given up after [Options.Stuck], and dialing goes on several
-// times a second.
+// The guarantees are weak, and Raft needs no more: a message arrives unchanged and at most once,
+// and messages on one connection arrive in order. A queue that is full or has no connection drops
+// messages: waiting would stall the leader for a follower that is gone, and the protocol resends
+// what is dropped. To recover quickly when a link heals, a connection whose data is not
+// acknowledged is closed after [Options.Stuck], and the peer is dialed several times a second.
 package peer
 
 import (
@@ -24,19 +23,19 @@ import (
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
-// Options says who this node is and whom it talks to.
+// Options configures this node's identity and its peers.
 type Options struct {
 	ID          raft.ID
 	Incarnation [16]byte
-	Cluster     string             // nodes of different clusters do not talk
-	Addr        string             // where others reach this node; told to each peer
-	Peers       map[raft.ID]string // host:port of each; more become known when they call
+	Cluster     string             // nodes of different clusters reject each other
+	Addr        string             // where others reach this node; sent to each peer
+	Peers       map[raft.ID]string // host:port of each; others are added when they connect
 	Listener    net.Listener       // closed by Close
-	// Known is asked about each peer that is met, on either side of a connection, with the
-	// incarnation that it has; an error refuses it. nil knows everybody.
+	// Known is called with each peer's id and incarnation, on both sides of a connection; an error
+	// rejects the peer. nil accepts all peers.
 	Known func(id raft.ID, incarnation [16]byte) error
-	// Receive takes messages, in the order in which they came from one peer. It is called from
-	// several goroutines and must not block for long.
+	// Receive is called with the messages of one peer, in order. It is called from several goroutines
+	// and must not block for long.
 	Receive func(messages []Envelope)
 	// ServeSnapshot answers a peer that called Fetch; the connection is closed when it returns.
 	ServeSnapshot func(conn net.Conn, to raft.ID)
@@ -103,7 +102,7 @@ func (t *Transport) AddPeer(id raft.ID, addr string) {
 	t.wg.Go(s.run)
 }
 
-// Addr is where a peer is reached; empty if it is not known.
+// Addr returns a peer's address, or "" if it is not known.
 func (t *Transport) Addr(id raft.ID) string {
 	if s := t.sender(id); s != nil {
 		return *s.addr.Load()
@@ -132,7 +131,7 @@ type Stats struct{ Received, Dropped uint64 }
 // Stats returns the counters.
 func (t *Transport) Stats() Stats { return Stats{t.received.Load(), t.dropped.Load()} }
 
-// Close ends all connections and waits for what it started.
+// Close closes all connections and waits for the transport's goroutines.
 func (t *Transport) Close() error {
 	t.cancel()
 	err := t.opts.Listener.Close()

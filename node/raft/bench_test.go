@@ -10,7 +10,7 @@ import (
 func BenchmarkReplicate(b *testing.B) {
 	for name, batch := range map[string]int{"one": 1, "sixtyfour": 64} {
 		b.Run(name, func(b *testing.B) {
-			c := newCircle(b)
+			c := newBenchCluster(b)
 			cmds := make([][]byte, batch)
 			for i := range cmds {
 				cmds[i] = make([]byte, 256)
@@ -21,7 +21,7 @@ func BenchmarkReplicate(b *testing.B) {
 				if _, _, err := c.nodes[0].Propose(c.now, cmds); err != nil {
 					b.Fatal(err)
 				}
-				c.settle()
+				c.drainAll()
 				if i%4096 < batch {
 					c.compact()
 				}
@@ -33,17 +33,17 @@ func BenchmarkReplicate(b *testing.B) {
 	}
 }
 
-// circle is three nodes wired to each other.
-type circle struct {
+// benchCluster is three nodes connected directly to each other.
+type benchCluster struct {
 	nodes [3]*Node
 	out   Output
 	now   Time
 	mail  []Message
 }
 
-func newCircle(b *testing.B) *circle {
+func newBenchCluster(b *testing.B) *benchCluster {
 	b.Helper()
-	c := &circle{}
+	c := &benchCluster{}
 	for i := range c.nodes {
 		opts := Options{ID: ID(i + 1), Rand: rand.New(rand.NewPCG(uint64(i), 1))}
 		n, err := New(0, opts, Restored{Snapshot: SnapshotMeta{Config: Config{Voters: []ID{1, 2, 3}}}})
@@ -54,14 +54,14 @@ func newCircle(b *testing.B) *circle {
 	}
 	c.now = c.nodes[0].Deadline()
 	c.nodes[0].Tick(c.now)
-	c.settle()
+	c.drainAll()
 	if c.nodes[0].role != Leader {
 		b.Fatal("not elected")
 	}
 	return c
 }
 
-func (c *circle) settle() {
+func (c *benchCluster) drainAll() {
 	for again := true; again; {
 		again = false
 		for _, n := range c.nodes {
@@ -83,7 +83,7 @@ func (c *circle) settle() {
 	}
 }
 
-func (c *circle) compact() {
+func (c *benchCluster) compact() {
 	for _, n := range c.nodes {
 		if meta, ok := n.MetaAt(n.applied); ok {
 			n.Snapshotted(meta)

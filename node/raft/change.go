@@ -6,17 +6,18 @@ import "slices"
 //
 //	C ──► C + newcomers as learners ──caught up──► C_old,new ──► C_new
 //
-// Each arrow is an entry, in force as soon as it is in the log, and the next one is appended only
-// when the one before is committed. If the leader is lost before C_old,new, the change is dropped
-// and the newcomers stay learners; after it, every later leader completes it.
+// Each arrow is an entry that takes effect as soon as it is in the log. The next one is appended
+// only after the previous one is committed. If the leader fails before C_old,new, the change is
+// dropped and the new members stay learners; after that point, any later leader completes it.
 type change struct {
 	target Config
 }
 
-// ChangeTo starts a change of membership to target's Voters and Learners (Old must be empty).
-// The node drives it: newcomers learn, catch up, C_old,new, C_new. It is done when an EntryConfig
-// with the target is applied. While newcomers are still catching up, another call replaces the
-// target. Errors: ErrNotLeader, ErrTransferring, ErrConfigBusy, ErrBadConfig.
+// ChangeTo starts a change of membership to target's Voters and Learners (Old must be empty). The
+// node drives it: new members join as learners and catch up, then C_old,new and C_new follow. It is
+// done when an EntryConfig with the target is applied. While new members are still catching up,
+// another call replaces the target. Errors: ErrNotLeader, ErrTransferring, ErrConfigBusy,
+// ErrBadConfig.
 func (n *Node) ChangeTo(now Time, target Config) error {
 	n.advance(now)
 	if err := n.canPropose(); err != nil {
@@ -26,8 +27,8 @@ func (n *Node) ChangeTo(now Time, target Config) error {
 	if err := target.validTarget(); err != nil {
 		return err
 	}
-	// Without a commit in our own term, a former leader's uncommitted change might come back and
-	// overlap with ours in quorums that do not (Ongaro, raft-dev, 10 July 2015).
+	// Until we commit an entry in our own term, a former leader's uncommitted change might come back,
+	// and its quorums need not intersect ours (Ongaro, raft-dev, 10 July 2015).
 	config, at := n.members.latest()
 	if at > n.commit || config.Joint() || n.commit < n.lead.termStart {
 		return ErrConfigBusy
@@ -60,21 +61,21 @@ func (n *Node) driveChange() {
 		learners := Config{Voters: config.Voters, Learners: append(newcomers, config.Learners...)}
 		n.appendConfig(learners.normal())
 	case !n.allCaughtUp(config, &target):
-		// checkCaughtUp brings us back here.
+		// Wait until checkCaughtUp finds that they have caught up.
 	case slices.Equal(config.Voters, target.Voters):
 		n.appendConfig(target)
 	default:
-		n.lead.change = nil // from here on the joint configuration itself says what is to be done
+		n.lead.change = nil // from here on the joint configuration itself drives the change
 		n.appendConfig(Config{Voters: target.Voters, Old: config.Voters, Learners: target.Learners})
 	}
 }
 
-// newcomers are the target's members that are not in config.
+// newcomers returns the members of target that are not in config.
 func (n *Node) newcomers(config, target *Config) []ID {
 	return slices.DeleteFunc(target.Members(), config.IsMember)
 }
 
-// appendConfig puts a configuration in the log, and thereby in force.
+// appendConfig appends a configuration to the log, which puts it into effect.
 func (n *Node) appendConfig(c Config) {
 	i := n.appendOwn(EntryConfig, c.Encode())
 	n.members.add(i, c)
@@ -82,8 +83,8 @@ func (n *Node) appendConfig(c Config) {
 	n.eventConfig()
 }
 
-// allCaughtUp reports whether every voter-to-be follows closely enough to vote without holding
-// up commits.
+// allCaughtUp reports whether every future voter follows closely enough to vote without holding up
+// commits.
 func (n *Node) allCaughtUp(config, target *Config) bool {
 	all := true
 	for _, id := range target.Voters {
@@ -100,8 +101,8 @@ func (n *Node) allCaughtUp(config, target *Config) bool {
 	return all
 }
 
-// checkCaughtUp ends a round of catching up when all that was in the log at its beginning has
-// arrived. A round shorter than an election timeout is the last one.
+// checkCaughtUp ends a catch-up round once p has every entry that was in the log when the round
+// began. A round shorter than an election timeout is the last one.
 func (n *Node) checkCaughtUp(p *progress) {
 	if p.roundEnd == 0 || p.caughtUp || p.match < p.roundEnd {
 		return
@@ -113,8 +114,8 @@ func (n *Node) checkCaughtUp(p *progress) {
 	p.roundEnd, p.roundBegan = n.log.last(), n.now
 }
 
-// configCommitted follows the commit of a configuration on the leader: who is out of it is told
-// and dropped, and a leader that is out itself hands over and steps down.
+// configCommitted runs on the leader when a configuration is committed. It notifies and drops the
+// removed members. If the leader itself was removed, it transfers leadership and steps down.
 func (n *Node) configCommitted() {
 	before := n.lead.peers
 	n.trackPeers()
@@ -134,7 +135,7 @@ func (n *Node) configCommitted() {
 }
 
 // sendFarewell lets a removed member know that its removal is committed, so that it does not
-// campaign. If the message is lost, pre-votes and stickiness keep it from doing harm.
+// campaign. If the message is lost, pre-votes and stickiness keep it from disrupting the cluster.
 func (n *Node) sendFarewell(p *progress) {
 	if t, ok := n.log.term(p.next - 1); ok {
 		n.send(Message{

@@ -2,7 +2,7 @@ package raft
 
 import "fmt"
 
-// mark is what an input must not make worse.
+// mark records the state before an input, so that check can detect a regression.
 type mark struct {
 	hard   HardState
 	commit Index
@@ -12,9 +12,8 @@ type mark struct {
 
 func (n *Node) mark() mark { return mark{n.hard, n.commit, n.role, n.log.last()} }
 
-// check asserts after every input what must always be true of one node. It costs a few
-// comparisons and is never switched off: a node that finds itself wrong must stop, before it
-// tells the others.
+// check asserts the invariants of one node after every input. It costs a few comparisons and is
+// never switched off: a node with inconsistent state must stop before it sends anything.
 func (n *Node) check(before mark) {
 	switch {
 	case n.hard.Term < before.hard.Term:
@@ -58,7 +57,7 @@ func (n *Node) checkLeader(before mark) {
 	}
 }
 
-// broken stops the node: what follows can only do harm.
+// broken panics on a violated invariant, because continuing can only do harm.
 func (n *Node) broken(format string, args ...any) {
 	panic(fmt.Sprintf("raft: %s, term %d, %s: ", n.id, n.hard.Term, n.role) +
 		fmt.Sprintf(format, args...))

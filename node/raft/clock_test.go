@@ -2,9 +2,9 @@ package raft
 
 import "testing"
 
-// TestAClockThatJumps: going back it stands still, for the core; going forward it costs a leader
-// its office when no quorum was heard from since, and never more than that.
-func TestAClockThatJumps(t *testing.T) {
+// TestClockJumps checks that the core treats a clock that jumps back as standing still. A jump
+// forward makes a leader step down if it has not heard from a quorum since, and does nothing more.
+func TestClockJumps(t *testing.T) {
 	a := leaseholder(t)
 	a.answerRound()
 	term, deadline := a.Term(), a.Deadline()

@@ -1,6 +1,6 @@
 package raft
 
-// durableAt is how far id's log is on its disk and equal to ours, as the leader knows it.
+// durableAt returns the last index at which id's log is known to be on disk and to match ours.
 func (n *Node) durableAt(id ID) uint64 {
 	if id == n.id {
 		return uint64(n.disk.durable)
@@ -12,8 +12,8 @@ func (n *Node) durableAt(id ID) uint64 {
 }
 
 // advanceCommit commits what a quorum has on disk. Only an entry of the leader's own term is
-// committed by counting; it takes all before it along. An older one, though on a majority, could
-// still be overwritten (paper, §5.4.2 and figure 8).
+// committed by counting; that commits all earlier entries too. An older entry could still be
+// overwritten, even if a majority has it (paper, §5.4.2 and figure 8).
 func (n *Node) advanceCommit() {
 	if n.role != Leader {
 		return
@@ -28,7 +28,7 @@ func (n *Node) advanceCommit() {
 	}
 }
 
-// commitTo takes in that everything up to i is decided.
+// commitTo advances the commit index to i.
 func (n *Node) commitTo(i Index) {
 	if i <= n.commit {
 		return

@@ -16,23 +16,24 @@ func (c *Config) IsVoter(id ID) bool {
 	return slices.Contains(c.Voters, id) || slices.Contains(c.Old, id)
 }
 
-// IsMember reports whether id votes or learns.
+// IsMember reports whether id is a voter or a learner.
 func (c *Config) IsMember(id ID) bool { return c.IsVoter(id) || slices.Contains(c.Learners, id) }
 
-// Members are all voters of both halves and all learners, sorted.
+// Members returns all voters of both halves and all learners, sorted.
 func (c *Config) Members() []ID {
 	all := slices.Concat(c.Voters, c.Old, c.Learners)
 	slices.Sort(all)
 	return slices.Compact(all)
 }
 
-// Equal reports whether both say the same.
+// Equal reports whether c and o are the same configuration.
 func (c *Config) Equal(o *Config) bool {
 	return slices.Equal(c.Voters, o.Voters) && slices.Equal(c.Old, o.Old) &&
 		slices.Equal(c.Learners, o.Learners)
 }
 
-// String is "n1 n2 n3", joint "n4 n5 (old n1 n2 n3)", with learners "n1 n2 (learning n3)".
+// String returns "n1 n2 n3", or "n4 n5 (old n1 n2 n3)" for a joint configuration, or "n1 n2
+// (learning n3)" with learners.
 func (c Config) String() string {
 	var b strings.Builder
 	list := func(open string, ids []ID, end string) {
@@ -54,11 +55,11 @@ func (c Config) String() string {
 	return b.String()
 }
 
-// Quorum is the highest value that a quorum has reached: the largest v such that a majority of
+// Quorum returns the highest value that a quorum has reached: the largest v such that a majority of
 // the voters, and while joint also a majority of the old voters, have a value of at least v. All
-// decisions are made with it: what is committed (value: match index), who is elected (value: 1
-// for a granted vote), which reads are confirmed (value: read round), and when a leader last had
-// a quorum behind it (value: time). Without voters it is 0: nobody decides nothing (§4.3).
+// decisions are made with it: what is committed (value: match index), who is elected (value: 1 for
+// a granted vote), which reads are confirmed (value: read round), and when a leader last heard from
+// a quorum (value: time). Without voters it returns 0, so nothing is decided (§4.3).
 func (c *Config) Quorum(value func(ID) uint64) uint64 {
 	q := majority(c.Voters, value)
 	if c.Joint() {
@@ -67,7 +68,7 @@ func (c *Config) Quorum(value func(ID) uint64) uint64 {
 	return q
 }
 
-// majority is the highest value that more than half of ids have reached.
+// majority returns the highest value that more than half of ids have reached.
 func majority(ids []ID, value func(ID) uint64) uint64 {
 	if len(ids) == 0 {
 		return 0
@@ -109,8 +110,8 @@ func (c *Config) validTarget() error {
 	return nil
 }
 
-// Encode is the membership as the Data of an EntryConfig: the three lists, each a uvarint count
-// and that many uvarint ids.
+// Encode returns the membership as the Data of an EntryConfig: the three lists, each a uvarint
+// count and that many uvarint ids.
 func (c Config) Encode() []byte {
 	var b []byte
 	for _, ids := range [][]ID{c.Voters, c.Old, c.Learners} {
@@ -154,8 +155,8 @@ func DecodeConfig(data []byte) (Config, error) {
 	return c, nil
 }
 
-// membership is the history of configurations in the log: the newest is in force, committed or
-// not (§4.1). Because they are looked up by index, truncating the log rolls the membership back.
+// membership is the history of configurations in the log. The newest is in effect, committed or not
+// (§4.1). Because they are looked up by index, truncating the log rolls the membership back.
 type membership struct {
 	history []configAt // by index, ascending; never empty
 }
@@ -165,13 +166,13 @@ type configAt struct {
 	config Config
 }
 
-// latest is the configuration in force, and where it stands in the log.
+// latest returns the current configuration and its log index.
 func (m *membership) latest() (*Config, Index) {
 	e := &m.history[len(m.history)-1]
 	return &e.config, e.index
 }
 
-// at is the configuration that was in force at index i.
+// at returns the configuration that was in effect at index i.
 func (m *membership) at(i Index) *configAt {
 	k := len(m.history) - 1
 	for k > 0 && m.history[k].index > i {
@@ -182,7 +183,7 @@ func (m *membership) at(i Index) *configAt {
 
 func (m *membership) add(i Index, c Config) { m.history = append(m.history, configAt{i, c}) }
 
-// truncate forgets the configurations from i on and reports whether there were any.
+// truncate drops the configurations from i on and reports whether there were any.
 func (m *membership) truncate(i Index) bool {
 	k := len(m.history)
 	for k > 1 && m.history[k-1].index >= i {
@@ -193,7 +194,7 @@ func (m *membership) truncate(i Index) bool {
 	return changed
 }
 
-// compact forgets what was replaced at or before i.
+// compact drops the configurations that were replaced at or before i.
 func (m *membership) compact(i Index) {
 	k := 0
 	for k+1 < len(m.history) && m.history[k+1].index <= i {

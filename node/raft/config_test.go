@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// slowQuorum is Config.Quorum by trying out every value.
+// slowQuorum computes Config.Quorum by trying every value.
 func slowQuorum(c *Config, value func(ID) uint64) uint64 {
 	best := uint64(0)
 	for v := uint64(1); v <= 20; v++ {
@@ -26,7 +26,7 @@ func slowQuorum(c *Config, value func(ID) uint64) uint64 {
 	return best
 }
 
-func TestQuorumAgreesWithTheDumbOne(t *testing.T) {
+func TestQuorumMatchesBruteForce(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	draw := func(limit int) (ids []ID) {
 		for _, k := range rng.Perm(14)[:rng.IntN(limit)] {
@@ -48,9 +48,9 @@ func TestQuorumAgreesWithTheDumbOne(t *testing.T) {
 	}
 }
 
-// Any two quorums of one configuration meet, and so do those of a joint configuration and of each
-// of its halves; this is what election and commit rest on.
-func TestQuorumsMeet(t *testing.T) {
+// Any two quorums of one configuration intersect, and so do the quorums of a joint configuration
+// and of each of its halves. Elections and commits depend on this.
+func TestQuorumsIntersect(t *testing.T) {
 	configs := []Config{
 		{Voters: []ID{1}}, {Voters: []ID{1, 2}}, {Voters: []ID{1, 2, 3}}, {Voters: []ID{1, 2, 3, 4}},
 		{Voters: []ID{1, 2, 3, 4, 5}},

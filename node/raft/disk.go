@@ -2,12 +2,12 @@ package raft
 
 import "fmt"
 
-// disk keeps account of the writes that the driver was told to make.
+// disk tracks the writes that the driver was told to make.
 //
-// A leader counts itself towards a quorum only up to durable, and a completion must never count
-// for entries that were replaced meanwhile: the write of (5, term 2) says nothing about (5, term
-// 3), nor about a second (5, term 2) that came back later. So a truncation lowers what every
-// write in flight will vouch for, and completions need no comparison of terms.
+// A leader counts itself towards a quorum only up to durable, and a completion must never count for
+// entries that were replaced meanwhile: the write of (5, term 2) says nothing about (5, term 3),
+// nor about a second (5, term 2) that came back later. So a truncation lowers the last index of
+// every write in flight, and completions need not compare terms.
 type disk struct {
 	issued    Ticket
 	persisted Ticket
@@ -22,7 +22,7 @@ type write struct {
 	last   Index // the log will be durable up to here when it is done
 }
 
-// issue numbers a write that makes the log durable up to last.
+// issue returns the ticket for a new write that makes the log durable up to last.
 func (d *disk) issue(last Index, hard bool) Ticket {
 	d.issued++
 	d.writes = append(d.writes, write{d.issued, last})
@@ -32,7 +32,7 @@ func (d *disk) issue(last Index, hard bool) Ticket {
 	return d.issued
 }
 
-// done takes in that everything up to t is on disk.
+// done records that every write up to t is on disk.
 func (d *disk) done(t Ticket) {
 	if t > d.issued {
 		panic(fmt.Sprintf("raft: ticket %d persisted, only %d issued", t, d.issued))
@@ -46,7 +46,7 @@ func (d *disk) done(t Ticket) {
 	d.writes = d.writes[:copy(d.writes, d.writes[k:])]
 }
 
-// truncated takes in that the log was cut before i.
+// truncated records that the entries from i on were discarded.
 func (d *disk) truncated(i Index) {
 	d.durable = min(d.durable, i-1)
 	for k := range d.writes {
@@ -54,7 +54,7 @@ func (d *disk) truncated(i Index) {
 	}
 }
 
-// reset takes in that a durable snapshot up to i replaced the log.
+// reset records that a durable snapshot up to i replaced the log.
 func (d *disk) reset(i Index) {
 	d.truncated(i + 1)
 	d.durable = i

@@ -23,7 +23,7 @@ func TestStaleWritesDoNotCount(t *testing.T) {
 	}
 }
 
-func TestTruncationTakesBackWhatWasDurable(t *testing.T) {
+func TestTruncationLowersDurableIndex(t *testing.T) {
 	var d disk
 	d.done(d.issue(9, false))
 	d.truncated(4)

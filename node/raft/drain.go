@@ -1,7 +1,7 @@
 package raft
 
-// Drain moves what there is to do into out, and reports whether there is anything. Call it after
-// a batch of inputs: appends and reads that came in together travel together.
+// Drain moves the pending effects into out and reports whether there were any. Call it after a
+// batch of inputs, so that appends and reads that arrived together are sent together.
 func (n *Node) Drain(out *Output) bool {
 	before := n.mark()
 	if n.role == Leader {
@@ -40,7 +40,7 @@ func (n *Node) unwritten() bool {
 	return n.out.hard || n.out.reset != nil || n.log.truncated != 0 || n.log.unsaved <= n.log.last()
 }
 
-// drainWrite fills in the write, and gives it the ticket that messages were promised in advance.
+// drainWrite fills in the write and gives it the ticket that queued messages already wait for.
 func (n *Node) drainWrite(out *Output) {
 	if !n.unwritten() {
 		return
@@ -59,7 +59,7 @@ func (n *Node) drainWrite(out *Output) {
 	out.Ticket = n.disk.issue(n.log.last(), out.HardState != nil)
 }
 
-// drainApply hands out what became committed.
+// drainApply hands out the newly committed entries.
 func (n *Node) drainApply(out *Output) {
 	if n.handed < n.commit {
 		out.Apply = n.log.slice(n.handed+1, n.commit, 1<<62)

@@ -6,35 +6,35 @@ type ballot struct {
 	granted bool
 }
 
-// resetElectionTimer draws a new timeout, at least the one of the options. Drawing it anew each
-// time is what keeps candidates from splitting the vote for ever (paper, §5.2).
+// resetElectionTimer picks a random timeout of at least Options.ElectionTimeout. Picking a new one
+// each time keeps candidates from splitting the vote forever (paper, §5.2).
 //
-// The first election after a leader comes within two timeouts. Each term that passes without a
-// leader doubles the range, up to eight times: on a machine that is starved, or whose disk is, the
-// votes arrive later than that, and candidates would go on interrupting each other. Terms are
-// counted, not pre-votes: who is merely cut off enters no term, and is as quick as ever once it is
-// connected again.
+// The first election after a leader fails starts within two timeouts. Each term without a leader
+// doubles the range, up to a factor of eight: on a machine with a starved CPU or disk, votes take
+// longer than that, and candidates would keep interrupting each other. Terms are counted, not
+// pre-votes, so a node that is merely partitioned enters no term and is as quick as ever when it
+// reconnects.
 func (n *Node) resetElectionTimer() {
 	spread := n.opts.ElectionTimeout << min(n.leaderless, 3)
 	n.electionAt = n.now + n.opts.ElectionTimeout + Time(n.rng.Int64N(int64(spread)))
 }
 
-// hasLeader reports whether a leader was heard from so recently that nobody should be elected.
-// Lease reads rest on it, so it must not depend on anything but the time: not on the term, which
-// a stray message may raise, nor on a restart.
+// hasLeader reports whether a leader was heard from so recently that no election should succeed.
+// Lease reads rely on it, so it must depend only on time: not on the term, which a stray message
+// may raise, nor on a restart.
 func (n *Node) hasLeader() bool {
 	return n.role == Leader || n.now-n.heardAt < n.opts.ElectionTimeout
 }
 
-// enterTerm begins a term, in which nobody is known to lead yet.
+// enterTerm begins a term whose leader is not yet known.
 func (n *Node) enterTerm(term Term, vote ID) {
 	n.setHard(HardState{Term: term, Vote: vote})
 	n.verified = 0
 	n.leaderless++
 }
 
-// becomeFollower enters a term as follower. The vote is forgotten only with the term: forgetting
-// it in the same term would allow a second vote.
+// becomeFollower enters a term as follower. The vote is cleared only when the term changes:
+// clearing it in the same term would allow a second vote.
 func (n *Node) becomeFollower(term Term, leader ID) {
 	changed := n.role != Follower || term != n.hard.Term || leader != n.leader
 	if term != n.hard.Term {
@@ -51,8 +51,8 @@ func (n *Node) becomeFollower(term Term, leader ID) {
 	n.event(Event{Kind: EventFollower, Term: term, Peer: leader})
 }
 
-// leaveRole drops what belonged to the role and term so far. Reads in progress are aborted:
-// nobody answers them any more.
+// leaveRole drops the state of the current role and term. It aborts reads in progress, which can no
+// longer be answered.
 func (n *Node) leaveRole() {
 	n.abortReads()
 	n.lead = leadership{}
@@ -60,7 +60,7 @@ func (n *Node) leaveRole() {
 	n.out.leaderChanged = true
 }
 
-// electionTimeout is what happens when no leader was heard from in time.
+// electionTimeout starts an election when no leader was heard from in time.
 func (n *Node) electionTimeout() {
 	n.resetElectionTimer()
 	if !n.mayLead() {
@@ -73,9 +73,9 @@ func (n *Node) electionTimeout() {
 	}
 }
 
-// mayLead reports whether this node may stand for election. One that is not, or no longer, a
-// voter in the newest configuration still may until that is known to be committed: its log may be
-// the longest, and without it nobody could win (thesis, §4.2.2).
+// mayLead reports whether this node may stand for election. A node that is not a voter in the
+// newest configuration still may, until it knows that the configuration is committed: its log may
+// be the longest, and then no other node could win (thesis, §4.2.2).
 func (n *Node) mayLead() bool {
 	for k := len(n.members.history) - 1; k >= 0; k-- {
 		if n.members.history[k].config.IsVoter(n.id) {
@@ -99,9 +99,9 @@ func (n *Node) preCampaign() {
 	n.countVote(n.id, true)
 }
 
-// campaign starts an election. The request leaves when the new term, our vote for ourselves and
+// campaign starts an election. The request is sent once the new term, our vote for ourselves and
 // the log that it advertises are on disk; a crash could otherwise make us vote again in the term,
-// or stand for it with a shorter log. Our own vote counts from the same moment.
+// or campaign in it with a shorter log. Our own vote counts from the same moment.
 func (n *Node) campaign(forced bool) {
 	n.leaveRole()
 	n.role, n.leader = Candidate, 0
@@ -138,10 +138,10 @@ func (n *Node) onPreVote(m *Message) {
 	n.send(resp, 0)
 }
 
-// onPreVoteResp counts an answer to the question that was asked last. Since an earlier one of the
-// same term a leader may have been elected, which a late grant must not depose.
+// onPreVoteResp counts a response to the latest pre-vote request only. A leader may have been
+// elected since an earlier request of the same term, and a late grant must not depose it.
 func (n *Node) onPreVoteResp(m *Message) {
-	// Nodes of the first releases answer without the question's number.
+	// Nodes of the first releases respond without the request number.
 	current := m.Context == n.preVote || m.Context == 0
 	if n.role != PreCandidate || !current || !m.Reject && m.Term != n.hard.Term+1 {
 		return
@@ -149,9 +149,9 @@ func (n *Node) onPreVoteResp(m *Message) {
 	n.countVote(m.From, !m.Reject)
 }
 
-// onVote grants the vote if it is still free in this term, or the sender's already, and the
-// sender's log is at least as up to date as ours (paper, §5.4.1). Who is asked votes, even if it
-// is not, or not yet, in the configuration that it knows: that may be out of date (thesis, §4.2.2).
+// onVote grants the vote if we have not voted for another node in this term and the sender's log is
+// at least as up to date as ours (paper, §5.4.1). A node votes even if it is not in its own latest
+// configuration, because that may be out of date (thesis, §4.2.2).
 func (n *Node) onVote(m *Message) {
 	free := n.hard.Vote == 0 || n.hard.Vote == m.From
 	if !free || !n.log.upToDate(m.Index, m.LogTerm) {
@@ -173,7 +173,7 @@ func (n *Node) onVoteResp(m *Message) {
 	}
 }
 
-// countVote notes one member's answer, once, and acts when the outcome is certain.
+// countVote records one member's answer, once, and acts when the outcome is certain.
 func (n *Node) countVote(id ID, granted bool) {
 	for _, b := range n.votes {
 		if b.id == id {
@@ -193,8 +193,8 @@ func (n *Node) countVote(id ID, granted bool) {
 	}
 }
 
-// tally reports whether the members whose ballot is counted are a quorum. Who has not answered
-// yet is shown to count as the zero ballot.
+// tally reports whether the members whose ballots satisfy counts form a quorum. For a member that
+// has not answered yet, counts receives the zero ballot.
 func (n *Node) tally(counts func(ballot) bool) bool {
 	config, _ := n.members.latest()
 	return config.Quorum(func(id ID) uint64 {
@@ -211,8 +211,8 @@ func (n *Node) tally(counts func(ballot) bool) bool {
 	}) > 0
 }
 
-// becomeLeader takes over the term. Its first entry is a no-op: only when an entry of its own
-// term is committed does a leader know what is (thesis, §6.4).
+// becomeLeader makes this node the leader of its term. Its first entry is a no-op: a leader knows
+// what is committed only after it commits an entry of its own term (thesis, §6.4).
 func (n *Node) becomeLeader() {
 	n.leaveRole()
 	n.role, n.leader, n.leaderless = Leader, n.id, 0
@@ -225,7 +225,7 @@ func (n *Node) becomeLeader() {
 	n.trackPeers()
 }
 
-// quorumSeen is when a quorum was last heard from, ourselves included.
+// quorumSeen returns when a quorum, including this node, was last heard from.
 func (n *Node) quorumSeen() Time {
 	config, _ := n.members.latest()
 	return Time(config.Quorum(func(id ID) uint64 {
@@ -240,7 +240,7 @@ func (n *Node) quorumSeen() Time {
 }
 
 // tickLeader sends heartbeats, and steps down when no quorum was heard from for an election
-// timeout: the others may long have another leader, and our clients should look for it (§6.2).
+// timeout: the others may already have another leader, and our clients should look for it (§6.2).
 func (n *Node) tickLeader() {
 	if t := &n.lead.transfer; t.to != 0 && n.now >= t.deadline {
 		n.event(Event{Kind: EventTransfer, Term: n.hard.Term, Peer: t.to, Detail: "abort"})

@@ -31,7 +31,7 @@ func ExampleNode() {
 			node.Applied(out.Commit)
 		}
 	}
-	node.Tick(node.Deadline()) // nobody leads: the election timeout passes
+	node.Tick(node.Deadline()) // there is no leader: the election timeout expires
 	carryOut()
 	fmt.Println("role:", node.Role())
 

@@ -2,7 +2,7 @@ package raft
 
 import "fmt"
 
-// heard takes in that this term's leader is alive.
+// heard records that this term's leader is alive.
 func (n *Node) heard(from ID) {
 	if n.role == Leader {
 		panic(fmt.Sprintf("raft: %s and %s both lead term %d", n.id, from, n.hard.Term))
@@ -12,7 +12,7 @@ func (n *Node) heard(from ID) {
 	n.resetElectionTimer()
 }
 
-// onAppend takes a leader's entries into the log, if they continue it (paper, §5.3).
+// onAppend appends a leader's entries to the log, if they continue it (paper, §5.3).
 func (n *Node) onAppend(m *Message) {
 	if !wellFormed(m) {
 		return
@@ -20,7 +20,7 @@ func (n *Node) onAppend(m *Message) {
 	n.heard(m.From)
 	prev, prevTerm, entries := m.Index, m.LogTerm, m.Entries
 	if prev < n.commit {
-		// What is committed is the same on all of us; look only at what goes beyond it.
+		// Committed entries are the same on all nodes; look only at the later ones.
 		skip := min(n.commit-prev, Index(len(entries)))
 		entries = entries[skip:]
 		prev = n.commit
@@ -37,9 +37,9 @@ func (n *Node) onAppend(m *Message) {
 	n.send(Message{Kind: MsgAppendResp, To: m.From, Index: last}, n.after())
 }
 
-// wellFormed reports whether an Append can come from a leader at all: entries one after the other,
-// terms that never go down and never exceed the sender's. What is not is dropped: it must not
-// bring us down.
+// wellFormed reports whether a leader could have sent m: its entries are consecutive, and their
+// terms never decrease or exceed the sender's. Other Appends are dropped so that they cannot crash
+// the node.
 func wellFormed(m *Message) bool {
 	prev := Entry{Index: m.Index, Term: m.LogTerm}
 	for i := range m.Entries {
@@ -52,8 +52,8 @@ func wellFormed(m *Message) bool {
 	return m.LogTerm <= m.Term
 }
 
-// refuse answers an Append that does not fit with where to look next: the end of our log, or the
-// last entry whose term is not above the leader's there.
+// refuse rejects an Append that does not match our log, with a hint where to try next: the end of
+// our log, or the last entry whose term is not above the leader's term at that index.
 func (n *Node) refuse(m *Message) {
 	hint := n.log.hint(m.Index, m.LogTerm)
 	if m.Index > n.log.last() {
@@ -65,8 +65,8 @@ func (n *Node) refuse(m *Message) {
 	}, n.afterHard())
 }
 
-// merge appends what is new. Only a conflict truncates: a late, shorter Append must not remove
-// what a newer one brought.
+// merge appends the entries that are new. Only a conflict truncates: a late, shorter Append must
+// not remove entries that a newer one added.
 func (n *Node) merge(entries []Entry) {
 	for len(entries) > 0 && n.log.matches(entries[0].Index, entries[0].Term) {
 		entries = entries[1:]
@@ -87,7 +87,7 @@ func (n *Node) merge(entries []Entry) {
 	n.appended(first)
 }
 
-// truncate discards the entries from i on, and with them the configurations that they brought.
+// truncate discards the entries from i on, and with them the configurations that they contain.
 func (n *Node) truncate(i Index) {
 	if i <= n.commit {
 		panic(fmt.Sprintf("raft: %s truncates %d, but %d is committed", n.id, i, n.commit))
@@ -104,7 +104,7 @@ func (n *Node) truncate(i Index) {
 	}
 }
 
-// adoptConfig puts a membership in force the moment it is in the log.
+// adoptConfig puts a configuration into effect as soon as it is in the log.
 func (n *Node) adoptConfig(e *Entry) {
 	c, err := DecodeConfig(e.Data)
 	if err != nil {

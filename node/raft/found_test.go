@@ -6,12 +6,12 @@ import (
 	"testing"
 )
 
-// These are mistakes that the simulator found in this core. Each is rare there; here each is
-// pinned down.
+// These are regression tests for bugs that the simulator found in this core. The simulator hits
+// each one rarely; these tests reproduce them every time.
 
-// A log that a snapshot outran is discarded with the first write. What that write says must not
-// change when another snapshot is taken before it is performed.
-func TestResetIsNotLentOut(t *testing.T) {
+// A log that ends before the snapshot is discarded by the first write. That write must not change
+// if another snapshot is taken before it is performed.
+func TestResetIsNotAliased(t *testing.T) {
 	snap := SnapshotMeta{Index: 5, Term: 3, Config: Config{Voters: []ID{1, 2, 3}}}
 	for name, log := range map[string][]Entry{"no log": nil, "a shorter log": entries(1, 1, 1)} {
 		n, err := New(0, testOptions(), Restored{
@@ -38,10 +38,10 @@ func TestResetIsNotLentOut(t *testing.T) {
 	}
 }
 
-// While a follower is probed, a late or doubled acknowledgement says nothing new. If it ended the
-// probe, each would send a whole window, the answers to which would send more.
+// While a follower is being probed, a late or duplicate acknowledgement carries no news. If it
+// ended the probe, each one would send a whole window, and the responses would send even more.
 func TestDoubledAckDoesNotEndAProbe(t *testing.T) {
-	a := newAlone(t, 1, 2, 3)
+	a := newTestNode(t, 1, 2, 3)
 	a.opts.MaxBatchBytes = 1
 	a.elect()
 	ack := Message{Kind: MsgAppendResp, From: 2, Term: a.Term(), Index: a.Status().Last}
@@ -49,7 +49,7 @@ func TestDoubledAckDoesNotEndAProbe(t *testing.T) {
 	if _, _, err := a.Propose(a.now, [][]byte{{1}, {2}, {3}, {4}}); err != nil {
 		t.Fatal(err)
 	}
-	a.settle()
+	a.drainAll()
 	a.step(Message{
 		Kind: MsgAppendResp, From: 2, Term: a.Term(), Reject: true, Refused: 2, Index: 1, LogTerm: 1,
 	})
@@ -57,7 +57,7 @@ func TestDoubledAckDoesNotEndAProbe(t *testing.T) {
 		t.Fatalf("n2 is in state %s after a refusal", progressNames[p.state])
 	}
 	for range 3 {
-		if a.step(ack); a.said(MsgAppend) || a.peer(2).state != stateProbe {
+		if a.step(ack); a.hasSent(MsgAppend) || a.peer(2).state != stateProbe {
 			t.Fatalf("a doubled acknowledgement sent %v", a.sent)
 		}
 	}
@@ -67,8 +67,8 @@ func TestDoubledAckDoesNotEndAProbe(t *testing.T) {
 	}
 }
 
-// A voter that is removed by an entry which is not committed yet may have the longest log: without
-// it nobody could be elected. Once it is committed it keeps quiet.
+// A voter that is removed by an entry which is not committed yet may have the longest log: then no
+// other node could be elected. Once the entry is committed, the voter stops campaigning.
 func TestRemovedVoterStandsUntilItsRemovalIsCommitted(t *testing.T) {
 	was := Config{Voters: []ID{1, 2}}
 	joint := Config{Voters: []ID{2}, Old: []ID{1, 2}}
@@ -90,17 +90,17 @@ func TestRemovedVoterStandsUntilItsRemovalIsCommitted(t *testing.T) {
 	}
 }
 
-// Probing a newcomer begins at an entry that exists; beyond the end there would be nothing to
-// send, and it would learn nothing until the next proposal.
+// Probing a new member begins at an entry that exists. Beyond the end there would be nothing to
+// send, and the member would learn nothing until the next proposal.
 func TestNewcomerIsProbedAtOnce(t *testing.T) {
-	a := newAlone(t, 1, 2)
+	a := newTestNode(t, 1, 2)
 	a.elect()
 	a.step(Message{Kind: MsgAppendResp, From: 2, Term: a.Term(), Index: a.Status().Last})
 	if err := a.ChangeTo(a.now, Config{Voters: []ID{1, 2, 3}}); err != nil {
 		t.Fatal(err)
 	}
 	a.sent = a.sent[:0]
-	a.settle()
+	a.drainAll()
 	for _, m := range a.sent {
 		if m.To == 3 && m.Kind == MsgAppend {
 			return
@@ -109,18 +109,18 @@ func TestNewcomerIsProbedAtOnce(t *testing.T) {
 	t.Errorf("nothing was sent to n3, only %v", a.sent)
 }
 
-// write commits so many entries, with n2.
-func (a *alone) write(entries int) {
+// write commits the given number of entries, with n2's acknowledgement.
+func (a *testNode) write(entries int) {
 	a.t.Helper()
 	if _, _, err := a.Propose(a.now, make([][]byte, entries)); err != nil {
 		a.t.Fatal(err)
 	}
-	a.settle()
+	a.drainAll()
 	a.step(Message{Kind: MsgAppendResp, From: 2, Term: a.Term(), Index: a.Status().Last})
 }
 
-// snapshot takes one of all that is committed.
-func (a *alone) snapshot() {
+// snapshot takes a snapshot at the commit index.
+func (a *testNode) snapshot() {
 	a.t.Helper()
 	meta, ok := a.MetaAt(a.Status().Commit)
 	if !ok || !a.Snapshotted(meta) {
@@ -128,14 +128,14 @@ func (a *alone) snapshot() {
 	}
 }
 
-// beat lets a heartbeat pass, which the followers named answer, and returns the snapshot that n3 is
-// sent, if any.
-func (a *alone) beat(alive ...ID) *SnapshotMeta {
+// beat advances time by one heartbeat, which the followers in alive answer. It returns the snapshot
+// that is announced to n3, if any.
+func (a *testNode) beat(alive ...ID) *SnapshotMeta {
 	a.t.Helper()
 	a.now = a.Deadline()
 	a.Tick(a.now)
 	a.sent = a.sent[:0]
-	a.settle()
+	a.drainAll()
 	k := slices.IndexFunc(a.sent, func(m Message) bool { return m.Kind == MsgSnapshot && m.To == 3 })
 	var announced *SnapshotMeta
 	if k >= 0 {
@@ -147,12 +147,13 @@ func (a *alone) beat(alive ...ID) *SnapshotMeta {
 	return announced
 }
 
-// A follower that fetches a snapshot needs the entries behind it next. If the leader dropped them,
-// or offered its newest snapshot instead, a follower that is slower than the leader takes snapshots
-// would fetch one after the other for ever. For who does not answer nothing is kept.
-func TestLogWaitsForASnapshotUnderWay(t *testing.T) {
+// A follower that fetches a snapshot needs the entries after it next. If the leader dropped them,
+// or offered its newest snapshot instead, a follower that fetches more slowly than the leader takes
+// snapshots would fetch one after the other forever. No entries are kept for a follower that does
+// not answer.
+func TestLogIsKeptDuringSnapshotFetch(t *testing.T) {
 	for name, alive := range map[string][]ID{"alive": {2, 3}, "dead": {2}} {
-		a := newAlone(t, 1, 2, 3)
+		a := newTestNode(t, 1, 2, 3)
 		a.opts.KeepTail = 1
 		a.elect()
 		a.write(10)
@@ -169,22 +170,22 @@ func TestLogWaitsForASnapshotUnderWay(t *testing.T) {
 			}
 		}
 		a.step(Message{Kind: MsgSnapshotResp, From: 3, Term: a.Term(), Index: 11})
-		if got, want := a.said(MsgAppend), len(alive) == 2; got != want {
+		if got, want := a.hasSent(MsgAppend), len(alive) == 2; got != want {
 			t.Errorf("%s: goes on with the log: %t, want %t", name, got, want)
 		}
 	}
 }
 
-// A snapshot may be under way long after the log has brought all that is in it, if whoever had it
-// is gone. The node may be the only one that can lead by then.
-func TestFetchingDoesNotKeepFromLeading(t *testing.T) {
-	a := newAlone(t, 1, 2, 3)
+// If the sender is gone, a snapshot fetch may still be pending long after the log has caught up
+// with it. By then the node may be the only one that can lead.
+func TestNodeCanLeadWhileFetchingSnapshot(t *testing.T) {
+	a := newTestNode(t, 1, 2, 3)
 	meta := SnapshotMeta{Index: 2, Term: 1, Config: Config{Voters: []ID{1, 2, 3}}}
 	a.step(Message{Kind: MsgSnapshot, From: 2, Term: 1, Snapshot: &meta})
 	a.step(Message{Kind: MsgAppend, From: 3, Term: 2, Entries: entries(1, 1, 1, 2), Commit: 1})
 	a.elect()
 	a.Installed(meta, true)
-	a.settle()
+	a.drainAll()
 	if st := a.Status(); st.Role != Leader || st.Last != 4 || st.Commit != 1 {
 		t.Errorf("after the snapshot: %s, log to %d, commit %d; want a leader that commits by itself",
 			st.Role, st.Last, st.Commit)
@@ -194,7 +195,7 @@ func TestFetchingDoesNotKeepFromLeading(t *testing.T) {
 // A new leader may announce the very snapshot that the node is fetching from the old one, which may
 // never answer again.
 func TestSnapshotIsFetchedFromTheNewLeader(t *testing.T) {
-	a := newAlone(t, 1, 2, 3)
+	a := newTestNode(t, 1, 2, 3)
 	meta := SnapshotMeta{Index: 9, Term: 1, Config: Config{Voters: []ID{1, 2, 3}}}
 	for _, c := range []struct {
 		leader ID

@@ -1,32 +1,33 @@
 package raft
 
-// A lease is the time for which a leader may answer reads without asking anybody (thesis,
-// §6.4.1). A member that hears a heartbeat elects nobody for an election timeout. So, from the
-// moment when a round of heartbeats left that a quorum has answered, nobody else can be elected
-// for an election timeout of the fastest of the members' clocks, which our own may be behind:
+// A lease is the time during which a leader may answer reads without contacting other members
+// (thesis, §6.4.1). A member that receives a heartbeat grants no vote for an election timeout. So
+// once a quorum has answered a round of heartbeats, no other node can be elected for an election
+// timeout after the round was sent. That timeout runs on the fastest member's clock, and ours may
+// be slower:
 //
 //	       left          a quorum heard            earliest election
 //	leader  │─────────────────│──────────────┄┄┄┄┄┄┄┄┄┄│
 //	        │◄──── lease = timeout · (1−ρ)/(1+ρ) ────►│
 //
-// An election that we ask for ourselves (leadership transfer) ends it for good; and a member
-// that restarts is patient from the start, as it cannot know what it heard before.
+// A leadership transfer ends leases for the rest of the term. A member that restarts withholds its
+// vote for an election timeout, because it cannot know what it heard before.
 
-// nextRound numbers a new round of heartbeats.
+// nextRound starts a new round of heartbeats and records when it is sent.
 func (n *Node) nextRound() {
 	r := &n.reads
 	r.round++
 	r.left[r.round%uint64(len(r.left))] = roundTime{r.round, n.now}
 }
 
-// renewLease takes in p's answer to its newest round.
+// renewLease records when the newest round that p has answered was sent.
 func (n *Node) renewLease(p *progress) {
 	if left := &n.reads.left[p.readAck%uint64(len(n.reads.left))]; left.round == p.readAck {
 		p.leaseAt = left.at
 	}
 }
 
-// hasLease reports whether nobody else can lead at this moment.
+// hasLease reports whether no other node can be leader at this moment.
 func (n *Node) hasLease() bool {
 	if !n.opts.LeaseReads || n.lead.noLease {
 		return false

@@ -5,21 +5,21 @@ import (
 	"testing"
 )
 
-// leaseholder is the leader of three with lease reads, whose newest round of heartbeats left just
-// now and was answered by n2.
-func leaseholder(t *testing.T) *alone {
+// leaseholder returns the leader of three nodes with lease reads. It has just sent a round of
+// heartbeats, and n2 has acknowledged its log.
+func leaseholder(t *testing.T) *testNode {
 	t.Helper()
-	a := newAlone(t, 1, 2, 3)
+	a := newTestNode(t, 1, 2, 3)
 	a.opts.LeaseReads, a.opts.MaxDriftPPM = true, 100_000
 	a.elect()
 	a.step(Message{Kind: MsgAppendResp, From: 2, Term: a.Term(), Index: a.Status().Last})
 	a.now = a.Deadline()
 	a.Tick(a.now)
-	a.settle()
+	a.drainAll()
 	return a
 }
 
-func (a *alone) answerRound() {
+func (a *testNode) answerRound() {
 	a.t.Helper()
 	a.step(Message{Kind: MsgHeartbeatResp, From: 2, Term: a.Term(), Context: a.reads.round})
 }
@@ -32,7 +32,7 @@ func TestLeaseCountsFromDepartureAndAllowsForDrift(t *testing.T) {
 	}
 	a.now += 40 * millisecond
 	a.answerRound()
-	// 300 ms · 0.9/1.1 = 245 ms from when the heartbeats left.
+	// 300 ms · 0.9/1.1 = 245 ms from when the heartbeats were sent.
 	for _, c := range []struct {
 		after Time
 		want  bool
@@ -56,17 +56,17 @@ func TestLeaseAnswersAtOnce(t *testing.T) {
 	}
 }
 
-// A target that was told to campaign may be elected against the others' patience, even after the
-// transfer was given up.
+// A target that was told to campaign may be elected although the others have just heard from a
+// leader, even after the transfer was aborted.
 func TestTransferEndsLeasesForTheTerm(t *testing.T) {
 	a := leaseholder(t)
 	a.answerRound()
 	if err := a.Transfer(a.now, 2); err != nil {
 		t.Fatal(err)
 	}
-	a.settle()
-	if !a.said(MsgTimeoutNow) || a.hasLease() {
-		t.Fatalf("told %t, lease %t", a.said(MsgTimeoutNow), a.hasLease())
+	a.drainAll()
+	if !a.hasSent(MsgTimeoutNow) || a.hasLease() {
+		t.Fatalf("told %t, lease %t", a.hasSent(MsgTimeoutNow), a.hasLease())
 	}
 	a.lead.transfer = transfer{}
 	a.now = a.Deadline()
@@ -78,9 +78,9 @@ func TestTransferEndsLeasesForTheTerm(t *testing.T) {
 }
 
 // canVote asks for a vote in a higher term and reports whether it is granted.
-func canVote(a *alone) bool {
+func canVote(a *testNode) bool {
 	a.step(Message{Kind: MsgVote, From: 3, Term: a.Term() + 5, Index: 99, LogTerm: a.Term() + 4})
-	return a.said(MsgVoteResp) && a.hard.Vote == 3
+	return a.hasSent(MsgVoteResp) && a.hard.Vote == 3
 }
 
 func TestPatienceOutlivesARestart(t *testing.T) {
@@ -92,8 +92,8 @@ func TestPatienceOutlivesARestart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		a := &alone{Node: n, t: t, now: 1e9}
-		a.settle()
+		a := &testNode{Node: n, t: t, now: 1e9}
+		a.drainAll()
 		if got := canVote(a); got != want {
 			t.Errorf("lease reads %t: votes right after a restart: %t, want %t", lease, got, want)
 		}
@@ -105,7 +105,7 @@ func TestPatienceOutlivesARestart(t *testing.T) {
 }
 
 func TestPatienceOutlivesTheTerm(t *testing.T) {
-	a := newAlone(t, 1, 2, 3)
+	a := newTestNode(t, 1, 2, 3)
 	a.step(Message{Kind: MsgHeartbeat, From: 2, Term: 3})
 	a.step(Message{Kind: MsgVoteResp, From: 3, Term: 4, Reject: true}) // an old request's late answer
 	if a.Term() != 4 || a.Leader() != 0 {
@@ -119,7 +119,7 @@ func TestPatienceOutlivesTheTerm(t *testing.T) {
 // A node that was cut off has entered a higher term, and refuses a pre-vote in it. That raises the
 // term of a member that has just renewed the leader's lease.
 func TestPatienceHoldsInItsOwnTerm(t *testing.T) {
-	a := newAlone(t, 1, 2, 3)
+	a := newTestNode(t, 1, 2, 3)
 	a.step(Message{Kind: MsgHeartbeat, From: 2, Term: 3})
 	a.step(Message{Kind: MsgPreVoteResp, From: 3, Term: 4, Reject: true})
 	if a.Term() != 4 {

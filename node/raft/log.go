@@ -21,7 +21,7 @@ type entryLog struct {
 	truncated Index // the lowest handed-out entry cut off since the last hand-out; 0 for none
 }
 
-// entrySize is what an entry counts as in all limits: its payload, and a little for itself.
+// entrySize returns the size of an entry for all limits: its payload plus a fixed overhead.
 func entrySize(e *Entry) int { return len(e.Data) + 16 }
 
 func (l *entryLog) last() Index { return l.base + Index(len(l.entries)) }
@@ -33,7 +33,7 @@ func (l *entryLog) lastTerm() Term {
 	return l.entries[len(l.entries)-1].Term
 }
 
-// term is the term of the entry at i; false if i is compacted away or not there yet.
+// term returns the term of the entry at i, or false if it is compacted or not yet appended.
 func (l *entryLog) term(i Index) (Term, bool) {
 	switch {
 	case i == l.base:
@@ -44,7 +44,7 @@ func (l *entryLog) term(i Index) (Term, bool) {
 	return l.entries[i-l.base-1].Term, true
 }
 
-// matches reports whether the entry at i is there with term t. By the Log Matching Property the
+// matches reports whether the entry at i exists and has term t. By the Log Matching Property the
 // logs then agree up to i (paper, §5.3).
 func (l *entryLog) matches(i Index, t Term) bool {
 	have, ok := l.term(i)
@@ -57,8 +57,8 @@ func (l *entryLog) upToDate(i Index, t Term) bool {
 	return t > l.lastTerm() || t == l.lastTerm() && i >= l.last()
 }
 
-// hint is where a log that ends, or differs, at (i, t) could at best agree with this one: our
-// largest index up to i whose term is not above t. Each exchange of hints skips a whole term.
+// hint returns the last index at which a log that ends, or differs, at (i, t) could match this one:
+// our largest index up to i whose term is not above t. Each exchange of hints skips a whole term.
 func (l *entryLog) hint(i Index, t Term) Index {
 	i = min(i, l.last())
 	for i > l.base {
@@ -70,7 +70,7 @@ func (l *entryLog) hint(i Index, t Term) Index {
 	return i
 }
 
-// slice returns the entries lo..hi, but stops before maxBytes is exceeded, after at least one.
+// slice returns the entries lo..hi, limited to maxBytes but always at least one entry.
 func (l *entryLog) slice(lo, hi Index, maxBytes int) []Entry {
 	from := int(lo - l.base - 1)
 	to, size := from, 0
@@ -112,7 +112,7 @@ func (l *entryLog) truncate(i Index) {
 	}
 }
 
-// compact forgets the entries up to i. What is not yet handed out to be saved stays.
+// compact drops the entries up to i, except those not yet handed out to be saved.
 func (l *entryLog) compact(i Index) {
 	i = min(i, l.unsaved-1)
 	if i <= l.base {
@@ -128,12 +128,12 @@ func (l *entryLog) compact(i Index) {
 	}
 }
 
-// reset replaces the whole log by what a snapshot stands for.
+// reset replaces the whole log with a snapshot.
 func (l *entryLog) reset(meta SnapshotMeta) {
 	*l = entryLog{base: meta.Index, baseTerm: meta.Term, unsaved: meta.Index + 1}
 }
 
-// unsavedEntries are the entries to hand out next.
+// unsavedEntries returns the entries to hand out next.
 func (l *entryLog) unsavedEntries() []Entry {
 	from := int(l.unsaved - l.base - 1)
 	return l.entries[from:len(l.entries):len(l.entries)]

@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// TestLogAgreesWithTheDumbOne plays random appends, truncations and compactions on the log and
-// on a plain list of all entries, and looks whether a slice that was handed out ever changes.
-func TestLogAgreesWithTheDumbOne(t *testing.T) {
+// TestLogMatchesModel performs random appends, truncations and compactions on the log and on a
+// plain list of all entries, and checks that a slice that was handed out never changes.
+func TestLogMatchesModel(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	for range 300 {
 		var l entryLog
@@ -74,7 +74,8 @@ func compareLog(t *testing.T, l *entryLog, all []Entry) {
 	}
 }
 
-// TestSliceObeysItsLimit: at least one entry, and not more than the limit.
+// TestSliceObeysItsLimit checks that slice returns at least one entry and otherwise stays within
+// the limit.
 func TestSliceObeysItsLimit(t *testing.T) {
 	var l entryLog
 	l.reset(SnapshotMeta{})
@@ -88,8 +89,8 @@ func TestSliceObeysItsLimit(t *testing.T) {
 	}
 }
 
-// TestHintSkipsTerms: from the end of any log, and with one exchange for each term at most, the
-// hints lead to the place where two logs agree.
+// TestHintSkipsTerms checks that hints lead from the end of any log to the point where two logs
+// match, with at most one exchange for each term.
 func TestHintSkipsTerms(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	grow := func(l *entryLog, n int, from Term) {
@@ -107,7 +108,7 @@ func TestHintSkipsTerms(t *testing.T) {
 		common := a.last()
 		start := a.lastTerm()
 		grow(&a, 1+rng.IntN(20), start+1)
-		// b's own entries have terms that a has not: those in which another one led.
+		// b's own entries have terms that a lacks: those in which another node led.
 		for range rng.IntN(20) {
 			b.append(Entry{Index: b.last() + 1, Term: max(b.lastTerm(), start+100) + Term(rng.IntN(2))})
 		}

@@ -4,36 +4,36 @@ import "math/rand/v2"
 
 // Node is one member's consensus state. It is not safe for concurrent use: one goroutine owns it.
 //
-// The files: election.go (who leads), replicate.go (the log goes out), follow.go (and comes in),
-// commit.go (what is decided), read.go (reads without the log), change.go (membership),
-// snapshot.go, transfer.go; log.go, config.go, progress.go and disk.go hold the state, and
-// check.go what must always be true of it.
+// The files are election.go (elections), replicate.go (the leader's side of replication), follow.go
+// (the follower's side), commit.go (commitment), read.go (reads that bypass the log), change.go
+// (membership), snapshot.go and transfer.go. log.go, config.go, progress.go and disk.go hold the
+// state, and check.go checks its invariants.
 type Node struct {
 	id   ID
 	opts Options
 	rng  *rand.Rand
-	now  Time // the latest that any input told
+	now  Time // the latest time given by any input
 
-	// On disk, or on its way there.
+	// Persistent state: on disk or being written.
 	hard    HardState
 	log     entryLog
 	members membership
 	snap    SnapshotMeta // our newest durable snapshot
 	disk    disk
 
-	commit  Index // what is decided
+	commit  Index // the highest index known to be committed
 	handed  Index // handed out in Output.Apply
 	applied Index // what the driver says is applied
 
 	role       Role
 	leader     ID    // of this term, if known
-	electionAt Time  // not a leader: campaign if nothing is heard until then
+	electionAt Time  // non-leaders: when to campaign unless a leader is heard from
 	heardAt    Time  // when the leader of this term was last heard from
 	leaderless int   // terms entered since a leader was last known
 	verified   Index // the log is known to equal this term's leader's up to here
 
-	preVote  uint64   // the newest pre-campaign's number; begins at random, as a read context does
-	votes    []ballot // a candidate's
+	preVote  uint64   // number of the latest pre-campaign; starts at random, like a read context
+	votes    []ballot // the answers that a candidate has received
 	selfVote Ticket   // a candidate's own vote counts once this is persisted
 
 	installing  *SnapshotMeta // a leader's snapshot that the driver is fetching; nil if none
@@ -44,15 +44,16 @@ type Node struct {
 	out   pending
 }
 
-// leadership is what only a leader has. It is made anew at each election and dropped afterwards.
+// leadership is the state that only a leader has. It is reset at each election and dropped when the
+// leader steps down.
 type leadership struct {
-	peers       []*progress // everybody that we replicate to, sorted by ID
-	termStart   Index       // the no-op of our term; nothing before its commit is certain (§5.4.2)
+	peers       []*progress // the members that we replicate to, sorted by ID
+	termStart   Index       // our term's no-op; commit may be stale until it commits (§5.4.2)
 	heartbeatAt Time
 	uncommitted int // size of the entries not yet committed
 	transfer    transfer
 	change      *change
-	noLease     bool // somebody may be elected against the others' patience
+	noLease     bool // a transfer target may be elected before the lease ends
 }
 
 // pending collects effects between two calls of Drain.
@@ -68,7 +69,7 @@ type pending struct {
 	leaderChanged bool
 }
 
-// Step takes in a message from another node.
+// Step processes a message from another node.
 func (n *Node) Step(now Time, m Message) {
 	n.advance(now)
 	if m.To != n.id || m.From == n.id || m.From == 0 {
@@ -81,9 +82,9 @@ func (n *Node) Step(now Time, m Message) {
 	n.check(before)
 }
 
-// admit compares terms, which is the first thing to do with any message (paper, §5.1): a higher
-// one makes us a follower in it, a lower one is stale. Pre-votes and their grants name a term that
-// nobody has entered yet.
+// admit compares terms, the first step for any message (paper, §5.1), and reports whether to
+// process m. A higher term makes us a follower in that term; a lower one is stale. Pre-votes and
+// their grants carry a term that no node has entered yet.
 func (n *Node) admit(m *Message) bool {
 	switch {
 	case m.Kind == MsgPreVote, m.Kind == MsgPreVoteResp && !m.Reject:
@@ -94,7 +95,7 @@ func (n *Node) admit(m *Message) bool {
 	case m.Kind == MsgVote && !m.Force && n.hasLeader():
 		// A removed or partitioned member must not depose a working leader (§4.2.3). This holds in our
 		// own term too: another message may have raised it since the leader was heard, and the leader
-		// counts on our patience for its lease (§6.4.1).
+		// relies on us to withhold our vote during its lease (§6.4.1).
 		return false
 	case m.Term == n.hard.Term:
 		return true
@@ -108,7 +109,7 @@ func (n *Node) admit(m *Message) bool {
 }
 
 // answerStale tells the sender of a stale request that its term is over. Without that, a leader
-// whose followers have moved on to a higher term that nobody leads would never find out.
+// whose followers have moved on to a higher term that has no leader would never find out.
 func (n *Node) answerStale(m *Message) {
 	switch m.Kind {
 	case MsgAppend, MsgHeartbeat, MsgSnapshot:
@@ -147,7 +148,7 @@ func (n *Node) dispatch(m *Message) {
 	}
 }
 
-// Tick lets time pass. Call it when now >= [Node.Deadline]; more often does no harm.
+// Tick advances time. Call it when now >= [Node.Deadline]; more often does no harm.
 func (n *Node) Tick(now Time) {
 	n.advance(now)
 	before := n.mark()
@@ -160,7 +161,7 @@ func (n *Node) Tick(now Time) {
 	n.check(before)
 }
 
-// Deadline is when Tick must be called next. It changes with every input.
+// Deadline returns when Tick must be called next. It changes with every input.
 func (n *Node) Deadline() Time {
 	at := n.electionAt
 	if n.role == Leader {
@@ -175,12 +176,13 @@ func (n *Node) Deadline() Time {
 	return at
 }
 
-// advance notes the time. It never goes back, whatever the driver's clock does.
+// advance updates the node's time, which never goes back, even if the driver's clock does.
 func (n *Node) advance(now Time) { n.now = max(n.now, now) }
 
-// Propose appends commands to the leader's log: the first at Index first, all with term. They are
-// decided when an entry is applied at their index: by this term, done; by another, they never
-// happened. Errors: ErrNotLeader, ErrTransferring, ErrOverloaded; then nothing was appended.
+// Propose appends commands to the leader's log and returns the index of the first and the term of
+// all. A command is decided when an entry is applied at its index: it took effect if that entry has
+// this term, and never will otherwise. Errors: ErrNotLeader, ErrTransferring, ErrOverloaded; then
+// nothing was appended.
 func (n *Node) Propose(now Time, cmds [][]byte) (first Index, term Term, err error) {
 	n.advance(now)
 	if err := n.canPropose(); err != nil {
@@ -214,7 +216,7 @@ func (n *Node) canPropose() error {
 	return nil
 }
 
-// appendOwn appends one entry of the leader's own making.
+// appendOwn appends an entry that the leader itself creates.
 func (n *Node) appendOwn(kind EntryKind, data []byte) Index {
 	e := Entry{Index: n.log.last() + 1, Term: n.hard.Term, Kind: kind, Data: data}
 	n.log.append(e)
@@ -223,12 +225,12 @@ func (n *Node) appendOwn(kind EntryKind, data []byte) Index {
 	return e.Index
 }
 
-// appended notes in the trace what was appended from first on.
+// appended emits a trace event for the entries from first on.
 func (n *Node) appended(first Index) {
 	n.event(Event{Kind: EventAppend, First: first, Index: n.log.last(), Term: n.log.lastTerm()})
 }
 
-// Persisted says that every write up to t is on disk.
+// Persisted tells the node that every write up to t is on disk.
 func (n *Node) Persisted(t Ticket) {
 	before := n.mark()
 	n.disk.done(t)
@@ -240,10 +242,10 @@ func (n *Node) Persisted(t Ticket) {
 	n.check(before)
 }
 
-// Applied says that the state machine has applied everything up to i.
+// Applied tells the node that the state machine has applied everything up to i.
 func (n *Node) Applied(i Index) { n.applied = max(n.applied, min(i, n.commit)) }
 
-// send queues a message of our term, which must wait for the disk write after.
+// send queues a message of our term, to be sent once the write with ticket after is on disk.
 func (n *Node) send(m Message, after Ticket) {
 	m.From = n.id
 	if m.Term == 0 {
@@ -252,7 +254,8 @@ func (n *Node) send(m Message, after Ticket) {
 	n.out.send = append(n.out.send, Outgoing{Message: m, After: after})
 }
 
-// after is the ticket of the write that covers all that this node holds now; 0 if it is on disk.
+// after returns the ticket of the write that covers all of the node's current state, or 0 if that
+// is already on disk.
 func (n *Node) after() Ticket {
 	switch {
 	case n.unwritten():
@@ -263,8 +266,8 @@ func (n *Node) after() Ticket {
 	return 0
 }
 
-// afterHard is the ticket of the write that covers term and vote. What depends only on them must
-// not wait for entries.
+// afterHard returns the ticket of the write that covers term and vote. A message that depends only
+// on them must not wait for entries.
 func (n *Node) afterHard() Ticket {
 	switch {
 	case n.out.hard:
@@ -284,11 +287,11 @@ func (n *Node) setHard(h HardState) {
 
 func (n *Node) event(e Event) { n.out.events = append(n.out.events, e) }
 
-// Leader is the leader of the current term as far as this node knows, or zero.
+// Leader returns the leader of the current term as far as this node knows, or zero.
 func (n *Node) Leader() ID { return n.leader }
 
-// Term is the current term.
+// Term returns the current term.
 func (n *Node) Term() Term { return n.hard.Term }
 
-// Role is what the node is at the moment.
+// Role returns the node's current role.
 func (n *Node) Role() Role { return n.role }

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// alone makes a node with a disk that writes at once, whose effects the test looks at.
-type alone struct {
+// testNode is a single node with a disk that writes at once. Tests inspect its effects.
+type testNode struct {
 	*Node
 	t    *testing.T
 	now  Time
@@ -16,20 +16,20 @@ type alone struct {
 	out  Output
 }
 
-func newAlone(t *testing.T, voters ...ID) *alone {
+func newTestNode(t *testing.T, voters ...ID) *testNode {
 	t.Helper()
 	n, err := New(0, Options{ID: 1, Rand: rand.New(rand.NewPCG(7, 7))},
 		Restored{Snapshot: SnapshotMeta{Config: Config{Voters: voters}}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := &alone{Node: n, t: t}
-	a.settle()
+	a := &testNode{Node: n, t: t}
+	a.drainAll()
 	return a
 }
 
-// settle carries out all effects; messages are kept in sent.
-func (a *alone) settle() {
+// drainAll carries out all effects; messages are kept in sent.
+func (a *testNode) drainAll() {
 	for a.Drain(&a.out) {
 		for _, m := range a.out.Send {
 			a.sent = append(a.sent, m.Message)
@@ -40,20 +40,20 @@ func (a *alone) settle() {
 	}
 }
 
-func (a *alone) step(m Message) {
+func (a *testNode) step(m Message) {
 	a.t.Helper()
 	a.sent = a.sent[:0]
 	m.To = 1
 	a.Step(a.now, m)
-	a.settle()
+	a.drainAll()
 }
 
 // elect makes the node leader of the next term, with the vote of n2.
-func (a *alone) elect() {
+func (a *testNode) elect() {
 	a.t.Helper()
 	a.now = a.Deadline()
 	a.Tick(a.now)
-	a.settle()
+	a.drainAll()
 	a.step(Message{Kind: MsgPreVoteResp, From: 2, Term: a.Term() + 1})
 	a.step(Message{Kind: MsgVoteResp, From: 2, Term: a.Term()})
 	if a.Role() != Leader {
@@ -61,7 +61,7 @@ func (a *alone) elect() {
 	}
 }
 
-func (a *alone) said(kind MessageKind) bool {
+func (a *testNode) hasSent(kind MessageKind) bool {
 	return slices.ContainsFunc(a.sent, func(m Message) bool { return m.Kind == kind })
 }
 
@@ -83,15 +83,16 @@ func TestElectionTimeoutsDiffer(t *testing.T) {
 	}
 }
 
-// Elections that nobody wins give each other more and more room. Who is merely cut off, so that it
-// wins no pre-vote, stays as quick as it was; and so does everybody once there is a leader again.
-func TestFruitlessElectionsGiveWay(t *testing.T) {
-	a := newAlone(t, 1, 2, 3)
+// Elections without a winner make the timeout grow. The timeout of a node that is merely
+// partitioned, and so wins no pre-vote, does not grow. It returns to normal once there is a leader
+// again.
+func TestFailedElectionsBackOff(t *testing.T) {
+	a := newTestNode(t, 1, 2, 3)
 	longest := func(step func()) (most Time) {
 		for range 50 {
 			a.now = a.Deadline()
 			a.Tick(a.now)
-			a.settle()
+			a.drainAll()
 			step()
 			most = max(most, a.Deadline()-a.now)
 		}
@@ -112,23 +113,23 @@ func TestFruitlessElectionsGiveWay(t *testing.T) {
 }
 
 func TestLeaderWithoutQuorumStepsDown(t *testing.T) {
-	a := newAlone(t, 1, 2, 3)
+	a := newTestNode(t, 1, 2, 3)
 	a.elect()
 	for end := a.now + 700*millisecond; a.now < end; a.now = a.Deadline() {
 		a.Tick(a.now)
-		a.settle()
+		a.drainAll()
 	}
 	if a.Role() == Leader {
 		t.Error("leads on although nobody answers")
 	}
 }
 
-// A pre-vote that is granted when the node follows a leader, or leads, is void.
+// A pre-vote that is granted when the node follows a leader, or leads, is ignored.
 func TestLatePreVotesAreVoid(t *testing.T) {
-	a := newAlone(t, 1, 2, 3)
+	a := newTestNode(t, 1, 2, 3)
 	a.now = a.Deadline()
 	a.Tick(a.now)
-	a.settle()
+	a.drainAll()
 	a.step(Message{Kind: MsgHeartbeat, From: 2, Term: 1})
 	for _, from := range []ID{2, 3} {
 		a.step(Message{Kind: MsgPreVoteResp, From: from, Term: 2})
@@ -140,14 +141,14 @@ func TestLatePreVotesAreVoid(t *testing.T) {
 
 // Between two pre-campaigns of one term a leader may have been elected in it.
 func TestPreVotesOfAnEarlierCampaignAreVoid(t *testing.T) {
-	a := newAlone(t, 1, 2, 3)
+	a := newTestNode(t, 1, 2, 3)
 	campaign := func() (question uint64) {
 		t.Helper()
 		for a.Role() != PreCandidate {
 			a.now = a.Deadline()
 			a.Tick(a.now)
 		}
-		a.settle()
+		a.drainAll()
 		return a.preVote
 	}
 	earlier := campaign()
@@ -163,9 +164,9 @@ func TestPreVotesOfAnEarlierCampaignAreVoid(t *testing.T) {
 	}
 }
 
-// An order to campaign holds in its own term only, and only for who has the leader's last entry.
-func TestLateTimeoutNowIsVoid(t *testing.T) {
-	a := newAlone(t, 1, 2, 3)
+// TimeoutNow is valid only in its own term, and only on a node that has the leader's last entry.
+func TestLateTimeoutNowIsIgnored(t *testing.T) {
+	a := newTestNode(t, 1, 2, 3)
 	a.step(Message{Kind: MsgHeartbeat, From: 2, Term: 3})
 	for name, m := range map[string]Message{
 		"an older term":      {Kind: MsgTimeoutNow, From: 2, Term: 2},
@@ -179,13 +180,13 @@ func TestLateTimeoutNowIsVoid(t *testing.T) {
 		}
 	}
 	a.step(Message{Kind: MsgTimeoutNow, From: 2, Term: 3})
-	if a.Role() != Candidate || !a.said(MsgVote) {
+	if a.Role() != Candidate || !a.hasSent(MsgVote) {
 		t.Errorf("%s after a valid order, want candidate", a.Role())
 	}
 }
 
 func TestRefusalsAppendNothing(t *testing.T) {
-	a := newAlone(t, 1, 2, 3)
+	a := newTestNode(t, 1, 2, 3)
 	refused := func(name string, want error) {
 		t.Helper()
 		before := a.Status().Last
@@ -203,9 +204,9 @@ func TestRefusalsAppendNothing(t *testing.T) {
 	refused("after a commit", nil)
 }
 
-// Who gives leadership away must not give it to a dead node, even if nobody has more of the log.
-func TestHeirIsAlive(t *testing.T) {
-	a := newAlone(t, 1, 2, 3)
+// A leader must not transfer leadership to a dead node, even if that node has the longest log.
+func TestTransferTargetIsAlive(t *testing.T) {
+	a := newTestNode(t, 1, 2, 3)
 	a.elect()
 	for _, id := range []ID{2, 3} {
 		a.step(Message{Kind: MsgAppendResp, From: id, Term: a.Term(), Index: a.Status().Last})
@@ -219,7 +220,7 @@ func TestHeirIsAlive(t *testing.T) {
 }
 
 func TestTransferFencesProposals(t *testing.T) {
-	a := newAlone(t, 1, 2, 3)
+	a := newTestNode(t, 1, 2, 3)
 	a.elect()
 	for to, want := range map[ID]error{1: ErrNotVoter, 9: ErrNotVoter} {
 		if err := a.Transfer(a.now, to); !errors.Is(err, want) {
@@ -238,7 +239,7 @@ func TestTransferFencesProposals(t *testing.T) {
 }
 
 func TestChangeRefusesBadTargets(t *testing.T) {
-	a := newAlone(t, 1, 2, 3)
+	a := newTestNode(t, 1, 2, 3)
 	ok := Config{Voters: []ID{1, 2}}
 	if err := a.ChangeTo(a.now, ok); !errors.Is(err, ErrNotLeader) {
 		t.Errorf("change on a follower: %v", err)
@@ -259,7 +260,7 @@ func TestChangeRefusesBadTargets(t *testing.T) {
 	if err := a.ChangeTo(a.now, ok); err != nil {
 		t.Errorf("change to %s: %v", ok, err)
 	}
-	a.settle()
+	a.drainAll()
 	if err := a.ChangeTo(a.now, ok); !errors.Is(err, ErrConfigBusy) {
 		t.Errorf("a second change before the first is done: %v", err)
 	}
@@ -268,13 +269,13 @@ func TestChangeRefusesBadTargets(t *testing.T) {
 // A newcomer's backlog goes out batch by batch, each after the answer to the one before; a voter's
 // goes out at once.
 func TestNewcomersGetOneBatchAtATime(t *testing.T) {
-	a := newAlone(t, 1, 2, 3)
+	a := newTestNode(t, 1, 2, 3)
 	a.opts.MaxBatchBytes = 1 // an entry each
 	a.elect()
 	if _, _, err := a.Propose(a.now, [][]byte{{1}, {2}, {3}, {4}, {5}, {6}}); err != nil {
 		t.Fatal(err)
 	}
-	a.settle()
+	a.drainAll()
 	a.step(Message{Kind: MsgAppendResp, From: 2, Term: a.Term(), Index: 1})
 	if n := len(a.sent); n != 6 {
 		t.Errorf("%d batches to a voter, want all 6", n)
@@ -283,7 +284,7 @@ func TestNewcomersGetOneBatchAtATime(t *testing.T) {
 	if err := a.ChangeTo(a.now, Config{Voters: []ID{1, 2, 3}, Learners: []ID{4}}); err != nil {
 		t.Fatal(err)
 	}
-	a.settle()
+	a.drainAll()
 	a.step(Message{Kind: MsgAppendResp, From: 4, Term: a.Term(), Reject: true, Refused: 7})
 	for i := Index(1); i < 8; i++ {
 		a.step(Message{Kind: MsgAppendResp, From: 4, Term: a.Term(), Index: i})
@@ -293,8 +294,8 @@ func TestNewcomersGetOneBatchAtATime(t *testing.T) {
 	}
 }
 
-// A follower's answers to its former life's questions must not pass for new ones.
-func TestReadContextsDifferBetweenLives(t *testing.T) {
+// Responses to a follower's requests from before a restart must not match its new requests.
+func TestReadContextsDifferAcrossRestarts(t *testing.T) {
 	contexts := map[uint64]bool{}
 	for life := range uint64(20) {
 		n, err := New(0, Options{ID: 1, Rand: rand.New(rand.NewPCG(life, 9))}, Restored{})
@@ -318,17 +319,17 @@ func TestReadContextsDifferBetweenLives(t *testing.T) {
 	}
 }
 
-// An answer that was under way since an older round says nothing about the newest one: its sender
-// may have elected another leader since.
+// A delayed response to an older round says nothing about the newest one: its sender may have
+// elected another leader since.
 func TestLateAnswersConfirmNoNewerRound(t *testing.T) {
-	a := newAlone(t, 1, 2, 3)
+	a := newTestNode(t, 1, 2, 3)
 	a.elect()
 	a.step(Message{Kind: MsgAppendResp, From: 2, Term: a.Term(), Index: a.Status().Last})
 	ask := func(id uint64) {
 		if err := a.Read(a.now, id); err != nil {
 			t.Fatal(err)
 		}
-		a.settle()
+		a.drainAll()
 	}
 	answered := func(from ID, round uint64) bool {
 		a.Step(a.now, Message{
@@ -351,9 +352,9 @@ func TestLateAnswersConfirmNoNewerRound(t *testing.T) {
 	}
 }
 
-// Learners hear heartbeats and answer them, but their word confirms no read.
+// Learners hear heartbeats and answer them, but their responses confirm no read.
 func TestLearnersConfirmNothing(t *testing.T) {
-	a := newAlone(t, 1, 2, 3)
+	a := newTestNode(t, 1, 2, 3)
 	a.elect()
 	last := a.Status().Last
 	a.step(Message{Kind: MsgAppendResp, From: 2, Term: a.Term(), Index: last})
@@ -361,12 +362,12 @@ func TestLearnersConfirmNothing(t *testing.T) {
 	if err := a.ChangeTo(a.now, target); err != nil {
 		t.Fatal(err)
 	}
-	a.settle()
+	a.drainAll()
 	a.step(Message{Kind: MsgAppendResp, From: 2, Term: a.Term(), Index: last + 1})
 	if err := a.Read(a.now, 77); err != nil {
 		t.Fatal(err)
 	}
-	a.settle()
+	a.drainAll()
 	answered := false
 	for _, from := range []ID{4, 5, 6, 2} {
 		if answered {
@@ -383,9 +384,9 @@ func TestLearnersConfirmNothing(t *testing.T) {
 	}
 }
 
-// Whatever arrives, a follower neither dies of it nor takes it in.
+// A follower neither crashes on a malformed Append nor accepts it.
 func TestMalformedAppendsAreDropped(t *testing.T) {
-	a := newAlone(t, 1, 2, 3)
+	a := newTestNode(t, 1, 2, 3)
 	a.step(Message{Kind: MsgAppend, From: 2, Term: 5, Entries: entries(1, 5, 5)})
 	for name, es := range map[string][]Entry{
 		"a gap before them":      entries(4, 5),

@@ -8,7 +8,7 @@ import (
 
 const millisecond Time = 1e6
 
-// What a call can be refused with. Nothing was appended or queued when one of these is returned.
+// Errors that reject a call. Nothing was appended or queued when one of these is returned.
 var (
 	ErrNotLeader    = errors.New("not the leader")
 	ErrTransferring = errors.New("leadership is being transferred")
@@ -19,33 +19,33 @@ var (
 	ErrNotVoter     = errors.New("the target is not another voter")
 )
 
-// Options are the constants of a node. Zero means the default, except for ID and Rand.
+// Options configure a node. Zero means the default, except for ID and Rand.
 type Options struct {
 	ID   ID
 	Rand *rand.Rand // for election timeouts and read contexts; seeded differently at each start
 
 	Heartbeat Time // leader's heartbeat interval; 50 ms
 	// ElectionTimeout is the shortest election timeout. The longest is twice that, and more after
-	// elections that nobody won; 300 ms.
+	// elections without a winner; 300 ms.
 	ElectionTimeout Time
 
-	MaxInflightMsgs     int // Appends on their way to one follower; 64
+	MaxInflightMsgs     int // Appends in flight to one follower; 64
 	MaxInflightBytes    int // and their size; 4 MiB
 	MaxBatchBytes       int // of the entries in one Append, but always at least one; 256 KiB
 	MaxUncommittedBytes int // proposals beyond this are refused with ErrOverloaded; 64 MiB
 	KeepTail            int // entries kept in memory behind a snapshot, for slow followers; 4096
 	MaxTailBytes        int // payload kept for a follower while it fetches a snapshot; 256 MiB
 
-	// LeaseReads lets a leader answer reads without asking, as long as no other can have been
-	// elected (thesis, §6.4.1). That rests on clocks: those of any two members, over an election
-	// timeout, must run at rates within MaxDriftPPM parts per million of true time (500 if zero).
-	// All members must agree on LeaseReads and ElectionTimeout. Without it no promise of this
+	// LeaseReads lets a leader answer reads without contacting a quorum, as long as no other leader
+	// can have been elected (thesis, §6.4.1). This relies on clocks: over an election timeout, every
+	// member's clock must run at a rate within MaxDriftPPM parts per million of true time (500 if
+	// zero). All members must agree on LeaseReads and ElectionTimeout. Without it no guarantee of this
 	// package depends on a clock.
 	LeaseReads  bool
 	MaxDriftPPM int
 
-	NoPreVote     bool // campaign without asking first (thesis §9.6)
-	NoCheckQuorum bool // lead on without hearing from a quorum (thesis §6.2)
+	NoPreVote     bool // campaign without a pre-vote (thesis §9.6)
+	NoCheckQuorum bool // stay leader without hearing from a quorum (thesis §6.2)
 }
 
 // Restored is what a node has on disk when it starts. A first start has only

@@ -4,11 +4,12 @@ package raft
 type progressState uint8
 
 const (
-	// stateProbe: it is not known where the logs agree; one Append at a time, until one fits.
+	// stateProbe: it is not known where the logs match; send one Append at a time until one is
+	// accepted.
 	stateProbe progressState = iota
-	// stateReplicate: they agree up to match, and Appends follow each other without waiting.
+	// stateReplicate: the logs agree up to match, and Appends follow each other without waiting.
 	stateReplicate
-	// stateSnapshot: the follower needs what is compacted away; no Appends until it has it.
+	// stateSnapshot: the follower needs compacted entries; no Appends until it has a snapshot.
 	stateSnapshot
 )
 
@@ -21,23 +22,23 @@ var progressNames = [...]string{"probe", "replicate", "snapshot"}
 //  3. In stateReplicate, the entries between match and next are on their way.
 type progress struct {
 	id    ID
-	votes bool  // in the configuration in force
+	votes bool  // it is a voter in the current configuration
 	match Index // the follower's log is on its disk and equal to ours up to here
 	next  Index // the next entry to send
 	state progressState
 
 	inflight window
-	waiting  bool // probe: an Append is out; snapshot: the announcement is
+	waiting  bool // an Append (probe) or an announcement (snapshot) is unanswered
 
 	snapshot    SnapshotMeta // snapshot: the one announced
-	announcedAt Time         // and when it first was
+	announcedAt Time         // when it was first announced
 
-	// since is when the oldest thing that we wait for was sent, or when the last answer came.
+	// since is when the oldest unanswered message was sent, or when the last response arrived.
 	since Time
 
 	lastSeen Time   // when we last heard from it in this term
 	readAck  uint64 // the last read round that it answered
-	leaseAt  Time   // when that round's heartbeat left
+	leaseAt  Time   // when that round's heartbeat was sent
 
 	// Catching up before a promotion (§4.2.1): a round is done when match reaches roundEnd.
 	roundEnd   Index
@@ -59,7 +60,7 @@ func (p *progress) replicate() {
 	p.inflight.clear()
 }
 
-// acked takes in that the follower has everything up to i. It reports whether that was news.
+// acked records that the follower has all entries up to i and reports whether match advanced.
 func (p *progress) acked(now Time, i Index) bool {
 	if i <= p.match {
 		return false
@@ -71,7 +72,7 @@ func (p *progress) acked(now Time, i Index) bool {
 	return true
 }
 
-// window is the Appends on their way to a follower, oldest first.
+// window holds the Appends in flight to a follower, oldest first.
 type window struct {
 	sent  []sentAppend
 	bytes int
@@ -87,7 +88,7 @@ func (w *window) add(last Index, bytes int) {
 	w.bytes += bytes
 }
 
-// free takes out what an acknowledgement of i covers.
+// free removes the Appends that an acknowledgement of i covers.
 func (w *window) free(i Index) {
 	k := 0
 	for k < len(w.sent) && w.sent[k].last <= i {

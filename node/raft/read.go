@@ -2,24 +2,24 @@ package raft
 
 import "slices"
 
-// readState is the reads in progress (thesis, §6.4). Those that wait together share a round.
+// readState holds the reads in progress (thesis, §6.4). Those that wait together share a round.
 //
 //	Read ─► waiting ─flush─► heartbeats with the round's number ─quorum answers─► Output.Reads
 //
-// The index of a round is fixed before its heartbeats leave; that a quorum still answered us
-// afterwards proves that nobody had replaced us when it was fixed, so nothing newer was committed.
-// Rounds are numbered through and never used twice: an answer to an old one proves nothing new.
+// The index of a round is fixed before its heartbeats are sent. If a quorum answers afterwards, we
+// were still the leader when it was fixed, so nothing newer was committed. Round numbers only
+// increase and are never reused, so a response to an old round confirms no newer one.
 //
 // While a round is under way, further reads wait for the next one, so many clients cost no more
 // messages than one. If its messages are lost, the next heartbeats begin another.
 type readState struct {
 	waiting []waitingRead
-	round   uint64 // the newest; counts on through all terms
+	round   uint64 // the newest; keeps increasing across terms
 	rounds  []readRound
-	left    [16]roundTime // when the last rounds' first heartbeats left, by round modulo 16
+	left    [16]roundTime // when recent rounds' first heartbeats were sent, by round modulo 16
 
-	// A follower's: asked of the leader, oldest first.
-	context uint64 // the newest; begins at random, as a former life's answers may still come
+	// On a follower: the requests sent to the leader, oldest first.
+	context uint64 // the newest; starts at random, as responses from before a restart may arrive
 	asked   []askedRead
 }
 
@@ -58,8 +58,8 @@ func (n *Node) Read(now Time, id uint64) error {
 	return nil
 }
 
-// flushReads starts a round for the reads that wait, or asks the leader for one, unless the one
-// before is still under way.
+// flushReads starts a round for the waiting reads, or asks the leader for one, unless the previous
+// round is still in progress.
 func (n *Node) flushReads() {
 	r := &n.reads
 	if len(r.waiting) == 0 {
@@ -80,9 +80,9 @@ func (n *Node) flushReads() {
 	}
 }
 
-// beginRound makes a round of the reads that wait, which the next heartbeats carry; false if there
-// is nothing to ask. A new leader first has to commit an entry of its own term: before that its
-// commit index may be behind.
+// beginRound groups the waiting reads into a round, which the next heartbeats carry. It returns
+// false if no heartbeats are needed. A new leader must first commit an entry of its own term: until
+// then its commit index may be stale.
 func (n *Node) beginRound() bool {
 	r := &n.reads
 	if len(r.waiting) == 0 || n.commit < n.lead.termStart {
@@ -95,7 +95,7 @@ func (n *Node) beginRound() bool {
 		n.answerRounds(r.round)
 		return false
 	}
-	n.confirmReads() // a leader without followers has nobody to wait for
+	n.confirmReads() // a leader without followers has no one to wait for
 	return true
 }
 
@@ -140,8 +140,8 @@ func (n *Node) answerRound(r *readRound) {
 	}
 }
 
-// askLeader sends a follower's waiting reads to the leader as one question, unless it was asked
-// less than a heartbeat ago and has not answered yet.
+// askLeader sends a follower's waiting reads to the leader as one request, unless it was asked less
+// than a heartbeat ago and has not answered yet.
 func (n *Node) askLeader() {
 	r := &n.reads
 	if k := len(r.asked); k > 0 && n.now < r.asked[k-1].at+n.opts.Heartbeat {
@@ -163,8 +163,8 @@ func (n *Node) onReadIndex(m *Message) {
 	}
 }
 
-// onReadIndexResp answers a follower's own reads. The index is committed, so we may commit up to
-// it as far as our log is known to be the leader's.
+// onReadIndexResp answers a follower's own reads. The index is committed, so we may commit up to it
+// as far as our log is known to match the leader's.
 func (n *Node) onReadIndexResp(m *Message) {
 	for i, a := range n.reads.asked {
 		if a.context != m.Context || m.From != n.leader {
@@ -179,7 +179,7 @@ func (n *Node) onReadIndexResp(m *Message) {
 	}
 }
 
-// expireReads gives up questions that the leader did not answer in time.
+// expireReads aborts requests that the leader did not answer in time.
 func (n *Node) expireReads() {
 	for len(n.reads.asked) > 0 && n.now >= n.reads.asked[0].deadline {
 		n.abort(n.reads.asked[0].ids)

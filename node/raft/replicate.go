@@ -2,7 +2,7 @@ package raft
 
 import "slices"
 
-// peer is the leader's progress for id; nil if it is none of those that we replicate to.
+// peer returns the leader's progress for id, or nil if we do not replicate to id.
 func (n *Node) peer(id ID) *progress {
 	for _, p := range n.lead.peers {
 		if p.id == id {
@@ -12,10 +12,11 @@ func (n *Node) peer(id ID) *progress {
 	return nil
 }
 
-// trackPeers makes the list of those that we replicate to: the members of the configuration in
-// force and, until it is committed, of the last committed one, so that who is removed learns of
-// it. Who is no longer in it loses its progress: coming back later, it starts from nothing. The
-// first probe of a newcomer begins at the last entry, which we have just appended.
+// trackPeers rebuilds the list of peers that we replicate to: the members of the current
+// configuration and, until that is committed, of the last committed one, so that removed members
+// learn of their removal. A member that leaves the list loses its progress and starts from scratch
+// if it returns. The first probe of a new member begins at the last entry, which we have just
+// appended.
 func (n *Node) trackPeers() {
 	config, _ := n.members.latest()
 	ids := slices.Concat(config.Members(), n.members.at(n.commit).config.Members())
@@ -37,7 +38,7 @@ func (n *Node) trackPeers() {
 }
 
 // replicate sends every follower what it lacks, as far as its window allows. It runs when effects
-// are drained, so that what came in together goes out together.
+// are drained, so that entries proposed together are sent together.
 func (n *Node) replicate() {
 	for _, p := range n.lead.peers {
 		for n.sendAppend(p) {
@@ -46,7 +47,7 @@ func (n *Node) replicate() {
 }
 
 // sendAppend sends p the next batch and reports whether another one may follow. A probe carries
-// entries too: if it fits, it removes a wrong tail with the same message.
+// entries too: if it is accepted, the same message removes a conflicting tail.
 func (n *Node) sendAppend(p *progress) bool {
 	if p.state == stateSnapshot || p.waiting || p.next > n.log.last() {
 		return false
@@ -55,7 +56,7 @@ func (n *Node) sendAppend(p *progress) bool {
 		return false
 	}
 	if !p.votes && len(p.inflight.sent) > 0 {
-		return false // nobody waits for it: a newcomer's backlog must not hold up those that vote
+		return false // no commit waits for it, and a learner's backlog must not delay the voters
 	}
 	prev := p.next - 1
 	prevTerm, ok := n.log.term(prev)
@@ -83,16 +84,17 @@ func (n *Node) sendAppend(p *progress) bool {
 	return true
 }
 
-// sendHeartbeat tells p that we lead, how far it may commit, and asks it to confirm the newest
-// read round. Commit stops at what p is known to have: beyond that its log may differ from ours.
+// sendHeartbeat tells p that we are the leader and how far it may commit, and asks it to confirm
+// the newest read round. Commit stops at what p is known to have: beyond that its log may differ
+// from ours.
 func (n *Node) sendHeartbeat(p *progress) {
 	n.send(Message{
 		Kind: MsgHeartbeat, To: p.id, Commit: min(n.commit, p.match), Context: n.reads.round,
 	}, 0)
 }
 
-// checkStalled finds, at each heartbeat, what must have been lost on the way: an unanswered probe
-// is sent again, and a follower that stopped acknowledging is probed.
+// checkStalled detects lost messages at each heartbeat: it resends an unanswered probe, and probes
+// a follower that stopped acknowledging.
 func (n *Node) checkStalled(p *progress) {
 	silent := n.now - p.since
 	switch {
@@ -118,9 +120,9 @@ func (n *Node) onAppendResp(m *Message) {
 	case m.Reject:
 		n.onAppendRefused(p, m)
 	case m.Index > n.log.last():
-		// Nobody can match what we have not got; not an answer to anything of ours.
+		// A follower cannot match entries that we do not have; this answers no request of ours.
 	default:
-		// Only an answer to the probe itself ends it: if a late or doubled acknowledgement did, each
+		// Only an answer to the probe itself ends it: if a late or duplicate acknowledgement did, each
 		// would send a whole window again, and its answers even more.
 		found := p.state == stateProbe && m.Index >= p.next
 		advanced := p.acked(n.now, m.Index)
@@ -134,8 +136,8 @@ func (n *Node) onAppendResp(m *Message) {
 	}
 }
 
-// onAppendRefused looks for the place where the logs agree, by the follower's hint. Refusals of
-// older probes, and of what has been acknowledged since, say nothing.
+// onAppendRefused uses the follower's hint to find where the logs match. It ignores rejections of
+// older probes and of entries that have since been acknowledged.
 func (n *Node) onAppendRefused(p *progress, m *Message) {
 	if p.state == stateSnapshot || m.Refused <= p.match || m.Refused >= p.next {
 		return

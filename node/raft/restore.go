@@ -13,7 +13,7 @@ func New(now Time, opts Options, from Restored) (*Node, error) {
 	}
 	n := &Node{id: opts.ID, opts: opts, rng: opts.Rand, now: now, hard: from.HardState}
 	if from.Snapshot.Term > n.hard.Term {
-		// The snapshot was installed before the new term was saved. Nothing was said in that term.
+		// The snapshot was installed before the new term was saved. No message was sent in that term.
 		n.setHard(HardState{Term: from.Snapshot.Term})
 	}
 	n.snap = from.Snapshot
@@ -28,12 +28,12 @@ func New(now Time, opts Options, from Restored) (*Node, error) {
 	}
 	n.applied, n.handed, n.out.commit = n.commit, n.commit, n.commit
 	n.disk.durable = n.log.last()
-	n.reads.context = n.rng.Uint64() // never one of a former life's
+	n.reads.context = n.rng.Uint64() // must differ from the contexts used before the restart
 	n.preVote = n.reads.context
 	n.resetElectionTimer()
 	n.heardAt = now
 	if !opts.LeaseReads {
-		// A former life may have promised a leader patience; only leases need that to be kept.
+		// Before the restart the node may have promised to withhold its vote; only leases need that.
 		n.heardAt -= opts.ElectionTimeout
 	}
 	config, _ := n.members.latest()
@@ -42,9 +42,10 @@ func New(now Time, opts Options, from Restored) (*Node, error) {
 	return n, nil
 }
 
-// restoreLog takes over the entries, unless they end before the snapshot or contradict it: then
-// the snapshot was installed over them, and the crash came before they were discarded. That they
-// are is asked for again, and also without entries, so that the next one finds its place.
+// restoreLog loads the entries, unless they end before the snapshot or conflict with it. In that
+// case the snapshot was installed over them and the node crashed before discarding them. restoreLog
+// then requests the reset again, even if there are no entries, so that the next entry follows the
+// snapshot.
 func (n *Node) restoreLog(entries []Entry) {
 	snap := n.snap
 	n.log.reset(snap)
@@ -89,7 +90,7 @@ func (n *Node) restoreMembers() error {
 	return nil
 }
 
-// validate reports what cannot have been written by a node.
+// validate returns an error if no node could have written r.
 func (r *Restored) validate() error {
 	for i := range r.Entries {
 		e := &r.Entries[i]

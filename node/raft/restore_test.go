@@ -59,9 +59,9 @@ func TestRestoreRefusesContradictions(t *testing.T) {
 	}
 }
 
-// A crash can come between a snapshot's installation and the removal of the log that it
-// contradicts or outruns.
-func TestRestoreSidesWithTheSnapshot(t *testing.T) {
+// A crash can come between a snapshot's installation and the removal of the log that it conflicts
+// with or extends past.
+func TestRestorePrefersSnapshot(t *testing.T) {
 	snap := SnapshotMeta{Index: 5, Term: 3, Config: Config{Voters: []ID{1, 2}}}
 	for name, c := range map[string]struct {
 		entries []Entry
@@ -92,10 +92,10 @@ func TestRestoreSidesWithTheSnapshot(t *testing.T) {
 	}
 }
 
-// TestAnOvertakenSnapshotIsNotTheNewest: a node's own snapshot takes a while to write. If a
-// leader's has been installed meanwhile, the driver must not mark its log with the older one: a
-// log whose mark goes back cannot be opened any more.
-func TestAnOvertakenSnapshotIsNotTheNewest(t *testing.T) {
+// A node's own snapshot takes a while to write. If a leader's has been installed meanwhile, the
+// driver must not mark its log with the older one: a log whose mark goes back can no longer be
+// opened.
+func TestSupersededSnapshotIsNotNewest(t *testing.T) {
 	n, err := New(0, Options{ID: 1, Rand: rand.New(rand.NewPCG(1, 1))}, Restored{
 		HardState: HardState{Term: 1},
 		Snapshot:  SnapshotMeta{Index: 20, Term: 1, Config: Config{Voters: []ID{1, 2, 3}}},

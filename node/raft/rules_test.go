@@ -15,8 +15,8 @@ import (
 	"testing"
 )
 
-// TestCoreIsPure holds the rules that make a run repeatable: the core imports nothing that knows
-// time, disks or networks, starts no goroutine, uses no channel, and never ranges over a map,
+// TestCoreIsPure enforces the rules that make a run repeatable: the core imports nothing that deals
+// with time, disks or networks, starts no goroutine, uses no channel, and never ranges over a map,
 // whose order is different each time.
 func TestCoreIsPure(t *testing.T) {
 	allowed := []string{
@@ -65,7 +65,7 @@ func TestCoreIsPure(t *testing.T) {
 	}
 }
 
-// impure names what a node does that the core must not.
+// impure describes what the syntax node n does that the core must not do, or returns "".
 func impure(n ast.Node, info *types.Info) string {
 	switch n := n.(type) {
 	case *ast.GoStmt:

@@ -2,8 +2,8 @@ package raft
 
 import "fmt"
 
-// MetaAt is what a snapshot of the state after i must carry; false if i is no longer, or not yet,
-// a committed entry of the log in memory.
+// MetaAt returns the metadata for a snapshot of the state after entry i. It returns false if i is
+// not a committed entry of the log in memory.
 func (n *Node) MetaAt(i Index) (SnapshotMeta, bool) {
 	t, ok := n.log.term(i)
 	if !ok || i < n.snap.Index || i > n.commit {
@@ -12,10 +12,10 @@ func (n *Node) MetaAt(i Index) (SnapshotMeta, bool) {
 	return SnapshotMeta{Index: i, Term: t, Config: n.members.at(i).config}, true
 }
 
-// Snapshotted says that a snapshot of our own state machine is durable; the log in memory is then
-// compacted, but for what followers may still need. It reports whether the snapshot is the newest:
-// then the driver may compact its log likewise. Otherwise a leader's overtook it, and the log on
-// disk begins behind that one already.
+// Snapshotted tells the node that a snapshot of its own state machine is durable. The node then
+// compacts the log in memory, except for entries that followers may still need. It reports whether
+// the snapshot is the newest; if so, the driver may compact its log too. Otherwise a newer snapshot
+// from a leader was installed, and the log on disk already begins after that one.
 func (n *Node) Snapshotted(meta SnapshotMeta) bool {
 	if meta.Index <= n.snap.Index {
 		return false
@@ -31,9 +31,9 @@ func (n *Node) Snapshotted(meta SnapshotMeta) bool {
 	return true
 }
 
-// unneeded is how far the log in memory may be compacted. What comes after a snapshot that a
-// follower is fetching stays: it needs that next, and might otherwise fetch one snapshot after the
-// other for ever. For a follower that has not answered since, nothing stays.
+// unneeded returns the index up to which the log in memory may be compacted. Entries after a
+// snapshot that a follower is fetching are kept: it needs them next, and might otherwise fetch one
+// snapshot after another forever. Nothing is kept for a follower that has not answered since.
 func (n *Node) unneeded() Index {
 	i := n.snap.Index - min(n.snap.Index, Index(n.opts.KeepTail))
 	if n.log.bytes > n.opts.MaxTailBytes {
@@ -48,8 +48,8 @@ func (n *Node) unneeded() Index {
 	return i
 }
 
-// sendSnapshot announces our snapshot to a follower that needs what we no longer have in the log.
-// It is the same one each time, as long as the log goes on from there.
+// sendSnapshot announces our snapshot to a follower that needs compacted entries. It announces the
+// same one each time, as long as the log still continues from it.
 func (n *Node) sendSnapshot(p *progress) {
 	if p.state != stateSnapshot || p.snapshot.Index < n.log.base {
 		p.snapshot, p.announcedAt = n.snap, n.now
@@ -60,7 +60,8 @@ func (n *Node) sendSnapshot(p *progress) {
 	n.send(Message{Kind: MsgSnapshot, To: p.id, Snapshot: &meta}, 0)
 }
 
-// onSnapshot asks the driver to fetch what a leader announced, unless it brings nothing new.
+// onSnapshot asks the driver to fetch the snapshot that a leader announced, unless we already have
+// its contents.
 func (n *Node) onSnapshot(m *Message) {
 	n.heard(m.From)
 	meta := m.Snapshot
@@ -69,14 +70,14 @@ func (n *Node) onSnapshot(m *Message) {
 	case meta.Index <= n.commit || n.log.matches(meta.Index, meta.Term):
 		n.haveSnapshot(meta.Index)
 	case n.installing != nil && n.installing.Index == meta.Index && n.installFrom == m.From:
-		// The driver is at it.
+		// The driver is already fetching it.
 	default:
 		n.installing, n.installFrom = meta, m.From
 		n.out.install = meta
 	}
 }
 
-// haveSnapshot answers the leader that everything up to i, which is committed, is here.
+// haveSnapshot tells the leader that we have all entries up to i, which is committed.
 func (n *Node) haveSnapshot(i Index) {
 	n.commitTo(i)
 	n.verified = max(n.verified, n.commit)
@@ -99,7 +100,7 @@ func (n *Node) Installed(meta SnapshotMeta, ok bool) {
 	}
 	switch {
 	case n.role == Leader:
-		// It was elected meanwhile, so its log has whatever is committed.
+		// The node was elected meanwhile, so its log has all committed entries.
 	case !ok:
 		n.answerSnapshot(Message{Kind: MsgSnapshotResp, Reject: true})
 	case meta.Index <= n.commit || n.log.matches(meta.Index, meta.Term):
@@ -111,7 +112,7 @@ func (n *Node) Installed(meta SnapshotMeta, ok bool) {
 	n.check(before)
 }
 
-// install replaces the whole log by the snapshot: what we had ends before it or contradicts it.
+// install replaces the whole log with the snapshot: the log ends before it or conflicts with it.
 func (n *Node) install(meta SnapshotMeta) {
 	if meta.Term > n.hard.Term {
 		n.becomeFollower(meta.Term, 0)

@@ -14,8 +14,8 @@ import (
 
 const ms = raft.Time(1e6)
 
-// stage is a cluster on which a transcript is played. Nothing moves by itself: messages wait on
-// their links until they are delivered, and the time stands still until it passes. Disks write at
+// stage is a cluster that runs a transcript. Nothing happens by itself: messages wait on their
+// links until they are delivered, and time stands still until a command advances it. Disks write at
 // once unless they are stopped.
 //
 //	cluster N [spares=K] [prevote=off] [batch=BYTES] [keep=N]   n1…nN are the first members
@@ -178,7 +178,7 @@ func (s *stage) start(a *actor) {
 	a.core, a.applied = core, a.snap.Index
 }
 
-// drain carries out what the core wants, and writes it down.
+// drain carries out the core's effects and prints them.
 func (s *stage) drain(a *actor) {
 	var o raft.Output
 	for a.core.Drain(&o) {
@@ -221,7 +221,8 @@ func (s *stage) drain(a *actor) {
 	}
 }
 
-// write performs a node's writes, unless its disk is stopped, and lets go the messages that waited.
+// write performs a node's writes, unless its disk is stopped, and releases the messages that waited
+// for them.
 func (s *stage) write(a *actor) {
 	for !a.stopped && len(a.writes) > 0 {
 		w := a.writes[0]

@@ -1,6 +1,6 @@
 package raft
 
-// Status is what [Node.Status] tells.
+// Status is the result of [Node.Status].
 type Status struct {
 	ID       ID
 	Role     Role
@@ -15,9 +15,9 @@ type Status struct {
 	LastTerm Term
 	LogBytes int // payload of the log in memory
 	Config   Config
-	ConfigAt Index // where Config stands in the log; committed if <= Commit
+	ConfigAt Index // the log index of Config; committed if <= Commit
 	Snapshot SnapshotMeta
-	Transfer ID           // the target of a leadership transfer under way
+	Transfer ID           // the target of a leadership transfer in progress
 	Peers    []PeerStatus // the leader's view of the others, sorted by ID
 }
 
@@ -31,7 +31,7 @@ type PeerStatus struct {
 	LastSeen Time
 }
 
-// Status is a picture of the node, for people and metrics.
+// Status returns the node's current state, for display and metrics.
 func (n *Node) Status() Status {
 	config, at := n.members.latest()
 	s := Status{

@@ -13,8 +13,8 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the transcripts with what happens now")
 
-// TestTranscripts plays testdata/*.txt: a script of commands, each followed by what the nodes
-// then did and said, indented. The commands are listed in stage_test.go.
+// TestTranscripts runs testdata/*.txt: a script of commands, each followed by what the nodes then
+// did and sent, indented. The commands are listed in stage_test.go.
 func TestTranscripts(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {
@@ -49,7 +49,7 @@ func play(t *testing.T, script string) []byte {
 	for line := range strings.Lines(script) {
 		line = strings.TrimRight(line, "\n")
 		if strings.HasPrefix(line, "  ") {
-			continue // former output
+			continue // output of the previous run
 		}
 		out.WriteString(line + "\n")
 		if line != "" && !strings.HasPrefix(line, "#") {

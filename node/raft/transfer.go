@@ -2,17 +2,17 @@ package raft
 
 import "slices"
 
-// transfer is a leadership transfer under way (thesis, §3.10). New proposals are refused until it
+// transfer is a leadership transfer in progress (thesis, §3.10). New proposals are refused until it
 // is over; otherwise the target might never catch up.
 type transfer struct {
 	to       ID
 	deadline Time
-	again    Time // when the target may be told once more
+	again    Time // when TimeoutNow may be sent again
 }
 
-// Transfer hands leadership to another voter, to the best heir if to is zero, or gives up after an
-// election timeout. Proposals are refused meanwhile. Errors: ErrNotLeader, ErrTransferring,
-// ErrNotVoter.
+// Transfer hands leadership to another voter, or to the best candidate if to is zero. It gives up
+// after an election timeout. Proposals are refused meanwhile. Errors: ErrNotLeader,
+// ErrTransferring, ErrNotVoter.
 func (n *Node) Transfer(now Time, to ID) error {
 	n.advance(now)
 	if err := n.canPropose(); err != nil {
@@ -30,8 +30,8 @@ func (n *Node) Transfer(now Time, to ID) error {
 	return nil
 }
 
-// transferTarget is the voter that can lead the soonest: of those that answer, the one with most of
-// the log. It is zero if there is none.
+// transferTarget returns the voter that can take over soonest: the responsive voter with the
+// longest matching log. It returns zero if there is none.
 func (n *Node) transferTarget() (id ID) {
 	config, _ := n.members.latest()
 	most := Index(0)
@@ -58,8 +58,8 @@ func (n *Node) driveTransfer() {
 	}
 }
 
-// sendTimeoutNow lets to campaign although the others have a leader. Whether and when it does is
-// out of our hands from here on, so there are no more leases in this term.
+// sendTimeoutNow tells a voter to campaign although the others have a leader. We cannot control
+// whether or when it does, so there are no more leases in this term.
 func (n *Node) sendTimeoutNow(to ID) {
 	n.lead.noLease = true
 	n.send(Message{
@@ -67,8 +67,8 @@ func (n *Node) sendTimeoutNow(to ID) {
 	}, 0)
 }
 
-// onTimeoutNow campaigns at once and without a pre-vote, which the leader's followers would
-// refuse. A message that arrives late, or at a node that lacks the leader's last entry, is void.
+// onTimeoutNow campaigns at once and without a pre-vote, which the leader's followers would refuse.
+// A message that arrives late, or at a node that lacks the leader's last entry, is ignored.
 func (n *Node) onTimeoutNow(m *Message) {
 	if n.role != Leader && n.mayLead() && n.log.matches(m.Index, m.LogTerm) {
 		n.campaign(true)

@@ -1,8 +1,8 @@
 // Package raft is the consensus core: a pure state machine. Inputs go in (a message, a deadline, a
-// proposal, word that the disk is done) and effects come out (messages to send, entries to save,
+// proposal, a completed disk write) and effects come out (messages to send, entries to save,
 // entries to apply). It has no clock, disk, network, goroutine or randomness of its own, so the
 // same inputs give the same effects: in raftnode, with sockets and a disk, and in the simulator,
-// where a whole cluster lives in virtual time.
+// where a whole cluster runs in virtual time.
 //
 //	messages, deadlines,   ┌──────┐  Output{Append, Send, Commit, Reads, …}
 //	proposals, disk acks ─►│ Node │─► every message names the Ticket of the
@@ -15,7 +15,7 @@ package raft
 
 import "strconv"
 
-// ID identifies a member. It is a number, written "n1", "n2", …; zero is nobody.
+// ID identifies a member. It is a number, written "n1", "n2", …; zero means none.
 type ID uint64
 
 func (id ID) String() string { return "n" + strconv.FormatUint(uint64(id), 10) }
@@ -38,12 +38,12 @@ type EntryKind uint8
 
 // The kinds of entry.
 const (
-	EntryNoop    EntryKind = iota // a new leader's first entry; tells it what is committed (§6.4)
+	EntryNoop    EntryKind = iota // first entry of a new leader, to learn what is committed (§6.4)
 	EntryCommand                  // for the state machine
-	EntryConfig                   // a Config, in force as soon as it is in the log (§4.1)
+	EntryConfig                   // a Config, in effect as soon as it is in the log (§4.1)
 )
 
-// Entry is one slot of the log. Data is owned by the log once handed in: nobody changes it.
+// Entry is one slot of the log. The log owns Data once it is handed in; it must not be modified.
 type Entry struct {
 	Index Index
 	Term  Term
@@ -51,7 +51,8 @@ type Entry struct {
 	Data  []byte
 }
 
-// HardState is what must be on disk before anything that depends on it is said (paper, figure 2).
+// HardState is the state that must be on disk before any message that depends on it is sent (paper,
+// figure 2).
 type HardState struct {
 	Term Term
 	Vote ID
@@ -65,7 +66,7 @@ type Config struct {
 	Learners []ID
 }
 
-// SnapshotMeta says what a snapshot stands for: the state after Index, and the membership then.
+// SnapshotMeta describes a snapshot: the state after Index, and the membership at that point.
 type SnapshotMeta struct {
 	Index  Index
 	Term   Term
@@ -75,7 +76,7 @@ type SnapshotMeta struct {
 // MessageKind says what a message is.
 type MessageKind uint8
 
-// The kinds of message. Resp answers the one before it.
+// The kinds of message. Each Resp kind answers the kind listed before it.
 const (
 	MsgPreVote MessageKind = iota + 1
 	MsgPreVoteResp
@@ -92,7 +93,7 @@ const (
 	MsgReadIndexResp
 )
 
-// Message is what nodes say to each other: one plain struct, of which each kind uses some fields.
+// Message is a message between nodes. Each kind uses only some of the fields.
 type Message struct {
 	Kind     MessageKind
 	From, To ID
@@ -106,11 +107,11 @@ type Message struct {
 	LogTerm Term
 
 	Entries []Entry // Append
-	Commit  Index   // Append, Heartbeat: the leader's commit index, as far as it goes for the receiver
+	Commit  Index   // Append, Heartbeat: the leader's commit index, capped for the receiver
 	Reject  bool    // every Resp
 	Refused Index   // AppendResp with Reject: the Index of the Append that was refused
-	// Heartbeat, ReadIndex and their Resp: the read round; PreVote and its Resp: the question. Never
-	// used twice.
+	// Heartbeat, ReadIndex and their Resp: the read round; PreVote and its Resp: the request number.
+	// Never reused.
 	Context uint64
 	Force   bool // Vote: a leader asked for this election (leadership transfer)
 
@@ -120,8 +121,8 @@ type Message struct {
 // Outgoing is a message and the disk write that it must wait for.
 type Outgoing struct {
 	Message
-	// After must be persisted before the message leaves; zero may leave at once. A leader's
-	// Append never waits: its own disk works in parallel with replication (§10.2.1).
+	// After must be persisted before the message is sent; zero means at once. A leader's Append never
+	// waits: its own disk works in parallel with replication (§10.2.1).
 	After Ticket
 }
 
@@ -132,7 +133,7 @@ type ReadDone struct {
 	Err   error // ErrReadAborted if leadership was lost meanwhile; then nothing may be served
 }
 
-// Role is what a node is at the moment.
+// Role is a node's current role.
 type Role uint8
 
 // The roles.
@@ -148,12 +149,12 @@ var roleNames = [...]string{"follower", "pre-candidate", "candidate", "leader"}
 func (r Role) String() string { return roleNames[r] }
 
 // Output is what the driver has to do, in this order: save (HardState, then Reset or Truncate, then
-// Append, as one write with one Ticket), send what waits for nothing, load Restore, apply Apply,
-// answer Reads. Messages with After > 0 leave when that ticket is persisted.
+// Append, as one write with one Ticket), send the messages that wait for no write, load Restore,
+// apply Apply, answer Reads. Messages with After > 0 are sent when that ticket is persisted.
 //
-// The slices Send, Reads and Events are the driver's until its next call of [Node.Drain]. Entries
-// are immutable for ever, wherever they are found (Append, Apply, Message.Entries), so another
-// goroutine may go on reading those three slices at leisure.
+// The slices Send, Reads and Events belong to the driver until its next call of [Node.Drain].
+// Entries are immutable wherever they appear (Append, Apply, Message.Entries), so another goroutine
+// may keep reading those three slices.
 type Output struct {
 	Ticket    Ticket        // of the write below; 0 if there is nothing to save
 	HardState *HardState    // nil if unchanged
@@ -172,14 +173,14 @@ type Output struct {
 
 	Reads []ReadDone
 
-	// Install announces a leader's snapshot that this node needs: the driver fetches the contents
-	// from InstallFrom (that one or any newer snapshot), makes them durable, and answers with
-	// [Node.Installed]. It does not load them before Restore says so, nor drops log entries on
-	// their account: only Reset and Truncate know which ones. A later Install replaces it.
+	// Install announces a leader's snapshot that this node needs: the driver fetches the contents from
+	// InstallFrom (that one or any newer snapshot), makes them durable, and answers with
+	// [Node.Installed]. It does not load them before Restore says so, nor drops log entries because of
+	// them: only Reset and Truncate know which ones. A later Install replaces it.
 	Install     *SnapshotMeta
 	InstallFrom ID
 
-	// LeaderChanged says that leader, role or term changed: proposals of former terms are
+	// LeaderChanged reports that leader, role or term changed: proposals of earlier terms are
 	// undecided until an entry is applied at their index.
 	LeaderChanged bool
 
@@ -188,7 +189,7 @@ type Output struct {
 
 // Event is one thing that happened in the protocol, for traces and invariants.
 //
-//	start             Index = last entry, Term = its term, Detail = the membership in force (once,
+//	start             Index = last entry, Term = its term, Detail = the current membership (once,
 //	                  from New)
 //	become_follower   Term, Peer = leader if known
 //	become_precandidate  Term (nothing is saved or counted yet)
@@ -198,7 +199,7 @@ type Output struct {
 //	append            First..Index, Term = of the entry at Index
 //	truncate          Index = first entry discarded, Term = its term
 //	commit            Index, Term = of the entry there
-//	config            Index, Detail = the membership that is now in force
+//	config            Index, Detail = the membership that is now in effect
 //	snapshot          Index, Term: own snapshot taken; Detail "installed" for a leader's
 //	transfer          Peer = target; Detail "abort" if it timed out
 type Event struct {
@@ -247,8 +248,8 @@ var traceNames = [...]string{
 	MsgReadIndex: "read_index", MsgReadIndexResp: "read_index_resp",
 }
 
-// Event is how a trace tells that m was sent to another node, or received from there: what is
-// "send" or "recv". It is false for a message of a kind that is not known.
+// Event returns the trace event for sending m to, or receiving it from, the other node; what is
+// "send" or "recv". It returns false for an unknown kind of message.
 func (m *Message) Event(what string, other ID) (e Event, known bool) {
 	if int(m.Kind) >= len(traceNames) {
 		return e, false

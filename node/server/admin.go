@@ -20,7 +20,7 @@ type adminRequest struct {
 	TimeoutMS int64    `json:"timeout_ms"`
 }
 
-// onLoop runs f on the loop and waits for what it returns.
+// onLoop runs f on the loop and returns its result.
 func (s *Server) onLoop(f func(*loop) *Error) *Error {
 	ch := make(chan *Error, 1)
 	if !s.inbox.call(func(l *loop) { ch <- f(l) }) {
@@ -34,7 +34,7 @@ func (s *Server) onLoop(f func(*loop) *Error) *Error {
 	}
 }
 
-// waitFor asks for the status until cond holds.
+// waitFor polls the status until cond holds.
 func (s *Server) waitFor(deadline time.Time, cond func(Status) bool) *Error {
 	for {
 		st, err := s.Status()
@@ -51,7 +51,8 @@ func (s *Server) waitFor(deadline time.Time, cond func(Status) bool) *Error {
 	}
 }
 
-// serveMembers starts a change to the membership named in the request, whatever it is now.
+// serveMembers starts a change to the membership named in the request, regardless of the current
+// one.
 func (s *Server) serveMembers(w http.ResponseWriter, r *http.Request) {
 	var req adminRequest
 	e := readBody(w, r, &req)
@@ -100,7 +101,7 @@ func parseTarget(req adminRequest) (target raft.Config, e *Error) {
 	return target, nil
 }
 
-// change asks the core for a change, provided that the way to each member is known.
+// change asks the core for a change, provided that every member's address is known.
 func (s *Server) change(l *loop, target raft.Config) *Error {
 	if l.node.Role() == raft.Leader {
 		for _, id := range slices.Concat(target.Voters, target.Learners) {
@@ -121,7 +122,7 @@ func (s *Server) change(l *loop, target raft.Config) *Error {
 	}
 }
 
-// serveTransfer hands leadership to the node named, or to the one that has most of the log.
+// serveTransfer hands leadership to the named node, or to the one with the longest log.
 func (s *Server) serveTransfer(w http.ResponseWriter, r *http.Request) {
 	var req adminRequest
 	e := readBody(w, r, &req)
@@ -149,7 +150,7 @@ func (s *Server) serveTransfer(w http.ResponseWriter, r *http.Request) {
 	writeBody(w, http.StatusOK, fmt.Appendf(nil, "{\"to\":%q}\n", to))
 }
 
-// transferTo starts a transfer; zero is filled in with the voter that the core chooses.
+// transferTo starts a transfer; if *to is zero, it is set to the voter that the core chooses.
 func (l *loop) transferTo(to *raft.ID) *Error {
 	switch err := l.node.Transfer(l.now(), *to); {
 	case err == nil:

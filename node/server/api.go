@@ -15,18 +15,18 @@ import (
 const (
 	defaultTimeout = 5 * time.Second
 	maxTimeout     = time.Minute
-	// maxBody bounds a request: two values, each byte of which JSON may write as six.
+	// maxBody bounds a request: two values, in which JSON may escape each byte as six.
 	maxBody = 12*kv.MaxValue + 1<<20
 )
 
-// timeouts is how long a client may take, in either protocol.
+// timeouts limits how long a client may take, in either protocol.
 type timeouts struct {
 	request time.Duration // from the first byte of a request to its last
-	answer  time.Duration // to take an answer that is ready
+	answer  time.Duration // to read a response that is ready
 	idle    time.Duration // between an answer and the next request
 }
 
-var defaultPatience = timeouts{15 * time.Second, 30 * time.Second, 5 * time.Minute}
+var defaultTimeouts = timeouts{15 * time.Second, 30 * time.Second, 5 * time.Minute}
 
 // request is the body of every operation; each uses some fields.
 type request struct {
@@ -51,7 +51,7 @@ type request struct {
 	Else    []stepJSON    `json:"else"`
 }
 
-// handler is the HTTP side of the server.
+// handler returns the handler for the HTTP API.
 func (s *Server) handler() http.Handler {
 	mux := http.NewServeMux()
 	for _, o := range operations {
@@ -118,7 +118,8 @@ func parseTimeout(ms int64) (time.Duration, *Error) {
 	return time.Duration(ms) * time.Millisecond, nil
 }
 
-// serveWrite carries out one kind of command: body to command, through the log, result to body.
+// serveWrite returns the handler for one kind of command. It decodes the command, commits it
+// through the log and encodes the result.
 func (s *Server) serveWrite(o operation) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		req, timeout, e := readRequest(w, r)

@@ -89,9 +89,9 @@ func TestAnswersByteForByte(t *testing.T) {
 	}
 }
 
-// TestSessionsCarryRetriesOutOnce retries each increment on one node after another until one
+// TestSessionsApplyRetriesOnce retries each increment on one node after another until one
 // answers, while leaders are killed: the sum tells whether any was carried out twice or not at all.
-func TestSessionsCarryRetriesOutOnce(t *testing.T) {
+func TestSessionsApplyRetriesOnce(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 3)
 	const clients, each = 4, 40
@@ -114,7 +114,7 @@ func TestSessionsCarryRetriesOutOnce(t *testing.T) {
 					if err == nil && r.Status == 200 {
 						break
 					}
-					time.Sleep(2 * time.Millisecond) // until somebody leads again
+					time.Sleep(2 * time.Millisecond) // until there is a leader again
 				}
 			}
 		})
@@ -143,7 +143,7 @@ func (c *cluster) admin(op, body string) reply {
 }
 
 // TestMembership grows a cluster from three to five, swaps all members but one, and shrinks it,
-// with clients at work all the time.
+// while clients keep writing.
 func TestMembership(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 6, func(cfg *Config) {
@@ -169,7 +169,7 @@ func TestMembership(t *testing.T) {
 	}
 }
 
-// changeTo waits until a node of the cluster has the membership in force.
+// changeTo waits until a node of the cluster reports that the membership is in effect.
 func (c *cluster) changeTo(voters string) {
 	c.t.Helper()
 	eventually(c.t, "members "+voters, func() bool {
@@ -183,7 +183,7 @@ func (c *cluster) changeTo(voters string) {
 	})
 }
 
-// fillAs writes to whichever of the voters leads.
+// fillAs writes to whichever of the voters is the leader.
 func (c *cluster) fillAs(voters string) {
 	c.t.Helper()
 	for i := range 50 {

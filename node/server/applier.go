@@ -10,18 +10,18 @@ import (
 )
 
 // applier owns the state machine: it applies committed entries in order, answers the writes that
-// they came from, and serves the reads that waited for them.
+// proposed them, and serves the reads that waited for them.
 type applier struct {
 	machine *kv.Machine
 	inbox   *inbox
 	store   *snapshot.Store
 	fail    func(error)
 	metrics *metrics
-	tracer  *tracer   // told of each entry; nil for not
-	waiting []readJob // reads of an index not applied yet
+	tracer  *tracer   // traces each entry; may be nil
+	waiting []readJob // reads whose index is not applied yet
 
-	// A snapshot is taken when the log has grown by so many entries since the last one, or by so
-	// many bytes and by twice the size of the last one, so that a large state is written seldom.
+	// A snapshot is taken when the log has grown by policy.entries since the last one, or by both
+	// policy.bytes and twice the size of the last one, so that a large state is rarely written.
 	policy       snapshotPolicy
 	grownBytes   int64
 	grown        int
@@ -37,7 +37,7 @@ type applier struct {
 	state atomic.Pointer[applied]
 }
 
-// applied is a picture of the state machine for others to read.
+// applied is a summary of the state machine that other goroutines may read.
 type applied struct {
 	index  raft.Index
 	digest uint64
@@ -46,7 +46,7 @@ type applied struct {
 	sessions int
 }
 
-// snapshotPolicy says by how much the log grows before a snapshot is taken: by either.
+// snapshotPolicy says how much the log grows before a snapshot is taken; either limit triggers one.
 type snapshotPolicy struct {
 	bytes   int64
 	entries int
@@ -55,7 +55,7 @@ type snapshotPolicy struct {
 type applyJob struct {
 	restore *raft.SnapshotMeta // load this one first
 	drop    raft.Index         // remove the snapshots before this one
-	view    func(kv.View)      // wants a picture of the state afterwards
+	view    func(kv.View)      // called with a view of the state afterwards
 	entries []raft.Entry
 	// writes belong to some of the entries, in order; each has the entry's index and term.
 	writes []appliedWrite
@@ -138,7 +138,7 @@ func (a *applier) do(j *applyJob) error {
 	return nil
 }
 
-// restore replaces the state by that of a snapshot which is on disk.
+// restore loads the state from a snapshot on disk.
 func (a *applier) restore(meta raft.SnapshotMeta) error {
 	name, err := a.store.Find(meta.Index, meta.Term)
 	if err != nil {
@@ -192,7 +192,7 @@ func (a *applier) applyEntries(j *applyJob) {
 	}
 }
 
-// serveReads serves those reads of which the index is applied by now.
+// serveReads serves the reads whose index has been applied.
 func (a *applier) serveReads(j *applyJob) {
 	a.waiting = append(a.waiting, j.reads...)
 	kept := a.waiting[:0]
@@ -216,7 +216,7 @@ func (a *applier) publish() {
 	})
 }
 
-// abort answers the reads that nothing will serve any more.
+// abort fails the reads that can no longer be served.
 func (a *applier) abort() {
 	for _, r := range a.waiting {
 		for _, one := range r.reads {

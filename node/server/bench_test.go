@@ -13,8 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
-// BenchmarkCluster has three nodes and their clients in one process, on one disk, for profiles. The
-// command in node/bench measures separate processes, and etcd beside them.
+// BenchmarkCluster runs three nodes and their clients in one process, on one disk, for profiling.
+// The command in node/bench measures separate processes, and compares them with etcd.
 func BenchmarkCluster(b *testing.B) {
 	peers := freePeers(b, 1, 2, 3)
 	dir := b.TempDir()

@@ -46,8 +46,8 @@ func (s *safeBuffer) String() string {
 	return s.b.String()
 }
 
-// freePeers are nodes on free ports, drawn together: a port that is given back may be given out
-// again at once.
+// freePeers returns peers on free ports. It reserves all ports together, because a released port
+// may be handed out again at once.
 func freePeers(t testing.TB, ids ...raft.ID) []Peer {
 	t.Helper()
 	peers := make([]Peer, len(ids))
@@ -118,7 +118,7 @@ func (c *cluster) start(id raft.ID) *Server {
 	return s
 }
 
-// stop ends a node in good order.
+// stop shuts a node down cleanly.
 func (c *cluster) stop(id raft.ID) {
 	c.t.Helper()
 	stop(c.t, c.nodes[id])
@@ -176,7 +176,7 @@ func eventually(t *testing.T, what string, cond func() bool) {
 	}
 }
 
-// leader waits for a leader that the nodes alive agree on.
+// leader waits for a leader that the running nodes agree on.
 func (c *cluster) leader() raft.ID {
 	c.t.Helper()
 	var leader raft.ID
@@ -199,8 +199,7 @@ func (c *cluster) leader() raft.ID {
 	return leader
 }
 
-// do carries out an operation on whoever leads, and repeats it only when it is sure that nothing
-// happened.
+// do performs an operation on the current leader. It retries only after a definite failure.
 func (c *cluster) do(op, body string) reply {
 	c.t.Helper()
 	var r reply
@@ -215,7 +214,8 @@ func (c *cluster) do(op, body string) reply {
 	return r
 }
 
-// converged waits until all nodes alive have applied the same, and checks that they hold the same.
+// converged waits until all running nodes have applied the same index, and checks that their states
+// are equal.
 func (c *cluster) converged() {
 	c.t.Helper()
 	eventually(c.t, "all nodes have applied the same", func() bool {

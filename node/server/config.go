@@ -31,11 +31,11 @@ const (
 type Config struct {
 	ID      raft.ID
 	Cluster string // nodes of other clusters are refused; "raft"
-	// Peers are the members at the cluster's first start, this node among them, and any others
-	// whose addresses are worth knowing.
+	// Peers are the members at the cluster's first start, including this node, and any other nodes
+	// whose addresses it may need.
 	Peers []Peer
-	// Voters are those of the Peers that vote at the first start; empty means all of them. A node
-	// that is not among them waits to be added.
+	// Voters are the Peers that vote at the first start; empty means all of them. A node that is not
+	// among them waits to be added.
 	Voters []raft.ID
 	Data   string // directory
 	Listen string // address to bind; all interfaces if empty
@@ -54,16 +54,17 @@ type Config struct {
 	// little behind needs no snapshot; 4096.
 	KeepTail int
 
-	// openFS opens the data directory; tests put faults under it.
+	// openFS opens the data directory; tests use it to inject faults.
 	openFS func(dir string) wal.FS
-	// patience is with clients; tests have less of it.
-	patience timeouts
+	// timeouts limits slow clients; tests shorten it.
+	timeouts timeouts
 
 	Trace         io.Writer // one JSON line per protocol event
 	TraceMessages bool      // also for messages that carry the log, heartbeats and reads
 	TraceEntries  bool      // also for what is saved, acknowledged and applied, with its command
 
-	// LeaseReads lets a leader answer reads without asking; see raft.Options for what it rests on.
+	// LeaseReads lets a leader answer reads without contacting a quorum; see raft.Options for its
+	// assumptions.
 	LeaseReads  bool
 	MaxDriftPPM int // 500
 	Log         *slog.Logger
@@ -76,13 +77,13 @@ type Peer struct {
 	PeerPort, ClientPort int
 }
 
-// PeerAddr is the address for Raft traffic.
+// PeerAddr returns the address for Raft traffic.
 func (p Peer) PeerAddr() string { return net.JoinHostPort(p.Host, strconv.Itoa(p.PeerPort)) }
 
-// ClientAddr is the address of the HTTP API.
+// ClientAddr returns the address of the HTTP API.
 func (p Peer) ClientAddr() string { return net.JoinHostPort(p.Host, strconv.Itoa(p.ClientPort)) }
 
-// ParseID reads "n3".
+// ParseID parses an id such as "n3".
 func ParseID(s string) (raft.ID, error) {
 	digits, ok := strings.CutPrefix(s, "n")
 	n, err := strconv.ParseUint(digits, 10, 64)
@@ -92,7 +93,7 @@ func ParseID(s string) (raft.ID, error) {
 	return raft.ID(n), nil
 }
 
-// ParseIDs reads "n1,n2"; nothing gives nothing.
+// ParseIDs parses a list such as "n1,n2". An empty string gives an empty list.
 func ParseIDs(s string) ([]raft.ID, error) {
 	var ids []raft.ID
 	for field := range strings.SplitSeq(s, ",") {
@@ -108,8 +109,8 @@ func ParseIDs(s string) ([]raft.ID, error) {
 	return ids, nil
 }
 
-// ParsePeers reads "n1=10.0.0.11,n2=10.0.0.12:7101:7001": hosts, with a peer port and a client port
-// where they differ from the ones given.
+// ParsePeers parses "n1=10.0.0.11,n2=10.0.0.12:7101:7001": hosts, with a peer port and a client
+// port where they differ from the ones given.
 func ParsePeers(s string, peerPort, clientPort int) ([]Peer, error) {
 	var peers []Peer
 	for field := range strings.SplitSeq(s, ",") {
@@ -160,8 +161,8 @@ func (c Config) withDefaults() Config {
 	if c.openFS == nil {
 		c.openFS = func(dir string) wal.FS { return wal.OSDir(dir) }
 	}
-	if c.patience == (timeouts{}) {
-		c.patience = defaultPatience
+	if c.timeouts == (timeouts{}) {
+		c.timeouts = defaultTimeouts
 	}
 	if c.Cluster == "" {
 		c.Cluster = DefaultCluster
@@ -193,7 +194,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// Validate reports all mistakes, joined.
+// Validate reports all problems in one joined error.
 func (c Config) Validate() error {
 	c = c.withDefaults()
 	var errs []error
@@ -238,7 +239,7 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// self is the peer that this node is.
+// self returns this node's entry in Peers.
 func (c Config) self() Peer {
 	i := slices.IndexFunc(c.Peers, func(p Peer) bool { return p.ID == c.ID })
 	return c.Peers[i]

@@ -8,9 +8,9 @@ import (
 	"github.com/raftcheck/raftcheck/node/wal"
 )
 
-// disk saves what the core wants saved. It takes everything that waits at once: one write and one
-// sync for all of it (group commit). Then it sends the messages that waited for that, without a
-// detour through the loop, and reports.
+// disk performs the core's writes. It saves all queued jobs with one write and one sync (group
+// commit). Then it sends the messages that waited for them, without going through the loop, and
+// reports the ticket as persisted.
 type disk struct {
 	log       *wal.Log
 	transport *peer.Transport
@@ -25,9 +25,9 @@ type disk struct {
 	stopped chan struct{}
 }
 
-// diskJob is a write, or messages that wait for a write before, or both.
+// diskJob is a write, or messages that wait for an earlier write, or both.
 type diskJob struct {
-	ticket raft.Ticket // 0 if nobody waits for the write
+	ticket raft.Ticket // 0 if nothing waits for the write
 	batch  wal.Batch
 	send   []peer.Envelope
 }
@@ -48,8 +48,8 @@ func (d *disk) add(j diskJob) {
 	signal(d.wake)
 }
 
-// run works until it is closed or the disk fails. After a failure it does and sends nothing: what
-// waits for the disk waits for ever, and the node has to end.
+// run works until it is closed or the disk fails. After a failure it writes and sends nothing:
+// messages that wait for the disk are never sent, and the node has to stop.
 func (d *disk) run() {
 	defer close(d.stopped)
 	var jobs []diskJob

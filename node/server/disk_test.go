@@ -68,7 +68,7 @@ func brokenCluster(t *testing.T) (*cluster, map[raft.ID]*brokenFS) {
 	return c, disks
 }
 
-// TestNothingIsAcknowledgedBeforeItIsOnDisk holds up the syncs of two nodes: whatever the third one
+// TestNothingIsAcknowledgedBeforeItIsOnDisk blocks the syncs of two nodes: whatever the third one
 // does, a put is not done until one of them has synced.
 func TestNothingIsAcknowledgedBeforeItIsOnDisk(t *testing.T) {
 	t.Parallel()
@@ -96,8 +96,8 @@ func TestNothingIsAcknowledgedBeforeItIsOnDisk(t *testing.T) {
 	}
 }
 
-// TestABrokenDiskStopsTheNode breaks the leader's disk: it has to stop, the others go on, and what
-// was acknowledged is there.
+// TestABrokenDiskStopsTheNode breaks the leader's disk: the leader must stop, the others must
+// continue, and acknowledged writes must survive.
 func TestABrokenDiskStopsTheNode(t *testing.T) {
 	t.Parallel()
 	cases := map[string]func(*brokenFS){
@@ -134,8 +134,8 @@ func TestABrokenDiskStopsTheNode(t *testing.T) {
 	}
 }
 
-// TestEveryAcknowledgementIsSyncedOnAMajority counts: each put comes alone, so at least two nodes
-// must have synced once for each.
+// TestEveryAcknowledgementIsSyncedOnAMajority counts syncs: puts are sent one at a time, so at
+// least two nodes must have synced once for each.
 func TestEveryAcknowledgementIsSyncedOnAMajority(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 3)

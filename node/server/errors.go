@@ -8,13 +8,13 @@ import (
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
-// Error is what a client is told when a request was not carried out. API.md has the table.
+// Error is the response to a client when a request was not carried out. API.md has the table.
 type Error struct {
 	Status  int
 	Code    string
 	Message string
-	// Definite promises that the request has had and will have no effect. It is set only where
-	// the request has not been appended, or something else was committed in its place.
+	// Definite guarantees that the request had no effect and never will. It is set only if the request
+	// was not appended, or another entry was committed at its index.
 	Definite bool
 	Leader   raft.ID // where to ask instead, if known
 }
@@ -74,9 +74,9 @@ func errReadAborted() *Error {
 		"the read could not be confirmed", true, 0}
 }
 
-// resultError turns what the state machine refused into an error. The log decided it: the command
-// had no effect and never will have. Only for a session that is not there it cannot be known what
-// became of an earlier attempt.
+// resultError converts a rejection by the state machine to an error. The command was committed, had
+// no effect and never will have one. The exception is a session that no longer exists: then the
+// outcome of an earlier attempt is unknown.
 func resultError(r kv.Result) *Error {
 	switch r.Code {
 	case "":

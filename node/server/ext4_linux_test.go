@@ -20,18 +20,18 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// The test runs as three processes: the one that go test starts; one with mounts of its own, of
-// which nothing can be left, in which the node runs; and one that is the disk. A process that waits
-// for a file system of its own making could not even be killed.
+// The test runs as three processes: the one that go test starts; one that runs the node in its own
+// mount namespace, so that no mount is left behind; and one that serves the disk. A process that
+// waits for a file system that it serves itself could not even be killed.
 const (
 	ownMounts = "RAFTNODE_TEST_OWN_MOUNTS"
 	diskAt    = "RAFTNODE_TEST_DISK_AT"
 )
 
-// TestUnsavedPagesAreWrittenAnew has ext4 fail the sync of a write. It calls the pages clean then:
-// they can be read, the next sync writes nothing of them, and when the power fails they are gone.
-// What the node tells after its restart has to outlive that all the same.
-func TestUnsavedPagesAreWrittenAnew(t *testing.T) {
+// TestUnsavedPagesAreRewritten makes ext4 fail the sync of a write. ext4 then marks the pages
+// clean: they can be read, the next sync does not write them, and a power failure loses them.
+// Whatever the node returns after its restart must survive that power failure anyway.
+func TestUnsavedPagesAreRewritten(t *testing.T) {
 	t.Parallel()
 	switch {
 	case os.Getenv(diskAt) != "":
@@ -84,7 +84,7 @@ func TestUnsavedPagesAreWrittenAnew(t *testing.T) {
 	c.kill(1)
 }
 
-// withOwnMounts runs the test again, in a process with mounts of its own.
+// withOwnMounts runs the test again, in a process with its own mount namespace.
 func withOwnMounts(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("mounting needs root")
@@ -106,8 +106,8 @@ func withOwnMounts(t *testing.T) {
 	}
 }
 
-// badDisk is a file that stands for a disk, in another process. It does what it is told, line by
-// line.
+// badDisk is a file that acts as a disk, served by another process. That process takes commands
+// line by line.
 type badDisk struct {
 	t       *testing.T
 	file    string
@@ -136,7 +136,7 @@ func newBadDisk(t *testing.T) *badDisk {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { // after all that is mounted on it
+	t.Cleanup(func() { // runs after everything on it is unmounted
 		_ = orders.Close()
 		_ = cmd.Wait()
 	})
@@ -145,7 +145,8 @@ func newBadDisk(t *testing.T) *badDisk {
 	return d
 }
 
-// do gives an order and waits until it is carried out. A process that has no disk skips the test.
+// do sends a command and waits until it is done. It skips the test if the process cannot serve a
+// disk.
 func (d *badDisk) do(order string) {
 	d.t.Helper()
 	if order != "" {
@@ -183,7 +184,7 @@ func serveDisk(t *testing.T, dir string) {
 	fmt.Println("done")
 	for orders := bufio.NewScanner(os.Stdin); orders.Scan(); fmt.Println("done") {
 		switch what, arg, _ := strings.Cut(orders.Text(), " "); what {
-		case "refuse": // all writes that hold this text; none if there is none
+		case "refuse": // fail all writes that contain this text; none if it is empty
 			disk.mu.Lock()
 			disk.refused = []byte(arg)
 			disk.mu.Unlock()
@@ -198,7 +199,7 @@ func serveDisk(t *testing.T, dir string) {
 	}
 }
 
-// run runs a command that not every machine lets us run.
+// run runs a command, and skips the test on a machine that does not allow it.
 func run(t *testing.T, name string, args ...string) {
 	t.Helper()
 	if out, err := exec.CommandContext(t.Context(), name, args...).CombinedOutput(); err != nil {
@@ -206,7 +207,7 @@ func run(t *testing.T, name string, args ...string) {
 	}
 }
 
-// mountImage mounts the file system of type ext4 that a file holds.
+// mountImage mounts the ext4 file system in a file.
 func mountImage(t *testing.T, file string) string {
 	t.Helper()
 	dir := t.TempDir()

@@ -18,11 +18,13 @@ const (
 	identityFormat = 1
 )
 
-// ErrIdentity says that a data directory belongs to another node or cluster, or to a newer program.
+// ErrIdentity reports that a data directory belongs to another node or cluster, or to a newer
+// program.
 var ErrIdentity = errors.New("data directory is not this node's")
 
-// Identity says whose a data directory is. It is written once, at the first start. The incarnation
-// is random: a node that lost its disk gets another one, and cannot pass for its former self.
+// Identity records which node a data directory belongs to. It is written once, at the first start.
+// The incarnation is random: a node that lost its disk gets a new one, so peers can tell it from
+// the original.
 type Identity struct {
 	Format      int       `json:"format"`
 	Cluster     string    `json:"cluster"`
@@ -32,9 +34,9 @@ type Identity struct {
 	Created     time.Time `json:"created"`
 }
 
-// identify finds out whose the data directory is. A new node's identity is saved only when its log
-// is there ([Identity.save]): so a directory that has an identity and no log has lost it, and with
-// it the votes and acknowledgements that the others count on.
+// identify returns the identity of the data directory. A new node's identity is saved only after
+// its log exists ([Identity.save]). So a directory with an identity but no log has lost the log,
+// and with it the votes and acknowledgements that other nodes rely on.
 func identify(fsys wal.FS, cfg Config) (id Identity, isNew bool, err error) {
 	hasLog, err := wal.Exists(fsys)
 	if err != nil {
@@ -67,17 +69,17 @@ func (id *Identity) adoptUnused(fsys wal.FS, cfg Config) error {
 	return nil
 }
 
-// readLeft reads a file that another process left, and makes sure that it is on the disk.
-func readLeft(fsys wal.FS, name string) ([]byte, error) {
+// readDurable reads a file that an earlier process left, after making sure that it is on disk.
+func readDurable(fsys wal.FS, name string) ([]byte, error) {
 	if err := wal.Rewrite(fsys, name); err != nil {
 		return nil, err
 	}
 	return wal.ReadFile(fsys, name)
 }
 
-// loadIdentity reads the identity; fs.ErrNotExist if there is none.
+// loadIdentity reads the identity. It returns fs.ErrNotExist if there is none.
 func loadIdentity(fsys wal.FS, cfg Config) (Identity, error) {
-	data, err := readLeft(fsys, identityName)
+	data, err := readDurable(fsys, identityName)
 	if err != nil {
 		return Identity{}, fmt.Errorf("read %s: %w", identityName, err)
 	}

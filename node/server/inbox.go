@@ -9,8 +9,8 @@ import (
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
-// inbox collects inputs for the core loop. Whoever has something adds it and goes on; the loop
-// takes everything at once, so that requests that come in together are appended, sent and synced
+// inbox collects inputs for the core loop. Senders add inputs without waiting; the loop takes
+// everything at once, so that requests that come in together are appended, sent and synced
 // together.
 type inbox struct {
 	mu sync.Mutex // guards batch and closed
@@ -31,7 +31,7 @@ type batch struct {
 
 func newInbox() *inbox { return &inbox{wake: make(chan struct{}, 1)} }
 
-// take moves what there is into b, of which the slices are used again.
+// take moves the queued inputs into b, and reuses b's slices.
 func (in *inbox) take(b *batch) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -66,7 +66,7 @@ func (in *inbox) setApplied(i raft.Index) {
 	signal(in.wake)
 }
 
-// addRequests queues writes and reads, or says why not; then none of them has been queued.
+// addRequests queues writes and reads. If it returns an error, none of them was queued.
 func (in *inbox) addRequests(writes []*write, reads []*read) *Error {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -82,7 +82,7 @@ func (in *inbox) addRequests(writes []*write, reads []*read) *Error {
 	return nil
 }
 
-// call runs f on the loop, which owns the core; false if the loop takes nothing any more.
+// call runs f on the loop, which owns the core. It returns false if the inbox is closed.
 func (in *inbox) call(f func(*loop)) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -94,8 +94,8 @@ func (in *inbox) call(f func(*loop)) bool {
 	return true
 }
 
-// callAlways is call for what has to be done even when requests are refused already. Once the loop
-// has ended it does nothing.
+// callAlways is like call, but also works after the inbox is closed. Once the loop has ended it
+// does nothing.
 func (in *inbox) callAlways(f func(*loop)) {
 	in.mu.Lock()
 	in.calls = append(in.calls, f)
@@ -114,19 +114,19 @@ func (in *inbox) close() {
 // maxQueued bounds how many requests wait for the loop, of each kind.
 const maxQueued = 16 << 10
 
-// answerer takes the answer to a request of the id that it gave it, once. It must not block.
+// answerer receives the answer to a request exactly once, with the request's id. It must not block.
 type answerer interface {
 	answer(id uint64, a answer)
 }
 
-// waiter is the answerer of somebody who waits for one answer; its capacity is 1.
+// waiter is an answerer for a caller that waits for one answer; its capacity is 1.
 type waiter chan answer
 
 func newWaiter() waiter { return make(waiter, 1) }
 
 func (w waiter) answer(_ uint64, a answer) { w <- a }
 
-// write is a command on its way.
+// write is a command in progress.
 type write struct {
 	data  []byte
 	term  raft.Term
@@ -144,8 +144,8 @@ type answer struct {
 	err   *Error
 }
 
-// The states of a write. Until it is taken, whoever waits may give it up for good: then it is
-// certain that it never enters the log.
+// The states of a write. Until the loop takes it, the caller may abandon it; it is then certain
+// never to enter the log.
 const (
 	stateQueued int32 = iota
 	stateTaken
@@ -157,7 +157,7 @@ func (w *write) abandon() bool { return w.state.CompareAndSwap(stateQueued, stat
 
 func (w *write) fail(err *Error) { w.to.answer(w.id, answer{err: err}) }
 
-// read is a read on its way: of a key, or of a range if limit is not zero.
+// read is a read in progress: of a key, or of a range if limit is not zero.
 type read struct {
 	key    string
 	prefix string

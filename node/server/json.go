@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// isText says whether a JSON document holds text alone: UTF-8, and no half of a surrogate pair
-// behind a \u. encoding/json takes U+FFFD for both, which is not what was asked for.
+// isText reports whether a JSON document is valid UTF-8 and has no \u escape of an unpaired
+// surrogate. encoding/json would replace either with U+FFFD, which is not what the client sent.
 func isText(doc []byte) bool {
 	if !utf8.Valid(doc) {
 		return false
@@ -38,15 +38,15 @@ func escaped(doc []byte) (r rune, size int) {
 	}
 	n, err := strconv.ParseUint(string(doc[2:6]), 16, 16)
 	if err != nil {
-		return 0, 2 // no JSON, as others will say
+		return 0, 2 // invalid JSON, which the decoder will report
 	}
 	return rune(n), 6
 }
 
 const hexDigits = "0123456789abcdef"
 
-// appendJSONString appends s as a JSON string. What is not UTF-8 becomes U+FFFD, as in
-// encoding/json; requests are JSON themselves, so it does not come up.
+// appendJSONString appends s as a JSON string. Invalid UTF-8 becomes U+FFFD, as in encoding/json;
+// requests are JSON themselves, so this does not occur.
 func appendJSONString(b []byte, s string) []byte {
 	b = append(b, '"')
 	start := 0

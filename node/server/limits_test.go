@@ -14,9 +14,9 @@ import (
 	"github.com/raftcheck/raftcheck/node/wire"
 )
 
-// TestOnlyTextIsTaken: what JSON cannot say would be stored as something else. The refusal is
-// definite, whatever the route.
-func TestOnlyTextIsTaken(t *testing.T) {
+// TestOnlyTextIsAccepted checks that every route definitely rejects strings that JSON cannot
+// represent, which would be stored as something else.
+func TestOnlyTextIsAccepted(t *testing.T) {
 	c := startCluster(t, 1)
 	leader := c.leader()
 	bad := map[string]string{
@@ -58,7 +58,7 @@ func TestOnlyTextIsTaken(t *testing.T) {
 	}
 }
 
-// TestLargeAnswersArrive: a transaction may read more than a request can hold.
+// TestLargeAnswersArrive checks that a transaction may read more than a request can hold.
 func TestLargeAnswersArrive(t *testing.T) {
 	c := startCluster(t, 1)
 	conn := c.dial(c.leader())
@@ -76,7 +76,7 @@ func TestLargeAnswersArrive(t *testing.T) {
 // TestRequestsThatNeverEndAreClosed opens connections that begin a request, in either protocol.
 func TestRequestsThatNeverEndAreClosed(t *testing.T) {
 	c := newCluster(t, 1, func(cfg *Config) {
-		cfg.patience = timeouts{300 * time.Millisecond, time.Second, 600 * time.Millisecond}
+		cfg.timeouts = timeouts{300 * time.Millisecond, time.Second, 600 * time.Millisecond}
 	})
 	c.start(1)
 	c.leader()
@@ -108,11 +108,11 @@ func TestRequestsThatNeverEndAreClosed(t *testing.T) {
 	}
 }
 
-// TestPatienceIsNotForAnswers has two of three nodes down: a request then waits for longer than one
-// may take to arrive, and is answered all the same, and so is the next on the same connection.
-func TestPatienceIsNotForAnswers(t *testing.T) {
+// TestTimeoutsDoNotLimitWaiting stops two of three nodes, so that a request waits longer than the
+// request timeout. It must still be answered, and so must the next request on the same connection.
+func TestTimeoutsDoNotLimitWaiting(t *testing.T) {
 	c := newCluster(t, 3, func(cfg *Config) {
-		cfg.patience = timeouts{100 * time.Millisecond, time.Second, 200 * time.Millisecond}
+		cfg.timeouts = timeouts{100 * time.Millisecond, time.Second, 200 * time.Millisecond}
 	})
 	for _, p := range c.peers {
 		c.start(p.ID)

@@ -12,7 +12,7 @@ import (
 
 const lockName = "LOCK"
 
-// ErrInUse says that another process uses the data directory.
+// ErrInUse reports that another process uses the data directory.
 var ErrInUse = errors.New("another process uses this data directory")
 
 // lockDir keeps other processes out of the directory until the file is closed or the process ends,

@@ -9,8 +9,8 @@ import (
 	"github.com/raftcheck/raftcheck/node/wal"
 )
 
-// loop owns the core. It feeds in what the inbox has collected and carries out the effects; nothing
-// else touches the core, and nothing here blocks but the trace, and that for a bounded time.
+// loop owns the core. It feeds it the inputs from the inbox and carries out the effects. Nothing
+// else touches the core. Only the trace can block the loop, and only for a bounded time.
 //
 //	peers, clients ─► inbox ─► loop ─► disk ─► (sync) ─► messages that waited
 //	                    ▲        ├──► messages that need not wait
@@ -31,17 +31,18 @@ type loop struct {
 	reads     map[uint64][]*read
 	readID    uint64
 	persisted raft.Ticket
-	sent      uint64 // the id of the last message that has one; it begins at random
+	sent      uint64 // the last message id assigned; starts at random
 
-	// giveUp is when writes of a lost term are answered with leadership_lost; 0 if there are none.
-	// Until then they wait: most are decided as soon as the next leader commits.
+	// giveUp is when writes of a lost term fail with leadership_lost; 0 if there are none. Until then
+	// they wait, because most are decided as soon as the next leader commits.
 	giveUp   raft.Time
 	patience raft.Time
 
 	stop, stopped chan struct{}
 }
 
-// now is the monotonic time since the process began, plus a nanosecond: zero has a meaning.
+// now returns the monotonic time since the process began, plus a nanosecond, because zero means
+// unset.
 func (l *loop) now() raft.Time { return raft.Time(time.Since(l.start)) + 1 }
 
 func (l *loop) run() {
@@ -60,7 +61,7 @@ func (l *loop) run() {
 		}
 		l.inbox.take(&in)
 		now := l.now()
-		l.tracer.step = max(l.tracer.step, now) // for the core, too, time never goes back
+		l.tracer.step = max(l.tracer.step, now) // as in the core, time never goes back
 		l.feed(now, &in)
 		for l.node.Drain(&out) {
 			l.carryOut(&out)
@@ -105,7 +106,7 @@ func (l *loop) feed(now raft.Time, in *batch) {
 	}
 }
 
-// propose appends the writes as one batch. Each is refused for certain, or is in the log.
+// propose appends the writes as one batch. Each write is either definitely rejected or in the log.
 func (l *loop) propose(now raft.Time, writes []*write) {
 	taken := make([]*write, 0, len(writes))
 	commands := make([][]byte, 0, len(writes))
@@ -132,7 +133,7 @@ func (l *loop) propose(now raft.Time, writes []*write) {
 	}
 }
 
-// refusal says to a client what the core said to us. Nothing was appended.
+// refusal converts an error from the core to an error for the client. Nothing was appended.
 func (l *loop) refusal(err error) *Error {
 	switch {
 	case errors.Is(err, raft.ErrTransferring):
@@ -165,8 +166,8 @@ func (l *loop) askRead(now raft.Time, reads []*read) {
 	l.tracer.asked(l.readID)
 }
 
-// carryOut does what the core wants done. The trace comes first, so that nobody sees an effect of
-// which the trace knows nothing.
+// carryOut carries out the core's effects. It traces them first, so that no effect is visible
+// before it is in the trace.
 func (l *loop) carryOut(out *raft.Output) {
 	l.tracer.add(out.Events)
 	for i := range out.Events {
@@ -229,15 +230,15 @@ func (l *loop) apply(out *raft.Output) {
 	}
 }
 
-// restored takes in that a leader's snapshot up to i replaces the state, and the log with it. What
-// became of writes that lie inside it is not known: their entries will not be seen here.
+// restored handles a leader's snapshot up to i, which replaces the state and the log. The outcome
+// of the writes that it covers is unknown, because this node will never see their entries.
 func (l *loop) restored(i raft.Index) {
 	for _, w := range l.writes.removeUpTo(i) {
 		w.fail(errLeadershipLost())
 	}
 }
 
-// loseWrites gives up the writes of terms that this node does not lead any more.
+// loseWrites fails the writes of terms in which this node is no longer the leader.
 func (l *loop) loseWrites() {
 	l.giveUp = 0
 	leading := raft.Term(0)
@@ -249,7 +250,7 @@ func (l *loop) loseWrites() {
 	}
 }
 
-// abort answers everybody who still waits: the loop is at its end.
+// abort fails all pending requests when the loop ends.
 func (l *loop) abort() {
 	var in batch
 	l.inbox.take(&in)

@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
-// metrics counts what nothing else counts.
+// metrics holds the counters that no other component keeps.
 type metrics struct {
 	events  counters // protocol events by kind
 	refused counters // error answers by code
@@ -20,7 +20,7 @@ type metrics struct {
 	writes, reads atomic.Uint64 // answered by the state machine
 }
 
-// counters are a few named ones.
+// counters is a small set of named counters.
 type counters struct {
 	mu sync.Mutex
 	n  map[string]uint64

@@ -8,14 +8,14 @@ import (
 	"github.com/raftcheck/raftcheck/node/kv"
 )
 
-// operation is one kind of command: how it is read from a request, and its result written.
+// operation is one kind of command: how to decode it from a request and encode its result.
 type operation struct {
 	name    string
 	command func(*request) (kv.Command, *Error)
 	reply   func([]byte, *request, answer) []byte
 }
 
-// operations are those that go through the log.
+// operations lists the operations that go through the log.
 var operations = [...]operation{
 	{"put", putCommand, versionReply},
 	{"cas", casCommand, casReply},

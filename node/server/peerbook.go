@@ -15,10 +15,9 @@ import (
 
 const peerbookName = "peers.json"
 
-// peerbook remembers the incarnation under which each peer was met first. A node whose disk was
-// wiped comes back with another one: it has forgotten its votes and what it acknowledged, so a
-// majority that counts on its memory could be fooled. It is refused, and has to be added under a
-// new id.
+// peerbook records the incarnation that each peer had at first contact. A node whose disk was wiped
+// returns with a new one. It has forgotten its votes and acknowledgements, so a majority that
+// includes it would be unsafe. It is rejected and has to be added under a new id.
 type peerbook struct {
 	fs wal.FS
 
@@ -28,7 +27,7 @@ type peerbook struct {
 
 func loadPeerbook(fsys wal.FS) (*peerbook, error) {
 	b := &peerbook{fs: fsys, known: map[string]string{}}
-	data, err := readLeft(fsys, peerbookName)
+	data, err := readDurable(fsys, peerbookName)
 	if errors.Is(err, fs.ErrNotExist) {
 		return b, nil
 	}
@@ -41,7 +40,7 @@ func loadPeerbook(fsys wal.FS) (*peerbook, error) {
 	return b, nil
 }
 
-// check refuses a peer that was met under another incarnation before.
+// check rejects a peer that had a different incarnation before.
 func (b *peerbook) check(id raft.ID, incarnation [16]byte) error {
 	inc := hex.EncodeToString(incarnation[:])
 	b.mu.Lock()
@@ -63,6 +62,6 @@ func (b *peerbook) check(id raft.ID, incarnation [16]byte) error {
 	if err := wal.WriteFile(b.fs, peerbookName, append(data, '\n')); err != nil {
 		return fmt.Errorf("write %s: %w", peerbookName, err)
 	}
-	b.known = known // only now: what is not on disk is not known
+	b.known = known // only after it is on disk
 	return nil
 }

@@ -2,12 +2,12 @@ package server
 
 import "github.com/raftcheck/raftcheck/node/raft"
 
-// pendingWrites are the writes that were appended and are not decided, by their index. There can be
-// several at one index: one of a term in which leadership was lost, and one of a later term, when
-// the log was cut and grew again.
+// pendingWrites are the writes that were appended and are not yet decided, by index. There can be
+// several at one index: one from a term in which leadership was lost, and one from a later term,
+// after the log was truncated and grew again.
 type pendingWrites struct {
 	byIndex map[raft.Index]*write
-	older   map[raft.Index][]*write // those that a later one took the place of
+	older   map[raft.Index][]*write // writes whose index a later write reused
 }
 
 func (p *pendingWrites) len() int { return len(p.byIndex) + len(p.older) }
@@ -22,8 +22,8 @@ func (p *pendingWrites) add(i raft.Index, w *write) {
 	p.byIndex[i] = w
 }
 
-// decide takes in that the entry of a term is committed at i. It returns the write that this entry
-// came from, if any; other writes at this index can never be committed, and are told so.
+// decide records that an entry of the given term is committed at i. It returns the write that
+// proposed the entry, if any. Other writes at this index can never be committed, so it fails them.
 func (p *pendingWrites) decide(i raft.Index, term raft.Term) (mine *write) {
 	w := p.byIndex[i]
 	if w == nil {
@@ -62,7 +62,7 @@ func (p *pendingWrites) removeUpTo(last raft.Index) []*write {
 	return removed
 }
 
-// removeUnlessOf removes and returns all writes but those of the term.
+// removeUnlessOf removes and returns all writes except those of the given term.
 func (p *pendingWrites) removeUnlessOf(term raft.Term) []*write {
 	var removed []*write
 	for i, w := range p.byIndex {

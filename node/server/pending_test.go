@@ -68,7 +68,7 @@ func TestAWriteIsDecidedByTheTermCommittedAtItsIndex(t *testing.T) {
 	}
 }
 
-// TestReadsWaitForTheirIndex has a read whose index is not applied yet.
+// TestReadsWaitForTheirIndex submits a read whose index is not applied yet.
 func TestReadsWaitForTheirIndex(t *testing.T) {
 	a := newApplier(kv.New(), newInbox(), nil, snapshotPolicy{1 << 40, 1 << 40}, nil, &metrics{})
 	put := func(i raft.Index, value string) raft.Entry {
@@ -97,9 +97,9 @@ func TestReadsWaitForTheirIndex(t *testing.T) {
 	}
 }
 
-// TestALeaderLeftAloneLeavesItOpen kills everybody but the leader: what it has appended cannot be
-// decided, and it must not say that it can.
-func TestALeaderLeftAloneLeavesItOpen(t *testing.T) {
+// TestWriteWithoutQuorumIsIndefinite kills every node but the leader. The leader cannot know the
+// outcome of an entry that it has appended, and must not report a definite failure.
+func TestWriteWithoutQuorumIsIndefinite(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 3)
 	leader := c.leader()
@@ -112,7 +112,7 @@ func TestALeaderLeftAloneLeavesItOpen(t *testing.T) {
 	if err != nil || r.Code != "leadership_lost" || r.Definite {
 		t.Errorf("got %+v, %v", r, err)
 	}
-	// And rightly so: the others come back and may choose the entry.
+	// That is correct: the others come back and may commit the entry.
 	for id := range raft.ID(3) {
 		if id+1 != leader {
 			c.start(id + 1)

@@ -14,7 +14,7 @@ import (
 )
 
 // pipe is a connection of the binary protocol. Requests that arrive together go to the loop
-// together, and answers that are ready together leave in one write.
+// together, and answers that are ready together are sent in one write.
 type pipe struct {
 	s    *Server
 	conn net.Conn
@@ -23,12 +23,11 @@ type pipe struct {
 	out      []byte
 	inflight int
 	ended    bool
-	room     *sync.Cond // inflight has shrunk, or it has ended
+	room     *sync.Cond // signals that inflight has shrunk or the pipe has ended
 	wake     chan struct{}
 }
 
-// maxInflight bounds the requests of one connection that are not answered; beyond it the node stops
-// reading.
+// maxInflight bounds the unanswered requests of one connection; beyond it the node stops reading.
 const maxInflight = 8 << 10
 
 // maxUnread bounds the answers that wait for a client to read them, in bytes.
@@ -59,7 +58,7 @@ func (p *pipe) end() {
 	_ = p.conn.Close()
 }
 
-// readAll takes requests until the connection ends.
+// readAll reads requests until the connection ends.
 func (p *pipe) readAll(r *bufio.Reader) error {
 	var writes []*write
 	var reads []*read
@@ -86,7 +85,7 @@ func (p *pipe) readAll(r *bufio.Reader) error {
 			if e := validate(&kv.Command{Op: kv.OpGet, Key: rd.key}); e != nil {
 				rd.fail(e)
 			} else if kind == wire.KindStale {
-				_ = p.s.submitRead(rd, true) // is never refused
+				_ = p.s.submitRead(rd, true) // never fails
 			} else {
 				reads = append(reads, rd)
 			}
@@ -102,13 +101,13 @@ func (p *pipe) readAll(r *bufio.Reader) error {
 	}
 }
 
-// await waits for the next request to begin, and then gives it its time to end. A client that waits
-// for an answer may be silent for as long as that takes.
+// await waits for the first byte of the next request and then sets the deadline for the rest. A
+// client that waits for an answer may be silent for as long as the answer takes.
 func (p *pipe) await(r *bufio.Reader) error {
 	if wire.FrameBuffered(r) {
 		return nil
 	}
-	limits := &p.s.cfg.patience
+	limits := &p.s.cfg.timeouts
 	for {
 		if err := p.conn.SetReadDeadline(time.Now().Add(limits.idle)); err != nil {
 			return err
@@ -123,7 +122,7 @@ func (p *pipe) await(r *bufio.Reader) error {
 	}
 }
 
-// waiting says whether some request has not been answered.
+// waiting reports whether any request is unanswered.
 func (p *pipe) waiting() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -154,7 +153,7 @@ func (p *pipe) submit(writes []*write, reads []*read) {
 	}
 }
 
-// admit counts a request in, when there is room.
+// admit waits until there is room for a request and counts it as in flight.
 func (p *pipe) admit() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -200,7 +199,7 @@ func (p *pipe) writeAll() {
 		ended := p.ended
 		p.mu.Unlock()
 		if len(buf) > 0 {
-			err := p.conn.SetWriteDeadline(time.Now().Add(p.s.cfg.patience.answer))
+			err := p.conn.SetWriteDeadline(time.Now().Add(p.s.cfg.timeouts.answer))
 			if err == nil {
 				_, err = p.conn.Write(buf)
 			}

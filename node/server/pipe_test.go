@@ -81,7 +81,7 @@ func TestRefusalsOverThePipe(t *testing.T) {
 	}
 }
 
-func TestGarbageEndsTheConnectionAlone(t *testing.T) {
+func TestGarbageClosesOnlyItsConnection(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1)
 	leader := c.leader()
@@ -112,8 +112,8 @@ func TestGarbageEndsTheConnectionAlone(t *testing.T) {
 	}
 }
 
-// TestABrokenConnectionTellsEveryone kills the node under a client.
-func TestABrokenConnectionTellsEveryone(t *testing.T) {
+// TestBrokenConnectionFailsAllRequests kills the node while a client has requests in flight.
+func TestBrokenConnectionFailsAllRequests(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 3)
 	leader := c.leader()

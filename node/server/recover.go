@@ -15,10 +15,10 @@ import (
 	"github.com/raftcheck/raftcheck/node/wal"
 )
 
-// ErrState says that what the disk holds can be read, and contradicts itself.
+// ErrState reports that the data on disk is readable but inconsistent.
 var ErrState = errors.New("the saved state contradicts itself")
 
-// recover reads the data directory and makes the core of it.
+// recover reads the data directory and creates the core from it.
 func (s *Server) recover() (*raft.Node, *kv.Machine, error) {
 	machine, from, err := s.openData()
 	if err != nil {
@@ -51,8 +51,8 @@ func (s *Server) unlock() error {
 	return s.lock.Close()
 }
 
-// openData opens everything in the data directory, in this order: whose it is, the newest snapshot,
-// the log behind it.
+// openData opens everything in the data directory, in this order: the identity, the newest
+// snapshot, the log after it.
 func (s *Server) openData() (*kv.Machine, raft.Restored, error) {
 	var none raft.Restored
 	if err := os.MkdirAll(s.cfg.Data, 0o750); err != nil {

@@ -1,6 +1,6 @@
-// Package server runs a node for real: it drives the core of node/raft with a disk, a network and a
-// clock, keeps the state machine, and serves clients over HTTP. API.md, one folder up, is the
-// contract with clients.
+// Package server runs a real node: it drives the core of node/raft with a disk, a network and a
+// clock, keeps the state machine, and serves clients over HTTP. API.md, in the parent directory, is
+// the contract with clients.
 package server
 
 import (
@@ -49,7 +49,7 @@ type Server struct {
 	wg       sync.WaitGroup
 	firstID  uint64 // message ids begin after it
 	failOnce sync.Once
-	failed   chan struct{} // closed when the node cannot go on; then err says why
+	failed   chan struct{} // closed when the node fails; err holds the reason
 	err      error
 	stopOnce sync.Once
 	stopErr  error
@@ -59,7 +59,7 @@ type listeners struct{ client, peer net.Listener }
 
 func (l listeners) close() error { return errors.Join(l.client.Close(), l.peer.Close()) }
 
-// DiskError says that the disk failed: the node does not know what is on it and has stopped.
+// DiskError reports that the disk failed. The node no longer knows what is on it and has stopped.
 type DiskError struct{ Err error }
 
 func (e *DiskError) Error() string { return "disk failed: " + e.Err.Error() }
@@ -67,8 +67,8 @@ func (e *DiskError) Error() string { return "disk failed: " + e.Err.Error() }
 // Unwrap returns the cause.
 func (e *DiskError) Unwrap() error { return e.Err }
 
-// Start brings a node up: it binds its ports first, so that nobody is refused while the log is
-// read, recovers, and begins to take part.
+// Start starts a node. It binds its ports first, so that no connection is refused while the log is
+// read. Then it recovers its state and joins the cluster.
 func Start(cfg Config) (*Server, error) {
 	cfg = cfg.withDefaults()
 	if err := cfg.Validate(); err != nil {
@@ -108,7 +108,7 @@ func bind(cfg Config) (listeners, error) {
 
 // assemble starts the goroutines.
 func (s *Server) assemble(node *raft.Node, machine *kv.Machine, start time.Time) {
-	incarnation, _ := s.identity.incarnation() // has been looked at
+	incarnation, _ := s.identity.incarnation() // validated during recovery
 	addrs := map[raft.ID]string{}
 	for _, p := range s.cfg.Peers {
 		if p.ID != s.cfg.ID {
@@ -140,8 +140,8 @@ func (s *Server) assemble(node *raft.Node, machine *kv.Machine, start time.Time)
 		stop:     make(chan struct{}), stopped: make(chan struct{}),
 	}
 	s.http = &http.Server{
-		Handler: s.handler(), ReadTimeout: s.cfg.patience.request,
-		WriteTimeout: maxTimeout + s.cfg.patience.answer, IdleTimeout: s.cfg.patience.idle,
+		Handler: s.handler(), ReadTimeout: s.cfg.timeouts.request,
+		WriteTimeout: maxTimeout + s.cfg.timeouts.answer, IdleTimeout: s.cfg.timeouts.idle,
 		ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
 	}
 	s.wg.Go(s.disk.run)
@@ -163,10 +163,11 @@ func (s *Server) fail(err error) {
 	})
 }
 
-// Failed is closed when the node cannot go on; Err then says why. It still has to be stopped.
+// Failed returns a channel that is closed when the node fails; Err then returns the reason. The
+// caller still has to stop the node.
 func (s *Server) Failed() <-chan struct{} { return s.failed }
 
-// Err is why the node cannot go on; a [DiskError] if the disk is to blame. nil while it can.
+// Err returns why the node failed, or nil if it has not. A disk failure is a [DiskError].
 func (s *Server) Err() error {
 	select {
 	case <-s.failed:
@@ -176,8 +177,8 @@ func (s *Server) Err() error {
 	}
 }
 
-// write takes a command through the log and waits for its result. What the state machine refused
-// comes back as an error, like everything else that went wrong.
+// write commits a command through the log and waits for its result. A rejection by the state
+// machine is returned as an error, like any other failure.
 func (s *Server) write(c kv.Command, timeout time.Duration) answer {
 	done := newWaiter()
 	w := &write{data: c.Encode(), to: done}
@@ -197,7 +198,7 @@ func (s *Server) write(c kv.Command, timeout time.Duration) answer {
 	}
 }
 
-// read reads from the state machine, linearizably or, if stale, as it is.
+// read reads from the state machine. The read is linearizable unless stale is set.
 func (s *Server) read(r read, stale bool, timeout time.Duration) answer {
 	done := newWaiter()
 	r.to = done
@@ -222,9 +223,9 @@ func (s *Server) submitRead(r *read, stale bool) *Error {
 	return s.inbox.addRequests(nil, []*read{r})
 }
 
-// Stop ends the node in good order: leadership is handed over, so that nobody has to wait for an
-// election; requests under way are answered as long as ctx allows, new ones are refused, and
-// everything is on disk when it returns.
+// Stop shuts the node down cleanly. It transfers leadership, so that the cluster need not wait for
+// an election. It rejects new requests and answers those in progress for as long as ctx allows.
+// Everything is on disk when it returns.
 func (s *Server) Stop(ctx context.Context) error {
 	s.stopOnce.Do(func() {
 		s.handOver(ctx)
@@ -238,8 +239,8 @@ func (s *Server) Stop(ctx context.Context) error {
 	return s.stopErr
 }
 
-// handOver gives leadership away, if there is anybody to take it and it does not take longer than
-// an election would.
+// handOver transfers leadership if another voter can take it, and waits no longer than an election
+// would take.
 func (s *Server) handOver(ctx context.Context) {
 	var to raft.ID
 	if s.onLoop(func(l *loop) *Error {
@@ -256,7 +257,7 @@ func (s *Server) handOver(ctx context.Context) {
 	})
 }
 
-// Kill ends the node as a crash would: nothing is finished, nothing is marked.
+// Kill stops the node as a crash would: it finishes nothing and writes no shutdown mark.
 func (s *Server) Kill() {
 	s.stopOnce.Do(func() {
 		s.inbox.close()

@@ -66,7 +66,7 @@ func TestAFollowerReadsWhatTheLeaderHasAcknowledged(t *testing.T) {
 
 func TestRefusals(t *testing.T) {
 	t.Parallel()
-	// However busy the machine is, the leader stays: the cases say who is asked.
+	// The leader must not change even on a busy machine, because each case names the node to ask.
 	c := newCluster(t, 3, func(cfg *Config) { cfg.ElectionTimeout = 1500 * time.Millisecond })
 	for _, p := range c.peers {
 		c.start(p.ID)
@@ -142,8 +142,8 @@ func TestRestartFromDisk(t *testing.T) {
 	c.converged()
 }
 
-// TestAStoppedLeaderHandsOver has clients write while one leader after another is stopped in good
-// order: nobody waits for an election, and nothing is left open.
+// TestAStoppedLeaderHandsOver has clients write while one leader after another is stopped cleanly:
+// no election timeout passes, and no write is left undecided.
 func TestAStoppedLeaderHandsOver(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 3)
@@ -153,7 +153,7 @@ func TestAStoppedLeaderHandsOver(t *testing.T) {
 		term := c.status(c.leader()).Term
 		old := c.leader()
 		c.stop(old)
-		c.leader() // whoever did not win has yet to hear of who did
+		c.leader() // wait until the other node has heard from the winner
 		for id := range c.nodes {
 			if st := c.status(id); st.Term != term+1 {
 				t.Errorf("%s has leader %q in term %d, not %d", id, st.Leader, st.Term, term+1)
@@ -181,9 +181,9 @@ func TestLeaderLoss(t *testing.T) {
 	c.converged()
 }
 
-// TestAnswersAreKept has clients append unique items while nodes are killed. What was acknowledged
-// is there once, what was definitely refused is not there, and nothing is there twice.
-func TestAnswersAreKept(t *testing.T) {
+// TestAnswersHoldAcrossCrashes has clients append unique items while nodes are killed. Acknowledged
+// items must be present, definitely rejected items absent, and no item duplicated.
+func TestAnswersHoldAcrossCrashes(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 3)
 	c.leader()
@@ -266,7 +266,7 @@ func TestTornEndAndCorruption(t *testing.T) {
 	}
 	end := len(bytes.TrimRight(data, "\x00"))
 
-	// A crash cut off a write: a frame begins, and does not end.
+	// A crash cut off a write, leaving an incomplete frame.
 	torn := slices.Clone(data)
 	end = (end + 7) / 8 * 8
 	copy(torn[end:], data[64:84])
@@ -369,8 +369,8 @@ func TestALogThatContradictsItselfIsRefused(t *testing.T) {
 	}
 }
 
-// TestAnInterruptedFirstStartIsNoLoss begins a node of which only the empty log came to be.
-func TestAnInterruptedFirstStartIsNoLoss(t *testing.T) {
+// TestInterruptedFirstStartRecovers starts a node whose first start created only the empty log.
+func TestInterruptedFirstStartRecovers(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, nil)
 	dir := filepath.Join(c.dir, "n1")

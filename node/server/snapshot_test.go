@@ -24,17 +24,17 @@ func snapshotCluster(t *testing.T) *cluster {
 	return c
 }
 
-// fill puts n values by several clients at once.
+// fill puts n values from several clients at once.
 func (c *cluster) fill(n int) {
 	c.t.Helper()
-	var at atomic.Value // of whom to ask
+	var at atomic.Value // the node to ask
 	at.Store(c.leader())
 	var wg sync.WaitGroup
 	for client := range 8 {
 		wg.Go(func() {
 			for i := range n / 8 {
 				body := putBody(fmt.Sprintf("%d-%d", client, i%50), "x")
-				// A busy machine may cost the leader its term. To repeat such a put does no harm.
+				// A busy machine may cause a leader change. Repeating such a put is harmless.
 				eventually(c.t, "put "+body, func() bool {
 					r, err := c.call(at.Load().(raft.ID), "put", body)
 					if err == nil && r.Status == 200 {
@@ -75,7 +75,7 @@ func TestASlowFollowerCatchesUpThroughASnapshot(t *testing.T) {
 	if st := c.status(slow); st.Snapshot < 600 {
 		t.Errorf("the follower came up without a snapshot: %+v", st)
 	}
-	// It lives on from there, and so it does after a crash.
+	// It continues from the snapshot, also after a crash.
 	c.kill(slow)
 	c.start(slow)
 	c.fill(16)
@@ -131,13 +131,13 @@ func TestADamagedOrMissingSnapshotIsRefused(t *testing.T) {
 	}
 }
 
-// TestMemoryStaysBoundedWithAFollowerDown writes many times what may stay in memory. A follower
-// that is down must not hold the log back.
+// TestMemoryStaysBoundedWithAFollowerDown writes many times more than may stay in memory. A
+// follower that is down must not prevent compaction.
 func TestMemoryStaysBoundedWithAFollowerDown(t *testing.T) {
 	const every, tail, size = 1000, 500, 1000
 	c := newCluster(t, 3, func(cfg *Config) {
 		cfg.SnapshotEntries, cfg.KeepTail = every, tail
-		// However slow the machine is, the leader stays: two nodes have no other to fall back on.
+		// The leader must not change even on a slow machine: with two nodes there is no spare.
 		cfg.Heartbeat, cfg.ElectionTimeout = 100*time.Millisecond, 3*time.Second
 	})
 	for _, p := range c.peers {

@@ -16,10 +16,10 @@ import (
 	"github.com/raftcheck/raftcheck/node/wal"
 )
 
-// snapshots does the slow work around snapshots beside the loop: it writes our own out and fetches
-// those of a leader. Each piece of work ends with a call on the loop.
+// snapshots does the slow snapshot work outside the loop: it writes this node's snapshots and
+// fetches a leader's. Each job ends with a call on the loop.
 //
-//	applier ─ view ─► loop: what must it carry? ─► save ─► loop: compact the log
+//	applier ─ view ─► loop: metadata ─► save ─► loop: compact the log
 //	core: Install ─► fetch ─► loop: Installed ─► core: Restore ─► applier: load
 type snapshots struct {
 	store     *snapshot.Store
@@ -27,7 +27,7 @@ type snapshots struct {
 	inbox     *inbox
 	log       *slog.Logger
 
-	ctx    context.Context // ends with the node
+	ctx    context.Context // canceled when the node stops
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
@@ -43,7 +43,7 @@ const (
 )
 
 // save writes the view out and then compacts the log. It runs on the loop and returns at once; done
-// is called when there is nothing left to do, with the size of the file, or 0 if there is none.
+// is called when it has finished, with the size of the file, or 0 if there is none.
 func (s *snapshots) save(l *loop, view kv.View, done func(size int64)) {
 	meta, ok := l.node.MetaAt(raft.Index(view.Applied()))
 	if !ok || s.saving {
@@ -66,8 +66,8 @@ func (s *snapshots) save(l *loop, view kv.View, done func(size int64)) {
 			if l.node.Snapshotted(meta) {
 				l.disk.add(diskJob{batch: wal.Batch{Snapshot: &meta}})
 			}
-			// The applier removes old files, as it loads them too: those of the jobs before this one
-			// are done with, and those of later jobs are newer.
+			// The applier removes old files because it also loads them: earlier jobs have finished with
+			// theirs, and later jobs use newer ones.
 			l.applier.add(applyJob{drop: l.node.Status().Snapshot.Index})
 			done(size)
 		})
@@ -86,7 +86,7 @@ func (s *snapshots) write(meta raft.SnapshotMeta, view kv.View) (int64, error) {
 }
 
 // fetch gets a snapshot from a leader and reports to the core. It runs on the loop and returns at
-// once; a fetch that is under way is given up for the new one.
+// once; it cancels any fetch in progress.
 func (s *snapshots) fetch(meta raft.SnapshotMeta, from raft.ID) {
 	if s.stopFetch != nil {
 		s.stopFetch()
@@ -163,7 +163,7 @@ func loadNewest(store *snapshot.Store) (*kv.Machine, raft.SnapshotMeta, error) {
 	return load(store, name)
 }
 
-// load reads the state machine out of a snapshot.
+// load reads the state machine from a snapshot.
 func load(store *snapshot.Store, name string) (*kv.Machine, raft.SnapshotMeta, error) {
 	r, err := store.Open(name)
 	if err != nil {

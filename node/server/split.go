@@ -9,8 +9,8 @@ import (
 	"github.com/raftcheck/raftcheck/node/wire"
 )
 
-// splitter tells the two protocols on the client port apart by how a connection begins. It is the
-// listener of the HTTP server; connections of the binary protocol it serves itself.
+// splitter tells the two protocols on the client port apart by the first bytes of a connection. It
+// is the listener of the HTTP server; it serves binary protocol connections itself.
 type splitter struct {
 	net.Listener
 	pipe  func(net.Conn, *bufio.Reader)
@@ -20,11 +20,11 @@ type splitter struct {
 
 	wg    sync.WaitGroup
 	mu    sync.Mutex            // guards conns
-	conns map[net.Conn]struct{} // neither known to be HTTP nor ended; nil when closed
+	conns map[net.Conn]struct{} // open and not known to be HTTP; nil when closed
 }
 
-// firstBytes is how long a connection may stay silent at first.
-const firstBytes = time.Minute
+// firstByteTimeout is how long a connection may stay silent at first.
+const firstByteTimeout = time.Minute
 
 func newSplitter(ln net.Listener, pipe func(net.Conn, *bufio.Reader)) *splitter {
 	return &splitter{Listener: ln, pipe: pipe, http: make(chan net.Conn), ended: make(chan struct{}),
@@ -58,13 +58,13 @@ func (s *splitter) run() {
 	}
 }
 
-// Close ends the listener, but not the connections of the binary protocol.
+// Close closes the listener, but not the binary protocol connections.
 func (s *splitter) Close() error {
 	s.once.Do(func() { close(s.ended) })
 	return s.Listener.Close()
 }
 
-// closePipes ends the connections of the binary protocol and waits for them.
+// closePipes closes the binary protocol connections and waits for them.
 func (s *splitter) closePipes() {
 	s.mu.Lock()
 	for conn := range s.conns {
@@ -95,7 +95,7 @@ func (s *splitter) untrack(conn net.Conn) {
 func (s *splitter) sort(conn net.Conn) {
 	defer s.untrack(conn)
 	r := bufio.NewReaderSize(conn, 32<<10)
-	_ = conn.SetReadDeadline(time.Now().Add(firstBytes))
+	_ = conn.SetReadDeadline(time.Now().Add(firstByteTimeout))
 	first, err := r.Peek(1)
 	if err == nil && first[0] == wire.Magic[0] {
 		first, err = r.Peek(len(wire.Magic))
@@ -119,7 +119,7 @@ func (s *splitter) sort(conn net.Conn) {
 	}
 }
 
-// sniffed is a connection of which the first bytes have been read already.
+// sniffed is a connection whose first bytes have already been read.
 type sniffed struct {
 	net.Conn
 	r *bufio.Reader
@@ -130,7 +130,7 @@ func (s *sniffed) Read(p []byte) (int, error) {
 		if s.r.Buffered() > 0 {
 			return s.r.Read(p)
 		}
-		s.r = nil // the buffer may go
+		s.r = nil // release the buffer
 	}
 	return s.Conn.Read(p)
 }

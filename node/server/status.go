@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
-// Status is what GET /v1/status answers.
+// Status is the response to GET /v1/status.
 type Status struct {
 	ID        string     `json:"id"`
 	Term      raft.Term  `json:"term"`
@@ -21,13 +21,13 @@ type Status struct {
 	LastTerm  raft.Term  `json:"last_term"`
 	Durable   raft.Index `json:"durable"`
 	First     raft.Index `json:"first_index"`
-	// Digest is over the whole state after Applied.
+	// Digest is a hash of the whole state after Applied.
 	Digest      string       `json:"digest"`
 	Keys        int          `json:"keys"`
 	Voters      []string     `json:"voters"`
 	OldVoters   []string     `json:"old_voters,omitempty"` // while the configuration is joint
 	Learners    []string     `json:"learners,omitempty"`
-	ConfigIndex raft.Index   `json:"config_index"` // where the membership stands in the log
+	ConfigIndex raft.Index   `json:"config_index"` // the log index of the membership
 	Snapshot    raft.Index   `json:"snapshot"`
 	LogBytes    int          `json:"log_bytes"` // payload of the log in memory
 	Sessions    int          `json:"sessions"`
@@ -45,15 +45,15 @@ type PeerStatus struct {
 	Next     raft.Index `json:"next"`
 	State    string     `json:"state"`
 	Inflight int        `json:"inflight"`
-	SeenMS   int64      `json:"seen_ms"` // since it was last heard of
+	SeenMS   int64      `json:"seen_ms"` // since it was last heard from
 }
 
 const statusLimit = 2 * time.Second
 
-// Status asks the loop for a picture of the node.
+// Status asks the loop for the node's current status.
 func (s *Server) Status() (Status, error) {
 	ch := make(chan Status, 1)
-	ok := s.inbox.call(func(l *loop) { ch <- s.picture(l) })
+	ok := s.inbox.call(func(l *loop) { ch <- s.buildStatus(l) })
 	if !ok {
 		return Status{}, errStopping()
 	}
@@ -67,7 +67,7 @@ func (s *Server) Status() (Status, error) {
 	}
 }
 
-func (s *Server) picture(l *loop) Status {
+func (s *Server) buildStatus(l *loop) Status {
 	st, now := l.node.Status(), l.now()
 	a := s.applier.state.Load()
 	out := Status{

@@ -8,15 +8,15 @@ import (
 	"os"
 )
 
-// PeerTLS names the files for mutual TLS between nodes, in PEM. All of them or none.
+// PeerTLS names the files for mutual TLS between nodes, in PEM. Set all of them or none.
 type PeerTLS struct {
-	// Cert and Key are this node's. The certificate has to carry the node's name ("n1") as a DNS
-	// name, and to be good for clients and servers.
+	// Cert and Key are this node's. The certificate has to carry the node's name ("n1") as a DNS name,
+	// and to be valid for clients and servers.
 	Cert, Key string
-	CA        string // whoever this one has signed is a node
+	CA        string // any certificate that this CA signed is accepted as a node
 }
 
-// load reads the files; nil if none are named.
+// load reads the files. It returns nil if none are set.
 func (p PeerTLS) load() (*tls.Config, error) {
 	if p == (PeerTLS{}) {
 		return nil, nil

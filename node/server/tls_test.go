@@ -67,7 +67,7 @@ func (a *authority) write(name, kind string, der []byte) {
 	}
 }
 
-// issue makes files for a node; name is what the certificate says.
+// issue creates the files for a node; name is the name in the certificate.
 func (a *authority) issue(name string) PeerTLS {
 	a.sign(name, &x509.Certificate{
 		SerialNumber: big.NewInt(2), DNSNames: []string{name},

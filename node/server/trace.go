@@ -15,26 +15,26 @@ import (
 const (
 	traceBuffer = 4 << 20
 	flushLimit  = 100 * time.Millisecond
-	// mergeTime is how long messages, and what was saved or applied, may wait for other events: each
-	// write wakes whoever reads the trace.
+	// mergeTime is how long message, save and apply events may wait to be written with other events,
+	// because each write wakes the reader of the trace.
 	mergeTime = time.Millisecond
 )
 
-// tracer writes protocol events as JSON lines. A goroutine of its own does the writing, so that a
-// reader that has stopped does not stop the node: when the buffer is full, events are dropped,
-// which a gap in seq shows.
+// tracer writes protocol events as JSON lines. It writes from its own goroutine, so that a stalled
+// reader does not stall the node: when the buffer is full, events are dropped, which leaves a gap
+// in seq.
 type tracer struct {
 	node  string
 	start time.Time
 	all   bool // trace every message, not only those of elections and snapshots
-	acks  bool // trace what is saved and acknowledged, and how reads are
+	acks  bool // trace saves, acknowledgements and reads
 	log   *slog.Logger
 
-	// step is when the core's loop began its step: what time it is for the core. The loop alone uses
-	// it.
+	// step is when the loop began its current step, which is the core's current time. Only the loop
+	// uses it.
 	step raft.Time
-	// patience is for how long the node elects nobody after it heard from a leader, lease for how long
-	// a leader answers reads after a majority answered it; 0 if it has no leases.
+	// patience is how long the node withholds its vote after it hears from a leader. lease is how long
+	// a leader answers reads after a majority answered it; 0 without leases.
 	patience, lease time.Duration
 
 	mu      sync.Mutex // guards the fields below
@@ -66,11 +66,12 @@ func newTracer(cfg Config, start time.Time) *tracer {
 	return t
 }
 
-// now is the time of what does not happen in the loop.
+// now returns the time for events outside the loop.
 func (t *tracer) now() raft.Time { return raft.Time(time.Since(t.start)) }
 
-// add takes in events. It returns before they are written, but for those that others must not learn
-// of first: leadership, votes, memberships and discarded entries.
+// add records events. It usually returns before they are written, but waits for those that must be
+// in the trace before other nodes learn of them: leadership, votes, memberships and discarded
+// entries.
 func (t *tracer) add(events []raft.Event) {
 	if len(events) == 0 {
 		return
@@ -87,7 +88,7 @@ func (t *tracer) add(events []raft.Event) {
 		}
 		t.buf = appendEvent(t.buf, t.seq, t.step, t.node, e, 0)
 		if e.Kind == raft.EventStart {
-			t.buf = t.promises(t.buf)
+			t.buf = t.appendTimings(t.buf)
 		}
 		t.buf = append(t.buf, "}\n"...)
 		t.bufSeq = t.seq
@@ -100,8 +101,8 @@ func (t *tracer) add(events []raft.Event) {
 	}
 }
 
-// traces says whether messages of a kind are traced. Those that carry the log are many, and the
-// order that they make is in the indices and terms of append and commit.
+// traces reports whether messages of a kind are traced. Messages that carry the log are numerous,
+// and the indices and terms of append and commit events already show the order that they impose.
 func (t *tracer) traces(kind raft.MessageKind) bool {
 	switch kind {
 	case raft.MsgAppendResp, raft.MsgHeartbeatResp, raft.MsgReadIndex, raft.MsgReadIndexResp:
@@ -112,9 +113,9 @@ func (t *tracer) traces(kind raft.MessageKind) bool {
 	return true
 }
 
-// message takes in that the loop sent or received a message. Whatever happened before it was sent,
-// on one node, came before whatever happens after it is received, on the other: that orders the
-// traces of all nodes without a clock.
+// message records that the loop sent or received a message. Events before the send on one node
+// precede events after the receipt on the other, which orders the traces of all nodes without a
+// clock.
 func (t *tracer) message(ev string, e *peer.Envelope, other raft.ID) {
 	t.messageAt(t.step, ev, e, other)
 }
@@ -128,14 +129,14 @@ func (t *tracer) messageAt(now raft.Time, ev string, e *peer.Envelope, other raf
 	}
 }
 
-// asked takes in that linearizable reads have come in, which share a number.
+// asked records the arrival of linearizable reads that share a number.
 func (t *tracer) asked(number uint64) {
 	if t.acks {
 		t.note(t.step, &raft.Event{Kind: "ask_read"}, number)
 	}
 }
 
-// answered takes in which reads may be served, and by what.
+// answered records which reads may be served, and at what index.
 func (t *tracer) answered(reads []raft.ReadDone) {
 	for _, r := range reads {
 		if t.acks && r.Err == nil {
@@ -144,12 +145,13 @@ func (t *tracer) answered(reads []raft.ReadDone) {
 	}
 }
 
-// note takes in one event, which nobody waits for. Number is that of a message or read.
+// note records one event without waiting for it to be written. number identifies a message or read.
 func (t *tracer) note(now raft.Time, e *raft.Event, number uint64) {
 	t.take(func(b []byte) []byte { return appendEvent(b, t.seq, now, t.node, e, number) })
 }
 
-// take takes in one event, which nobody waits for. describe appends all of it but its end.
+// take records one event without waiting for it to be written. describe appends the event, except
+// for its closing brace.
 func (t *tracer) take(describe func([]byte) []byte) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -165,14 +167,14 @@ func (t *tracer) take(describe func([]byte) []byte) {
 	t.bufSeq = t.seq
 }
 
-// sent takes in that messages that waited for the disk are leaving now.
+// sent records that the messages that waited for the disk are being sent.
 func (t *tracer) sent(messages []peer.Envelope) {
 	for i := range messages {
 		t.messageAt(t.now(), "send", &messages[i], messages[i].To)
 	}
 }
 
-// saved takes in what is on the disk now: the end of the log, and the vote.
+// saved records what is now on disk: the end of the log, and the vote.
 func (t *tracer) saved(b *wal.Batch) {
 	if !t.acks {
 		return
@@ -246,17 +248,18 @@ func (t *tracer) close() {
 	signal(t.wake)
 	select {
 	case <-t.stopped:
-	case <-time.After(time.Second): // nobody reads
+	case <-time.After(time.Second): // the reader has stalled
 	}
 }
 
-// promises tells with the start what others may rely on, in nanoseconds.
-func (t *tracer) promises(b []byte) []byte {
+// appendTimings appends the start event's patience and lease, which other nodes rely on, in
+// nanoseconds.
+func (t *tracer) appendTimings(b []byte) []byte {
 	b = appendNumber(b, `,"patience":`, uint64(t.patience))
 	return appendNumber(b, `,"lease":`, uint64(t.lease))
 }
 
-// appendEvent writes an event but for its end. Number is that of a message or read.
+// appendEvent appends an event, except for its closing brace. number identifies a message or read.
 func appendEvent(b []byte, seq uint64, t raft.Time, node string, e *raft.Event, number uint64,
 ) []byte {
 	b = strconv.AppendUint(append(b, `{"seq":`...), seq, 10)
@@ -288,7 +291,7 @@ func appendNumber(b []byte, name string, n uint64) []byte {
 	return strconv.AppendUint(append(b, name...), n, 10)
 }
 
-// signal wakes whoever waits on ch, now or the next time that it waits.
+// signal wakes the goroutine that waits on ch, now or the next time that it waits.
 func signal(ch chan struct{}) {
 	select {
 	case ch <- struct{}{}:

@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
-func TestTraceTellsWhatHappened(t *testing.T) {
+func TestTraceRecordsEvents(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 3)
 	c.do("put", `{"key":"a","value":"1"}`)
@@ -17,7 +17,7 @@ func TestTraceTellsWhatHappened(t *testing.T) {
 	for id := range c.nodes {
 		c.stop(id)
 	}
-	leaders := map[uint64]int{} // by term; stopping hands leadership on
+	leaders := map[uint64]int{} // by term; stopping a leader transfers leadership
 	for id, trace := range c.trace {
 		var kinds []string
 		for i, line := range strings.Split(strings.TrimSpace(trace.String()), "\n") {
@@ -52,8 +52,8 @@ func TestTraceTellsWhatHappened(t *testing.T) {
 	}
 }
 
-// TestTheTraceTellsWhatWasSavedBeforeItWasAcknowledged rests on every follower saying both.
-func TestTheTraceTellsWhatWasSavedBeforeItWasAcknowledged(t *testing.T) {
+// TestTraceShowsSaveBeforeAck relies on every follower tracing both events.
+func TestTraceShowsSaveBeforeAck(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, func(cfg *Config) { cfg.TraceEntries = true })
 	for _, p := range c.peers {
@@ -96,8 +96,9 @@ func TestTheTraceTellsWhatWasSavedBeforeItWasAcknowledged(t *testing.T) {
 	}
 }
 
-// TestTheTraceTellsOfReads finds a read that was asked for, and what the nodes promise each other.
-func TestTheTraceTellsOfReads(t *testing.T) {
+// TestTraceShowsReads checks that the trace has the read request, and each node's patience and
+// lease.
+func TestTraceShowsReads(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, func(cfg *Config) { cfg.TraceEntries, cfg.LeaseReads = true, true })
 	for _, p := range c.peers {
@@ -184,7 +185,7 @@ func TestMessagesAreFoundInBothTraces(t *testing.T) {
 	}
 }
 
-func TestTheTraceSpellsATransactionAsClientsDo(t *testing.T) {
+func TestTraceUsesClientSyntaxForTransactions(t *testing.T) {
 	const asked = `{"compare":[{"key":"a","value":"\"1\""},{"key":"b","version":7},` +
 		`{"key":"c","exists":false},{"key":"d","exists":true}],` +
 		`"then":[{"op":"put","key":"a","value":""},{"op":"append","key":"b","value":"2 "},` +

@@ -7,11 +7,11 @@ import (
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
-// traceCommand is how long a command may be, in bytes, to stand in the trace. Of a longer one the
-// trace tells that it was applied, and not what it said.
+// traceCommand is the maximum size of a command in the trace, in bytes. For a longer command the
+// trace shows that it was applied, but not its contents.
 const traceCommand = 1 << 20
 
-// opNames are what operations are called in the trace.
+// opNames are the names of operations in the trace.
 var opNames = [...]string{
 	kv.OpPut: "put", kv.OpCAS: "cas", kv.OpDelete: "delete", kv.OpAppend: "append",
 	kv.OpGet: "get", kv.OpIncrement: "increment", kv.OpTxn: "txn",
@@ -19,9 +19,9 @@ var opNames = [...]string{
 	kv.OpKeepSession: "keep_session",
 }
 
-// applied takes in that the state machine has applied an entry, answered with a version, and has
-// a digest now. It runs beside the loop, so that its place among the loop's events says nothing. A
-// nil tracer takes in nothing.
+// applied records that the state machine applied an entry, with the resulting version and digest.
+// It runs outside the loop, so its position among the loop's events has no meaning. It does nothing
+// on a nil tracer.
 func (t *tracer) applied(e *raft.Entry, digest, version uint64) {
 	if t == nil {
 		return
@@ -35,8 +35,8 @@ func (t *tracer) applied(e *raft.Entry, digest, version uint64) {
 	})
 }
 
-// traceEntry tells what an entry says: op none for one that is not for the state machine, and
-// other for one that the trace does not spell out.
+// traceEntry appends the contents of an entry. The op is "none" for an entry that is not a command,
+// and "other" for a command that the trace does not spell out.
 func traceEntry(b []byte, e *raft.Entry, version uint64) []byte {
 	if e.Kind != raft.EntryCommand {
 		return append(b, `,"op":"none"`...)
@@ -71,7 +71,7 @@ func traceEntry(b []byte, e *raft.Entry, version uint64) []byte {
 	return appendNumber(b, `,"version":`, version)
 }
 
-// traceTxn tells a transaction in the words of the client API.
+// traceTxn appends a transaction in the syntax of the client API.
 func traceTxn(b []byte, t *kv.Txn) []byte {
 	b = append(b, `{"compare":[`...)
 	for i, c := range t.Compare {

@@ -83,7 +83,7 @@ func steps(in []stepJSON) ([]kv.Step, *Error) {
 	return out, nil
 }
 
-// txnReply answers each step as the operation of its own would be answered.
+// txnReply answers each step in the same form as the standalone operation.
 func txnReply(b []byte, r *request, a answer) []byte {
 	b = strconv.AppendBool(append(b, `{"succeeded":`...), a.Done)
 	b = append(b, `,"results":[`...)

@@ -78,8 +78,8 @@ func (w *Writer) Write(p []byte) (int, error) {
 	return n, nil
 }
 
-// flush writes the chunk. Its checksum goes on from the chunk before, so chunks cannot be
-// exchanged. An empty chunk is the end.
+// flush writes the chunk. Its checksum continues from the previous chunk's, so chunks cannot be
+// reordered. An empty chunk marks the end.
 func (w *Writer) flush() error {
 	data := w.chunk[chunkHeader:]
 	binary.LittleEndian.PutUint32(w.chunk, uint32(len(data)))
@@ -91,11 +91,11 @@ func (w *Writer) flush() error {
 	return err
 }
 
-// Commit makes the snapshot durable and visible. size is that of the file.
+// Commit makes the snapshot durable and visible. It returns the size of the file.
 func (w *Writer) Commit() (size int64, err error) {
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, w.store.remove(tmpName)) // or a full disk stays full
+			err = errors.Join(err, w.store.remove(tmpName)) // otherwise a full disk stays full
 		}
 	}()
 	if len(w.chunk) > chunkHeader {
@@ -115,13 +115,13 @@ func (w *Writer) Commit() (size int64, err error) {
 	return w.off, w.store.publish(tmpName, w.meta)
 }
 
-// Abort gives the snapshot up.
+// Abort discards the snapshot.
 func (w *Writer) Abort() error {
 	return errors.Join(w.file.Close(), w.store.remove(tmpName))
 }
 
-// Reader reads a snapshot and checks it on the way: what it returns is what was written, and io.EOF
-// comes only at the true end.
+// Reader reads a snapshot and verifies its checksums: it returns only what was written, and io.EOF
+// only at the real end.
 type Reader struct {
 	Meta raft.SnapshotMeta
 	Size int64 // of the file

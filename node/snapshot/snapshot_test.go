@@ -84,7 +84,7 @@ func TestOnlyTheNewestStays(t *testing.T) {
 	s := NewStore(wal.OSDir(dir))
 	write(t, s, meta(7), noise(10))
 	write(t, s, meta(300), noise(20))
-	if _, err := s.Create(meta(400)); err != nil { // and a crash comes
+	if _, err := s.Create(meta(400)); err != nil { // never committed, as after a crash
 		t.Fatal(err)
 	}
 	if err := s.Clean(); err != nil {
@@ -99,9 +99,9 @@ func TestOnlyTheNewestStays(t *testing.T) {
 	}
 }
 
-// TestOldSnapshotsGoWhileANewOneIsWritten removes old files as the state machine's owner does,
-// while another goroutine is in the midst of a snapshot.
-func TestOldSnapshotsGoWhileANewOneIsWritten(t *testing.T) {
+// TestDropBeforeDuringWrite removes old files as the state machine's owner does, while another
+// goroutine is in the middle of writing a snapshot.
+func TestDropBeforeDuringWrite(t *testing.T) {
 	s := NewStore(wal.OSDir(t.TempDir()))
 	write(t, s, meta(7), noise(10))
 	write(t, s, meta(300), noise(20))
@@ -123,7 +123,7 @@ func TestOldSnapshotsGoWhileANewOneIsWritten(t *testing.T) {
 	}
 }
 
-func TestEveryDamageIsNoticed(t *testing.T) {
+func TestAllCorruptionIsDetected(t *testing.T) {
 	dir := t.TempDir()
 	s := NewStore(wal.OSDir(dir))
 	write(t, s, meta(7), noise(300))
@@ -166,7 +166,7 @@ func transfer(t *testing.T, from, to *Store, least raft.Index, limit int64,
 	}()
 	m, err := to.Fetch(&limited{b, limit}, least)
 	_ = b.Close()
-	_ = <-served // it was hung up on
+	_ = <-served // it fails when the other side hangs up
 	return m, err
 }
 
@@ -201,7 +201,7 @@ func TestTransferIsResumed(t *testing.T) {
 			t.Fatalf("got %v", err)
 		}
 	}
-	// What is there counts: the rest is less than a whole transfer.
+	// The transfer resumes: this limit is too small for the whole file.
 	m, err := transfer(t, from, to, 5, chunkSize)
 	if err != nil {
 		t.Fatal(err)
@@ -229,7 +229,7 @@ func TestAPartOfAnotherSnapshotIsNotUsed(t *testing.T) {
 	}
 }
 
-func TestADamagedPartIsFetchedAnew(t *testing.T) {
+func TestDamagedPartIsFetchedAgain(t *testing.T) {
 	dir := t.TempDir()
 	from, to := NewStore(wal.OSDir(t.TempDir())), NewStore(wal.OSDir(dir))
 	write(t, from, meta(7), noise(2*chunkSize))
@@ -283,9 +283,10 @@ func FuzzReader(f *testing.F) {
 	})
 }
 
-// A fetch whose last sync failed has nothing on the disk to go on from: the next sync would succeed
-// and write nothing. Neither has a process that finds what another one left.
-func TestWhatWasNotSyncedIsNotReliedOn(t *testing.T) {
+// After a fetch whose last sync failed, the data is not on disk and must not be relied on: the next
+// sync would succeed and write nothing. The same holds for a process that finds what an earlier one
+// left.
+func TestResumedFetchRewritesUnsyncedData(t *testing.T) {
 	from := NewStore(wal.NewMemory())
 	write(t, from, meta(7), noise(3000))
 	for name, restart := range map[string]bool{"the same process": false, "the next one": true} {
@@ -325,7 +326,7 @@ type unsyncedFile struct{ wal.File }
 
 func (unsyncedFile) Sync() error { return syscall.ENOSPC }
 
-// A snapshot for which there is no room leaves none of it taken.
+// A snapshot that does not fit on the disk leaves no file behind.
 func TestAFailedSnapshotIsRemoved(t *testing.T) {
 	dir := unsynced{wal.NewMemory()}
 	w, err := NewStore(dir).Create(meta(7))

@@ -1,13 +1,13 @@
-// Package snapshot keeps snapshots of the state machine on disk: a file that is whole or is not
-// there.
+// Package snapshot keeps snapshots of the state machine on disk. A snapshot file is either complete
+// or absent.
 //
 //	snap-<index>-<term>.snap    the newest snapshot
 //	part-<index>-<term>-<size>  one that is being fetched from another node
 //	snap.tmp                    one that is being written
 //
-// Two snapshots of the same index are equal, byte for byte, on whatever nodes they were taken, as
-// long as the state machine writes equal states as equal bytes. So a transfer that broke off can be
-// resumed from any node that has that snapshot. FORMAT.md describes the bytes.
+// Two snapshots of the same index are equal, byte for byte, whichever nodes took them, as long as
+// the state machine writes equal states as equal bytes. So an interrupted transfer can be resumed
+// from any node that has that snapshot. FORMAT.md describes the bytes.
 package snapshot
 
 import (
@@ -28,17 +28,17 @@ const (
 	partPrefix = "part-"
 )
 
-// Store is a directory with snapshots. Writing, fetching and removing may go on in different
+// Store is a directory with snapshots. Writing, fetching and removing may run in different
 // goroutines, but only one at a time of each.
 type Store struct{ fs wal.FS }
 
 // NewStore returns the store in a directory.
 func NewStore(fsys wal.FS) *Store { return &Store{fsys} }
 
-// ErrNone says that there is no snapshot.
+// ErrNone reports that there is no snapshot.
 var ErrNone = errors.New("there is no snapshot")
 
-// DamagedError says that a snapshot cannot be read as it was written.
+// DamagedError reports that a snapshot cannot be read as it was written.
 type DamagedError struct {
 	File   string
 	Reason string
@@ -59,7 +59,7 @@ func parseName(name string) (index raft.Index, term raft.Term, ok bool) {
 	return index, term, err == nil && fileName(index, term) == name
 }
 
-// Newest is the name of the newest snapshot; ErrNone if there is none.
+// Newest returns the name of the newest snapshot, or ErrNone if there is none.
 func (s *Store) Newest() (name string, err error) {
 	names, err := s.fs.List()
 	if err != nil {
@@ -77,7 +77,7 @@ func (s *Store) Newest() (name string, err error) {
 	return name, nil
 }
 
-// Find is the name of the snapshot of an index and term.
+// Find returns the name of the snapshot with the given index and term.
 func (s *Store) Find(index raft.Index, term raft.Term) (name string, err error) {
 	names, err := s.fs.List()
 	if err != nil {
@@ -89,8 +89,9 @@ func (s *Store) Find(index raft.Index, term raft.Term) (name string, err error) 
 	return "", fmt.Errorf("%w of index %d, term %d", ErrNone, index, term)
 }
 
-// Clean is for the start, when nothing else goes on: it removes all snapshots but the newest, and
-// what a crash left of one that was being written. The newest is written anew, see [wal.Rewrite].
+// Clean removes all snapshots but the newest, and any partial snapshot that a crash left while
+// writing. It rewrites the newest; see [wal.Rewrite]. Call it at startup, before any other use of
+// the store.
 func (s *Store) Clean() error {
 	if err := s.remove(tmpName); err != nil {
 		return fmt.Errorf("remove snapshot: %w", err)
@@ -136,7 +137,7 @@ func (s *Store) publish(from string, meta raft.SnapshotMeta) error {
 	return s.fs.SyncDir()
 }
 
-// remove deletes files that may not be there.
+// remove deletes a file; a missing file is not an error.
 func (s *Store) remove(name string) error {
 	if err := s.fs.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

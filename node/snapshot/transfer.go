@@ -12,15 +12,16 @@ import (
 	"github.com/raftcheck/raftcheck/node/wal"
 )
 
-// The transfer: the fetching side says which snapshot it has a part of, the other side names its
-// newest one and sends the file from there on, or from the start if it is another one.
+// In a transfer, the fetching side names the snapshot of which it already has a part. The serving
+// side names its newest snapshot and sends the rest of the file, or the whole file if it is a
+// different snapshot.
 //
 //	fetch: index u64, term u64, size u64, offset u64   (zero for nothing)
 //	serve: index u64, term u64, size u64, offset u64, bytes of the file from offset on
 //	       (index zero: there is none)
 const requestSize = 32
 
-// progressLimit is how long either side waits for the other to take or send the next piece.
+// progressLimit is how long either side waits for the other to read or send the next piece.
 const progressLimit = 10 * time.Second
 
 // Conn is what a transfer needs of a connection.
@@ -123,9 +124,9 @@ func send(conn Conn, f wal.File, offset, size int64) error {
 	return nil
 }
 
-// Fetch reads the newest snapshot of the other side of a connection, going on where an earlier call
-// broke off, and returns it when it has been checked and is durable. One that is older than least
-// is refused: it would be of no use.
+// Fetch reads the other side's newest snapshot from a connection, resuming where an earlier call
+// stopped. It returns once the snapshot is verified and durable. It rejects a snapshot older than
+// least, which would be useless.
 func (s *Store) Fetch(conn Conn, least raft.Index) (raft.SnapshotMeta, error) {
 	has, offset, err := s.findPart()
 	if err != nil {
@@ -177,7 +178,7 @@ func (s *Store) findPart() (p part, offset int64, err error) {
 	return part{}, 0, nil
 }
 
-// dropParts removes all parts but the one that is wanted.
+// dropParts removes all parts except the named one.
 func (s *Store) dropParts(but string) error {
 	names, err := s.fs.List()
 	if err != nil {
@@ -227,14 +228,14 @@ func (s *Store) receive(conn Conn, p part, offset int64) error {
 		err = f.Sync()
 	}
 	err = errors.Join(err, f.Close())
-	if err == nil && resumed { // the sync may have had nothing to do with what was there before
+	if err == nil && resumed { // the sync may not have covered the part fetched earlier
 		err = wal.Rewrite(s.fs, p.name())
 	}
 	return err
 }
 
-// accept checks what was received, from the first byte to the last, and gives it its name. Damaged
-// parts are removed, so that the next attempt begins anew.
+// accept verifies the whole received file and gives it its final name. It removes a damaged part,
+// so that the next attempt starts over.
 func (s *Store) accept(p part) (raft.SnapshotMeta, error) {
 	r, err := s.Open(p.name())
 	if err == nil {

@@ -11,9 +11,9 @@ import (
 )
 
 // FS is the directory that a log lives in. Names are plain file names without a path. The simulator
-// brings its own, which forgets and tears what was not synced; [OSDir] is the real one.
+// has its own implementation, which loses and tears unsynced writes; [OSDir] is the real one.
 type FS interface {
-	// Create makes an empty file, or empties the one that is there, for reading and writing.
+	// Create makes an empty file, or empties an existing one, for reading and writing.
 	Create(name string) (File, error)
 	// Open opens a file that exists for reading and writing; a missing one is fs.ErrNotExist.
 	Open(name string) (File, error)
@@ -76,7 +76,7 @@ func (d OSDir) Rename(from, to string) error {
 	return os.Rename(filepath.Join(string(d), from), filepath.Join(string(d), to))
 }
 
-// Remove implements [FS]; a file that is not there is no error.
+// Remove implements [FS]; a missing file is not an error.
 func (d OSDir) Remove(name string) error {
 	err := os.Remove(filepath.Join(string(d), name))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -133,9 +133,9 @@ func readAll(f File) ([]byte, error) {
 	return data, nil
 }
 
-// Rewrite writes a file's contents over themselves and syncs them. That is for what another process
-// has left and this one is about to rely on: it may have been read from memory only. A sync alone
-// does not help, since after one that failed the next succeeds and writes nothing.
+// Rewrite overwrites a file with its own contents and syncs it. Use it before relying on a file
+// that another process left, whose contents may exist only in the page cache. A sync alone does not
+// help: after a failed sync, the next one succeeds and writes nothing.
 func Rewrite(fsys FS, name string) error {
 	f, err := fsys.Open(name)
 	if err != nil {
@@ -162,7 +162,7 @@ func rewrite(f File) error {
 		if n, err := f.ReadAt(part, off); n < len(part) {
 			return err
 		}
-		// Space that was never used reads as zeros with and without being written.
+		// Unused space reads as zeros whether or not it is written.
 		if allZero(part) {
 			continue
 		}
@@ -176,8 +176,8 @@ func rewrite(f File) error {
 // rewriteChunk is how much is read and written at once.
 const rewriteChunk = 64 << 10
 
-// WriteFile replaces a file as a whole: the name holds the old contents or the new ones, whatever
-// happens in between.
+// WriteFile replaces a file atomically: after a crash the name holds either the old contents or the
+// new ones.
 func WriteFile(fsys FS, name string, data []byte) error {
 	tmp := name + ".tmp"
 	f, err := fsys.Create(tmp)

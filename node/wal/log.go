@@ -7,16 +7,16 @@
 //	└──────┴───────┴───────┴────┘  └──────┴──────────┴───────┴─────────────┘
 //	                                       checkpoint first
 //
-// What it promises:
+// It guarantees the following:
 //
-//  1. When Save returns nil, everything in the batch survives a crash. When it does not, the log
-//     takes nothing any more: after a failed fsync nobody knows what is on the disk (Rebello et
+//  1. When Save returns nil, everything in the batch survives a crash. When it fails, the log
+//     rejects all writes: after a failed fsync the contents of the disk are unknown (Rebello et
 //     al., "Can Applications Recover from fsync Failures?", ATC 2020), so the node has to stop.
 //  2. A frame is written only after the one before it is durable. So a broken frame at the very end
-//     is a write that a crash cut off, and is removed; a broken frame with anything behind it is
-//     damage, and Open refuses with a [CorruptError] instead of forgetting what was acknowledged.
-//  3. Open writes anew what it reads, before anybody relies on it: after a failed sync the system
-//     goes on showing what is not on the disk, and the next sync succeeds and writes none of it.
+//     is a write that a crash cut off, and is removed; a broken frame with anything after it is
+//     damage, and Open returns a [CorruptError] instead of dropping acknowledged data.
+//  3. Open rewrites what it reads before returning it: after a failed sync, reads still return
+//     data that is not on the disk, and the next sync succeeds without writing it.
 //  4. Segments are filled with zeros before they are used: overwriting blocks that exist costs no
 //     journal commit, which halves the time of a sync on ext4.
 //
@@ -31,19 +31,19 @@ import (
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
-// Options says whose log it is and how large its files are.
+// Options configures a log's owner and file sizes.
 type Options struct {
 	Owner Owner
 	// SegmentSize is what a segment is preallocated to, in bytes; 0 is 16 MiB. The very first
 	// segment is 1 MiB at most, so that a new node is up at once.
 	SegmentSize int64
-	// Background runs f, which prepares the next segment, beside everything else. nil runs it
-	// at once, in the calling goroutine, which the simulator wants.
+	// Background runs f, which prepares the next segment, in the background. nil runs it at once, in
+	// the calling goroutine, as the simulator requires.
 	Background func(f func())
 }
 
 const (
-	// DefaultSegmentSize is what a segment is preallocated to if nothing else is said, in bytes.
+	// DefaultSegmentSize is the default preallocated size of a segment, in bytes.
 	DefaultSegmentSize = 16 << 20
 
 	firstSegmentSize = 1 << 20
@@ -97,7 +97,7 @@ func (l *Log) Stats() Stats {
 }
 
 // Save makes the batches durable, in order, as one frame. On any error the log is broken: the batch
-// may or may not be on the disk, and nothing else will be taken.
+// may or may not be on the disk, and all later calls fail.
 func (l *Log) Save(batches ...Batch) error {
 	if l.broken != nil {
 		return fmt.Errorf("%w: %w", ErrBroken, l.broken)
@@ -139,7 +139,7 @@ func (l *Log) save(batches []Batch) error {
 	return nil
 }
 
-// note keeps in mind what a durable batch changed, and says whether it moved the snapshot.
+// note records what a durable batch changed and reports whether it moved the snapshot mark.
 func (l *Log) note(b *Batch) (marked bool) {
 	if b.HardState != nil {
 		l.hs = *b.HardState
@@ -157,14 +157,14 @@ func (l *Log) note(b *Batch) (marked bool) {
 	return marked
 }
 
-// checkpoint begins a frame with everything that older segments say besides entries. It is in the
-// first frame of each segment, so that those before it can be deleted later.
+// checkpoint begins a frame with all state from older segments except entries. The first frame of
+// each segment holds a checkpoint, so that earlier segments can be deleted later.
 func (l *Log) checkpoint() []byte {
 	return appendBatch(make([]byte, frameHeader),
 		&Batch{HardState: &l.hs, Snapshot: l.snapshot})
 }
 
-// writeFrame writes and syncs what stands in l.buf behind the space for the frame header.
+// writeFrame writes and syncs the payload in l.buf, which follows the space for the frame header.
 func (l *Log) writeFrame() error {
 	if len(l.buf) > maxFrame {
 		return fmt.Errorf("frame of %d bytes exceeds %d", len(l.buf), maxFrame)
@@ -188,8 +188,8 @@ func (l *Log) writeFrame() error {
 	return nil
 }
 
-// dropObsolete deletes the segments of which all entries lie in the snapshot, oldest first and each
-// durably, so that there never is a gap between those that remain.
+// dropObsolete deletes the segments whose entries are all covered by the snapshot. It deletes the
+// oldest first and syncs after each, so that the remaining segments never have a gap.
 func (l *Log) dropObsolete() error {
 	for len(l.segments) > 1 && l.segments[0].last <= l.snapshot.Index {
 		if err := l.fs.Remove(segmentName(l.segments[0].number)); err != nil {
@@ -203,8 +203,8 @@ func (l *Log) dropObsolete() error {
 	return nil
 }
 
-// Close notes that the node stops in good order and closes the files. Without it nothing that was
-// saved is lost; the mark only lets the next Open tell a damaged last frame from a torn one.
+// Close marks a clean shutdown and closes the files. Saved data is safe without it; the mark only
+// lets the next Open tell a damaged last frame from a torn one.
 func (l *Log) Close() error {
 	if l.broken == nil {
 		l.buf = make([]byte, frameHeader)

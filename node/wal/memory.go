@@ -9,16 +9,15 @@ import (
 	"slices"
 )
 
-// Memory is an [FS] in memory that forgets like a disk: when the power fails, it keeps what was
-// synced and, of the rest, what chance picks sector by sector. Tests and the simulator keep their
-// logs there.
+// Memory is an in-memory [FS] that loses data like a disk: after a power failure it keeps what was
+// synced, and a random choice of the other sectors. Tests and the simulator keep their logs in it.
 //
-// A sync that fails is as on ext4, XFS and Btrfs (Rebello et al., ATC 2020): whoever reads finds
-// what was written, the next sync succeeds and writes none of it, and when the power fails it is
-// gone. Only writing it again helps.
+// A failed sync behaves as on ext4, XFS and Btrfs (Rebello et al., ATC 2020): reads still return
+// the data, the next sync succeeds without writing it, and a power failure loses it. Only writing
+// it again helps.
 type Memory struct {
 	names   map[string]*memoryFile // what a reader sees
-	durable map[string]*memoryFile // what the directory on disk says
+	durable map[string]*memoryFile // the directory as it is on disk
 	ops     int
 	failAt  int // the operation with this number fails, and all after it; 0 for never
 }
@@ -45,10 +44,10 @@ func NewMemory() *Memory {
 // Fail lets that many more changes succeed; the next one fails, and all after it.
 func (m *Memory) Fail(after int) { m.failAt = m.ops + after + 1 }
 
-// Failing says that changes fail from now on, or from some later one on.
+// Failing reports whether changes fail, now or from some later change on.
 func (m *Memory) Failing() bool { return m.failAt > 0 }
 
-// Mend ends what Fail began, as for the next process on a machine that runs on.
+// Mend undoes Fail, as when a new process starts on a machine that kept running.
 func (m *Memory) Mend() { m.failAt = 0 }
 
 func (m *Memory) step() error {
@@ -123,15 +122,15 @@ func (m *Memory) Crash(rng *rand.Rand) *Memory {
 	return after
 }
 
-// newMemoryFile is a file that is on the disk as it is.
+// newMemoryFile returns a file whose contents are all on disk.
 func newMemoryFile(m *Memory, data []byte) *memoryFile {
 	return &memoryFile{
 		fs: m, data: data, synced: slices.Clone(data), dirty: map[int]struct{}{}, cut: len(data),
 	}
 }
 
-// tear is what the disk has after a crash: some of the sectors that the next sync would have
-// written. The size may be the old or the new one.
+// tear returns the contents on disk after a crash, including some of the sectors that the next sync
+// would have written. The size may be the old or the new one.
 func (f *memoryFile) tear(rng *rand.Rand) []byte {
 	out := slices.Clone(f.synced)
 	if rng.IntN(2) == 0 {
@@ -145,7 +144,7 @@ func (f *memoryFile) tear(rng *rand.Rand) []byte {
 	return out
 }
 
-// resize gives what the disk has the size that the file has now.
+// resize returns the on-disk contents, resized to the file's current size.
 func (f *memoryFile) resize(disk []byte) []byte {
 	disk = disk[:min(f.cut, len(disk))]
 	return append(disk, make([]byte, len(f.data)-len(disk))...)

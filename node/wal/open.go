@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// Open recovers the log in the directory, or begins one. It repairs the torn end that a crash
-// leaves and refuses, with a [CorruptError], what a crash cannot explain.
+// Open recovers the log in the directory, or creates one. It repairs the torn end that a crash
+// leaves and returns a [CorruptError] for damage that a crash cannot explain.
 func Open(fsys FS, opts Options) (*Log, Recovered, error) {
 	if opts.SegmentSize == 0 {
 		opts.SegmentSize = DefaultSegmentSize
@@ -26,7 +26,7 @@ func Open(fsys FS, opts Options) (*Log, Recovered, error) {
 	if len(numbers) == 0 {
 		return l, Recovered{Clean: true}, l.begin()
 	}
-	if err := settle(fsys, numbers); err != nil {
+	if err := rewriteTail(fsys, numbers); err != nil {
 		return nil, Recovered{}, fmt.Errorf("make durable what the last process left: %w", err)
 	}
 	rec, err := l.recover(numbers)
@@ -36,11 +36,11 @@ func Open(fsys FS, opts Options) (*Log, Recovered, error) {
 	return l, rec, nil
 }
 
-// settle makes durable what is about to be read, see [Rewrite]. A process that ended may have
-// written a vote or an entry that never reached the disk: the next one would stand by it, and lose
-// it when the power fails. A clean end proves nothing, since its mark may be what did not get
-// there.
-func settle(fsys FS, numbers []uint64) error {
+// rewriteTail makes the last segments durable before they are read; see [Rewrite]. The previous
+// process may have written a vote or an entry that never reached the disk. This process would rely
+// on it and then lose it in a power failure. A clean shutdown mark proves nothing, because the mark
+// itself may not have reached the disk.
+func rewriteTail(fsys FS, numbers []uint64) error {
 	for _, n := range numbers[max(0, len(numbers)-2):] { // a segment is synced before the next is used
 		if err := Rewrite(fsys, segmentName(n)); err != nil {
 			return err
@@ -181,11 +181,12 @@ func repair(f File, end, size int64) error {
 	return zeroFill(f, end, size)
 }
 
-// walker reads the segments of a directory in order and checks how they hang together.
+// walker reads the segments of a directory in order and checks that each continues the previous
+// one.
 type walker struct {
 	fs      FS
 	numbers []uint64
-	unused  uint64 // a last segment without any frame, whose predecessor goes on; 0 for none
+	unused  uint64 // an empty last segment whose predecessor is not sealed; 0 for none
 }
 
 func (w *walker) each(visit func(name string, c contents) error) error {
@@ -236,7 +237,7 @@ func (w *walker) each(visit func(name string, c contents) error) error {
 	return nil
 }
 
-// sealOf says whether the last frame is a seal.
+// sealOf reports whether the last frame is a seal.
 func sealOf(c contents) (bool, error) {
 	if len(c.frames) == 0 {
 		return false, nil
@@ -252,15 +253,15 @@ func sealOf(c contents) (bool, error) {
 	return seal != 0, nil
 }
 
-// Position is where a record stands.
+// Position is the location of a record.
 type Position struct {
 	File   string
 	Offset int64 // of its frame
 	Seq    uint64
 }
 
-// Scan reports every record in the directory, in order, without changing anything. torn says
-// that something that is no whole frame stands at the end.
+// Scan reports every record in the directory, in order, without changing anything. torn reports
+// whether the log ends with an incomplete frame.
 func Scan(fsys FS, visit func(Position, Record) error) (owner Owner, torn bool, err error) {
 	numbers, err := listSegments(fsys)
 	if err != nil {

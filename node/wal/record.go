@@ -13,8 +13,9 @@ import (
 // together or not at all.
 type Batch struct {
 	HardState *raft.HardState
-	// Snapshot says that the state up to its Index is kept elsewhere, durably. The entries up to
-	// there are dropped; later ones stay if the log holds the entry (Index, Term), else they go.
+	// Snapshot records that the state up to its Index is stored durably elsewhere. The entries up to
+	// there are dropped; later ones stay if the log holds the entry (Index, Term), and are dropped
+	// otherwise.
 	Snapshot *raft.SnapshotMeta
 	// Reset is a Snapshot after which no entry stays, whatever the log holds.
 	Reset    *raft.SnapshotMeta
@@ -22,7 +23,7 @@ type Batch struct {
 	Append   []raft.Entry
 }
 
-// Empty says that there is nothing to save.
+// Empty reports whether there is nothing to save.
 func (b *Batch) Empty() bool {
 	return b.HardState == nil && b.Snapshot == nil && b.Reset == nil &&
 		b.Truncate == 0 && len(b.Append) == 0
@@ -86,7 +87,7 @@ func AppendEntries(dst []byte, entries []raft.Entry) []byte {
 	return dst
 }
 
-// AppendMeta encodes what a snapshot stands for; [DecodeMeta] reads it back.
+// AppendMeta encodes snapshot metadata; [DecodeMeta] reads it back.
 func AppendMeta(dst []byte, m *raft.SnapshotMeta) []byte {
 	dst = binary.AppendUvarint(dst, uint64(m.Index))
 	dst = binary.AppendUvarint(dst, uint64(m.Term))
@@ -99,8 +100,8 @@ func AppendMeta(dst []byte, m *raft.SnapshotMeta) []byte {
 	return dst
 }
 
-// reader takes values off the front of a slice; after the first mistake it yields zeros and keeps
-// the error, so that decoders read straight down.
+// reader decodes values from the front of a slice. After the first error it returns zeros and
+// remembers the failure, so that decoders need to check only once.
 type reader struct {
 	data []byte
 	bad  bool
@@ -126,8 +127,8 @@ func (r *reader) byte() byte {
 	return b
 }
 
-// count reads a number of things of which each takes at least min bytes, so that a wrong number
-// cannot ask for more memory than the input is long.
+// count reads the number of items that follow, each at least minBytes long. It rejects a count that
+// the input cannot hold, so that a corrupt count cannot cause a huge allocation.
 func (r *reader) count(minBytes int) int {
 	n := r.uvarint()
 	if n > uint64(len(r.data)/minBytes) {
@@ -198,18 +199,18 @@ func (r *reader) meta() *raft.SnapshotMeta {
 	return m
 }
 
-// Record is one thing that a frame says, as [Scan] reports it; exactly one field is set.
+// Record is one record of a frame, as [Scan] reports it; exactly one field is set.
 type Record struct {
 	HardState *raft.HardState
 	Snapshot  *raft.SnapshotMeta
 	Reset     *raft.SnapshotMeta
 	Truncate  raft.Index
 	Entries   []raft.Entry
-	Seal      uint64 // the segment goes on in the one with this number
+	Seal      uint64 // the log continues in the segment with this number
 	Close     bool   // the node stopped cleanly here
 }
 
-// empty says that the record says nothing, which no writer writes.
+// empty reports whether no field is set. No writer produces such a record.
 func (r *Record) empty() bool {
 	return r.HardState == nil && r.Snapshot == nil && r.Reset == nil && r.Truncate == 0 &&
 		len(r.Entries) == 0 && r.Seal == 0 && !r.Close

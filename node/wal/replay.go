@@ -7,7 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
-// Recovered is what the log said when it was opened.
+// Recovered is the state that Open read from the log.
 type Recovered struct {
 	HardState raft.HardState
 	Snapshot  *raft.SnapshotMeta // nil if there never was one
@@ -16,7 +16,7 @@ type Recovered struct {
 	// TornBytes counts what was cut off the end: a write that a crash had interrupted, of which
 	// nothing was acknowledged. Zero for a clean end.
 	TornBytes int64
-	// Clean says that the node had stopped in good order.
+	// Clean reports whether the node had shut down cleanly.
 	Clean bool
 }
 
@@ -28,7 +28,7 @@ type image struct {
 	clean    bool
 }
 
-// snapshotIndex is where the snapshot ends; zero without one.
+// snapshotIndex returns the last index in the snapshot, or zero if there is none.
 func (m *image) snapshotIndex() raft.Index {
 	if m.snapshot == nil {
 		return 0
@@ -89,8 +89,8 @@ func (m *image) applyEntries(entries []raft.Entry) error {
 	if first <= m.snapshotIndex() {
 		return fmt.Errorf("entry %d lies inside the snapshot at %d", first, m.snapshotIndex())
 	}
-	// With nothing before it any start is accepted here: the segments before may have been dropped
-	// for a snapshot of which the mark comes later. finish looks again.
+	// The first entries may start at any index: earlier segments may have been dropped for a snapshot
+	// whose mark comes later. finish checks again.
 	m.entries = append(m.entries, entries...)
 	return nil
 }

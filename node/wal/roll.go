@@ -5,9 +5,9 @@ import (
 	"fmt"
 )
 
-// roll goes on in a new segment. The order matters: the new file exists durably before the old one
+// roll switches to a new segment. The order matters: the new file exists durably before the old one
 // is sealed, and the old one is sealed before the new one is used. So a log whose last segment is
-// sealed has lost its end, and one with frames behind an unsealed segment is damaged.
+// sealed has lost its end, and one with frames after an unsealed segment is damaged.
 func (l *Log) roll() error {
 	f, err := l.takeSpare()
 	if err != nil {
@@ -30,7 +30,7 @@ func (l *Log) roll() error {
 	return l.use(f, next, headerSize)
 }
 
-// use makes f the current segment, of which the next frame goes to off.
+// use makes f the current segment; the next frame is written at off.
 func (l *Log) use(f File, h segmentHeader, off int64) error {
 	size, err := f.Size()
 	if err != nil {
@@ -95,8 +95,8 @@ func createZeroed(fsys FS, size int64) (File, error) {
 	return f, nil
 }
 
-// zeroFill writes zeros from off to size and syncs often, so that a sync of the log beside it never
-// waits for much.
+// zeroFill writes zeros from off to size and syncs often, so that a sync of the log at the same
+// time never waits long.
 func zeroFill(f File, off, size int64) error {
 	zeros := make([]byte, zeroChunk)
 	for n := 0; off < size; n++ {

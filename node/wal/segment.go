@@ -25,15 +25,15 @@ const (
 	maxFrame = 1 << 30
 )
 
-// Owner is whose log it is. A segment that was copied in from elsewhere is refused.
+// Owner identifies the node that a log belongs to. Open rejects a segment copied from elsewhere.
 type Owner struct {
 	ID          raft.ID
 	Incarnation [16]byte
 }
 
-// CorruptError says that the log is damaged in a way that a crash does not explain: records were
-// durable once and cannot be read now. A node must not start from it, since it may have voted or
-// acknowledged what is lost.
+// CorruptError reports damage that a crash does not explain: records that were once durable can no
+// longer be read. A node must not start from such a log, since it may have lost a vote or an
+// acknowledged entry.
 type CorruptError struct {
 	File   string
 	Offset int64
@@ -44,7 +44,7 @@ func (e *CorruptError) Error() string {
 	return fmt.Sprintf("write-ahead log is corrupt: %s at offset %d: %s", e.File, e.Offset, e.Reason)
 }
 
-// ErrFormat says that a segment was written by something that this version does not read.
+// ErrFormat reports a segment in a format that this version cannot read.
 var ErrFormat = errors.New("unknown format")
 
 func segmentName(number uint64) string { return fmt.Sprintf("wal-%016x.seg", number) }
@@ -57,7 +57,7 @@ func segmentNumber(name string) (number uint64, ok bool) {
 	return number, found && isSeg && err == nil && segmentName(number) == name
 }
 
-// segmentHeader opens each file. The epoch is in every frame, so that a frame can only be read in
+// segmentHeader begins each file. The epoch is in every frame, so that a frame can only be read in
 // the segment that it was written to.
 type segmentHeader struct {
 	number   uint64
@@ -113,8 +113,8 @@ func decodeHeader(data []byte) (segmentHeader, error) {
 	return h, nil
 }
 
-// sealFrame completes a frame whose payload stands after frameHeader free bytes at the start of
-// buf.
+// sealFrame fills in the header of the frame in buf, whose first frameHeader bytes are reserved for
+// it, and pads the frame.
 func sealFrame(buf []byte, epoch, seq uint64) []byte {
 	le := binary.LittleEndian
 	le.PutUint32(buf, uint32(len(buf)-frameHeader))
@@ -134,7 +134,7 @@ type frame struct {
 	size    int64 // on disk, padding included
 }
 
-// frameAt reads the frame that begins at off. It believes nothing that the checksum does not cover.
+// frameAt reads the frame that begins at off. It trusts nothing that the checksum does not cover.
 func frameAt(data []byte, off int64, epoch uint64) (frame, bool) {
 	if off+frameHeader > int64(len(data)) {
 		return frame{}, false
@@ -157,13 +157,13 @@ func frameAt(data []byte, off int64, epoch uint64) (frame, bool) {
 	}, true
 }
 
-// contents is what reading a segment found.
+// contents is the result of reading a segment.
 type contents struct {
 	header segmentHeader
 	frames []frame
 	end    int64 // where the next frame would go
 	sealed bool
-	// torn says that something that is no whole frame stands at end: a write that a crash cut off.
+	// torn reports an incomplete frame at end: a write that a crash cut off.
 	torn bool
 }
 
@@ -211,7 +211,7 @@ func findLater(rest []byte, epoch, seq uint64) (off int64, found bool) {
 	le := binary.LittleEndian
 	if len(rest) >= frameHeader && le.Uint32(rest) > 0 &&
 		le.Uint64(rest[8:]) == epoch && le.Uint64(rest[16:]) == seq {
-		// Both ends of the header were written, so the length is true unless it is what rotted.
+		// Both ends of the header were written, so the length is correct unless it was corrupted.
 		end := (int64(le.Uint32(rest)) + frameHeader + alignment - 1) / alignment * alignment
 		if end < int64(len(rest)) && !allZero(rest[end:]) {
 			return end, true

@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// datasync makes contents and size durable, but leaves out the times, which saves a journal commit
+// datasync makes contents and size durable, but not the timestamps, which saves a journal commit
 // per call on ext4.
 func datasync(f *os.File) error {
 	for {

@@ -20,7 +20,7 @@ var testOwner = Owner{ID: 3, Incarnation: [16]byte{1, 2, 3}}
 
 func testOptions() Options { return Options{Owner: testOwner, SegmentSize: 4096} }
 
-// state is a log as the dumb twin of the real one keeps it.
+// state is a simple reference model of the log.
 type state struct {
 	HardState raft.HardState
 	Snapshot  *raft.SnapshotMeta
@@ -147,12 +147,12 @@ func write(t *testing.T, l *Log, rng *rand.Rand, n int) []state {
 	return states
 }
 
-func TestWhatWasSavedIsThereAgain(t *testing.T) {
+func TestReopenRecoversSavedState(t *testing.T) {
 	for seed := range uint64(40) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		fsys := NewMemory()
 		var want state
-		for range 4 { // several lives of the node
+		for range 4 { // several restarts of the node
 			l, r := open(t, fsys)
 			if d := diff(want, recoveredState(r)); d != "" {
 				t.Fatalf("seed %d: got(+) want(-):\n%s", seed, d)
@@ -240,9 +240,9 @@ func TestCrashLosesNothingThatWasSaved(t *testing.T) {
 	}
 }
 
-// A process that was killed may have written what it had no time to sync. Whoever reads that acts
-// on it, so that it must not be lost when the power fails next.
-func TestWhatIsReadIsOnDisk(t *testing.T) {
+// A killed process may have written data that it had no time to sync. The next process acts on what
+// it reads, so that data must survive the next power failure.
+func TestRecoveredStateIsDurable(t *testing.T) {
 	for seed := range uint64(100) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		fsys := NewMemory()
@@ -304,7 +304,7 @@ func TestCutAtEveryByte(t *testing.T) {
 	data, states, ends := oneSegment(t)
 	last := ends[len(ends)-1]
 	for cut := int64(headerSize); cut <= last; cut++ {
-		// Files end where the cut is, or go on with zeros, as a preallocated one does.
+		// Files end where the cut is, or continue with zeros, as a preallocated one does.
 		for _, size := range []int64{cut, last + 500} {
 			cutData := make([]byte, size)
 			copy(cutData, data[:cut])
@@ -532,7 +532,7 @@ func BenchmarkSave(b *testing.B) {
 	}
 }
 
-// reseal computes the checksum of a segment header anew.
+// reseal recomputes the checksum of a segment header.
 func reseal(h []byte) []byte {
 	binary.LittleEndian.PutUint32(h[12:], crc32.Checksum(h, castagnoli))
 	return h
@@ -562,7 +562,7 @@ func (f fileOnFullDisk) WriteAt(p []byte, off int64) (int, error) {
 }
 
 // A disk that was full when the next segment was prepared may have room again when it is needed.
-func TestRoomComesBack(t *testing.T) {
+func TestRollSucceedsAfterDiskWasFull(t *testing.T) {
 	fsys := &fullDisk{Memory: NewMemory()}
 	opts := testOptions()
 	opts.Background = func(prepare func()) {

@@ -5,8 +5,8 @@
 //	client: Magic, then requests     frame = length u32 | id u64 | kind u8 | body
 //	node:   responses                frame = length u32 | id u64 | status u8 | body
 //
-// Length counts what follows it. All numbers are little-endian. What a request means, what the
-// errors are and what "definite" promises is the same as over HTTP.
+// Length counts what follows it. All numbers are little-endian. Requests, errors and "definite"
+// mean the same as over HTTP.
 package wire
 
 import (
@@ -21,7 +21,8 @@ import (
 // Magic opens a connection. It ends with the version of the protocol.
 const Magic = "RAFTKV1\n"
 
-// MaxFrame bounds a frame, in bytes. That of an answer has room for all that a transaction reads.
+// MaxFrame is the maximum size of a request frame, in bytes. An answer frame may be larger, to hold
+// everything that a transaction reads.
 const (
 	MaxFrame  = kv.MaxCommand + 1<<20
 	maxAnswer = kv.MaxTxnSteps*kv.MaxValue + 1<<20
@@ -32,7 +33,7 @@ const (
 	headerSize = lengthSize + 8 + 1
 )
 
-// ErrFrame says that what came is no valid frame; the connection is of no use then.
+// ErrFrame reports an invalid frame. The connection is then unusable.
 var ErrFrame = errors.New("bad frame")
 
 // Kind says what a request is.
@@ -72,7 +73,7 @@ type Request struct {
 	Body []byte
 }
 
-// AppendRequest encodes a request behind dst.
+// AppendRequest appends the encoded request to dst.
 func AppendRequest(dst []byte, id uint64, kind Kind, body []byte) []byte {
 	return append(begin(dst, id, byte(kind), len(body)), body...)
 }
@@ -90,7 +91,7 @@ func AppendResult(dst []byte, id uint64, r *kv.Result) []byte {
 	return finish(dst, start)
 }
 
-// AppendError encodes the answer to one that was not.
+// AppendError encodes the answer to a request that failed.
 func AppendError(dst []byte, id uint64, e *Error) []byte {
 	start := len(dst)
 	dst = begin(dst, id, byte(StatusError), 0)
@@ -113,7 +114,7 @@ func finish(dst []byte, start int) []byte {
 	return dst
 }
 
-// ReadFrame reads a request: its id, its kind, and its body, which is the caller's.
+// ReadFrame reads a request and returns its id, kind and body. The caller owns the body.
 func ReadFrame(r io.Reader) (id uint64, tag byte, body []byte, err error) {
 	return readFrame(r, MaxFrame)
 }
@@ -139,13 +140,13 @@ func readFrame(r io.Reader, limit uint32) (id uint64, tag byte, body []byte, err
 	return binary.LittleEndian.Uint64(head[lengthSize:]), head[headerSize-1], body, nil
 }
 
-// Peeker is a reader that knows what it has read ahead.
+// Peeker is a buffered reader that can peek ahead.
 type Peeker interface {
 	Buffered() int
 	Peek(n int) ([]byte, error)
 }
 
-// FrameBuffered says that ReadFrame will not wait.
+// FrameBuffered reports whether ReadFrame can return without blocking.
 func FrameBuffered(r Peeker) bool {
 	if r.Buffered() < lengthSize {
 		return false

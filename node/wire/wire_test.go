@@ -10,8 +10,8 @@ import (
 	"github.com/raftcheck/raftcheck/node/kv"
 )
 
-// TestAnswersComeBackAsTheyWere: results and errors survive the way over the wire.
-func TestAnswersComeBackAsTheyWere(t *testing.T) {
+// TestResponseRoundTrip checks that results and errors survive encoding and decoding.
+func TestResponseRoundTrip(t *testing.T) {
 	want := kv.Result{Done: true, Found: true, Value: "v\x00", Version: 1 << 60,
 		Steps: []kv.Result{{Code: kv.CodeTooLarge, Version: 3}}}
 	refusal := &Error{HTTP: 503, Code: "not_leader", Message: "ask n2", Definite: true, Leader: 2}
@@ -32,8 +32,8 @@ func TestAnswersComeBackAsTheyWere(t *testing.T) {
 	}
 }
 
-// FuzzReadFrame: no bytes from a network panic, take memory that they do not fill, or are read as
-// something that would be written otherwise.
+// FuzzReadFrame checks that no input causes a panic, allocates memory that it does not fill, or
+// decodes to something that encodes differently.
 func FuzzReadFrame(f *testing.F) {
 	f.Add(AppendRequest(nil, 1, KindWrite, []byte("body")))
 	f.Add(AppendResult(nil, 2, &kv.Result{Done: true, Value: "v"}))

@@ -1,5 +1,5 @@
-// Package program is all of the command raftnode. It is a package so that raftcheck can carry the
-// node, and run it where there is neither a checkout nor Go.
+// Package program implements the raftnode command. It is a package so that raftcheck can embed the
+// node and run it without a checkout or a Go toolchain.
 package program
 
 import (
@@ -71,7 +71,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 func serve(cfg server.Config) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	signal.Ignore(syscall.SIGPIPE) // a reader of the trace that has gone is no reason to end
+	signal.Ignore(syscall.SIGPIPE) // keep running if the reader of the trace goes away
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
@@ -112,7 +112,7 @@ func end(s *server.Server, log *slog.Logger) int {
 	return exitOK
 }
 
-// explain says why a node cannot start, as an exit code, and what to do about it.
+// explain returns the exit code and a hint for an error that kept the node from starting.
 func explain(err error) (code int, hint string) {
 	_, corrupt := errors.AsType[*wal.CorruptError](err)
 	_, damaged := errors.AsType[*snapshot.DamagedError](err)

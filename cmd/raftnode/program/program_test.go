@@ -55,7 +55,8 @@ func finish(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	return 0, out.String(), errs.String()
 }
 
-// freePorts are n different ports: one that is given back may be given out again at once.
+// freePorts returns n different ports. It reserves them together, because a released port may be
+// handed out again at once.
 func freePorts(t *testing.T, n int) []int {
 	t.Helper()
 	ports := make([]int, n)
@@ -70,7 +71,7 @@ func freePorts(t *testing.T, n int) []int {
 	return ports
 }
 
-// trio is three nodes as processes of their own.
+// trio is three nodes, each in its own process.
 type trio struct {
 	t     *testing.T
 	dir   string
@@ -133,11 +134,11 @@ func (c *trio) signal(i int, sig syscall.Signal) int {
 	return cmd.ProcessState.ExitCode()
 }
 
-// appendItem asks one node after the other until it is done; it is never sent twice to a node that
-// may have taken it.
+// appendItem tries one node after another until the append succeeds. It never resends a request
+// that a node may have accepted.
 func (c *trio) appendItem(item string) {
 	c.t.Helper()
-	// A connection for each request: one that is kept may belong to a node that was killed.
+	// Use a new connection for each request: a kept one may lead to a node that was killed.
 	client := http.Client{Timeout: 5 * time.Second,
 		Transport: &http.Transport{DisableKeepAlives: true}}
 	deadline := time.Now().Add(15 * time.Second)
@@ -186,8 +187,7 @@ func (c *trio) value(i int) string {
 	return got.Value + got.Error
 }
 
-// TestProcesses kills each node in turn, with the signal that nobody can catch, while a client
-// works.
+// TestProcesses kills each node in turn, with SIGKILL, while a client writes.
 func TestProcesses(t *testing.T) {
 	c := newTrio(t)
 	want := ""
@@ -282,7 +282,7 @@ func checkTraces(t *testing.T, dir string) {
 	}
 }
 
-func TestDamageHasAnExitCodeOfItsOwn(t *testing.T) {
+func TestCorruptionExitCode(t *testing.T) {
 	for _, err := range []error{&wal.CorruptError{}, &snapshot.DamagedError{}, kv.ErrSnapshot,
 		server.ErrState, server.ErrIdentity} {
 		if code, _ := explain(fmt.Errorf("start: %w", err)); code != exitCorrupt {
@@ -330,8 +330,8 @@ func TestBadInput(t *testing.T) {
 		{"a port that is taken", []string{"--id", "n1", "--peers", fmt.Sprintf("n1=127.0.0.1:%d:%d",
 			taken.Addr().(*net.TCPAddr).Port, ports[2]), "--data", filepath.Join(dir, "new")},
 			exitFailure, "choose free ports"},
-		{"dump of nothing", []string{"dump"}, exitUsage, "needs one directory"},
-		{"dump of rot", []string{"dump", corrupt}, exitCorrupt, "corrupt"},
+		{"dump without a directory", []string{"dump"}, exitUsage, "needs one directory"},
+		{"dump of a corrupt log", []string{"dump", corrupt}, exitCorrupt, "corrupt"},
 	}
 	for _, tc := range cases {
 		t.Run(tc.name, func(t *testing.T) {

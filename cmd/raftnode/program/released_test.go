@@ -12,7 +12,7 @@ import (
 )
 
 // TestADataDirectoryOfTheReleasedVersionOpens starts a node on what the released raftnode, commit
-// 5cfc7cf, left when it was killed: a snapshot, a log behind it, and a session that remembers.
+// 5cfc7cf, left when it was killed: a snapshot, a log after it, and a session with saved replies.
 func TestADataDirectoryOfTheReleasedVersionOpens(t *testing.T) {
 	archive, err := zip.OpenReader("testdata/released.zip")
 	if err != nil {

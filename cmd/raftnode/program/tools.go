@@ -16,7 +16,8 @@ import (
 	"github.com/raftcheck/raftcheck/node/wal"
 )
 
-// health asks a node whether it serves. Images from scratch have no other program to ask with.
+// health asks a node whether it serves. Images built from scratch contain no other program that
+// could ask.
 func health(args []string, stdout, stderr io.Writer) int {
 	url := "http://127.0.0.1:" + cmp.Or(os.Getenv("RAFTNODE_CLIENT_PORT"),
 		fmt.Sprint(server.DefaultClientPort)) + "/healthz"

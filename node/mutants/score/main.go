@@ -1,5 +1,5 @@
-// Command score runs the simulator on every planted bug, and tells how many seeds find it and
-// what they find. With -write it keeps the result in the patches' headers.
+// Command score runs the simulator on every planted bug, and reports how many seeds find it and
+// which invariants fail. With -write it stores the result in the patches' headers.
 //
 //	go run ./node/mutants/score -seeds 200            all of them
 //	go run ./node/mutants/score -seeds 200 B01 C02    these two
@@ -127,7 +127,7 @@ func (s *scorer) score(ctx context.Context, m *mutants.Mutant) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
-	bin := filepath.Join(s.dir, m.ID+".sim") // the overlay lies in a folder of the name
+	bin := filepath.Join(s.dir, m.ID+".sim") // m.ID itself is the overlay's directory
 	build := exec.CommandContext(ctx, "go", "build", "-overlay", overlay, "-o", bin, "./node/sim")
 	build.Dir = s.root
 	if text, err := build.CombinedOutput(); err != nil {
@@ -165,7 +165,7 @@ func tally(text []byte, seeds int) result {
 	return r
 }
 
-// keep writes what was found into a patch's header.
+// keep writes the result into a patch's header.
 func keep(path string, r result) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
