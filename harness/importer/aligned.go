@@ -6,16 +6,16 @@ import (
 	"unicode/utf8"
 )
 
-// People align the columns of a table with spaces. A cell that is empty is seen by its place alone.
+// Some tables align their columns with spaces. An empty cell can then be found only by position.
 
-// gaps are between the cells of columns that are aligned.
+// gaps matches the spaces between the cells of an aligned table.
 var gaps = regexp.MustCompile(` {2,}`)
 
-// extent is where a cell stands in a line, in characters.
+// extent is the position of a cell in a line, in characters.
 type extent struct{ from, to int }
 
-// gapped finds the cells of a line that spaces align.
-func gapped(line []byte) (cells []extent) {
+// alignedCells returns the positions of the cells in a space-aligned line.
+func alignedCells(line []byte) (cells []extent) {
 	text := string(bytes.TrimRight(line, " \r\n"))
 	from := 0
 	for _, gap := range append(gaps.FindAllStringIndex(text, -1), []int{len(text), len(text)}) {
@@ -28,10 +28,10 @@ func gapped(line []byte) (cells []extent) {
 	return cells
 }
 
-// place puts the cells of a row, of which some are empty, under the names above them. It fails if a
-// cell is not below exactly one name.
+// place assigns the cells of a row with empty cells to the column names above them. It returns
+// false if a cell is not below exactly one name.
 func (r *tableReader) place(cells *[]string) bool {
-	at := gapped(r.row.text)
+	at := alignedCells(r.row.text)
 	placed := make([]string, len(r.names))
 	if len(at) != len(*cells) || len(r.columns) != len(r.names) {
 		return false
@@ -55,12 +55,13 @@ func (r *tableReader) place(cells *[]string) bool {
 	return true
 }
 
-// isAbove says whether the next line that is not empty has as many cells as a line, or more. Where
-// spaces align the cells some can be empty, and names have no digits.
-func isAbove(line, rest []byte, delimiter string) bool {
+// looksLikeHeader reports whether the next non-empty line has at least as many cells as line. In a
+// space-aligned table cells can be empty, so it checks instead that line has no digits.
+func looksLikeHeader(line, rest []byte, delimiter string) bool {
 	next, _, _ := bytes.Cut(bytes.TrimLeft(rest, "\r\n"), []byte{'\n'})
 	if delimiter == "  " {
-		return !bytes.ContainsAny(line, "0123456789") && len(gapped(line)) > 2 && len(gapped(next)) > 2
+		return !bytes.ContainsAny(line, "0123456789") &&
+			len(alignedCells(line)) > 2 && len(alignedCells(next)) > 2
 	}
 	return bytes.Count(next, []byte(delimiter)) >= bytes.Count(line, []byte(delimiter))
 }

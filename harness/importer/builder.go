@@ -13,45 +13,47 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// builder makes a history of what stands in a file. What an operation is can depend on all others,
-// so that this begins when all are known.
+// builder builds a history from the records of a file. The meaning of one operation can depend on
+// all the others, so it runs after every record has been read.
 type builder struct {
 	*reader
-	meaning
+	valueFormat
 	texts keys
 	has   map[string]given // by function
-	// keyed: keys stand beside the values. opened: they stand in objects, {:key 1 :value 2}.
+	// keyed is set if keys are separate from the values, and opened if they are inside objects such as
+	// {:key 1 :value 2}.
 	keyed, opened bool
-	// answers: what reads found is in the field that has what writes wrote.
+	// answers is set if read results share a field with written values.
 	answers bool
-	// codes is 1 if functions have numbers, as in porcupine's example, and -1 if not; 0 if that is not
-	// known yet.
+	// codes is 1 if functions are numbered, as in porcupine's example, -1 if they are not, and 0 until
+	// that is known.
 	codes int
-	// proven counts how often a word came with the answer to a read, or with a lock that was released:
-	// the operation succeeded. found says that such words also came without an answer: there was
-	// nothing.
+	// proven counts how often a word accompanied a read result or a lock that was later released,
+	// either of which shows success. found is set if such words also appear without a result, which
+	// then means that the read found nothing.
 	proven map[word]int
 	found  bool
-	// written are the values that were written, as texts. exact says that reads answer one of them,
-	// and unwritten counts their other answers.
+	// written holds the written values as strings. exact is set if a read should return one of them,
+	// and unwritten counts the other read results.
 	written   map[string]bool
 	exact     bool
 	unwritten map[string]int
-	// puzzles are the words that may say how an operation ended. asks: some stand where words do so;
-	// hidden: some stand elsewhere. blind: reads or their answers are not known, so that nothing is
-	// proven.
-	puzzles             []puzzle
-	asks, hidden, blind bool
-	special             []*field // that only some operations have, and reads among them
-	suspects            []*field // that may say how operations ended, by their values
-	wrong               *puzzle  // the first error after which a change may have happened
-	clients             processes
+	// unknownWords may say how an operation ended. inOutcomeField is set if some appear in a field for
+	// outcomes, and inOtherField if some appear elsewhere. blind is set if the reads or their results
+	// were not identified, so that nothing can be proven.
+	unknownWords                        []unknownWord
+	inOutcomeField, inOtherField, blind bool
+
+	sparseFields []*field     // fields that only some operations have, including reads
+	suspects     []*field     // fields whose values may be outcomes
+	firstError   *unknownWord // the first error after which a change may have happened
+	clients      processes
 }
 
-// given says whether any operation with a function has an argument, and whether any has an answer.
+// given records whether any call of a function has an argument, and whether any has an answer.
 type given struct{ argument, answer bool }
 
-// build makes the history of the operations that begin and end in these moments.
+// build builds the history from the moments at which operations begin and end.
 func (r *reader) build(moments []moment) error {
 	b := &builder{reader: r, has: map[string]given{},
 		texts: keys{}, proven: map[word]int{}, written: map[string]bool{},
@@ -63,10 +65,10 @@ func (r *reader) build(moments []moment) error {
 	for _, m := range moments {
 		if !m.ends && m.isClient() {
 			all = append(all, m.call)
-			b.clients.next = max(b.clients.next, numberOf(m.said.client())+1)
+			b.clients.next = max(b.clients.next, numberOf(m.facts.client())+1)
 		}
 	}
-	if err := b.understand(all); err != nil {
+	if err := b.interpret(all); err != nil {
 		return err
 	}
 	if r.opts.Paced && r.out.Conflict == "" {
@@ -75,15 +77,15 @@ func (r *reader) build(moments []moment) error {
 	for i := range moments {
 		b.emit(&moments[i])
 	}
-	b.clients.tell(b.note)
+	b.clients.report(b.note)
 	r.out.unknownFields = b.unknownFields()
 	return nil
 }
 
-// understand finds out what each operation is.
-func (b *builder) understand(all []*call) error {
+// interpret determines the function, key, values and outcome of each operation.
+func (b *builder) interpret(all []*call) error {
 	for _, c := range all {
-		if c.said.has(partRequest) { // which is kept of etcd's alone
+		if c.facts.has(partRequest) { // kept only for etcd
 			if err := b.etcdRequest(c); err != nil {
 				return err
 			}
@@ -103,7 +105,7 @@ func (b *builder) understand(all []*call) error {
 		has := b.has[c.f]
 		has.argument = has.argument || !isNull(c.arg)
 		has.answer = has.answer || !isNull(c.answer) ||
-			!reads(c.f) && slices.ContainsFunc(c.said, func(f fact) bool { return f.told })
+			!reads(c.f) && slices.ContainsFunc(c.facts, func(f fact) bool { return f.isReply })
 		b.has[c.f] = has
 	}
 	b.keysFromPaths(all)
@@ -116,19 +118,19 @@ func (b *builder) understand(all []*call) error {
 		if c.ended = b.outcome(c); reads(c.f) && c.ended != happened {
 			c.answer = nil
 		}
-		b.misses(c)
+		b.checkMissing(c)
 	}
 	b.askOutcome()
 	b.onlyFinal(all)
-	if err := b.study(all, found); err != nil {
+	if err := b.detectFormat(all, found); err != nil {
 		return err
 	}
 	for _, c := range all {
-		if err := b.settle(c); err != nil {
+		if err := b.normalize(c); err != nil {
 			return err
 		}
 	}
-	b.alike(all)
+	b.canonicalize(all)
 	b.reconcile(all)
 	appends := func(c *call) bool { return c.f == "append" }
 	if b.lists && b.opts.Model == "" && slices.ContainsFunc(all, appends) {
@@ -143,10 +145,10 @@ func (b *builder) understand(all []*call) error {
 	return nil
 }
 
-// onlyFinal leaves the last reads, if any says that it is one. Maelstrom holds no others against a
-// store that promises that all will agree in the end.
+// onlyFinal discards non-final reads if any read is marked final. Maelstrom checks only the final
+// reads of an eventually consistent store.
 func (b *builder) onlyFinal(all []*call) {
-	isFinal := func(c *call) bool { return string(c.said.says(partFinal)) == "true" }
+	isFinal := func(c *call) bool { return string(c.facts.inEither(partFinal)) == "true" }
 	if !slices.ContainsFunc(all, isFinal) {
 		return
 	}
@@ -159,14 +161,14 @@ func (b *builder) onlyFinal(all []*call) {
 	}
 }
 
-// settle gives an operation its key, and brings its values into the form that models have for them.
-func (b *builder) settle(c *call) error {
+// normalize sets the key of an operation and converts its values to the form that models expect.
+func (b *builder) normalize(c *call) error {
 	role := roleOf(c.f)
-	if role != asks && isNull(c.arg) && !b.answersSum(c) {
+	if role != roleNoArg && isNull(c.arg) && !b.answersSum(c) {
 		c.arg = c.answer
 	}
-	if role == gives && !isStep(c.f) && !b.isJepsens() {
-		c.answer = nil // that of Jepsen repeats the argument
+	if role == roleWrite && !isStep(c.f) && !b.isJepsens() {
+		c.answer = nil // Jepsen's answer repeats the argument
 	}
 	if b.pairs {
 		if err := b.takeKey(c); err != nil {
@@ -177,7 +179,7 @@ func (b *builder) settle(c *call) error {
 		c.arg, _ = withoutVersion(c.arg, role)
 		c.answer, c.version = withoutVersion(c.answer, role)
 	}
-	if n, ok := integer(c.said.told(partVersion)); ok && n > 0 && b.isJepsens() {
+	if n, ok := integer(c.facts.inReply(partVersion)); ok && n > 0 && b.isJepsens() {
 		c.version = uint64(n)
 	}
 	if isTransaction(c.arg) {
@@ -191,8 +193,8 @@ func (b *builder) settle(c *call) error {
 		}
 		c.arg, c.answer = plainSteps(c.key, c.arg), plainSteps(c.key, c.answer)
 	}
-	if isNull(c.arg) && role == gives && b.late {
-		// It may have written anything. As a value of its own nobody has read it.
+	if isNull(c.arg) && role == roleWrite && b.late {
+		// It may have written anything, so give it a unique value that no read returned.
 		c.arg = fmt.Appendf(nil, `"(not known: line %d)"`, c.line)
 		b.out.Unsure = fmt.Sprintf("what the %s of line %d wrote was never known", c.f, c.line)
 		b.out.doubt(Doubt{Line: c.line, Text: "what this wrote was never known", Invalid: true})
@@ -205,19 +207,19 @@ func (b *builder) settle(c *call) error {
 	return nil
 }
 
-// emit appends the begin or the end of an operation to the history.
+// emit appends the invocation or completion of an operation to the history.
 func (b *builder) emit(m *moment) {
 	c := m.call
 	op := history.Op{Time: time.Duration(m.time), F: c.f, Key: c.key, Type: history.Invoke,
-		Value: orNull(c.arg), Node: nameOf(c.said.find(partNode, m.ends && c.until.line > 0))}
-	switch p := special(c.said.client()); {
+		Value: orNull(c.arg), Node: nameOf(c.facts.find(partNode, m.ends && c.until.line > 0))}
+	switch p := special(c.facts.client()); {
 	case p != 0:
 		op.Process, op.Type = p, history.Info
-		op.F, op.Value = nameOf(c.said.says(partFunction)), c.said.says(partValue)
+		op.F, op.Value = nameOf(c.facts.inEither(partFunction)), c.facts.inEither(partValue)
 	case c.f == "":
 		return
 	case !m.ends:
-		c.process = b.clients.free(c.said.client())
+		c.process = b.clients.free(c.facts.client())
 		op.Process = c.process
 	default:
 		delete(b.clients.busy, c.process)
@@ -238,16 +240,16 @@ func (b *builder) append(m *moment, op history.Op) {
 	b.out.places = append(b.out.places, m.at())
 }
 
-// end makes op the end of an operation.
+// end turns op into the completion of c.
 func (b *builder) end(c *call, op *history.Op) {
 	op.Type, op.Value, op.Version = types[c.ended], c.answer, c.version
 	switch {
 	case c.ended == refused && c.f != "cas", c.ended == absent && c.f != "cas" &&
-		(roleOf(c.f) != asks || isLock(c.f)):
+		(roleOf(c.f) != roleNoArg || isLock(c.f)):
 		op.Type = history.Fail
 	case c.f == "cas" && op.Type == history.Ok:
 		op.Value = fmt.Appendf(nil, `{"swapped":%t}`, c.ended == happened)
-	case c.ended == failed && c.f == "cas" && b.opts.Refused && c.why() == "":
+	case c.ended == failed && c.f == "cas" && b.opts.Refused && c.errorText() == "":
 		op.Type, op.Value = history.Ok, []byte(`{"swapped":false}`)
 	case isStep(c.f) && c.arg == nil && op.Type == history.Ok:
 		op.Value = b.newSum(c)
@@ -255,22 +257,22 @@ func (b *builder) end(c *call, op *history.Op) {
 		op.Value = orNull(c.answer)
 	}
 	if op.Type != history.Ok {
-		op.Error = c.why()
+		op.Error = c.errorText()
 	}
 }
 
-// why is the reason why an operation ended as it did, as a text.
-func (c *call) why() string {
+// errorText returns the reason for the outcome of an operation.
+func (c *call) errorText() string {
 	const most = 1000
-	text := cmp.Or(nameOf(c.said.told(partError)), nameOf(c.said.told(partState)))
+	text := cmp.Or(nameOf(c.facts.inReply(partError)), nameOf(c.facts.inReply(partState)))
 	if len(text) > most {
 		text = strings.ToValidUTF8(text[:most], "") + "…"
 	}
 	return text
 }
 
-// drain takes everything out of a queue: it is as many dequeues at once as there were elements, and
-// one that found nothing more. Of one without an answer nobody knows what it took.
+// drain expands an operation that empties a queue into concurrent dequeues: one per element, plus
+// one that finds the queue empty. If the drain has no answer, the elements it took are unknown.
 func (b *builder) drain(m *moment, op history.Op) {
 	c := m.call
 	var taken []json.RawMessage
@@ -289,13 +291,13 @@ func (b *builder) drain(m *moment, op history.Op) {
 			op.Value = element
 		}
 		if k > 0 {
-			op.Process = b.clients.beside(c.said.client(), k+1)
+			op.Process = b.clients.concurrent(c.facts.client(), k+1)
 		}
 		b.append(m, op)
 	}
 }
 
-// untaken counts the elements that no answer has.
+// untaken counts the elements that no dequeue returned.
 func (b *builder) untaken() (n int) {
 	for _, c := range b.all {
 		switch {
@@ -308,8 +310,8 @@ func (b *builder) untaken() (n int) {
 	return max(n, 1)
 }
 
-// answersSum says whether what ended an increment that does not say by how much is the sum. It may
-// also be by how much, unless the answer has a field of its own.
+// answersSum reports whether the answer to an increment without an amount is the sum. It could also
+// be the amount, unless the answer has its own field.
 func (b *builder) answersSum(c *call) bool {
 	if !isStep(c.f) || !isInteger(c.answer) {
 		return isStep(c.f)
@@ -317,37 +319,37 @@ func (b *builder) answersSum(c *call) bool {
 	if b.sources["answer"] != "" {
 		return true
 	}
-	others := []counted{oldSum}
+	others := []incrementAnswer{oldSum}
 	if !b.whole {
 		others = append(others, amount)
 	}
 	for _, meaning := range others {
 		other := b.opts
-		other.counted = meaning
+		other.incrementAnswer = meaning
 		b.out.ask(Question{Invalid: true, Else: other, Hint: "--map 'answer=…' gives the new sum",
 			Text: fmt.Sprintf("line %d: whether %s is the new sum is not known", c.line, c.answer)})
 	}
-	return b.opts.counted != amount
+	return b.opts.incrementAnswer != amount
 }
 
-// newSum is the sum after an increment by one, if its answer tells it.
+// newSum returns the sum after an increment by one, or null if the answer does not give it.
 func (b *builder) newSum(c *call) []byte {
 	n, ok := integer(c.answer)
 	switch {
 	case !ok:
 		return []byte("null")
-	case b.opts.counted == oldSum && c.f == "increment":
+	case b.opts.incrementAnswer == oldSum && c.f == "increment":
 		n++
-	case b.opts.counted == oldSum:
+	case b.opts.incrementAnswer == oldSum:
 		n--
 	}
 	return strconv.AppendInt(nil, n, 10)
 }
 
-// spread makes seconds of times that nobody can have measured in nanoseconds.
+// spread converts times to seconds if they are too close together to be nanoseconds.
 func (b *builder) spread(all []moment) {
 	n := len(all)
-	if n == 0 || !isCounted(all[0].time, all[n-1].time, n) {
+	if n == 0 || !tooDenseForNanos(all[0].time, all[n-1].time, n) {
 		if n > 0 && b.clock.isCounter() && !b.isJepsens() && b.names.within["Input"] == nil {
 			b.note("the unit of the times is not known, and they are taken for nanoseconds; a map can " +
 				"multiply them: start=.NAME*1000")
@@ -365,7 +367,7 @@ func (b *builder) spread(all []moment) {
 		all[n-1].time/int64(time.Second))
 }
 
-// note tells something that whoever reads the verdict has to know.
+// note records something that the user needs to know along with the verdict.
 func (r *reader) note(format string, args ...any) {
 	r.out.Notes = append(r.out.Notes, fmt.Sprintf(format, args...))
 }

@@ -11,30 +11,30 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
-// Some files have a record for each operation, with both its ends:
+// Some files have one record per operation, with its start and its end:
 //
 //	{"ClientId":0,"Input":{"Op":"put","Key":"x","Value":"1"},"Call":10,"Output":null,"Return":20}
 //
-// Others have one for the begin and one for the end. They are joined as soon as their order is
-// known:
+// Others have one record for the start and one for the end. The two are joined once the order of
+// the records is known:
 //
 //	{:process 3, :type :invoke, :f :read, :value nil, :time 17}
 //	{:process 3, :type :ok, :f :read, :value 5, :time 19}
 
-// missing is a time or an index that a file does not tell.
+// missing stands for a time or an index that the file does not give.
 const missing = math.MinInt64
 
-// A call is an operation, or what a record says of its begin or of its end.
+// A call is an operation, or the record of its start or its end.
 type call struct {
 	place          // where it begins
 	until    place // where it ends
-	ends     bool  // it is the record of an end alone
+	ends     bool  // the record has only the end
 	from, to int64 // when it begins and ends, or missing
 	index    int64 // of the record, or missing
-	said     facts
+	facts    facts
 
-	// What the facts mean, once all operations are known: the function, what it is about, and its
-	// argument and answer in JSON.
+	// The function, the key, and the argument and answer as JSON. They are derived from the facts once
+	// all operations have been read.
 	f, key      string
 	arg, answer []byte
 	version     uint64
@@ -42,15 +42,15 @@ type call struct {
 	process     history.Process
 }
 
-// isWhole says whether a record tells when an operation began and when it ended.
+// isWhole reports whether a record has both the start and the end of an operation.
 func (all facts) isWhole() bool {
 	return all.has(partStart) && (all.has(partEnd) || all.has(partRequest)) ||
 		all.has(partDuration) && (all.has(partStart) || all.has(partEnd) ||
 			all.has(partMoment) && !slices.ContainsFunc(all, fact.begins))
 }
 
-// isOther says whether a record is about something else than an operation, as lines of a log are:
-// it has no part of one, and neither ends one nor says who did it.
+// isOther reports whether a record is not about an operation, like many log lines: it has no part
+// of an operation, and it neither ends one nor names a client.
 func (r *reader) isOther(said facts) bool {
 	phase := slices.IndexFunc(said, func(f fact) bool { return f.field == r.phase })
 	return !slices.ContainsFunc(said, func(f fact) bool {
@@ -59,30 +59,30 @@ func (r *reader) isOther(said facts) bool {
 		(phase < 0 && !said.isWhole() || said.client() == nil && !said.has(partID))
 }
 
-// begins says whether a fact is that an operation begins.
+// begins reports whether f marks the start of an operation.
 func (f fact) begins() bool {
-	return (f.part == strange || f.part == partState || f.part == partFunction ||
+	return (f.part == partUnknown || f.part == partState || f.part == partFunction ||
 		f.part == partOutcome) && phaseOf(f.value) == partStart
 }
 
-// phaseOf is partStart if a word says that an operation begins, partEnd if it says that it ended
-// and not how, and partState otherwise.
+// phaseOf returns partStart if value marks the start of an operation, partEnd if it marks the end
+// without giving an outcome, and partState otherwise.
 func phaseOf(value []byte) part {
 	word := phaseWord(value)
 	if outcomes[word] == begins {
 		return partStart
 	}
-	if p := moments[word]; p != strange && outcomes[word] == notUnderstood {
+	if p := moments[word]; p != partUnknown && outcomes[word] == notUnderstood {
 		return p
 	}
 	return partState
 }
 
-// phaseWord is the word that says how far an operation is: of commandStarted the last.
+// phaseWord returns the word that names the phase of an operation: "started" for commandStarted.
 func phaseWord(value []byte) string {
 	name := nameOf(value)
 	word := plainWord(name)
-	if outcomes[word] == notUnderstood && moments[word] == strange {
+	if outcomes[word] == notUnderstood && moments[word] == partUnknown {
 		if words := nameWords.FindAllString(name, -1); len(words) == 2 {
 			return plainWord(words[1])
 		}
@@ -90,11 +90,11 @@ func phaseWord(value []byte) string {
 	return word
 }
 
-// isJepsens says whether records are as Jepsen writes them, by the name of the field that says
-// whether an operation begins.
+// isJepsens reports whether the records are in Jepsen's format, judging by the name of the phase
+// field.
 func (r *reader) isJepsens() bool { return r.phase != nil && r.phase.path == "type" }
 
-// phaseField is the field that says whether an operation begins or ends; nil if there is none.
+// phaseField returns the field that says whether an operation begins or ends, or nil.
 func (all facts) phaseField() *field {
 	for _, f := range all {
 		if f.isJepsens() {
@@ -107,11 +107,11 @@ func (all facts) phaseField() *field {
 	return nil
 }
 
-// eventKinds has the kinds of porcupine's events.
+// eventKinds maps the kinds of porcupine's events to "call" or "return".
 var eventKinds = byWord(map[string]string{
 	"call": "false 0 call callevent", "return": "true 1 return returnevent"})
 
-// plainEvent gives the events of porcupine the usual names:
+// plainEvent renames the fields of a porcupine event to the usual names:
 //
 //	{"ClientId":0,"Kind":false,"Value":{"Op":"get","Key":"x"},"Id":7}
 func plainEvent(entries []forms.Entry) []forms.Entry {
@@ -136,12 +136,12 @@ func plainEvent(entries []forms.Entry) []forms.Entry {
 	return plain
 }
 
-// add adds what a record says.
+// add adds one record.
 func (r *reader) add(entries []forms.Entry, at place) error {
 	if isWatch(entries) {
 		return r.watch(entries, at)
 	}
-	said := r.besides(r.names.factsOf(r.scratch[:0], entries))
+	said := r.mergeWithMap(r.names.factsOf(r.scratch[:0], entries))
 	r.scratch = said
 	r.spans(said)
 	if r.phase == nil && !r.whole {
@@ -173,11 +173,11 @@ func (r *reader) add(entries []forms.Entry, at place) error {
 		case phaseOf(f.value) != partState:
 			f.part = irrelevant
 		case r.isJepsens() && slices.Contains([]string{"ok", "fail", "info"}, nameOf(f.value)):
-			f.part = partOutcome // which is certain
+			f.part = partOutcome // this outcome is certain
 		case f.part != partOutcome:
 			f.part, f.value = partState, quoted([]byte(phaseWord(f.value)))
 		}
-		f.told = true
+		f.isReply = true
 	}
 	if err := r.keep(c, said); err != nil {
 		return err
@@ -189,7 +189,8 @@ func (r *reader) add(entries []forms.Entry, at place) error {
 	return nil
 }
 
-// incomplete says which parts of an operation no field of a record is known to tell.
+// incomplete returns an error that lists the parts of an operation for which a record has no
+// recognised field.
 func (r *reader) incomplete(said facts, at place) error {
 	var missing, rules, fields []string
 	if !said.has(partFunction) {
@@ -219,11 +220,11 @@ func (r *reader) incomplete(said facts, at place) error {
 	return err
 }
 
-// keep keeps the facts that matter, and reads times.
+// keep stores the relevant facts in c and parses its times.
 func (r *reader) keep(c *call, said facts) error {
 	contents := 0
 	for _, f := range said {
-		if f.part == partContent && !f.told {
+		if f.part == partContent && !f.isReply {
 			contents++
 		}
 	}
@@ -234,10 +235,10 @@ func (r *reader) keep(c *call, said facts) error {
 			if !f.field.isPath() {
 				continue
 			}
-			f.part = strange // it may name the object all the same
+			f.part = partUnknown // it may name the object all the same
 		}
-		if f.part == partContent && (contents > 1 || said.asked(partValue) != nil) {
-			f.part = strange // it may name the object
+		if f.part == partContent && (contents > 1 || said.inRequest(partValue) != nil) {
+			f.part = partUnknown // it may name the object
 		}
 		var err error
 		switch f.part {
@@ -256,8 +257,8 @@ func (r *reader) keep(c *call, said facts) error {
 			if !r.whole {
 				written, err = r.time(c, f)
 			}
-		case strange:
-			r.see(f.field, f.value, c.line)
+		case partUnknown:
+			r.countValue(f.field, f.value, c.line)
 		}
 		if err != nil {
 			return inLine(c.line, fmt.Errorf("the field %.40q: %w", f.field.path, err))
@@ -273,18 +274,18 @@ func (r *reader) keep(c *call, said facts) error {
 			c.from = written
 		}
 	}
-	values := make([]byte, 0, size) // those of said are good until the next record
-	c.said = slices.Clone(said[:n])
-	for i := range c.said {
+	values := make([]byte, 0, size) // said is valid only until the next record
+	c.facts = slices.Clone(said[:n])
+	for i := range c.facts {
 		from := len(values)
-		values = append(values, c.said[i].value...)
-		c.said[i].value = values[from:len(values):len(values)]
+		values = append(values, c.facts[i].value...)
+		c.facts[i].value = values[from:len(values):len(values)]
 	}
 	return nil
 }
 
-// matters says whether a fact is needed when all records were read. How an operation ended is not
-// known when it begins.
+// matters reports whether f is still needed after all records have been read. An outcome in the
+// record of an invocation is dropped, since it cannot be known at that point.
 func (f fact) matters(r *reader, c *call) bool {
 	switch f.part {
 	case partLevel:
@@ -292,7 +293,7 @@ func (f fact) matters(r *reader, c *call) bool {
 		return false
 	case irrelevant:
 		return false
-	case strange: // it may name the object, or say how the operation ended
+	case partUnknown: // it may name the object, or say how the operation ended
 		return !isNull(f.value) && !isObject(f.value) && (!c.ends || !r.isJepsens())
 	case partRequest, partReply:
 		r.etcd = r.etcd || isEtcd(f.value)
@@ -300,10 +301,10 @@ func (f fact) matters(r *reader, c *call) bool {
 	case partStart, partEnd, partMoment, partDuration:
 		return r.whole
 	}
-	return r.whole || c.ends || !f.told
+	return r.whole || c.ends || !f.isReply
 }
 
-// time reads a time, of which c is about to get one.
+// time parses a time that will be assigned to c.
 func (r *reader) time(c *call, f fact) (int64, error) {
 	if f.field.unit == 0 {
 		f.field.unit = cmp.Or(unitOf(r.source(f.field)), -1)
@@ -314,7 +315,7 @@ func (r *reader) time(c *call, f fact) (int64, error) {
 	})
 }
 
-// scale multiplies all times that were read.
+// scale multiplies all times read so far.
 func (r *reader) scale(by int64) {
 	for _, c := range r.all {
 		c.scale(by)
@@ -329,7 +330,7 @@ func (c *call) scale(by int64) {
 	}
 }
 
-// source is the expression that gives a field: that of the map, or its name.
+// source returns the expression that selects a field: the rule of the map, or the field's name.
 func (r *reader) source(f *field) string {
 	if f.given {
 		return cmp.Or(r.sources[f.path], f.source)
@@ -337,21 +338,22 @@ func (r *reader) source(f *field) string {
 	return f.source
 }
 
-// identity are the parts by which the end of an operation is known to belong to its begin.
+// identity lists the parts that match the end of an operation to its start.
 var identity = []part{partID, partProcess, partWorker, partFunction, partKey, partValue}
 
-// fit says how well the end of an operation fits a begin; below zero if they are of two operations.
-// A number may be that of a line, and the value of an end its answer.
+// fit scores how well an end record matches a start record. The score is negative if they belong to
+// different operations. A differing ID may be a line number and a differing value may be the
+// answer, so these need not rule out a match.
 func (r *reader) fit(begin, end *call) (score int) {
 	for _, p := range identity {
 		score *= 2
-		value, was := end.said.asked(p), begin.said.asked(p)
+		value, was := end.facts.inRequest(p), begin.facts.inRequest(p)
 		switch {
 		case isNull(value):
 		case string(was) == string(value):
 			score++
 		case p == partFunction && (functionOf(value) == "" || functionOf(was) == ""):
-			// replies can have names of their own
+			// A reply can have a different name than its request.
 		case !isNull(was) && p != partValue && (p != partID || r.numbered):
 			return -1
 		}
@@ -359,7 +361,7 @@ func (r *reader) fit(begin, end *call) (score int) {
 	return score
 }
 
-// join joins the records of each operation. It returns the moments in which one begins or ends.
+// join pairs the start and end records of each operation and returns their moments.
 func (r *reader) join(times []int64) (all []moment, err error) {
 	fromZero(times)
 	var open []*call
@@ -370,7 +372,7 @@ func (r *reader) join(times []int64) (all []moment, err error) {
 		case !c.ends:
 			open = append(open, c)
 		default:
-			if m.call, err = r.begun(open, c); err != nil {
+			if m.call, err = r.matchStart(open, c); err != nil {
 				return nil, err
 			}
 			m.ends = true
@@ -381,8 +383,8 @@ func (r *reader) join(times []int64) (all []moment, err error) {
 	return all, nil
 }
 
-// begun is the call under way that a record ends. It takes over what the record says.
-func (r *reader) begun(open []*call, end *call) (*call, error) {
+// matchStart returns the pending call that the record end completes, and merges end into it.
+func (r *reader) matchStart(open []*call, end *call) (*call, error) {
 	var begin *call
 	best, same := -1, 0
 	for _, c := range open {
@@ -394,7 +396,7 @@ func (r *reader) begun(open []*call, end *call) (*call, error) {
 		}
 	}
 	who, rule := "an unknown client", "process=.NAME id=.NAME"
-	if client := end.said.client(); client != nil {
+	if client := end.facts.client(); client != nil {
 		who, rule = "process "+nameOf(client), "id=.NAME"
 	}
 	switch {
@@ -414,17 +416,17 @@ func (r *reader) begun(open []*call, end *call) (*call, error) {
 	case begin.from != missing && end.from != missing && end.from < begin.from:
 		return nil, end.fail("by its time, the operation ends before it begins (line %d)", begin.line)
 	}
-	r.numbered = r.numbered || !isNull(end.said.asked(partID)) &&
-		string(end.said.asked(partID)) == string(begin.said.asked(partID))
-	for i := range end.said {
-		end.said[i].told = true
+	r.numbered = r.numbered || !isNull(end.facts.inRequest(partID)) &&
+		string(end.facts.inRequest(partID)) == string(begin.facts.inRequest(partID))
+	for i := range end.facts {
+		end.facts[i].isReply = true
 	}
-	begin.said = slices.Concat(begin.said, end.said)
-	begin.until, begin.to, end.said = end.place, end.from, nil
+	begin.facts = slices.Concat(begin.facts, end.facts)
+	begin.until, begin.to, end.facts = end.place, end.from, nil
 	return begin, nil
 }
 
-// fail is a mistake where an operation begins.
+// fail returns an error for the line on which the operation begins.
 func (c *call) fail(format string, args ...any) *Error {
 	return &Error{Line: c.line, Text: fmt.Sprintf(format, args...)}
 }

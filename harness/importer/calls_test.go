@@ -13,7 +13,7 @@ func TestCalls(t *testing.T) {
 			`{"ClientId":0,"Input":{"Op":1,"Key":"x","Value":"a"},"Call":1,"Output":{"Value":""},"Return":9}
 {"ClientId":1,"Input":{"Op":0,"Key":"x","Value":""},"Call":9,"Output":{"Value":"a"},"Return":12}`,
 			"0 invoke put x: \"a\"\n1 invoke get x: null\n0 ok put x: null\n1 ok get x: \"a\"\n"},
-		{"words, a cas, and an end that nobody knows",
+		{"named functions, a cas, and an unknown outcome",
 			`[{"client_id":0,"input":{"op":"write","value":1},"call":1,"output":null,"return":2},
 {"input":{"op":"cas","from":1,"to":2},"call":3,"output":{"success":false},"return":4},
 {"input":{"op":"write","value":3},"call":3,"output":{"error":"timeout"},"return":4}]`,
@@ -43,7 +43,7 @@ func TestCalls(t *testing.T) {
 	}
 }
 
-func TestOneClientOfEtcdsTestsBringsTheOthers(t *testing.T) {
+func TestReadFileReadsAllEtcdClients(t *testing.T) {
 	dir := t.TempDir()
 	for client, op := range map[string]string{
 		"client-1": `{"Input":{"Op":"put","Key":"x","Value":"a"},"Call":1,"Return":2}`,
@@ -67,7 +67,7 @@ func TestOneClientOfEtcdsTestsBringsTheOthers(t *testing.T) {
 	}
 }
 
-func TestFilesThatAreRefused(t *testing.T) {
+func TestRejectedFiles(t *testing.T) {
 	for _, tc := range []struct{ name, file, says, hint string }{
 		{"nothing", "", "empty", ""},
 		{"a poem", "Whose woods these are\nI think I know", "no history that can be recognised",
@@ -78,7 +78,7 @@ func TestFilesThatAreRefused(t *testing.T) {
 		{"a gap in a list", `{"a":[1,,2]}`, "", ""},
 		{"an empty field, which does not say how an operation ended", `{"process":1,"f":"read","a":null}`,
 			"no field is known to tell when an operation began and when it ended", "--map"},
-		{"a duration that is none", "start,took,op\n10:00:01,long,delete",
+		{"an invalid duration", "start,took,op\n10:00:01,long,delete",
 			`"took": "long" is not understood as a duration`, ""},
 		{"a duration beside times without a unit", "start,took_ms,op\n17,12,delete",
 			"the times are numbers, and their unit is not known", "end=.start+.took_ms"},
@@ -93,7 +93,7 @@ func TestFilesThatAreRefused(t *testing.T) {
 {:type :ok :process 0 :f :read :time 8}`, "none that fits has begun by then: the times are not in the order", ""},
 		{"an end that is earlier, in a known order", `{:type :invoke :process 0 :f :read :time 9 :index 0}
 {:type :ok :process 0 :f :read :time 8 :index 1}`, "line 2: by its time, the operation ends before it begins", ""},
-		{"a date of which month and day are not certain",
+		{"a date with ambiguous month and day",
 			"op,value,start,end\nread,5,01/03/2024 10:00:00,01/03/2024 10:00:01",
 			`line 2: the field "start": "01/03/2024 10:00:00" is not understood as a time`, "strptime"},
 		{"keys here and there", lines("0 invoke read [1 nil]", "1 invoke read nil"), "line 1 has a key",
@@ -122,7 +122,7 @@ func TestFilesThatAreRefused(t *testing.T) {
 	}
 }
 
-func TestAFieldThatDoesNotNameTheObject(t *testing.T) {
+func TestFieldThatIsNotTheKey(t *testing.T) {
 	file := "op,table,size,value,start,end\n" +
 		"put,a,7,1,1,2\nput,b,7,2,3,4\nget,a,0,1,5,6\nget,b,0,2,7,8\n"
 	r, err := Read(strings.NewReader(file), Options{})
@@ -138,7 +138,7 @@ func TestAFieldThatDoesNotNameTheObject(t *testing.T) {
 	}
 }
 
-func TestAMapNamesAFieldThatIsNotThere(t *testing.T) {
+func TestMapNamesMissingField(t *testing.T) {
 	file := `{"op":"read","val":5,"start":1,"end":2}`
 	_, err := Read(strings.NewReader(file), Options{Map: "answer=.vall"})
 	if err == nil || !strings.Contains(err.Error(), "nothing in the file has the field .vall") {
@@ -146,7 +146,7 @@ func TestAMapNamesAFieldThatIsNotThere(t *testing.T) {
 	}
 }
 
-func TestAMapThatFindsNothingOK(t *testing.T) {
+func TestMapMatchesNoOKRecord(t *testing.T) {
 	_, err := Read(strings.NewReader("op,code,start,end\nread,200,1,2\n"), Options{Map: `ok=.code=="200"`})
 	if err == nil || !strings.Contains(err.Error(), "nothing in the file is ok") {
 		t.Errorf("got %v", err)

@@ -10,24 +10,24 @@ import (
 	"time"
 )
 
-// clock reads the times of a file. Whole numbers are nanoseconds, unless their field has another
-// unit, or they are so large that they count milliseconds or microseconds since 1970. If some times
-// have a fraction, all are seconds, or milliseconds since 1970.
+// clock parses the times in a file. Integers are nanoseconds, unless their field names another unit
+// or they are large enough to be milliseconds or microseconds since 1970. If any time has a
+// fraction, all times are seconds, or milliseconds since 1970.
 type clock struct {
-	// unit is how many nanoseconds a number is; 0 as long as nothing speaks for any.
+	// unit is the unit of numeric times in nanoseconds, or 0 while there is no evidence for one.
 	unit int64
-	// exact is the last digit of dates and of fractions; 0 if there are none.
-	exact time.Duration
-	// layout is that of the last date. Nearly always the next has it too.
+	// resolution is the value of the last digit of dates and fractions, or 0 if there are none.
+	resolution time.Duration
+	// layout is the layout of the previous date. The next date almost always has the same one.
 	layout string
-	last   time.Time // the last that had no date
+	last   time.Time // the previous time that had no date
 }
 
-// fraction has the part of a second in a date.
+// fraction matches the fractional seconds of a date.
 var fraction = regexp.MustCompile(`:\d\d(?:[.,](\d{1,9}))?(?:[^:\d]|$)`)
 
-// layouts are how people write times, but for numbers: a date, a clock and a zone. In 3/4/2026 both
-// the day and the month can be first.
+// layouts lists the non-numeric time formats: a date, a time of day and a zone. In 3/4/2026 either
+// the day or the month can come first.
 var layouts = func() (all []string) {
 	for _, date := range []string{"2006-01-02T", "2006-01-02 ", "2006/01/02 ", "02.01.2006 ",
 		"02/Jan/2006:", "2/1/2006 ", "1/2/2006 ", ""} {
@@ -38,7 +38,7 @@ var layouts = func() (all []string) {
 	return all
 }()
 
-// units are what names of fields can end with, as t_end_us and startTimeMillis do.
+// units maps the unit suffixes of field names, as in t_end_us and startTimeMillis.
 var units = map[string]time.Duration{
 	"ns": 1, "nano": 1, "nanos": 1, "nanoseconds": 1,
 	"us": time.Microsecond, "micro": time.Microsecond, "micros": time.Microsecond,
@@ -48,8 +48,8 @@ var units = map[string]time.Duration{
 	"sec":          time.Second, "secs": time.Second, "second": time.Second, "seconds": time.Second,
 }
 
-// unitOf is the unit of numbers in a field of that name; 0 if the name does not say, or if it is an
-// expression.
+// unitOf returns the unit that a field name implies. It returns 0 if the name has no unit or source
+// is a more complex expression.
 func unitOf(source string) time.Duration {
 	path := pathOf(source)
 	if path == nil {
@@ -63,7 +63,7 @@ func unitOf(source string) time.Duration {
 	return units[strings.ToLower(words[len(words)-1])]
 }
 
-// sinceEpoch is the unit of a number that is a time since 1970, by its size; 0 if it can be none.
+// sinceEpoch returns the unit in which n is a plausible time since 1970, or 0 if there is none.
 func sinceEpoch(n float64) int64 {
 	const from, to = 1e9, 4e9 // 2001 to 2096, in seconds
 	for unit := int64(time.Second); unit > 0; unit /= 1000 {
@@ -74,16 +74,16 @@ func sinceEpoch(n float64) int64 {
 	return 0
 }
 
-// isCounter says whether all times are whole numbers of which nothing tells the unit.
-func (c *clock) isCounter() bool { return c.unit == 0 && c.exact == 0 }
+// isCounter reports whether all times are integers of unknown unit.
+func (c *clock) isCounter() bool { return c.unit == 0 && c.resolution == 0 }
 
-// isCounted says whether n times are so near to each other that they are no nanoseconds.
-func isCounted(first, last int64, n int) bool {
+// tooDenseForNanos reports whether n times are too close together to be nanoseconds.
+func tooDenseForNanos(first, last int64, n int) bool {
 	return last-first <= int64(n)*int64(time.Microsecond)
 }
 
-// secondsSince1970 reads times as such that could also be nanoseconds since the beginning, if they
-// are too near to each other for these.
+// secondsSince1970 resolves times that could be either seconds since 1970 or nanoseconds since the
+// start of the test. It picks seconds if they are too close together to be nanoseconds.
 func (r *reader) secondsSince1970() {
 	first, last := int64(math.MaxInt64), int64(0)
 	for _, c := range r.all {
@@ -93,17 +93,17 @@ func (r *reader) secondsSince1970() {
 			}
 		}
 	}
-	if r.clock.isCounter() && isCounted(first, last, 2*len(r.all)) &&
+	if r.clock.isCounter() && tooDenseForNanos(first, last, 2*len(r.all)) &&
 		sinceEpoch(float64(first)) == int64(time.Second) {
 		r.clock.unit = int64(time.Second)
 		r.scale(r.clock.unit)
 	}
 }
 
-// length reads how long an operation took: "12ms", or 12 in a field such as elapsed_ms. It adds one
-// to the last digit of that and of the dates, since both may be rounded down: an operation that
-// seems to end too early could prove what did not happen.
-func (c *clock) length(name string, value []byte, unit time.Duration) (time.Duration, error) {
+// duration parses how long an operation took: "12ms", or 12 in a field such as elapsed_ms. It adds
+// one to the last digit of both the duration and the dates, since both may be rounded down, and an
+// operation that seems to end too early could cause a false violation.
+func (c *clock) duration(name string, value []byte, unit time.Duration) (time.Duration, error) {
 	text := textOf(value)
 	if n, err := strconv.ParseFloat(text, 64); err == nil && n >= 0 && unit > 0 {
 		_, part, _ := strings.Cut(text, ".")
@@ -125,20 +125,19 @@ func (c *clock) length(name string, value []byte, unit time.Duration) (time.Dura
 	return took + step + c.step(), err
 }
 
-// step is the last digit of times.
-func (c *clock) step() time.Duration { return cmp.Or(c.exact, time.Duration(c.unit)) }
+// step returns the resolution of the times.
+func (c *clock) step() time.Duration { return cmp.Or(c.resolution, time.Duration(c.unit)) }
 
-// sees notes the last digit of a time: that of a fraction of a unit.
-func (c *clock) sees(fraction string, unit time.Duration) {
+// noteResolution records the resolution of a time that has the given fraction of a unit.
+func (c *clock) noteResolution(fraction string, unit time.Duration) {
 	step := max(1, time.Duration(float64(unit)/math.Pow10(len(fraction))))
-	if c.exact == 0 || step < c.exact {
-		c.exact = step
+	if c.resolution == 0 || step < c.resolution {
+		c.resolution = step
 	}
 }
 
-// read reads a time. The unit is that of numbers by the name of the field; 0 if that does not say.
-// It calls scale, which is to multiply all that was read before, if the unit turns out to be
-// another.
+// read parses a time. unit is the unit that the field name implies for numbers, or 0. If the unit
+// turns out to differ from the one assumed so far, read calls scale to multiply all earlier times.
 func (c *clock) read(unit time.Duration, value []byte, scale func(by int64)) (int64, error) {
 	if isNull(value) {
 		return 0, &Error{Text: "there is no time", hint: "--map 'start=.NAME end=.NAME' names its field"}
@@ -153,7 +152,7 @@ func (c *clock) read(unit time.Duration, value []byte, scale func(by int64)) (in
 	}
 	if ok {
 		if c.unit == 0 {
-			// Whole seconds since 1970 can also be nanoseconds since the beginning.
+			// Whole seconds since 1970 could also be nanoseconds since the start of the test.
 			since := sinceEpoch(float64(n))
 			if since == int64(time.Second) {
 				since = 0
@@ -171,7 +170,7 @@ func (c *clock) read(unit time.Duration, value []byte, scale func(by int64)) (in
 			scale(c.unit)
 		}
 		if _, digits, found := strings.Cut(text, "."); found {
-			c.sees(digits, time.Duration(max(c.unit, 1)))
+			c.noteResolution(digits, time.Duration(max(c.unit, 1)))
 		}
 		return int64(whole)*max(c.unit, 1) + int64(math.Round(part*float64(c.unit))), nil
 	}
@@ -181,7 +180,7 @@ func (c *clock) read(unit time.Duration, value []byte, scale func(by int64)) (in
 	if t, err := time.Parse(c.layout, text); err == nil && c.layout != "" {
 		return c.date(t, text), nil
 	}
-	const sure = 12 // no month is later, so that this is a day
+	const sure = 12 // a larger number must be a day, not a month
 	for _, c.layout = range layouts {
 		t, err := time.Parse(c.layout, text)
 		if err == nil && (c.layout[1] != '/' || t.Day() > sure) {
@@ -193,7 +192,7 @@ func (c *clock) read(unit time.Duration, value []byte, scale func(by int64)) (in
 		hint: `convert it, as in --map 'start=(.begin | strptime("%d/%m/%Y %H:%M:%S") | mktime)'`}
 }
 
-// sum reads a time in several units, {"seconds":17,"nanos":5}.
+// sum parses a time given in several units, such as {"seconds":17,"nanos":5}.
 func (c *clock) sum(object []byte) (total int64, err error) {
 	for name, value := range members(object) {
 		n, ok := integer([]byte(textOf(value)))
@@ -207,8 +206,8 @@ func (c *clock) sum(object []byte) (total int64, err error) {
 	return total, nil
 }
 
-// date is a time that was written as text. Without a date it is that of the day which is nearest to
-// the time before: clocks begin again at midnight.
+// date converts a time that was parsed from text. A time without a date gets the day that puts it
+// closest to the previous time, because clocks wrap around at midnight.
 func (c *clock) date(t time.Time, text string) int64 {
 	if t.Year() == 0 {
 		const day = 24 * time.Hour
@@ -219,7 +218,7 @@ func (c *clock) date(t time.Time, text string) int64 {
 		c.last = t
 	}
 	if m := fraction.FindStringSubmatch(text); m != nil {
-		c.sees(m[1], time.Second)
+		c.noteResolution(m[1], time.Second)
 	}
 	return t.UnixNano()
 }

@@ -7,16 +7,16 @@ import (
 	"strings"
 )
 
-// A Doubt is something in a file that was not understood, and could change a verdict.
+// A Doubt is something in a file that was not understood and could change a verdict.
 type Doubt struct {
-	// Line is where it is first, Text says what it is, and Hint which flag explains it.
+	// Line is where it first appears, Text describes it, and Hint names the flag that resolves it.
 	Line int
 	Text string
 	Hint string
 	// Valid and Invalid say which verdicts it puts in doubt.
 	Valid, Invalid bool
 
-	rule string // of a map, which explains it; FUNCTION stands for the name of a function
+	rule string // the map rule that resolves it; FUNCTION stands for a function name
 }
 
 func (d Doubt) String() string {
@@ -27,8 +27,8 @@ func (d Doubt) String() string {
 	return s
 }
 
-// Unclear says all that puts a verdict in doubt, and how to explain it at once. The verdict is
-// valid, invalid or neither. The text is empty if there is nothing.
+// Unclear describes everything that puts a verdict in doubt, and how to resolve it all at once. The
+// verdict is valid, invalid or neither. Unclear returns "" if there are no such doubts.
 func (r *Reading) Unclear(valid, invalid bool) string {
 	var texts, rules, hints []string
 	for _, d := range r.Doubts {
@@ -57,7 +57,7 @@ func (r *Reading) Unclear(valid, invalid bool) string {
 		}
 		hints = append([]string{hint}, hints...)
 	}
-	for _, q := range r.Questions { // they may matter as soon as this is explained
+	for _, q := range r.Questions { // they may matter once the doubts are resolved
 		if !slices.Contains(hints, q.Hint) {
 			hints = append(hints, q.Text, q.Hint)
 		}
@@ -65,20 +65,21 @@ func (r *Reading) Unclear(valid, invalid bool) string {
 	return strings.Join(append(texts, hints...), "; ")
 }
 
-// A Question is about something that can be read in two ways. A verdict counts if it is the same
-// when the file is read with Else.
+// A Question describes something that can be read in two ways. A verdict stands if reading the file
+// with Else gives the same verdict.
 type Question struct {
-	// Text is a sentence without an end, Hint the flag that answers the question.
+	// Text is a sentence without final punctuation. Hint names the flag that answers the question.
 	Text, Hint string
 	Else       Options
-	// Invalid says that only an INVALID depends on it: a VALID explains more than it would with Else.
+	// Invalid is set if only an INVALID verdict depends on the answer: a VALID one already explains
+	// more than it would with Else.
 	Invalid bool
-	// Weaker says that an INVALID proves more if the file is read with Else, which asks less of the
-	// store.
+	// Weaker is set if Else demands less of the store, so that an INVALID verdict with Else proves
+	// more.
 	Weaker bool
 }
 
-// doubt notes a doubt, unless the same was noted before.
+// doubt records d unless it is a duplicate.
 func (r *Reading) doubt(d Doubt) {
 	same := func(known Doubt) bool { return known.Text == d.Text }
 	if !slices.ContainsFunc(r.Doubts, same) {
@@ -86,7 +87,7 @@ func (r *Reading) doubt(d Doubt) {
 	}
 }
 
-// ask notes a question, unless it was asked before.
+// ask records q unless it is a duplicate.
 func (r *Reading) ask(q Question) {
 	same := func(known Question) bool { return known.Else == q.Else }
 	if !slices.ContainsFunc(r.Questions, same) {
@@ -94,7 +95,8 @@ func (r *Reading) ask(q Question) {
 	}
 }
 
-// unknownFunction notes a function that is in no table. What it did can change anything.
+// unknownFunction records a doubt about an unrecognised function. Its effect could change any
+// verdict.
 func (b *builder) unknownFunction(f *fact, line int) {
 	where := f.field.source
 	if mapped := b.sources["f"]; mapped != "" {
@@ -113,8 +115,8 @@ func (b *builder) unknownFunction(f *fact, line int) {
 	})
 }
 
-// withoutHost is the path of a URL, which says about what was asked and not who; or any other
-// value.
+// withoutHost returns the path of a URL, which identifies the object rather than the server. It
+// returns other values unchanged.
 func withoutHost(value []byte) []byte {
 	text := textOf(value)
 	if _, rest, isURL := strings.Cut(text, "://"); isURL {
@@ -127,32 +129,33 @@ func withoutHost(value []byte) []byte {
 	return quoted([]byte(path))
 }
 
-// manyValues is how many values of a field are counted at most.
-const manyValues = 1 << 12
+// maxValues limits how many distinct values of a field are counted.
+const maxValues = 1 << 12
 
-// see notes the value of a field of which nobody knows what it tells.
-func (r *reader) see(f *field, value []byte, line int) {
+// countValue records a value of an unrecognised field.
+func (r *reader) countValue(f *field, value []byte, line int) {
 	if isNull(value) || isObject(value) {
 		return
 	}
 	if f.values == nil {
 		f.line, f.values = line, map[string]int{}
-		r.strangers = append(r.strangers, f)
+		r.unrecognised = append(r.unrecognised, f)
 	}
 	if !isScalar(value) {
 		return
 	}
 	f.numbers = f.numbers || isInteger(value)
 	path := string(withoutHost(value))
-	if f.uses++; f.values[path] > 0 || len(f.values) < manyValues {
+	if f.uses++; f.values[path] > 0 || len(f.values) < maxValues {
 		if f.values[path]++; f.values[path] == 1 {
-			r.out.excuse(f.path, value, line)
+			r.out.doubtWeakGuarantee(f.path, value, line)
 		}
 	}
 }
 
-// excuse notes that an operation promises less than the models expect, if a field says so.
-func (r *Reading) excuse(name string, value []byte, line int) {
+// doubtWeakGuarantee records a doubt if a field shows that an operation guarantees less than the
+// models expect.
+func (r *Reading) doubtWeakGuarantee(name string, value []byte, line int) {
 	switch d := (Doubt{Line: line, Invalid: true}); {
 	case mayBeStale(name, value):
 		d.Text = fmt.Sprintf("the field %.40q is %.40s, so the answer may be old", name, value)
@@ -165,7 +168,7 @@ func (r *Reading) excuse(name string, value []byte, line int) {
 	}
 }
 
-// with are the options with other rules in the map, in place of those that answer the same.
+// with returns opts with rule added to the map and the rules named by instead removed.
 func (opts Options) with(rule string, instead ...string) Options {
 	all := slices.DeleteFunc(splitRules(opts.Map), func(old string) bool {
 		name, _, _ := strings.Cut(old, "=")
@@ -175,21 +178,21 @@ func (opts Options) with(rule string, instead ...string) Options {
 	return opts
 }
 
-// isPath says whether a field is called like the path of a URL, which can name the object.
+// isPath reports whether the field's name suggests a URL path, which can identify the object.
 func (f *field) isPath() bool {
 	return slices.Contains([]string{"path", "url", "uri"}, lastWord(f.path))
 }
 
-// keysFromPaths takes the paths of URLs for keys, if reads find what was written there. It asks
-// about those that the map calls unused.
+// keysFromPaths uses URL paths as keys if reads return what was written to the same path. If the
+// map marks such a field as unused, it asks a question instead.
 func (b *builder) keysFromPaths(all []*call) {
-	for _, f := range b.strangers {
+	for _, f := range b.unrecognised {
 		unused := slices.Contains(b.unused, f.source)
 		if b.keyed || b.opts.Keyed == No || b.sources["key"] != "" || !f.isPath() ||
 			b.uses(f) && !unused || len(f.values) < 2 {
 			continue
 		}
-		same, others := f.divides(all)
+		same, others := f.countReads(all)
 		switch {
 		case same == 0 || others > 0:
 		case unused:
@@ -211,19 +214,19 @@ func (b *builder) keysFromPaths(all []*call) {
 	}
 }
 
-// askKey asks whether a field names the object that requests are about. One that never changes does
-// not, nor one of which a single value comes with success, nor one that the user's map mentions.
-// One that is another nearly each time, or that many requests lack, does if all reads speak for it.
+// askKey asks whether an unrecognised field is the key. It skips fields that are constant, that
+// have only one value on success, or that the user's map mentions. A field that differs almost
+// every time, or that many requests lack, is a candidate only if all reads are consistent with it.
 func (b *builder) askKey(all []*call) {
 	if b.sources["key"] != "" {
 		return
 	}
 	var fields []*field
-	for _, f := range b.strangers {
+	for _, f := range b.unrecognised {
 		if f.known || b.uses(f) || len(f.values) < 2 {
 			continue
 		}
-		same, others := f.divides(all)
+		same, others := f.countReads(all)
 		many := 2*len(f.values) > f.uses
 		if (many || 4*f.uses < 3*len(all)) && (same < 2 || others > 0) {
 			continue
@@ -244,7 +247,7 @@ func (b *builder) askKey(all []*call) {
 	const most = 3
 	for _, f := range fields[:min(most, len(fields))] {
 		key := b.source(f)
-		if known := all[0].said.fact(partKey); known != nil {
+		if known := all[0].facts.fact(partKey); known != nil {
 			key = "[" + b.source(known.field) + "," + key + "]"
 		}
 		b.out.ask(Question{
@@ -256,22 +259,22 @@ func (b *builder) askKey(all []*call) {
 	}
 }
 
-// of is the value that an operation has in the field, without a host; nil if it has none.
+// of returns the value of f in c, without the host of a URL, or nil if c lacks the field.
 func (f *field) of(c *call) []byte {
-	i := slices.IndexFunc(c.said, func(said fact) bool { return said.field == f })
+	i := slices.IndexFunc(c.facts, func(said fact) bool { return said.field == f })
 	if i < 0 {
 		return nil
 	}
-	return withoutHost(c.said[i].value)
+	return withoutHost(c.facts[i].value)
 }
 
-// divides counts the reads that found what had been written where the field had the same value, and
-// those that found what had been written under others alone.
-func (f *field) divides(all []*call) (same, others int) {
-	written := map[string]bool{} // values, alone and behind that of the field
+// countReads counts the reads that returned a value written with the same value of f, and the reads
+// that returned a value written only with other values of f.
+func (f *field) countReads(all []*call) (same, others int) {
+	written := map[string]bool{} // values, alone and prefixed with the value of f
 	under := func(c *call, value []byte) string { return plainText(f.of(c)) + "\n" + plainText(value) }
 	for _, c := range all {
-		if value := c.written(); roleOf(c.f) != asks && !isNull(value) {
+		if value := c.written(); roleOf(c.f) != roleNoArg && !isNull(value) {
 			written[plainText(value)], written[under(c, value)] = true, true
 		}
 	}

@@ -10,17 +10,17 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
-// Requests to etcd are kept whole: what they mean depends on the one revision of the store. Each is
-// an operation "etcd", whose argument is the request and whose answer is the response, both without
-// empty members.
+// Requests to etcd are kept whole, because their meaning depends on the store's global revision.
+// Each becomes an operation "etcd" whose argument is the request and whose answer is the response,
+// both without empty members.
 
-// isEtcd says whether an input is a request as etcd's robustness tests save it.
+// isEtcd reports whether input is a request in the format of etcd's robustness tests.
 func isEtcd(input []byte) bool {
 	return slices.ContainsFunc([]string{"Range", "Txn", "LeaseGrant", "LeaseRevoke", "Defragment",
 		"Compact"}, func(name string) bool { return isObject(member(input, name)) })
 }
 
-// etcdFields are the fields of requests and responses that are understood.
+// etcdFields lists the recognised fields of requests and responses.
 var etcdFields = strings.Fields("Type LeaseGrant LeaseRevoke LeaseID Range Start End Limit " +
 	"KeysOnly Revision Txn Conditions Key ExpectedRevision ExpectedVersion OperationsOnSuccess " +
 	"OperationsOnFailure Put Value Hash Delete Defragment Compact " +
@@ -28,9 +28,9 @@ var etcdFields = strings.Fields("Type LeaseGrant LeaseRevoke LeaseID Range Start
 	"PartialResponse Error member-id Watch WithPrefix WithProgressNotify WithPrevKV Events IsCreate " +
 	"PrevValue IsProgressNotify Time")
 
-// trimmed appends a value without its empty members to b. It gives the first field that is not
-// understood, as one of a later etcd; empty if there is none.
-func trimmed(b, value []byte) (out []byte, stranger string) {
+// trimmed appends value, without its empty members, to b. It also returns the first unrecognised
+// field, such as one from a newer etcd, or "" if there is none.
+func trimmed(b, value []byte) (out []byte, unknown string) {
 	if len(value) == 0 || value[0] != '{' && value[0] != '[' {
 		return append(b, value...), ""
 	}
@@ -44,23 +44,24 @@ func trimmed(b, value []byte) (out []byte, stranger string) {
 			b = append(b, ',')
 		}
 		if first = false; name != nil {
-			if !slices.Contains(etcdFields, string(name)) && stranger == "" {
-				stranger = string(name)
+			if !slices.Contains(etcdFields, string(name)) && unknown == "" {
+				unknown = string(name)
 			}
 			b = append(append(append(b, '"'), name...), '"', ':')
 		}
 		var inner string
-		if b, inner = trimmed(b, member); stranger == "" {
-			stranger = inner
+		if b, inner = trimmed(b, member); unknown == "" {
+			unknown = inner
 		}
 	}
-	return append(b, value[0]+2), stranger // the closing bracket
+	return append(b, value[0]+2), unknown // the closing bracket
 }
 
-// etcdRequest finds out what a request to etcd did. One that cannot matter has no function.
+// etcdRequest interprets a request to etcd. A request that cannot affect the verdict gets no
+// function.
 func (b *builder) etcdRequest(c *call) error {
-	request, strange := trimmed(nil, c.said.asked(partRequest))
-	response, also := trimmed(nil, orNull(c.said.told(partReply)))
+	request, strange := trimmed(nil, c.facts.inRequest(partRequest))
+	response, also := trimmed(nil, orNull(c.facts.inReply(partReply)))
 	if strange += also; strange != "" {
 		b.out.doubt(Doubt{Line: c.line, Valid: true, Invalid: true,
 			Text: fmt.Sprintf("the field %.40q of a request of etcd is not known", strange)})
@@ -86,13 +87,13 @@ func (b *builder) etcdRequest(c *call) error {
 	return nil
 }
 
-// isWatch says whether entries are those of a watch, which etcd's tests save beside the operations.
+// isWatch reports whether entries describe a watch. etcd's tests save these with the operations.
 func isWatch(entries []forms.Entry) bool {
 	return len(entries) > 0 && string(entries[0].Key) == "Request" &&
 		(len(entries) == 1 || len(entries) == 2 && string(entries[1].Key) == "Responses")
 }
 
-// watch adds a watch. It begins and ends with what it received.
+// watch adds a watch, which lasts from its first response to its last.
 func (r *reader) watch(entries []forms.Entry, at place) error {
 	if len(entries) < 2 {
 		return nil // it received nothing
@@ -106,10 +107,10 @@ func (r *reader) watch(entries []forms.Entry, at place) error {
 	}
 	r.watches++
 	r.all = append(r.all, &call{place: at, from: times[0].Time, to: times[len(times)-1].Time,
-		said: facts{
+		facts: facts{
 			{part: partProcess, value: quoted(fmt.Appendf(nil, "watch %d", r.watches))},
 			{part: partRequest, value: fmt.Appendf(nil, `{"Type":"watch","Watch":%s}`, entries[0].Value)},
-			{part: partReply, told: true, value: fmt.Appendf(nil, `{"Watch":%s}`, entries[1].Value)},
+			{part: partReply, isReply: true, value: fmt.Appendf(nil, `{"Watch":%s}`, entries[1].Value)},
 		}})
 	return nil
 }

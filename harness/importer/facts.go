@@ -12,44 +12,45 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
-// Whatever a file looks like, each of its records is a list of facts in the end. This file answers
-// once what a field means; all that follows asks for parts of an operation.
+// In every file format, a record becomes a list of facts. This file is the one place that decides
+// what a field means; later stages ask only for the parts of an operation.
 
-// A fact is something that a record says: a part of an operation, and its value as JSON.
+// A fact is one item of a record: a part of an operation and its value as JSON.
 type fact struct {
-	field *field
-	part  part
-	told  bool // it belongs to the reply
-	value []byte
+	field   *field
+	part    part
+	isReply bool // it belongs to the reply
+	value   []byte
 }
 
-// facts are all that is known of an operation. Where several say the same, the first counts.
+// facts holds everything known about an operation. If several facts give the same part, the first
+// one wins.
 type facts []fact
 
-// asked is what a request has for a part; nil if it says nothing.
-func (all facts) asked(p part) []byte { return all.find(p, false) }
+// inRequest returns the value of part p in the request, or nil.
+func (all facts) inRequest(p part) []byte { return all.find(p, false) }
 
-// told is what a reply has for a part; nil if it says nothing.
-func (all facts) told(p part) []byte { return all.find(p, true) }
+// inReply returns the value of part p in the reply, or nil.
+func (all facts) inReply(p part) []byte { return all.find(p, true) }
 
 func (all facts) find(p part, told bool) []byte {
 	for i := range all {
-		if all[i].part == p && all[i].told == told {
+		if all[i].part == p && all[i].isReply == told {
 			return all[i].value
 		}
 	}
 	return nil
 }
 
-// says is what a request has for a part, or else the reply.
-func (all facts) says(p part) []byte {
-	if value := all.asked(p); !isNull(value) {
+// inEither returns the value of part p in the request, or else in the reply.
+func (all facts) inEither(p part) []byte {
+	if value := all.inRequest(p); !isNull(value) {
 		return value
 	}
-	return all.told(p)
+	return all.inReply(p)
 }
 
-// has says whether there is a fact for each of the parts.
+// has reports whether there is a fact for each of the parts.
 func (all facts) has(parts ...part) bool {
 	return !slices.ContainsFunc(parts, func(p part) bool {
 		return !slices.ContainsFunc(all, func(f fact) bool { return f.part == p })
@@ -59,34 +60,34 @@ func (all facts) has(parts ...part) bool {
 // A field is a name that a file uses.
 type field struct {
 	path   string // with the names of the objects around it: Input.Key
-	source string // the expression that gives it: .Input.Key
+	source string // the expression that selects it: .Input.Key
 	part   part
-	given  bool              // by the map, in which path is the name of its rule
-	use    use               // what the map makes of it
+	given  bool              // defined by the map; path is the name of its rule
+	use    use               // how the map uses it
 	within map[string]*field // the members of its values
-	// functions counts the values that name a function, and unit is that of times by the name; -1 for
-	// none, and 0 if nobody has asked yet.
+	// functions counts the values that name a function. unit is the time unit that the name implies:
+	// -1 for none, and 0 until it is first needed.
 	functions int
 	unit      time.Duration
-	// Of a field of which nobody knows what it tells: where it is first, and how often it had which
-	// value, without hosts.
+	// For an unrecognised field: the line on which it first appears, and how often each value occurs,
+	// with hosts removed from URLs.
 	line, uses int
 	values     map[string]int
 	spans      map[string]span
-	seen       int  // how often it had any of them
-	numbers    bool // some are
+	seen       int  // how many records spans covers
+	numbers    bool // some values are integers
 	proofs     int  // operations with it that succeeded
-	known      bool // it turned out from the operations what the field tells
-	// varies has the functions whose operations ended with several of its values.
+	known      bool // its meaning was inferred from the operations
+	// varies holds the functions whose operations ended with differing values in this field.
 	varies map[string]bool
-	// sparse: some operations lack it.
+	// sparse is set if some operations lack the field.
 	sparse bool
 }
 
-// plainName is a name that needs no quotes in an expression.
+// plainName matches a name that needs no quotes in an expression.
 var plainName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-// member is a field of the objects in this one.
+// member returns the field with the given name that is nested in f.
 func (f *field) member(name []byte) *field {
 	m := f.within[string(name)]
 	if rule, isGiven := strings.CutPrefix(string(name), fromMap); m == nil && isGiven && f.path == "" {
@@ -112,9 +113,9 @@ func (f *field) member(name []byte) *field {
 	return m
 }
 
-// factsOf takes a record apart, and appends what it says to all. Objects in it whose names say
-// nothing are opened: a library for logging puts all fields into one, others the times. If the
-// record is complete without them, they do not say when or by whom it was written.
+// factsOf appends the facts of a record to all. It descends into objects with unrecognised names,
+// because some logging libraries nest all fields in one object and others nest the times. If the
+// record is complete without these objects, they do not supply its time or its source.
 func (f *field) factsOf(all facts, entries []forms.Entry) facts {
 	for _, e := range plainEvent(entries) {
 		all = f.member(e.Key).open(all, e.Value, false)
@@ -125,7 +126,7 @@ func (f *field) factsOf(all facts, entries []forms.Entry) facts {
 	}
 	for i := 0; i < len(all); i++ {
 		closed, n := all[i], len(all)
-		opens := closed.part == strange || closed.part == irrelevant && !complete
+		opens := closed.part == partUnknown || closed.part == irrelevant && !complete
 		if closed.part == partContent { // a document that was written, or a request
 			opens = valued || !complete && hasKnown(closed.value) || hasKey(closed.value)
 		}
@@ -142,31 +143,30 @@ func (f *field) factsOf(all facts, entries []forms.Entry) facts {
 	return all
 }
 
-// isJepsens says whether a fact is a word of Jepsen for the phase of an operation.
+// isJepsens reports whether f is Jepsen's field for the phase of an operation.
 func (f fact) isJepsens() bool { return f.field.path == "type" && f.part == partState }
 
-// isComplete says whether a record tells what was done, and when or whether it begins or ends.
+// isComplete reports whether a record has a function, and either a time or a phase.
 func (all facts) isComplete() bool {
 	return all.has(partFunction) && slices.ContainsFunc(all, func(f fact) bool {
 		return isTime(f.part) || f.field.path == "type" || f.begins()
 	})
 }
 
-// open appends what a field says. Requests and replies have fields of their own, whatever they are
-// called.
+// open appends the facts of a field. It descends into requests and replies, whatever their names.
 func (f *field) open(all facts, value []byte, told bool) facts {
 	value, listed := attributes(bare(value))
 	if listed {
 		return f.openAll(all, value, told)
 	}
-	p, object := f.tells(value), isObject(value)
-	if p == strange && isTruth(value) {
+	p, object := f.partFor(value), isObject(value)
+	if p == partUnknown && isTruth(value) {
 		p, value = f.flag(value)
 	}
 	switch {
 	case p == partRequest && isScalar(value) && !isDescribed(value) &&
 		!strings.EqualFold(lastWord(f.path), "input"):
-		if p = strange; isInteger(value) {
+		if p = partUnknown; isInteger(value) {
 			p = partID // {"req":17} names a request, and {"req":"a7"} may
 		}
 	case p == partRequest, p == partFunction && object:
@@ -176,7 +176,7 @@ func (f *field) open(all facts, value []byte, told bool) facts {
 	case isTime(p) && object && hasKnown(value):
 		return f.openAll(all, value, told)
 	case p == partFunction:
-		if request, reply := described(textOf(value)); request != nil {
+		if request, reply := parseDescription(textOf(value)); request != nil {
 			return f.openAll(f.openAll(all, request, false), reply, true)
 		}
 		if functionOf(value) != "" {
@@ -189,10 +189,10 @@ func (f *field) open(all facts, value []byte, told bool) facts {
 	return append(all, fact{f, p, told, value})
 }
 
-// openAll appends what the members of an object say, or a value that stands in place of the object.
+// openAll appends the facts of an object's members, or of a value given in place of the object.
 func (f *field) openAll(all facts, value []byte, told bool) facts {
 	if !isObject(value) {
-		if request, reply := described(textOf(value)); request != nil && !told {
+		if request, reply := parseDescription(textOf(value)); request != nil && !told {
 			return f.openAll(f.openAll(all, request, false), reply, true)
 		}
 		p := partValue
@@ -216,29 +216,29 @@ func (f *field) openAll(all facts, value []byte, told bool) facts {
 	return all
 }
 
-// tells is what a field says with a value. A type or a result can be a word for how an operation
-// ended, and any field can name a function.
-func (f *field) tells(value []byte) part {
+// partFor returns the part that f supplies when it has this value. A type or a result can be an
+// outcome, and any field can name a function.
+func (f *field) partFor(value []byte) part {
 	switch {
 	case (f.part == partFunction || f.part == partAnswer) && isOutcome(value):
 		return partState
 	case isTruth(value) && (f.part == partKey || isTime(f.part)):
-		return strange // lock=true names no lock
+		return partUnknown // lock=true names no lock
 	case isTransaction(value):
 		return partValue // whatever it is called
-	case f.part == strange && kindOf(orNull(value)) == words &&
+	case f.part == partUnknown && kindOf(orNull(value)) == words &&
 		functions[plainWord(nameOf(value))] != "":
 		return partFunction
 	}
 	return f.part
 }
 
-// flag is what a field says that is true or false. Its name can be a word for how an operation
-// ended, as in acquired=false or timedOut=true.
+// flag interprets a boolean field. Its name can be an outcome, as in acquired=false or
+// timedOut=true.
 func (f *field) flag(value []byte) (part, []byte) {
 	words := nameWords.FindAllString(f.path, -1)
 	if len(words) == 0 {
-		return strange, value
+		return partUnknown, value
 	}
 	last := plainWord(words[len(words)-1])
 	name := lastWord(f.path)
@@ -247,7 +247,7 @@ func (f *field) flag(value []byte) (part, []byte) {
 	}
 	switch outcomes[name] {
 	case notUnderstood, begins:
-		return strange, value
+		return partUnknown, value
 	case happened:
 		return partSuccess, value
 	}
@@ -259,17 +259,17 @@ func (f *field) flag(value []byte) (part, []byte) {
 
 func isTruth(value []byte) bool { return string(value) == "true" || string(value) == "false" }
 
-// hasKnown says whether an object has a field that is in the tables.
+// hasKnown reports whether an object has a field that is in the tables.
 func hasKnown(object []byte) bool {
 	for name := range members(object) {
-		if partOf(string(name)) != strange || functions[plainWord(string(name))] != "" {
+		if partOf(string(name)) != partUnknown || functions[plainWord(string(name))] != "" {
 			return true
 		}
 	}
 	return false
 }
 
-// hasKey says whether an object has a field for the key.
+// hasKey reports whether an object has a field for the key.
 func hasKey(object []byte) bool {
 	for name := range members(object) {
 		if partOf(string(name)) == partKey {
@@ -281,7 +281,7 @@ func hasKey(object []byte) bool {
 
 func isObject(value []byte) bool { return len(value) > 0 && value[0] == '{' }
 
-// attributes makes an object of a list such as [{"key":"a","value":1},{"name":"b","value":2}].
+// attributes converts a list such as [{"key":"a","value":1},{"name":"b","value":2}] to an object.
 func attributes(value []byte) (object []byte, listed bool) {
 	if !bytes.HasPrefix(value, []byte(`[{"`)) {
 		return value, false
@@ -298,14 +298,15 @@ func attributes(value []byte) (object []byte, listed bool) {
 	return objectOf(names, values), true
 }
 
-// typed begins values that name their type: {"$numberLong":"5"} of MongoDB, {"intValue":"5"} of
-// OpenTelemetry, {"Ok":5} of Rust. What is {"Ok":false} can also say how an operation ended.
+// typed matches the start of a value that names its type: MongoDB's {"$numberLong":"5"},
+// OpenTelemetry's {"intValue":"5"} or Rust's {"Ok":5}. It excludes {"Ok":false}, which can also be
+// an outcome.
 var typed = regexp.MustCompile(`^\{"(?:(?:\$\w+|(?:string|int|double|bool)Value)":|Ok":[^tf])`)
 
-// bare is a value without its type. The steps of a transaction are lists.
+// bare returns value without its type wrapper. It converts the steps of a transaction to lists.
 func bare(value []byte) []byte {
 	if !isObject(value) || !typed.Match(value) {
-		return listed(value)
+		return stepsAsLists(value)
 	}
 	for name, inner := range members(value) {
 		if len(value) == len(`{"":}`)+len(name)+len(inner) { // there is nothing else
@@ -316,10 +317,10 @@ func bare(value []byte) []byte {
 	return value
 }
 
-// wrapper is a value as languages print it that have a type for results: Ok(Some(5)).
+// wrapper matches a printed result type, such as Ok(Some(5)).
 var wrapper = regexp.MustCompile(`^(Ok|Some|Just|Right|Err|Left)[( ](.*?)\)?$`)
 
-// unwrapped is an answer without such a type. It can be an error, or a word for nothing.
+// unwrapped strips result types from an answer. What remains can be an error or a word for null.
 func unwrapped(p part, value []byte) (part, []byte) {
 	for len(value) > 0 && value[0] == '"' {
 		m := wrapper.FindStringSubmatch(textOf(value))
@@ -330,13 +331,13 @@ func unwrapped(p part, value []byte) (part, []byte) {
 			p = partError
 		}
 	}
-	if text := textOf(value); len(text) > 1 && slices.Contains(nothings, text) {
+	if text := textOf(value); len(text) > 1 && slices.Contains(nullWords, text) {
 		value = []byte("null")
 	}
 	return p, value
 }
 
-// How programs describe operations.
+// Patterns for textual descriptions of operations.
 var (
 	description = regexp.MustCompile(`^(\w[\w-]*)(?: |\()(.*?)\)?(?: -> (.*))?$`)
 	listedValue = regexp.MustCompile(`'(?:[^'\\]|\\.)*'|[^,\s']+`)
@@ -344,9 +345,9 @@ var (
 		`(\w+)(?:: ?|=)('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|[^,\s'"{}()]+)`)
 )
 
-// described takes apart what a program says of an operation: get('x') -> 'y', SET x 1, or
-// Put { key: "x", value: 1 }. The request is nil if it is none of these.
-func described(text string) (request, reply []byte) {
+// parseDescription parses the description of an operation: get('x') -> 'y', SET x 1, or Put { key:
+// "x", value: 1 }. The request is nil if text has none of these forms.
+func parseDescription(text string) (request, reply []byte) {
 	if !strings.ContainsAny(text, " (") {
 		return nil, nil
 	}
@@ -365,15 +366,15 @@ func described(text string) (request, reply []byte) {
 	asked, told := valuesIn(parts[2]), valuesIn(strings.Trim(parts[3], "()"))
 	answers := []string{"Value", "Version", "Err"}
 	role := roleOf(functions[plainWord(parts[1])])
-	if role == gives {
+	if role == roleWrite {
 		answers = answers[2:]
 	}
 	switch {
-	case role == asks:
+	case role == roleNoArg:
 		names = append(names, "Key")
-	case role == swaps && len(asked) == 2:
+	case role == roleSwap && len(asked) == 2:
 		names = append(names, "Old", "New")
-	case role == swaps:
+	case role == roleSwap:
 		names = append(names, "Key", "Old", "New")
 	case len(asked) == 1:
 		names = append(names, "Value")
@@ -383,13 +384,13 @@ func described(text string) (request, reply []byte) {
 	return objectOf(names, append(values, asked...)), objectOf(answers, told)
 }
 
-// isDescribed says whether a value describes an operation.
+// isDescribed reports whether a value describes an operation.
 func isDescribed(value []byte) bool {
-	request, _ := described(textOf(value))
+	request, _ := parseDescription(textOf(value))
 	return request != nil
 }
 
-// objectOf is a JSON object. Values without a name are left out.
+// objectOf builds a JSON object. It omits values that have no name.
 func objectOf(names []string, values [][]byte) []byte {
 	b := []byte{'{'}
 	for i, v := range values[:min(len(values), len(names))] {
@@ -401,8 +402,8 @@ func objectOf(names []string, values [][]byte) []byte {
 	return append(b, '}')
 }
 
-// valuesIn are the values of a list in such a description, as JSON: those in quotes are texts, but
-// for numbers.
+// valuesIn returns the values of a list in a description, as JSON. Quoted values become strings,
+// unless they are numbers.
 func valuesIn(list string) (all [][]byte) {
 	for _, v := range listedValue.FindAllString(list, -1) {
 		all = append(all, cellValue(strings.Trim(v, "'")))

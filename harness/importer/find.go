@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 )
 
-// Find finds the history in the directory of a run of another tool, or of the latest of its runs.
-// It is empty if the directory is one of ours. [ErrUnknown] says that nothing is there.
+// Find returns the path of the history in another tool's run directory, or in its latest run. It
+// returns "" for a raftcheck run directory, and [ErrUnknown] if there is no history.
 func Find(dir string) (string, error) {
 	for _, ours := range []string{"history.jsonl", "history.jsonl.zst"} {
 		if isFile(filepath.Join(dir, ours)) {

@@ -2,29 +2,29 @@ package importer
 
 import "slices"
 
-// findValues finds the fields with what was written and with what was read, if no known field has
-// it: reads found in one what was written in the other, as in {"op":"add","elem":7} and
-// {"op":"read","elems":[7]}. It takes none if several pairs of fields are like that.
+// findValues identifies the fields for written and read values when no recognised field has them.
+// It looks for a pair of fields where reads return in one what was written in the other, as in
+// {"op":"add","elem":7} and {"op":"read","elems":[7]}. It does nothing if several pairs match.
 func (b *builder) findValues(all []*call) {
 	var writes, finds []*call
 	replaced := map[string]bool{} // what a cas wrote
 	for _, c := range all {
 		switch {
-		case c.f == "cas" && len(replaced) < manyValues:
-			replaced[plainText(orNull(c.said.asked(partNew)))] = true
-		case roleOf(c.f) == gives && !isStep(c.f) && len(writes) < manyValues:
+		case c.f == "cas" && len(replaced) < maxValues:
+			replaced[plainText(orNull(c.facts.inRequest(partNew)))] = true
+		case roleOf(c.f) == roleWrite && !isStep(c.f) && len(writes) < maxValues:
 			writes = append(writes, c)
-		case reads(c.f) && c.hasEnded() && len(finds) < manyValues:
+		case reads(c.f) && c.hasEnded() && len(finds) < maxValues:
 			finds = append(finds, c)
 		}
 	}
-	from, written := b.carriers(writes, partArgument, partValue, partContent, partNew)
-	to, read := b.carriers(finds, partValue, partAnswer)
+	from, written := b.valueFields(writes, partArgument, partValue, partContent, partNew)
+	to, read := b.valueFields(finds, partValue, partAnswer)
 	if written && read {
 		return
 	}
 	var pair [2]*field       // written and read
-	var possible [][2]*field // pairs of which half fits
+	var possible [][2]*field // pairs that match for half of the reads
 	for _, w := range from {
 		written := map[string]bool{}
 		for value := range replaced {
@@ -35,7 +35,7 @@ func (b *builder) findValues(all []*call) {
 				written[value] = true
 			}
 		}
-		if 2*(len(written)-len(replaced)) <= len(writes) { // values are written once or seldom again
+		if 2*(len(written)-len(replaced)) <= len(writes) { // real values rarely repeat
 			continue
 		}
 		for _, f := range to {
@@ -69,13 +69,13 @@ func (b *builder) findValues(all []*call) {
 	b.note("reads found in %s what was written in %s: these are the values", b.source(pair[1]),
 		b.source(pair[0]))
 	for _, c := range all {
-		for i := range c.said {
-			f := &c.said[i]
+		for i := range c.facts {
+			f := &c.facts[i]
 			switch {
-			case f.part != strange:
+			case f.part != partUnknown:
 			case f.field == pair[1] && (reads(c.f) || pair[0] != pair[1]):
-				f.part, f.told = partAnswer, true // which can say of a write how it ended
-			case f.field == pair[0] && roleOf(c.f) == gives:
+				f.part, f.isReply = partAnswer, true // for a write, this can be the outcome
+			case f.field == pair[0] && roleOf(c.f) == roleWrite:
 				f.part = partValue
 			}
 		}
@@ -83,22 +83,22 @@ func (b *builder) findValues(all []*call) {
 	pair[0].known, pair[1].known = true, true
 }
 
-// carriers are the fields that can have the values of operations: one that is known by its part, or
-// else all of unknown meaning.
-func (b *builder) carriers(all []*call, parts ...part) (fields []*field, known bool) {
+// valueFields returns the fields that could hold the values of operations: the one that is
+// recognised as one of parts, or else all unrecognised fields.
+func (b *builder) valueFields(all []*call, parts ...part) (fields []*field, known bool) {
 	for _, c := range all {
-		for _, f := range c.said {
+		for _, f := range c.facts {
 			if slices.Contains(parts, f.part) && !isEmpty(orNull(f.value)) {
 				return []*field{f.field}, true
 			}
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(b.strangers), b.explains), false
+	return slices.DeleteFunc(slices.Clone(b.unrecognised), b.explains), false
 }
 
-// valuesOf are the values that an operation has in a field: the elements of a list, or one.
+// valuesOf returns the values of f in c: the elements of a list, or a single value.
 func (f *field) valuesOf(c *call) (values []string) {
-	for _, said := range slices.Backward(c.said) {
+	for _, said := range slices.Backward(c.facts) {
 		if said.field != f || isNull(said.value) || string(said.value) == `""` {
 			continue
 		}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// FuzzRead reads files of every kind. Whatever stands there, it is read or refused.
+// FuzzRead checks that any input is either read or rejected.
 func FuzzRead(f *testing.F) {
 	for _, text := range []string{
 		`{:process 0, :type :invoke, :f :cas, :value [1 2], :index 4, :time 5}`,

@@ -2,17 +2,17 @@ package importer
 
 import "fmt"
 
-// Records can belong together, as the statements of a transaction do. No model judges one of them
-// alone. A field that joins records has each of its values in a part of the file only.
+// Records can belong together, like the statements of a transaction, and no model can check one of
+// them alone. Each value of a field that groups records appears in only one part of the file.
 
-// span is where a value of a field is: between which records, and in how many.
+// span gives the first and last record that have a value of a field, and how many have it.
 type span struct{ first, last, n int }
 
-// spans notes where the fields of unknown meaning have which values. It looks at all records, also
-// at those that the map leaves out: a transaction may begin and end there.
+// spans records where each value of an unrecognised field appears. It sees all records, including
+// those that the map ignores, because a transaction may begin or end in one.
 func (r *reader) spans(said facts) {
 	for _, f := range said {
-		if f.part != strange || !isScalar(f.value) {
+		if f.part != partUnknown || !isScalar(f.value) {
 			continue
 		}
 		if f.field.spans == nil {
@@ -20,7 +20,7 @@ func (r *reader) spans(said facts) {
 		}
 		value := string(f.value)
 		s, known := f.field.spans[value]
-		if !known && len(f.field.spans) >= manyValues {
+		if !known && len(f.field.spans) >= maxValues {
 			continue
 		}
 		if !known {
@@ -32,9 +32,9 @@ func (r *reader) spans(said facts) {
 	}
 }
 
-// groups says whether a field joins records: its values come again, there are more of them than
-// records have one, and on average each is in less than half of the file. What only joins both ends
-// of an operation is its number.
+// groups reports whether f groups records: its values repeat, there are more distinct values than
+// records per value, and on average a value spans less than half of the file. A field that only
+// links the start and end of an operation is an ID, not a group.
 func (f *field) groups(records int) bool {
 	all, total, again, most := len(f.spans), 0, 0, 0
 	for _, s := range f.spans {
@@ -48,9 +48,9 @@ func (f *field) groups(records int) bool {
 	return joins && 2*again > all && all > 2 && all*all >= f.seen && 2*total < all*records
 }
 
-// doubtGroups doubts an INVALID if a field may say that operations belong together.
+// doubtGroups puts an INVALID verdict in doubt if a field seems to group operations.
 func (b *builder) doubtGroups() {
-	for _, f := range b.strangers {
+	for _, f := range b.unrecognised {
 		if !f.known && !b.explains(f) && f.groups(b.number) {
 			b.out.doubt(Doubt{Line: f.line, Invalid: true, Text: fmt.Sprintf("several records have the "+
 				"same %s; if they belong together, as in a transaction, none can be judged alone",

@@ -1,8 +1,8 @@
-// Package importer reads histories, whatever tool wrote them. It knows them by their content.
+// Package importer reads histories written by any tool. It detects the format from the content.
 //
-// What Jepsen, elle-cli, Maelstrom and porcupine write says less than a history of our own: that
-// [1 5] is the value 5 of the key 1 stands nowhere in the file. It is worked out from all
-// operations together. What is not certain is told in [Reading.Notes], or refused.
+// Histories from Jepsen, elle-cli, Maelstrom and porcupine are less explicit than raftcheck's own:
+// nothing in the file says that [1 5] is the value 5 of key 1. The importer infers this from all
+// operations together. It reports anything uncertain in [Reading.Notes], or rejects the file.
 package importer
 
 import (
@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// Choice is an answer that may be left open.
+// Choice is yes, no, or automatic detection.
 type Choice uint8
 
 // The choices.
@@ -22,81 +22,81 @@ const (
 	No
 )
 
-// Options say how a history is to be read. The zero value leaves everything to the file.
+// Options control how a history is read. The zero value detects everything from the file.
 type Options struct {
-	// Model is the name of the model that will judge; it can tell a set from a counter.
+	// Model names the model that will check the history. It distinguishes a set from a counter.
 	Model string
 	// Keyed says whether values are [key value].
 	Keyed Choice
-	// Refused says that a compare-and-set that failed and has no error was refused by the store,
-	// which is an answer: it had found another value. Otherwise nothing is known but that it did
-	// not happen.
+	// Refused treats a compare-and-set that failed without an error as refused by the store, which
+	// shows that the store held another value. Otherwise such a failure means only that the operation
+	// did not happen.
 	Refused bool
-	// Paced spreads out a history without times, or with counters in their place, so that people can
-	// tell one moment from the next in what is said of it.
+	// Paced spreads out a history that has no times, or only counters, so that reports show distinct
+	// times for distinct moments.
 	Paced bool
-	// Initial is what objects hold at first, in JSON; empty for nothing. It counts as written.
+	// Initial is the initial value of objects as JSON, or empty for none. It counts as written.
 	Initial string
-	// Map says what the fields of a file mean, with expressions of jq; empty for what the tables say.
+	// Map defines the meaning of the file's fields with jq expressions. If it is empty, only the
+	// built-in tables are used.
 	Map string
 
-	// endings says how operations count whose end is not understood, and counted what increments
-	// answer. They are the other answers to questions.
-	endings endings
-	counted counted
-	// otherOrder takes the second of two orders that a file tells.
+	// unknownOutcomes says how to treat outcomes that are not understood, and incrementAnswer what
+	// increments return. They select the alternative readings of a [Question].
+	unknownOutcomes outcomePolicy
+	incrementAnswer incrementAnswer
+	// otherOrder selects the second order if the file gives two conflicting ones.
 	otherOrder bool
 }
 
-// counted is the meaning of a number that an increment answers which does not say by how much.
-type counted uint8
+// incrementAnswer is the meaning of the number returned by an increment that has no amount.
+type incrementAnswer uint8
 
 const (
-	newSum counted = iota
+	newSum incrementAnswer = iota
 	oldSum
 	amount
 )
 
-// Reading is a history with what there is to say about how it was read.
+// Reading is a history together with details of how it was read.
 type Reading struct {
 	History *history.History
-	// Form is what the file was taken for.
+	// Form is the detected file format.
 	Form string
-	// Notes are what was guessed, in whole sentences for people.
+	// Notes describe what was guessed, in full sentences for the user.
 	Notes []string
-	// Conflict says where two orders differ that the file tells. Which of them counts is one of the
-	// Questions.
+	// Conflict says where two orders given by the file disagree. One of the Questions asks which is
+	// right.
 	Conflict string
 	// Other is always nil.
 	//
 	// Deprecated: Questions say how the history can be read in the other order.
 	Other *history.History
-	// Unsure, if it is not empty, says why an operation that cannot have happened may have
-	// happened all the same.
+	// Unsure, if not empty, explains why a seemingly impossible operation may be legal after all.
 	//
-	// Deprecated: Doubts say so of all that is not certain.
+	// Deprecated: Doubts lists everything that is uncertain.
 	Unsure string
-	// Doubts are what was not understood. Questions are about what can be read in two ways.
+	// Doubts lists what was not understood, and Questions what can be read in two ways.
 	Doubts    []Doubt
 	Questions []Question
-	// Remarks are about what was decided in favour of the store. A VALID counts with either answer,
-	// and says so if it is not the same.
+	// Remarks lists what was decided in favour of the store. A VALID verdict stands with either
+	// answer, but mentions it if the other answer changes the result.
 	Remarks []Question
 
 	complete bool
 	places   []place // of the operations of History
 	files    []string
-	fields   string // the rule of a map that finds the fields of operations
-	// unknownFields are those of which nobody knows what they tell.
+	fields   string // the map rule that finds the fields of operations
+	// unknownFields names the unrecognised fields.
 	unknownFields string
 }
 
-// ErrUnknown says that a file is of no kind that can be read.
+// ErrUnknown means that a file is not in a supported format.
 var ErrUnknown = errors.New("this is no history that can be recognised")
 
 // Error says what is wrong with a file, and where.
 type Error struct {
-	// Line is the number of the line, from 1; zero if it is about the whole file.
+	// Line is the line number, starting at 1, or 0 if the error concerns the whole file.
 	Line int
 	Text string
 	// Kind is [ErrUnknown] where that is the reason, or nil.
@@ -111,7 +111,7 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("line %d: %s", e.Line, e.Text)
 }
 
-// inLine is a mistake in a line, with the hint of err; nil if err is nil.
+// inLine adds a line number to err and keeps its hint. It returns nil if err is nil.
 func inLine(line int, err error) error {
 	if err == nil {
 		return nil
@@ -123,8 +123,8 @@ func inLine(line int, err error) error {
 	return out
 }
 
-// Unwrap gives the kind.
+// Unwrap returns e.Kind.
 func (e *Error) Unwrap() error { return e.Kind }
 
-// Hint says in a sentence what can be done about it; empty if nobody knows.
+// Hint returns a sentence that suggests a fix, or "" if there is none.
 func (e *Error) Hint() string { return e.hint }

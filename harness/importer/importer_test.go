@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// wantHistory reads a file, and checks the history in short.
+// wantHistory reads file and compares the short form of its history with want.
 func wantHistory(t *testing.T, file string, opts Options, want string) *Reading {
 	t.Helper()
 	r, err := Read(strings.NewReader(file), opts)
@@ -24,7 +24,7 @@ func wantHistory(t *testing.T, file string, opts Options, want string) *Reading 
 	return r
 }
 
-// brief is a history in short: process, type, function, key, value, version, error.
+// brief returns the short form of a history: process, type, function, key, value, version, error.
 func brief(h *history.History) string {
 	var b strings.Builder
 	for op := range h.Ops.All() {
@@ -46,7 +46,7 @@ func brief(h *history.History) string {
 	return b.String()
 }
 
-// lines makes operations of a short notation: process, type, function and value.
+// lines expands operations from a short notation: process, type, function and value.
 func lines(ops ...string) string {
 	var b strings.Builder
 	for _, op := range ops {
@@ -56,7 +56,7 @@ func lines(ops ...string) string {
 	return b.String()
 }
 
-// remarks are all that a reading says of what was guessed, asked or not understood.
+// remarks returns all notes, doubts and questions of r.
 func remarks(r *Reading) string {
 	all := slices.Clone(r.Notes)
 	for _, d := range r.Doubts {
@@ -68,7 +68,7 @@ func remarks(r *Reading) string {
 	return strings.Join(all, "\n")
 }
 
-func TestWhatValuesMean(t *testing.T) {
+func TestValueFormats(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		opts Options

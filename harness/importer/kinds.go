@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// kinds are kinds of JSON values.
+// kinds is a set of JSON types.
 type kinds uint8
 
 const (
@@ -41,14 +41,14 @@ func kindOf(value []byte) kinds {
 	return numbers
 }
 
-// exchanged are the values that operations gave to objects, or got from them.
-type exchanged struct {
+// valueSet holds the values that operations wrote, or the values that they read.
+type valueSet struct {
 	kinds
 	values map[string]bool
 	first  *call
 }
 
-func (e *exchanged) add(c *call, value []byte) {
+func (e *valueSet) add(c *call, value []byte) {
 	if isNull(value) {
 		return
 	}
@@ -59,14 +59,14 @@ func (e *exchanged) add(c *call, value []byte) {
 	e.values[plainText(value)] = true
 }
 
-// example is the first value in the order of the alphabet.
-func (e *exchanged) example() string { return slices.Min(slices.Collect(maps.Keys(e.values))) }
+// example returns the first value in lexical order.
+func (e *valueSet) example() string { return slices.Min(slices.Collect(maps.Keys(e.values))) }
 
-// reconcile finds out whether what was written can be compared with what was read. If none that was
-// read is of a kind that was written, and it is not known why, then an operation that cannot have
-// happened may have happened all the same.
+// reconcile checks that written and read values are comparable. If no read value has the type of a
+// written one and the reason is unknown, a seemingly impossible operation may be legal, so
+// reconcile records a doubt.
 func (b *builder) reconcile(all []*call) {
-	var gave, got exchanged
+	var gave, got valueSet
 	common := false // values were read that had been written, or their sum
 	for _, c := range all {
 		answer, value := c.answer, c.written()
@@ -79,7 +79,7 @@ func (b *builder) reconcile(all []*call) {
 		switch {
 		case reads(c.f):
 			got.add(c, answer)
-		case roleOf(c.f) == gives || c.f == "cas":
+		case roleOf(c.f) == roleWrite || c.f == "cas":
 			gave.add(c, value)
 			common = common || c.f == "append" || isStep(c.f) || c.f == "add" && !b.lists
 		}
@@ -92,7 +92,7 @@ func (b *builder) reconcile(all []*call) {
 	switch both := gave.kinds | got.kinds; {
 	case gave.first == nil || got.first == nil:
 	case !common && (gave.kinds&got.kinds != 0 || both&^scalars == 0) &&
-		(len(got.values) > 1 || len(b.strangers) > 0):
+		(len(got.values) > 1 || len(b.unrecognised) > 0):
 		b.out.doubt(Doubt{Line: got.first.end().line, Invalid: true,
 			Hint: "--map 'value=… answer=…' can make them alike",
 			Text: fmt.Sprintf("what was read, such as %.40q, was never written, and what was written, "+
@@ -106,17 +106,17 @@ func (b *builder) reconcile(all []*call) {
 				c.f = "add"
 			}
 		}
-	default: // nobody knows how to compare them
+	default: // they cannot be compared
 		b.out.doubt(Doubt{Line: 1, Invalid: true,
 			Hint: "--map 'value=…' or 'answer=…' can make them alike",
 			Text: fmt.Sprintf("what was written are %v, and what was read are %v", gave.kinds, got.kinds)})
 	}
 }
 
-// textList is a text with a list as databases and languages print it: {1,2} or [1 2].
+// textList matches a string that holds a list as databases and languages print it: {1,2} or [1 2].
 var textList = regexp.MustCompile(`^"(?:\[[^\[\]{}:=]*\]|\{[^\[\]{}:=]*\})"$`)
 
-// printedList is the list that a text prints, or the value itself.
+// printedList returns the list that is printed in a string, or else value unchanged.
 func printedList(value []byte) []byte {
 	if !textList.Match(value) {
 		return value
@@ -129,8 +129,8 @@ func printedList(value []byte) []byte {
 	return slices.Concat([]byte{'['}, bytes.Join(valuesIn(text), []byte{','}), []byte{']'})
 }
 
-// openLists makes lists of answers that print one, unless such texts were written. {} is a list
-// then, too.
+// openLists converts answers that are printed lists to lists, unless such strings were also
+// written. If it converts any, it treats {} as an empty list too.
 func openLists(all []*call) (opened bool) {
 	if slices.ContainsFunc(all, func(c *call) bool { return textList.Match(c.arg) }) {
 		return false

@@ -8,15 +8,15 @@ import (
 	"time"
 )
 
-// Many logs have one time for an operation, and how long it took:
+// Many logs give one time and a duration for each operation:
 //
 //	{"time":"2026-05-01T10:00:00.12Z","level":"INFO","op":"get","key":"x","value":5,"took":"12ms"}
 
-// complete works out when operations began and ended from one time and how long they took. If any
-// has both, one without an end has not ended.
+// complete computes the start and end of each operation from one time and a duration. If any record
+// has both a start and an end, a record without an end is an unfinished operation.
 func (r *reader) complete() error {
 	for _, c := range r.all {
-		if f := c.said.fact(partMoment); c.from == missing && c.to == missing &&
+		if f := c.facts.fact(partMoment); c.from == missing && c.to == missing &&
 			(r.both || f == nil || isNull(f.value)) {
 			err := c.fail("there is no time")
 			err.hint = "--map 'start=.NAME end=.NAME' names its field"
@@ -28,7 +28,7 @@ func (r *reader) complete() error {
 	}
 	var all []*call
 	for _, c := range r.all {
-		if f := c.said.fact(partMoment); c.from == missing && c.to == missing && f != nil {
+		if f := c.facts.fact(partMoment); c.from == missing && c.to == missing && f != nil {
 			var err error
 			if c.from, err = r.time(c, *f); err != nil {
 				return inLine(c.line, err)
@@ -36,30 +36,30 @@ func (r *reader) complete() error {
 		} else if c.from == missing {
 			c.from, c.to = c.to, missing
 		}
-		if c.said.fact(partDuration) != nil {
+		if c.facts.fact(partDuration) != nil {
 			all = append(all, c)
 		}
 	}
 	if len(all) == 0 {
-		if !r.all[0].said.has(partEnd) {
+		if !r.all[0].facts.has(partEnd) {
 			r.out.doubt(Doubt{Line: r.all[0].line, Text: "no operation has an end or a duration",
 				Valid: true, Invalid: true, rule: "end=.NAME",
 				Hint: `--map 'end=.NAME' or 'duration="\(.NAME)ms"' says which field tells it`})
 		}
 		return nil
 	}
-	unit, err := r.lengthUnit(all)
+	unit, err := r.durationUnit(all)
 	if err != nil {
 		return err
 	}
 	ends, first := make([]int64, len(all)), all[0].from
 	for i, c := range all {
 		first = min(first, c.from)
-		f := c.said.fact(partDuration)
+		f := c.facts.fact(partDuration)
 		if ends[i] = c.from; isNull(f.value) {
 			continue
 		}
-		took, err := r.clock.length(f.field.path, f.value, unit)
+		took, err := r.clock.duration(f.field.path, f.value, unit)
 		if err != nil {
 			return inLine(c.line, err)
 		}
@@ -68,18 +68,18 @@ func (r *reader) complete() error {
 	atEnd := r.areEnds(all, ends)
 	for i, c := range all {
 		switch took := ends[i] - c.from; {
-		case atEnd && isNull(c.said.fact(partDuration).value):
+		case atEnd && isNull(c.facts.fact(partDuration).value):
 			c.from, c.to = first, c.from // it may have begun at any time
 		case atEnd:
 			c.from, c.to = c.from-took, c.from
-		case !isNull(c.said.fact(partDuration).value):
+		case !isNull(c.facts.fact(partDuration).value):
 			c.to = ends[i]
 		}
 	}
 	return nil
 }
 
-// fact is the first that tells a part; nil if there is none.
+// fact returns the first fact for part p, or nil.
 func (all facts) fact(p part) *fact {
 	if i := slices.IndexFunc(all, func(f fact) bool { return f.part == p }); i >= 0 {
 		return &all[i]
@@ -87,16 +87,16 @@ func (all facts) fact(p part) *fact {
 	return nil
 }
 
-// moment is the fact that tells when an operation happened.
+// moment returns the fact that holds the time of an operation.
 func (all facts) moment() *fact {
 	return cmp.Or(all.fact(partStart), all.fact(partEnd), all.fact(partMoment))
 }
 
-// areEnds says whether the times of calls are those of their ends, and not of their begins. A line
-// is written when the operation has ended, so that the ends rise from line to line. ends are those
-// if the times are begins.
+// areEnds reports whether the times of the calls are end times rather than start times. A line is
+// written when its operation ends, so end times increase from line to line. ends holds what the end
+// times would be if the times were start times.
 func (r *reader) areEnds(all []*call, ends []int64) bool {
-	time := all[0].said.moment()
+	time := all[0].facts.moment()
 	falls, endsFall := 0, 0
 	for i := 1; i < len(all); i++ {
 		if all[i].from < all[i-1].from {
@@ -106,7 +106,7 @@ func (r *reader) areEnds(all []*call, ends []int64) bool {
 			endsFall++
 		}
 	}
-	const often = 4 // loggers write some lines of neighbours in another order
+	const often = 4 // loggers sometimes swap adjacent lines
 	begins, finishes := falls > often*endsFall, endsFall > often*falls
 	said, source := time.part != partMoment, r.source(time.field)
 	atEnd := time.part == partEnd
@@ -129,32 +129,32 @@ func (r *reader) areEnds(all []*call, ends []int64) bool {
 	return atEnd
 }
 
-// lengthUnit is the unit of durations that do not tell theirs; 0 if they do. It is the longest that
-// is possible, and the shorter ones are a question: an operation that seems to end too early could
-// prove what did not happen.
-func (r *reader) lengthUnit(all []*call) (time.Duration, error) {
-	source := r.source(all[0].said.fact(partDuration).field)
-	if r.clock.exact == 0 && r.clock.unit == 0 {
+// durationUnit returns the unit of durations that have none, or 0 if they have their own. It picks
+// the longest plausible unit and asks about the shorter ones, because an operation that seems to
+// end too early could cause a false violation.
+func (r *reader) durationUnit(all []*call) (time.Duration, error) {
+	source := r.source(all[0].facts.fact(partDuration).field)
+	if r.clock.resolution == 0 && r.clock.unit == 0 {
 		return 0, &Error{Line: all[0].line, Text: "the times are numbers, and their unit is not known",
 			hint: fmt.Sprintf("say --map 'end=%s+%s', or 'start=%[1]s-%[2]s'",
-				r.source(all[0].said.moment().field), source)}
+				r.source(all[0].facts.moment().field), source)}
 	}
 	if unit := unitOf(source); unit > 0 {
 		return unit, nil
 	}
 	total, first, last := 0.0, all[0].from, all[0].from
 	for _, c := range all {
-		if isNull(c.said.fact(partDuration).value) {
+		if isNull(c.facts.fact(partDuration).value) {
 			continue
 		}
-		n, err := strconv.ParseFloat(textOf(c.said.fact(partDuration).value), 64)
+		n, err := strconv.ParseFloat(textOf(c.facts.fact(partDuration).value), 64)
 		if err != nil {
-			return 0, nil //nolint:nilerr // a duration that is no number has no unknown unit
+			return 0, nil //nolint:nilerr // a non-numeric duration has its own unit
 		}
 		total += n
 		first, last = min(first, c.from), max(last, c.from)
 	}
-	// Nobody has so many operations under way at once.
+	// No real test has this many concurrent operations.
 	const most, enough = 1000, 10
 	longest := time.Duration(0)
 	for unit := time.Second; unit > 0; unit /= 1000 {
@@ -162,8 +162,8 @@ func (r *reader) lengthUnit(all []*call) (time.Duration, error) {
 		switch {
 		case !possible && unit > 1:
 		case longest == 0:
-			if longest = unit; int64(unit) == r.clock.unit && r.clock.exact == 0 {
-				return unit, nil // that of the times
+			if longest = unit; int64(unit) == r.clock.unit && r.clock.resolution == 0 {
+				return unit, nil // the same unit as the times
 			}
 		default:
 			rule := func(unit time.Duration) string {

@@ -7,9 +7,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestANamedDurationIsNoTime holds that a field which a map takes for a duration is nothing else,
-// though its name is that of a time.
-func TestANamedDurationIsNoTime(t *testing.T) {
+// TestMappedDurationIsNotATime checks that a field mapped to the duration is used for nothing else,
+// even if its name suggests a time.
+func TestMappedDurationIsNotATime(t *testing.T) {
 	file := "op,value,written,request_time\nput,1,1797796801.5,0.2\nput,2,1797796803.5,0.2\n"
 	for _, rule := range []string{`"\(.request_time)s"`, `"\(.request_time*1000)ms"`} {
 		r, err := Read(strings.NewReader(file), Options{Map: "end=.written duration=" + rule})
@@ -23,8 +23,8 @@ func TestANamedDurationIsNoTime(t *testing.T) {
 	}
 }
 
-// TestTheUnitOfADuration holds that the hint has the unit that is taken, and that all are tried.
-func TestTheUnitOfADuration(t *testing.T) {
+// TestDurationUnit checks that the hint names the chosen unit and that all other units are tried.
+func TestDurationUnit(t *testing.T) {
 	r, err := Read(strings.NewReader("op,value,time,took\nput,1,1797796801.5,3\n"), Options{})
 	if err != nil {
 		t.Fatal(err)

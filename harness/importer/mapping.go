@@ -13,49 +13,49 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
-// A map says what the fields of a file mean, with expressions of jq:
+// A map defines the meaning of a file's fields with jq expressions:
 //
 //	f=.op key=.k value=.val start=.t0 end=.t1 ok=.status=="done" unknown=.status=="timeout"
 //
-// What it does not say is read as without it. Names are those of fields, of outcomes and of
-// functions; the last two have conditions.
+// Anything that the map omits is read as usual. A rule is named after a field, an outcome or a
+// function; the last two take conditions.
 
-// mapFields are the names of fields that a map can give.
+// mapFields lists the fields that a map can define.
 //
-// The rule "fields" is not among them: it gives objects with fields, as a pattern finds them in a
-// text, or as they stand somewhere within.
+// The rule "fields" is not among them: it produces whole records, for example by matching a pattern
+// against text or by selecting nested objects.
 var mapFields = []string{"f", "key", "value", "answer", "old", "new", "process", "type", "time",
 	"start", "end", "duration", "index", "id", "error", "version", "node"}
 
-// mapOutcomes are the conditions for how an operation ended, with the word that the tables have for
-// it. The first that holds counts: a call that went well may have been refused.
+// mapOutcomes lists the outcome conditions, each with its word in the tables. The first true
+// condition wins, because a call without an error may still have been refused.
 var mapOutcomes = [][2]string{{"invoke", "invoke"}, {"fail", "fail"}, {"refused", "refused"},
 	{"absent", "notfound"}, {"unknown", "info"}, {"ok", "ok"}}
 
-// mapping is a map that was compiled.
+// mapping is a compiled map.
 type mapping struct {
 	rules map[string]*gojq.Code
-	// functions are those that have a condition, in the order in which they are tried.
+	// functions lists the functions that have a condition, in the order in which they are tried.
 	functions []string
-	// unseen has the fields that rules name, as long as no record has them.
+	// unseen holds the fields that rules name but that no record has had so far.
 	unseen map[string][]string
-	ended  bool // the map says of an operation how it ended
-	// phases: the conditions "invoke" and "ok" are about the same field, so that they only tell the
-	// begin of an operation from its end.
+	ended  bool // the map gave the outcome of some operation
+	// phases is set if the conditions "invoke" and "ok" test the same field, in which case they only
+	// distinguish the start of an operation from its end.
 	phases bool
 }
 
-// fromMap marks the name of a field that a map gives, since the file can have one of that name too.
+// fromMap prefixes the names of fields that a map defines, since the file can use the same names.
 const fromMap = "="
 
-// step is the first of the names in .request.key or ."Start (s)".
+// step matches the first name in .request.key or ."Start (s)".
 var step = regexp.MustCompile(`^\.(?:(\w+)|"([^"\\]+)")`)
 
-// foreignName is a name that jq takes in quotes alone.
-var foreignName = regexp.MustCompile(`\.([\pL\w]*[^\x00-\x7f][\pL\w]*)`)
+// nonASCIIName matches a name that jq accepts only in quotes.
+var nonASCIIName = regexp.MustCompile(`\.([\pL\w]*[^\x00-\x7f][\pL\w]*)`)
 
-// pathOf gives the names in an expression that names a field, and does nothing else; nil for
-// others.
+// pathOf returns the names in an expression that only selects a field, or nil for any other
+// expression.
 func pathOf(expression string) (names []string) {
 	for rest := plainPaths(expression); rest != ""; {
 		m := step.FindStringSubmatch(rest)
@@ -67,11 +67,11 @@ func pathOf(expression string) (names []string) {
 	return names
 }
 
-// needed are the rules without which operations are mistaken for others.
+// needed lists the rules without which operations would be confused with each other.
 var needed = []string{"f", "key", "value", "answer", "process", "time", "start", "end", "duration"}
 
-// look notes which fields that rules name a record has.
-func (m *mapping) look(object map[string]any) {
+// markSeen removes the fields that object has from m.unseen.
+func (m *mapping) markSeen(object map[string]any) {
 	for name, path := range m.unseen {
 		at, found := any(object), true
 		for _, field := range path {
@@ -86,7 +86,7 @@ func (m *mapping) look(object map[string]any) {
 	}
 }
 
-// misspelled is an error if no record has a field that a rule names.
+// misspelled returns an error if a rule names a field that no record has.
 func (m *mapping) misspelled() error {
 	for _, name := range slices.Sorted(maps.Keys(m.unseen)) {
 		return &Error{Text: fmt.Sprintf("--map: nothing in the file has the field .%s, which is to "+
@@ -119,7 +119,7 @@ func newMapping(text string) (*mapping, error) {
 		if err != nil {
 			e := &Error{Text: fmt.Sprintf("--map: %s=%s: %v", name, expression, err),
 				hint: "it must be an expression of jq, such as .op or .status==\"done\""}
-			if bare := foreignName.FindStringSubmatch(expression); bare != nil {
+			if bare := nonASCIIName.FindStringSubmatch(expression); bare != nil {
 				e.hint = fmt.Sprintf("put names with such letters in quotes: .%q", bare[1])
 			}
 			return nil, e
@@ -140,8 +140,8 @@ func newMapping(text string) (*mapping, error) {
 	return m, nil
 }
 
-// rules are the expressions of a map, by name, and the names in their order. Of several conditions
-// with one name any can hold, and of several fields the first counts that is there.
+// rules returns the expressions of a map by name, and the names in order. Repeated conditions are
+// joined with "or". For a repeated field, the first one that is present wins.
 func rules(text string) (all map[string]string, names []string) {
 	all = map[string]string{}
 	for _, r := range splitRules(text) {
@@ -162,8 +162,8 @@ func rules(text string) (all map[string]string, names []string) {
 	return all, names
 }
 
-// splitRules takes a map apart: a rule begins with a name and = where no text and no bracket is
-// open. Lines that begin with # are comments.
+// splitRules splits a map into rules. A rule begins with a name and = outside of strings and
+// brackets. Lines that begin with # are comments.
 func splitRules(text string) (rules []string) {
 	depth, inText, from := 0, false, 0
 	for i := 0; i < len(text); i++ {
@@ -192,26 +192,27 @@ func splitRules(text string) (rules []string) {
 	return slices.DeleteFunc(rules, func(r string) bool { return strings.TrimSpace(r) == "" })
 }
 
-// beginsRule says whether text begins with a name and one equals sign.
+// beginsRule reports whether text begins with a name and one equals sign.
 func beginsRule(text string) bool {
 	name, rest, found := strings.Cut(text, "=")
 	return found && name != "" && !strings.HasPrefix(rest, "=") &&
 		strings.Trim(name, "abcdefghijklmnopqrstuvwxyz-") == ""
 }
 
-// mapped are records whose fields a map names.
+// mapped applies a map to records.
 type mapped struct {
 	records
 	*mapping
-	// rest are the other operations of the last record, and again says that one of them was given.
+	// rest holds the remaining operations of the last record. again is set if one of them was just
+	// returned.
 	rest  []any
 	again bool
 	line  int
-	// ignored are the fields of the last record, if it is to be left out.
+	// ignored holds the fields of the last record, in case the map ignores it.
 	ignored []forms.Entry
 }
 
-// Next implements records. It gives no entries for what is to be ignored.
+// Next implements records. It returns no entries for an ignored record.
 func (m *mapped) Next() ([]forms.Entry, int, error) {
 	if m.again = len(m.rest) > 0; !m.again {
 		entries, line, err := m.records.Next()
@@ -240,12 +241,12 @@ func (m *mapped) Next() ([]forms.Entry, int, error) {
 	}
 	fields := m.rest[0]
 	m.rest = m.rest[1:]
-	return m.given(fields)
+	return m.fromFields(fields)
 }
 
-// given is an operation that the rule "fields" gives. Texts can be numbers, as in the cells of a
-// table.
-func (m *mapped) given(fields any) ([]forms.Entry, int, error) {
+// fromFields converts an operation produced by the rule "fields". Strings can become numbers, as in
+// the cells of a table.
+func (m *mapped) fromFields(fields any) ([]forms.Entry, int, error) {
 	object, isObject := fields.(map[string]any)
 	if !isObject {
 		return nil, m.line, nil
@@ -267,9 +268,9 @@ func (m *mapped) given(fields any) ([]forms.Entry, int, error) {
 	return m.named(object, entries)
 }
 
-// named gives the fields of an operation the names that the map has for them.
+// named applies the map to the fields of an operation.
 func (m *mapped) named(object map[string]any, entries []forms.Entry) ([]forms.Entry, int, error) {
-	m.look(object)
+	m.markSeen(object)
 	m.ignored = entries
 	out, err := m.apply(object, entries)
 	if err != nil {
@@ -280,7 +281,7 @@ func (m *mapped) named(object map[string]any, entries []forms.Entry) ([]forms.En
 	return out, m.line, nil
 }
 
-// apply gives the fields that the map names, and after them those of which it says nothing.
+// apply returns the fields that the map defines, followed by the record's own fields.
 func (m *mapping) apply(
 	object map[string]any, entries []forms.Entry,
 ) (out []forms.Entry, err error) {
@@ -320,8 +321,8 @@ func (m *mapping) apply(
 	return append(out, entries...), nil
 }
 
-// outcome is the word for how an operation ended; empty if the map does not say, so that other
-// fields tell it. Where it says what is ok, all else is not known.
+// outcome returns the word for the outcome of an operation, or "" if the map leaves that to other
+// fields. If the map defines "ok", an operation that matches no condition has an unknown outcome.
 func (m *mapping) outcome(object map[string]any) (string, error) {
 	for _, o := range mapOutcomes {
 		if m.rules[o[0]] == nil {
@@ -344,7 +345,7 @@ func (m *mapping) outcome(object map[string]any) (string, error) {
 	return "", nil
 }
 
-// holds says whether a condition holds. One that is not there does not.
+// holds reports whether a condition is true. An undefined condition is false.
 func (m *mapping) holds(name string, object map[string]any) (bool, error) {
 	if m.rules[name] == nil {
 		return false, nil
@@ -353,7 +354,7 @@ func (m *mapping) holds(name string, object map[string]any) (bool, error) {
 	return err == nil && string(value) != "false" && string(value) != "null", err
 }
 
-// run gives the first result of an expression, as JSON.
+// run returns the first result of an expression as JSON.
 func (m *mapping) run(name string, object map[string]any) ([]byte, error) {
 	v, ok := m.rules[name].Run(object).Next()
 	if !ok {
@@ -365,7 +366,7 @@ func (m *mapping) run(name string, object map[string]any) ([]byte, error) {
 	return gojq.Marshal(v)
 }
 
-// decoded is a JSON value as expressions take it. A name of Clojure is a text without its colon.
+// decoded decodes a JSON value for jq. A Clojure keyword becomes a string without its colon.
 func decoded(value []byte) (v any, err error) {
 	if len(value) > 1 && value[1] == ':' {
 		return nameOf(value), nil

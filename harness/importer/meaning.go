@@ -5,37 +5,38 @@ import (
 	"strings"
 )
 
-// meaning is what the values of a history hold beside the values themselves.
-type meaning struct {
+// valueFormat describes how the values of a history are encoded.
+type valueFormat struct {
 	pairs     bool // [key value]
-	versioned bool // [version value], behind the key if there is one
-	// lists: reads answer lists of the elements that were added.
+	versioned bool // [version value], after the key if there is one
+	// lists is set if reads return lists of the added elements.
 	lists bool
-	// empty: a text that is empty is nothing, as where text is appended to what keys hold.
+	// empty is set if an empty string means null, as when strings are appended to keys.
 	empty bool
-	// late: some wrote a value that was known only when they ended.
+	// late is set if some written value was known only when the write ended.
 	late bool
 }
 
-// evidence is what speaks for a meaning and what speaks against it: the first such operation.
+// evidence holds the first operation that supports a format, the first that contradicts it, and the
+// first that fits either way.
 type evidence struct{ yes, no, maybe *call }
 
-// keyEvidence speaks for and against keys. Functions without an argument may have a name as their
-// value: a key alone. first is the first of them, second one that is another.
+// keyEvidence is the evidence for and against keys. The value of a function without an argument may
+// be a bare key. first is the first such call, and second the first with a different value.
 type keyEvidence struct {
 	evidence
 	first, second *call
 }
 
-func note(at **call, c *call) {
+func setIfNil(at **call, c *call) {
 	if *at == nil {
 		*at = c
 	}
 }
 
-// study looks at all operations and works out what their values hold. found says that reads found
-// lists for certain.
-func (b *builder) study(all []*call, found bool) error {
+// detectFormat infers the format of the values from all operations. found is true if reads are
+// already known to return lists.
+func (b *builder) detectFormat(all []*call, found bool) error {
 	var keys keyEvidence
 	var versions [2]versionEvidence // with keys: the second
 	adds, nothing, written := false, false, false
@@ -51,26 +52,26 @@ func (b *builder) study(all []*call, found bool) error {
 			written = written || string(c.answer) == `""`
 		}
 		value := c.arg
-		if isNull(value) && !isNull(c.answer) && roleOf(c.f) != asks && !isStep(c.f) {
+		if isNull(value) && !isNull(c.answer) && roleOf(c.f) != roleNoArg && !isStep(c.f) {
 			value, b.late = c.answer, true
 		}
-		keys.look(c, value)
+		keys.add(c, value)
 		if !IsRegister(c.f) {
 			continue
 		}
-		versions[0].look(c, value, c.answer)
+		versions[0].add(c, value, c.answer)
 		if p, _ := split(value); p.n == 2 {
 			answer := c.answer
 			if e, _ := split(answer); e.n == 2 && string(e.all[0]) == string(p.all[0]) {
 				answer = e.all[1]
 			}
-			versions[1].look(c, p.all[1], answer)
+			versions[1].add(c, p.all[1], answer)
 		}
 	}
 	if err := b.decideKeys(keys, all); err != nil {
 		return err
 	}
-	// Programs of Go have an empty text where they set nothing.
+	// Go programs write an empty string for a value that is not set.
 	b.empty = b.empty || b.opts.Model == "kv" || written && !nothing && !b.isJepsens()
 	model := strings.TrimPrefix(b.opts.Model, "eventual-")
 	b.lists = adds && found && model != "counter" || model == "set" || model == "set-full"
@@ -78,47 +79,47 @@ func (b *builder) study(all []*call, found bool) error {
 	if b.pairs {
 		which = 1
 	}
-	b.versioned = versions[which].speak(b)
+	b.versioned = versions[which].hasVersions(b)
 	return nil
 }
 
-// look looks at the argument of an operation.
-func (e *keyEvidence) look(c *call, value []byte) {
+// add examines the argument of an operation.
+func (e *keyEvidence) add(c *call, value []byte) {
 	p, isList := split(value)
 	role := roleOf(c.f)
 	switch {
 	case isNull(value):
-		if role == asks {
-			note(&e.no, c)
+		if role == roleNoArg {
+			setIfNil(&e.no, c)
 		}
-	case role == asks && isScalar(value) && (!reads(c.f) || string(value) != string(c.answer)):
-		if note(&e.first, c); string(e.first.arg) != string(value) {
-			note(&e.second, c)
+	case role == roleNoArg && isScalar(value) && (!reads(c.f) || string(value) != string(c.answer)):
+		if setIfNil(&e.first, c); string(e.first.arg) != string(value) {
+			setIfNil(&e.second, c)
 		}
 	case isTransaction(value):
-		note(&e.no, c)
+		setIfNil(&e.no, c)
 	case !isList || p.n == 0 || !isScalar(p.all[0]):
-		if role != other {
-			note(&e.no, c)
+		if role != roleOther {
+			setIfNil(&e.no, c)
 		}
-	case p.n == 3 && role == swaps:
-		note(&e.yes, c)
+	case p.n == 3 && role == roleSwap:
+		setIfNil(&e.yes, c)
 	case p.n != 2:
-		if role != other {
-			note(&e.no, c)
+		if role != roleOther {
+			setIfNil(&e.no, c)
 		}
-	case role == asks && (isNull(p.all[1]) || string(p.all[1]) == "[null,null]"):
-		note(&e.yes, c)
-	case role == swaps && isScalar(p.all[1]) || role == swaps && isNull(p.all[1]):
-		note(&e.no, c)
-	case role == swaps, isTransaction(p.all[1]):
-		note(&e.yes, c)
-	case role != other:
-		note(&e.maybe, c)
+	case role == roleNoArg && (isNull(p.all[1]) || string(p.all[1]) == "[null,null]"):
+		setIfNil(&e.yes, c)
+	case role == roleSwap && isScalar(p.all[1]) || role == roleSwap && isNull(p.all[1]):
+		setIfNil(&e.no, c)
+	case role == roleSwap, isTransaction(p.all[1]):
+		setIfNil(&e.yes, c)
+	case role != roleOther:
+		setIfNil(&e.maybe, c)
 	}
 }
 
-// isText says whether a value is a text, or [key text].
+// isText reports whether value is a string or [key string].
 func isText(value []byte) bool {
 	if p, _ := split(value); p.n == 2 {
 		value = p.all[1]
@@ -126,7 +127,7 @@ func isText(value []byte) bool {
 	return len(value) > 0 && value[0] == '"'
 }
 
-// decideKeys says whether values are [key value].
+// decideKeys decides whether values are [key value].
 func (b *builder) decideKeys(e keyEvidence, all []*call) error {
 	switch {
 	case b.keyed || b.opts.Keyed == No:
@@ -155,43 +156,43 @@ func (b *builder) decideKeys(e keyEvidence, all []*call) error {
 	return nil
 }
 
-// versionEvidence speaks for and against [version value].
+// versionEvidence is the evidence for and against [version value].
 type versionEvidence struct {
 	evidence
-	// pairs are reads that found [number value], plainReads those that found something else;
-	// plainWrites wrote what is no list, listWrites one.
+	// pairs is a read that returned [number value], and plainReads one that returned something else.
+	// listWrites is a write of a list, and plainWrites a write of anything else.
 	pairs, plainReads, plainWrites, listWrites *call
 }
 
-// look looks at an operation on a register: its argument and its answer, without a key.
-func (e *versionEvidence) look(c *call, value, answer []byte) {
+// add examines the argument and the answer of a register operation, both without the key.
+func (e *versionEvidence) add(c *call, value, answer []byte) {
 	p, isList := split(value)
 	versioned := p.n == 2 && isNull(p.all[0])
 	told, _ := split(answer)
 	numbered := told.n == 2 && isInteger(told.all[0])
 	switch role := roleOf(c.f); {
-	case role == swaps:
+	case role == roleSwap:
 		if _, pair := split(p.all[1]); versioned && pair {
-			note(&e.yes, c)
+			setIfNil(&e.yes, c)
 		}
-	case versioned && (role == gives || isNull(p.all[1])):
-		note(&e.yes, c)
-	case role == asks && (c.f == "delete" || isNull(answer)):
-	case role == asks && numbered && !isList:
-		note(&e.pairs, c)
-	case role == asks:
-		note(&e.plainReads, c)
+	case versioned && (role == roleWrite || isNull(p.all[1])):
+		setIfNil(&e.yes, c)
+	case role == roleNoArg && (c.f == "delete" || isNull(answer)):
+	case role == roleNoArg && numbered && !isList:
+		setIfNil(&e.pairs, c)
+	case role == roleNoArg:
+		setIfNil(&e.plainReads, c)
 	case isList:
-		note(&e.listWrites, c)
+		setIfNil(&e.listWrites, c)
 	case numbered && string(told.all[1]) == string(value):
-		note(&e.yes, c)
+		setIfNil(&e.yes, c)
 	default:
-		note(&e.plainWrites, c)
+		setIfNil(&e.plainWrites, c)
 	}
 }
 
-// speak says whether values have versions.
-func (e *versionEvidence) speak(b *builder) bool {
+// hasVersions reports whether values have versions.
+func (e *versionEvidence) hasVersions(b *builder) bool {
 	if e.yes == nil && e.pairs != nil && e.plainReads == nil && e.plainWrites != nil &&
 		e.listWrites == nil {
 		b.note("what was read is a pair, and nothing that was written is: it is taken for [version "+
@@ -201,68 +202,68 @@ func (e *versionEvidence) speak(b *builder) bool {
 	return e.yes != nil
 }
 
-// withoutVersion takes [version value] apart.
+// withoutVersion splits [version value].
 func withoutVersion(value []byte, role role) (rest []byte, version uint64) {
 	p, _ := split(value)
 	if p.n != 2 || !isNull(p.all[0]) && !isInteger(p.all[0]) {
 		return value, 0
 	}
-	if _, inner := split(p.all[1]); role == swaps && !inner {
+	if _, inner := split(p.all[1]); role == roleSwap && !inner {
 		return value, 0 // [old new]
 	}
 	n, _ := integer(p.all[0])
 	return p.all[1], uint64(max(n, 0))
 }
 
-// takeKey takes the key off the argument and the answer of an operation.
+// takeKey removes the key from the argument and the answer of an operation.
 func (b *builder) takeKey(c *call) error {
 	asked := c.arg
 	p, _ := split(c.arg)
 	role := roleOf(c.f)
 	switch {
-	case role == asks && isScalar(c.arg):
+	case role == roleNoArg && isScalar(c.arg):
 		c.key, c.arg = b.texts.of(c.arg), nil
 	case p.n == 2 && isScalar(p.all[0]):
 		c.key, c.arg = b.texts.of(p.all[0]), p.all[1]
-	case p.n == 3 && role == swaps:
+	case p.n == 3 && role == roleSwap:
 		c.key, c.arg = b.texts.of(p.all[0]), withoutFirst(c.arg, p)
 	default:
 		return c.fail("a %s has no key: its value is %.60s, and [key value] was to be there", c.f,
 			orNull(c.arg))
 	}
-	if len(c.answer) > 0 && string(c.answer) == string(asked) && role != asks {
-		c.answer = c.arg // nothing but what was asked for
+	if len(c.answer) > 0 && string(c.answer) == string(asked) && role != roleNoArg {
+		c.answer = c.arg // the answer only repeats the request
 		return nil
 	}
 	p, _ = split(c.answer)
 	switch {
-	case p.n == 3 && role == swaps && b.texts.of(p.all[0]) == c.key:
+	case p.n == 3 && role == roleSwap && b.texts.of(p.all[0]) == c.key:
 		c.answer = withoutFirst(c.answer, p)
-	case p.n != 2 || !isScalar(p.all[0]) || !b.holds(p.all[1], c.f):
+	case p.n != 2 || !isScalar(p.all[0]) || !b.canFollowKey(p.all[1], c.f):
 	case b.texts.of(p.all[0]) == c.key:
 		c.answer = p.all[1]
-	case role != swaps && c.ended == happened:
+	case role != roleSwap && c.ended == happened:
 		return &Error{Line: c.until.line, Text: fmt.Sprintf("the answer %.60s is that of another key "+
 			"than %s, which was asked for", c.answer, c.key)}
 	}
 	return nil
 }
 
-// withoutFirst is a list without its first element.
+// withoutFirst returns a list without its first element.
 func withoutFirst(list []byte, p parts) []byte {
 	return append([]byte{'['}, list[1+len(p.all[0])+1:]...)
 }
 
-// holds says whether a value can be what stands behind the key in an answer, and not the second
-// half of an answer without its key.
-func (b *builder) holds(value []byte, f string) bool {
+// canFollowKey reports whether value can be what follows the key in an answer, rather than the
+// second half of an answer that has no key.
+func (b *builder) canFollowKey(value []byte, f string) bool {
 	p, isList := split(value)
 	switch {
 	case isNull(value):
 		return true
 	case b.lists && f == "read":
 		return isList
-	case b.versioned && roleOf(f) == swaps:
+	case b.versioned && roleOf(f) == roleSwap:
 		_, pair := split(p.all[1])
 		return p.n == 2 && pair
 	case b.versioned && IsRegister(f):

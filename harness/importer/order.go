@@ -9,14 +9,14 @@ import (
 	"time"
 )
 
-// moment is when an operation begins or ends.
+// moment is the start or the end of an operation.
 type moment struct {
 	*call
 	ends bool
 	time int64
 }
 
-// at is where this end of the operation stands.
+// at returns the position of m in the file.
 func (m *moment) at() place {
 	if m.ends {
 		return m.end()
@@ -24,10 +24,10 @@ func (m *moment) at() place {
 	return m.place
 }
 
-// hasEnded says whether a file has the end of the operation.
+// hasEnded reports whether the file has the end of the operation.
 func (c *call) hasEnded() bool { return c.to != missing || c.until.line > 0 }
 
-// end is where the operation ends.
+// end returns the position of the operation's end in the file.
 func (c *call) end() place {
 	if c.until.line > 0 {
 		return c.until
@@ -35,8 +35,8 @@ func (c *call) end() place {
 	return c.place
 }
 
-// bothEnds are the moments of operations that have one record each. What begins when something else
-// ends overlaps with it.
+// bothEnds returns the moments of operations that have one record each. An operation that begins at
+// the instant when another ends overlaps it.
 func (r *reader) bothEnds() []moment {
 	first := int64(math.MaxInt64)
 	for _, c := range r.all {
@@ -64,7 +64,7 @@ func (r *reader) bothEnds() []moment {
 	for i := range all {
 		times[i] = all[i].time
 	}
-	times = rising(times)
+	times = increasing(times)
 	fromZero(times)
 	for i := range all {
 		all[i].time = times[i]
@@ -72,9 +72,9 @@ func (r *reader) bothEnds() []moment {
 	return all
 }
 
-// arrange puts records that begin or end an operation into their order. It returns their times,
-// which rise from one to the next, and are those of the file as near as can be. Where each has an
-// index, that is the order. Otherwise it is that of the lines, unless the times say something else.
+// arrange sorts start and end records. It returns strictly increasing times that are as close as
+// possible to those in the file. If every record has an index, the indexes give the order.
+// Otherwise the lines do, unless the times contradict them.
 func (r *reader) arrange() (times []int64, err error) {
 	n, timed, indexed := len(r.all), 0, 0
 	for _, c := range r.all {
@@ -97,7 +97,7 @@ func (r *reader) arrange() (times []int64, err error) {
 				r.all = sorted
 			}
 		}
-	} else if err := r.falls(); err != nil && timed < n {
+	} else if err := r.checkIndexOrder(); err != nil && timed < n {
 		return nil, err
 	}
 	times = make([]int64, n)
@@ -111,8 +111,8 @@ func (r *reader) arrange() (times []int64, err error) {
 		times[i] = last
 	}
 	a, b, gap := r.crossing(times)
-	if gap == 0 || gap <= r.little(times) {
-		return rising(times), nil
+	if gap == 0 || gap <= r.clockTolerance(times) {
+		return increasing(times), nil
 	}
 	if known {
 		where := fmt.Sprintf("line %d comes before line %d by its place or :index, and not by :time",
@@ -122,17 +122,17 @@ func (r *reader) arrange() (times []int64, err error) {
 				"known")
 		}
 		if r.conflict(where); !r.opts.otherOrder {
-			return rising(times), nil
+			return increasing(times), nil
 		}
 	}
 	r.byTime = true
 	r.all, _ = sortedBy(r.all, func(c *call) int64 { return c.from })
 	slices.Sort(times)
-	return rising(times), nil
+	return increasing(times), nil
 }
 
-// falls is an error if a record has a lesser index than one before it.
-func (r *reader) falls() error {
+// checkIndexOrder returns an error if a record has a lower index than an earlier one.
+func (r *reader) checkIndexOrder() error {
 	var last *call
 	for _, c := range r.all {
 		if last != nil && c.index != missing && c.index < last.index {
@@ -146,7 +146,7 @@ func (r *reader) falls() error {
 	return nil
 }
 
-// sortedBy are the records in the order of some values. It says where one comes twice.
+// sortedBy returns the records sorted by value. If a value occurs twice, twice says where.
 func sortedBy(all []*call, value func(c *call) int64) (sorted []*call, twice string) {
 	sorted = slices.Clone(all)
 	slices.SortStableFunc(sorted, func(a, b *call) int { return cmp.Compare(value(a), value(b)) })
@@ -159,7 +159,7 @@ func sortedBy(all []*call, value func(c *call) int64) (sorted []*call, twice str
 	return sorted, ""
 }
 
-// conflict asks which of two orders that a file tells is that of the operations.
+// conflict asks which of two conflicting orders in the file is the real one.
 func (r *reader) conflict(text string) {
 	r.out.Conflict = text
 	other := r.opts
@@ -168,11 +168,10 @@ func (r *reader) conflict(text string) {
 		Hint: "remove from the file what tells the wrong order"})
 }
 
-// crossing finds an operation that ended before another began by their order, or began before
-// another ended, and by their times did not. gap is by how much at most; 0 if there is none. Only
-// that can change a verdict.
+// crossing finds a start and an end whose record order contradicts their times. gap is the largest
+// such difference, or 0 if there is none. Only such pairs can change a verdict.
 func (r *reader) crossing(times []int64) (a, b *call, gap int64) {
-	latest := map[bool]int{true: -1, false: -1} // of the ends and of the begins before, by time
+	latest := map[bool]int{true: -1, false: -1} // the latest end and start so far, by time
 	for i, c := range r.all {
 		if !c.isClient() {
 			continue
@@ -187,12 +186,12 @@ func (r *reader) crossing(times []int64) (a, b *call, gap int64) {
 	return a, b, gap
 }
 
-// little is by how much the clocks of neighbours may differ: next to nothing, beside the time that
-// an operation takes.
-func (r *reader) little(times []int64) int64 {
+// clockTolerance returns how far the clocks of adjacent records may disagree: a small fraction of
+// the average duration of an operation.
+func (r *reader) clockTolerance(times []int64) int64 {
 	began, total, ended := map[string]int64{}, 0.0, 0
 	for i, c := range r.all {
-		client := string(c.said.client())
+		client := string(c.facts.client())
 		if !c.ends {
 			began[client] = times[i]
 		} else if begin, known := began[client]; known && c.isClient() {
@@ -203,9 +202,9 @@ func (r *reader) little(times []int64) int64 {
 	return min(int64(total/float64(max(ended, 1))/10), int64(time.Millisecond))
 }
 
-// rising makes times rise from one to the next, by changing few of those that do not: either each
-// becomes as late as all before it, or none stays later than any behind it.
-func rising(times []int64) []int64 {
+// increasing makes times strictly increasing with little change. It either raises each time to the
+// maximum of those before it, or lowers each to the minimum of those after it.
+func increasing(times []int64) []int64 {
 	if !slices.IsSorted(times) {
 		times = nearest(times)
 	}
@@ -232,7 +231,7 @@ func nearest(times []int64) []int64 {
 	return late
 }
 
-// fromZero moves times so that none is below zero, and those of a clock on the wall begin with it.
+// fromZero shifts times to start at zero if any is negative or if they are wall-clock times.
 func fromZero(times []int64) {
 	const never = int64(11 * 24 * time.Hour)
 	if first := slices.Min(times); first < 0 || first >= never {

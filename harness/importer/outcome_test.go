@@ -10,9 +10,9 @@ import (
 	"golang.org/x/text/encoding/charmap"
 )
 
-// TestWhatIsNotUnderstoodIsNoSuccess holds each rule of outcome.go against a small history. wary is
-// what stays of it if nothing counts as success that is not understood.
-func TestWhatIsNotUnderstoodIsNoSuccess(t *testing.T) {
+// TestUnknownWordIsNotSuccess checks each rule of outcome.go on a small history. wary is the
+// expected result if no unknown word counts as success.
+func TestUnknownWordIsNotSuccess(t *testing.T) {
 	for _, tc := range []struct{ name, file, want, wary, says string }{
 		{name: "the name of a field is a word for how an operation ended",
 			file: "op,client,granted,start,end\nlock,1,true,1,2\nlock,2,false,3,4\n",
@@ -33,11 +33,11 @@ func TestWhatIsNotUnderstoodIsNoSuccess(t *testing.T) {
 		{name: "a field that is the same for all operations with a function",
 			file: "op,value,fin,start,end\nput,5,abgelegt,1,2\nput,6,abgelegt,3,4\nget,6,da,5,6\n",
 			want: "0 ok put null\n0 ok put null\n0 ok get 6\n"},
-		{name: "a text that nobody wrote, in place of an answer",
+		{name: "an unwritten string in place of an answer",
 			file: "op,value,start,end\nput,5,1,2\nget,5,3,4\nget,java.io.IOException,5,6\n",
 			want: "0 ok put null\n0 ok get 5\n0 ok get \"java.io.IOException\"\n",
 			wary: "0 ok put null\n0 ok get 5\n0 info get\n", says: `.value=="java.io.IOException"`},
-		{name: "a text that nobody wrote, and a word for success beside it",
+		{name: "an unwritten string next to a word for success",
 			file: "op,value,status,start,end\nput,five,ok,1,2\nget,six,ok,3,4\n",
 			want: "0 ok put null\n0 ok get \"six\"\n"},
 		{name: "clients release only the locks that they got",
@@ -83,18 +83,18 @@ func TestWhatIsNotUnderstoodIsNoSuccess(t *testing.T) {
 			if tc.wary == "" {
 				tc.wary = tc.want
 			}
-			if got, _ := ends(Options{endings: wary}); got != tc.wary {
-				t.Errorf("if nothing counts that is not understood (-want +got):\n%s",
+			if got, _ := ends(Options{unknownOutcomes: assumeUnknown}); got != tc.wary {
+				t.Errorf("with assumeUnknown (-want +got):\n%s",
 					cmp.Diff(tc.wary, got))
 			}
 			if says := remarks(r); !strings.Contains(says, tc.says) || tc.says == "" && says != "" {
-				t.Errorf("it says %q, want %q", says, tc.says)
+				t.Errorf("got remarks %q, want %q", says, tc.says)
 			}
 		})
 	}
 }
 
-func TestAnOldAnswerBesideAFailureProvesNothing(t *testing.T) {
+func TestStaleAnswerDoesNotProveSuccess(t *testing.T) {
 	file := "op,value,fin,start,end\nput,5,bien,1,2\n" + strings.Repeat("get,5,bien,3,4\n", 40) +
 		"put,6,bien,5,6\nget,5,perdu,7,8\n"
 	r, err := Read(strings.NewReader(file), Options{})
@@ -102,11 +102,11 @@ func TestAnOldAnswerBesideAFailureProvesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := remarks(r); !strings.Contains(got, `.fin=="perdu"`) {
-		t.Errorf("it says %q", got)
+		t.Errorf("got remarks %q", got)
 	}
 }
 
-func TestAQuestionIsNotAskedAgain(t *testing.T) {
+func TestAnsweredQuestionIsNotRepeated(t *testing.T) {
 	file := "op,value,fin,rack,start,end\nput,5,bien,a,1,2\nget,5,bien,a,3,4\nget,,perdu,b,5,6\n"
 	for _, answer := range []string{`unknown=.fin=="perdu" unused=.rack`, "unused=.fin,.rack", "ok=true"} {
 		r, err := Read(strings.NewReader(file), Options{Map: answer})
@@ -119,7 +119,7 @@ func TestAQuestionIsNotAskedAgain(t *testing.T) {
 	}
 }
 
-func TestTheMapSaysWhichRecordsAreEnds(t *testing.T) {
+func TestMapIdentifiesEndRecords(t *testing.T) {
 	file := `{"action":"call","who":1,"data":{"op":"put","key":"x","value":5}}
 {"action":"return","who":1,"data":{"unknown":false}}
 {"action":"call","who":1,"data":{"op":"put","key":"x","value":6}}
@@ -137,7 +137,7 @@ func TestTheMapSaysWhichRecordsAreEnds(t *testing.T) {
 	}
 }
 
-func TestAllThatIsUnclearIsToldAtOnce(t *testing.T) {
+func TestUnclearListsAllDoubts(t *testing.T) {
 	file := "was,op,start,end\n5,schreiben,1,2\n5,lesen,3,4\n"
 	r, err := Read(strings.NewReader(file), Options{})
 	if err != nil {
@@ -150,7 +150,7 @@ func TestAllThatIsUnclearIsToldAtOnce(t *testing.T) {
 	}
 }
 
-func TestValuesAreFoundByWhatReadsFind(t *testing.T) {
+func TestValueFieldsAreInferredFromReads(t *testing.T) {
 	for _, tc := range []struct{ name, file, want, says string }{
 		{"a set whose elements are in fields of unknown meaning",
 			`{"event":"request","client":1,"req":1,"op":"add","elem":0}
@@ -178,13 +178,13 @@ func TestValuesAreFoundByWhatReadsFind(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			r := wantHistory(t, tc.file, Options{}, tc.want)
 			if got := remarks(r); !strings.Contains(got, tc.says) {
-				t.Errorf("it says %q, want %q", got, tc.says)
+				t.Errorf("got remarks %q, want %q", got, tc.says)
 			}
 		})
 	}
 }
 
-func TestFilesAsPeopleSaveThem(t *testing.T) {
+func TestEncodingsAndArchives(t *testing.T) {
 	table := "op,Schlüssel,value,start,end\nput,Büro,5,1,2\n"
 	old, err := charmap.Windows1252.NewEncoder().String(table)
 	if err != nil {

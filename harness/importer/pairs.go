@@ -8,12 +8,12 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
-// Many programs log in lines of name=value (logfmt), with other words between:
+// Many programs log lines of name=value pairs (logfmt), mixed with other words:
 //
 //	time=2026-05-01T10:00:00Z level=info msg="request done" op=put key=x value=1 start=1.2 end=1.3
 
-// paired gives the fields of such a line.
-func paired(line []byte) ([]forms.Entry, error) {
+// parsePairs returns the fields of such a line.
+func parsePairs(line []byte) ([]forms.Entry, error) {
 	entries := append([]forms.Entry{}, entriesIn(line)...) // not nil: the line counts
 	if date := lineDate.FindSubmatch(line); date != nil {
 		text := bytes.Join(bytes.Fields(date[1]), []byte(" "))
@@ -23,13 +23,12 @@ func paired(line []byte) ([]forms.Entry, error) {
 	return entries, nil
 }
 
-// object begins an object as JSON or Python have it.
+// object matches the start of a JSON object or a Python dict.
 var object = regexp.MustCompile(`\{\s*["']`)
 
 var pair = regexp.MustCompile(`(?:^|\s)([A-Za-z_][\w.\-]*)=("(?:[^"\\]|\\.)*"|\S*)`)
 
-// hasPairs says whether a line of a file that begins with head says in such pairs what was done or
-// how long it took.
+// hasPairs reports whether head has a line whose pairs give a function or a duration.
 func hasPairs(head []byte) bool {
 	for line := range bytes.Lines(head) {
 		if all := entriesIn(line); len(all) >= 3 && isOperation(all) {
@@ -39,7 +38,7 @@ func hasPairs(head []byte) bool {
 	return false
 }
 
-// entriesIn are the pairs of a line, or the fields of the object with which it ends.
+// entriesIn returns the pairs of a line, or the fields of the object at its end.
 func entriesIn(line []byte) (all []forms.Entry) {
 	if at := object.FindIndex(line); at != nil {
 		value, rest, err := forms.JSONValue(line[at[0]:])
@@ -57,6 +56,6 @@ func entriesIn(line []byte) (all []forms.Entry) {
 	return all
 }
 
-// lineDate is when a library for logging wrote a line.
+// lineDate matches the timestamp that a logging library puts before a line.
 var lineDate = regexp.MustCompile(`^\[?((?:\d{4}[-/]\d\d[-/]\d\d[T ]+)?` +
 	`\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z|[+-]\d\d:?\d\d)?)\b`)

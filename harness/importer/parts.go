@@ -9,14 +9,14 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/scan"
 )
 
-// parts are the elements of a JSON list, which holds no white space outside of texts; there are
-// none if it is no list. More than three are counted, and not kept.
+// parts holds the elements of a compact JSON list, or none if the value is not a list. Elements
+// after the third are counted but not stored.
 type parts struct {
 	all [3][]byte
 	n   int
 }
 
-// split takes a JSON list apart.
+// split splits a JSON list into its elements.
 func split(value []byte) (p parts, isList bool) {
 	if len(value) < 2 || value[0] != '[' {
 		return p, false
@@ -32,7 +32,7 @@ func split(value []byte) (p parts, isList bool) {
 
 func isNull(value []byte) bool { return len(value) == 0 || string(value) == "null" }
 
-// isScalar says whether a value can be a key: it is no list, no object and not null.
+// isScalar reports whether value can be a key: it is not a list, an object or null.
 func isScalar(value []byte) bool {
 	return !isNull(value) && value[0] != '[' && value[0] != '{'
 }
@@ -42,8 +42,8 @@ func isInteger(value []byte) bool {
 	return ok
 }
 
-// members gives the members of a JSON object, which holds no white space outside of texts. The
-// elements of a list have no names. Those that follow a mistake are left out.
+// members iterates over the members of a compact JSON object or list. List elements have no names.
+// It stops at the first syntax error.
 func members(object []byte) iter.Seq2[[]byte, []byte] {
 	return func(yield func(name, value []byte) bool) {
 		if len(object) < 2 || object[0] != '{' && object[0] != '[' {
@@ -68,7 +68,7 @@ func members(object []byte) iter.Seq2[[]byte, []byte] {
 	}
 }
 
-// member is a member of a JSON object, by one of its names; nil if there is none.
+// member returns the first member of a JSON object that has one of the names, or nil.
 func member(object []byte, names ...string) []byte {
 	for name, value := range members(object) {
 		if slices.Contains(names, string(name)) {
@@ -78,7 +78,7 @@ func member(object []byte, names ...string) []byte {
 	return nil
 }
 
-// integer is the integer that a JSON value writes.
+// integer parses a JSON integer.
 func integer(value []byte) (n int64, ok bool) {
 	if len(value) == 0 || value[0] != '-' && (value[0] < '0' || value[0] > '9') {
 		return 0, false
@@ -87,7 +87,7 @@ func integer(value []byte) (n int64, ok bool) {
 	return n, err == nil
 }
 
-// textOf is the text that a JSON string writes, or the JSON of anything else.
+// textOf returns the content of a JSON string, or the JSON text of any other value.
 func textOf(value []byte) string {
 	if len(value) < 2 || value[0] != '"' {
 		return string(value)
@@ -105,7 +105,7 @@ func textOf(value []byte) string {
 	return string(inner)
 }
 
-// nameOf is a name without its colon; empty for null.
+// nameOf returns a name without its leading colon, or "" for null.
 func nameOf(value []byte) string {
 	if string(value) == "null" {
 		return ""
@@ -117,7 +117,7 @@ func nameOf(value []byte) string {
 	return text
 }
 
-// keys gives the texts of keys, which come again and again. 3, "3" and 3.0 are the same key.
+// keys caches the text of keys, which repeat often. 3, "3" and 3.0 are the same key.
 type keys map[string]string
 
 func (k keys) of(value []byte) string {
@@ -133,7 +133,7 @@ func (k keys) of(value []byte) string {
 	return key
 }
 
-// orNull is a value, or null if there is none.
+// orNull returns value, or null if value is empty.
 func orNull(value []byte) []byte {
 	if len(value) == 0 {
 		return []byte("null")
@@ -141,7 +141,7 @@ func orNull(value []byte) []byte {
 	return value
 }
 
-// isEmpty says whether a value says nothing.
+// isEmpty reports whether value is missing, null or a zero value.
 func isEmpty(value []byte) bool {
 	switch string(value) {
 	case "", "null", "false", "0", `""`, "[]", "{}":

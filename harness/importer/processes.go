@@ -9,23 +9,24 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// processes gives each client of a file its number in the history.
+// processes assigns a process number to each client of a file.
 type processes struct {
-	next    history.Process // the first number that no client has in the file
+	next    history.Process // the first number that the file does not use
 	numbers map[string]history.Process
-	names   []string // of those that have no number there, and which they got
+	names   []string // named clients and the numbers they were given
 	busy    map[history.Process]bool
 }
 
-// client is who did it: a number or a name; nil if nobody knows.
+// client returns the number or name of the client, or nil if it is unknown.
 func (all facts) client() []byte {
-	if client := all.asked(partProcess); !isNull(client) {
+	if client := all.inRequest(partProcess); !isNull(client) {
 		return client
 	}
-	return all.asked(partWorker)
+	return all.inRequest(partWorker)
 }
 
-// numberOf is the number that a client has in a file, or -1. A spreadsheet may have made 7.0 of 7.
+// numberOf returns the client's number in the file, or -1. A spreadsheet may have turned 7 into
+// 7.0.
 func numberOf(client []byte) history.Process {
 	n, err := strconv.ParseFloat(nameOf(client), 64)
 	if err != nil || n < 0 || n >= 1<<53 || n != math.Trunc(n) {
@@ -34,10 +35,10 @@ func numberOf(client []byte) history.Process {
 	return history.Process(n)
 }
 
-// isClient says whether a client did it, and not Jepsen's nemesis.
-func (c *call) isClient() bool { return special(c.said.client()) == 0 }
+// isClient reports whether c belongs to a client rather than to Jepsen's nemesis.
+func (c *call) isClient() bool { return special(c.facts.client()) == 0 }
 
-// special is the process of the nemesis or of the observer; 0 for a client.
+// special returns the process of the nemesis or the observer, or 0 for a client.
 func special(client []byte) history.Process {
 	switch nameOf(client) {
 	case "nemesis":
@@ -48,7 +49,7 @@ func special(client []byte) history.Process {
 	return 0
 }
 
-// number is the number of a client. One that has a name gets the next.
+// number returns the process of a client. A named client gets the next free number.
 func (all *processes) number(client []byte) history.Process {
 	if n := numberOf(client); n >= 0 {
 		return n
@@ -57,7 +58,7 @@ func (all *processes) number(client []byte) history.Process {
 	return all.named(name, fmt.Sprintf("%.40q", name))
 }
 
-// named is the number that belongs to a name. what says in a note whose it is.
+// named returns the process for a name. what describes the process in a note.
 func (all *processes) named(name, what string) history.Process {
 	n, known := all.numbers[name]
 	if !known {
@@ -67,9 +68,9 @@ func (all *processes) named(name, what string) history.Process {
 	return n
 }
 
-// beside is the process for the k-th thing that a client does at the same time, from 1. If nobody
-// knows the client, it is a number.
-func (all *processes) beside(client []byte, k int) history.Process {
+// concurrent returns the process for a client's k-th concurrent operation, counting from 1. If the
+// client is unknown, the process is k-1.
+func (all *processes) concurrent(client []byte, k int) history.Process {
 	switch {
 	case isNull(client):
 		return history.Process(k - 1)
@@ -81,18 +82,18 @@ func (all *processes) beside(client []byte, k int) history.Process {
 		fmt.Sprintf("what %d does at the same time", first))
 }
 
-// free is the first process of a client that does nothing else.
+// free returns the first idle process of a client and marks it busy.
 func (all *processes) free(client []byte) history.Process {
 	for k := 1; ; k++ {
-		if p := all.beside(client, k); !all.busy[p] {
+		if p := all.concurrent(client, k); !all.busy[p] {
 			all.busy[p] = true
 			return p
 		}
 	}
 }
 
-// tell tells which numbers clients got that have names.
-func (all *processes) tell(note func(format string, args ...any)) {
+// report adds a note that lists the numbers given to named clients.
+func (all *processes) report(note func(format string, args ...any)) {
 	const most = 8
 	if len(all.names) == 0 {
 		return

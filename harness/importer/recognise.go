@@ -25,11 +25,11 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/scan"
 )
 
-// headSize is how much of a file is looked at to know what it is.
+// headSize is how many bytes of a file are examined to detect its format.
 const headSize = 1 << 16
 
-// ReadFile reads the history file path. Of a run of etcd's robustness tests it reads the files of
-// all clients: one alone would tell of values that others have written.
+// ReadFile reads the history file at path. For a run of etcd's robustness tests it reads the files
+// of all clients, because one file alone has reads of values that other clients wrote.
 func ReadFile(path string, opts Options) (*Reading, error) {
 	paths := clients(path)
 	r, err := newReader(opts)
@@ -56,7 +56,7 @@ func ReadFile(path string, opts Options) (*Reading, error) {
 	return out, nil
 }
 
-// clients are the files of all clients of the run of which path is one, or path alone.
+// clients returns the files of all clients in the run that path belongs to, or just path.
 func clients(path string) []string {
 	abs, err := filepath.Abs(path)
 	dir := filepath.Dir(abs)
@@ -92,24 +92,24 @@ type reader struct {
 	out     *Reading
 	rules   *mapping          // nil if there are none
 	sources map[string]string // the expressions of the map, by name
-	unused  []string          // fields that say nothing, by the map
-	names   field             // all that the files use
+	unused  []string          // fields that the map marks as unused
+	names   field             // the root of all fields in the files
 	clock   clock
 	number  int     // of records
-	all     []*call // what they say
+	all     []*call // the calls in the records
 	others  int     // records that are about something else
-	refused error   // why the first of them is no operation
-	// whole says that records have both ends of an operation, and both that fields tell when. If they
-	// have one, phase is the field that says which.
-	whole, both bool
-	phase       *field
-	byTime      bool // the times alone tell the order
-	numbered    bool // both records have the number of the request
-	scratch     facts
-	logged      bool // a library for logging wrote the lines
-	etcd        bool // requests are those of etcd
-	watches     int
-	strangers   []*field // those of which nobody knows what they tell
+	refused error   // why the first of them is not an operation
+	// whole is set if each record has both the start and the end of an operation, and both is set if
+	// fields give both times. Otherwise phase is the field that says which of the two a record is.
+	whole, both  bool
+	phase        *field
+	byTime       bool // only the times give the order
+	numbered     bool // both records have the number of the request
+	scratch      facts
+	logged       bool // a logging library wrote the lines
+	etcd         bool // the requests are etcd requests
+	watches      int
+	unrecognised []*field // fields of unknown meaning
 }
 
 func newReader(opts Options) (*reader, error) {
@@ -143,7 +143,8 @@ func (r *reader) read(in io.Reader) error {
 	return r.readRecords(from)
 }
 
-// open finds out what a file is. A history of raftcheck is read, and has no records.
+// open detects the format of a file. It reads a raftcheck history directly and returns no records
+// for it.
 func (r *reader) open(in io.Reader) (records, error) {
 	text, err := plain(in)
 	if err != nil {
@@ -183,7 +184,7 @@ func (r *reader) open(in io.Reader) (records, error) {
 		r.out.Form = "a picture of porcupine"
 		return newPictureReader(text)
 	case hasOperations(head):
-		r.out.Form, from = "Jepsen's text log", newLineReader(text, logged)
+		r.out.Form, from = "Jepsen's text log", newLineReader(text, parseJepsenLine)
 	case isYAML(rest):
 		json, err := fromYAML(text)
 		if err != nil {
@@ -193,7 +194,7 @@ func (r *reader) open(in io.Reader) (records, error) {
 		r.out.Form = "operations as YAML"
 		return from, err
 	case hasPairs(head):
-		r.out.Form, from = "lines of name=value", newLineReader(text, paired)
+		r.out.Form, from = "lines of name=value", newLineReader(text, parsePairs)
 	case isTable(head):
 		r.out.Form = "a table"
 		return newTableReader(text, head)
@@ -203,9 +204,9 @@ func (r *reader) open(in io.Reader) (records, error) {
 	return from, nil
 }
 
-// finish makes the history.
+// finish builds the history.
 func (r *reader) finish() (*Reading, error) {
-	if r.out.History != nil { // ours
+	if r.out.History != nil { // a raftcheck history
 		return r.out, nil
 	}
 	if r.rules != nil && r.number > 0 {
@@ -242,7 +243,7 @@ func (r *reader) finish() (*Reading, error) {
 	return r.out, r.build(moments)
 }
 
-// errUnknown says what can be read.
+// errUnknown returns an error that lists the supported formats.
 func errUnknown() error {
 	return &Error{Text: ErrUnknown.Error(), Kind: ErrUnknown, hint: hintForms()}
 }
@@ -255,8 +256,7 @@ func hintForms() string {
 		`'end=.time fields=(.line | capture("^(?<time>\\S+) (?<op>GET|PUT) (?<took>\\w+)"))'`
 }
 
-// plain undoes compression, and what Windows does to texts: a mark in front, two bytes for each
-// character.
+// plain decompresses in and undoes Windows text encodings: a byte order mark and UTF-16.
 func plain(in io.Reader) (*bufio.Reader, error) {
 	buf := bufio.NewReaderSize(in, headSize)
 	head, err := buf.Peek(4)
@@ -293,14 +293,14 @@ func plain(in io.Reader) (*bufio.Reader, error) {
 	if bytes.IndexByte(head, '\r') >= 0 && bytes.IndexByte(head, '\n') < 0 {
 		return bufio.NewReaderSize(oldMac{buf}, headSize), nil
 	}
-	if whole := head[:max(0, len(head)-utf8.UTFMax)]; !utf8.Valid(head) && !validBut(whole) {
+	if whole := head[:max(0, len(head)-utf8.UTFMax)]; !utf8.Valid(head) && !isUTF8Prefix(whole) {
 		return bufio.NewReaderSize(charmap.Windows1252.NewDecoder().Reader(buf), headSize), nil
 	}
 	return buf, nil
 }
 
-// validBut says whether a text is UTF-8 but for a character at its end, which may be cut.
-func validBut(text []byte) bool {
+// isUTF8Prefix reports whether text is valid UTF-8, allowing its last character to be truncated.
+func isUTF8Prefix(text []byte) bool {
 	for n := range min(utf8.UTFMax, len(text)) {
 		if utf8.Valid(text[:len(text)-n]) {
 			return true
@@ -309,7 +309,7 @@ func validBut(text []byte) bool {
 	return false
 }
 
-// unzipped is the only file in an archive.
+// unzipped opens the only file in an archive.
 func unzipped(in io.Reader) (*bufio.Reader, error) {
 	const most = 1 << 30
 	packed, err := io.ReadAll(io.LimitReader(in, most))
@@ -334,7 +334,7 @@ func unzipped(in io.Reader) (*bufio.Reader, error) {
 	return plain(file)
 }
 
-// oldMac ends lines as everybody does where a carriage return alone did.
+// oldMac converts carriage returns to newlines.
 type oldMac struct{ io.Reader }
 
 // Read implements [io.Reader].
@@ -348,7 +348,7 @@ func (r oldMac) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// wideText says whether a text has two bytes for each character, and which of them is first.
+// wideText reports whether head looks like UTF-16, and returns its byte order.
 func wideText(head []byte) (order unicode.Endianness, wide bool) {
 	switch {
 	case len(head) < 4:
@@ -361,8 +361,8 @@ func wideText(head []byte) (order unicode.Endianness, wide bool) {
 	return order, false
 }
 
-// significant is what follows white space, commas and comments. These begin with a semicolon or, as
-// above some tables, with # if the line has no bracket and no text, as EDN has them behind a tag.
+// significant skips leading white space, commas and comments. A comment begins with a semicolon or,
+// as above some tables, with #. A # line with brackets or quotes may be an EDN tag instead.
 func significant(b []byte) []byte {
 	for {
 		b = bytes.TrimLeft(b, " \t\r\n\f\v,")
@@ -375,8 +375,8 @@ func significant(b []byte) []byte {
 	}
 }
 
-// hasMaps says whether a file consists of maps, which may be in a list, and whether these are JSON,
-// or what Python prints.
+// hasMaps reports whether a file consists of maps, possibly in a list, and whether they are JSON or
+// Python literals.
 func hasMaps(file []byte) (maps, json bool) {
 	if inner := significant(bytes.TrimPrefix(file, []byte{'['})); bytes.HasPrefix(inner, []byte{'{'}) {
 		file = inner
@@ -392,5 +392,5 @@ func hasMaps(file []byte) (maps, json bool) {
 	return true, len(after) > 0 && after[0] == ':'
 }
 
-// magic finds the header of a history of ours.
+// magic matches the header of a raftcheck history.
 var magic = regexp.MustCompile(`"format"\s*:\s*"` + history.Format + `"`)

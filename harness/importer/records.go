@@ -15,11 +15,12 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
-// records are the operations of a file, each as the fields of an object. Next gives the line, too;
-// what it gives is good until the next call. At the end it gives [io.EOF], or [forms.ErrCut].
+// records yields the operations of a file, each as the fields of an object. Next also returns the
+// line number, and its result is valid until the next call. At the end it returns [io.EOF] or
+// [forms.ErrCut].
 type records interface {
 	Next() ([]forms.Entry, int, error)
-	// Text is what stands in the file of the last.
+	// Text returns the source text of the last record.
 	Text() string
 }
 
@@ -34,26 +35,26 @@ func (r *reader) readRecords(from records) error {
 			r.out.complete = false
 			return nil
 		case err != nil:
-			return r.first(err)
+			return r.withFormatHint(err)
 		}
 		m, _ := from.(*mapped)
 		if m == nil || !m.again {
 			r.number++
 		}
-		if entries == nil { // not to be looked at
+		if entries == nil { // an ignored record
 			if m != nil {
 				r.spans(r.names.factsOf(nil, m.ignored))
 			}
 			continue
 		}
 		if err := r.add(entries, place{line, r.number}); err != nil {
-			return r.first(err)
+			return r.withFormatHint(err)
 		}
 	}
 }
 
-// first says what can be read, if not even the first operation was.
-func (r *reader) first(err error) error {
+// withFormatHint adds the list of supported formats to err if no operation has been read yet.
+func (r *reader) withFormatHint(err error) error {
 	if len(r.all) > 0 {
 		return err
 	}
@@ -63,11 +64,11 @@ func (r *reader) first(err error) error {
 	return &Error{Text: ErrUnknown.Error() + ": " + err.Error(), Kind: ErrUnknown, hint: hintForms()}
 }
 
-// delimiters are what programs put between the cells of a table. People also align columns with
-// spaces, of which two or more are between cells.
+// delimiters lists the cell separators that programs use. Hand-written tables may instead align
+// their columns with two or more spaces.
 const delimiters = ",;\t|"
 
-// delimiterOf is what stands between the cells of a line most often.
+// delimiterOf returns the most frequent delimiter in a line, and its count.
 func delimiterOf(line []byte) (delimiter string, n int) {
 	for _, c := range delimiters {
 		if k := bytes.Count(line, []byte(string(c))); k > n {
@@ -80,9 +81,9 @@ func delimiterOf(line []byte) (delimiter string, n int) {
 	return delimiter, n
 }
 
-// headerOf finds the line with the names of the columns: the first in which two are known, since
-// spreadsheets put titles above it, or else the first with several cells above a line with as many;
-// nil if there is none.
+// headerOf returns the line with the column names, or nil. Since spreadsheets put titles above it,
+// this is the first line with two recognised names, or else the first line with several cells that
+// is followed by a line with as many.
 func headerOf(head []byte) (header []byte, above int) {
 	const most = 20
 	n, at := 0, 0
@@ -90,11 +91,12 @@ func headerOf(head []byte) (header []byte, above int) {
 		delimiter, cells := delimiterOf(line)
 		known := 0
 		for cell := range strings.SplitSeq(string(line), delimiter) {
-			if partOf(strings.Trim(cell, "\" \r\n")) != strange {
+			if partOf(strings.Trim(cell, "\" \r\n")) != partUnknown {
 				known++
 			}
 		}
-		if cells >= 2 && (known >= 2 || header == nil && isAbove(line, head[at+len(line):], delimiter)) {
+		if cells >= 2 &&
+			(known >= 2 || header == nil && looksLikeHeader(line, head[at+len(line):], delimiter)) {
 			header, above = line, n
 		}
 		at += len(line)
@@ -105,22 +107,22 @@ func headerOf(head []byte) (header []byte, above int) {
 	return header, above
 }
 
-// isTable says whether a file begins with the names of columns.
+// isTable reports whether a file begins with the names of columns.
 func isTable(head []byte) bool {
 	header, _ := headerOf(head)
 	return header != nil && !bytes.ContainsAny(header, "<>{}")
 }
 
-// tableReader reads comma-separated values, and what spreadsheets make of them.
+// tableReader reads CSV and the variants that spreadsheets write.
 type tableReader struct {
 	in      *csv.Reader
 	row     *rowText
 	above   int // lines above the names
 	names   []string
 	entries []forms.Entry
-	columns []extent // where the names stand, if spaces align them
-	// ruled: a line is drawn below the names, as databases and Markdown do. Below such a table can
-	// stand how many rows it has.
+	columns []extent // positions of the names in a space-aligned table
+	// ruled is set if a line is drawn below the names, as in database output and Markdown. Such a
+	// table can end with a row count.
 	ruled bool
 }
 
@@ -145,8 +147,8 @@ func newTableReader(in *bufio.Reader, head []byte) (*tableReader, error) {
 	return &tableReader{in: r, row: row, above: above}, nil
 }
 
-// rowText reads one line at a time, and keeps the text of the row that is being read. It fails at a
-// row that is too long, so that a broken file cannot fill the memory.
+// rowText reads one line at a time and keeps the text of the current row. It rejects a row that is
+// too long, so that a broken file cannot exhaust memory.
 type rowText struct {
 	in         *bufio.Reader
 	rest, text []byte
@@ -174,7 +176,7 @@ func (r *rowText) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// decimal is a number as spreadsheets write it that put semicolons between cells.
+// decimal matches a number with a decimal comma, as in semicolon-separated spreadsheets.
 var decimal = regexp.MustCompile(`^\s*-?\d+,\d+\s*$`)
 
 // Next implements records.
@@ -193,7 +195,7 @@ func (r *tableReader) Next() ([]forms.Entry, int, error) {
 		switch {
 		case !slices.ContainsFunc(cells, func(c string) bool { return strings.TrimSpace(c) != "" }):
 		case r.names == nil:
-			r.names, r.columns = slices.Clone(cells), gapped(r.row.text)
+			r.names, r.columns = slices.Clone(cells), alignedCells(r.row.text)
 		case strings.Trim(strings.Join(cells, ""), " -+:=") == "":
 			r.ruled = true
 		case (r.ruled || r.row.aligned) && len(cells) == 1: // such as how many rows there are
@@ -215,17 +217,17 @@ func (r *tableReader) Next() ([]forms.Entry, int, error) {
 	}
 }
 
-// nothings are how people, databases and languages write that there is nothing.
-var nothings = []string{"", "-", "NULL", `\N`, "(nil)", "nil", "<nil>", "None", "(none)", "NaN",
+// nullWords lists how people, databases and languages spell null.
+var nullWords = []string{"", "-", "NULL", `\N`, "(nil)", "nil", "<nil>", "None", "(none)", "NaN",
 	"N/A", "undefined", "()"}
 
-// cellValue is a cell as JSON: a number, a list or a text, and null for an empty one.
+// cellValue converts a cell to JSON: a number, a list, a string, or null if it is empty.
 func cellValue(cell string) []byte {
 	cell = strings.TrimSpace(cell)
 	if n := len(cell); n > 1 && cell[0] == '\'' && cell[n-1] == '\'' {
 		return quoted([]byte(cell[1 : n-1]))
 	}
-	if slices.Contains(nothings, cell) {
+	if slices.Contains(nullWords, cell) {
 		return []byte("null")
 	}
 	if word := strings.ToLower(cell); word == "true" || word == "false" { // Python has True
@@ -238,8 +240,8 @@ func cellValue(cell string) []byte {
 	return quoted([]byte(cell))
 }
 
-// newPictureReader reads the page that porcupine draws of a history. What an operation did stands
-// there as its program describes it: get('x') -> 'y'.
+// newPictureReader reads porcupine's HTML visualization of a history. There, each operation has the
+// description that the test program gave it, such as get('x') -> 'y'.
 func newPictureReader(in *bufio.Reader) (records, error) {
 	for lines := 0; ; lines++ {
 		line, err := in.ReadString('\n')

@@ -10,11 +10,11 @@ import (
 	"strings"
 )
 
-// This file alone decides whether two values are the same. Programs write one value in several
-// ways: where 5 was written, a store may answer "5" or 5.0. Models compare values by their texts,
-// so that [builder.alike] writes equal ones in one way.
+// This file is the one place that decides whether two values are equal. Programs write one value in
+// several ways: after a write of 5, a store may return "5" or 5.0. Models compare values as text,
+// so [builder.canonicalize] gives equal values the same spelling.
 
-// plainText is what a value says, however it is written: 5 for 5, "5" and 5.0.
+// plainText returns the canonical text of a value: 5 for 5, "5" and 5.0.
 func plainText(value []byte) string {
 	text := textOf(value)
 	switch {
@@ -32,17 +32,17 @@ func plainText(value []byte) string {
 	return text
 }
 
-// numeral is a number as texts have it. 007 is none, but a name.
+// numeral matches a number inside a string. 007 is a name, not a number.
 var numeral = regexp.MustCompile(`^-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?$`)
 
-// same says whether two values say the same.
+// same reports whether two values are equal, ignoring their spelling.
 func same(a, b []byte) bool { return plainText(orNull(a)) == plainText(orNull(b)) }
 
-// nullAnswers makes null of answers such as "nil", unless such a text was written.
+// nullAnswers converts answers such as "nil" to null, unless that string was written.
 func nullAnswers(all []*call) {
 	written := map[string]bool{}
 	saysNothing := func(value []byte) bool {
-		return len(value) > 0 && value[0] == '"' && slices.Contains(nothings, textOf(value))
+		return len(value) > 0 && value[0] == '"' && slices.Contains(nullWords, textOf(value))
 	}
 	for _, c := range all {
 		if value := c.written(); saysNothing(value) {
@@ -56,15 +56,15 @@ func nullAnswers(all []*call) {
 	}
 }
 
-// alike writes equal values in one way, and changes few histories: most write each value in one
-// way.
-func (b *builder) alike(all []*call) {
+// canonicalize gives equal values the same spelling. Most histories are consistent already and do
+// not change.
+func (b *builder) canonicalize(all []*call) {
 	s := b.spelling(all)
 	if s == nil {
 		return
 	}
 	for _, c := range all {
-		if c.f != "etcd" { // whose values are whole requests
+		if c.f != "etcd" { // etcd values are whole requests
 			c.arg, c.answer = eachScalar(c.arg, s.write), eachScalar(c.answer, s.write)
 		}
 	}
@@ -73,15 +73,15 @@ func (b *builder) alike(all []*call) {
 	}
 }
 
-// spelling is how the values of a history are to be written.
+// spelling describes the canonical spelling of a history's values.
 type spelling struct {
-	texts   bool            // something is appended to values, so that all are texts
-	numbers bool            // values are added up, so that all are numbers
-	bare    map[string]bool // what stands somewhere without quotes: a text that says it is the same
-	changed bool            // a text became something else
+	texts   bool            // values are appended to, so all are strings
+	numbers bool            // values are added up, so all are numbers
+	bare    map[string]bool // values that appear unquoted; their quoted forms are equal
+	changed bool            // a string was converted to another type
 }
 
-// spelling finds out how to write values; it is nil if they can stay as they are.
+// spelling chooses the spelling of values. It returns nil if they need no change.
 func (b *builder) spelling(all []*call) *spelling {
 	s := &spelling{bare: map[string]bool{}}
 	adds, sums, several := false, false, false
@@ -111,7 +111,7 @@ func (b *builder) spelling(all []*call) *spelling {
 	return s
 }
 
-// write is a value as all that are the same are written.
+// write returns the canonical spelling of a scalar.
 func (s *spelling) write(scalar []byte) []byte {
 	plain, isText := plainText(scalar), scalar[0] == '"'
 	switch {
@@ -124,13 +124,13 @@ func (s *spelling) write(scalar []byte) []byte {
 	return []byte(plain)
 }
 
-// isPrinted says whether a text prints a number, true or false.
+// isPrinted reports whether a string holds a number, true or false.
 func isPrinted(text []byte) bool {
 	plain := plainText(text)
 	return isTruth([]byte(plain)) || numeral.MatchString(plain)
 }
 
-// scalars gives the values that an operation wrote or found, and those within them.
+// scalars iterates over all scalars in the argument and the answer of an operation.
 func (c *call) scalars() iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for _, value := range [][]byte{c.arg, c.answer} {
@@ -143,7 +143,7 @@ func (c *call) scalars() iter.Seq[[]byte] {
 	}
 }
 
-// scalarsIn gives a value, or all values within it.
+// scalarsIn iterates over all scalars in value.
 func scalarsIn(value []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		if isScalar(value) {
@@ -160,7 +160,7 @@ func scalarsIn(value []byte) iter.Seq[[]byte] {
 	}
 }
 
-// eachScalar changes a value, or all values within it.
+// eachScalar returns value with how applied to every scalar in it.
 func eachScalar(value []byte, how func([]byte) []byte) []byte {
 	switch {
 	case isNull(value):

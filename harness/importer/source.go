@@ -9,11 +9,12 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// place is where an operation stands in its file. Several may stand on one line.
+// place is the position of an operation in its file. One line can hold several operations.
 type place struct{ line, record int }
 
-// Quote gives operations of the history as they stand in the file, each behind its line. Of one
-// that has ended it gives both ends. It is nil for a history that was not read from a file.
+// Quote returns the source text of the given operations, each prefixed with its line number. For a
+// completed operation it returns both the start and the end. It returns nil for a history that was
+// not read from a file.
 func (r *Reading) Quote(indices []int64) (quotes []string, err error) {
 	const most = 12
 	calls, err := r.History.Calls()
@@ -42,10 +43,10 @@ func (r *Reading) Quote(indices []int64) (quotes []string, err error) {
 	return quotes, nil
 }
 
-// before counts the operations that were put before those of the file.
+// before counts the operations that were inserted before those of the file.
 func (r *Reading) before() int { return r.History.Ops.Len() - len(r.places) }
 
-// Line is the line of the file on which an operation of the history stands; 0 for none.
+// Line returns the line number of an operation in the file, or 0 if it has none.
 func (r *Reading) Line(index int64) int {
 	if n := int(index) - r.before(); n >= 0 && len(r.places) > 0 {
 		return r.places[n].line
@@ -70,7 +71,7 @@ func (r *Reading) quoteFile(
 	}
 	for len(quotes) < len(wanted) {
 		_, line, err := from.Next()
-		if err != nil { // the end, or as when it was read first
+		if err != nil { // the end, or the same error as on the first read
 			return quotes, nil
 		}
 		if *number++; *number != wanted[len(quotes)] {
@@ -85,7 +86,7 @@ func (r *Reading) quoteFile(
 	return quotes, nil
 }
 
-// oneLine is a text without line ends, indentation and tabs. What stands in quotes stays.
+// oneLine removes line breaks, indentation and tabs from text. Quoted strings are unchanged.
 func oneLine(text string) string {
 	var parts []string
 	for line := range strings.Lines(text) {
@@ -94,7 +95,7 @@ func oneLine(text string) string {
 	return strings.ReplaceAll(strings.Join(parts, " "), "\t", " ")
 }
 
-// Explain says in a line each how the first operations were understood.
+// Explain describes how the first operations were interpreted, one per line.
 func (r *Reading) Explain(most int) (lines []string, err error) {
 	calls, err := r.History.Calls()
 	if err != nil {

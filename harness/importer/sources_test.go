@@ -5,15 +5,15 @@ import (
 	"testing"
 )
 
-// TestSources holds what each tool writes against what must be understood of it. docs/HISTORIES.md
-// has a row for each.
+// TestSources checks how the output of each tool is interpreted. docs/HISTORIES.md has a row for
+// each tool.
 func TestSources(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		opts Options
 		file string
 		want string
-		says string // of all that is noted, asked or doubted; empty for nothing
+		says string // part of the notes, questions and doubts; empty if there are none
 	}{
 		{name: "Jepsen: a queue that is drained",
 			file: lines("0 invoke enqueue 7", "0 ok enqueue 7", "0 invoke enqueue 8", "0 ok enqueue 8",
@@ -22,7 +22,7 @@ func TestSources(t *testing.T) {
 				"1 invoke dequeue null\n2 invoke dequeue null\n3 invoke dequeue null\n" +
 				"1 ok dequeue 7\n2 ok dequeue 8\n3 ok dequeue null\n",
 			says: "what 1 does at the same time is 2"},
-		{name: "Jepsen: a drain of which nobody knows what it took",
+		{name: "Jepsen: a drain with an unknown result",
 			file: lines("0 invoke enqueue 7", "0 ok enqueue 7", "1 invoke drain nil",
 				"1 info drain :timed-out"),
 			want: "0 invoke enqueue 7\n0 ok enqueue 7\n1 invoke dequeue null\n" +
@@ -232,14 +232,14 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 				"10:00:00.700,100ms,delete,1\n",
 			want: "2 invoke delete null\n1 invoke delete null\n1 ok delete null\n2 ok delete null\n" +
 				"1 invoke delete null\n1 ok delete null\n"},
-		{name: "the map takes for the begin what may be the end", opts: Options{Map: "start=.ts"},
+		{name: "the mapped start time may be the end time", opts: Options{Map: "start=.ts"},
 			file: "ts=10:00:00.100 op=delete client=1 took=50ms\nts=10:00:00.200 op=delete client=2 " +
 				"took=160ms\n" +
 				"ts=10:00:00.300 op=delete client=1 took=10ms\n",
 			want: "1 invoke delete null\n1 ok delete null\n2 invoke delete null\n1 invoke delete null\n" +
 				"1 ok delete null\n2 ok delete null\n",
 			says: "question line 1: whether .ts is when an operation began or when it ended"},
-		{name: "a duration whose unit nobody knows",
+		{name: "a duration with an unknown unit",
 			file: "start,took,op\n10:00:01,12,delete", want: "0 invoke delete null\n0 ok delete null\n",
 			says: `question line 2: the unit of .took is not known; --map 'duration="\(.took)s"'`},
 		{name: "a duration without an end, where others have one: it has not ended",
@@ -257,7 +257,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 		{name: "a write that answers with its value",
 			file: `{"Input":{"Op":"write","Value":"a"},"Call":1,"Output":{"Value":"a"},"Return":2}`,
 			want: "0 invoke write \"a\"\n0 ok write null\n"},
-		{name: "a read that may find what is old",
+		{name: "a read that may be stale",
 			file: `{"op":"read","value":1,"mode":"stale","start":1,"end":2}`,
 			want: "0 invoke read null\n0 ok read 1\n",
 			says: `doubt false true line 1: the field "mode" is "stale", so the answer may be old; ` +
@@ -378,15 +378,15 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 {"op":{"Get":{"key":"x"}},"result":{"Ok":5},"start":5,"end":6}`,
 			want: "0 invoke put x: 5\n0 ok put x: null\n0 invoke put x: 6\n0 info put x: (Elapsed)\n" +
 				"0 invoke get x: null\n0 ok get x: 5\n"},
-		{name: "an answer in a field of which nobody knows",
+		{name: "an answer in an unrecognised field",
 			file: `{"op":"get","strange":5,"start":1,"end":2}`,
 			want: "0 invoke get null\n0 ok get null\n",
 			says: "doubt true true line 1: no get has an answer; --map 'answer=.NAME'"},
-		{name: "a cas whose new value is in a field of which nobody knows",
+		{name: "a cas whose new value is in an unrecognised field",
 			file: `{"op":"cas","old":5,"strange":6,"ok":true,"start":1,"end":2}`,
 			want: "0 invoke cas [5,null]\n0 ok cas {\"swapped\":true}\n",
 			says: "doubt true true line 1: the cas has no new value; --map 'new=.NAME'"},
-		{name: "reads that are ok and found nothing, beside a field of which nobody knows",
+		{name: "reads that are ok and found nothing, beside an unrecognised field",
 			file: `{"op":"get","value":null,"status":200,"found_it":5,"start":1,"end":2}
 {"op":"get","value":null,"status":404,"start":3,"end":4}`,
 			want: "0 invoke get null\n0 ok get null\n0 invoke get null\n0 ok get null\n",
@@ -402,7 +402,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 			file: `{"Input":{"Kind":7,"Value":1},"Call":1,"Output":{"Ok":true},"Return":2}`,
 			want: "0 invoke 7 1\n0 ok 7 1\n",
 			says: `the function "7" is not known; --map 'read=.Input.Kind==7' if it reads`},
-		{name: "a log of Python",
+		{name: "a Python log",
 			file: "10:00:00,323 INFO op=read key='x' value=1 time_start=0.1 time_end=0.2 who=3\n" +
 				"10:00:00,323 INFO op=read key='y' value=None time_start=0.3 time_end=0.4 who=3\n",
 			want: "3 invoke read x: null\n3 ok read x: 1\n3 invoke read y: null\n3 ok read y: null\n"},
@@ -458,7 +458,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 		{name: "an argument and an answer in each line",
 			file: "fn,in,out,t_call,t_ret\nW,5,0,1,2\nR,-1,5,3,4\n",
 			want: "0 invoke write 5\n0 ok write null\n0 invoke read null\n0 ok read 5\n"},
-		{name: "what was read is another notation of what was written",
+		{name: "reads return written values in another encoding",
 			file: "op,value,start,end\nput,a,1,2\nput,b,3,4\nget,YQ==,5,6\nget,Yg==,7,8\n",
 			want: "0 invoke put \"a\"\n0 ok put null\n0 invoke put \"b\"\n0 ok put null\n" +
 				"0 invoke get null\n0 ok get \"YQ==\"\n0 invoke get null\n0 ok get \"Yg==\"\n",
@@ -490,11 +490,11 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 			file: "op,item,value,start,end\nput,a,5,1,2\nput,b,6,3,4\nget,a,5,5,6\nget,b,6,7,8\n",
 			want: "0 invoke put 5\n0 ok put null\n0 invoke put 6\n0 ok put null\n0 invoke get null\n" +
 				"0 ok get 5\n0 invoke get null\n0 ok get 6\n", says: `it is not known whether .item is the key`},
-		{name: "writes whose value is in a field of which nobody knows",
+		{name: "writes whose value is in an unrecognised field",
 			file: "op,body,load,start,end\nput,,5,1,2\nget,5,,3,4\n",
 			want: "0 invoke put null\n0 ok put null\n0 invoke get null\n0 ok get 5\n",
 			says: "doubt true true line 2: the put has no value"},
-		{name: "a word for nothing that nobody wrote, after a delete",
+		{name: "an unwritten word for null after a delete",
 			file: "op,value,start,end\nwrite,5,1,2\ndelete,,3,4\nread,gone,5,6\nwrite,6,7,8\nread,6,9,10\n",
 			want: "0 invoke write 5\n0 ok write null\n0 invoke delete null\n0 ok delete null\n" +
 				"0 invoke read null\n0 ok read \"gone\"\n0 invoke write 6\n0 ok write null\n" +
@@ -504,14 +504,14 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 			file: "op,value,status,start,end\nput,5,timeout,1,2\nget,gone,ok,3,4\nget,5,ok,5,6\n",
 			want: "0 invoke put 5\n0 info put (timeout)\n0 invoke get null\n0 ok get null\n" +
 				"0 invoke get null\n0 ok get 5\n"},
-		{name: "a table of Python, in which a cas was refused",
+		{name: "a Python table with a refused cas",
 			file: "op,old,new,result,start,end\ncas,1,2,False,1,2\ncas,,3,True,3,4\n",
 			want: "0 invoke cas [1,2]\n0 ok cas {\"swapped\":false}\n0 invoke cas [null,3]\n" +
 				"0 ok cas {\"swapped\":true}\n"},
 		{name: "the map says that the value is the answer", opts: Options{Map: "answer=.value"},
 			file: "op,value,start,end\nput,5,1,2\nget,,3,4\n",
 			want: "0 invoke put 5\n0 ok put null\n0 invoke get null\n0 ok get null\n"},
-		{name: "reads of which nobody knows what they found", opts: Options{Map: "end=.ts"},
+		{name: "reads with unknown results", opts: Options{Map: "end=.ts"},
 			file: "ts=10:00:00.100 took=1ms op=put value=5\nts=10:00:00.200 took=1ms op=get status=200\n",
 			want: "0 invoke put 5\n0 ok put null\n0 invoke get null\n0 ok get null\n",
 			says: "doubt true true line 2: no get has an answer"},
@@ -521,7 +521,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 				"get 5\n",
 			says: `question line 3: it is not known whether operations with .rc==7 succeeded; ` +
 				"--map 'unknown=.rc==7' if"},
-		{name: "a read that was refused found nothing out, whatever the word for it",
+		{name: "a refused read has no result, whatever the word for it",
 			file: "op,value,start,end,result\nput,5,1,2,ok\nget,5,3,4,ok\nget,,5,6,refused\n" +
 				"get,,7,8,no leader\n",
 			want: "0 invoke put 5\n0 ok put null\n0 invoke get null\n0 ok get 5\n0 invoke get null\n" +
@@ -531,12 +531,12 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 			opts: Options{Map: `invoke=.is=="new" ok=.outcome=="Ok" refused=.did=="no"`},
 			file: `{"is":"new","op":"cas","old":1,"new":2} {"is":"old","op":"cas","outcome":"Ok","did":"no"}`,
 			want: "0 invoke cas [1,2]\n0 ok cas {\"swapped\":false}\n"},
-		{name: "a log of Python's with objects, and lines between that are about something else",
+		{name: "a Python log with objects and unrelated lines",
 			file: "10:00:00,001 INFO [a] {'event': 'call', 'id': 1, 'op': 'write', 'value': 'it\\'s'}\n" +
 				"10:00:00,002 INFO [b] {'event': 'elected', 'term': 3}\n" +
 				"10:00:00,003 INFO [a] {'event': 'return', 'id': 1, 'result': True}\n",
 			want: "0 invoke write \"it's\"\n0 ok write null\n", says: "1 records are about something else"},
-		{name: "a record that says who ended something, and how, and nothing else",
+		{name: "an end record with only a client and an outcome",
 			file: `{"event":"request_sent","client":3,"op":"write","value":1}
 {"event":"response_received","client":3} {"event":"request_sent","client":3,"op":"write","value":2}
 {"event":"response_received","client":3,"status":"timeout"}`,
@@ -552,13 +552,13 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 				"get,6,00:00:00.2,00:00:00.3\n",
 			want: "0 invoke put 5\n1 invoke put 6\n1 ok put null\n0 ok put null\n0 invoke get null\n" +
 				"0 ok get 6\n"},
-		{name: "a function that is called like its answer, and an argument in several fields",
+		{name: "a function named after its answer, and an argument in several fields",
 			file: `{"type":"balances","balances":{"a":5,"b":5},"start":1,"end":2}
 {"type":"transfer","from":"a","to":"b","amount":2,"start":3,"end":4,"status":"committed"}`,
 			want: "0 invoke read null\n0 ok read {\"a\":5,\"b\":5}\n" +
 				`0 invoke transfer {"from":"a","to":"b","amount":2}` + "\n" +
 				`0 ok transfer {"from":"a","to":"b","amount":2}` + "\n"},
-		{name: "names of one's own", opts: Options{Map: `f=.what key=.where value=.load process=.who
+		{name: "custom names", opts: Options{Map: `f=.what key=.where value=.load process=.who
 # the clock counts in ticks
 start=.from_tick end=.to_tick ok=.how == "done" unknown=(.how | startswith("late"))
 ignore=.what=="ping"
@@ -572,7 +572,7 @@ write=.what=="save"`},
 			r := wantHistory(t, tc.file, tc.opts, tc.want)
 			if got := remarks(r); !strings.Contains(got, tc.says) || tc.says == "" && got != "" &&
 				!strings.HasPrefix(got, "processes have numbers here") {
-				t.Errorf("it says %q, want %q", got, tc.says)
+				t.Errorf("got remarks %q, want %q", got, tc.says)
 			}
 		})
 	}

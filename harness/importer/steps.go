@@ -10,14 +10,14 @@ import (
 	"strings"
 )
 
-// steps has the name that models have for a function where it is a step of a transaction.
+// steps maps functions to the names that models use for the steps of a transaction.
 var steps = map[string]string{"read": "r", "get": "r", "write": "w", "put": "w", "append": "append"}
 
-// stepOf is the name that models have for a step; empty if they have none.
+// stepOf returns the models' name for a step, or "" if they have none.
 func stepOf(name string) string { return steps[functions[plainWord(name)]] }
 
-// otherName is that of a step which models call otherwise.
-var otherName = func() *regexp.Regexp {
+// stepAlias matches a step that models know by another name.
+var stepAlias = func() *regexp.Regexp {
 	var names []string
 	for name := range functions {
 		if step := stepOf(name); step != "" && step != name {
@@ -28,7 +28,7 @@ var otherName = func() *regexp.Regexp {
 	return regexp.MustCompile(`(?i)\[":?(?:` + strings.Join(names, "|") + `)"`)
 }()
 
-// isTransaction says whether a value is a list of steps such as ["r",1,null].
+// isTransaction reports whether a value is a list of steps such as ["r",1,null].
 func isTransaction(value []byte) bool {
 	p, _ := split(value)
 	if p.n == 0 {
@@ -39,9 +39,10 @@ func isTransaction(value []byte) bool {
 		stepOf(nameOf(step.all[0])) != ""
 }
 
-// listed makes lists of steps that are objects: {"op":"read","key":"x","value":5}. Another value
-// stays, and so does one with a step that is not understood: [builder.settle] doubts it.
-func listed(value []byte) []byte {
+// stepsAsLists converts steps that are objects, such as {"op":"read","key":"x","value":5}, to
+// lists. It returns any other value unchanged, including one with a step that is not understood,
+// for which [builder.normalize] records a doubt.
+func stepsAsLists(value []byte) []byte {
 	if !bytes.HasPrefix(value, []byte(`[{"`)) {
 		return value
 	}
@@ -61,7 +62,7 @@ func listed(value []byte) []byte {
 				given = part
 			case p == partAnswer:
 				answer = part
-			case p == strange, p == partError && !isEmpty(part),
+			case p == partUnknown, p == partError && !isEmpty(part),
 				(p == partOutcome || p == partState || p == partSuccess) && outcomeOf(part) != happened:
 				return value // it may be part of the key, or the step failed
 			}
@@ -77,12 +78,12 @@ func listed(value []byte) []byte {
 	return slices.Concat([]byte{'['}, bytes.Join(all, []byte{','}), []byte{']'})
 }
 
-// typeName is the type of a value, as in {"key":"a","type":"int64","value":1}.
+// typeName matches the type of a value, as in {"key":"a","type":"int64","value":1}.
 var typeName = regexp.MustCompile(`^(?:str(?:ing)?|bool(?:ean)?|u?int\d*|integer|long|number|` +
 	`float\d*|double|binary|bytes)$`)
 
-// stepName is the function of a step that is an object, by the name that models have for it, or by
-// its own if they have none; empty if the object is no step.
+// stepName returns the function of a step that is an object: the models' name for it, or else its
+// own name. It returns "" if the object is not a step.
 func stepName(object []byte) string {
 	for name, value := range members(object) {
 		if partOf(string(name)) != partFunction || !isScalar(value) {
@@ -95,10 +96,10 @@ func stepName(object []byte) string {
 	return ""
 }
 
-// plainSteps gives the steps of a transaction the names that models have for them. If it is about a
-// group of objects, the name of the group is put before the keys, unless it is there.
+// plainSteps renames the steps of a transaction to the models' names. If the transaction is on a
+// group of objects, it prefixes the keys with the group's name, unless they already have it.
 func plainSteps(group string, value []byte) []byte {
-	if group == "" && !otherName.Match(value) {
+	if group == "" && !stepAlias.Match(value) {
 		return value
 	}
 	var all [][]json.RawMessage

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestNoStepIsLost holds that a step which is not understood reaches the model, which refuses it.
+// TestNoStepIsLost checks that an unrecognised step reaches the model, which rejects it.
 func TestNoStepIsLost(t *testing.T) {
 	for _, tc := range []struct{ name, step, want string }{
 		{"a known function", `{"op":"get","key":"a","value":[4]}`, `["r","a",[4]]`},
@@ -31,7 +31,7 @@ func TestNoStepIsLost(t *testing.T) {
 			}
 			understood := tc.want[0] == '['
 			if got := remarks(r); strings.Contains(got, "is not understood") == understood {
-				t.Errorf("it says %q", got)
+				t.Errorf("got remarks %q", got)
 			}
 		})
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// event is an operation that begins or ends, before anybody has written it down. Values are EDN.
+// event is the start or end of an operation, independent of the file format. Values are EDN.
 type event struct {
 	process     int
 	kind, f     string
@@ -27,8 +27,9 @@ type event struct {
 	time        int
 }
 
-// draw lets three clients work on two objects of a kind, one operation after the other or at once.
-func draw(rng *rand.Rand, kind string) []event {
+// randomEvents generates sequential and concurrent operations of three clients on two objects of
+// the given kind.
+func randomEvents(rng *rand.Rand, kind string) []event {
 	functions := map[string][]string{
 		"register": {"read", "write", "cas"}, "set": {"read", "add"}, "counter": {"read", "add"},
 		"mutex": {"acquire", "release"}, "queue": {"enqueue", "dequeue"},
@@ -71,7 +72,7 @@ func draw(rng *rand.Rand, kind string) []event {
 	return all
 }
 
-// style is one way in which people write histories.
+// style is one way to format a history.
 type style struct {
 	shape    string // lines, vector, list, records, json, jsonl, tabs, spaces
 	keys     string // none, pairs, field, bare (pairs, but for answers)
@@ -80,7 +81,7 @@ type style struct {
 	packed   string
 }
 
-func drawStyle(rng *rand.Rand, kind string) style {
+func randomStyle(rng *rand.Rand, kind string) style {
 	one := func(all ...string) string { return all[rng.IntN(len(all))] }
 	s := style{
 		shape: one("lines", "vector", "list", "records", "json", "jsonl", "tabs", "spaces"),
@@ -99,7 +100,7 @@ func drawStyle(rng *rand.Rand, kind string) style {
 
 func (s *style) isText() bool { return s.shape == "tabs" || s.shape == "spaces" }
 
-// value is the value of an event as this style has it.
+// value formats the value of an event in this style.
 func (s *style) value(e *event) string {
 	v := e.arg
 	if e.kind != "invoke" {
@@ -121,7 +122,7 @@ func (s *style) value(e *event) string {
 	return v
 }
 
-// write writes events down.
+// write formats events as a file.
 func (s *style) write(rng *rand.Rand, all []event) []byte {
 	lines := make([]string, len(all))
 	for i := range all {
@@ -223,9 +224,9 @@ func (s *style) pack(text string) []byte {
 	return b.Bytes()
 }
 
-// meant is what must come out, whatever the style: who did what to which key, what they asked to
-// write, and what those who read were told.
-func meant(s *style, all []event) (out []string) {
+// expected returns what must be read in every style: each operation's process, function and key,
+// the value that it wrote, and the value that it read.
+func expected(s *style, all []event) (out []string) {
 	for i := range all {
 		e := &all[i]
 		key, value := "", ""
@@ -234,7 +235,7 @@ func meant(s *style, all []event) (out []string) {
 		}
 		if e.kind == "invoke" {
 			value = e.arg
-		} else if e.kind == "ok" && roleOf(e.f) == asks {
+		} else if e.kind == "ok" && roleOf(e.f) == roleNoArg {
 			value = e.answer
 		}
 		if value == "" {
@@ -249,7 +250,7 @@ func meant(s *style, all []event) (out []string) {
 func understood(h *history.History) (out []string) {
 	for op := range h.Ops.All() {
 		value := string(op.Value)
-		if op.Type != history.Invoke && (op.Type != history.Ok || roleOf(op.F) != asks) {
+		if op.Type != history.Invoke && (op.Type != history.Ok || roleOf(op.F) != roleNoArg) {
 			value = "null"
 		}
 		out = append(out, fmt.Sprintf("%v %v %s %s %s", op.Process, op.Type, op.F, op.Key, value))
@@ -257,7 +258,7 @@ func understood(h *history.History) (out []string) {
 	return out
 }
 
-func TestAHistoryMeansTheSameInEveryStyle(t *testing.T) {
+func TestAllStylesReadTheSame(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 7))
 	n := 2_000
 	if testing.Short() {
@@ -265,13 +266,13 @@ func TestAHistoryMeansTheSameInEveryStyle(t *testing.T) {
 	}
 	for i := range n {
 		kind := []string{"register", "set", "counter", "mutex", "queue"}[rng.IntN(5)]
-		all, s := draw(rng, kind), drawStyle(rng, kind)
+		all, s := randomEvents(rng, kind), randomStyle(rng, kind)
 		file := s.write(rng, all)
 		r, err := Read(bytes.NewReader(file), Options{})
 		if err != nil {
 			t.Fatalf("%d: %s, %+v: %v\n%.3000s", i, kind, s, err, file)
 		}
-		if diff := cmp.Diff(meant(&s, all), understood(r.History)); diff != "" {
+		if diff := cmp.Diff(expected(&s, all), understood(r.History)); diff != "" {
 			t.Fatalf("%d: %s, %+v (-want +got):\n%s\n%s", i, kind, s, diff, file)
 		}
 		times := []int64{}

@@ -9,21 +9,21 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
-// A line of Jepsen's text log has the process, the type, the function, the value and the error,
-// with tabs between them, which some editors turn into spaces. In jepsen.log the time, a level
-// and the name of a thread stand before it, and other lines between.
+// operation matches a line of Jepsen's text log: the process, type, function, value and error,
+// separated by tabs, which some editors turn into spaces. In jepsen.log the time, a level and a
+// thread name come first, and other lines are mixed in.
 
 var operation = regexp.MustCompile(
 	`(?:^|[ \t])(:?nemesis|\d+)[ \t]+(:invoke|:ok|:fail|:info)[ \t]+([^ \t\r\n]+)([^\r\n]*)`)
 
-// hasOperations says whether a file that begins with head is such a log.
+// hasOperations reports whether a file that begins with head is such a log.
 func hasOperations(head []byte) bool {
 	return operation.Match(head) || bytes.Contains(head, []byte("jepsen"))
 }
 
-// logged gives the operation in a line of such a log. An error may go on in the next, and takes the
-// place of the value in old logs.
-func logged(line []byte) ([]forms.Entry, error) {
+// parseJepsenLine returns the operation in a line of such a log. An error may continue on the next
+// line, and in old logs it replaces the value.
+func parseJepsenLine(line []byte) ([]forms.Entry, error) {
 	op := operation.FindSubmatch(line)
 	if op == nil {
 		return nil, nil
@@ -49,16 +49,16 @@ func logged(line []byte) ([]forms.Entry, error) {
 	return all, nil
 }
 
-// quoted is a text as JSON.
+// quoted returns text as a JSON string.
 func quoted(text []byte) []byte { return forms.Quote(text) }
 
 // lineReader reads a text line by line.
 type lineReader struct {
 	*bufio.Scanner
 	line int
-	// take gives the fields of an operation; none for a line that is about something else.
+	// take returns the fields of an operation, or nil for an unrelated line.
 	take  func(line []byte) ([]forms.Entry, error)
-	taken bool // any
+	taken bool // whether any line had an operation
 }
 
 func newLineReader(in io.Reader, take func([]byte) ([]forms.Entry, error)) *lineReader {
@@ -86,7 +86,7 @@ func (r *lineReader) Next() ([]forms.Entry, int, error) {
 	return nil, r.line, io.EOF
 }
 
-// wholeLine gives a line as a field of that name.
+// wholeLine returns the whole line as a field named "line".
 func wholeLine(line []byte) ([]forms.Entry, error) {
 	return []forms.Entry{{Key: []byte("line"), Value: quoted(line)}}, nil
 }

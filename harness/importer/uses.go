@@ -6,21 +6,22 @@ import (
 	"strings"
 )
 
-// A map says what some fields of a file mean. Those of which it says nothing still count: each is
-// read by its name, or is of unknown meaning. None is left out because a field beside it was named.
+// A map defines the meaning of some fields of a file. The other fields still count: each is
+// recognised by its name or treated as unrecognised. No field is dropped just because the map names
+// a neighbouring one.
 
-// use is what a map makes of a field.
+// use says how a map uses a field.
 type use uint8
 
 const (
 	notAsked use = iota
-	unused       // no rule has it
-	partly       // a rule takes something out of it, as a value out of a URL
-	answered     // it is what a read answers or a cas compares, and can be what others write
-	wholly       // a rule gives it as it is
+	unused       // no rule mentions it
+	partly       // a rule extracts part of it, such as a value from a URL
+	answered     // a read result or cas operand; it may also hold written values
+	wholly       // a rule uses it unchanged
 )
 
-// How expressions write the names of fields: .tags["kv.key"] is .tags."kv.key", and ."op" is .op.
+// Patterns for field names in expressions: .tags["kv.key"] is .tags."kv.key", and ."op" is .op.
 var (
 	innerName  = regexp.MustCompile(`([\w"\]?])\["([^"\\]+)"\]`)
 	outerName  = regexp.MustCompile(`\.\["([^"\\]+)"\]`)
@@ -28,14 +29,14 @@ var (
 	pathInText = regexp.MustCompile(`(?:\.(?:\w+|"[^"\\]+"))+`)
 )
 
-// plainPaths writes the names of fields in an expression as [field].source does.
+// plainPaths rewrites the field names in an expression to the notation of [field].source.
 func plainPaths(expression string) string {
 	expression = outerName.ReplaceAllString(strings.TrimSpace(expression), `."$1"`)
 	expression = innerName.ReplaceAllString(expression, `$1."$2"`)
 	return quotedName.ReplaceAllString(expression, ".$1")
 }
 
-// pathsIn are the fields that an expression names.
+// pathsIn returns the fields that an expression names.
 func pathsIn(expression string) (paths []string) {
 	expression = plainPaths(expression)
 	for _, at := range pathInText.FindAllStringIndex(expression, -1) {
@@ -46,14 +47,14 @@ func pathsIn(expression string) (paths []string) {
 	return paths
 }
 
-// mentions says whether an expression names a field, or an object around it.
+// mentions reports whether an expression names a field or an object that contains it.
 func mentions(expression, source string) bool {
 	return slices.ContainsFunc(pathsIn(expression), func(path string) bool {
 		return source == path || strings.HasPrefix(source, path+".")
 	})
 }
 
-// useOf is what the map makes of a field.
+// useOf returns how the map uses a field.
 func (r *reader) useOf(f *field) use {
 	if f.use != notAsked {
 		return f.use
@@ -65,7 +66,7 @@ func (r *reader) useOf(f *field) use {
 		case name == "duration" && len(pathsIn(expression)) == 1: // "\(.request_time)ms"
 			f.use = wholly
 		case pathOf(expression) == nil && isTime(partOf(name)) && isTime(f.part):
-			// end=.startTime+.duration: both are still what they are called
+			// In end=.startTime+.duration, both fields keep the meaning of their names.
 		case pathOf(expression) == nil:
 			f.use = max(f.use, partly)
 		case name == "answer" || name == "old" || name == "new":
@@ -77,14 +78,15 @@ func (r *reader) useOf(f *field) use {
 	return f.use
 }
 
-// alike are parts of which an operation has one: a map that gives one of them says what the others
-// are not.
-var alike = [numParts]part{partArgument: partValue, partContent: partValue,
+// equivalentPart links parts of which an operation has only one. If a map defines one of them, no
+// field supplies the others.
+var equivalentPart = [numParts]part{partArgument: partValue, partContent: partValue,
 	partWorker: partProcess}
 
-// besides gives what a record says beside the map. A field that the map gives is not read once more
-// by its name. One whose part the map takes from elsewhere is of unknown meaning.
-func (r *reader) besides(said facts) facts {
+// mergeWithMap merges a record's own facts with those from the map. A field that the map uses is
+// not interpreted again by its name. A field whose part the map takes from elsewhere becomes
+// unrecognised.
+func (r *reader) mergeWithMap(said facts) facts {
 	if r.rules == nil {
 		return said
 	}
@@ -98,20 +100,21 @@ func (r *reader) besides(said facts) facts {
 		if !f.field.given {
 			use = r.useOf(f.field)
 		}
-		taken := !f.field.given && (mapped[f.part] || mapped[alike[f.part]] && alike[f.part] != strange)
-		isValue := f.part == partValue || alike[f.part] == partValue
-		phase := !f.field.given && (f.part == partFunction || f.part == strange) &&
+		taken := !f.field.given &&
+			(mapped[f.part] || mapped[equivalentPart[f.part]] && equivalentPart[f.part] != partUnknown)
+		isValue := f.part == partValue || equivalentPart[f.part] == partValue
+		phase := !f.field.given && (f.part == partFunction || f.part == partUnknown) &&
 			mentions(r.sources["invoke"], f.field.source)
 		switch isAbout := f.part >= partFunction && f.part <= partAnswer; {
 		case phase && isOutcome(f.value):
-			f.part = partState // it tells begins from ends, and how these went
+			f.part = partState // it gives both the phase and the outcome
 		case phase:
-			f.part = strange
+			f.part = partUnknown
 		case use == wholly && f.part != partNode, use == answered && !isValue:
 			continue
 		case (use == partly || taken) && isAbout:
-			f.part = strange
-		case (use == partly || taken) && f.part != strange:
+			f.part = partUnknown
+		case (use == partly || taken) && f.part != partUnknown:
 			continue
 		}
 		said[n] = f
@@ -120,8 +123,8 @@ func (r *reader) besides(said facts) facts {
 	return said[:n]
 }
 
-// uses says whether the map tells the meaning of a field. One from which a part is taken for a
-// value, such as a URL, can also name the object, and so can one of which some values are ignored.
+// uses reports whether the map defines the meaning of a field. A field from which the map only
+// extracts a value, such as a URL, can still be the key, and so can a field used to ignore records.
 func (r *reader) uses(f *field) bool {
 	for name, expression := range r.sources {
 		if name != "fields" && name != "ignore" && mentions(expression, f.source) &&
@@ -132,8 +135,7 @@ func (r *reader) uses(f *field) bool {
 	return false
 }
 
-// explains says whether the map tells enough of a field to know that it does not tell how
-// operations ended.
+// explains reports whether the map says enough about a field to rule out that it is an outcome.
 func (r *reader) explains(f *field) bool {
 	for name, expression := range r.sources {
 		ofOutcome := func(o [2]string) bool { return o[0] == name }

@@ -9,14 +9,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestEveryField holds that no field of an operation is passed over: it is read, or asked about.
+// TestEveryField checks that no field is silently skipped: each is either read or asked about.
 func TestEveryField(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		opts Options
 		file string
 		want string
-		says string // of all that is noted, asked or doubted
+		says string // part of the notes, questions and doubts
 	}{
 		{name: "a status beside fields that a map names",
 			opts: Options{Map: `f=.tags.verb value=.tags.load`},
@@ -95,7 +95,7 @@ func TestEveryField(t *testing.T) {
 			want: "0 invoke add 1\n0 ok add null\n0 invoke add 2\n0 ok add null\n0 invoke add 3\n" +
 				"0 ok add null\n0 invoke read null\n0 ok read [1,2,3]\n",
 			says: "reads found in .members what was written in .member"},
-		{name: "a read that may answer what is old",
+		{name: "a read that may return a stale value",
 			file: "op,value,snapshot,start,end\nput,1,,1,2\nput,2,,3,4\nget,1,17,5,6\n",
 			want: "0 invoke put 1\n0 ok put null\n0 invoke put 2\n0 ok put null\n" +
 				"0 invoke get null\n0 ok get 1\n",
@@ -107,17 +107,17 @@ func TestEveryField(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			r := wantHistory(t, tc.file, tc.opts, tc.want)
 			if got := remarks(r); !strings.Contains(got, tc.says) || tc.says == "" && got != "" {
-				t.Errorf("it says %q, want %q", got, tc.says)
+				t.Errorf("got remarks %q, want %q", got, tc.says)
 			}
 			const groups = "several records have the same"
 			if got := remarks(r); strings.Contains(got, groups) && !strings.Contains(tc.says, groups) {
-				t.Errorf("it says %q", got)
+				t.Errorf("got remarks %q", got)
 			}
 		})
 	}
 }
 
-// TestRemark holds that an error is remarked on that may have followed a success.
+// TestRemark checks that an error that may have followed a success produces a remark.
 func TestRemark(t *testing.T) {
 	r, err := Read(strings.NewReader("op,value,error,start,end\nadd,1,,1,2\nadd,2,not sent,3,4\n"),
 		Options{})
@@ -137,7 +137,7 @@ func TestRemark(t *testing.T) {
 	}
 }
 
-// TestSecondsSince1970 holds that operations of whole seconds take as long as the file says.
+// TestSecondsSince1970 checks that times in whole seconds keep the durations given in the file.
 func TestSecondsSince1970(t *testing.T) {
 	r, err := Read(strings.NewReader("op,value,start,end\nput,1,1797796800,1797796800\n"+
 		"put,2,1797796800,1797796800\nput,3,1797796800,1797796803\n"), Options{Paced: true})
@@ -150,15 +150,15 @@ func TestSecondsSince1970(t *testing.T) {
 	}
 }
 
-// TestForeignNames holds that a hint puts names in quotes that jq does not take without.
-func TestForeignNames(t *testing.T) {
+// TestNonASCIINames checks that the hint quotes names that jq accepts only in quotes.
+func TestNonASCIINames(t *testing.T) {
 	_, err := Read(strings.NewReader("操作,start,end\nget,1,2\n"), Options{Map: "f=.操作"})
 	if e, _ := errors.AsType[*Error](err); e == nil || !strings.Contains(e.Hint(), `."操作"`) {
 		t.Errorf("got %v", err)
 	}
 }
 
-// TestManyKeys holds that a field is asked about that names another object nearly each time.
+// TestManyKeys checks that a field that names a new object almost every time raises a question.
 func TestManyKeys(t *testing.T) {
 	var file strings.Builder
 	file.WriteString("op,thing,value,start,end\n")
@@ -173,11 +173,11 @@ func TestManyKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := remarks(r); !strings.Contains(got, "whether .thing is the key") {
-		t.Errorf("it says %q", got)
+		t.Errorf("got remarks %q", got)
 	}
 }
 
-// TestEmptyCells holds that cells which spaces align belong to the name above them.
+// TestEmptyCells checks that space-aligned cells belong to the name above them.
 func TestEmptyCells(t *testing.T) {
 	r, err := Read(strings.NewReader("CLIENT  OP    VALUE  START  END    RESULT\n"+
 		"1       add   1      0,003  0,020\n1       read         0,030  0,040  {1}\n"), Options{})
@@ -191,13 +191,13 @@ func TestEmptyCells(t *testing.T) {
 	file := "OP    VALUE  START  END\nadd   1      1      2\nget   1  4\n"
 	_, err = Read(strings.NewReader(file), Options{})
 	if err == nil {
-		t.Error("a cell that is below no name is taken for one")
+		t.Error("a cell that is not below any name was accepted")
 	}
 }
 
-// TestAPhaseIsNoSuccess holds that a condition for begins says nothing about how operations ended:
-// other words in that field do, or are asked about.
-func TestAPhaseIsNoSuccess(t *testing.T) {
+// TestPhaseIsNotSuccess checks that a condition for starts implies nothing about outcomes. The
+// other words in that field give the outcome or raise a question.
+func TestPhaseIsNotSuccess(t *testing.T) {
 	for word, want := range map[string]string{
 		"refused": "2 fail put (refused)", "granted": "2 ok put", "vetoed": `.step=="vetoed" succeeded`,
 	} {
@@ -213,9 +213,9 @@ func TestAPhaseIsNoSuccess(t *testing.T) {
 	}
 }
 
-// TestAnUnusedPathMayBeTheKey holds that no INVALID stands alone on a map that leaves out where
-// something was written, and that no hint says so.
-func TestAnUnusedPathMayBeTheKey(t *testing.T) {
+// TestUnusedPathMayBeKey checks that an INVALID verdict never rests only on a map that ignores the
+// path of a write, and that no hint suggests such a map.
+func TestUnusedPathMayBeKey(t *testing.T) {
 	file := "method,path,code,found,start,end\nPUT,/box/1?is=5,7,,1,2\nPUT,/box/2?is=6,7,,3,4\n" +
 		"GET,/box/1,8,5,5,6\nGET,/box/2,9,6,7,8\n"
 	opts := Options{Map: `value=(.path | capture("is=(?<n>.)")?.n) answer=.found unused=.code,.path`}
@@ -224,7 +224,7 @@ func TestAnUnusedPathMayBeTheKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(r.Questions) != 1 || !strings.Contains(r.Questions[0].Text, "the same .path") {
-		t.Fatalf("it says %q", remarks(r))
+		t.Fatalf("got remarks %q", remarks(r))
 	}
 	other, err := Read(strings.NewReader(file), r.Questions[0].Else)
 	if err != nil {
@@ -240,12 +240,13 @@ func TestAnUnusedPathMayBeTheKey(t *testing.T) {
 	}
 	if got := remarks(r); !strings.Contains(got, "unused=.size' if") ||
 		!strings.Contains(got, "key=.path' if") {
-		t.Errorf("it says %q", got)
+		t.Errorf("got remarks %q", got)
 	}
 }
 
-// TestARuleGivenTwice holds that each counts, as in the maps that raftcheck proposes.
-func TestARuleGivenTwice(t *testing.T) {
+// TestRepeatedRule checks that every copy of a rule applies, as in the maps that raftcheck
+// suggests.
+func TestRepeatedRule(t *testing.T) {
 	wantHistory(t,
 		"op,value,other,how,start,end\nsave,1,,late,1,2\nstore,,2,lost,3,4\nget,1,,fine,5,6\n",
 		Options{Map: `unknown=.how=="late" unknown=.how=="lost" write=.op=="save" write=.op=="store" ` +

@@ -7,13 +7,13 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
-// The operations of a JSON file can stand in a list somewhere within an object, or in several:
+// The operations of a JSON file can be in one or more lists nested in an object:
 //
 //	{"resourceSpans":[{"scopeSpans":[{"spans":[{"name":"GET",…},…]}]},…]}
 
-// pathTo gives the names of the members that lead to the operations in a file that begins with
-// head; none if its objects are the operations themselves. The first list of objects of which any
-// looks like an operation counts, or else the first at the top whose name says nothing.
+// pathTo returns the names of the members that lead to the operations in a file that begins with
+// head, or nil if the top-level objects are the operations. It picks the first list in which any
+// object looks like an operation, or else the first top-level list with an unrecognised name.
 func pathTo(head []byte) []string {
 	file, rest := forms.Begin(head)
 	if len(file) == 0 || file[0] != '{' {
@@ -29,20 +29,20 @@ func pathTo(head []byte) []string {
 	}
 	for name, value := range members(file) {
 		p := partOf(string(name))
-		if (p == strange || p == irrelevant) && bytes.HasPrefix(value, []byte("[{")) {
+		if (p == partUnknown || p == irrelevant) && bytes.HasPrefix(value, []byte("[{")) {
 			return []string{string(name)}
 		}
 	}
 	return nil
 }
 
-// columns is the rule of a map that makes rows of columns, as notebooks save a table:
+// columns is a map rule that turns columns into rows, for tables as notebooks save them:
 //
 //	{"op":{"0":"put","1":"get"},"start":{"0":17,"1":18},…} or {"op":["put","get"],"start":[17,18],…}
 const columns = "(. as $all | [.[] | keys?] | max_by(length) | sort_by(tonumber? // .)[] " +
 	"as $row | $all | map_values(.[$row]?))"
 
-// hasColumns says whether a file that begins with head is such an object.
+// hasColumns reports whether a file that begins with head is such an object.
 func hasColumns(head []byte) bool {
 	if !bytes.HasPrefix(significant(head), []byte{'{'}) {
 		return false
@@ -60,7 +60,7 @@ func hasColumns(head []byte) bool {
 	return listed > 2 && factsIn(entriesOf(file)).isWhole()
 }
 
-// search looks for a list of operations in objects, first in their members and then further within.
+// search looks for a list of operations, first in the members of objects and then deeper.
 func search(objects [][]byte, path []string) []string {
 	inner := map[string][][]byte{}
 	var names []string
@@ -73,7 +73,7 @@ func search(objects [][]byte, path []string) []string {
 					elements = append(elements, element)
 				}
 			}
-			if (value[0] == '[' || len(objects) > 1) && slices.ContainsFunc(elements, looksLikeOne) {
+			if (value[0] == '[' || len(objects) > 1) && slices.ContainsFunc(elements, looksLikeOperation) {
 				return append(path, string(name))
 			}
 			if inner[string(name)] == nil {
@@ -90,26 +90,26 @@ func search(objects [][]byte, path []string) []string {
 	return nil
 }
 
-// looksLikeOne says whether an object looks like an operation.
-func looksLikeOne(object []byte) bool { return isOperation(entriesOf(object)) }
+// looksLikeOperation reports whether an object looks like an operation.
+func looksLikeOperation(object []byte) bool { return isOperation(entriesOf(object)) }
 
-// isOperation says whether entries look like those of an operation.
+// isOperation reports whether entries look like an operation.
 func isOperation(entries []forms.Entry) bool {
 	said := factsIn(entries)
 	return said.isWhole() || said.phaseField() != nil || said.names()
 }
 
-// factsIn are the facts of a record of a file that is not known yet.
+// factsIn returns the facts of a record from a file whose format is not yet known.
 func factsIn(entries []forms.Entry) facts { return new(field).factsOf(nil, entries) }
 
-// names says whether a record names a known function.
+// names reports whether a record names a known function.
 func (all facts) names() bool {
 	return slices.ContainsFunc(all, func(f fact) bool {
 		return f.part == partFunction && f.field.functions > 0
 	})
 }
 
-// entriesOf are the members of a JSON object; none for another value.
+// entriesOf returns the members of a JSON object, or nil for any other value.
 func entriesOf(object []byte) (all []forms.Entry) {
 	if object[0] != '{' {
 		return nil

@@ -9,11 +9,11 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// The tables below are all that is understood of the words in a file of another tool. Words are
-// compared in small letters, without anything but letters and digits: "Compare-And-Set" is
-// "compareandset". What is in no table is never guessed: it becomes a [Doubt] or a [Question].
+// The tables below list every word that the importer recognises in another tool's file. Words are
+// compared in lower case, using only letters and digits: "Compare-And-Set" is "compareandset". The
+// importer never guesses at other words; they become a [Doubt] or a [Question].
 
-// byWord turns a table around: it gives the meaning of each word.
+// byWord inverts a table, so that it maps each word to its meaning.
 func byWord[T comparable](table map[T]string) map[string]T {
 	meanings := map[string]T{}
 	for meaning, words := range table {
@@ -24,7 +24,7 @@ func byWord[T comparable](table map[T]string) map[string]T {
 	return meanings
 }
 
-// functions has the names that functions go by, with the name that models have for them.
+// functions maps the common names of functions to the names that models use.
 var functions = byWord(map[string]string{
 	"read":      "read r load fetch select lookup",
 	"get":       "get",
@@ -33,7 +33,7 @@ var functions = byWord(map[string]string{
 	"delete":    "delete del remove",
 	"cas":       "cas compareandset compareandswap",
 	"append":    "append",
-	"add":       "add broadcast", // Maelstrom's, whose messages are a set
+	"add":       "add broadcast", // Maelstrom's broadcast messages form a set
 	"increment": "increment incr inc",
 	"decrement": "decrement decr dec",
 	"enqueue":   "enqueue push offer publish",
@@ -49,9 +49,9 @@ var functions = byWord(map[string]string{
 	"etcd":      "etcd",     // a whole request
 })
 
-// functionOf is the name that models have for a function; empty if it is in no table. Of a path
-// such as /kv.v1.KV/Get the last part counts. A function that is called like an answer, such as
-// "balances", reads it.
+// functionOf returns the models' name for a function, or "" if it is not recognised. It uses the
+// last element of a path such as /kv.v1.KV/Get. A function named after an answer, such as
+// "balances", is a read.
 func functionOf(value []byte) string {
 	name := nameOf(value)
 	word := plainWord(name[strings.LastIndexAny(name, "/.:")+1:])
@@ -61,48 +61,48 @@ func functionOf(value []byte) string {
 	return "read"
 }
 
-// role is what the argument of a function is about.
+// role classifies a function by its argument.
 type role uint8
 
 const (
-	// other functions have an argument that is passed on as it is.
-	other role = iota
-	// asks: there is no argument, or a key alone.
-	asks
-	// gives: the argument is what is written or added.
-	gives
-	// swaps: the argument is what is expected and what is to take its place.
-	swaps
+	// roleOther: the argument is passed on unchanged.
+	roleOther role = iota
+	// roleNoArg: there is no argument, or a key alone.
+	roleNoArg
+	// roleWrite: the argument is what is written or added.
+	roleWrite
+	// roleSwap: the argument is the expected value and its replacement.
+	roleSwap
 )
 
 var roles = byWord(map[role]string{
-	asks:  "read get dequeue drain acquire release lock unlock delete generate",
-	gives: "write put add enqueue append increment decrement",
-	swaps: "cas",
+	roleNoArg: "read get dequeue drain acquire release lock unlock delete generate",
+	roleWrite: "write put add enqueue append increment decrement",
+	roleSwap:  "cas",
 })
 
 func roleOf(f string) role { return roles[f] }
 
-// reads says whether a function has no argument, and answers more than how it ended.
-func reads(f string) bool { return roleOf(f) == asks && !isLock(f) && f != "delete" }
+// reads reports whether a function has no argument and returns more than its outcome.
+func reads(f string) bool { return roleOf(f) == roleNoArg && !isLock(f) && f != "delete" }
 
-// answers says whether a function answers more than how it ended.
+// answers reports whether a function returns more than its outcome.
 func answers(f string) bool {
-	return reads(f) || roleOf(f) == other && f != "transfer" || roleOf(f) == swaps || isStep(f)
+	return reads(f) || roleOf(f) == roleOther && f != "transfer" || roleOf(f) == roleSwap || isStep(f)
 }
 
-// isLock says whether a function is one of a lock: who calls it matters.
+// isLock reports whether f is a lock function, for which the caller's identity matters.
 func isLock(f string) bool {
 	return f == "acquire" || f == "release" || f == "lock" || f == "unlock"
 }
 
-// acquires says whether a function acquires a lock.
+// acquires reports whether a function acquires a lock.
 func acquires(f string) bool { return f == "acquire" || f == "lock" }
 
-// isStep says whether a function changes a counter by one if it has no argument.
+// isStep reports whether a function changes a counter by one if it has no argument.
 func isStep(f string) bool { return f == "increment" || f == "decrement" }
 
-// IsRegister says whether a function is one of those of a register.
+// IsRegister reports whether f is a register function.
 func IsRegister(f string) bool {
 	switch f {
 	case "read", "get", "write", "put", "delete", "cas":
@@ -111,7 +111,7 @@ func IsRegister(f string) bool {
 	return false
 }
 
-// outcome is what a word says of how an operation ended.
+// outcome is how an operation ended, according to a word.
 type outcome uint8
 
 const (
@@ -119,13 +119,13 @@ const (
 	begins                // it has not ended
 	happened
 	failed  // it certainly did not happen
-	unsure  // nobody knows whether it happened
+	unsure  // it may or may not have happened
 	refused // the store compared, and did nothing
 	absent  // there was nothing to read, to delete or to compare with
 )
 
-// outcomes has what programs say of how an operation ended. Only "fail" is certain that nothing
-// happened, as Jepsen means it: whoever writes "failed" or "error" has often seen a timeout.
+// outcomes maps the words that programs use for outcomes. Only "fail", in Jepsen's sense,
+// guarantees that nothing happened: programs often write "failed" or "error" after a timeout.
 var outcomes = byWord(map[outcome]string{
 	begins: "invoke invoked invocation call begin",
 	happened: "ok success succeeded successful done completed committed applied granted acquired " +
@@ -138,8 +138,8 @@ var outcomes = byWord(map[outcome]string{
 	absent: "notfound nokey nosuchkey keynotfound missing absent empty doesnotexist 404",
 })
 
-// outcomeOf is what a JSON value says of how an operation ended. Nothing says that all went well.
-// Go programs begin the names of their errors with "Err".
+// outcomeOf returns the outcome that a JSON value names. An empty value means success. The prefix
+// "Err" of Go error names is ignored.
 func outcomeOf(value []byte) outcome {
 	word := plainWord(nameOf(value))
 	if word == "" {
@@ -151,49 +151,49 @@ func outcomeOf(value []byte) outcome {
 	return outcomes[strings.TrimPrefix(word, "err")]
 }
 
-// types are the types of a history's operations, by how they ended.
+// types maps outcomes to the operation types of a history.
 var types = map[outcome]history.Type{
 	happened: history.Ok, refused: history.Ok, absent: history.Ok, failed: history.Fail,
 	unsure: history.Info, notUnderstood: history.Info,
 }
 
-// part is what a field of a record tells.
+// part is the meaning of a field in a record.
 type part uint8
 
 const (
-	strange part = iota // nobody knows
+	partUnknown part = iota // not recognised
 	irrelevant
 	partFunction
 	partKey
 	partValue
 	partArgument // a value that was given, and never an answer
-	partContent  // a value, if no field is called so
+	partContent  // the value, if there is no value field
 	partOld
 	partNew
 	partAnswer
 	partProcess
-	partWorker // a client, if no field is called so
+	partWorker // the client, if there is no process field
 	partIndex  // the number of a record
 	partStart
 	partEnd
-	partDuration // how long it took, in place of one of both
+	partDuration // how long it took, instead of the start or the end
 	partMoment   // when the record was written
 	partOutcome  // how it ended, as a map or the file says it
-	partState    // a word for the same, if it is one
+	partState    // a word that may be an outcome
 	partError    // empty if all went well, else the reason
 	partFound    // whether there was something
 	partSuccess  // whether it did what it was asked to
 	partVersion  // the store's number of a change
 	partLevel    // how important a line of a log is
-	partID       // the number of a request, by which its reply is known
+	partID       // the ID that matches a reply to its request
 	partFinal    // whether a read is one of the last
 	partNode     // which node was asked
 	partRequest  // an object with fields of its own
-	partReply    // the same, of the answer
+	partReply    // likewise, for the reply
 	numParts
 )
 
-// fieldParts has the names of fields.
+// fieldParts maps field names to parts.
 var fieldParts = byWord(map[part]string{
 	partFunction: "f op operation function method kind command cmd action type fn description verb",
 	partKey:      "key k lock mutex semaphore queue register counter",
@@ -227,8 +227,8 @@ var fieldParts = byWord(map[part]string{
 		"metadata caller",
 })
 
-// moments has what begins and ends an operation, in names such as startedAt and responseTime, and
-// in the words of a log that has a record for each.
+// moments maps the words for the start and end of an operation. They appear in names such as
+// startedAt and responseTime, and as values in logs with a record for each.
 var moments = byWord(map[part]string{
 	partStart: "start started begin began call called invoke invoked request requested sent",
 	partEnd: "end ended finish finished complete completed ret return returned response responded " +
@@ -237,8 +237,8 @@ var moments = byWord(map[part]string{
 
 func isTime(p part) bool { return p >= partStart && p <= partMoment }
 
-// timeName is the name of a time or a duration, with words for times and with its unit around it:
-// t_start, finishedAt, responseTime, elapsed_ms.
+// timeName matches the name of a time or a duration, with optional time words and a unit: t_start,
+// finishedAt, responseTime, elapsed_ms.
 var timeName = func() *regexp.Regexp {
 	names := slices.Collect(maps.Keys(moments))
 	for name, p := range fieldParts {
@@ -251,10 +251,10 @@ var timeName = func() *regexp.Regexp {
 		`)(?:time|date|stamp|at|ts|unix|(` + strings.Join(slices.Sorted(maps.Keys(units)), "|") + `))*$`)
 }()
 
-// seconds is the unit in start_s and "End (s)". In names such as starts the letter is none.
+// seconds matches the unit in start_s and "End (s)", but not the last letter of starts.
 var seconds = regexp.MustCompile(`(?i)[^a-z]s\W*$`)
 
-// asTime takes a name apart as that of a time, into its word and its unit; nil if it is none.
+// asTime splits the name of a time into its word and its unit. It returns nil for other names.
 func asTime(name string) []string {
 	word := plainWord(name[strings.LastIndexByte(name, '.')+1:])
 	if seconds.MatchString(name) {
@@ -263,14 +263,14 @@ func asTime(name string) []string {
 	return timeName.FindStringSubmatch(word)
 }
 
-// nameWords are the words of names such as elapsed_ms, elapsedMs and db.operation.name.
+// nameWords matches the words of names such as elapsed_ms, elapsedMs and db.operation.name.
 var nameWords = regexp.MustCompile(`[A-Z]?[a-z]+[0-9]*|[A-Z]+[0-9]*`)
 
-// partOf is what a field of that name tells. If the whole name is in no table, its last word that
-// is in one counts: http_status is a status. A word such as "id" says less than the one before it:
-// thread_name is the name of a thread, and old_value what was there before.
+// partOf returns the part that a field name implies. If the whole name is not in a table, its last
+// recognised word decides: http_status is a status. A word such as "id" defers to the word before
+// it: thread_name identifies a thread, and old_value is the old value.
 func partOf(name string) part {
-	if p := fieldParts[plainWord(name)]; p != strange {
+	if p := fieldParts[plainWord(name)]; p != partUnknown {
 		return p
 	}
 	if m := asTime(name); m != nil {
@@ -281,7 +281,7 @@ func partOf(name string) part {
 	}
 	words := nameWords.FindAllString(name, -1)
 	if len(words) < 2 {
-		return strange
+		return partUnknown
 	}
 	last, before := strings.ToLower(words[len(words)-1]), partOf(words[len(words)-2])
 	switch p := fieldParts[last]; {
@@ -298,11 +298,11 @@ func partOf(name string) part {
 	case p == partKey || p == partState || p == partProcess || p == partWorker || p == partFunction:
 		return p
 	}
-	return strange
+	return partUnknown
 }
 
-// isOutcome says whether a value is a word for how an operation ended. Numbers and words for
-// nothing can be answers too.
+// isOutcome reports whether value is a word for an outcome. It excludes numbers and words for null,
+// which can also be answers.
 func isOutcome(value []byte) bool {
 	switch word := plainWord(nameOf(value)); word {
 	case "", "none", "nil", "null", "true", "false":
@@ -313,15 +313,15 @@ func isOutcome(value []byte) bool {
 	}
 }
 
-// Fields by which an operation promises less than others: stale=true, consistency=eventual,
-// linearizable=false, ttl_s=5. The names of fields and their values are plain words.
+// Patterns for fields that weaken the guarantees of an operation: stale=true, consistency=eventual,
+// linearizable=false, ttl_s=5. They match the result of plainWord for names and values.
 var (
 	staleWord  = regexp.MustCompile(`^(?:allow|read)?(?:stale|eventual|weak|relaxed|boundedstale)`)
 	recentWord = regexp.MustCompile(`^(?:linearizable|consistent|strong|quorum)`)
 	expiryName = regexp.MustCompile(`^(?:ttl|timetolive|expir|lease(?:ttl|time|duration|m?s)?$)`)
 )
 
-// mayBeStale says whether a field tells that an answer may be old.
+// mayBeStale reports whether a field indicates that an answer may be stale.
 func mayBeStale(name string, value []byte) bool {
 	switch word := lastWord(name); string(value) {
 	case "true":
@@ -332,16 +332,16 @@ func mayBeStale(name string, value []byte) bool {
 	return staleWord.MatchString(plainWord(nameOf(value)))
 }
 
-// mayExpire says whether a field tells that a value or a lock goes by itself after some time.
+// mayExpire reports whether a field indicates that a value or a lock expires.
 func mayExpire(name string, value []byte) bool {
 	none := isNull(value) || string(value) == "0" || string(value) == "false"
 	return !none && expiryName.MatchString(lastWord(name))
 }
 
-// lastWord is the last part of a name with dots, as a plain word.
+// lastWord returns the last element of a dotted name, as a plain word.
 func lastWord(name string) string { return plainWord(name[strings.LastIndexByte(name, '.')+1:]) }
 
-// plainWord is a word in small letters, without anything but letters and digits.
+// plainWord converts word to lower case and removes everything except letters and digits.
 func plainWord(word string) string {
 	return strings.Map(func(c rune) rune {
 		switch {

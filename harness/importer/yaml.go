@@ -9,11 +9,11 @@ import (
 	"github.com/raftcheck/raftcheck/internal/document"
 )
 
-// yamlList finds an object in a list of YAML.
+// yamlList matches an object in a YAML list.
 var yamlList = regexp.MustCompile(`(?m)^(?:---\n)?[ ]*- +(?:\{|[\w"'-]+:(?:\s|$))`)
 
-// isYAML says whether a file is YAML with a list of objects: it begins with that, or with the name
-// of a member.
+// isYAML reports whether a file is YAML with a list of objects. It must begin with the list or with
+// the name of a member.
 func isYAML(file []byte) bool {
 	begin, _, _ := bytes.Cut(file, []byte{'\n'})
 	return yamlList.Match(file) && (bytes.HasPrefix(begin, []byte("- ")) ||
@@ -21,7 +21,7 @@ func isYAML(file []byte) bool {
 		bytes.Contains(begin, []byte{':'}))
 }
 
-// fromYAML gives a file in YAML as JSON, in which each object stands on the line where it was.
+// fromYAML converts a YAML file to JSON, keeping each object on its original line.
 func fromYAML(in io.Reader) (io.Reader, error) {
 	const most = 16 * forms.MaxForm
 	text, err := io.ReadAll(io.LimitReader(in, most))

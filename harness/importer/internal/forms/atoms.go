@@ -11,13 +11,13 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/scan"
 )
 
-// ends are the bytes that end a name or a number.
+// ends marks the bytes that end a name or a number.
 var ends = [256]bool{
 	' ': true, ',': true, '\n': true, '\t': true, '\r': true, '\f': true, '\v': true, ';': true,
 	'{': true, '}': true, '[': true, ']': true, '(': true, ')': true, '"': true, '\\': true, '^': true,
 }
 
-// token takes what goes on to the next byte that ends it, at least skip bytes.
+// token consumes at least skip bytes, and continues up to the next delimiter.
 func (s *scanner) token(skip int) ([]byte, error) {
 	from := s.i
 	for i := from + skip; i < len(s.b); i++ {
@@ -65,8 +65,8 @@ func (s *scanner) atom() error {
 	return nil
 }
 
-// appendNumber appends an integer, a decimal or, as a text, a ratio. What is no number after all is
-// a text, too: other tools print dates without quotes.
+// appendNumber appends an integer or a decimal. It appends a ratio as a string, and likewise any
+// token that turns out not to be a number, because some tools print dates without quotes.
 func appendNumber(out, t []byte) []byte {
 	if plain := wholeDigits(t); plain {
 		return append(out, t...)
@@ -88,7 +88,7 @@ func appendNumber(out, t []byte) []byte {
 	return appendText(out, t)
 }
 
-// wholeDigits says whether t is an integer that JSON writes alike, as most numbers are.
+// wholeDigits reports whether t consists of digits that are already valid JSON, as most numbers do.
 func wholeDigits(t []byte) bool {
 	if t[0] == '0' && len(t) > 1 {
 		return false
@@ -116,7 +116,8 @@ func (s *scanner) text() error {
 	return s.end()
 }
 
-// anyText appends a string that JSON may write otherwise. It ends with the byte that begins it.
+// anyText appends a string that may need re-escaping for JSON. The string ends with the same quote
+// that opens it.
 func (s *scanner) anyText() error {
 	quote := s.b[s.i]
 	s.i++
@@ -140,10 +141,10 @@ func (s *scanner) anyText() error {
 	return s.end()
 }
 
-// escapes are the characters that follow a backslash, and what they stand for.
+// escapes lists the characters that can follow a backslash, and then the bytes they stand for.
 const escapes = "tnrbf\"\\'/\t\n\r\b\f\"\\'/"
 
-// escape appends what stands behind a backslash.
+// escape appends the character for the escape sequence after a backslash.
 func (s *scanner) escape(text []byte) ([]byte, error) {
 	if s.i == len(s.b) {
 		return text, s.end()
@@ -196,7 +197,7 @@ func (s *scanner) unit() (rune, error) {
 	return rune(n), nil
 }
 
-// character appends a character such as \a or \newline, as a text.
+// character appends a character such as \a or \newline as a string.
 func (s *scanner) character() error {
 	t, err := s.token(2)
 	if err != nil {
@@ -228,8 +229,8 @@ func (s *scanner) character() error {
 	return nil
 }
 
-// appendText appends a text as JSON writes it. A byte that is no UTF-8 stands for the character of
-// that number, as in the files of old Windows programs: what differs stays different.
+// appendText appends text as a JSON string. A byte that is not valid UTF-8 becomes the code point
+// with that number, as in files from old Windows programs, so different inputs stay different.
 func appendText(out, text []byte) []byte {
 	const hex = "0123456789abcdef"
 	out = append(out, '"')
@@ -261,5 +262,5 @@ func appendText(out, text []byte) []byte {
 	return append(out, '"')
 }
 
-// Quote is a text as a JSON string.
+// Quote returns text as a JSON string.
 func Quote(text []byte) []byte { return appendText(nil, text) }

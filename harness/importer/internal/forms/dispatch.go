@@ -2,7 +2,7 @@ package forms
 
 import "bytes"
 
-// isTag says whether the # at i begins a tag: what follows is a name, or that of a namespace.
+// isTag reports whether the # at i begins a tag, that is, whether a name or a namespace follows.
 func (s *scanner) isTag() bool {
 	if s.i+1 >= len(s.b) {
 		return false
@@ -29,7 +29,7 @@ func (s *scanner) dispatch(depth int) error {
 	case '\'': // a var
 		s.i += 2
 		return s.value(depth + 1)
-	case '"': // a pattern, in which a backslash is one
+	case '"': // a regular expression, in which a backslash is literal
 		return s.pattern()
 	case '#': // ##NaN, ##Inf, ##-Inf
 		t, err := s.token(2)
@@ -38,12 +38,12 @@ func (s *scanner) dispatch(depth int) error {
 		}
 		s.out = appendText(s.out, t)
 		return nil
-	case ':': // a map whose keys have a namespace, which tells us nothing
+	case ':': // a map with namespaced keys; the namespace is ignored
 		if _, err := s.token(1); err != nil {
 			return err
 		}
 		return s.value(depth + 1)
-	case '<': // what Clojure could not print so that it can be read
+	case '<': // an object that Clojure cannot print readably
 		return s.unreadable()
 	}
 	if !s.isTag() {

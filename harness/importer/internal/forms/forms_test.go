@@ -15,19 +15,20 @@ import (
 	"olympos.io/encoding/edn"
 )
 
-// drawn is a form as text, with the JSON that it means.
-type drawn struct{ text, json string }
+// sample is the text of a form and the equivalent JSON.
+type sample struct{ text, json string }
 
-// drawer draws forms. What only Clojure prints, and EDN has not, is drawn if clojure is true.
-type drawer struct {
+// generator generates random forms. If clojure is set, it includes syntax that Clojure prints but
+// EDN lacks.
+type generator struct {
 	*rand.Rand
 	clojure bool
 }
 
-func (d drawer) pick(all ...drawn) drawn { return all[d.IntN(len(all))] }
+func (d generator) pick(all ...sample) sample { return all[d.IntN(len(all))] }
 
-// gap is what may stand between two forms.
-func (d drawer) gap(depth int) string {
+// gap returns a random separator between two forms.
+func (d generator) gap(depth int) string {
 	switch d.IntN(12) {
 	case 0:
 		return ", "
@@ -43,9 +44,9 @@ func (d drawer) gap(depth int) string {
 	return " "
 }
 
-func (d drawer) scalar() drawn {
+func (d generator) scalar() sample {
 	n := fmt.Sprint(d.IntN(1000))
-	all := []drawn{
+	all := []sample{
 		{"nil", "null"}, {"true", "true"}, {"false", "false"}, {n, n}, {"-7" + n, "-7" + n},
 		{n + "N", n}, {"+" + n, n}, {n + ".25", n + ".25"}, {n + ".5M", n + ".5"},
 		{"1e" + n[:1], "1e" + n[:1]},
@@ -56,17 +57,17 @@ func (d drawer) scalar() drawn {
 		{`#a/tag :x`, `":x"`}, {`""`, `""`},
 	}
 	if d.clojure {
-		all = append(all, drawn{"##NaN", `"##NaN"`}, drawn{"##-Inf", `"##-Inf"`},
-			drawn{"1/" + n, `"1/` + n + `"`}, drawn{`"\b\f\101\u20ac"`, `"\b\fA€"`},
-			drawn{`"\uD83D\uDE00"`, `"😀"`}, drawn{"#'user/x", `"user/x"`}, drawn{`#"\d\"+"`, `"\\d\\\"+"`},
-			drawn{"^:meta " + n, n}, drawn{"^{:line 1, :b [2]} x", `"x"`}, drawn{"017", "15"},
-			drawn{`#object[java.lang.Object 0x1f "o"]`, `["java.lang.Object",31,"o"]`},
-			drawn{`#<Object a.B@1f>`, `"#<Object a.B@1f>"`}, drawn{`\(`, `"("`}, drawn{`\o101`, `"A"`})
+		all = append(all, sample{"##NaN", `"##NaN"`}, sample{"##-Inf", `"##-Inf"`},
+			sample{"1/" + n, `"1/` + n + `"`}, sample{`"\b\f\101\u20ac"`, `"\b\fA€"`},
+			sample{`"\uD83D\uDE00"`, `"😀"`}, sample{"#'user/x", `"user/x"`}, sample{`#"\d\"+"`, `"\\d\\\"+"`},
+			sample{"^:meta " + n, n}, sample{"^{:line 1, :b [2]} x", `"x"`}, sample{"017", "15"},
+			sample{`#object[java.lang.Object 0x1f "o"]`, `["java.lang.Object",31,"o"]`},
+			sample{`#<Object a.B@1f>`, `"#<Object a.B@1f>"`}, sample{`\(`, `"("`}, sample{`\o101`, `"A"`})
 	}
 	return d.pick(all...)
 }
 
-func (d drawer) form(depth int) drawn {
+func (d generator) form(depth int) sample {
 	if depth > 3 || d.IntN(3) > 0 {
 		return d.scalar()
 	}
@@ -81,14 +82,14 @@ func (d drawer) form(depth int) drawn {
 	list := "[" + strings.Join(values, ",") + "]"
 	switch d.IntN(4) {
 	case 0:
-		return drawn{"[" + inner + "]", list}
+		return sample{"[" + inner + "]", list}
 	case 1:
-		return drawn{"(" + inner + ")", list}
+		return sample{"(" + inner + ")", list}
 	case 2:
 		if slices.Sort(values); len(slices.Compact(slices.Clone(values))) < n {
-			return drawn{"[]", "[]"}
+			return sample{"[]", "[]"}
 		}
-		return drawn{"#{" + inner + "}", "[" + strings.Join(values, ",") + "]"}
+		return sample{"#{" + inner + "}", "[" + strings.Join(values, ",") + "]"}
 	}
 	text, members := "{", []string{}
 	for _, i := range d.Perm(n) {
@@ -97,10 +98,10 @@ func (d drawer) form(depth int) drawn {
 	for i := range n {
 		members = append(members, fmt.Sprintf("%q:%s", names[i], values[i]))
 	}
-	return drawn{text + d.gap(depth+1) + "}", "{" + strings.Join(members, ",") + "}"}
+	return sample{text + d.gap(depth+1) + "}", "{" + strings.Join(members, ",") + "}"}
 }
 
-// same says whether two JSON texts mean the same.
+// same reports whether two JSON texts are equivalent.
 func same(t *testing.T, a, b string) bool {
 	t.Helper()
 	var x, y any
@@ -116,8 +117,8 @@ func same(t *testing.T, a, b string) bool {
 	return string(left) == string(right)
 }
 
-func TestFormsMeanWhatTheyWereDrawnFor(t *testing.T) {
-	d := drawer{rand.New(rand.NewPCG(1, 1)), true}
+func TestRandomFormsConvertToJSON(t *testing.T) {
+	d := generator{rand.New(rand.NewPCG(1, 1)), true}
 	for range 20_000 {
 		f := d.form(0)
 		got, rest, err := Value([]byte(f.text + "\trest"))
@@ -127,8 +128,8 @@ func TestFormsMeanWhatTheyWereDrawnFor(t *testing.T) {
 	}
 }
 
-// plainly is a form of the library as JSON has it.
-func plainly(v any) any {
+// toJSONValue converts a form decoded by the EDN library to its JSON equivalent.
+func toJSONValue(v any) any {
 	switch v := v.(type) {
 	case edn.Keyword:
 		return ":" + string(v)
@@ -137,7 +138,7 @@ func plainly(v any) any {
 	case rune:
 		return string(v)
 	case edn.Tag:
-		return plainly(v.Value)
+		return toJSONValue(v.Value)
 	case big.Int:
 		return json.Number(v.String())
 	case big.Float:
@@ -145,13 +146,13 @@ func plainly(v any) any {
 	case []any:
 		out := []any{}
 		for _, e := range v {
-			out = append(out, plainly(e))
+			out = append(out, toJSONValue(e))
 		}
 		return out
 	case map[any]any:
 		out := map[string]any{}
 		for k, e := range v {
-			out[strings.TrimPrefix(fmt.Sprint(plainly(k)), ":")] = plainly(e)
+			out[strings.TrimPrefix(fmt.Sprint(toJSONValue(k)), ":")] = toJSONValue(e)
 		}
 		return out
 	case map[any]bool:
@@ -160,8 +161,8 @@ func plainly(v any) any {
 	return v
 }
 
-func TestFormsAreReadAsByTheLibrary(t *testing.T) {
-	d := drawer{rand.New(rand.NewPCG(2, 2)), false}
+func TestFormsMatchEDNLibrary(t *testing.T) {
+	d := generator{rand.New(rand.NewPCG(2, 2)), false}
 	compared := 0
 	for range 20_000 {
 		f := d.form(0)
@@ -172,7 +173,7 @@ func TestFormsAreReadAsByTheLibrary(t *testing.T) {
 		if err := edn.UnmarshalString(f.text, &v); err != nil {
 			t.Fatalf("%s\nthe library refuses it: %v", f.text, err)
 		}
-		want, err := json.Marshal(plainly(v))
+		want, err := json.Marshal(toJSONValue(v))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -202,7 +203,7 @@ func TestEqualSetsAndMapsGiveEqualTexts(t *testing.T) {
 	}
 }
 
-// all reads all maps, as text.
+// all reads all maps and returns them as text.
 func all(r *Reader) (string, error) {
 	var b strings.Builder
 	for {
@@ -271,7 +272,7 @@ func TestJSONIsReadToo(t *testing.T) {
 	}
 }
 
-func TestAPathLeadsToTheMaps(t *testing.T) {
+func TestPathSelectsMaps(t *testing.T) {
 	const file = `{"n":{"ops":[{"a":0}]},"x":[{"ops":[{"a":1,"b":":x"},` + "\n" + `{"a":2}],"more":[1]}],"y":{}}`
 	for _, in := range []io.Reader{
 		strings.NewReader(file), iotest.OneByteReader(strings.NewReader(file)),
@@ -288,7 +289,7 @@ func TestAPathLeadsToTheMaps(t *testing.T) {
 	}
 }
 
-func TestALongFormIsRefused(t *testing.T) {
+func TestLongFormIsRejected(t *testing.T) {
 	_, err := all(NewReader(io.MultiReader(strings.NewReader(`{:a "`), endless{})))
 	if err == nil || !strings.Contains(err.Error(), "longer than 16 MiB") {
 		t.Errorf("got %v", err)

@@ -1,9 +1,9 @@
-// Package forms reads EDN as Clojure prints it, and JSON, and gives each form as JSON.
+// Package forms reads JSON, and EDN as Clojure prints it, and converts each form to JSON.
 //
-// JSON has fewer kinds of values. A keyword becomes a text that begins with its colon, a symbol and
-// a character a text, a list, a vector and a set a list, what a tag stands before the value without
-// the tag. A key of a map loses its colon, so that {:from 1} is {"from":1}. Sets and maps come in
-// an order that does not depend on how they were printed: equal ones give equal texts.
+// JSON has fewer types than EDN. A keyword becomes a string that keeps its leading colon. Symbols
+// and characters become strings. Lists, vectors and sets become arrays. Tags are dropped. A map key
+// loses its colon, so {:from 1} becomes {"from":1}. Sets and maps are sorted, so equal ones produce
+// equal JSON however they were printed.
 package forms
 
 import (
@@ -16,19 +16,19 @@ import (
 const (
 	// MaxDepth bounds how deep forms may be nested.
 	MaxDepth = 100
-	// MaxForm bounds how many bytes a form may have, so that a broken file cannot fill the memory.
+	// MaxForm limits the size of a form in bytes, so that a broken file cannot exhaust memory.
 	MaxForm = 16 << 20
-	// window is how much of a file is held at first.
+	// window is the initial size of the read buffer.
 	window = 1 << 18
 )
 
-// ErrCut says that the file ends within a form, or within the list around all of them.
+// ErrCut means that the file ends inside a form, or inside the list that encloses all forms.
 var ErrCut = errors.New("the file ends within a form")
 
-// errMore says that the form goes on behind what is held.
+// errMore means that the form continues past the end of the buffer.
 var errMore = errors.New("more is needed")
 
-// SyntaxError is a mistake in a file, and where it is.
+// SyntaxError is a syntax error and its line.
 type SyntaxError struct {
 	Line int
 	Text string
@@ -39,36 +39,36 @@ func (e *SyntaxError) Error() string { return fmt.Sprintf("line %d: %s", e.Line,
 // Entry is an entry of a map: its key without colon or quotes, and its value as JSON.
 type Entry struct{ Key, Value []byte }
 
-// Reader reads the maps of a file one after the other. They may stand in a list or a vector, and in
-// other maps, if a path leads there.
+// Reader reads the maps of a file in order. They may be inside a list or a vector, or, given a
+// path, inside other maps.
 //
-// JSON is read as EDN in which a colon between a name and its value means nothing.
+// JSON is read as EDN, ignoring the colon between a name and its value.
 type Reader struct {
 	in   io.Reader
-	buf  []byte // what is held; buf[pos:] was not given to anybody yet
+	buf  []byte // buffered input; buf[pos:] has not been returned yet
 	pos  int
 	line int // of buf[pos]
 	eof  bool
 	path []string // the members that lead to the maps
-	open []byte   // the brackets that end what is open around the next map
+	open []byte   // the closing brackets that enclose the next map
 
 	scanner
 	entries []Entry
 }
 
-// NewReader makes a Reader of EDN.
+// NewReader returns a Reader for EDN.
 func NewReader(in io.Reader) *Reader { return &Reader{in: in, line: 1} }
 
-// NewJSONReader makes a Reader of JSON. The path has the names of the members that lead to the maps
-// from the top, whatever lists are between; all else is left out.
+// NewJSONReader returns a Reader for JSON. path names the members that lead from the top level to
+// the maps, ignoring any lists in between. Everything else is skipped.
 func NewJSONReader(in io.Reader, path ...string) *Reader {
 	r := NewReader(in)
 	r.json, r.path = true, path
 	return r
 }
 
-// Next gives the entries of the next map and the line on which it begins. They are good until the
-// next call. At the end it gives [io.EOF]; or [ErrCut], where the file was cut short.
+// Next returns the entries of the next map and the line on which it begins. The entries are valid
+// until the next call. At the end Next returns [io.EOF], or [ErrCut] if the file is truncated.
 func (r *Reader) Next() ([]Entry, int, error) {
 	for {
 		r.scanner.reset(r.buf, r.pos, r.eof)
@@ -93,15 +93,15 @@ func (r *Reader) Next() ([]Entry, int, error) {
 		if r.spans == nil {
 			continue // a bracket around all maps
 		}
-		return r.given(), line, nil
+		return r.lastEntries(), line, nil
 	}
 }
 
-// Text is the last map as it stands in the file.
+// Text returns the source text of the last map.
 func (r *Reader) Text() string { return string(r.buf[r.from:r.i]) }
 
-// step reads the next map, or what stands around the maps: a bracket, or a member to which the path
-// does not lead.
+// step reads the next map or something that surrounds the maps: a bracket, or a member that is not
+// on the path.
 func (r *Reader) step() error {
 	c, err := r.top()
 	if err != nil {
@@ -148,7 +148,7 @@ func (r *Reader) step() error {
 	return r.fail("want a map for an operation")
 }
 
-// top skips what may stand before a map or the list of all: metadata and tags.
+// top skips metadata and tags before a map or the enclosing list.
 func (r *Reader) top() (byte, error) {
 	for {
 		c, err := r.space()
@@ -171,8 +171,8 @@ func (r *Reader) top() (byte, error) {
 	}
 }
 
-// given are the entries that were read.
-func (r *Reader) given() []Entry {
+// lastEntries returns the entries of the map that was just read.
+func (r *Reader) lastEntries() []Entry {
 	r.entries = r.entries[:0]
 	for _, s := range r.spans {
 		r.entries = append(r.entries, Entry{r.out[s.from:s.colon], r.out[s.colon:s.to]})
@@ -203,17 +203,17 @@ func (r *Reader) fill() error {
 	return err
 }
 
-// at adds the line to a mistake.
+// at adds the line number to a scanError.
 func (r *Reader) at(err error) error {
-	m, ok := errors.AsType[mistake](err)
+	m, ok := errors.AsType[scanError](err)
 	if !ok {
 		return err
 	}
 	return &SyntaxError{r.line + bytes.Count(r.buf[r.pos:m.at], []byte{'\n'}), m.text}
 }
 
-// Value reads the form with which text begins and gives it as JSON, and what follows it. The text
-// is a whole line: a form that does not end in it is a mistake. There may be none.
+// Value returns the first form in text as JSON, and the text after it. text is a whole line, so a
+// form that does not end within it is an error. If there is no form, value is nil.
 func Value(text []byte) (value, rest []byte, err error) {
 	var s scanner
 	s.reset(text, 0, true)
@@ -229,7 +229,7 @@ func Value(text []byte) (value, rest []byte, err error) {
 	return s.out, text[s.i:], nil
 }
 
-// JSONValue is [Value] for JSON, and for what Python prints.
+// JSONValue is like [Value] for JSON and Python literals.
 func JSONValue(text []byte) (value, rest []byte, err error) {
 	s := scanner{json: true}
 	s.reset(text, 0, true)
@@ -237,8 +237,9 @@ func JSONValue(text []byte) (value, rest []byte, err error) {
 	return s.out, text[min(s.i, len(text)):], err
 }
 
-// Begin gives the JSON with which a file begins, and what follows it. If head ends within it, what
-// had begun last is left out, and all that is open is closed. It is empty if that is no JSON.
+// Begin returns the JSON value at the start of a file, and the text after it. If head ends inside
+// the value, Begin drops the incomplete element and closes all open brackets. value is empty if
+// head is not JSON.
 func Begin(head []byte) (value, rest []byte) {
 	s := scanner{json: true, cut: true}
 	s.reset(head, 0, true)

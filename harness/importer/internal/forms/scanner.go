@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// scanner turns forms into JSON. It works on what is held of the file; where that does not
-// suffice, the form is read again from its beginning.
+// scanner converts forms to JSON. It works on the buffered part of the file; if a form continues
+// past the buffer, the form is scanned again from its start.
 type scanner struct {
 	b     []byte
 	i     int
@@ -22,7 +22,7 @@ type scanner struct {
 	spans []span
 }
 
-// span is an entry of a map in out: the key from from, the value from colon to to.
+// span locates a map entry in out: the key is out[from:colon] and the value is out[colon:to].
 type span struct{ from, colon, to int }
 
 func (s *scanner) reset(b []byte, at int, last bool) {
@@ -30,19 +30,19 @@ func (s *scanner) reset(b []byte, at int, last bool) {
 	s.out, s.spans = s.out[:0], s.spans[:0]
 }
 
-// mistake is one at a place in b.
-type mistake struct {
+// scanError is a syntax error at an offset in b.
+type scanError struct {
 	at   int
 	text string
 }
 
-func (m mistake) Error() string { return m.text }
+func (m scanError) Error() string { return m.text }
 
 func (s *scanner) fail(format string, args ...any) error {
-	return mistake{min(s.i, len(s.b)), fmt.Sprintf(format, args...)}
+	return scanError{min(s.i, len(s.b)), fmt.Sprintf(format, args...)}
 }
 
-// end is the error at the end of what is held.
+// end returns the error for reaching the end of the buffer.
 func (s *scanner) end() error {
 	if s.last {
 		return io.EOF
@@ -50,8 +50,8 @@ func (s *scanner) end() error {
 	return errMore
 }
 
-// space skips what means nothing: white space, commas, comments, and forms after #_. It returns the
-// byte that follows, and does not take it.
+// space skips white space, commas, comments and forms after #_. It returns the next byte without
+// consuming it.
 func (s *scanner) space() (byte, error) {
 	for s.i < len(s.b) {
 		switch c := s.b[s.i]; c {
@@ -90,7 +90,7 @@ func (s *scanner) space() (byte, error) {
 	return 0, s.end()
 }
 
-// more asks for more, if there is any.
+// more returns errMore unless the buffer holds the end of the input.
 func (s *scanner) more() error {
 	if s.last {
 		return nil
@@ -108,7 +108,7 @@ func (s *scanner) comment() error {
 	return nil
 }
 
-// drop reads a form that does not count.
+// drop reads a form and discards it.
 func (s *scanner) drop(depth int) error {
 	n, begun := len(s.out), s.begun
 	s.begun = true
@@ -156,7 +156,7 @@ func (s *scanner) value(depth int) error {
 		}
 		return s.value(depth + 1)
 	case '\'':
-		if s.json { // as Python has texts
+		if s.json { // a Python string
 			return s.anyText()
 		}
 		s.i++
@@ -239,8 +239,8 @@ func (s *scanner) object(depth int) error {
 	return nil
 }
 
-// endsHere says whether a list or a map ends because the text does, and that is allowed. What had
-// begun at from is left out.
+// endsHere reports whether a list or a map is truncated and truncation is allowed. If so, it drops
+// the incomplete element that starts at from.
 func (s *scanner) endsHere(err error, begin, from int) bool {
 	if !s.cut || !errors.Is(err, io.EOF) {
 		return false
@@ -261,9 +261,9 @@ func (s *scanner) entry(depth int) error {
 	return s.value(depth)
 }
 
-// entriesOf appends the entries of the map around all that an operation has, each with its name.
+// entriesOf appends the names and values of an operation's top-level map.
 func (s *scanner) entriesOf(end byte, depth int) error {
-	s.spans = append(s.spans[:0], span{})[:0] // not nil: there is a map, if an empty one
+	s.spans = append(s.spans[:0], span{})[:0] // not nil, even for an empty map
 	for {
 		c, err := s.space()
 		if err != nil {
@@ -293,8 +293,7 @@ func (s *scanner) entriesOf(end byte, depth int) error {
 	}
 }
 
-// asKey makes what was appended from from on the name of a member: a text, without the colon of a
-// keyword.
+// asKey converts out[from:] to a member name: a string, without the colon of a keyword.
 func (s *scanner) asKey(from int) {
 	switch {
 	case s.out[from] != '"':
@@ -305,13 +304,13 @@ func (s *scanner) asKey(from int) {
 	}
 }
 
-// asName makes it a name without quotes.
+// asName is like asKey but also removes the quotes.
 func (s *scanner) asName(from int) {
 	s.asKey(from)
 	s.out = append(s.out[:from], s.out[from+1:len(s.out)-1]...)
 }
 
-// sort puts what was appended from begin on, in parts, into the order of the parts' texts.
+// sort sorts the parts of out[begin:] by their text.
 func (s *scanner) sort(begin int, parts []span) {
 	byText := func(a, b span) int {
 		return bytes.Compare(s.out[a.from:a.colon], s.out[b.from:b.colon])
