@@ -23,9 +23,8 @@ const (
 	listLength = 60
 )
 
-// Append appends elements to lists, alone and in transactions over several lists and registers. A
-// list shows the order of its appends, so transactions can be checked by how they depend on each
-// other.
+// Append appends elements to lists, singly and in transactions over several lists and registers. A
+// list shows the order of its appends, so transactions can be checked through their dependencies.
 //
 // An append takes an integer, and a read answers a list of integers. A txn takes and answers a list
 // of steps, ["append",key,v], ["r",key,null] and ["w",key,v]; in the answer, the value read
@@ -33,8 +32,8 @@ const (
 //
 // If the system supports appends, transactions are sent as they are. If it does not, and for every
 // fourth transaction if it does, the client reads the keys and then writes on the condition that
-// nothing has changed; if something has changed, the transaction has failed. If the system has
-// sessions, another fourth is sent in one, and again after its answer.
+// nothing has changed; if something has changed, the transaction fails. If the system has sessions,
+// another quarter of the transactions is sent in a session, and repeated after the answer.
 type Append struct{}
 
 // Name implements [Workload].
@@ -105,12 +104,12 @@ const count = "count"
 // remove is a step that deletes a list. It is used only in transactions that must fail.
 const remove = "delete"
 
-// mustFail reports whether no store can carry out the steps.
+// mustFail reports whether the steps must fail on every store.
 func mustFail(steps []step) bool {
 	return slices.ContainsFunc(steps, func(s step) bool { return s.f == count })
 }
 
-// step is a step of a transaction. In JSON it is a list of three.
+// step is a step of a transaction. In JSON it is a three-element list.
 type step struct {
 	f, key string
 	value  json.RawMessage // null for a read without an answer
@@ -228,8 +227,8 @@ func (Append) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	return complete(op, false, nil, unknownFunction(op))
 }
 
-// transact carries out a transaction in one of the ways that conn supports. The values that it
-// writes decide which.
+// transact executes a transaction in one of the ways that conn supports. The written values select
+// the way.
 func transact(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	var steps []step
 	if err := json.Unmarshal(op.Value, &steps); err != nil {
@@ -242,7 +241,7 @@ func transact(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		n, _ := strconv.ParseInt(string(s.value), 10, 64) // null counts as 0
 		sum += n
 	}
-	do := directly
+	do := sendAsTxn
 	send := func(conn sut.Conn) history.Op {
 		answer, err := do(ctx, conn, steps)
 		return complete(op, readOnly, answer, err)

@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// A list is stored as its elements, each followed by a blank; a register as its value.
+// A list is stored as its elements, each followed by a space. A register is stored as its value.
 
 // isList reports whether key belongs to a list.
 func isList(key string) bool { return strings.HasPrefix(key, "a") }
@@ -35,8 +35,8 @@ func stored(key string, v sut.Value) json.RawMessage {
 	return toJSON(elements)
 }
 
-// directly sends the steps to the store as one transaction.
-func directly(ctx context.Context, conn sut.Conn, steps []step) ([]step, error) {
+// sendAsTxn sends the steps to the store as one transaction.
+func sendAsTxn(ctx context.Context, conn sut.Conn, steps []step) ([]step, error) {
 	var t sut.Txn
 	for _, s := range steps {
 		st := sut.Step{Do: sut.StepGet, Key: s.key}
@@ -69,9 +69,8 @@ func directly(ctx context.Context, conn sut.Conn, steps []step) ([]step, error) 
 	return answer, nil
 }
 
-// compareAndWrite reads the keys of the steps, carries the steps out itself, and writes the results
-// if nothing has changed in the meantime. An error before the write is definite: nothing was
-// written.
+// compareAndWrite reads the keys of the steps, applies the steps locally, and writes the results if
+// nothing has changed in the meantime. An error before the write is definite: nothing was written.
 func compareAndWrite(ctx context.Context, conn sut.Conn, steps []step) ([]step, error) {
 	at, t := map[string]int{}, sut.Txn{}
 	for _, s := range steps {
@@ -125,10 +124,10 @@ func compareAndWrite(ctx context.Context, conn sut.Conn, steps []step) ([]step, 
 	return answer, commit(ctx, conn, write)
 }
 
-// errChanged says that a transaction did not happen because its condition did not hold.
+// errChanged means that a transaction did not happen because its condition did not hold.
 var errChanged = errors.New("what it read has changed")
 
-// commit carries out t. It returns a definite error if the condition of t does not hold.
+// commit executes t. It returns a definite error if the condition of t does not hold.
 func commit(ctx context.Context, conn sut.Conn, t sut.Txn) error {
 	res, err := conn.(sut.Transactor).Txn(ctx, t)
 	if err == nil && !res.Succeeded {

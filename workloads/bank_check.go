@@ -9,11 +9,10 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 )
 
-// bankOrder checks whether transfers and reads can have happened one after the other. Each version
-// of an account names the transfer that wrote it, and each transfer reads what it overwrites, so
-// the check is exact. The completion of a transfer without an answer says what it would have
-// written. If there is no completion, because the run was cut short, its writes are inferred from
-// the reads that returned them.
+// bankOrder checks whether transfers and reads have a sequential order. Each version of an account
+// names the transfer that wrote it, and each transfer reads what it overwrites, so the check is
+// exact. The completion of an unanswered transfer says what it would have written. If the run was
+// cut short and there is no completion, the writes are inferred from the reads that returned them.
 var bankOrder = callChecker{"snapshots",
 	"transfers and snapshots of all accounts are linearizable", judgeTransfers}
 

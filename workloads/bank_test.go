@@ -19,7 +19,7 @@ func balances(b0, b1 string, from, to int) testOp {
 		answer: `[["r","b0",` + b0 + `],["r","b1",` + b1 + `]]`, from: from, to: to}
 }
 
-func TestABankKeepsItsSum(t *testing.T) {
+func TestBankSum(t *testing.T) {
 	runCheckerTests(t, constantSum(false), []checkerTest{
 		{name: "nothing has moved", want: check.Valid, ops: []testOp{balances("null", "null", 1, 2)}},
 		{name: "something has moved", want: check.Valid,
@@ -30,12 +30,12 @@ func TestABankKeepsItsSum(t *testing.T) {
 			ops: []testOp{balances(`"-1:1"`, `"201:1"`, 1, 2)}},
 		{name: "an account holds no number", want: check.Invalid, classes: []string{"garbage"},
 			ops: []testOp{balances(`"x"`, `"201:1"`, 1, 2)}},
-		{name: "nobody looked", want: check.Unknown, reason: "nobody read",
+		{name: "no reads", want: check.Unknown, reason: "nobody read",
 			ops: []testOp{transferOp("1", "null", "null", "90", "110", 1, 2)}},
 	})
 }
 
-func TestSnapshotsOfABankAreInOrder(t *testing.T) {
+func TestBankSnapshotOrder(t *testing.T) {
 	first := transferOp("1", "null", "null", "90", "110", 1, 2)
 	second := transferOp("2", `"90:1"`, `"110:1"`, "80", "120", 3, 4)
 	open := first
@@ -49,7 +49,7 @@ func TestSnapshotsOfABankAreInOrder(t *testing.T) {
 			ops: []testOp{first, second, balances(`"80:2"`, `"120:2"`, 5, 6)}},
 		{name: "without an answer it may happen late", want: check.Valid, ops: []testOp{open,
 			balances("null", "null", 3, 4), balances(`"90:1"`, `"110:1"`, 5, 6)}},
-		{name: "of what never ended nothing is known", want: check.Valid, ops: []testOp{never,
+		{name: "the writes of an unfinished transfer are unknown", want: check.Valid, ops: []testOp{never,
 			balances("null", "null", 3, 4), balances(`"90:1"`, `"110:1"`, 5, 6)}},
 		{name: "it happens late, and is gone", want: check.Invalid,
 			classes: []string{"G-single-realtime"}, ops: []testOp{open,
@@ -58,17 +58,17 @@ func TestSnapshotsOfABankAreInOrder(t *testing.T) {
 			ops: []testOp{first, balances("null", "null", 3, 4)}},
 		{name: "half of a transfer is seen", want: check.Invalid, classes: []string{"G-single"},
 			ops: []testOp{first, balances(`"90:1"`, "null", 1, 4)}},
-		{name: "what was refused is seen", want: check.Invalid, classes: []string{"G1a", "G1a"},
+		{name: "a refused transfer is visible", want: check.Invalid, classes: []string{"G1a", "G1a"},
 			ops: []testOp{refused, balances(`"90:1"`, `"110:1"`, 3, 4)}},
 		{name: "two transfers from the same balances", want: check.Invalid,
 			classes: []string{"lost update", "lost update"},
 			ops:     []testOp{first, transferOp("2", "null", "null", "90", "110", 1, 4)}},
-		{name: "nobody made it", want: check.Invalid, classes: []string{"phantom", "phantom"},
+		{name: "a phantom transfer", want: check.Invalid, classes: []string{"phantom", "phantom"},
 			ops: []testOp{balances(`"90:7"`, `"110:7"`, 1, 4)}},
-		{name: "an account by itself is old", want: check.Invalid,
+		{name: "a single account is stale", want: check.Invalid,
 			classes: []string{"G-single-realtime"},
 			ops:     []testOp{first, {f: "balance", key: "b0", answer: "null", from: 3, to: 4}}},
-		{name: "an account by itself is right", want: check.Valid,
+		{name: "a single account is correct", want: check.Valid,
 			ops: []testOp{first, {f: "balance", key: "b0", answer: `"90:1"`, from: 3, to: 4}}},
 		{name: "nothing was done", want: check.Unknown, reason: "no transaction", ops: nil},
 	})

@@ -21,11 +21,11 @@ const counters = 8
 // Counter increments counters by one, and reads them. An increment answers the new value, so each
 // value of a counter belongs to exactly one increment.
 //
-// [Retry] sends each increment until it is answered, and then once more: "add-once" answers
-// {"value":n}, and {"value":n,"again":m} if the second answer differed, or
+// [Retry] sends each increment until it is answered, and then once more. "add-once" returns
+// {"value":n}, or {"value":n,"again":m} if the second answer differed, or
 // {"value":n,"garbage":text} if it could not be parsed. If its argument is "lasting", the answer
-// may also have the name of the request. "add-again" with that answer as its argument sends the
-// same request much later, if possible through another node, and answers what the store does.
+// may also name the request. "add-again" takes that answer as its argument, sends the same request
+// much later, if possible through another node, and returns the store's answer.
 type Counter struct{}
 
 // Name implements [Workload].
@@ -88,7 +88,7 @@ func (Counter) Operations(rng *rand.Rand, load Load) Operations {
 // Do implements [Workload].
 func (Counter) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	if client, ok := conn.(sut.Doer); ok {
-		return carryOut(ctx, client, "counter", op, new(int64))
+		return runOnClient(ctx, client, "counter", op, new(int64))
 	}
 	switch op.F {
 	case "read":
@@ -102,7 +102,7 @@ func (Counter) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op 
 		return complete(op, false, answer, err)
 	case "add-again":
 		n, err := addAgain(ctx, conn, op)
-		return complete(op, true, n, err) // it has had its effect
+		return complete(op, true, n, err) // the first request already took effect
 	}
 	return complete(op, false, nil, unknownFunction(op))
 }
@@ -132,8 +132,8 @@ type onceAnswer struct {
 // lasting is the argument of an increment that will be sent again later.
 const lasting = `"lasting"`
 
-// attempt is the time limit of one attempt of a request that is sent again.
-const attempt = 500 * time.Millisecond
+// attemptTimeout is the time limit of one attempt of a request that is sent again.
+const attemptTimeout = 500 * time.Millisecond
 
 // addOnce sends an increment until it is answered, and then once more. The first answer stays valid
 // whatever happens to the second request.
@@ -150,7 +150,7 @@ func addOnce(ctx context.Context, conn sut.Conn, op history.Op) (any, error) {
 		return nil, sut.Failed(err)
 	}
 	send := func() (int64, error) {
-		ctx, cancel := context.WithTimeout(ctx, attempt)
+		ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 		defer cancel()
 		return view.(sut.Incrementer).Increment(ctx, op.Key, 1)
 	}
@@ -173,9 +173,10 @@ func addOnce(ctx context.Context, conn sut.Conn, op history.Op) (any, error) {
 			return nil, err
 		case ctx.Err() != nil:
 			// The last error proves nothing about earlier attempts.
-			return nil, fmt.Errorf("no attempt was answered, the last with %v", err) //nolint:errorlint // so
+			//nolint:errorlint // not wrapped, so that it does not count as definite
+			return nil, fmt.Errorf("no attempt was answered, the last with %v", err)
 		}
-		pause(ctx, attempt/10)
+		pause(ctx, attemptTimeout/10)
 	}
 }
 
@@ -236,25 +237,26 @@ type counterOps struct {
 	workingSet
 	add string
 
-	delays   *rand.Rand // a source of its own, since it is used when operations happen to end
-	node     string     // the node that carried out the latest increment
-	answered []answered
+	delays  *rand.Rand // a separate source, since its use depends on when operations end
+	node    string     // the node that carried out the latest increment
+	repeats []pendingRepeat
 }
 
-// answered is an increment that will be sent again.
-type answered struct {
+// pendingRepeat is an answered increment that will be sent again.
+type pendingRepeat struct {
 	history.Op
 	due time.Duration
 }
 
 const (
-	// lastingEvery: one increment in so many is sent again much later.
+	// One increment in lastingEvery is sent again much later.
 	lastingEvery = 4
-	// leastDelay and delaySteps say after how long: each time twice as long as the one before.
-	leastDelay, delaySteps = 250 * time.Millisecond, 6
-	// mostlyRefused: a node that does not lead refuses it. All but one in so many are then sent again.
-	mostlyRefused = 4
-	// otherNodeLimit is how much longer an increment waits until another node carries them out.
+	// The delay is one of delaySteps values that start at minDelay and double with each step.
+	minDelay, delaySteps = 250 * time.Millisecond, 6
+	// A node that is not the leader refuses the repeated request. All but one in giveUpEvery of the
+	// refused requests are sent again.
+	giveUpEvery = 4
+	// otherNodeLimit is how much longer a repeat waits for another node to take over the increments.
 	otherNodeLimit = 10 * time.Second
 )
 
@@ -262,29 +264,29 @@ const (
 func (g *counterOps) Update(done history.Op) {
 	var answer onceAnswer
 	switch {
-	case done.F == "add-again" && done.Type == history.Fail && g.delays.IntN(mostlyRefused) > 0:
+	case done.F == "add-again" && done.Type == history.Fail && g.delays.IntN(giveUpEvery) > 0:
 		done.Node = "" // it has waited for another node before
-		g.answered = append(g.answered, answered{done, done.Time + leastDelay})
+		g.repeats = append(g.repeats, pendingRepeat{done, done.Time + minDelay})
 	case done.F == "add-once" && done.Type == history.Ok && json.Unmarshal(done.Value, &answer) == nil:
 		g.node = done.Node
 		if answer.Request != "" {
-			delay := leastDelay << g.delays.IntN(delaySteps)
-			g.answered = append(g.answered, answered{done, done.Time + delay})
+			delay := minDelay << g.delays.IntN(delaySteps)
+			g.repeats = append(g.repeats, pendingRepeat{done, done.Time + delay})
 		}
 	}
 }
 
-// again returns an increment that it is time to send again. It names no node, since a client that
-// goes to another one loses its connection, and its session with it.
+// again returns an increment that is due to be sent again. It names no node, because a client that
+// switches nodes loses its connection and its session.
 func (g *counterOps) again(now time.Duration) (history.Op, bool) {
-	i := slices.IndexFunc(g.answered, func(a answered) bool {
+	i := slices.IndexFunc(g.repeats, func(a pendingRepeat) bool {
 		return now >= a.due && (a.Node != g.node || now >= a.due+otherNodeLimit)
 	})
 	if i < 0 {
 		return history.Op{}, false
 	}
-	first := g.answered[i]
-	g.answered = slices.Delete(g.answered, i, i+1)
+	first := g.repeats[i]
+	g.repeats = slices.Delete(g.repeats, i, i+1)
 	return history.Op{F: "add-again", Key: first.Key, Value: first.Value}, true
 }
 

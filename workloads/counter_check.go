@@ -33,8 +33,8 @@ var counterChecker = callChecker{"counter",
 // observation is an operation and the value that it returned.
 type observation struct {
 	*call
-	value int64
-	made  bool // true for an increment, false for a read
+	value       int64
+	isIncrement bool // true for an increment, false for a read
 }
 
 // counter holds the operations on one counter.
@@ -43,8 +43,8 @@ type counter struct {
 	open     []*call // increments without an answer
 }
 
-// counterFigures are the details of the result.
-type counterFigures struct {
+// counterStats are the details of the result.
+type counterStats struct {
 	Operations    int            `json:"operations"`
 	Counters      int            `json:"counters"`
 	Increments    int            `json:"increments"`
@@ -56,7 +56,7 @@ type counterFigures struct {
 }
 
 func judgeCounters(_ context.Context, j *judgement) (untested string, err error) {
-	f := counterFigures{Classes: j.classes}
+	f := counterStats{Classes: j.classes}
 	var counters byKey[counter]
 	for c := range j.all() {
 		if err := counters.of(c.begin.Key).add(j, c, &f); err != nil {
@@ -80,9 +80,9 @@ func judgeCounters(_ context.Context, j *judgement) (untested string, err error)
 	return untested, nil
 }
 
-// add adds an operation, and checks its answer by itself.
-func (k *counter) add(j *judgement, c *call, f *counterFigures) error {
-	s := observation{call: c, made: c.begin.F != "read"}
+// add adds an operation and checks its answer in isolation.
+func (k *counter) add(j *judgement, c *call, f *counterStats) error {
+	s := observation{call: c, isIncrement: c.begin.F != "read"}
 	switch {
 	case c.begin.F == "add-again":
 		if c.Outcome != history.Ok {
@@ -92,7 +92,7 @@ func (k *counter) add(j *judgement, c *call, f *counterFigures) error {
 		return checkAgain(j, c)
 	case c.begin.F != "read" && c.begin.F != "add" && c.begin.F != "add-once":
 		return fmt.Errorf("a counter has no function %q", c.begin.F)
-	case c.Outcome == history.Fail, c.Outcome == history.Info && !s.made:
+	case c.Outcome == history.Fail, c.Outcome == history.Info && !s.isIncrement:
 		return nil
 	case c.Outcome == history.Info:
 		k.open = append(k.open, c)
@@ -117,7 +117,7 @@ func (k *counter) add(j *judgement, c *call, f *counterFigures) error {
 		j.found("garbage", c, nil, "An increment answered %d, and when the same request was sent "+
 			"again, something that nobody can read: %.100s.", answer.Value, answer.Garbage)
 	}
-	if s.made {
+	if s.isIncrement {
 		f.Increments++
 	}
 	s.value = answer.Value
@@ -140,7 +140,7 @@ func checkAgain(j *judgement, c *call) error {
 }
 
 // judge checks one counter, see [counterChecker].
-func (k *counter) judge(j *judgement, f *counterFigures) {
+func (k *counter) judge(j *judgement, f *counterStats) {
 	// This is the only possible order; at equal values the increment comes first.
 	slices.SortStableFunc(k.observed, func(a, b observation) int {
 		return cmp.Or(cmp.Compare(a.value, b.value), cmp.Compare(order(a), order(b)),
@@ -150,14 +150,14 @@ func (k *counter) judge(j *judgement, f *counterFigures) {
 	var latest *observation // the last to begin among the previous ones
 	for i := range k.observed {
 		s := &k.observed[i]
-		if s.value < 0 || s.made && s.value < 1 {
+		if s.value < 0 || s.isIncrement && s.value < 1 {
 			j.found("phantom value", s.call, nil, "The counter was %d, which it never can be.", s.value)
 			continue
 		}
-		if s.made && made[s.value] {
+		if s.isIncrement && made[s.value] {
 			j.found("applied over", s.call, nil, "Two increments made %d: one of them was lost.", s.value)
 		}
-		made[s.value] = made[s.value] || s.made
+		made[s.value] = made[s.value] || s.isIncrement
 		if latest != nil && s.To < latest.From {
 			j.found("out of order", latest.call, nil, "%s %s before %s %s.", capitalized(describe(s)),
 				span(s.Call), describe(latest), span(latest.Call))
@@ -171,7 +171,7 @@ func (k *counter) judge(j *judgement, f *counterFigures) {
 
 // order sorts increments before reads.
 func order(s observation) int {
-	if s.made {
+	if s.isIncrement {
 		return 0
 	}
 	return 1
@@ -180,7 +180,7 @@ func order(s observation) int {
 // describe says in words what an operation returned.
 func describe(s *observation) string {
 	did := "read"
-	if s.made {
+	if s.isIncrement {
 		did = "incremented it to"
 	}
 	return fmt.Sprintf("process %v on %s %s %d", s.begin.Process, s.begin.Node, did, s.value)
@@ -188,17 +188,18 @@ func describe(s *observation) string {
 
 // gaps assigns the values that no answered increment returned to increments without an answer: the
 // smallest value, which must come first, to the increment that began first.
-func (k *counter) gaps(made map[int64]bool, j *judgement, f *counterFigures) {
+func (k *counter) gaps(made map[int64]bool, j *judgement, f *counterStats) {
 	slices.SortFunc(k.open, func(a, b *call) int { return cmp.Compare(a.From, b.From) })
 	used := 0
-	// A sight is the first moment at which a value or a larger one was seen, and by which operation.
-	type sight struct {
+	// A sighting is the first moment at which a value or a larger one was seen, and the operation that
+	// saw it.
+	type sighting struct {
 		at time.Duration
 		by *observation
 	}
-	first := make([]sight, len(k.observed))
+	first := make([]sighting, len(k.observed))
 	for i := len(k.observed) - 1; i >= 0; i-- {
-		first[i] = sight{k.observed[i].To, &k.observed[i]}
+		first[i] = sighting{k.observed[i].To, &k.observed[i]}
 		if i+1 < len(k.observed) && first[i+1].at < first[i].at {
 			first[i] = first[i+1]
 		}

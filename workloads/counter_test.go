@@ -15,7 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// lostThenRefused is a store that loses the answer to the first attempt, and refuses all others.
+// lostThenRefused is a store that loses the answer to the first attempt and refuses all others.
 type lostThenRefused struct {
 	sut.Conn
 	attempts int
@@ -30,7 +30,7 @@ func (c *lostThenRefused) Increment(context.Context, string, int64) (int64, erro
 	return 0, sut.Failed(errors.New("not_leader"))
 }
 
-func TestWhatTheLastAttemptProvesIsNothingAboutTheFirst(t *testing.T) {
+func TestRefusedRetryKeepsOutcomeUnknown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
@@ -42,7 +42,7 @@ func TestWhatTheLastAttemptProvesIsNothingAboutTheFirst(t *testing.T) {
 	})
 }
 
-func TestAnIncrementIsSentAgainThroughAnotherNode(t *testing.T) {
+func TestIncrementIsRepeatedThroughAnotherNode(t *testing.T) {
 	g := Retry{}.Operations(rand.New(rand.NewPCG(1, 2)), Load{})
 	increment := func(node, answer string, at time.Duration) {
 		g.Update(history.Op{F: "add-once", Key: "c1", Node: node, Type: history.Ok, Time: at,
@@ -77,7 +77,7 @@ func TestAnIncrementIsSentAgainThroughAnotherNode(t *testing.T) {
 	}
 }
 
-func TestACounterCountsWhatWasAskedFor(t *testing.T) {
+func TestCounterChecker(t *testing.T) {
 	add := func(n string, from, to int) testOp {
 		return testOp{f: "add", key: "c", answer: n, from: from, to: to}
 	}
@@ -90,7 +90,7 @@ func TestACounterCountsWhatWasAskedFor(t *testing.T) {
 	runCheckerTests(t, counterChecker, []checkerTest{
 		{name: "one after the other", want: check.Valid,
 			ops: []testOp{read("0", 0, 1), add("1", 2, 3), add("2", 4, 5), read("2", 6, 7)}},
-		{name: "a read beside an increment may see it or not", want: check.Valid,
+		{name: "a concurrent read may or may not see an increment", want: check.Valid,
 			ops: []testOp{add("1", 2, 9), read("0", 3, 4), read("1", 5, 6)}},
 		{name: "without an answer it may count late", want: check.Valid,
 			ops: []testOp{open(1), add("1", 3, 4), read("1", 5, 6), read("2", 7, 8)}},
@@ -98,7 +98,7 @@ func TestACounterCountsWhatWasAskedFor(t *testing.T) {
 			ops: []testOp{open(1), add("1", 3, 4), read("1", 5, 6)}},
 		{name: "sent again, the answer is the same", want: check.Valid, ops: []testOp{
 			{f: "add-once", key: "c", answer: `{"value":1}`, from: 1, to: 2}, read("1", 3, 4)}},
-		{name: "sent again, it counts anew", want: check.Invalid,
+		{name: "sent again, it counts twice", want: check.Invalid,
 			classes: []string{"applied twice", "applied twice or from nowhere"}, ops: []testOp{
 				{f: "add-once", key: "c", answer: `{"value":1,"again":2}`, from: 1, to: 2},
 				read("2", 3, 4)}},
@@ -108,7 +108,7 @@ func TestACounterCountsWhatWasAskedFor(t *testing.T) {
 		{name: "sent again much later, it was forgotten", want: check.Valid, ops: []testOp{
 			{f: "add-once", key: "c", answer: `{"value":1,"request":"7/1"}`, from: 1, to: 2},
 			{f: "add-again", key: "c", arg: `{"value":1}`, how: history.Fail, from: 5, to: 6}}},
-		{name: "sent again much later, it counts anew", want: check.Invalid,
+		{name: "sent again much later, it counts twice", want: check.Invalid,
 			classes: []string{"applied twice", "applied twice or from nowhere"}, ops: []testOp{
 				{f: "add-once", key: "c", answer: `{"value":1,"request":"7/1"}`, from: 1, to: 2},
 				{f: "add-again", key: "c", arg: `{"value":1,"request":"7/1"}`, answer: "2", from: 5, to: 6},
@@ -116,7 +116,7 @@ func TestACounterCountsWhatWasAskedFor(t *testing.T) {
 		{name: "it counted twice", want: check.Invalid,
 			classes: []string{"applied twice or from nowhere"},
 			ops:     []testOp{add("1", 1, 2), read("2", 3, 4)}},
-		{name: "what was open cannot count before it began", want: check.Invalid,
+		{name: "an unanswered increment cannot count before it began", want: check.Invalid,
 			classes: []string{"applied twice or from nowhere"},
 			ops:     []testOp{add("2", 1, 2), open(3), read("2", 5, 6)}},
 		{name: "one of two is lost", want: check.Invalid, classes: []string{"applied over"},
@@ -136,8 +136,8 @@ func TestACounterCountsWhatWasAskedFor(t *testing.T) {
 	})
 }
 
-// countable tries every order of the operations.
-func countable(all []testOp, placed []bool, value int) bool {
+// counterHasOrder reports whether the operations have a legal order, by trying every order.
+func counterHasOrder(all []testOp, placed []bool, value int) bool {
 	done := true
 	for i, d := range all {
 		done = done && (placed[i] || d.how == history.Info)
@@ -161,7 +161,7 @@ func countable(all []testOp, placed []bool, value int) bool {
 			continue
 		}
 		placed[i] = true
-		if countable(all, placed, next) {
+		if counterHasOrder(all, placed, next) {
 			return true
 		}
 		placed[i] = false
@@ -169,7 +169,7 @@ func countable(all []testOp, placed []bool, value int) bool {
 	return false
 }
 
-func TestTheBoundsOfACounterAreExact(t *testing.T) {
+func TestCounterCheckerMatchesBruteForce(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	n, bad := 5000, 0
 	for range n {
@@ -197,7 +197,7 @@ func TestTheBoundsOfACounterAreExact(t *testing.T) {
 		in := &check.Input{History: historyOf(all...)}
 		res := counterChecker.Check(t.Context(), in)
 		want := check.Valid
-		if !countable(all, make([]bool, len(all)), 0) {
+		if !counterHasOrder(all, make([]bool, len(all)), 0) {
 			want = check.Invalid
 			bad++
 		}
@@ -207,6 +207,6 @@ func TestTheBoundsOfACounterAreExact(t *testing.T) {
 		}
 	}
 	if bad < n/20 || bad > n*9/10 {
-		t.Errorf("%d of %d histories are wrong: that is no test", bad, n)
+		t.Errorf("%d of %d histories are invalid; want a mix of valid and invalid", bad, n)
 	}
 }

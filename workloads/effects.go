@@ -51,7 +51,7 @@ func txnEffect(steps []step, outcome history.Type) []check.Effect {
 	return []check.Effect{d}
 }
 
-// storedAs returns the text under a key from which [stored] made raw.
+// storedAs returns the text in the store for a key: the inverse of [stored].
 func storedAs(key string, raw json.RawMessage) string {
 	if isList(key) {
 		return storedList(raw)

@@ -18,7 +18,7 @@ const (
 	leasesAtOnce = 8
 	// longestTTL is the longest time to live that clients ask for, in seconds.
 	longestTTL = 2
-	// leaseLives is how many times to live a lease is renewed for, on average.
+	// leaseLives is the average time for which a lease is renewed, in multiples of its time to live.
 	leaseLives = 4
 	// grantPause is the shortest time between two grants, so that few are sent before one is
 	// answered.
@@ -26,11 +26,11 @@ const (
 )
 
 // Lease tests keys that the store removes unless their lease is renewed in time. Clients renew each
-// lease for a while, through any node. Then they revoke it, abandon it, or renew it about when it
-// expires.
+// lease for a while, through any node. Then they revoke it, abandon it, or renew it close to its
+// expiry.
 //
-// Each key is used for one lease. A grant takes {"ttl_ms":n}, and answers the time to live that the
-// store gave and an "id", a text. "renew" and "revoke" take the ID. They and "read" answer whether
+// Each key is used for one lease. A grant takes {"ttl_ms":n} and returns the time to live that the
+// store granted and a string "id". "renew" and "revoke" take the ID. They and "read" return whether
 // the lease, or its key, existed.
 type Lease struct{}
 
@@ -92,28 +92,28 @@ type heldLease struct {
 func (g *leaseOps) Next(now time.Duration, _ int) (history.Op, generator.State) {
 	if len(g.held) < g.n && now >= g.nextGrant {
 		g.nextGrant = now + grantPause
-		wish := grant{Millis: 1000 * (1 + g.rng.Int64N(longestTTL))}
-		return history.Op{F: "grant", Key: g.key(int(g.number() - 1)), Value: toJSON(wish)},
+		request := grant{Millis: 1000 * (1 + g.rng.Int64N(longestTTL))}
+		return history.Op{F: "grant", Key: g.key(int(g.number() - 1)), Value: toJSON(request)},
 			generator.Ready
 	}
 	if len(g.held) > 0 && g.rng.Float64() >= g.reads {
-		if op, ok := g.tend(g.held[g.pick()%len(g.held)], now); ok {
+		if op, ok := g.dueOp(g.held[g.pick()%len(g.held)], now); ok {
 			return op, generator.Ready
 		}
 	}
-	// The newest keys: those of the leases that are held, and as many whose leases have ended.
+	// Read one of the newest keys: those of the held leases, and as many whose leases have ended.
 	back := g.rng.IntN(min(2*g.n, int(g.last)))
 	return history.Op{F: "read", Key: g.key(int(g.last) - 1 - back)}, generator.Ready
 }
 
-// tend returns the next operation on a lease, if one is due.
-func (g *leaseOps) tend(l *heldLease, now time.Duration) (history.Op, bool) {
+// dueOp returns the next operation on a lease, if one is due.
+func (g *leaseOps) dueOp(l *heldLease, now time.Duration) (history.Op, bool) {
 	op := history.Op{F: "renew", Key: l.key, Value: toJSON(l.ID)}
 	if now < l.until {
 		return op, now >= l.from
 	}
 	switch g.rng.IntN(3) {
-	case 0: // one more renewal, and the next ones about when that expires
+	case 0: // renew once more, and next close to the expiry
 		l.from = now + time.Duration((0.9+0.6*g.rng.Float64())*float64(l.ttl()))
 		l.until = l.from + l.ttl()
 		return op, true
@@ -151,9 +151,9 @@ func (g *leaseOps) Final() []history.Op { return each(int(g.last), "read", g.key
 func (Lease) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	if client, ok := conn.(sut.Doer); ok {
 		if op.F == "grant" {
-			return carryOut(ctx, client, "lease", op, new(grant))
+			return runOnClient(ctx, client, "lease", op, new(grant))
 		}
-		return carryOut(ctx, client, "lease", op, new(bool))
+		return runOnClient(ctx, client, "lease", op, new(bool))
 	}
 	var g grant
 	switch leaser := conn.(sut.Leaser); {

@@ -25,7 +25,7 @@ func leaseOf(more ...testOp) []testOp {
 	return append([]testOp{onLease("grant", `{"id":"7","ttl_ms":1000}`, 100)}, more...)
 }
 
-func TestALeaseLastsAsLongAsPromisedAndEndsForGood(t *testing.T) {
+func TestLeaseChecker(t *testing.T) {
 	early, back := []string{"lease ended early"}, []string{"lease came back"}
 	refused := onLease("grant", "", 100)
 	refused.how = history.Fail
@@ -71,7 +71,7 @@ func TestALeaseLastsAsLongAsPromisedAndEndsForGood(t *testing.T) {
 	})
 }
 
-func TestFaultsDecideWhatTheTimeOfALeaseProves(t *testing.T) {
+func TestLeaseTimingUnderFaults(t *testing.T) {
 	for _, tt := range []struct {
 		fault string
 		last  testOp
@@ -93,7 +93,7 @@ func TestFaultsDecideWhatTheTimeOfALeaseProves(t *testing.T) {
 	}
 }
 
-func TestLeasesAreRenewedOftenAndEndInEachWay(t *testing.T) {
+func TestLeaseGeneratorCoversAllEndings(t *testing.T) {
 	ops := Lease{}.Operations(rand.New(rand.NewPCG(1, 2)), Load{})
 	renewed, revoked := map[string]time.Duration{}, map[string]bool{}
 	var inTime, late int

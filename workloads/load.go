@@ -24,7 +24,7 @@ type Load struct {
 	ValueBytes int
 }
 
-// picker returns a function that draws one of n.
+// picker returns a function that picks a random index below n.
 func (l Load) picker(rng *rand.Rand, n int) func() int {
 	if l.Skew <= 1 || n < 2 {
 		return func() int { return rng.IntN(n) }
@@ -58,7 +58,7 @@ func (l Load) workingSet(rng *rand.Rand, prefix string, n int, reads float64) wo
 
 func (w *workingSet) key(i int) string { return w.prefix + strconv.Itoa(i) }
 
-// number returns the next number; each operation takes one of its own.
+// number returns the next number. Each operation gets a unique one.
 func (w *workingSet) number() int64 {
 	w.last++
 	return w.last
@@ -150,8 +150,8 @@ func padded(text string) string {
 	return text + strings.Repeat(" ", max(0, size-len(text)))
 }
 
-// altered describes a stored text that no client wrote. If only its blanks are wrong it says so,
-// since they are not visible.
+// altered describes a stored text that no client wrote. If only its trailing spaces are wrong,
+// altered says so, since they are not visible.
 func altered(data string) string {
 	text := strings.TrimRight(data, " ")
 	if want := len(padded(text)) - len(text); want > 0 {

@@ -21,7 +21,7 @@ func countOps(w Workload, l Load) (functions, keys map[string]int) {
 	return functions, keys
 }
 
-func TestEveryWorkloadTakesTheShapeOfTheLoad(t *testing.T) {
+func TestEveryWorkloadHonoursLoad(t *testing.T) {
 	for _, w := range All() {
 		t.Run(w.Name(), func(t *testing.T) {
 			read := "read"
@@ -62,7 +62,7 @@ func TestEveryWorkloadTakesTheShapeOfTheLoad(t *testing.T) {
 	}
 }
 
-func TestValuesArePaddedAndReadBackAsTheyWere(t *testing.T) {
+func TestPaddedValuesRoundTrip(t *testing.T) {
 	store := newMapStore()
 	ops := Register{}.Operations(rand.New(rand.NewPCG(1, 2)), Load{ValueBytes: 1000, Reads: 0.01})
 	sizes := map[int]int{}
@@ -88,7 +88,7 @@ func TestValuesArePaddedAndReadBackAsTheyWere(t *testing.T) {
 	}
 }
 
-func TestAValueThatLostItsBlanksSaysSo(t *testing.T) {
+func TestLostPaddingIsDescribed(t *testing.T) {
 	value := strconv.FormatInt(sized(1, 5), 10)
 	got := registerValue(sut.Value{Data: value, Present: true})
 	if want := `"` + value + ` with 0 blanks at its end instead of 16"`; string(got) != want {

@@ -21,8 +21,8 @@ const (
 	locks = 3
 	// lease is the longest time for which a client may hold a lock, by the client's clock.
 	lease = 300 * time.Millisecond
-	// absence is how long a client stops that pauses while it holds a lock.
-	absence = lease + lease/2
+	// holderPause is how long a client pauses while it holds a lock.
+	holderPause = lease + lease/2
 )
 
 // Lock tests locks with a lease. Each time a lock is taken, its token increases. The holder writes
@@ -212,7 +212,7 @@ func hold(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		return complete(op, false, nil, errors.New("nobody knows whether the lock was taken"))
 	}
 	if id%10 == 0 {
-		pause(ctx, absence)
+		pause(ctx, holderPause)
 	}
 	h.work(ctx, conn, which, id)
 	h.Lapsed = time.Now().After(until)

@@ -25,7 +25,7 @@ func holdOp(id, token int, lock, fenced string, from, to int) testOp {
 			text(fenced), token, id, token, id, token, id)}
 }
 
-func TestATokenProtectsWhatALockGuards(t *testing.T) {
+func TestLockChecker(t *testing.T) {
 	first, second := holdOp(1, 1, "", "", 1, 2), holdOp(2, 2, "1:1:0", "1:1", 3, 4)
 	read := func(key, value string, from, to int) testOp {
 		return testOp{f: "read", key: key, answer: `"` + value + `"`, from: from, to: to}
@@ -34,7 +34,7 @@ func TestATokenProtectsWhatALockGuards(t *testing.T) {
 	runCheckerTests(t, lockChecker, []checkerTest{
 		{name: "one after the other", want: check.Valid,
 			ops: []testOp{first, second, read("lock0", "2:2:0", 5, 6), read("fenced0", "2:2", 5, 6)}},
-		{name: "nobody knows who took it", want: check.Valid,
+		{name: "the acquisition has an unknown outcome", want: check.Valid,
 			ops: []testOp{open, holdOp(2, 2, "1:7:99", "", 3, 4)}},
 		{name: "one token for two", want: check.Invalid,
 			classes: []string{"one token for two", "lost update", "lost update"},
@@ -45,14 +45,14 @@ func TestATokenProtectsWhatALockGuards(t *testing.T) {
 				holdOp(3, 3, "2:2:0", "1:1", 1, 9)}},
 		{name: "a lock is forgotten", want: check.Invalid, classes: []string{"G-single-realtime"},
 			ops: []testOp{first, second, read("lock0", "1:1:0", 5, 6)}},
-		{name: "nobody ever took it", want: check.Invalid, classes: []string{"phantom"},
+		{name: "a holder that never existed", want: check.Invalid, classes: []string{"phantom"},
 			ops: []testOp{first, read("lock0", "5:5:5", 5, 6)}},
 		{name: "no lock was taken", want: check.Unknown, reason: "no lock",
 			ops: []testOp{{f: "read", key: "lock0", answer: "null", from: 1, to: 2}}},
 	})
 }
 
-func TestWritesWithoutATokenAreCountedAndNotJudged(t *testing.T) {
+func TestUnfencedWritesAreOnlyCounted(t *testing.T) {
 	d := testOp{f: "hold", key: "lock0", arg: "1", from: 1, to: 2, answer: `{"token":1,"lock":` +
 		`{"found":null,"wrote":"1:1:99","outcome":"written"},"fenced":{"found":"2:2",` +
 		`"outcome":"refused"},"open":{"found":"2:2","wrote":"1:1","outcome":"written"},` +
@@ -64,7 +64,7 @@ func TestWritesWithoutATokenAreCountedAndNotJudged(t *testing.T) {
 	}
 }
 
-func TestAHolderThatIsAwayTooLongIsKeptFromWriting(t *testing.T) {
+func TestExpiredHolderIsFenced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := newMapStore()
 		late := make(chan history.Op)

@@ -25,7 +25,7 @@ func changeMembers(h *history.History, name string, from, to int) {
 	}
 }
 
-func TestWhatAChangeOfTheMembersCostsIsMeasured(t *testing.T) {
+func TestMembershipChangeCost(t *testing.T) {
 	var all []testOp
 	for at := 0; at < 9000; at += 100 {
 		d := testOp{f: "read", key: "k", from: at, to: at + 10}
@@ -60,7 +60,7 @@ func TestWhatAChangeOfTheMembersCostsIsMeasured(t *testing.T) {
 	}
 }
 
-func TestWithoutAChangeOfTheMembersNothingIsSaidOfIt(t *testing.T) {
+func TestNoMembershipChangeIsUnknown(t *testing.T) {
 	h := historyOf(testOp{f: "read", key: "k", from: 1, to: 2})
 	res := rotation.Check(t.Context(), &check.Input{History: h})
 	if res.Validity != check.Unknown || !strings.Contains(res.Reason, "--faults membership") {

@@ -169,10 +169,10 @@ func (g *mixedOps) Final() (ops []history.Op) {
 	return ops
 }
 
-// enough is how many operations of a part are needed before one of them must have succeeded.
-const enough = 50
+// minAttempts is how many operations a part needs before at least one must have succeeded.
+const minAttempts = 50
 
-// partChecker checks only the operations on keys that begin with one of some letters. Operations
+// partChecker checks only the operations on keys that begin with one of its letters. Operations
 // without a key are transactions.
 type partChecker struct {
 	check.Checker
@@ -193,7 +193,7 @@ func (p partChecker) Check(ctx context.Context, in *check.Input) check.Result {
 	res := p.Checker.Check(ctx, &check.Input{History: part, Promises: in.Promises, Dir: in.Dir})
 	calls, _ := part.Calls()
 	succeeded := func(c history.Call) bool { return c.Outcome == history.Ok }
-	if len(calls) < enough && !slices.ContainsFunc(calls, succeeded) {
+	if len(calls) < minAttempts && !slices.ContainsFunc(calls, succeeded) {
 		res.Validity = check.NotObservable
 		res.Reason = fmt.Sprintf("clients tried %d operations of the kind, and none succeeded",
 			len(calls))

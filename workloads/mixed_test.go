@@ -12,16 +12,16 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// TestMixedDoesWhatTheSystemCan draws the operations of a run. All kinds that the system supports
-// must be among them, and no others.
-func TestMixedDoesWhatTheSystemCan(t *testing.T) {
+// TestMixedUsesSupportedOperations generates the operations of a run. They must include every kind
+// that the system supports, and no others.
+func TestMixedUsesSupportedOperations(t *testing.T) {
 	everything := []string{"add", "add-once", "append", "cas", "delete", "read", "txn", "write"}
 	for name, c := range map[string]struct {
 		system sut.System
 		want   []string
 	}{
-		"one that can everything": {nil, everything},
-		"get, put and cas":        {kvOnly{}, []string{"cas", "read", "write"}},
+		"all abilities":    {nil, everything},
+		"get, put and cas": {kvOnly{}, []string{"cas", "read", "write"}},
 		"no safe retry": {systemWith{can: []sut.Ability{sut.AbleKV, sut.AbleIncrement}},
 			[]string{"add", "cas", "read", "write"}},
 		"keeps any text": {systemWith{can: []sut.Ability{sut.AbleKV, sut.AbleText}},
@@ -78,8 +78,9 @@ func TestMixedDoesWhatTheSystemCan(t *testing.T) {
 	}
 }
 
-// TestMixedJudgesEachPartByItsOwn checks a correct history, and one with a mistake in each part.
-func TestMixedJudgesEachPartByItsOwn(t *testing.T) {
+// TestMixedChecksEachPartSeparately checks a correct history, and one with a violation in each
+// part.
+func TestMixedChecksEachPartSeparately(t *testing.T) {
 	right := []testOp{
 		{f: "write", key: "k0", arg: "1", from: 1, to: 2},
 		{f: "read", key: "k0", answer: "1", from: 3, to: 4},
@@ -102,7 +103,7 @@ func TestMixedJudgesEachPartByItsOwn(t *testing.T) {
 		"a stale read": {testOp{f: "read", key: "k0", answer: "null", from: 9, to: 10},
 			"linearizability"},
 		"a lost delete": {testOp{f: "read", key: "d0", answer: "1", from: 9, to: 10}, "linearizability"},
-		"nothing to delete where something is": {
+		"a delete misses an existing key": {
 			testOp{f: "delete", key: "k0", answer: "false", from: 9, to: 10}, "linearizability"},
 		"a retry that counts": {
 			testOp{f: "add-once", key: "c0", answer: `{"value":2,"again":3}`, from: 9, to: 10}, "counter"},
@@ -110,9 +111,9 @@ func TestMixedJudgesEachPartByItsOwn(t *testing.T) {
 			testOp{f: "add-once", key: "c0", answer: `{"value":2,"garbage":"x"}`, from: 9, to: 10},
 			"counter"},
 		"an element that is gone": {testOp{f: "read", key: "s0", answer: "[]", from: 9, to: 10}, "set"},
-		"a part of a transaction that cannot be": {
+		"part of a failed transaction is visible": {
 			testOp{f: "read", key: "a0", answer: "[1,2]", from: 9, to: 10}, "transactions"},
-		"one that was committed": {testOp{f: "txn", arg: `[["append","a0",3],["count","a0",null]]`,
+		"an impossible transaction commits": {testOp{f: "txn", arg: `[["append","a0",3],["count","a0",null]]`,
 			from: 9, to: 10}, "transactions"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// constantSum checks each read of all accounts by itself: the sum must always be the same, and no
-// balance may be negative unless overdraft is set. Balances alone do not show the order of
+// constantSum checks each read of all accounts in isolation: the sum must always be the same, and
+// no balance may be negative unless overdraft is set. Balances alone do not show the order of
 // transfers.
 func constantSum(overdraft bool) callChecker {
 	return callChecker{"bank", "transfers keep the sum of all accounts",
@@ -89,8 +89,8 @@ func accountsOf(raw json.RawMessage) (l ledger, err error) {
 	return l, nil
 }
 
-// judge reports what is wrong with a read if the accounts held before until then; class is "" if
-// nothing is.
+// judge reports what is wrong with a read, given the previous sum. class is "" if the read is
+// correct.
 func (l *ledger) judge(before int64, overdraft bool) (class, text string) {
 	if l.garbage != "" {
 		return "garbage", l.garbage

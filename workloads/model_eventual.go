@@ -49,7 +49,7 @@ func (s *setHistory) missing(r *setRead, t *setTally) {
 }
 
 // eventualCounter checks each final read of a counter as if it were the only read. No read may
-// return more than everybody together had begun to add.
+// return more than the total of all adds that had begun.
 type eventualCounter struct {
 	// Checker checks a counter that is read once.
 	check.Checker
@@ -70,7 +70,7 @@ func (e eventualCounter) Check(ctx context.Context, in *check.Input) check.Resul
 	if res.Summary, res.Reason = describeFinals(finals); res.Reason == "" {
 		res.Validity = check.Valid
 	}
-	if f, found := tooMuch(in.History, calls); found {
+	if f, found := impossibleCount(in.History, calls); found {
 		res.Validity, res.Reason, res.Findings = check.Invalid, f.Headline(), []check.Finding{f}
 		return res
 	}
@@ -97,9 +97,9 @@ func (e eventualCounter) Check(ctx context.Context, in *check.Input) check.Resul
 	}
 }
 
-// tooMuch finds a read of a counter that returned more than all adds that had begun, or less than
-// all that subtract.
-func tooMuch(h *history.History, calls []history.Call) (f check.Finding, found bool) {
+// impossibleCount finds a read of a counter that is above the total of the increments that had
+// begun, or below the total of the decrements.
+func impossibleCount(h *history.History, calls []history.Call) (f check.Finding, found bool) {
 	refused := map[int32]bool{} // invocations that certainly changed nothing
 	for i := range calls {
 		if calls[i].Outcome == history.Fail {
@@ -132,7 +132,7 @@ func tooMuch(h *history.History, calls []history.Call) (f check.Finding, found b
 	return f, false
 }
 
-// added returns by how much an operation changes a counter: by one if it does not say.
+// added returns the amount by which an operation changes a counter. The default is one.
 func added(op *history.Op) int64 {
 	by, err := strconv.ParseInt(string(op.Value), 10, 64)
 	if err != nil {
@@ -146,9 +146,9 @@ func added(op *history.Op) int64 {
 
 func isRead(f string) bool { return f == "read" || f == "get" }
 
-// finalReads returns the completions of the final reads of each key. They began after all changes
-// had ended. Unless the header of the history says that all reads are final, it is only the last
-// one.
+// finalReads returns the completions of the final reads of each key, which began after all changes
+// had ended. Only the last such read counts, unless the header of the history says that all reads
+// are final.
 func finalReads(h *history.History, calls []history.Call) map[string][]int32 {
 	settled := map[string]int64{} // the end of the last change
 	for i := range calls {

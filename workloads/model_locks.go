@@ -22,11 +22,12 @@ func (mutex) Proves(check.Finding) bool { return true }
 
 // Check implements [check.Checker].
 func (m mutex) Check(ctx context.Context, in *check.Input) check.Result {
-	return m.Checker.Check(ctx, &check.Input{History: acquired(in.History), Promises: in.Promises})
+	return m.Checker.Check(ctx,
+		&check.Input{History: normalizeLockNames(in.History), Promises: in.Promises})
 }
 
-// acquired returns a history in which locks are acquired and released, whatever it was called.
-func acquired(h *history.History) *history.History {
+// normalizeLockNames returns h with lock and unlock renamed to acquire and release.
+func normalizeLockNames(h *history.History) *history.History {
 	for op := range h.Ops.All() {
 		if op.F == "lock" || op.F == "unlock" {
 			return editOps(h, func(_ int32, op *history.Op) {
@@ -71,15 +72,15 @@ func stepReentrant(state string, op *linearizability.Operation) []string {
 	return []string{""}
 }
 
-// Check implements [check.Checker]. A client that is not heard of again after an operation without
-// an answer may have lost its session, and all its locks with that: it may vanish. Otherwise such
-// an operation has its usual effect or none.
+// Check implements [check.Checker]. A client whose last operation has no answer may have lost its
+// session and all its locks, which the model calls "vanish". Any other unanswered operation has its
+// usual effect or none.
 func (r reentrant) Check(ctx context.Context, in *check.Input) check.Result {
 	type owner struct {
 		process history.Process
 		key     string
 	}
-	h, last := acquired(in.History), map[owner]int32{}
+	h, last := normalizeLockNames(in.History), map[owner]int32{}
 	calls, err := h.Calls()
 	if err != nil {
 		return check.Result{Property: "one client at a time holds a lock", Reason: err.Error()}
@@ -105,13 +106,13 @@ func (r reentrant) Check(ctx context.Context, in *check.Input) check.Result {
 		})})
 	for i := range res.Findings {
 		f := &res.Findings[i]
-		f.Text = clientGiven.ReplaceAllString(f.Text, "$1 by")
+		f.Text = clientArgument.ReplaceAllString(f.Text, "$1 by")
 	}
 	return res
 }
 
-// clientGiven is how findings describe an operation whose argument is the client.
-var clientGiven = regexp.MustCompile(`\b(acquire|release) of \d+ by`)
+// clientArgument matches how findings describe an operation whose argument is the client.
+var clientArgument = regexp.MustCompile(`\b(acquire|release) of \d+ by`)
 
 // semaphore checks locks that admit several clients, if their number is known.
 type semaphore struct{ check.Checker }
@@ -144,7 +145,7 @@ func stepSemaphore(state string, op *linearizability.Operation) []string {
 // Check implements [check.Checker].
 func (s semaphore) Check(ctx context.Context, in *check.Input) check.Result {
 	res := check.Result{Property: "linearizable operations"}
-	h := acquired(in.History)
+	h := normalizeLockNames(in.History)
 	calls, err := h.Calls()
 	if err != nil {
 		res.Reason = err.Error()
@@ -172,7 +173,7 @@ func (s semaphore) Check(ctx context.Context, in *check.Input) check.Result {
 	// The findings are about h, which begins with the permits.
 	for i := range res.Findings {
 		f := &res.Findings[i]
-		f.Text = permitGiven.ReplaceAllString(f.Text, "The lock lets in $1 at a time.")
+		f.Text = permitSentence.ReplaceAllString(f.Text, "The lock lets in $1 at a time.")
 		for k := range f.Ops {
 			f.Ops[k] -= int64(h.Ops.Len() - in.History.Ops.Len())
 		}
@@ -181,18 +182,18 @@ func (s semaphore) Check(ctx context.Context, in *check.Input) check.Result {
 	return res
 }
 
-// permitGiven is how findings describe the operation before all others that gives the permits.
-var permitGiven = regexp.MustCompile(
+// permitSentence matches how findings describe the initial operation that sets the permits.
+var permitSentence = regexp.MustCompile(
 	`The permit of (\d+) by process \d+ was acknowledged \([^)]*\)\.`)
 
-// refusals are the errors of an acquire that found the lock taken. Others, such as a lost
-// connection, say nothing of the lock.
+// refusals lists the errors of an acquire that found the lock taken. Other errors, such as a lost
+// connection, say nothing about the lock.
 var refusals = map[string]bool{"": true, "fail": true, "already-held": true, "held": true,
 	"locked": true, "already-locked": true, "busy": true, "taken": true}
 
-// permits returns how many clients locks let in at most, for the keys whose history shows it: what
-// is locked and unlocked lets in one, and where somebody was refused without an error, all permits
-// were taken. all reports whether the number is known for every key.
+// permits returns the maximum number of holders for each key whose history shows it. A key used
+// with lock and unlock has one permit, and an acquire that was refused without an error shows that
+// all permits were taken. all reports whether the number is known for every key.
 func permits(h *history.History, calls []history.Call) (limits map[string]int, all bool) {
 	type hold struct{ from, to time.Duration }
 	holds, open := map[string][]hold{}, map[string]map[history.Process]int{}

@@ -9,7 +9,7 @@ import (
 )
 
 // Each operation is a process and "+" for acquire or "-" for release, with "?" if it has no answer.
-func TestLocksThatLetInMoreThanAMutex(t *testing.T) {
+func TestReentrantMutexAndSemaphore(t *testing.T) {
 	for _, tc := range []struct {
 		name, model, initial, ops string
 		want                      check.Validity
@@ -18,16 +18,16 @@ func TestLocksThatLetInMoreThanAMutex(t *testing.T) {
 		{"the owner has released once of twice", "reentrant-mutex", "", "0+ 0+ 0- 1+", check.Invalid},
 		{"two owners", "reentrant-mutex", "", "0+ 1+", check.Invalid},
 		{"an owner that may have released", "reentrant-mutex", "", "0+ 0+ 0-? 1+", check.Valid},
-		{"an owner that was not heard of again", "reentrant-mutex", "", "0+ 0+? 1+ 1-", check.Valid},
+		{"an owner that disappears", "reentrant-mutex", "", "0+ 0+? 1+ 1-", check.Valid},
 		{"an owner that had no answer once, and has acquired it since", "reentrant-mutex", "",
 			"0+? 0+ 1+", check.Invalid},
 		{"an owner that may have acquired it twice", "reentrant-mutex", "", "0+? 0+ 0- 1+", check.Valid},
 		{"one free place, and two that take it", "reentrant-mutex", "", "0+ 0-? 1+ 2+", check.Invalid},
 		{"as many as there is room for", "semaphore", "2", "0+ 1+ 0- 2+", check.Valid},
 		{"one more than there is room for", "semaphore", "2", "0+ 1+ 2+", check.Invalid},
-		{"nobody knows how many", "semaphore", "", "0+ 1+ 2+", check.Unknown},
-		{"somebody was refused while one had it", "semaphore", "", "0+ 1+! 0- 0+ 1+", check.Invalid},
-		{"somebody was refused while two had it", "semaphore", "", "0+ 1+ 2+! 0- 2+", check.Valid},
+		{"unknown number of permits", "semaphore", "", "0+ 1+ 2+", check.Unknown},
+		{"an acquire was refused with one holder", "semaphore", "", "0+ 1+! 0- 0+ 1+", check.Invalid},
+		{"an acquire was refused with two holders", "semaphore", "", "0+ 1+ 2+! 0- 2+", check.Valid},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			var b strings.Builder

@@ -18,7 +18,7 @@ import (
 
 // Model is a specification that a history can be checked against, whatever program recorded it.
 type Model struct {
-	// Name is what --model takes; Doc is one line for people.
+	// Name is the argument of --model. Doc is a one-line description.
 	Name, Doc string
 
 	checker check.Checker
@@ -174,7 +174,7 @@ func Suggest(h *history.History) string {
 		return "list-append"
 	case steps != "" && !used["transfer"]:
 		return "rw-register"
-	case used["transfer"], accounts && len(used) == 1: // nobody has written what was read
+	case used["transfer"], accounts && len(used) == 1: // the balances were read but never written
 		return "bank"
 	case used["acquire"], used["lock"]:
 		return "mutex"

@@ -49,7 +49,7 @@ func checkModel(t *testing.T, h *history.History, model string) check.Result {
 	return m.Checkers()[0].Check(t.Context(), &check.Input{History: h})
 }
 
-func TestWhatObjectsMayHaveHeldAtFirst(t *testing.T) {
+func TestUnwrittenInfersInitialValues(t *testing.T) {
 	for _, tc := range []struct {
 		name, model, want string
 		ops               []string
@@ -73,7 +73,7 @@ func TestWhatObjectsMayHaveHeldAtFirst(t *testing.T) {
 			[]string{"txn [[:append 1 9]]", "txn [[:r 1 nil]] -> [[:r 1 [7 8 9]]]"}},
 		{"a counter", "counter", "5", []string{"add 2", "add -3", "read nil -> 4"}},
 		{"a counter that forgot something", "counter", "", []string{"add 2", "read nil -> 1"}},
-		{"a counter that began in two ways", "counter", "",
+		{"a counter with conflicting initial values", "counter", "",
 			[]string{"read nil -> 5", "add 1", "read nil -> 7"}},
 		{"a text", "kv", `"a"`, []string{`append "b"`, `get nil -> "ab"`}},
 		{"a text that was written", "kv", "",
@@ -89,7 +89,7 @@ func TestWhatObjectsMayHaveHeldAtFirst(t *testing.T) {
 	}
 }
 
-func TestFunctionsSuggestAModel(t *testing.T) {
+func TestSuggest(t *testing.T) {
 	for op, want := range map[string]string{
 		"dequeue nil -> 1": "fifo-queue", "enqueue 1": "fifo-queue", "acquire nil": "mutex",
 		"txn [[:append 1 1]]": "list-append", "txn [[:r 1 nil]]": "rw-register", "write 1": "",
@@ -103,7 +103,7 @@ func TestFunctionsSuggestAModel(t *testing.T) {
 func TestInitialValuesOfOtherKeysAreRefused(t *testing.T) {
 	h := sequential(t, "write [:x 1]", "read [:x nil] -> [:x 1]")
 	if _, err := WithInitial(h, "register", `{"y":0}`); err == nil {
-		t.Error("an initial value for a key that there is not was taken")
+		t.Error("an initial value for an unknown key was accepted")
 	}
 }
 
@@ -121,11 +121,11 @@ func TestModels(t *testing.T) {
 			check.Invalid, "wrong sum"},
 		{"a sum that was never right", "bank", []string{"read nil -> {0 5, 1 5}"}, "12", check.Invalid,
 			"wrong sum"},
-		{"less than nothing", "bank", []string{"read nil -> {0 -1, 1 11}"}, "", check.Invalid,
+		{"a negative balance", "bank", []string{"read nil -> {0 -1, 1 11}"}, "", check.Invalid,
 			"overdrawn"},
-		{"less than nothing, where that is allowed", "bank-total",
+		{"a negative balance, with overdrafts allowed", "bank-total",
 			[]string{"read nil -> {0 5, 1 5}", "read nil -> {0 -1, 1 11}"}, "", check.Valid, ""},
-		{"a sum that changes with what is overdrawn", "bank-total",
+		{"a sum that changes, with overdrafts allowed", "bank-total",
 			[]string{"read nil -> {0 5, 1 5}", "read nil -> {0 -1, 1 5}"}, "", check.Invalid, "wrong sum"},
 		{"a stale read before the last", "eventual-set",
 			[]string{"add 1", "read nil -> []", "read nil -> [1]"}, "", check.Valid, ""},
@@ -141,7 +141,8 @@ func TestModels(t *testing.T) {
 			"read nil -> 0"}, "", check.Invalid, "not linearizable"},
 		{"a counter", "counter", []string{"add 2", "add 3 ?", "read nil -> 5"}, "", check.Valid, ""},
 		{"a counter that forgets", "counter", []string{"add 2", "read nil -> 0"}, "", check.Invalid, ""},
-		{"a counter that begins", "counter", []string{"add 2", "read nil -> 9"}, "7", check.Valid, ""},
+		{"a counter with an initial value", "counter", []string{"add 2", "read nil -> 9"},
+			"7", check.Valid, ""},
 		{"a set", "set-full", []string{"add 1", "add 2", "read nil -> #{2 1}"}, "", check.Valid, ""},
 		{"an element that is lost", "set-full", []string{"add 1", "add 2", "read nil -> #{2}"}, "",
 			check.Invalid, "lost element"},
@@ -196,7 +197,7 @@ func TestModels(t *testing.T) {
 }
 
 // The names of the key-value logs that come with porcupine say whether they are linearizable.
-func TestLogsOfPorcupine(t *testing.T) {
+func TestPorcupineLogs(t *testing.T) {
 	out, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}",
 		"github.com/anishathalye/porcupine").Output()
 	if err != nil {

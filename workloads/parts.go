@@ -18,11 +18,11 @@ type largeRegister struct{ Register }
 const (
 	// largeSize is the size of the large values, as a power of two: 32 KiB.
 	largeSize = 15
-	// largeEvery: one value in so many is large.
+	// One value in largeEvery is large.
 	largeEvery = 40
 	// hugeSize is the size of the huge values, close to the limit of most stores: 512 KiB.
 	hugeSize = 19
-	// hugeEvery: one large value in so many is huge.
+	// One large value in hugeEvery is huge.
 	hugeEvery = 10
 )
 
@@ -105,8 +105,8 @@ func (r retried) Do(ctx context.Context, conn sut.Conn, op history.Op) history.O
 	return twice(ctx, conn, op, func(view sut.Conn) history.Op { return r.deletes.Do(ctx, view, op) })
 }
 
-// twice carries out op with send, which must make a single request, and sends that request again if
-// it succeeded. conn is a [sut.Retrier], so the second one must have no effect.
+// twice executes op with send, which must make a single request, and sends that request again if it
+// succeeded. conn is a [sut.Retrier], so the second request must have no effect.
 func twice(
 	ctx context.Context, conn sut.Conn, op history.Op, send func(sut.Conn) history.Op,
 ) history.Op {
@@ -116,7 +116,7 @@ func twice(
 	}
 	done := send(view)
 	if done.Type == history.Ok {
-		pause(ctx, attempt/20) // gives others time to change the keys
+		pause(ctx, attemptTimeout/20) // gives others time to change the keys
 		send(view)
 	}
 	return done

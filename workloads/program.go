@@ -11,9 +11,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// carryOut has the client carry out op, which is of the given workload. The answer is decoded into
-// answer, unless that is nil; then there is none.
-func carryOut(
+// runOnClient has the client execute op, which belongs to the given workload. It decodes the result
+// into answer, or expects no result if answer is nil.
+func runOnClient(
 	ctx context.Context, client sut.Doer, workload string, op history.Op, answer any,
 ) history.Op {
 	raw, err := client.Do(ctx, workload, op.F, op.Key, op.Value)
@@ -23,8 +23,8 @@ func carryOut(
 	return complete(op, op.OnlyReads(), answer, err)
 }
 
-// decodeAnswer returns an error if a client answered something else than what was asked for. That
-// does not show whether the operation happened.
+// decodeAnswer decodes a client's answer and returns an error if it has the wrong form. Such an
+// error does not show whether the operation happened.
 func decodeAnswer(raw json.RawMessage, answer any) error {
 	if raw == nil {
 		return errors.New("the answer has no value")
@@ -37,7 +37,7 @@ func decodeAnswer(raw json.RawMessage, answer any) error {
 	return nil
 }
 
-// byClient has the client carry out the steps as one transaction.
+// byClient has the client execute the steps as one transaction.
 func byClient(ctx context.Context, conn sut.Conn, steps []step) (answer []step, err error) {
 	raw, err := conn.(sut.Doer).Do(ctx, Append{}.Name(), "txn", "", toJSON(steps))
 	if err == nil {

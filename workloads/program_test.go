@@ -16,13 +16,13 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// objects is the client of a store that has queues, sets, counters and transactions, and no keys
-// with values.
+// objects is the client of a store that has queues, sets, counters and transactions, but no
+// key-value operations.
 type objects struct {
 	lists  map[string][]json.RawMessage
 	values map[string]json.RawMessage
 	counts map[string]int64
-	// loses makes it forget what it has acknowledged.
+	// loses makes it drop some acknowledged writes.
 	loses bool
 }
 
@@ -84,9 +84,9 @@ func (o *objects) txn(raw json.RawMessage) (json.RawMessage, error) {
 	return toJSON(steps), nil
 }
 
-// TestClientsCarryOutWholeWorkloads runs workloads on a client that has no keys with values, and
-// checks what it answered: once a correct one, and once one that forgets something.
-func TestClientsCarryOutWholeWorkloads(t *testing.T) {
+// TestClientsRunWholeWorkloads runs workloads on a client without key-value operations and checks
+// the history, once with a correct client and once with one that loses writes.
+func TestClientsRunWholeWorkloads(t *testing.T) {
 	for _, name := range []string{"append", "counter", "queue", "set"} {
 		system := systemWith{can: []sut.Ability{sut.AbleAll(name)}}
 		if got := FitFor(system); !slices.Equal(got, slices.Compact(slices.Sorted(
@@ -100,7 +100,7 @@ func TestClientsCarryOutWholeWorkloads(t *testing.T) {
 			}
 			client := &objects{map[string][]json.RawMessage{}, map[string]json.RawMessage{},
 				map[string]int64{}, loses}
-			h := carriedOut(t, w, client)
+			h := runSequentially(t, w, client)
 			want := check.Valid
 			if loses {
 				want = check.Invalid
@@ -118,8 +118,8 @@ func TestClientsCarryOutWholeWorkloads(t *testing.T) {
 	}
 }
 
-// carriedOut returns the history of 500 operations and of those at the end, one after the other.
-func carriedOut(t *testing.T, w Workload, conn sut.Conn) *history.History {
+// runSequentially returns the history of 500 sequential operations followed by the final reads.
+func runSequentially(t *testing.T, w Workload, conn sut.Conn) *history.History {
 	t.Helper()
 	h := &history.History{Complete: true}
 	add := func(op history.Op, how history.Type) {

@@ -5,7 +5,7 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability"
 )
 
-// A Promise is a weaker promise than that of a model, which some stores give for the same
+// A Promise is a guarantee that is weaker than a model's and that some stores give for the same
 // functions. A history does not say which of the two its store gives.
 type Promise struct {
 	// Model is the name of the model for the promise. If is a clause that says what the promise

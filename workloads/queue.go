@@ -20,17 +20,17 @@ const queues = 4
 
 // Queue tests first-in-first-out queues of unique elements. A queue is a text under one key: an
 // enqueue appends to it; a dequeue reads it and removes the first element if nothing has changed.
-// Clients that have queues of their own use these, see [sut.Doer].
+// Clients with native queues use those instead; see [sut.Doer].
 //
-// An enqueue takes an integer. A dequeue answers an integer, or null if the queue was empty; a
+// An enqueue takes an integer. A dequeue returns an integer, or null if the queue was empty; a
 // dequeue that ends in info says which element it may have removed, if that is known. At the end
-// "list" answers the remaining elements. Queues of clients are emptied instead.
+// "list" returns the remaining elements. Native queues are drained instead.
 type Queue struct {
-	emptied bool // the system cannot list elements without removing them
+	drain bool // the system cannot list elements without removing them
 }
 
 // For implements [Fitted].
-func (q Queue) For(s sut.System) Workload { return Queue{emptied: carriesOut(s, q)} }
+func (q Queue) For(s sut.System) Workload { return Queue{drain: runsNatively(s, q)} }
 
 // Name implements [Workload].
 func (Queue) Name() string { return "queue" }
@@ -45,7 +45,7 @@ func (Queue) Model() string { return "fifo-queue" }
 
 // Functions implements [Workload].
 func (q Queue) Functions() []string {
-	if q.emptied {
+	if q.drain {
 		return []string{"enqueue", "dequeue"}
 	}
 	return []string{"enqueue", "dequeue", "list"}
@@ -60,7 +60,7 @@ func (Queue) Checkers() []check.Checker { return []check.Checker{queueChecker} }
 // Operations implements [Workload].
 func (q Queue) Operations(rng *rand.Rand, load Load) Operations {
 	g := &queueOps{workingSet: load.workingSet(rng, "q", queues, 0.55), final: "list"}
-	if q.emptied {
+	if q.drain {
 		g.final = "dequeue"
 	}
 	return g
@@ -113,9 +113,9 @@ func (g *queueOps) Final() []history.Op { return each(g.n, g.final, g.key) }
 func (Queue) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	if client, ok := conn.(sut.Doer); ok {
 		if op.F == "enqueue" {
-			return carryOut(ctx, client, "queue", op, nil)
+			return runOnClient(ctx, client, "queue", op, nil)
 		}
-		return carryOut(ctx, client, "queue", op, new(json.RawMessage))
+		return runOnClient(ctx, client, "queue", op, new(json.RawMessage))
 	}
 	switch op.F {
 	case "enqueue":

@@ -34,7 +34,7 @@ var queueChecker = callChecker{"queue",
 type item struct {
 	value string
 	in    *call
-	out   *call // nil if nobody may have dequeued it
+	out   *call // nil if no operation can have dequeued it
 	sure  bool  // an answered dequeue returned it
 }
 

@@ -35,9 +35,9 @@ func (j *queueJudge) judge() {
 	}
 }
 
-// explain assumes that dequeues without an answer removed elements that nobody got. The elements
-// that were enqueued first must have been gone first. So if they get the earliest of these
-// dequeues, no contradiction is left that another choice would avoid.
+// explain assumes that unanswered dequeues removed the elements that were never returned. Elements
+// that were enqueued first must have been removed first, so assigning them the earliest of these
+// dequeues leaves no contradiction that another choice would avoid.
 func (j *queueJudge) explain() {
 	slices.SortStableFunc(j.unnamed, func(a, b *call) int { return cmp.Compare(a.From, b.From) })
 	missing := slices.DeleteFunc(slices.Clone(j.items), func(it *item) bool {

@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-func TestAQueueKeepsItsElementsAndTheirOrder(t *testing.T) {
+func TestQueueChecker(t *testing.T) {
 	in := func(v string, from, to int) testOp {
 		return testOp{f: "enqueue", key: "q", arg: v, from: from, to: to}
 	}
@@ -57,7 +57,7 @@ func TestAQueueKeepsItsElementsAndTheirOrder(t *testing.T) {
 		{name: "they are listed in another order", want: check.Invalid,
 			classes: []string{"out of order"}, ops: []testOp{in("0", 0, 1), out("0", 1, 2),
 				in("1", 1, 2), in("2", 3, 4), list("2,1", 7, 8)}},
-		{name: "nobody knows what a dequeue without an answer took", want: check.Valid,
+		{name: "an unanswered dequeue took an unknown element", want: check.Valid,
 			ops: []testOp{in("1", 1, 2), open(out("", 3, 4)), in("2", 5, 6), out("2", 7, 8),
 				out("null", 9, 10)}},
 		{name: "it took one element and not two", want: check.Invalid, classes: []string{"empty"},
@@ -71,8 +71,8 @@ func TestAQueueKeepsItsElementsAndTheirOrder(t *testing.T) {
 	})
 }
 
-// queueable tries every order of the operations.
-func queueable(all []testOp, placed []bool, queue []string) bool {
+// queueHasOrder reports whether the operations have a legal order, by trying every order.
+func queueHasOrder(all []testOp, placed []bool, queue []string) bool {
 	done := true
 	for i, d := range all {
 		done = done && (placed[i] || d.how == history.Info)
@@ -103,7 +103,7 @@ func queueable(all []testOp, placed []bool, queue []string) bool {
 			continue
 		}
 		placed[i] = true
-		if queueable(all, placed, next) {
+		if queueHasOrder(all, placed, next) {
 			return true
 		}
 		placed[i] = false
@@ -111,7 +111,7 @@ func queueable(all []testOp, placed []bool, queue []string) bool {
 	return false
 }
 
-func TestWhatAQueueCanNotDoIsFoundAndNothingElse(t *testing.T) {
+func TestQueueCheckerMatchesBruteForce(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 8))
 	n, bad := 20_000, 0
 	for range n {
@@ -148,7 +148,7 @@ func TestWhatAQueueCanNotDoIsFoundAndNothingElse(t *testing.T) {
 		}
 		res := queueChecker.Check(t.Context(), &check.Input{History: historyOf(all...)})
 		want := check.Valid
-		if !queueable(all, make([]bool, len(all)), nil) {
+		if !queueHasOrder(all, make([]bool, len(all)), nil) {
 			want = check.Invalid
 			bad++
 		}
@@ -157,6 +157,6 @@ func TestWhatAQueueCanNotDoIsFoundAndNothingElse(t *testing.T) {
 		}
 	}
 	if bad < n/20 || bad > n*9/10 {
-		t.Errorf("%d of %d histories are wrong: that is no test", bad, n)
+		t.Errorf("%d of %d histories are invalid; want a mix of valid and invalid", bad, n)
 	}
 }

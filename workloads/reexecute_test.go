@@ -22,8 +22,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// logStore is a store that writes what it applies to a trace. wrong names the mistake that it makes
-// now and then.
+// logStore is a store that writes what it applies to a trace. wrong names a bug that it
+// occasionally shows.
 type logStore struct {
 	wrong string
 
@@ -151,7 +151,7 @@ func (s *logStore) execute(t sut.Txn) (res sut.TxnResult, err error) {
 }
 
 func (s *logStore) read(key string) sut.Value {
-	if s.errs("reads what was") {
+	if s.errs("stale reads") {
 		return s.old[key]
 	}
 	return s.data[key]
@@ -335,8 +335,8 @@ func TestClientsAreCheckedAgainstTheLog(t *testing.T) {
 		}) {
 			continue
 		}
-		for _, wrong := range []string{"", "loses", "reads what was", "denies", "writes twice"} {
-			if w.Name() == "queue" && wrong == "reads what was" || w.Name() == "lock" && wrong == "denies" {
+		for _, wrong := range []string{"", "loses", "stale reads", "denies", "writes twice"} {
+			if w.Name() == "queue" && wrong == "stale reads" || w.Name() == "lock" && wrong == "denies" {
 				continue // the log rarely shows this mistake
 			}
 			t.Run(w.Name()+" "+wrong, func(t *testing.T) {

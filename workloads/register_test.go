@@ -26,7 +26,7 @@ func (s script) CAS(_ context.Context, _, _, _ string) (sut.CASResult, error) {
 	return s.cas, s.err
 }
 
-func TestHowARegisterOperationEndsFollowsFromWhatTheStoreAnswers(t *testing.T) {
+func TestRegisterOutcomes(t *testing.T) {
 	lost := errors.New("EOF")
 	refused := sut.Failed(errors.New("refused"))
 	found := func(v sut.Value) sut.CASResult { return sut.CASResult{Found: &v} }
@@ -39,7 +39,7 @@ func TestHowARegisterOperationEndsFollowsFromWhatTheStoreAnswers(t *testing.T) {
 		{"a read that finds nothing says so", "read", "", script{}, history.Ok, "null"},
 		{"a read finds a value", "read", "",
 			script{value: sut.Value{Data: "17", Present: true}}, history.Ok, "17"},
-		{"a read finds what nobody can have written", "read", "",
+		{"a read finds a corrupt value", "read", "",
 			script{value: sut.Value{Data: "x y", Present: true}}, history.Ok, `"x y"`},
 		{"a read without answer has failed", "read", "", script{err: lost}, history.Fail, ""},
 		{"a write is acknowledged", "write", "17", script{}, history.Ok, "17"},
@@ -56,7 +56,7 @@ func TestHowARegisterOperationEndsFollowsFromWhatTheStoreAnswers(t *testing.T) {
 			history.Ok, `{"swapped":false,"found":null}`},
 		{"a cas without answer may have happened", "cas", "[17,18]", script{err: lost},
 			history.Info, "[17,18]"},
-		{"nonsense does not happen", "juggle", "", script{}, history.Fail, ""},
+		{"an unknown function fails", "juggle", "", script{}, history.Fail, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			op := history.Op{F: c.f, Key: "k", Type: history.Invoke}
@@ -74,7 +74,7 @@ func TestHowARegisterOperationEndsFollowsFromWhatTheStoreAnswers(t *testing.T) {
 	}
 }
 
-func TestRegisterOperationsAreTheSameForTheSameSeedAndWriteNoValueTwice(t *testing.T) {
+func TestRegisterOperationsAreDeterministicAndUnique(t *testing.T) {
 	drawn := func(seed uint64) (ops []history.Op) {
 		g := Register{}.Operations(rand.New(rand.NewPCG(seed, 1)), Load{})
 		for range 5000 {

@@ -121,9 +121,9 @@ func (g *setOps) Final() []history.Op { return each(g.used, "read", g.key) }
 func (Set) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	if client, ok := conn.(sut.Doer); ok {
 		if op.F == "add" {
-			return carryOut(ctx, client, "set", op, nil)
+			return runOnClient(ctx, client, "set", op, nil)
 		}
-		return carryOut(ctx, client, "set", op, &[]json.RawMessage{})
+		return runOnClient(ctx, client, "set", op, &[]json.RawMessage{})
 	}
 	prefix := op.Key + "/"
 	switch op.F {

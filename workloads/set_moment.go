@@ -19,7 +19,7 @@ func (s *setHistory) checkSnapshots(t *setTally) {
 	})
 	for i := 1; i < len(bySize); i++ {
 		few, many := bySize[i-1], bySize[i]
-		mine, theirs := few.beyond(many), many.beyond(few)
+		mine, theirs := few.firstNotIn(many), many.firstNotIn(few)
 		if mine == "" || theirs == "" {
 			continue
 		}
@@ -52,8 +52,8 @@ func (s *setHistory) checkMissing(r *setRead, t *setTally) {
 	}
 }
 
-// beyond returns an element that r has and other does not: the first one in text order, or "".
-func (r *setRead) beyond(other *setRead) (first string) {
+// firstNotIn returns an element that r has and other does not: the first one in text order, or "".
+func (r *setRead) firstNotIn(other *setRead) (first string) {
 	for value := range r.elements {
 		if other.elements[value] == 0 && (first == "" || value < first) {
 			first = value

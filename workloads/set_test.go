@@ -8,7 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-func TestAnElementIsFollowedThroughTime(t *testing.T) {
+func TestSetChecker(t *testing.T) {
 	add := func(value string, from, to int) testOp {
 		return testOp{f: "add", key: "s", arg: value, from: from, to: to}
 	}
@@ -20,7 +20,7 @@ func TestAnElementIsFollowedThroughTime(t *testing.T) {
 	runCheckerTests(t, setChecker(""), []checkerTest{
 		{name: "all is seen", want: check.Valid,
 			ops: []testOp{add("1", 1, 2), add("2", 1, 3), read("1", 2, 3, "n1"), read("1,2", 4, 5, "n2")}},
-		{name: "a read beside the add may miss it", want: check.Valid,
+		{name: "a read concurrent with the add may miss it", want: check.Valid,
 			ops: []testOp{add("1", 1, 5), read("", 4, 6, "n1"), read("1", 7, 8, "n1")}},
 		{name: "an add without answer may be seen late", want: check.Valid, ops: []testOp{
 			info, add("1", 1, 2), read("1", 6, 7, "n1"), read("1,9", 50, 51, "n1")}},
@@ -57,9 +57,9 @@ func TestAnElementIsFollowedThroughTime(t *testing.T) {
 			ops: []testOp{add("1", 1, 2), read("1,1", 3, 4, "n1")}},
 		{name: "garbage is there", want: check.Invalid, classes: []string{"phantom"},
 			ops: []testOp{add("1", 1, 2), read(`1,"7=x"`, 3, 4, "n1")}},
-		{name: "nobody looked after it was acknowledged", want: check.Unknown,
+		{name: "no read follows the acknowledgement", want: check.Unknown,
 			reason: "cannot be judged", ops: []testOp{add("1", 1, 5), read("", 4, 6, "n1")}},
-		{name: "only failed reads looked", want: check.Unknown, reason: "cannot be judged",
+		{name: "only failed reads follow", want: check.Unknown, reason: "cannot be judged",
 			ops: []testOp{add("1", 1, 5), {f: "read", key: "s", from: 6, to: 7, how: history.Fail}}},
 		{name: "nothing was done", want: check.Unknown, reason: "no operations"},
 		{name: "nothing was added", want: check.Unknown, reason: "no element",
@@ -69,7 +69,7 @@ func TestAnElementIsFollowedThroughTime(t *testing.T) {
 	})
 }
 
-func TestAReadOfTheWholeSetIsOfOneMoment(t *testing.T) {
+func TestSetReadsAreSnapshots(t *testing.T) {
 	add := func(value string, from, to int) testOp {
 		return testOp{f: "add", key: "s", arg: value, from: from, to: to}
 	}
@@ -85,21 +85,21 @@ func TestAReadOfTheWholeSetIsOfOneMoment(t *testing.T) {
 			contains: "1 was there by 0.003000 s", ops: missed, promises: atomic},
 		{name: "the adds overlap", want: check.Valid, promises: atomic,
 			ops: []testOp{add("1", 2, 5), add("2", 4, 5), read("2", 1, 6), read("1,2", 7, 8)}},
-		{name: "two reads have what the other has not", want: check.Invalid,
+		{name: "each of two reads has an element that the other lacks", want: check.Invalid,
 			classes: []string{"torn read"}, contains: "No moment explains both", ops: crossed,
 			promises: atomic},
 		{name: "one has all that the other has", want: check.Valid, promises: atomic,
 			ops: []testOp{add("1", 1, 9), add("2", 1, 9), read("1", 2, 5), read("", 2, 5),
 				read("1,2", 2, 5), read("1,2", 10, 11)}},
-		{name: "an element that is lost is told once", want: check.Invalid,
+		{name: "a lost element is reported once", want: check.Invalid,
 			classes: []string{"lost element"}, promises: atomic,
 			ops: []testOp{add("1", 1, 2), add("2", 3, 4), read("2", 5, 6)}},
 		{name: "each key is read at a moment of its own", want: check.Valid, ops: missed},
-		{name: "and what two reads have says nothing", want: check.Valid, ops: crossed},
+		{name: "non-atomic reads need not contain each other", want: check.Valid, ops: crossed},
 	})
 }
 
-func TestElementsHaveNumbersOfTheirOwn(t *testing.T) {
+func TestSetElementsAreUniqueAndSpread(t *testing.T) {
 	seen := map[int64]bool{}
 	fronts := map[byte]int{}
 	for n := int64(1); n <= 20_000; n++ {

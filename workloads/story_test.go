@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// testOp is an operation of a made-up history. Times are in milliseconds.
+// testOp is an operation of a synthetic history. Times are in milliseconds.
 type testOp struct {
 	f, key   string
 	arg      string
@@ -74,7 +74,7 @@ type checkerTest struct {
 	promises check.Promises
 }
 
-// runCheckerTests runs a checker on made-up histories.
+// runCheckerTests runs a checker on synthetic histories.
 func runCheckerTests(t *testing.T, c check.Checker, all []checkerTest) {
 	t.Helper()
 	for _, j := range all {

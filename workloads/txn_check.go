@@ -285,7 +285,7 @@ func describeSteps(t *txn.Txn, keys map[string]bool) string {
 	return strings.Join(did, ", ") + how
 }
 
-// shorten returns the values in words: of a long list only the last one.
+// shorten formats values for a sentence. For a long list it gives only the length and the last one.
 func shorten(values []string) string {
 	const most = 4
 	switch n := len(values); {

@@ -31,9 +31,9 @@ func (c txnChecker) undetermined(
 	return "", false
 }
 
-// tryOrders searches for an order of all transactions within the budget: first for one that agrees
-// with time, then for any order if time is not part of the promise. If there is one, every promise
-// was kept; if there is none, serializability is violated.
+// tryOrders searches for an order of all transactions within the budget: first one that respects
+// real time, then any order if the consistency model ignores real time. If there is one, every
+// guarantee holds; if there is none, serializability is violated.
 func (c txnChecker) tryOrders(
 	ctx context.Context, j *judgement, txns []txn.Txn, why string,
 ) check.Result {

@@ -7,8 +7,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 )
 
-// TestAValueMayBeWrittenTwice checks histories in which a read does not show which write it saw.
-func TestAValueMayBeWrittenTwice(t *testing.T) {
+// TestRepeatedValues checks histories in which a read does not show which write it saw.
+func TestRepeatedValues(t *testing.T) {
 	w := func(v string) string { return `["w","x",` + v + `]` }
 	r := func(v string) string { return `["r","x",` + v + `]` }
 	a := func(v string) string { return `["append","x",` + v + `]` }
@@ -19,20 +19,20 @@ func TestAValueMayBeWrittenTwice(t *testing.T) {
 	}{
 		"a value comes again": {"rw-register",
 			[]string{w("1"), r("1"), w("2"), w("1"), r("1")}, check.Valid},
-		"and is not seen": {"rw-register",
+		"a repeated value is not seen": {"rw-register",
 			[]string{w("1"), w("2"), w("1"), r("2")}, check.Invalid},
 		"an element is there twice": {"list-append",
 			[]string{a("1"), a("1"), r("[1,1]")}, check.Valid},
 		"once, although it was appended": {"list-append",
 			[]string{a("1"), a("1"), r("[1]")}, check.Invalid},
-		"not strictly serializable, which nobody asked for": {"rw-register/serializable",
+		"not strictly serializable, which is not required": {"rw-register/serializable",
 			[]string{w("1"), w("2"), w("1"), r("2")}, check.Valid},
 		"blind writes, and a read that is late": {"rw-register/serializable",
 			[]string{w("1"), w("2"), r("null")}, check.Valid},
-		"nor serializable": {"rw-register/serializable",
+		"not serializable": {"rw-register/serializable",
 			[]string{w("1"), w("1"), r("1") + "," + w("2") + "," + `["r","y",1]`,
 				`["r","x",2],["w","y",1]`}, check.Invalid},
-		"which only a snapshot was asked for": {"rw-register/snapshot-isolation",
+		"not serializable, but only snapshots are required": {"rw-register/snapshot-isolation",
 			[]string{w("1"), w("1"), r("1") + "," + w("2") + "," + `["r","y",1]`,
 				`["r","x",2],["w","y",1]`}, check.Unknown},
 		"blind writes of which one read sees half": {"rw-register/read-committed",
@@ -40,7 +40,7 @@ func TestAValueMayBeWrittenTwice(t *testing.T) {
 				`["r","x",2],["r","y",1]`}, check.Valid},
 		"a stale read is serializable": {"rw-register/serializable",
 			[]string{`["r","x",null],` + w("1"), `["r","x",1],` + w("2"), r("1")}, check.Valid},
-		"and not strictly": {"rw-register",
+		"a stale read is not strictly serializable": {"rw-register",
 			[]string{`["r","x",null],` + w("1"), `["r","x",1],` + w("2"), r("1")}, check.Invalid},
 	} {
 		t.Run(name, func(t *testing.T) {

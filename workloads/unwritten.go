@@ -10,10 +10,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// Initials returns what the objects of a history may have held before it began: what was found
-// although nobody had begun to write it. Each is in the form that [WithInitial] takes. There are
-// several if the history does not show which it was, as where a counter is read while others add to
-// it, and none if all that was found had been written.
+// Initials returns the possible initial states of the objects in a history: values that were read
+// before any write of them began. Each is in the form that [WithInitial] takes. There are several
+// if the history is ambiguous, as when a counter is read while others add to it, and none if every
+// value that was read had been written.
 func Initials(h *history.History, model string) (all []string) {
 	byKey := map[string][]json.RawMessage{}
 	switch base, _, _ := strings.Cut(model, "/"); {
@@ -58,8 +58,8 @@ func Unwritten(h *history.History, model string) string {
 	return ""
 }
 
-// unwritten returns the values that were found by key, in order of time, before a write of them had
-// begun. lists says that reads answer lists of values.
+// unwritten returns, by key and in order of time, the values that were read before any write of
+// them began. lists is true if reads return lists of values.
 func unwritten(h *history.History, lists bool) map[string][]json.RawMessage {
 	type value struct{ key, value string }
 	known, found := map[value]bool{}, map[string][]json.RawMessage{}
@@ -119,8 +119,9 @@ func writesAndReads(op *history.Op, arg json.RawMessage) (steps []step) {
 	return steps
 }
 
-// initialCounts returns what counters may have been: a read gives no less than that and all that
-// had been added when it began, and no more than that and all that had begun when it ended.
+// initialCounts returns the possible initial values of counters. A read returns at least the
+// initial value plus all adds that had completed when it began, and at most the initial value plus
+// all adds that had begun when it ended.
 func initialCounts(h *history.History) map[string][]json.RawMessage {
 	const most = 16
 	type sums struct{ up, down int64 }
@@ -165,7 +166,7 @@ func initialCounts(h *history.History) map[string][]json.RawMessage {
 	return all
 }
 
-// initialTexts returns the first text that was found of each key, without what may have been
+// initialTexts returns the first text that was read from each key, minus what may have been
 // appended.
 func initialTexts(h *history.History) map[string][]json.RawMessage {
 	written, all, known := map[string][]string{}, map[string][]json.RawMessage{}, map[string]bool{}
@@ -196,7 +197,7 @@ func initialTexts(h *history.History) map[string][]json.RawMessage {
 	return all
 }
 
-// initiallyHeld returns "held" for the locks that were released before anybody acquired them.
+// initiallyHeld returns "held" for the locks that were released before they were acquired.
 func initiallyHeld(h *history.History) map[string][]json.RawMessage {
 	all, known := map[string][]json.RawMessage{}, map[string]bool{}
 	for op := range h.Ops.All() {

@@ -49,12 +49,12 @@ func judgeVersions(_ context.Context, all *judgement) (untested string, err erro
 			return "", err
 		}
 	}
-	j.res.Summary = fmt.Sprintf("%d versions told in answers about %d keys", j.told, len(keys))
-	j.res.Details = toJSON(map[string]any{"told": j.told, "violations": j.classes})
+	j.res.Summary = fmt.Sprintf("%d versions told in answers about %d keys", j.count, len(keys))
+	j.res.Details = toJSON(map[string]any{"told": j.count, "violations": j.classes})
 	slices.SortStableFunc(j.res.Findings, func(a, b check.Finding) int {
 		return cmp.Compare(a.Time, b.Time)
 	})
-	if j.told == 0 {
+	if j.count == 0 {
 		j.res.Validity, untested = check.NotObservable, "the store tells no versions"
 	}
 	return untested, nil
@@ -62,7 +62,7 @@ func judgeVersions(_ context.Context, all *judgement) (untested string, err erro
 
 type versionsJudge struct {
 	*judgement
-	told int
+	count int
 }
 
 func (j *versionsJudge) found(class string, a, b *versionSeen, but string) {
@@ -93,7 +93,7 @@ func (j *versionsJudge) judge(of []int32) error {
 			seen = append(seen, new(s))
 		}
 	}
-	j.told += len(seen)
+	j.count += len(seen)
 	j.checkTime(seen)
 	slices.SortStableFunc(seen, func(a, b *versionSeen) int {
 		return cmp.Compare(a.version, b.version)
@@ -108,7 +108,7 @@ func (j *versionsJudge) judge(of []int32) error {
 			first[s.value] = s
 		case f.version != s.version && written[s.value] < 2:
 			j.found("written twice", f, s, "it was to be written once")
-			written[s.value]++ // so that it is reported once
+			written[s.value]++ // report it only once
 		}
 	}
 	for i, s := range seen {

@@ -8,7 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-func TestVersionsCountUpWithEachWrite(t *testing.T) {
+func TestVersionsChecker(t *testing.T) {
 	write := func(value int, version uint64, from, to int) testOp {
 		return testOp{f: "write", key: "k", arg: strconv.Itoa(value), version: version,
 			from: from, to: to}
@@ -27,23 +27,23 @@ func TestVersionsCountUpWithEachWrite(t *testing.T) {
 	}
 	open := testOp{f: "write", key: "k", arg: "9", from: 1, to: 2, how: history.Info}
 	runCheckerTests(t, versions, []checkerTest{
-		{name: "the store tells none", want: check.NotObservable, reason: "no versions",
+		{name: "the store returns no versions", want: check.NotObservable, reason: "no versions",
 			ops: []testOp{write(1, 0, 1, 2), read(1, 0, 3, 4)}},
 		{name: "they count up", want: check.Valid, ops: []testOp{write(1, 3, 1, 2), read(1, 3, 3, 4),
 			cas("[1,2]", 7, 5, 6), missed(2, 7, 7, 8), write(3, 8, 9, 10), read(3, 8, 11, 12)}},
-		{name: "what happens at once has any order", want: check.Valid,
+		{name: "concurrent operations have any order", want: check.Valid,
 			ops: []testOp{write(1, 5, 1, 9), write(2, 3, 2, 8), read(2, 3, 3, 7), read(1, 5, 4, 6)}},
 		{name: "a write without an answer has taken one", want: check.Valid,
 			ops: []testOp{open, write(1, 3, 3, 4), read(9, 4, 5, 6), cas("[9,2]", 5, 7, 8)}},
-		{name: "another write was between, of a version that nobody knows", want: check.Valid,
+		{name: "an intervening write with an unknown version", want: check.Valid,
 			ops: []testOp{open, write(1, 3, 3, 4), write(2, 4, 5, 9), cas("[9,3]", 6, 5, 9)}},
-		{name: "keys count for themselves", want: check.Valid,
+		{name: "each key has its own versions", want: check.Valid,
 			ops: []testOp{write(1, 3, 1, 2), {f: "write", key: "l", arg: "2", version: 1, from: 3, to: 4}}},
 		{name: "a value that clients write twice has two", want: check.Valid,
 			ops: []testOp{write(1, 3, 1, 2), write(1, 4, 3, 4), read(1, 4, 5, 6)}},
-		{name: "a store takes a write of what is there for no change", want: check.Valid,
+		{name: "rewriting the current value keeps the version", want: check.Valid,
 			ops: []testOp{write(1, 3, 1, 2), write(1, 3, 3, 4), read(1, 3, 5, 6), write(2, 4, 7, 8)}},
-		{name: "a store tells a version of such a write that nobody finds", want: check.Invalid,
+		{name: "a rewrite returns a version that no read sees", want: check.Invalid,
 			classes: []string{"version went back"},
 			ops:     []testOp{write(1, 3, 1, 2), write(1, 4, 3, 4), read(1, 3, 5, 6)}},
 		{name: "a write was carried out twice", want: check.Invalid, classes: []string{"written twice"},
@@ -71,7 +71,7 @@ func TestVersionsCountUpWithEachWrite(t *testing.T) {
 		{name: "a cas replaces what comes later", want: check.Invalid,
 			classes: []string{"swapped before it was written"},
 			ops:     []testOp{write(1, 5, 1, 9), cas("[1,3]", 4, 1, 9)}},
-		{name: "an argument that is none", want: check.Unknown, reason: "operation 0: cas of",
+		{name: "an invalid argument", want: check.Unknown, reason: "operation 0: cas of",
 			ops: []testOp{cas("7", 5, 1, 9)}},
 	})
 }

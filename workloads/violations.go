@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// callChecker is a [check.Checker] for what clients called.
+// callChecker is a [check.Checker] for the calls of clients.
 type callChecker struct {
 	name, property string
 	// judge adds the violations to j. untested says why the calls show nothing, or is empty. After an
@@ -19,7 +19,7 @@ type callChecker struct {
 	judge func(ctx context.Context, j *judgement) (untested string, err error)
 }
 
-// judgement is what a checker reads, and what it finds.
+// judgement holds the input of a checker and its findings.
 type judgement struct {
 	*check.Input
 	calls   []history.Call
@@ -27,7 +27,7 @@ type judgement struct {
 	classes map[string]int // how many violations of each class there are
 }
 
-// call is an operation of a client with both of its ends.
+// call is a client operation with its invocation and its answer.
 type call struct {
 	history.Call
 	begin  history.Op
@@ -82,7 +82,7 @@ func (j *judgement) add(f check.Finding) {
 	}
 }
 
-// found adds a violation that c shows, alone or together with all calls of a proof.
+// found adds a violation that c shows, alone or together with the calls in proof.
 func (j *judgement) found(class string, c *call, proof []*call, format string, args ...any) {
 	j.add(findingOf(class, c, proof, format, args...))
 }

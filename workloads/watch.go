@@ -25,8 +25,8 @@ const (
 	watchTime = time.Second
 )
 
-// impossible is a version after which no version comes. A mistaken client may ask for that; what it
-// is told says nothing, but others must not notice it.
+// impossible is a version that no other version follows. A buggy client may watch from it. The
+// events that it receives are not checked, but other clients must not be affected.
 const impossible = math.MaxUint64 - 1
 
 // Watch writes and deletes keys and watches all of them. Every watcher must receive every change
@@ -117,7 +117,7 @@ type oldRead struct {
 // compacted is the answer to a read at a version that is gone.
 const compacted = "compacted"
 
-// event is a change of a key. In JSON it is a list of three.
+// event is a change of a key. In JSON it is a three-element list.
 type event struct {
 	key     string
 	value   json.RawMessage
@@ -168,7 +168,7 @@ func (g *watchOps) Next(time.Duration, int) (history.Op, generator.State) {
 	}
 	key := g.key(g.pick())
 	if g.version > 0 && g.rng.Float64() < g.reads {
-		// The version is 1 to 10 changes old as often as 10 to 100, and so on.
+		// Ages are log-uniform: 1 to 10 changes is as likely as 10 to 100, and so on.
 		age := uint64(math.Pow(float64(g.version), g.rng.Float64())) - 1
 		return history.Op{F: "read", Key: key, Value: toJSON(oldRead{g.version - age})}, generator.Ready
 	}

@@ -231,8 +231,8 @@ func (j *watchJudge) checkRead(s *stream) {
 	}
 }
 
-// causeOf returns the operation that made a change, or nil. Only its version tells which delete of
-// a key it was; without that it may be any delete that got no answer.
+// causeOf returns the operation that made a change, or nil. Deletes of a key can be told apart only
+// by version; if none matches, the cause may be any unanswered delete.
 func (j *watchJudge) causeOf(e event) *written {
 	if string(e.value) != "null" {
 		return j.byValue[e.key+"\n"+string(e.value)]

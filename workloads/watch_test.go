@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-func TestAWatcherIsToldEveryChangeOnceAndInOrder(t *testing.T) {
+func TestWatchChecker(t *testing.T) {
 	write := func(value string, version, from, to int) testOp {
 		return testOp{f: "write", key: "w1", arg: value, from: from, to: to,
 			answer: fmt.Sprintf(`{"version":%d}`, version)}
@@ -40,21 +40,21 @@ func TestAWatcherIsToldEveryChangeOnceAndInOrder(t *testing.T) {
 	runCheckerTests(t, watchChecker, []checkerTest{
 		{name: "all in order", want: check.Valid,
 			ops: with(watch(0, one+","+two+","+three, 1, 20), watch(5, two+","+three, 1, 20))},
-		{name: "one hears only the beginning", want: check.Valid,
+		{name: "one watcher receives only a prefix", want: check.Valid,
 			ops: with(watch(0, one, 1, 3), watch(5, two+","+three, 1, 20))},
-		{name: "a write without an answer is told", want: check.Valid,
+		{name: "a write without an answer is delivered", want: check.Valid,
 			ops: with(open, watch(0, one+","+two+","+three+`,["w1",9,8]`, 1, 20))},
-		{name: "a watcher that broke heard what it heard", want: check.Valid,
+		{name: "a broken watch may be incomplete", want: check.Valid,
 			ops: with(watch(0, one+","+two+","+three, 1, 20), testOp{f: "watch", arg: `{"after":5}`,
 				answer: `{"after":5,"broken":"EOF"}`, from: 1, to: 9})},
-		{name: "a delete is told", want: check.Valid,
+		{name: "a delete is delivered", want: check.Valid,
 			ops: with(remove, absent, watch(0, one+","+two+","+three+","+gone, 1, 20))},
-		{name: "a delete without an answer is told", want: check.Valid,
+		{name: "a delete without an answer is delivered", want: check.Valid,
 			ops: with(unsure, absent, watch(0, one+","+two+","+three+","+gone, 1, 20))},
 		{name: "a delete is left out", want: check.Invalid, classes: []string{"gap"},
 			contains: "became null", ops: with(remove, write("4", 9, 9, 10),
 				watch(0, one+","+two+","+three+`,["w1",4,9]`, 1, 20))},
-		{name: "a delete is told that nobody asked for", want: check.Invalid,
+		{name: "a delete that never happened is delivered", want: check.Invalid,
 			classes: []string{"phantom"}, ops: with(watch(0, one+","+two+","+three+","+gone, 1, 20))},
 		{name: "a key is absent although nobody deleted it", want: check.Invalid,
 			classes: []string{"stale read"}, ops: with(absent, watch(0, one+","+two+","+three, 1, 20))},
@@ -65,7 +65,7 @@ func TestAWatcherIsToldEveryChangeOnceAndInOrder(t *testing.T) {
 			contains: "not version 6", ops: with(watch(0, one+","+three, 1, 20))},
 		{name: "the first is left out", want: check.Invalid, classes: []string{"gap"},
 			ops: with(watch(0, two+","+three, 1, 20))},
-		{name: "what only another watcher heard is left out", want: check.Invalid,
+		{name: "an event that only another watcher received is missing", want: check.Invalid,
 			classes: []string{"gap"}, ops: with(open,
 				watch(0, one+","+two+","+three+`,["w1",9,8]`, 1, 20),
 				write("4", 10, 21, 22), watch(7, `["w1",4,10]`, 21, 30))},
@@ -85,7 +85,7 @@ func TestAWatcherIsToldEveryChangeOnceAndInOrder(t *testing.T) {
 		{name: "one change has two versions", want: check.Invalid,
 			classes: []string{"gap", "two versions"},
 			ops:     with(watch(0, one+","+two+`,["w1",3,8]`, 1, 20))},
-		{name: "versions do not go with time", want: check.Invalid,
+		{name: "versions contradict real time", want: check.Invalid,
 			classes: []string{"versions out of order"}, ops: []testOp{write("1", 6, 1, 2),
 				write("2", 5, 3, 4), watch(0, `["w1",2,5],["w1",1,6]`, 1, 20)}},
 		{name: "a read finds the newest", want: check.Valid, ops: with(
@@ -107,15 +107,15 @@ func TestAWatcherIsToldEveryChangeOnceAndInOrder(t *testing.T) {
 			ops: readAt(6, one)},
 		{name: "an old version has lost its value", want: check.Invalid, classes: wrongOld,
 			contains: "the write of 2 to w1 has version 6", ops: readAt(6, none)},
-		{name: "what is left of the changes is told", want: check.Valid, ops: with(
+		{name: "the changes after a compaction are delivered", want: check.Valid, ops: with(
 			watch(0, one, 1, 3), testOp{f: "watch", arg: `{"after":0}`, from: 7, to: 20,
 				answer: `{"after":6,"compacted":6,"events":[` + three + `]}`})},
-		{name: "no change is left, and none is told", want: check.Valid, ops: with(
+		{name: "all changes are compacted", want: check.Valid, ops: with(
 			watch(0, one, 1, 3), testOp{f: "watch", arg: `{"after":0}`, from: 7, to: 20,
 				answer: `{"after":7,"compacted":7}`})},
-		{name: "the last is never told", want: check.Unknown, reason: "nobody was told",
+		{name: "the last change is never delivered", want: check.Unknown, reason: "nobody was told",
 			ops: with(watch(0, one+","+two, 1, 20))},
-		{name: "nothing was told", want: check.Unknown, reason: "no watcher",
+		{name: "nothing is delivered", want: check.Unknown, reason: "no watcher",
 			ops: with(watch(0, "", 1, 20))},
 	})
 }
@@ -134,7 +134,7 @@ func (compactedConn) Watch(
 	return nil
 }
 
-func TestAWatcherGoesOnBehindWhatWasCompacted(t *testing.T) {
+func TestWatchResumesAfterCompaction(t *testing.T) {
 	op := history.Op{F: "watch", Value: toJSON(watching{After: 2})}
 	got := Watch{}.Do(t.Context(), compactedConn{}, op)
 	if want := `{"after":6,"events":[["w1",3,7]],"compacted":6}`; string(got.Value) != want {

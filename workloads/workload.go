@@ -21,7 +21,7 @@ import (
 // Workload is a way of using a store, with a promise that the store must keep. It is immutable and
 // may be used by any number of runs at once.
 type Workload interface {
-	// Name is what --workload takes; Doc is one line for people.
+	// Name is the argument of --workload. Doc is a one-line description.
 	Name() string
 	Doc() string
 	// Model returns the name of the model that the history is checked against, for its header.
@@ -71,7 +71,7 @@ func Fits(w Workload, s sut.System) error {
 		w = fitted.For(s)
 	}
 	needs := w.Needs()
-	if whole, err := Named(w.Name()); err == nil && carriesOut(s, whole) {
+	if whole, err := Named(w.Name()); err == nil && runsNatively(s, whole) {
 		needs = slices.DeleteFunc(needs, func(a sut.Ability) bool {
 			return slices.Contains(whole.Needs(), a) // w may be a variant that needs more
 		})
@@ -88,8 +88,8 @@ func Fits(w Workload, s sut.System) error {
 		w.Name(), strings.Join(names, ", "), s.Name())
 }
 
-// carriesOut reports whether the clients of s carry out all operations of w; see [sut.Doer].
-func carriesOut(s sut.System, w Workload) bool {
+// runsNatively reports whether the clients of s implement all operations of w; see [sut.Doer].
+func runsNatively(s sut.System, w Workload) bool {
 	return slices.Contains(sut.Abilities(s), sut.AbleAll(w.Name()))
 }
 

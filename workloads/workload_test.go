@@ -21,7 +21,7 @@ type systemWith struct {
 
 func (a systemWith) Abilities() []sut.Ability { return a.can }
 
-func TestASystemIsRefusedIfItCanNotDoWhatAWorkloadNeeds(t *testing.T) {
+func TestFitsRejectsMissingAbilities(t *testing.T) {
 	for _, w := range All() {
 		for _, need := range w.Needs() {
 			rest := slices.DeleteFunc(slices.Clone(w.Needs()), func(a sut.Ability) bool {

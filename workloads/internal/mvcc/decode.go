@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// request is a request to etcd, as etcd's robustness tests save it, or a watch.
+// request is a request to etcd in the format of etcd's robustness tests, or a watch.
 type request struct {
 	Type  string
 	Range *struct {
@@ -34,7 +34,7 @@ type jsonRange struct {
 	KeysOnly   bool
 }
 
-// jsonStep is a step of a transaction. Older files have its fields beside the type.
+// jsonStep is a step of a transaction. In older files its fields are at the same level as the type.
 type jsonStep struct {
 	Type  string
 	Range jsonRange
@@ -50,7 +50,7 @@ type jsonStep struct {
 	LeaseID int64
 }
 
-// jsonValue is a text, or the hash of a text of 20 bytes or more.
+// jsonValue is a string, or the hash of a string of 20 bytes or more.
 type jsonValue struct {
 	Value string
 	Hash  uint32
@@ -82,7 +82,7 @@ type jsonResult struct {
 type response struct {
 	ClientError string
 	Revision    int64
-	// Persisted says that nothing but the revision is known.
+	// Persisted is set if only the revision is known.
 	Persisted bool
 	Range     *jsonResult
 	Txn       *struct {
@@ -95,7 +95,7 @@ type response struct {
 // log is a decoded history.
 type log struct {
 	ops         []op
-	seen        []pair // what answers and events say that keys held, each once
+	seen        []pair // the distinct pairs in answers and events
 	ids         map[pair]int32
 	grants      map[int64]int64 // by lease, the revision at which it was granted
 	revokes     map[int64]int64
@@ -103,8 +103,8 @@ type log struct {
 	watches     []watch
 }
 
-// saw returns the number of a pair. Most of them come again and again.
-func (l *log) saw(p pair) int32 {
+// intern returns the index of p in l.seen, adding it if needed. Most pairs occur many times.
+func (l *log) intern(p pair) int32 {
 	id, known := l.ids[p]
 	if !known {
 		id = int32(len(l.seen))
@@ -113,8 +113,7 @@ func (l *log) saw(p pair) int32 {
 	return id
 }
 
-// decode decodes all requests. Those without an answer that cannot have changed anything are left
-// out.
+// decode decodes all requests. It skips unanswered requests that cannot have changed anything.
 func decode(h *history.History, calls []history.Call) (*log, error) {
 	l := &log{ids: map[pair]int32{}, grants: map[int64]int64{}, revokes: map[int64]int64{}}
 	for i := range calls {
@@ -157,7 +156,7 @@ func (l *log) add(h *history.History, c *history.Call, id int32) error {
 			return nil
 		}
 		o.old = req.Range.Revision
-		o.steps[0] = []step{find(&req.Range.jsonRange)}
+		o.steps[0] = []step{rangeStep(&req.Range.jsonRange)}
 		o.results = l.results([]jsonResult{*cmp.Or(res.Range, &jsonResult{})})
 	case req.LeaseGrant != nil:
 		if !o.lost {
@@ -192,8 +191,8 @@ func (l *log) add(h *history.History, c *history.Call, id int32) error {
 	return nil
 }
 
-func find(r *jsonRange) step {
-	s := step{kind: finds, key: r.Start, end: r.End, limit: r.Limit, keysOnly: r.KeysOnly}
+func rangeStep(r *jsonRange) step {
+	s := step{kind: stepRange, key: r.Start, end: r.End, limit: r.Limit, keysOnly: r.KeysOnly}
 	switch r.End {
 	case "":
 		s.end = r.Start + "\x00" // the next key after that
@@ -208,17 +207,17 @@ func steps(all []jsonStep) []step {
 	for i := range all {
 		switch s := &all[i]; s.Type {
 		case "put-operation":
-			out[i] = step{kind: puts, key: s.Put.Key, value: s.Put.Value.text(), lease: s.Put.LeaseID}
+			out[i] = step{kind: stepPut, key: s.Put.Key, value: s.Put.Value.text(), lease: s.Put.LeaseID}
 		case "put":
-			out[i] = step{kind: puts, key: s.Key, value: s.Value.text(), lease: s.LeaseID}
+			out[i] = step{kind: stepPut, key: s.Key, value: s.Value.text(), lease: s.LeaseID}
 		case "delete-operation":
-			out[i] = step{kind: deletes, key: s.Delete.Key}
+			out[i] = step{kind: stepDelete, key: s.Delete.Key}
 		case "delete":
-			out[i] = step{kind: deletes, key: s.Key}
+			out[i] = step{kind: stepDelete, key: s.Key}
 		case "range":
-			out[i] = find(&jsonRange{Start: s.Key})
+			out[i] = rangeStep(&jsonRange{Start: s.Key})
 		default:
-			out[i] = find(&s.Range)
+			out[i] = rangeStep(&s.Range)
 		}
 	}
 	return out
@@ -229,7 +228,7 @@ func (l *log) results(all []jsonResult) []result {
 	for i, r := range all {
 		out[i] = result{count: r.Count, deleted: r.Deleted, found: make([]int32, len(r.KVs))}
 		for k, kv := range r.KVs {
-			out[i].found[k] = l.saw(pair{kv.Key, kv.Value.text(), kv.ModRevision, kv.Version})
+			out[i].found[k] = l.intern(pair{kv.Key, kv.Value.text(), kv.ModRevision, kv.Version})
 		}
 	}
 	return out

@@ -4,40 +4,41 @@ import "fmt"
 
 const classSkipped = "skipped revision"
 
-// tell keeps a problem, unless one at a higher revision is known.
-func (s *search) tell(revision int64, class string, ops []int32, format string, args ...any) {
+// report records a problem, unless one at a higher revision is known.
+func (s *search) report(revision int64, class string, ops []int32, format string, args ...any) {
 	if revision > s.problem.revision {
 		s.problem = problem{revision, class, fmt.Sprintf(format, args...), ops}
 	}
 }
 
-// makerOf returns the operation that led to a revision; nil if there is none.
-func (s *search) makerOf(revision int64) *op {
+// creatorOf returns the operation that created a revision, or nil.
+func (s *search) creatorOf(revision int64) *op {
 	if n := revision - 2; n >= 0 && n < int64(len(s.levels)) {
 		return &s.ops[s.levels[n].by]
 	}
 	return nil
 }
 
-// differs tells that an operation cannot have had its answer.
-func (s *search) differs(o *op, w wrong, changed bool) {
+// reportMismatch reports that the answer of an operation is impossible.
+func (s *search) reportMismatch(o *op, w mismatch, changed bool) {
 	if o.lost || max(o.revision, o.old) <= s.problem.revision {
 		return
 	}
 	ops := []int32{o.id}
-	if w.what == agrees { // it is the change itself that cannot be
+	if w.what == noDiff { // the answer matches, but the change is impossible
 		if !changed {
-			s.tell(o.revision, "wrong revision", ops, "%s was answered at revision %d, but changes nothing "+
-				"there, and nobody else made this revision.", s.name(o), o.revision)
+			s.report(o.revision, "wrong revision", ops,
+				"%s was answered at revision %d, but changes nothing "+
+					"there, and nobody else made this revision.", s.name(o), o.revision)
 			return
 		}
-		by := s.makerOf(o.revision)
+		by := s.creatorOf(o.revision)
 		if by == nil {
-			s.tell(o.revision, "wrong revision", ops, "%s changed a new store, and was answered at its "+
+			s.report(o.revision, "wrong revision", ops, "%s changed a new store, and was answered at its "+
 				"first revision.", s.name(o))
 			return
 		}
-		s.tell(o.revision, "one revision for two changes", append(ops, by.id),
+		s.report(o.revision, "one revision for two changes", append(ops, by.id),
 			"%s and %s both changed the store at revision %d.", s.name(by), s.name(o), o.revision)
 		return
 	}
@@ -55,33 +56,34 @@ func (s *search) differs(o *op, w wrong, changed bool) {
 	} else {
 		held := s.cells[w.key]
 		for _, c := range s.changes { // before o itself, if it changes the key
-			if c.key == w.key && c.now.revision == o.revision && o.old == 0 && w.what == branch {
+			if c.key == w.key && c.now.revision == o.revision && o.old == 0 && w.what == branchDiff {
 				held = c.old
 			}
 		}
 		text += fmt.Sprintf(" At revision %d %s held %s", at, w.key, s.content(held))
-		if by := s.makerOf(held.revision); by != nil && by != o {
+		if by := s.creatorOf(held.revision); by != nil && by != o {
 			text += ", by " + s.name(by)
 			ops = append(ops, by.id)
 		}
 		switch {
-		case w.what == branch && o.failed:
+		case w.what == branchDiff && o.failed:
 			text += "; so the conditions held, but the answer says that they did not"
-		case w.what == branch:
+		case w.what == branchDiff:
 			text += "; so the conditions did not hold, but the answer says that they did"
-		case w.told != nil:
-			text += "; the answer has " + s.content(cell{w.told.value, w.told.revision, w.told.version, 0})
-			if w.told.revision < held.revision {
+		case w.observed != nil:
+			text += "; the answer has " +
+				s.content(cell{w.observed.value, w.observed.revision, w.observed.version, 0})
+			if w.observed.revision < held.revision {
 				class = "stale read"
 			}
-		case w.what == amount:
+		case w.what == countDiff:
 			text += "; the answer says otherwise"
 		default:
 			text += "; the answer does not have it"
 		}
 		text += "."
 	}
-	s.tell(max(o.revision, o.old), class, ops, "%s", text)
+	s.report(max(o.revision, o.old), class, ops, "%s", text)
 }
 
 func (s *search) content(c cell) string {
@@ -94,15 +96,15 @@ func (s *search) content(c cell) string {
 	return fmt.Sprintf("%s of revision %d (version %d)", c.value, c.revision, c.version)
 }
 
-// outdated tells that an operation began after another had seen a later revision.
-func (s *search) outdated(early, o *op) {
-	s.tell(o.revision, "revision went back", []int32{early.id, o.id},
+// reportOutdated reports an operation that began after another had seen a later revision.
+func (s *search) reportOutdated(early, o *op) {
+	s.report(o.revision, "revision went back", []int32{early.id, o.id},
 		"%s was answered at revision %d. %s began after that, and was answered at revision %d.",
 		s.name(early), early.revision, s.name(o), o.revision)
 }
 
-// skipped tells that nobody can have made a revision.
-func (s *search) skipped(revision int64) {
+// reportSkipped reports a revision that no operation can have created.
+func (s *search) reportSkipped(revision int64) {
 	if revision <= s.problem.revision {
 		return
 	}
@@ -113,9 +115,9 @@ func (s *search) skipped(revision int64) {
 		ops = append(ops, o.id)
 		text += fmt.Sprintf(", but %s was answered at revision %d", s.name(o), o.revision)
 	}
-	if by := s.makerOf(revision - 1); by != nil {
+	if by := s.creatorOf(revision - 1); by != nil {
 		ops = append(ops, by.id)
 		text += fmt.Sprintf(". Revision %d was made by %s", revision-1, s.name(by))
 	}
-	s.tell(revision, classSkipped, ops, "%s.", text)
+	s.report(revision, classSkipped, ops, "%s.", text)
 }

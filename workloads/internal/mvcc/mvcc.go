@@ -1,7 +1,7 @@
-// Package mvcc judges histories of etcd: transactions, reads, leases, compactions and watches on
-// one store with one revision. Each change raises the revision by one, and each answer tells at
-// which revision it was given. That gives nearly the whole order, so that judging takes little more
-// than carrying out every request once.
+// Package mvcc checks histories of etcd: transactions, reads, leases, compactions and watches on
+// one store with a global revision. Each change increments the revision, and each answer includes
+// the current revision. This determines almost the whole order, so checking costs little more than
+// executing every request once.
 package mvcc
 
 import (
@@ -12,13 +12,13 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 )
 
-// Function is the name of the only function: its argument is a request, as etcd's robustness tests
-// save it.
+// Function is the name of the only function. Its argument is a request in the format of etcd's
+// robustness tests.
 const Function = "etcd"
 
-// Checker judges a history of such requests. It implements [check.Checker].
+// Checker checks a history of such requests. It implements [check.Checker].
 //
-// It is sound. It is complete but for requests without an answer that changed nothing.
+// It is sound. It is complete except for unanswered requests that changed nothing.
 type Checker struct{}
 
 // Name implements [check.Checker].
@@ -53,7 +53,7 @@ func (Checker) Check(ctx context.Context, in *check.Input) check.Result {
 		return res
 	}
 	if ok {
-		ok = s.compacted() && s.watched()
+		ok = s.checkCompactions() && s.checkWatches()
 	}
 	res.Summary = fmt.Sprintf("%d requests and %d watches up to revision %d", len(l.ops),
 		len(l.watches), s.last)
@@ -78,8 +78,8 @@ func capitalize(text string) string {
 	return text
 }
 
-// watched judges all watches.
-func (s *search) watched() bool {
+// checkWatches reports whether all watches are correct.
+func (s *search) checkWatches() bool {
 	for i := range s.watches {
 		w := &s.watches[i]
 		text, revision := w.judge(s)
@@ -87,7 +87,7 @@ func (s *search) watched() bool {
 			continue
 		}
 		ops := []int32{w.id}
-		if by := s.makerOf(revision); by != nil {
+		if by := s.creatorOf(revision); by != nil {
 			ops = append(ops, by.id)
 		}
 		s.problem = problem{revision, "wrong event",
@@ -98,7 +98,7 @@ func (s *search) watched() bool {
 	return true
 }
 
-// compaction is a request to forget old revisions.
+// compaction is a request to discard old revisions.
 type compaction struct {
 	id        int32
 	call, ret int64
@@ -107,9 +107,9 @@ type compaction struct {
 	err       string
 }
 
-// compacted judges all compactions: each goes further than the one before, and not beyond the last
-// revision. What was forgotten cannot be read.
-func (s *search) compacted() bool {
+// checkCompactions reports whether all compactions are correct. Each must go further than the
+// previous one but not beyond the last revision, and compacted revisions must not be readable.
+func (s *search) checkCompactions() bool {
 	wrong := func(c *compaction, other int32, format string, args ...any) bool {
 		s.problem = problem{c.revision, "wrong compaction", fmt.Sprintf(format, args...),
 			[]int32{c.id, other}}
@@ -121,7 +121,7 @@ func (s *search) compacted() bool {
 			continue
 		}
 		first := s.earliest(c.revision)
-		maker := s.makerOf(c.revision)
+		maker := s.creatorOf(c.revision)
 		switch {
 		case c.err == "" && maker != nil && maker.call > c.ret:
 			return wrong(c, maker.id, "Revision %d was compacted before %s made it.", c.revision,
@@ -146,7 +146,7 @@ func (s *search) compacted() bool {
 			return wrong(c, c.id, "A compaction of revision %d was refused as if it had been compacted, "+
 				"which nobody had asked for.", c.revision)
 		}
-		for _, n := range s.asked {
+		for _, n := range s.oldReads {
 			if o := &s.ops[n]; c.err == "" && o.old < c.revision && c.ret < o.call {
 				return wrong(c, o.id, "%s read revision %d after revision %d had been compacted.", s.name(o),
 					o.old, c.revision)

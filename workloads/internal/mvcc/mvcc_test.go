@@ -109,7 +109,7 @@ func TestHistories(t *testing.T) {
 	}{
 		{"all is well", []call{empty, first, second, {7, 8, get("a", 0), found(3, kv("a", "2", 3, 2))}},
 			""},
-		{"a revision that nobody made", []call{empty, {3, 4, txn(put("a", "1")), changed(3)}},
+		{"a revision that no request created", []call{empty, {3, 4, txn(put("a", "1")), changed(3)}},
 			classSkipped},
 		{"a change that raises no revision", []call{empty, {3, 4, txn(put("a", "1")), changed(1)}},
 			"wrong revision"},
@@ -136,19 +136,19 @@ func TestHistories(t *testing.T) {
 			watch(object{"Events": []object{two}})}, "wrong event"},
 		{"a watch that gets an event twice", []call{empty, first, second,
 			watch(object{"Events": []object{one, one}})}, "wrong event"},
-		{"a watch that was promised too much", []call{empty, first, second,
+		{"a progress notification ahead of the events", []call{empty, first, second,
 			watch(object{"Events": []object{one}}, object{"IsProgressNotify": true, "Revision": 3})},
 			"wrong event"},
 		{"a watch that alone saw a lost change", []call{empty, first, lost,
 			watch(object{"Events": []object{one, two}})}, ""},
-		{"a watch that tells the order of lost deletes", []call{empty, first,
+		{"a watch that reveals the order of lost deletes", []call{empty, first,
 			{3, 4, txn(put("b", "1")), changed(3)}, {5, 6, txn(remove("a")), nil},
 			{5, 6, txn(remove("b")), nil}, {7, 8, get("a", 0), found(5)},
 			{9, 10, object{"Watch": object{"Revision": 4, "WithPrefix": true}},
 				object{"Watch": []object{{"Events": []object{
 					{"Type": "delete-operation", "Key": "b", "Revision": 4},
 					{"Type": "delete-operation", "Key": "a", "Revision": 5}}}}}}}, ""},
-		{"a compaction of what is to come", []call{empty,
+		{"a compaction of a future revision", []call{empty,
 			{2, 3, object{"Compact": object{"Revision": 2}}, object{"Revision": -1}},
 			{4, 5, txn(put("a", "1")), changed(2)}}, "wrong compaction"},
 		{"a put with a lease that was revoked", []call{empty,
@@ -170,7 +170,7 @@ func TestHistories(t *testing.T) {
 	}
 }
 
-func TestAStoreThatWasNotEmptyIsUnknown(t *testing.T) {
+func TestNonEmptyStoreIsUnknown(t *testing.T) {
 	calls := []call{{1, 2, get("a", 0), found(70, kv("a", "1", 60, 3))}}
 	res := Checker{}.Check(t.Context(), &check.Input{History: historyOf(t, calls)})
 	if res.Validity != check.Unknown || !strings.Contains(res.Reason, "not empty") {
@@ -178,14 +178,14 @@ func TestAStoreThatWasNotEmptyIsUnknown(t *testing.T) {
 	}
 }
 
-// plain is a store without any cleverness: a map that is copied for each change.
-type plain struct {
+// naiveStore is a minimal store: a map that is copied for each change.
+type naiveStore struct {
 	revision int
 	keys     map[string]object
 }
 
-// do carries out a request, and returns the state after it and the answer.
-func (p plain) do(request object) (plain, object) {
+// do executes a request and returns the new state and the answer.
+func (p naiveStore) do(request object) (naiveStore, object) {
 	if r, ok := request["Range"].(object); ok {
 		var all []object
 		if now, there := p.keys[r["Start"].(string)]; there {
@@ -194,7 +194,7 @@ func (p plain) do(request object) (plain, object) {
 		return p, found(p.revision, all...)
 	}
 	do := request["Txn"].(object)
-	next, failed := plain{p.revision, maps.Clone(p.keys)}, false
+	next, failed := naiveStore{p.revision, maps.Clone(p.keys)}, false
 	for _, c := range do["Conditions"].([]object) {
 		now := 0
 		if old, there := p.keys[c["Key"].(string)]; there {
@@ -230,12 +230,12 @@ func (p plain) do(request object) (plain, object) {
 		"Txn": object{"Failure": failed, "Results": results}}
 }
 
-// model is plain for porcupine.
+// model returns naiveStore as a porcupine model.
 func model() porcupine.Model {
 	return (&porcupine.NondeterministicModel{
-		Init: func() []any { return []any{plain{1, map[string]object{}}} },
+		Init: func() []any { return []any{naiveStore{1, map[string]object{}}} },
 		Step: func(state, in, out any) []any {
-			next, answer := state.(plain).do(in.(object))
+			next, answer := state.(naiveStore).do(in.(object))
 			switch {
 			case out.(object) == nil:
 				return []any{state, next}
@@ -248,9 +248,9 @@ func model() porcupine.Model {
 	}).ToModel()
 }
 
-// draw simulates clients of a store, and changes an answer now and then.
-func draw(rng *rand.Rand) (calls []call) {
-	state := plain{1, map[string]object{}}
+// randomCalls simulates clients of a store, and occasionally corrupts an answer.
+func randomCalls(rng *rand.Rand) (calls []call) {
+	state := naiveStore{1, map[string]object{}}
 	now := int64(1)
 	for i := range 4 + rng.IntN(8) {
 		key := string(rune('a' + rng.IntN(2)))
@@ -285,12 +285,12 @@ func draw(rng *rand.Rand) (calls []call) {
 	return calls
 }
 
-// TestAgreesWithTryingEveryOrder compares the checker with porcupine on random histories.
-func TestAgreesWithTryingEveryOrder(t *testing.T) {
+// TestAgreesWithPorcupine compares the checker with porcupine on random histories.
+func TestAgreesWithPorcupine(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	counts := map[check.Validity]int{}
 	for range 4000 {
-		calls := draw(rng)
+		calls := randomCalls(rng)
 		var ops []porcupine.Operation
 		for i, c := range calls {
 			o := porcupine.Operation{ClientId: i, Input: c.request, Output: c.answer, Call: c.from,
@@ -306,7 +306,7 @@ func TestAgreesWithTryingEveryOrder(t *testing.T) {
 		}
 		res := Checker{}.Check(t.Context(), &check.Input{History: historyOf(t, calls)})
 		counts[res.Validity]++
-		if res.Validity == check.Unknown { // the first answer tells a revision that nobody made
+		if res.Validity == check.Unknown { // no operation created the first observed revision
 			continue
 		}
 		if res.Validity != want {
@@ -315,6 +315,6 @@ func TestAgreesWithTryingEveryOrder(t *testing.T) {
 		}
 	}
 	if counts[check.Valid] < 500 || counts[check.Invalid] < 500 {
-		t.Errorf("the histories are too much alike: %v", counts)
+		t.Errorf("too few valid or invalid histories: %v", counts)
 	}
 }

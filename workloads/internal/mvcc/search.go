@@ -13,38 +13,39 @@ import (
 // maxSteps bounds how many operations a search applies.
 const maxSteps = 50_000_000
 
-// search finds the order of all operations. The revisions tell most of it: a change comes first
-// among the operations that saw its revision. Where no answer tells of a change, one without an
-// answer must have made it; if several can have, they are tried in turn.
+// search finds the order of all operations. The revisions determine most of it: a change comes
+// first among the operations that saw its revision. If no answer accounts for a change, an
+// unanswered operation must have made it; if there are several candidates, each is tried in turn.
 type search struct {
 	*store
 	byRevision []int32 // the answered operations
-	first      []int32 // by position in byRevision, the one from there on that ended first
-	asked      []int32 // reads of old revisions, by the revision that they ask for
-	witnesses  []int32 // the numbers of pairs, by revision
-	lost       []int32 // operations without an answer, by their call
+	first      []int32 // for each suffix of byRevision, the operation that ended first
+	oldReads   []int32 // reads of old revisions, by the revision that they ask for
+	witnesses  []int32 // indexes of pairs, sorted by revision
+	lost       []int32 // unanswered operations, sorted by call time
 	// writtenAt is the revision at which a key was seen to hold a value that only one operation
 	// writes.
 	writtenAt map[[2]string]int64
-	last      int64 // the highest revision that anybody saw
+	last      int64 // the highest observed revision
 	placed    []bool
 	levels    []level
-	hopeless  map[[3]uint64]bool
+	deadEnds  map[[3]uint64]bool
 	steps     int64
 	problem   problem
 	name      func(*op) string // names an operation in a sentence
 }
 
-// level is the change that led to a revision.
+// level is the change that created a revision.
 type level struct {
-	changes int     // before it
+	changes int     // the number of earlier changes
 	by      int32   // the operation
-	others  []int32 // which can have made it, too
-	chosen  bool    // whether there were others at first
+	others  []int32 // the remaining candidates
+	chosen  bool    // whether there were several candidates
 	key     [3]uint64
 }
 
-// problem is why no order goes beyond a revision. It is kept for the highest one.
+// problem explains why no order gets past a revision. The search keeps the one for the highest
+// revision.
 type problem struct {
 	revision int64
 	class    string
@@ -54,7 +55,7 @@ type problem struct {
 
 func newSearch(l *log, name func(*op) string) *search {
 	s := &search{store: newStore(l), placed: make([]bool, len(l.ops)),
-		hopeless: map[[3]uint64]bool{}, writtenAt: writtenAt(l), name: name}
+		deadEnds: map[[3]uint64]bool{}, writtenAt: writtenAt(l), name: name}
 	for i := range l.ops {
 		switch o := &l.ops[i]; {
 		case o.lost:
@@ -63,7 +64,7 @@ func newSearch(l *log, name func(*op) string) *search {
 			s.byRevision = append(s.byRevision, int32(i))
 			s.last = max(s.last, o.revision)
 			if o.old != 0 {
-				s.asked = append(s.asked, int32(i))
+				s.oldReads = append(s.oldReads, int32(i))
 			}
 		}
 	}
@@ -74,7 +75,7 @@ func newSearch(l *log, name func(*op) string) *search {
 	}
 	sortBy(s.lost, func(o *op) int64 { return o.call })
 	sortBy(s.byRevision, func(o *op) int64 { return o.revision })
-	sortBy(s.asked, func(o *op) int64 { return o.old })
+	sortBy(s.oldReads, func(o *op) int64 { return o.old })
 	s.first = slices.Clone(s.byRevision)
 	for i := len(s.first) - 2; i >= 0; i-- {
 		if l.ops[s.first[i+1]].ret < l.ops[s.first[i]].ret {
@@ -105,8 +106,8 @@ func (s *search) at(revision int64) []int32 {
 	return s.byRevision[s.from(revision):s.from(revision+1)]
 }
 
-// earliest returns the operation that ended first among those that saw a revision or a later one;
-// -1 if there is none.
+// earliest returns the operation that ended first among those that saw a revision or a later one,
+// or -1 if there is none.
 func (s *search) earliest(revision int64) int32 {
 	if at := s.from(revision); at < len(s.first) {
 		return s.first[at]
@@ -114,7 +115,7 @@ func (s *search) earliest(revision int64) int32 {
 	return -1
 }
 
-// endOf returns when an operation ended; -1 stands for none.
+// endOf returns when operation i ended, or the maximum time if i is -1.
 func (s *search) endOf(i int32) int64 {
 	if i < 0 {
 		return math.MaxInt64
@@ -122,8 +123,8 @@ func (s *search) endOf(i int32) int64 {
 	return s.ops[i].ret
 }
 
-// errUsed says that the store was not new.
-var errUsed = errors.New("the store was not empty when the history began, or requests are " +
+// errNotEmpty means that the store was not empty at the start.
+var errNotEmpty = errors.New("the store was not empty when the history began, or requests are " +
 	"missing: nobody made the first revisions")
 
 // run reports whether there is an order. If not, s.problem says why.
@@ -150,7 +151,7 @@ func (s *search) run(ctx context.Context) (bool, error) {
 		for !ok {
 			if len(s.levels) == 0 {
 				if s.problem.class == classSkipped && s.problem.revision <= seen && seen > 1 {
-					return false, errUsed
+					return false, errNotEmpty
 				}
 				return false, nil
 			}
@@ -159,14 +160,14 @@ func (s *search) run(ctx context.Context) (bool, error) {
 	}
 }
 
-// advance makes the next revision.
+// advance creates the next revision.
 func (s *search) advance() bool {
 	l := level{changes: len(s.changes)}
 	l.others = s.candidates(s.revision + 1)
 	if len(l.others) > 1 {
 		l.chosen = true
 		l.key = [3]uint64{uint64(s.revision), s.hash[0], s.hash[1]}
-		if s.hopeless[l.key] {
+		if s.deadEnds[l.key] {
 			return false
 		}
 	}
@@ -174,15 +175,14 @@ func (s *search) advance() bool {
 	return s.next()
 }
 
-// retreat takes the last change back, and tries the next operation that can have made it.
+// retreat undoes the last change and tries the next candidate for it.
 func (s *search) retreat() bool {
 	s.revision--
 	s.release()
 	return s.next()
 }
 
-// next lets the first of the operations that fits make the revision of the last level. If none does
-// the level is removed.
+// next applies the first candidate of the last level that fits. If none fits, it removes the level.
 func (s *search) next() bool {
 	l := &s.levels[len(s.levels)-1]
 	for len(l.others) > 0 {
@@ -197,7 +197,7 @@ func (s *search) next() bool {
 		s.release()
 	}
 	if l.chosen {
-		s.hopeless[l.key] = true
+		s.deadEnds[l.key] = true
 	}
 	s.levels = s.levels[:len(s.levels)-1]
 	return false
@@ -213,21 +213,21 @@ func (s *search) take(i int32) bool {
 	if o.lost && o.revokes != 0 {
 		s.ended[o.revokes] = true
 	}
-	if w.what != agrees || !changed {
-		s.differs(o, w, changed)
+	if w.what != noDiff || !changed {
+		s.reportMismatch(o, w, changed)
 		return false
 	}
 	if o.lost {
 		return s.fits()
 	}
 	if early := s.earliest(s.revision + 1); s.endOf(early) < o.call {
-		s.outdated(&s.ops[early], o)
+		s.reportOutdated(&s.ops[early], o)
 		return false
 	}
 	return true
 }
 
-// release takes back what take has done.
+// release undoes take.
 func (s *search) release() {
 	l := &s.levels[len(s.levels)-1]
 	if !s.placed[l.by] {
@@ -241,8 +241,8 @@ func (s *search) release() {
 	s.undo(l.changes)
 }
 
-// mark notes in the hash that an operation took effect, or no longer does. One under the condition
-// of a revision cannot take effect twice, so that nothing depends on it afterwards.
+// mark toggles in the hash whether an operation took effect. An operation that is conditional on a
+// revision cannot take effect twice, so the hash does not need it.
 func (s *search) mark(i int32) {
 	o := &s.ops[i]
 	if o.lost && !slices.ContainsFunc(o.conditions, func(c condition) bool { return c.revision > 0 }) {
@@ -250,19 +250,19 @@ func (s *search) mark(i int32) {
 	}
 }
 
-// fits reports whether all that was seen of the new revision is as it is now.
+// fits reports whether all observations of the new revision match the store.
 func (s *search) fits() bool {
 	for _, n := range s.seenAt(s.revision + 1) {
-		told := &s.seen[n]
-		if now := s.cells[told.key]; told.value == gone && now.revision != 0 ||
-			told.value != gone && !now.is(told, told.value == empty) {
+		observed := &s.seen[n]
+		if now := s.cells[observed.key]; observed.value == deletedValue && now.revision != 0 ||
+			observed.value != deletedValue && !now.is(observed, observed.value == empty) {
 			return false
 		}
 	}
 	return true
 }
 
-// seenAt returns what was seen of a revision.
+// seenAt returns the observed pairs with the given revision.
 func (s *search) seenAt(revision int64) []int32 {
 	find := func(r int64) int {
 		at, _ := slices.BinarySearchFunc(s.witnesses, r, func(n int32, r int64) int {
@@ -273,7 +273,7 @@ func (s *search) seenAt(revision int64) []int32 {
 	return s.witnesses[find(revision):find(revision+1)]
 }
 
-// candidates returns the operations that can have made a revision.
+// candidates returns the operations that could have created a revision.
 func (s *search) candidates(revision int64) (all []int32) {
 	for _, i := range s.at(revision) {
 		o := &s.ops[i]
@@ -286,7 +286,7 @@ func (s *search) candidates(revision int64) (all []int32) {
 	}
 	limit := s.endOf(s.earliest(revision))
 	seen := s.seenAt(revision)
-	same := map[string]bool{} // requests that are alike: it does not matter which of them it was
+	same := map[string]bool{} // identical requests are interchangeable
 	for _, i := range s.lost {
 		o := &s.ops[i]
 		if o.call > limit {
@@ -299,13 +299,13 @@ func (s *search) candidates(revision int64) (all []int32) {
 		all = append(all, i)
 	}
 	if len(all) == 0 {
-		s.skipped(revision)
+		s.reportSkipped(revision)
 	}
 	return all
 }
 
-// canChange reports whether an operation without an answer can have changed the store now, and have
-// left what was seen. revision is the one that it would make.
+// canChange reports whether an unanswered operation could change the store now and produce the
+// observed pairs. revision is the revision that it would create.
 func (s *search) canChange(o *op, revision int64, seen []int32) bool {
 	failed := false
 	for _, c := range o.conditions {
@@ -313,21 +313,22 @@ func (s *search) canChange(o *op, revision int64, seen []int32) bool {
 	}
 	steps := o.taken(failed)
 	for _, n := range seen {
-		told := &s.seen[n]
-		if told.value != gone && told.value != empty && !slices.ContainsFunc(steps, func(t step) bool {
-			return t.kind == puts && t.key == told.key && t.value == told.value
-		}) {
+		observed := &s.seen[n]
+		if observed.value != deletedValue && observed.value != empty &&
+			!slices.ContainsFunc(steps, func(t step) bool {
+				return t.kind == stepPut && t.key == observed.key && t.value == observed.value
+			}) {
 			return false
 		}
 	}
 	changes := o.revokes != 0
 	for _, t := range steps {
-		if t.kind == puts {
+		if t.kind == stepPut {
 			if at, known := s.writtenAt[[2]string{t.key, t.value}]; known && at != revision {
 				return false
 			}
 		}
-		changes = changes || t.kind == puts || t.kind == deletes && s.cells[t.key].revision != 0
+		changes = changes || t.kind == stepPut || t.kind == stepDelete && s.cells[t.key].revision != 0
 	}
 	return changes
 }
@@ -347,12 +348,13 @@ func (s *search) observe() bool {
 		}
 		s.steps++
 		if s.endOf(later) < o.call {
-			s.outdated(&s.ops[later], o)
+			s.reportOutdated(&s.ops[later], o)
 			return false
 		}
 		if o.old > s.revision {
-			s.tell(s.revision, "answer from the future", []int32{o.id}, "%s asked for revision %d, and was "+
-				"answered at revision %d.", s.name(o), o.old, s.revision)
+			s.report(s.revision, "answer from the future", []int32{o.id},
+				"%s asked for revision %d, and was answered at revision %d.",
+				s.name(o), o.old, s.revision)
 			return false
 		}
 		if o.old != 0 {
@@ -360,34 +362,34 @@ func (s *search) observe() bool {
 		}
 		changed, w := s.apply(o)
 		s.undo(before)
-		if w.what != agrees || changed {
-			s.differs(o, w, changed)
+		if w.what != noDiff || changed {
+			s.reportMismatch(o, w, changed)
 			return false
 		}
 	}
-	at, _ := slices.BinarySearchFunc(s.asked, s.revision, func(i int32, r int64) int {
+	at, _ := slices.BinarySearchFunc(s.oldReads, s.revision, func(i int32, r int64) int {
 		return cmp.Compare(s.ops[i].old, r)
 	})
-	for _, i := range s.asked[at:] {
+	for _, i := range s.oldReads[at:] {
 		o := &s.ops[i]
 		if o.old != s.revision {
 			break
 		}
-		if _, w := s.apply(o); w.what != agrees {
-			s.differs(o, w, false)
+		if _, w := s.apply(o); w.what != noDiff {
+			s.reportMismatch(o, w, false)
 			return false
 		}
 	}
 	return true
 }
 
-// writtenAt returns the revisions of values that were seen and are written by one operation alone.
+// writtenAt returns the revisions of observed values that only one operation writes.
 func writtenAt(l *log) map[[2]string]int64 {
 	writers := map[[2]string]int{}
 	for i := range l.ops {
 		for _, steps := range l.ops[i].steps {
 			for _, t := range steps {
-				if t.kind == puts {
+				if t.kind == stepPut {
 					writers[[2]string{t.key, t.value}]++
 				}
 			}

@@ -11,8 +11,8 @@ type op struct {
 	call, ret int64
 	revision  int64 // of the store when it was answered
 	old       int64 // the revision that a read asks for; 0 for the latest
-	// lost says that there is no answer: it takes effect at any time from call on, or never. silent
-	// says that nothing but the revision is known.
+	// lost is set if there is no answer: the request takes effect at any time after call, or never.
+	// silent is set if only the revision is known.
 	lost, silent, failed bool
 	conditions           []condition
 	steps                [2][]step // if the conditions hold, and if not
@@ -26,7 +26,7 @@ type condition struct {
 	revision, version int64
 }
 
-// holds reports whether a condition holds where its key holds now.
+// holds reports whether the condition is true when its key has the content now.
 func (c *condition) holds(now cell) bool {
 	if c.version > 0 {
 		return now.version == c.version
@@ -37,12 +37,12 @@ func (c *condition) holds(now cell) bool {
 type kind uint8
 
 const (
-	finds kind = iota
-	puts
-	deletes
+	stepRange kind = iota
+	stepPut
+	stepDelete
 )
 
-// step is a step of a transaction. It finds the keys from key to end, without end; "" is no end.
+// step is a step of a transaction. A read covers the keys in [key, end); an empty end is unbounded.
 type step struct {
 	kind            kind
 	keysOnly        bool
@@ -55,10 +55,10 @@ type result struct {
 	count, deleted int64
 }
 
-// gone stands for the value of a deleted key, and empty is the value in answers without values.
-const gone, empty = "", `""`
+// deletedValue stands for the value of a deleted key. empty is the value in keys-only answers.
+const deletedValue, empty = "", `""`
 
-// pair is a key with what it held, as an answer tells it.
+// pair is a key and its content, as given in an answer.
 type pair struct {
 	key, value        string
 	revision, version int64
@@ -66,12 +66,12 @@ type pair struct {
 
 // writes reports whether an operation can change the store.
 func (o *op) writes() bool {
-	isWrite := func(s step) bool { return s.kind != finds }
+	isWrite := func(s step) bool { return s.kind != stepRange }
 	return o.revokes != 0 || slices.ContainsFunc(o.steps[0], isWrite) ||
 		slices.ContainsFunc(o.steps[1], isWrite)
 }
 
-// taken returns the steps that were carried out.
+// taken returns the steps that were executed.
 func (o *op) taken(failed bool) []step {
 	if failed {
 		return o.steps[1]
@@ -85,15 +85,15 @@ func (o *op) changed() bool {
 		return false
 	}
 	for i, s := range o.taken(o.failed) {
-		if s.kind == puts && s.lease == 0 ||
-			s.kind == deletes && i < len(o.results) && o.results[i].deleted > 0 {
+		if s.kind == stepPut && s.lease == 0 ||
+			s.kind == stepDelete && i < len(o.results) && o.results[i].deleted > 0 {
 			return true
 		}
 	}
 	return false
 }
 
-// cell is what a key holds; the zero cell holds nothing.
+// cell is the content of a key. The zero cell is an absent key.
 type cell struct {
 	value                    string
 	revision, version, lease int64
@@ -113,7 +113,7 @@ type store struct {
 	live     []string        // the keys that hold something, in order
 	changes  []change
 	ended    map[int64]bool // leases revoked without an answer
-	// hash is that of cells, and of the operations without an answer that took effect.
+	// hash covers cells and the unanswered operations that took effect.
 	hash  [2]uint64
 	seeds [2]maphash.Seed
 }
@@ -123,7 +123,7 @@ func newStore(l *log) *store {
 		seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}}
 }
 
-// set changes a key, and takes a note of it.
+// set changes a key and records the change.
 func (s *store) set(key string, now cell) {
 	s.changes = append(s.changes, change{key, s.cells[key], now})
 	s.put(key, now)
@@ -143,14 +143,14 @@ func (s *store) put(key string, now cell) {
 	toggle(s, change{key: key, now: now})
 }
 
-// toggle adds x to the hash, or takes it out.
+// toggle adds x to the hash or removes it.
 func toggle[T comparable](s *store, x T) {
 	for i, seed := range s.seeds {
 		s.hash[i] ^= maphash.Comparable(seed, x)
 	}
 }
 
-// undo takes back all changes but the first n.
+// undo reverts all changes except the first n.
 func (s *store) undo(n int) {
 	for len(s.changes) > n {
 		last := s.changes[len(s.changes)-1]
@@ -159,32 +159,32 @@ func (s *store) undo(n int) {
 	}
 }
 
-// hasLease reports whether a lease is there when the next change is made.
+// hasLease reports whether a lease exists when the next change is made.
 func (s *store) hasLease(id int64) bool {
 	granted, known := s.grants[id]
 	revoked, over := s.revokes[id]
 	return known && granted <= s.revision && (!over || revoked > s.revision) && !s.ended[id]
 }
 
-// wrong says in what an answer differs from that of the store. key is "" if it is about none.
-type wrong struct {
-	what difference
-	key  string
-	told *pair
+// mismatch describes how an answer differs from the store. key is "" if no single key is involved.
+type mismatch struct {
+	what     difference
+	key      string
+	observed *pair
 }
 
 type difference uint8
 
 const (
-	agrees  difference = iota
-	branch             // the conditions lead to the other steps
-	content            // a key holds something else
-	amount             // more or fewer keys were found or deleted
+	noDiff      difference = iota
+	branchDiff             // the conditions lead to the other steps
+	contentDiff            // a key holds something else
+	countDiff              // more or fewer keys were found or deleted
 )
 
-// apply carries out an operation, and compares the answer. If there is a change the revision rises
-// by one. The caller undoes the changes if it does not want them.
-func (s *store) apply(o *op) (changed bool, w wrong) {
+// apply executes an operation and compares the answer. A change increments the revision. The caller
+// undoes the changes if it does not want them.
+func (s *store) apply(o *op) (changed bool, w mismatch) {
 	before := len(s.changes)
 	if o.revokes != 0 {
 		for _, key := range slices.Clone(s.live) {
@@ -192,7 +192,7 @@ func (s *store) apply(o *op) (changed bool, w wrong) {
 				s.set(key, cell{})
 			}
 		}
-		return len(s.changes) > before, wrong{}
+		return len(s.changes) > before, mismatch{}
 	}
 	answered := !o.lost && !o.silent
 	failed, on := false, "" // the key that decides
@@ -203,44 +203,44 @@ func (s *store) apply(o *op) (changed bool, w wrong) {
 		}
 	}
 	if answered && failed != o.failed {
-		return false, wrong{what: branch, key: on}
+		return false, mismatch{what: branchDiff, key: on}
 	}
 	if answered && len(o.results) > len(o.taken(failed)) {
-		return false, wrong{what: amount}
+		return false, mismatch{what: countDiff}
 	}
 	for i, t := range o.taken(failed) {
 		var r result
 		if i < len(o.results) {
 			r = o.results[i]
 		}
-		w := wrong{}
+		w := mismatch{}
 		switch t.kind {
-		case puts:
+		case stepPut:
 			if t.lease != 0 && !s.hasLease(t.lease) {
 				continue
 			}
 			s.set(t.key, cell{t.value, s.revision + 1, s.cells[t.key].version + 1, t.lease})
-		case deletes:
+		case stepDelete:
 			there := int64(0)
 			if s.cells[t.key].revision != 0 {
 				there = 1
 				s.set(t.key, cell{})
 			}
 			if r.deleted != there {
-				w = wrong{what: amount, key: t.key}
+				w = mismatch{what: countDiff, key: t.key}
 			}
 		default:
 			w = s.compare(&t, &r)
 		}
-		if answered && w.what != agrees {
+		if answered && w.what != noDiff {
 			return false, w
 		}
 	}
-	return len(s.changes) > before, wrong{}
+	return len(s.changes) > before, mismatch{}
 }
 
-// compare compares what was found in a range with what is there.
-func (s *store) compare(t *step, r *result) wrong {
+// compare compares the result of a range read with the store.
+func (s *store) compare(t *step, r *result) mismatch {
 	from, _ := slices.BinarySearch(s.live, t.key)
 	to, _ := slices.BinarySearch(s.live, t.end)
 	if t.end == "" {
@@ -252,28 +252,29 @@ func (s *store) compare(t *step, r *result) wrong {
 		there = there[:t.limit]
 	}
 	for i, n := range r.found {
-		told := &s.seen[n]
-		if i >= len(there) || told.key < there[i] {
-			return wrong{content, told.key, told}
+		observed := &s.seen[n]
+		if i >= len(there) || observed.key < there[i] {
+			return mismatch{contentDiff, observed.key, observed}
 		}
-		if told.key != there[i] {
-			return wrong{content, there[i], nil}
+		if observed.key != there[i] {
+			return mismatch{contentDiff, there[i], nil}
 		}
-		if !s.cells[told.key].is(told, t.keysOnly) {
-			return wrong{content, told.key, told}
+		if !s.cells[observed.key].is(observed, t.keysOnly) {
+			return mismatch{contentDiff, observed.key, observed}
 		}
 	}
 	if len(r.found) < len(there) {
-		return wrong{content, there[len(r.found)], nil}
+		return mismatch{contentDiff, there[len(r.found)], nil}
 	}
 	if r.count != int64(count) && (r.count != 0 || len(r.found) == 0) {
-		return wrong{what: amount}
+		return mismatch{what: countDiff}
 	}
-	return wrong{}
+	return mismatch{}
 }
 
-// is reports whether a cell is as it was seen. Events and old files tell no version.
-func (c cell) is(told *pair, keysOnly bool) bool {
-	return c.revision == told.revision && (told.version == 0 || c.version == told.version) &&
-		(keysOnly || c.value == told.value)
+// is reports whether a cell matches an observed pair. Events and old files have no version.
+func (c cell) is(observed *pair, keysOnly bool) bool {
+	return c.revision == observed.revision &&
+		(observed.version == 0 || c.version == observed.version) &&
+		(keysOnly || c.value == observed.value)
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// watchRequest is a watch of a key, or of all with a prefix.
+// watchRequest is a watch on a key or on a prefix.
 type watchRequest struct {
 	Key        string
 	Revision   int64
@@ -25,16 +25,17 @@ type watchResponse struct {
 	Revision         int64
 }
 
-// watch is a watch with all that it received.
+// watch is a watch and the responses that it received.
 type watch struct {
 	id        int32 // of its call
 	key       string
 	prefix    bool
-	from      int64 // the revision that it asked for; 0 for what comes next
+	from      int64 // the requested revision; 0 for the next one
 	responses []received
 }
 
-// received is a response: events, or the promise that all up to a revision have been sent.
+// received is a response: events, or a notification that all events up to a revision have been
+// sent.
 type received struct {
 	events   []event
 	progress int64
@@ -43,7 +44,7 @@ type received struct {
 type event struct {
 	pair
 	create bool
-	before int32 // the number of the pair that it replaced; -1 if it is not told
+	before int32 // the index of the pair that it replaced; -1 if not given
 }
 
 func (l *log) addWatch(req *watchRequest, all []watchResponse, id int32) error {
@@ -57,14 +58,14 @@ func (l *log) addWatch(req *watchRequest, all []watchResponse, id int32) error {
 			out := event{pair{e.Key, e.Value.text(), e.Revision, 0}, e.IsCreate, -1}
 			switch e.Type {
 			case "delete-operation":
-				out.value = gone
+				out.value = deletedValue
 			case "put-operation":
 			default:
 				return fmt.Errorf("the type of event %.40q is not known", e.Type)
 			}
-			l.saw(out.pair)
+			l.intern(out.pair)
 			if p := e.PrevValue; p != nil {
-				out.before = l.saw(pair{out.key, p.Value.text(), p.ModRevision, p.Version})
+				out.before = l.intern(pair{out.key, p.Value.text(), p.ModRevision, p.Version})
 			}
 			got.events = append(got.events, out)
 		}
@@ -80,9 +81,9 @@ func (w *watch) wants(key string) bool {
 	return key == w.key || w.prefix && strings.HasPrefix(key, w.key)
 }
 
-// judge compares what a watch received with the changes of the store. A watch receives all changes
-// from its first revision on, each once and in order, and those of one revision together. It
-// returns a sentence on what is wrong, with the revision, or an empty text.
+// judge compares what a watch received with the changes of the store. A watch must receive all
+// changes from its first revision on, once each and in order, with those of one revision together.
+// judge returns a description of the violation and its revision, or "".
 func (w *watch) judge(s *search) (text string, revision int64) {
 	next := -1 // the change that is expected
 	start := func(revision int64) { next = s.changesFrom(revision) }
@@ -112,10 +113,11 @@ func (w *watch) judge(s *search) (text string, revision int64) {
 			case e.key != c.key || e.revision != at:
 				return fmt.Sprintf("it received a change of %s at revision %d, and the next one is that of %s "+
 					"at revision %d", e.key, e.revision, c.key, at), min(at, e.revision)
-			case (e.value == gone) != (c.now.revision == 0) || e.value != gone && e.value != c.now.value:
+			case (e.value == deletedValue) != (c.now.revision == 0) ||
+				e.value != deletedValue && e.value != c.now.value:
 				return fmt.Sprintf("it received %s of %s, which holds %s then", valueOf(e.value),
 					e.key, s.content(c.now)), at
-			case e.create != (c.old.revision == 0 && e.value != gone):
+			case e.create != (c.old.revision == 0 && e.value != deletedValue):
 				return fmt.Sprintf("the event says wrongly whether %s was created", e.key), at
 			case e.before >= 0 && !c.old.is(&s.seen[e.before], false):
 				return fmt.Sprintf("the event says wrongly what %s held before", e.key), at
@@ -144,7 +146,7 @@ func (w *watch) judge(s *search) (text string, revision int64) {
 }
 
 func valueOf(value string) string {
-	if value == gone {
+	if value == deletedValue {
 		return "the deletion"
 	}
 	return value
