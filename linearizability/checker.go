@@ -9,20 +9,21 @@
 // # What a proof is
 //
 // The operations of a finding are its core: some of the operations on one object, each as it was
-// recorded. One of them is the step that cannot be. A core is a proof about the whole history:
+// recorded. One of them, the step, is the impossible operation. A core is a proof about the whole
+// history:
 //
 //  1. It stays impossible whichever of the other operations on the object are added.
 //  2. Until the step returned, the operations of the core have an order. So the contradiction is
 //     in the step, and not in an operation that was left out.
 //
-// On a register this means: an operation that found a value, or compared with one, comes with the
-// operation that wrote it, and so on. Where values are written once, there is only one such
-// operation; otherwise it is the last one that had begun, or all of them if that one cannot be it.
-// The operation that replaced the value is in the core as well, since without it nothing is
-// impossible. A value that was never written stands alone, or with a write of it that was reported
-// as failed.
+// On a register this means that an operation that found a value, or compared with one, comes with
+// the operation that wrote it, and so on. If values are written once, there is only one such
+// operation; otherwise it is the last one that had begun, or all of them if that one cannot be the
+// writer. The operation that replaced the value is in the core as well, since there is no
+// contradiction without it. A value that was never written stands alone, or with a write of it that
+// was reported as failed.
 //
-// Other objects work alike: an element comes with the operation that added it, a release of a lock
+// Other objects are similar: an element comes with the operation that added it, a release of a lock
 // with the acquire, and a value in a transaction with the transaction that wrote it.
 package linearizability
 
@@ -90,7 +91,8 @@ func (c *Checker) Check(ctx context.Context, in *check.Input) check.Result {
 	return conclude(ctx, subjects, decideAll(ctx, subjects, c.budget), what)
 }
 
-// subjects returns what is decided on its own; what is the plural noun for it.
+// subjects returns the keys or objects that are decided separately. what is the plural noun for
+// them.
 func (c *Checker) subjects(
 	ctx context.Context, h *history.History,
 ) (all []subject, what string, err error) {
@@ -131,7 +133,7 @@ func (s *explainer) registers(ctx context.Context) ([]subject, error) {
 				if err != nil {
 					panic("linearizability: operations that were decided cannot be decoded: " + err.Error())
 				}
-				r := newRegisterSuspect(k.ops)
+				r := newInvalidRegister(k.ops)
 				p, found := prove(ctx, r)
 				if !found {
 					return check.Finding{}, false
@@ -148,13 +150,14 @@ type subject struct {
 	key        string
 	operations int // an upper bound
 	decide     func(register.Budget) decided
-	// explain returns the finding for an Illegal, and whether trying every order of its operations has
-	// confirmed it. The finding is empty if ctx was done before it knew when the contradiction was.
+	// explain returns the finding for an Illegal, and whether trying every order of its operations
+	// confirmed it. The finding is empty if ctx was done before the time of the contradiction was
+	// found.
 	explain func(ctx context.Context) (f check.Finding, confirmed bool)
 }
 
-// explainAmong explains s, the first of n subjects that take equal parts of the time that ctx has
-// left. One part remains for other checkers.
+// explainAmong explains s, the first of n subjects that share the remaining time of ctx equally.
+// One extra share is left for other checkers.
 func (s *subject) explainAmong(ctx context.Context, n int) (check.Finding, bool) {
 	if deadline, bounded := ctx.Deadline(); bounded {
 		var cancel context.CancelFunc
@@ -178,9 +181,10 @@ type decided struct {
 	err        error
 }
 
-// decideAll decides all subjects. Each first gets a small part of the budget, and those that remain
-// undecided more and more of it. It ends with the first part in which there is a violation: to
-// decide the others would not change the verdict, and can take all the time that a proof needs.
+// decideAll decides all subjects in rounds. The first round gives each a small part of the budget,
+// and each later round gives more to those that remain undecided. It stops after the first round
+// that finds a violation: deciding the others would not change the verdict, and could use up the
+// time needed for a proof.
 func decideAll(ctx context.Context, subjects []subject, budget register.Budget) []decided {
 	const firstSteps = 1_000_000
 	decisions := make([]decided, len(subjects))
@@ -250,7 +254,7 @@ type undecided struct {
 	Reason     string `json:"reason"`
 }
 
-// maxIllegal bounds for how many keys a finding is made.
+// maxIllegal limits the number of keys that get a finding.
 const maxIllegal = 10
 
 // conclude combines all decisions into a result; what is the plural noun for the subjects.

@@ -94,7 +94,7 @@ func TestCheckerJudges(t *testing.T) {
 				"2 7-8 ok read x 5"},
 			want: check.Invalid, class: "lost write", says: "write of 6 by process 0 at n0",
 		}, {
-			name: "two readers may not see values in turn back in time",
+			name: "reads by two clients must not go back in time",
 			history: []string{"0 1-2 ok write x 5", "3 3-90 ok write x 6", "1 5-6 ok read x 6",
 				"2 7-8 ok read x 5", "1 9-10 ok read x 6"},
 			want: check.Invalid, class: "non-monotonic read",
@@ -107,16 +107,16 @@ func TestCheckerJudges(t *testing.T) {
 			history: []string{"1 3-4 ok read x 7", "0 5-6 ok write x 7"},
 			want:    check.Invalid, class: "phantom value",
 		}, {
-			name: "two cas cannot go on from one value",
+			name: "two cas cannot replace the same value",
 			history: []string{"0 1-2 ok write x 1", `1 3-4 ok cas x [1,2] {"swapped":true}`,
 				`2 5-6 ok cas x [1,3] {"swapped":true}`},
 			want: check.Invalid, class: "conflicting cas",
 		}, {
-			name:    "a cas that was refused says that the value was another",
+			name:    "a refused cas implies a different value",
 			history: []string{"0 1-2 ok write x 1", `1 3-4 ok cas x [1,2] {"swapped":false}`},
 			want:    check.Invalid, class: "spurious cas failure",
 		}, {
-			name: "a cas that was refused may tell what it found, and that is a read",
+			name: "a refused cas that returns the value counts as a read",
 			history: []string{"0 1-2 ok write x 1", "0 3-4 ok write x 2",
 				`1 5-6 ok cas x [9,3] {"swapped":false,"found":1}`},
 			want: check.Invalid, class: "lost write",
@@ -144,7 +144,7 @@ func TestCheckerJudges(t *testing.T) {
 			history: []string{"0 1-2 ok write x 1", "1 3-4 ok read y null"},
 			want:    check.Valid,
 		}, {
-			name:    "what failed did not happen",
+			name:    "a failed write has no effect",
 			history: []string{"0 1-2 fail write x 1", "1 3-4 ok read x 1"},
 			want:    check.Invalid, class: "aborted read",
 			says: "Process 0 had been told that its write of 1 failed; process 1 read 1 all the same",
@@ -181,9 +181,9 @@ func TestCheckerJudges(t *testing.T) {
 	}
 }
 
-// TestWhatMakesNoSenseIsNotJudged checks that an operation that ends before it begins is refused,
-// both in a complete history and while a run goes on.
-func TestWhatMakesNoSenseIsNotJudged(t *testing.T) {
+// TestEndBeforeStartIsUnknown checks that an operation that ends before it begins is rejected, both
+// in a complete history and during a run.
+func TestEndBeforeStartIsUnknown(t *testing.T) {
 	ops := []register.Op{{Kind: register.Write, B: 1, Call: 5, Ret: 3}}
 	if d := Decide(t.Context(), ops, DefaultBudget()); d.Answer != register.Undecided ||
 		!strings.Contains(d.Reason, "returns before it is called") {

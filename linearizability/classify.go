@@ -25,21 +25,21 @@ const (
 	// classUpdate: a cas replaced the old value and overwrote the newer one, as if that had never
 	// existed.
 	classUpdate = "lost update"
-	// classBack: an earlier read had returned a newer value, whose write was not acknowledged.
-	classBack = "non-monotonic read"
+	// classNonMonotonic: an earlier read had returned a newer value, whose write was not acknowledged.
+	classNonMonotonic = "non-monotonic read"
 	// classNone: it takes several operations to show the violation, and none of the names above fits.
 	classNone = "not linearizable"
 )
 
-// verdict is the class of violation that a core shows, and the operations that show it: indexes
-// into the operations from which the core was taken, or -1.
+// verdict is the class of violation that a core shows, and the operations that show it. These are
+// indexes into the history that the core was taken from, or -1.
 type verdict struct {
 	class string
 	// by is the operation that had replaced what the step found, or that had found another value.
 	by int32
 	// failed is the index of the write that was reported as failed, among the failed writes.
 	failed int32
-	// witness is the operation that shows whether one reader was behind or the write is gone.
+	// witness is the operation that shows whether one reader was behind or the write was lost.
 	witness int32
 	// formerly lists the classes that earlier versions gave to this violation. Lists of known issues
 	// may still use these names.
@@ -55,7 +55,7 @@ func formerNames(class string) []string {
 		return []string{"phantom value"}
 	case classConflict:
 		return []string{"two lineages"}
-	case classBack:
+	case classNonMonotonic:
 		return []string{"time travel"}
 	case classStale: // a different core may have led to another class
 		return []string{"lost write", "time travel"}
@@ -67,9 +67,9 @@ func formerNames(class string) []string {
 	return nil
 }
 
-// classify returns the class of a violation. A core is too small to tell a write that is gone from
-// one that a single reader did not see, so all operations on the key are searched for what happened
-// to the value. failed are the writes that were reported as failed.
+// classify returns the class of a violation. A core is too small to distinguish a lost write from
+// one that a single reader missed, so classify searches all operations on the key for what happened
+// to the value. failed holds the writes that were reported as failed.
 func classify(all, failed []register.Op, p *proven) verdict {
 	v := nameOf(all, failed, p)
 	v.formerly = append(v.formerly, formerNames(v.class)...)
@@ -98,7 +98,7 @@ func nameOf(all, failed []register.Op, p *proven) verdict {
 		v.class = classConflict
 		return v
 	}
-	if v.by = outdating(all, p); v.by < 0 {
+	if v.by = supersededBy(all, p); v.by < 0 {
 		return v
 	}
 	newer := all[v.by].B
@@ -160,9 +160,9 @@ func conflicting(all []register.Op, p *proven) int32 {
 	return -1
 }
 
-// outdating returns the first operation of the core that had replaced what the step found before
+// supersededBy returns the first operation of the core that had replaced the step's value before
 // the step was called, or else one that had already found another value.
-func outdating(all []register.Op, p *proven) int32 {
+func supersededBy(all []register.Op, p *proven) int32 {
 	x := &all[p.step]
 	shows := func(o *register.Op) bool {
 		v, observes := o.Observes()
@@ -213,7 +213,7 @@ func classOfStale(
 	all []register.Op, late *register.Op, newer register.Value,
 ) (class string, witness int32) {
 	if !acknowledged(all, late, newer) {
-		return classBack, -1
+		return classNonMonotonic, -1
 	}
 	if w := newerStaysVisible(all, late); w >= 0 {
 		return classStale, w
@@ -221,15 +221,15 @@ func classOfStale(
 	if late.Kind == register.CAS {
 		return classUpdate, -1
 	}
-	if w := found(all, func(o *register.Op) bool {
+	if w := firstObserver(all, func(o *register.Op) bool {
 		return o.Call > late.Ret && o.A == late.A
 	}); w >= 0 {
 		return classLost, w
 	}
-	if w := found(all, func(o *register.Op) bool { return o.A == newer }); w >= 0 {
+	if w := firstObserver(all, func(o *register.Op) bool { return o.A == newer }); w >= 0 {
 		return classStale, w
 	}
-	if w := found(all, func(o *register.Op) bool { return o.Call > late.Ret }); w >= 0 {
+	if w := firstObserver(all, func(o *register.Op) bool { return o.Call > late.Ret }); w >= 0 {
 		return classStale, w
 	}
 	return classLost, -1
@@ -242,8 +242,8 @@ func acknowledged(all []register.Op, late *register.Op, newer register.Value) bo
 	})
 }
 
-// found returns the first operation that satisfies like among those that observe a value.
-func found(all []register.Op, like func(*register.Op) bool) int32 {
+// firstObserver returns the first operation that observes a value and satisfies like, or -1.
+func firstObserver(all []register.Op, like func(*register.Op) bool) int32 {
 	first := int32(-1)
 	for i := range all {
 		o := &all[i]
@@ -285,7 +285,7 @@ func newerStaysVisible(all []register.Op, late *register.Op) int32 {
 			before[o.B] = true
 		}
 	}
-	return found(all, func(o *register.Op) bool {
+	return firstObserver(all, func(o *register.Op) bool {
 		return o.Call > late.Call && newer[o.A] && before[o.A]
 	})
 }

@@ -7,10 +7,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// TestFateOfAWrite checks the difference between a read that missed a write and a write that is
-// gone. In each case the same three operations prove the violation, and only the others tell these
-// apart.
-func TestFateOfAWrite(t *testing.T) {
+// TestStaleReadOrLostWrite checks the difference between a read that missed a write and a lost
+// write. In each case the same three operations prove the violation, and only the others determine
+// the class.
+func TestStaleReadOrLostWrite(t *testing.T) {
 	write, cas := `0 1-2 ok write x 5`, `1 5-6 ok cas x [5,6] {"swapped":true}`
 	tests := []struct {
 		name   string
@@ -18,7 +18,7 @@ func TestFateOfAWrite(t *testing.T) {
 		want   string
 	}{
 		{
-			name: "what replaced the new value at once is there before the old one is read, and after",
+			name: "an even newer value is visible before and after the old one is read",
 			others: []string{"2 3-4 ok read x 5", "0 7-8 ok write x 7", "3 21-22 ok read x 5",
 				"1 23-24 ok read x 7"},
 			want: "stale read",
@@ -27,11 +27,11 @@ func TestFateOfAWrite(t *testing.T) {
 			others: []string{"3 21-22 ok read x 5", "1 23-24 ok read x 6"},
 			want:   "stale read",
 		}, {
-			name:   "the new value was replaced before anybody asked again",
+			name:   "the new value was replaced before the next read",
 			others: []string{"0 13-14 ok write x 7", "3 21-22 ok read x 7"},
 			want:   "stale read",
 		}, {
-			name:   "the new value was seen, and nobody asks later",
+			name:   "the new value was seen, and no read follows",
 			others: []string{"1 7-8 ok read x 6"},
 			want:   "stale read",
 		}, {
@@ -92,9 +92,9 @@ func decodeOnly(t *testing.T, h *history.History, calls []history.Call) *keyOps 
 	return k
 }
 
-// TestWhatKnownIssuesFit checks that a list of known issues with the class names of earlier
+// TestFormerClassNamesMatch checks that a list of known issues with the class names of earlier
 // versions still matches.
-func TestWhatKnownIssuesFit(t *testing.T) {
+func TestFormerClassNamesMatch(t *testing.T) {
 	for was, lines := range map[string][]string{
 		"time travel of x on n2": {"0 1-2 ok write x 5", "3 3-90 ok write x 6", "1 5-6 ok read x 6",
 			"2 7-8 ok read x 5", "1 9-10 ok read x 6"},

@@ -6,9 +6,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 )
 
-// TestACoreIsCalledWhatTheWholeIs checks that the core of a finding, judged alone, gets the same
-// class as the whole history.
-func TestACoreIsCalledWhatTheWholeIs(t *testing.T) {
+// TestCoreKeepsClass checks that the core of a finding, checked alone, gets the same class as the
+// whole history.
+func TestCoreKeepsClass(t *testing.T) {
 	c := NewChecker(Options{})
 	for want, others := range map[string][]string{
 		"stale read": {"3 21-22 ok read x 5", "1 23-24 ok read x 6", "4 31-32 ok read x 6"},

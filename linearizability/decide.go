@@ -22,15 +22,14 @@ func DefaultBudget() register.Budget {
 	return register.Budget{Steps: 50_000_000, Bytes: 1 << 30}
 }
 
-// Decide reports whether there is an order in which the operations can have happened, one after the
-// other, each at a moment between its call and its return. It tries several engines, the cheapest
-// first:
+// Decide reports whether the operations have a sequential order in which each takes effect between
+// its call and its return. It tries several engines, the cheapest first:
 //
 //	normalise ─► zones ─► search
 //
 // A Legal comes with an order, which is checked by replaying it; an Illegal comes with operations
 // that cannot all have happened. The result is Undecided if the order cannot be replayed, or if an
-// operation makes no sense, for example because it returns before it is called.
+// operation is invalid, for example because it returns before it is called.
 func Decide(ctx context.Context, ops []register.Op, budget register.Budget) Decision {
 	for i := range ops {
 		if err := ops[i].Valid(); err != nil {
@@ -57,8 +56,8 @@ func Decide(ctx context.Context, ops []register.Op, budget register.Budget) Deci
 	return d.certified(ops)
 }
 
-// decideLeft runs the engines that make no assumptions about the history. The search for registers
-// is the faster one, but does not begin if too many operations are under way at once.
+// decideLeft runs the engines that make no assumptions about the history. The register search is
+// faster, but does not start if too many operations are concurrent.
 func decideLeft(ctx context.Context, ops []register.Op, budget register.Budget) Decision {
 	d := Decision{search.Decide(ctx, ops, budget), "search"}
 	if d.Answer != register.Undecided || d.Steps > 0 {

@@ -85,7 +85,7 @@ func TestDifferential(t *testing.T) {
 			}
 			if d.Answer == register.Legal {
 				if err := certify.Legal(ops, d.Order); err != nil {
-					t.Fatalf("%s: the order %v is none: %v\n%s", e.name, d.Order, err, show(ops))
+					t.Fatalf("%s: the order %v is invalid: %v\n%s", e.name, d.Order, err, show(ops))
 				}
 			}
 		}
@@ -94,7 +94,7 @@ func TestDifferential(t *testing.T) {
 	for i, e := range es {
 		t.Logf("%s decided %d", e.name, decided[i])
 		if decided[i] < rounds/10 {
-			t.Errorf("%s decided next to nothing: this tests nothing", e.name)
+			t.Errorf("%s decided too few histories", e.name)
 		}
 	}
 }

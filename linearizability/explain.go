@@ -26,10 +26,10 @@ type explanation struct {
 	before, point string // the sentences before and after those of the operations
 }
 
-// finding returns a finding in words for a reader who did not see the run: the operations that
-// contradict each other in order of time, the faults in force, and at the end the step that cannot
-// be. Its time is that of the step, and it names all operations of the core. call returns the index
-// of an operation among all calls.
+// finding describes a violation for a reader who did not see the run: the contradicting operations
+// in order of time, the faults in force, and finally the impossible step. The finding has the time
+// of the step and names all operations of the core. call returns the index of an operation among
+// all calls.
 func (s *explainer) finding(
 	a explanation, p *proven, highlights []int32, call func(i int32) int,
 ) check.Finding {
@@ -54,7 +54,7 @@ func (s *explainer) finding(
 	for _, i := range highlights {
 		text = append(text, a.sentence(i))
 	}
-	changed := step.From // when the last change that the step should show began
+	changed := step.From // the start of the last change that the step should reflect
 	for _, i := range slices.Backward(highlights) {
 		c := &s.calls[call(i)]
 		if op := s.h.Invocation(c); i != p.step && c.From < step.From && !op.OnlyReads() {
@@ -69,11 +69,11 @@ func (s *explainer) finding(
 
 // explain returns the finding for the core of a register.
 func (s *explainer) explain(
-	ctx context.Context, k *keyOps, r *registerSuspect, p proven,
+	ctx context.Context, k *keyOps, r *invalidRegister, p proven,
 ) check.Finding {
 	v := classify(k.ops, k.failed, &p)
 	if v.by >= 0 {
-		worse := r.update(ctx, p, v.by)
+		worse := r.lostUpdate(ctx, p, v.by)
 		if w := classify(k.ops, k.failed, &worse); w.class == classUpdate {
 			p, v = worse, w
 		}
@@ -197,7 +197,7 @@ func (k *keyOps) text(v register.Value) string {
 
 // span returns the time interval of c.
 func span(c *history.Call) string {
-	if c.To < time.Microsecond { // it writes what was there at first
+	if c.To < time.Microsecond { // it writes the initial value
 		return "before all others"
 	}
 	return fmt.Sprintf("from %.6f to %s", c.From.Seconds(), at(c.To))

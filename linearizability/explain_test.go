@@ -11,9 +11,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// TestAnExplanationNamesEarlierFaults checks that a fault is named that ended long before the read,
-// if it came after the change that the read misses.
-func TestAnExplanationNamesEarlierFaults(t *testing.T) {
+// TestExplanationNamesEarlierFaults checks that a finding names a fault that ended long before the
+// read, if the fault came after the change that the read missed.
+func TestExplanationNamesEarlierFaults(t *testing.T) {
 	h := script(t, "0 1000-1001 ok write x 5", "0 3000-3001 ok write x 6", "2 9000-9001 ok read x 5")
 	clients := slices.Collect(h.Ops.All())
 	h.Ops = history.List()
@@ -36,8 +36,8 @@ func TestAnExplanationNamesEarlierFaults(t *testing.T) {
 	}
 }
 
-// TestExplanation checks that a finding says what happened and when, why it cannot be, and which
-// faults were in force.
+// TestExplanation checks that a finding says what happened and when, why it is impossible, and
+// which faults were in force.
 func TestExplanation(t *testing.T) {
 	h := script(t, "0 1-2 ok write x 5", "0 3-4 ok write x 6", "1 5-6 ok read x 6",
 		"2 7-8 ok read x 5")
@@ -69,7 +69,7 @@ func TestExplanation(t *testing.T) {
 	}
 	for _, index := range f.Ops {
 		if op := h.Ops.At(int(index)); op.Type != history.Invoke || op.Key != "x" {
-			t.Errorf("operation %d is no evidence: %v", index, op)
+			t.Errorf("operation %d is not an invocation on x: %v", index, op)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // explainObject returns the finding for the core of an object.
-func (s *explainer) explainObject(o *objectOps, r *objectSuspect, p proven) check.Finding {
+func (s *explainer) explainObject(o *objectOps, r *invalidObject, p proven) check.Finding {
 	a := explanation{
 		Finding:  check.Finding{Key: o.key},
 		ops:      p.core,
@@ -35,17 +35,17 @@ func (s *explainer) objectPoint(o *objectOps, p *proven) (class, point string) {
 	}
 	if before < 0 || o.ops[before].ret == register.Never {
 		class, point = s.nameObject(o.ops, x, x)
-		if class == classElement || class == classVanish {
+		if class == classElement || class == classLostElement {
 			return class, point
 		}
 		return classNone, fmt.Sprintf("Whatever of the rest had happened, it cannot be that %s.",
-			s.objectAction(x, stamp(0, 0)))
+			s.objectAction(x, timeFormatter(0, 0)))
 	}
 	b := &o.ops[before]
 	if class, point = s.nameObject(o.ops, x, b); class != classNone {
 		return class, point
 	}
-	at := stamp(time.Duration(b.ret), time.Duration(x.ret))
+	at := timeFormatter(time.Duration(b.ret), time.Duration(x.ret))
 	return classNone, fmt.Sprintf("%s; after that it cannot be that %s.",
 		capitalize(s.objectAction(b, at)), s.objectAction(x, at))
 }
@@ -54,10 +54,10 @@ func (s *explainer) objectPoint(o *objectOps, p *proven) (class, point string) {
 func (s *explainer) objectAction(o *generalOp, at func(time.Duration) string) string {
 	who := s.begin(o).Process
 	if !isInformative(o) {
-		return fmt.Sprintf("the %s by process %v succeeded at %s", objectWords(o), who,
+		return fmt.Sprintf("the %s by process %v succeeded at %s", describeCall(o), who,
 			at(time.Duration(o.ret)))
 	}
-	return fmt.Sprintf("the %s by process %v gave %.200s at %s", objectWords(o), who, o.Answer,
+	return fmt.Sprintf("the %s by process %v gave %.200s at %s", describeCall(o), who, o.Answer,
 		at(time.Duration(o.ret)))
 }
 
@@ -70,14 +70,14 @@ func (s *explainer) objectSentence(o *generalOp) string {
 	who := clientOf(&begin)
 	switch {
 	case o.ret == register.Never:
-		return unanswered(objectWords(o), who, c)
+		return unanswered(describeCall(o), who, c)
 	case !isInformative(o):
-		return fmt.Sprintf("The %s by %s was acknowledged (%s).", objectWords(o), who, span(c))
+		return fmt.Sprintf("The %s by %s was acknowledged (%s).", describeCall(o), who, span(c))
 	}
 	if o.F == "dequeue" && o.Answer == "null" {
 		return fmt.Sprintf("The dequeue by %s found nothing (%s).", who, span(c))
 	}
-	return fmt.Sprintf("The %s by %s answered %.200s (%s).", objectWords(o), who, o.Answer,
+	return fmt.Sprintf("The %s by %s answered %.200s (%s).", describeCall(o), who, o.Answer,
 		span(c))
 }
 
@@ -86,8 +86,8 @@ func isInformative(o *generalOp) bool {
 	return o.observer || o.Answered && o.Answer != o.Arg && (o.Answer != "null" || o.F == "dequeue")
 }
 
-// objectWords returns an operation with its argument.
-func objectWords(o *generalOp) string {
+// describeCall returns an operation with its argument.
+func describeCall(o *generalOp) string {
 	if o.Arg == "null" || o.Arg == o.Answer && strings.HasPrefix(o.Arg, "[") {
 		return o.F
 	}

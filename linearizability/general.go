@@ -88,7 +88,7 @@ func (s *explainer) objects(ctx context.Context, m *Model) ([]subject, error) {
 				return decided{decideObject(ctx, m, o.ops, budget), len(o.ops), nil}
 			},
 			explain: func(ctx context.Context) (check.Finding, bool) {
-				r := newObjectSuspect(m, o.ops)
+				r := newInvalidObject(m, o.ops)
 				p, found := prove(ctx, r)
 				if !found {
 					return check.Finding{}, false

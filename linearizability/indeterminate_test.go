@@ -90,7 +90,7 @@ func alarms(t *testing.T, h *history.History, wrong func(register.Op) (register.
 	calls = slices.Clone(calls) // do not change the history
 	for i := range calls {
 		if c := &calls[i]; h.Invocation(c).F == "read" && c.Outcome == history.Fail {
-			// This mistake trusts the value of a read without an answer.
+			// This bug trusts the value of a read without an answer.
 			c.Outcome = history.Ok
 		}
 	}
@@ -104,8 +104,8 @@ func alarms(t *testing.T, h *history.History, wrong func(register.Op) (register.
 	return d.Answer == register.Illegal
 }
 
-// TestManyOperationsAtOnce decides a history with more operations under way than the search for
-// registers can tell apart.
+// TestManyOperationsAtOnce decides a history with more concurrent operations than the register
+// search supports.
 func TestManyOperationsAtOnce(t *testing.T) {
 	p := simulate.Params{Ops: 600, Clients: 200, Keys: 1, Reads: .5, Values: 5, Seed: 1}
 	ops := simulate.Run(p)[0]

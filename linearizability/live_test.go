@@ -110,7 +110,7 @@ func TestLiveGivesUp(t *testing.T) {
 		live := NewLive()
 		for op := range h.Ops.All() {
 			if bad := live.Append(op); bad != nil {
-				t.Errorf("%v is no violation: %s", slices.Collect(h.Ops.All()), bad.Text)
+				t.Errorf("%v is not a violation: %s", slices.Collect(h.Ops.All()), bad.Text)
 			}
 		}
 	}

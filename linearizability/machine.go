@@ -61,9 +61,10 @@ func newMachine(m *Model, ops []generalOp) (*machine, []object.Op) {
 	return k, out
 }
 
-// unseen stands for all texts with which no answer begins. They are the same state: whatever is
-// appended, no answer can follow before the next put. It also stands for all elements that no
-// answer has, since their order does not matter. JSON has no such text.
+// unseen stands for all strings that are not a prefix of any answer. They are equivalent: whatever
+// is appended, no answer can follow before the next put. It also stands for all elements that
+// appear in no answer, since their order does not matter. It is not valid JSON, so it differs from
+// every real value.
 const unseen = "\"\x00\""
 
 func (k *machine) id(state string) object.State {
@@ -140,8 +141,8 @@ func (m *Model) decide(ctx context.Context, ops []generalOp, budget register.Bud
 	return Decision{object.Decide(ctx, in, k.step, budget), "search"}
 }
 
-// merged replaces by one element all those that no answer has: in which order they were added to a
-// queue or a set does not matter, and the search need not try each.
+// merged replaces all elements that appear in no answer with a single element. The order in which
+// they were added to a queue or a set does not matter, so the search need not try each one.
 func (m *Model) merged(ops []generalOp) []generalOp {
 	if !m.elements || m.text {
 		return ops
@@ -207,8 +208,8 @@ func (m *Model) observed(ops []generalOp) (left []generalOp, kept []int32) {
 	return left, kept
 }
 
-// answered returns what operations found: their answers, and the elements of those that are lists.
-// What adds an element may repeat it, and finds nothing.
+// answered returns the values that operations found: their answers, and the elements of list
+// answers. It skips adds, whose answer may only repeat the argument.
 func answered(ops []generalOp) map[string]bool {
 	found := map[string]bool{}
 	for i := range ops {

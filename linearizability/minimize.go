@@ -23,7 +23,7 @@ const (
 // these steps, so if the result is illegal, so is ops. The result is never legal; if the work takes
 // too many steps, the result is larger than necessary.
 func Minimize(ctx context.Context, ops []register.Op, core []int32) []register.Op {
-	s := newRegisterSuspect(ops)
+	s := newInvalidRegister(ops)
 	m := newMinimizer(ctx, s)
 	known := m.returned()
 	if core = slices.Sorted(slices.Values(core)); m.illegal(core) {
@@ -33,8 +33,8 @@ func Minimize(ctx context.Context, ops []register.Op, core []int32) []register.O
 	return few
 }
 
-// suspect is an impossible history on one object. Operations are indexes into it.
-type suspect interface {
+// invalidHistory is an impossible history on one object. Operations are indexes into it.
+type invalidHistory interface {
 	size() int
 	at(i int32) timing
 	// decide decides the operations of base: those in known as they were recorded, the others as if
@@ -63,20 +63,20 @@ type suspect interface {
 type timing struct {
 	call, ret int64 // ret is [register.Never] if it may not have happened
 	observes  bool  // it does not change the object
-	// blame ranks the operations: the one with the largest value is named as the step that cannot be.
+	// blame ranks the operations: the one with the largest value is named as the impossible step.
 	blame int
 }
 
 // minimizer checks whether a history stays impossible if fewer of its operations are known.
 type minimizer struct {
-	suspect
+	invalidHistory
 	ctx  context.Context
 	base []int32 // the operations that still matter
 	left int64   // the steps left
 }
 
-func newMinimizer(ctx context.Context, s suspect) *minimizer {
-	m := &minimizer{suspect: s, ctx: ctx, left: minimizeSteps, base: make([]int32, s.size())}
+func newMinimizer(ctx context.Context, s invalidHistory) *minimizer {
+	m := &minimizer{invalidHistory: s, ctx: ctx, left: minimizeSteps, base: make([]int32, s.size())}
 	for i := range m.base {
 		m.base[i] = int32(i)
 	}

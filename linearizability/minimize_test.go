@@ -25,15 +25,15 @@ func TestMinimizedIsIllegal(t *testing.T) {
 		minimized++
 		core := Minimize(t.Context(), ops, d.Core)
 		if !impossible(core) {
-			t.Fatalf("%s\nwas illegal, but is not when it is made small:\n%s", show(ops), show(core))
+			t.Fatalf("%s\nis illegal, but its minimized form is not:\n%s", show(ops), show(core))
 		}
 		for i := range core {
 			if core[i].Maybe {
 				continue
 			}
-			all := newMinimizer(t.Context(), newRegisterSuspect(core))
+			all := newMinimizer(t.Context(), newInvalidRegister(core))
 			known := slices.DeleteFunc(all.returned(), func(k int32) bool { return int(k) == i })
-			if less, _ := newRegisterSuspect(core).weakened(all.base, known); impossible(less) {
+			if less, _ := newInvalidRegister(core).weakened(all.base, known); impossible(less) {
 				t.Fatalf("operation %d is not needed in\n%s", i, show(core))
 			}
 		}
@@ -72,7 +72,7 @@ func TestPlantedStaleRead(t *testing.T) {
 			}
 			core := Minimize(t.Context(), ops, d.Core)
 			if illegal, decided := certify.Illegal(core, 1<<20); !illegal || !decided {
-				t.Errorf("%+v: what is shown is no violation:\n%s", p, show(core))
+				t.Errorf("%+v: the core is not illegal:\n%s", p, show(core))
 			}
 			named := false
 			for i := range core {

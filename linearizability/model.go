@@ -15,7 +15,7 @@ import (
 // Model specifies an object that is not a register. A custom model has a name, functions and a
 // step; see [Options]. States are texts, which are equal if and only if the states are.
 type Model struct {
-	// Name is what --model takes; Doc is one line for people.
+	// Name is the argument of --model. Doc is a one-line description.
 	Name, Doc string
 	// PerKey makes each key a separate object.
 	PerKey bool
@@ -29,14 +29,14 @@ type Model struct {
 
 	// isRegister marks a register, for which there are faster engines.
 	isRegister bool
-	// elements says that an operation only adds its argument as an element. If no answer contains the
-	// element, it cannot be known whether the operation happened. With text, the element may be any
-	// part of an answer.
+	// elements is set if an operation only adds its argument as an element. If no answer contains the
+	// element, it is unknown whether the operation happened. If text is also set, the element may be
+	// any substring of an answer.
 	elements, text bool
 	// rules decides histories in which no element is added twice; nil if there are no rules.
 	rules func([]unique.Op) register.Decision
-	// finds returns what an operation found and what it left behind, as texts; nil if elements show
-	// it.
+	// finds returns the values that an operation found and those that it left behind, as strings. It
+	// is nil if the elements already show this.
 	finds func(op *Operation) (found, left []string)
 }
 
@@ -192,7 +192,8 @@ func stepSet(state string, op *Operation) []string {
 	return []string{state}
 }
 
-// sorted returns the elements of the answer in canonical form, sorted. It is not changed.
+// sorted returns the elements of the answer in canonical form, sorted. The caller must not modify
+// the result.
 func (op *Operation) sorted() []string {
 	if op.elements == nil {
 		op.elements = make([]string, 0, len(op.Parts))

@@ -52,9 +52,10 @@ func steps(t testing.TB, lines string) *history.History {
 	return h
 }
 
-// TestAQueueWhoseElementsStay decides a queue to which three clients add at once what nobody takes.
-// There are more orders of that than can be tried before the first two elements change places.
-func TestAQueueWhoseElementsStay(t *testing.T) {
+// TestQueueWithUndequeuedElements decides a queue to which three clients concurrently add elements
+// that are never dequeued. These have too many orders to try before the search swaps the first two
+// elements.
+func TestQueueWithUndequeuedElements(t *testing.T) {
 	ops := "0 1 2 ok dequeue - null\n0 3 5 ok enqueue 100 -\n1 4 6 ok enqueue 101 -\n"
 	for i := range 60 {
 		ops += fmt.Sprintf("%d %d %d ok enqueue %d -\n", i%3, 7+i/3*2, 8+i/3*2, i)
@@ -74,12 +75,12 @@ func TestModels(t *testing.T) {
 		name, model, history string
 		want                 check.Validity
 	}{
-		{"a lock is held by one", "mutex", "0 1 2 ok acquire - -\n1 3 4 ok acquire - -", check.Invalid},
+		{"a lock has one holder", "mutex", "0 1 2 ok acquire - -\n1 3 4 ok acquire - -", check.Invalid},
 		{"a lock is released and taken again", "mutex",
 			"0 1 2 ok acquire - -\n0 3 4 ok release - -\n1 5 6 ok acquire - -", check.Valid},
-		{"nobody knows whether it was released", "mutex",
+		{"a release with an unknown outcome", "mutex",
 			"0 1 2 ok acquire - -\n0 3 4 info release - -\n1 5 6 ok acquire - -", check.Valid},
-		{"nobody knows whether it was acquired", "mutex",
+		{"an acquire with an unknown outcome", "mutex",
 			"0 1 2 info acquire - -\n1 5 6 ok acquire - -", check.Valid},
 		{"a queue keeps its order", "fifo-queue",
 			"0 1 2 ok enqueue 1 -\n0 3 4 ok enqueue 2 -\n1 5 6 ok dequeue - 1", check.Valid},
@@ -87,19 +88,19 @@ func TestModels(t *testing.T) {
 			"0 1 2 ok enqueue 1 -\n0 3 4 ok enqueue 2 -\n1 5 6 ok dequeue - 2", check.Invalid},
 		{"a bag has no order", "unordered-queue",
 			"0 1 2 ok enqueue 1 -\n0 3 4 ok enqueue 2 -\n1 5 6 ok dequeue - 2", check.Valid},
-		{"a bag gives each thing once", "unordered-queue",
+		{"a bag has no duplicates", "unordered-queue",
 			"0 1 2 ok enqueue 1 -\n0 3 4 ok dequeue - 1\n1 5 6 ok dequeue - 1", check.Invalid},
-		{"nobody knows what was taken", "unordered-queue",
+		{"a dequeue with an unknown result", "unordered-queue",
 			"0 1 2 ok enqueue 1 -\n0 3 4 ok enqueue 2 -\n2 5 6 info dequeue - -\n" +
 				"1 7 8 ok dequeue - 2\n1 9 10 fail dequeue - -", check.Valid},
-		{"somebody took one of two", "unordered-queue",
+		{"a duplicate after a lost answer", "unordered-queue",
 			"0 1 2 ok enqueue 1 -\n2 5 6 info dequeue - -\n1 7 8 ok dequeue - 1\n" +
 				"1 9 10 ok dequeue - 1", check.Invalid},
 		{"a set holds what was added", "set",
 			"0 1 2 ok add 2 -\n0 3 4 ok add 10 -\n1 5 6 ok read - [10,2]", check.Valid},
 		{"a set loses nothing", "set",
 			"0 1 2 ok add 2 -\n0 3 4 ok add 10 -\n1 5 6 ok read - [10]", check.Invalid},
-		{"an addition that nobody knows of may be seen", "set",
+		{"an unanswered add may become visible", "set",
 			"0 1 2 info add 2 -\n1 5 6 ok read - []\n1 7 8 ok read - [2]", check.Valid},
 		{"appends add up", "kv",
 			"0 1 2 ok append \"a\" -\n0 3 4 ok append \"b\" -\n1 5 6 ok get - \"ab\"", check.Valid},
@@ -109,7 +110,7 @@ func TestModels(t *testing.T) {
 		{"a transaction is seen as a whole", "multi-register",
 			`0 1 2 ok txn [["w","x",1],["w","y",2]] -` + "\n" +
 				`1 3 4 ok txn - [["r","x",1],["r","y",null]]`, check.Invalid},
-		{"a transaction without an answer wrote what it was to", "multi-register",
+		{"a transaction without a result applies its writes", "multi-register",
 			`0 1 2 ok txn [["w","x",1],["r","y",null]] -` + "\n" + `1 3 4 ok txn - [["r","x",1]]`,
 			check.Valid},
 		{"a transaction reads what was written", "multi-register",
@@ -117,18 +118,18 @@ func TestModels(t *testing.T) {
 				`1 3 4 ok txn - [[":read","x",1],[":read","y",2]]`, check.Valid},
 		{"a counter counts", "counter",
 			"0 1 2 ok add 1 -\n0 3 4 ok add 2 -\n2 3 9 info add 4 -\n1 5 6 ok read - 2", check.Invalid},
-		{"nobody enqueued it", "fifo-queue", "0 1 2 ok dequeue - 5", check.Invalid},
-		{"a function that there is not", "mutex", "0 1 2 ok read - 1", check.Unknown},
-		{"a model that there is not", "nothing", "0 1 2 ok read - 1", check.Unknown},
+		{"an element that was never enqueued", "fifo-queue", "0 1 2 ok dequeue - 5", check.Invalid},
+		{"an unknown function", "mutex", "0 1 2 ok read - 1", check.Unknown},
+		{"an unknown model", "nothing", "0 1 2 ok read - 1", check.Unknown},
 	}
 	told := map[string]struct{ class, says string }{
-		"a lock is held by one":             {"double acquire", "and nobody had released it"},
-		"a queue does not change its order": {"dequeue out of order", "1 had been enqueued before 2"},
-		"a bag gives each thing once":       {"duplicate dequeue", "process 1 dequeued it once more"},
-		"somebody took one of two":          {"duplicate dequeue", "process 1 dequeued it once more"},
-		"a set loses nothing":               {"missing element", "2 had been added"},
-		"a counter counts":                  {"wrong count", "From 3 to 7 had been added"},
-		"nobody enqueued it":                {"phantom element", "Nobody had begun to enqueue 5"},
+		"a lock has one holder":              {"double acquire", "and nobody had released it"},
+		"a queue does not change its order":  {"dequeue out of order", "1 had been enqueued before 2"},
+		"a bag has no duplicates":            {"duplicate dequeue", "process 1 dequeued it once more"},
+		"a duplicate after a lost answer":    {"duplicate dequeue", "process 1 dequeued it once more"},
+		"a set loses nothing":                {"missing element", "2 had been added"},
+		"a counter counts":                   {"wrong count", "From 3 to 7 had been added"},
+		"an element that was never enqueued": {"phantom element", "Nobody had begun to enqueue 5"},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {

@@ -11,20 +11,20 @@ import (
 
 // The classes of violations that only locks, queues, sets and counters have.
 const (
-	classAcquire = "double acquire"
-	classDequeue = "duplicate dequeue"
-	classOrder   = "dequeue out of order"
-	classElement = "phantom element"
-	classMissing = "missing element"
-	classVanish  = "lost element"
-	classCount   = "wrong count"
+	classAcquire     = "double acquire"
+	classDequeue     = "duplicate dequeue"
+	classOrder       = "dequeue out of order"
+	classElement     = "phantom element"
+	classMissing     = "missing element"
+	classLostElement = "lost element"
+	classCount       = "wrong count"
 )
 
 // nameObject returns the class of the contradiction between x and b, the last operation that had
 // returned before, and a sentence that states it. The class is [classNone] if these two operations
 // alone do not show it.
 func (s *explainer) nameObject(ops []generalOp, x, b *generalOp) (class, point string) {
-	at := stamp(time.Duration(b.ret), time.Duration(x.ret))
+	at := timeFormatter(time.Duration(b.ret), time.Duration(x.ret))
 	then, now := at(time.Duration(b.ret)), at(time.Duration(x.ret))
 	other, process := s.begin(b).Process, s.begin(x).Process
 	switch {
@@ -34,8 +34,8 @@ func (s *explainer) nameObject(ops []generalOp, x, b *generalOp) (class, point s
 	case x.F == "dequeue" && x.Answer == "null":
 		for i := range ops {
 			if o := &ops[i]; o.F == "enqueue" && o.ret < x.call && !maybeDequeued(ops, o.Arg, x.ret) {
-				return classVanish, fmt.Sprintf("%.200s had been enqueued at %s, and nobody had dequeued it; "+
-					"process %v found the queue empty all the same at %s.", o.Arg,
+				return classLostElement, fmt.Sprintf("%.200s had been enqueued at %s, and nobody had "+
+					"dequeued it; process %v found the queue empty all the same at %s.", o.Arg,
 					at(time.Duration(o.ret)), process, now)
 			}
 		}

@@ -206,7 +206,7 @@ func simulateObject(rng *rand.Rand, m *Model, n, clients int) []generalOp {
 				continue // it waits
 			}
 			to := next[rng.IntN(len(next))]
-			d.op.Answer, d.op.Parts = trueAnswer(m, &d.op, state, to)
+			d.op.Answer, d.op.Parts = correctAnswer(m, &d.op, state, to)
 			state, d.effect = to, true
 			switch d.op.F {
 			case "acquire":

@@ -46,7 +46,7 @@ func randomObject(rng *rand.Rand, m *Model, n int) []generalOp {
 		}
 	}
 	if rng.IntN(2) == 0 {
-		answerTruly(rng, m, ops, span)
+		answerCorrectly(rng, m, ops, span)
 	}
 	return ops
 }
@@ -120,9 +120,9 @@ func randomAnswer(rng *rand.Rand, m *Model, o *generalOp) (string, []json.RawMes
 	return o.Arg, nil
 }
 
-// answerTruly applies ops to a correct object at moments inside their times. An operation that
-// cannot happen there keeps its answer, which is then most often wrong.
-func answerTruly(rng *rand.Rand, m *Model, ops []generalOp, span int64) {
+// answerCorrectly applies ops to a correct object at moments inside their times. An operation that
+// cannot happen there keeps its answer, which is then usually wrong.
+func answerCorrectly(rng *rand.Rand, m *Model, ops []generalOp, span int64) {
 	at := make([]float64, len(ops))
 	order := make([]int, len(ops))
 	for i := range ops {
@@ -145,7 +145,7 @@ func answerTruly(rng *rand.Rand, m *Model, ops []generalOp, span int64) {
 		}
 		to := next[rng.IntN(len(next))]
 		if o.Answered && rng.IntN(12) > 0 {
-			o.Answer, o.Parts = trueAnswer(m, o, state, to)
+			o.Answer, o.Parts = correctAnswer(m, o, state, to)
 		}
 		if after := m.Step(state, &o.Operation); len(after) > 0 {
 			to = after[0]
@@ -154,8 +154,8 @@ func answerTruly(rng *rand.Rand, m *Model, ops []generalOp, span int64) {
 	}
 }
 
-// trueAnswer returns the answer of a correct object that goes from one state to another.
-func trueAnswer(m *Model, o *generalOp, from, to string) (string, []json.RawMessage) {
+// correctAnswer returns the answer of a correct object that goes from one state to another.
+func correctAnswer(m *Model, o *generalOp, from, to string) (string, []json.RawMessage) {
 	switch {
 	case m.Name == "set" && o.observer:
 		var parts []json.RawMessage
@@ -212,7 +212,7 @@ func TestObjectsDifferential(t *testing.T) {
 			}
 			if d.Answer == register.Legal {
 				if err := m.replay(ops, d.Order); err != nil {
-					t.Fatalf("%s, %s: the order %v is none: %v\n%s", m.Name, d.Engine, d.Order, err,
+					t.Fatalf("%s, %s: the order %v is invalid: %v\n%s", m.Name, d.Engine, d.Order, err,
 						showObject(ops))
 				}
 			}

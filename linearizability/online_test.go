@@ -21,12 +21,12 @@ type moment struct {
 
 // moments returns the calls and ends in order of time. An indeterminate operation ends some time
 // after its call.
-func moments(ops []register.Op, patience int64) []moment {
+func moments(ops []register.Op, timeout int64) []moment {
 	ms := make([]moment, 0, 2*len(ops))
 	for i := range ops {
 		ret := ops[i].Ret
 		if ops[i].Maybe {
-			ret = ops[i].Call + patience
+			ret = ops[i].Call + timeout
 		}
 		ms = append(ms, moment{ops[i].Call, int32(i), false}, moment{ret, int32(i), true})
 	}

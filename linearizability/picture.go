@@ -17,7 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// The measures of a picture, in pixels.
+// The dimensions of a picture, in pixels.
 const (
 	pictureWidth, pictureLeft = 960, 150
 	rowHeight                 = 40
@@ -90,7 +90,7 @@ func (p *picture) row(label, text, colour, more string, from, to time.Duration) 
 		pictureLeft-10, p.y+20, html.EscapeString(label))
 	fmt.Fprintf(&p.b, `<rect x="%d" y="%d" width="%d" height="24" rx="3" fill="%s"%s/>`+"\n",
 		left, p.y+4, right-left, colour, more)
-	// The text is on its bar if it fits there, or nowhere, and else beside it.
+	// Put the text on its bar if it fits there or fits nowhere, and next to the bar otherwise.
 	wide := utf8.RuneCountInString(text)*letterWidth + 10
 	at, anchor := left+5, "start"
 	switch {
@@ -105,7 +105,7 @@ func (p *picture) row(label, text, colour, more string, from, to time.Duration) 
 	p.y += rowHeight
 }
 
-// call draws an operation; the one that cannot be right has a red border.
+// call draws an operation. The impossible one gets a red border.
 func (p *picture) call(h *history.History, c *history.Call, wrong bool) {
 	begin, answer := h.Invocation(c), h.Completion(c).Value
 	text := begin.F

@@ -8,13 +8,13 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
-// point returns a sentence that states the contradiction: what was the case, and what the last step
-// did nevertheless.
+// point returns a sentence that states the contradiction: the state, and the step that contradicts
+// it.
 func (s *explainer) point(k *keyOps, p *proven, v verdict) string {
 	x := &k.ops[p.step]
 	value := k.text(x.A)
 	now := s.calls[x.ID].To
-	alone := stamp(now, now)
+	alone := timeFormatter(now, now)
 	switch {
 	case v.class == classSpurious:
 		return fmt.Sprintf("%s was there all the time; %s.", capitalize(value),
@@ -32,7 +32,7 @@ func (s *explainer) point(k *keyOps, p *proven, v verdict) string {
 	}
 	by := &k.ops[v.by]
 	then := s.calls[by.ID].To
-	at := stamp(then, now)
+	at := timeFormatter(then, now)
 	if by.Ret >= x.Call {
 		return fmt.Sprintf("Only one cas from %s can have succeeded; one did at %s, the other at %s.",
 			value, at(then), at(now))
@@ -68,9 +68,9 @@ func (s *explainer) action(
 	return fmt.Sprintf("process %v read %s%s", begin.Process, k.text(o.A), when)
 }
 
-// stamp returns a function that formats times in seconds, with enough decimals to tell a and b
-// apart.
-func stamp(a, b time.Duration) func(time.Duration) string {
+// timeFormatter returns a function that formats times in seconds, with enough decimals to tell a
+// and b apart.
+func timeFormatter(a, b time.Duration) func(time.Duration) string {
 	decimals := 2
 	for unit := 10 * time.Millisecond; a != b && max(a-b, b-a) < unit && decimals < 6; unit /= 10 {
 		decimals++

@@ -34,10 +34,10 @@ func DecideModel(
 		for i := range part {
 			at[i] = int32(part[i].Metadata.(int))
 		}
-		m, in := adopt(model, part)
+		m, in := convertPorcupine(model, part)
 		d := decideObject(ctx, m, in, budget)
 		if d.Answer == register.Illegal {
-			p, _ := prove(ctx, newObjectSuspect(m, in))
+			p, _ := prove(ctx, newInvalidObject(m, in))
 			d.Core = p.core
 			for i, p := range d.Core {
 				d.Core[i] = int32(in[p].id)
@@ -56,9 +56,9 @@ func DecideModel(
 	return all
 }
 
-// adopt converts a model and operations of porcupine. States and operations are numbered, and the
-// numbers are the texts of the new model.
-func adopt(from porcupine.Model, ops []porcupine.Operation) (*Model, []generalOp) {
+// convertPorcupine converts a porcupine model and its operations. It numbers the states and
+// operations, and uses the numbers as the strings of the new model.
+func convertPorcupine(from porcupine.Model, ops []porcupine.Operation) (*Model, []generalOp) {
 	states := numbers{hash: from.Hash, equal: from.Equal}
 	does := numbers{}
 	step := from.StepContext

@@ -34,9 +34,9 @@ func logModel() porcupine.Model {
 
 type logInput struct{ key, add int }
 
-// TestModelsOfPorcupineGetItsAnswer compares the results for random operations with those of
+// TestDecideModelMatchesPorcupine compares the results for random operations with those of
 // porcupine. The core of an illegal history must be illegal by itself.
-func TestModelsOfPorcupineGetItsAnswer(t *testing.T) {
+func TestDecideModelMatchesPorcupine(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 3))
 	answers := map[register.Answer]int{}
 	m := logModel()

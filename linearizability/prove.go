@@ -9,23 +9,23 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/certify"
 )
 
-// proven is a core of an impossible history, see the comment of the package. Operations are indexes
-// into that history.
+// proven is a core of an impossible history; see the package comment. Operations are indexes into
+// that history.
 type proven struct {
 	// core is sorted and includes pivots: the operations that contradict each other. The others are
 	// those that the pivots depend on.
 	core, pivots []int32
-	// step is the operation that cannot be: until it returned, an order existed.
+	// step is the impossible operation: until it returned, an order existed.
 	step int32
 }
 
 // prove returns a core of a history that is impossible.
 //
-// It finds the first moment at which no order exists any more. An operation that returned at that
-// moment is the one that cannot be; the others that a proof needs are usually among the last that
-// returned before. If ctx is done, the core is larger than necessary; found is false if not even
-// that moment is known.
-func prove(ctx context.Context, s suspect) (p proven, found bool) {
+// It finds the first moment at which no order exists. An operation that returned at that moment is
+// the impossible one; the others that a proof needs are usually among the last to return before it.
+// If ctx is done, the core is larger than necessary; found is false if not even that moment is
+// known.
+func prove(ctx context.Context, s invalidHistory) (p proven, found bool) {
 	m := newMinimizer(ctx, s)
 	known := m.shortest(m.returned())
 	if ctx.Err() != nil {
@@ -59,7 +59,7 @@ func prove(ctx context.Context, s suspect) (p proven, found bool) {
 
 // coreOf returns the core for pivots that contradict each other. base are other operations that
 // matter, if they are known; end is when the last of all returned.
-func coreOf(ctx context.Context, s suspect, pivots, base []int32, end int64) proven {
+func coreOf(ctx context.Context, s invalidHistory, pivots, base []int32, end int64) proven {
 	slices.Sort(pivots)
 	blame := func(i int32) int {
 		x := s.at(i)
@@ -80,7 +80,7 @@ func coreOf(ctx context.Context, s suspect, pivots, base []int32, end int64) pro
 }
 
 // ordered reports whether the operations of a core have an order until the step returned.
-func (p *proven) ordered(s suspect, core []int32) bool {
+func (p *proven) ordered(s invalidHistory, core []int32) bool {
 	var known, maybe []int32
 	for _, i := range core {
 		switch x := s.at(i); {
@@ -95,7 +95,7 @@ func (p *proven) ordered(s suspect, core []int32) bool {
 
 // confirm reports whether porcupine finds the core illegal as well. For a large core it
 // checks only the highlights. It returns false if ctx is done.
-func (p *proven) confirm(ctx context.Context, s suspect) bool {
+func (p *proven) confirm(ctx context.Context, s invalidHistory) bool {
 	if ctx.Err() != nil {
 		return false
 	}

@@ -14,10 +14,10 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/simulate"
 )
 
-// TestACoreStaysImpossible checks the promises of a core: with any of the other operations added,
+// TestCoreStaysImpossible checks the guarantees of a core: with any of the other operations added,
 // as they were recorded, trying every order finds none. A value that was found comes with its
 // write, if the history has one, and until the step returned there is an order.
-func TestACoreStaysImpossible(t *testing.T) {
+func TestCoreStaysImpossible(t *testing.T) {
 	rng := rand.New(rand.NewPCG(31, 8))
 	all := families()
 	proofs, sizes := 0, map[int]int{}
@@ -29,10 +29,10 @@ func TestACoreStaysImpossible(t *testing.T) {
 			continue
 		}
 		proofs++
-		s := newRegisterSuspect(ops)
+		s := newInvalidRegister(ops)
 		p, _ := prove(t.Context(), s)
 		sizes[len(p.core)]++
-		if wrong := refuse(ops, p.core); wrong != "" {
+		if wrong := refute(ops, p.core); wrong != "" {
 			t.Fatalf("round %d, %+v: %s; core %v, pivots %v, step %d of\n%s", round, f, wrong, p.core,
 				p.pivots, p.step, show(ops))
 		}
@@ -69,7 +69,7 @@ func TestPlantedViolationsAreProven(t *testing.T) {
 			continue // no stale read could be planted
 		}
 		proofs++
-		got, _ := prove(t.Context(), newRegisterSuspect(ops))
+		got, _ := prove(t.Context(), newInvalidRegister(ops))
 		largest = max(largest, len(got.core))
 		for range 8 {
 			few := sample(rng, ops, got.core)
@@ -95,8 +95,8 @@ func sample(rng *rand.Rand, ops []register.Op, core []int32) (few []register.Op)
 	return few
 }
 
-// refuse returns the reason why core, given as indexes into ops, is not a proof, or "".
-func refuse(ops []register.Op, core []int32) string {
+// refute returns the reason why core, given as indexes into ops, is not a proof, or "".
+func refute(ops []register.Op, core []int32) string {
 	var with, others []register.Op
 	for i := range ops {
 		if slices.Contains(core, int32(i)) {

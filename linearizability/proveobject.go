@@ -14,26 +14,26 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
-// objectSuspect is an impossible history on an object of any kind. Its operations are sorted by
+// invalidObject is an impossible history on an object of any kind. Its operations are sorted by
 // their calls.
-type objectSuspect struct {
+type invalidObject struct {
 	model    *Model
 	ops      []generalOp
 	frontier *objectFrontier // nil if the model does not say what operations find
 }
 
-func newObjectSuspect(m *Model, ops []generalOp) *objectSuspect {
+func newInvalidObject(m *Model, ops []generalOp) *invalidObject {
 	slices.SortStableFunc(ops, func(a, b generalOp) int { return cmp.Compare(a.call, b.call) })
-	s := &objectSuspect{model: m, ops: ops}
+	s := &invalidObject{model: m, ops: ops}
 	if m.finds != nil { // otherwise there can be too many states
 		s.frontier = newObjectFrontier(m, ops)
 	}
 	return s
 }
 
-func (s *objectSuspect) size() int { return len(s.ops) }
+func (s *invalidObject) size() int { return len(s.ops) }
 
-func (s *objectSuspect) at(i int32) timing {
+func (s *invalidObject) at(i int32) timing {
 	o := &s.ops[i]
 	return timing{o.call, o.ret, o.observer, 1}
 }
@@ -44,7 +44,7 @@ func (o generalOp) unknown() generalOp {
 	return o
 }
 
-func (s *objectSuspect) decide(
+func (s *invalidObject) decide(
 	ctx context.Context, base, known []int32, budget register.Budget,
 ) (register.Decision, []int32) {
 	end := int64(0)
@@ -68,15 +68,15 @@ func (s *objectSuspect) decide(
 	return s.model.decide(ctx, ops, budget).Decision, positions(kept, seen)
 }
 
-func (s *objectSuspect) quickProof(int64) []int32 { return nil }
+func (s *invalidObject) quickProof(int64) []int32 { return nil }
 
-func (s *objectSuspect) proves(pivots []int32) bool {
+func (s *invalidObject) proves(pivots []int32) bool {
 	return s.frontier != nil && s.frontier.proves(pivots)
 }
 
 // core adds to the pivots the operations without an answer whose elements were observed, and the
 // operations that the pivots depend on.
-func (s *objectSuspect) core(pivots, base []int32) []int32 {
+func (s *invalidObject) core(pivots, base []int32) []int32 {
 	core := slices.Clone(pivots)
 	for _, i := range base {
 		if s.model.elements && s.ops[i].Arg != "null" {
@@ -90,7 +90,7 @@ func (s *objectSuspect) core(pivots, base []int32) []int32 {
 
 // extend adds operations before the step, the latest first, and then drops those that are not
 // needed.
-func (s *objectSuspect) extend(
+func (s *invalidObject) extend(
 	core, _ []int32, step int32, ordered func([]int32) bool,
 ) []int32 {
 	if len(core) >= certify.MaxIllegal/2 {
@@ -112,7 +112,7 @@ func (s *objectSuspect) extend(
 	return core
 }
 
-func (s *objectSuspect) impossible(known, maybe []int32) bool {
+func (s *invalidObject) impossible(known, maybe []int32) bool {
 	var few []generalOp
 	for _, i := range known {
 		few = append(few, s.ops[i])
@@ -125,7 +125,7 @@ func (s *objectSuspect) impossible(known, maybe []int32) bool {
 }
 
 // highlights returns all operations of a small core, and only the pivots of a larger one.
-func (s *objectSuspect) highlights(p *proven) []int32 {
+func (s *invalidObject) highlights(p *proven) []int32 {
 	if len(p.core) > maxDescribed {
 		return p.pivots
 	}
@@ -206,7 +206,7 @@ func (f *objectFrontier) reachable(classes map[int32]bool) []uint32 {
 
 // dependencies returns the operations of core and, transitively, those that they depend on: for
 // each value found, the last operation that had begun to leave it there.
-func (s *objectSuspect) dependencies(core []int32) []int32 {
+func (s *invalidObject) dependencies(core []int32) []int32 {
 	if s.model.finds == nil {
 		return nil
 	}

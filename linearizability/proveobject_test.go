@@ -10,8 +10,8 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
-// TestACoreOfAnObjectStaysImpossible is [TestACoreStaysImpossible] for objects of any kind.
-func TestACoreOfAnObjectStaysImpossible(t *testing.T) {
+// TestObjectCoreStaysImpossible is [TestCoreStaysImpossible] for objects of any kind.
+func TestObjectCoreStaysImpossible(t *testing.T) {
 	var models []Model
 	for _, m := range Models() {
 		if !m.isRegister {
@@ -27,9 +27,9 @@ func TestACoreOfAnObjectStaysImpossible(t *testing.T) {
 			continue
 		}
 		proofs[m.Name]++
-		s := newObjectSuspect(m, ops)
+		s := newInvalidObject(m, ops)
 		p, _ := prove(t.Context(), s)
-		if extra := m.refuse(ops, p.core); extra != nil {
+		if extra := m.refute(ops, p.core); extra != nil {
 			t.Fatalf("round %d, %s: core %v is possible with\n%s\nof\n%s", round, m.Name, p.core,
 				showObject(extra), showObject(ops))
 		}
@@ -52,8 +52,8 @@ func (m *Model) impossible(ops []generalOp) bool {
 	return k.confirm(in)
 }
 
-// refuse returns operations outside the core that make it possible, or nil if there are none.
-func (m *Model) refuse(ops []generalOp, core []int32) []generalOp {
+// refute returns operations outside the core that make it possible, or nil if there are none.
+func (m *Model) refute(ops []generalOp, core []int32) []generalOp {
 	var with, others []generalOp
 	for i := range ops {
 		if slices.Contains(core, int32(i)) {

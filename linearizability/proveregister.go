@@ -13,19 +13,19 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/zone"
 )
 
-// registerSuspect is an impossible history on a register.
-type registerSuspect struct {
+// invalidRegister is an impossible history on a register.
+type invalidRegister struct {
 	ops   []register.Op
 	judge *proof.Judge
 }
 
-func newRegisterSuspect(ops []register.Op) *registerSuspect {
-	return &registerSuspect{ops, proof.NewJudge(ops, minimizeSteps)}
+func newInvalidRegister(ops []register.Op) *invalidRegister {
+	return &invalidRegister{ops, proof.NewJudge(ops, minimizeSteps)}
 }
 
-func (s *registerSuspect) size() int { return len(s.ops) }
+func (s *invalidRegister) size() int { return len(s.ops) }
 
-func (s *registerSuspect) at(i int32) timing {
+func (s *invalidRegister) at(i int32) timing {
 	o := &s.ops[i]
 	x := timing{call: o.Call, ret: o.Ret, observes: !o.Mutates(), blame: 1}
 	switch {
@@ -43,7 +43,7 @@ func (s *registerSuspect) at(i int32) timing {
 // weakened returns the operations of base, with those that are not in known made indeterminate or
 // dropped. If there is a Miss, operations whose values are never observed must stay, see
 // [register.Normalize].
-func (s *registerSuspect) weakened(base, known []int32) (ops []register.Op, kept []int32) {
+func (s *invalidRegister) weakened(base, known []int32) (ops []register.Op, kept []int32) {
 	end := int64(math.MinInt64)
 	for _, i := range known {
 		end = max(end, s.ops[i].Ret)
@@ -78,7 +78,7 @@ func positions(kept, at []int32) []int32 {
 	return out
 }
 
-func (s *registerSuspect) decide(
+func (s *invalidRegister) decide(
 	ctx context.Context, base, known []int32, budget register.Budget,
 ) (register.Decision, []int32) {
 	ops, kept := s.weakened(base, known)
@@ -89,21 +89,21 @@ func (s *registerSuspect) decide(
 	return d, kept
 }
 
-func (s *registerSuspect) proves(pivots []int32) bool {
+func (s *invalidRegister) proves(pivots []int32) bool {
 	return s.judge.Proves(s.judge.Close(pivots))
 }
 
-func (s *registerSuspect) core(pivots, _ []int32) []int32 { return s.judge.Close(pivots) }
+func (s *invalidRegister) core(pivots, _ []int32) []int32 { return s.judge.Close(pivots) }
 
-// extend adds all operations that may have written what was found, if they are not too many.
-func (s *registerSuspect) extend(core, pivots []int32, _ int32, _ func([]int32) bool) []int32 {
+// extend adds all operations that may have written the values found, unless there are too many.
+func (s *invalidRegister) extend(core, pivots []int32, _ int32, _ func([]int32) bool) []int32 {
 	if wide := s.judge.CloseWide(pivots); len(wide) <= certify.MaxIllegal {
 		return wide
 	}
 	return core
 }
 
-func (s *registerSuspect) impossible(known, maybe []int32) bool {
+func (s *invalidRegister) impossible(known, maybe []int32) bool {
 	var few []register.Op
 	for _, i := range known {
 		few = append(few, s.ops[i])
@@ -120,7 +120,7 @@ func (s *registerSuspect) impossible(known, maybe []int32) bool {
 // quickProof first tries the operations that returned at end, each alone and together with the
 // operation that replaced what it found; most often that is a proof. Then it tries the operations
 // that the zone engine names.
-func (s *registerSuspect) quickProof(end int64) []int32 {
+func (s *invalidRegister) quickProof(end int64) []int32 {
 	var last []int32
 	for i := range s.ops {
 		o := &s.ops[i]
@@ -145,7 +145,7 @@ func (s *registerSuspect) quickProof(end int64) []int32 {
 
 // replacing returns the first operation that had replaced what operation i found before i was
 // called, when no write could bring the value back. It returns -1 if there is none.
-func (s *registerSuspect) replacing(i int32) int32 {
+func (s *invalidRegister) replacing(i int32) int32 {
 	x := &s.ops[i]
 	gone := int64(math.MinInt64) // after that, no operation writes what x found
 	for w := range s.ops {
@@ -163,7 +163,7 @@ func (s *registerSuspect) replacing(i int32) int32 {
 }
 
 // byZones returns the operations that the zone engine names, and those in last.
-func (s *registerSuspect) byZones(end int64, last []int32) []int32 {
+func (s *invalidRegister) byZones(end int64, last []int32) []int32 {
 	var known, base []int32
 	for i := range s.ops {
 		base = append(base, int32(i))
@@ -183,7 +183,7 @@ func (s *registerSuspect) byZones(end int64, last []int32) []int32 {
 
 // highlights returns the pivots of a core and the operations that they directly depend on, in order
 // of their calls.
-func (s *registerSuspect) highlights(p *proven) []int32 {
+func (s *invalidRegister) highlights(p *proven) []int32 {
 	highlights := slices.Clone(p.pivots)
 	for _, i := range p.pivots {
 		if w := s.judge.Writer(i); w >= 0 {
@@ -198,10 +198,10 @@ func (s *registerSuspect) highlights(p *proven) []int32 {
 	return highlights
 }
 
-// update returns a proof with a cas that replaced what the step of p had found, although the
-// operation by had already replaced it: a read may only have been late, but such a cas loses the
-// newer value. It returns p if there is no such cas.
-func (s *registerSuspect) update(ctx context.Context, p proven, by int32) proven {
+// lostUpdate looks for a cas that replaced the value that the step of p found, although operation
+// by had already replaced it, and returns a proof with that cas. A read may merely have been stale,
+// but such a cas loses the newer value. lostUpdate returns p if there is no such cas.
+func (s *invalidRegister) lostUpdate(ctx context.Context, p proven, by int32) proven {
 	x := &s.ops[p.step]
 	first := int32(-1)
 	for i := range s.ops {

@@ -30,7 +30,7 @@ func TestVisualize(t *testing.T) {
 		}
 	}
 	if err := Visualize(t.Context(), h, "y", &page); err == nil {
-		t.Error("a key that there is not was shown")
+		t.Error("an unknown key was shown")
 	}
 	var lines []string
 	for i := range maxVisualized + 1 {
@@ -41,32 +41,32 @@ func TestVisualize(t *testing.T) {
 	}
 }
 
-// TestVisualizeWithoutEnoughTime draws what a search found until its time was over.
+// TestVisualizeWithoutEnoughTime draws what a search found before its time ran out.
 func TestVisualizeWithoutEnoughTime(t *testing.T) {
 	var lines []string
 	for i := range maxVisualized {
 		lines = append(lines, fmt.Sprintf("0 %d-%d ok write x %d", 2*i+1, 2*i+2, i))
 	}
-	ctx := &ending{Context: t.Context()}
+	ctx := &expiringContext{Context: t.Context()}
 	if err := Visualize(ctx, script(t, lines...), "x", io.Discard); err != nil || ctx.asked < 2 {
-		t.Errorf("got %v after %d looks at the time", err, ctx.asked)
+		t.Errorf("got %v after %d calls of Err", err, ctx.asked)
 	}
 }
 
-// ending is a context that ends once it was asked for the second time.
-type ending struct {
+// expiringContext is a context that is done from the second call of Err on.
+type expiringContext struct {
 	context.Context
 	asked int
 }
 
-func (e *ending) Err() error {
+func (e *expiringContext) Err() error {
 	if e.asked++; e.asked > 1 {
 		return context.DeadlineExceeded
 	}
 	return nil
 }
 
-func TestAPictureShowsTheProofAndItsFaults(t *testing.T) {
+func TestPictureShowsProofAndFaults(t *testing.T) {
 	h := script(t, "0 1-2 ok write x 5", "1 3-9 info write x 6", "2 5-6 ok read x null",
 		"3 7-8 ok read y \"<b>\"")
 	h.Ops.Append(history.Op{
@@ -93,6 +93,6 @@ func TestAPictureShowsTheProofAndItsFaults(t *testing.T) {
 		}
 	}
 	if err := xml.Unmarshal(svg.Bytes(), new(struct{})); err != nil {
-		t.Errorf("it is no XML: %v", err)
+		t.Errorf("invalid XML: %v", err)
 	}
 }

@@ -33,7 +33,7 @@ type measured struct {
 func (m *measured) decided() bool { return m.Answer == "legal" || m.Answer == "illegal" }
 
 // decide simulates a history, runs the named measurement on it, and prints the resources used. It
-// gives up at the limits; a limit of zero is none.
+// gives up at the limits; zero means no limit.
 func decide(name, params string, limit time.Duration, memory int64) error {
 	var p simulate.Params
 	if err := json.Unmarshal([]byte(params), &p); err != nil {
@@ -59,7 +59,7 @@ func decide(name, params string, limit time.Duration, memory int64) error {
 		do = func() string { return minimize(byKey) }
 	case "online":
 		ms := moments(byKey[0])
-		do = func() string { return onLine(byKey[0], ms) }
+		do = func() string { return checkOnline(byKey[0], ms) }
 	default:
 		return errors.New("there is no measurement of that name")
 	}
@@ -194,8 +194,8 @@ func moments(ops []register.Op) []moment {
 	return ms
 }
 
-// onLine checks one key event by event.
-func onLine(ops []register.Op, ms []moment) string {
+// checkOnline checks one key event by event.
+func checkOnline(ops []register.Op, ms []moment) string {
 	c := online.New()
 	open := make([]*online.Op, len(ops))
 	for _, m := range ms {

@@ -54,7 +54,8 @@ func save(byKey [][]register.Op) (path string, err error) {
 	return filepath.Clean(f.Name()), r.Close()
 }
 
-// historyOp returns an end of an operation. Each operation has a process of its own.
+// historyOp returns the invocation or completion of an operation. Each operation has its own
+// process.
 func historyOp(o *register.Op, key int, end bool, at time.Duration) history.Op {
 	op := history.Op{
 		Process: history.Process(o.ID), Type: history.Invoke, Key: "k" + strconv.Itoa(key),

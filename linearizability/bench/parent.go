@@ -55,7 +55,7 @@ func (b *bench) run(ctx context.Context, grid string) error {
 		}
 		fmt.Printf("- %s: %v\n", g.what, total)
 	}
-	return b.alone(ctx)
+	return b.oursOnly(ctx)
 }
 
 // totals summarizes the results of many histories.
@@ -79,7 +79,7 @@ func (b *bench) all(
 	ctx context.Context, rows []row, each func(name string, ours, theirs *measured),
 ) (totals, error) {
 	t := totals{histories: len(rows)}
-	hopeless := map[simulate.Params]bool{}
+	gaveUp := map[simulate.Params]bool{}
 	for _, r := range rows {
 		ours, err := b.child(ctx, "ours", r.Params)
 		if err != nil {
@@ -93,11 +93,11 @@ func (b *bench) all(
 		kind := r.Params
 		kind.Ops = 0
 		var theirs *measured
-		if b.porcupine && !hopeless[kind] {
+		if b.porcupine && !gaveUp[kind] {
 			if theirs, err = b.child(ctx, "porcupine", r.Params); err != nil {
 				return t, fmt.Errorf("%s: %w", r.name, err)
 			}
-			if hopeless[kind] = !theirs.decided(); !hopeless[kind] {
+			if gaveUp[kind] = !theirs.decided(); !gaveUp[kind] {
 				t.theirs++
 			}
 		}
@@ -106,8 +106,8 @@ func (b *bench) all(
 	return t, nil
 }
 
-// alone measures features that porcupine does not have.
-func (b *bench) alone(ctx context.Context) error {
+// oursOnly measures features that porcupine does not have.
+func (b *bench) oursOnly(ctx context.Context) error {
 	for _, a := range []struct {
 		name, what string
 		simulate.Params

@@ -1,5 +1,5 @@
-// Package certify checks the results of the engines: orders by replaying them, and what cannot have
-// happened by porcupine. It does not import any engine.
+// Package certify verifies the results of the engines: it replays the order of a legal history, and
+// has porcupine confirm an illegal one. It does not import any engine.
 package certify
 
 import "github.com/raftcheck/raftcheck/linearizability/register"

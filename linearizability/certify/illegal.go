@@ -2,7 +2,7 @@ package certify
 
 import "github.com/raftcheck/raftcheck/linearizability/register"
 
-// Illegal lets porcupine decide a few operations on a register, see [Impossible].
+// Illegal uses porcupine to decide a few operations on a register; see [Impossible].
 func Illegal(ops []register.Op, maxSteps int) (illegal, decided bool) {
 	timed := make([]Timed, len(ops))
 	for i := range ops {

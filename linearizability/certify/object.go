@@ -51,7 +51,7 @@ func Replay(n int, timed func(i int32) Timed, order []int32, happen func(i int32
 // MaxIllegal is the largest number of operations that [Impossible] and [Illegal] accept.
 const MaxIllegal = 64
 
-// Impossible lets porcupine decide a few operations on an object that begins in state 0; step
+// Impossible uses porcupine to decide a few operations on an object that begins in state 0; step
 // returns the states in which an operation can leave it. illegal reports that no order is a
 // linearization. decided is false if there are too many operations, or if it took more than
 // maxSteps.

@@ -14,8 +14,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer"
 )
 
-// BenchmarkRead reads operations as EDN and in our own format. "x" is how many times as much of the
-// processors' time EDN takes.
+// BenchmarkRead reads operations as EDN and in raftcheck's format. "x" is the CPU time for EDN
+// divided by that for raftcheck's format.
 func BenchmarkRead(b *testing.B) {
 	h := registers(200_000)
 	var ours, theirs bytes.Buffer
@@ -36,24 +36,24 @@ func BenchmarkRead(b *testing.B) {
 	}
 	var own, edn time.Duration
 	for b.Loop() {
-		begin := used(b)
+		begin := cpuTime(b)
 		if _, err := history.Read(bytes.NewReader(ours.Bytes())); err != nil {
 			b.Fatal(err)
 		}
-		middle := used(b)
+		middle := cpuTime(b)
 		r, err := importer.Read(bytes.NewReader(theirs.Bytes()), importer.Options{})
 		if err != nil || r.History.Ops.Len() != h.Ops.Len() {
 			b.Fatal(err)
 		}
-		own, edn = own+middle-begin, edn+used(b)-middle
+		own, edn = own+middle-begin, edn+cpuTime(b)-middle
 	}
 	b.ReportMetric(float64(edn)/float64(own), "x")
 	b.ReportMetric(own.Seconds()/float64(b.N), "s/own")
 	b.ReportMetric(edn.Seconds()/float64(b.N), "s/edn")
 }
 
-// used is the processors' time that this process has taken, after a collection of garbage.
-func used(b *testing.B) time.Duration {
+// cpuTime runs the garbage collector and returns the CPU time that this process has used.
+func cpuTime(b *testing.B) time.Duration {
 	b.Helper()
 	runtime.GC()
 	var u syscall.Rusage
@@ -63,7 +63,7 @@ func used(b *testing.B) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// registers makes n reads, writes and cas of 20 keys by 10 clients.
+// registers generates n operations on 20 registers by 10 clients.
 func registers(n int) *history.History {
 	rng := rand.New(rand.NewPCG(1, 1))
 	h := &history.History{Complete: true}

@@ -1,11 +1,12 @@
-// Package edn writes histories as Jepsen has them: EDN, a map for each operation, and the text logs
-// of 2014. It reads them, too; [importer] reads those of other tools as well, and says more.
+// Package edn writes histories in Jepsen's formats: EDN, with one map per operation, and the text
+// logs of 2014. It also reads them; [importer] reads the formats of other tools as well, and
+// reports more detail.
 //
 //	{:process 0, :type :invoke, :f :cas, :value [1 2], :index 4, :time 3021}
 //	INFO  jepsen.util - 0	:invoke	:cas	[1 2]
 //
-// There an operation that failed did not happen; a compare-and-set that was refused says the same.
-// A nil that was read is absent, and never just any value. Where a workload has many keys, the
+// In these formats a failed operation did not happen, and a refused compare-and-set is also a
+// failure. A read of nil means absent, never an arbitrary value. If a workload has many keys, the
 // value of each operation is [key value].
 package edn
 
@@ -19,28 +20,29 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer"
 )
 
-// ErrNotEDN says that a file is neither an EDN history nor a text log.
+// ErrNotEDN means that a file is neither an EDN history nor a text log.
 var ErrNotEDN = errors.New("this is no Jepsen history")
 
-// Is says whether a file that begins with head looks like a Jepsen history, EDN or text.
+// Is reports whether a file that begins with head looks like a Jepsen history, EDN or text.
 //
-// Deprecated: [importer.Read] knows each kind of history by itself.
+// Deprecated: [importer.Read] detects the format itself.
 func Is(head []byte) bool {
 	head = bytes.TrimLeft(head, " \t\r\n,")
 	return bytes.HasPrefix(head, []byte("{:")) || bytes.HasPrefix(head, []byte("[{:")) ||
 		bytes.HasPrefix(head, []byte("#")) || bytes.HasPrefix(head, []byte("INFO "))
 }
 
-// Options say how a history is to be read.
+// Options control how a history is read.
 type Options struct {
-	// Refused says that a compare-and-set that failed and has no error was refused by the store,
-	// which is an answer: it had found another value. Otherwise nothing is known but that it did
-	// not happen.
+	// Refused treats a compare-and-set that failed without an error as refused by the store, which
+	// shows that the store held another value. Otherwise such a failure means only that the operation
+	// did not happen.
 	Refused bool
 }
 
-// Read reads a history, EDN or text. One that is cut short is not complete. It refuses one whose
-// order is not certain, and guesses in silence what [importer.Read] tells of.
+// Read reads a history in EDN or as a text log. A truncated history is marked as incomplete. Read
+// rejects a history whose order is ambiguous, and silently makes the guesses that [importer.Read]
+// reports.
 func Read(in io.Reader, opts Options) (*history.History, error) {
 	r, err := importer.Read(in, importer.Options{Refused: opts.Refused})
 	switch {

@@ -14,12 +14,12 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability"
 )
 
-// hardKeys are keys that a careless writer or reader takes for something else.
+// hardKeys are keys that a careless writer or reader would misinterpret.
 var hardKeys = []string{"x", "8", "08", "010", "-0", "+5", "1e3", "0x1F", "nil", "true", ":a",
 	"a b", `"q"`, "é", "1.0", "#{1}", "/", "a/b"}
 
-// drawHistory draws a history of a model that is often right and often wrong.
-func drawHistory(rng *rand.Rand, model string) *history.History {
+// randomHistory generates a history for a model. Valid and invalid results are both common.
+func randomHistory(rng *rand.Rand, model string) *history.History {
 	functions := map[string][]string{
 		"cas-register": {"read", "write", "cas", "delete"}, "kv": {"get", "put", "append"},
 		"set": {"read", "add"}, "counter": {"read", "add"}, "mutex": {"acquire", "release"},
@@ -69,16 +69,15 @@ func drawHistory(rng *rand.Rand, model string) *history.History {
 	return h
 }
 
-// TestWhatIsConvertedIsJudgedAlike writes histories as Jepsen has them, reads them back, and does
-// so once more.
-func TestWhatIsConvertedIsJudgedAlike(t *testing.T) {
+// TestRoundTripKeepsVerdict writes histories in Jepsen's format and reads them back, twice.
+func TestRoundTripKeepsVerdict(t *testing.T) {
 	rng := rand.New(rand.NewPCG(15, 8))
 	invalid := 0
 	for i := range 2_000 {
 		models := []string{"cas-register", "kv", "set", "counter", "mutex", "fifo-queue",
 			"unordered-queue"}
 		model := models[i%len(models)]
-		h := drawHistory(rng, model)
+		h := randomHistory(rng, model)
 		checker := linearizability.NewChecker(linearizability.Options{Model: model})
 		judge := func(h *history.History) check.Validity {
 			return checker.Check(t.Context(), &check.Input{History: h}).Validity

@@ -14,17 +14,18 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// Write writes the operations of clients and of the nemesis as EDN, one on each line, for Jepsen's
-// tools. If an operation has a key, its value is [key value]. A compare-and-set that was refused
-// becomes a failure, as it is there: that it found another value is lost.
+// Write writes the operations of clients and of the nemesis as EDN, one per line, for Jepsen's
+// tools. If an operation has a key, its value is [key value]. A refused compare-and-set becomes a
+// failure, as in Jepsen, which loses the fact that it found another value.
 func Write(w io.Writer, h *history.History) error { return write(w, h, appendOp) }
 
-// WriteText writes a text log as Jepsen wrote them in 2014, which has neither times nor nodes. What
-// is said of [Write] holds here too; an error is in the place of the value.
+// WriteText writes a text log in Jepsen's format of 2014, which has neither times nor nodes. It is
+// otherwise like [Write], except that an error replaces the value.
 func WriteText(w io.Writer, h *history.History) error { return write(w, h, appendLine) }
 
-// write writes each operation as Jepsen has it, by means of line. Its arguments are where to
-// append, the number of the line, the operation, and whether its value is [key value].
+// write writes each operation in Jepsen's conventions, using line to format it. The arguments of
+// line are the buffer to append to, the line number, the operation, and whether its value is [key
+// value].
 func write(
 	w io.Writer, h *history.History,
 	line func(b []byte, n int, op *history.Op, keyed bool) ([]byte, error),
@@ -45,7 +46,7 @@ func write(
 			args[op.Process] = op.Value
 		}
 		if op.F == "cas" && op.Type == history.Ok {
-			op.Type = swapped(op.Value)
+			op.Type = casOutcome(op.Value)
 			op.Value = args[op.Process]
 		}
 		if op.F != "read" && op.F != "get" && op.Process.IsClient() && op.Type != history.Invoke &&
@@ -64,8 +65,8 @@ func write(
 	return out.Flush()
 }
 
-// swapped is how a compare-and-set ended whose answer is given.
-func swapped(answer json.RawMessage) history.Type {
+// casOutcome returns the outcome of a compare-and-set with the given answer.
+func casOutcome(answer json.RawMessage) history.Type {
 	var res struct {
 		Swapped bool `json:"swapped"`
 	}
@@ -76,8 +77,8 @@ func swapped(answer json.RawMessage) history.Type {
 }
 
 func appendOp(b []byte, index int, op *history.Op, keyed bool) ([]byte, error) {
-	b = fmt.Appendf(b, "{:index %d, :process %s, :type :%s, :f :%s, :value ", index, who(op), op.Type,
-		op.F)
+	b = fmt.Appendf(b, "{:index %d, :process %s, :type :%s, :f :%s, :value ", index,
+		processName(op), op.Type, op.F)
 	b, err := appendValue(b, op, keyed)
 	if err != nil {
 		return nil, err
@@ -97,7 +98,7 @@ func appendOp(b []byte, index int, op *history.Op, keyed bool) ([]byte, error) {
 
 // appendLine appends a line of a text log.
 func appendLine(b []byte, _ int, op *history.Op, keyed bool) ([]byte, error) {
-	b = fmt.Appendf(b, "INFO  jepsen.util - %s\t:%s\t:%s\t", who(op), op.Type, op.F)
+	b = fmt.Appendf(b, "INFO  jepsen.util - %s\t:%s\t:%s\t", processName(op), op.Type, op.F)
 	if op.Error != "" && op.Type != history.Ok {
 		word := strings.Map(func(c rune) rune {
 			if isName(string(c)) {
@@ -111,8 +112,8 @@ func appendLine(b []byte, _ int, op *history.Op, keyed bool) ([]byte, error) {
 	return append(b, '\n'), err
 }
 
-// who is the process of op: a number, or a keyword.
-func who(op *history.Op) string {
+// processName returns the process of op as a number or a keyword.
+func processName(op *history.Op) string {
 	if op.Process.IsClient() {
 		return op.Process.String()
 	}
@@ -188,7 +189,7 @@ func appendForm(b []byte, v any) []byte {
 	return b
 }
 
-// isName says whether s can be the name of a keyword.
+// isName reports whether s can be the name of a keyword.
 func isName(s string) bool {
 	for _, c := range s {
 		if c <= ' ' || c > '~' || strings.ContainsRune(",;{}[]()\"\\:#", c) {
@@ -198,7 +199,7 @@ func isName(s string) bool {
 	return s != ""
 }
 
-// appendText appends a string as EDN has it.
+// appendText appends s as an EDN string.
 func appendText(b []byte, s string) []byte {
 	b = append(b, '"')
 	for _, c := range s {

@@ -32,7 +32,7 @@ const Absent Value = 0
 
 // Violation is the operation at which the history ceased to be linearizable.
 type Violation struct {
-	// Class is the class as in findings; Value is the value that was found and cannot be.
+	// Class is the class of the finding. Value is the impossible value that was found.
 	Class string
 	Value Value
 	// At is the id of the operation whose end proves it.

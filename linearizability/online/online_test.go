@@ -21,7 +21,7 @@ func TestLateStart(t *testing.T) {
 			t.Errorf("got %v, want a phantom value", v)
 		}
 	})
-	t.Run("the read is told of last", func(t *testing.T) {
+	t.Run("the read ends last", func(t *testing.T) {
 		for _, info := range []bool{false, true} {
 			c := online.New()
 			w := c.Begin(register.Write, 0, 1, 1, 0)
@@ -51,10 +51,10 @@ func TestRefused(t *testing.T) {
 		violation bool
 		undecided bool
 	}{
-		{"it found what stands there", true, 1, false, false},
+		{"it found the current value", true, 1, false, false},
 		{"it found what it expected", true, 7, true, false},
-		{"it found what does not stand there any more", true, online.Absent, true, false},
-		{"nobody knows what it found", false, 0, false, true},
+		{"it found a replaced value", true, online.Absent, true, false},
+		{"the value found is unknown", false, 0, false, true},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
@@ -84,6 +84,6 @@ func TestForgets(t *testing.T) {
 		t.Errorf("%d values are remembered, want a few", n)
 	}
 	if v := c.Ok(c.Begin(register.Read, 0, 0, at, 0), 3, at, at+1); v == nil {
-		t.Error("a value that was forgotten was found, and that is no violation")
+		t.Error("a read of a forgotten value was not reported")
 	}
 }

@@ -74,7 +74,7 @@ func (o *Op) Mutates() bool { return o.Kind == Write || o.Kind == CAS }
 // Observes reports whether o shows what the register held, and returns that value.
 func (o *Op) Observes() (Value, bool) { return o.A, o.Kind == Read || o.Kind == CAS }
 
-// Valid returns an error if o makes no sense.
+// Valid returns an error if o is malformed.
 func (o *Op) Valid() error {
 	switch {
 	case o.Kind < Read || o.Kind > Impossible:

@@ -79,7 +79,7 @@ func prepare(in []register.Op) (*problem, bool) {
 	})
 	var open mask
 	slot := make([]int16, len(p.ops))
-	number := map[class2]int32{}
+	number := map[classKey]int32{}
 	for len(rets) > 0 {
 		// At the same time calls come first: equal times are concurrent.
 		if len(calls) > 0 && p.ops[calls[0]].Call <= p.ops[rets[0]].Ret {
@@ -130,16 +130,16 @@ func (p *problem) mergeUnobserved() {
 	p.values = int(junk) + 1
 }
 
-// class2 identifies a class.
-type class2 struct {
+// classKey identifies a class.
+type classKey struct {
 	kind register.Kind
 	a, b register.Value
 }
 
 // addMaybe adds an indeterminate operation, which may take effect from the next event on.
-func (p *problem) addMaybe(number map[class2]int32, i int32) {
+func (p *problem) addMaybe(number map[classKey]int32, i int32) {
 	o := &p.ops[i]
-	id := class2{o.Kind, o.A, o.B}
+	id := classKey{o.Kind, o.A, o.B}
 	c, known := number[id]
 	if !known {
 		c = int32(len(p.classes))

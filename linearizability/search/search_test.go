@@ -33,9 +33,9 @@ func TestAntichains(t *testing.T) {
 	}
 }
 
-// TestWriteOfTheSame checks that a write can be necessary although it does not change the value: it
-// absorbs another write, whose value was never observed.
-func TestWriteOfTheSame(t *testing.T) {
+// TestWriteOfCurrentValue checks that a write can be necessary although it does not change the
+// value: it absorbs another write, whose value was never observed.
+func TestWriteOfCurrentValue(t *testing.T) {
 	const never = register.Never
 	ops := []register.Op{
 		{Kind: register.Write, B: 1, Call: 17, Ret: 32},

@@ -12,10 +12,10 @@ import (
 	"strconv"
 )
 
-// Kubernetes simulates clients that use etcd as Kubernetes does: some list all pods again and
-// again, page by page, the others change a pod if it has not changed since they last saw it. Each
-// operation takes 1 to 6 ms. In every fifth second no operation gets an answer, and half of the
-// changes take effect nevertheless. One more client for each node watches all pods there.
+// Kubernetes simulates clients that use etcd as Kubernetes does: some repeatedly list all pods,
+// page by page, and the others change a pod if it has not changed since they last saw it. Each
+// operation takes 1 to 6 ms. In every fifth second no operation gets an answer, but half of the
+// changes still take effect. One extra client per node watches all pods through that node.
 type Kubernetes struct {
 	// Ops is the total number of operations, Clients the number of concurrent clients. Nodes is the
 	// number of nodes; without any there are no watches.
@@ -26,8 +26,8 @@ type Kubernetes struct {
 	Seed          uint64
 }
 
-// pods is the approximate number of pods; prefix is the prefix of their keys, and page how many of
-// them a list has at most.
+// pods is the approximate number of pods, prefix is the prefix of their keys, and page is the
+// maximum number of pods in one response.
 const pods, prefix, page = 10, "/registry/pods/", 10
 
 const millisecond = 1_000_000
@@ -47,7 +47,7 @@ type kubeOp struct {
 	client         int
 	call, ret      int64
 	input, output  object
-	key            string // the key that it changes, or from which on it lists
+	key            string // the key that it changes, or the first key that it lists
 	value          string // empty for a delete
 	expected       int64  // the revision of the key that the client last saw
 	write, dropped bool   // dropped: it never takes effect
@@ -151,8 +151,9 @@ func save(dir string, client int, name string, content []byte) error {
 	return os.WriteFile(filepath.Join(dir, name), content, 0o644)
 }
 
-// watch returns what a client received that watches all pods at a node. It begins a new watch every
-// second, where the last one ended. Changes come 1 to 50 ms late, some of them together.
+// watch returns the log of a client that watches all pods through a node. The client starts a new
+// watch every second, where the last one ended. Changes arrive 1 to 50 ms late, sometimes in
+// batches.
 func (r *kubeRun) watch(node int) (log []byte, err error) {
 	missed := -1
 	if r.Missed && node == 0 {

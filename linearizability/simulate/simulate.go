@@ -25,7 +25,7 @@ type Params struct {
 	// its key, and the values of a key are numbered in order. Otherwise half of the cas expect any of
 	// the values.
 	Values int
-	// Tells makes a refused cas return what it found.
+	// Tells makes a refused cas return the value that it found.
 	Tells bool
 	// Indeterminate is the share of mutators whose client gets no answer. The client goes on after 10
 	// ms, and half of these operations take effect, within 20 ms.

@@ -150,7 +150,7 @@ func spoil(rng *rand.Rand, txns []Txn) {
 	}
 }
 
-func TestWhatIsFoundAndWhatIsNotAgreesWithTryingEveryOrder(t *testing.T) {
+func TestCheckMatchesBruteForce(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	n, bad, names := 20_000, 0, map[string]int{}
 	if testing.Short() {
@@ -168,12 +168,12 @@ func TestWhatIsFoundAndWhatIsNotAgreesWithTryingEveryOrder(t *testing.T) {
 		}
 	}
 	if bad < n/10 || bad > n*9/10 {
-		t.Errorf("%d of %d histories are wrong: that is no test", bad, n)
+		t.Errorf("%d of %d histories are invalid; want a mix of valid and invalid", bad, n)
 	}
 	t.Logf("%d histories, %d wrong: %v", n, bad, names)
 }
 
-func TestNothingIsFoundWhereThereIsAnOrderEvenWithBlindWrites(t *testing.T) {
+func TestNoFalseAlarmsWithBlindWrites(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	n, bad, missed := 20_000, 0, 0
 	if testing.Short() {

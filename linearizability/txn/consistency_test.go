@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestTheWeakestModelThatExcludes checks for each anomaly which model is the weakest to exclude it.
-func TestTheWeakestModelThatExcludes(t *testing.T) {
+// TestWeakestExcludingModel checks for each anomaly which model is the weakest to exclude it.
+func TestWeakestExcludingModel(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		want Consistency
@@ -18,11 +18,11 @@ func TestTheWeakestModelThatExcludes(t *testing.T) {
 	}{
 		{"two write in opposite orders", ReadUncommitted,
 			[]string{"x+1 y+1", "x+2 y+2", "x=1,2", "y=2,1"}},
-		{"what nobody wrote is read", ReadUncommitted, []string{"x=1"}},
-		{"what was refused is read", ReadCommitted, []string{"! x+1", "x=1"}},
+		{"an unwritten value is read", ReadUncommitted, []string{"x=1"}},
+		{"an aborted write is read", ReadCommitted, []string{"! x+1", "x=1"}},
 		{"each reads what the other wrote", ReadCommitted, []string{"x+1 y=2", "y+2 x=1"}},
 		{"one reads what it writes later", ReadCommitted, []string{"x=1 x+1"}},
-		{"a second read finds what was refused", ReadCommitted, []string{"! r:=1", "r= r=1"}},
+		{"a second read finds an aborted write", ReadCommitted, []string{"! r:=1", "r= r=1"}},
 		{"each reads what the other wrote, one of them late", ReadCommitted,
 			[]string{"x= x=1 y+1", "y=1 x+1"}},
 		{"a second read finds another value", SnapshotIsolation, []string{"r:=1", "r= r=1"}},
@@ -50,10 +50,10 @@ func TestTheWeakestModelThatExcludes(t *testing.T) {
 	}
 }
 
-// TestStoresKeepWhatTheyPromise runs transactions on a store with snapshot isolation, and on one
-// with read committed. Neither may violate its own promise, and each must sometimes violate the
-// next stronger one.
-func TestStoresKeepWhatTheyPromise(t *testing.T) {
+// TestStoresKeepTheirConsistency runs transactions on a store with snapshot isolation, and on one
+// with read committed. Neither may violate its own model, and each must sometimes violate the next
+// stronger one.
+func TestStoresKeepTheirConsistency(t *testing.T) {
 	for _, c := range []struct {
 		keeps, breaks Consistency
 		snapshots     bool

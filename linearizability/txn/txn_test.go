@@ -35,7 +35,7 @@ func parse(text string, from, to int64) Txn {
 	return t
 }
 
-func TestEveryAnomalyHasItsName(t *testing.T) {
+func TestAnomalyNames(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		want string // the first anomaly; empty for none
@@ -44,19 +44,19 @@ func TestEveryAnomalyHasItsName(t *testing.T) {
 		apart bool
 	}{
 		{"one after the other", "", []string{"x+1", "x=1 x+2", "x=1,2 y+3", "y=3"}, true},
-		{"what was refused is not there", "", []string{"! x+1", "x+2", "x=2"}, true},
-		{"what is open may be there later", "", []string{"? x+1", "x=", "x=1"}, true},
-		{"what is open may never be there", "", []string{"? x+1", "x=", "x+2", "x=2"}, true},
+		{"an aborted append is absent", "", []string{"! x+1", "x+2", "x=2"}, true},
+		{"an open append may appear later", "", []string{"? x+1", "x=", "x=1"}, true},
+		{"an open append may never appear", "", []string{"? x+1", "x=", "x+2", "x=2"}, true},
 		{"two write in opposite orders", "G0",
 			[]string{"x+1 y+1", "x+2 y+2", "x=1,2", "y=2,1"}, false},
-		{"what was refused is read", "G1a", []string{"! x+1", "x=1"}, false},
+		{"an aborted write is read", "G1a", []string{"! x+1", "x=1"}, false},
 		{"half of what was appended is read", "G1b", []string{"x+1 x+2", "x=1"}, false},
 		{"each reads what the other wrote", "G1c", []string{"x+1 y=2", "y+2 x=1"}, false},
 		{"one of two writes is seen", "G-single", []string{"x+1 y+1", "x=1 y=", "y=1"}, false},
 		{"write skew", "G2-item", []string{"x= y+1", "y= x+1", "x=1", "y=1"}, false},
 		{"both write over the same version", "lost update", []string{"r= r:=1", "r= r:=2"}, false},
 		{"both append to what the other did not see", "lost update", []string{"x= x+1", "x= x+2"}, false},
-		{"the order of two appends is not that of time", "G0-realtime",
+		{"two appends contradict real time", "G0-realtime",
 			[]string{"x+1", "x+2", "x=2,1"}, true},
 		{"a read sees what comes later", "G1c-realtime", []string{"x=1", "x+1"}, true},
 		{"a read misses what came before", "G-single-realtime", []string{"x+1", "x="}, true},
@@ -120,7 +120,7 @@ func large(n int, spoilt bool) []Txn {
 	return txns
 }
 
-func TestALargeHistoryIsJudgedAndItsCycleIsShort(t *testing.T) {
+func TestLargeHistoryHasShortCycle(t *testing.T) {
 	if found := Check(large(20_000, false)); len(found) > 0 {
 		t.Errorf("found %v", found[0])
 	}

@@ -77,8 +77,8 @@ type span struct {
 	Stay
 }
 
-// consistent returns the stay of an element that was certainly taken, which it was after it had
-// been added.
+// consistent narrows the stay of an element that was certainly taken, using the fact that it was
+// taken after it was added.
 func (s Stay) consistent() Stay {
 	s.AddRet, s.TakeCall = min(s.AddRet, s.TakeRet), max(s.TakeCall, s.AddCall)
 	return s
@@ -97,9 +97,9 @@ func staysOf(all []span) []Stay {
 // stayed longest.
 func Overtaken(all []Stay) iter.Seq2[int, int] {
 	return func(yield func(first, second int) bool) {
-		byRet := firsts(all, func(s *Stay) int64 { return s.AddRet })
+		byRet := indexesBy(all, func(s *Stay) int64 { return s.AddRet })
 		next, last := 0, -1 // the last to be taken among the previous ones
-		for _, b := range firsts(all, func(s *Stay) int64 { return s.AddCall }) {
+		for _, b := range indexesBy(all, func(s *Stay) int64 { return s.AddCall }) {
 			for ; next < len(byRet) && all[byRet[next]].AddRet < all[b].AddCall; next++ {
 				if last < 0 || all[byRet[next]].TakeCall > all[last].TakeCall {
 					last = byRet[next]
@@ -130,9 +130,9 @@ func NeverEmpty(all []Stay) func(from, to int64) bool {
 // returns false if there is no such order.
 func inOrder(all []span) ([]span, bool) {
 	n := len(all)
-	byAdd, byTake := firsts(all, func(s *span) int64 { return s.AddRet }),
-		firsts(all, func(s *span) int64 { return s.TakeRet })
-	begun := firsts(all, func(s *span) int64 { return s.AddCall })
+	byAdd, byTake := indexesBy(all, func(s *span) int64 { return s.AddRet }),
+		indexesBy(all, func(s *span) int64 { return s.TakeRet })
+	begun := indexesBy(all, func(s *span) int64 { return s.AddCall })
 	done := make([]bool, n)
 	ready := &byKey{key: func(i int) int64 { return all[i].TakeCall }}
 	var order []span
@@ -157,8 +157,8 @@ func inOrder(all []span) ([]span, bool) {
 	return order, true
 }
 
-// firsts returns the indexes of all, sorted by a time.
-func firsts[T any](all []T, key func(*T) int64) []int {
+// indexesBy returns the indexes of all, sorted by a time.
+func indexesBy[T any](all []T, key func(*T) int64) []int {
 	out := make([]int, len(all))
 	for i := range out {
 		out[i] = i

@@ -35,7 +35,7 @@ func Set(ops []Op) register.Decision {
 		if !slices.IsSorted(now) {
 			now = slices.Sorted(slices.Values(now))
 		}
-		fresh, grown := less(now, before)
+		fresh, grown := subtract(now, before)
 		if !grown {
 			return illegal(r, reads[n-1])
 		}
@@ -73,9 +73,9 @@ func Set(ops []Op) register.Decision {
 	return register.Decision{Answer: register.Legal, Order: w.order, Steps: int64(len(ops))}
 }
 
-// less returns the elements of a that are not in b, and whether a contains all of b. Both are
+// subtract returns the elements of a that are not in b, and whether a contains all of b. Both are
 // sorted.
-func less(a, b []string) (fresh []string, holds bool) {
+func subtract(a, b []string) (fresh []string, holds bool) {
 	for _, e := range a {
 		if len(b) > 0 && b[0] == e {
 			b = b[1:]

@@ -112,7 +112,7 @@ func Bag(ops []Op) register.Decision {
 	return p.legal()
 }
 
-// stay is the time in which an element is certainly in a queue, without both ends.
+// stay is the open interval in which an element is certainly in a queue.
 type stay struct {
 	from, to int64
 	item

@@ -3,10 +3,11 @@
 //
 // A core is a proof if it is impossible together with any other operations of the history, each as
 // it was recorded. So all others are treated as operations that may be left out. It is not
-// necessary to try each choice of them: all that they can do at a moment is to leave one of their
-// values in the register. [Judge.Proves] follows, from event to event, the values that the register
-// can hold for each choice of the core's open operations that have taken effect. Other operations
-// may take effect more than once in this model, so it can miss a proof, but what it accepts is one.
+// necessary to try each subset of them: all that they can do at a moment is leave one of their
+// values in the register. [Judge.Proves] tracks, from event to event, the values that the register
+// can hold for each subset of the core's open operations that have taken effect. Other operations
+// may take effect more than once in this model, so it can miss a proof, but everything that it
+// accepts is a proof.
 //
 // A core is closed if it contains all operations that its operations depend on, see [Judge.Close].
 package proof
@@ -70,14 +71,14 @@ func (j *Judge) Writer(i int32) int32 {
 	return early
 }
 
-// writers calls tell for each operation that may have written the value of operation i.
-func (j *Judge) writers(i int32, tell func(w int32)) {
+// writers calls visit for each operation that may have written the value of operation i.
+func (j *Judge) writers(i int32, visit func(w int32)) {
 	if j.ops[i].Kind == register.Write {
 		return
 	}
 	for w := j.last[j.ops[i].A]; w != none; w = j.before[w] {
 		if w != i {
-			tell(w)
+			visit(w)
 		}
 	}
 }
@@ -97,9 +98,9 @@ func (j *Judge) CloseWide(core []int32) []int32 {
 	return Closed(core, func(i int32, add func(int32)) { j.writers(i, add) })
 }
 
-// Closed returns core with all operations that rests adds for one of them, directly or indirectly,
-// sorted by index.
-func Closed(core []int32, rests func(i int32, add func(int32))) []int32 {
+// Closed returns the transitive closure of core, sorted by index. dependencies calls add for each
+// operation that operation i depends on.
+func Closed(core []int32, dependencies func(i int32, add func(int32))) []int32 {
 	all := make(map[int32]bool, 2*len(core))
 	todo := slices.Clone(core)
 	add := func(i int32) { todo = append(todo, i) }
@@ -107,7 +108,7 @@ func Closed(core []int32, rests func(i int32, add func(int32))) []int32 {
 		i := todo[len(todo)-1]
 		if todo = todo[:len(todo)-1]; !all[i] {
 			all[i] = true
-			rests(i, add)
+			dependencies(i, add)
 		}
 	}
 	return slices.Sorted(maps.Keys(all))
@@ -135,7 +136,7 @@ func (j *Judge) Proves(core []int32) bool {
 	first, last := x.span(core)
 	from := []uint32{uint32(register.Absent)}
 	var others []int32
-	asked := j.offers(core, func(i int32, leaves register.Value) {
+	needed := j.visitWriters(core, func(i int32, leaves register.Value) {
 		switch o := &j.ops[i]; {
 		case mine[i] || o.Call > last:
 		case o.Ret < first:
@@ -149,41 +150,41 @@ func (j *Judge) Proves(core []int32) bool {
 		switch {
 		case o.Kind == register.CAS && o.A != register.Value(v):
 			return next
-		case !asked[o.B]:
-			return append(next, unasked)
+		case !needed[o.B]:
+			return append(next, otherValue)
 		}
 		return append(next, uint32(o.B))
 	}
 	return x.Proves(core, others, from, &j.steps)
 }
 
-// unasked stands for all values that no operation of the core depends on.
-const unasked = math.MaxUint32
+// otherValue stands for all values that no operation of the core depends on.
+const otherValue = math.MaxUint32
 
-// offers calls tell for each mutator that can write a value needed by the core or by another such
-// mutator, with that value. If the core contains a Miss, which any other value satisfies, it calls
-// tell for all other mutators too. asked holds the needed values.
-func (j *Judge) offers(
-	core []int32, tell func(i int32, leaves register.Value),
-) (asked map[register.Value]bool) {
-	asked = map[register.Value]bool{}
+// visitWriters calls visit for each mutator that can write a value needed by the core or by another
+// such mutator, with that value. If the core contains a Miss, which any other value satisfies, it
+// calls visit for all other mutators too. needed holds the needed values.
+func (j *Judge) visitWriters(
+	core []int32, visit func(i int32, leaves register.Value),
+) (needed map[register.Value]bool) {
+	needed = map[register.Value]bool{}
 	var todo []register.Value
-	ask := func(v register.Value) {
-		if !asked[v] {
-			asked[v] = true
+	need := func(v register.Value) {
+		if !needed[v] {
+			needed[v] = true
 			todo = append(todo, v)
 		}
 	}
 	missed := false
 	for _, i := range core {
 		if o := &j.ops[i]; o.Kind != register.Write {
-			ask(o.A)
+			need(o.A)
 			missed = missed || o.Kind == register.Miss
 		}
 	}
 	for i := range j.ops {
 		if o := &j.ops[i]; missed && o.Kind == register.CAS {
-			ask(o.A)
+			need(o.A)
 		}
 	}
 	for len(todo) > 0 {
@@ -192,18 +193,18 @@ func (j *Judge) offers(
 		for w := j.last[v]; w != none; w = j.before[w] {
 			j.steps--
 			if o := &j.ops[w]; o.Kind == register.CAS {
-				ask(o.A)
+				need(o.A)
 			}
-			tell(w, v)
+			visit(w, v)
 		}
 	}
 	if missed {
 		for i := range j.ops {
-			if o := &j.ops[i]; o.Mutates() && !asked[o.B] {
-				tell(int32(i), unasked)
+			if o := &j.ops[i]; o.Mutates() && !needed[o.B] {
+				visit(int32(i), otherValue)
 			}
 		}
 		j.steps -= int64(len(j.ops))
 	}
-	return asked
+	return needed
 }
