@@ -166,9 +166,9 @@ func (s *subject) explainAmong(ctx context.Context, n int) (check.Finding, bool)
 	}
 	f, confirmed := s.explain(ctx)
 	if f.Class == "" {
-		f = check.Finding{Class: "not linearizable", Key: s.key, Text: fmt.Sprintf("There is no order "+
-			"in which all %d operations can have happened. Finding a few that show it took too long; a "+
-			"longer --limit allows more.", s.operations)}
+		f = check.Finding{Class: "not linearizable", Key: s.key, Text: fmt.Sprintf("No order explains "+
+			"all %d operations. Finding a small proof took too long; raise --limit to allow more time.",
+			s.operations)}
 	}
 	return f, confirmed
 }

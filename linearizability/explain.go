@@ -137,7 +137,7 @@ func clientOf(begin *history.Op) string {
 
 // unanswered describes a change that may or may not have taken effect.
 func unanswered(what, who string, c *history.Call) string {
-	return fmt.Sprintf("The %s by %s began at %s, and nobody knows when or whether it took effect.",
+	return fmt.Sprintf("The %s by %s began at %s, and it is unknown when or whether it took effect.",
 		what, who, at(c.From))
 }
 

@@ -38,7 +38,7 @@ func (s *explainer) objectPoint(o *objectOps, p *proven) (class, point string) {
 		if class == classElement || class == classLostElement {
 			return class, point
 		}
-		return classNone, fmt.Sprintf("Whatever of the rest had happened, it cannot be that %s.",
+		return classNone, fmt.Sprintf("Whatever the other operations did, it is impossible that %s.",
 			s.objectAction(x, timeFormatter(0, 0)))
 	}
 	b := &o.ops[before]
@@ -46,7 +46,7 @@ func (s *explainer) objectPoint(o *objectOps, p *proven) (class, point string) {
 		return class, point
 	}
 	at := timeFormatter(time.Duration(b.ret), time.Duration(x.ret))
-	return classNone, fmt.Sprintf("%s; after that it cannot be that %s.",
+	return classNone, fmt.Sprintf("%s; after that it is impossible that %s.",
 		capitalize(s.objectAction(b, at)), s.objectAction(x, at))
 }
 

@@ -58,9 +58,8 @@ func (l *Live) Append(op history.Op) *check.Finding {
 	if v != nil {
 		l.bad = &check.Finding{
 			Class: v.Class, Key: op.Key, Node: op.Node, Time: op.Time, Ops: []int64{op.Index},
-			Text: fmt.Sprintf("When process %v ended its %s of %s at %s, there was no order left "+
-				"in which all of this can have happened.", op.Process, op.F, keyName(op.Key),
-				at(op.Time)),
+			Text: fmt.Sprintf("When process %v ended its %s of %s at %s, the history was no longer "+
+				"linearizable.", op.Process, op.F, keyName(op.Key), at(op.Time)),
 		}
 	}
 	return l.bad
@@ -126,7 +125,7 @@ func (o *liveOp) end(op *history.Op) *online.Violation {
 	case o.f == "read" || o.f == "get":
 		v, ok := liveValue(op.Value)
 		if !ok {
-			o.key.GiveUp("a value is no integer")
+			o.key.GiveUp("a value is not an integer")
 		}
 		return o.key.Ok(o.op, v, from, int64(op.Time))
 	case o.f == "cas":
@@ -149,7 +148,7 @@ func (o *liveOp) endCAS(op *history.Op, from int64) *online.Violation {
 	found, ok := online.Absent, res.Found != nil
 	if ok {
 		if found, ok = liveValue(res.Found); !ok {
-			o.key.GiveUp("a value is no integer")
+			o.key.GiveUp("a value is not an integer")
 		}
 	}
 	return o.key.Refused(o.op, ok, found, from, int64(op.Time))

@@ -143,7 +143,7 @@ func TestModels(t *testing.T) {
 			}
 			want, named := told[tc.name]
 			if !named {
-				want.class, want.says = "not linearizable", "it cannot be that"
+				want.class, want.says = "not linearizable", "it is impossible that"
 			}
 			if f := res.Findings[0]; f.Class != want.class || !strings.Contains(f.Text, want.says) {
 				t.Errorf("got %s: %q, want %v", f.Class, f.Text, want)

@@ -115,7 +115,7 @@ func (p *picture) call(h *history.History, c *history.Call, wrong bool) {
 	colour, more := "#8fbcec", ""
 	switch {
 	case c.Outcome == history.Info:
-		text += " – nobody knows"
+		text += " – outcome unknown"
 		colour, more = "#f6e3b4", ` stroke="#b8860b" stroke-dasharray="4 3"`
 	case c.Outcome == history.Fail:
 		text += " – failed"

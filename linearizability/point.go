@@ -27,8 +27,8 @@ func (s *explainer) point(k *keyOps, p *proven, v verdict) string {
 	case v.class == classPhantom:
 		return fmt.Sprintf("Nobody had begun to write %s when %s.", value, s.action(k, x, "", alone))
 	case v.by < 0:
-		return fmt.Sprintf("There is no order in which all of this can have happened, from the moment "+
-			"on when %s.", s.action(k, x, "", alone))
+		return fmt.Sprintf("No order explains these operations from the moment when %s.",
+			s.action(k, x, "", alone))
 	}
 	by := &k.ops[v.by]
 	then := s.calls[by.ID].To

@@ -86,7 +86,8 @@ func TestPictureShowsProofAndFaults(t *testing.T) {
 	if err := Picture(h, &f, &svg); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"write 5", "write 6 – nobody knows", "read → null", "partition n4",
+	for _, want := range []string{"write 5", "write 6 – outcome unknown", "read → null",
+		"partition n4",
 		"&lt;b&gt;", "<title>stale read of x</title>"} {
 		if !strings.Contains(svg.String(), want) {
 			t.Errorf("the picture does not show %q:\n%s", want, svg.String())

@@ -114,8 +114,8 @@ func (k *counter) add(j *judgement, c *call, f *counterStats) error {
 			"was sent again %d: it was carried out anew.", answer.Value, *answer.Again)
 	}
 	if answer.Garbage != "" {
-		j.found("garbage", c, nil, "An increment answered %d, and when the same request was sent "+
-			"again, something that nobody can read: %.100s.", answer.Value, answer.Garbage)
+		j.found("garbage", c, nil, "An increment answered %d, and the answer to the repeated request "+
+			"could not be parsed: %.100s.", answer.Value, answer.Garbage)
 	}
 	if s.isIncrement {
 		f.Increments++

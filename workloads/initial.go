@@ -153,7 +153,8 @@ func (m Model) first(key string, value json.RawMessage) ([]history.Op, error) {
 		return all("enqueue")
 	case "semaphore":
 		if n, err := strconv.Atoi(string(value)); err != nil || n < 0 {
-			return nil, fmt.Errorf("the initial value %.60s of a semaphore is no number of permits", value)
+			return nil, fmt.Errorf("the initial value %.60s of a semaphore is not a number of permits",
+				value)
 		}
 		return []history.Op{{F: "permit", Key: key, Value: value}}, nil
 	case "mutex", "reentrant-mutex":

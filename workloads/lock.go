@@ -209,7 +209,7 @@ func hold(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		return complete(op, false, nil, sut.Failed(errChanged))
 	case "unknown":
 		op.Value = toJSON(h)
-		return complete(op, false, nil, errors.New("nobody knows whether the lock was taken"))
+		return complete(op, false, nil, errors.New("it is unknown whether the lock was taken"))
 	}
 	if id%10 == 0 {
 		pause(ctx, holderPause)

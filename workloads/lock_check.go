@@ -119,7 +119,7 @@ func (j *lockJudge) hold(c *call, a *holding) {
 	token := [2]string{c.begin.Key, fmt.Sprint(a.Token)}
 	if _, twice := j.tokens[token]; twice {
 		j.res.Findings = append(j.res.Findings, findingOf("one token for two", c, nil, "Process %v on "+
-			"%s took lock %s with token %d (%s), which another has had before.", c.begin.Process,
+			"%s took lock %s with token %d (%s), which another holder already had.", c.begin.Process,
 			c.begin.Node, c.begin.Key, a.Token, span(c.Call)))
 	}
 	j.tokens[token] = struct{}{}

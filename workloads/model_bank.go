@@ -75,7 +75,7 @@ func accountsOf(raw json.RawMessage) (l ledger, err error) {
 		for _, s := range steps {
 			n, err := amount(s.value)
 			if err != nil {
-				l.garbage = fmt.Sprintf("%s holds %.60s, which is no balance.", s.key, s.value)
+				l.garbage = fmt.Sprintf("%s holds %.60s, which is not a balance.", s.key, s.value)
 			}
 			l.held[s.key] = int64(n)
 			l.initial += balance

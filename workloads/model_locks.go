@@ -167,8 +167,8 @@ func (s semaphore) Check(ctx context.Context, in *check.Input) check.Result {
 	}
 	res = s.Checker.Check(ctx, &check.Input{History: h, Promises: in.Promises})
 	if !all && res.Validity != check.Invalid {
-		return check.Result{Property: res.Property, Reason: "how many clients a semaphore lets in is " +
-			"not known; --initial 2 says that it is two"}
+		return check.Result{Property: res.Property, Reason: "the number of permits of the semaphore " +
+			"is not known; pass --initial 2 if it has two"}
 	}
 	// The findings are about h, which begins with the permits.
 	for i := range res.Findings {

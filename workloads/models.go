@@ -130,8 +130,8 @@ func (a needsSuccess) Check(ctx context.Context, in *check.Input) check.Result {
 		}
 	}
 	if !ok && res.Validity != check.Invalid {
-		return check.Result{Property: res.Property, Reason: "no operation succeeded: nothing was " +
-			"answered that could be right or wrong"}
+		return check.Result{Property: res.Property, Reason: "no operation succeeded: there are no " +
+			"answers to check"}
 	}
 	return res
 }

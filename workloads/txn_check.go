@@ -273,14 +273,14 @@ func describeSteps(t *txn.Txn, keys map[string]bool) string {
 		}
 	}
 	if n := len(did) - most; n > 0 {
-		did = append(did[:most], fmt.Sprintf("and did %d things more", n))
+		did = append(did[:most], fmt.Sprintf("and took %d more steps", n))
 	}
 	how := ""
 	switch t.Fate {
 	case txn.Aborted:
 		how = " (it was told that it had failed)"
 	case txn.Open:
-		how = " (nobody knows whether it happened)"
+		how = " (its outcome is unknown)"
 	}
 	return strings.Join(did, ", ") + how
 }

@@ -58,7 +58,7 @@ func (c txnChecker) withoutOrder(
 	j *judgement, txns []txn.Txn, res check.Result,
 ) check.Result {
 	if !c.consistency.IsSerializable() {
-		return check.Result{Reason: "they are not serializable, which was not asked for"}
+		return check.Result{Reason: "they are not serializable, but the model does not require that"}
 	}
 	for i, f := range res.Findings {
 		x := txn.Anomaly{Name: "not serializable", Text: "No order explains what they found."}

@@ -55,7 +55,7 @@ func judgeVersions(_ context.Context, all *judgement) (untested string, err erro
 		return cmp.Compare(a.Time, b.Time)
 	})
 	if j.count == 0 {
-		j.res.Validity, untested = check.NotObservable, "the store tells no versions"
+		j.res.Validity, untested = check.NotObservable, "the store reports no versions"
 	}
 	return untested, nil
 }
@@ -101,13 +101,13 @@ func (j *versionsJudge) judge(of []int32) error {
 	first := map[string]*versionSeen{} // by value
 	for i, s := range seen {
 		if i > 0 && seen[i-1].version == s.version && seen[i-1].value != s.value {
-			j.found("one version for two values", seen[i-1], s, "a version is that of one change")
+			j.found("one version for two values", seen[i-1], s, "each version belongs to one change")
 		}
 		switch f := first[s.value]; {
 		case f == nil:
 			first[s.value] = s
 		case f.version != s.version && written[s.value] < 2:
-			j.found("written twice", f, s, "it was to be written once")
+			j.found("written twice", f, s, "only one operation wrote that value")
 			written[s.value]++ // report it only once
 		}
 	}

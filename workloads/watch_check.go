@@ -94,15 +94,15 @@ func judgeWatches(_ context.Context, all *judgement) (untested string, err error
 			undelivered++
 		}
 	}
-	j.res.Summary = fmt.Sprintf("%d watchers were told %d events of %d writes", len(j.streams),
+	j.res.Summary = fmt.Sprintf("%d watchers received %d events for %d writes", len(j.streams),
 		j.events, len(j.writes))
 	j.res.Details = toJSON(map[string]any{"watchers": len(j.streams), "events": j.events,
 		"writes": len(j.writes), "never_told": undelivered, "violations": j.classes})
 	switch {
 	case j.events == 0:
-		untested = "no watcher was told anything"
+		untested = "no watcher received any event"
 	case undelivered > 0:
-		untested = fmt.Sprintf("nobody was told of the last %d writes", undelivered)
+		untested = fmt.Sprintf("no watcher received the last %d writes", undelivered)
 	}
 	return untested, nil
 }
@@ -272,7 +272,7 @@ func (j *watchJudge) checkChange(s *stream, e event) {
 	}
 	old, known := j.at[e.version]
 	if known && (old.key != e.key || string(old.value) != string(e.value)) {
-		j.found("two changes", s, e.key, "Version %d is that %s became %s, and the watcher by process "+
+		j.found("two changes", s, e.key, "In version %d, %s became %s, and the watcher by process "+
 			"%v on %s was told that %s became %s.", e.version, old.key, old.value, s.begin.Process,
 			s.begin.Node, e.key, e.value)
 		return

@@ -113,7 +113,8 @@ func TestWatchChecker(t *testing.T) {
 		{name: "all changes are compacted", want: check.Valid, ops: with(
 			watch(0, one, 1, 3), testOp{f: "watch", arg: `{"after":0}`, from: 7, to: 20,
 				answer: `{"after":7,"compacted":7}`})},
-		{name: "the last change is never delivered", want: check.Unknown, reason: "nobody was told",
+		{name: "the last change is never delivered", want: check.Unknown, reason: "no watcher " +
+			"received the last",
 			ops: with(watch(0, one+","+two, 1, 20))},
 		{name: "nothing is delivered", want: check.Unknown, reason: "no watcher",
 			ops: with(watch(0, "", 1, 20))},

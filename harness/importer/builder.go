@@ -152,7 +152,7 @@ func (b *builder) onlyFinal(all []*call) {
 	if !slices.ContainsFunc(all, isFinal) {
 		return
 	}
-	b.note("some reads are final: the others may find what is old, and do not count")
+	b.note("some reads are final: the others may be stale and are not checked")
 	b.out.History.Header.FinalReads = true
 	for _, c := range all {
 		if c.f == "read" && !isFinal(c) {
@@ -283,7 +283,7 @@ func (b *builder) drain(m *moment, op history.Op) {
 		taken = slices.Concat(taken, []json.RawMessage{json.RawMessage("null")})
 	default:
 		b.out.doubt(Doubt{Line: c.line, Valid: true, Invalid: true,
-			Text: fmt.Sprintf("a drain answers %.60s, which is no list", c.answer)})
+			Text: fmt.Sprintf("a drain answers %.60s, which is not a list", c.answer)})
 	}
 	op.F = "dequeue"
 	for k, element := range taken {
@@ -360,10 +360,10 @@ func (b *builder) spread(all []moment) {
 		all[i].time *= int64(time.Second)
 	}
 	if all[0].from == missing {
-		b.note("the history tells no times: operation 3 is shown at 3 s")
+		b.note("the history has no times: operation 3 is shown at 3 s")
 		return
 	}
-	b.note("the times of the history are no nanoseconds: the last, %d, is shown as seconds",
+	b.note("the times are too close to be nanoseconds: the last, %d, is shown as seconds",
 		all[n-1].time/int64(time.Second))
 }
 

@@ -206,8 +206,8 @@ func (r *reader) incomplete(said facts, at place) error {
 			fields = append(fields, f.field.source)
 		}
 	}
-	err := &Error{Line: at.line, Text: fmt.Sprintf("no field is known to tell %s; the fields are %s",
-		strings.Join(missing, ", nor "), strings.Join(fields, " ")),
+	err := &Error{Line: at.line, Text: fmt.Sprintf("no recognised field says %s; the fields are %s",
+		strings.Join(missing, ", or "), strings.Join(fields, " ")),
 		hint: fmt.Sprintf("name the fields: --map '%s'", strings.Join(rules, " "))}
 	if len(missing) == 0 {
 		err.hint = "--map 'ignore=.NAME==VALUE' leaves such records out"
@@ -401,7 +401,7 @@ func (r *reader) matchStart(open []*call, end *call) (*call, error) {
 	}
 	switch {
 	case same == 0:
-		err := end.fail("an operation of %s ends here, and none that fits has begun", who)
+		err := end.fail("an operation of %s ends here, but no matching operation has begun", who)
 		if r.byTime {
 			err.Text += " by then: the times are not in the order of the lines"
 		}

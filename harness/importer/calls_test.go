@@ -70,27 +70,27 @@ func TestReadFileReadsAllEtcdClients(t *testing.T) {
 func TestRejectedFiles(t *testing.T) {
 	for _, tc := range []struct{ name, file, says, hint string }{
 		{"nothing", "", "empty", ""},
-		{"a poem", "Whose woods these are\nI think I know", "no history that can be recognised",
+		{"a poem", "Whose woods these are\nI think I know", "not a history in a known format",
 			"history.edn"},
-		{"other JSON", `{"a":1}`, "what an operation did, nor when an operation began and when it ended; the fields are .a", "--map"},
+		{"other JSON", `{"a":1}`, "what an operation did, or when an operation began and when it ended; the fields are .a", "--map"},
 		{"a comma too many", `{"a":1,,}`, "", ""},
 		{"a member without a value", `{"a":1,"b"}`, "", ""},
 		{"a gap in a list", `{"a":[1,,2]}`, "", ""},
 		{"an empty field, which does not say how an operation ended", `{"process":1,"f":"read","a":null}`,
-			"no field is known to tell when an operation began and when it ended", "--map"},
+			"no recognised field says when an operation began and when it ended", "--map"},
 		{"an invalid duration", "start,took,op\n10:00:01,long,delete",
 			`"took": "long" is not understood as a duration`, ""},
 		{"a duration beside times without a unit", "start,took_ms,op\n17,12,delete",
 			"the times are numbers, and their unit is not known", "end=.start+.took_ms"},
 		{"Jepsen's store format", "JEPSEN\x00\x00", "binary", "history.edn"},
 		{"an end without a beginning", lines("0 ok read 1"),
-			"line 1: an operation of process 0 ends here, and none that fits has begun", "ignore="},
+			"line 1: an operation of process 0 ends here, but no matching operation has begun", "ignore="},
 		{"a beginning of no known type", lines("0 starting read nil", "0 ok read nil"),
-			`line 1: no field is known to tell when`, ""},
+			`line 1: no recognised field says when`, ""},
 		{"two at once", lines("0 invoke read nil", "0 invoke read nil", "0 ok read 1"),
 			"line 3: process 0 has 2 operations under way, and which of them ends here is not known", "id="},
 		{"an end that is earlier", `{:type :invoke :process 0 :f :read :time 9}
-{:type :ok :process 0 :f :read :time 8}`, "none that fits has begun by then: the times are not in the order", ""},
+{:type :ok :process 0 :f :read :time 8}`, "no matching operation has begun by then: the times are not in the order", ""},
 		{"an end that is earlier, in a known order", `{:type :invoke :process 0 :f :read :time 9 :index 0}
 {:type :ok :process 0 :f :read :time 8 :index 1}`, "line 2: by its time, the operation ends before it begins", ""},
 		{"a date with ambiguous month and day",
@@ -102,7 +102,7 @@ func TestRejectedFiles(t *testing.T) {
 			lines("0 invoke acquire :a", "0 ok acquire :a", "1 invoke acquire :b"),
 			"line 1: whether \":a\" is a key is not certain", "--keyed yes"},
 		{"the answer of another key", lines("0 invoke read [1 nil]", "0 ok read [2 5]"),
-			"line 2: the answer [2,5] is that of another key", ""},
+			"line 2: the answer [2,5] is for a different key", ""},
 		{"a key that is missing",
 			lines("0 invoke write [1 2]", "1 invoke read [1 nil]", "2 invoke swim 3"),
 			"line 3: a swim has no key", ""},
@@ -148,7 +148,7 @@ func TestMapNamesMissingField(t *testing.T) {
 
 func TestMapMatchesNoOKRecord(t *testing.T) {
 	_, err := Read(strings.NewReader("op,code,start,end\nread,200,1,2\n"), Options{Map: `ok=.code=="200"`})
-	if err == nil || !strings.Contains(err.Error(), "nothing in the file is ok") {
+	if err == nil || !strings.Contains(err.Error(), "no record matches the ok rule") {
 		t.Errorf("got %v", err)
 	}
 }

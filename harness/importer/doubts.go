@@ -162,7 +162,7 @@ func (r *Reading) doubtWeakGuarantee(name string, value []byte, line int) {
 		d.Hint = fmt.Sprintf("--map 'ignore=.%s==%.40s' leaves such operations out", name, value)
 		r.doubt(d)
 	case mayExpire(name, value):
-		d.Text = fmt.Sprintf("by the field %.40q something expires, and no model knows that", name)
+		d.Text = fmt.Sprintf("the field %.40q suggests an expiry, which no model supports", name)
 		d.Hint = "remove the field from the file if nothing expired during the test"
 		r.doubt(d)
 	}

@@ -92,7 +92,7 @@ type Reading struct {
 }
 
 // ErrUnknown means that a file is not in a supported format.
-var ErrUnknown = errors.New("this is no history that can be recognised")
+var ErrUnknown = errors.New("this is not a history in a known format")
 
 // Error says what is wrong with a file, and where.
 type Error struct {

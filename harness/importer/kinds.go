@@ -94,7 +94,7 @@ func (b *builder) reconcile(all []*call) {
 	case !common && (gave.kinds&got.kinds != 0 || both&^scalars == 0) &&
 		(len(got.values) > 1 || len(b.unrecognised) > 0):
 		b.out.doubt(Doubt{Line: got.first.end().line, Invalid: true,
-			Hint: "--map 'value=… answer=…' can make them alike",
+			Hint: "--map 'value=… answer=…' can convert them to the same form",
 			Text: fmt.Sprintf("what was read, such as %.40q, was never written, and what was written, "+
 				"such as %.40q, was never read", got.example(), gave.example())})
 	case !mixed && gave.kinds&got.kinds != 0, both&^scalars == 0:
@@ -108,8 +108,9 @@ func (b *builder) reconcile(all []*call) {
 		}
 	default: // they cannot be compared
 		b.out.doubt(Doubt{Line: 1, Invalid: true,
-			Hint: "--map 'value=…' or 'answer=…' can make them alike",
-			Text: fmt.Sprintf("what was written are %v, and what was read are %v", gave.kinds, got.kinds)})
+			Hint: "--map 'value=…' or 'answer=…' can convert them to the same form",
+			Text: fmt.Sprintf("the written values are %v, but the read values are %v", gave.kinds,
+				got.kinds)})
 	}
 }
 

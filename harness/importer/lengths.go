@@ -125,7 +125,7 @@ func (r *reader) areEnds(all []*call, ends []int64) bool {
 	r.out.ask(Question{Else: r.opts.with(rule, "start", "end", "time"), Invalid: said,
 		Text: fmt.Sprintf("line %d: whether %s is when an operation began or when it ended is "+
 			"not certain", all[0].line, source),
-		Hint: "--map 'start=…' and 'end=…' with both times say it"})
+		Hint: "--map 'start=…' and 'end=…' set both times explicitly"})
 	return atEnd
 }
 
@@ -172,7 +172,7 @@ func (r *reader) durationUnit(all []*call) (time.Duration, error) {
 				return fmt.Sprintf(`duration="\(%s)%s"`, source, name)
 			}
 			r.out.ask(Question{Else: r.opts.with(rule(unit), "duration"),
-				Hint: fmt.Sprintf("--map '%s' says it, or with a shorter unit: ms, us or ns", rule(longest)),
+				Hint: fmt.Sprintf("--map '%s' sets it; the shorter units are ms, us or ns", rule(longest)),
 				Text: fmt.Sprintf("line %d: the unit of %s is not known", all[0].line, source)})
 		}
 	}

@@ -89,12 +89,12 @@ func (m *mapping) markSeen(object map[string]any) {
 // misspelled returns an error if a rule names a field that no record has.
 func (m *mapping) misspelled() error {
 	for _, name := range slices.Sorted(maps.Keys(m.unseen)) {
-		return &Error{Text: fmt.Sprintf("--map: nothing in the file has the field .%s, which is to "+
-			"be the %s", strings.Join(m.unseen[name], "."), name)}
+		return &Error{Text: fmt.Sprintf("--map: nothing in the file has the field .%s, which the rule "+
+			"%s uses", strings.Join(m.unseen[name], "."), name)}
 	}
 	if m.rules["ok"] != nil && !m.ended {
-		return &Error{Text: "--map: nothing in the file is ok",
-			hint: "texts of digits are numbers, as in ok=.status==200"}
+		return &Error{Text: "--map: no record matches the ok rule",
+			hint: "strings of digits are numbers, as in ok=.status==200"}
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func newMapping(text string) (*mapping, error) {
 		function := functions[name] == name
 		other := slices.Contains([]string{"ignore", "fields", "unused"}, name)
 		if expression == "" || !other && !outcome && !function && !slices.Contains(mapFields, name) {
-			return nil, &Error{Text: fmt.Sprintf("--map: %.60q is no rule",
+			return nil, &Error{Text: fmt.Sprintf("--map: %.60q is not a rule",
 				strings.TrimSuffix(name+"="+expression, "=")), hint: "a map is like " +
 				`'f=.op key=.k value=.val ok=.status=="done"'; there are ` + strings.Join(mapFields, ", ") +
 				", ok, fail, unknown, absent, refused, invoke, ignore, unused, fields, and functions such " +
@@ -275,7 +275,7 @@ func (m *mapped) named(object map[string]any, entries []forms.Entry) ([]forms.En
 	out, err := m.apply(object, entries)
 	if err != nil {
 		return nil, m.line, &Error{Line: m.line, Text: "--map: " + err.Error(),
-			hint: "an expression in brackets with ? behind it gives nothing where it fails: " +
+			hint: "to ignore errors, add parentheses and a question mark, as in " +
 				"(.a | fromjson)?"}
 	}
 	return out, m.line, nil

@@ -228,7 +228,7 @@ func (b *builder) takeKey(c *call) error {
 	case p.n == 3 && role == roleSwap:
 		c.key, c.arg = b.texts.of(p.all[0]), withoutFirst(c.arg, p)
 	default:
-		return c.fail("a %s has no key: its value is %.60s, and [key value] was to be there", c.f,
+		return c.fail("a %s has no key: its value is %.60s, but [key value] was expected", c.f,
 			orNull(c.arg))
 	}
 	if len(c.answer) > 0 && string(c.answer) == string(asked) && role != roleNoArg {
@@ -243,8 +243,8 @@ func (b *builder) takeKey(c *call) error {
 	case b.texts.of(p.all[0]) == c.key:
 		c.answer = p.all[1]
 	case role != roleSwap && c.ended == happened:
-		return &Error{Line: c.until.line, Text: fmt.Sprintf("the answer %.60s is that of another key "+
-			"than %s, which was asked for", c.answer, c.key)}
+		return &Error{Line: c.until.line, Text: fmt.Sprintf("the answer %.60s is for a different key "+
+			"than the requested %s", c.answer, c.key)}
 	}
 	return nil
 }

@@ -165,7 +165,7 @@ func (r *reader) conflict(text string) {
 	other := r.opts
 	other.otherOrder = !other.otherOrder
 	r.out.ask(Question{Text: text, Else: other,
-		Hint: "remove from the file what tells the wrong order"})
+		Hint: "remove the field with the wrong order from the file"})
 }
 
 // crossing finds a start and an end whose record order contradicts their times. gap is the largest

@@ -420,7 +420,7 @@ func (b *builder) askOutcome() {
 			names = append(names, b.source(f))
 		}
 		q := Question{Else: b.opts, Invalid: true, Weaker: true, Text: fmt.Sprintf("line %d: only some "+
-			"operations have %s, and it is not known whether a read with it answers what is new",
+			"operations have %s, and it is not known whether such a read returns the latest value",
 			b.sparseFields[0].line, strings.Join(names, " or ")),
 			Hint: fmt.Sprintf("--map 'unused=%s' if it does", strings.Join(names, ","))}
 		q.Else.unknownOutcomes = distrustSparseReads
@@ -448,11 +448,11 @@ func (b *builder) askOutcome() {
 	}
 	q := Question{Else: b.opts, Text: fmt.Sprintf("line %d: it is not known whether operations with "+
 		"%s%s succeeded", b.unknownWords[0].line, strings.Join(words, " or "), more),
-		Hint: fmt.Sprintf("--map '%s' if nobody can know it, or with refused, absent, fail or ok in "+
+		Hint: fmt.Sprintf("--map '%s' if the outcome is unknown, or with refused, absent, fail or ok in "+
 			"place of unknown", strings.Join(rules, " "))}
 	if unused != nil {
-		q.Hint += "; --map 'unused=" + strings.Join(unused, ",") + "' if the field tells neither that " +
-			"nor which key an operation is about"
+		q.Hint += "; --map 'unused=" + strings.Join(unused, ",") + "' if the field is neither the " +
+			"outcome nor the key"
 	}
 	if paths != nil {
 		q.Hint += "; --map 'key=" + paths[0] + "' if it names the key, or a part of it"

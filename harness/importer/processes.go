@@ -102,5 +102,5 @@ func (all *processes) report(note func(format string, args ...any)) {
 	if len(all.names) > most {
 		text += " …"
 	}
-	note("processes have numbers here: %s", text)
+	note("named processes were numbered: %s", text)
 }

@@ -47,7 +47,7 @@ func ReadFile(path string, opts Options) (*Reading, error) {
 		}
 	}
 	if len(paths) > 1 {
-		r.note("took what all clients saved: %d files", len(paths))
+		r.note("read the files of all clients: %d files", len(paths))
 	}
 	out, err := r.finish()
 	if err != nil {
@@ -163,7 +163,7 @@ func (r *reader) open(in io.Reader) (records, error) {
 	switch {
 	case bytes.HasPrefix(head, []byte("JEPSEN")):
 		return nil, &Error{Text: "this is Jepsen's binary store format",
-			hint: "give history.edn, which lies beside it"}
+			hint: "pass history.edn from the same directory"}
 	case len(rest) == 0:
 		return nil, history.ErrEmpty
 	case json && magic.Match(rest):
@@ -224,7 +224,7 @@ func (r *reader) finish() (*Reading, error) {
 		r.findIDs()
 	}
 	if r.others > 0 {
-		r.note("%d records are about something else than operations, and are left out", r.others)
+		r.note("%d records are not operations and were skipped", r.others)
 	}
 	if byRecord {
 		if err := r.complete(); err != nil {

@@ -69,7 +69,7 @@ func (b *builder) canonicalize(all []*call) {
 		}
 	}
 	if s.changed {
-		b.note("some numbers are texts in the file: texts of digits count as numbers")
+		b.note("some numbers are quoted in the file: strings of digits count as numbers")
 	}
 }
 

@@ -125,7 +125,7 @@ func (r *Reading) Explain(most int) (lines []string, err error) {
 		case c.Outcome == history.Fail:
 			text += ": it did not happen"
 		default:
-			text += ": nobody knows whether it happened"
+			text += ": its outcome is unknown"
 		}
 		lines = append(lines, text)
 	}

@@ -57,7 +57,7 @@ func TestSources(t *testing.T) {
 {:process 1 :type :invoke :f :read :final? true} {:process 1 :type :ok :f :read :value 3 :final? true}`,
 			want: "0 invoke add 3\n0 ok add 3\n1 invoke read null\n1 info read\n1 invoke read null\n" +
 				"1 ok read 3\n",
-			says: "the others may find what is old"},
+			says: "the others may be stale"},
 		{name: "etcd: a field of a later release",
 			file: `{"ClientId":1,"Input":{"Type":"range","Range":{"Start":"a","Downwards":true}},"Call":1,
 "Output":{"Range":{"KVs":[]}},"Return":2}`,
@@ -106,7 +106,7 @@ func TestSources(t *testing.T) {
 time=10:00:01 level=info msg="no. \"3\"" op=put key=x value=1 client=7 start=1 end=2 status=ok
 time=10:00:02 level=info msg="done" op=get key=x value="a b" client=7 start=3 end=4 status=ok`,
 			want: "7 invoke put x: 1\n7 ok put x: null\n7 invoke get x: null\n7 ok get x: \"a b\"\n",
-			says: "1 records are about something else"},
+			says: "1 records are not operations"},
 		{name: "a type that is in no table",
 			file: lines("3 invoke write 1", "3 weird write 1"),
 			want: "3 invoke write 1\n3 info write 1 (weird)\n",
@@ -117,14 +117,14 @@ time=10:00:02 level=info msg="done" op=get key=x value="a b" client=7 start=3 en
 {"process":0,"type":"invoke","f":"read"}
 {"process":0,"type":"ok","f":"read","value":"5"}`,
 			want: "0 invoke write 5\n0 ok write 5\n0 invoke read null\n0 ok read 5\n",
-			says: "texts of digits count as numbers"},
+			says: "strings of digits count as numbers"},
 		{name: "numbers that were read as fractions",
 			file: lines("0 invoke write 5", "0 ok write 5", "0 invoke read nil", "0 ok read 5.0"),
 			want: "0 invoke write 5\n0 ok write 5\n0 invoke read null\n0 ok read 5\n"},
 		{name: "answers of another kind than what was written",
 			file: lines("0 invoke write 5", "0 ok write 5", "0 invoke read nil", "0 ok read {:data 5}"),
 			want: "0 invoke write 5\n0 ok write 5\n0 invoke read null\n0 ok read {\"data\":5}\n",
-			says: "what was written are numbers, and what was read are other values"},
+			says: "the written values are numbers, but the read values are other values"},
 
 		{name: "MIT's lab: writes that name the version that they replace",
 			file: `{"ClientId":4,"Input":{"Op":1,"Key":"k","Value":"a","Version":0},"Call":1,
@@ -269,7 +269,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 			file: `{"op":"write","value":1,"ttl_s":5,"start":1,"end":2}
 {"op":"write","value":2,"ttl_s":0,"start":3,"end":4}`,
 			want: "0 invoke write 1\n0 ok write null\n0 invoke write 2\n0 ok write null\n",
-			says: `doubt false true line 1: by the field "ttl_s" something expires`},
+			says: `doubt false true line 1: the field "ttl_s" suggests an expiry`},
 		{name: "a table with seconds", opts: Options{Map: `absent=.status=="none here"`},
 			file: "client;op;key;value;status;start;end\n7;put;010;a b;ok;0.5;1\n7;get;010;a b;ok;1.5;2\n" +
 				"8;get;8;;none here;3;4.25\n",
@@ -319,7 +319,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 {"op":"get","value":3,"start":5,"end":6}`,
 			want: "0 invoke increment null\n0 ok increment null\n0 invoke get null\n0 ok get 2\n" +
 				"0 invoke get null\n0 ok get 3\n",
-			says: "doubt false true line 1: by how much this changes a counter is not known"},
+			says: "doubt false true line 1: the amount of this counter change is not known"},
 		{name: "transactions whose steps are objects",
 			file: `{"txn":7,"ops":[{"op":"append","key":"x","val":1},{"op":"read","key":"x","val":[1]}],"start":1,"end":2}`,
 			want: `0 invoke txn [["append","x",1],["r","x",[1]]]` + "\n" +
@@ -340,14 +340,14 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 				"INFO\tnode 3 leads\n" +
 				"10:00:02.5 INFO\tdone\t{\"op\":\"get\", \"value\":5, \"took\":\"1ms\"}\n",
 			want: "0 invoke put 5\n0 ok put null\n0 invoke get null\n0 ok get 5\n",
-			says: "1 records are about something else"},
+			says: "1 records are not operations"},
 		{name: "lines of name=value without a function, which the map gives",
 			opts: Options{Map: `end=.ts acquire=.msg=="got it" release=.msg=="gave it back"`},
 			file: "ts=10:00:00.100 level=info msg=\"got it\" lock=a took=1ms\n" +
 				"ts=10:00:00.200 level=info msg=\"gave it back\" lock=a took=1ms\n",
 			want: "0 invoke acquire a: null\n0 ok acquire a: null\n0 invoke release a: null\n0 ok " +
 				"release a: null\n",
-			says: "a lock may let in its owner again, and no field says who asks"},
+			says: "the lock may be reentrant, and no field names the client"},
 		{name: "a function with a word for how it ended, which is no key",
 			file: `{"op":"lock acquired","client":1,"start":1,"end":2}`,
 			want: "1 invoke lock acquired null\n1 ok lock acquired null\n",
@@ -535,7 +535,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 			file: "10:00:00,001 INFO [a] {'event': 'call', 'id': 1, 'op': 'write', 'value': 'it\\'s'}\n" +
 				"10:00:00,002 INFO [b] {'event': 'elected', 'term': 3}\n" +
 				"10:00:00,003 INFO [a] {'event': 'return', 'id': 1, 'result': True}\n",
-			want: "0 invoke write \"it's\"\n0 ok write null\n", says: "1 records are about something else"},
+			want: "0 invoke write \"it's\"\n0 ok write null\n", says: "1 records are not operations"},
 		{name: "an end record with only a client and an outcome",
 			file: `{"event":"request_sent","client":3,"op":"write","value":1}
 {"event":"response_received","client":3} {"event":"request_sent","client":3,"op":"write","value":2}
@@ -571,7 +571,7 @@ write=.what=="save"`},
 		t.Run(tc.name, func(t *testing.T) {
 			r := wantHistory(t, tc.file, tc.opts, tc.want)
 			if got := remarks(r); !strings.Contains(got, tc.says) || tc.says == "" && got != "" &&
-				!strings.HasPrefix(got, "processes have numbers here") {
+				!strings.HasPrefix(got, "named processes were numbered") {
 				t.Errorf("got remarks %q, want %q", got, tc.says)
 			}
 		})

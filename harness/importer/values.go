@@ -171,13 +171,13 @@ func (b *builder) checkMissing(c *call) {
 	if again := strings.Contains(b.opts.Model, "reentrant"); isLock(c.f) && c.facts.client() == nil &&
 		(again || b.opts.Model == "") {
 		b.out.doubt(Doubt{Line: c.line, Valid: again, Invalid: true,
-			Text: "a lock may let in its owner again, and no field says who asks",
-			Hint: "--map 'process=.NAME' says it, --model mutex that it lets in nobody"})
+			Text: "the lock may be reentrant, and no field names the client",
+			Hint: "--map 'process=.NAME' names it; use --model mutex if the lock is not reentrant"})
 	}
 	if isStep(c.f) && c.arg == nil && b.sources["value"] == "" &&
 		slices.ContainsFunc(b.unrecognised, func(f *field) bool { return f.numbers }) {
-		b.out.doubt(Doubt{Line: c.line, Text: "by how much this changes a counter is not known",
-			Invalid: true, Hint: "--map 'value=.NAME' or 'value=1' says it"})
+		b.out.doubt(Doubt{Line: c.line, Text: "the amount of this counter change is not known",
+			Invalid: true, Hint: "--map 'value=.NAME' or 'value=1' sets the amount"})
 	}
 }
 

@@ -21,7 +21,7 @@ import (
 )
 
 // ErrNotEDN means that a file is neither an EDN history nor a text log.
-var ErrNotEDN = errors.New("this is no Jepsen history")
+var ErrNotEDN = errors.New("this is not a Jepsen history")
 
 // Is reports whether a file that begins with head looks like a Jepsen history, EDN or text.
 //

@@ -29,7 +29,7 @@ func (s *search) reportMismatch(o *op, w mismatch, changed bool) {
 		if !changed {
 			s.report(o.revision, "wrong revision", ops,
 				"%s was answered at revision %d, but changes nothing "+
-					"there, and nobody else made this revision.", s.name(o), o.revision)
+					"there, and no other request created this revision.", s.name(o), o.revision)
 			return
 		}
 		by := s.creatorOf(o.revision)
@@ -109,7 +109,7 @@ func (s *search) reportSkipped(revision int64) {
 		return
 	}
 	var ops []int32
-	text := fmt.Sprintf("Nobody can have made revision %d", revision)
+	text := fmt.Sprintf("No request can have created revision %d", revision)
 	if at := s.from(revision); at < len(s.byRevision) {
 		o := &s.ops[s.byRevision[at]]
 		ops = append(ops, o.id)

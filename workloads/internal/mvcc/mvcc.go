@@ -144,7 +144,7 @@ func (s *search) checkCompactions() bool {
 		}
 		if refused {
 			return wrong(c, c.id, "A compaction of revision %d was refused as if it had been compacted, "+
-				"which nobody had asked for.", c.revision)
+				"but no earlier compaction covers it.", c.revision)
 		}
 		for _, n := range s.oldReads {
 			if o := &s.ops[n]; c.err == "" && o.old < c.revision && c.ret < o.call {

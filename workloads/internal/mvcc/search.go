@@ -125,7 +125,7 @@ func (s *search) endOf(i int32) int64 {
 
 // errNotEmpty means that the store was not empty at the start.
 var errNotEmpty = errors.New("the store was not empty when the history began, or requests are " +
-	"missing: nobody made the first revisions")
+	"missing: no request created the first revisions")
 
 // run reports whether there is an order. If not, s.problem says why.
 func (s *search) run(ctx context.Context) (bool, error) {

@@ -102,7 +102,7 @@ func (w *watch) judge(s *search) (text string, revision int64) {
 				start(e.revision)
 			}
 			if skip(); next == len(s.changes) {
-				return fmt.Sprintf("it received a change of %s that nobody made", e.key),
+				return fmt.Sprintf("it received a change of %s that no request made", e.key),
 					e.revision
 			}
 			c, at := s.changes[next], s.revisionOf(next)
@@ -118,9 +118,9 @@ func (w *watch) judge(s *search) (text string, revision int64) {
 				return fmt.Sprintf("it received %s of %s, which holds %s then", valueOf(e.value),
 					e.key, s.content(c.now)), at
 			case e.create != (c.old.revision == 0 && e.value != deletedValue):
-				return fmt.Sprintf("the event says wrongly whether %s was created", e.key), at
+				return fmt.Sprintf("the event is wrong about whether %s was created", e.key), at
 			case e.before >= 0 && !c.old.is(&s.seen[e.before], false):
-				return fmt.Sprintf("the event says wrongly what %s held before", e.key), at
+				return fmt.Sprintf("the event has the wrong previous value of %s", e.key), at
 			}
 			next++
 			if skip(); i == len(r.events)-1 && next < len(s.changes) && s.revisionOf(next) == at {

@@ -46,7 +46,7 @@ func (s *scanner) atom() error {
 	for _, c := range t {
 		if c < ' ' || c == 0x7f {
 			s.i = at
-			return s.fail("byte %#x has no place here", c)
+			return s.fail("byte %#x is not allowed here", c)
 		}
 	}
 	c := t[0]
@@ -181,7 +181,7 @@ func (s *scanner) escape(text []byte) ([]byte, error) {
 		}
 		return utf8.AppendRune(text, rune(n)), nil
 	}
-	return text, s.fail("a string has an escape \\%c", c)
+	return text, s.fail("a string has the invalid escape \\%c", c)
 }
 
 // unit reads the four digits of \u.
@@ -191,7 +191,7 @@ func (s *scanner) unit() (rune, error) {
 	}
 	n, err := strconv.ParseUint(string(s.b[s.i:s.i+4]), 16, 16)
 	if err != nil {
-		return 0, s.fail("\\u%s is no character", s.b[s.i:s.i+4])
+		return 0, s.fail("\\u%s is not a character", s.b[s.i:s.i+4])
 	}
 	s.i += 4
 	return rune(n), nil

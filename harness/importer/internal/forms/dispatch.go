@@ -47,7 +47,7 @@ func (s *scanner) dispatch(depth int) error {
 		return s.unreadable()
 	}
 	if !s.isTag() {
-		return s.fail("%q has no place here", s.b[s.i:min(s.i+2, len(s.b))])
+		return s.fail("%q is not allowed here", s.b[s.i:min(s.i+2, len(s.b))])
 	}
 	if err := s.tag(); err != nil {
 		return err

@@ -242,10 +242,10 @@ func TestMapsOfAFile(t *testing.T) {
 		{"cut within the vector", "[{:a 1 :b :x}\n{:a 2}", two, "the file ends within"},
 		{"a key without a value", "{:a 1}\n\n{:a}", "1: a=1\n", "line 3: a map has a key without"},
 		{"something else", "{:a 1} 5", "1: a=1\n", "line 1: want a map"},
-		{"an end too many", "{:a 1}\n}", "1: a=1\n", "line 2: '}' without a beginning"},
+		{"an end too many", "{:a 1}\n}", "1: a=1\n", "line 2: unmatched '}'"},
 		{"a second vector", "[{:a 1 :b :x}]\n[{:a 2}]", two, ""},
 		{"a vector in a vector", "[[{:a 1}]]", "", "want a map"},
-		{"NUL bytes", "{:a \x00}", "", "0x0 has no place"},
+		{"NUL bytes", "{:a \x00}", "", "0x0 is not allowed"},
 		{"deep nesting", "{:a " + strings.Repeat("[", 1000), "", "nested more than 100"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

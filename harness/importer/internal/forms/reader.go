@@ -119,7 +119,7 @@ func (r *Reader) step() error {
 		r.i++
 		return nil
 	case c == '}' || c == ']' || c == ')':
-		return r.fail("%q without a beginning", c)
+		return r.fail("unmatched %q", c)
 	case around == '}':
 		if err := r.value(1); err != nil {
 			return err

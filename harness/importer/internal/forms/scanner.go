@@ -162,7 +162,7 @@ func (s *scanner) value(depth int) error {
 		s.i++
 		return s.value(depth + 1)
 	case '}', ']', ')':
-		return s.fail("%q without a beginning", c)
+		return s.fail("unmatched %q", c)
 	}
 	return s.atom()
 }
