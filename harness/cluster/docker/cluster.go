@@ -33,7 +33,7 @@ type dockerCluster struct {
 	spec     cluster.Spec
 	log      *slog.Logger
 
-	guardians []*guardian
+	guardians []*pod.Guardian
 	guarded   bool // by a guardian on the engine
 
 	libraries []string // of the agents' program, which is also the gate for disk faults
@@ -172,7 +172,7 @@ func (c *dockerCluster) Down(ctx context.Context) error {
 	}
 	c.down = true
 	for _, g := range c.guardians {
-		errs = append(errs, g.stop())
+		errs = append(errs, g.Stop())
 	}
 	return errors.Join(errs...)
 }

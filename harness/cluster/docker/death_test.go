@@ -62,7 +62,7 @@ func harnessToBeKilled(tools, image, run string, keep bool) error {
 	}
 	pid := 0
 	for _, g := range c.(*dockerCluster).guardians {
-		pid = max(pid, g.pid)
+		pid = max(pid, g.PID)
 	}
 	fmt.Println("up", pid)
 	select {}

@@ -10,12 +10,15 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/mount"
 	"github.com/docker/docker/client"
+
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 )
 
 // A guardian removes everything that a run has created after its harness has ended for whatever
@@ -28,12 +31,9 @@ import (
 // If the engine does not give its socket to containers, the guardian can do only that, and a
 // process beside the harness removes the rest.
 
-const (
-	dismissal = "done"
-	// ready is the first output of a guardian that can remove things, powerless that of one that
-	// cannot.
-	ready, powerless = "ready", "powerless"
-)
+// ready is the first output of a guardian that can remove things, powerless that of one that
+// cannot.
+const ready, powerless = "ready", "powerless"
 
 // Requests of a dying harness may take effect late, so the guardian checks several times.
 const (
@@ -43,13 +43,6 @@ const (
 
 // engineSocket is the path of the engine's socket in a guardian's container.
 const engineSocket = "/var/run/docker.sock"
-
-// guardian is the harness's end of the stream to a guardian.
-type guardian struct {
-	pipe io.WriteCloser
-	wait func() error // waits until the guardian has ended
-	pid  int          // 0 for a container
-}
 
 // guard starts the guardian of the run. It is called before anything else is created, since only
 // the guardian shows others that the run is alive.
@@ -73,7 +66,8 @@ func (c *dockerCluster) guard(ctx context.Context) error {
 	}
 	c.log.Debug("a process beside this one guards the run: no container can", "said", said,
 		"err", errors.Join(errs...))
-	g, err := startGuardian(c.cfg.Guardian, c.spec.Run)
+	argv := append(slices.Clone(c.cfg.Guardian), c.spec.Run)
+	g, err := pod.StartGuardian(exec.Command(argv[0], argv[1:]...))
 	if err == nil {
 		c.guardians = append(c.guardians, g)
 	}
@@ -91,7 +85,7 @@ func (e *Engine) socket() string {
 
 // guardOnEngine starts a guardian in a container, and returns its first output.
 func (c *dockerCluster) guardOnEngine(ctx context.Context, mounts []mount.Mount,
-) (_ *guardian, said string, err error) {
+) (_ *pod.Guardian, said string, err error) {
 	making, cancel := steady(ctx)
 	defer cancel()
 	e := c.engine
@@ -129,7 +123,7 @@ func (c *dockerCluster) guardOnEngine(ctx context.Context, mounts []mount.Mount,
 		words := fmt.Errorf("the guardian said %q and %q", line, stream.errs.String())
 		return nil, "", errors.Join(words, err, stream.Close())
 	}
-	return &guardian{pipe: stream, wait: c.attend(stream, created.ID)}, said, nil
+	return &pod.Guardian{Input: stream, Close: c.attend(stream, created.ID)}, said, nil
 }
 
 // attend logs an error if the guardian ends too early, since the run is then about to be removed.
@@ -155,31 +149,6 @@ func (c *dockerCluster) attend(stream *attachment, id string) (wait func() error
 	}
 }
 
-// startGuardian starts the guardian as a process in its own session, so that Ctrl-C does not end
-// it.
-func startGuardian(argv []string, run string) (*guardian, error) {
-	cmd := exec.Command(argv[0], append(argv[1:len(argv):len(argv)], run)...)
-	cmd.SysProcAttr = ownSession()
-	pipe, err := cmd.StdinPipe()
-	if err == nil {
-		err = cmd.Start()
-	}
-	if err != nil {
-		return nil, fmt.Errorf("start the guardian: %w", err)
-	}
-	return &guardian{pipe: pipe, pid: cmd.Process.Pid,
-		wait: func() error { return errors.Join(pipe.Close(), cmd.Wait()) }}, nil
-}
-
-// stop ends the guardian. It must be called after everything else has been removed.
-func (g *guardian) stop() error {
-	_, err := fmt.Fprintln(g.pipe, dismissal)
-	if err := errors.Join(err, g.wait()); err != nil {
-		return fmt.Errorf("stop the guardian: %w", err)
-	}
-	return nil
-}
-
 // Guard is [Watch] without the report that it is ready.
 //
 // Deprecated: use [Watch].
@@ -200,7 +169,7 @@ func Watch(ctx context.Context, run string, in io.Reader, out io.Writer, log *sl
 	}
 	sc := bufio.NewScanner(in)
 	for sc.Scan() {
-		if strings.TrimSpace(sc.Text()) == dismissal {
+		if strings.TrimSpace(sc.Text()) == pod.Dismissal {
 			return nil
 		}
 	}

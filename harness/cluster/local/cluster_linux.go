@@ -25,9 +25,9 @@ type localCluster struct {
 	spec cluster.Spec
 	log  *slog.Logger
 
-	home     *runDir   // its directory
-	guardian *guardian // may be nil
-	fabric   *remote   // nil before it is launched
+	home     *runDir       // its directory
+	guardian *pod.Guardian // may be nil
+	fabric   *remote       // nil before it is launched
 	all      []*node
 
 	mu      sync.Mutex // guards the fields below
@@ -104,7 +104,8 @@ func (c *localCluster) prepare() error {
 func (c *localCluster) up(ctx context.Context) error {
 	var err error
 	if len(c.cfg.Guardian) > 0 {
-		if c.guardian, err = startGuardian(c.cfg.Guardian, c.spec.Run); err != nil {
+		c.guardian, err = pod.StartGuardian(guardianCommand(c.cfg.Guardian, c.spec.Run))
+		if err != nil {
 			return err
 		}
 	}
@@ -193,7 +194,7 @@ func (c *localCluster) tearDown() error {
 	}
 	errs = append(errs, c.home.remove())
 	if c.guardian != nil {
-		errs = append(errs, c.guardian.stop())
+		errs = append(errs, c.guardian.Stop())
 	}
 	return errors.Join(errs...)
 }

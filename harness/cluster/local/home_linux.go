@@ -12,7 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"syscall"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -193,33 +193,10 @@ func (h *runDir) dead() bool {
 	return true
 }
 
-// guardian is the harness's end of the pipe that its guardian reads.
-type guardian struct {
-	cmd  *exec.Cmd
-	pipe io.WriteCloser
-}
-
-// startGuardian starts the guardian in its own session, so that Ctrl-C does not end it.
-func startGuardian(argv []string, run string) (*guardian, error) {
-	cmd := &exec.Cmd{Path: self, Args: append(argv[:len(argv):len(argv)], run),
-		Env: append(os.Environ(), noProcesses), SysProcAttr: &syscall.SysProcAttr{Setsid: true}}
-	pipe, err := cmd.StdinPipe()
-	if err == nil {
-		err = cmd.Start()
-	}
-	if err != nil {
-		return nil, fmt.Errorf("start the guardian: %w", err)
-	}
-	return &guardian{cmd: cmd, pipe: pipe}, nil
-}
-
-// stop ends the guardian. It must be called after everything else has been removed.
-func (g *guardian) stop() error {
-	g.pipe.Close()
-	if err := g.cmd.Wait(); err != nil {
-		return fmt.Errorf("stop the guardian: %w", err)
-	}
-	return nil
+// guardianCommand returns the command that runs this program as the guardian of a run.
+func guardianCommand(argv []string, run string) *exec.Cmd {
+	return &exec.Cmd{Path: self, Args: append(slices.Clone(argv), run),
+		Env: append(os.Environ(), noProcesses)}
 }
 
 // Guard is the main function of the guardian: when in ends, the harness has died or finished, and

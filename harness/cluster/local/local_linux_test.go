@@ -162,7 +162,7 @@ func harnessToBeKilled(ctx context.Context, node, dir, run, how string) error {
 			return err
 		}
 	}
-	fmt.Println("up", c.(*localCluster).guardian.cmd.Process.Pid)
+	fmt.Println("up", c.(*localCluster).guardian.PID)
 	select {}
 }
 
