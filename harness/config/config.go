@@ -98,7 +98,8 @@ type Config struct {
 // MaxNodes is the size of the largest cluster.
 const MaxNodes = 15
 
-// Default returns the configuration of `raftcheck test` without flags. The caller sets the seed.
+// Default returns the default configuration, whose faults are the group "standard". The caller sets
+// the seed. `raftcheck test` uses the larger group "usual" instead, except on the fake runtime.
 func Default() Config {
 	return Config{
 		Nodes: 5, System: "raftkv", Workload: "mixed",
