@@ -251,6 +251,7 @@ func (x *explorer) status() {
 func (x *explorer) finish(interrupted bool) error {
 	out := x.cmd.OutOrStdout()
 	x.sum.Interrupted, x.sum.Took = interrupted, time.Since(x.sum.Began)
+	x.sum.Totals = x.search.Outcomes
 	quiet := x.search.Outcomes[report.RunValid]
 	if quiet > 0 {
 		x.sum.Runs = append(x.sum.Runs, report.SuiteRun{Outcome: report.RunValid,

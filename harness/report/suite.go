@@ -39,6 +39,8 @@ type Suite struct {
 	Failures []Failure `json:"failures,omitempty"`
 	// Runs are in the order in which they were planned.
 	Runs []SuiteRun `json:"runs"`
+	// Totals counts the runs by outcome if Runs does not have a row for each, as in a search.
+	Totals map[Outcome]int `json:"-"`
 	// Notes are for the maintainer of the suite, for example about known issues that are out of date.
 	Notes []string `json:"notes,omitempty"`
 	// Owners say who looks after which failures; the first that matches counts.
@@ -163,11 +165,11 @@ func (s *Suite) Judge() Outcome {
 	return RunValid
 }
 
-// Summary describes the suite in one line.
+// Summary returns the number of runs with each outcome, in one line.
 func (s *Suite) Summary() string {
 	var all []string
 	for _, o := range []Outcome{RunValid, RunKnown, RunInvalid, RunUnknown, RunFailed, NotRun} {
-		if n := s.Count(o); n > 0 {
+		if n := max(s.Count(o), s.Totals[o]); n > 0 {
 			all = append(all, fmt.Sprintf("%d %s", n, strings.ToLower(o.String())))
 		}
 	}

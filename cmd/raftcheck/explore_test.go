@@ -1,0 +1,30 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+// All valid runs share one row, and only a few examples of the others have one.
+func TestExploreSummaryCountsRuns(t *testing.T) {
+	t.Setenv("GITHUB_ACTIONS", "")
+	var out strings.Builder
+	cmd := &cobra.Command{}
+	cmd.SetOut(&out)
+	x := newExplorer(cmd, exploreFlags{}, explore.Space{}, &suiteFiles{out: t.TempDir()})
+	x.search.Outcomes = map[report.Outcome]int{
+		report.RunValid: 120, report.RunInvalid: 7, report.RunUnknown: 2,
+	}
+	x.sum.Runs = []report.SuiteRun{{Name: "example", Outcome: report.RunInvalid}}
+	if code, err := codeOf(x.finish(false)); code != exitInvalid || err != nil {
+		t.Errorf("got exit code %d, %v; want %d", code, err, exitInvalid)
+	}
+	if want := "\n120 valid, 7 invalid, 2 unknown\n"; !strings.Contains(out.String(), want) {
+		t.Errorf("got:\n%s\nwant the line %q", &out, want)
+	}
+}
