@@ -35,7 +35,7 @@ func bisectCmd() *cobra.Command {
 			"interrupted, 255 if raftcheck failed.",
 		Example: "  raftcheck bisect latest --good v1.4 --build 'make store' --binary bin/store",
 		Args: wantArgs(1, "raftcheck bisect latest --good v1.4 --build 'make store'",
-			"bisect wants one run or \"latest\""),
+			"bisect requires one run or \"latest\""),
 		RunE: func(cmd *cobra.Command, args []string) error { return runBisect(cmd, args[0], flags) },
 	}
 	f := cmd.Flags()
@@ -44,8 +44,7 @@ func bisectCmd() *cobra.Command {
 	f.StringVar(&flags.build, "build", "", "the shell command that builds the store")
 	f.StringVar(&flags.binary, "binary", "",
 		"the executable that the command creates, in the repository (default: that of the run)")
-	f.IntVar(&flags.jobs, "jobs", 0, "clusters at once (default: as many as the processors can "+
-		"run)")
+	f.IntVar(&flags.jobs, "jobs", 0, "clusters at once (default: as many as the CPUs allow)")
 	f.IntVarP(&flags.runs, "runs", "n", 1000, "maximum number of runs")
 	storeFlag(f, &flags.store)
 	f.StringVar(&flags.out, "out", "", "directory of the builds (default: bisect/RUN in the store)")
@@ -55,9 +54,9 @@ func bisectCmd() *cobra.Command {
 func runBisect(cmd *cobra.Command, ref string, flags bisectFlags) error {
 	switch {
 	case flags.good == "":
-		return usage("--good v1.4", "bisect wants a revision without the failure")
+		return usage("--good v1.4", "bisect requires a revision without the failure")
 	case flags.build == "":
-		return usage("--build 'make store'", "bisect wants the command that builds the store")
+		return usage("--build 'make store'", "bisect requires the command that builds the store")
 	case flags.runs < 1 || flags.jobs < 0:
 		return usage("raftcheck bisect --help", "-n %d, --jobs %d: want 1 run or more, and 0 jobs "+
 			"or more", flags.runs, flags.jobs)
@@ -81,7 +80,7 @@ func bisectRun(cmd *cobra.Command, ref string, flags bisectFlags) (found bisecte
 		return found, exit{exitUsage, err}
 	}
 	if len(plan.Broken) == 0 {
-		return found, usage("name a run that did", "%s broke no promise", saved.ID())
+		return found, usage("name a run that is INVALID", "%s broke no promise", saved.ID())
 	}
 	b := &commitSearch{Plan: plan, cmd: cmd, out: cmd.OutOrStdout(), limit: flags.runs}
 	plan.Jobs = flags.jobs
@@ -148,7 +147,7 @@ func (s *suite) bisectNew() {
 			if flags.binary != "" {
 				why += " --binary " + settings.Quote(flags.binary)
 			}
-			why += " goes on"
+			why += " continues the search"
 		}
 		s.sum.Notes = append(s.sum.Notes, fmt.Sprintf("the commit that introduced %s was not found: %s",
 			f.Name(), why))

@@ -19,7 +19,7 @@ func bundleCmd() *cobra.Command {
 			"archive itself. The same run always gives the same bytes.\n\n" +
 			"The archive does not contain the program of the nodes; the report names it.",
 		Example: "  raftcheck bundle latest\n  raftcheck check 20261221T071500Z-register-7.zip",
-		Args:    wantArgs(1, "raftcheck bundle latest", "bundle wants one run or \"latest\""),
+		Args:    wantArgs(1, "raftcheck bundle latest", "bundle requires one run or \"latest\""),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			run, err := store.Open(storeDir, args[0])
 			if err != nil {

@@ -41,7 +41,7 @@ func checkCmd() *cobra.Command {
 			exitCodes,
 		Example: "  raftcheck check latest\n  raftcheck check history.jsonl --json\n" +
 			"  raftcheck check history.edn --model cas-register",
-		Args: wantArgs(1, "raftcheck check latest", "check wants one run, file or \"latest\""),
+		Args: wantArgs(1, "raftcheck check latest", "check requires one run, file or \"latest\""),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if explain {
 				how.Explain = cmd.OutOrStdout()
@@ -97,7 +97,7 @@ func showCmd() *cobra.Command {
 		Long: "Check a run again and show its report: the promises, the findings, and the\n" +
 			"operations around them on a timeline as wide as the terminal.",
 		Example: "  raftcheck show latest\n  raftcheck show history.edn --format html > report.html",
-		Args:    wantArgs(1, "raftcheck show latest", "show wants one run, file or \"latest\""),
+		Args:    wantArgs(1, "raftcheck show latest", "show requires one run, file or \"latest\""),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if asJSON {
 				as = "json"
@@ -169,11 +169,11 @@ func printDifferences(w io.Writer, j *run.Judged) {
 	path := filepath.Join(j.Run.Dir(), store.VerdictFile)
 	var then check.Verdict
 	if err := j.Run.ReadJSON(store.VerdictFile, &then); err != nil {
-		fmt.Fprintf(w, "note: the verdict that the run was given cannot be read: %v\n", err)
+		fmt.Fprintf(w, "note: cannot read the run's saved verdict: %v\n", err)
 		return
 	}
 	if then.Schema > check.Schema {
-		fmt.Fprintf(w, "note: a newer raftcheck gave the run its verdict, %s\n", path)
+		fmt.Fprintf(w, "note: the saved verdict is from a newer raftcheck: %s\n", path)
 		return
 	}
 	diff := differences(&then, j.Verdict)
@@ -191,5 +191,5 @@ func printDifferences(w io.Writer, j *run.Judged) {
 	for _, d := range diff {
 		fmt.Fprintf(w, "  %s\n", d)
 	}
-	fmt.Fprintf(w, "  the run keeps its own, %s\n", path)
+	fmt.Fprintf(w, "  the saved verdict is unchanged: %s\n", path)
 }

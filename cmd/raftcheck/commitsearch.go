@@ -91,8 +91,8 @@ func (b *commitSearch) program(ctx context.Context, given string) (string, error
 	}
 	rel, err := filepath.Rel(top, path)
 	if b.Config.Binary == "" || err != nil || !filepath.IsLocal(rel) {
-		return "", errors.New("the run's build does not lie in this repository: say with --binary " +
-			"where the build command leaves the executable")
+		return "", errors.New("the run's build is not in this repository: set --binary to the " +
+			"executable that the build command creates")
 	}
 	return rel, nil
 }
@@ -117,7 +117,7 @@ func (b *commitSearch) find() (found bisected, err error) {
 	})
 	switch {
 	case b.cmd.Context().Err() != nil:
-		fmt.Fprintln(b.out, "interrupted; the same command goes on")
+		fmt.Fprintln(b.out, "interrupted; run the same command to continue")
 		return found, exit{exitInterrupted, nil}
 	case err != nil:
 		return found, err
@@ -215,7 +215,8 @@ func (b *commitSearch) result() (found bisected, err error) {
 			b.commits[len(b.commits)-1].Short(), b.limit)
 		return found, exit{exitUnknown, nil}
 	case p < bisection.Sure:
-		found.text = fmt.Sprintf("not decided after %d runs; the same command goes on. Most likely, "+
+		found.text = fmt.Sprintf("undecided after %d runs; run the same command to continue. Most "+
+			"likely, "+
 			"with %.0f %%:", b.limit, 100*p)
 		err = exit{exitUnknown, nil}
 	case from == to:

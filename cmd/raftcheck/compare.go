@@ -37,7 +37,7 @@ func compareCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "compare OLD NEW",
 		Short: "Compare two builds under the same fault plans",
-		Long: "Run the same plans on two builds, side by side if the processors have room.\n" +
+		Long: "Run the same plans on two builds, in parallel if there is enough CPU.\n" +
 			"A build is a static executable, an image, or a settings file (YAML) with the\n" +
 			"differences, such as another version of a system.\n\n" +
 			"If only NEW breaks a promise, that is proof. Fisher's exact test decides whether NEW\n" +
@@ -52,7 +52,7 @@ func compareCmd() *cobra.Command {
 		Example: "  raftcheck compare bin/store-1.4 bin/store-1.5\n" +
 			"  raftcheck compare store:1.4 store:1.5 --pairs 20 --faults partition,kill --json\n" +
 			"  raftcheck compare etcd-3.5.yaml etcd-3.6.yaml --config nightly.yaml",
-		Args: wantArgs(2, "raftcheck compare bin/old bin/new", "compare wants two builds"),
+		Args: wantArgs(2, "raftcheck compare bin/old bin/new", "compare requires two builds"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if flags.pairs < 1 || flags.pairs > maxPairs {
 				return usage("--pairs 8", "--pairs %d: want 1 to %d", flags.pairs, maxPairs)
@@ -97,7 +97,7 @@ func (p *percent) Type() string { return "percent" }
 func (p *percent) Set(text string) error {
 	x, err := strconv.ParseFloat(strings.TrimSuffix(text, "%"), 64)
 	if err != nil || !(x >= 0 && x <= 1000) {
-		return errors.New("want a share such as 10%")
+		return errors.New("want a percentage such as 10%")
 	}
 	*p = percent(x / 100)
 	return nil
@@ -121,7 +121,7 @@ func readSide(name string, common config.Config) (build, error) {
 	} else {
 		src, err := provision.Named(name, common.Runtime)
 		if err != nil {
-			return s, hint.Add(err, "a file of settings (YAML) can say what the build is, too")
+			return s, hint.Add(err, "a build can also be given as a settings file (YAML)")
 		}
 		s.cfg.Binary, s.cfg.Image = src.Binary, src.Image
 	}

@@ -48,7 +48,7 @@ func TestComparisonText(t *testing.T) {
 		{"slower, within the tolerance", 8, 0, 0, ms, ms * 105 / 100, exitValid, "NEW is no worse"},
 		{"twice as slow", 8, 0, 0, ms, 2 * ms, exitInvalid, "latency, median from 1"},
 		{"twice as slow, of which two runs are no proof", 2, 0, 0, ms, 2 * ms, exitUnknown,
-			"it takes at least 6"},
+			"at least 6 are needed"},
 		{"one proof", 2, 0, 1, ms, ms, exitInvalid, "in 1 of 2 runs (OLD: 0 of 2)"},
 		{"both break it, and about as often", 8, 3, 4, ms, ms, exitValid, "in 3 of 8"},
 		{"it breaks far more often", 8, 1, 8, ms, ms, exitInvalid, "in 8 of 8 runs (OLD: 1 of 8)"},

@@ -37,7 +37,7 @@ func (r *comparison) writeText(out io.Writer) {
 	fmt.Fprintf(out, "\nBoth builds kept %d promises. Pairs of runs: %d; figures are medians.\n", kept,
 		r.Pairs)
 	if r.Early {
-		fmt.Fprintln(out, "The other pairs were left out, since the answer was clear; --pairs runs all.")
+		fmt.Fprintln(out, "The other pairs were skipped, since the answer was clear; --pairs runs all.")
 	}
 	if r.Undecided > 0 {
 		fmt.Fprintf(out, "%d pairs do not count, since one of their runs had no verdict.\n", r.Undecided)
@@ -62,7 +62,7 @@ func (r *comparison) conclusion() string {
 	case "worse":
 		return "NEW is WORSE: " + r.whatIsWorse()
 	case tooFew:
-		return fmt.Sprintf("TOO FEW RUNS to tell: %d pairs, and it takes at least %d; --pairs %d",
+		return fmt.Sprintf("TOO FEW RUNS to tell: %d pairs, and at least %d are needed; --pairs %d",
 			r.Pairs, r.Needed, r.Needed+r.Undecided)
 	}
 	return fmt.Sprintf("NEW is no worse: it breaks no promise more often than OLD, and is not found "+

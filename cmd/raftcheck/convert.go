@@ -37,14 +37,14 @@ func convertCmd() *cobra.Command {
 		Example: "  raftcheck convert latest history.edn\n" +
 			"  raftcheck convert etcd_007.log history.jsonl.zst --model cas-register --refused",
 		Args: wantArgs(2, "raftcheck convert latest history.edn",
-			"convert wants a run or a file, and where to write it"),
+			"convert requires a run or a file, and an output file"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			format, err := formatOf(args[1], to)
 			if err != nil {
 				return err
 			}
 			if _, err := os.Lstat(args[1]); args[1] != "-" && !errors.Is(err, fs.ErrNotExist) {
-				return usage("name another file; nothing is overwritten", "%s exists already", args[1])
+				return usage("name another file; nothing is overwritten", "%s already exists", args[1])
 			}
 			if how.Model != "" {
 				if _, err := workloads.ModelNamed(how.Model); err != nil {
@@ -97,11 +97,11 @@ func formatOf(path, asked string) (string, error) {
 		}
 	}
 	if asked != "" {
-		return "", usage("raftcheck convert --help", "unknown format %q: there is %s", asked,
+		return "", usage("raftcheck convert --help", "unknown format %q: want one of %s", asked,
 			strings.Join(formats, ", "))
 	}
 	return "", usage("end it in ."+strings.Join(formats, ", .")+", or name one with --to",
-		"the name %q says no format", filepath.Base(path))
+		"cannot infer a format from the name %q", filepath.Base(path))
 }
 
 // convert writes h to the file path. The file only gets this name once it is complete.

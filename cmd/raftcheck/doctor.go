@@ -94,9 +94,9 @@ func localFindings(ctx context.Context, log *slog.Logger) []docker.Finding {
 	cfg := provision.LocalConfig(log)
 	cfg.Guardian = nil
 	abilities, err := local.New(cfg).Probe(ctx)
-	f := docker.Finding{Name: "namespaces", OK: err == nil, Detail: "of our own, as root"}
+	f := docker.Finding{Name: "namespaces", OK: err == nil, Detail: "can be created, as root"}
 	if os.Geteuid() != 0 {
-		f.Detail = "of our own, in a user namespace"
+		f.Detail = "can be created, in a user namespace"
 	}
 	if err != nil {
 		f.Detail, f.Hint = err.Error(), hint.Of(err)

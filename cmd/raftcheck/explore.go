@@ -78,8 +78,9 @@ func exploreCmd() *cobra.Command {
 // runExplore is `raftcheck explore`, with its arguments parsed.
 func runExplore(cmd *cobra.Command, flags exploreFlags) error {
 	if flags.budget <= 0 || flags.jobs < 1 || flags.replays < 0 {
-		return usage("raftcheck explore --help", "--budget %v, --jobs %d, --replays %d: want more than "+
-			"nothing, 1 or more, and 0 or more", flags.budget, flags.jobs, flags.replays)
+		return usage("raftcheck explore --help", "--budget %v, --jobs %d, --replays %d: want a "+
+			"positive budget, 1 or more jobs, and 0 or more replays", flags.budget, flags.jobs,
+			flags.replays)
 	}
 	from, err := readSettings(&flags.cfg, flags.configFile, cmd.Flags())
 	if err != nil {
@@ -200,7 +201,7 @@ func (x *explorer) ended(r explore.Run) {
 		r.Failure = nil // the drawn options caused it
 		if text := settings.Options(r.Refused); !slices.Contains(x.refused, text) {
 			x.refused = append(x.refused, text)
-			fmt.Fprintf(errs, "no longer used, since nodes do not start with it: %s\n", text)
+			fmt.Fprintf(errs, "dropping options with which nodes do not start: %s\n", text)
 		}
 	case r.New:
 		fmt.Fprintf(errs, "found   %s  %s\n", r.Find.Name(), r.Dir)
@@ -260,7 +261,7 @@ func (x *explorer) finish(interrupted bool) error {
 	}
 	x.printUndecided()
 	if len(x.sum.Runs) == 0 {
-		return exit{exitUnknown, errors.New("no run came to a verdict")}
+		return exit{exitUnknown, errors.New("no run reached a verdict")}
 	}
 	var first []string
 	for _, f := range x.search.Finds {
@@ -287,7 +288,7 @@ func (x *explorer) finish(interrupted bool) error {
 func (x *explorer) printUndecided() {
 	out, unsure := x.cmd.OutOrStdout(), x.search.Unsure
 	if n := x.search.Outcomes[report.RunUnknown]; n > 0 {
-		fmt.Fprintf(out, "runs that came to no verdict: %d\n", n)
+		fmt.Fprintf(out, "runs without a verdict: %d\n", n)
 	}
 	for _, why := range slices.SortedFunc(maps.Keys(unsure), func(a, b string) int {
 		return cmp.Or(unsure[b]-unsure[a], strings.Compare(a, b))
@@ -310,7 +311,7 @@ func (x *explorer) shrink(f *explore.Find) {
 			jobs: x.flags.jobs, fake: x.flags.cfg.Fake})
 	}
 	if _, why := codeOf(err); why != nil {
-		fmt.Fprintf(x.cmd.OutOrStdout(), "  its plan was not made smaller: %v\n", why)
+		fmt.Fprintf(x.cmd.OutOrStdout(), "  could not shrink its plan: %v\n", why)
 	}
 }
 

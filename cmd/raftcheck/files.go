@@ -55,7 +55,7 @@ func readState(path string, state any) error {
 	}
 	if err != nil {
 		return hint.Add(fmt.Errorf("read the earlier results: %s: %w", path, err),
-			"remove the file to begin anew")
+			"remove the file to start over")
 	}
 	return nil
 }

@@ -42,13 +42,13 @@ func hiddenCmds() []*cobra.Command {
 	guardian.Flags().BoolVar(&inNamespaces, "local", false, "the run does not use Docker")
 
 	return []*cobra.Command{gate, guardian,
-		hidden("driver", "carry out client operations for a raftcheck outside", noArgs, runDriver),
-		hidden("agent", "apply faults beside a node, for a raftcheck outside", noArgs, runAgent),
-		hidden("fabric RUN", "hold the namespaces of a run, for a raftcheck outside",
+		hidden("driver", "run client operations (started by raftcheck)", noArgs, runDriver),
+		hidden("agent", "inject faults into a node (started by raftcheck)", noArgs, runAgent),
+		hidden("fabric RUN", "hold the namespaces of a run (started by raftcheck)",
 			cobra.ExactArgs(1), func(cmd *cobra.Command, _ []string) error {
 				return local.Fabric(textLog(cmd.ErrOrStderr()))
 			}),
-		hidden("pod SPEC", "apply faults beside a node without Docker, for a raftcheck outside",
+		hidden("pod SPEC", "inject faults into a node without Docker (started by raftcheck)",
 			cobra.ExactArgs(1), func(cmd *cobra.Command, args []string) error {
 				if err := local.Pod(args[0]); err != nil { // it sets up the node's namespaces
 					return err

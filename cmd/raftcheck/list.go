@@ -46,7 +46,7 @@ func items() []item {
 		item{Kind: "runtime", Name: "local",
 			Doc: "Linux namespaces, without Docker; the default if no Docker engine answers"},
 		item{Kind: "runtime", Name: "fake",
-			Doc: "a store in memory that needs nothing; to try raftcheck itself"})
+			Doc: "an in-memory store without dependencies, for trying out raftcheck"})
 }
 
 // where says which command has the flag, if it is not the commands that start runs.
@@ -98,9 +98,10 @@ func listCmd() *cobra.Command {
 				}
 				fmt.Fprintf(w, "  %s\t%s%s\n", it.Name, it.Doc, it.notes())
 			}
-			fmt.Fprint(w, "\n--faults also takes a family (partition), standard, usual, all or none, and "+
-				"behind any of these\nwhat is set of it, name:key=value:key=value (target, for, and what "+
-				"stands in [ ]);\nor external: lines on stdin drive them. See docs/FAULTS.md.\n")
+			fmt.Fprint(w, "\n--faults also takes a family (partition), standard, usual, all or none. "+
+				"Parameters follow a name,\nas in name:key=value:key=value; the keys are target, for, and "+
+				"those in brackets above.\nWith --faults external, lines on stdin control the faults. See "+
+				"docs/FAULTS.md.\n")
 			return w.Flush()
 		},
 	}

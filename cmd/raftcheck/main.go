@@ -42,7 +42,7 @@ const exitCodes = `Exit codes:
   1    invalid: a promise was broken, and there is proof
   2    unknown: it could not be decided, or the run did not test everything it should
   130  interrupted
-  254  a mistake in the arguments
+  254  invalid arguments
   255  raftcheck's own failure; it says nothing about the system`
 
 // exit is an error with an exit code other than that of a failure of raftcheck itself. If err is
@@ -215,7 +215,7 @@ func storeFlag(f *pflag.FlagSet, dir *string) {
 
 // fakeFlag adds the hidden flag --fake, see [config.Config].
 func fakeFlag(f *pflag.FlagSet, mistakes *string) {
-	f.StringVar(mistakes, "fake", "", "mistakes of the store of the fake runtime")
+	f.StringVar(mistakes, "fake", "", "bugs to plant in the store of the fake runtime")
 	_ = f.MarkHidden("fake") // the flag exists
 }
 

@@ -54,7 +54,7 @@ func measure(cmd *cobra.Command, m measuring, markdown bool) error {
 		"evidence, of the last"}}
 	for _, f := range m.faults {
 		for i, name := range m.runtimes {
-			res := cmp.Or(all[i][f.Name()], &measuredFault{why: "there was no time"})
+			res := cmp.Or(all[i][f.Name()], &measuredFault{why: "the budget ran out"})
 			t.Rows = append(t.Rows, []string{f.Name(), name, res.outcome(), strconv.Itoa(len(res.seen)),
 				short(stats.Median(res.seen)), short(stats.Median(res.heal)), oneLine(res.evidence)})
 		}

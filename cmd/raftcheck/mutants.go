@@ -84,8 +84,8 @@ func mutantsBuild() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "build NAME", Short: "Build a node with a bug planted, and print its image's name",
 		Long: "Build a node with a bug planted, and print the name of its image; without Docker, the " +
-			"path of\nits program. Both are what --image takes.",
-		Args: wantArgs(1, "raftcheck mutants list", "build wants one mutant"),
+			"path of\nits program. Either can be passed to --image.",
+		Args: wantArgs(1, "raftcheck mutants list", "build requires one mutant"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			image, err := buildMutant(cmd, args[0], where)
 			if err == nil {

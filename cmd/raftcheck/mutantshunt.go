@@ -69,7 +69,7 @@ func mutantsHunt() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if h.budget <= 0 || h.campaigns < 1 || h.jobs < 1 {
 				return usage("raftcheck mutants hunt --help",
-					"--budget %v, --campaigns %d, --jobs %d: want more than nothing, 1 and 1 or more",
+					"--budget %v, --campaigns %d, --jobs %d: all must be positive",
 					h.budget, h.campaigns, h.jobs)
 			}
 			if err = readState(h.results, &h.before); err != nil {

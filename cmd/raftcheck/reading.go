@@ -33,7 +33,7 @@ func readingFlags(cmd *cobra.Command, how *run.How) {
 	cmd.Flags().StringVar(&how.Keyed, "keyed", "auto",
 		"whether the values of another tool's history are [key value]: auto, yes or no")
 	cmd.Flags().Var((*mapFlag)(&how.Map), "map",
-		"what the fields of a file mean, in expressions of jq, or a file that says so:\n"+
+		"what the fields of the history mean, as jq expressions or a file that has them:\n"+
 			`'f=.op key=.k value=.val ok=.status=="done"'`)
 	cmd.Flags().StringVar(&how.Initial, "initial", "",
 		"initial value of all objects, in JSON; a JSON object has one for each key")
@@ -138,9 +138,9 @@ func printLaterRuns(w io.Writer, storeDir, ref string, latest *store.Run) {
 			return
 		case err == nil: // it has a verdict, but another run ended later
 		case store.Running(dir):
-			fmt.Fprintf(w, "note: run %s is under way; this is the latest that has ended\n", e.ID)
+			fmt.Fprintf(w, "note: run %s is in progress; using the latest finished run\n", e.ID)
 		default:
-			fmt.Fprintf(w, "note: run %s was killed before it was judged; this is the one before. "+
+			fmt.Fprintf(w, "note: run %s was killed before it was judged; using the previous run. "+
 				"raftcheck check %s\nchecks its partial history\n", e.ID, settings.Quote(dir))
 		}
 	}

@@ -35,12 +35,12 @@ func replayCmd() *cobra.Command {
 		Use:   "replay RUN|latest",
 		Short: "Run the plan of a saved run again to measure its failure rate",
 		Long: "Run the plan of a saved run again: the same operations are drawn, and the same\n" +
-			"faults start at the same times, with their targets selected anew. Real processes\n" +
+			"faults start at the same times, with newly selected targets. Real processes\n" +
 			"never behave exactly the same twice, so the result is a rate: how many of n runs\n" +
 			"broke a promise, with the 95 % confidence interval of the true rate (Clopper and\n" +
 			"Pearson).\n\n" +
 			"The runs use the build of the saved run, of which raftcheck keeps a copy, even if there\n" +
-			"is another one at its path by now. If the copy is gone, replay says what it uses.\n\n" +
+			"is now a different build at its path. If the copy is gone, replay says what it uses.\n\n" +
 			"It ends early when more runs would not change the conclusion. On the same build that\n" +
 			"is when the first six runs all broke a promise. On another build (--image, --binary)\n" +
 			"it is when one run did, since the bug is not fixed then, or when enough clean runs\n" +
@@ -52,7 +52,7 @@ func replayCmd() *cobra.Command {
 			"Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if any run\n" +
 			"was unknown, else 0.",
 		Example: "  raftcheck replay latest -n 20\n  raftcheck replay latest -n 90 --image store:fixed",
-		Args:    wantArgs(1, "raftcheck replay latest", "replay wants one run or \"latest\""),
+		Args:    wantArgs(1, "raftcheck replay latest", "replay requires one run or \"latest\""),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("runs") && !cmd.Flags().Changed("search") {
 				flags.search = 0
@@ -64,7 +64,7 @@ func replayCmd() *cobra.Command {
 	f.IntVarP(&flags.runs, "runs", "n", 20, "maximum number of runs")
 	f.DurationVar(&flags.search, "search", 5*time.Minute,
 		"time to search for another plan, if this one does not fail again")
-	f.IntVar(&flags.jobs, "jobs", 0, "clusters at once (default: as many as the processors can run)")
+	f.IntVar(&flags.jobs, "jobs", 0, "clusters at once (default: as many as the CPUs allow)")
 	f.StringVar(&flags.image, "image", "", "another build (default: that of the run)")
 	f.StringVar(&flags.binary, "binary", "", "another build, a static Linux executable")
 	f.BoolVar(&flags.exact, "exact-targets", false,
@@ -84,7 +84,7 @@ func runReplay(cmd *cobra.Command, ref string, flags replayFlags) error {
 		return usage("raftcheck replay --help", "--search %v, --jobs %d: want 0 or more",
 			flags.search, flags.jobs)
 	case flags.image != "" && flags.binary != "":
-		return usage("leave one of them out", "--image and --binary contradict each other")
+		return usage("use only one of them", "--image and --binary contradict each other")
 	}
 	saved, err := store.Open(flags.store, ref)
 	if err != nil {
@@ -123,7 +123,7 @@ func runReplay(cmd *cobra.Command, ref string, flags replayFlags) error {
 		cmd.Context().Err() != nil:
 		return err
 	case flags.search == 0:
-		fmt.Fprintln(cmd.OutOrStdout(), "--search 5m looks for another plan that shows it")
+		fmt.Fprintln(cmd.OutOrStdout(), "--search 5m looks for another plan that reproduces the failure")
 		return err
 	}
 	return r.search(cmd, flags.search, err)
@@ -207,7 +207,7 @@ func (r *replay) run(cmd *cobra.Command, n int) (tally, error) {
 	if interrupted {
 		fmt.Fprintf(out, "interrupted after %d of %d runs\n", ended, n)
 	} else if why != "" && ended < n {
-		fmt.Fprintf(out, "ended early: %s; --all goes on\n", why)
+		fmt.Fprintf(out, "ended early: %s; use --all to continue\n", why)
 	}
 	r.print(out, sum)
 	switch {
@@ -262,7 +262,7 @@ func (r *replay) certain(sum tally) string {
 	case r.OtherBuild && sum[report.RunInvalid] > 0:
 		return "a run of this build broke a promise, so it is not fixed"
 	case r.OtherBuild && r.known.Invalid > 0 && n >= r.known.enough():
-		return fmt.Sprintf("%d clean runs rule the former rate out", n)
+		return fmt.Sprintf("%d clean runs rule out the previous failure rate", n)
 	case !r.OtherBuild && n == alwaysRuns && sum[report.RunInvalid] == n:
 		return "it breaks a promise more often than not"
 	}
@@ -301,8 +301,8 @@ func (r *replay) print(out io.Writer, t tally) {
 		fmt.Fprintln(out, "cannot tell whether it is fixed: how often the run's own build fails "+
 			"is not\nknown; replay it without another build first")
 	case r.OtherBuild && n < r.known.enough():
-		fmt.Fprintf(out, "not proven fixed yet: the run's own build failed in %d of %d, so that "+
-			"it takes %d clean\nruns, %d more\n", r.known.Invalid, r.known.Invalid+r.known.Valid,
+		fmt.Fprintf(out, "not proven fixed yet: the run's own build failed in %d of %d, so it takes "+
+			"%d clean\nruns, %d more\n", r.known.Invalid, r.known.Invalid+r.known.Valid,
 			r.known.enough(), r.known.enough()-n)
 	case r.OtherBuild:
 		fmt.Fprintf(out, "fixed, with 95 %% confidence: the run's own build failed in %d of %d\n",

@@ -24,7 +24,7 @@ const freshRuns = 10
 // without if it finds none.
 func (r *replay) search(cmd *cobra.Command, budget time.Duration, without error) error {
 	out := cmd.OutOrStdout()
-	fmt.Fprintf(out, "\nlooking for another plan that shows it, for up to %v\n", budget)
+	fmt.Fprintf(out, "\nlooking for another plan that reproduces the failure, for up to %v\n", budget)
 	s, err := r.reproduce(cmd, time.Now().Add(budget), r.FailsAgain)
 	if err != nil {
 		return exit{exitUsage, err}
@@ -58,10 +58,11 @@ func remove(res run.Result) {
 // printFound prints the plan that fails most often, and saves its rate.
 func (r *replay) printFound(cmd *cobra.Command, best *explore.Find) {
 	out := cmd.OutOrStdout()
-	fmt.Fprintf(out, "plan %d shows it", best.Number)
+	fmt.Fprintf(out, "plan %d reproduces the failure", best.Number)
 	if best.Tried > 0 {
 		low, high := clopperPearson(best.Again, best.Tried)
-		fmt.Fprintf(out, ", and did again in %d of %d runs (between %.1f and %.1f %% do)", best.Again,
+		fmt.Fprintf(out, ", and failed again in %d of %d runs (rate between %.1f and %.1f %%)",
+			best.Again,
 			best.Tried, 100*low, 100*high)
 	}
 	fmt.Fprintf(out, "\n  raftcheck replay %s\n", settings.Quote(best.First.Dir))

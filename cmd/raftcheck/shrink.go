@@ -41,10 +41,11 @@ func shrinkCmd() *cobra.Command {
 			"When --budget is spent, the remaining plan is written to a file for raftcheck test\n" +
 			"--plan, with its failure rate.",
 		Example: "  raftcheck shrink latest\n  raftcheck shrink latest --faults --budget 15m",
-		Args:    wantArgs(1, "raftcheck shrink latest", "shrink wants one run, file or \"latest\""),
+		Args:    wantArgs(1, "raftcheck shrink latest", "shrink requires one run, file or \"latest\""),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if flags.budget <= 0 || flags.jobs < 0 {
-				return usage("--budget 10m", "--budget %v, --jobs %d: want more than nothing, and 0 or more",
+				return usage("--budget 10m",
+					"--budget %v, --jobs %d: want a positive budget and 0 or more jobs",
 					flags.budget, flags.jobs)
 			}
 			j, err := judged(cmd, flags.store, args[0], how)
@@ -61,7 +62,7 @@ func shrinkCmd() *cobra.Command {
 	f.BoolVar(&flags.faults, "faults", false, "also shrink the plan, which takes many runs")
 	f.StringVar(&flags.plan, "out-plan", "", "file for the plan (default: core-plan.yaml in the run)")
 	f.DurationVar(&flags.budget, "budget", 10*time.Minute, "time limit for shrinking the plan")
-	f.IntVar(&flags.jobs, "jobs", 0, "clusters at once (default: as many as the processors can run)")
+	f.IntVar(&flags.jobs, "jobs", 0, "clusters at once (default: as many as the CPUs allow)")
 	storeFlag(f, &flags.store)
 	fakeFlag(f, &flags.fake)
 	return cmd
@@ -92,7 +93,7 @@ func shrink(cmd *cobra.Command, j *run.Judged, flags shrinkFlags) error {
 		return exit{exitUnknown, err}
 	}
 	if err != nil {
-		fmt.Fprintf(out, "the history was not made smaller: %v\n", err)
+		fmt.Fprintf(out, "could not shrink the history: %v\n", err)
 		row = firstBroken(j.Verdict.Results)
 	} else {
 		path := derivedPath(j.Run, flags.out, "core.jsonl")

@@ -71,7 +71,7 @@ func shrinkPlan(cmd *cobra.Command, j *run.Judged, checker string, flags shrinkF
 	if !z.fails(r.Schedule.Steps) && !z.findOtherPlan() {
 		return exit{exitUnknown, errors.Join(z.trouble, hint.Add(
 			fmt.Errorf("the whole plan did not fail again in %d runs", z.runs),
-			"raftcheck replay says how often it does"))}
+			"raftcheck replay measures how often it fails"))}
 	}
 	z.tries = min(max(2*z.runs, leastTries), 2*z.drive.AtOnce) // a rare failure needs more runs
 	steps := check.Fewest(z.replay.Schedule.Steps, z.fails)
@@ -235,7 +235,7 @@ func (z *planShrinker) conclude(steps []nemesis.Step, path string) error {
 	out := z.cmd.OutOrStdout()
 	cfg, plan := z.planFor(steps)
 	low, high := clopperPearson(failed, n)
-	often := fmt.Sprintf("%d of %d runs of it broke the promise (between %.0f and %.0f %% do)",
+	often := fmt.Sprintf("it broke the promise in %d of %d runs (rate between %.0f and %.0f %%)",
 		failed, n, 100*low, 100*high)
 	if len(steps) == 0 {
 		cfg.Faults = []string{"none"}

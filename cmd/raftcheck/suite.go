@@ -51,7 +51,7 @@ func suiteCmd() *cobra.Command {
 			if flags.init == (len(args) == 0) && len(args) <= 1 {
 				return nil
 			}
-			return usage("raftcheck suite --init > nightly.yaml", "suite wants one file, or --init")
+			return usage("raftcheck suite --init > nightly.yaml", "suite requires one file, or --init")
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if flags.init {

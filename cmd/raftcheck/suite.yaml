@@ -1,7 +1,7 @@
 # raftcheck suite FILE: every system with every workload, set of faults and seed.
 #
-# An entry of a list is a name, or settings of its own with a name to call it by. A workload that a
-# system cannot carry is left out, and told.
+# A list entry is a name, or a map of settings with a name that identifies it. A workload that a
+# system does not support is skipped, with a note.
 systems:
   - raftkv
 #  - {name: etcd 3.6, system: etcd, binary: bin/etcd-3.6.16, nodes: 3}
@@ -26,7 +26,7 @@ new_seeds: 1
 time_limit: 30s
 #runtime: docker
 
-# Who looks after what fails: a pattern of a failure or a system, as reports name them, and a name.
+# Owners of failures: a pattern that matches the name of a failure or a system, and its owner.
 #owners:
 #  stale read|lost update: storage team
 #  ^etcd: Ann

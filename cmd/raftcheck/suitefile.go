@@ -70,7 +70,7 @@ func readSuite(path string) (*suiteFile, error) {
 			errs = append(errs, s.readAxis(axis, setting))
 		case key == "system", key == "workload", key == "seed", key == "plan":
 			errs = append(errs, setting.Wrong(
-				errors.New("a suite has a list: systems, workloads, seeds, and faults for plans")))
+				errors.New("a suite takes a list here: use systems, workloads, seeds, and faults for plans")))
 		case settings.Lookup(known, key) == nil:
 			errs = append(errs, settings.Unknown(setting, known, "systems", "workloads", "seeds",
 				"new_seeds", "owners"))
@@ -112,12 +112,12 @@ func (s *suiteFile) readAxis(axis int, setting config.Setting) error {
 			return err
 		}
 		if slices.ContainsFunc(s.axes[axis], func(o variant) bool { return o.name == v.name }) {
-			return e.Wrong(fmt.Errorf("%q is there twice; give one a name: of its own", v.name))
+			return e.Wrong(fmt.Errorf("%q is listed twice; give one of them a different name", v.name))
 		}
 		s.axes[axis] = append(s.axes[axis], v)
 	}
 	if len(s.axes[axis]) == 0 {
-		return setting.Wrong(errors.New("the list is empty; leave the key out for what is usual"))
+		return setting.Wrong(errors.New("the list is empty; omit the key to use the default"))
 	}
 	return nil
 }
@@ -147,7 +147,7 @@ func readVariant(e config.Setting, stands string) (v variant, err error) {
 		}
 	}
 	if v.name == "" {
-		return v, e.Wrong(fmt.Errorf("want a name: or a %s: to call it by", stands))
+		return v, e.Wrong(fmt.Errorf("want a name: or a %s: key to identify the entry", stands))
 	}
 	return v, nil
 }

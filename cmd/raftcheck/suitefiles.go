@@ -123,7 +123,7 @@ func mergeCmd() *cobra.Command {
 		Example: "  raftcheck suite merge part-1 part-2 part-3 part-4 --out night",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return usage("raftcheck suite merge part-*/", "merge wants the directories of the parts")
+				return usage("raftcheck suite merge part-*/", "merge requires the directories of the parts")
 			}
 			return nil
 		},

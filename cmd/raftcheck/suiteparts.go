@@ -40,7 +40,7 @@ func openSuite(out, file string, part *shard, resume bool) (*suiteFiles, error) 
 		return nil, usage("name the part with --shard", "there are several parts of a suite in %s", out)
 	}
 	if resume && err != nil {
-		return nil, usage("leave --resume out to begin anew", "there is no suite to resume: %w", err)
+		return nil, usage("omit --resume to start over", "there is no suite to resume: %w", err)
 	}
 	if f.last = last; !errors.Is(err, fs.ErrNotExist) {
 		f.forgotten = err
@@ -114,7 +114,7 @@ func (f *suiteFiles) join(file string, part *shard, resume bool) error {
 	}
 	if resume {
 		if f.last, err = readSuiteState(f.part); err != nil {
-			return usage("leave --resume out to begin anew",
+			return usage("omit --resume to start over",
 				"there is no part %s to resume: %w", part, err)
 		}
 		return nil

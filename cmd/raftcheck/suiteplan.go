@@ -70,8 +70,8 @@ func (s *suite) planRest(path string, all []*suiteRun, last *report.Suite) error
 	for _, r := range all {
 		i := slices.IndexFunc(last.Runs, func(old report.SuiteRun) bool { return old.Name == r.Name })
 		if i < 0 {
-			return usage("leave --resume out to begin anew",
-				"%s has changed since the suite began: that had no run %q", path, r.Name)
+			return usage("omit --resume to start over",
+				"%s has changed since the suite began, when it had no run %q", path, r.Name)
 		}
 		old := last.Runs[i]
 		if old.Outcome == report.NotRun {
@@ -84,7 +84,7 @@ func (s *suite) planRest(path string, all []*suiteRun, last *report.Suite) error
 		s.sum.Runs = append(s.sum.Runs, old)
 	}
 	if len(s.todo) == 0 && s.flags.known == "" {
-		return usage("leave --resume out to begin anew", "the suite in %s is complete", s.flags.out)
+		return usage("omit --resume to start over", "the suite in %s is complete", s.flags.out)
 	}
 	return nil
 }

@@ -52,7 +52,7 @@ func runSuite(cmd *cobra.Command, path, storeDir string, flags suiteFlags) error
 	}
 	all = flags.shard.pick(all)
 	if len(all) == 0 {
-		return usage("fewer parts", "no run falls into part %v", flags.shard.String())
+		return usage("use fewer parts", "no run falls into part %v", flags.shard.String())
 	}
 	if err := s.plan(path, all, last); err != nil {
 		return err
@@ -60,7 +60,7 @@ func runSuite(cmd *cobra.Command, path, storeDir string, flags suiteFlags) error
 	s.sum.Owners = file.owners
 	if s.files.forgotten != nil {
 		s.sum.Notes = append(s.sum.Notes,
-			fmt.Sprintf("earlier nights are forgotten: %v", s.files.forgotten))
+			fmt.Sprintf("could not read the results of earlier nights: %v", s.files.forgotten))
 	}
 	for _, text := range skipped {
 		s.sum.Notes = append(s.sum.Notes, "left out: "+text)
@@ -90,7 +90,7 @@ func (s *suite) carryOut() (interrupted bool) {
 		return nil, nil
 	})
 	for _, r := range left {
-		s.result(r.Name).Why = []string{"the suite was interrupted before it"}
+		s.result(r.Name).Why = []string{"the suite was interrupted before this run"}
 	}
 	return s.cmd.Context().Err() != nil
 }
@@ -102,8 +102,8 @@ func (s *suite) announce() {
 		work += r.TimeLimit
 	}
 	out := s.cmd.ErrOrStderr()
-	fmt.Fprintf(out, "%d runs, seed %d: %v of work, %d at once, and for each what it "+
-		"takes to bring a cluster up and to judge\n", len(s.todo), s.flags.seed,
+	fmt.Fprintf(out, "%d runs, seed %d: %v of work, %d at once, plus the time to start and check "+
+		"each run\n", len(s.todo), s.flags.seed,
 		(work / time.Duration(s.flags.jobs)).Round(time.Second), s.flags.jobs)
 	const most = 10
 	for _, r := range s.todo[:min(len(s.todo), most)] {
@@ -143,7 +143,7 @@ func (s *suite) ended(r *suiteRun, res run.Result, first bool) {
 		s.known.apply(&got, res.Report)
 	}
 	if got.Outcome == report.NotRun { // partial results say nothing about the whole run
-		got.Why, got.Problems = []string{"it was interrupted, and has to be made again"}, nil
+		got.Why, got.Problems = []string{"it was interrupted, and must be repeated"}, nil
 	}
 	*s.result(r.Name) = got
 	s.sum.Took = time.Since(s.sum.Began)
@@ -184,7 +184,7 @@ func (s *suite) finish(interrupted bool, storeDir string) error {
 	}
 	if interrupted {
 		return exit{exitInterrupted, hint.Add(errors.Join(errors.New("interrupted"), failed),
-			"the same command with --resume goes on")}
+			"add --resume to the same command to continue")}
 	}
 	return endOfSuite(s.sum, failed)
 }

@@ -48,7 +48,7 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 		return q, err
 	}
 	if o.cfg.Plan != "" && flags.Changed("faults") {
-		return q, usage("leave one of them out", "--plan and --faults contradict each other")
+		return q, usage("use only one of them", "--plan and --faults contradict each other")
 	}
 	_, inFile := from["faults"]
 	if (o.cfg.Runtime == "fake" || o.cfg.Plan != "") && !inFile && !flags.Changed("faults") {
@@ -59,8 +59,8 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 		return q, exit{exitUsage, from.Locate(err)}
 	}
 	if o.failFast && !run.CanFailFast(spec.Workload.Model()) {
-		return q, usage("leave --fail-fast out",
-			"--fail-fast: the workload %s is judged when the run is over", spec.Workload.Name())
+		return q, usage("omit --fail-fast",
+			"--fail-fast: the workload %s can only be checked after the run", spec.Workload.Name())
 	}
 	q = quietRequest(cmd, spec)
 	q.FailFast, q.Commands, q.Answers = o.failFast, cmd.InOrStdin(), cmd.ErrOrStderr()

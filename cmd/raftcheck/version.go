@@ -55,7 +55,7 @@ func buildDetails() string {
 		fmt.Fprintf(&b, "commit %s of %s%s\n", commit, setting(info, "vcs.time"), changed)
 	}
 	if setting(info, "CGO_ENABLED") == "0" {
-		fmt.Fprintln(&b, "static: it can make its own tool image")
+		fmt.Fprintln(&b, "static: it can build its own tool image")
 	}
 	return b.String()
 }

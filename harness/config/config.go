@@ -127,7 +127,7 @@ func (c Config) Clients() (int, error) {
 	n, err := strconv.Atoi(digits)
 	if err != nil || n < 1 || n > maxClients {
 		return 0, fmt.Errorf(`concurrency %q: want a number from 1 to %d, or a number and "n" `+
-			"for so many for each node", c.Concurrency, maxClients)
+			"for that many per node", c.Concurrency, maxClients)
 	}
 	if each {
 		n *= c.Nodes
@@ -158,7 +158,7 @@ func (c Config) Validate() error {
 		}
 	}
 	wrong("nodes", c.Nodes < 1 || c.Nodes > MaxNodes, "nodes %d: want 1 to %d", c.Nodes, MaxNodes)
-	wrong("time_limit", c.TimeLimit <= 0, "time limit %v: want more than nothing", c.TimeLimit)
+	wrong("time_limit", c.TimeLimit <= 0, "time limit %v: want a positive duration", c.TimeLimit)
 	wrong("rate", !(c.Rate > 0) || c.Rate > maxRate,
 		"rate %v: want more than 0 and at most %d operations a second", c.Rate, maxRate)
 	if _, err := c.Clients(); err != nil {
@@ -169,9 +169,9 @@ func (c Config) Validate() error {
 	}
 	wrong("quiet_time", c.Quiet < 0, "quiet %v: want 0 or more", c.Quiet)
 	wrong("fault_interval", c.FaultInterval <= 0,
-		"fault interval %v: want more than nothing", c.FaultInterval)
+		"fault interval %v: want a positive duration", c.FaultInterval)
 	wrong("fault_duration", c.FaultDuration <= 0,
-		"fault duration %v: want more than nothing", c.FaultDuration)
+		"fault duration %v: want a positive duration", c.FaultDuration)
 	wrong("fault_duration", c.FaultDuration >= c.FaultInterval && c.FaultInterval > 0,
 		"fault duration %v: want less than the fault interval of %v", c.FaultDuration, c.FaultInterval)
 	wrong("long_fault", c.LongFault < 0 || c.LongFault > 0 && c.LongFault >= c.TimeLimit,
@@ -179,16 +179,16 @@ func (c Config) Validate() error {
 	wrong("max_concurrent_faults", c.Overlap < 0 || c.Overlap > MaxNodes,
 		"max concurrent faults %d: want 1 to %d", c.Overlap, MaxNodes)
 	wrong("on_events", !(c.OnEvents >= 0 && c.OnEvents <= 1),
-		"on events %v: want a share from 0 to 1", c.OnEvents)
+		"on events %v: want a fraction from 0 to 1", c.OnEvents)
 	wrong("event", c.Event != "" && c.OnEvents == 0,
-		"event %q: no fault waits for it; set --on-events to the share that should", c.Event)
+		"event %q: no fault waits for it; set --on-events to the fraction that should", c.Event)
 	wrong("op_timeout", c.OpTimeout <= 0,
-		"operation timeout %v: want more than nothing", c.OpTimeout)
-	wrong("boot_limit", c.BootLimit <= 0, "boot limit %v: want more than nothing", c.BootLimit)
+		"operation timeout %v: want a positive duration", c.OpTimeout)
+	wrong("boot_limit", c.BootLimit <= 0, "boot limit %v: want a positive duration", c.BootLimit)
 	wrong("recovery_limit", c.RecoveryLimit <= 0,
-		"recovery limit %v: want more than nothing", c.RecoveryLimit)
+		"recovery limit %v: want a positive duration", c.RecoveryLimit)
 	wrong("node_log_limit", c.NodeLogLimit < 0, "node log limit %d: want 0 or more", c.NodeLogLimit)
-	wrong("check_limit", c.CheckLimit <= 0, "check limit %v: want more than nothing", c.CheckLimit)
+	wrong("check_limit", c.CheckLimit <= 0, "check limit %v: want a positive duration", c.CheckLimit)
 	given := 0
 	for _, s := range []string{c.Image, c.Binary, c.Dockerfile} {
 		if s != "" {

@@ -73,7 +73,7 @@ func Run(t testing.TB, c Config) *Report {
 	log.flush()
 	raw, err := os.ReadFile(filepath.Join(store, "latest", "report.json"))
 	if err != nil {
-		t.Fatalf("raftcheck made no run: %v; its log says why", failed)
+		t.Fatalf("raftcheck did not start a run: %v; see its log", failed)
 	}
 	rep := new(Report)
 	if err := json.Unmarshal(raw, rep); err != nil {
@@ -116,7 +116,8 @@ func (c Config) command(ctx context.Context, t testing.TB) []string {
 	}
 	path, err := exec.LookPath("raftcheck")
 	if err != nil {
-		t.Fatalf("there is no raftcheck: %s\nhint: go get -tool %s", bytes.TrimSpace(why.Bytes()), module)
+		t.Fatalf("raftcheck was not found: %s\nhint: go get -tool %s", bytes.TrimSpace(why.Bytes()),
+			module)
 	}
 	return []string{path}
 }
@@ -149,10 +150,10 @@ func (r *Report) explain(failed error) string {
 		fmt.Fprintf(&b, "\nraftcheck failed: %s", r.Failure)
 	}
 	if r.Interrupted {
-		b.WriteString("\nit was interrupted before its time was over")
+		b.WriteString("\nthe run was interrupted before its time limit")
 	}
 	if _, ended := errors.AsType[*exec.ExitError](failed); failed != nil && !ended {
-		fmt.Fprintf(&b, "\nraftcheck did not end by itself: %v", failed)
+		fmt.Fprintf(&b, "\nraftcheck did not exit normally: %v", failed)
 	}
 	for _, p := range r.Properties {
 		if p.Verdict != Invalid {

@@ -124,8 +124,8 @@ func openName(store, ref string) (*Run, error) {
 			fmt.Errorf("%s is neither a file, nor a directory, nor a run in %s", ref, store),
 			advice(store)}
 	}
-	return nil, &Error{fmt.Errorf("%s may be any of %d runs in %s", ref, len(found), store),
-		"write more of the name: " + strings.Join(found[:min(3, len(found))], ", ")}
+	return nil, &Error{fmt.Errorf("%s matches %d runs in %s", ref, len(found), store),
+		"use a longer prefix: " + strings.Join(found[:min(3, len(found))], ", ")}
 }
 
 // advice returns what can be named instead.

@@ -76,7 +76,7 @@ func (r *Run) Close() error {
 }
 
 // errLone is returned by writers of a run that is a single history file.
-var errLone = errors.New("a lone history file has no run directory to write to")
+var errLone = errors.New("a single history file has no run directory to write to")
 
 // Append creates the file name, which must not exist yet, for evidence that is written as it
 // happens. The caller closes it.

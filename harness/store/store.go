@@ -89,7 +89,7 @@ func clean(s string) string {
 // if that is taken. The caller closes the run.
 func Create(store, id string) (*Run, error) {
 	if id != filepath.Base(id) || id == Latest || strings.HasPrefix(id, ".") {
-		return nil, fmt.Errorf("create run %q: not a name for a run", id)
+		return nil, fmt.Errorf("create run %q: invalid name", id)
 	}
 	if err := os.MkdirAll(store, 0o755); err != nil {
 		return nil, unwritable(store, err)

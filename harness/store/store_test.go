@@ -294,7 +294,7 @@ func TestOpenErrorsHaveHints(t *testing.T) {
 		{"no such thing in an empty store", empty, "nope", "neither a file", "raftcheck test"},
 		{"no such store", "/nowhere", "latest", "no latest run", "raftcheck test"},
 		{"latest before any run", empty, "latest", "no latest run", "raftcheck test"},
-		{"two runs begin so", dir, "20261121", "any of 2 runs", "more of the name"},
+		{"two runs begin so", dir, "20261121", "matches 2 runs", "longer prefix"},
 		{"the store itself", ".", dir, "no history.jsonl", "it holds 2 runs"},
 		{"a directory that is no run", ".", empty, "no history.jsonl", "history file"},
 		{"a device", dir, "/dev/null", "neither a directory nor a file", "run directory"},

@@ -60,7 +60,7 @@ func TestConnectUsesTheEngineOfTheDockerCommand(t *testing.T) {
 	t.Run("nobody answers there", func(t *testing.T) {
 		dockerDir(t, "tcp://127.0.0.1:1", `{"currentContext": "far"}`)
 		_, err := Connect(t.Context(), nil)
-		wantHint(t, err, `127.0.0.1:1, where the context "far" has it`, "docker context use")
+		wantHint(t, err, `127.0.0.1:1, the address of the context "far"`, "docker context use")
 	})
 }
 

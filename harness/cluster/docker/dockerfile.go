@@ -32,11 +32,11 @@ func (e *Engine) BuildDockerfile(ctx context.Context, path string) (string, erro
 	}
 	ignored, err := ignoredIn(dir, file)
 	if err != nil {
-		return "", fmt.Errorf("build by %s: %w", path, err)
+		return "", fmt.Errorf("build from %s: %w", path, err)
 	}
 	files, err := goarchive.TarWithOptions(dir, &goarchive.TarOptions{ExcludePatterns: ignored})
 	if err != nil {
-		return "", fmt.Errorf("build by %s: %w", path, err)
+		return "", fmt.Errorf("build from %s: %w", path, err)
 	}
 	defer files.Close()
 	label := imageName(filepath.Base(filepath.Clean(dir)))
@@ -46,7 +46,7 @@ func (e *Engine) BuildDockerfile(ctx context.Context, path string) (string, erro
 	}
 	id, said, err := e.buildContext(ctx, files, opts)
 	if err != nil {
-		return "", &Error{Problem: fmt.Sprintf("build by %s:\n%s", path, lastOf(said)),
+		return "", &Error{Problem: fmt.Sprintf("build from %s:\n%s", path, lastOf(said)),
 			Err: err, Advice: "see whether `docker build " + dir + "` works"}
 	}
 	ref := "raftcheck-" + label + ":" + strings.TrimPrefix(id, "sha256:")[:12]
@@ -82,7 +82,7 @@ func (e *Engine) buildContext(ctx context.Context, files io.Reader, opts build.I
 			id = builtID(m, id)
 		})
 	if err == nil && id == "" {
-		err = errors.New("the engine did not say what it had built")
+		err = errors.New("the engine did not report the ID of the image")
 	}
 	return id, text.String(), err
 }

@@ -38,7 +38,7 @@ func (e *Engine) Examine(ctx context.Context, toolImage func(context.Context) (s
 		where += fmt.Sprintf(" (context %q)", e.Context)
 	}
 	fs := []Finding{{Name: "Docker engine", OK: true,
-		Detail: fmt.Sprintf("%s at %s, API %s (we speak %s), %s/%s, kernel %s", e.Version, where,
+		Detail: fmt.Sprintf("%s at %s, API %s (using %s), %s/%s, kernel %s", e.Version, where,
 			e.API, e.Speaks, e.OS, e.Arch, e.Kernel)}}
 	fs = append(fs, e.examineHost(ctx)...)
 	image, err := toolImage(ctx)
@@ -50,7 +50,7 @@ func (e *Engine) Examine(ctx context.Context, toolImage func(context.Context) (s
 	if err != nil {
 		hint := "its container needs the capabilities NET_ADMIN, NET_RAW, KILL and SYS_PTRACE"
 		if errors.Is(err, context.DeadlineExceeded) {
-			hint = fmt.Sprintf("the engine took more than %v for it: see what keeps this machine busy",
+			hint = fmt.Sprintf("the engine took more than %v for it: check what keeps this machine busy",
 				callTimeout)
 		}
 		return append(fs, failed("fault agent", err, hint))
@@ -72,7 +72,7 @@ func OfAbility(a wire.Ability) Finding {
 			}
 		}
 		f.Detail = strings.Join(reasons, "; ")
-		f.Hint = "it is made of " + a.Needs + "; faults that need it are skipped here"
+		f.Hint = "it requires " + a.Needs + "; faults that need it are skipped here"
 	}
 	return f
 }
@@ -140,9 +140,9 @@ func (e *Engine) examineBuilder() Finding {
 	switch {
 	case f.OK:
 	case e.podman:
-		f.Detail = "this is Podman, which builds by its own means"
+		f.Detail = "this is Podman, which uses its own builder"
 	default:
-		f.Detail = envBuildKit + " is 0: the classic builder knows no COPY --chmod nor TARGETARCH"
+		f.Detail = envBuildKit + " is 0: the classic builder supports neither COPY --chmod nor TARGETARCH"
 		f.Hint = "unset " + envBuildKit
 	}
 	return f

@@ -101,9 +101,9 @@ func Connect(ctx context.Context, log *slog.Logger) (*Engine, error) {
 		return nil, forbidden
 	}
 	none := &Error{Problem: "no Docker engine answers", Err: first,
-		Advice: "start Docker, or set DOCKER_HOST to where it listens"}
+		Advice: "start Docker, or set DOCKER_HOST to its address"}
 	if name := where[0].context; name != "" {
-		none.Problem = fmt.Sprintf("no Docker engine answers at %s, where the context %q has it",
+		none.Problem = fmt.Sprintf("no Docker engine answers at %s, the address of the context %q",
 			where[0].host, name)
 		none.Advice = "start it, or choose another: docker context ls, docker context use NAME"
 	}

@@ -30,8 +30,9 @@ func (a address) forbidden() error {
 	if !errors.Is(err, fs.ErrPermission) {
 		return nil
 	}
-	e := &Error{Problem: "Docker runs, and you may not open " + path, Err: fs.ErrPermission,
-		Advice: "run raftcheck as root, or see who may: ls -l " + path}
+	e := &Error{Problem: "Docker is running, but you are not allowed to open " + path,
+		Err:    fs.ErrPermission,
+		Advice: "run raftcheck as root, or check the permissions: ls -l " + path}
 	group, err := groupOf(path)
 	if err != nil || group.Gid == "0" {
 		return e
@@ -40,10 +41,11 @@ func (a address) forbidden() error {
 	if err != nil {
 		return e
 	}
-	e.Problem = fmt.Sprintf("Docker runs, and you are not in the group %s", group.Name)
+	e.Problem = fmt.Sprintf("Docker is running, but you are not in the group %s", group.Name)
 	e.Advice = fmt.Sprintf("sudo usermod -aG %s %s, and log in again", group.Name, me.Username)
 	if groups, err := me.GroupIds(); err == nil && slices.Contains(groups, group.Gid) {
-		e.Problem = fmt.Sprintf("Docker runs, and you are in the group %s only since you logged in",
+		e.Problem = fmt.Sprintf("Docker is running, but you were added to the group %s after you "+
+			"logged in",
 			group.Name)
 		e.Advice = "log in again, or: newgrp " + group.Name
 	}

@@ -64,7 +64,7 @@ func (c *dockerCluster) guard(ctx context.Context) error {
 	if said == ready || c.spec.Keep {
 		return nil
 	}
-	c.log.Debug("a process beside this one guards the run: no container can", "said", said,
+	c.log.Debug("no container can guard the run; using a process instead", "said", said,
 		"err", errors.Join(errs...))
 	argv := append(slices.Clone(c.cfg.Guardian), c.spec.Run)
 	g, err := pod.StartGuardian(exec.Command(argv[0], argv[1:]...))
@@ -134,8 +134,8 @@ func (c *dockerCluster) attend(stream *attachment, id string) (wait func() error
 		defer close(ended)
 		_, _ = io.Copy(io.Discard, stream) // until it ends
 		if c.watch.Err() == nil {
-			c.log.Error("the engine has lost the connection to this raftcheck, or somebody has removed " +
-				"the container that guards this run: what is left of the run is removed from the engine")
+			c.log.Error("the engine has lost the connection to this raftcheck, or the container that " +
+				"guards this run was removed: the rest of the run is being removed from the engine")
 		}
 	}()
 	return func() error {
@@ -186,7 +186,7 @@ func Watch(ctx context.Context, run string, in io.Reader, out io.Writer, log *sl
 			return l.labels[LabelKeep] == "true" || l.labels[LabelRole] == roleGuardian
 		})
 		if err != nil {
-			e.log.Warn("the guardian could not remove all", "run", run, "err", err)
+			e.log.Warn("the guardian could not remove everything", "run", run, "err", err)
 		}
 	}
 	return err

@@ -268,7 +268,7 @@ func (e *Engine) CheckBinary(path string) error {
 func (e *Engine) CanRun(path string) error {
 	f, err := elf.Open(path)
 	if err != nil {
-		return fmt.Errorf("%s is no Linux executable: %w", path, err)
+		return fmt.Errorf("%s is not a Linux executable: %w", path, err)
 	}
 	defer f.Close()
 	if want, ok := machines[e.Arch]; ok && f.Machine != want {

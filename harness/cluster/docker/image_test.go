@@ -133,7 +133,7 @@ func TestCheckBinary(t *testing.T) {
 		{"a static program", static, ""},
 		{"one for another processor", other, "EM_AARCH64"},
 		{"one that wants a loader", pie, "CGO_ENABLED=0"},
-		{"a text", src, "no Linux executable"},
+		{"a text", src, "not a Linux executable"},
 		{"nothing", filepath.Join(dir, "none"), "none"},
 	} {
 		err := e.CheckBinary(c.path)

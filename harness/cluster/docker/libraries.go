@@ -34,7 +34,7 @@ func librariesOf(spec ImageSpec) (libraries, error) {
 		needs, err := dynamic.Of(program)
 		if err != nil {
 			return libs, &Error{Problem: "make an image of " + program, Err: err,
-				Advice: "install what is missing, or build it static: Go does with CGO_ENABLED=0"}
+				Advice: "install what is missing, or link it statically: for Go, set CGO_ENABLED=0"}
 		}
 		if needs.Loader == "" {
 			continue

@@ -49,7 +49,8 @@ func Of(path string) (Needs, error) {
 		if failed, ok := errors.AsType[*exec.ExitError](err); ok {
 			err = errors.New(strings.TrimSpace(string(failed.Stderr)))
 		}
-		return Needs{}, fmt.Errorf("%s is not static, and what it needs cannot be found: %w", path, err)
+		return Needs{}, fmt.Errorf("%s is not static, and its libraries cannot be determined: %w", path,
+			err)
 	}
 	n := Needs{Loader: loader}
 	if n.Libraries, err = libraries(out, loader); err != nil {
@@ -69,7 +70,7 @@ func IsStatic(path string) (bool, error) {
 func loaderOf(path string) (string, error) {
 	f, err := elf.Open(path)
 	if err != nil {
-		return "", fmt.Errorf("%s is no Linux executable: %w", path, err)
+		return "", fmt.Errorf("%s is not a Linux executable: %w", path, err)
 	}
 	defer f.Close()
 	for _, p := range f.Progs {
@@ -78,7 +79,7 @@ func loaderOf(path string) (string, error) {
 		}
 		name := make([]byte, min(p.Filesz, 4096))
 		if _, err := p.ReadAt(name, 0); err != nil {
-			return "", fmt.Errorf("read which loader %s wants: %w", path, err)
+			return "", fmt.Errorf("read the loader of %s: %w", path, err)
 		}
 		return string(bytes.TrimRight(name, "\x00")), nil
 	}

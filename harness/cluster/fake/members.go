@@ -77,7 +77,7 @@ func (s *Store) SetMembers(ctx context.Context, via sut.Node, want []sut.Node) e
 			}
 		}
 		if with <= len(want)/2 {
-			return sut.Failed(errors.New("the new members are no majority"))
+			return sut.Failed(errors.New("no majority of the new members is reachable"))
 		}
 		for _, o := range n.nodes {
 			o.member = slices.ContainsFunc(want, func(w sut.Node) bool { return w.ID == o.ID })

@@ -167,7 +167,7 @@ func ReapDead(dir string, log *slog.Logger) ([]string, error) {
 		if !h.dead() {
 			continue
 		}
-		log.Debug("remove what a dead run left", "run", e.Name())
+		log.Debug("remove the leftovers of a dead run", "run", e.Name())
 		if err := h.remove(); err != nil {
 			errs = append(errs, fmt.Errorf("remove run %s: %w", e.Name(), err))
 			continue

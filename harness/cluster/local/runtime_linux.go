@@ -34,7 +34,7 @@ func (r *Runtime) Name() string { return "local" }
 func (r *Runtime) Check(ctx context.Context) error {
 	f, err := launch(ctx, append(r.cfg.Fabric, "check"), ownEnvironment("check"))
 	if err != nil {
-		return &Error{Problem: "namespaces for a cluster cannot be made here", Err: err,
+		return &Error{Problem: "cannot create the namespaces for a cluster", Err: err,
 			Advice: advice()}
 	}
 	f.end()
@@ -58,7 +58,7 @@ func advice() string {
 				strings.ReplaceAll(s.path, "/", ".") + "=" + s.to
 		}
 	}
-	return "run it as root; user namespaces for others seem to be forbidden here"
+	return "run it as root; unprivileged user namespaces seem to be disabled here"
 }
 
 // Up implements [cluster.Runtime]. spec.Image is the path of a program for this machine.

@@ -328,7 +328,7 @@ func (c *programConn) CAS(ctx context.Context, key, old, new string) (sut.CASRes
 	case err != nil:
 		return sut.CASResult{}, err
 	case t.Swapped == nil: // whether it was swapped is unknown
-		return sut.CASResult{}, errors.New("the client program answered a cas without saying swapped")
+		return sut.CASResult{}, errors.New("the client program answered a cas without the field swapped")
 	case *t.Swapped || t.Value == nil:
 		return sut.CASResult{Swapped: *t.Swapped}, nil
 	}

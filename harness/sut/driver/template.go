@@ -82,7 +82,7 @@ func functions() template.FuncMap {
 
 // errMissing reports that a template uses a field that the answer does not have or that is null, or
 // an option that the file does not declare.
-var errMissing = errors.New("the template names something that is not there")
+var errMissing = errors.New("the template uses a missing field or option")
 
 // missing is the text that Go's templates print for such a value.
 const missing = "<no value>"

@@ -50,7 +50,7 @@ func (s Changing) Members(ctx context.Context, n sut.Node) ([]sut.NodeID, error)
 	defer c.Close()
 	list, err := c.list(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("members by %s: %w", n.ID, err)
+		return nil, fmt.Errorf("list the members on %s: %w", n.ID, err)
 	}
 	var ids []sut.NodeID
 	for _, m := range list {

@@ -52,7 +52,7 @@ func (s *System) status(ctx context.Context, n sut.Node, c *Conn) (sut.Status, e
 	}
 	var err error
 	if st.Leader, err = s.nameOf(ctx, c, a.Leader); err != nil {
-		return sut.Status{}, fmt.Errorf("members by %s: %w", n.ID, err)
+		return sut.Status{}, fmt.Errorf("list the members on %s: %w", n.ID, err)
 	}
 	if s.appliedNothing(n.ID, st.Applied) {
 		st.Digest = digest(ctx, n, c)

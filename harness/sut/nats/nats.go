@@ -30,7 +30,7 @@ const (
 )
 
 // Options describes the options of [New] for users.
-const Options = "reads=leader|direct (any replica answers, as NATS's own clients ask for), " +
+const Options = "reads=leader|direct (any replica answers, as with NATS's own clients), " +
 	"replicas=1|3|5"
 
 // System is NATS JetStream. Use [New] to make one.

@@ -203,7 +203,7 @@ func TestTheBucketIsMadeOnceAndNeverAgain(t *testing.T) {
 	answers := map[string]string{api + "STREAM.INFO": failed(10059), api + "STREAM.CREATE": "{}"}
 	node := serve(t, answers)
 	ask := func() (sut.Status, error) { return s.status(t.Context(), n, node.conn(t, false)) }
-	if _, err := ask(); err == nil || !strings.Contains(err.Error(), "made just now") {
+	if _, err := ask(); err == nil || !strings.Contains(err.Error(), "just created") {
 		t.Errorf("at first: %v", err)
 	}
 	answers[api+"STREAM.INFO"] = `{"cluster":{"leader":"n1","replicas":[{"current":false}]}}`

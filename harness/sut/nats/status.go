@@ -83,7 +83,7 @@ func (s *System) make(ctx context.Context, c *Conn) error {
 	}
 	m := &nats.Msg{Subject: api + "STREAM.CREATE." + bucket, Data: body}
 	if err := c.call(ctx, m, &struct{}{}); err != nil {
-		return fmt.Errorf("make the bucket: %w", err)
+		return fmt.Errorf("create the bucket: %w", err)
 	}
-	return fmt.Errorf("the bucket was made just now")
+	return fmt.Errorf("the bucket was just created")
 }

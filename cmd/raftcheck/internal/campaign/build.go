@@ -78,10 +78,10 @@ func (p *Plan) find(
 			"--binary FILE names the build to use")
 	case known && named == "":
 		p.OtherBuild = true
-		tell(fmt.Sprintf("the build of the run, %v, is gone; the node is built anew", ran))
+		tell(fmt.Sprintf("the build of the run, %v, is gone; rebuilding the node", ran))
 	case known && missing == nil && !same(today, nil):
 		p.OtherBuild = true
-		tell(fmt.Sprintf("%s is another build than that of the run, which is gone: %v, not %v", named,
+		tell(fmt.Sprintf("%s differs from the build of the run, which is gone: %v, not %v", named,
 			today, ran))
 	}
 	return sut.Source{}, nil // an image that is missing can be pulled

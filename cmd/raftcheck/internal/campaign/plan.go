@@ -47,15 +47,15 @@ func OpenPlan(saved *store.Run, storeDir string) (*Plan, error) {
 	p := &Plan{Config: config.Default()}
 	p.Config.Load = config.Load{} // earlier versions had none of these settings
 	if err := saved.ReadJSON(store.ConfigFile, &p.Config); err != nil {
-		return nil, hint.Add(err, "raftcheck show prints the command that makes such a run anew")
+		return nil, hint.Add(err, "raftcheck show prints the command that repeats this run")
 	}
 	if err := saved.ReadJSON(store.ScheduleFile, &p.Schedule); err != nil {
-		return nil, hint.Add(err, "this draws the same plan anew: "+settings.Command(p.Config))
+		return nil, hint.Add(err, "this command draws the same plan again: "+settings.Command(p.Config))
 	}
 	if slices.Contains(p.Config.Faults, run.ExternalFaults) {
 		return nil, hint.Add(
-			errors.New("the faults of this run were driven from outside; it has no plan"),
-			"write what its history shows into a file, and give that to raftcheck test --plan")
+			errors.New("the faults of this run were controlled externally; it has no plan"),
+			"write the faults in its history to a plan file, and pass that to raftcheck test --plan")
 	}
 	h, err := history.ReadFile(saved.HistoryPath())
 	if err != nil {

@@ -27,10 +27,10 @@ func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
 	}()
 	reaped, reapErr := engine.ReapDead(ctx)
 	for _, r := range reaped {
-		q.Log.Info("removed what a dead run left", "run", r.ID, "items", len(r.Items))
+		q.Log.Info("removed the leftovers of a dead run", "run", r.ID, "items", len(r.Items))
 	}
 	if reapErr != nil {
-		q.Log.Warn("could not remove all that dead runs left", "error", reapErr)
+		q.Log.Warn("could not remove all leftovers of dead runs", "error", reapErr)
 	}
 	r, tools, abilities := &Ready{}, "", []wire.Ability(nil)
 	g, making := errgroup.WithContext(ctx)

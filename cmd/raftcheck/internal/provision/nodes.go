@@ -73,12 +73,13 @@ func (q Request) node(ctx context.Context, m maker, src sut.Source) (string, err
 	case src.Binary != "":
 		return m.BuildNodeImage(ctx, src.Binary)
 	case src.Dockerfile != "":
-		q.Say("building the node by %s", src.Dockerfile)
+		q.Say("building the node from %s", src.Dockerfile)
 		return m.BuildDockerfile(ctx, src.Dockerfile)
 	}
 	builder, ok := q.System.(sut.Builder)
 	if !ok {
-		return "", hint.Add(fmt.Errorf("nothing says what a node of the system %s is", q.System.Name()),
+		return "", hint.Add(fmt.Errorf("no executable or image is set for the system %s",
+			q.System.Name()),
 			"--binary FILE, or on Docker --image NAME or --dockerfile FILE; examples/build.sh builds "+
 				"some real systems")
 	}
@@ -117,7 +118,7 @@ func (onLocal) BuildNodeImage(_ context.Context, path string) (string, error) {
 }
 
 func (onLocal) BuildDockerfile(context.Context, string) (string, error) {
-	return "", hint.Add(errors.New("a Dockerfile needs Docker, and the nodes are to run without"),
+	return "", hint.Add(errors.New("a Dockerfile needs Docker, but the runtime is local"),
 		"--binary FILE")
 }
 

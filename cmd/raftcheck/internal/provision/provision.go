@@ -83,7 +83,7 @@ func (q Request) probe(ctx context.Context, r prober) []wire.Ability {
 	}
 	found, err := r.Probe(ctx)
 	if err != nil {
-		q.Log.Warn("ask what can be broken here", "error", err)
+		q.Log.Warn("could not detect which faults are supported", "error", err)
 		return nil
 	}
 	return found
@@ -139,10 +139,10 @@ func Brief(err error) string {
 func (q Request) openLocal(ctx context.Context) (*Ready, error) {
 	reaped, err := local.ReapDead("", q.Log)
 	for _, run := range reaped {
-		q.Log.Info("removed what a dead run left", "run", run)
+		q.Log.Info("removed the leftovers of a dead run", "run", run)
 	}
 	if err != nil {
-		q.Log.Warn("could not remove all that dead runs left", "error", err)
+		q.Log.Warn("could not remove all leftovers of dead runs", "error", err)
 	}
 	rt := local.New(LocalConfig(q.Log))
 	r, err := q.Common.once(q, func() (*Ready, error) {

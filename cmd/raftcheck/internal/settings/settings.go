@@ -37,7 +37,7 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 		"how long clients work; up to 5m more on a busy machine, where faults come late.\n"+
 			"Without it, and without times of faults, a slow cluster gets up to four times as long")
 	f.Float64Var(&cfg.Rate, "rate", cfg.Rate, "operations a second, of all clients together")
-	f.Var(loadFlag{&cfg.Load}, "load", "properties of the load, name=value with commas between: "+
+	f.Var(loadFlag{&cfg.Load}, "load", "properties of the load, as comma-separated name=value pairs: "+
 		strings.Join(config.LoadNames(), ", "))
 	f.StringVar(&cfg.Concurrency, "concurrency", cfg.Concurrency,
 		"number of clients; 2n means two for each node")
@@ -247,13 +247,13 @@ func Read(path string, flags *pflag.FlagSet) (Places, error) {
 	for _, s := range all {
 		switch {
 		case s.Key == "seeds" || s.Key == "systems" || s.Key == "workloads":
-			errs = append(errs, s.Wrong(errors.New("it belongs into a file for raftcheck suite")))
+			errs = append(errs, s.Wrong(errors.New("it is only valid in a file for raftcheck suite")))
 		case Lookup(known, s.Key) == nil:
 			errs = append(errs, Unknown(s, known))
 		case !given[Lookup(known, s.Key).Name]:
 			flag := Lookup(flags, s.Key)
 			if _, twice := from[flag.Name]; twice {
-				errs = append(errs, s.Wrong(errors.New("it is set twice, by two names")))
+				errs = append(errs, s.Wrong(errors.New("it is set twice, under different names")))
 			}
 			from[flag.Name] = s
 			errs = append(errs, Set(flag, s))
@@ -325,7 +325,7 @@ func Set(flag *pflag.Flag, s config.Setting) error {
 // wanted describes the argument of a flag.
 func wanted(flag *pflag.Flag, text string, err error) error {
 	what := map[string]string{
-		"int": "a whole number", "uint64": "a whole number from 0 on", "float64": "a number",
+		"int": "a whole number", "uint64": "a non-negative whole number", "float64": "a number",
 		"duration": "a duration such as 30s or 2m", "bool": "true or false",
 	}[flag.Value.Type()]
 	if what == "" {

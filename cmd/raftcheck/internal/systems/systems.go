@@ -35,7 +35,7 @@ func All() []System {
 			openRaftKV},
 		{etcd.Name, "etcd 3.4 and later, over its JSON gateway; options: " + etcd.Options, openEtcd},
 		{nats.Name, "NATS JetStream's key-value store; options: " + nats.Options, openNATS},
-		{"raftexample", "etcd's teaching example, which keeps no promise: a control",
+		{"raftexample", "etcd's teaching example, which makes no guarantees: a control that should fail",
 			builtin("raftexample")},
 		{"hashicorp", "a small store on hashicorp/raft, examples/hashicorp; option: " +
 			"read=local|leader|verify|log", builtin("hashicorp")},
@@ -67,8 +67,8 @@ func Choose(cfg *config.Config) (sut.Ref, sut.System, error) {
 		if ref.Spec == "" { // a replayed run has it
 			text, err := config.ReadText(path)
 			if errors.Is(err, fs.ErrNotExist) {
-				err = hint.Add(fmt.Errorf("there is no file %s with a description of the system", cfg.System),
-					"raftcheck list shows the systems that need none; docs/SYSTEMS.md shows how to write one")
+				err = hint.Add(fmt.Errorf("the system file %s does not exist", cfg.System),
+					"raftcheck list shows the built-in systems; docs/SYSTEMS.md shows how to write a system file")
 			}
 			if err == nil && strings.TrimSpace(text) == "" {
 				err = hint.Add(fmt.Errorf("%s is empty", cfg.System),

@@ -76,7 +76,7 @@ func (p *Pod) begin() (before, next *life) {
 
 // Join implements [cluster.Joiner]. The agent keeps running, so network faults stay in effect.
 func (p *Pod) Join(ctx context.Context, cmd sut.Command) error {
-	return p.change("start anew", func() error {
+	return p.change("wipe and start", func() error {
 		if err := p.wipe(ctx); err != nil {
 			return err
 		}
