@@ -237,12 +237,12 @@ func TestTheRuleOfImportsCanFail(t *testing.T) {
 		{"the node knows no harness", "node/server", module + "harness/history", false},
 		{"the node may import its own", "node/server", module + "node/raft", true},
 		{"the harness knows no workload", "harness", module + "workloads", false},
-		{"the harness knows no one system", "harness", module + "harness/sut/raftkv", false},
+		{"the harness knows no specific system", "harness", module + "harness/sut/raftkv", false},
 		{"a leaf of the harness", "harness", module + "harness/sut", true},
 		{"no other client of Docker", "harness/cluster/docker", "github.com/moby/moby/client", false},
 		{"the Docker client stays in one package", "harness", "github.com/docker/docker/client", false},
 		{"the standard library", "harness/history", "encoding/json", true},
-		{"a name that only begins alike", "node", module + "nodelike", false},
+		{"a name that only shares a prefix", "node", module + "nodelike", false},
 	} {
 		if got := ruleOf(c.from).allows(c.to); got != c.want {
 			t.Errorf("%s: %s imports %s: got %v want %v", c.why, c.from, c.to, got, c.want)

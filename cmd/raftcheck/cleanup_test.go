@@ -15,8 +15,8 @@ func TestCleanupKeepsRunningRuns(t *testing.T) {
 	}{
 		{"alive", docker.Run{Alive: true}, false, false},
 		{"alive, and to be kept", docker.Run{Alive: true, Keep: true}, false, false},
-		{"nobody knows", docker.Run{}, false, false},
-		{"nobody knows of one that is kept", docker.Run{Keep: true}, false, false},
+		{"state unknown", docker.Run{}, false, false},
+		{"state unknown, and to be kept", docker.Run{Keep: true}, false, false},
 		{"dead", docker.Run{Dead: true}, true, true},
 		{"dead, and kept", docker.Run{Dead: true, Keep: true}, false, true},
 	} {

@@ -26,20 +26,20 @@ type commitSearch struct {
 	*campaign.Plan
 	cmd     *cobra.Command
 	out     io.Writer
-	limit   int // runs that there may be
+	limit   int // maximum number of runs
 	builds  bisection.Builds
 	commits []bisection.Commit
 	search  bisection.Search // has the results of each commit
-	// known are those results and earlier ones, by commit. They are kept in a file, so that a search
-	// can go on.
+	// known has those results and earlier ones, by commit. It is saved in a file, so that a search can
+	// be resumed.
 	known map[string]*bisection.Revision
 }
 
 // bisected is the result of a search.
 type bisected struct {
-	text string // for people
-	// commits has the first bad commit. If those before it do not build, they are in it, too. It is
-	// empty if the search was not decided.
+	text string // human-readable
+	// commits has the first bad commit. It also includes the commits directly before that one that do
+	// not build. It is empty if the search was not decided.
 	commits []bisection.Commit
 }
 
@@ -54,7 +54,7 @@ func (b *commitSearch) open(flags bisectFlags, id string) error {
 	if b.builds.Binary, err = b.program(ctx, flags.binary); err != nil {
 		return err
 	}
-	// Another build command may give other programs, so it has a folder of its own.
+	// Another build command may produce different programs, so each command has its own directory.
 	how := crc32.ChecksumIEEE([]byte(flags.build + "\x00" + b.builds.Binary))
 	dir = filepath.Join(dir, fmt.Sprintf("%08x", how))
 	b.builds.Dir = dir
@@ -133,7 +133,7 @@ func (b *commitSearch) ended(at int, res run.Result) error {
 		return nil
 	case report.RunUnknown:
 		return os.RemoveAll(res.Dir)
-	case report.RunValid: // one that broke another promise is evidence of that
+	case report.RunValid: // a run that broke another promise is kept as evidence
 		if err := os.RemoveAll(res.Dir); err != nil {
 			return err
 		}
@@ -149,7 +149,7 @@ func (b *commitSearch) shown() bool {
 // next chooses and builds the next revision, and returns its position with its run.
 func (b *commitSearch) next() (at int, q run.Request, err error) {
 	for {
-		at = len(b.commits) - 1 // which has to show the failure first
+		at = len(b.commits) - 1 // first confirm that the bad revision fails
 		if b.shown() {
 			at = b.search.Next()
 		}
@@ -170,9 +170,9 @@ func (b *commitSearch) next() (at int, q run.Request, err error) {
 			return 0, q, err
 		}
 		cfg := b.Config
-		cfg.Store = b.builds.Dir // where "latest" stays the run that is looked into
+		cfg.Store = b.builds.Dir // keeps "latest" pointing to the run under investigation
 		cfg.Image, cfg.Binary, cfg.Dockerfile = "", program, ""
-		if cfg.Runtime == "fake" { // whose programs are lists of mistakes
+		if cfg.Runtime == "fake" { // its programs are lists of planted bugs
 			mistakes, err := os.ReadFile(program)
 			if err != nil {
 				return 0, q, err

@@ -139,11 +139,11 @@ type comparing struct {
 	sides [2]build
 	seed  uint64          // of the first pair
 	runs  [2][]run.Result // OLD and NEW, pair by pair
-	// again are extra runs of OLD on a plan with which only NEW broke a promise, of which there are
-	// asked.
+	// again holds the extra runs of OLD on a plan with which only NEW broke a promise; asked counts
+	// those that were requested.
 	again []run.Result
 	asked int
-	// begun counts the runs of pairs that began, underWay all runs that did not end yet.
+	// begun counts the started runs of pairs, underWay all runs that are in progress.
 	begun, underWay int
 	noStart         error // why a build did not start its first run
 	// early reports that the answer was clear before all pairs ran.
@@ -169,8 +169,8 @@ func runCompare(cmd *cobra.Command, args []string, cfg config.Config, flags comp
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "up to %d pairs of runs, from seed %d on; clients work for %v in "+
 		"each run\n", flags.pairs, cfg.Seed, cfg.TimeLimit)
-	// The two runs of a pair are made at once if the processors have room for both, which also gives
-	// them the same conditions.
+	// The two runs of a pair run in parallel if there is enough CPU for both, which also gives them
+	// the same conditions.
 	all := campaign.Campaign{AtOnce: atOnce(), InOrder: true}
 	if err := all.Run(cmd.Context(), c.next); err != nil {
 		return err
@@ -206,11 +206,11 @@ func (c *comparing) failed() bool {
 // sideNames are the names of the two builds in texts.
 var sideNames = [2]string{"OLD", "NEW"}
 
-// atOnce returns maximum number of runs at once: one for each processor, and at least a pair.
+// atOnce returns the maximum number of runs at once: one for each processor, and at least a pair.
 func atOnce() int { return max(2, runtime.NumCPU()) }
 
-// next returns the next run. It waits for those under way if they may show that there should be no
-// other pair.
+// next returns the next run. It waits for the runs in progress if their results may make another
+// pair unnecessary.
 func (c *comparing) next() (*campaign.Job, error) {
 	pair, side := c.begun/2, c.begun%2
 	if c.noStart != nil {
@@ -220,7 +220,7 @@ func (c *comparing) next() (*campaign.Job, error) {
 		return c.job(pair, side)
 	}
 	suspect := c.onlyNewBreaks()
-	few := 2*(c.flags.pairs-pair) <= proofRuns // they tell more than further runs of OLD
+	few := 2*(c.flags.pairs-pair) <= proofRuns // more informative than extra runs of OLD
 	switch {
 	case suspect >= 0 && !few && c.asked < proofRuns:
 		c.asked++
@@ -267,12 +267,12 @@ func (c *comparing) job(pair, side int) (*campaign.Job, error) {
 	}}, nil
 }
 
-// enoughPairs is how many pairs have to be clean before the others may be left out. A promise that
+// enoughPairs is how many pairs have to be clean before the others may be skipped. A promise that
 // NEW breaks in every second run is broken in one of them, with a probability of 97 %.
 const enoughPairs = 5
 
-// isSettled reports whether both builds kept all promises, and no figure can be found to be worse
-// any more, whatever the other pairs show.
+// isSettled reports whether both builds kept all promises, and no figure can turn out worse,
+// whatever the remaining pairs show.
 func (c *comparing) isSettled() bool {
 	r := c.result()
 	broken := func(p promiseChange) bool { return p.OldBroken+p.NewBroken > 0 }

@@ -47,7 +47,7 @@ func TestComparisonText(t *testing.T) {
 		{"quicker", 8, 0, 0, 2 * ms, ms, exitValid, "NEW is no worse"},
 		{"slower, within the tolerance", 8, 0, 0, ms, ms * 105 / 100, exitValid, "NEW is no worse"},
 		{"twice as slow", 8, 0, 0, ms, 2 * ms, exitInvalid, "latency, median from 1"},
-		{"twice as slow, of which two runs are no proof", 2, 0, 0, ms, 2 * ms, exitUnknown,
+		{"twice as slow, but two runs are too few", 2, 0, 0, ms, 2 * ms, exitUnknown,
 			"at least 6 are needed"},
 		{"one proof", 2, 0, 1, ms, ms, exitInvalid, "in 1 of 2 runs (OLD: 0 of 2)"},
 		{"both break it, and about as often", 8, 3, 4, ms, ms, exitValid, "in 3 of 8"},
@@ -95,7 +95,7 @@ func TestComparisonFiguresAreConsistent(t *testing.T) {
 		t.Errorf("no median in\n%s", &text)
 	} else if is, err := time.ParseDuration(line[1]); err != nil ||
 		fmt.Sprintf("%+.1f", 100*(is.Seconds()/0.835-1)) != line[2] {
-		t.Errorf("from 835ms to %s is told to be %s %%, %v", line[1], line[2], err)
+		t.Errorf("from 835ms to %s is reported as %s %%, %v", line[1], line[2], err)
 	}
 }
 
@@ -136,7 +136,7 @@ func TestFailureOfBothBuildsIsNoProof(t *testing.T) {
 	}
 }
 
-// TestComparisonMakesTheRunsItNeeds ends runs as soon as there is nothing else to start.
+// TestComparisonMakesTheRunsItNeeds finishes runs whenever no other run can start.
 func TestComparisonMakesTheRunsItNeeds(t *testing.T) {
 	for _, c := range []struct {
 		why       string

@@ -25,8 +25,8 @@ type comparison struct {
 	Schema int    `json:"schema"`
 	Old    string `json:"old"`
 	New    string `json:"new"`
-	// Pairs counts the plans for which both runs had a verdict. Needed is how many it takes until any
-	// difference can be distinguished from chance.
+	// Pairs counts the plans for which both runs had a verdict. Needed is the number of pairs required
+	// before any difference can be distinguished from chance.
 	Pairs     int `json:"pairs"`
 	Needed    int `json:"needed"`
 	Undecided int `json:"undecided"`

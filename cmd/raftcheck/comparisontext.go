@@ -69,8 +69,8 @@ func (r *comparison) conclusion() string {
 		"to be slower by more than %g %%", 100*r.Tolerance)
 }
 
-// whatIsWorse names the failures that NEW has and OLD has not, or has more rarely, and the figures
-// that are worse.
+// whatIsWorse names the failures that occur only or more often in NEW, and the figures that are
+// worse.
 func (r *comparison) whatIsWorse() string {
 	var all []string
 	for _, f := range r.Failures {

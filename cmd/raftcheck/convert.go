@@ -115,7 +115,7 @@ func convert(
 	if err != nil {
 		return err
 	}
-	defer func() { _ = os.RemoveAll(dir) }() // it is empty, or what is in it has no use
+	defer func() { _ = os.RemoveAll(dir) }() // empty, or holds a partial file
 	part := filepath.Join(dir, "history."+format)
 	if format == "jsonl.zst" { // the recorder compresses it
 		var rec *history.Recorder

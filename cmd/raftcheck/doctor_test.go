@@ -27,11 +27,11 @@ func TestDoctorNamesUnsupportedFaults(t *testing.T) {
 	want := []string{"ok process 8 of 9", "no freeze needs: freeze processes",
 		"no clock needs: skew clocks"}
 	if diff := cmp.Diff(got, want); diff != "" {
-		t.Errorf("told:\n%s\n%s", out.String(), diff)
+		t.Errorf("output:\n%s\n%s", out.String(), diff)
 	}
 	for _, f := range nemesis.Faults() {
 		if len(nemesis.Needs(f)) == 0 && f.Name() != "maintenance" { // it depends only on the system
-			t.Errorf("nobody can say whether %s can be had: it names nothing that it needs", f.Name())
+			t.Errorf("%s lists no requirements, so the doctor cannot check its support", f.Name())
 		}
 	}
 }

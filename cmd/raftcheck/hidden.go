@@ -23,13 +23,13 @@ func hiddenCmds() []*cobra.Command {
 		run func(*cobra.Command, []string) error) *cobra.Command {
 		return &cobra.Command{Use: use, Short: short, Args: args, Hidden: true, RunE: run}
 	}
-	// The first program in a node's container if faults may affect the disk.
+	// The gate is the first program in a node's container if faults may affect the disk.
 	gate := hidden("gate PROGRAM ARG...", "start a node once its disk is mounted",
 		cobra.MinimumNArgs(1), func(_ *cobra.Command, args []string) error { return agent.Gate(args) })
 	gate.DisableFlagParsing = true // the flags are those of the program
 
-	// It waits beside a run, and removes everything that the run created once its harness has exited.
-	// The harness keeps its standard input open.
+	// The guardian waits during a run, and removes everything that the run created once its harness
+	// has exited. The harness keeps its standard input open.
 	inNamespaces := false
 	guardian := hidden("guardian RUN", "clean up after a raftcheck that died", cobra.ExactArgs(1),
 		func(cmd *cobra.Command, args []string) error {

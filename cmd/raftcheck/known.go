@@ -151,8 +151,8 @@ func (i *knownIssue) fits(r *report.Report, got *report.SuiteRun) bool {
 		(i.System == "" || i.System == r.Run.System || i.System == got.System)
 }
 
-// describes reports whether the pattern matches the finding as this version or an earlier one words
-// it.
+// describes reports whether the pattern matches the finding in the wording of this or an earlier
+// version.
 func (i *knownIssue) describes(f check.Finding) bool {
 	return i.evidence == nil || slices.ContainsFunc(f.Headlines(), func(headline string) bool {
 		return i.evidence.MatchString(headline + ": " + f.Text)

@@ -49,7 +49,7 @@ func items() []item {
 			Doc: "an in-memory store without dependencies, for trying out raftcheck"})
 }
 
-// where says which command has the flag, if it is not the commands that start runs.
+// where names the command that has the flag, or returns "" for the commands that start runs.
 func where(kind string) string {
 	if kind == "model" {
 		return " (of raftcheck check, for histories of any tool)"

@@ -26,7 +26,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// measuring says how faults are measured.
+// measuring holds the options of `raftcheck doctor --measure`.
 type measuring struct {
 	times    int           // attempts for each fault
 	budget   time.Duration // time for all attempts of one fault

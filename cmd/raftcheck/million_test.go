@@ -61,7 +61,7 @@ func writeLongHistory(tb testing.TB, path string, n int) {
 		}
 	}
 	if found < n/3 {
-		tb.Fatalf("only %d of %d operations read something: that is no work for a judge", found, n)
+		tb.Fatalf("only %d of %d operations read something: too easy to check", found, n)
 	}
 	if err := rec.Close(); err != nil {
 		tb.Fatal(err)
@@ -110,7 +110,7 @@ func memoryOf(b *testing.B, program string, args ...string) float64 {
 	}
 	usage, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage)
 	if !ok {
-		b.Skip("this system does not tell how much memory a process took")
+		b.Skip("this system does not report the memory usage of a process")
 	}
 	mib := float64(usage.Maxrss) / 1024
 	b.ReportMetric(mib, "MiB")

@@ -24,7 +24,7 @@ func TestHuntResumes(t *testing.T) {
 	}
 	same := searched{Mutant: "E10", Build: "a", Seed: 1, Budget: time.Minute}
 	if len(saved) != 1 || saved[0] != done || !same.same(saved[0]) {
-		t.Errorf("the search is to be made again: %+v", saved)
+		t.Errorf("the saved search was not recognized: %+v", saved)
 	}
 	for why, other := range map[string]searched{
 		"another seed":   {Mutant: "E10", Build: "a", Seed: 2, Budget: time.Minute},
@@ -32,7 +32,7 @@ func TestHuntResumes(t *testing.T) {
 		"another budget": {Mutant: "E10", Build: "a", Seed: 1, Budget: time.Hour},
 	} {
 		if other.same(saved[0]) {
-			t.Errorf("%s: the result was taken over", why)
+			t.Errorf("%s: the saved result was reused", why)
 		}
 	}
 	if err := os.WriteFile(path, []byte("[{"), 0o644); err != nil {

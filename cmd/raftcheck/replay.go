@@ -219,7 +219,7 @@ func (r *replay) run(cmd *cobra.Command, n int) (tally, error) {
 	return sum, exit{exitOf(sum.worst()), err}
 }
 
-// printRun prints the result of one of many runs. which tells it from the others.
+// printRun prints the result of one of many runs. The argument which identifies the run.
 func printRun(out io.Writer, which string, res run.Result) {
 	fmt.Fprintf(out, "%s  %-8s %s\n", which, res.Outcome(), res.Dir)
 	if res.Outcome() == report.RunValid {

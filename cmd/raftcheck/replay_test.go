@@ -52,9 +52,9 @@ func TestAReplayEndsWhenMoreRunsWouldNotChangeTheAnswer(t *testing.T) {
 			true},
 		{"it may be luck", other(always), tally{report.RunValid: 3}, false},
 		{"it is fixed", other(always), tally{report.RunValid: 4}, true},
-		{"what is unknown is not clean", other(always),
+		{"unknown runs do not count as clean", other(always),
 			tally{report.RunValid: 3, report.RunUnknown: 9}, false},
-		{"nobody knows the former rate", other(rate{}), tally{report.RunValid: 99}, false},
+		{"the previous rate is unknown", other(rate{}), tally{report.RunValid: 99}, false},
 	} {
 		if got := c.r.certain(c.sum); (got != "") != c.early {
 			t.Errorf("%s: got %q, want an early end: %v", c.why, got, c.early)

@@ -20,8 +20,8 @@ import (
 // freshRuns is how often a plan from the search runs again to measure its rate.
 const freshRuns = 10
 
-// search looks for another plan that breaks a promise of the run, and prints its rate. It returns
-// without if it finds none.
+// search looks for another plan that breaks a promise of the run, and prints its rate. If it finds
+// none, it prints no rate.
 func (r *replay) search(cmd *cobra.Command, budget time.Duration, without error) error {
 	out := cmd.OutOrStdout()
 	fmt.Fprintf(out, "\nlooking for another plan that reproduces the failure, for up to %v\n", budget)
@@ -48,7 +48,7 @@ func (r *replay) search(cmd *cobra.Command, budget time.Duration, without error)
 	return exit{exitInvalid, nil}
 }
 
-// remove deletes the directory of a run that shows nothing.
+// remove deletes the directory of a run that did not reproduce the failure.
 func remove(res run.Result) {
 	if res.Dir != "" {
 		_ = os.RemoveAll(res.Dir)

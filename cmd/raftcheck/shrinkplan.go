@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	// wholeTries is the maximum number of runs of the whole plan until it breaks the promise again.
+	// wholeTries is the maximum number of attempts to reproduce the failure with the whole plan.
 	wholeTries = 20
 	// leastTries is the minimum number of runs of a smaller plan.
 	leastTries = 2
@@ -59,7 +59,7 @@ func shrinkPlan(cmd *cobra.Command, j *run.Judged, checker string, flags shrinkF
 	z := &planShrinker{cmd: cmd, replay: r, all: len(r.Schedule.Steps), broken: broken,
 		tries: wholeTries,
 		drive: r.Campaign(time.Now().Add(flags.budget))}
-	defer func() { _ = markLatest(r.Config.Store, z.shown, j.Run.Dir()) }() // only the name is lost
+	defer func() { _ = markLatest(r.Config.Store, z.shown, j.Run.Dir()) }() // only the link is lost
 	out, what := cmd.OutOrStdout(), broken.Checker
 	if len(broken.Findings) > 0 {
 		what += fmt.Sprintf(" finds %q", mostFrequent(broken.Findings).Class)

@@ -30,7 +30,7 @@ func TestBrokenAgainNeedsTheSamePromiseAndClass(t *testing.T) {
 		{"another promise is broken without any fault",
 			[]check.Result{row("linearizability", check.Valid), row("disk", check.Invalid, "not saved")},
 			lost, false},
-		{"the same promise, otherwise",
+		{"the same promise, with a different finding",
 			[]check.Result{row("linearizability", check.Invalid, "stale read")}, lost, false},
 		{"a cas shows that the write is gone",
 			[]check.Result{row("linearizability", check.Invalid, "stale read", "lost update")}, lost, true},

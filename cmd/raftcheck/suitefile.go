@@ -89,7 +89,8 @@ func readSuite(path string) (*suiteFile, error) {
 	return s, errors.Join(errs...)
 }
 
-// readOwners reads who looks after which failures: names by patterns of a failure or a system.
+// readOwners reads the owners of failures: a map from patterns, which match a failure or a system,
+// to names.
 func (s *suiteFile) readOwners(setting config.Setting) error {
 	all, err := setting.Map()
 	errs := []error{err}
@@ -122,8 +123,8 @@ func (s *suiteFile) readAxis(axis int, setting config.Setting) error {
 	return nil
 }
 
-// readVariant reads an entry: a word for the setting stands, or a map of settings, which also needs
-// a name unless it has that setting.
+// readVariant reads an entry: a single word, which is the value of the setting named by stands, or
+// a map of settings, which also needs a name unless it has that setting.
 func readVariant(e config.Setting, stands string) (v variant, err error) {
 	fields, _ := e.Map() // none if it is a word
 	isFault := func(f config.Setting) bool { return f.Key == "fault" }

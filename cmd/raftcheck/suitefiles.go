@@ -199,8 +199,8 @@ func follow(s *report.Suite, from, to string) {
 	}
 }
 
-// relink returns the link in directory to for what link leads to in directory from, or "" if that
-// is missing.
+// relink converts a link relative to the directory from into one relative to the directory to. It
+// returns "" if the target is missing.
 func relink(link, from, to string) string {
 	file, anchor, found := strings.Cut(link, "#")
 	path := filepath.Join(from, filepath.FromSlash(file))

@@ -22,7 +22,7 @@ type suiteFiles struct {
 	out  string
 	part string        // folder of this part; empty for a whole suite
 	last *report.Suite // the suite to resume or to remember; may be nil
-	// forgotten says why the last suite cannot be read, if there is one.
+	// forgotten is the error from reading the last suite, if there is one.
 	forgotten error
 	held      []*os.File // locks
 }
@@ -101,8 +101,8 @@ func (f *suiteFiles) close() {
 	}
 }
 
-// join adds this part to the parts that are there, or starts a new night: when the part has already
-// run, or when the suite is another one.
+// join adds this part to the existing parts. It starts a new night instead if the part has already
+// run, or if the suite is a different one.
 func (f *suiteFiles) join(file string, part *shard, resume bool) error {
 	all, err := lockDir(filepath.Join(f.out, suiteParts), syscall.LOCK_EX)
 	if err != nil {
@@ -130,7 +130,7 @@ func (f *suiteFiles) join(file string, part *shard, resume bool) error {
 			return f.sweep()
 		}
 	}
-	if len(parts) > 0 { // the other parts of tonight have the memory
+	if len(parts) > 0 { // tonight's other parts hold the earlier results
 		f.last = &report.Suite{Nights: parts[0].Nights}
 	}
 	return nil

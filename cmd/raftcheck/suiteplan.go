@@ -126,8 +126,8 @@ func (s *suite) arrange(all []*suiteRun) {
 	})
 }
 
-// usualBeside bounds the estimate of what a run takes in addition to its clients' work, if it is
-// based on runs of other groups: these may have had to build a system.
+// usualBeside bounds the estimate of the time that a run takes in addition to its clients' work, if
+// it is based on runs of other groups: these may have had to build a system.
 const usualBeside = 30 * time.Second
 
 // expected estimates how long a run takes.

@@ -17,9 +17,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// morning is one night of a suite, and what its results have to say.
+// morning is one night of a suite, with the expected results.
 type morning struct {
-	// program is the content of the tested program, which has these mistakes.
+	// program is the content of the tested program, which has these bugs.
 	program, mistakes string
 	want              []string
 	// file and path are the new names of the suite's file and of the program, if they change.
@@ -32,9 +32,9 @@ const (
 	crashed = "store: node crashed, since second, last good first"
 )
 
-// TestWeek runs a suite on seven nights, as a build server does, and reads the results as the
-// person does who comes in each morning: `make week`. One mistake is in the store from the third
-// night to the sixth, another one on the fifth night only. The program changes with each mistake.
+// TestWeek runs a suite on seven nights, as a build server does, and checks the results that a user
+// would read each morning: `make week`. One bug is in the store from the third night to the sixth,
+// another one on the fifth night only. The program changes with each bug.
 func TestWeek(t *testing.T) {
 	t.Parallel()
 	testWeek(t, "workloads: [register, counter]\nnew_seeds: 3\n", []morning{
@@ -50,9 +50,9 @@ func TestWeek(t *testing.T) {
 	})
 }
 
-// TestAnotherWeek has two mistakes at once from the second night on. The third night ends after its
-// first run. Then one mistake is fixed, and the suite's file gets another name. On the fifth night
-// the program has another name, and does not show the other mistake, which is still in it.
+// TestAnotherWeek has two bugs at once from the second night on. The third night ends after its
+// first run. Then one bug is fixed, and the suite's file gets another name. On the fifth night the
+// program has another name, and does not show the other bug, which is still in it.
 func TestAnotherWeek(t *testing.T) {
 	t.Parallel()
 	testWeek(t, "workloads: [counter]\nnew_seeds: 6\n", []morning{
@@ -127,7 +127,7 @@ func night(t *testing.T, dir string, args []string) string {
 	return string(out)
 }
 
-// programOf returns the content of the program in a build: the word by which the test knows it.
+// programOf returns the content of the program in a build: the word that identifies it in the test.
 func programOf(build string) string {
 	for _, word := range []string{"first", "second", "third", "fourth", "fifth"} {
 		b, err := history.ReadBuild(bytes.NewReader([]byte(word)))

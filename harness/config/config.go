@@ -51,7 +51,8 @@ type Config struct {
 	Concurrency string `json:"concurrency"`
 	// Seed draws the workload's choices and the fault plan.
 	Seed uint64 `json:"seed"`
-	// SeedDrawn reports that nobody asked for this seed: the next run has another one.
+	// SeedDrawn reports that the seed is random, not set by the user: the next run has a different
+	// one.
 	SeedDrawn bool `json:"seed_drawn,omitempty"`
 	// Quiet is how long no fault is in force at the beginning and at the end of TimeLimit, at most an
 	// eighth of it.
@@ -78,7 +79,7 @@ type Config struct {
 	BootLimit time.Duration `json:"boot_limit_ns"`
 	// RecoveryLimit bounds the time without success on each node and key while nothing is broken,
 	// AvailabilityLimit the time without any success while a majority of the nodes was connected. The
-	// defaults stand for less if the store is quick. Zero turns the check off.
+	// defaults are reduced for a fast store. Zero turns the check off.
 	RecoveryLimit     time.Duration `json:"recovery_limit_ns"`
 	AvailabilityLimit time.Duration `json:"availability_limit_ns"`
 	// CheckLimit bounds the time for checking the history. Checkers that do not finish return Unknown.
@@ -90,8 +91,8 @@ type Config struct {
 	Keep bool `json:"keep,omitempty"`
 	// Store is the directory with all runs.
 	Store string `json:"store"`
-	// Fake lists the mistakes that the store of the fake runtime makes, with commas between them. It
-	// is only for tests of raftcheck.
+	// Fake is a comma-separated list of bugs to plant in the store of the fake runtime. It is only for
+	// tests of raftcheck.
 	Fake string `json:"-"`
 }
 

@@ -28,7 +28,7 @@ type Load struct {
 	// change. Zero means no bursts.
 	Burst      float64       `json:"burst,omitempty"`
 	BurstEvery time.Duration `json:"burst_every_ns,omitempty"`
-	// Clients says which clients go on to another node when an operation does not succeed: half of
+	// Clients says which clients switch to another node when an operation does not succeed: half of
 	// them ("half" or empty), all ("roaming") or none ("pinned").
 	Clients string `json:"clients,omitempty"`
 	// Readers are additional clients that only read: one for each node ("each"), or none ("none" or
@@ -111,7 +111,7 @@ func (l Load) String() string {
 }
 
 // maxKeys and maxValueBytes keep a typing error from filling the memory. Stores accept about 1 MiB,
-// and more if they are told to.
+// and more if configured to.
 const (
 	maxKeys       = 1_000_000
 	maxValueBytes = 16 << 20

@@ -61,7 +61,7 @@ func TestChangesOfTheMembersGoThroughTheStreamWithWhatTheirErrorsMean(t *testing
 		t.Errorf("lost: got %v, want it not definite", err)
 	}
 	if err := r.SetMembers(t.Context(), "n1", []sut.NodeID{"n9"}); !sut.Definite(err) {
-		t.Errorf("a node that there is not: got %v", err)
+		t.Errorf("an unknown node: got %v", err)
 	}
 	if err := r.Transfer(t.Context(), "n1", "n2"); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("transfer: got %v", err)

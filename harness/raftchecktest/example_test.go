@@ -7,8 +7,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/raftchecktest"
 )
 
-// TestStore is an example: a test as it stands in a store's own module. This store is one in
-// memory; a real one is named by System, and by Binary or Image, and needs no Flags.
+// TestStore is an example of a test in a store's own module. It uses the in-memory store; for a
+// real one, set System and either Binary or Image, and omit Flags.
 func TestStore(t *testing.T) {
 	report := raftchecktest.Run(t, raftchecktest.Config{
 		Faults: []string{"pause", "kill"}, TimeLimit: 6 * time.Second,

@@ -1,14 +1,14 @@
-// Package raftchecktest puts a Raft store to the test from `go test`:
+// Package raftchecktest tests a Raft store from `go test`:
 //
 //	func TestStore(t *testing.T) {
 //		raftchecktest.Run(t, raftchecktest.Config{System: "store.yaml", Binary: "bin/store"})
 //	}
 //
-// It starts the raftcheck command, which a module gets by
+// It starts the raftcheck command, which a module adds with
 //
 //	go get -tool github.com/raftcheck/raftcheck/cmd/raftcheck
 //
-// and imports the standard library alone.
+// The package imports only the standard library.
 package raftchecktest
 
 import (
@@ -27,21 +27,21 @@ import (
 	"time"
 )
 
-// Config says what is tested, and how. What is left out is as `raftcheck test` does it by itself.
-// Files are named from the directory of the test.
+// Config describes what to test, and how. Zero fields get the defaults of `raftcheck test`. Paths
+// are relative to the directory of the test.
 type Config struct {
-	// System is a name that `raftcheck list` shows, or a file that says what the system is (YAML).
+	// System is a name that `raftcheck list` shows, or a YAML file that describes the system.
 	System string
-	// Binary is the store's program, a static Linux executable; Image an image that holds it, and
-	// Dockerfile makes one. At most one of them is given.
+	// Binary is the store's program, a static Linux executable; Image is an image that contains it,
+	// and Dockerfile builds such an image. At most one of them may be set.
 	Binary, Image, Dockerfile string
-	// Workload is what clients do, and Faults what breaks.
+	// Workload selects the clients' operations, and Faults the faults to inject.
 	Workload string
 	Faults   []string
 	// Nodes is the size of the cluster, and TimeLimit how long clients work.
 	Nodes     int
 	TimeLimit time.Duration
-	// Seed draws operations and faults; zero draws others each time.
+	// Seed determines the operations and faults; zero means a random seed.
 	Seed uint64
 	// Flags are further flags of `raftcheck test`.
 	Flags []string
@@ -49,10 +49,9 @@ type Config struct {
 	Command []string
 }
 
-// Run puts a store to the test as c says, and tells in the test's log how it goes. The test fails
-// unless every promise was put to the test and kept; the error says what was broken, and where the
-// page of the run is. The run is kept in the test's artifact directory, see
-// [testing.T.ArtifactDir].
+// Run tests a store as configured by c, and reports progress in the test's log. The test fails
+// unless every promise was tested and kept; the error names the broken promises and the path of the
+// HTML report. The run is kept in the test's artifact directory, see [testing.T.ArtifactDir].
 func Run(t testing.TB, c Config) *Report {
 	t.Helper()
 	//nolint:usetesting // it is kept with the test's artifacts
@@ -66,7 +65,7 @@ func Run(t testing.TB, c Config) *Report {
 	log := &lines{log: t.Log}
 	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
 	cmd.Stderr = log
-	// Interrupted, it heals, judges what there is and takes the cluster down.
+	// On an interrupt raftcheck heals the faults, checks the history so far and stops the cluster.
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = grace
 	failed := cmd.Run()
@@ -85,10 +84,11 @@ func Run(t testing.TB, c Config) *Report {
 	return rep
 }
 
-// grace is what a run may take to end when it is interrupted.
+// grace is how long a run may take to end after an interrupt.
 const grace = 30 * time.Second
 
-// inTime is done early enough before the test's deadline for the run to end in order.
+// inTime returns a context that ends early enough before the test's deadline for the run to shut
+// down cleanly.
 func inTime(t testing.TB) (context.Context, context.CancelFunc) {
 	limited, ok := t.(interface{ Deadline() (time.Time, bool) })
 	if ok {
@@ -122,7 +122,7 @@ func (c Config) command(ctx context.Context, t testing.TB) []string {
 	return []string{path}
 }
 
-// args are the arguments of raftcheck.
+// args returns the arguments for raftcheck.
 func (c Config) args(store string) []string {
 	args := []string{"test", "--store", store}
 	add := func(flag, value string) {
@@ -142,7 +142,7 @@ func (c Config) args(store string) []string {
 	return append(args, c.Flags...)
 }
 
-// explain says what was broken, and how to see more of it.
+// explain describes the broken promises, and where to find details.
 func (r *Report) explain(failed error) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s", strings.ToUpper(string(r.Verdict)), r.Why)
@@ -171,7 +171,7 @@ func (r *Report) explain(failed error) string {
 	return b.String()
 }
 
-// lines logs what it is given, line by line.
+// lines is a writer that logs each line.
 type lines struct {
 	log  func(...any)
 	rest []byte
@@ -190,7 +190,7 @@ func (l *lines) Write(b []byte) (int, error) {
 	}
 }
 
-// flush logs what no line ended.
+// flush logs the last line if it has no newline.
 func (l *lines) flush() {
 	if len(l.rest) > 0 {
 		l.log(string(l.rest))

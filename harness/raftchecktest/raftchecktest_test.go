@@ -14,7 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/raftchecktest"
 )
 
-// failing is a test that may fail.
+// failing is a test that records failures instead of failing.
 type failing struct {
 	testing.TB
 	errors, log []string
@@ -51,7 +51,7 @@ func TestAStoreThatLiesFailsTheTestWithTheProof(t *testing.T) {
 	assertTyped(t, filepath.Join(rep.Run.Dir, "report.json"), rep)
 }
 
-// assertTyped wants all that the types hold to stand in report.json, under the same names.
+// assertTyped checks that every field of the types appears in report.json under the same name.
 func assertTyped(t *testing.T, path string, rep *raftchecktest.Report) {
 	t.Helper()
 	raw, err := os.ReadFile(path)
@@ -72,7 +72,7 @@ func assertTyped(t *testing.T, path string, rep *raftchecktest.Report) {
 	holds(t, "report", want, got)
 }
 
-// holds wants whatever got says to be said by want, too. What is left out there is empty here.
+// holds checks that want contains every value in got. Fields that want omits must be empty in got.
 func holds(t *testing.T, at string, want, got any) {
 	t.Helper()
 	switch got := got.(type) {
@@ -111,7 +111,7 @@ func TestWithoutARunTheTestEndsAndSaysWhy(t *testing.T) {
 	}
 }
 
-// ending is a test that may be ended.
+// ending is a test that records a fatal error.
 type ending struct {
 	failing
 	ended chan string

@@ -2,38 +2,39 @@ package raftchecktest
 
 import "time"
 
-// Verdict is what was found out about a promise, or about a run.
+// Verdict is the result of checking a promise or a run.
 type Verdict string
 
 const (
-	// Valid: it was put to the test and kept.
+	// Valid means that the promise was tested and kept.
 	Valid Verdict = "valid"
-	// Invalid: it was broken, and there is proof.
+	// Invalid means that the promise was broken, and there is proof.
 	Invalid Verdict = "invalid"
-	// Unknown: it could not be decided.
+	// Unknown means that the check was inconclusive.
 	Unknown Verdict = "unknown"
-	// NotObservable: the system does not tell what it takes to judge this promise.
+	// NotObservable means that the system does not expose the data needed to check the promise.
 	NotObservable Verdict = "not observable"
 )
 
-// Report is what came of a run: report.json, which docs/REPORT_JSON.md describes whole.
+// Report is the result of a run, read from report.json. docs/REPORT_JSON.md describes the whole
+// file.
 type Report struct {
 	Schema  int     `json:"schema"`
 	Verdict Verdict `json:"verdict"`
-	// Why says what led to it, and Failure what went wrong with raftcheck itself.
+	// Why gives the reasons for the verdict, and Failure describes a failure of raftcheck itself.
 	Why         string `json:"why"`
 	Failure     string `json:"failure"`
 	Interrupted bool   `json:"interrupted"`
 	Run         Made   `json:"run"`
 	// Properties has a row for each promise.
 	Properties []Property `json:"properties"`
-	// Missing lists what the run set out to test and did not.
+	// Missing lists what the run was meant to test but did not.
 	Missing []string `json:"missing"`
 	Figures Figures  `json:"figures"`
 	Faults  []Fault  `json:"faults"`
 }
 
-// Made is how a run was made.
+// Made describes the settings and the location of a run.
 type Made struct {
 	ID       string   `json:"id"`
 	System   string   `json:"system"`
@@ -41,10 +42,11 @@ type Made struct {
 	Faults   []string `json:"faults"`
 	Nodes    []string `json:"nodes"`
 	Seed     uint64   `json:"seed"`
-	// Repeat is the command that draws the same plan again, Recheck judges the same history again.
+	// Repeat is the command that draws the same plan again, Recheck the one that checks the same
+	// history again.
 	Repeat  string `json:"repeat"`
 	Recheck string `json:"recheck"`
-	// Dir holds the run: its page, its history and the logs of the nodes.
+	// Dir is the run directory, with the HTML report, the history and the logs of the nodes.
 	Dir string `json:"dir"`
 }
 
@@ -69,16 +71,16 @@ type Finding struct {
 	Time time.Duration `json:"time_ns"`
 }
 
-// Figures are what can be counted in a run.
+// Figures are the statistics of a run.
 type Figures struct {
 	Duration time.Duration `json:"duration_ns"`
 	Total    Count         `json:"total"`
-	// Rate is how many operations succeeded a second.
+	// Rate is the number of successful operations per second.
 	Rate          float64 `json:"ok_per_s"`
 	LeaderChanges int     `json:"leader_changes"`
 }
 
-// Count is how operations ended, and how long those took that succeeded.
+// Count has the number of operations by outcome, and the latencies of the successful ones.
 type Count struct {
 	Ok   int           `json:"ok"`
 	Fail int           `json:"fail"`
@@ -88,7 +90,7 @@ type Count struct {
 	Max  time.Duration `json:"max_ns"`
 }
 
-// Fault is one thing that was broken.
+// Fault is one injected fault.
 type Fault struct {
 	Fault   string        `json:"fault"`
 	Nodes   []string      `json:"nodes"`

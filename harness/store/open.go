@@ -87,7 +87,7 @@ func openDir(path string) (*Run, error) {
 		notARun(path)}, root.Close())
 }
 
-// notARun returns advice for a directory that is no run; it may be the store directory.
+// notARun returns advice for a directory that is not a run; it may be the store directory.
 func notARun(path string) string {
 	if runs, err := List(path); err == nil && len(runs) > 0 {
 		return fmt.Sprintf("it holds %d runs; name one of them, the last is %s",
@@ -128,7 +128,7 @@ func openName(store, ref string) (*Run, error) {
 		"use a longer prefix: " + strings.Join(found[:min(3, len(found))], ", ")}
 }
 
-// advice returns what can be named instead.
+// advice returns a hint on how to refer to a run.
 func advice(store string) string {
 	runs, err := List(store)
 	if err != nil || len(runs) == 0 {

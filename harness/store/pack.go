@@ -96,8 +96,8 @@ func openPacked(file string) (*Run, error) {
 	return r, nil
 }
 
-// belongsToRun reports whether a file in an archive is one of a run, and not the history of another
-// tool. Those have names with an extension.
+// belongsToRun reports whether a file in an archive belongs to a run, and is not the history of
+// another tool. Such histories have names with an extension.
 func belongsToRun(f *zip.File) bool {
 	name := strings.TrimSuffix(f.Name, "/")
 	base := path.Base(name)

@@ -46,8 +46,8 @@ func TestNewIDIsAFileNameThatSortsByTime(t *testing.T) {
 	}{
 		{"the usual", "register", "20261121T071500Z-register-00000000000004d2", 1234},
 		{"the largest seed", "set", "20261121T071500Z-set-ffffffffffffffff", 1<<64 - 1},
-		{"a path does not get out", "../../etc", "20261121T071500Z-etc-0000000000000000", 0},
-		{"nothing that could stand in a name", "…", "20261121T071500Z-run-0000000000000000", 0},
+		{"a path cannot escape", "../../etc", "20261121T071500Z-etc-0000000000000000", 0},
+		{"no usable characters", "…", "20261121T071500Z-run-0000000000000000", 0},
 	} {
 		if got := store.NewID(start, c.workload, c.seed); got != c.want {
 			t.Errorf("%s: got %s want %s", c.why, got, c.want)
@@ -294,9 +294,9 @@ func TestOpenErrorsHaveHints(t *testing.T) {
 		{"no such thing in an empty store", empty, "nope", "neither a file", "raftcheck test"},
 		{"no such store", "/nowhere", "latest", "no latest run", "raftcheck test"},
 		{"latest before any run", empty, "latest", "no latest run", "raftcheck test"},
-		{"two runs begin so", dir, "20261121", "matches 2 runs", "longer prefix"},
+		{"an ambiguous prefix", dir, "20261121", "matches 2 runs", "longer prefix"},
 		{"the store itself", ".", dir, "no history.jsonl", "it holds 2 runs"},
-		{"a directory that is no run", ".", empty, "no history.jsonl", "history file"},
+		{"a directory that is not a run", ".", empty, "no history.jsonl", "history file"},
 		{"a device", dir, "/dev/null", "neither a directory nor a file", "run directory"},
 	} {
 		_, err := store.Open(c.store, c.ref)
@@ -339,7 +339,7 @@ func TestListGivesTheLatestRunFirstAndNothingElse(t *testing.T) {
 		t.Errorf("(-got +want):\n%s", d)
 	}
 	if _, err := store.List(filepath.Join(dir, "none")); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("got %v, want that there is no such store", err)
+		t.Errorf("got %v, want an error for the missing store", err)
 	}
 }
 

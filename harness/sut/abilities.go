@@ -26,9 +26,9 @@ const (
 	AbleVersions  Ability = "versions"    // [VersionedWriter]; [Value.Version] is filled in
 	AbleWatch     Ability = "watch"       // [Watcher]
 	AbleLease     Ability = "lease"       // [Leaser]
-	// AbleOldRead is about [OldReader].
+	// AbleOldRead means that the Conn is an [OldReader].
 	AbleOldRead Ability = "read at a version"
-	// AbleVersionedDelete is about [VersionedDeleter].
+	// AbleVersionedDelete means that the Conn is a [VersionedDeleter].
 	AbleVersionedDelete Ability = "delete with a version"
 	// AbleText means that the [KV] keeps any text as written, including blanks at its end, up to a MiB
 	// or an error. Without it, values must be short integers.
@@ -236,8 +236,8 @@ type Retrier interface {
 	Once(ctx context.Context) (Conn, error)
 }
 
-// Repeater is a [Retrier] whose requests may also be sent again much later, when the client has
-// gone on to others, and through any node.
+// Repeater is a [Retrier] whose requests may also be sent again much later, after the client has
+// sent other requests, and through any node.
 type Repeater interface {
 	// Lasting returns a view like that of [Retrier.Once], and the name of its request.
 	Lasting(ctx context.Context) (view Conn, request string, err error)

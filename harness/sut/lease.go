@@ -12,7 +12,7 @@ type Leaser interface {
 	// may differ from the one asked for, since stores have limits.
 	Grant(ctx context.Context, key string, ttl time.Duration) (id string, granted time.Duration,
 		err error)
-	// Renew starts the time to live of a lease anew. It reports whether the lease still existed.
+	// Renew restarts the time to live of a lease. It reports whether the lease still existed.
 	Renew(ctx context.Context, id string) (existed bool, err error)
 	// Revoke ends a lease and removes its key. It reports whether the lease still existed.
 	Revoke(ctx context.Context, id string) (existed bool, err error)

@@ -106,10 +106,9 @@ type Quick interface {
 	Quick() map[string]string
 }
 
-// Varied is a System with settings that change how it keeps its promises, and that its users
-// choose.
+// Varied is a System with user-facing settings that change how it keeps its promises.
 type Varied interface {
-	// Variants returns other settings than the current one.
+	// Variants returns the alternatives to the current settings.
 	Variants() []Variant
 }
 
@@ -170,7 +169,7 @@ type KV interface {
 	Get(ctx context.Context, key string) (Value, error)
 	// Put sets the value of key.
 	Put(ctx context.Context, key, value string) error
-	// CAS writes new if the value is old. It is not an error if the value is another one.
+	// CAS writes new if the value is old. It is not an error if the value differs.
 	CAS(ctx context.Context, key, old, new string) (CASResult, error)
 }
 

@@ -69,7 +69,8 @@ func (h *Host) Explain(err error) error {
 	return err
 }
 
-// failed returns the error of a request to the agent, with what was requested; nil for nil.
+// failed wraps the error of a request to the agent with a description of the request. It returns
+// nil if err is nil.
 func (h *Host) failed(what string, err error) error {
 	if err == nil {
 		return nil

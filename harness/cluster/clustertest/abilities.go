@@ -179,7 +179,7 @@ func testShape(t *testing.T, cfg Config) {
 		t.Errorf("healed: got %+v, %v, want none waiting", counts, err)
 	}
 	if got := last(t, spec, "n1").Dials["n2"]; got != dials {
-		t.Errorf("n1 has dialled n2 %d times, want %d: the old connection goes on", got, dials)
+		t.Errorf("n1 has dialled n2 %d times, want %d: the old connection must survive", got, dials)
 	}
 	if err := h.Shape(t.Context(), map[sut.NodeID]cluster.Link{"n2": {Loss: 2}}, 0); err == nil {
 		t.Error("a loss of 200 %: got no error")
@@ -212,5 +212,5 @@ func testFreeze(t *testing.T, cfg Config) {
 	must(t, f.Thaw(t.Context()))
 	must(t, h.Start(t.Context()))
 	flows(t, spec, "n1", "n2")
-	must(t, f.Freeze(t.Context())) // the cluster must go away all the same
+	must(t, f.Freeze(t.Context())) // Down must work with a frozen node
 }

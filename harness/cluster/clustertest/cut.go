@@ -41,7 +41,7 @@ func testCutOneWay(t *testing.T, cfg Config) {
 	healed := mustDrop(t, h, "n2", 1)["n2"]
 	flows(t, spec, "n2", "n1")
 	if got := dials(); got != before {
-		t.Errorf("n2 has dialled n1 %d times, want %d: the old connection goes on", got, before)
+		t.Errorf("n2 has dialled n1 %d times, want %d: the old connection must survive", got, before)
 	}
 	if got := mustDrop(t, h, "n2", 1)["n2"]; got != healed {
 		t.Errorf("dropped: %d when it healed, %d later", healed, got)

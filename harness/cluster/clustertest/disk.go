@@ -74,7 +74,7 @@ func testPower(t *testing.T, cfg Config) {
 	}
 }
 
-// testSickDisk makes a disk return errors, and respond late.
+// testSickDisk makes a disk return errors and respond slowly.
 func testSickDisk(t *testing.T, cfg Config) {
 	_, d, _, say := upWithDisk(t, cfg)
 	say("sync old a")

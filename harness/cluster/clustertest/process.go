@@ -125,8 +125,8 @@ func testLauncherPower(t *testing.T, cfg Config) {
 	})
 }
 
-// testLeftover has a node exit by itself that has started a daemon. The daemon must end, too, and
-// the node must start again.
+// testLeftover makes a node exit by itself after it has started a daemon. The daemon must end, too,
+// and the node must start again.
 func testLeftover(t *testing.T, cfg Config) {
 	needPrograms(t, cfg)
 	c, spec := upWith(t, cfg, 1, func(spec *cluster.Spec) {

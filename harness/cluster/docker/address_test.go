@@ -38,7 +38,7 @@ func TestConnectUsesTheEngineOfTheDockerCommand(t *testing.T) {
 		{"the current context", `{"currentContext": "far"}`, "", "", far, ""},
 		{"that of the environment", `{"currentContext": "gone"}`, "far", "", far, ""},
 		{"DOCKER_HOST comes first", `{"currentContext": "gone"}`, "gone", far, far, ""},
-		{"one that is not there", `{"currentContext": "gone"}`, "", "", "",
+		{"a missing context", `{"currentContext": "gone"}`, "", "", "",
 			`read the Docker context "gone"`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -57,7 +57,7 @@ func TestConnectUsesTheEngineOfTheDockerCommand(t *testing.T) {
 			}
 		})
 	}
-	t.Run("nobody answers there", func(t *testing.T) {
+	t.Run("no engine answers", func(t *testing.T) {
 		dockerDir(t, "tcp://127.0.0.1:1", `{"currentContext": "far"}`)
 		_, err := Connect(t.Context(), nil)
 		wantHint(t, err, `127.0.0.1:1, the address of the context "far"`, "docker context use")

@@ -164,7 +164,7 @@ func TestGuardian(t *testing.T) {
 	run := newRun(t)
 	t.Cleanup(func() { _, _ = e.Reap(context.Background(), run) })
 	image := testImage(t, e)
-	harness, _ := startVictim(t, image, image, run, "remove") // no such container can be made of it
+	harness, _ := startVictim(t, image, image, run, "remove") // this image cannot run a guardian
 	mustBeLeft(t, e, run, itemsOfTwo)
 	must(t, harness.Process.Kill())
 	mustDisappear(t, e, run)
@@ -236,7 +236,7 @@ func TestReapDead(t *testing.T) {
 		}
 		mustBeLeft(t, e, run, itemsOfTwo)
 	}
-	// Another raftcheck that begins on this engine does the same, and may have been first.
+	// Another raftcheck that starts on this engine does the same, and may have been first.
 	for _, r := range reaped {
 		if r.ID == dead && len(r.Items) != itemsOfTwo {
 			t.Errorf("reaped: got %+v, want run %s with %d items", r, dead, itemsOfTwo)

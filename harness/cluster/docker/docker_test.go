@@ -36,7 +36,7 @@ func allOfDocker() bool { return os.Getenv("RAFTCHECK_REQUIRE_DOCKER") == "1" }
 func takesLong(t *testing.T) {
 	t.Helper()
 	if !allOfDocker() {
-		t.Skip("it takes long: RAFTCHECK_REQUIRE_DOCKER=1 runs it")
+		t.Skip("slow test: RAFTCHECK_REQUIRE_DOCKER=1 runs it")
 	}
 }
 

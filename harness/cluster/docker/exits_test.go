@@ -26,7 +26,7 @@ func TestEndOfANode(t *testing.T) {
 	}{
 		{"it ends", 0, false, pod.End{At: at, Code: 3, OOM: true}},
 		{"the engine is started again meanwhile", 1, false, pod.End{At: at, Code: 3, OOM: true}},
-		{"somebody removes the container", 0, true, pod.End{Code: -1}},
+		{"the container is removed", 0, true, pod.End{Code: -1}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

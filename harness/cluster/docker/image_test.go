@@ -132,7 +132,7 @@ func TestCheckBinary(t *testing.T) {
 	for _, c := range []struct{ name, path, why string }{
 		{"a static program", static, ""},
 		{"one for another processor", other, "EM_AARCH64"},
-		{"one that wants a loader", pie, "CGO_ENABLED=0"},
+		{"a program that needs a loader", pie, "CGO_ENABLED=0"},
 		{"a text", src, "not a Linux executable"},
 		{"nothing", filepath.Join(dir, "none"), "none"},
 	} {

@@ -20,12 +20,12 @@ func TestLimitsThatTheEngineIgnores(t *testing.T) {
 		want, got    container.Resources
 		unable, fine bool
 	}{
-		{"as it was told", limits(5000, 1<<30), limits(5000, 1<<30), false, true},
+		{"the requested limits", limits(5000, 1<<30), limits(5000, 1<<30), false, true},
 		{"it limits no processors", limits(5000, 0), limits(0, 0), true, false},
 		{"it limits no memory", limits(-1, 1<<30), limits(-1, 0), true, false},
-		{"there is none to lift", limits(-1, 0), limits(0, 0), false, true},
-		{"another than it was told", limits(5000, 0), limits(6000, 0), false, false},
-		{"one that stays", limits(-1, 0), limits(5000, 0), false, false},
+		{"no limit to remove", limits(-1, 0), limits(0, 0), false, true},
+		{"a different limit", limits(5000, 0), limits(6000, 0), false, false},
+		{"a limit that was not removed", limits(-1, 0), limits(5000, 0), false, false},
 	} {
 		err := setAsWanted(c.want, c.got)
 		_, unable := errors.AsType[cluster.Unable](err)

@@ -110,7 +110,7 @@ func TestBadFrames(t *testing.T) {
 		{"cut in the head", []byte{1, 0}, "unexpected EOF"},
 		{"cut in the payload", frame(stdcopy.Stdout, "abc")[:9], "cut short"},
 		{"an error of the engine's own", frame(stdcopy.Systemerr, "disk full"), "disk full"},
-		{"a size beyond reason", []byte{1, 0, 0, 0, 255, 255, 255, 255}, "4294967295 bytes"},
+		{"an oversized frame", []byte{1, 0, 0, 0, 255, 255, 255, 255}, "4294967295 bytes"},
 	} {
 		_, _, err := readFrame(bytes.NewReader(c.in))
 		if err == nil || !strings.Contains(err.Error(), c.why) {

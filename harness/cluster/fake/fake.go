@@ -39,7 +39,7 @@ type Behaviour struct {
 	TornReads bool
 	// NeedsAll: a write needs all members, not only a majority.
 	NeedsAll bool
-	// Deaf: n1 answers no reads once this many requests have come to it; 0 for never.
+	// Deaf: n1 answers no reads after it has received this many requests; 0 for never.
 	Deaf int
 	// Crash: n1 panics after this many requests; 0 for never.
 	Crash int

@@ -75,8 +75,8 @@ func launch(ctx context.Context, argv, env []string) (*remote, error) {
 	return r, nil
 }
 
-// timerSlack is how late the timers of a run's processes may be. A Go program that works looks
-// after its threads every 20 µs. With the kernel's usual slack of 50 µs that takes a fifth of the
+// timerSlack is how late the timers of a run's processes may be. The runtime of a busy Go program
+// polls its threads every 20 µs. With the kernel's usual slack of 50 µs that takes a fifth of the
 // processor time of a run, which many runs on one machine need for their work.
 const timerSlack = 300 * time.Microsecond
 

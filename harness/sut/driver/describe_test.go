@@ -84,7 +84,7 @@ func TestARequestHasTheHeadersOfTheFile(t *testing.T) {
 	}
 	_, err := New(sut.Ref{Name: "f", Spec: strings.Replace(text, "X-All: \"yes\"", `"X All": "yes"`, 1)})
 	if err == nil || !strings.Contains(err.Error(), "X All: want a name like") {
-		t.Errorf("a header that cannot be: %v", err)
+		t.Errorf("an invalid header: %v", err)
 	}
 }
 
@@ -161,8 +161,8 @@ func TestAProgramThatDoesNotWorkSaysItselfWhy(t *testing.T) {
 		{"it prints other things", "echo Connected; cat", true,
 			[]string{`wrote "Connected"`, "standard error"}},
 		{"it never ends its line", `tr "\0" x </dev/zero`, true, []string{`wrote "xxx`}},
-		{"it ends as if all were well", "true", false, []string{"exit code 0"}},
-		{"it colours what it says", `printf '\033[31mred\n' >&2; exit 1`, false, []string{`\x1b[31mred`}},
+		{"it exits with code 0", "true", false, []string{"exit code 0"}},
+		{"its output has colours", `printf '\033[31mred\n' >&2; exit 1`, false, []string{`\x1b[31mred`}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := open(t, "name: p\nprogram: {command: [sh, -c, '"+

@@ -126,8 +126,8 @@ func TestOnlyWhatTheFileCallsSoIsDefinite(t *testing.T) {
 		{"by its status", 421, "", true},
 		{"by what it says", 503, "certainly not", true},
 		{"it says something else", 503, "perhaps", false},
-		{"nobody said what it means", 500, "", false},
-		{"found nothing means nothing to a write", 404, "", false},
+		{"no rule matches", 500, "", false},
+		{"a rule for absent keys does not apply to a write", 404, "", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := open(t, file, nil)
@@ -187,7 +187,7 @@ func TestStatusIsReadOffTheAnswer(t *testing.T) {
 		t.Errorf("%v\n%s", err, diff)
 	}
 	if s.Leaderless() {
-		t.Error("a system that tells its leader is called leaderless")
+		t.Error("a system that reports its leader counts as leaderless")
 	}
 }
 
@@ -208,7 +208,7 @@ func TestANodeThatTellsNothingIsReadyWhenItShowsWhatWasWritten(t *testing.T) {
 		t.Errorf("asked %q, %v: what is lost later is for the checker to see", *asked, err)
 	}
 	if !s.Leaderless() {
-		t.Error("a system that tells no leader is not called leaderless")
+		t.Error("a system that reports no leader does not count as leaderless")
 	}
 }
 
@@ -225,15 +225,15 @@ func TestWhatIsWrongWithAFileIsSaid(t *testing.T) {
 		{"a write by GET", change("method: PUT", "method: GET"), "a GET may be sent twice"},
 		{"a template that does not end", change("{{.JSON.value}}", "{{.JSON"),
 			`store.yaml:14:3: value: "{{.JSON": unclosed`},
-		{"a template of a command that asks for nonsense", change("{{.Node.Number}}", "{{.Node.Age}}"),
+		{"a template of a command with an unknown field", change("{{.Node.Number}}", "{{.Node.Age}}"),
 			"Age"},
 		{"a template of a command that names an unknown option",
 			change("--{{.Options.mode}}", "--{{.Options.mood}}"), `store.yaml:5:77: args: there is no option "mood"`},
 		{"a request that prints an unknown option", change("?mode={{.Options.mode}}",
 			"?mode={{.Options.mood}}"), `store.yaml:10:3: path: there is no option "mood": add it to options`},
-		{"a request that names nothing", change("{{path .Key}}", "{{path .Kee}}"),
+		{"a request with an unknown field", change("{{path .Key}}", "{{path .Kee}}"),
 			"path: there is no .Kee: want one of .Key, .New, .Node, "},
-		{"an answer that names nothing", change("{{.JSON.value}}", "{{.Jason.value}}"),
+		{"an answer with an unknown field", change("{{.JSON.value}}", "{{.Jason.value}}"),
 			"there is no .Jason"},
 		{"a name in a branch that the first node does not take",
 			change("{{.Node.Number}}", "{{if gt .Node.Number 1}}{{.Node.Adr}}{{end}}"),

@@ -11,7 +11,7 @@ import (
 
 // checkNames returns an error if the template names a value that data of this type never has, such
 // as {{.Kee}}, or if it prints an option that is not among options, unless these are nil. Go's
-// templates only notice that when they get there.
+// templates only detect that when they execute the action.
 func (t text) checkNames(data any, options map[string]string) error {
 	if t.Template == nil || t.Tree == nil {
 		return nil

@@ -113,11 +113,11 @@ func (s *System) kept(node string) (p *process) {
 	return p
 }
 
-// replaceShare is the share of the time in which programs may start that replace others.
+// replaceShare is the fraction of the time that may be spent on starting replacement programs.
 const replaceShare = 0.5
 
 // mayReplace reports whether a program that does not answer may be replaced now. If its node has
-// answered others since, the program hangs by itself. Otherwise it depends on the time: a program
+// answered others since, the program itself is stuck. Otherwise it depends on the time: a program
 // can take a second of processor time to start, and dozens of them would keep a node that is down
 // from coming back.
 func (s *System) mayReplace(node string, p *process) bool {

@@ -123,7 +123,7 @@ func TestAnAnswerThatDoesNotSayWhatWasAskedIsNone(t *testing.T) {
 		}
 	}
 	if r, err := c.CAS(t.Context(), "mute", "1", "2"); err == nil || sut.Definite(err) {
-		t.Errorf("a cas: %v, %v, want nobody to know", r, err)
+		t.Errorf("a cas: %v, %v, want an indefinite error", r, err)
 	}
 }
 
@@ -152,7 +152,7 @@ func TestAProgramThatHangsIsEndedAndAnotherStarted(t *testing.T) {
 		return c.Put(ctx, "hangs", "v")
 	}
 	if err := hang(); sut.Definite(err) {
-		t.Errorf("got %v, want nobody to know", err)
+		t.Errorf("got %v, want an indefinite error", err)
 	}
 	if err := hang(); !sut.Definite(err) || !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("while the program has a request: got %v, want that nothing was sent", err)

@@ -121,7 +121,7 @@ func TestWhichErrorsOfNATSAreDefinite(t *testing.T) {
 		name, answer string
 		definite     bool
 	}{
-		{"nobody listens", noResponders, true},
+		{"no responders", noResponders, true},
 		{"the key has changed", failed(10071), true},
 		{"the key is about to change", failed(10164), true},
 		{"the stream could not store it, which it says afterwards", failed(10077), false},
@@ -129,7 +129,7 @@ func TestWhichErrorsOfNATSAreDefinite(t *testing.T) {
 		{"no answer", silent, false},
 		{"the connection is closed", hangUp, false},
 		{"nonsense", "?", false},
-		{"an acknowledgement of nothing", "{}", false},
+		{"an empty acknowledgement", "{}", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			conn := serve(t, map[string]string{prefix: c.answer}).conn(t, false)
@@ -158,10 +158,10 @@ func TestReadsAreReadOffTheAnswers(t *testing.T) {
 		want         sut.Value
 	}{
 		{"the leader has it", found, false, there},
-		{"the leader has it not", failed(10037), false, sut.Value{}},
+		{"absent on the leader", failed(10037), false, sut.Value{}},
 		{"there is no bucket", failed(10059), false, sut.Value{}},
 		{"a replica has it", "NATS/1.0\r\nNats-Sequence: 7\r\n\r\n17", true, there},
-		{"a replica has it not", "NATS/1.0 404 Message Not Found\r\n\r\n", true, sut.Value{}},
+		{"absent on a replica", "NATS/1.0 404 Message Not Found\r\n\r\n", true, sut.Value{}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			conn := serve(t, map[string]string{api: c.answer}).conn(t, c.direct)

@@ -221,7 +221,7 @@ func (c *Conn) Get(ctx context.Context, key string) (sut.Value, error) {
 	return c.get(ctx, key, mode)
 }
 
-// logReadEvery: one read in so many goes through the log, like a write.
+// One in every logReadEvery reads goes through the log, like a write.
 const logReadEvery = 10
 
 func (c *Conn) get(ctx context.Context, key, mode string) (sut.Value, error) {

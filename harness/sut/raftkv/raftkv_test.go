@@ -56,7 +56,7 @@ func TestWhetherAnErrorIsDefiniteIsWhatTheNodeSaysAndOtherwiseNo(t *testing.T) {
 			answering(503, `{"error":"lost","code":"leadership_lost","definite":false}`), false},
 		{"the node does not say", answering(503, `{"error":"?","code":"x"}`), false},
 		{"an error without our body", answering(500, `oops`), false},
-		{"a body that claims and is not ours", answering(502, `{"definite":true}`), false},
+		{"a foreign body that claims to be definite", answering(502, `{"definite":true}`), false},
 		{"an answer that is cut short", answering(200, `{"version":`), false},
 		{"the connection is closed", hangUp, false},
 	} {
@@ -194,7 +194,7 @@ func TestFurtherFlagsOfTheNodeComeLastAndWin(t *testing.T) {
 	}
 	// Nodes of earlier releases reject unknown flags.
 	if command.Env["RAFTNODE_SEGMENT_BYTES"] == "" || slices.Contains(args, "--segment-bytes") {
-		t.Errorf("the size of the log's files is told by %v and %v", command.Env, args)
+		t.Errorf("the segment size is set by %v and %v", command.Env, args)
 	}
 }
 

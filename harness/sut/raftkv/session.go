@@ -61,8 +61,8 @@ func (c *Conn) closeSession(ctx context.Context, session uint64) {
 const keptAnswers, fewRequests = 64, 2
 
 // Lasting implements [sut.Repeater]. Such requests have sessions of their own, in which no request
-// is acknowledged, so that the node keeps all answers. Half of the sessions are short, so that
-// some requests come again when theirs is closed.
+// is acknowledged, so that the node keeps all answers. Half of the sessions are short, so that some
+// requests are repeated after their session was closed.
 func (c *Conn) Lasting(ctx context.Context) (sut.Conn, string, error) {
 	if c.lasting.Session%2 == 1 && c.lasting.Seq == fewRequests {
 		c.closeSession(ctx, c.lasting.Session)
@@ -92,7 +92,7 @@ func (c *Conn) Repeat(request string) (sut.Conn, error) {
 	return &view, nil
 }
 
-// companionEvery: one request in so many is sent together with another one of the same session.
+// One in every companionEvery requests is sent together with another one of the same session.
 const companionEvery = 3
 
 // sendCompanion sends a request without effect at the same time as the request of a view. Both

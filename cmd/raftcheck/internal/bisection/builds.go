@@ -14,7 +14,7 @@ import (
 // Commit is one revision of a repository.
 type Commit struct{ Hash, Subject string }
 
-// Short is the commit as people read it.
+// Short is a human-readable description of the commit.
 func (c Commit) Short() string { return fmt.Sprintf("%.10s %s", c.Hash, c.Subject) }
 
 // Builds builds revisions of a git repository, each once, in a separate work tree. It does not
@@ -27,7 +27,7 @@ type Builds struct {
 	Command, Binary string
 }
 
-// NotBuilt says that a revision cannot be built. Log is where the command's output is.
+// NotBuilt says that a revision cannot be built. Log is the file with the command's output.
 type NotBuilt struct {
 	Why error
 	Log string

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// simulate searches n revisions of which those from first on fail at a rate, and returns what it
-// names and how many runs that took.
+// simulate searches n revisions of which those from first on fail at a rate, and returns the
+// suspects and the number of runs.
 func simulate(rng *rand.Rand, n, first int, rate float64, skip map[int]bool) (from, to, runs int) {
 	s := make(Search, n)
 	for i := range s {

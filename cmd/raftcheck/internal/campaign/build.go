@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// UseBuild makes the plan run on another build than that of the saved run.
+// UseBuild makes the plan run on a build other than that of the saved run.
 func (p *Plan) UseBuild(src sut.Source) {
 	p.Config.Image, p.Config.Binary, p.Config.Dockerfile = src.Image, src.Binary, src.Dockerfile
 	p.OtherBuild = true
@@ -42,15 +42,15 @@ func (p *Plan) FindBuild(ctx context.Context, tell func(string)) error {
 	}
 	next, err := provision.Named(cfg.UpgradeTo, cfg.Runtime)
 	if err != nil {
-		next.Binary = cfg.UpgradeTo // there is no such file any more
+		next.Binary = cfg.UpgradeTo // the file no longer exists
 	}
 	kept, err := p.find(ctx, next, ran[1], tell)
 	cfg.UpgradeTo = cmp.Or(kept.Binary, kept.Image, cfg.UpgradeTo)
 	return err
 }
 
-// find returns the copy of the build that ran, or nothing if it is gone. src is the source in the
-// settings; it has neither an executable nor an image if the build was made from sources.
+// find returns the copy of the build that ran, or an empty source if it is gone. src is the source
+// in the settings; it has neither an executable nor an image if the build was made from sources.
 func (p *Plan) find(
 	ctx context.Context, src sut.Source, ran history.Build, tell func(string),
 ) (kept sut.Source, err error) {

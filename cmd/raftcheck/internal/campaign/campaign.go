@@ -26,19 +26,19 @@ type Campaign struct {
 	// [Campaign.Run] returns the last failure; 0 means any number.
 	Patience int
 	// InOrder delivers results in the order in which the runs began. Failing runs may take longer than
-	// others, so in order of their ends they would be rare among the first results.
+	// others, so in order of completion they would be rare among the first results.
 	InOrder bool
 
 	// do makes a run; nil is [run.Do].
 	do func(context.Context, run.Request) run.Result
-	// measure returns how many runs fit on the machine, which has so many now; nil is [gauge.room].
+	// measure returns how many runs fit on the machine, given the current number; nil is [gauge.room].
 	measure func(runs int) int
 	// overheads are the times that runs took in addition to their clients' work, the shortest first.
 	overheads []time.Duration
 }
 
-// Carried returns how many clusters with so many nodes the machine can run at once: one with five
-// nodes takes 0.4 of a processor. With more, timers fire late, which looks like faults.
+// Carried returns how many clusters with the given number of nodes the machine can run at once: one
+// with five nodes takes 0.4 of a processor. With more, timers fire late, which looks like faults.
 func Carried(nodes int) int { return max(10*runtime.NumCPU()/max(nodes, 1), 1) }
 
 // Job is a run to make.
@@ -97,7 +97,7 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 			continue
 		}
 		underWay--
-		if e.res.Failure == nil { // it may have waited for something in vain
+		if e.res.Failure == nil { // a failed run may have waited for a timeout
 			c.took(e.res.Took - e.job.Request.Config.TimeLimit)
 		}
 		if e.res.Outcome() != report.RunFailed {
@@ -129,8 +129,8 @@ func (c *Campaign) took(overhead time.Duration) {
 	c.overheads = slices.Insert(c.overheads, i, overhead)
 }
 
-// Fits reports whether a run whose clients work for limit would end in time, if its start and
-// judgement take as long as those of the ninth of ten runs so far.
+// Fits reports whether a run whose clients work for limit would end in time, assuming that starting
+// and checking it take the 90th percentile of the runs so far.
 func (c *Campaign) Fits(limit time.Duration) bool {
 	if n := len(c.overheads); n > 0 {
 		limit += c.overheads[n*9/10]

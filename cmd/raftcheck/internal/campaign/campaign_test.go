@@ -13,8 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
-// lasting makes runs that take as long as their clients work, and a second; a ctx that is done ends
-// them at once.
+// lasting simulates runs that take their time limit plus one second, or end when ctx is done.
 func lasting(ctx context.Context, q run.Request) run.Result {
 	began := time.Now()
 	select {

@@ -19,9 +19,10 @@ type gauge struct {
 	busy, idle float64 // ticks of all processors since the machine started
 }
 
-// room returns how many runs fit on the machine, if so many have kept it busy since the last
-// measurement. Other programs count as part of the runs, so a campaign gives way to them. The
-// result is at most one more than runs, since a cluster takes time to show what it needs.
+// room returns how many runs fit on the machine, given the number of runs that have kept it busy
+// since the last measurement. Other programs count as part of the runs, so a campaign gives way to
+// them. The result is at most one more than runs, since a new cluster takes time to reach its full
+// load.
 func (g *gauge) room(runs int) int {
 	last := *g
 	*g = *newGauge()

@@ -33,7 +33,7 @@ type maker interface {
 	// compile compiles a main package from the sources. overlay is a file for `go build -overlay`, or
 	// "".
 	compile(ctx context.Context, mainPackage, overlay string) (string, error)
-	// own makes a node of this program.
+	// own prepares this program as a node.
 	own(ctx context.Context) (string, error)
 }
 
@@ -106,7 +106,8 @@ func (d onDocker) compile(ctx context.Context, mainPackage, overlay string) (str
 		docker.ImageSpec{})
 }
 
-// onLocal keeps copies of programs, which do not change during a run. It takes an image for a path.
+// onLocal keeps copies of programs, which do not change during a run. It treats the name of an
+// image as a path.
 type onLocal struct{}
 
 func (onLocal) HaveImage(_ context.Context, path string) (string, error) {
@@ -185,8 +186,9 @@ func FindBuild(ctx context.Context, src sut.Source, runtime string) (b history.B
 	return engine.BuildOf(ctx, src.Image)
 }
 
-// Common has what runs without Docker share: that clusters can be created was checked once, and
-// programs are only prepared once. The zero value is ready, and may be used concurrently.
+// Common is the state that runs without Docker share, so that the check that clusters can be
+// created and the preparation of programs happen only once. The zero value is ready, and may be
+// used concurrently.
 type Common struct {
 	mu    sync.Mutex
 	found map[wanted]*Ready

@@ -19,13 +19,13 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// Request says what is to run, and where.
+// Request describes what to run, and where.
 type Request struct {
 	// Runtime is "docker" or "local", see [ChooseRuntime].
 	Runtime string
 	System  sut.System
-	// Source says where nodes come from. If it is empty, the system says so, or they are built from
-	// the checkout.
+	// Source says where nodes come from. If it is empty, the system provides the source, or they are
+	// built from the checkout.
 	Source sut.Source
 	// Next is the build that nodes can be upgraded to, see [Named]; empty for none.
 	Next string
@@ -90,7 +90,7 @@ func (q Request) probe(ctx context.Context, r prober) []wire.Ability {
 }
 
 // ChooseRuntime chooses where nodes run, unless that is set: in containers, or in namespaces where
-// no Docker engine answers. Then why says what is wrong with Docker.
+// no Docker engine answers. In the latter case why says what is wrong with Docker.
 func ChooseRuntime(ctx context.Context, log *slog.Logger) (name string, why error) {
 	engine, err := docker.Connect(ctx, log)
 	if err == nil {
@@ -118,7 +118,8 @@ func Named(build, runtime string) (sut.Source, error) {
 	return sut.Source{Image: build}, nil
 }
 
-// source returns where nodes come from: by the request, or else by the system; it may be empty.
+// source returns where nodes come from: the source in the request, or else that of the system; it
+// may be empty.
 func (q Request) source() sut.Source {
 	src := q.Source
 	if sourced, ok := q.System.(sut.Sourced); ok && src == (sut.Source{}) {

@@ -47,7 +47,7 @@ func Sources(ctx context.Context) (string, error) {
 	}
 	module := info.Main.Path + "@" + info.Main.Version
 	cmd := exec.CommandContext(ctx, goTool, "mod", "download", "-json", module)
-	cmd.Dir = os.TempDir() // in no module, whose settings could be others
+	cmd.Dir = os.TempDir() // outside of any module, whose settings could interfere
 	var said bytes.Buffer
 	cmd.Stderr = &said
 	out, err := cmd.Output()

@@ -13,7 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
-// words is how a shell reads commands.
+// words splits commands into words as a shell does.
 func words(t *testing.T, commands []string) (all [][]string) {
 	t.Helper()
 	var script strings.Builder
@@ -32,7 +32,7 @@ func words(t *testing.T, commands []string) (all [][]string) {
 	return all
 }
 
-// random draws settings, each of which is as by default in half of the cases.
+// random returns random settings; each has its default value half of the time.
 func random(rng *rand.Rand) config.Config {
 	c := config.Default()
 	maybe := func(set func()) {
@@ -45,7 +45,7 @@ func random(rng *rand.Rand) config.Config {
 		const odd = `ab 7'"\$,;=~#!*{}[]()<>|&-:` + "`\x1b\n\t\x00äß–\xff\u202e"
 		var b strings.Builder
 		for range 1 + rng.IntN(8) {
-			if i := rng.IntN(len(odd)); odd[i] != 0 { // no argument of a program holds one
+			if i := rng.IntN(len(odd)); odd[i] != 0 { // an argument cannot contain NUL
 				b.WriteByte(odd[i])
 			}
 		}
@@ -111,11 +111,11 @@ func TestACommandNamesWhatDecidesThePlanAndOtherwiseWhatDiffers(t *testing.T) {
 			"--faults standard --time-limit 30s --rate 200 --load readers=each --concurrency 2n " +
 				"--fault-interval 5s --fault-duration 3s --system raftkv --max-concurrent-faults 1 " +
 				"--on-events 0 --quiet-time 1.5s"},
-		{"without faults nothing is drawn of them",
+		{"without faults their times are omitted",
 			func(c *config.Config) { c.Faults = []string{"none"} },
 			"--faults none --time-limit 30s --rate 200 --load readers=each --concurrency 2n " +
 				"--system raftkv"},
-		{"a file takes the place of what is drawn",
+		{"a plan file replaces the drawn plan",
 			func(c *config.Config) { c.Plan, c.Quiet = "a b.yaml", time.Second },
 			"--plan 'a b.yaml' --time-limit 30s --rate 200 --load readers=each --concurrency 2n " +
 				"--system raftkv --quiet-time 1s"},

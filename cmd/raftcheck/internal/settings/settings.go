@@ -93,8 +93,8 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 	return f
 }
 
-// Derive sets what follows from the times that were set and those that were not. A slow cluster may
-// get more time if none was set, and the default duration of a fault shrinks to fit the interval.
+// Derive adjusts the settings that depend on which times the user has set. A slow cluster may get
+// more time if none was set, and the default duration of a fault shrinks to fit the interval.
 func Derive(cfg *config.Config, flags *pflag.FlagSet) {
 	cfg.Paced = !slices.ContainsFunc([]string{"time-limit", "fault-interval", "fault-duration",
 		"long-fault", "quiet-time", "plan"}, flags.Changed)
@@ -218,7 +218,7 @@ func (p Places) Locate(err error) error {
 var instead = [][]string{{"plan", "faults"}, {"image", "binary", "dockerfile"}}
 
 // Read reads a file of settings, or the config.json of a run, into flags. Flags on the command line
-// take precedence. An empty path is no file.
+// take precedence. An empty path means no file.
 func Read(path string, flags *pflag.FlagSet) (Places, error) {
 	if path == "" {
 		return nil, nil
@@ -283,7 +283,7 @@ func readSaved(path string, flags *pflag.FlagSet, given map[string]bool) error {
 	return errors.Join(errs...)
 }
 
-// Unknown returns the error for a setting that is none of the known ones, and none of the others.
+// Unknown returns the error for a setting that is neither a known one nor listed in others.
 func Unknown(s config.Setting, known *pflag.FlagSet, others ...string) error {
 	known.VisitAll(func(f *pflag.Flag) {
 		others = append(others, strings.ReplaceAll(f.Name, "-", "_"))

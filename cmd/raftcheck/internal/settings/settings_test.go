@@ -13,8 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
-// TestTheExampleIsTrue reads what --init prints: as it stands it is what a run does by itself, and
-// with every comment taken away it names every setting there is.
+// TestTheExampleIsTrue reads the output of --init. Unchanged, it must equal the defaults; with all
+// examples uncommented, it must name every setting.
 func TestTheExampleIsTrue(t *testing.T) {
 	read := func(text string) (config.Config, *pflag.FlagSet) {
 		t.Helper()
@@ -34,7 +34,7 @@ func TestTheExampleIsTrue(t *testing.T) {
 	want.Overlap = 1 // which is what 0 means
 	want.Faults = []string{"usual"}
 	if d := cmp.Diff(want, got); d != "" {
-		t.Errorf("the example is not what a run does by itself (-want +got):\n%s", d)
+		t.Errorf("the example differs from the defaults (-want +got):\n%s", d)
 	}
 	_, all := read(regexp.MustCompile(`(?m)^#( *[a-z_]+:)`).ReplaceAllString(Example, "$1"))
 	all.VisitAll(func(f *pflag.Flag) {

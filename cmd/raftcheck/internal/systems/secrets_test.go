@@ -21,7 +21,7 @@ get: {path: /, answers: [{is: ok}]}
 put: {method: PUT, path: /, answers: [{is: ok}]}
 `
 
-// chosen chooses the store with options, as they are given.
+// chosen calls Choose for the test store with the given options.
 func chosen(
 	t *testing.T, secret string, options map[string]string,
 ) (*config.Config, string, error) {

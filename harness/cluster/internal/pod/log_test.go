@@ -60,6 +60,6 @@ func TestLogKeepsBeginningAndEnd(t *testing.T) {
 		}
 	}
 	if told != lines {
-		t.Errorf("%d lines were told, want %d", told, lines)
+		t.Errorf("%d lines were passed on, want %d", told, lines)
 	}
 }
