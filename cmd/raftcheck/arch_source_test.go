@@ -74,7 +74,7 @@ func (s source) at(n ast.Node) string {
 	return fmt.Sprintf("%s/%s:%d", s.pkg.path(), filepath.Base(pos.Filename), pos.Line)
 }
 
-func TestEveryPackageSaysWhatItIsFor(t *testing.T) {
+func TestEveryPackageHasAComment(t *testing.T) {
 	for _, p := range allPackages(t) {
 		if p.Doc == "" && len(p.GoFiles) > 0 {
 			t.Errorf("%s has no package comment", p.path())
@@ -82,7 +82,7 @@ func TestEveryPackageSaysWhatItIsFor(t *testing.T) {
 	}
 }
 
-func TestEveryExportedNameIsExplained(t *testing.T) {
+func TestEveryExportedNameHasAComment(t *testing.T) {
 	for _, s := range sources(t) {
 		for _, f := range s.files {
 			for _, d := range f.Decls {

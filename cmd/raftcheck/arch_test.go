@@ -212,7 +212,7 @@ func allPackages(t *testing.T) []pkg {
 	return ps
 }
 
-func TestPackagesImportOnlyWhatTheDesignLets(t *testing.T) {
+func TestImportsFollowTheRules(t *testing.T) {
 	for _, p := range allPackages(t) {
 		r := ruleOf(p.path())
 		if r == nil {
@@ -250,7 +250,7 @@ func TestTheRuleOfImportsCanFail(t *testing.T) {
 	}
 }
 
-func TestNodeAndHarnessMeetNotEvenInTests(t *testing.T) {
+func TestNodeAndHarnessTestsDoNotImportEachOther(t *testing.T) {
 	for _, p := range allPackages(t) {
 		isNode := within(p.path(), "node") || within(p.path(), "cmd/raftnode")
 		for _, imp := range slices.Concat(p.TestImports, p.XTestImports) {
@@ -274,7 +274,7 @@ func TestThereIsOneDockerClient(t *testing.T) {
 	}
 }
 
-func TestTheTopLevelHoldsWhatTheDesignLists(t *testing.T) {
+func TestTopLevelEntries(t *testing.T) {
 	want := []string{
 		".ci", ".dockerignore", ".github", ".gitignore", ".golangci.yml", "CHANGELOG.md",
 		"CONTRIBUTING.md", "Dockerfile", "LICENSE", "Makefile", "README.md", "cmd",
@@ -299,7 +299,7 @@ func TestTheTopLevelHoldsWhatTheDesignLists(t *testing.T) {
 	}
 }
 
-func TestNoFileSpeaksOfWhereItWasWritten(t *testing.T) {
+func TestNoFileContainsMachinePaths(t *testing.T) {
 	err := filepath.WalkDir(root(t), func(name string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err

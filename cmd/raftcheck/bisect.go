@@ -69,7 +69,7 @@ func runBisect(cmd *cobra.Command, ref string, flags bisectFlags) error {
 }
 
 // bisectRun searches for the commit that introduced the failure of a run.
-func bisectRun(cmd *cobra.Command, ref string, flags bisectFlags) (found bisected, err error) {
+func bisectRun(cmd *cobra.Command, ref string, flags bisectFlags) (found bisectResult, err error) {
 	saved, err := store.Open(flags.store, ref)
 	if err != nil {
 		return found, exit{exitUsage, err}

@@ -35,8 +35,8 @@ type commitSearch struct {
 	known map[string]*bisection.Revision
 }
 
-// bisected is the result of a search.
-type bisected struct {
+// bisectResult is the result of a search.
+type bisectResult struct {
 	text string // human-readable
 	// commits has the first bad commit. It also includes the commits directly before that one that do
 	// not build. It is empty if the search was not decided.
@@ -98,7 +98,7 @@ func (b *commitSearch) program(ctx context.Context, given string) (string, error
 }
 
 // find runs the plan on revisions until one commit is almost certainly the first bad one.
-func (b *commitSearch) find() (found bisected, err error) {
+func (b *commitSearch) find() (found bisectResult, err error) {
 	fmt.Fprintf(b.out, "%d commits, from %s\n%*sto %s\n", len(b.commits), b.commits[0].Short(),
 		len(fmt.Sprint(len(b.commits)))+10, "", b.commits[len(b.commits)-1].Short())
 	begun := 0
@@ -206,7 +206,7 @@ func (b *commitSearch) ran(at int, failed bool) error {
 }
 
 // result returns the first bad commit, if the search was decided.
-func (b *commitSearch) result() (found bisected, err error) {
+func (b *commitSearch) result() (found bisectResult, err error) {
 	from, to, p := b.search.Suspects()
 	suspects := b.commits[from : to+1]
 	switch {
@@ -220,10 +220,10 @@ func (b *commitSearch) result() (found bisected, err error) {
 			"with %.0f %%:", b.limit, 100*p)
 		err = exit{exitUnknown, nil}
 	case from == to:
-		found = bisected{fmt.Sprintf("the first bad commit, with %.0f %%:", 100*p), suspects}
+		found = bisectResult{fmt.Sprintf("the first bad commit, with %.0f %%:", 100*p), suspects}
 	default:
-		found = bisected{fmt.Sprintf("one of these is the first bad commit, with %.0f %%; those before "+
-			"the last do not build:", 100*p), suspects}
+		found = bisectResult{fmt.Sprintf("one of these is the first bad commit, with %.0f %%; "+
+			"those before the last do not build:", 100*p), suspects}
 	}
 	for _, c := range suspects {
 		found.text += "\n  " + c.Short()

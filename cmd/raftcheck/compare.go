@@ -132,8 +132,8 @@ func readSide(name string, common config.Config) (build, error) {
 	return s, from.Locate(err)
 }
 
-// comparing is a comparison in progress.
-type comparing struct {
+// comparer is a comparison in progress.
+type comparer struct {
 	cmd   *cobra.Command
 	flags compareFlags
 	sides [2]build
@@ -143,9 +143,9 @@ type comparing struct {
 	// those that were requested.
 	again []run.Result
 	asked int
-	// begun counts the started runs of pairs, underWay all runs that are in progress.
-	begun, underWay int
-	noStart         error // why a build did not start its first run
+	// begun counts the started runs of pairs, inProgress all runs that are in progress.
+	begun, inProgress int
+	noStart           error // why a build did not start its first run
 	// early reports that the answer was clear before all pairs ran.
 	early bool
 }
@@ -157,7 +157,7 @@ func isDecided(r run.Result) bool {
 
 // runCompare is `raftcheck compare`, with its arguments parsed.
 func runCompare(cmd *cobra.Command, args []string, cfg config.Config, flags compareFlags) error {
-	c := &comparing{cmd: cmd, flags: flags, seed: cfg.Seed}
+	c := &comparer{cmd: cmd, flags: flags, seed: cfg.Seed}
 	var err error
 	for i, name := range args {
 		if i == 1 {
@@ -197,7 +197,7 @@ func runCompare(cmd *cobra.Command, args []string, cfg config.Config, flags comp
 }
 
 // failed reports whether raftcheck itself failed in a run.
-func (c *comparing) failed() bool {
+func (c *comparer) failed() bool {
 	return slices.ContainsFunc(slices.Concat(c.runs[0], c.runs[1]), func(r run.Result) bool {
 		return r.Outcome() == report.RunFailed
 	})
@@ -211,7 +211,7 @@ func atOnce() int { return max(2, runtime.NumCPU()) }
 
 // next returns the next run. It waits for the runs in progress if their results may make another
 // pair unnecessary.
-func (c *comparing) next() (*campaign.Job, error) {
+func (c *comparer) next() (*campaign.Job, error) {
 	pair, side := c.begun/2, c.begun%2
 	if c.noStart != nil {
 		return nil, c.noStart
@@ -225,8 +225,8 @@ func (c *comparing) next() (*campaign.Job, error) {
 	case suspect >= 0 && !few && c.asked < proofRuns:
 		c.asked++
 		return c.job(suspect, again)
-	case c.underWay > 0 && (suspect >= 0 || pair == 1 || pair == enoughPairs ||
-		c.underWay+2 > atOnce()):
+	case c.inProgress > 0 && (suspect >= 0 || pair == 1 || pair == enoughPairs ||
+		c.inProgress+2 > atOnce()):
 		return nil, nil
 	}
 	c.early = c.isProven() || !c.flags.all && pair == enoughPairs && c.isSettled()
@@ -240,7 +240,7 @@ func (c *comparing) next() (*campaign.Job, error) {
 const again = -1
 
 // job returns a run of the plan of a pair.
-func (c *comparing) job(pair, side int) (*campaign.Job, error) {
+func (c *comparer) job(pair, side int) (*campaign.Job, error) {
 	s := c.sides[max(side, 0)]
 	s.cfg.Seed = c.seed + uint64(pair)
 	q, err := requestFor(c.cmd, s.cfg, nil) // a runtime in memory can only be used once
@@ -250,9 +250,9 @@ func (c *comparing) job(pair, side int) (*campaign.Job, error) {
 	if side != again {
 		c.begun++
 	}
-	c.underWay++
+	c.inProgress++
 	return &campaign.Job{Request: q, Ended: func(res run.Result) {
-		c.underWay--
+		c.inProgress--
 		switch {
 		case res.Report == nil && pair == 0:
 			c.noStart = cmp.Or(c.noStart, fmt.Errorf("%s: %w", s.name, res.Failure))
@@ -273,7 +273,7 @@ const enoughPairs = 5
 
 // isSettled reports whether both builds kept all promises, and no figure can turn out worse,
 // whatever the remaining pairs show.
-func (c *comparing) isSettled() bool {
+func (c *comparer) isSettled() bool {
 	r := c.result()
 	broken := func(p promiseChange) bool { return p.OldBroken+p.NewBroken > 0 }
 	return r.Pairs == enoughPairs && !slices.ContainsFunc(r.Promises, broken) &&
@@ -286,7 +286,7 @@ func (c *comparing) isSettled() bool {
 const proofRuns = 2
 
 // onlyNewBreaks returns a pair in which NEW broke a promise that OLD has kept in all runs, or -1.
-func (c *comparing) onlyNewBreaks() (pair int) {
+func (c *comparer) onlyNewBreaks() (pair int) {
 	for _, p := range c.promises() {
 		if p.OldJudged > 0 && p.OldBroken == 0 && p.NewBroken > 0 {
 			return slices.IndexFunc(c.runs[1], func(r run.Result) bool {
@@ -298,7 +298,7 @@ func (c *comparing) onlyNewBreaks() (pair int) {
 }
 
 // isProven reports whether OLD kept, in all extra runs, the promise that only NEW broke.
-func (c *comparing) isProven() bool {
+func (c *comparer) isProven() bool {
 	return c.onlyNewBreaks() >= 0 && len(c.again) == proofRuns &&
 		!slices.ContainsFunc(c.again, func(r run.Result) bool { return !isDecided(r) })
 }

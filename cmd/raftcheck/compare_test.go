@@ -54,7 +54,7 @@ func TestComparisonText(t *testing.T) {
 		{"it breaks far more often", 8, 1, 8, ms, ms, exitInvalid, "in 8 of 8 runs (OLD: 1 of 8)"},
 	} {
 		rng := rand.New(rand.NewPCG(5, 6))
-		r := (&comparing{flags: compareFlags{tolerance: 0.1}, runs: [2][]run.Result{
+		r := (&comparer{flags: compareFlags{tolerance: 0.1}, runs: [2][]run.Result{
 			runsOf(rng, c.n, c.oldBroke, c.old), runsOf(rng, c.n, c.newBroke, c.new),
 		}}).result()
 		var text bytes.Buffer
@@ -67,7 +67,7 @@ func TestComparisonText(t *testing.T) {
 
 func TestComparisonIgnoresRunsWithoutVerdict(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 8))
-	c := &comparing{runs: [2][]run.Result{runsOf(rng, 8, 0, 1), runsOf(rng, 8, 0, 1)}}
+	c := &comparer{runs: [2][]run.Result{runsOf(rng, 8, 0, 1), runsOf(rng, 8, 0, 1)}}
 	for i := range c.runs[1] {
 		c.runs[1][i] = run.Result{Failure: errors.New("no luck")}
 	}
@@ -79,7 +79,7 @@ func TestComparisonIgnoresRunsWithoutVerdict(t *testing.T) {
 // TestComparisonFiguresAreConsistent has pairs whose medians differ from the medians of their
 // changes.
 func TestComparisonFiguresAreConsistent(t *testing.T) {
-	c := &comparing{flags: compareFlags{tolerance: 0.1}}
+	c := &comparer{flags: compareFlags{tolerance: 0.1}}
 	for _, p := range [][2]time.Duration{{100, 95}, {200, 214}, {835, 890}, {840, 831}, {900, 963},
 		{910, 900}, {50, 53}} {
 		for i, ms := range p {
@@ -112,7 +112,7 @@ func TestComparisonEndsWhenTheAnswerIsClear(t *testing.T) {
 		{"both break a promise, and one of them may do so more often", 1, ms, ms, false},
 	} {
 		rng := rand.New(rand.NewPCG(3, 4))
-		all := comparing{flags: compareFlags{tolerance: 0.1, pairs: 8}, runs: [2][]run.Result{
+		all := comparer{flags: compareFlags{tolerance: 0.1, pairs: 8}, runs: [2][]run.Result{
 			runsOf(rng, enoughPairs, c.broken, c.old), runsOf(rng, enoughPairs, c.broken, c.new)}}
 		if got := all.isSettled(); got != c.want {
 			t.Errorf("%s: settled is %v", c.why, got)
@@ -120,11 +120,11 @@ func TestComparisonEndsWhenTheAnswerIsClear(t *testing.T) {
 	}
 }
 
-// TestFailureOfBothBuildsIsNoProof has OLD fail on the plan when it runs again.
-func TestFailureOfBothBuildsIsNoProof(t *testing.T) {
+// TestFailureOfBothBuildsIsNotBlamedOnNew has OLD fail on the plan when it runs again.
+func TestFailureOfBothBuildsIsNotBlamedOnNew(t *testing.T) {
 	rng := rand.New(rand.NewPCG(9, 9))
 	for _, broken := range []int{0, 1} {
-		c := &comparing{flags: compareFlags{pairs: 8},
+		c := &comparer{flags: compareFlags{pairs: 8},
 			runs: [2][]run.Result{runsOf(rng, 1, 0, 1), runsOf(rng, 1, 1, 1)}}
 		if c.isProven() {
 			t.Error("one run of OLD is proof")
@@ -151,12 +151,12 @@ func TestComparisonMakesTheRunsItNeeds(t *testing.T) {
 		cfg.Runtime, cfg.Faults = "fake", []string{"none"}
 		cmd := new(cobra.Command)
 		cmd.SetErr(io.Discard)
-		x := &comparing{cmd: cmd, flags: compareFlags{tolerance: 0.1, pairs: 8},
+		x := &comparer{cmd: cmd, flags: compareFlags{tolerance: 0.1, pairs: 8},
 			sides: [2]build{{cfg: cfg}, {cfg: cfg}}}
 		rng := rand.New(rand.NewPCG(1, 2))
 		got, ran := "", [2]int{}
 		for {
-			var underWay []func()
+			var inProgress []func()
 			for {
 				begun := x.begun
 				job, err := x.next()
@@ -177,12 +177,12 @@ func TestComparisonMakesTheRunsItNeeds(t *testing.T) {
 				ran[side]++
 				got += sideNames[side] + " "
 				res := runsOf(rng, 1, broken, time.Millisecond)[0]
-				underWay = append(underWay, func() { job.Ended(res) })
+				inProgress = append(inProgress, func() { job.Ended(res) })
 			}
-			if len(underWay) == 0 {
+			if len(inProgress) == 0 {
 				break
 			}
-			for _, end := range underWay {
+			for _, end := range inProgress {
 				end()
 			}
 		}

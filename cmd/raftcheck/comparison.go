@@ -138,7 +138,7 @@ func recovered(r *report.Report) time.Duration {
 }
 
 // result evaluates the runs.
-func (c *comparing) result() *comparison {
+func (c *comparer) result() *comparison {
 	r := &comparison{Schema: 1, Old: c.sides[0].name, New: c.sides[1].name, Worse: []string{},
 		Tolerance: float64(c.flags.tolerance), Promises: c.promises(), Figures: []figureChange{},
 		Early: c.early}
@@ -186,7 +186,7 @@ func (c *comparing) result() *comparison {
 }
 
 // failures compares how often each failure occurred. It names failures as a suite does.
-func (c *comparing) failures(promises []promiseChange) (all []failureChange) {
+func (c *comparer) failures(promises []promiseChange) (all []failureChange) {
 	s := &report.Suite{}
 	sides := [][]run.Result{slices.Concat(c.runs[0], c.again), c.runs[1]}
 	decided := [2]int{}
@@ -228,7 +228,7 @@ func (c *comparing) failures(promises []promiseChange) (all []failureChange) {
 
 // promises compares how often each promise was broken. If only NEW breaks one, NEW is worse
 // regardless of chance: the run proves that it can happen.
-func (c *comparing) promises() []promiseChange {
+func (c *comparer) promises() []promiseChange {
 	all := []promiseChange{}
 	for i, runs := range [][]run.Result{slices.Concat(c.runs[0], c.again), c.runs[1]} {
 		for _, r := range runs {

@@ -116,9 +116,9 @@ func addBack(
 				continue
 			}
 			end := j.History.Completion(&c)
-			if forgotten, is := proof[moment{end.Process, 0, end.Time}]; is {
+			if lastErr, is := proof[moment{end.Process, 0, end.Time}]; is {
 				index := end.Index
-				end = forgotten
+				end = lastErr
 				end.Index = index
 			}
 			ops = append(ops, end)
@@ -182,14 +182,14 @@ func checkWithPorcupine(t *testing.T, h *history.History) porcupine.CheckResult 
 		Init: func() any { return "null" },
 		Step: func(state, in, out any) (bool, any) {
 			i := in.(input)
-			answer, told := out.(json.RawMessage)
+			answer, reported := out.(json.RawMessage)
 			switch i.f {
 			case "read":
-				return !told || string(answer) == state || len(answer) == 0 && state == "null", state
+				return !reported || string(answer) == state || len(answer) == 0 && state == "null", state
 			case "write":
 				return true, string(i.arg)
 			case "delete":
-				if told && string(answer) == "false" {
+				if reported && string(answer) == "false" {
 					return state == "null", state
 				}
 				return true, "null"
@@ -199,7 +199,7 @@ func checkWithPorcupine(t *testing.T, h *history.History) porcupine.CheckResult 
 			if err := json.Unmarshal(i.arg, &pair); err != nil {
 				t.Fatalf("%s of %s: %v", i.f, i.arg, err)
 			}
-			refused := told && bytes.Contains(answer, []byte("false"))
+			refused := reported && bytes.Contains(answer, []byte("false"))
 			if refused && json.Unmarshal(answer, &res) == nil && res.Found != nil {
 				return string(res.Found) == state && string(pair[0]) != state, state
 			}
@@ -210,7 +210,7 @@ func checkWithPorcupine(t *testing.T, h *history.History) porcupine.CheckResult 
 			case holds:
 				return true, string(pair[1])
 			}
-			return !told, state
+			return !reported, state
 		},
 	}, ops, 5*time.Second)
 }

@@ -23,7 +23,7 @@ import (
 
 func doctorCmd() *cobra.Command {
 	var (
-		m        measuring
+		m        measurer
 		markdown bool
 		names    []string
 	)

@@ -104,13 +104,13 @@ func runExplore(cmd *cobra.Command, flags exploreFlags) error {
 	return newExplorer(cmd, flags, space, files).run()
 }
 
-// roomy is a time limit that is long enough for every kind of fault.
-const roomy = time.Hour
+// ampleTimeLimit is a time limit that is long enough for every kind of fault.
+const ampleTimeLimit = time.Hour
 
 // spaceOf returns what can be varied for the system in cfg.
 func spaceOf(cfg config.Config, set *pflag.FlagSet) (explore.Space, error) {
 	all := cfg
-	all.TimeLimit = roomy
+	all.TimeLimit = ampleTimeLimit
 	spec, err := run.Resolve(all, nil)
 	if err != nil {
 		return explore.Space{}, err
@@ -143,12 +143,12 @@ func spaceOf(cfg config.Config, set *pflag.FlagSet) (explore.Space, error) {
 
 // explorer is a search in progress, and prints its results.
 type explorer struct {
-	cmd    *cobra.Command
-	flags  exploreFlags
-	files  *suiteFiles
-	search *explore.Search
-	sum    *report.Suite
-	told   time.Time // time of the latest progress line
+	cmd      *cobra.Command
+	flags    exploreFlags
+	files    *suiteFiles
+	search   *explore.Search
+	sum      *report.Suite
+	reported time.Time // time of the latest progress line
 	// refused are options that are no longer used.
 	refused []string
 }
@@ -156,11 +156,12 @@ type explorer struct {
 func newExplorer(
 	cmd *cobra.Command, flags exploreFlags, space explore.Space, files *suiteFiles,
 ) *explorer {
-	x := &explorer{cmd: cmd, flags: flags, files: files, told: time.Now()}
-	x.sum = &report.Suite{Schema: report.Schema, File: "explore", Seed: flags.cfg.Seed, Began: x.told}
+	x := &explorer{cmd: cmd, flags: flags, files: files, reported: time.Now()}
+	x.sum = &report.Suite{Schema: report.Schema, File: "explore", Seed: flags.cfg.Seed,
+		Began: x.reported}
 	x.search = &explore.Search{Space: space, Replays: flags.replays, Reserve: flags.budget / 5,
 		FailFast: flags.failFast,
-		Drive:    campaign.Campaign{AtOnce: flags.jobs, Until: x.told.Add(flags.budget)},
+		Drive:    campaign.Campaign{AtOnce: flags.jobs, Until: x.reported.Add(flags.budget)},
 		Request:  searchRequests(cmd),
 		Ended:    x.ended,
 	}
@@ -216,8 +217,8 @@ func (x *explorer) ended(r explore.Run) {
 			fmt.Fprintf(errs, "could not remove a run without new results: %v\n", err)
 		}
 	}
-	if time.Since(x.told) > 30*time.Second {
-		x.told = time.Now()
+	if time.Since(x.reported) > 30*time.Second {
+		x.reported = time.Now()
 		x.status()
 	}
 }

@@ -12,9 +12,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestNamesOfAJob has a job of a build server make the same runs on two nights. GitLab shows only
-// one of several cases of a job with the same class and name, and compares cases by these.
-func TestNamesOfAJob(t *testing.T) {
+// TestJUnitNamesAreUniqueAndStable has a job of a build server make the same runs on two nights.
+// GitLab shows only one of several cases of a job with the same class and name, and compares cases
+// by these.
+func TestJUnitNamesAreUniqueAndStable(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	suite := "runtime: fake\nworkloads: [register]\nfaults: [none]\ntime_limit: 200ms\nnew_seeds: 2\n"

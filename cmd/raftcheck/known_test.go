@@ -18,9 +18,9 @@ func TestAKnownIssueNamesItsPromiseByAnyOfItsNames(t *testing.T) {
 	}
 }
 
-// TestAKnownFailureIsKnownByAllItsSigns has a failure with findings of several checkers, and with
+// TestKnownFailureCoversAllItsFindings has a failure with findings of several checkers, and with
 // effects that are failures of their own in other runs.
-func TestAKnownFailureIsKnownByAllItsSigns(t *testing.T) {
+func TestKnownFailureCoversAllItsFindings(t *testing.T) {
 	run := func(classes ...string) *report.Report {
 		r := &report.Report{Verdict: check.Invalid, Properties: []check.Result{{Validity: check.Valid}}}
 		for _, class := range classes {

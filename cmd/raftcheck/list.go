@@ -49,8 +49,8 @@ func items() []item {
 			Doc: "an in-memory store without dependencies, for trying out raftcheck"})
 }
 
-// where names the command that has the flag, or returns "" for the commands that start runs.
-func where(kind string) string {
+// flagOwner names the command that has the flag, or returns "" for the commands that start runs.
+func flagOwner(kind string) string {
 	if kind == "model" {
 		return " (of raftcheck check, for histories of any tool)"
 	}
@@ -94,7 +94,7 @@ func listCmd() *cobra.Command {
 						fmt.Fprintln(w)
 					}
 					kind = it.Kind
-					fmt.Fprintf(w, "--%s%s\n", kind, where(kind))
+					fmt.Fprintf(w, "--%s%s\n", kind, flagOwner(kind))
 				}
 				fmt.Fprintf(w, "  %s\t%s%s\n", it.Name, it.Doc, it.notes())
 			}

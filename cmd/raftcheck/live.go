@@ -72,8 +72,8 @@ func (l *live) erase() {
 	}
 }
 
-// plainEvery is the time between two lines of progress without a terminal.
-const plainEvery = 10 * time.Second
+// plainProgressInterval is the time between two lines of progress without a terminal.
+const plainProgressInterval = 10 * time.Second
 
 // progress shows the current state of the run.
 func (l *live) progress(p harness.Progress) {
@@ -88,7 +88,7 @@ func (l *live) progress(p harness.Progress) {
 	if p.TimeLimit > 0 { // a slow cluster gets more time
 		l.limit = p.TimeLimit
 	}
-	if !l.terminal && p.At-l.last < plainEvery {
+	if !l.terminal && p.At-l.last < plainProgressInterval {
 		return
 	}
 	line := l.line(p)

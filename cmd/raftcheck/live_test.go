@@ -36,7 +36,7 @@ func TestLogProgressEveryTenSeconds(t *testing.T) {
 	}
 }
 
-func TestProgressOmitsTheLeaderOfAStoreThatNamesNone(t *testing.T) {
+func TestProgressOmitsUnreportedLeader(t *testing.T) {
 	l := newLive(&bytes.Buffer{}, false, 30*time.Second)
 	got := l.line(harness.Progress{Phase: "work", At: time.Second, Ok: 7, Leaderless: true})
 	if want := "1s of 30s  7 ok/s  nothing is broken"; got != want {

@@ -96,8 +96,8 @@ func main() {
 	os.Exit(program(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
 
-// sameSignal is the time in which two signals count as one.
-const sameSignal = time.Second
+// duplicateSignalWindow is the time in which two signals count as one.
+const duplicateSignalWindow = time.Second
 
 // program runs raftcheck and returns its exit code.
 func program(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
@@ -110,7 +110,7 @@ func program(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	// The first signal asks for an orderly end. Soon after it signals have their default effect, so
 	// that a second one kills the program; the guardian then cleans up. Some programs, such as
 	// timeout, send their signal twice at once.
-	context.AfterFunc(ctx, func() { time.AfterFunc(sameSignal, stop) })
+	context.AfterFunc(ctx, func() { time.AfterFunc(duplicateSignalWindow, stop) })
 
 	root, parsed := newRoot(), false
 	root.SetArgs(args)
@@ -126,11 +126,11 @@ func program(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 			err = exit{exitInterrupted, nil}
 		}
 	}
-	return tell(err, stderr)
+	return printError(err, stderr)
 }
 
-// tell prints an error with its hint and returns its exit code.
-func tell(err error, stderr io.Writer) int {
+// printError prints an error with its hint and returns its exit code.
+func printError(err error, stderr io.Writer) int {
 	if err == nil {
 		return exitValid
 	}

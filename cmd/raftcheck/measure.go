@@ -26,8 +26,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// measuring holds the options of `raftcheck doctor --measure`.
-type measuring struct {
+// measurer holds the options of `raftcheck doctor --measure`.
+type measurer struct {
 	times    int           // attempts for each fault
 	budget   time.Duration // time for all attempts of one fault
 	runtimes []string
@@ -42,7 +42,7 @@ type measuredFault struct {
 }
 
 // measure makes a run on each runtime, and prints how long each fault took.
-func measure(cmd *cobra.Command, m measuring, markdown bool) error {
+func measure(cmd *cobra.Command, m measurer, markdown bool) error {
 	all := make([]map[string]*measuredFault, len(m.runtimes))
 	for i, name := range m.runtimes {
 		var err error
@@ -70,7 +70,7 @@ func measure(cmd *cobra.Command, m measuring, markdown bool) error {
 }
 
 // run makes a run in which each fault comes several times, and reads the results from its history.
-func (m measuring) run(cmd *cobra.Command, name string) (map[string]*measuredFault, error) {
+func (m measurer) run(cmd *cobra.Command, name string) (map[string]*measuredFault, error) {
 	dir, remove, err := scratch.Dir("doctor")
 	if err != nil {
 		return nil, err
@@ -147,7 +147,7 @@ func (f *measuredFault) outcome() string {
 }
 
 // writeHead writes the beginning of nemesis/TIMINGS.md.
-func (m measuring) writeHead(w io.Writer) error {
+func (m measurer) writeHead(w io.Writer) error {
 	kernel, err := os.ReadFile("/proc/sys/kernel/osrelease")
 	if err != nil {
 		return err

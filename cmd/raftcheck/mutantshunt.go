@@ -21,20 +21,20 @@ import (
 	"github.com/raftcheck/raftcheck/node/mutants"
 )
 
-// hunting is the state of `raftcheck mutants hunt`.
-type hunting struct {
+// hunter is the state of `raftcheck mutants hunt`.
+type hunter struct {
 	cmd             *cobra.Command
 	where, results  string
 	budget          time.Duration
 	campaigns, jobs int
 	seed            uint64
 
-	before []searched // in the file of results
-	made   []searched // finished searches, also those from earlier hunts
+	before []searchResult // in the file of results
+	made   []searchResult // finished searches, also those from earlier hunts
 }
 
-// searched is a search for a planted bug, with its result.
-type searched struct {
+// searchResult is a search for a planted bug, with its result.
+type searchResult struct {
 	Mutant string `json:"mutant"`
 	// Build is the version of the node, Raftcheck that of the searcher. Another version may have
 	// another result.
@@ -49,13 +49,13 @@ type searched struct {
 }
 
 // same reports whether two searches have the same parameters.
-func (s searched) same(o searched) bool {
+func (s searchResult) same(o searchResult) bool {
 	s.Found, s.Took, o.Found, o.Took = "", 0, "", 0
 	return s == o
 }
 
 func mutantsHunt() *cobra.Command {
-	h := hunting{}
+	h := hunter{}
 	cmd := &cobra.Command{
 		Use:   "hunt [NAME...]",
 		Short: "Search for each planted bug, and print how long it took to find",
@@ -90,7 +90,7 @@ func mutantsHunt() *cobra.Command {
 	return cmd
 }
 
-func (h *hunting) all(names []string) error {
+func (h *hunter) all(names []string) error {
 	_, all, err := findMutants(h.cmd.Context(), names...)
 	if err != nil {
 		return err
@@ -126,15 +126,15 @@ func (h *hunting) all(names []string) error {
 }
 
 // hunt makes the searches for a bug that were not made before.
-func (h *hunting) hunt(m *mutants.Mutant) (made []searched, err error) {
+func (h *hunter) hunt(m *mutants.Mutant) (made []searchResult, err error) {
 	name := mutantName(m)
 	image, err := buildMutant(h.cmd, name, h.where)
 	if err != nil {
 		return nil, err
 	}
-	self := searcher(version())
+	self := searcherVersion(version())
 	for i := range h.campaigns {
-		s := searched{Mutant: name, Build: image, Raftcheck: self, Seed: h.seed + uint64(i),
+		s := searchResult{Mutant: name, Build: image, Raftcheck: self, Seed: h.seed + uint64(i),
 			Budget: h.budget, Jobs: h.jobs}
 		if i := slices.IndexFunc(h.before, s.same); i >= 0 {
 			s = h.before[i]
@@ -158,9 +158,9 @@ func (h *hunting) hunt(m *mutants.Mutant) (made []searched, err error) {
 	return made, nil
 }
 
-// searcher returns the version of raftcheck. For a build with uncommitted changes it adds the build
-// time, since many builds can have that version.
-func searcher(version string) string {
+// searcherVersion returns the version of raftcheck. For a build with uncommitted changes it adds
+// the build time, since many builds can have that version.
+func searcherVersion(version string) string {
 	if !strings.HasSuffix(version, "dirty") { // as git describe or Go marks it
 		return version
 	}
@@ -174,7 +174,7 @@ func searcher(version string) string {
 }
 
 // row summarizes the searches for a bug: how many found it, the median time, and what showed it.
-func (h *hunting) row(made []searched) (found int, middle, by string) {
+func (h *hunter) row(made []searchResult) (found int, middle, by string) {
 	var took []float64
 	var shown []string
 	for _, s := range made {
@@ -198,7 +198,7 @@ func (h *hunting) row(made []searched) (found int, middle, by string) {
 const neverUp = "no cluster comes up"
 
 // search looks for a bug until it is found or the budget is spent.
-func (h *hunting) search(s *searched) error {
+func (h *hunter) search(s *searchResult) error {
 	dir, remove, err := scratch.Dir("hunt")
 	if err != nil {
 		return err
@@ -243,7 +243,7 @@ func (h *hunting) search(s *searched) error {
 }
 
 // sum prints how many searches found their bug within certain times.
-func (h *hunting) sum(out io.Writer) {
+func (h *hunter) sum(out io.Writer) {
 	fmt.Fprintln(out)
 	for _, within := range []time.Duration{time.Minute, 5 * time.Minute, 15 * time.Minute} {
 		n := 0

@@ -10,23 +10,23 @@ import (
 
 func TestHuntResumes(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "store", "hunt.json")
-	var saved []searched
+	var saved []searchResult
 	if err := readState(path, &saved); err != nil || saved != nil {
 		t.Fatalf("without a file: %v, %v", saved, err)
 	}
-	done := searched{Mutant: "E10", Build: "a", Seed: 1, Budget: time.Minute, Found: "recovery: slow",
-		Took: 9 * time.Second}
-	if err := saveState(path, []searched{done}); err != nil {
+	done := searchResult{Mutant: "E10", Build: "a", Seed: 1, Budget: time.Minute,
+		Found: "recovery: slow", Took: 9 * time.Second}
+	if err := saveState(path, []searchResult{done}); err != nil {
 		t.Fatal(err)
 	}
 	if err := readState(path, &saved); err != nil {
 		t.Fatal(err)
 	}
-	same := searched{Mutant: "E10", Build: "a", Seed: 1, Budget: time.Minute}
+	same := searchResult{Mutant: "E10", Build: "a", Seed: 1, Budget: time.Minute}
 	if len(saved) != 1 || saved[0] != done || !same.same(saved[0]) {
 		t.Errorf("the saved search was not recognized: %+v", saved)
 	}
-	for why, other := range map[string]searched{
+	for why, other := range map[string]searchResult{
 		"another seed":   {Mutant: "E10", Build: "a", Seed: 2, Budget: time.Minute},
 		"another node":   {Mutant: "E10", Build: "b", Seed: 1, Budget: time.Minute},
 		"another budget": {Mutant: "E10", Build: "a", Seed: 1, Budget: time.Hour},
@@ -44,19 +44,19 @@ func TestHuntResumes(t *testing.T) {
 }
 
 func TestSearcherDistinguishesModifiedBuilds(t *testing.T) {
-	if v := searcher("1.2-3-gabcdef"); v != "1.2-3-gabcdef" {
+	if v := searcherVersion("1.2-3-gabcdef"); v != "1.2-3-gabcdef" {
 		t.Errorf("a commit is called %s", v)
 	}
 	for _, version := range []string{"abcdef-dirty", "v0.0.0-2026-abcdef+dirty"} {
-		if v := searcher(version); !strings.HasPrefix(v, version+" of 2") {
+		if v := searcherVersion(version); !strings.HasPrefix(v, version+" of 2") {
 			t.Errorf("a changed tree is called %s: it does not say when it was built", v)
 		}
 	}
 }
 
 func TestHuntTable(t *testing.T) {
-	h := hunting{budget: 5 * time.Minute}
-	made := []searched{{Found: "set: lost", Took: 10 * time.Second}, {Took: 5 * time.Minute},
+	h := hunter{budget: 5 * time.Minute}
+	made := []searchResult{{Found: "set: lost", Took: 10 * time.Second}, {Took: 5 * time.Minute},
 		{Found: "recovery: slow", Took: 90 * time.Second}}
 	if found, middle, by := h.row(made); found != 2 || middle != "90 s" ||
 		by != "recovery: slow; set: lost" {

@@ -59,7 +59,7 @@ func judgeReleased(t *testing.T, saved *store.Run) *run.Judged {
 	return j
 }
 
-func TestAReleasedRunIsJudgedAsItWasThen(t *testing.T) {
+func TestReleasedRunKeepsItsVerdict(t *testing.T) {
 	for _, name := range []string{"valid.zip", "invalid.zip"} {
 		saved := openReleased(t, name)
 		j := judgeReleased(t, saved)
@@ -106,7 +106,7 @@ func TestAReleasedSeedDrawsItsPlan(t *testing.T) {
 	}
 }
 
-func TestReleasedSettingsMeanWhatTheyMeant(t *testing.T) {
+func TestReleasedSettingsKeepTheirMeaning(t *testing.T) {
 	var want config.Config
 	readJSON(t, "settings.json", &want)
 	want.Load.Readers = config.ReadEach // a new default, which the file does not mention
@@ -120,7 +120,7 @@ func TestReleasedSettingsMeanWhatTheyMeant(t *testing.T) {
 	}
 }
 
-func TestAReleasedPlanMeansWhatItMeant(t *testing.T) {
+func TestReleasedPlanKeepsItsMeaning(t *testing.T) {
 	var want nemesis.Schedule
 	readJSON(t, "plan.json", &want)
 	cfg := config.Default()

@@ -21,8 +21,8 @@ import (
 const freshRuns = 10
 
 // search looks for another plan that breaks a promise of the run, and prints its rate. If it finds
-// none, it prints no rate.
-func (r *replay) search(cmd *cobra.Command, budget time.Duration, without error) error {
+// none, it returns notFound.
+func (r *replay) search(cmd *cobra.Command, budget time.Duration, notFound error) error {
 	out := cmd.OutOrStdout()
 	fmt.Fprintf(out, "\nlooking for another plan that reproduces the failure, for up to %v\n", budget)
 	s, err := r.reproduce(cmd, time.Now().Add(budget), r.FailsAgain)
@@ -43,7 +43,7 @@ func (r *replay) search(cmd *cobra.Command, budget time.Duration, without error)
 	case cmd.Context().Err() != nil:
 		return exit{exitInterrupted, nil}
 	case len(s.Finds) == 0:
-		return without
+		return notFound
 	}
 	return exit{exitInvalid, nil}
 }

@@ -22,10 +22,10 @@ import (
 )
 
 const (
-	// wholeTries is the maximum number of attempts to reproduce the failure with the whole plan.
-	wholeTries = 20
-	// leastTries is the minimum number of runs of a smaller plan.
-	leastTries = 2
+	// maxFullPlanTries is the maximum number of attempts to reproduce the failure with the whole plan.
+	maxFullPlanTries = 20
+	// minTries is the minimum number of runs of a smaller plan.
+	minTries = 2
 	// rateRuns is the number of runs of the final plan that measure its rate.
 	rateRuns = 5
 )
@@ -57,7 +57,7 @@ func shrinkPlan(cmd *cobra.Command, j *run.Judged, checker string, flags shrinkF
 	r.Jobs = flags.jobs
 	r.Cut(r.Until)
 	z := &planShrinker{cmd: cmd, replay: r, all: len(r.Schedule.Steps), broken: broken,
-		tries: wholeTries,
+		tries: maxFullPlanTries,
 		drive: r.Campaign(time.Now().Add(flags.budget))}
 	defer func() { _ = markLatest(r.Config.Store, z.shown, j.Run.Dir()) }() // only the link is lost
 	out, what := cmd.OutOrStdout(), broken.Checker
@@ -73,7 +73,7 @@ func shrinkPlan(cmd *cobra.Command, j *run.Judged, checker string, flags shrinkF
 			fmt.Errorf("the whole plan did not fail again in %d runs", z.runs),
 			"raftcheck replay measures how often it fails"))}
 	}
-	z.tries = min(max(2*z.runs, leastTries), 2*z.drive.AtOnce) // a rare failure needs more runs
+	z.tries = min(max(2*z.runs, minTries), 2*z.drive.AtOnce) // a rare failure needs more runs
 	steps := check.Fewest(z.replay.Schedule.Steps, z.fails)
 	steps = z.shorter(steps)
 	if z.trouble != nil {

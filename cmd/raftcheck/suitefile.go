@@ -123,18 +123,18 @@ func (s *suiteFile) readAxis(axis int, setting config.Setting) error {
 	return nil
 }
 
-// readVariant reads an entry: a single word, which is the value of the setting named by stands, or
+// readVariant reads an entry: a single word, which is the value of the setting primaryKey, or
 // a map of settings, which also needs a name unless it has that setting.
-func readVariant(e config.Setting, stands string) (v variant, err error) {
+func readVariant(e config.Setting, primaryKey string) (v variant, err error) {
 	fields, _ := e.Map() // none if it is a word
 	isFault := func(f config.Setting) bool { return f.Key == "fault" }
 	if fields == nil || slices.ContainsFunc(fields, isFault) {
-		e.Key = stands
+		e.Key = primaryKey
 		fields = []config.Setting{e}
 	}
 	known := settings.Flags(new(config.Default()))
 	for _, f := range fields {
-		if f.Key == "name" || f.Key == stands && v.name == "" {
+		if f.Key == "name" || f.Key == primaryKey && v.name == "" {
 			if v.name, err = f.Text(); err != nil {
 				return v, err
 			}
@@ -148,7 +148,7 @@ func readVariant(e config.Setting, stands string) (v variant, err error) {
 		}
 	}
 	if v.name == "" {
-		return v, e.Wrong(fmt.Errorf("want a name: or a %s: key to identify the entry", stands))
+		return v, e.Wrong(fmt.Errorf("want a name: or a %s: key to identify the entry", primaryKey))
 	}
 	return v, nil
 }
@@ -160,7 +160,7 @@ func (s *suiteFile) runs(
 	drawn []uint64, over *pflag.FlagSet,
 ) (all []*suiteRun, skipped []string, err error) {
 	var errs []error
-	told := map[string]bool{}
+	reported := map[string]bool{}
 	order, why := s.order()
 	for i, seed := range slices.Concat(s.seeds, drawn) {
 		for j, pick := range order {
@@ -174,10 +174,10 @@ func (s *suiteFile) runs(
 				continue
 			}
 			text := err.Error()
-			if told[text] {
+			if reported[text] {
 				continue
 			}
-			told[text] = true
+			reported[text] = true
 			if _, unfit := errors.AsType[*run.UnfitError](err); unfit {
 				skipped = append(skipped, text)
 			} else {

@@ -22,9 +22,9 @@ type suiteFiles struct {
 	out  string
 	part string        // folder of this part; empty for a whole suite
 	last *report.Suite // the suite to resume or to remember; may be nil
-	// forgotten is the error from reading the last suite, if there is one.
-	forgotten error
-	held      []*os.File // locks
+	// lastErr is the error from reading the last suite, if there is one.
+	lastErr error
+	held    []*os.File // locks
 }
 
 // openSuite creates and locks the directory of a suite. Other parts of the same suite may use it at
@@ -43,7 +43,7 @@ func openSuite(out, file string, part *shard, resume bool) (*suiteFiles, error) 
 		return nil, usage("omit --resume to start over", "there is no suite to resume: %w", err)
 	}
 	if f.last = last; !errors.Is(err, fs.ErrNotExist) {
-		f.forgotten = err
+		f.lastErr = err
 	}
 	how := syscall.LOCK_EX
 	if part.of > 0 {

@@ -78,7 +78,7 @@ func (s *suite) planRest(path string, all []*suiteRun, last *report.Suite) error
 			r.Place = cmp.Or(old.Place, r.Place)
 			old = r.SuiteRun
 			s.todo = append(s.todo, r)
-		} else if err := s.judgeAgain(&old); err != nil {
+		} else if err := s.reapplyKnown(&old); err != nil {
 			return err
 		}
 		s.sum.Runs = append(s.sum.Runs, old)
@@ -89,8 +89,8 @@ func (s *suite) planRest(path string, all []*suiteRun, last *report.Suite) error
 	return nil
 }
 
-// judgeAgain applies the known issues to a saved run. Without its report the row does not change.
-func (s *suite) judgeAgain(old *report.SuiteRun) error {
+// reapplyKnown applies the known issues to a saved run. Without its report the row does not change.
+func (s *suite) reapplyKnown(old *report.SuiteRun) error {
 	if old.Link == "" {
 		return nil
 	}
@@ -126,16 +126,16 @@ func (s *suite) arrange(all []*suiteRun) {
 	})
 }
 
-// usualBeside bounds the estimate of the time that a run takes in addition to its clients' work, if
+// maxOverhead bounds the estimate of the time that a run takes in addition to its clients' work, if
 // it is based on runs of other groups: these may have had to build a system.
-const usualBeside = 30 * time.Second
+const maxOverhead = 30 * time.Second
 
 // expected estimates how long a run takes.
 func (s *suite) expected(r *suiteRun) time.Duration {
 	beside := s.sum.Beside(r.Group)
 	if beside == 0 {
 		for i := range s.sum.Runs {
-			beside = max(beside, min(s.sum.Runs[i].Beside(), usualBeside))
+			beside = max(beside, min(s.sum.Runs[i].Beside(), maxOverhead))
 		}
 	}
 	return r.TimeLimit + beside

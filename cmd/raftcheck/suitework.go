@@ -58,18 +58,18 @@ func runSuite(cmd *cobra.Command, path, storeDir string, flags suiteFlags) error
 		return err
 	}
 	s.sum.Owners = file.owners
-	if s.files.forgotten != nil {
+	if s.files.lastErr != nil {
 		s.sum.Notes = append(s.sum.Notes,
-			fmt.Sprintf("could not read the results of earlier nights: %v", s.files.forgotten))
+			fmt.Sprintf("could not read the results of earlier nights: %v", s.files.lastErr))
 	}
 	for _, text := range skipped {
 		s.sum.Notes = append(s.sum.Notes, "left out: "+text)
 	}
-	return s.finish(s.carryOut(), storeDir)
+	return s.finish(s.runAll(), storeDir)
 }
 
-// carryOut makes the runs for which there is time, and reports whether it was interrupted.
-func (s *suite) carryOut() (interrupted bool) {
+// runAll makes the runs for which there is time, and reports whether it was interrupted.
+func (s *suite) runAll() (interrupted bool) {
 	s.announce()
 	c := campaign.Campaign{AtOnce: s.flags.jobs}
 	left := s.todo

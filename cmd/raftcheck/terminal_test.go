@@ -19,8 +19,8 @@ func TestUntrustedTextIsEscaped(t *testing.T) {
 		}
 	}
 	var said bytes.Buffer
-	if code := tell(exit{exitFailure, errors.New("it wrote:\n  ::error::\x1b[1m")}, &said); code !=
-		exitFailure || said.String() != "raftcheck: it wrote:\n  \\::error::\\x1b[1m\n" {
+	failure := exit{exitFailure, errors.New("it wrote:\n  ::error::\x1b[1m")}
+	if code := printError(failure, &said); code != exitFailure || said.String() != "raftcheck: it wrote:\n  \\::error::\\x1b[1m\n" {
 		t.Errorf("an error: got %q", said.String())
 	}
 }

@@ -16,12 +16,12 @@ func (p Pace) Extend(limit time.Duration) time.Duration {
 	return time.Duration(float64(limit) * max(1, float64(p)/float64(usualPace)))
 }
 
-// mostStretch is the largest result of [Pace.Stretch].
-const mostStretch = 4
+// maxStretch is the largest result of [Pace.Stretch].
+const maxStretch = 4
 
 // Stretch returns by how much to multiply the times of a run, so that a slow cluster recovers
 // between two faults: at least 1 and at most 4. It is a multiple of 0.5, so that runs on an idle
 // machine take the same time although the start of containers does not.
 func (p Pace) Stretch() float64 {
-	return float64(min(max(2*p/usualPace, 2), 2*mostStretch)) / 2
+	return float64(min(max(2*p/usualPace, 2), 2*maxStretch)) / 2
 }

@@ -101,7 +101,7 @@ func remote(t *testing.T, timeout time.Duration) (*Remote, func() time.Duration)
 	return r, now
 }
 
-func TestRemoteCarriesOutAtTheNodeThatIsAsked(t *testing.T) {
+func TestRemoteRunsOperationOnRequestedNode(t *testing.T) {
 	r, now := remote(t, time.Minute)
 	before := now()
 	d := r.Do(t.Context(), history.Op{Process: 1, Type: history.Invoke, F: "read", Node: "n3"})
@@ -128,7 +128,7 @@ func TestAnOperationThatCouldNotConnectHasFailed(t *testing.T) {
 	}
 }
 
-func TestAnOperationOutlivesItsTimeByNothing(t *testing.T) {
+func TestOperationEndsAtItsTimeout(t *testing.T) {
 	r, _ := remote(t, 50*time.Millisecond)
 	d := r.Do(t.Context(), history.Op{Process: 1, Type: history.Invoke, F: "hang", Node: "n1"})
 	if d.Op.Type != history.Info || d.Op.Time-d.Op.Start < 50*time.Millisecond {
@@ -136,7 +136,7 @@ func TestAnOperationOutlivesItsTimeByNothing(t *testing.T) {
 	}
 }
 
-func TestWhatWasUnderWayWhenTheDriverDiedIsIndeterminate(t *testing.T) {
+func TestPendingOperationIsIndeterminateIfDriverDies(t *testing.T) {
 	r, _ := remote(t, time.Minute)
 	got := make(chan Done, 1)
 	hang := history.Op{Process: 1, Type: history.Invoke, F: "hang", Node: "n1"}
@@ -160,7 +160,7 @@ func TestWhatWasUnderWayWhenTheDriverDiedIsIndeterminate(t *testing.T) {
 	}
 }
 
-func TestAnUnknownSystemIsToldAtOnce(t *testing.T) {
+func TestUnknownSystemIsReportedAtOnce(t *testing.T) {
 	_, err := NewRemote(t.Context(), connect(t), Config{
 		System: sut.Ref{Name: "nope"}, Timeout: time.Second, Now: func() time.Duration { return 0 },
 	})

@@ -31,7 +31,7 @@ func (clique) SetMembers(_ context.Context, n sut.Node, want []sut.Node) error {
 }
 func (clique) Transfer(context.Context, sut.Node, sut.Node) error { return errors.ErrUnsupported }
 
-func TestChangesOfTheMembersGoThroughTheStreamWithWhatTheirErrorsMean(t *testing.T) {
+func TestRemoteMembershipChangesKeepErrorKinds(t *testing.T) {
 	a, b := net.Pipe()
 	done := make(chan error, 1)
 	go func() {

@@ -59,7 +59,7 @@ func Run(t testing.TB, c Config) *Report {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := inTime(t)
+	ctx, cancel := beforeDeadline(t)
 	defer cancel()
 	words := append(c.command(ctx, t), c.args(store)...)
 	log := &lines{log: t.Log}
@@ -87,9 +87,9 @@ func Run(t testing.TB, c Config) *Report {
 // grace is how long a run may take to end after an interrupt.
 const grace = 30 * time.Second
 
-// inTime returns a context that ends early enough before the test's deadline for the run to shut
-// down cleanly.
-func inTime(t testing.TB) (context.Context, context.CancelFunc) {
+// beforeDeadline returns a context that ends early enough before the test's deadline for the run to
+// shut down cleanly.
+func beforeDeadline(t testing.TB) (context.Context, context.CancelFunc) {
 	limited, ok := t.(interface{ Deadline() (time.Time, bool) })
 	if ok {
 		if end, ok := limited.Deadline(); ok {

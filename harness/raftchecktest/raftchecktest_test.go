@@ -25,7 +25,7 @@ func (f *failing) Errorf(format string, args ...any) {
 }
 func (f *failing) Log(args ...any) { f.log = append(f.log, fmt.Sprint(args...)) }
 
-func TestAStoreThatLiesFailsTheTestWithTheProof(t *testing.T) {
+func TestFaultyStoreFailsTheTestWithProof(t *testing.T) {
 	f := &failing{TB: t}
 	rep := raftchecktest.Run(f, raftchecktest.Config{
 		Faults: []string{"partition-leader", "pause"}, TimeLimit: 4 * time.Second, Seed: 7,

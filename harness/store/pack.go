@@ -134,7 +134,7 @@ const packed = ".zst"
 // shown as before. A second call changes nothing.
 func (r *Run) Thin() error {
 	if r.root == nil {
-		return errLone
+		return errSingleFile
 	}
 	logs, err := fs.Glob(r.root.FS(), NodesDir+"/*.log")
 	if err != nil {

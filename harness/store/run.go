@@ -75,18 +75,18 @@ func (r *Run) Close() error {
 	return err
 }
 
-// errLone is returned by writers of a run that is a single history file.
-var errLone = errors.New("a single history file has no run directory to write to")
+// errSingleFile is returned by writers of a run that is a single history file.
+var errSingleFile = errors.New("a single history file has no run directory to write to")
 
 // Append creates the file name, which must not exist yet, for evidence that is written as it
 // happens. The caller closes it.
 func (r *Run) Append(name string) (*os.File, error) {
 	if r.root == nil {
-		return nil, errLone
+		return nil, errSingleFile
 	}
 	f, err := r.root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL|os.O_APPEND, 0o644)
 	if err != nil {
-		return nil, unwritable(r.path, err)
+		return nil, storeWriteError(r.path, err)
 	}
 	return f, nil
 }
@@ -95,12 +95,12 @@ func (r *Run) Append(name string) (*os.File, error) {
 // error, such as a full disk, the old file is unchanged.
 func (r *Run) Write(name string, write func(io.Writer) error) error {
 	if r.root == nil {
-		return errLone
+		return errSingleFile
 	}
 	tmp := filepath.Join(filepath.Dir(name), "."+filepath.Base(name)+".tmp")
 	f, err := r.root.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
 	if err != nil {
-		return unwritable(r.path, err)
+		return storeWriteError(r.path, err)
 	}
 	buffered := bufio.NewWriterSize(f, 64<<10)
 	err = errors.Join(cmp.Or(write(buffered), buffered.Flush(), f.Sync()), f.Close())
@@ -108,15 +108,15 @@ func (r *Run) Write(name string, write func(io.Writer) error) error {
 		err = r.root.Rename(tmp, name)
 	}
 	if err != nil {
-		return errors.Join(r.unwritten(name, err), r.root.Remove(tmp))
+		return errors.Join(r.writeError(name, err), r.root.Remove(tmp))
 	}
 	return nil
 }
 
-// unwritten explains why name could not be written, without the name of the temporary file.
-func (r *Run) unwritten(name string, err error) error {
+// writeError explains why name could not be written, without the name of the temporary file.
+func (r *Run) writeError(name string, err error) error {
 	if full(err) {
-		return unwritable(r.path, err)
+		return storeWriteError(r.path, err)
 	}
 	if p, ok := errors.AsType[*fs.PathError](err); ok {
 		err = p.Err
@@ -155,22 +155,22 @@ func (r *Run) ReadJSON(name string, v any) error {
 // be judged.
 func (r *Run) MarkLatest() error {
 	if r.store == "" {
-		return errLone
+		return errSingleFile
 	}
 	root, err := os.OpenRoot(r.store)
 	if err != nil {
-		return unwritable(r.store, err)
+		return storeWriteError(r.store, err)
 	}
 	defer root.Close()
 	tmp := "." + Latest + "-" + r.id
 	if err := root.Remove(tmp); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return unwritable(r.store, err)
+		return storeWriteError(r.store, err)
 	}
 	if err := root.Symlink(r.id, tmp); err != nil {
-		return unwritable(r.store, err)
+		return storeWriteError(r.store, err)
 	}
 	if err := root.Rename(tmp, Latest); err != nil {
-		return errors.Join(unwritable(r.store, err), root.Remove(tmp))
+		return errors.Join(storeWriteError(r.store, err), root.Remove(tmp))
 	}
 	return nil
 }
@@ -179,7 +179,7 @@ func (r *Run) MarkLatest() error {
 // history is evidence, and is not removed.
 func (r *Run) Discard() error {
 	if r.store == "" {
-		return errLone
+		return errSingleFile
 	}
 	if info, err := r.root.Stat(HistoryFile); err == nil && info.Size() > 0 {
 		return fmt.Errorf("discard run %s: it has a history", r.id)
@@ -209,11 +209,11 @@ const runningFile = "running"
 // releases when the process ends in any way; see [Running].
 func (r *Run) Hold() error {
 	if r.root == nil {
-		return errLone
+		return errSingleFile
 	}
 	f, err := r.root.OpenFile(runningFile, os.O_WRONLY|os.O_CREATE, 0o644)
 	if err != nil {
-		return unwritable(r.path, err)
+		return storeWriteError(r.path, err)
 	}
 	if err := lock(f); err != nil {
 		return errors.Join(fmt.Errorf("lock %s: %w", r.Path(runningFile), err), f.Close())

@@ -92,24 +92,24 @@ func Create(store, id string) (*Run, error) {
 		return nil, fmt.Errorf("create run %q: invalid name", id)
 	}
 	if err := os.MkdirAll(store, 0o755); err != nil {
-		return nil, unwritable(store, err)
+		return nil, storeWriteError(store, err)
 	}
 	root, err := os.OpenRoot(store)
 	if err != nil {
-		return nil, unwritable(store, err)
+		return nil, storeWriteError(store, err)
 	}
 	defer root.Close()
 	name, err := mkdirUnique(root, id)
 	if err != nil {
-		return nil, unwritable(store, err)
+		return nil, storeWriteError(store, err)
 	}
 	dir, err := root.OpenRoot(name)
 	if err != nil {
-		return nil, unwritable(store, err)
+		return nil, storeWriteError(store, err)
 	}
 	r := &Run{id: name, store: store, path: filepath.Join(store, name), root: dir}
 	if err := dir.Mkdir(NodesDir, 0o755); err != nil {
-		return nil, errors.Join(unwritable(r.path, err), r.Close())
+		return nil, errors.Join(storeWriteError(r.path, err), r.Close())
 	}
 	return r, nil
 }
@@ -127,8 +127,8 @@ func mkdirUnique(root *os.Root, id string) (string, error) {
 	}
 }
 
-// unwritable explains why the store cannot be written to.
-func unwritable(dir string, err error) error {
+// storeWriteError explains why the store cannot be written to.
+func storeWriteError(dir string, err error) error {
 	advice := "name another directory with --store"
 	switch {
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):

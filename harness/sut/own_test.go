@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-func TestWhatNeverLeftThisProcessIsOurs(t *testing.T) {
+func TestLocalErrorsAreOwn(t *testing.T) {
 	dial := func(why syscall.Errno) error {
 		return Failed(&net.OpError{Op: "dial", Net: "tcp", Err: os.NewSyscallError("socket", why)})
 	}

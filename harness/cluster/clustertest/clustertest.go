@@ -61,9 +61,10 @@ func Run(t *testing.T, cfg Config) {
 		{"SideBySide", testSideBySide},
 		// Optional abilities of hosts.
 		{"CutData", testCutData}, {"CutClients", testCutClients}, {"Reset", testReset},
-		{"Shape", testShape}, {"Mail", testMail}, {"Freeze", testFreeze}, {"Clocks", testClocks},
+		{"Shape", testShape}, {"MessageFaults", testMessageFaults}, {"Freeze", testFreeze},
+		{"Clocks", testClocks},
 		{"Limits", testLimits}, {"Usage", testUsage}, {"Join", testJoin}, {"Upgrade", testUpgrade},
-		{"Power", testPower}, {"SickDisk", testSickDisk}, {"DamagedDisk", testDamagedDisk},
+		{"Power", testPower}, {"DiskErrors", testDiskErrors}, {"DamagedDisk", testDamagedDisk},
 		{"ReplacedDisk", testReplacedDisk}, {"StalledDisk", testStalledDisk}, {"Move", testMove},
 	} {
 		if (cfg.Quick || testing.Short()) && !slices.Contains(quick, test.name) {

@@ -74,11 +74,11 @@ func testPower(t *testing.T, cfg Config) {
 	}
 }
 
-// testSickDisk makes a disk return errors and respond slowly.
-func testSickDisk(t *testing.T, cfg Config) {
+// testDiskErrors makes a disk return errors and respond slowly.
+func testDiskErrors(t *testing.T, cfg Config) {
 	_, d, _, say := upWithDisk(t, cfg)
 	say("sync old a")
-	for _, ill := range []struct {
+	for _, tc := range []struct {
 		faults    cluster.DiskFaults
 		say, want string
 	}{
@@ -87,18 +87,18 @@ func testSickDisk(t *testing.T, cfg Config) {
 		{cluster.DiskFaults{Sync: true}, "sync new b", "input/output error"},
 		{cluster.DiskFaults{Full: true}, "write newest b", "no space left"},
 	} {
-		before, err := d.BreakDisk(t.Context(), ill.faults)
+		before, err := d.BreakDisk(t.Context(), tc.faults)
 		must(t, err)
-		if got := say(ill.say); !strings.Contains(got, ill.want) {
-			t.Errorf("%+v: %s: got %q, want %q", ill.faults, ill.say, got, ill.want)
+		if got := say(tc.say); !strings.Contains(got, tc.want) {
+			t.Errorf("%+v: %s: got %q, want %q", tc.faults, tc.say, got, tc.want)
 		}
 		after, err := d.BreakDisk(t.Context(), cluster.DiskFaults{})
 		must(t, err)
 		if after.Errors == before.Errors {
-			t.Errorf("%+v: no error was counted", ill.faults)
+			t.Errorf("%+v: no error was counted", tc.faults)
 		}
-		if got := say(ill.say); strings.Contains(got, "error") {
-			t.Errorf("%+v, healed: %s: got %q", ill.faults, ill.say, got)
+		if got := say(tc.say); strings.Contains(got, "error") {
+			t.Errorf("%+v, healed: %s: got %q", tc.faults, tc.say, got)
 		}
 	}
 	const delay = 100 * time.Millisecond

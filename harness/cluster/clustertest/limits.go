@@ -48,10 +48,10 @@ func testLimits(t *testing.T, cfg Config) {
 	must(t, h.Limit(t.Context(), cluster.Limits{Memory: 1 << 30}))
 	must(t, h.Limit(t.Context(), cluster.Limits{})) // while the process runs
 	must(t, h.Limit(t.Context(), cluster.Limits{Memory: 64 << 20}))
-	if got := tell(t, c, c.Nodes()[1], "use 200"); got != "used" { // n2 has no limit
+	if got := sendCommand(t, c, c.Nodes()[1], "use 200"); got != "used" { // n2 has no limit
 		t.Errorf("n2 uses 200 MiB: got %q", got)
 	}
-	if got := tell(t, c, c.Nodes()[0], "use 200"); got == "used" {
+	if got := sendCommand(t, c, c.Nodes()[0], "use 200"); got == "used" {
 		t.Error("n1 used 200 MiB with a limit of 64 MiB")
 	}
 	if x := nextExit(t, c, "out of memory"); x.Node != "n1" || x.Asked || !x.OOM {
@@ -60,7 +60,7 @@ func testLimits(t *testing.T, cfg Config) {
 	must(t, h.Limit(t.Context(), cluster.Limits{}))
 	must(t, c.Host("n1").Start(t.Context()))
 	booted(t, spec, "n1", 2)
-	if got := tell(t, c, c.Nodes()[0], "use 200"); got != "used" {
+	if got := sendCommand(t, c, c.Nodes()[0], "use 200"); got != "used" {
 		t.Errorf("n1 uses 200 MiB again: got %q", got)
 	}
 	if err := h.Limit(t.Context(), cluster.Limits{CPU: -1}); err == nil {

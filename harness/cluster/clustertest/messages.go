@@ -16,8 +16,8 @@ func (System) Framing() sut.Framing {
 	return sut.Framing{Port: port, Opening: "n", OpeningSize: 3, HeaderSize: 20}
 }
 
-// testMail duplicates, delays and drops messages from n1 to n2, and no others.
-func testMail(t *testing.T, cfg Config) {
+// testMessageFaults duplicates, delays and drops messages from n1 to n2, and no others.
+func testMessageFaults(t *testing.T, cfg Config) {
 	c, spec := up(t, cfg, 3)
 	h := ability[cluster.MessageBreaker](t, cfg, c)
 	flows(t, spec, "n1", "n2")

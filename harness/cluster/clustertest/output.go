@@ -18,13 +18,13 @@ import (
 func testLogs(t *testing.T, cfg Config) {
 	needPrograms(t, cfg)
 	var mu sync.Mutex // guards told
-	var told []byte
+	var received []byte
 	c, spec := upWith(t, cfg, 3, func(spec *cluster.Spec) {
 		spec.Lines = func(id sut.NodeID, line []byte) {
 			mu.Lock()
 			defer mu.Unlock()
 			if id == "n1" {
-				told = append(append(told, bytes.TrimSuffix(line, []byte("\n"))...), '\n')
+				received = append(append(received, bytes.TrimSuffix(line, []byte("\n"))...), '\n')
 			}
 		}
 	})
@@ -42,8 +42,8 @@ func testLogs(t *testing.T, cfg Config) {
 		t.Error("the log ends in the middle of a line")
 	}
 	mu.Lock()
-	if string(told) != text {
-		t.Errorf("Lines received %d bytes that differ from the %d of the log", len(told), len(text))
+	if string(received) != text {
+		t.Errorf("Lines received %d bytes that differ from the %d of the log", len(received), len(text))
 	}
 	mu.Unlock()
 	all, err := looks(spec, "n1")

@@ -77,7 +77,7 @@ func testExits(t *testing.T, cfg Config) {
 	if cfg.programs() {
 		if _, ok := c.(cluster.DriverHost); ok {
 			flows(t, spec, "n1", "n2") // it listens
-			answer := tell(t, c, c.Nodes()[1], "exit 3")
+			answer := sendCommand(t, c, c.Nodes()[1], "exit 3")
 			x := nextExit(t, c, "it exits, answering "+answer)
 			if x.Node != "n2" || x.Asked || x.OOM || x.Code != 3 {
 				t.Errorf("it exits: got %+v, want one of n2 with code 3, not asked for", x)
@@ -136,7 +136,7 @@ func testLeftover(t *testing.T, cfg Config) {
 		t.Skip("needs a driver")
 	}
 	booted(t, spec, "n1", 1)
-	tell(t, c, c.Nodes()[0], "exit 3")
+	sendCommand(t, c, c.Nodes()[0], "exit 3")
 	if x := nextExit(t, c, "it exits"); x.Asked || x.Code != 3 {
 		t.Errorf("it exits: got %+v, want code 3, not asked for", x)
 	}

@@ -158,8 +158,8 @@ func logText(t *testing.T, spec cluster.Spec, id sut.NodeID) string {
 	return string(b)
 }
 
-// tell sends a command to a testnode from inside its network, and returns the answer.
-func tell(t *testing.T, c cluster.Cluster, n sut.Node, text string) string {
+// sendCommand sends a command to a testnode from inside its network, and returns the answer.
+func sendCommand(t *testing.T, c cluster.Cluster, n sut.Node, text string) string {
 	t.Helper()
 	return driverOf(t, c)("send " + addrOf(n) + " " + text)
 }

@@ -26,10 +26,11 @@ func testUsage(t *testing.T, cfg Config) {
 	last(t, spec, "n1") // wait until it runs
 	first := look()
 	const size = 100 // MiB
-	if got := tell(t, c, c.Nodes()[0], fmt.Sprint("use ", size)); got != "used" {
+	if got := sendCommand(t, c, c.Nodes()[0], fmt.Sprint("use ", size)); got != "used" {
 		t.Fatalf("use memory: got %q", got)
 	}
-	if got := tell(t, c, c.Nodes()[0], "sync file "+strings.Repeat("x", 10_000)); got != "written" {
+	write := "sync file " + strings.Repeat("x", 10_000)
+	if got := sendCommand(t, c, c.Nodes()[0], write); got != "written" {
 		t.Fatalf("write: got %q", got)
 	}
 	var now cluster.Usage

@@ -82,7 +82,7 @@ func dialStdio(socket string) error {
 // TestThroughSSH starts a cluster on an engine that can be reached only through a program named
 // ssh, and kills the harness. The guardian must use the same connection.
 func TestThroughSSH(t *testing.T) {
-	takesLong(t)
+	skipIfSlow(t)
 	e := testEngine(t)
 	socket, ok := strings.CutPrefix(e.Host, "unix://")
 	if !ok {

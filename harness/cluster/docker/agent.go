@@ -16,7 +16,7 @@ func (n *node) createAgent(ctx context.Context) (testcontainers.Container, error
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	ctx, cancel := steady(ctx)
+	ctx, cancel := uninterruptible(ctx)
 	defer cancel()
 	if n.c.spec.Disk {
 		if err := n.createVolume(ctx); err != nil {
@@ -29,7 +29,7 @@ func (n *node) createAgent(ctx context.Context) (testcontainers.Container, error
 		Cmd:    n.c.cfg.AgentArgs,
 		Labels: n.labels("agent"),
 		ConfigModifier: func(cfg *container.Config) {
-			n.c.asAsked(cfg, n.c.cfg.ToolImage)
+			n.c.restoreRequest(cfg, n.c.cfg.ToolImage)
 			cfg.Hostname = string(n.ID())
 			cfg.OpenStdin = true // not StdinOnce: detaching must not end the agent's input
 			cfg.AttachStdin, cfg.AttachStdout, cfg.AttachStderr = true, true, true
@@ -49,10 +49,10 @@ func (n *node) createAgent(ctx context.Context) (testcontainers.Container, error
 	})
 }
 
-// asAsked undoes changes that testcontainers makes to a request: the prefix of a registry mirror
-// for images that exist locally, and, for containers to keep, the labels by which Ryuk would remove
-// them.
-func (c *dockerCluster) asAsked(cfg *container.Config, image string) {
+// restoreRequest undoes changes that testcontainers makes to a request: the prefix of a registry
+// mirror for images that exist locally, and, for containers to keep, the labels by which Ryuk would
+// remove them.
+func (c *dockerCluster) restoreRequest(cfg *container.Config, image string) {
 	cfg.Image = image
 	if c.spec.Keep {
 		for label := range testcontainers.GenericLabels() {

@@ -73,9 +73,10 @@ func (c *dockerCluster) labels(node, role string) map[string]string {
 	return l
 }
 
-// steady returns a context for calls that create something. An interruption does not cancel it: the
-// engine would go on with the call, and what it creates would appear after everything was removed.
-func steady(ctx context.Context) (context.Context, context.CancelFunc) {
+// uninterruptible returns a context for calls that create something. An interruption does not
+// cancel it: the engine would go on with the call, and what it creates would appear after
+// everything was removed.
+func uninterruptible(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
 }
 
@@ -84,7 +85,7 @@ func (c *dockerCluster) up(ctx context.Context) error {
 	if err := c.guard(ctx); err != nil {
 		return err
 	}
-	making, cancel := steady(ctx)
+	making, cancel := uninterruptible(ctx)
 	defer cancel()
 	var err error
 	c.subnet, err = c.engine.createNetwork(making, c.network, c.labels("", "network"))

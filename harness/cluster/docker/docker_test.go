@@ -32,8 +32,8 @@ func testEngine(t testing.TB) *Engine {
 // allOfDocker reports whether all tests that need an engine must run, as in .ci/run.
 func allOfDocker() bool { return os.Getenv("RAFTCHECK_REQUIRE_DOCKER") == "1" }
 
-// takesLong skips a slow test unless all tests must run.
-func takesLong(t *testing.T) {
+// skipIfSlow skips a slow test unless all tests must run.
+func skipIfSlow(t *testing.T) {
 	t.Helper()
 	if !allOfDocker() {
 		t.Skip("slow test: RAFTCHECK_REQUIRE_DOCKER=1 runs it")
@@ -116,7 +116,7 @@ func asError(err error) (*Error, bool) { return errors.AsType[*Error](err) }
 // TestAgentDies kills an agent, which also ends the node. The exit must not be attributed to the
 // harness.
 func TestAgentDies(t *testing.T) {
-	takesLong(t)
+	skipIfSlow(t)
 	e := testEngine(t)
 	image := testImage(t, e)
 	c, err := testRuntime(t, e, image).Up(t.Context(), cluster.Spec{Run: newRun(t),

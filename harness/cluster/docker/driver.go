@@ -26,7 +26,7 @@ type driver struct {
 }
 
 func (c *dockerCluster) startDriver(ctx context.Context, i int) (*driver, error) {
-	making, cancel := steady(ctx)
+	making, cancel := uninterruptible(ctx)
 	defer cancel()
 	self := sut.Node{ID: sut.NodeID(fmt.Sprintf("driver%d", i+1)),
 		Addr: pod.Address(c.subnet, pod.FirstDriver+i)}
@@ -36,7 +36,7 @@ func (c *dockerCluster) startDriver(ctx context.Context, i int) (*driver, error)
 		Cmd:    c.cfg.DriverArgs,
 		Labels: c.labels("", roleDriver),
 		ConfigModifier: func(cfg *container.Config) {
-			c.asAsked(cfg, c.cfg.DriverImage)
+			c.restoreRequest(cfg, c.cfg.DriverImage)
 			cfg.Hostname = string(self.ID)
 			cfg.OpenStdin, cfg.StdinOnce = true, true // it ends when the harness disconnects
 			cfg.AttachStdin, cfg.AttachStdout, cfg.AttachStderr = true, true, true

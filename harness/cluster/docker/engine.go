@@ -128,15 +128,15 @@ func connect(ctx context.Context, a address, log *slog.Logger) (*Engine, error) 
 	e.podman = slices.ContainsFunc(v.Components, func(c types.ComponentVersion) bool {
 		return strings.HasPrefix(c.Name, "Podman")
 	})
-	if err := e.suits(); err != nil {
+	if err := e.checkSupported(); err != nil {
 		cli.Close()
 		return nil, err
 	}
 	return e, nil
 }
 
-// suits returns an error if the engine cannot run clusters.
-func (e *Engine) suits() error {
+// checkSupported returns an error if the engine cannot run clusters.
+func (e *Engine) checkSupported() error {
 	if !apiAtLeast(e.API, MinAPI) {
 		return &Error{
 			Problem: fmt.Sprintf("the Docker engine %s at %s is too old: its API is %s, %s is needed",

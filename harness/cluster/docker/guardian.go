@@ -86,7 +86,7 @@ func (e *Engine) socket() string {
 // guardOnEngine starts a guardian in a container, and returns its first output.
 func (c *dockerCluster) guardOnEngine(ctx context.Context, mounts []mount.Mount,
 ) (_ *pod.Guardian, said string, err error) {
-	making, cancel := steady(ctx)
+	making, cancel := uninterruptible(ctx)
 	defer cancel()
 	e := c.engine
 	h := &container.HostConfig{NetworkMode: "none", AutoRemove: true, UsernsMode: "host",

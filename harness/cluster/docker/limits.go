@@ -122,12 +122,12 @@ func (n *node) Limit(ctx context.Context, l cluster.Limits) error {
 	if l != (cluster.Limits{}) { // also for the next container
 		n.limits = want
 	}
-	return setAsWanted(want, now.HostConfig.Resources)
+	return verifyLimits(want, now.HostConfig.Resources)
 }
 
-// setAsWanted returns an error if the engine did not set the limits. An engine without the
+// verifyLimits returns an error if the engine did not set the limits. An engine without the
 // necessary control groups only warns and sets no limits.
-func setAsWanted(want, got container.Resources) error {
+func verifyLimits(want, got container.Resources) error {
 	if want.CPUQuota > 0 && got.CPUQuota <= 0 || want.Memory > 0 && got.Memory <= 0 {
 		return cluster.Unable{Err: errors.New("the engine cannot limit processor and memory here")}
 	}

@@ -27,7 +27,7 @@ func TestLimitsThatTheEngineIgnores(t *testing.T) {
 		{"a different limit", limits(5000, 0), limits(6000, 0), false, false},
 		{"a limit that was not removed", limits(-1, 0), limits(5000, 0), false, false},
 	} {
-		err := setAsWanted(c.want, c.got)
+		err := verifyLimits(c.want, c.got)
 		_, unable := errors.AsType[cluster.Unable](err)
 		if unable != c.unable || (err == nil) != c.fine {
 			t.Errorf("%s: got %v", c.name, err)

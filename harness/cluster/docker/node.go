@@ -81,7 +81,7 @@ func (n *node) up(ctx context.Context, member bool) (err error) {
 }
 
 func (n *node) startAgent(ctx context.Context, agent testcontainers.Container) error {
-	making, cancel := steady(ctx)
+	making, cancel := uninterruptible(ctx)
 	defer cancel()
 	var err error
 	if n.stream, err = n.c.engine.attach(making, agent.GetContainerID()); err != nil {
@@ -98,7 +98,7 @@ func start(ctx context.Context, ctr testcontainers.Container) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	ctx, cancel := steady(ctx)
+	ctx, cancel := uninterruptible(ctx)
 	defer cancel()
 	return ctr.Start(ctx)
 }
@@ -108,7 +108,7 @@ func (n *node) createNode(ctx context.Context, cmd sut.Command, image string) er
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	ctx, cancel := steady(ctx)
+	ctx, cancel := uninterruptible(ctx)
 	defer cancel()
 	var mounts []mount.Mount
 	if cmd.DataDir != "" {
@@ -131,7 +131,7 @@ func (n *node) createNode(ctx context.Context, cmd sut.Command, image string) er
 		Labels:     n.labels("node"),
 		Entrypoint: cmd.Entrypoint,
 		ConfigModifier: func(cfg *container.Config) {
-			n.c.asAsked(cfg, image)
+			n.c.restoreRequest(cfg, image)
 			if cmd.WorkDir != "" {
 				cfg.WorkingDir = cmd.WorkDir
 			}
@@ -238,7 +238,7 @@ func (n *node) removeContainer(ctx context.Context) error {
 		return fmt.Errorf("read the end of its log: %w", err)
 	}
 	n.logs.stop()
-	ctx, cancel := steady(ctx)
+	ctx, cancel := uninterruptible(ctx)
 	defer cancel()
 	err := n.c.engine.cli.ContainerRemove(ctx, n.containerID(), container.RemoveOptions{})
 	if err != nil && !errdefs.IsNotFound(err) {
@@ -258,7 +258,7 @@ func (n *node) Wipe(ctx context.Context) error {
 	if n.c.spec.Disk {
 		return n.openDisk(ctx, true)
 	}
-	ctx, cancel := steady(ctx)
+	ctx, cancel := uninterruptible(ctx)
 	defer cancel()
 	return ignoreGone(n.c.engine.cli.VolumeRemove(ctx, n.name(""), false))
 }

@@ -30,7 +30,7 @@ func TestRyuk(t *testing.T) {
 // mirror, is running, and waits until Ryuk has finished. An additional container with the labels of
 // the session shows when that is.
 func TestKeptClusterSurvivesRyuk(t *testing.T) {
-	takesLong(t)
+	skipIfSlow(t)
 	e := testEngine(t)
 	checkout, err := FindCheckout(".")
 	must(t, err)

@@ -19,14 +19,14 @@ import (
 func (n *node) CutData(_ context.Context, from []sut.NodeID) error {
 	n.store.mu.Lock()
 	defer n.store.mu.Unlock()
-	return n.cutOff(n.muted, from)
+	return n.cutOff(n.dataCut, from)
 }
 
 // CutClients implements [cluster.ClientCutter].
 func (n *node) CutClients(_ context.Context, cut bool) error {
 	n.store.mu.Lock()
 	defer n.store.mu.Unlock()
-	n.lonely = cut
+	n.clientsCut = cut
 	return nil
 }
 
@@ -161,7 +161,7 @@ func (s *Store) serve(ctx context.Context, id sut.NodeID, do func(*node) error) 
 			return sut.Failed(ErrDown)
 		}
 		n := s.up.Host(id).(*node)
-		if n.lonely {
+		if n.clientsCut {
 			s.mu.Unlock()
 			<-ctx.Done()
 			return ctx.Err()

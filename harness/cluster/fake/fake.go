@@ -81,7 +81,7 @@ func (s *Store) Up(_ context.Context, spec cluster.Spec) (cluster.Cluster, error
 		addr := netip.AddrFrom4([4]byte{127, 0, 0, byte(i + 1)})
 		n := &node{
 			memory: m, Node: sut.Node{ID: id, Addr: addr}, member: true,
-			state: cluster.Running, cut: map[sut.NodeID]bool{}, muted: map[sut.NodeID]bool{},
+			state: cluster.Running, cut: map[sut.NodeID]bool{}, dataCut: map[sut.NodeID]bool{},
 			dropped: map[sut.NodeID]uint64{}, data: map[string]cell{},
 		}
 		m.nodes = append(m.nodes, n)
@@ -134,23 +134,23 @@ type cell struct {
 type node struct {
 	*memory
 	sut.Node
-	member  bool
-	state   cluster.State
-	newer   bool          // upgraded
-	resumed chan struct{} // closed when it is continued; nil if it is not stopped
-	cut     map[sut.NodeID]bool
-	muted   map[sut.NodeID]bool // cut for data
-	dropped map[sut.NodeID]uint64
-	lonely  bool // cut off from clients
-	shaped  map[sut.NodeID]cluster.Link
-	carried uint64 // packets on shaped links
-	wall    cluster.Skew
-	mono    cluster.Skew
-	skewed  time.Time
-	data    map[string]cell
-	have    uint64 // number of writes applied
-	knows   uint64 // the newest term that it knows
-	leads   bool   // it considers itself the leader, which may be wrong if it is cut off
+	member     bool
+	state      cluster.State
+	newer      bool          // upgraded
+	resumed    chan struct{} // closed when it is continued; nil if it is not stopped
+	cut        map[sut.NodeID]bool
+	dataCut    map[sut.NodeID]bool // cut for data
+	dropped    map[sut.NodeID]uint64
+	clientsCut bool // cut off from clients
+	shaped     map[sut.NodeID]cluster.Link
+	carried    uint64 // packets on shaped links
+	wall       cluster.Skew
+	mono       cluster.Skew
+	skewed     time.Time
+	data       map[string]cell
+	have       uint64 // number of writes applied
+	knows      uint64 // the newest term that it knows
+	leads      bool   // it considers itself the leader, which may be wrong if it is cut off
 }
 
 // Nodes implements [cluster.Cluster].
@@ -214,7 +214,7 @@ func (m *memory) log(id sut.NodeID, line string) {
 
 // hears reports whether n receives packets from another node.
 func (n *node) hears(from *node) bool {
-	return n == from || !n.cut[from.ID] && !n.muted[from.ID]
+	return n == from || !n.cut[from.ID] && !n.dataCut[from.ID]
 }
 
 // talks reports whether two nodes run and can talk to each other.
@@ -295,7 +295,7 @@ func (m *memory) replicate() {
 		return
 	}
 	for _, n := range m.nodes {
-		if n == m.leader || !talks(n, m.leader) || n.have == m.leader.have && !n.astray() {
+		if n == m.leader || !talks(n, m.leader) || n.have == m.leader.have && !n.mayHaveDiverged() {
 			continue
 		}
 		clear(n.data)
@@ -304,9 +304,9 @@ func (m *memory) replicate() {
 	}
 }
 
-// astray reports whether n may have data that the leader does not have, because it accepted writes
-// alone.
-func (n *node) astray() bool { return n.store.behaviour.EarlyAck }
+// mayHaveDiverged reports whether n may have data that the leader does not have, because it
+// accepted writes alone.
+func (n *node) mayHaveDiverged() bool { return n.store.behaviour.EarlyAck }
 
 // Cut implements [cluster.Host].
 func (n *node) Cut(_ context.Context, from []sut.NodeID) error {
@@ -335,12 +335,12 @@ func (n *node) Dropped(context.Context) (map[sut.NodeID]uint64, error) {
 	n.store.mu.Lock()
 	defer n.store.mu.Unlock()
 	all := map[sut.NodeID]uint64{}
-	for _, set := range []map[sut.NodeID]bool{n.cut, n.muted} {
+	for _, set := range []map[sut.NodeID]bool{n.cut, n.dataCut} {
 		for id := range set {
 			n.dropped[id]++
 		}
 	}
-	if n.lonely {
+	if n.clientsCut {
 		n.dropped[cluster.Clients]++
 	}
 	maps.Copy(all, n.dropped)

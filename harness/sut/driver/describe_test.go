@@ -38,7 +38,7 @@ program:
 	}
 }
 
-func TestAnArgumentThatYieldsNothingIsLeftOut(t *testing.T) {
+func TestEmptyTemplateArgumentIsDropped(t *testing.T) {
 	s := open(t, `
 name: p
 program: {binary: x}
@@ -149,8 +149,8 @@ func TestAStatusThatOnlyTheLeaderHasIsEnough(t *testing.T) {
 	}
 }
 
-// TestAProgramThatDoesNotWorkSaysItselfWhy runs client programs with typical mistakes.
-func TestAProgramThatDoesNotWorkSaysItselfWhy(t *testing.T) {
+// TestBrokenProgramErrorIncludesItsOutput runs client programs with typical mistakes.
+func TestBrokenProgramErrorIncludesItsOutput(t *testing.T) {
 	for _, c := range []struct {
 		name, script string
 		hopeless     bool
@@ -194,7 +194,7 @@ func TestAProgramThatHasWorkedEndsWithItsNode(t *testing.T) {
 	}
 }
 
-func TestTheExamplesAreRight(t *testing.T) {
+func TestExamplesAreValid(t *testing.T) {
 	files, err := filepath.Glob("../../../examples/*.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no examples: %v", err)

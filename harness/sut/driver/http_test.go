@@ -116,7 +116,7 @@ func TestARequestIsFilledInAndItsAnswerIsRead(t *testing.T) {
 	}
 }
 
-func TestOnlyWhatTheFileCallsSoIsDefinite(t *testing.T) {
+func TestOnlyDeclaredErrorsAreDefinite(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		status   int
@@ -145,7 +145,7 @@ func TestOnlyWhatTheFileCallsSoIsDefinite(t *testing.T) {
 	}
 }
 
-func TestAFieldThatAnAnswerLacksIsNoValue(t *testing.T) {
+func TestMissingFieldIsNotAValue(t *testing.T) {
 	for body, want := range map[string]sut.Value{
 		`{"found":true}`:                                {},
 		`{"found":true,"value":null}`:                   {},
@@ -178,7 +178,7 @@ func TestTheNodesCommandIsFilledIn(t *testing.T) {
 	}
 }
 
-func TestStatusIsReadOffTheAnswer(t *testing.T) {
+func TestStatusIsParsed(t *testing.T) {
 	s := open(t, file, nil)
 	n, _ := serve(t, s, 200, `{"leader":2,"term":7}`)
 	got, err := s.Status(t.Context(), n)
@@ -191,7 +191,7 @@ func TestStatusIsReadOffTheAnswer(t *testing.T) {
 	}
 }
 
-func TestANodeThatTellsNothingIsReadyWhenItShowsWhatWasWritten(t *testing.T) {
+func TestNodeWithoutStatusIsReadyWhenProbeSucceeds(t *testing.T) {
 	before, after, _ := strings.Cut(file, "status:\n")
 	s := open(t, before+"#"+strings.ReplaceAll(after, "\n", "\n#"), nil)
 	n, asked := serve(t, s, 200, `{"found":false}`)
@@ -212,7 +212,7 @@ func TestANodeThatTellsNothingIsReadyWhenItShowsWhatWasWritten(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrongWithAFileIsSaid(t *testing.T) {
+func TestInvalidFileErrors(t *testing.T) {
 	change := func(old, new string) string { return strings.Replace(file, old, new, 1) }
 	for _, c := range []struct{ name, text, want string }{
 		{"it is empty", "", "the file says nothing"},
@@ -264,7 +264,7 @@ func TestWhatIsWrongWithAFileIsSaid(t *testing.T) {
 	}
 }
 
-func TestTheFilesThatComeWithRaftcheckAreRight(t *testing.T) {
+func TestBuiltinFilesAreValid(t *testing.T) {
 	for _, name := range []string{"raftexample", "hashicorp"} {
 		s, err := Builtin(name, nil)
 		if err != nil || s.Name() != name {

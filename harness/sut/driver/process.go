@@ -75,7 +75,7 @@ func (p *process) listen(out *bufio.Reader) {
 		}
 		t := result{}
 		if err := json.Unmarshal(line, &t.reply); err != nil {
-			t.err = notAnswer{fmt.Errorf("it wrote %.200q, which is not an answer; other output "+
+			t.err = protocolError{fmt.Errorf("it wrote %.200q, which is not an answer; other output "+
 				"belongs on its standard error%s", bytes.TrimSpace(line), p.errs.quoted())}
 			p.results <- t
 			_ = p.cmd.Process.Kill() // it fails only if the process has ended
@@ -86,12 +86,12 @@ func (p *process) listen(out *bufio.Reader) {
 	}
 }
 
-// longestAnswer bounds the memory for a program that writes without line feeds.
-const longestAnswer = 64 << 20
+// maxAnswerLine bounds the memory for a program that writes without line feeds.
+const maxAnswerLine = 64 << 20
 
 // readLine reads a line, or its beginning if it is longer than any answer.
 func readLine(out *bufio.Reader) (line []byte, _ error) {
-	for len(line) < longestAnswer {
+	for len(line) < maxAnswerLine {
 		piece, err := out.ReadSlice('\n')
 		if line = append(line, piece...); !errors.Is(err, bufio.ErrBufferFull) {
 			return line, err
@@ -100,8 +100,8 @@ func readLine(out *bufio.Reader) (line []byte, _ error) {
 	return line, nil
 }
 
-// notAnswer is the error of a program that violates the protocol.
-type notAnswer struct{ error }
+// protocolError is the error of a program that violates the protocol.
+type protocolError struct{ error }
 
 // ended waits for the process and returns how it ended; rest is its last output, without a line
 // feed.
@@ -157,7 +157,7 @@ func (s *System) programError(err error) error {
 	if s.answered.Load() {
 		return err
 	}
-	if _, ok := errors.AsType[notAnswer](err); ok {
+	if _, ok := errors.AsType[protocolError](err); ok {
 		return sut.Hopeless(err)
 	}
 	return sut.Own(err)

@@ -101,7 +101,7 @@ func TestAProgramAnswersReadsAndSwaps(t *testing.T) {
 	_ = s.statusClient(sut.Node{ID: "n1"}).Close()
 }
 
-func TestWhatAProgramSaysOfAnErrorDecides(t *testing.T) {
+func TestProgramDecidesWhetherErrorIsDefinite(t *testing.T) {
 	_, c := programConnOf(t)
 	for key, definite := range map[string]bool{
 		"busy": true, "gone": true, "own": true,
@@ -115,7 +115,7 @@ func TestWhatAProgramSaysOfAnErrorDecides(t *testing.T) {
 	}
 }
 
-func TestAnAnswerThatDoesNotSayWhatWasAskedIsNone(t *testing.T) {
+func TestIncompleteAnswerIsAnError(t *testing.T) {
 	_, c := programConnOf(t)
 	for key, want := range map[string]string{"mute": "without a value", "number": "not a string: 17"} {
 		if v, err := c.Get(t.Context(), key); err == nil || !strings.Contains(err.Error(), want) {
@@ -211,7 +211,7 @@ func TestTheNextClientGetsAProgramThatIsStillStarting(t *testing.T) {
 	}
 }
 
-func TestAProgramThatIsNotThereHasDoneNothing(t *testing.T) {
+func TestMissingProgramIsADefiniteError(t *testing.T) {
 	s := open(t, "name: p\nprogram: {command: [/nowhere/client]}\n", nil)
 	err := dial(t, s, sut.Node{ID: "n1"}).Put(t.Context(), "k", "v")
 	if !sut.Definite(err) || !strings.Contains(err.Error(), "/nowhere/client") {

@@ -20,7 +20,7 @@ get: {path: "/{{path .Key}}", answers: [{status: [200], is: ok}]}
 put: {method: PUT, path: "/{{path .Key}}", body: "{{.Value}}", answers: [{status: [200], is: ok}]}
 `
 
-func TestAFileSaysHowANodeIsMadeQuick(t *testing.T) {
+func TestQuickOptionsFromFile(t *testing.T) {
 	s, err := New(sut.Ref{Name: "store.yaml", Spec: quickStore})
 	if err != nil {
 		t.Fatal(err)
@@ -37,7 +37,7 @@ func TestAFileSaysHowANodeIsMadeQuick(t *testing.T) {
 	}
 }
 
-func TestQuickNamesOptionsThatThereAre(t *testing.T) {
+func TestQuickOptionsMustExist(t *testing.T) {
 	spec := strings.Replace(quickStore, "quick: {election", "quick: {elections", 1)
 	_, err := New(sut.Ref{Name: "store.yaml", Spec: spec})
 	if err == nil || !strings.Contains(err.Error(), `quick: the system store has no option "elections"`) {

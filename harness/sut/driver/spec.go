@@ -91,12 +91,13 @@ type programSpec struct {
 	Lacks []string `json:"lacks"`
 }
 
-// ofRegisters is the workload that a program serves with get, put and cas.
-const ofRegisters = "register"
+// registerWorkload is the workload that a program serves with get, put and cas.
+const registerWorkload = "register"
 
 // serves reports whether the program carries out the operations of a workload.
 func (p *programSpec) serves(workload string) bool {
-	return slices.Contains(p.Workloads, workload) || len(p.Workloads) == 0 && workload == ofRegisters
+	return slices.Contains(p.Workloads, workload) ||
+		len(p.Workloads) == 0 && workload == registerWorkload
 }
 
 // rule gives the meaning of some answers: those with one of the statuses, if there are any, for
@@ -160,8 +161,8 @@ const onlyLeader = "leader"
 // anyText is the value of values if the system keeps any text as written.
 const anyText = "text"
 
-// followersKnowLittle reports whether followers may report nothing but their role.
-func (s *spec) followersKnowLittle() bool {
+// followersReportOnlyRole reports whether followers may report nothing but their role.
+func (s *spec) followersReportOnlyRole() bool {
 	return s.Serves == onlyLeader || s.Program != nil || s.Status != nil &&
 		slices.ContainsFunc(s.Status.Answers, func(r rule) bool { return r.Is == isFollows })
 }
@@ -204,10 +205,10 @@ func (s *spec) validate() error {
 		wrong.add(count(p.Image, p.Binary) > 1, p.From, "want an image or a binary")
 		wrong.add(len(p.Command) == 0 && p.Binary == "", p.From, "want a command")
 		for i, w := range p.Workloads {
-			wrong.add(!slices.Contains(ofPrograms, w), p.From.At("workloads").List()[i], "%q: want %s", w,
-				strings.Join(ofPrograms, ", "))
+			wrong.add(!slices.Contains(programWorkloads, w), p.From.At("workloads").List()[i],
+				"%q: want %s", w, strings.Join(programWorkloads, ", "))
 		}
-		wrong.add(!p.serves(ofRegisters) && slices.Contains(p.Lacks, "status"), p.From.At("lacks"),
+		wrong.add(!p.serves(registerWorkload) && slices.Contains(p.Lacks, "status"), p.From.At("lacks"),
 			"without the workload register it must have status, which shows that a node serves")
 	}
 	if err := s.checkOptions(s.Quick); err != nil {
@@ -276,8 +277,8 @@ func badHeader(name string) bool {
 	})
 }
 
-// ofPrograms lists the workloads that a program can serve.
-var ofPrograms = []string{"append", "counter", "lease", "queue", ofRegisters, "set"}
+// programWorkloads lists the workloads that a program can serve.
+var programWorkloads = []string{"append", "counter", "lease", "queue", registerWorkload, "set"}
 
 // count returns the number of non-empty strings.
 func count(all ...string) (n int) {

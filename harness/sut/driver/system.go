@@ -146,7 +146,7 @@ func (s *System) Serves() string { return s.spec.Serves }
 // Abilities implements [sut.Able].
 func (s *System) Abilities() (all []sut.Ability) {
 	p := s.spec.Program
-	if p == nil || p.serves(ofRegisters) {
+	if p == nil || p.serves(registerWorkload) {
 		all = append(all, sut.AbleKV)
 		if s.spec.Values == anyText {
 			all = append(all, sut.AbleText)
@@ -282,7 +282,7 @@ func (s *System) complete(st sut.Status) sut.Status {
 	case st.Role == leader:
 		st.Leader = cmp.Or(st.Leader, st.ID)
 		s.leads = st
-	case st.Role == follower && st.Leader == "" && s.spec.followersKnowLittle():
+	case st.Role == follower && st.Leader == "" && s.spec.followersReportOnlyRole():
 		st.Leader, st.Term = s.leads.Leader, cmp.Or(st.Term, s.leads.Term)
 	}
 	return st

@@ -117,7 +117,7 @@ func TestWhichErrorsOfEtcdAreDefinite(t *testing.T) {
 	}
 }
 
-func TestANodeThatIsNotThereIsDefiniteAndOneThatIsSilentIsNot(t *testing.T) {
+func TestRefusedConnectionIsDefiniteButTimeoutIsNot(t *testing.T) {
 	release := make(chan struct{})
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		<-release
@@ -137,7 +137,7 @@ func TestANodeThatIsNotThereIsDefiniteAndOneThatIsSilentIsNot(t *testing.T) {
 	}
 }
 
-func TestReadsAndSwapsAreReadOffTheAnswers(t *testing.T) {
+func TestGetAndCASAnswersAreParsed(t *testing.T) {
 	one := `{"kvs":[{"key":"aw==","value":"MTc=","mod_revision":"9","version":"2"}],"count":"1"}`
 	conn, g := serve(t, &System{}, 0, map[string]string{"kv/range": one})
 	v, err := conn.Get(t.Context(), "k")
@@ -165,7 +165,7 @@ func TestReadsAndSwapsAreReadOffTheAnswers(t *testing.T) {
 	}
 }
 
-func TestOptionsChangeWhatIsAsked(t *testing.T) {
+func TestOptionsChangeRequests(t *testing.T) {
 	conn, g := serve(t, open(t, map[string]string{"reads": "serializable"}), 0,
 		map[string]string{"kv/range": `{}`})
 	_, err := conn.Get(t.Context(), "k")
@@ -193,7 +193,7 @@ func TestOptionsChangeWhatIsAsked(t *testing.T) {
 
 const members = `{"members":[{"ID":"11","name":"n1"},{"ID":"12","name":"n2"},{"ID":"13"}]}`
 
-func TestStatusTellsWhoLeads(t *testing.T) {
+func TestStatusReportsLeader(t *testing.T) {
 	for answer, want := range map[string]sut.Status{
 		`{"header":{"member_id":"11"},"leader":"12","raftTerm":"4","raftIndex":"8",
 			"raftAppliedIndex":"7"}`: {ID: "n1", Term: 4, Role: "follower", Leader: "n2", Commit: 8, Applied: 7},
@@ -238,7 +238,7 @@ func TestALeaderThatIsNotSureOfItsTermIsACandidate(t *testing.T) {
 	}
 }
 
-func TestTheDigestIsToldOnlyWhenNothingIsApplied(t *testing.T) {
+func TestDigestIsReportedOnlyWhenIdle(t *testing.T) {
 	s := &System{}
 	status := func(applied string) string {
 		return `{"header":{"member_id":"11"},"leader":"12","raftAppliedIndex":"` + applied + `"}`
@@ -261,9 +261,9 @@ func TestTheDigestIsToldOnlyWhenNothingIsApplied(t *testing.T) {
 	}
 }
 
-// TestASnapshotIsNoDifferenceOfReplicas makes n2 answer like etcd 3.7.3 after it has installed a
+// TestSnapshotIsNotReportedAsDivergence makes n2 answer like etcd 3.7.3 after it has installed a
 // snapshot: its applied index stays 514, but its keys belong to another revision.
-func TestASnapshotIsNoDifferenceOfReplicas(t *testing.T) {
+func TestSnapshotIsNotReportedAsDivergence(t *testing.T) {
 	s := &System{}
 	h := &history.History{Complete: true}
 	h.Header.Nodes = []string{"n1", "n2"}
@@ -300,7 +300,7 @@ func TestASnapshotIsNoDifferenceOfReplicas(t *testing.T) {
 	}
 }
 
-func TestPrefixEndIsTheFirstKeyBehind(t *testing.T) {
+func TestPrefixEnd(t *testing.T) {
 	for prefix, want := range map[string]string{"a": "b", "k/": "k0", "a\xff": "b", "\xff": "\x00"} {
 		if got := prefixEnd(prefix); got != want {
 			t.Errorf("%q: got %q, want %q", prefix, got, want)
@@ -308,7 +308,7 @@ func TestPrefixEndIsTheFirstKeyBehind(t *testing.T) {
 	}
 }
 
-func TestATransactionIsAskedForAsEtcdWantsIt(t *testing.T) {
+func TestTransactionEncoding(t *testing.T) {
 	conn, g := serve(t, &System{}, 0, map[string]string{
 		"kv/txn": `{"succeeded":true,"header":{"revision":"9"},"responses":[{"response_put":{}}]}`})
 	one, four, no := "1", uint64(4), false
@@ -379,7 +379,7 @@ func TestMembersAreChangedOneAtATime(t *testing.T) {
 	}
 }
 
-func TestOnlyTheClientThatIsAskedToTriesAgain(t *testing.T) {
+func TestClientRetriesOnlyWithOption(t *testing.T) {
 	for retries, want := range map[string]int{"": 1, "3": 4} {
 		s := &System{}
 		if retries != "" {

@@ -172,7 +172,7 @@ func (s *System) awaitMember(ctx context.Context, n sut.Node, id number) {
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(lookAgain):
+		case <-time.After(memberPollInterval):
 		}
 	}
 }
@@ -180,8 +180,8 @@ func (s *System) awaitMember(ctx context.Context, n sut.Node, id number) {
 const (
 	// knownLimit bounds the wait until all members know a new one, since some may be unreachable.
 	knownLimit = time.Second
-	// lookAgain is the time between two requests for the members.
-	lookAgain = 5 * time.Millisecond
+	// memberPollInterval is the time between two requests for the members.
+	memberPollInterval = 5 * time.Millisecond
 )
 
 // Transfer implements [sut.Transferring].

@@ -150,7 +150,7 @@ func TestWhichErrorsOfNATSAreDefinite(t *testing.T) {
 
 const found = `{"message":{"subject":"$KV.raftcheck.k","seq":7,"data":"MTc="}}`
 
-func TestReadsAreReadOffTheAnswers(t *testing.T) {
+func TestGetAnswersAreParsed(t *testing.T) {
 	there := sut.Value{Data: "17", Present: true, Version: 7}
 	for _, c := range []struct {
 		name, answer string

@@ -13,7 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-func TestANewcomerKnowsAllNodesAndVotesNotYet(t *testing.T) {
+func TestJoiningNodeKnowsAllNodesButDoesNotVote(t *testing.T) {
 	node := func(id sut.NodeID, last byte) sut.Node {
 		return sut.Node{ID: id, Addr: netip.AddrFrom4([4]byte{10, 0, 0, last})}
 	}

@@ -32,8 +32,8 @@ const dataDir = "/data"
 // connection gives a definite error.
 const dialTimeout = 500 * time.Millisecond
 
-// mostIdle is how many connections to a node are kept: more than there are clients.
-const mostIdle = 1000
+// maxIdleConns is how many connections to a node are kept: more than there are clients.
+const maxIdleConns = 1000
 
 // Nodes take a snapshot every snapshotEntries entries, and keep the last keepTail of these entries.
 // So a node that misses a second of a run needs a snapshot; with the defaults of raftnode it never
@@ -176,7 +176,7 @@ func newClient() *http.Client {
 	return &http.Client{
 		Transport: &http.Transport{
 			DialContext:         (&net.Dialer{Timeout: dialTimeout}).DialContext,
-			MaxIdleConnsPerHost: mostIdle,
+			MaxIdleConnsPerHost: maxIdleConns,
 			DisableCompression:  true,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

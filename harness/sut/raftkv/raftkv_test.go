@@ -44,7 +44,7 @@ func hangUp(w http.ResponseWriter, _ *http.Request) {
 	}
 }
 
-func TestWhetherAnErrorIsDefiniteIsWhatTheNodeSaysAndOtherwiseNo(t *testing.T) {
+func TestErrorIsDefiniteOnlyIfNodeSaysSo(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		handler  http.HandlerFunc

@@ -26,7 +26,7 @@ func TestASessionIsClosedTwiceAndReplaced(t *testing.T) {
 	}
 }
 
-func TestAViewSendsTheSameIdentityAgainAndTheNextAnother(t *testing.T) {
+func TestEachViewKeepsItsOwnIdentity(t *testing.T) {
 	conn, asked := script(t, map[string]string{
 		"/v1/session/open": `{"session":7}`, "/v1/increment": `{"version":5,"value":"12"}`,
 	})
@@ -83,9 +83,9 @@ func TestALastingRequestIsSentAgainByAnotherConnection(t *testing.T) {
 	}
 }
 
-// TestSomeRequestsOfASessionAreUnderWayTogether uses a node that answers the first request only
-// when it has received the second.
-func TestSomeRequestsOfASessionAreUnderWayTogether(t *testing.T) {
+// TestSomeSessionRequestsAreConcurrent uses a node that answers the first request only when it has
+// received the second.
+func TestSomeSessionRequestsAreConcurrent(t *testing.T) {
 	along := make(chan string, 1)
 	conn := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {

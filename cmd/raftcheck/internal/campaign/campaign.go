@@ -72,8 +72,8 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 		measure = newGauge().room
 	}
 	results, held := make(chan ended), map[int]ended{}
-	begun, told, failures := 0, 0, 0
-	look := time.NewTicker(lookEvery)
+	begun, delivered, failures := 0, 0, 0
+	look := time.NewTicker(measureInterval)
 	defer look.Stop()
 	for underWay, room := 0, measure(0); ; {
 		for err == nil && ctx.Err() == nil && underWay < min(room, max(c.AtOnce, 1)) {
@@ -109,9 +109,9 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 			e.job.tell(e.res)
 			continue
 		}
-		for held[e.n] = e; held[told].job != nil; told++ {
-			held[told].job.tell(held[told].res)
-			delete(held, told)
+		for held[e.n] = e; held[delivered].job != nil; delivered++ {
+			held[delivered].job.tell(held[delivered].res)
+			delete(held, delivered)
 		}
 	}
 }

@@ -28,8 +28,8 @@ func job(limit time.Duration, ended func(run.Result)) *Job {
 	return &Job{Request: run.Request{Spec: spec}, Ended: ended}
 }
 
-// carryOut makes all runs that next returns.
-func carryOut(t *testing.T, c *Campaign, next func() (*Job, error)) {
+// runAll makes all runs that next returns.
+func runAll(t *testing.T, c *Campaign, next func() (*Job, error)) {
 	t.Helper()
 	if err := c.Run(t.Context(), next); err != nil {
 		t.Error(err)
@@ -44,14 +44,14 @@ func TestABusyMachineGetsFewerRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
 		c := Campaign{AtOnce: 4, do: lasting, measure: func(int) int {
-			if time.Since(began) < lookEvery {
+			if time.Since(began) < measureInterval {
 				return 2
 			}
 			return 1
 		}}
-		const each = lookEvery * 3 / 5
+		const each = measureInterval * 3 / 5
 		var starts []time.Duration // in runs
-		carryOut(t, &c, func() (*Job, error) {
+		runAll(t, &c, func() (*Job, error) {
 			if len(starts) == 8 {
 				return nil, nil
 			}
@@ -81,11 +81,11 @@ func TestTheGaugeSeesABusyMachine(t *testing.T) {
 	}
 }
 
-func TestSoManyRunsAreUnderWayAtOnce(t *testing.T) {
+func TestAtOnceLimitsConcurrentRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Campaign{AtOnce: 3, do: lasting, measure: always}
 		began, asked, ended := time.Now(), 0, 0
-		carryOut(t, &c, func() (*Job, error) {
+		runAll(t, &c, func() (*Job, error) {
 			if asked == 7 {
 				return nil, nil
 			}
@@ -101,11 +101,11 @@ func TestSoManyRunsAreUnderWayAtOnce(t *testing.T) {
 	})
 }
 
-func TestWhoGivesRunsMayWaitForResults(t *testing.T) {
+func TestNextMayWaitForResults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Campaign{AtOnce: 4, do: lasting, measure: always}
 		runs, failures := 0, 0
-		carryOut(t, &c, func() (*Job, error) {
+		runAll(t, &c, func() (*Job, error) {
 			if runs > 0 && failures == 0 || runs == 3 { // replays come once the first has failed
 				return nil, nil
 			}
@@ -122,7 +122,7 @@ func TestNoRunBeginsThatWouldEndTooLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Campaign{Until: time.Now().Add(10 * time.Second), do: lasting}
 		runs := 0
-		carryOut(t, &c, func() (*Job, error) {
+		runAll(t, &c, func() (*Job, error) {
 			if !c.Fits(2 * time.Second) {
 				return nil, nil
 			}
@@ -135,7 +135,7 @@ func TestNoRunBeginsThatWouldEndTooLate(t *testing.T) {
 	})
 }
 
-func TestAnInterruptedCampaignWaitsForWhatIsUnderWay(t *testing.T) {
+func TestInterruptedCampaignWaitsForStartedRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancelCause(t.Context())
 		time.AfterFunc(5*time.Second, func() { stop(errors.New("enough")) })
@@ -166,7 +166,7 @@ func TestOneSlowRunDoesNotEndACampaign(t *testing.T) {
 			}
 			return res
 		}
-		carryOut(t, &c, func() (*Job, error) {
+		runAll(t, &c, func() (*Job, error) {
 			if !c.Fits(2 * time.Second) {
 				return nil, nil
 			}
@@ -201,21 +201,21 @@ func TestResultsInTheOrderInWhichRunsBegan(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Campaign{AtOnce: 3, InOrder: true, do: lasting,
 			measure: always}
-		var limits, told []time.Duration
+		var limits, delivered []time.Duration
 		for _, s := range []time.Duration{9, 1, 2, 1} {
 			limits = append(limits, s*time.Second)
 		}
 		begun := 0
-		carryOut(t, &c, func() (*Job, error) {
+		runAll(t, &c, func() (*Job, error) {
 			if begun == len(limits) {
 				return nil, nil
 			}
 			limit := limits[begun]
 			begun++
-			return job(limit, func(run.Result) { told = append(told, limit) }), nil
+			return job(limit, func(run.Result) { delivered = append(delivered, limit) }), nil
 		})
-		if !slices.Equal(told, limits) {
-			t.Errorf("got results of %v, want %v", told, limits)
+		if !slices.Equal(delivered, limits) {
+			t.Errorf("got results of %v, want %v", delivered, limits)
 		}
 	})
 }

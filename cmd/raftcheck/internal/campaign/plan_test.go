@@ -7,7 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-func TestAReplayIsNoLongerThanTheFailureTook(t *testing.T) {
+func TestReplayEndsSoonAfterTheFailure(t *testing.T) {
 	steps := []nemesis.Step{{At: time.Second}, {At: 4 * time.Second}, {At: 9 * time.Second}}
 	for until, want := range map[time.Duration]time.Duration{
 		0: 20 * time.Second, 19 * time.Second: 20 * time.Second, 5 * time.Second: 7 * time.Second,

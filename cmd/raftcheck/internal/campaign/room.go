@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// lookEvery is the time between two measurements of the machine's load.
-const lookEvery = 2 * time.Second
+// measureInterval is the time between two measurements of the machine's load.
+const measureInterval = 2 * time.Second
 
 // fullLoad is the share of the processors' time that runs may use. It is less than all, so that a
 // machine without idle time gets fewer runs.

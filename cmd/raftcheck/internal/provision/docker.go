@@ -62,8 +62,9 @@ func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
 	return r, nil
 }
 
-// programmed is a system with a client program of its own, which runs beside the client driver.
-type programmed interface {
+// withClientProgram is a system with a client program of its own, which runs beside the client
+// driver.
+type withClientProgram interface {
 	// Program returns the client program: an image, or a static executable.
 	Program() sut.Source
 }
@@ -71,7 +72,7 @@ type programmed interface {
 // driverImage returns the image of the client driver: that of the tools, with the client program of
 // the system.
 func (q Request) driverImage(ctx context.Context, e *docker.Engine, tools string) (string, error) {
-	p, ok := q.System.(programmed)
+	p, ok := q.System.(withClientProgram)
 	if !ok {
 		return tools, nil
 	}

@@ -191,11 +191,11 @@ func FindBuild(ctx context.Context, src sut.Source, runtime string) (b history.B
 // used concurrently.
 type Common struct {
 	mu    sync.Mutex
-	found map[wanted]*Ready
+	found map[buildKey]*Ready
 }
 
-// wanted is the key of prepared programs.
-type wanted struct {
+// buildKey is the key of prepared programs.
+type buildKey struct {
 	system string
 	source sut.Source
 	next   string
@@ -209,7 +209,7 @@ func (c *Common) once(q Request, find func() (*Ready, error)) (*Ready, error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	key := wanted{q.System.Name(), q.source(), q.Next}
+	key := buildKey{q.System.Name(), q.source(), q.Next}
 	n, ok := c.found[key]
 	if ok {
 		return n, nil
@@ -217,7 +217,7 @@ func (c *Common) once(q Request, find func() (*Ready, error)) (*Ready, error) {
 	n, err := find()
 	if err == nil {
 		if c.found == nil {
-			c.found = map[wanted]*Ready{}
+			c.found = map[buildKey]*Ready{}
 		}
 		c.found[key] = n
 	}

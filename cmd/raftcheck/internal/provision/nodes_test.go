@@ -8,7 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-func TestWhatRunsHaveInCommonIsFoundOnce(t *testing.T) {
+func TestCommonPreparesProgramsOnce(t *testing.T) {
 	var c Common
 	asked := 0
 	find := func() (*Ready, error) {

@@ -14,21 +14,21 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
-// drawing lists the settings that affect what the seed draws. A command names them even if they are
-// defaults, so that it still draws the same when the defaults change.
-var drawing = []string{"nodes", "system", "workload", "faults", "time-limit", "rate", "load",
+// seedSettings lists the settings that affect what the seed draws. A command names them even if
+// they are defaults, so that it still draws the same when the defaults change.
+var seedSettings = []string{"nodes", "system", "workload", "faults", "time-limit", "rate", "load",
 	"concurrency"}
 
-// timing lists more of them, which only matter if a plan is drawn.
-var timing = []string{"fault-interval", "fault-duration", "max-concurrent-faults", "on-events",
-	"quiet-time"}
+// planSettings lists more of them, which only matter if a plan is drawn.
+var planSettings = []string{"fault-interval", "fault-duration", "max-concurrent-faults",
+	"on-events", "quiet-time"}
 
 // Command returns a shell command for a run with the same configuration.
 func Command(cfg config.Config) string {
-	named := drawing
+	named := seedSettings
 	if cfg.Plan == "" && !slices.Equal(cfg.Faults, []string{"none"}) &&
 		!slices.Equal(cfg.Faults, []string{"external"}) {
-		named = slices.Concat(drawing, timing)
+		named = slices.Concat(seedSettings, planSettings)
 	}
 	words := []string{"raftcheck", "test", "--seed", strconv.FormatUint(cfg.Seed, 10)}
 	def := config.Default()

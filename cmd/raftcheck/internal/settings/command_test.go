@@ -75,7 +75,7 @@ func random(rng *rand.Rand) config.Config {
 	return c
 }
 
-func TestAPastedCommandAsksForTheSameRun(t *testing.T) {
+func TestCommandRoundTrip(t *testing.T) {
 	if _, err := exec.LookPath("bash"); err != nil {
 		t.Skip("needs bash")
 	}
@@ -101,7 +101,7 @@ func TestAPastedCommandAsksForTheSameRun(t *testing.T) {
 	}
 }
 
-func TestACommandNamesWhatDecidesThePlanAndOtherwiseWhatDiffers(t *testing.T) {
+func TestCommandNamesPlanSettingsAndNonDefaults(t *testing.T) {
 	for _, c := range []struct {
 		why    string
 		change func(*config.Config)

@@ -214,8 +214,8 @@ func (p Places) Locate(err error) error {
 	return err
 }
 
-// instead lists settings that replace others.
-var instead = [][]string{{"plan", "faults"}, {"image", "binary", "dockerfile"}}
+// replacements lists settings that replace others.
+var replacements = [][]string{{"plan", "faults"}, {"image", "binary", "dockerfile"}}
 
 // Read reads a file of settings, or the config.json of a run, into flags. Flags on the command line
 // take precedence. An empty path means no file.
@@ -229,7 +229,7 @@ func Read(path string, flags *pflag.FlagSet) (Places, error) {
 	}
 	given := map[string]bool{}
 	flags.Visit(func(f *pflag.Flag) { given[f.Name] = true })
-	for _, group := range instead {
+	for _, group := range replacements {
 		for _, name := range group {
 			if flags.Changed(name) {
 				for _, other := range group {

@@ -13,9 +13,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
-// TestTheExampleIsTrue reads the output of --init. Unchanged, it must equal the defaults; with all
-// examples uncommented, it must name every setting.
-func TestTheExampleIsTrue(t *testing.T) {
+// TestExampleMatchesDefaults reads the output of --init. Unchanged, it must equal the defaults;
+// with all examples uncommented, it must name every setting.
+func TestExampleMatchesDefaults(t *testing.T) {
 	read := func(text string) (config.Config, *pflag.FlagSet) {
 		t.Helper()
 		path := filepath.Join(t.TempDir(), "run.yaml")

@@ -82,7 +82,7 @@ func Choose(cfg *config.Config) (sut.Ref, sut.System, error) {
 	}
 	cfg.SystemSpec = ref.Spec // the file may change
 	s, err := Open(ref)
-	if hides, ok := s.(secretive); ok && err == nil {
+	if hides, ok := s.(withSecrets); ok && err == nil {
 		if ref.Options, err = separateSecrets(cfg, hides); err == nil {
 			s, err = Open(ref)
 		}
@@ -120,8 +120,8 @@ func Open(ref sut.Ref) (sut.System, error) {
 		"raftcheck list shows all systems; others are named by a file (YAML), see docs/SYSTEMS.md")
 }
 
-// secretive is a system with secret options.
-type secretive interface {
+// withSecrets is a system with secret options.
+type withSecrets interface {
 	// Secrets returns their values, by name.
 	Secrets() map[string]string
 }
@@ -129,7 +129,7 @@ type secretive interface {
 // separateSecrets returns the options of a system with the values of secret ones. cfg keeps only
 // their sources, "env:NAME" or "file:PATH". To repeat a run, a value from the command line must be
 // in an environment variable.
-func separateSecrets(cfg *config.Config, s secretive) (map[string]string, error) {
+func separateSecrets(cfg *config.Config, s withSecrets) (map[string]string, error) {
 	options, secrets := map[string]string{}, map[string]config.Secret{}
 	maps.Copy(options, cfg.SystemOptions)
 	maps.Copy(secrets, cfg.Secrets)

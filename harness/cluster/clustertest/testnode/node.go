@@ -241,7 +241,7 @@ func (n *node) serve(conn net.Conn) {
 		return
 	}
 	peer := in.Text()
-	if answer := n.obey(strings.SplitN(peer, " ", 3)); answer != "" {
+	if answer := n.runCommand(strings.SplitN(peer, " ", 3)); answer != "" {
 		_, _ = io.WriteString(conn, answer+"\n")
 		return
 	}

@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// obey runs a command of the suite and returns the answer. It returns "" if order is not a command.
+// runCommand runs a command of the suite and returns the answer. It returns "" if order is not a
+// command.
 //
 //	exit CODE         ends the process
 //	print TEXT        prints it to standard error
@@ -17,7 +18,7 @@ import (
 //	write NAME TEXT   writes the text to a file
 //	sync NAME TEXT    does the same, and syncs it
 //	read NAME         answers with the file's text
-func (n *node) obey(order []string) string {
+func (n *node) runCommand(order []string) string {
 	if len(order) < 2 {
 		return ""
 	}

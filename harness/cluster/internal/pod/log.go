@@ -17,11 +17,11 @@ import (
 // Log writes the output of one node to <id>.log, across restarts. If the log exceeds its limit,
 // only the beginning and the end are kept, with a line between them that says so.
 type Log struct {
-	id    sut.NodeID
-	path  string
-	limit int64             // in bytes; 0 for no limit
-	tell  func(line []byte) // called with each line, without its newline; may be nil
-	hide  func(text []byte) []byte
+	id     sut.NodeID
+	path   string
+	limit  int64             // in bytes; 0 for no limit
+	onLine func(line []byte) // called with each line, without its newline; may be nil
+	hide   func(text []byte) []byte
 
 	mu   sync.Mutex // guards the fields below
 	file *os.File   // nil if no log is wanted, or after Close
@@ -35,7 +35,7 @@ type Log struct {
 func OpenLog(spec cluster.Spec, id sut.NodeID) (*Log, error) {
 	l := &Log{id: id, limit: spec.LogLimit, hide: spec.Hide}
 	if spec.Lines != nil {
-		l.tell = func(line []byte) { spec.Lines(id, line) }
+		l.onLine = func(line []byte) { spec.Lines(id, line) }
 	}
 	if spec.LogDir == "" {
 		return l, nil
@@ -62,9 +62,9 @@ func (l *Log) Write(lines []byte) (int, error) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.tell != nil {
+	if l.onLine != nil {
 		for line := range bytes.Lines(text) {
-			l.tell(bytes.TrimSuffix(line, []byte("\n")))
+			l.onLine(bytes.TrimSuffix(line, []byte("\n")))
 		}
 	}
 	if err := l.add(text); err != nil {
