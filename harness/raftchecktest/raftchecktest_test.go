@@ -105,7 +105,7 @@ func TestWithoutARunTheTestEndsAndSaysWhy(t *testing.T) {
 		raftchecktest.Run(f, raftchecktest.Config{Nodes: 99})
 	}()
 	why := <-f.ended
-	if !strings.Contains(why, "made no run") ||
+	if !strings.Contains(why, "did not start a run") ||
 		!strings.Contains(strings.Join(f.log, "\n"), "nodes 99: want 1 to 15") {
 		t.Errorf("it ends with %q; log %q", why, f.log)
 	}

@@ -36,7 +36,7 @@ func TestForbiddenSocket(t *testing.T) {
 		defer func() { must(t, syscall.Setfsuid(0)) }()
 		return a.forbidden()
 	}
-	wantHint(t, dial(), "you may not open "+path, "ls -l")
+	wantHint(t, dial(), "not allowed to open "+path, "ls -l")
 	must(t, os.Chmod(path, 0o660))
 	must(t, os.Chown(path, 0, 1))
 	group, err := groupOf(path)
