@@ -20,7 +20,8 @@ func TestUntrustedTextIsEscaped(t *testing.T) {
 	}
 	var said bytes.Buffer
 	failure := exit{exitFailure, errors.New("it wrote:\n  ::error::\x1b[1m")}
-	if code := printError(failure, &said); code != exitFailure || said.String() != "raftcheck: it wrote:\n  \\::error::\\x1b[1m\n" {
+	if code := printError(failure, &said); code != exitFailure ||
+		said.String() != "raftcheck: it wrote:\n  \\::error::\\x1b[1m\n" {
 		t.Errorf("an error: got %q", said.String())
 	}
 }
