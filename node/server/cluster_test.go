@@ -82,9 +82,11 @@ func newCluster(t *testing.T, n int, edit func(*Config)) *cluster {
 	return c
 }
 
+// startCluster starts nodes that keep their leader even on a busy machine, since most tests name
+// the node to ask.
 func startCluster(t *testing.T, n int) *cluster {
 	t.Helper()
-	c := newCluster(t, n, nil)
+	c := newCluster(t, n, func(cfg *Config) { cfg.ElectionTimeout = 1500 * time.Millisecond })
 	for _, p := range c.peers {
 		c.start(p.ID)
 	}

@@ -101,7 +101,10 @@ func TestReadsWaitForTheirIndex(t *testing.T) {
 // outcome of an entry that it has appended, and must not report a definite failure.
 func TestWriteWithoutQuorumIsIndefinite(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, 3)
+	c := newCluster(t, 3, nil) // its leader steps down before a request times out
+	for _, p := range c.peers {
+		c.start(p.ID)
+	}
 	leader := c.leader()
 	for id := range raft.ID(3) {
 		if id+1 != leader {

@@ -66,11 +66,7 @@ func TestAFollowerReadsWhatTheLeaderHasAcknowledged(t *testing.T) {
 
 func TestRefusals(t *testing.T) {
 	t.Parallel()
-	// The leader must not change even on a busy machine, because each case names the node to ask.
-	c := newCluster(t, 3, func(cfg *Config) { cfg.ElectionTimeout = 1500 * time.Millisecond })
-	for _, p := range c.peers {
-		c.start(p.ID)
-	}
+	c := startCluster(t, 3)
 	leader := c.leader()
 	follower := leader%3 + 1
 	long := strings.Repeat("x", kv.MaxValue+1)
