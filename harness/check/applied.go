@@ -62,7 +62,7 @@ func (l *appliedLog) take(node string, at int, e *line) {
 		first.same |= same
 		same = first.same
 	}
-	if first == nil || e.isSpelledOut() && !first.isSpelledOut() {
+	if first == nil || e.hasDetails() && !first.hasDetails() {
 		a := &applied{*e, at, same}
 		a.Node, a.Ev, a.Op, a.Key = intern(a.Node), intern(a.Ev), intern(a.Op), intern(a.Key)
 		l.entries[e.Index] = a
@@ -75,7 +75,7 @@ func (l *appliedLog) indices() []uint64 { return slices.Sorted(maps.Keys(l.entri
 // differs compares an entry with the one that another node applied at its index, and records a
 // difference.
 func (l *appliedLog) differs(a *applied, b *line, at int) bool {
-	same := a.says(b)
+	same := a.sameEntry(b)
 	if same && (a.Digest == "" || b.Digest == "" || a.Digest == b.Digest) {
 		return false
 	}
@@ -131,8 +131,8 @@ func (l *appliedLog) finish(traces []trace) {
 	}
 }
 
-// isSpelledOut reports whether a line says what the entry does, not only that it was applied.
-func (l *line) isSpelledOut() bool {
+// hasDetails reports whether a line says what the entry does, not only that it was applied.
+func (l *line) hasDetails() bool {
 	switch l.Op {
 	case "none", "get", "put", "append", "delete", "cas", "increment", "txn",
 		"open_session", "close_session", "keep_session":
@@ -141,9 +141,9 @@ func (l *line) isSpelledOut() bool {
 	return false
 }
 
-// says reports whether two lines are about the same entry. An older build may print less.
-func (l *line) says(o *line) bool {
-	if l.isSpelledOut() != o.isSpelledOut() {
+// sameEntry reports whether two lines describe the same entry. An older build may print less.
+func (l *line) sameEntry(o *line) bool {
+	if l.hasDetails() != o.hasDetails() {
 		return l.Term == o.Term
 	}
 	return l.Term == o.Term && l.Op == o.Op && l.Key == o.Key && l.Value == o.Value &&
@@ -174,8 +174,8 @@ func (l *line) words() string {
 	return s
 }
 
-// judgeApplied: replicas apply the same entries, each once and in the same order, and have the same
-// state after each (state machine safety, paper §5.4.3).
+// judgeApplied checks that replicas apply the same entries, each once and in the same order, and
+// have the same state after each (state machine safety, paper §5.4.3).
 func judgeApplied(all *traceSet) (string, []Finding) {
 	return count(len(all.applied.entries), "applied entry"), all.applied.findings
 }

@@ -12,10 +12,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
 
-// Availability says how long clients went without a success while the same majority of the nodes
-// was up and could talk, and whether that was within the limit, for each function by itself. The
-// time is counted anew when the leader is hit, since that costs an election, but not when others
-// are.
+// Availability measures how long clients went without a success while the same majority of the
+// nodes was up and connected, and checks that against the limit, for each function separately. The
+// timer restarts when a fault hits the leader, since that costs an election, but not when it hits
+// other nodes.
 type Availability struct{}
 
 // Name implements [Checker].

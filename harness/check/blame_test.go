@@ -9,8 +9,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// askOwn is an operation that raftcheck itself could not carry out.
-func (r *run) askOwn(node, key string) {
+// ownFailure adds an operation that failed because of an error in raftcheck itself.
+func (r *run) ownFailure(node, key string) {
 	op := history.Op{Type: history.Invoke, F: "read", Key: key, Node: node}
 	r.add(op)
 	r.wait(10)
@@ -19,7 +19,7 @@ func (r *run) askOwn(node, key string) {
 	r.wait(90)
 }
 
-func TestAnOutageIsOneOfTheClusterOnly(t *testing.T) {
+func TestAvailabilityBlamesOnlyTheCluster(t *testing.T) {
 	p := Promises{AvailabilityLimit: time.Second}
 	three := func(r *run) *run {
 		r.h.Header.Nodes = []string{"n1", "n2", "n3"}
@@ -30,22 +30,22 @@ func TestAnOutageIsOneOfTheClusterOnly(t *testing.T) {
 			r.ask(0, node, "read", "a", history.Fail).wait(90)
 		}
 	}
-	did := func(r *run, format string, args ...any) {
+	addFault := func(r *run, format string, args ...any) {
 		r.add(history.Op{Process: history.Nemesis, Type: history.Info, F: "pause",
 			Value: fmt.Appendf(nil, format, args...)})
 	}
 	pause := func(r *run, node string, step int) {
 		if step > 0 {
-			did(r, `{"step":%d,"action":"heal","outcome":"healed","majority":true}`, step-1)
+			addFault(r, `{"step":%d,"action":"heal","outcome":"healed","majority":true}`, step-1)
 		}
-		did(r, `{"step":%d,"action":"inject","outcome":"installed","majority":true,"nodes":[%q]}`, step,
+		addFault(r, `{"step":%d,"action":"inject","outcome":"installed","majority":true,"nodes":[%q]}`, step,
 			node)
 	}
 	testChecker(t, Availability{}, []checkCase{
-		{name: "raftcheck itself could not ask", want: Valid, promises: p, run: func(r *run) {
+		{name: "raftcheck itself could not send requests", want: Valid, promises: p, run: func(r *run) {
 			three(r)
 			for range 30 {
-				r.askOwn("n1", "a")
+				r.ownFailure("n1", "a")
 			}
 		}},
 		{name: "the client driver was gone", want: Valid, promises: p, run: func(r *run) {
@@ -54,7 +54,7 @@ func TestAnOutageIsOneOfTheClusterOnly(t *testing.T) {
 			r.see(history.HelperLost, "", `{"helper":"client driver"}`)
 			fail(r, "n1", 12)
 		}},
-		{name: "an outage before it was gone", want: Invalid, promises: p, run: func(r *run) {
+		{name: "an outage before the driver was lost", want: Invalid, promises: p, run: func(r *run) {
 			three(r)
 			fail(r, "n1", 12)
 			r.ask(0, "n1", "read", "a", history.Ok)
@@ -64,7 +64,7 @@ func TestAnOutageIsOneOfTheClusterOnly(t *testing.T) {
 			three(r).see("exit", "n1", `{"code":2}`).see("exit", "n2", `{"code":2}`)
 			fail(r, "n3", 30)
 		}},
-		{name: "two were asked to end, and started again", want: Invalid, promises: p,
+		{name: "two were terminated and restarted", want: Invalid, promises: p,
 			run: func(r *run) {
 				three(r).see("exit", "n1", `{"code":0,"asked":true,"terminated":true}`)
 				r.see("exit", "n2", `{"code":143,"asked":true,"terminated":true}`)
@@ -94,7 +94,7 @@ func TestAnOutageIsOneOfTheClusterOnly(t *testing.T) {
 					fail(r, "n2", 4)
 				}
 			}},
-		{name: "a fault waited for a leader all the while", want: Invalid, promises: p,
+		{name: "a fault waited for a leader the whole time", want: Invalid, promises: p,
 			run: func(r *run) {
 				three(r).status("status", "n1", "leader", 1, 1, "")
 				pause(r, "n1", 1)
@@ -132,7 +132,7 @@ func TestAnOutageIsOneOfTheClusterOnly(t *testing.T) {
 				three(r).see("phase", "", `"final"`).ask(0, "n1", "read", "a", history.Ok)
 				fail(r, "n2", 30)
 			}},
-		{name: "at the end nobody serves", want: Invalid, promises: p, run: func(r *run) {
+		{name: "at the end no node serves", want: Invalid, promises: p, run: func(r *run) {
 			three(r).see("phase", "", `"final"`)
 			fail(r, "n1", 15)
 			fail(r, "n2", 15)
@@ -140,7 +140,7 @@ func TestAnOutageIsOneOfTheClusterOnly(t *testing.T) {
 	})
 }
 
-func TestANodeIsNotBlamedForWhatWeLost(t *testing.T) {
+func TestNodeIsNotBlamedForHarnessFailures(t *testing.T) {
 	one := Promises{Nodes: []string{"n1"}}
 	log := fstest.MapFS{"nodes/n1.log": {}}
 	testChecker(t, NodeHealth{}, []checkCase{
@@ -159,7 +159,7 @@ func TestANodeIsNotBlamedForWhatWeLost(t *testing.T) {
 				Value: []byte(`{"step":1,"action":"inject","outcome":"installed","nodes":["n1"]}`)})
 			r.wait(10).see("exit", "n1", `{"code":1}`)
 		}},
-		{name: "its last words are told", want: Invalid, promises: one, says: "out of luck",
+		{name: "its last log lines are quoted", want: Invalid, promises: one, says: "out of luck",
 			run: func(r *run) {
 				r.see("exit", "n1", `{"code":2}`).see(history.LastWords, "n1", `{"lines":["out of luck"]}`)
 			}},
@@ -169,7 +169,7 @@ func TestANodeIsNotBlamedForWhatWeLost(t *testing.T) {
 					`{"step":1,"action":"inject","outcome":"installed","nodes":["n2"]}`)})
 				r.see("exit", "n1", `{"code":2}`)
 			}},
-		{name: "the last fault on it is named", want: Invalid, promises: one,
+		{name: "the last fault on the node is named", want: Invalid, promises: one,
 			says: "No fault was in force. The last fault on it before, disk-power, was healed at",
 			run: func(r *run) {
 				for _, name := range []string{"pause", "disk-power"} {
@@ -181,7 +181,7 @@ func TestANodeIsNotBlamedForWhatWeLost(t *testing.T) {
 				}
 				r.see("exit", "n1", `{"code":1}`)
 			}},
-		{name: "the file system is named without which nothing was lost", want: Invalid, promises: one,
+		{name: "the file system that lost the data is named", want: Invalid, promises: one,
 			says: "It lost what xfs loses when the power fails.", run: func(r *run) {
 				for _, end := range []string{`"inject","outcome":"installed","evidence":{"fsync":1,` +
 					`"power":{"file_system":"xfs"}}`, `"heal","outcome":"healed"`} {
@@ -202,17 +202,17 @@ func TestANodeIsNotBlamedForWhatWeLost(t *testing.T) {
 			run: func(r *run) {
 				healed(r)
 				for range 20 {
-					r.askOwn("n1", "a")
+					r.ownFailure("n1", "a")
 				}
 				r.ask(0, "n1", "read", "a", history.Ok).ask(0, "n2", "read", "a", history.Ok)
 			}},
 		{name: "raftcheck could not ask at all", want: Unknown, promises: limit, says: "itself failed",
-			run: func(r *run) { healed(r).askOwn("n1", "a") }},
+			run: func(r *run) { healed(r).ownFailure("n1", "a") }},
 		{name: "the driver was gone", want: Unknown, promises: limit, says: "lost its own",
 			run: func(r *run) {
 				healed(r).see(history.HelperLost, "", `{"helper":"client driver"}`)
 			}},
-		{name: "the answer of the last operation stands last", promises: limit,
+		{name: "the last operation's error comes last", promises: limit,
 			says: "disk-full, was healed at 0.010 s. The last operation ended with: no space left",
 			run: func(r *run) {
 				r.ask(0, "n1", "read", "a", history.Ok)

@@ -45,18 +45,18 @@ func (all *traceSet) inOrder(visit visitor) {
 func (e *event) sends() bool    { return len(e.Ev) > 5 && e.Ev[:5] == "send " }
 func (e *event) receives() bool { return len(e.Ev) > 5 && e.Ev[:5] == "recv " }
 
-// echoes tracks what the nodes know of each other from their messages. The events of each node
-// count from 1.
-type echoes struct {
+// causality tracks what the nodes know of each other from their messages. The events of each node
+// are numbered from 1.
+type causality struct {
 	nodes int
 	at    []uint32            // the number of events of each node so far
 	gap   bool                // a node lacks events, so its messages may contain more than is known
-	known [][]uint32          // for each node, a matrix: the last event of u that it knows v to know
+	known [][]uint32          // per node, a matrix: the last event of u known to have reached v
 	mail  map[uint64][]uint32 // by message, what its sender knew
 }
 
-func newEchoes(nodes int) *echoes {
-	c := &echoes{nodes: nodes, at: make([]uint32, nodes), mail: map[uint64][]uint32{}}
+func newCausality(nodes int) *causality {
+	c := &causality{nodes: nodes, at: make([]uint32, nodes), mail: map[uint64][]uint32{}}
 	for range nodes {
 		c.known = append(c.known, make([]uint32, nodes*nodes))
 	}
@@ -65,7 +65,7 @@ func newEchoes(nodes int) *echoes {
 
 // take processes an event of a node. From is the other node of a message, or negative if that is
 // not known.
-func (c *echoes) take(node int, e *event, from int) {
+func (c *causality) take(node int, e *event, from int) {
 	c.at[node]++
 	mine := c.known[node]
 	own := mine[node*c.nodes : (node+1)*c.nodes]
@@ -76,8 +76,8 @@ func (c *echoes) take(node int, e *event, from int) {
 	case e.sends() && e.ID != 0:
 		c.mail[e.ID] = slices.Clone(mine)
 	case e.receives():
-		theirs, told := c.mail[e.ID]
-		if !told || from < 0 {
+		theirs, traced := c.mail[e.ID]
+		if !traced || from < 0 {
 			// A kill may have removed the sending from the trace. The message may answer anything that was
 			// sent before.
 			for v := range c.nodes {
@@ -96,4 +96,4 @@ func (c *echoes) take(node int, e *event, from int) {
 }
 
 // back returns the last event of node that it knows, or may know, to have reached other.
-func (c *echoes) back(node, other int) uint32 { return c.known[node][other*c.nodes+node] }
+func (c *causality) back(node, other int) uint32 { return c.known[node][other*c.nodes+node] }

@@ -24,16 +24,16 @@ func TestChanges(t *testing.T) {
 		{name: "in force", want: Valid, run: see("n1", done, "n1", now)},
 		{name: "still under way", want: Invalid, run: see("n1", done, "n1", both),
 			says: "the members are now n1, n10 and n2; asked immediately, it answered n1, n10, n2 and n3"},
-		{name: "nobody asked at once", want: NotObservable, run: see("n1", done)},
+		{name: "no query follows the change", want: NotObservable, run: see("n1", done)},
 		{name: "another node was asked", want: NotObservable, run: see("n1", done, "n2", both)},
-		{name: "it was not said to be done", want: NotObservable, run: see("n1",
+		{name: "the change was not acknowledged", want: NotObservable, run: see("n1",
 			`{"op":"set-members","members":["n1"],"type":"info"}`, "n1", both)},
 	})
 }
 
 func TestMembersAtTheEnd(t *testing.T) {
 	const all, two = `"n1","n2","n3"`, `"n1","n2"`
-	// named lets n1, n2 and so on name voters, after a request that ended as typ.
+	// named makes n1, n2 and so on report their voters, after a request with outcome typ.
 	named := func(typ, request string, voters ...string) func(*run) {
 		return func(r *run) {
 			if typ != "" {
@@ -63,10 +63,12 @@ func TestMembersAtTheEnd(t *testing.T) {
 	})
 }
 
-// TestAChangeThatNeverComesAbout: it is one only if nothing else stands in its way.
-func TestAChangeThatNeverComesAbout(t *testing.T) {
-	// vain asks for so many seconds, while clients are served and something may happen in each.
-	vain := func(seconds int, during func(*run, int)) func(*run) {
+// TestStalledMembershipChange checks that a stalled change is a violation only if nothing else
+// explains it.
+func TestStalledMembershipChange(t *testing.T) {
+	// stalled requests a change for the given number of seconds without success, while clients are
+	// served. If during is not nil, it is called in each second.
+	stalled := func(seconds int, during func(*run, int)) func(*run) {
 		return func(r *run) {
 			r.add(history.Op{Process: history.Nemesis, Type: history.Invoke, F: "membership-crash",
 				Value: []byte(`{"step":1,"action":"inject"}`)})
@@ -94,26 +96,26 @@ func TestAChangeThatNeverComesAbout(t *testing.T) {
 	}
 	limit := Promises{AvailabilityLimit: time.Second}
 	testChecker(t, Changes{}, []checkCase{
-		{name: "never", want: Invalid, promises: limit, run: vain(17, nil),
+		{name: "never", want: Invalid, promises: limit, run: stalled(17, nil),
 			says: "the members did not change to n1 and n2"},
-		{name: "not asked for long enough", want: NotObservable, promises: limit, run: vain(14, nil)},
-		{name: "a store that takes long", want: NotObservable,
-			promises: Promises{AvailabilityLimit: 20 * time.Second}, run: vain(17, nil)},
-		{name: "no limit", want: NotObservable, run: vain(17, nil)},
-		{name: "done at last", want: NotObservable, promises: limit,
-			run: vain(17, at(7, func(r *run) {
+		{name: "not asked for long enough", want: NotObservable, promises: limit, run: stalled(14, nil)},
+		{name: "a store with a high limit", want: NotObservable,
+			promises: Promises{AvailabilityLimit: 20 * time.Second}, run: stalled(17, nil)},
+		{name: "no limit", want: NotObservable, run: stalled(17, nil)},
+		{name: "eventually done", want: NotObservable, promises: limit,
+			run: stalled(17, at(7, func(r *run) {
 				r.see("membership", "n1", `{"op":"set-members","members":["n1","n2"],"type":"ok"}`)
 			}))},
 		{name: "another leader", want: NotObservable, promises: limit,
-			run: vain(17, at(7, func(r *run) {
+			run: stalled(17, at(7, func(r *run) {
 				r.see("membership", "n1",
 					`{"op":"set-members","members":["n1","n2"],"type":"info","deposed":true}`)
 			}))},
 		{name: "clients are not served either", want: NotObservable, promises: limit,
-			run: vain(17, at(7, func(r *run) { r.wait(1100) }))},
+			run: stalled(17, at(7, func(r *run) { r.wait(1100) }))},
 		{name: "something else is broken", want: NotObservable, promises: limit,
-			run: vain(17, at(7, func(r *run) { r.fault("pause", 2, "inject", "installed", true) }))},
-		{name: "a node ends by itself", want: NotObservable, promises: limit,
-			run: vain(17, at(7, func(r *run) { r.see("exit", "n2", `{"code":1}`) }))},
+			run: stalled(17, at(7, func(r *run) { r.fault("pause", 2, "inject", "installed", true) }))},
+		{name: "a node exits by itself", want: NotObservable, promises: limit,
+			run: stalled(17, at(7, func(r *run) { r.see("exit", "n2", `{"code":1}`) }))},
 	})
 }

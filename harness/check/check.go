@@ -70,7 +70,7 @@ type Finding struct {
 	Text string `json:"text"`
 	// Ops are the indices in the history of the operations that prove it.
 	Ops []int64 `json:"ops,omitempty"`
-	// Source are the same operations as they stand in the file of another tool, with line numbers.
+	// Source has the same operations as they appear in another tool's file, with line numbers.
 	Source []string `json:"source,omitempty"`
 	// Time is where in the run to look.
 	Time time.Duration `json:"time_ns,omitempty"`

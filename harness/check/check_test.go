@@ -21,12 +21,12 @@ func TestMerge(t *testing.T) {
 		in   []Validity
 		want Validity
 	}{
-		{"nothing is unknown", nil, Unknown},
-		{"only what cannot be seen is unknown", []Validity{NotObservable}, Unknown},
+		{"no results give unknown", nil, Unknown},
+		{"only unobservable results give unknown", []Validity{NotObservable}, Unknown},
 		{"valid", []Validity{Valid, NotObservable}, Valid},
 		{"unknown outranks valid", []Validity{Valid, Unknown, Valid}, Unknown},
 		{"invalid outranks unknown", []Validity{Valid, Unknown, Invalid}, Invalid},
-		{"what is no answer is unknown", []Validity{Valid, 77}, Unknown},
+		{"an undefined value gives unknown", []Validity{Valid, 77}, Unknown},
 	}
 	for _, tc := range tests {
 		if got := Merge(tc.in...); got != tc.want {
@@ -35,7 +35,7 @@ func TestMerge(t *testing.T) {
 	}
 }
 
-// fake is a checker that does what it is told.
+// fake is a checker that calls do.
 type fake struct {
 	name string
 	do   func(context.Context) Result
@@ -88,7 +88,7 @@ func TestJudge(t *testing.T) {
 	})
 }
 
-// run makes histories, line by line.
+// run builds a history, one operation at a time.
 type run struct {
 	h   history.History
 	now time.Duration
@@ -99,7 +99,7 @@ func (r *run) add(op history.Op) {
 	r.h.Ops.Append(op)
 }
 
-// change changes what was added.
+// change lets do modify the operations added so far.
 func (r *run) change(do func([]history.Op)) {
 	ops := slices.Collect(r.h.Ops.All())
 	do(ops)
@@ -108,7 +108,7 @@ func (r *run) change(do func([]history.Op)) {
 
 func (r *run) wait(ms int) *run { r.now += time.Duration(ms) * time.Millisecond; return r }
 
-// ask is a client's operation that takes 10 ms.
+// ask adds a client operation that takes 10 ms.
 func (r *run) ask(p int, node, f, key string, typ history.Type) *run {
 	op := history.Op{
 		Process: history.Process(p), Type: history.Invoke, F: f, Key: key, Node: node}
@@ -119,8 +119,8 @@ func (r *run) ask(p int, node, f, key string, typ history.Type) *run {
 	return r
 }
 
-// vain is a client that asks again and again, ten times a second, and is not answered.
-func (r *run) vain(node, f, key string, times int) *run {
+// askAndFail adds the given number of failed operations, ten per second.
+func (r *run) askAndFail(node, f, key string, times int) *run {
 	for range times {
 		r.ask(0, node, f, key, history.Fail).wait(90)
 	}
@@ -188,14 +188,14 @@ func testChecker(t *testing.T, c Checker, cases []checkCase) {
 			}
 			again, _ := json.Marshal(c.Check(t.Context(), in))
 			if first, _ := json.Marshal(res); !bytes.Equal(first, again) {
-				t.Errorf("the second time it says something else:\n%s\n%s", first, again)
+				t.Errorf("the second check gave a different result:\n%s\n%s", first, again)
 			}
 		})
 	}
 }
 
-// readWhileInjected returns a run whose only read ends before a fault is injected. The injection
-// takes so many milliseconds more, and then the fault stays for so many.
+// readWhileInjected returns a run whose only read ends while a fault is being injected. The
+// injection takes another more milliseconds, and the fault then lasts for stays milliseconds.
 func readWhileInjected(fault string, more, stays int) func(*run) {
 	return func(r *run) {
 		r.fault(fault, 1, "inject", "installed", true)
@@ -230,7 +230,7 @@ func TestCoverage(t *testing.T) {
 				r.change(func(ops []history.Op) { ops[5].F, ops[6].F = "read", "read" })
 			},
 			says: "No write ever succeeded"},
-		{name: "a function that succeeded when all was over", promises: Promises{
+		{name: "a function that succeeded only in the final phase", promises: Promises{
 			Functions: []string{"read", "write"}}, want: Unknown, says: "No write ever succeeded",
 			run: func(r *run) {
 				r.see("phase", "", `"work"`).see("phase", "", `"final"`)
@@ -254,14 +254,14 @@ func TestCoverage(t *testing.T) {
 		{name: "a fault that may have been installed", promises: all, want: Unknown,
 			run:  func(r *run) { r.fault("kill", 1, "inject", "indeterminate", true) },
 			says: "No kill was ever seen"},
-		{name: "a fault when nobody worked", promises: all, want: Unknown,
+		{name: "a fault while no client was active", promises: all, want: Unknown,
 			run: func(r *run) {
 				r.ask(0, "n1", "read", "k", history.Ok).wait(5)
 				r.fault("kill", 1, "inject", "installed", true).wait(5)
 				r.fault("kill", 1, "heal", "healed", true).wait(5)
 				r.ask(0, "n1", "read", "k", history.Ok)
 			}, says: "No operation ran while a kill"},
-		{name: "a fault of a moment counts from when it was asked for", want: Valid, files: logs,
+		{name: "a momentary fault counts from its request", want: Valid, files: logs,
 			promises: Promises{Faults: []string{"reset"}}, run: readWhileInjected("reset", 5, 0)},
 		{name: "so does one that takes long to inject", want: Valid, files: logs,
 			promises: Promises{Faults: []string{"rolling-restart"}},
@@ -296,7 +296,7 @@ func TestCoverage(t *testing.T) {
 			says: "There is no log of n1"},
 		{name: "cut short", promises: Promises{}, want: Unknown,
 			run: func(r *run) { good(r); r.h.Complete = false }, says: "ends before the run did"},
-		{name: "a history that makes no sense", want: Unknown,
+		{name: "a malformed history", want: Unknown,
 			run: func(r *run) {
 				good(r)
 				r.change(func(ops []history.Op) { ops[0].Type = history.Ok })
@@ -306,7 +306,7 @@ func TestCoverage(t *testing.T) {
 
 func TestOneLeader(t *testing.T) {
 	testChecker(t, OneLeader{}, []checkCase{
-		{name: "nobody said anything", want: NotObservable},
+		{name: "no status reports", want: NotObservable},
 		{name: "followers do not count", want: NotObservable,
 			run: func(r *run) { r.status("status", "n1", "follower", 1, 0, "") }},
 		{name: "one after the other", want: Valid, run: func(r *run) {
@@ -343,13 +343,13 @@ func TestReplicasAgree(t *testing.T) {
 				r.status("final_status", "n1", "", 1, 5, "a")
 				r.status("final_status", "n2", "", 1, 5, "b")
 			}},
-		{name: "different on the way", want: Invalid, promises: two, says: "both applied 4",
+		{name: "different during the run", want: Invalid, promises: two, says: "both applied 4",
 			run: func(r *run) {
 				r.status("status", "n1", "", 1, 4, "x").status("status", "n2", "", 1, 4, "y")
 				r.status("final_status", "n1", "", 1, 5, "a")
 				r.status("final_status", "n2", "", 1, 5, "a")
 			}},
-		{name: "the first node is the odd one", want: Invalid,
+		{name: "the first node deviates", want: Invalid,
 			promises: Promises{Nodes: []string{"n1", "n2", "n3"}},
 			says:     "n3 and n1 had both applied 5 entries, but their states differ: n3 had digest",
 			run: func(r *run) {
@@ -357,16 +357,16 @@ func TestReplicasAgree(t *testing.T) {
 				r.status("final_status", "n3", "", 1, 5, "b")
 				r.status("final_status", "n2", "", 1, 5, "b")
 			}},
-		{name: "one that did not answer", want: Unknown, promises: two, says: "n2 reported no digest",
+		{name: "a node that did not answer", want: Unknown, promises: two, says: "n2 reported no digest",
 			run: func(r *run) { r.status("final_status", "n1", "", 1, 5, "a") }},
-		{name: "one that has not caught up", want: Unknown, promises: two,
+		{name: "a node that has not caught up", want: Unknown, promises: two,
 			says: "n2 at 4 entries applied", run: func(r *run) {
 				r.status("final_status", "n1", "", 1, 5, "a")
 				r.status("final_status", "n2", "", 1, 4, "b")
 			}},
-		{name: "no end", want: Unknown, promises: two, says: "at the end",
+		{name: "no final status", want: Unknown, promises: two, says: "at the end",
 			run: func(r *run) { r.status("status", "n1", "", 1, 5, "a") }},
-		{name: "one that differs from itself", want: Unknown, promises: two,
+		{name: "a node with two digests", want: Unknown, promises: two,
 			says: "n2 reported two digests", run: func(r *run) {
 				r.status("status", "n2", "", 1, 4, "x").status("status", "n2", "", 1, 4, "y")
 				r.status("final_status", "n1", "", 1, 5, "a")
@@ -408,7 +408,7 @@ func TestNodeHealth(t *testing.T) {
 			run: func(r *run) { r.see("exit", "n1", `{"code":137,"asked":true}`) }},
 		{name: "died by itself", want: Invalid, promises: one, says: "exit code 2",
 			run: func(r *run) { r.see("exit", "n1", `{"code":2,"asked":false}`) }},
-		{name: "ended when it was removed", want: Valid, promises: one, files: log(""),
+		{name: "exited when it was removed", want: Valid, promises: one, files: log(""),
 			run: func(r *run) {
 				r.see("membership", "n2", `{"op":"set-members","members":["n2"],"type":"invoke"}`)
 				r.see("exit", "n1", `{"code":0,"asked":false}`)
@@ -418,33 +418,33 @@ func TestNodeHealth(t *testing.T) {
 				r.see("membership", "n2", `{"op":"set-members","members":["n2"],"type":"invoke"}`)
 				r.see("exit", "n1", `{"code":2,"asked":false}`)
 			}},
-		{name: "ended when it had just been taken in", want: Valid, promises: one, files: log(""),
+		{name: "exited right after it was added", want: Valid, promises: one, files: log(""),
 			run: func(r *run) {
 				r.see("membership", "n2", `{"op":"set-members","members":["n2"],"type":"invoke"}`)
 				r.see("membership", "n2", `{"op":"set-members","members":["n1","n2"],"type":"invoke"}`)
 				r.see("exit", "n1", `{"code":1,"asked":false}`)
 			}},
-		{name: "a spare ended when it had just been taken in", want: Valid, promises: one, files: log(""),
+		{name: "a spare exited right after it was added", want: Valid, promises: one, files: log(""),
 			run: func(r *run) {
 				r.h.Header.Nodes = []string{"n2"}
 				r.see("membership", "n2", `{"op":"set-members","members":["n1","n2"],"type":"invoke"}`)
 				r.see("exit", "n1", `{"code":1,"asked":false}`)
 			}},
-		{name: "a spare ended when it had answered as a member", want: Invalid, promises: one,
+		{name: "a spare exited after it had answered as a member", want: Invalid, promises: one,
 			says: "exit code 1", run: func(r *run) {
 				r.h.Header.Nodes = []string{"n2"}
 				r.see("membership", "n2", `{"op":"set-members","members":["n1","n2"],"type":"invoke"}`)
 				r.see("status", "n1", `{"role":"follower"}`)
 				r.see("exit", "n1", `{"code":1,"asked":false}`)
 			}},
-		{name: "ended when it was a member again", want: Invalid, promises: one, says: "exit code 1",
+		{name: "exited when it was a member again", want: Invalid, promises: one, says: "exit code 1",
 			run: func(r *run) {
 				r.see("membership", "n2", `{"op":"set-members","members":["n2"],"type":"invoke"}`)
 				r.see("membership", "n2", `{"op":"set-members","members":["n1","n2"],"type":"invoke"}`)
 				r.see("status", "n1", `{"role":"follower"}`)
 				r.see("exit", "n1", `{"code":1,"asked":false}`)
 			}},
-		{name: "ended long after it had been taken in, and another change was refused", want: Invalid,
+		{name: "exited long after it was added, and another change was refused", want: Invalid,
 			promises: one, says: "exit code 1", run: func(r *run) {
 				r.see("membership", "n2", `{"op":"set-members","members":["n2"],"type":"invoke"}`)
 				r.see("membership", "n2", `{"op":"set-members","members":["n1","n2"],"type":"invoke"}`)
@@ -453,7 +453,7 @@ func TestNodeHealth(t *testing.T) {
 				r.see("membership", "n2", `{"op":"set-members","members":["n1","n3"],"type":"fail"}`)
 				r.see("exit", "n1", `{"code":1,"asked":false}`)
 			}},
-		{name: "ended when its removal had been refused", want: Invalid, promises: one, says: "code 0",
+		{name: "exited after its removal was refused", want: Invalid, promises: one, says: "code 0",
 			run: func(r *run) {
 				r.see("membership", "n2", `{"op":"set-members","members":["n2"],"type":"invoke"}`)
 				r.see("membership", "n2", `{"op":"set-members","members":["n2"],"type":"fail"}`)
@@ -482,12 +482,12 @@ func TestNodeHealth(t *testing.T) {
 		{name: "panicked and was killed", want: Invalid, promises: one, says: "panic: oh",
 			files: log("panic: oh\n"),
 			run:   func(r *run) { r.see("exit", "n1", `{"code":137,"asked":true}`) }},
-		{name: "panicked when it was asked to end", want: Invalid, promises: one, says: "panic: oh",
+		{name: "panicked when it was terminated", want: Invalid, promises: one, says: "panic: oh",
 			files: log("panic: oh\n"),
 			run: func(r *run) {
 				r.see("exit", "n1", `{"code":2,"asked":true,"terminated":true}`)
 			}},
-		{name: "was asked to end, and said no word", want: Valid, promises: one, files: log(""),
+		{name: "was terminated and logged nothing", want: Valid, promises: one, files: log(""),
 			run: func(r *run) {
 				r.see("exit", "n1", `{"code":143,"asked":true,"terminated":true}`)
 			}},
@@ -543,66 +543,67 @@ func TestRecovery(t *testing.T) {
 		{name: "a node that runs never came back", want: Invalid, promises: p, says: "on node n2",
 			run: func(r *run) {
 				broken(r).ask(0, "n1", "read", "a", history.Ok).ask(0, "n1", "read", "b", history.Ok)
-				r.vain("n2", "read", "b", 12)
+				r.askAndFail("n2", "read", "b", 12)
 			}},
-		{name: "a node never came back, and had no processor", want: Unknown, promises: p,
+		{name: "a node never came back, and was starved of CPU", want: Unknown, promises: p,
 			says: "on node n2", run: func(r *run) {
 				broken(r).ask(0, "n1", "read", "a", history.Ok).ask(0, "n1", "read", "b", history.Ok)
-				r.vain("n2", "read", "b", 12).see("starved", "n2", `{"for_ns":1100000000,"waited_ns":1000000000}`)
+				r.askAndFail("n2", "read", "b", 12).see("starved", "n2", `{"for_ns":1100000000,"waited_ns":1000000000}`)
 			}},
-		{name: "a node ended and never came back", want: Unknown, promises: p, says: "on node n2",
+		{name: "a node exited and never came back", want: Unknown, promises: p, says: "on node n2",
 			run: func(r *run) {
 				broken(r).ask(0, "n1", "read", "a", history.Ok).ask(0, "n1", "read", "b", history.Ok)
-				r.see("exit", "n2", `{"code":2}`).vain("n2", "read", "b", 12)
+				r.see("exit", "n2", `{"code":2}`).askAndFail("n2", "read", "b", 12)
 			}},
-		{name: "a node answers nothing that it answered before", want: Invalid, promises: p,
+		{name: "a node no longer serves what it served before", want: Invalid, promises: p,
 			says: "no read on node n2 succeeded", run: func(r *run) {
 				r.ask(0, "n1", "read", "a", history.Ok).ask(0, "n2", "read", "a", history.Ok)
 				broken(r)
 				for range 12 {
-					r.ask(0, "n2", "write", "a", history.Ok).vain("n2", "read", "a", 1)
+					r.ask(0, "n2", "write", "a", history.Ok).askAndFail("n2", "read", "a", 1)
 				}
 				r.ask(0, "n1", "read", "b", history.Ok).ask(0, "n2", "read", "a", history.Ok)
 			}},
-		{name: "a node refuses what takes the leader", want: Valid, promises: p, run: func(r *run) {
-			r.ask(0, "n2", "read", "a", history.Ok)
-			broken(r)
-			for range 12 {
-				r.ask(0, "n2", "read", "a", history.Ok).vain("n2", "write", "a", 1)
-			}
-			r.ask(0, "n1", "read", "b", history.Ok)
-		}},
+		{name: "a node refuses operations that need the leader", want: Valid, promises: p,
+			run: func(r *run) {
+				r.ask(0, "n2", "read", "a", history.Ok)
+				broken(r)
+				for range 12 {
+					r.ask(0, "n2", "read", "a", history.Ok).askAndFail("n2", "write", "a", 1)
+				}
+				r.ask(0, "n1", "read", "b", history.Ok)
+			}},
 		{name: "too slow", want: Invalid, promises: p, says: "it should have worked within 1.000 s",
 			run: func(r *run) {
 				broken(r).ask(0, "n1", "read", "a", history.Ok)
-				r.vain("n2", "read", "b", 12).ask(0, "n2", "read", "b", history.Ok)
+				r.askAndFail("n2", "read", "b", 12).ask(0, "n2", "read", "b", history.Ok)
 			}},
 		{name: "tried late, and answered at once", want: Valid, promises: p,
 			run: func(r *run) {
 				broken(r).ask(0, "n1", "read", "a", history.Ok).wait(1000)
 				r.ask(0, "n2", "read", "b", history.Ok)
 			}},
-		{name: "away again, long after the first fault was healed", want: Invalid, promises: p,
+		{name: "unavailable again, long after the first fault was healed", want: Invalid, promises: p,
 			says: "no operation on node n2 succeeded", run: func(r *run) {
 				broken(r).ask(0, "n1", "read", "a", history.Ok).ask(0, "n2", "read", "b", history.Ok)
-				r.vain("n2", "read", "b", 12).ask(0, "n2", "read", "b", history.Ok)
+				r.askAndFail("n2", "read", "b", 12).ask(0, "n2", "read", "b", history.Ok)
 				r.fault("cut", 2, "inject", "installed", true).fault("heal", 0, "heal", "healed", true)
 				r.ask(0, "n1", "read", "a", history.Ok).ask(0, "n2", "read", "b", history.Ok)
 			}},
 		{name: "slow on a busy machine", want: Unknown, promises: p,
 			says: "0.800 s of them a node or its clients had no", run: func(r *run) {
 				broken(r).ask(0, "n1", "read", "a", history.Ok)
-				r.vain("n2", "read", "b", 12)
+				r.askAndFail("n2", "read", "b", 12)
 				r.see("starved", "n1", `{"for_ns":1000000000,"waited_ns":800000000}`)
 				r.ask(0, "n2", "read", "b", history.Ok)
 			}},
-		{name: "nobody knows whether the last was healed", want: Unknown, promises: p,
+		{name: "the last heal is indeterminate", want: Unknown, promises: p,
 			says: "never healed", run: func(r *run) {
 				broken(r).fault("cut", 2, "inject", "installed", true).wait(2000)
 				r.fault("heal", 0, "heal", "indeterminate", true)
 				r.ask(0, "n1", "read", "a", history.Ok).ask(0, "n2", "read", "b", history.Ok)
 			}},
-		{name: "what began before the heal does not count", want: Unknown, promises: p,
+		{name: "operations from before the heal do not count", want: Unknown, promises: p,
 			says: "on key a", run: func(r *run) {
 				r.fault("cut", 1, "inject", "installed", true)
 				op := history.Op{Process: 0, Type: history.Invoke, F: "read", Key: "a", Node: "n1"}
@@ -636,43 +637,44 @@ func TestAvailability(t *testing.T) {
 		})
 	}
 	testChecker(t, Availability{}, []checkCase{
-		{name: "nobody asked", want: NotObservable, promises: p},
+		{name: "no requests", want: NotObservable, promises: p},
 		{name: "no limit", want: NotObservable, says: "0.010 s",
 			run: func(r *run) { r.ask(0, "n1", "read", "a", history.Ok) }},
-		{name: "always there", want: Valid, promises: p,
+		{name: "always available", want: Valid, promises: p,
 			run: func(r *run) { r.ask(0, "n1", "read", "a", history.Ok) }},
-		{name: "nobody asked for a long time", want: Valid, promises: p, run: func(r *run) {
+		{name: "no requests for a long time", want: Valid, promises: p, run: func(r *run) {
 			r.ask(0, "n1", "read", "a", history.Ok).wait(5000)
 			r.ask(0, "n1", "read", "a", history.Ok)
 		}},
-		{name: "away for long", want: Invalid, promises: p, says: "for 1.110 s",
+		{name: "a long outage", want: Invalid, promises: p, says: "for 1.110 s",
 			run: func(r *run) { fail(r, 11); r.ask(0, "n1", "read", "a", history.Ok) }},
-		{name: "asked in vain, and only much later again", want: Valid, promises: p,
+		{name: "one failure, and no retry until much later", want: Valid, promises: p,
 			run: func(r *run) {
 				fail(r, 1)
 				r.wait(950).ask(0, "n1", "read", "a", history.Ok)
 			}},
-		{name: "one function alone", want: Invalid, promises: p, says: "no list succeeded",
+		{name: "only one function fails", want: Invalid, promises: p, says: "no list succeeded",
 			run: func(r *run) { refuse(r, "list") }},
-		{name: "away while the machine was busy", want: Unknown, promises: p, says: "0.500 s of them",
+		{name: "an outage while the machine was busy", want: Unknown, promises: p,
+			says: "0.500 s of them",
 			run: func(r *run) {
 				fail(r, 11)
 				r.see("starved", "n1", `{"for_ns":500000000,"waited_ns":2000000000}`)
 				r.ask(0, "n1", "read", "a", history.Ok)
 			}},
-		{name: "away while raftcheck got no processor", want: Unknown, promises: p, says: "0.500 s",
+		{name: "an outage while raftcheck was starved", want: Unknown, promises: p, says: "0.500 s",
 			run: func(r *run) {
 				fail(r, 11)
 				r.see("starved", "", `{"for_ns":500000000,"waited_ns":500000000}`)
 				r.ask(0, "n1", "read", "a", history.Ok)
 			}},
-		{name: "away for much longer than the machine was busy", want: Invalid, promises: p,
+		{name: "an outage much longer than the CPU starvation", want: Invalid, promises: p,
 			run: func(r *run) {
 				fail(r, 22)
 				r.see("starved", "n1", `{"for_ns":500000000,"waited_ns":2000000000}`)
 				r.ask(0, "n1", "read", "a", history.Ok)
 			}},
-		{name: "away while the machine was busy, and again when it was not", want: Invalid, promises: p,
+		{name: "one outage on a busy machine, another on an idle one", want: Invalid, promises: p,
 			says: "for 1.110 s", run: func(r *run) {
 				fail(r, 14)
 				r.see("starved", "n1", `{"for_ns":900000000,"waited_ns":2000000000}`)
@@ -680,23 +682,23 @@ func TestAvailability(t *testing.T) {
 				fail(r, 11)
 				r.ask(0, "n1", "read", "a", history.Ok)
 			}},
-		{name: "away to the end", want: Invalid, promises: p, run: func(r *run) { fail(r, 12) }},
-		{name: "away while there was no majority", want: Valid, promises: p, run: func(r *run) {
+		{name: "an outage to the end", want: Invalid, promises: p, run: func(r *run) { fail(r, 12) }},
+		{name: "an outage without a majority", want: Valid, promises: p, run: func(r *run) {
 			r.fault("cut", 1, "inject", "installed", false)
 			fail(r, 30)
 			r.fault("cut", 1, "heal", "healed", true)
 			r.ask(0, "n1", "read", "a", history.Ok)
 		}},
-		{name: "the time is counted anew from each fault", want: Valid, promises: p,
+		{name: "each fault restarts the timer", want: Valid, promises: p,
 			run: func(r *run) {
 				fail(r, 8)
 				r.fault("cut", 1, "inject", "installed", true)
 				fail(r, 8)
 				r.ask(0, "n1", "read", "a", history.Ok)
 			}},
-		{name: "reads alone", want: Invalid, promises: p, says: "no write succeeded",
+		{name: "only reads succeed", want: Invalid, promises: p, says: "no write succeeded",
 			run: func(r *run) { refuse(r, "write") }},
-		{name: "one function away while the machine was busy, and another when it was not",
+		{name: "one function fails on a busy machine, another on an idle one",
 			want: Invalid, promises: p, says: "no list or write succeeded", run: func(r *run) {
 				refuse(r, "list")
 				r.see("starved", "n1", `{"for_ns":500000000,"waited_ns":500000000}`)
@@ -704,7 +706,7 @@ func TestAvailability(t *testing.T) {
 			}},
 		{name: "a cas may fail for long", want: Valid, promises: p,
 			run: func(r *run) { refuse(r, "cas") }},
-		{name: "a cas is refused as a write is", want: Invalid, promises: p,
+		{name: "a cas fails with the same error as a write", want: Invalid, promises: p,
 			says: "no cas succeeded", run: func(r *run) {
 				refuse(r, "cas")
 				r.ask(0, "n1", "write", "a", history.Fail)
@@ -717,13 +719,13 @@ func TestAvailability(t *testing.T) {
 			fails(r, "cas", "post cas: the value is 1")
 			fails(r, "write", "post write: node 2 does not lead")
 		}},
-		{name: "no cas of very many finds what it expects", want: Invalid, promises: p,
+		{name: "very many cas operations fail in a row", want: Invalid, promises: p,
 			says: "no cas succeeded", run: func(r *run) {
 				for range 60 {
 					r.ask(0, "n1", "read", "a", history.Ok).ask(0, "n1", "cas", "a", history.Fail)
 				}
 			}},
-		{name: "reads alone while a disk is full", want: Valid, promises: p, run: func(r *run) {
+		{name: "only reads work on a full disk", want: Valid, promises: p, run: func(r *run) {
 			r.fault("disk-full", 1, "inject", "installed", true)
 			refuse(r, "write")
 			r.fault("disk-full", 1, "heal", "healed", true)
@@ -738,7 +740,7 @@ func TestAvailability(t *testing.T) {
 	})
 }
 
-// TestVerdictJSON holds the form of verdict.json: others read it.
+// TestVerdictJSON pins the format of verdict.json, which other programs read.
 func TestVerdictJSON(t *testing.T) {
 	v := Judge(t.Context(), &Input{History: &history.History{}},
 		[]Checker{OneLeader{}, fake{"bad", says(Invalid)}})

@@ -9,16 +9,17 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// demoted is what n2 tells when it makes itself a learner, then the given events, and a write.
+// demoted returns the trace of n2 making itself a learner, followed by the given events and a
+// write.
 func demoted(then ...string) []string {
 	return slices.Concat([]string{"append term 2 first 2 index 2 t 500",
 		"config term 2 index 2 detail n1+n3+(learning+n2) t 500"}, then,
 		[]string{"append term 2 first 3 index 3 t 510"})
 }
 
-// attentive is what three nodes tell that hear each other well: n1 is elected, answers a read of
-// its own and one of n3, and hands over to n2.
-func attentive() map[string][]string {
+// wellBehaved returns the traces of three well-connected nodes: n1 is elected, answers a local read
+// and one forwarded by n3, and transfers leadership to n2.
+func wellBehaved() map[string][]string {
 	return map[string][]string{
 		"n1": {
 			"start detail n1+n2+n3 patience 300 t 1",
@@ -71,7 +72,7 @@ func attentive() map[string][]string {
 	}
 }
 
-// isolated is a node that goes on asking whether it would be elected, each time after so long.
+// isolated returns the trace of a node that starts a pre-vote after each of the given timeouts.
 func isolated(timeouts ...int) (lines []string) {
 	at := 1000
 	for _, d := range timeouts {
@@ -81,8 +82,8 @@ func isolated(timeouts ...int) (lines []string) {
 	return lines
 }
 
-// asks is a leader of term 2 that sends heartbeats and is answered.
-func asks(at, times int) (lines []string) {
+// heartbeats returns the trace of a leader of term 2 whose heartbeats are answered.
+func heartbeats(at, times int) (lines []string) {
 	for i := range times {
 		t := " t " + strconv.Itoa(at+i)
 		lines = append(lines, "recv detail heartbeat_resp term 2 peer n1"+t,
@@ -91,41 +92,42 @@ func asks(at, times int) (lines []string) {
 	return lines
 }
 
-// refuses is a node that does something, and then refuses its vote to n2 in term 2.
+// refuses returns the given events, followed by a refusal to vote for n2 in term 2.
 func refuses(before ...string) []string {
 	return append(before, "recv detail vote term 2 peer n2 t 800", "become_follower term 2 t 800",
 		"send detail vote_resp+reject term 2 peer n2 t 801")
 }
 
-// outdated is a node in term 2 that hears from a leader of term 1 at some times, and goes on.
-func outdated(heard ...int) (lines []string) {
+// hearsStaleLeader returns the trace of a node in term 2 that hears from a leader of term 1 at the
+// given times and keeps running.
+func hearsStaleLeader(heard ...int) (lines []string) {
 	for _, t := range heard {
 		lines = append(lines, "recv detail heartbeat term 1 peer n3 t "+strconv.Itoa(t))
 	}
-	for i := range mostOverdue {
+	for i := range maxOverdue {
 		lines = append(lines, "commit term 1 index 1 t "+strconv.Itoa(801+i))
 	}
 	return lines
 }
 
-func TestTracesShowNodesThatDisturbEachOther(t *testing.T) {
+func TestTracesShowDisruptiveNodes(t *testing.T) {
 	refusals := slices.Repeat([]string{"recv detail append_resp+reject term 1 peer n3 index 1 t 431"},
-		mostRefusals)
+		maxRefusals)
 	equal := slices.Repeat([]int{310}, 14)
 	for _, c := range []changedTrace{
-		{"an attentive cluster", "n1", "", nil, "", ""},
+		{"a well-behaved cluster", "n1", "", nil, "", ""},
 
-		{"a leader asks nobody", "n1", "not recv detail heartbeat_resp term 1 peer n2 t 450 mid h2", nil,
+		{"an unconfirmed read", "n1", "not recv detail heartbeat_resp term 1 peer n2 t 450 mid h2", nil,
 			"read without a majority", "trace-reads"},
 		{"an answer from before the read", "n1", "commit term 1 index 1 t 430", []string{
 			"ask_read t 441 mid r9", "read index 1 t 442 mid r9"}, "read without a majority",
 			"trace-reads"},
 		{"a follower takes an old answer", "n3", "ask_read t 455 mid r2",
 			[]string{"read index 1 t 456 mid r2"}, "read without a majority", "trace-reads"},
-		{"a message of which nobody tells that it left may say all", "n1", "commit term 1 index 1 t 430",
+		{"a message whose send is not traced may confirm any read", "n1", "commit term 1 index 1 t 430",
 			[]string{"ask_read t 441 mid r9", "recv detail heartbeat_resp term 1 peer n2 t 442 mid h9",
 				"read index 1 t 443 mid r9"}, "", ""},
-		{"an answer of which a kill took the word, before the node is back", "n1",
+		{"a kill loses the send event of a reply, and the node is still down", "n1",
 			"send detail heartbeat term 1 peer n3 t 430 mid h5", []string{"ask_read t 441 mid r9",
 				"recv detail heartbeat_resp term 1 peer n3 t 442 mid h9",
 				"recv detail heartbeat_resp term 1 peer n3 t 442 mid h6", "read index 1 t 442 mid r9"}, "", ""},
@@ -137,10 +139,10 @@ func TestTracesShowNodesThatDisturbEachOther(t *testing.T) {
 			"send detail heartbeat term 2 peer n1 t 500 mid h6", "read index 1 t 510 mid r9"},
 			"read before an entry of the term", "trace-reads"},
 
-		{"a vote against a leader", "n2", "send detail heartbeat_resp term 1 peer n1 t 464 mid h4",
+		{"a vote despite a leader", "n2", "send detail heartbeat_resp term 1 peer n1 t 464 mid h4",
 			[]string{"send detail prevote_resp term 2 peer n3 t 470"},
 			"vote against a leader that is heard", "trace-stickiness"},
-		{"a vote in the moment in which a leader is heard", "n2",
+		{"a vote at the same time as a heartbeat", "n2",
 			"not recv detail prevote term 1 peer n1 t 402 mid p1", []string{
 				"recv detail prevote term 1 peer n1 t 402 mid p1", "recv detail heartbeat peer n3 t 402"},
 			"", ""},
@@ -151,30 +153,30 @@ func TestTracesShowNodesThatDisturbEachOther(t *testing.T) {
 		{"a vote when the leader was silent for long", "n2", "",
 			[]string{"become_follower term 2 t 1000", "send detail prevote_resp term 3 peer n3 t 1000"},
 			"", ""},
-		{"a vote after a restart, when only a leader of the past is heard", "n2", "", []string{
+		{"a vote after a restart, when only a stale leader is heard", "n2", "", []string{
 			"start term 1 index 1 detail n1+n2+n3 patience 300 t 1",
 			"recv detail heartbeat term 1 peer n1 t 500 mid h9",
 			"send detail prevote_resp term 3 peer n3 t 510"}, "", ""},
-		{"a vote in the moment in which the first leader is heard", "n2", "", []string{
+		{"a vote at the same time as the first heartbeat", "n2", "", []string{
 			"start term 1 index 1 detail n1+n2+n3 patience 300 t 1", "become_follower term 2 t 5",
 			"recv detail heartbeat term 2 peer n1 t 8 mid h9",
 			"send detail prevote_resp term 3 peer n3 t 8"}, "", ""},
-		{"a vote of a candidate that only a leader of the past still calls", "n3", "", []string{
+		{"a vote by a candidate that hears only a stale leader", "n3", "", []string{
 			"become_precandidate term 1 t 900", "become_candidate term 2 t 901",
 			"recv detail heartbeat term 1 peer n1 t 910 mid h9",
 			"send detail prevote_resp term 3 peer n2 t 920"}, "", ""},
-		{"nobody was asked", "n3", "", []string{"become_candidate term 2 t 900"},
+		{"no pre-vote", "n3", "", []string{"become_candidate term 2 t 900"},
 			"stood without asking", "trace-stickiness"},
-		{"an old order", "n2", "become_leader term 2 index 1 t 495", []string{
+		{"a stale TimeoutNow", "n2", "become_leader term 2 index 1 t 495", []string{
 			"become_follower term 3 t 500", "become_candidate term 4 detail transfer t 510"},
 			"order of another term obeyed", "trace-stickiness"},
 
-		{"a leader that nobody answers", "n2", "",
+		{"a leader that gets no replies", "n2", "",
 			[]string{"send detail heartbeat term 2 peer n1 t 1200"}, "leads without a majority",
 			"trace-leadership"},
-		{"a leader that nobody answers yet", "n2", "",
+		{"a leader that has no replies yet", "n2", "",
 			[]string{"send detail heartbeat term 2 peer n1 t 1000"}, "", ""},
-		{"a leader gives up", "n1", "commit term 1 index 1 t 430",
+		{"a leader steps down", "n1", "commit term 1 index 1 t 430",
 			[]string{"become_follower term 1 t 431", "become_precandidate term 1 t 432"},
 			"working leader stepped down", "trace-leadership"},
 		{"writes during a transfer", "n1", "transfer term 1 peer n2 t 480",
@@ -185,33 +187,34 @@ func TestTracesShowNodesThatDisturbEachOther(t *testing.T) {
 			"recv detail append_resp term 2 index 2 peer n1 t 502 mid a2",
 			"recv detail append_resp term 2 index 2 peer n3 t 502 mid a3", "commit term 2 index 2 t 503"),
 			"leads without a vote", "trace-leadership"},
-		{"a transfer that is never given up", "n2", "", slices.Concat(
+		{"a transfer that is never aborted", "n2", "", slices.Concat(
 			[]string{"transfer term 2 peer n1 t 500"},
-			asks(1101, mostOverdue)), "transfer never given up", "trace-leadership"},
-		{"a transfer that is given up late", "n2", "", slices.Concat(
+			heartbeats(1101, maxOverdue)), "transfer never given up", "trace-leadership"},
+		{"a transfer that is aborted late", "n2", "", slices.Concat(
 			[]string{"transfer term 2 peer n1 t 500"},
-			asks(1101, mostOverdue-1), []string{"transfer term 2 peer n1 detail abort t 1150"},
-			asks(1151, 1)), "", ""},
-		{"writes after a transfer was given up", "n2", "", []string{"transfer term 2 peer n1 t 500",
+			heartbeats(1101, maxOverdue-1), []string{"transfer term 2 peer n1 detail abort t 1150"},
+			heartbeats(1151, 1)), "", ""},
+		{"writes after a transfer was aborted", "n2", "", []string{"transfer term 2 peer n1 t 500",
 			"transfer term 2 peer n1 detail abort t 900", "append term 2 first 2 index 2 t 901"}, "", ""},
 
 		{"a vote refused without a reason", "n3", "", refuses(), "vote refused without a reason",
 			"trace-votes"},
 		{"a vote refused to a shorter log", "n3", "", refuses("append term 1 first 2 index 2 t 500"), "",
 			""},
-		{"a vote refused for another", "n3", "", refuses("vote_granted term 2 peer n3 t 500"), "", ""},
-		{"a vote refused for a leader that is heard", "n3", "",
+		{"a vote already given away", "n3", "", refuses("vote_granted term 2 peer n3 t 500"), "", ""},
+		{"a vote refused because a leader is active", "n3", "",
 			refuses("recv detail heartbeat term 1 peer n1 t 510 mid x1"), "", ""},
-		{"an old leader is not told", "n1", "", outdated(500, 650), "old leader not told",
+		{"an old leader is not told", "n1", "", hearsStaleLeader(500, 650), "old leader not told",
 			"trace-leadership"},
 		{"an old leader is told when a vote is on the disk", "n1", "", append([]string{
 			"become_follower term 3 t 496", "saved_vote term 3 t 497", "vote_granted term 3 peer n2 t 498"},
-			outdated(500, 650)...), "", ""},
-		{"an old leader is told when a vote is on the disk, which has the term alone", "n1", "",
+			hearsStaleLeader(500, 650)...), "", ""},
+		{"an old leader is told when the vote is saved; so far only the term is", "n1", "",
 			append([]string{"become_follower term 3 t 496", "vote_granted term 3 peer n2 t 497",
-				"saved_vote term 3 t 498"}, outdated(500, 650)...), "", ""},
-		{"an old leader would be told once a slow disk is done", "n1", "", outdated(500, 501), "", ""},
-		{"an old leader is told late", "n1", "", slices.Insert(outdated(500, 650), mostOverdue,
+				"saved_vote term 3 t 498"}, hearsStaleLeader(500, 650)...), "", ""},
+		{"an old leader would be told once a slow disk is done", "n1", "",
+			hearsStaleLeader(500, 501), "", ""},
+		{"an old leader is told late", "n1", "", slices.Insert(hearsStaleLeader(500, 650), maxOverdue,
 			"send detail append_resp+reject term 2 peer n3 t 790"), "", ""},
 
 		{"equal timeouts", "n3", "", isolated(equal...), "equal election timeouts", "trace-timeouts"},
@@ -220,19 +223,19 @@ func TestTracesShowNodesThatDisturbEachOther(t *testing.T) {
 			390), "", ""},
 
 		{"endless refusals", "n1", "commit term 1 index 1 t 430", refusals, "no progress", "trace-logs"},
-		{"many refusals, and one that says something else", "n1", "commit term 1 index 1 t 430",
-			slices.Insert(slices.Clone(refusals), mostRefusals/2,
+		{"many refusals, and one with another index", "n1", "commit term 1 index 1 t 430",
+			slices.Insert(slices.Clone(refusals), maxRefusals/2,
 				"recv detail append_resp+reject term 1 peer n3 t 431"), "", ""},
-		{"a voter that has nothing", "n1", "commit term 1 index 1 t 430", []string{
+		{"a voter with no entries", "n1", "commit term 1 index 1 t 430", []string{
 			"config term 1 index 2 detail n1+n2+n3+(learning+n4) t 431",
 			"config term 1 index 3 detail n1+n2+n3+n4 t 432"}, "voter that has nothing",
 			"trace-memberships"},
-		{"a snapshot takes the place of what is behind it", "n3", "", []string{
+		{"a snapshot discards the entries that follow it", "n3", "", []string{
 			"append term 1 first 2 index 5 t 480", "snapshot term 1 index 1 detail installed t 481"},
 			"entries behind a snapshot lost", "trace-snapshots"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			in := c.in(t, attentive())
+			in := c.in(t, wellBehaved())
 			for _, checker := range Traces() {
 				r := checker.Check(t.Context(), in)
 				switch {
@@ -249,14 +252,15 @@ func TestTracesShowNodesThatDisturbEachOther(t *testing.T) {
 	}
 }
 
-// TestTimeoutsDoNotGoByTheWallClock has a node count two minutes in a run of ten seconds.
-func TestTimeoutsDoNotGoByTheWallClock(t *testing.T) {
+// TestTimeoutsIgnoreTheWallClock uses a node whose timer advances two minutes in a run of ten
+// seconds.
+func TestTimeoutsIgnoreTheWallClock(t *testing.T) {
 	for _, c := range []struct {
 		faults []string
 		found  int
 	}{
 		{[]string{"clock-jump"}, 1},
-		{[]string{"clock-jump", "clock-leap"}, 0}, // its own clock was set, too
+		{[]string{"clock-jump", "clock-leap"}, 0}, // its monotonic clock was changed too
 		{[]string{"pause"}, 0},
 	} {
 		in := inputOf(map[string][]string{"n1": {"start t 1", "commit term 1 index 1 t 120000000000"}})
@@ -274,27 +278,27 @@ func TestTimeoutsDoNotGoByTheWallClock(t *testing.T) {
 	}
 }
 
-// TestLeasesEndInTime has a leader that reads by its lease.
-func TestLeasesEndInTime(t *testing.T) {
+// TestLeasesExpireInTime uses a leader that serves reads from its lease.
+func TestLeasesExpireInTime(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		lines []string
 		class string
 	}{
-		{"within it", []string{"ask_read t 500 mid r3", "read index 1 t 500 mid r3"}, ""},
-		{"at its end", []string{"ask_read t 741 mid r3", "read index 1 t 741 mid r3"},
+		{"within the lease", []string{"ask_read t 500 mid r3", "read index 1 t 500 mid r3"}, ""},
+		{"after it expires", []string{"ask_read t 741 mid r3", "read index 1 t 741 mid r3"},
 			"read after its lease"},
-		{"when another was told to stand", []string{"send detail timeout_now term 1 peer n2 t 500 mid t3",
+		{"after sending TimeoutNow", []string{"send detail timeout_now term 1 peer n2 t 500 mid t3",
 			"ask_read t 501 mid r3", "read index 1 t 501 mid r3"}, "lease kept during a transfer"},
-		{"in the moment in which another is told to stand", []string{"ask_read t 500 mid r3",
+		{"at the same time as sending TimeoutNow", []string{"ask_read t 500 mid r3",
 			"send detail timeout_now term 1 peer n2 t 500 mid t3", "read index 1 t 500 mid r3"}, ""},
 	} {
-		traces := attentive()
+		traces := wellBehaved()
 		for id, lines := range traces {
 			lines[0] += " lease 300"
 			traces[id] = lines
 		}
-		// The last heartbeat that n2 answered has left at 440.
+		// The last heartbeat that n2 answered was sent at 440.
 		at := slices.Index(traces["n1"], "recv detail read_index term 1 peer n3 t 460 mid q1")
 		traces["n1"] = append(traces["n1"][:at], c.lines...)
 		r := checkerOf(t, "trace-reads").Check(t.Context(), inputOf(traces))
@@ -305,10 +309,10 @@ func TestLeasesEndInTime(t *testing.T) {
 	}
 }
 
-// TestHalfTheConductIsNotJudged leaves out one kind of event at a time.
-func TestHalfTheConductIsNotJudged(t *testing.T) {
-	for _, kind := range kindsOf(attentive()) {
-		in := inputWithout(attentive(), kind)
+// TestMissingEventKindIsNotAViolation leaves out one kind of event at a time.
+func TestMissingEventKindIsNotAViolation(t *testing.T) {
+	for _, kind := range kindsOf(wellBehaved()) {
+		in := inputWithout(wellBehaved(), kind)
 		for _, checker := range Traces() {
 			if r := checker.Check(t.Context(), in); r.Validity == Invalid {
 				t.Errorf("without %s: %s is broken: %s", kind, checker.Name(), r.Reason)

@@ -40,7 +40,7 @@ func Core(
 			z.nemesis = append(z.nemesis, op)
 		}
 	}
-	var all, told []history.Call
+	var all, cited []history.Call
 	among := map[int64]bool{}
 	for _, i := range found.Ops {
 		among[i] = true
@@ -48,7 +48,7 @@ func Core(
 	whole := found.Key == "" // or the proof involves several keys
 	for _, call := range calls {
 		if among[int64(call.Invoke)] || call.Done >= 0 && among[int64(call.Done)] {
-			told = append(told, call)
+			cited = append(cited, call)
 			whole = whole || h.Invocation(&call).Key == ""
 		}
 	}
@@ -61,12 +61,12 @@ func Core(
 	if !z.shows(all, all, z.class) {
 		return nil, errors.New("what was found does not show in what clients did alone")
 	}
-	if p, ok := c.(Prover); ok && p.Proves(found) && z.findings(told, told) != nil {
-		return z.cut(told, told), nil
+	if p, ok := c.(Prover); ok && p.Proves(found) && z.findings(cited, cited) != nil {
+		return z.cut(cited, cited), nil
 	}
 	known := all
-	if z.shows(all, told, z.class) {
-		known = told
+	if z.shows(all, cited, z.class) {
+		known = cited
 	}
 	known = Fewest(known, func(few []history.Call) bool { return z.shows(all, few, z.class) })
 	return z.cut(z.supported(all, known), known), nil
@@ -102,7 +102,7 @@ type shrinker struct {
 	found   Finding
 	whole   []Finding // all findings in the operations of clients
 	faults  []history.Fault
-	nemesis []history.Op // what it did
+	nemesis []history.Op // the operations of the nemesis
 	left    int          // the number of operations that may still be judged
 }
 
@@ -116,15 +116,15 @@ func (z *shrinker) class(all []Finding) bool {
 // same reports whether the finding has the same text, and all others are also found in the whole
 // history.
 func (z *shrinker) same(all []Finding) bool {
-	told := false
+	present := false
 	for _, f := range all {
 		like := func(o Finding) bool { return o.Class == f.Class && o.Key == f.Key && o.Text == f.Text }
 		if !slices.ContainsFunc(z.whole, like) {
 			return false
 		}
-		told = told || like(z.found)
+		present = present || like(z.found)
 	}
-	return told
+	return present
 }
 
 // shows judges the remaining calls; only the outcomes of those in known are known.

@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-func TestWhatFailsIsMadeAsSmallAsItCanBe(t *testing.T) {
+func TestFewestMinimizesAFailingInput(t *testing.T) {
 	var items []int
 	for i := range 100 {
 		items = append(items, i)
@@ -29,11 +29,11 @@ func TestWhatFailsIsMadeAsSmallAsItCanBe(t *testing.T) {
 		t.Errorf("it took %d tries", tries)
 	}
 	if got := check.Fewest(items, func([]int) bool { return true }); len(got) != 0 {
-		t.Errorf("what fails without anything: got %v", got)
+		t.Errorf("a predicate that always fails: got %v", got)
 	}
 }
 
-// backwards is a checker that refuses a reader who sees a smaller number than somebody had before.
+// backwards is a checker that rejects a read of a smaller number than an earlier read returned.
 type backwards struct{}
 
 func (backwards) Name() string { return "backwards" }
@@ -55,7 +55,7 @@ func (backwards) Check(_ context.Context, in *check.Input) check.Result {
 	return res
 }
 
-func TestACoreKeepsWhatProvesItAndTheFaultsAroundIt(t *testing.T) {
+func TestCoreKeepsTheProofAndNearbyFaults(t *testing.T) {
 	h := &history.History{Header: history.Header{Run: "r", Functions: []string{"read"}, MinOps: 9}}
 	add := func(p history.Process, ty history.Type, f, value string) {
 		op := history.Op{Index: int64(h.Ops.Len()), Process: p, Type: ty, F: f, Key: "k",
@@ -89,6 +89,6 @@ func TestACoreKeepsWhatProvesItAndTheFaultsAroundIt(t *testing.T) {
 		t.Errorf("the header: %+v", got.Header)
 	}
 	if _, err := check.Core(t.Context(), h, backwards{}, check.Finding{Key: "other"}); err == nil {
-		t.Error("what does not show has a core")
+		t.Error("Core succeeded for a finding that is not in the history")
 	}
 }

@@ -18,7 +18,7 @@ const (
 func withoutDamaged(events []event) []event {
 	isMark := func(e event) bool { return e.Ev == evDamaged || e.Ev == evRepaired }
 	if !slices.ContainsFunc(events, isMark) {
-		return withoutForgetful(events)
+		return withoutUnmarkedDamaged(events)
 	}
 	var whole []event
 	from, damaged := 0, false // the events since the last mark, or since a cut, which may hide one
@@ -41,10 +41,10 @@ func withoutDamaged(events []event) []event {
 	return whole
 }
 
-// withoutForgetful drops the same processes from the logs of earlier versions, without marks. They
-// do not know a term that the processes before and after them know. A node that forgets a term by
-// itself learns it again from others.
-func withoutForgetful(events []event) []event {
+// withoutUnmarkedDamaged drops the same processes from the logs of earlier versions, which have no
+// marks. Such a process lacks a term that the processes before and after it have. A node that
+// forgets a term by itself learns it again from the others.
+func withoutUnmarkedDamaged(events []event) []event {
 	var starts []int
 	for i := range events {
 		if events[i].Ev == "start" {
@@ -61,13 +61,13 @@ func withoutForgetful(events []event) []event {
 		if k+1 < len(starts) {
 			to = starts[k+1]
 		}
-		life := events[from:to]
-		reached := newestTerm(life)
+		process := events[from:to]
+		reached := newestTerm(process)
 		if to < len(events) && reached < before && events[to].Term >= before {
 			continue
 		}
 		before = max(before, reached)
-		whole = append(whole, life...)
+		whole = append(whole, process...)
 	}
 	return whole
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// judgeQuorums: a leader commits an entry only when a majority, of both memberships during a
-// change, has told it that the entry is on disk (paper, §5.3; thesis, §4.3 and §10.2.1).
+// judgeQuorums checks that a leader commits an entry only after a majority, of both memberships
+// during a change, has reported that the entry is on disk (paper, §5.3; thesis, §4.3 and §10.2.1).
 func judgeQuorums(all *traceSet) (string, []Finding) {
 	var found findings
 	commits := 0
@@ -50,8 +50,8 @@ func reached(nodes []string, has map[string]uint64) string {
 	return list(far)
 }
 
-// judgeDurability: a node acknowledges entries and votes once they are on disk, and takes no part
-// without them after a restart (paper, figure 2; thesis, §3.8).
+// judgeDurability checks that a node acknowledges entries and votes only once they are on disk, and
+// does not participate without them after a restart (paper, figure 2; thesis, §3.8).
 func judgeDurability(all *traceSet) (string, []Finding) {
 	var found findings
 	said := 0
@@ -87,7 +87,7 @@ type promises struct {
 
 // take processes an event and adds a finding if it breaks a promise.
 func (p *promises) take(e *event) {
-	p.older(e)
+	p.checkTerm(e)
 	switch e.Ev {
 	case "start":
 		p.restart(end{e.Index, e.Term})
@@ -98,7 +98,7 @@ func (p *promises) take(e *event) {
 	case "saved_vote":
 		p.vote = ballot{p.node, e.Term, e.Peer}
 		if slices.Contains(p.before, p.vote) {
-			p.early(p.vote)
+			p.unsavedVote(p.vote)
 		}
 	case "truncate":
 		p.acked.index = min(p.acked.index, max(e.Index, 1)-1)
@@ -117,9 +117,9 @@ func (p *promises) take(e *event) {
 	}
 }
 
-// older adds a finding if the node is in an earlier term than one in which it took part before its
-// restart.
-func (p *promises) older(e *event) {
+// checkTerm adds a finding if the node is in an earlier term than one in which it participated
+// before its restart.
+func (p *promises) checkTerm(e *event) {
 	switch e.Ev {
 	case "start":
 		p.kept = p.term
@@ -170,11 +170,12 @@ func (p *promises) acks(e *event) {
 	if e.Index >= p.acked.index {
 		p.acked = end{e.Index, e.Term}
 	}
-	p.without()
+	p.checkLost()
 }
 
-// without adds a finding if the node takes part although it lost entries that it had acknowledged.
-func (p *promises) without() {
+// checkLost adds a finding if the node participates although it lost entries that it had
+// acknowledged.
+func (p *promises) checkLost() {
 	if p.lost.index == 0 {
 		return
 	}
@@ -193,12 +194,12 @@ func (p *promises) votes(e *event) {
 	case p.vote == ballot{}:
 		p.before = append(p.before, v)
 	case p.vote != v && p.vote.term <= v.term:
-		p.early(v)
+		p.unsavedVote(v)
 	}
-	p.without()
+	p.checkLost()
 }
 
-func (p *promises) early(v ballot) {
+func (p *promises) unsavedVote(v ballot) {
 	p.found.add(p.node, "voted before it was saved",
 		"Node %s told others of its vote for %s in term %d before the vote was on disk.",
 		p.node, v.to, v.term)

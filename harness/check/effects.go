@@ -47,8 +47,8 @@ type How uint8
 const (
 	// Wrote replaces what the key had.
 	Wrote How = iota
-	// Counted does the same to a key that only operations with known effects change, and only in this
-	// way.
+	// Counted is like Wrote, for a key that is changed only in this way and only by operations with
+	// known effects.
 	Counted
 	// Added appends the text.
 	Added

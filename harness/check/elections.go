@@ -12,8 +12,8 @@ type ballot struct {
 	to   string
 }
 
-// judgeElections: a term has at most one leader, and each node votes at most once in it, even
-// across restarts (paper, §5.2 and figure 2).
+// judgeElections checks that a term has at most one leader, and each node votes at most once in it,
+// even across restarts (paper, §5.2 and figure 2).
 func judgeElections(all *traceSet) (string, []Finding) {
 	var found findings
 	leaders := map[uint64]string{}
@@ -69,16 +69,17 @@ func (all *traceSet) heardVotes() map[ballot]bool {
 	return heard
 }
 
-// judgeVotes: a leader has the votes of a majority, of both memberships during a change, and a node
-// votes only for candidates whose log is at least as up to date as its own (paper, §5.4.1).
+// judgeVotes checks that a leader has the votes of a majority, of both memberships during a change,
+// and a node votes only for candidates whose log is at least as up to date as its own (paper,
+// §5.4.1).
 func judgeVotes(all *traceSet) (string, []Finding) {
 	var found findings
 	logs := all.candidates()
 	elected := 0
 	all.each(func(node string) visitor {
 		given := map[ballot]bool{}
-		stands := false // it became a candidate, and no event is missing since
-		blind := false  // a gap or a kill may have removed a vote from the trace
+		campaigning := false // it became a candidate, and no event is missing since
+		incomplete := false  // a gap or a kill may have removed a vote from the trace
 		first := true
 		return func(_, n *nodeState, e *event) {
 			switch e.Ev {
@@ -90,7 +91,7 @@ func judgeVotes(all *traceSet) (string, []Finding) {
 						n.log.end.term, e.Term, e.Peer, c.index, c.term)
 				}
 			case "send vote_resp":
-				if !blind && e.Detail == "" && !given[ballot{node, e.Term, e.Peer}] {
+				if !incomplete && e.Detail == "" && !given[ballot{node, e.Term, e.Peer}] {
 					found.add(node, "vote that was not cast", "Node %s told %s that it voted for it in term "+
 						"%d, but had not.", node, e.Peer, e.Term)
 				}
@@ -99,15 +100,15 @@ func judgeVotes(all *traceSet) (string, []Finding) {
 					given[ballot{e.Peer, e.Term, node}] = true
 				}
 			case "become_candidate":
-				stands = true
+				campaigning = true
 			case "start", evGap:
-				stands, blind = false, !first || e.Ev == evGap
+				campaigning, incomplete = false, !first || e.Ev == evGap
 			case "become_leader":
 				elected++
 				half := n.now.minority(func(id string) bool {
 					return given[ballot{id, e.Term, node}]
 				})
-				if stands && half != nil {
+				if campaigning && half != nil {
 					found.add(node, "elected without a majority", "Node %s became leader of term %d without a "+
 						"majority of %s.", node, e.Term, list(half))
 				}
@@ -123,17 +124,17 @@ func judgeVotes(all *traceSet) (string, []Finding) {
 func (all *traceSet) candidates() map[ballot]end {
 	logs := map[ballot]end{}
 	all.each(func(node string) visitor {
-		stood := map[uint64]bool{}
+		campaigned := map[uint64]bool{}
 		return func(_, n *nodeState, e *event) {
 			if e.Ev != "become_candidate" {
 				return
 			}
-			if b := (ballot{by: node, term: e.Term}); n.log.known && !stood[e.Term] {
+			if b := (ballot{by: node, term: e.Term}); n.log.known && !campaigned[e.Term] {
 				logs[b] = n.log.end
 			} else {
 				delete(logs, b)
 			}
-			stood[e.Term] = true
+			campaigned[e.Term] = true
 		}
 	})
 	return logs
@@ -151,7 +152,7 @@ type members struct {
 	known                 bool
 }
 
-// take takes an event in.
+// take updates m with an event.
 func (m *members) take(e *event) {
 	switch e.Ev {
 	case "config":
@@ -164,8 +165,8 @@ func (m *members) take(e *event) {
 	}
 }
 
-// minority returns the voters of a membership of which no majority satisfies has, or nil. During a
-// change there are two.
+// minority returns the voters of a membership in which no majority satisfies has, or nil. During a
+// change it checks both the old and the new membership.
 func (m *members) minority(has func(string) bool) []string {
 	switch {
 	case !m.known:

@@ -24,11 +24,11 @@ type event struct {
 	ID   uint64
 	Time time.Duration
 	// Told is what a process promises when it starts.
-	Told assurance
+	Told guarantees
 }
 
-// assurance is what a node promises to others. The zero value is nothing.
-type assurance struct {
+// guarantees holds the timing guarantees that a node declares. The zero value declares none.
+type guarantees struct {
 	// patience is how long the node grants no vote after it heard from a leader.
 	patience time.Duration
 	// lease is how long a leader answers reads by itself after a majority has answered it; 0 for
@@ -76,7 +76,8 @@ type traceSet struct {
 	// kinds are the events that some node printed at least once. After an upgrade, both builds did.
 	kinds    map[string]bool
 	upgraded bool // a node was upgraded to another build
-	// lasted is how long the run took if its faults set wall clocks and no monotonic ones; otherwise 0.
+	// lasted is how long the run took if its faults set wall clocks and no monotonic ones;
+	// otherwise 0.
 	lasted time.Duration
 }
 
@@ -216,7 +217,7 @@ func (r *traceReader) take(t *trace, l *line, seq uint64) uint64 {
 		ID: uint64(l.Mid), Time: time.Duration(l.T),
 	}
 	if l.Patience > 0 {
-		e.Told = assurance{time.Duration(l.Patience), time.Duration(l.Lease)}
+		e.Told = guarantees{time.Duration(l.Patience), time.Duration(l.Lease)}
 	}
 	if l.Ev == "send" || l.Ev == "recv" {
 		kind, detail, _ := strings.Cut(l.Detail, " ")
@@ -239,8 +240,8 @@ func (r *traceReader) take(t *trace, l *line, seq uint64) uint64 {
 // intern returns a string that equal ones share.
 func intern(s string) string { return unique.Make(s).Value() }
 
-// parseLine reads a line of a node's log. It skips what is not an event. A kill may cut a line
-// short; then the first event of the next process stands in the same line.
+// parseLine parses a line of a node's log and skips lines that are not events. A kill may cut a
+// line short; the first event of the next process then follows on the same line.
 func parseLine(text []byte) (l line, ok bool) {
 	if !bytes.Contains(text, []byte(`"ev":`)) {
 		return l, false

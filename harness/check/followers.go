@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// judgeFollowers: a follower commits only entries that its leader has, and only after a leader
-// committed them (paper, figure 2: up to the lower of the leader's commit index and the last entry
-// that matches the leader's).
+// judgeFollowers checks that a follower commits only entries that its leader has, and only after a
+// leader committed them (paper, figure 2: up to the lower of the leader's commit index and the last
+// entry that matches the leader's).
 func judgeFollowers(all *traceSet) (string, []Finding) {
 	var found findings
 	limits := all.limits()
@@ -25,7 +25,7 @@ func judgeFollowers(all *traceSet) (string, []Finding) {
 				found.add(node, "committed what its leader does not have", "Node %s committed the entry of "+
 					"term %d at index %d, where the leader of term %d has one of term %d.", node, e.Term,
 					e.Index, n.follows, theirs)
-			} else if limit, told := limits[n.follows]; told && e.Index > limit {
+			} else if limit, known := limits[n.follows]; known && e.Index > limit {
 				found.add(node, "committed before its leader", "Node %s committed index %d in term %d, "+
 					"when no leader had committed more than index %d.", node, e.Index, n.follows, limit)
 			}
@@ -62,7 +62,7 @@ func (all *traceSet) limits() map[uint64]uint64 {
 	last := uint64(0) // entries from before the trace may have been committed
 	all.each(func(string) visitor {
 		return func(before, n *nodeState, e *event) {
-			if _, told := limits[e.Term]; !told && (e.Ev == "append" || e.Ev == "commit") {
+			if _, known := limits[e.Term]; !known && (e.Ev == "append" || e.Ev == "commit") {
 				limits[e.Term] = math.MaxUint64 // until its leader's trace shows it
 			}
 			switch {

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// group are nodes that reported the same digest of a state.
+// group is a set of nodes that reported the same state digest.
 type group struct {
 	digest string
 	nodes  []string

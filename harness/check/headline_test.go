@@ -23,7 +23,7 @@ func TestHeadline(t *testing.T) {
 	}
 }
 
-// TestFormerHeadlines holds that what fitted the headline of an earlier version is there still.
+// TestFormerHeadlines checks that the headlines of earlier versions still match.
 func TestFormerHeadlines(t *testing.T) {
 	for want, f := range map[string]check.Finding{
 		"time travel of k3 on n1": {Class: "non-monotonic read", Key: "k3", Node: "n1",

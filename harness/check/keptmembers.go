@@ -6,12 +6,12 @@ import (
 	"sort"
 )
 
-// judgeKeptMembers: after a restart a node uses the last membership in its log, and after
-// installing a snapshot that of the snapshot (thesis, §4.1 and §5.1).
+// judgeKeptMembers checks that after a restart a node uses the last membership in its log, and
+// after installing a snapshot that of the snapshot (thesis, §4.1 and §5.1).
 func judgeKeptMembers(all *traceSet) []Finding {
 	var found findings
 	changes := map[uint64]members{} // committed memberships, by index
-	told := true                    // no change can be missing
+	complete := true                // no change can be missing
 	for _, t := range all.traces {
 		k := keptMembers{}
 		for i := range t.events {
@@ -22,7 +22,7 @@ func judgeKeptMembers(all *traceSet) []Finding {
 						"Node %s used the members %s, from index %d of its log, but %s after a restart.", t.node,
 						want.String(), want.index, e.Detail)
 				} else if differs {
-					told = false
+					complete = false
 				}
 			}
 			k.take(e)
@@ -30,9 +30,9 @@ func judgeKeptMembers(all *traceSet) []Finding {
 				k.commit(changes)
 			}
 		}
-		told = told && t.gaps == 0
+		complete = complete && t.gaps == 0
 	}
-	if told {
+	if complete {
 		found = append(found, judgeInstalled(all, changes)...)
 	}
 	return found

@@ -46,8 +46,8 @@ func (OneLeader) Check(_ context.Context, in *Input) Result {
 	return judged(property, count(len(first), "term")+" with a leader seen", found)
 }
 
-// forgotten names the nodes whose term went back after an observation. That is no finding by
-// itself: a node may report a term that it has not saved yet, and then be killed.
+// forgotten names the nodes whose term went back after an observation. That alone is not a finding:
+// a node may report a term that it has not saved yet, and then be killed.
 func forgotten(wentBack []observation, after observation) string {
 	var nodes []string
 	for _, s := range wentBack {

@@ -5,9 +5,10 @@ import (
 	"time"
 )
 
-// judgeLeadership: a leader steps down if no majority answers it (thesis, §6.2), and not otherwise,
-// until the others know that it no longer votes (§4.2.2). From then on it accepts no writes, nor
-// during a transfer of leadership, and it gives up a transfer that takes too long (§3.10).
+// judgeLeadership checks that a leader steps down if no majority answers it (thesis, §6.2), and not
+// otherwise, until the others know that it no longer votes (§4.2.2). From then on it accepts no
+// writes, nor during a transfer of leadership, and it gives up a transfer that takes too long
+// (§3.10).
 func judgeLeadership(all *traceSet) (string, []Finding) {
 	var found findings
 	leaders := 0
@@ -22,26 +23,26 @@ func judgeLeadership(all *traceSet) (string, []Finding) {
 			}
 		}
 	})
-	found = append(found, judgeOldLeaders(all)...)
+	found = append(found, judgeStaleLeaders(all)...)
 	if leaders == 0 {
 		return "", found
 	}
 	return count(leaders, "leader"), found
 }
 
-// mostOverdue is the number of moments at which a leader may send heartbeats after it should have
+// maxOverdue is the number of moments at which a leader may send heartbeats after it should have
 // given up a transfer. After a pause it may answer many messages before it checks its clock.
-const mostOverdue = 10
+const maxOverdue = 10
 
 // leaderState is what a leader knows of the other nodes.
 type leaderState struct {
-	since   time.Duration            // when its reign began, or when events were missing
-	heard   map[string]time.Duration // when others last answered it
-	changed time.Duration            // when its members last changed
-	heir    string                   // the node that shall become leader
-	handing time.Duration            // since when
-	late    time.Duration            // its last heartbeat after it should have given up
-	overdue int                      // the number of moments with such heartbeats
+	since      time.Duration            // when it became leader, or the last gap in the trace
+	heard      map[string]time.Duration // when others last answered it
+	changed    time.Duration            // when its members last changed
+	transferee string                   // the target of a leadership transfer
+	transferAt time.Duration            // when the transfer began
+	late       time.Duration            // its last heartbeat after it should have given up
+	overdue    int                      // the number of moments with such heartbeats
 }
 
 func (r *leaderState) take(before, n *nodeState, e *event) {
@@ -57,8 +58,8 @@ func (r *leaderState) take(before, n *nodeState, e *event) {
 			}
 		}
 	case "transfer":
-		if r.heir, r.handing, r.late, r.overdue = e.Peer, e.Time, 0, 0; e.Detail != "" {
-			r.heir = ""
+		if r.transferee, r.transferAt, r.late, r.overdue = e.Peer, e.Time, 0, 0; e.Detail != "" {
+			r.transferee = ""
 		}
 	case "recv append_resp", "recv heartbeat_resp", "recv snapshot_resp":
 		if e.Term == n.leads && n.leads > 0 {
@@ -71,15 +72,15 @@ func (r *leaderState) take(before, n *nodeState, e *event) {
 func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
 	switch patience := n.promised.patience; e.Ev {
 	case "send heartbeat":
-		if r.heir != "" && e.Time-r.handing > 2*patience && e.Time > r.late {
+		if r.transferee != "" && e.Time-r.transferAt > 2*patience && e.Time > r.late {
 			r.late = e.Time
 			r.overdue++
 		}
-		if r.overdue == mostOverdue {
+		if r.overdue == maxOverdue {
 			r.overdue++ // report it once
 			found.add(n.node, "transfer never given up", "Node %s was still handing leadership to %s "+
-				"after %v, and accepted no writes. An election takes about %v.", n.node, r.heir,
-				(e.Time - r.handing).Round(time.Millisecond), patience)
+				"after %v, and accepted no writes. An election takes about %v.", n.node, r.transferee,
+				(e.Time - r.transferAt).Round(time.Millisecond), patience)
 			return true
 		}
 		half := r.silent(n, e.Time-2*patience)
@@ -92,17 +93,17 @@ func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
 		r.since = e.Time // report it once
 	case "append":
 		switch {
-		case r.heir != "":
+		case r.transferee != "":
 			found.add(n.node, "writes taken during a transfer", "Node %s accepted entries up to index %d "+
-				"while it was handing leadership to %s.", n.node, e.Index, r.heir)
-		case n.isOut() && n.now.index > 0:
+				"while it was handing leadership to %s.", n.node, e.Index, r.transferee)
+		case n.isRemoved() && n.now.index > 0:
 			found.add(n.node, "leads without a vote", "Node %s accepted entries up to index %d as leader "+
 				"of term %d, although it knew that the voters were %s.", n.node, e.Index, n.leads, &n.now)
 		default:
 			return false
 		}
 	case "become_follower":
-		if e.Term != n.leads || n.isOut() || !n.now.known || r.silent(n, e.Time-patience/2) != nil {
+		if e.Term != n.leads || n.isRemoved() || !n.now.known || r.silent(n, e.Time-patience/2) != nil {
 			return false
 		}
 		found.add(n.node, "working leader stepped down", "Node %s stopped leading in term %d although a "+
@@ -113,7 +114,7 @@ func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
 	return true
 }
 
-// silent returns voters of which no majority has answered since a moment, or nil.
+// silent returns a set of voters of which no majority has answered since moment, or nil.
 func (r *leaderState) silent(n *nodeState, moment time.Duration) []string {
 	return n.now.minority(func(id string) bool {
 		return id == n.node || max(r.heard[id], r.since) >= moment

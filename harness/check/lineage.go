@@ -20,7 +20,7 @@ type tail struct {
 	cut end
 }
 
-// take takes an event in.
+// take updates t with an event.
 func (t *tail) take(e *event) {
 	switch e.Ev {
 	case "start", "append":

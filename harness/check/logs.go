@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// judgeLogs: two logs with the same entry are equal up to that entry, and logs have no holes
-// (paper, §5.3).
+// judgeLogs checks that two logs with the same entry are equal up to that entry, and logs have no
+// holes (paper, §5.3).
 func judgeLogs(all *traceSet) (string, []Finding) {
 	var found findings
 	appends := 0
@@ -48,8 +48,8 @@ func (all *traceSet) judgeAppend(found *findings, n *nodeState, e *event) {
 	}
 }
 
-// judgeProgress: after each refusal a leader tries an earlier entry, until it finds one that both
-// logs have (paper, §5.3).
+// judgeProgress checks that after each refusal a leader tries an earlier entry, until it finds one
+// that both logs have (paper, §5.3).
 func judgeProgress(all *traceSet) []Finding {
 	type refusal struct {
 		index uint64 // up to which the logs may be equal, as the follower said
@@ -72,7 +72,7 @@ func judgeProgress(all *traceSet) []Finding {
 			if e.Detail != "" {
 				r.times++
 			}
-			if refused[e.Peer] = r; r.times == mostRefusals {
+			if refused[e.Peer] = r; r.times == maxRefusals {
 				found.add(node, "no progress", "Node %s, leader of term %d, was told %d times in a row by "+
 					"%s that its log does not match at index %d, and sent the same again.", node, n.leads,
 					r.times, e.Peer, e.Index)
@@ -82,9 +82,9 @@ func judgeProgress(all *traceSet) []Finding {
 	return found
 }
 
-// mostRefusals is the number of equal refusals in a row that prove that a leader makes no progress.
+// maxRefusals is the number of equal refusals in a row that prove that a leader makes no progress.
 // It is larger than the number of messages under way.
-const mostRefusals = 1000
+const maxRefusals = 1000
 
 // decided is an entry that some node considers committed.
 type decided struct {
@@ -92,8 +92,9 @@ type decided struct {
 	node string
 }
 
-// judgeCommits: once a node considers an entry committed, no node commits another one at its index,
-// and no node discards it (log matching and state machine safety, paper §5.3 and §5.4.3).
+// judgeCommits checks that once a node considers an entry committed, no node commits another one at
+// its index, and no node discards it (log matching and state machine safety, paper §5.3 and
+// §5.4.3).
 func judgeCommits(all *traceSet) (string, []Finding) {
 	var found findings
 	first := map[uint64]decided{}
@@ -138,8 +139,8 @@ func (f *findings) twoCommitted(d decided, other string, term uint64) {
 		"committed one of term %d.", d.index, d.node, d.term, other, term)
 }
 
-// judgeLeaders: a new leader has every entry that leaders of earlier terms committed (paper,
-// §5.4.3).
+// judgeLeaders checks that a new leader has every entry that leaders of earlier terms committed
+// (paper, §5.4.3).
 func judgeLeaders(all *traceSet) (string, []Finding) {
 	var found findings
 	reached := all.milestones()
@@ -191,8 +192,8 @@ func (all *traceSet) milestones() []decided {
 	return reached
 }
 
-// judgeAppends: a leader never discards entries of its own log, and advances its commit index only
-// to an entry of its own term (paper, §5.3 and §5.4.2).
+// judgeAppends checks that a leader never discards entries of its own log, and advances its commit
+// index only to an entry of its own term (paper, §5.3 and §5.4.2).
 func judgeAppends(all *traceSet) (string, []Finding) {
 	var found findings
 	leaders := 0

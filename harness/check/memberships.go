@@ -29,11 +29,11 @@ func parseMembers(text string) members {
 	return m
 }
 
-// judgeMemberships: a leader begins a change only when the previous one is committed, majorities of
-// successive memberships overlap, and a membership that is discarded with the log is no longer used
-// (thesis, §4.1 and §4.3). A learner has a part of the log before it votes, or commits would wait
-// for it (§4.2.1). See [judgeKeptMembers] for restarts and snapshots, and [judgeJointEnds] for a
-// change that stops halfway.
+// judgeMemberships checks that a leader begins a change only when the previous one is committed,
+// majorities of successive memberships overlap, and a membership that is discarded with the log is
+// no longer used (thesis, §4.1 and §4.3). A learner has a part of the log before it votes, or
+// commits would wait for it (§4.2.1). See [judgeKeptMembers] for restarts and snapshots, and
+// [judgeJointEnds] for a change that stops halfway.
 func judgeMemberships(all *traceSet) (string, []Finding) {
 	found := findings(append(judgeKeptMembers(all), judgeJointEnds(all)...))
 	changes := 0
@@ -91,15 +91,15 @@ func judgeMemberships(all *traceSet) (string, []Finding) {
 	return fmt.Sprintf("%d changes of voters", changes), found
 }
 
-// A leader that commits jointCommits times or more, for at least jointTime, will not complete the
-// change any more. To complete it takes one message to each node.
+// A leader that commits jointCommits times or more, for at least jointTime, will never complete the
+// change: completing it takes only one message to each node.
 const (
 	jointTime    = 2 * time.Second
 	jointCommits = 20
 )
 
-// judgeJointEnds: once the joint membership is committed, the leader proceeds to the new one
-// (thesis, §4.3).
+// judgeJointEnds checks that once the joint membership is committed, the leader proceeds to the new
+// one (thesis, §4.3).
 func judgeJointEnds(all *traceSet) []Finding {
 	var found findings
 	all.each(func(node string) visitor {

@@ -21,12 +21,12 @@ type SlowMinority struct{}
 func (SlowMinority) Name() string { return "slow-minority" }
 
 const (
-	// leastShare and mostTimes are the bound: the share of the throughput in quiet times that must
+	// minShare and mostTimes are the bound: the share of the throughput in quiet times that must
 	// remain, and the factor by which p99 may grow.
-	leastShare, mostTimes = 0.8, 3.0
-	// leastOps is the number of successful operations that each side of the comparison needs for a
+	minShare, maxSlowdown = 0.8, 3.0
+	// minOps is the number of successful operations that each side of the comparison needs for a
 	// p99.
-	leastOps = 200
+	minOps = 200
 	// settling is the time after the heal of a fault that does not count as quiet.
 	settling = time.Second
 )
@@ -59,23 +59,24 @@ func (SlowMinority) Check(_ context.Context, in *Input) Result {
 	}
 	quiet, hit := stretches(in, calls)
 	all := func(string) bool { return true }
-	before, during := paceOf(in.History, calls, quiet, all), paceOf(in.History, calls, hit, all)
-	if before.ok < leastOps || during.ok < leastOps {
+	before := throughputOf(in.History, calls, quiet, all)
+	during := throughputOf(in.History, calls, hit, all)
+	if before.ok < minOps || during.ok < minOps {
 		return notObservable(property, fmt.Sprintf("it takes %d operations in quiet times, and as many "+
 			"while nothing but a minority of followers was slow, paused or gone; there were %d and %d",
-			leastOps, before.ok, during.ok))
+			minOps, before.ok, during.ok))
 	}
 	// At a fixed rate the other nodes take over the work of the minority, so their share may exceed 1.
 	share := min(during.rate()/before.rate(), 1)
 	was, is := before.quantile(0.99), during.quantile(0.99)
 	text := fmt.Sprintf("while a minority was slow, paused or gone the others did %.0f %% of what "+
 		"they do in quiet times, with a p99 of %s instead of %s; the bound is %.0f %%, and %.0f times",
-		100*share, milliseconds(is), milliseconds(was), 100*leastShare, mostTimes)
+		100*share, milliseconds(is), milliseconds(was), 100*minShare, maxSlowdown)
 	res := Result{Property: property, Validity: Valid, Summary: text, Details: details(map[string]any{
 		"throughput_share": math.Round(1000*share) / 1000, "p99_quiet_ns": was, "p99_ns": is,
 		"ops_quiet": before.ok, "ops": during.ok,
 	})}
-	if share < leastShare || float64(is) > mostTimes*float64(was) {
+	if share < minShare || float64(is) > maxSlowdown*float64(was) {
 		res.Validity = NotObservable
 		res.Reason = "beyond the bound, which times alone do not prove: " + text
 	}
@@ -115,9 +116,9 @@ func stretches(in *Input, calls []history.Call) (quiet, hit []period) {
 	return quiet, hit
 }
 
-// paceOf measures how fast the nodes without a fault served clients in some periods, for the wanted
-// functions.
-func paceOf(
+// throughputOf measures how fast the nodes without a fault served clients in some periods, for the
+// wanted functions.
+func throughputOf(
 	h *history.History, calls []history.Call, in []period, wants func(f string) bool,
 ) (p throughput) {
 	for _, s := range in {

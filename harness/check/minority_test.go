@@ -12,9 +12,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// runWith makes up a run of 30 s in which clients write at three nodes, and one fault is in force
-// from 10 to 20 s. n1 leads. took says how long a write takes at a time, and every is the time
-// between two.
+// runWith builds a run of 30 s in which clients write to three nodes, and one fault is in force
+// from 10 to 20 s. n1 is the leader. took returns the latency of a write at a given time, and every
+// returns the interval between writes.
 func runWith(
 	fault string, nodes []string, took, every func(at time.Duration) time.Duration,
 ) *Input {
@@ -58,7 +58,7 @@ func runWith(
 		Header: history.Header{Nodes: []string{"n1", "n2", "n3"}}}}
 }
 
-// during gives one duration while the fault is in force, and another one in quiet times.
+// during returns a function that yields fault while the fault is in force, and quiet otherwise.
 func during(fault, quiet time.Duration) func(time.Duration) time.Duration {
 	return func(at time.Duration) time.Duration {
 		if at >= 10*time.Second && at < 20*time.Second {
@@ -68,7 +68,7 @@ func during(fault, quiet time.Duration) func(time.Duration) time.Duration {
 	}
 }
 
-func TestWhatASlowMinorityCosts(t *testing.T) {
+func TestSlowMinorityCost(t *testing.T) {
 	const ms = time.Millisecond
 	steady := during(50*ms, 50*ms)
 	for _, c := range []struct {
@@ -78,23 +78,24 @@ func TestWhatASlowMinorityCosts(t *testing.T) {
 		want        Validity
 		says        string
 	}{
-		{"nothing", "pause", []string{"n3"}, during(2*ms, 2*ms), steady, Valid, "did 100 % of what"},
+		{"no cost", "pause", []string{"n3"}, during(2*ms, 2*ms), steady, Valid, "did 100 % of what"},
 		{"all wait for it", "pause", []string{"n3"}, during(30*ms, 2*ms), steady, NotObservable,
 			"beyond the bound"},
-		{"half is done", "kill", []string{"n2"}, during(2*ms, 2*ms), during(100*ms, 50*ms), NotObservable,
+		{"half the rate", "kill", []string{"n2"}, during(2*ms, 2*ms), during(100*ms, 50*ms),
+			NotObservable,
 			"did 50 % of what"},
-		{"after the work there is little to do", "kill", []string{"n2"}, during(2*ms, 2*ms),
+		{"low load after the heal is ignored", "kill", []string{"n2"}, during(2*ms, 2*ms),
 			func(at time.Duration) time.Duration {
 				if at > 25*time.Second {
 					return time.Second
 				}
 				return during(100*ms, 50*ms)(at)
 			}, NotObservable, "did 50 % of what"},
-		{"the others do the work of all", "kill", []string{"n2"}, during(2*ms, 2*ms),
+		{"the others take over the load", "kill", []string{"n2"}, during(2*ms, 2*ms),
 			during(40*ms, 50*ms), Valid, "did 100 % of what"},
-		{"the leader is no such minority", "pause", []string{"n1"}, during(2*ms, 2*ms), steady,
+		{"the leader does not count", "pause", []string{"n1"}, during(2*ms, 2*ms), steady,
 			NotObservable, "it takes 200 operations"},
-		{"nor are two of three", "pause", []string{"n2", "n3"}, during(2*ms, 2*ms), steady,
+		{"two of three do not count", "pause", []string{"n2", "n3"}, during(2*ms, 2*ms), steady,
 			NotObservable, "it takes 200 operations"},
 	} {
 		res := SlowMinority{}.Check(t.Context(), runWith(c.fault, c.nodes, c.took, c.every))
@@ -118,7 +119,7 @@ func TestRoundTripsOfAWrite(t *testing.T) {
 	}{
 		{"one", plan, 42 * ms, Valid, "1.00 round trips"},
 		{"two", plan, 82 * ms, NotObservable, "2.00 round trips"},
-		{"the delay is drawn", `{"steps":[{"step":1,"fault":"network-slow"}]}`, 42 * ms, NotObservable,
+		{"the delay is random", `{"steps":[{"step":1,"fault":"network-slow"}]}`, 42 * ms, NotObservable,
 			"no plan delayed"},
 	} {
 		in := runWith("network-slow", all, during(c.slow, 2*ms), steady)

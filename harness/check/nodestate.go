@@ -5,15 +5,15 @@ import "fmt"
 // nodeState is the state of a node according to its trace.
 type nodeState struct {
 	node      string
-	process   int       // counts its processes, and the places where events are missing
-	promised  assurance // by its process
-	log       tail      // the end of its log
-	now       members   // its current membership
-	committed uint64    // its commit index since its start, or since events were missing
-	role      string    // the event with which its role began; "" if that is not known
-	term      uint64    // of its role
-	leads     uint64    // the term in which it leads; 0 if it does not
-	follows   uint64    // the term in which it follows; 0 if it does not
+	process   int        // counts its processes, and the places where events are missing
+	promised  guarantees // by its process
+	log       tail       // the end of its log
+	now       members    // its current membership
+	committed uint64     // its commit index since its start, or since events were missing
+	role      string     // the event with which its role began; "" if that is not known
+	term      uint64     // of its role
+	leads     uint64     // the term in which it leads; 0 if it does not
+	follows   uint64     // the term in which it follows; 0 if it does not
 }
 
 func (n *nodeState) take(e *event) {
@@ -37,8 +37,8 @@ func (n *nodeState) take(e *event) {
 	}
 }
 
-// isOut reports whether the node is no voter, and has committed the membership that says so.
-func (n *nodeState) isOut() bool {
+// isRemoved reports whether the node has committed a membership in which it is not a voter.
+func (n *nodeState) isRemoved() bool {
 	return n.now.known && !n.now.votes(n.node) && n.committed >= n.now.index
 }
 
@@ -56,7 +56,7 @@ func (all *traceSet) each(begin func(node string) visitor) {
 	}
 }
 
-// visit takes an event in, and puts the state before it into before.
+// visit applies an event to n, saves the previous state in before, and calls the visitor.
 func (n *nodeState) visit(e *event, before *nodeState, visit visitor) {
 	if e.sends() || e.receives() { // messages change no state
 		visit(n, n, e)

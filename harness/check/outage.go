@@ -10,9 +10,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
 
-// One rule says whether a store works: what clients repeatedly ask for is done within a time that
-// follows from the store's pace. It applies to everything that worked before the first fault,
-// whenever Raft promises that it works. The checkers say for which operations, and when.
+// One rule decides whether a store works: an operation that clients keep retrying succeeds within a
+// time derived from the store's pace. The rule applies to everything that worked before the first
+// fault, whenever Raft guarantees progress. The checkers choose the operations and the periods.
 
 // gap is a time without a success.
 type gap = timeline.Stretch
@@ -50,7 +50,7 @@ type outage struct {
 // explained reports whether it may have been within the limit on an idle machine.
 func (o *outage) explained(limit time.Duration) bool { return o.Length()-o.lacked <= limit }
 
-// worse reports whether o proves more than another outage: a busy machine does not explain it, or
+// worse reports whether o is stronger evidence than other: a busy machine does not explain it, or
 // it is longer.
 func (o *outage) worse(other *outage, limit time.Duration) bool {
 	if explained := o.explained(limit); explained != other.explained(limit) {
@@ -59,11 +59,11 @@ func (o *outage) worse(other *outage, limit time.Duration) bool {
 	return o.Length() > other.Length()
 }
 
-// busy returns a sentence that says so.
+// busy describes how long the nodes waited for a processor.
 func (o *outage) busy() string { return fmt.Sprintf(busyMachine, o.lacked.Seconds()) }
 
-// manyDeclined operations in a row are no chance: some client would have got the lock, or changed
-// the value, if the store worked.
+// manyDeclined is the number of declined operations in a row that rules out chance: if the store
+// worked, some client would have got the lock or changed the value.
 const manyDeclined = 50
 
 // longestOutage returns the longest outage within the stretches, preferably one that a busy machine

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// judgeReads: before it answers a read, a leader has heard from a majority since the read arrived,
-// or has a lease, and has committed an entry of its own term (thesis, §6.4).
+// judgeReads checks that before it answers a read, a leader has heard from a majority since the
+// read arrived, or has a lease, and has committed an entry of its own term (thesis, §6.4).
 func judgeReads(all *traceSet) (string, []Finding) {
-	j := readJudge{all: all, echoes: newEchoes(len(all.traces)), index: map[string]int{}}
+	j := readJudge{all: all, causality: newCausality(len(all.traces)), index: map[string]int{}}
 	j.forwarded = !slices.ContainsFunc([]string{"send read_index", "recv read_index",
 		"send read_index_resp", "recv read_index_resp"}, func(ev string) bool { return !all.kinds[ev] })
 	for i := range all.traces {
@@ -34,7 +34,7 @@ func judgeReads(all *traceSet) (string, []Finding) {
 type readJudge struct {
 	all       *traceSet
 	forwarded bool // the traces show how followers ask their leader
-	echoes    *echoes
+	causality *causality
 	index     map[string]int // of nodes, by name
 	nodes     []reader
 	ever      []members // all memberships in the traces
@@ -63,7 +63,7 @@ func (j *readJudge) take(before, n *nodeState, e *event) {
 	if !known {
 		from = -1
 	}
-	j.echoes.take(i, e, from)
+	j.causality.take(i, e, from)
 	r := &j.nodes[i]
 	r.times = append(r.times, e.Time)
 	switch e.Ev {
@@ -72,13 +72,13 @@ func (j *readJudge) take(before, n *nodeState, e *event) {
 	case evGap:
 		clear(r.asked)
 	case "become_leader", "become_follower", "become_candidate", "become_precandidate":
-		r.since, r.ordered = j.echoes.at[i], 0
+		r.since, r.ordered = j.causality.at[i], 0
 	case "config":
 		r.before = before.now
 	case "send timeout_now":
 		r.ordered = e.Time
 	case "ask_read":
-		r.asked[e.ID] = question{j.echoes.at[i], n.now}
+		r.asked[e.ID] = question{j.causality.at[i], n.now}
 	case "read":
 		if q, ok := r.asked[e.ID]; ok {
 			delete(r.asked, e.ID)
@@ -104,7 +104,7 @@ func (j *readJudge) judge(i int, n *nodeState, e *event, q *question) {
 	if n.promised.lease > 0 && !leads {
 		return // the leader may have had a lease
 	}
-	if j.echoes.gap {
+	if j.causality.gap {
 		return // missing events may explain it
 	}
 	sets := []members{q.now, n.now}
@@ -155,7 +155,7 @@ func (j *readJudge) leased(i int, n *nodeState, e *event, sets []members) {
 func (j *readJudge) heard(i int, id string) uint32 {
 	other, known := j.index[id]
 	if !known {
-		return j.echoes.at[i] // it has no trace
+		return j.causality.at[i] // it has no trace
 	}
-	return j.echoes.back(i, other)
+	return j.causality.back(i, other)
 }

@@ -149,8 +149,8 @@ func newRecovered(in *Input, calls []history.Call, healed time.Duration) *recove
 	return r
 }
 
-// judge adds a finding if a service was away for too long or never came back, and returns how long
-// it took after the heal.
+// judge adds a finding if a service was unavailable for too long or never came back, and returns
+// how long it took to recover after the heal.
 func (r *recovered) judge(ctx context.Context, res *Result, s *service) (took time.Duration) {
 	limit, nodes := r.in.Promises.RecoveryLimit, r.in.timeline()
 	first := history.Never
@@ -172,8 +172,8 @@ func (r *recovered) judge(ctx context.Context, res *Result, s *service) (took ti
 		f.Text = fmt.Sprintf("No %s succeeded after the heal at %s.", s.what, at(r.healed))
 		if s.node != "" {
 			f.Text += damage(r.in, s.node, r.healed+1, nodes.At(s.node, r.healed).State == timeline.Booting)
-			if said := r.said(s); said != "" {
-				f.Text += fmt.Sprintf(" The last operation ended with: %.200s", said)
+			if last := r.lastError(s); last != "" {
+				f.Text += fmt.Sprintf(" The last operation ended with: %.200s", last)
 			}
 		}
 		if r.stuck(s, &worst) {
@@ -204,8 +204,8 @@ func (r *recovered) judge(ctx context.Context, res *Result, s *service) (took ti
 	return took
 }
 
-// said returns the error of the last failed operation on the service's node.
-func (r *recovered) said(s *service) (text string) {
+// lastError returns the error of the last failed operation on the service's node.
+func (r *recovered) lastError(s *service) (text string) {
 	calls, _ := r.in.Calls()
 	var last time.Duration
 	for i := range calls {

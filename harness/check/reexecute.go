@@ -25,11 +25,11 @@ func (reexecution) Name() string { return "re-execution" }
 
 func (c reexecution) Check(_ context.Context, in *Input) Result {
 	const property = "the log, executed again, gives every client's answer"
-	told, err := in.traceSet()
+	traces, err := in.traceSet()
 	if err != nil {
 		return notObservable(property, err.Error())
 	}
-	all := &told.applied
+	all := &traces.applied
 	if len(all.entries) == 0 {
 		return notObservable(property, "the nodes do not print what they apply")
 	}
@@ -141,8 +141,9 @@ func (j *comparison) of(c history.Call) ([]Effect, bool) {
 	return j.effects(&begin, &end, c.Outcome)
 }
 
-// judge processes the operations by time. Each gets the first position in the log that explains it,
-// after those of operations that had ended before it began. So if none is found, there is none.
+// judge processes the operations in time order. Each gets the first position in the log that
+// explains it, after those of operations that ended before it began. If this search finds no
+// position, none exists.
 func (j *comparison) judge() {
 	begun, ended := slices.Clone(j.calls), slices.Clone(j.calls)
 	slices.SortStableFunc(begun, func(a, b history.Call) int { return cmp.Compare(a.From, b.From) })
@@ -218,12 +219,12 @@ func (j *comparison) made(c history.Call, d *Effect, from uint64) (uint64, bool)
 	case !did:
 		return from, true
 	}
-	j.whole(c, d, s.from)
+	j.compareRest(c, d, s.from)
 	return s.from, true
 }
 
-// whole compares the rest of an effect with the entry at index, its position.
-func (j *comparison) whole(c history.Call, d *Effect, index uint64) {
+// compareRest compares the rest of an effect with the entry at index, its position.
+func (j *comparison) compareRest(c history.Call, d *Effect, index uint64) {
 	for _, m := range d.Made[1:] {
 		if s, _ := j.change(m); s.from != index {
 			j.found("done in part", c, "%v is in the log at index %d, and %v is not.", d.Made[0], index, m)
@@ -231,7 +232,7 @@ func (j *comparison) whole(c history.Call, d *Effect, index uint64) {
 		}
 	}
 	for _, t := range d.Saw {
-		if s, known := j.stood(t, index-1); !known || s.from >= index || s.ended(index-1) {
+		if s, known := j.findState(t, index-1); !known || s.from >= index || s.ended(index-1) {
 			j.found("another answer than the log's", c, "%v is in the log at index %d, but it also saw "+
 				"%v, which was not there then.", d.Made[0], index, t)
 			return
@@ -283,7 +284,7 @@ func (j *comparison) listed(c history.Call, d *Effect, from uint64) (uint64, boo
 
 // look finds the first state with a text at or after place. The operation had already reached from.
 func (j *comparison) look(c history.Call, t Text, from, place uint64) (*state, bool) {
-	s, known := j.stood(t, place)
+	s, known := j.findState(t, place)
 	late := c.To >= j.latest // it may have seen changes that the trace lacks
 	switch {
 	case known && !s.ended(place):

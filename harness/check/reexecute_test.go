@@ -28,7 +28,7 @@ func putLog(node string, entries ...string) string {
 	return b.String()
 }
 
-// calls makes a history: "write k 1 ok", each operation after the one before.
+// sequence builds a history of sequential operations from lines such as "write k 1 ok".
 func sequence(lines ...string) *history.History {
 	h := &history.History{}
 	add := func(op history.Op, typ history.Type, value string) {
@@ -53,8 +53,7 @@ func sequence(lines ...string) *history.History {
 	return h
 }
 
-// plain tells the effects of reads, writes and compare-and-sets of texts that are stored as they
-// are.
+// plain returns the effects of reads, writes and compare-and-sets whose values are stored verbatim.
 func plain(begin, end *history.Op, how history.Type) ([]Effect, bool) {
 	text := func(s string) Text { return Text{begin.Key, strings.TrimPrefix(s, "null")} }
 	made := func(s string, how history.Type) Effect {
@@ -85,7 +84,7 @@ func plain(begin, end *history.Op, how history.Type) ([]Effect, bool) {
 	return nil, false
 }
 
-func TestReexecutionHoldsEveryAnswerAgainstTheLog(t *testing.T) {
+func TestReexecutionComparesEveryAnswerWithTheLog(t *testing.T) {
 	log := []string{"put k 1", "put k 2", "cas k 2 3", "cas k 2 4", "put j 9"}
 	for _, c := range []struct {
 		name  string
@@ -93,11 +92,11 @@ func TestReexecutionHoldsEveryAnswerAgainstTheLog(t *testing.T) {
 		ops   []string
 		class string // "" for none
 	}{
-		{"all is well", log, []string{"read k null ok", "write k 1 ok", "read k 1 ok",
+		{"a valid run", log, []string{"read k null ok", "write k 1 ok", "read k 1 ok",
 			"write k 2 info", "read k 2 ok", "cas k 2,3 ok swapped", "cas k 2,4 ok 3", "write j 9 ok",
 			"read k 3 ok"}, ""},
-		{"an indeterminate write is nowhere", log, []string{"write k 7 info", "write j 9 ok"}, ""},
-		{"a failed write is nowhere", log, []string{"write k 7 fail", "write j 9 ok"}, ""},
+		{"an indeterminate write is absent", log, []string{"write k 7 info", "write j 9 ok"}, ""},
+		{"a failed write is absent", log, []string{"write k 7 fail", "write j 9 ok"}, ""},
 		{"the trace ends before the history", log, []string{"write j 9 ok", "write k 7 ok",
 			"read k 7 ok"}, ""},
 		{"a key is emptied after the trace ends", log, []string{"read k 3 ok", "take k 3 ok",
@@ -111,11 +110,11 @@ func TestReexecutionHoldsEveryAnswerAgainstTheLog(t *testing.T) {
 			[]string{"write j 9 ok"}, "executed twice"},
 		{"a write is in the log as often as it was sent", append([]string{"put j 9"}, log...),
 			[]string{"write j 9 ok", "write j 9 info"}, ""},
-		{"a write is acknowledged to two", log, []string{"write j 9 ok", "write j 9 ok"},
+		{"a write is acknowledged twice", log, []string{"write j 9 ok", "write j 9 ok"},
 			"answered twice"},
 		{"a read is stale", log, []string{"write k 1 ok", "write k 2 ok", "read k 1 ok"},
 			"stale read"},
-		{"a read is stale by what another key showed", log, []string{"read j 9 ok", "read k 2 ok"},
+		{"a read of another key proves a read stale", log, []string{"read j 9 ok", "read k 2 ok"},
 			"stale read"},
 		{"absence is stale", log, []string{"write k 1 ok", "read k null ok"}, "stale read"},
 		{"a read saw what was never written", log, []string{"read k 8 ok"}, "phantom value"},
@@ -146,8 +145,8 @@ func TestReexecutionHoldsEveryAnswerAgainstTheLog(t *testing.T) {
 	}
 }
 
-// TestTheModelDoesWhatTheStoreDoes looks at what stands under k when a log was executed.
-func TestTheModelDoesWhatTheStoreDoes(t *testing.T) {
+// TestModelMatchesTheStore checks the value of k after executing a log.
+func TestModelMatchesTheStore(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		log  []string // fields of entries, without the quotes of their names
@@ -163,15 +162,15 @@ func TestTheModelDoesWhatTheStoreDoes(t *testing.T) {
 				`then:[{op:"append",key:"k",value:"2"},{op:"append",key:"k",value:"3"}],else:[]}`,
 			`op:"txn",txn:{compare:[{key:"k",version:1}],then:[],` +
 				`else:[{op:"append",key:"k",value:"4"}]}`}, "1234"},
-		{"a transaction of which a part cannot be done", []string{`op:"put",key:"j",value:"x"`,
+		{"a transaction with a part that fails", []string{`op:"put",key:"j",value:"x"`,
 			`op:"txn",txn:{compare:[{key:"j",value:"x"}],then:[{op:"put",key:"k",value:"2"},` +
 				`{op:"increment",key:"j",delta:1}],else:[]}`}, ""},
-		{"a request that comes again", []string{`op:"open_session"`,
+		{"a duplicate request", []string{`op:"open_session"`,
 			`op:"append",key:"k",value:"1",session:1,request:1,ack:1`,
 			`op:"append",key:"k",value:"1",session:1,request:1,ack:1`,
 			`op:"append",key:"k",value:"2",session:1,request:2,ack:2`,
 			`op:"append",key:"k",value:"1",session:1,request:1,ack:1`}, "12"},
-		{"a request of nobody", []string{`op:"open_session"`, `op:"close_session",session:1`,
+		{"a request of a closed session", []string{`op:"open_session"`, `op:"close_session",session:1`,
 			`op:"append",key:"k",value:"1",session:1,request:1`}, ""},
 	} {
 		var b strings.Builder
@@ -180,11 +179,11 @@ func TestTheModelDoesWhatTheStoreDoes(t *testing.T) {
 			fmt.Fprintf(&b, `{"seq":%d,"node":"n1","ev":"apply","term":1,"index":%d,%s}`+"\n", i+1, i+1,
 				fields)
 		}
-		told, err := traceInput(map[string]string{"n1": b.String()}).traceSet()
+		all, err := traceInput(map[string]string{"n1": b.String()}).traceSet()
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, reason := execute(&told.applied)
+		r, reason := execute(&all.applied)
 		if reason != "" {
 			t.Errorf("%s: %s", c.name, reason)
 		} else if got := r.item("k").text; got != c.want {
@@ -193,14 +192,14 @@ func TestTheModelDoesWhatTheStoreDoes(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeReexecutedIsNotObservable(t *testing.T) {
+func TestUnsupportedReexecutionIsNotObservable(t *testing.T) {
 	whole := putLog("n1", "put k 1", "put k 2")
 	for name, c := range map[string]struct{ log, op string }{
 		"a hole":             {strings.Replace(whole, `"index":1`, `"index":3`, 1), "write k 2 ok"},
 		"another operation":  {whole, "append k 2 ok"},
 		"another command":    {strings.Replace(whole, `"put"`, `"other"`, 1), "write k 2 ok"},
-		"an untold txn":      {strings.Replace(whole, `"put"`, `"txn"`, 1), "write k 2 ok"},
-		"an untold size":     {strings.Replace(whole, `"put"`, `"increment"`, 1), "write k 2 ok"},
+		"a txn without body": {strings.Replace(whole, `"put"`, `"txn"`, 1), "write k 2 ok"},
+		"a missing delta":    {strings.Replace(whole, `"put"`, `"increment"`, 1), "write k 2 ok"},
 		"no applied entries": {events("n1", "start"), "write k 2 ok"},
 	} {
 		in := traceInput(map[string]string{"n1": c.log})
@@ -222,7 +221,7 @@ func BenchmarkReexecution(b *testing.B) {
 	}
 	dir := fstest.MapFS{"nodes/n1.log": {Data: []byte(log.String())}}
 	for b.Loop() {
-		in := &Input{History: sequence("write k0 0 ok"), Dir: dir} // it keeps what it has read
+		in := &Input{History: sequence("write k0 0 ok"), Dir: dir} // an Input caches the traces
 		in.Promises.Nodes = []string{"n1"}
 		if r := Reexecution(plain).Check(b.Context(), in); r.Validity != Valid {
 			b.Fatal(r.Reason)

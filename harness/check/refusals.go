@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// judgeRefusals: a node votes for any candidate if it has not voted in the term, hears from no
-// leader and has no newer log (paper, figure 2). Otherwise the cluster may never elect a leader.
-// logs has the log of each candidate.
+// judgeRefusals checks that a node votes for any candidate if it has not voted in the term, hears
+// from no leader and has no newer log (paper, figure 2). Otherwise the cluster may never elect a
+// leader. logs has the log of each candidate.
 func judgeRefusals(all *traceSet, logs map[ballot]end) []Finding {
 	var found findings
 	all.each(func(node string) visitor {
@@ -49,7 +49,7 @@ func judgeRefusals(all *traceSet, logs map[ballot]end) []Finding {
 type voter struct {
 	logs  map[ballot]end
 	heard time.Duration // when it last heard from a leader
-	voted uint64        // the last term in which it did
+	voted uint64        // the last term in which it voted
 	// found is its first term after a start, or 0. It may have voted in that term before it was
 	// killed.
 	found    uint64
@@ -78,15 +78,15 @@ func (v *voter) free(n *nodeState, e *event) bool {
 		v.found > 0 && v.found < e.Term && v.patience > 0 && e.Time-v.heard >= v.patience
 }
 
-// judgeOldLeaders: a node that hears from the leader of an earlier term tells it of the new one
-// (paper, figure 2). Otherwise that leader remains, and no other can be elected.
-func judgeOldLeaders(all *traceSet) []Finding {
+// judgeStaleLeaders checks that a node that hears from the leader of an earlier term tells it of
+// the new one (paper, figure 2). Otherwise that leader remains, and no other can be elected.
+func judgeStaleLeaders(all *traceSet) []Finding {
 	var found findings
 	if !all.kinds["send append_resp"] {
 		return nil
 	}
 	for _, t := range all.traces {
-		n := toldLeaders{}
+		n := staleLeaderNotice{}
 		if i := slices.IndexFunc(t.events, func(e event) bool { return n.take(&e) }); i >= 0 {
 			found.add(t.node, "old leader not told", "Node %s, in term %d, heard from %s, the leader of "+
 				"an earlier term, and did not tell it of the new one.", t.node, n.term, n.owed)
@@ -95,27 +95,28 @@ func judgeOldLeaders(all *traceSet) []Finding {
 	return found
 }
 
-// toldLeaders tracks whether a node tells old leaders of its term.
-type toldLeaders struct {
+// staleLeaderNotice tracks whether a node tells old leaders of its term.
+type staleLeaderNotice struct {
 	patience    time.Duration
 	term, saved uint64 // its current term, and the one on its disk
 	vote        string // the candidate that it voted for in its term
-	// owed is an old leader that it must still tell, since when; empty for none.
+	// owed is a stale leader that has not been told of the new term, or ""; since is when the node
+	// first heard from it.
 	owed  string
 	since time.Duration
 	// again says that it heard from that leader once more. The first answer may be waiting for a slow
 	// disk.
 	again bool
-	// moments is the number of moments with events since then.
+	// moments counts the distinct event times since then; later is the latest of them.
 	later   time.Duration
 	moments int
 }
 
 // take processes an event and reports whether the leader should know of the new term by now.
-func (n *toldLeaders) take(e *event) bool {
+func (n *staleLeaderNotice) take(e *event) bool {
 	switch e.Ev {
 	case "start", evGap:
-		*n = toldLeaders{patience: e.Told.patience}
+		*n = staleLeaderNotice{patience: e.Told.patience}
 	case "saved_vote":
 		if e.Peer == n.vote { // otherwise only the term was saved, not yet the vote
 			n.saved = e.Term
@@ -146,5 +147,5 @@ func (n *toldLeaders) take(e *event) bool {
 	}
 	n.later = e.Time
 	n.moments++
-	return n.moments >= mostOverdue && e.Time-n.since > n.patience && n.again
+	return n.moments >= maxOverdue && e.Time-n.since > n.patience && n.again
 }

@@ -24,7 +24,7 @@ type tally struct{ made, maybe, denied int32 }
 
 // replay is a model of the store that executes the log and keeps every state.
 type replay struct {
-	states []state          // the first is none
+	states []state          // states[0] is a placeholder
 	now    map[string]int32 // the state of each key
 	// changes has the states that each change led to, in order. Those of changes that added or removed
 	// a part of a text are there if parts is set.
@@ -51,11 +51,11 @@ type session struct {
 // The limits of raftnode. Beyond them it forgets sessions and answers, which is not modelled here:
 // the clients of a run never get so far.
 const (
-	mostSessions = 4096
-	mostAnswers  = 64
+	maxSessions = 4096
+	maxAnswers  = 64
 )
 
-// txn is a transaction as it stands in a trace.
+// txn is a transaction as it appears in a trace.
 type txn struct {
 	Compare []condition `json:"compare"`
 	Then    []step      `json:"then"`
@@ -103,7 +103,7 @@ func (r *replay) entry(e *applied) (reason string) {
 	case "none", "get":
 		return ""
 	case "open_session":
-		if r.sessions[e.Index] = (&session{done: map[uint64]bool{}}); len(r.sessions) > mostSessions {
+		if r.sessions[e.Index] = (&session{done: map[uint64]bool{}}); len(r.sessions) > maxSessions {
 			return "one session more than are kept"
 		}
 		return ""
@@ -116,11 +116,11 @@ func (r *replay) entry(e *applied) (reason string) {
 		if s == nil || !s.first(e) {
 			return ""
 		}
-		if len(s.done) > mostAnswers {
+		if len(s.done) > maxAnswers {
 			return "one request more than a session keeps"
 		}
 	}
-	if !e.isSpelledOut() {
+	if !e.hasDetails() {
 		return "a command that is not re-executed: " + e.Op
 	}
 	one := []step{{e.Op, e.Key, e.Value, e.Delta}}
@@ -239,8 +239,8 @@ func (r *replay) set(index uint64, it *item) {
 	})
 }
 
-// stood finds the first state at or after at in which a key had a text, or the last one before.
-func (r *replay) stood(t Text, at uint64) (s *state, known bool) {
+// findState finds the first state at or after at in which a key had a text, or the last one before.
+func (r *replay) findState(t Text, at uint64) (s *state, known bool) {
 	all := r.changes[Change{Text: t}]
 	if len(all) == 0 {
 		// A key that the log never changed was always absent.

@@ -50,8 +50,8 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 		if s.Digest == "" {
 			continue
 		}
-		digest, of, told := strings.Cut(s.Digest, " at ")
-		if s.Digest = digest; !told {
+		digest, of, labeled := strings.Cut(s.Digest, " at ")
+		if s.Digest = digest; !labeled {
 			of = fmt.Sprintf("%d entries applied", s.Applied)
 		}
 		if s.Op.F == "final_status" {
@@ -79,7 +79,7 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 			continue
 		}
 		compared += d.compared
-		res.Findings = append(res.Findings, in.oddOnes(d)...)
+		res.Findings = append(res.Findings, in.deviations(d)...)
 	}
 	res.Summary = fmt.Sprintf("%s of digests, %s at the end",
 		count(compared, "comparison"), count(len(final), "node"))
@@ -99,9 +99,9 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 // replicasDiffer is the class of findings about nodes that should be in the same state.
 const replicasDiffer = "replicas differ"
 
-// oddOnes returns a finding for each node that deviates from the majority. Without a majority, the
-// nodes that differ from the first one deviate.
-func (in *Input) oddOnes(d *digests) (all findings) {
+// deviations returns a finding for each node that deviates from the majority. Without a majority,
+// the nodes that differ from the first one deviate.
+func (in *Input) deviations(d *digests) (all findings) {
 	var groups []group
 	for _, s := range d.nodes {
 		groups = addToGroup(groups, s.Digest, s.Op.Node)
@@ -139,7 +139,7 @@ func (ReplicasAgree) incomplete(nodes []string, final map[string]string) string 
 	if len(final) == 0 {
 		return "no node reported a digest of its state at the end"
 	}
-	var missing, stand []string
+	var missing, positions []string
 	states := map[string]bool{}
 	for _, n := range nodes {
 		of, ok := final[n]
@@ -148,13 +148,13 @@ func (ReplicasAgree) incomplete(nodes []string, final map[string]string) string 
 			continue
 		}
 		states[of] = true
-		stand = append(stand, n+" at "+of)
+		positions = append(positions, n+" at "+of)
 	}
 	switch {
 	case len(missing) > 0:
 		return list(missing) + " reported no digest at the end"
 	case len(states) > 1:
-		return "not all nodes had caught up at the end: " + list(stand)
+		return "not all nodes had caught up at the end: " + list(positions)
 	}
 	return ""
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/usage"
 )
 
-// measured are samples of n1, one a second: one second of work, and then idle ones. Each says how
-// many processors n1 uses, how many KiB it sends, and how often it syncs its disk.
+// measured returns usage samples of n1, one per second: one second of work, then idle seconds. Each
+// sample has the number of CPUs used, the KiB sent, and the number of disk syncs.
 func measured(work [3]float64, idle ...[3]float64) fstest.MapFS {
 	var b strings.Builder
 	var sum [3]float64
@@ -46,18 +46,19 @@ func TestRest(t *testing.T) {
 		{name: "no measurements", want: NotObservable, promises: p, files: fstest.MapFS{}},
 		{name: "no limit", want: NotObservable, files: measured(work, calm)},
 		{name: "never idle", want: NotObservable, promises: p, files: measured(work)},
-		{name: "it rests", want: Valid, promises: p, files: measured(work, calm)},
+		{name: "it goes idle", want: Valid, promises: p, files: measured(work, calm)},
 		{name: "it had something to finish", want: Valid, promises: p,
 			files: measured(work, append(always([3]float64{1, 5, 0}, 4), calm)...)},
-		{name: "it computes on", want: Invalid, promises: p, says: "n1 went on using 1.0 processors",
+		{name: "it stays busy", want: Invalid, promises: p, says: "n1 went on using 1.0 processors",
 			files: measured(work, always([3]float64{1, 5, 0}, 4)...)},
 		{name: "not for long enough", want: Valid, promises: p,
 			files: measured(work, always([3]float64{1, 5, 0}, 2)...)},
-		{name: "it sends on", want: Invalid, promises: p, says: "sending 5000 KiB a second",
+		{name: "it keeps sending", want: Invalid, promises: p, says: "sending 5000 KiB a second",
 			files: measured(work, always([3]float64{0.1, 5000, 0}, 4)...)},
-		{name: "it syncs on", want: Invalid, promises: p, says: "syncing its disk 500 times a second",
+		{name: "it keeps syncing", want: Invalid, promises: p,
+			says:  "syncing its disk 500 times a second",
 			files: measured(work, always([3]float64{0.1, 5, 500}, 4)...)},
-		{name: "it always did", want: Valid, promises: p,
+		{name: "it uses no more than under load", want: Valid, promises: p,
 			files: measured([3]float64{1, 300, 60}, always([3]float64{1, 300, 60}, 4)...)},
 	})
 }

@@ -19,11 +19,11 @@ type RoundTrips struct{}
 // Name implements [Checker].
 func (RoundTrips) Name() string { return "round-trips" }
 
-// leastWrites is the number of writes that a median needs.
-const leastWrites = 20
+// minWrites is the number of writes that a median needs.
+const minWrites = 20
 
-// mostTrips still counts as one round trip: the rest is other work of the store.
-const mostTrips = 1.5
+// maxTrips still counts as one round trip: the rest is other work of the store.
+const maxTrips = 1.5
 
 // Check implements [Checker].
 func (RoundTrips) Check(_ context.Context, in *Input) Result {
@@ -48,9 +48,9 @@ func (RoundTrips) Check(_ context.Context, in *Input) Result {
 		writes := func(f string) bool { return f == "write" || f == "put" }
 		// Operations during the change of the links do not count.
 		then := []period{atLeader(period{Stretch: timeline.Stretch{From: f.From, To: f.To - 4*delay}})}
-		slow := paceOf(in.History, calls, then, writes)
-		usual := paceOf(in.History, calls, quiet, writes)
-		if slow.ok < leastWrites || usual.ok < leastWrites {
+		slow := throughputOf(in.History, calls, then, writes)
+		usual := throughputOf(in.History, calls, quiet, writes)
+		if slow.ok < minWrites || usual.ok < minWrites {
 			continue
 		}
 		trips := float64(slow.quantile(0.5)-usual.quantile(0.5)) / float64(2*delay)
@@ -60,7 +60,7 @@ func (RoundTrips) Check(_ context.Context, in *Input) Result {
 				milliseconds(delay), milliseconds(usual.quantile(0.5))),
 			Details: details(map[string]any{"round_trips": fmt.Sprintf("%.2f", trips), "delay_ns": delay}),
 		}
-		if trips > mostTrips {
+		if trips > maxTrips {
 			res.Validity, res.Reason = NotObservable, "more than one, which times alone do not prove: "+
 				res.Summary
 		}

@@ -19,10 +19,10 @@ var (
 	first     = flag.Int("first", 1, "the first seed")
 )
 
-// TestSimulatedClustersBreakNoPromise has the node's simulator break clusters in ways that no run
-// on a real machine meets often, and judges what their nodes tell. The simulator knows that they
-// are right.
-func TestSimulatedClustersBreakNoPromise(t *testing.T) {
+// TestSimulatedClustersAreValid checks the traces of clusters in the node's simulator, which
+// injects faults that are rare on a real machine. The simulator has verified that these clusters
+// are correct.
+func TestSimulatedClustersAreValid(t *testing.T) {
 	dir := t.TempDir()
 	sim := filepath.Join(dir, "sim")
 	build := exec.Command("go", "build", "-o", sim, "../../node/sim")

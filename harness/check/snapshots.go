@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// judgeSnapshots: a snapshot contains only committed entries, and never replaces a newer one
-// (paper, §7).
+// judgeSnapshots checks that a snapshot contains only committed entries, and never replaces a newer
+// one (paper, §7).
 func judgeSnapshots(all *traceSet) (string, []Finding) {
 	var found findings
 	decided := all.committed()
@@ -72,8 +72,8 @@ func (all *traceSet) committed() []end {
 
 func byIndex(a, b end) int { return cmp.Compare(a.index, b.index) }
 
-// judgeSessions: a request of a session changes the state once, even if it is in the log several
-// times; repetitions get the first answer (thesis, §6.3).
+// judgeSessions checks that a request of a session changes the state once, even if it is in the log
+// several times; repetitions get the first answer (thesis, §6.3).
 func judgeSessions(all *traceSet) (string, []Finding) {
 	type request struct{ session, number uint64 }
 	var found findings

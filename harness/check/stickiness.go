@@ -2,9 +2,9 @@ package check
 
 import "time"
 
-// judgeStickiness: nodes do not disturb a leader that they hear. A node that just heard from it
-// grants no pre-vote, no node becomes a candidate without a pre-vote, and an order to campaign is
-// only valid in its own term (thesis, §3.10, §4.2.3 and §9.6).
+// judgeStickiness checks that nodes do not disturb a leader that they hear. A node that just heard
+// from it grants no pre-vote, no node becomes a candidate without a pre-vote, and an order to
+// campaign is only valid in its own term (thesis, §3.10, §4.2.3 and §9.6).
 func judgeStickiness(all *traceSet) (string, []Finding) {
 	asked := 0
 	var found findings
@@ -36,7 +36,7 @@ type follower struct {
 	blind         bool   // an order may be among missing events
 }
 
-// longAgo stands for never.
+// longAgo is a time that means never.
 const longAgo = -time.Hour
 
 func (f *follower) take(before, n *nodeState, e *event) {
@@ -62,19 +62,19 @@ func (f *follower) take(before, n *nodeState, e *event) {
 	case "recv timeout_now":
 		f.ordered = e.Term
 	case "send prevote_resp":
-		f.encourages(n, e)
+		f.judgePreVote(n, e)
 	case "become_leader", "become_follower", "become_precandidate", "become_candidate":
 		if e.Term > term && f.heard == e.Time {
 			f.heard = f.before // the leader may have been heard after the term had ended
 		}
 		if e.Ev == "become_candidate" {
-			f.stands(before, e)
+			f.judgeCandidacy(before, e)
 		}
 	}
 }
 
-// encourages judges the answer to a pre-vote request.
-func (f *follower) encourages(n *nodeState, e *event) {
+// judgePreVote checks the answer to a pre-vote request.
+func (f *follower) judgePreVote(n *nodeState, e *event) {
 	heard := f.heard
 	if heard == e.Time {
 		heard = f.before
@@ -86,8 +86,8 @@ func (f *follower) encourages(n *nodeState, e *event) {
 	}
 }
 
-// stands judges a node that becomes a candidate.
-func (f *follower) stands(n *nodeState, e *event) {
+// judgeCandidacy checks a node that becomes a candidate.
+func (f *follower) judgeCandidacy(n *nodeState, e *event) {
 	switch {
 	case n.promised.patience == 0 || f.blind || e.Detail == "transfer" && !f.orders:
 	case e.Detail == "transfer" && f.ordered+1 != e.Term:

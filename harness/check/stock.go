@@ -43,7 +43,7 @@ type observation = timeline.Observation
 func details(v any) json.RawMessage {
 	raw, err := json.Marshal(v)
 	if err != nil {
-		panic("check: details that are no JSON: " + err.Error())
+		panic("check: encode details as JSON: " + err.Error())
 	}
 	return raw
 }

@@ -7,13 +7,13 @@ import (
 )
 
 // threadEnded matches what Python, Java and Rust print when an exception or a panic ends a thread.
-// The process goes on, unless it was the main thread. That alone is no finding, since a program may
-// do well without the thread, but it often explains why a node serves nobody.
+// The process keeps running, unless it was the main thread. That alone is not a finding, since a
+// program may work without the thread, but it often explains why a node serves no clients.
 var threadEnded = regexp.MustCompile(
 	`^(Exception in thread .+|thread '.*'( \(\d+\))? panicked at .+)$`)
 
-// endedThreads returns a line for each of the nodes whose log says that a thread ended so, with the
-// first such message.
+// endedThreads returns a line for each node whose log reports such a thread, with the first such
+// message.
 func endedThreads(ctx context.Context, in *Input, nodes ...string) (text string) {
 	if in.Dir == nil {
 		return ""

@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-func TestAnOutageQuotesThreadsThatEnded(t *testing.T) {
+func TestOutageQuotesDeadThreads(t *testing.T) {
 	for _, c := range []struct{ name, log, want string }{
 		{"Python: the message follows the stack", "ready\n" +
 			"Exception in thread Thread-1 (tick):\n" +

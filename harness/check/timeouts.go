@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// judgeTimeouts: election timeouts are random, or candidates would keep interrupting each other
-// (paper, §5.2). If a node hears from no other, the time between two of its pre-votes is one
-// timeout.
+// judgeTimeouts checks that election timeouts are random, or candidates would keep interrupting
+// each other (paper, §5.2). If a node hears from no other, the time between two of its pre-votes is
+// one timeout.
 //
 // Timeouts use a monotonic clock. A node that counts more time than the run took uses the wall
 // clock: it steps down, or campaigns, when that is set forward, and does nothing while it catches
@@ -20,7 +20,7 @@ func judgeTimeouts(all *traceSet) (string, []Finding) {
 	all.each(func(node string) visitor {
 		last := time.Duration(-1) // when its timeout began; -1 if it heard from another node since
 		var began time.Duration
-		told := false
+		reported := false
 		return func(_, _ *nodeState, e *event) {
 			switch {
 			case e.Ev == "start":
@@ -34,8 +34,8 @@ func judgeTimeouts(all *traceSet) (string, []Finding) {
 			case !e.sends() && e.Ev != "ask_read":
 				last = -1
 			}
-			if ran := e.Time - began; !told && all.lasted > 0 && ran > all.lasted+leeway {
-				told = true
+			if ran := e.Time - began; !reported && all.lasted > 0 && ran > all.lasted+leeway {
+				reported = true
 				findings.add(node, "timeouts go by the wall clock", "Node %s counted %v since its start, in "+
 					"a run of %v in which wall clocks were set.", node,
 					ran.Round(time.Millisecond), all.lasted.Round(time.Millisecond))

@@ -67,8 +67,8 @@ type traced struct {
 	judge func(*traceSet) (summary string, found []Finding)
 	// needed are the events without which the promise cannot be judged.
 	needed []string
-	// sure says that a violation is certain even if some needed events are missing. Other violations
-	// consist in something that did not happen before, as far as the traces show.
+	// sure says that a violation is certain even if some needed events are missing. Other
+	// violations are inferred from the absence of an earlier event in the traces.
 	sure bool
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// traceInput is a run of which only the logs of the nodes are known.
+// traceInput returns an input that has only the logs of the nodes.
 func traceInput(logs map[string]string) *Input {
 	in := &Input{History: &history.History{}, Dir: fstest.MapFS{}}
 	for _, id := range []string{"n1", "n2", "n3"} {
@@ -26,8 +26,8 @@ func traceInput(logs map[string]string) *Input {
 	return in
 }
 
-// events writes a trace: each line is an event and its fields, "append term 1 first 1 index 2" for
-// instance, with + for a space. "start" begins another process; "gap" leaves an event out.
+// events returns a trace. Each line is an event and its fields, such as "append term 1 first 1
+// index 2", with + for a space. "start" begins a new process; "gap" skips an event.
 func events(node string, lines ...string) string {
 	var b strings.Builder
 	seq := 0
@@ -58,15 +58,15 @@ func eventLine(node string, seq int, words []string) string {
 	return line.String() + "}"
 }
 
-// changedTrace is what nodes tell if one of them tells something else.
+// changedTrace is a test case that edits the trace of one node.
 type changedTrace struct {
 	name string
 	node string
-	// after is the line behind which something else happens; "" is the end. A line that begins with
-	// "not " is left out.
+	// after is the line after which then is inserted; "" means the end. With the prefix "not ",
+	// then replaces the line.
 	after string
 	then  []string
-	class string // that must be found, "" for none
+	class string // the expected finding class, or "" for none
 	by    string
 }
 
@@ -75,7 +75,7 @@ func (c *changedTrace) in(t *testing.T, traces map[string][]string) *Input {
 	lines, at := traces[c.node], len(traces[c.node])
 	if after, drop := strings.CutPrefix(c.after, "not "); after != "" {
 		if at = slices.Index(lines, after) + 1; at == 0 {
-			t.Fatalf("%s never tells %q", c.node, after)
+			t.Fatalf("the trace of %s has no line %q", c.node, after)
 		}
 		if drop {
 			at--
@@ -86,7 +86,7 @@ func (c *changedTrace) in(t *testing.T, traces map[string][]string) *Input {
 	return inputOf(traces)
 }
 
-// kindsOf lists the events that nodes tell of, messages by what they are.
+// kindsOf returns the kinds of events in the traces, including each type of message.
 func kindsOf(traces map[string][]string) []string {
 	kinds := map[string]bool{}
 	for _, lines := range traces {
@@ -100,7 +100,7 @@ func kindsOf(traces map[string][]string) []string {
 	return slices.Sorted(maps.Keys(kinds))
 }
 
-// inputWithout is what nodes tell that keep one kind of event to themselves.
+// inputWithout returns an input with one kind of event removed from all traces.
 func inputWithout(traces map[string][]string, kind string) *Input {
 	for id, lines := range traces {
 		traces[id] = slices.DeleteFunc(lines, func(line string) bool {
@@ -118,10 +118,12 @@ func inputOf(traces map[string][]string) *Input {
 	return traceInput(logs)
 }
 
-// conduct are the checkers that need more than healthy tells.
-var conduct = []string{"trace-reads", "trace-stickiness", "trace-leadership", "trace-timeouts"}
+// needMoreEvents lists the checkers that need more events than healthy returns.
+var needMoreEvents = []string{"trace-reads", "trace-stickiness", "trace-leadership",
+	"trace-timeouts"}
 
-// healthy is what three nodes tell of two elections and a change of members. n2 is restarted.
+// healthy returns the traces of three nodes with two elections and a membership change. n2 is
+// restarted.
 func healthy() map[string][]string {
 	return map[string][]string{
 		"n1": {
@@ -167,7 +169,7 @@ func healthy() map[string][]string {
 	}
 }
 
-// writes is a node that saves entries 3 to 6 one by one, and then tells something else.
+// writes returns the trace of a node that saves entries 3 to 6 one by one, followed by then.
 func writes(then string) []string {
 	lines := []string{"append term 1 first 3 index 6"}
 	for i := range lastWrites + 1 {
@@ -176,18 +178,18 @@ func writes(then string) []string {
 	return append(lines, then)
 }
 
-func TestTracesShowBrokenPromisesOfRaft(t *testing.T) {
+func TestTracesShowRaftViolations(t *testing.T) {
 	for _, c := range []changedTrace{
 		{"a healthy cluster", "n1", "", nil, "", ""},
 
 		{"two leaders in a term", "n3", "", []string{"become_leader term 2 index 2"},
 			"two leaders in a term", "trace-elections"},
-		{"another vote in the same life", "n3", "saved_vote term 2 peer n2",
+		{"another vote in the same process", "n3", "saved_vote term 2 peer n2",
 			[]string{"vote_granted term 2 peer n1"}, "two votes in a term", "trace-elections"},
 		{"another vote after a restart", "n3", "",
 			[]string{"start term 1 index 2", "vote_granted term 2 peer n1"},
 			"two votes in a term", "trace-elections"},
-		{"another vote, when nobody had heard of the first", "n2", "",
+		{"another vote, when no node received the first", "n2", "",
 			[]string{"start term 2 index 5 detail n1+n2", "vote_granted term 3 peer n3"}, "", ""},
 		{"the same vote after a restart", "n2", "",
 			[]string{"start term 2 index 5", "vote_granted term 3 peer n1"}, "", ""},
@@ -199,18 +201,19 @@ func TestTracesShowBrokenPromisesOfRaft(t *testing.T) {
 			"vote_granted term 6 peer n1", "recv detail vote_resp term 6 peer n4",
 			"become_leader term 6 index 5",
 		}, "elected without a majority", "trace-votes"},
-		{"a leader whose votes were not told", "n1", "", []string{"gap", "become_leader term 6 index 5"},
+		{"a leader whose votes were not traced", "n1", "", []string{"gap",
+			"become_leader term 6 index 5"},
 			"", ""},
 		{"a vote for a shorter log", "n2", "", []string{"vote_granted term 1 peer n1"},
 			"vote for a shorter log", "trace-votes"},
 		{"a vote that was never cast", "n3", "", []string{"send detail vote_resp term 7 peer n1"},
 			"vote that was not cast", "trace-votes"},
 
-		{"a kill takes the word of a vote with it", "n3", "", []string{
+		{"a kill loses the trace event of a vote", "n3", "", []string{
 			"start term 1 index 2 detail n1+n2+n3", "send detail vote_resp term 5 peer n1"}, "", ""},
 
 		{"a hole", "n3", "", []string{"append term 2 first 4 index 4"}, "hole in a log", "trace-logs"},
-		{"an entry of nobody", "n3", "", []string{"truncate term 1 index 1",
+		{"an entry from no leader", "n3", "", []string{"truncate term 1 index 1",
 			"append term 2 first 1 index 1"}, "entry that no leader made", "trace-logs"},
 		{"a conflicting entry that stays", "n1", "not truncate term 1 index 3", []string{
 			"append term 2 first 4 index 4", "truncate term 1 index 3",
@@ -229,10 +232,10 @@ func TestTracesShowBrokenPromisesOfRaft(t *testing.T) {
 		{"a committed entry is discarded after a restart", "n1", "",
 			[]string{"start term 2 index 3", "truncate term 2 index 3"},
 			"committed entry discarded", "trace-commits"},
-		{"what was not on the disk is written anew after a restart", "n1", "",
+		{"unsaved entries are rewritten after a restart", "n1", "",
 			[]string{"start term 1 index 3", "truncate term 1 index 3", "append term 2 first 3 index 3"},
 			"", ""},
-		{"what was replaced in memory alone is discarded again", "n1", "", []string{
+		{"entries replaced only in memory are discarded again", "n1", "", []string{
 			"append term 2 first 4 index 5", "saved term 2 index 5", "become_follower term 3",
 			"truncate term 2 index 4", "append term 3 first 4 index 6", "commit term 3 index 6",
 			"start term 2 index 5 detail n1+n2", "become_follower term 3", "truncate term 2 index 4",
@@ -245,10 +248,10 @@ func TestTracesShowBrokenPromisesOfRaft(t *testing.T) {
 			"committed before its leader", "trace-followers"},
 		{"a follower commits what its leader has committed", "n3", "",
 			[]string{"become_follower term 1 peer n1", "commit term 1 index 1"}, "", ""},
-		{"a follower commits more than a leader that was killed had told", "n3", "",
+		{"a follower commits more than a killed leader had traced", "n3", "",
 			[]string{"become_follower term 2 peer n2", "append term 2 first 3 index 6",
 				"commit term 2 index 6"}, "", ""},
-		{"a store that does not tell of each term", "n3", "",
+		{"a store that does not trace each term", "n3", "",
 			[]string{"become_follower term 1 peer n1", "append term 2 first 3 index 3",
 				"commit term 2 index 3"}, "unobservable", "trace-followers"},
 		{"a follower commits an entry of its own", "n3", "", []string{"append term 1 first 3 index 3",
@@ -260,13 +263,13 @@ func TestTracesShowBrokenPromisesOfRaft(t *testing.T) {
 		{"a leader has another entry in the place of a committed one", "n3", "",
 			[]string{"append term 1 first 3 index 5", "become_leader term 4 index 5"},
 			"committed entry missing", "trace-leaders"},
-		{"a leader has all", "n3", "",
+		{"a leader has all committed entries", "n3", "",
 			[]string{"append term 2 first 3 index 5", "become_leader term 4 index 5"}, "", ""},
 
 		{"a leader discards entries of its own", "n2", "append term 2 first 5 index 5",
 			[]string{"truncate term 2 index 5", "append term 2 first 5 index 5"},
 			"leader discarded entries", "trace-leader-appends"},
-		{"a leader commits by an entry of an old term", "n2", "append term 2 first 3 index 3",
+		{"a leader commits an entry of an old term directly", "n2", "append term 2 first 3 index 3",
 			[]string{"commit term 1 index 2"}, "old term committed", "trace-leader-appends"},
 		{"a leader's term goes back", "n2", "", []string{"become_leader term 1 index 5"},
 			"term went back", "trace-leader-appends"},
@@ -277,25 +280,25 @@ func TestTracesShowBrokenPromisesOfRaft(t *testing.T) {
 		{"acknowledged entries are lost", "n1", "", []string{"start term 1 index 2 detail n1+n2",
 			"vote_granted term 3 peer n2", "saved_vote term 3 peer n2",
 			"send detail vote_resp term 3 peer n2"}, "acknowledged entries lost", "trace-durability"},
-		{"a node that lost entries takes no part", "n1", "",
+		{"a node that lost entries does not participate", "n1", "",
 			[]string{"start term 1 index 2", "start term 2 index 3", "vote_granted term 3 peer n2",
 				"saved_vote term 3 peer n2", "send detail vote_resp term 3 peer n2"}, "", ""},
-		{"an old acknowledgement leaves when the log is another", "n3", "", []string{
+		{"an old acknowledgement is sent after the log has changed", "n3", "", []string{
 			"append term 1 first 3 index 4", "become_follower term 2 peer n2", "truncate term 1 index 3",
 			"append term 2 first 3 index 3", "saved term 1 index 4",
 			"send detail append_resp term 1 index 4 peer n1", "saved term 2 index 3",
 			"send detail append_resp term 2 index 3 peer n2", "start term 2 index 3 detail n1+n2+n3",
 			"send detail append_resp term 2 index 3 peer n2"}, "", ""},
-		{"a snapshot takes the place of what was acknowledged", "n3", "", []string{
+		{"a snapshot replaces acknowledged entries", "n3", "", []string{
 			"append term 1 first 3 index 8", "saved term 1 index 8",
 			"send detail append_resp term 1 index 8 peer n1", "snapshot term 2 index 4 detail installed",
 			"saved term 2 index 4", "start term 2 index 4 detail n1+n2+n3",
 			"send detail append_resp term 2 index 4 peer n2"}, "", ""},
-		{"a kill takes the word of a truncation with it", "n3", "", []string{
+		{"a kill loses the trace event of a truncation", "n3", "", []string{
 			"append term 1 first 3 index 4", "saved term 1 index 4",
 			"send detail append_resp term 1 index 4 peer n1", "start term 2 index 3 detail n1+n2+n3",
 			"send detail append_resp term 2 index 3 peer n2"}, "", ""},
-		{"what nobody was told of is lost with the power", "n3", "", []string{
+		{"a power failure loses unacknowledged entries", "n3", "", []string{
 			"start term 1 index 4 detail n1+n2+n3", "start term 1 index 2 detail n1+n2+n3",
 			"send detail append_resp term 2 index 2 peer n2"}, "", ""},
 		{"a term that is not on the disk", "n1", "", []string{"start term 2 index 3 detail n1+n2",
@@ -307,7 +310,7 @@ func TestTracesShowBrokenPromisesOfRaft(t *testing.T) {
 		{"a term that is known again, since the disk was damaged and repaired", "n3", "", []string{
 			"start term 2 index 3", "start term 1 index 3", "become_precandidate term 1",
 			"start term 2 index 3", "become_precandidate term 2"}, "", ""},
-		{"a second vote and another entry, on the files of another time or node", "n3", "", []string{
+		{"a second vote and another entry, on stale or swapped files", "n3", "", []string{
 			"damaged", "start detail n1+n2+n3", "vote_granted term 2 peer n3",
 			"apply term 1 index 1 digest x op put key other value 2", "repaired",
 			"start term 1 index 2 detail n1+n2+n3"}, "", ""},
@@ -321,7 +324,7 @@ func TestTracesShowBrokenPromisesOfRaft(t *testing.T) {
 			"become_precandidate term 2"}, "", ""},
 		{"an acknowledgement that waited until a later leader replaced the entry", "n1",
 			"saved term 2 index 3", []string{"send detail append_resp term 1 index 4 peer n3"}, "", ""},
-		{"a candidate that stands again after a kill", "n3", "", []string{
+		{"a candidate that campaigns again after a kill", "n3", "", []string{
 			"append term 2 first 3 index 4", "become_candidate term 4", "vote_granted term 4 peer n3",
 			"start term 1 index 2 detail n1+n2+n3", "become_candidate term 4",
 			"vote_granted term 4 peer n3"}, "", ""},
@@ -353,7 +356,7 @@ func TestTracesShowBrokenPromisesOfRaft(t *testing.T) {
 			"start term 2 index 5 detail n1+n2"}, "", ""},
 		{"a forgotten membership", "n2", "", []string{"start term 2 index 5 detail n1+n2+n3"},
 			"membership forgotten by a restart", "trace-memberships"},
-		{"a membership that may have been told to nobody", "n2", "", []string{
+		{"a membership that may be missing from the trace", "n2", "", []string{
 			"start term 2 index 6 detail n1+n2+n3"}, "", ""},
 		{"a membership that never reached the disk", "n2", "", []string{
 			"append term 3 first 6 index 6", "config term 3 index 6 detail n1+n2+(old+n2)", "saved index 5",
@@ -363,16 +366,16 @@ func TestTracesShowBrokenPromisesOfRaft(t *testing.T) {
 		{"a snapshot without its members", "n3", "", []string{"snapshot term 2 index 5 detail installed",
 			"config term 2 index 5 detail n1+n2+n3"}, "membership not taken from a snapshot",
 			"trace-memberships"},
-		{"a snapshot without its members, and entries behind it", "n3", "", []string{
+		{"a snapshot without its members, and entries after it", "n3", "", []string{
 			"snapshot term 2 index 5 detail installed", "config term 2 index 5 detail n1+n2+n3",
 			"append term 2 first 6 index 6", "commit term 2 index 6"},
 			"membership not taken from a snapshot", "trace-memberships"},
 
-		{"a snapshot of what is not committed", "n1", "append term 1 first 2 index 3",
+		{"a snapshot of uncommitted entries", "n1", "append term 1 first 2 index 3",
 			[]string{"snapshot term 1 index 3"}, "snapshot of uncommitted entries", "trace-snapshots"},
 		{"a snapshot of what was committed before a restart", "n2", "",
 			[]string{"snapshot term 2 index 5"}, "", ""},
-		{"a snapshot takes the place of a newer one", "n2", "snapshot term 2 index 4",
+		{"a snapshot replaces a newer one", "n2", "snapshot term 2 index 4",
 			[]string{"snapshot term 2 index 3"}, "snapshot went back", "trace-snapshots"},
 		{"a snapshot of another log", "n3", "", []string{"snapshot term 1 index 3 detail installed"},
 			"snapshot of another log", "trace-snapshots"},
@@ -408,7 +411,8 @@ func TestTracesShowBrokenPromisesOfRaft(t *testing.T) {
 					if r.Validity != Invalid || r.Findings[0].Class != c.class {
 						t.Errorf("%s: %s, %+v, want %q", checker.Name(), r.Validity, r.Findings, c.class)
 					}
-				} else if c.by == "" && r.Validity != Valid && !slices.Contains(conduct, checker.Name()) {
+				} else if c.by == "" && r.Validity != Valid &&
+					!slices.Contains(needMoreEvents, checker.Name()) {
 					t.Errorf("%s: %s, %s", checker.Name(), r.Validity, r.Reason)
 				}
 			}
@@ -416,8 +420,8 @@ func TestTracesShowBrokenPromisesOfRaft(t *testing.T) {
 	}
 }
 
-// TestAMembershipIsKnownAfterARestart has a change committed when the only node that told where it
-// stands has been started again.
+// TestAMembershipIsKnownAfterARestart commits a change after a restart of the only node that traced
+// the index of that change.
 func TestAMembershipIsKnownAfterARestart(t *testing.T) {
 	in := inputOf(map[string][]string{
 		"n1": {
@@ -440,12 +444,12 @@ func TestAMembershipIsKnownAfterARestart(t *testing.T) {
 	}
 }
 
-// TestAStoreThatTellsLittlePassesLittle leaves out one kind of event at a time: no row that needs
-// it may be passed, and none may be broken by it.
-func TestAStoreThatTellsLittlePassesLittle(t *testing.T) {
+// TestCheckersNeedTheirEvents leaves out one kind of event at a time. No checker that
+// needs it may pass, and no checker may report a violation.
+func TestCheckersNeedTheirEvents(t *testing.T) {
 	for _, kind := range kindsOf(healthy()) {
 		in := inputWithout(healthy(), kind)
-		told, err := in.traceSet()
+		all, err := in.traceSet()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -454,7 +458,7 @@ func TestAStoreThatTellsLittlePassesLittle(t *testing.T) {
 			if !ok {
 				continue
 			}
-			lacks := slices.ContainsFunc(c.needed, func(ev string) bool { return !told.kinds[ev] })
+			lacks := slices.ContainsFunc(c.needed, func(ev string) bool { return !all.kinds[ev] })
 			r := c.Check(t.Context(), in)
 			if lacks && r.Validity == Valid {
 				t.Errorf("without %s: %s is valid", kind, c.name)
@@ -466,9 +470,9 @@ func TestAStoreThatTellsLittlePassesLittle(t *testing.T) {
 	}
 }
 
-// TestABuildMayTellLessThanTheNext has n1 keep one kind of event to itself, or everything, until it
-// is upgraded. The others run the newer build from the beginning.
-func TestABuildMayTellLessThanTheNext(t *testing.T) {
+// TestOlderBuildMayTraceFewerEvents omits one kind of event, or all events, from the trace of n1
+// until it is upgraded. The other nodes run the newer build from the start.
+func TestOlderBuildMayTraceFewerEvents(t *testing.T) {
 	newer := func(id string) string { return `{"seq":1,"node":"` + id + `","ev":"upgraded"}` + "\n" }
 	valid := 0
 	for _, kind := range append(kindsOf(healthy()), "") {
@@ -488,18 +492,18 @@ func TestABuildMayTellLessThanTheNext(t *testing.T) {
 			}
 			if r.Validity == Invalid || r.Validity == Valid && kind != "" &&
 				slices.Contains(c.(traced).needed, kind) {
-				t.Errorf("the older build tells no %q: %s is %v: %s", kind, c.Name(), r.Validity, r.Reason)
+				t.Errorf("the older build omits %q: %s is %v: %s", kind, c.Name(), r.Validity, r.Reason)
 			}
 		}
 	}
 	if valid == 0 {
-		t.Error("nothing is judged of two builds")
+		t.Error("no checker passed with two builds")
 	}
 }
 
-// TestACutLogBreaksNoPromise cuts the middle out of the log of a node, wherever that may be. What
-// follows counts from 1, as after a restart whose beginning was cut too.
-func TestACutLogBreaksNoPromise(t *testing.T) {
+// TestCutLogIsNotAViolation cuts a section out of a node's log, at every position. The events
+// after it are numbered from 1, as after a restart whose first events were cut too.
+func TestCutLogIsNotAViolation(t *testing.T) {
 	lines := healthy()["n1"]
 	for from := range lines {
 		for _, to := range []int{from + 1, (from + len(lines)) / 2, len(lines)} {
@@ -519,15 +523,15 @@ func TestACutLogBreaksNoPromise(t *testing.T) {
 	}
 }
 
-func TestAnEntryThatABuildDoesNotSpellOutIsNoOther(t *testing.T) {
+func TestEntryWithoutDetailsMatchesDetailedEntry(t *testing.T) {
 	put := "apply term 1 index 1 digest a op put key k value 1"
 	for _, c := range []struct {
 		name   string
 		n1, n2 string
 		found  bool
 	}{
-		{"spelled out by one", put, "apply term 1 index 1 digest a op other", false},
-		{"by the other", "apply term 1 index 1 digest a op other", put, false},
+		{"details on n1 only", put, "apply term 1 index 1 digest a op other", false},
+		{"details on n2 only", "apply term 1 index 1 digest a op other", put, false},
 		{"another term", put, "apply term 2 index 1 digest a op other", true},
 		{"another state", put, "apply term 1 index 1 digest b op other", true},
 		{"another key", put, "apply term 1 index 1 digest a op put key j value 1", true},
@@ -540,17 +544,18 @@ func TestAnEntryThatABuildDoesNotSpellOutIsNoOther(t *testing.T) {
 			t.Errorf("%s: found %+v", c.name, found)
 		}
 		if e := all.applied.entries[1]; e.Op != "put" {
-			t.Errorf("%s: what is known of the entry is that it is %s", c.name, e.Op)
+			t.Errorf("%s: got op %s, want put", c.name, e.Op)
 		}
 	}
 }
 
-// TestWhatIsNotToldIsNotJudged takes out of all traces what some rows compare others with.
-func TestWhatIsNotToldIsNotJudged(t *testing.T) {
+// TestMissingReferenceEventsAreNotObservable removes from all traces the information that some
+// checkers compare other events with.
+func TestMissingReferenceEventsAreNotObservable(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		without *regexp.Regexp
-		more    []string // what n3 tells besides
+		more    []string // additional events of n3
 		rows    []string
 	}{
 		{"members", regexp.MustCompile(` detail n1\S*`), nil,
@@ -558,7 +563,7 @@ func TestWhatIsNotToldIsNotJudged(t *testing.T) {
 		{"changes of members", regexp.MustCompile(`^config .*`),
 			[]string{"start term 2 index 5 detail n1+n2"},
 			[]string{"trace-votes", "trace-quorums", "trace-memberships"}},
-		{"who was a member at first", regexp.MustCompile(`^config .*`), nil,
+		{"the initial members", regexp.MustCompile(`^config .*`), nil,
 			[]string{"trace-votes", "trace-quorums", "trace-memberships"}},
 		{"appends", regexp.MustCompile(`^append .*`),
 			[]string{"start term 2 index 5 detail n1+n2", "vote_granted term 2 peer n2"},
@@ -584,8 +589,8 @@ func TestWhatIsNotToldIsNotJudged(t *testing.T) {
 	}
 }
 
-// TestOneNodeProvesNoAgreement lets one node alone tell.
-func TestOneNodeProvesNoAgreement(t *testing.T) {
+// TestAgreementNeedsTwoTraces uses a run in which only one node has a trace.
+func TestAgreementNeedsTwoTraces(t *testing.T) {
 	in := traceInput(map[string]string{"n1": events("n1", healthy()["n1"]...)})
 	for _, checker := range Traces() {
 		switch r := checker.Check(t.Context(), in); checker.Name() {
@@ -597,7 +602,7 @@ func TestOneNodeProvesNoAgreement(t *testing.T) {
 	}
 }
 
-func TestMembersThatChangeInSecretAreNotJudged(t *testing.T) {
+func TestUntracedMembershipChangesAreNotObservable(t *testing.T) {
 	logs := map[string]string{}
 	for id, lines := range healthy() {
 		for i := range lines {
@@ -621,8 +626,8 @@ func TestMembersThatChangeInSecretAreNotJudged(t *testing.T) {
 	}
 }
 
-// TestMembersThatNobodyChangesShowNothing has leaders tell of a membership that stays as it is.
-func TestMembersThatNobodyChangesShowNothing(t *testing.T) {
+// TestUnchangedMembershipIsNotObservable uses leaders that trace the same membership every time.
+func TestUnchangedMembershipIsNotObservable(t *testing.T) {
 	logs := map[string]string{}
 	for id, lines := range healthy() {
 		for i := range lines {
@@ -641,12 +646,12 @@ func TestMembersThatNobodyChangesShowNothing(t *testing.T) {
 	}
 }
 
-func TestWithoutATraceRaftsPromisesAreNotObservable(t *testing.T) {
+func TestRaftPropertiesAreNotObservableWithoutTrace(t *testing.T) {
 	for name, in := range map[string]*Input{
 		"no directory":  {History: &history.History{}},
 		"no logs":       traceInput(nil),
 		"other logs":    traceInput(map[string]string{"n1": "etcd started\n{\"level\":\"info\"}\n"}),
-		"nothing of it": traceInput(map[string]string{"n1": events("n1", "start term 1 index 0")}),
+		"only a start":  traceInput(map[string]string{"n1": events("n1", "start term 1 index 0")}),
 		"half an event": traceInput(map[string]string{"n1": `{"seq":1,"node":"n1","ev":"sta`}),
 	} {
 		for _, checker := range Traces() {
@@ -657,9 +662,9 @@ func TestWithoutATraceRaftsPromisesAreNotObservable(t *testing.T) {
 	}
 }
 
-// TestATraceThatWasCutByAKillIsNoViolation cuts the traces of all nodes everywhere; what the next
-// process tells stands behind the stump.
-func TestATraceThatWasCutByAKillIsNoViolation(t *testing.T) {
+// TestTraceCutByAKillIsNotAViolation truncates the trace of each node at many offsets. The
+// first event of the next process follows the partial line directly.
+func TestTraceCutByAKillIsNotAViolation(t *testing.T) {
 	logs := map[string]string{}
 	for id, lines := range healthy() {
 		logs[id] = events(id, lines...)
@@ -674,11 +679,11 @@ func TestATraceThatWasCutByAKillIsNoViolation(t *testing.T) {
 					t.Errorf("%s cut at %d: %s: %s", id, at, checker.Name(), r.Reason)
 				}
 			}
-			told, err := in.traceSet()
+			all, err := in.traceSet()
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, tr := range told.traces {
+			for _, tr := range all.traces {
 				if last := tr.events[len(tr.events)-1]; tr.node == id && last.Ev != "start" {
 					t.Errorf("%s cut at %d: the next start is lost: %+v", id, at, last)
 				}
@@ -687,7 +692,7 @@ func TestATraceThatWasCutByAKillIsNoViolation(t *testing.T) {
 	}
 }
 
-// FuzzEventLine holds the quick reading of lines against encoding/json.
+// FuzzEventLine compares the fast line scanner with encoding/json.
 func FuzzEventLine(f *testing.F) {
 	for _, lines := range healthy() {
 		for line := range strings.Lines(events("n1", lines...)) {
@@ -714,7 +719,7 @@ func FuzzEventLine(f *testing.F) {
 	})
 }
 
-func TestTheNodeThatDeviatesIsNamedWithWhatItDid(t *testing.T) {
+func TestFindingNamesTheDeviatingNode(t *testing.T) {
 	const put = "apply term 1 index 4 op put key k value 1 digest "
 	in := inputOf(map[string][]string{
 		"n1": {"start", "snapshot term 1 index 3 detail installed", "commit term 1 index 4", put + "a"},
