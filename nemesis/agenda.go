@@ -7,13 +7,13 @@ import (
 )
 
 const (
-	// mostTries bounds the attempts to inject or heal a step.
-	mostTries = 4
+	// maxTries bounds the attempts to inject or heal a step.
+	maxTries = 4
 	// tryPause is the pause between two attempts to heal.
 	tryPause = time.Second
-	// leastStay is the shortest duration of a fault, even if it took long to inject.
-	leastStay = 500 * time.Millisecond
-	// holdPause is the time between two looks whether a fault may be healed.
+	// minDuration is the shortest duration of a fault, even if it took long to inject.
+	minDuration = 500 * time.Millisecond
+	// holdPause is the interval between checks of whether a fault may be healed.
 	holdPause = 20 * time.Millisecond
 	// onRequest is the time of steps that are healed only on request.
 	onRequest = time.Duration(math.MaxInt64)
@@ -164,7 +164,7 @@ func (a *agenda) ended(v Value, now time.Duration, retry bool) {
 	p := a.steps[at]
 	p.busy, p.injected = false, v.Action == "inject" && v.Outcome != SkippedFault
 	if v.Action == "inject" {
-		p.heal, p.at = true, max(p.until, now+min(leastStay, p.step.For/2))
+		p.heal, p.at = true, max(p.until, now+min(minDuration, p.step.For/2))
 		if v.Outcome == Installed {
 			a.tested[p.step.Fault] = true
 			a.deposed = a.deposed || p.deposes
@@ -172,7 +172,7 @@ func (a *agenda) ended(v Value, now time.Duration, retry bool) {
 		return
 	}
 	p.open, p.over, a.healed = false, true, now
-	if !retry || p.tries >= mostTries {
+	if !retry || p.tries >= maxTries {
 		return
 	}
 	switch {

@@ -17,22 +17,22 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// stubborn is a cluster in which the first starts of nodes fail, as many as fails says.
-type stubborn struct {
+// flakyStart is a cluster in which the first starts of nodes fail; fails is their number.
+type flakyStart struct {
 	cluster.Cluster
 	fails atomic.Int32 // nodes are started concurrently
 }
 
-type stubbornHost struct {
+type flakyStartHost struct {
 	cluster.Host
-	c *stubborn
+	c *flakyStart
 }
 
-func (c *stubborn) Host(id sut.NodeID) cluster.Host {
-	return stubbornHost{c.Cluster.Host(id), c}
+func (c *flakyStart) Host(id sut.NodeID) cluster.Host {
+	return flakyStartHost{c.Cluster.Host(id), c}
 }
 
-func (h stubbornHost) Start(ctx context.Context) error {
+func (h flakyStartHost) Start(ctx context.Context) error {
 	if h.c.fails.Add(-1) >= 0 {
 		return errors.New("not today")
 	}
@@ -43,7 +43,7 @@ func (h stubbornHost) Start(ctx context.Context) error {
 // majority.
 func TestFailedHealIsRetried(t *testing.T) {
 	env := up(t, 3)
-	c := &stubborn{Cluster: env.Cluster}
+	c := &flakyStart{Cluster: env.Cluster}
 	c.fails.Store(2)
 	env.Cluster = c
 	s := Schedule{Steps: []Step{{ID: 1, Fault: "kill", Target: Majority, For: time.Second}}}
@@ -202,16 +202,16 @@ func TestHurryAfterStopsWaitingForEvents(t *testing.T) {
 		}
 		n.HurryAfter(hurry)
 		if v := act(t, n); v.Outcome != SkippedFault {
-			t.Errorf("nobody became the leader: got %+v", v)
+			t.Errorf("no node became leader: got %+v", v)
 		}
 		act(t, n)
 		if v := act(t, n); v.Action != "inject" || v.Outcome != want {
-			t.Errorf("in a hurry after %v: got %+v, want %s", hurry, v, want)
+			t.Errorf("HurryAfter(%v): got %+v, want %s", hurry, v, want)
 		}
 	}
 }
 
-func TestNoFaultFollowsOneThatWasHeldInVain(t *testing.T) {
+func TestNoFaultStartsAfterTheHoldLimitExpires(t *testing.T) {
 	a := agenda{atOnce: 1, tested: map[string]bool{}, deposes: func(Step) bool { return false },
 		works: func() bool { return false }, holdLimit: 10 * time.Second}
 	a.add(Step{ID: 1, Fault: "pause"}, fault{}, 0, time.Second)
@@ -243,7 +243,7 @@ func TestAPlanFollowsASlowCluster(t *testing.T) {
 	for id := range time.Duration(3) {
 		a.add(Step{ID: int(id), Fault: "kill", For: 4 * s}, fault{}, id*5*s, id*5*s+4*s)
 	}
-	// do checks what is due at a time, and lets it end at another.
+	// do checks which action is due at time at, and completes it at time end.
 	do := func(at, end time.Duration, want string) {
 		t.Helper()
 		got := "nothing"

@@ -10,16 +10,16 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// takeIn is change for reserved newcomers. It releases them when they have certainly become
+// admit calls change for reserved newcomers, and releases them once they have certainly become
 // members.
-func (e *Env) takeIn(ctx context.Context, come, leave []sut.NodeID) error {
+func (e *Env) admit(ctx context.Context, come, leave []sut.NodeID) error {
 	err := e.change(ctx, come, leave)
 	e.members.reserve(come, err != nil)
 	return err
 }
 
-// change makes the nodes come voting members and removes the nodes leave, in one membership change,
-// or in two if the system must add a newcomer before its process starts.
+// change makes the nodes in come voting members and removes the nodes in leave. That takes one
+// membership change, or two if the system must add a newcomer before its process starts.
 func (e *Env) change(ctx context.Context, come, leave []sut.NodeID) error {
 	e.members.change.Lock()
 	defer e.members.change.Unlock()
@@ -106,7 +106,7 @@ func (e *Env) learn(ctx context.Context, id sut.NodeID, joins bool) error {
 type MemberOp struct {
 	Op      string       `json:"op"` // "set-members", "transfer", or "members" for a node's answer
 	Members []sut.NodeID `json:"members,omitempty"`
-	// Learners are members besides, which do not vote.
+	// Learners are the additional members that do not vote.
 	Learners []sut.NodeID `json:"learners,omitempty"`
 	To       sut.NodeID   `json:"to,omitempty"`
 	// Type is the type as for client operations: "invoke", then "ok", "fail" or "info".
@@ -193,7 +193,7 @@ func (e *Env) setMembers(ctx context.Context, want []sut.NodeID, p retry) error 
 		return Skip("%v are the last members", e.ids())
 	}
 	want = sorted(want)
-	never := e.members.begin(want)
+	rollback := e.members.begin(want)
 	e.members.mu.Lock()
 	learners := without(e.members.learners, want)
 	e.members.mu.Unlock()
@@ -203,7 +203,7 @@ func (e *Env) setMembers(ctx context.Context, want []sut.NodeID, p retry) error 
 		e.members.set(want)
 		e.confirm(ctx, via)
 	case !unknown:
-		never()
+		rollback()
 	}
 	return err
 }

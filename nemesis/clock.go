@@ -30,7 +30,9 @@ func clockFaults() []fault {
 	boot := wrong("boot",
 		"the process is restarted with a wrong wall clock from its first instruction on",
 		"offset", jump)
-	boot.configure = func(s *settings) injector { return bootWrong(clockSetting(s, "offset", false)) }
+	boot.configure = func(s *settings) injector {
+		return bootWithWrongClock(clockSetting(s, "offset", false))
+	}
 	ahead := wrong("leap", "the monotonic clock jumps ahead by 0.1 to 10 s for good", "offset", leap,
 		wire.SkewMonotonic)
 	ahead.configure = func(s *settings) injector {
@@ -88,8 +90,8 @@ func clockSetting(s *settings, key string, monotonic bool) func(*cluster.Skew) {
 	}
 	d, ok := s.duration(key, "how far the clock is ahead", -24*time.Hour, 24*time.Hour)
 	if ok && (d == 0 || d < 0 && monotonic) {
-		s.wrong(key, "%v: want %s", d, "another time than the true one, and none before "+
-			"it for a monotonic clock")
+		s.wrong(key, "%v: want %s", d, "a non-zero offset, which must be positive "+
+			"for a monotonic clock")
 	}
 	return func(k *cluster.Skew) {
 		if ok {
@@ -114,9 +116,9 @@ func skewClocks(draw func(*rand.Rand) clocks, set func(*cluster.Skew)) injector 
 	return onTarget(func(c *chooser) harm { return wrongClocks(c, draw, set) })
 }
 
-// bootWrong returns an injector that restarts processes with a wall clock that is wrong from their
-// first instruction on.
-func bootWrong(set func(*cluster.Skew)) injector {
+// bootWithWrongClock returns an injector that restarts processes with a wall clock that is wrong
+// from their first instruction on.
+func bootWithWrongClock(set func(*cluster.Skew)) injector {
 	return aimed(func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 		step := c.step
 		nodes, err := env.reachable(nodes, harm{process: cluster.Kill})

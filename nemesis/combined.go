@@ -128,20 +128,21 @@ func staleFollower() fault {
 		doc:     "a follower that was cut off is reconnected when the leader is killed",
 		min:     3, // without the leader, and at first without the follower, a majority must be left
 		targets: []Target{Follower, Minority}, needs: []string{wire.CutLinks, wire.SignalProcesses},
-		standard: true, reacts: true, configure: fixed(returnAsTheLeaderDies)}
+		standard: true, reacts: true, configure: fixed(reconnectAndKillLeader)}
 }
 
-// apartTime is how long nodes are cut off while the others elect a leader and clients keep writing.
-const apartTime = 1500 * time.Millisecond
+// isolationTime is how long nodes are cut off while the others elect a leader and clients keep
+// writing.
+const isolationTime = 1500 * time.Millisecond
 
-// returnAsTheLeaderDies reconnects a follower that has missed writes when the leader is killed. The
-// follower is the first to start an election, and must not win it.
-func returnAsTheLeaderDies(ctx context.Context, env *Env, step Step) (Effect, error) {
+// reconnectAndKillLeader reconnects a follower that has missed writes when the leader is killed.
+// The follower is the first to start an election, and must not win it.
+func reconnectAndKillLeader(ctx context.Context, env *Env, step Step) (Effect, error) {
 	away, err := isolate(ctx, env, step.part(0))
 	if err != nil {
 		return away, err
 	}
-	sleep(ctx, apartTime)
+	sleep(ctx, isolationTime)
 	killed, err := kill(ctx, env, step.part(1).at(Leader))
 	both := together(away, killed)
 	if err != nil {
@@ -181,7 +182,7 @@ func replaceLeaderForAWhile(
 	if err != nil {
 		return two, err
 	}
-	sleep(ctx, apartTime)
+	sleep(ctx, isolationTime)
 	one, err := isolate(ctx, env, step.part(2).at(Target(follower[0])))
 	both := together(two, one)
 	both.Nodes = []sut.NodeID{first, follower[0]}
@@ -220,19 +221,19 @@ func leadAgain(ctx context.Context, env *Env, to sut.NodeID) (from sut.NodeID, e
 	return from, nil
 }
 
-func lostHeir() fault {
+func transferToPausedFault() fault {
 	return fault{name: "reactive-lost-heir", family: "reactive",
 		doc: "the leader is asked to transfer leadership to a suspended follower",
 		min: 3, targets: []Target{Follower}, needs: []string{wire.SignalProcesses}, lacks: transfers,
-		reacts: true, configure: fixed(handOverToAPausedNode)}
+		reacts: true, configure: fixed(transferToPausedNode)}
 }
 
-// handOverLimit bounds the leader's answer. The answer itself does not matter.
-const handOverLimit = time.Second
+// transferLimit bounds the leader's answer. The answer itself does not matter.
+const transferLimit = time.Second
 
-// handOverToAPausedNode asks the leader to transfer leadership to a suspended follower. The leader
+// transferToPausedNode asks the leader to transfer leadership to a suspended follower. The leader
 // must give up the transfer and accept writes again.
-func handOverToAPausedNode(ctx context.Context, env *Env, step Step) (Effect, error) {
+func transferToPausedNode(ctx context.Context, env *Env, step Step) (Effect, error) {
 	eff, err := pause(ctx, env, step)
 	if err != nil {
 		return eff, err
@@ -241,7 +242,7 @@ func handOverToAPausedNode(ctx context.Context, env *Env, step Step) (Effect, er
 	if err != nil {
 		return eff, err
 	}
-	asked, cancel := context.WithTimeout(ctx, handOverLimit)
+	asked, cancel := context.WithTimeout(ctx, transferLimit)
 	defer cancel()
 	answer := "done"
 	if err := env.transfer(asked, via, eff.Nodes[0]); Skipped(err) {

@@ -11,13 +11,13 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// spoil changes the files of stopped nodes, and returns what it did to each.
-type spoil func(
+// fileDamager changes the files of stopped nodes, and returns what it did to each.
+type fileDamager func(
 	ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 ) (map[sut.NodeID]cluster.Damage, error)
 
 // inFiles returns a function that does one kind of damage, see [cluster.DiskBreaker].
-func inFiles(kind string) spoil {
+func inFiles(kind string) fileDamager {
 	return func(
 		ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 	) (map[sut.NodeID]cluster.Damage, error) {
@@ -32,7 +32,7 @@ func inFiles(kind string) spoil {
 // damage returns an injector that damages the files of a stopped node. The node is then started in
 // isolation, so that it cannot send anything that follows from the damage, and gets its files back
 // before it rejoins: Raft does not tolerate a node that has forgotten its votes or entries.
-func damage(do spoil) injector {
+func damage(do fileDamager) injector {
 	dead := harm{process: cluster.Kill, damaged: true}
 	return onDisks(dead, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 		_ diskCounts,
@@ -103,7 +103,7 @@ func tryStart(ctx context.Context, env *Env, id sut.NodeID) string {
 // copies holds the files that each node will get.
 type copies map[sut.NodeID]cluster.DiskCopy
 
-// replace is a [spoil].
+// replace is a [fileDamager].
 func (files copies) replace(
 	ctx context.Context, env *Env, _ *chooser, nodes []sut.NodeID,
 ) (map[sut.NodeID]cluster.Damage, error) {
@@ -147,8 +147,10 @@ func backup(s *settings) injector {
 	})
 }
 
-// ofAnother copies the files of a member that is not among nodes.
-func ofAnother(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (copies, error) {
+// copyOtherMember copies the files of a member that is not among nodes.
+func copyOtherMember(
+	ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
+) (copies, error) {
 	others, err := env.reachable(without(env.ids(), nodes), harm{damaged: true})
 	if err != nil {
 		return nil, err

@@ -25,8 +25,8 @@ func disks() []fault {
 		f.min, f.needs = 3, append(f.needs, wire.CutLinks) // a majority must be left
 		return f
 	}
-	// Operators make these mistakes. The documentation of some stores permits what clients then see of
-	// the node, such as a new cluster, whose data is lost with it.
+	// Operators make these mistakes. The documentation of some stores permits the behaviour that
+	// clients then see, such as a node forming a new cluster whose data is later lost.
 	mistake := func(name, doc string, configure func(*settings) injector) fault {
 		f := damaged(name, doc+"; then it gets its own ones back", configure)
 		f.optional = true
@@ -61,7 +61,7 @@ func disks() []fault {
 		mistake("empty", "a node is started alone without its files", fixed(damage(inFiles("empty")))),
 		mistake("old", "a node is started alone with its files of some time ago", backup),
 		mistake("foreign", "a node is started alone with the files of another member",
-			fixed(swap(ofAnother))),
+			fixed(swap(copyOtherMember))),
 		disk("fsync", "fsync fails twice, a node that exits is started again, and then the power fails",
 			fixed(aimed(failSyncs)), All, Majority, Leader, Minority),
 	}
@@ -108,12 +108,12 @@ func breakingDisks() kind {
 }
 
 const (
-	// powerPatience is how long a power failure waits for unsynced changes.
-	powerPatience = 300 * time.Millisecond
-	// renamePatience is how long it waits for a file to be created or renamed, and replaceCalls the
+	// powerWait is how long a power failure waits for unsynced changes.
+	powerWait = 300 * time.Millisecond
+	// renameWait is how long it waits for a file to be created or renamed, and replaceCalls the
 	// largest number of calls with which a store replaces a file, such as a snapshot.
-	renamePatience = time.Second
-	replaceCalls   = 8
+	renameWait   = time.Second
+	replaceCalls = 8
 )
 
 // powerFailure reads the parameters of [failPower].
@@ -133,12 +133,12 @@ func failPower(torn bool, fileSystem string) injector {
 		_ diskCounts,
 	) (Effect, error) {
 		how := choose(c, "moment", func(rng *rand.Rand) cluster.PowerFailure {
-			how := cluster.PowerFailure{Patience: powerPatience, Torn: torn, Seed: rng.Uint64()}
+			how := cluster.PowerFailure{Patience: powerWait, Torn: torn, Seed: rng.Uint64()}
 			switch kind := rng.IntN(4); {
 			case torn:
 				how.Patience = env.Pace.Extend(verifyLimit)
 			case kind < 2:
-				how.Names, how.After, how.Patience = true, rng.IntN(replaceCalls), renamePatience
+				how.Names, how.After, how.Patience = true, rng.IntN(replaceCalls), renameWait
 			case kind == 2:
 				how.Sync = between(rng, 5*time.Millisecond, 100*time.Millisecond) // as on a busy disk
 			}
@@ -197,12 +197,13 @@ func slowSync(rng *rand.Rand) cluster.DiskFaults {
 func stalled(*rand.Rand) cluster.DiskFaults { return cluster.DiskFaults{SyncDelay: wire.Stall} }
 
 const (
-	// roomPatience is how long a store may use preallocated space on a full disk. After that all
+	// preallocationWait is how long a store may use preallocated space on a full disk. After that all
 	// writes fail.
-	roomPatience = time.Second
-	// workAfter is how long a node that survived a broken disk runs on the healed disk before it is
-	// restarted. It may have lost the data that it could not write, and continue without it.
-	workAfter = 300 * time.Millisecond
+	preallocationWait = time.Second
+	// runBeforeRestart is how long a node that survived a broken disk runs on the healed disk
+	// before it is restarted. It may have lost the data that it could not write, and continue
+	// without it.
+	runBeforeRestart = 300 * time.Millisecond
 )
 
 // breakDisk returns an injector for a bad disk.
@@ -223,7 +224,7 @@ func breakDisk(bad badDisk) injector {
 		eff.InForce = time.Now()
 		hits := map[sut.NodeID]uint64{}
 		if err == nil && h.disk.Full && !h.disk.Copies {
-			hits, err = env.awaitDiskErrors(ctx, nodes, before, roomPatience)
+			hits, err = env.awaitDiskErrors(ctx, nodes, before, preallocationWait)
 			if err == nil && len(hits) == 0 {
 				h.disk.Copies = true
 				err = env.impose(ctx, step.piece(), forEach(nodes, h))
@@ -236,7 +237,7 @@ func breakDisk(bad badDisk) injector {
 		case err != nil:
 			return eff, asSkip(err)
 		case len(hits) == 0:
-			return eff, fmt.Errorf("no call met the broken disk for %v",
+			return eff, fmt.Errorf("no call hit the broken disk for %v",
 				env.Pace.Extend(verifyLimit))
 		}
 		eff.Evidence = map[string]any{"ills": h.disk, "calls_hit": hits}
@@ -244,8 +245,8 @@ func breakDisk(bad badDisk) injector {
 	})
 }
 
-// killAndStart restarts a node. It ignores an error of the start, since a node may refuse to start on
-// a broken disk.
+// killAndStart restarts a node. It ignores an error of the start, since a node may refuse to start
+// on a broken disk.
 func killAndStart(ctx context.Context, host cluster.Host) error {
 	if err := host.Signal(ctx, cluster.Kill); err != nil {
 		return err
@@ -280,7 +281,7 @@ func (e *Env) awaitDiskErrors(
 func (e *Env) repairDisks(ctx context.Context, step Step, nodes []sut.NodeID, restart bool) error {
 	err := e.impose(ctx, step.piece(), nil)
 	if err == nil && restart {
-		sleep(ctx, workAfter)
+		sleep(ctx, runBeforeRestart)
 		err = e.impose(ctx, step.piece(), forEach(nodes, harm{process: cluster.Kill}))
 	}
 	if err == nil && restart {
@@ -299,26 +300,26 @@ func failSyncs(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (E
 	}
 	step := c.step.at(c.step.Target.exactly(nodes))
 	syncFails := func(*rand.Rand) cluster.DiskFaults { return cluster.DiskFaults{Sync: true} }
-	sick, err := breakDisk(badDisk{draw: syncFails})(ctx, env, step.part(0))
+	broken, err := breakDisk(badDisk{draw: syncFails})(ctx, env, step.part(0))
 	if err != nil {
-		return sick, err
+		return broken, err
 	}
 	pause("fails", 300*time.Millisecond, time.Second) // clients keep writing
-	if _, err := sick.Undo(ctx); err != nil {
-		return sick, fmt.Errorf("let fsync succeed again: %w", err)
+	if _, err := broken.Undo(ctx); err != nil {
+		return broken, fmt.Errorf("let fsync succeed again: %w", err)
 	}
 	pause("works", 200*time.Millisecond, time.Second) // clients are told that their writes are durable
 	again := forEach(nodes, harm{disk: cluster.DiskFaults{Sync: true}})
 	if err := env.impose(ctx, step.part(0).piece(), again); err != nil {
-		return sick, err
+		return broken, err
 	}
 	pause("fails again", 300*time.Millisecond, time.Second)
 	fileSystem := choose(c, "file system", func(rng *rand.Rand) string {
 		return []string{wire.Ext4, wire.XFS}[rng.IntN(2)] // Btrfs drops such data from the cache, too
 	})
 	off, err := failPower(false, fileSystem)(ctx, env, step.part(1))
-	both := together(sick, off)
+	both := together(broken, off)
 	both.Nodes = nodes
-	both.Evidence = map[string]any{"fsync": sick.Evidence, "power": off.Evidence}
+	both.Evidence = map[string]any{"fsync": broken.Evidence, "power": off.Evidence}
 	return both, errors.Join(err, env.impose(ctx, step.part(0).piece(), nil))
 }

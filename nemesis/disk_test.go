@@ -46,7 +46,7 @@ func (damageableHost) ReplaceDisk(
 	return cluster.Damage{File: string(files.Packed)}, nil
 }
 
-func TestNodeGetsFilesOfAnotherTimeOrNode(t *testing.T) {
+func TestNodeGetsStaleOrForeignFiles(t *testing.T) {
 	for fault, own := range map[string]bool{"disk-old": true, "disk-foreign": false} {
 		env := up(t, 3)
 		env.Cluster = damageable{env.Cluster.(present)}
@@ -74,7 +74,7 @@ func TestNodeWithDamagedDiskIsIsolated(t *testing.T) {
 	for _, fault := range []string{"disk-truncate", "disk-old", "disk-foreign"} {
 		env := up(t, 3)
 		env.Cluster = damageable{env.Cluster.(present)}
-		n := begun(t, env, Step{ID: 1, Fault: fault, Target: "n2", Params: map[string]Params{
+		n := injectAll(t, env, Step{ID: 1, Fault: fault, Target: "n2", Params: map[string]Params{
 			"disk-old": {"age": "1ms"}}[fault]})
 		cut := cutNow(env)
 		for _, id := range env.all() {
@@ -89,23 +89,24 @@ func TestNodeWithDamagedDiskIsIsolated(t *testing.T) {
 	}
 }
 
-// whole is a cluster that does not support disk faults, and reports that only when one is injected.
-type whole struct{ damageable }
+// noDiskFaults is a cluster that does not support disk faults, and reports that only when one is
+// injected.
+type noDiskFaults struct{ damageable }
 
-type wholeHost struct{ damageableHost }
+type noDiskFaultsHost struct{ damageableHost }
 
-func (w whole) Host(id sut.NodeID) cluster.Host {
-	return wholeHost{w.damageable.Host(id).(damageableHost)}
+func (w noDiskFaults) Host(id sut.NodeID) cluster.Host {
+	return noDiskFaultsHost{w.damageable.Host(id).(damageableHost)}
 }
 
-func (wholeHost) DiskCounts(context.Context) (c cluster.DiskCounts, err error) {
+func (noDiskFaultsHost) DiskCounts(context.Context) (c cluster.DiskCounts, err error) {
 	return c, cluster.Unable{Err: errors.New("there is no /dev/fuse")}
 }
 
 // Healing a fault that was never injected would kill the node.
 func TestUnsupportedDiskFaultIsSkipped(t *testing.T) {
 	env := up(t, 3)
-	env.Cluster = whole{damageable{env.Cluster.(present)}}
+	env.Cluster = noDiskFaults{damageable{env.Cluster.(present)}}
 	for _, f := range disks() {
 		eff, err := f.Inject(t.Context(), env, Step{ID: 1, Fault: f.Name(), Target: "n2"})
 		if !Skipped(err) || eff.Undo != nil || len(heldNow(env)) > 0 {

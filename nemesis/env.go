@@ -92,8 +92,8 @@ func (e *Env) leader(ctx context.Context) (sut.NodeID, error) {
 const (
 	// askLimit bounds a status request; a paused node does not answer.
 	askLimit = 2 * time.Second
-	// askEnough is how long to wait for the other answers once a node has said that it leads.
-	askEnough = 300 * time.Millisecond
+	// askGrace is how long to wait for the other answers once a node has said that it leads.
+	askGrace = 300 * time.Millisecond
 )
 
 // leads asks all members for their role, and returns the leader with the highest term, or "" if no
@@ -113,7 +113,7 @@ func (e *Env) leads(ctx context.Context) sut.NodeID {
 		}()
 	}
 	var best sut.Status
-	enough := time.After(askEnough)
+	enough := time.After(askGrace)
 	for waited, heard := false, 0; heard < len(ids) && (best.ID == "" || !waited); {
 		select {
 		case st := <-answers:
@@ -237,7 +237,7 @@ func (e *Env) exactly(role Target, names string, rng *rand.Rand) ([]sut.NodeID, 
 	return ids, nil
 }
 
-// exactly returns the role with the nodes that have it, whatever t says of them.
+// exactly returns the role of t with the given nodes, replacing any nodes that t lists.
 func (t Target) exactly(ids []sut.NodeID) Target {
 	role, _, _ := strings.Cut(string(t), "=")
 	names := make([]string, 0, len(ids))

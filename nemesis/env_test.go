@@ -91,7 +91,7 @@ func TestLeaderIsFoundWhileNodesAreSlow(t *testing.T) {
 		}
 		env.Admin = busy{Admin: env.Admin.(busy).Admin, quick: leader}
 		began := time.Now()
-		if got := env.leads(t.Context()); got != leader || time.Since(began) > askEnough {
+		if got := env.leads(t.Context()); got != leader || time.Since(began) > askGrace {
 			t.Errorf("got %q after %v, want %s without the others", got, time.Since(began), leader)
 		}
 	})

@@ -115,8 +115,8 @@ func (e *Events) eventsOf(id sut.NodeID, s traceLine) []string {
 	return names
 }
 
-// told reports whether any node has written a trace.
-func (e *Events) told() bool {
+// hasTrace reports whether any node has written a trace.
+func (e *Events) hasTrace() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.leads != nil
@@ -164,7 +164,7 @@ func (e *Env) injectOn(ctx context.Context, inject injector, step Step) (Effect,
 	defer cancel()
 	ev, ok := wait(waiting)
 	if !ok {
-		return Effect{}, Skip("no node said %s within %v", step.On, step.Within)
+		return Effect{}, Skip("no node reported %s within %v", step.On, step.Within)
 	}
 	if step.Target == Struck {
 		step.Target = Target(ev.Node)

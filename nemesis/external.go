@@ -114,7 +114,7 @@ func (n *Nemesis) command(line []byte, now time.Duration) error {
 	dec := json.NewDecoder(bytes.NewReader(line))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(&c); err != nil {
-		return fmt.Errorf("no command: %w", err)
+		return fmt.Errorf("invalid command: %w", err)
 	}
 	if c.ID == "" {
 		return fmt.Errorf(`"id" is missing`)

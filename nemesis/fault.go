@@ -24,7 +24,7 @@ type Target string
 // The roles. Any other Target is the name of a node.
 const (
 	Leader   Target = "leader"
-	Follower Target = "follower" // one that does not lead
+	Follower Target = "follower" // a node that is not the leader
 	Minority Target = "minority" // as many nodes as the cluster can lose, chosen at random
 	Majority Target = "majority" // one more than that
 	// LeaderMinority is the largest minority that includes the leader.
@@ -187,8 +187,8 @@ type Effect struct {
 
 // skip is the error of a fault that was not injected at all.
 type skip struct {
-	reason  string
-	forGood bool // another attempt would be skipped, too
+	reason    string
+	permanent bool // another attempt would be skipped, too
 }
 
 func (s skip) Error() string { return s.reason }
@@ -205,7 +205,7 @@ func Skipped(err error) bool {
 // asSkip converts a [cluster.Unable] error to one of [Skip].
 func asSkip(err error) error {
 	if u, ok := errors.AsType[cluster.Unable](err); ok {
-		return skip{reason: err.Error(), forGood: !u.Later}
+		return skip{reason: err.Error(), permanent: !u.Later}
 	}
 	return err
 }

@@ -75,7 +75,7 @@ func TestLearners(t *testing.T) {
 	}
 }
 
-// Faults that overlap may leave one member. A cluster without any is not asked for.
+// Overlapping faults may leave a single member. No fault requests an empty membership.
 func TestTheLastMemberIsNotDemoted(t *testing.T) {
 	env := up(t, 3)
 	var asked []string

@@ -27,7 +27,7 @@ func TestLedgerAddsOverlappingFaults(t *testing.T) {
 			harm{links: to(cluster.Link{Delay: 2, Rate: 9, Loss: 0.1})},
 			harm{links: to(cluster.Link{Delay: 3, Rate: 8, Loss: 0.2})},
 			harm{links: to(cluster.Link{Delay: 5, Rate: 8, Loss: 0.2})}},
-		"the clock is wrong as the later one says": {
+		"the later clock skew wins": {
 			harm{wall: early, monotonic: early}, harm{wall: late}, harm{wall: late, monotonic: early}},
 		"the tighter limit holds": {
 			harm{limits: cluster.Limits{CPU: 0.1}}, harm{limits: cluster.Limits{CPU: 0.2, Memory: 5}},

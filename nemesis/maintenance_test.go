@@ -9,12 +9,12 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// tidy is a system with maintenance work, and maintainer an Admin that starts it.
-type tidy struct{ sut.System }
+// maintained is a system with maintenance work, and maintainer an Admin that starts it.
+type maintained struct{ sut.System }
 
-func (tidy) Maintenance() []string { return []string{"sweep"} }
+func (maintained) Maintenance() []string { return []string{"sweep"} }
 
-func (tidy) Maintain(context.Context, sut.Node, string) error { return nil }
+func (maintained) Maintain(context.Context, sut.Node, string) error { return nil }
 
 type maintainer struct {
 	Admin
@@ -35,7 +35,7 @@ func TestMaintenanceIsRepeated(t *testing.T) {
 		t.Error("a system without maintenance work supports the fault")
 	}
 	asked := make(chan sut.NodeID)
-	env.System, env.Admin = tidy{env.System}, maintainer{env.Admin, asked}
+	env.System, env.Admin = maintained{env.System}, maintainer{env.Admin, asked}
 	if err := Suits(f, env.System); err != nil {
 		t.Error(err)
 	}
@@ -62,7 +62,7 @@ func TestMaintenanceIsRepeated(t *testing.T) {
 		case <-asked: // a last request was on its way
 		case err := <-done:
 			if err != nil || !env.majorityWorks() {
-				t.Errorf("healed: %v; unsteady are %v", err, heldNow(env))
+				t.Errorf("healed: %v; held nodes: %v", err, heldNow(env))
 			}
 			return
 		}
@@ -84,7 +84,7 @@ func (w unreachable) Maintain(_ context.Context, id sut.NodeID, _ string) error 
 
 func TestMaintenanceSkipsNodesThatAreDown(t *testing.T) {
 	env := up(t, 3)
-	env.System = tidy{env.System}
+	env.System = maintained{env.System}
 	for _, c := range []struct{ down, want []sut.NodeID }{
 		{nil, []sut.NodeID{"n1", "n2", "n3"}},
 		{[]sut.NodeID{"n1"}, []sut.NodeID{"n2", "n3"}},

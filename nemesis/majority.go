@@ -14,7 +14,7 @@ type link struct{ from, to sut.NodeID }
 // allow returns an error of [Skip] if step must leave a majority working and h would not.
 func (e *Env) allow(step Step, h harms) error {
 	if step.KeepMajority && !e.majorityWith(h) {
-		return Skip("no majority would be left working, and the plan wants one")
+		return Skip("the plan keeps a majority, and this fault would leave none working")
 	}
 	return nil
 }

@@ -76,7 +76,7 @@ func (m *members) set(ids []sut.NodeID) {
 
 // begin records that the members may be next from now on. The caller calls the returned function if
 // the change has certainly not happened; earlier changes with unknown outcome are kept.
-func (m *members) begin(next []sut.NodeID) (never func()) {
+func (m *members) begin(next []sut.NodeID) (rollback func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	before := m.next

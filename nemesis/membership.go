@@ -140,7 +140,7 @@ func addMember(learns bool) injector {
 		if learns {
 			return eff, env.learn(ctx, come[0], true)
 		}
-		return eff, env.takeIn(ctx, come, nil)
+		return eff, env.admit(ctx, come, nil)
 	}
 }
 
@@ -225,7 +225,7 @@ func replaceMember(
 		// Finish the replacement: the killed nodes must not come back.
 		var err error
 		if gone := stillMembers(env, target, come); len(gone) > 0 {
-			err = env.takeIn(ctx, come, gone)
+			err = env.admit(ctx, come, gone)
 		} else {
 			env.members.reserve(reserved, false)
 		}
@@ -308,13 +308,13 @@ func rotateMembers(as string) strike {
 			if as == "learner" {
 				err = env.learn(ctx, come[0], true)
 				if err == nil {
-					err = env.takeIn(ctx, come, nil)
+					err = env.admit(ctx, come, nil)
 				}
 				if err == nil {
 					err = env.change(ctx, nil, leave)
 				}
 			} else {
-				err = env.takeIn(ctx, come, leave)
+				err = env.admit(ctx, come, leave)
 			}
 			if err != nil {
 				return eff, fmt.Errorf("replace %s by %s: %w", old, come[0], err)
@@ -335,7 +335,7 @@ func swapMembers(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID)
 	eff := Effect{Nodes: slices.Concat(target, come), Undo: func(ctx context.Context) (any, error) {
 		return env.release(ctx, held, target)
 	}}
-	if err := env.takeIn(ctx, come, target); err != nil {
+	if err := env.admit(ctx, come, target); err != nil {
 		return eff, err
 	}
 	held = nil // from now on other faults may use them
@@ -365,8 +365,8 @@ func exchangeMembers(
 	return eff, err
 }
 
-// restoreMembers heals a temporary change of the members: the nodes back become members again, and
-// the nodes leave are removed. Then it releases the nodes held.
+// restoreMembers heals a temporary membership change: it adds the nodes in back again and removes
+// those in leave. Then it releases the nodes in held.
 func (e *Env) restoreMembers(ctx context.Context, back, leave, held []sut.NodeID) (any, error) {
 	if len(back)+len(leave) > 0 {
 		if err := e.change(ctx, back, leave); err != nil {
@@ -376,8 +376,8 @@ func (e *Env) restoreMembers(ctx context.Context, back, leave, held []sut.NodeID
 	return e.release(ctx, held, leave)
 }
 
-// release ends the processes of the nodes held and gone that are not members, and lets other faults
-// use the nodes held. It returns the members as evidence.
+// release ends the processes of the nodes in held and gone that are not members, and lets other
+// faults use the nodes in held. It returns the members as evidence.
 func (e *Env) release(ctx context.Context, held, gone []sut.NodeID) (any, error) {
 	err := e.endRemoved(ctx, union(held, gone))
 	e.members.reserve(held, false)

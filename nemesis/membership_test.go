@@ -20,8 +20,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// begun returns a nemesis that has injected all the steps.
-func begun(t *testing.T, env *Env, steps ...Step) *Nemesis {
+// injectAll returns a nemesis that has injected all the steps.
+func injectAll(t *testing.T, env *Env, steps ...Step) *Nemesis {
 	t.Helper()
 	n, err := New(env, Schedule{Steps: steps}, 0, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -45,7 +45,7 @@ func neverHeal(n *Nemesis) {
 
 func TestMajorityCountsOnlyCurrentMembers(t *testing.T) {
 	env := up(t, 3)
-	n := begun(t, env, Step{ID: 1, Fault: "membership-swap", Target: All},
+	n := injectAll(t, env, Step{ID: 1, Fault: "membership-swap", Target: All},
 		Step{ID: 2, Fault: "kill", Target: "n1"}, Step{ID: 3, Fault: "kill", Target: "n2"})
 	if got, want := env.ids(), []sut.NodeID{"n4", "n5", "n6"}; !slices.Equal(got, want) {
 		t.Fatalf("members: got %v, want %v", got, want)
@@ -95,7 +95,7 @@ func TestNodeWithLostDiskNeverRejoins(t *testing.T) {
 	env := up(t, 3)
 	disks := &wiping{present: env.Cluster.(present)}
 	env.Cluster = disks
-	n := begun(t, env, Step{ID: 1, Fault: "membership-replace", Target: "n2"})
+	n := injectAll(t, env, Step{ID: 1, Fault: "membership-replace", Target: "n2"})
 	if want := []sut.NodeID{"n2"}; !slices.Equal(disks.wiped, want) {
 		t.Errorf("the disks of %v were deleted, want those of %v", disks.wiped, want)
 	}
@@ -115,12 +115,12 @@ func TestFormerMemberCanBeAReplacement(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := errors.Join(env.takeIn(t.Context(), come, nil),
+		if err := errors.Join(env.admit(t.Context(), come, nil),
 			env.change(t.Context(), nil, come)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	begun(t, env, Step{ID: 1, Fault: "membership-replace", Target: "n2"})
+	injectAll(t, env, Step{ID: 1, Fault: "membership-replace", Target: "n2"})
 	if got, want := env.ids(), []sut.NodeID{"n1", "n3", "n4"}; !slices.Equal(got, want) {
 		t.Errorf("members: got %v, want %v", got, want)
 	}
@@ -160,7 +160,7 @@ func TestLastMemberIsNotRemoved(t *testing.T) {
 
 func TestOverlappingChangesKeepTheSizeOfTheCluster(t *testing.T) {
 	env := up(t, 5)
-	n := begun(t, env, Step{ID: 1, Fault: "membership-remove", Target: "n1"},
+	n := injectAll(t, env, Step{ID: 1, Fault: "membership-remove", Target: "n1"},
 		Step{ID: 2, Fault: "membership-rotate", Target: All})
 	n.Heal(t.Context())
 	if got := env.ids(); len(got) != 5 || !slices.Contains(got, "n1") {
@@ -170,7 +170,7 @@ func TestOverlappingChangesKeepTheSizeOfTheCluster(t *testing.T) {
 
 func TestHealingRemovesAMemberForAReplacedNewcomer(t *testing.T) {
 	env := up(t, 3)
-	n := begun(t, env, Step{ID: 1, Fault: "membership-add", Target: All},
+	n := injectAll(t, env, Step{ID: 1, Fault: "membership-add", Target: All},
 		Step{ID: 2, Fault: "membership-rotate", Target: All})
 	env.members.set([]sut.NodeID{"n1", "n2", "n3", "n5"}) // n4 joined, and n5 replaced it
 	for range 2 {
@@ -205,7 +205,7 @@ func TestRemovedMemberRejoinsAfterAnEarlierChangeIsHealed(t *testing.T) {
 	for _, change := range []Step{{ID: 1, Fault: "membership-swap", Target: All},
 		{ID: 1, Fault: "membership-replace", Target: "n1"}} {
 		env := up(t, 3)
-		n := begun(t, env, change, Step{ID: 2, Fault: "membership-remove", Target: "n4"})
+		n := injectAll(t, env, change, Step{ID: 2, Fault: "membership-remove", Target: "n4"})
 		for _, step := range []int{1, 2} {
 			v := Value{Step: step, Action: "heal"}
 			if n.heal(t.Context(), &v); v.Outcome != Healed {
@@ -232,7 +232,7 @@ func TestFaultsReserveTheirNewcomers(t *testing.T) {
 
 func TestNewcomerRemovedMeanwhileDoesNotRejoin(t *testing.T) {
 	env := up(t, 3)
-	n := begun(t, env, Step{ID: 1, Fault: "membership-add", Target: All},
+	n := injectAll(t, env, Step{ID: 1, Fault: "membership-add", Target: All},
 		Step{ID: 2, Fault: "membership-remove", Target: "n4"})
 	for _, step := range []int{1, 2} {
 		v := Value{Step: step, Action: "heal"}
@@ -272,13 +272,13 @@ func TestFollowerIsANodeThatRuns(t *testing.T) {
 	}
 }
 
-// doubtful is an Admin whose changes take effect although it returns an indefinite error.
-type doubtful struct {
+// indefiniteAdmin is an Admin whose changes take effect although it returns an indefinite error.
+type indefiniteAdmin struct {
 	Admin
 	effect bool
 }
 
-func (d *doubtful) SetMembers(ctx context.Context, via sut.NodeID, want []sut.NodeID) error {
+func (d *indefiniteAdmin) SetMembers(ctx context.Context, via sut.NodeID, want []sut.NodeID) error {
 	if d.effect {
 		_ = d.Admin.SetMembers(ctx, via, want)
 	}
@@ -288,7 +288,7 @@ func (d *doubtful) SetMembers(ctx context.Context, via sut.NodeID, want []sut.No
 func TestHealResolvesChangeWithUnknownOutcome(t *testing.T) {
 	for _, effect := range []bool{false, true} {
 		env := up(t, 3)
-		doubt := &doubtful{Admin: env.Admin, effect: effect}
+		doubt := &indefiniteAdmin{Admin: env.Admin, effect: effect}
 		env.Admin = doubt
 		n, err := New(env, Schedule{Steps: []Step{{ID: 1, Fault: "membership-add", Target: All}}},
 			0, slog.New(slog.DiscardHandler))
@@ -319,7 +319,7 @@ func TestHealResolvesChangeWithUnknownOutcome(t *testing.T) {
 func TestFailedChangeDoesNotResolveAnEarlierOne(t *testing.T) {
 	env := up(t, 3)
 	admin := env.Admin
-	env.Admin = &doubtful{Admin: admin, effect: true}
+	env.Admin = &indefiniteAdmin{Admin: admin, effect: true}
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
 	if err := env.change(ctx, []sut.NodeID{"n4", "n5", "n6"}, env.ids()); err == nil {
@@ -352,7 +352,7 @@ func TestRequestsOfFaultsAreRecorded(t *testing.T) {
 	env := up(t, 3)
 	var notes []MemberOp
 	env.Note = func(f string, _ sut.NodeID, value any) { notes = append(notes, value.(MemberOp)) }
-	begun(t, env, Step{ID: 1, Fault: "membership-remove", Target: "n2"})
+	injectAll(t, env, Step{ID: 1, Fault: "membership-remove", Target: "n2"})
 	left := []sut.NodeID{"n1", "n3"}
 	want := []MemberOp{{Op: "set-members", Members: left, Type: "invoke"},
 		{Op: "set-members", Members: left, Type: "ok"}, {Op: "members", Members: left, Type: "ok"}}
@@ -363,7 +363,7 @@ func TestRequestsOfFaultsAreRecorded(t *testing.T) {
 
 func TestKeepMajoritySkipsFaults(t *testing.T) {
 	env := up(t, 5)
-	n := begun(t, env, Step{ID: 1, Fault: "kill", Target: "n1", KeepMajority: true},
+	n := injectAll(t, env, Step{ID: 1, Fault: "kill", Target: "n1", KeepMajority: true},
 		Step{ID: 2, Fault: "pause", Target: "n2", KeepMajority: true})
 	for i, fault := range []string{"kill", "partition-halves", "clock-jump", "network-slow", "cpu",
 		"kill-loop", "partition-clients"} {
@@ -516,7 +516,7 @@ func TestChangeOfOutdatedMembersIsSkipped(t *testing.T) {
 func TestExchangedMembersRejoin(t *testing.T) {
 	env := up(t, 5)
 	first := env.ids()
-	n := begun(t, env, Step{ID: 1, Fault: "membership-exchange", Target: LeaderMinority})
+	n := injectAll(t, env, Step{ID: 1, Fault: "membership-exchange", Target: LeaderMinority})
 	now := env.ids()
 	both := slices.DeleteFunc(slices.Clone(now), func(id sut.NodeID) bool {
 		return !slices.Contains(first, id)
@@ -538,7 +538,7 @@ func TestExchangedMembersRejoin(t *testing.T) {
 
 func TestExchangeKeepsTheSizeOfTheCluster(t *testing.T) {
 	env := up(t, 5)
-	n := begun(t, env, Step{ID: 1, Fault: "membership-exchange", Target: FollowerMinority},
+	n := injectAll(t, env, Step{ID: 1, Fault: "membership-exchange", Target: FollowerMinority},
 		Step{ID: 2, Fault: "membership-remove", Target: Leader},
 		Step{ID: 3, Fault: "membership-rotate", Target: All})
 	n.Heal(t.Context())
@@ -578,7 +578,7 @@ func TestNewcomerJoinsTheOtherMembers(t *testing.T) {
 	env := up(t, 3)
 	system := listed{env.System.(*fake.Store), map[sut.NodeID][]sut.Node{}}
 	env.System, env.Admin = system, &observed{Admin: env.Admin, host: env.Cluster.Host("n4")}
-	begun(t, env, Step{ID: 1, Fault: "membership-add", Target: All})
+	injectAll(t, env, Step{ID: 1, Fault: "membership-add", Target: All})
 	admin := env.Admin.(*observed)
 	if !slices.Equal(admin.states, []cluster.State{cluster.Gone}) {
 		t.Errorf("while n4 was added it was %v, want no process yet", admin.states)
@@ -612,7 +612,7 @@ func TestUnansweredTransferIsRepeated(t *testing.T) {
 		admin := &silentOnce{Admin: env.Admin}
 		env.Admin = admin
 		if from, err := leadAgain(t.Context(), env, "n2"); from != "n1" || err != nil {
-			t.Errorf("after %d requests: got %q, %v, want that n1 led before n2", admin.asked, from, err)
+			t.Errorf("after %d requests: got %q, %v, want n1 as the previous leader", admin.asked, from, err)
 		}
 	})
 }

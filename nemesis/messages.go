@@ -76,7 +76,7 @@ func messageSettings(s *settings, keys []string) func(*cluster.MessageFaults) {
 			})
 		}
 	}
-	return inTurn(sets)
+	return applyAll(sets)
 }
 
 // disturb returns the harm that duplicates, delays or drops messages.

@@ -95,8 +95,8 @@ func (n *Nemesis) HoldUntil(works func() bool, limit time.Duration) {
 func (n *Nemesis) FollowPace() { n.agenda.paced = true }
 
 // HurryAfter limits the faults that start after t to those that the run still needs: kinds of fault
-// that were never in effect, and the first fault that costs a leader its place. These faults do not
-// wait for events, and neither do faults that are retried before t.
+// that were never in effect, and the first fault that deposes a leader. These faults do not wait
+// for events, and neither do faults that are retried before t.
 func (n *Nemesis) HurryAfter(t time.Duration) { n.agenda.hurry = t }
 
 // deposes reports whether another leader must be elected because of a step.
@@ -279,7 +279,7 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	s, skipped := errors.AsType[skip](err)
 	v.Nodes, v.Evidence, v.Chosen = eff.Nodes, eff.Evidence, n.env.choices.take(v.Step)
 	if skipped && eff.Undo != nil {
-		// It has already done a part. A skipped fault must not be in effect, since it excuses nothing.
+		// The fault was partly injected. Undo that: checkers excuse nothing for a skipped fault.
 		if _, undone := eff.Undo(ctx); undone != nil {
 			err, skipped = errors.Join(err, undone), false
 		} else {
@@ -287,7 +287,7 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 		}
 	}
 	n.mu.Lock()
-	n.tasks[v.Step].effect, n.tasks[v.Step].impossible = eff, s.forGood
+	n.tasks[v.Step].effect, n.tasks[v.Step].impossible = eff, s.permanent
 	n.mu.Unlock()
 	switch {
 	case skipped:

@@ -98,7 +98,7 @@ func TestSameSeedGivesSamePlan(t *testing.T) {
 	}
 }
 
-func TestOtherFaultsComeDuringALongOne(t *testing.T) {
+func TestOtherFaultsOverlapALongOne(t *testing.T) {
 	w := wishes()
 	usual, _ := Plan(w, rand.New(rand.NewPCG(1, 2)))
 	w.Long = 20 * time.Second
@@ -164,7 +164,7 @@ func TestSelect(t *testing.T) {
 				"partition-data partition-clients partition-all"},
 		{[]string{"standard"}, 1, "pause kill"},
 		{[]string{"flood"}, 5, `unknown fault "flood"`},
-		{[]string{"none", "kill"}, 5, `"none" does not go with others`},
+		{[]string{"none", "kill"}, 5, `"none" cannot be combined with other faults`},
 	} {
 		chosen, err := Select(c.names, c.nodes)
 		var got []string

@@ -103,11 +103,11 @@ func linkSettings(s *settings, keys []string) func(*cluster.Link) {
 			}
 		}
 	}
-	return inTurn(sets)
+	return applyAll(sets)
 }
 
-// inTurn returns a function that applies all settings.
-func inTurn[T any](sets []func(*T)) func(*T) {
+// applyAll returns a function that applies all settings.
+func applyAll[T any](sets []func(*T)) func(*T) {
 	return func(v *T) {
 		for _, set := range sets {
 			set(v)
@@ -120,8 +120,8 @@ func between(rng *rand.Rand, low, high time.Duration) time.Duration {
 	return low + time.Duration(rng.Int64N(int64(high-low)))
 }
 
-// slow draws delays around common election timeouts: the leader keeps its place with some of them,
-// but not with others.
+// slow draws delays around common election timeouts, so that some depose the leader and others do
+// not.
 func slow(rng *rand.Rand) cluster.Link {
 	delay := between(rng, 20*time.Millisecond, 400*time.Millisecond)
 	return cluster.Link{Delay: delay, Jitter: delay / 2}

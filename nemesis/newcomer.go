@@ -75,8 +75,8 @@ func crashNewcomer(
 	return eff, nil
 }
 
-// addWithMemberDown adds a newcomer while a member is down. The other members are a majority before and
-// after that, so the change must succeed.
+// addWithMemberDown adds a newcomer while a member is down. The other members are a majority before
+// and after that, so the change must succeed.
 func addWithMemberDown(
 	ctx context.Context, env *Env, c *chooser, target []sut.NodeID,
 ) (Effect, error) {
@@ -127,7 +127,7 @@ func (j *join) addAnother(ctx context.Context, other, successor sut.NodeID) erro
 		return err
 	}
 	if via := j.env.leads(ctx); via != "" && via != successor {
-		_ = j.env.transfer(ctx, via, successor) // it may keep its place
+		_ = j.env.transfer(ctx, via, successor) // it may remain the leader
 	}
 	if err := j.env.start(ctx, other, j.members); err != nil {
 		return err

@@ -86,7 +86,7 @@ func TestNewcomersThatDie(t *testing.T) {
 				asked[fmt.Sprint(op.Members)]++
 			}
 		}
-		n := begun(t, env, Step{ID: 1, Fault: "membership-crash", Target: Follower, Seed: seed})
+		n := injectAll(t, env, Step{ID: 1, Fault: "membership-crash", Target: Follower, Seed: seed})
 		// The requests: n4 three times while it is down, once when it is back, and once while a member
 		// is down; n5 once; and only the old members after each of the four trials.
 		want := map[string]int{"[n1 n2 n3 n4]": 5, "[n1 n2 n3 n5]": 1, "[n1 n2 n3]": 4}
@@ -106,8 +106,8 @@ func TestNewcomersThatDie(t *testing.T) {
 	}
 }
 
-// TestTwoAdministrators checks that both changes are asked for, whatever becomes of them, and that
-// the members are the original ones in the end.
+// TestTwoAdministrators checks that both changes are requested, whatever their outcomes, and that
+// the original members are restored in the end.
 func TestTwoAdministrators(t *testing.T) {
 	env := up(t, 3)
 	asked := map[string]int{}
@@ -119,7 +119,7 @@ func TestTwoAdministrators(t *testing.T) {
 			asked[fmt.Sprint(op.Members)]++
 		}
 	}
-	n := begun(t, env, Step{ID: 1, Fault: "membership-race", Target: "n2"})
+	n := injectAll(t, env, Step{ID: 1, Fault: "membership-race", Target: "n2"})
 	if want := map[string]int{"[n1 n2 n3 n4]": 1, "[n1 n3]": 1}; !maps.Equal(asked, want) {
 		t.Errorf("got requests for %v, want %v", asked, want)
 	}

@@ -9,34 +9,34 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// moments lists the events that steps wait for: at each of them a node is in the middle of
+// triggerEvents lists the events that steps wait for: at each of them a node is in the middle of
 // something. Events that are listed twice are chosen twice as often.
-var moments = []string{
+var triggerEvents = []string{
 	"become_leader", "become_leader", "first_commit", "first_commit", "stepped_down", "truncate",
 	"installing", "snapshot", "config", "leader_changed",
 	wire.DiskSync, wire.LargeTransfer, wire.NewConnection,
 }
 
-// patience is how long a step of a drawn plan waits for its event. The step is skipped if there is
-// none.
-const patience = 1500 * time.Millisecond
+// eventWait is how long a step of a random plan waits for its event. The step is skipped if the
+// event does not happen.
+const eventWait = 1500 * time.Millisecond
 
 // EventsOf lists the events that drawn plans for a system can wait for.
 func EventsOf(system sut.System) []string {
-	return slices.Compact(momentsOf(system))
+	return slices.Compact(triggerEventsOf(system))
 }
 
-// momentsOf returns those of the moments that the system reports.
-func momentsOf(system sut.System) []string {
-	return slices.DeleteFunc(slices.Clone(moments), func(name string) bool {
-		return !tells(system, name)
+// triggerEventsOf returns the triggerEvents that the system reports.
+func triggerEventsOf(system sut.System) []string {
+	return slices.DeleteFunc(slices.Clone(triggerEvents), func(name string) bool {
+		return !reportsEvent(system, name)
 	})
 }
 
 // OnEvents makes a share of the steps wait for an event that the nodes of the system report. If the
 // fault can target a single node, its target becomes the node in which the event happened.
 func (s Schedule) OnEvents(share float64, system sut.System, rng *rand.Rand) Schedule {
-	return s.On(momentsOf(system), share, rng)
+	return s.On(triggerEventsOf(system), share, rng)
 }
 
 // On is like [Schedule.OnEvents] with the given events.
@@ -49,7 +49,7 @@ func (s Schedule) On(events []string, share float64, rng *rand.Rand) Schedule {
 		if err != nil || rng.Float64() >= share || data.reacts || data.changesMembers {
 			continue
 		}
-		step.On, step.Within = events[rng.IntN(len(events))], patience
+		step.On, step.Within = events[rng.IntN(len(events))], eventWait
 		if slices.Contains(f.Targets(), Follower) && slices.Contains(f.Targets(), Leader) {
 			step.Target = Struck
 		}

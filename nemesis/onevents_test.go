@@ -24,7 +24,7 @@ func TestOnEvents(t *testing.T) {
 	for _, step := range plan.OnEvents(0.5, system, rand.New(rand.NewPCG(3, 4))).Steps {
 		switch {
 		case step.On == "":
-		case !tells(system, step.On):
+		case !reportsEvent(system, step.On):
 			t.Errorf("step %d waits for %q, which no node reports", step.ID, step.On)
 		case step.Fault == "membership-add":
 			t.Errorf("step %d changes members and waits for %q", step.ID, step.On)
@@ -47,16 +47,16 @@ func TestOnEvents(t *testing.T) {
 
 // raftcheck writes some events itself, also to the logs of nodes without a trace. These nodes must
 // still be polled.
-func TestMarksOfRaftcheckAreNoTrace(t *testing.T) {
+func TestHarnessMarksAreNotATrace(t *testing.T) {
 	var events Events
 	events.listen(t.Context(), "become_leader")
 	for _, line := range []string{beside.UpgradeLine("n1", "next"), beside.DamageLine("n1", true),
 		beside.DamageLine("n1", false)} {
-		if events.Feed("n1", []byte(line)); events.told() {
+		if events.Feed("n1", []byte(line)); events.hasTrace() {
 			t.Fatalf("taken for a trace: %s", line)
 		}
 	}
-	if events.Feed("n1", []byte(`{"ev":"start"}`)); !events.told() {
+	if events.Feed("n1", []byte(`{"ev":"start"}`)); !events.hasTrace() {
 		t.Error("a trace was not noticed")
 	}
 }

@@ -83,7 +83,7 @@ func doublingProcesses() kind {
 					}
 					var said string
 					runs := true
-					_ = poll(ctx, func() bool { // it may run on
+					_ = poll(ctx, func() bool { // it may keep running
 						runs, said, err = host.Double(ctx, true)
 						return err != nil || !runs
 					})

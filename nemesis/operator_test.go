@@ -34,7 +34,7 @@ func (h movableHost) Move(ctx context.Context, away bool) (netip.Addr, error) {
 func TestNodeStartsAtAnotherAddress(t *testing.T) {
 	env, away := up(t, 3), false
 	env.Cluster = movable{env.Cluster, &away}
-	n := begun(t, env, Step{ID: 1, Fault: "start-elsewhere", Target: "n2"})
+	n := injectAll(t, env, Step{ID: 1, Fault: "start-elsewhere", Target: "n2"})
 	check := func(wantAway bool) {
 		t.Helper()
 		if err := expect(t.Context(), env, "n2", cluster.Running); err != nil || away != wantAway {

@@ -102,7 +102,7 @@ func parseSpec(text string) (name string, params Params, err error) {
 		field, rest, more = strings.Cut(rest, ":")
 		key, value, ok := strings.Cut(field, "=")
 		if !ok || key == "" {
-			return name, nil, fmt.Errorf("fault %q: %q is no parameter; want name:key=value",
+			return name, nil, fmt.Errorf("fault %q: invalid parameter %q; want name:key=value",
 				text, field)
 		}
 		if _, twice := params[key]; twice {
@@ -129,7 +129,7 @@ func (s *settings) read(f fault) fault {
 	if text, ok := s.text("target", "roles or nodes, joined by +, of which one is drawn"); ok {
 		for name := range strings.SplitSeq(text, "+") {
 			if !slices.Contains(roles(), Target(name)) && !isNode(name) {
-				s.wrong("target", "%q is no role and no node; the roles are %s", name,
+				s.wrong("target", "%q is not a role or a node; the roles are %s", name,
 					joinTargets(roles()))
 			}
 			f.aimed = append(f.aimed, Target(name))

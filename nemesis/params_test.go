@@ -22,11 +22,11 @@ func TestInvalidParameters(t *testing.T) {
 		{"network-loss:loss=2", `parameter "loss": "2": want a number from 0 to 1`},
 		{"network-loss:loss=NaN", "want a number from 0 to 1"},
 		{"partition-oneway:way=deaf", `parameter "way": "deaf": want one of hear, speak`},
-		{"clock-leap:offset=-1s", "none before it for a monotonic clock"},
+		{"clock-leap:offset=-1s", "must be positive for a monotonic clock"},
 		{"kill:target=n3+leader:for=2s", ""},
-		{"kill:target=boss", `parameter "target": "boss" is no role and no node; the roles are leader`},
+		{"kill:target=boss", `parameter "target": "boss" is not a role or a node; the roles are leader`},
 		{"kill:for=0s", "want a duration from 1ms"},
-		{"kill:for", `"for" is no parameter; want name:key=value`},
+		{"kill:for", `invalid parameter "for"; want name:key=value`},
 		{"kill:for=1s:for=2s", "for is set twice"},
 		{"process:for=1s", ""},
 	} {
@@ -228,10 +228,10 @@ func TestNoLeaderTargetsInLeaderlessSystem(t *testing.T) {
 	}
 }
 
-// terse is a system whose nodes write no trace but report who leads.
-type terse struct{ sut.System }
+// untraced is a system whose nodes write no trace but report who leads.
+type untraced struct{ sut.System }
 
-func (terse) Name() string { return "terse" }
+func (untraced) Name() string { return "terse" }
 
 func TestPlanWithUnsupportedEventIsRefused(t *testing.T) {
 	for event, want := range map[string]string{
@@ -239,7 +239,7 @@ func TestPlanWithUnsupportedEventIsRefused(t *testing.T) {
 		"vote_granted":  `plan:2:35: on: "vote_granted": the nodes of terse write no trace`,
 	} {
 		text := "steps:\n- {at: 1s, for: 1s, fault: pause, on: " + event + "}\n"
-		_, err := ReadPlan(strings.NewReader(text), time.Minute, 5, terse{})
+		_, err := ReadPlan(strings.NewReader(text), time.Minute, 5, untraced{})
 		if err != nil != (want != "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", event, err, want)
 		}
@@ -247,7 +247,7 @@ func TestPlanWithUnsupportedEventIsRefused(t *testing.T) {
 }
 
 func TestFaultsOnUnsupportedEventsAreNotSelected(t *testing.T) {
-	suits := func(f Fault) error { return Suits(f, terse{}) }
+	suits := func(f Fault) error { return Suits(f, untraced{}) }
 	chosen, err := SelectFor([]string{"reactive"}, 5, suits)
 	if err != nil {
 		t.Fatal(err)

@@ -245,8 +245,8 @@ func countLinks[T, Count any](
 	return counts, err
 }
 
-// cuttingClients is the kind of harm that cuts a node off from all clients. That clients get no
-// answer would prove nothing: some ask another node then.
+// cuttingClients is the kind of harm that cuts a node off from all clients. Unanswered requests
+// would not verify it, since some clients then try another node.
 func cuttingClients() kind {
 	return kind{name: "clients", in: func(h harm) bool { return h.noClients }, watch: watchDropped,
 		apply: withHost(func(ctx context.Context, host cluster.ClientCutter, sum, _ harm) error {

@@ -66,7 +66,7 @@ func ReadPlanFile(
 	return parsePlan(path, text, limit, n, system)
 }
 
-// ReadPlan is [ReadPlanFile] for a plan that is in no file.
+// ReadPlan is like [ReadPlanFile] but reads the plan from r.
 func ReadPlan(r io.Reader, limit time.Duration, n int, system sut.System) (Schedule, error) {
 	text, err := io.ReadAll(r)
 	if err != nil {
@@ -98,7 +98,7 @@ func parsePlan(
 			err = step.complete(v, limit, n, system)
 		}
 		if slices.ContainsFunc(s.Steps, func(other Step) bool { return other.ID == step.ID }) {
-			err = v.At("step").Errorf("%d is there twice", step.ID)
+			err = v.At("step").Errorf("%d is used twice", step.ID)
 		}
 		errs = append(errs, err)
 		s.Steps = append(s.Steps, step)
@@ -129,7 +129,7 @@ func (s *Step) complete(v document.Value, limit time.Duration, n int, system sut
 	if chosen, err := Select([]string{s.Fault}, n); err != nil {
 		return v.At("fault").Wrong(err)
 	} else if len(chosen) != 1 || chosen[0].Name() != s.Fault {
-		return v.At("fault").Errorf("%q is not one fault", s.Fault)
+		return v.At("fault").Errorf("%q is not a single fault", s.Fault)
 	}
 	fault, err := Configure(s.Fault, s.Params)
 	if err != nil {
@@ -139,9 +139,9 @@ func (s *Step) complete(v document.Value, limit time.Duration, n int, system sut
 	case !Fits(fault, n):
 		return v.At("fault").Errorf("the fault %s needs more than %d nodes", s.Fault, n)
 	case s.At < 0:
-		return v.At("at").Errorf("want a time from 0s on")
+		return v.At("at").Errorf("want a time of 0s or later")
 	case s.For <= 0:
-		return v.At("for").Errorf("want how long the fault lasts, such as 2s")
+		return v.At("for").Errorf("want the duration of the fault, such as 2s")
 	case s.At+s.For > limit:
 		return v.At("for").Errorf("the fault ends at %v, after the time limit of %v", s.At+s.For, limit)
 	}
@@ -163,7 +163,7 @@ func (s *Step) completeEvent(v document.Value, system sut.System) error {
 		return v.Errorf("within and the target %s can be used only with on", Struck)
 	case !slices.Contains(eventNames(), s.On):
 		return v.At("on").Unknown(fmt.Sprintf("there is no event %q", s.On), s.On, eventNames())
-	case system != nil && !tells(system, s.On):
+	case system != nil && !reportsEvent(system, s.On):
 		return v.At("on").Errorf("%q: the nodes of %s write no trace with this event; events that "+
 			"can be seen without one are %s", s.On, system.Name(),
 			strings.Join(slices.Concat(polledEvents(), observedEvents()), ", "))

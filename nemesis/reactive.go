@@ -42,23 +42,23 @@ func reactions() []fault {
 		reaction("commit-cut", "the leader is killed, and the next one is cut off at its first commit",
 			kill, "first_commit", isolate),
 		config,
-		staleFollower(), leaderReturns(), lostHeir(),
+		staleFollower(), leaderReturns(), transferToPausedFault(),
 	}
 }
 
 // traceOf returns the feature for faults that react to an event, if the system does not support it.
 func traceOf(event string) func(sut.System) string {
 	return func(s sut.System) string {
-		if tells(s, event) {
+		if reportsEvent(s, event) {
 			return ""
 		}
 		return "a trace with the event " + event
 	}
 }
 
-// tells reports whether an event can be seen in a system: in the traces of its nodes, by polling
-// them, or by the agents.
-func tells(s sut.System, event string) bool {
+// reportsEvent reports whether an event can be seen in a system: in the traces of its nodes, by
+// polling them, or by the agents.
+func reportsEvent(s sut.System, event string) bool {
 	t, ok := s.(sut.Traced)
 	return ok && t.Traced() || slices.Contains(polledEvents(), event) ||
 		slices.Contains(observedEvents(), event)
@@ -96,7 +96,7 @@ func react(provoke injector, on string, strike injector, mayFail bool) injector 
 			if Skipped(d.err) {
 				return d.eff, d.err
 			}
-			return d.eff, errors.Join(d.err, fmt.Errorf("no node said %s within %v", on,
+			return d.eff, errors.Join(d.err, fmt.Errorf("no node reported %s within %v", on,
 				env.Pace.Extend(reactLimit)))
 		}
 		began := time.Since(ev.At)

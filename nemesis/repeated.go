@@ -164,7 +164,7 @@ func (l *loop) run(ctx context.Context) {
 		}
 		cancel()
 		if err != nil && l.failed == nil {
-			l.failed = fmt.Errorf("time %d: %w", l.times, err)
+			l.failed = fmt.Errorf("injection %d: %w", l.times, err)
 		}
 		if !more {
 			return

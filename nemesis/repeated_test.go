@@ -30,15 +30,15 @@ func TestRepeatedFaultFollowsTheLeader(t *testing.T) {
 		}
 	}
 	if _, err := eff.Undo(t.Context()); err != nil || len(cutNow(env)) > 0 {
-		t.Errorf("healed: %v; cut are %v", err, cutNow(env))
+		t.Errorf("healed: %v; cut links: %v", err, cutNow(env))
 	}
 }
 
 func TestRepeatedFaultKeepsTheTimesOfAnEarlierRun(t *testing.T) {
-	struck := make(chan struct{}, 3)
+	injected := make(chan struct{}, 3)
 	count := func(context.Context, *Env, Step) (Effect, error) {
 		select {
-		case struck <- struct{}{}:
+		case injected <- struct{}{}:
 		default:
 		}
 		return Effect{}, nil
@@ -48,9 +48,9 @@ func TestRepeatedFaultKeepsTheTimesOfAnEarlierRun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i := range cap(struck) {
+	for i := range cap(injected) {
 		select {
-		case <-struck:
+		case <-injected:
 		case <-time.After(30 * time.Second):
 			t.Errorf("injection %d did not come after the saved millisecond", i+1)
 		}

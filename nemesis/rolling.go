@@ -72,7 +72,7 @@ func (e *Env) ready(ctx context.Context, id sut.NodeID) error {
 	return e.answers(ctx, id, readyLimit)
 }
 
-// answers is ready with another limit.
+// answers is like ready with the given limit.
 func (e *Env) answers(ctx context.Context, id sut.NodeID, limit time.Duration) error {
 	ctx, cancel := e.within(ctx, limit)
 	defer cancel()

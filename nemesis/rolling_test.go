@@ -15,7 +15,7 @@ import (
 
 func TestRollingRestart(t *testing.T) {
 	env := up(t, 3)
-	n := begun(t, env, Step{ID: 1, Fault: "kill", Target: "n2"},
+	n := injectAll(t, env, Step{ID: 1, Fault: "kill", Target: "n2"},
 		Step{ID: 2, Fault: "rolling-restart", Target: All})
 	for _, want := range []struct {
 		id         sut.NodeID
@@ -38,7 +38,7 @@ func TestRollingRestart(t *testing.T) {
 
 func TestReachableSkipsSuspendedNodes(t *testing.T) {
 	env := up(t, 3)
-	begun(t, env, Step{ID: 1, Fault: "pause", Target: "n1"})
+	injectAll(t, env, Step{ID: 1, Fault: "pause", Target: "n1"})
 	for sig, want := range map[cluster.Signal]bool{cluster.Term: false, cluster.Kill: true} {
 		got, _ := env.reachable([]sut.NodeID{"n1"}, harm{process: sig})
 		if slices.Contains(got, "n1") != want {
@@ -49,7 +49,7 @@ func TestReachableSkipsSuspendedNodes(t *testing.T) {
 
 func TestUpgradeRestartsNodesWithTheOldBuild(t *testing.T) {
 	env := up(t, 3)
-	n := begun(t, env, Step{ID: 1, Fault: "upgrade", Target: "n2"},
+	n := injectAll(t, env, Step{ID: 1, Fault: "upgrade", Target: "n2"},
 		Step{ID: 2, Fault: "upgrade", Target: All})
 	for _, want := range []sut.NodeID{"n2", "n1", "n3"} {
 		if x := <-env.Cluster.Exits(); x.Node != want || !x.Terminated {

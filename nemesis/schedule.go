@@ -178,7 +178,7 @@ func Plan(w Wishes, rng *rand.Rand) (Schedule, error) {
 	}
 	window, interval, _ := w.places()
 	upgrades, kinds := w.split()
-	moments := min(2*len(upgrades), 2) // for upgrades, see [UpgradeFault]
+	triggerEvents := min(2*len(upgrades), 2) // for upgrades, see [UpgradeFault]
 	at := time.Duration(max(w.Overlap, 1))
 	var s Schedule
 	var round []int
@@ -186,7 +186,7 @@ func Plan(w Wishes, rng *rand.Rand) (Schedule, error) {
 	for i := range places {
 		var step Step
 		switch k := slices.Index([]int{places / 3, places * 2 / 3}, i); {
-		case k >= 0 && moments > 0:
+		case k >= 0 && triggerEvents > 0:
 			f := upgrades[min(k, len(upgrades)-1)]
 			targets := targetsOf(f, w.Nodes)
 			step = w.step(f, min(w.Duration, interval*2/3), rng).at(targets[min(k, len(targets)-1)])

@@ -114,7 +114,7 @@ func SelectFor(names []string, n int, suits func(Fault) error) ([]Fault, error) 
 		}
 	}
 	if slices.Contains(names, "none") && len(names) > 1 {
-		return nil, errors.New(`the fault "none" does not go with others`)
+		return nil, errors.New(`the fault "none" cannot be combined with other faults`)
 	}
 	return chosen, nil
 }

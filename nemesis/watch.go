@@ -38,7 +38,7 @@ func (e *Env) listen(
 	if slices.Contains(observedEvents(), name) {
 		return func(ctx context.Context) (Event, bool) { return e.observe(ctx, name) }, nil
 	}
-	if e.Events != nil && e.Events.told() && !onlyPolled(name) {
+	if e.Events != nil && e.Events.hasTrace() && !onlyPolled(name) {
 		heard := e.Events.listen(ctx, name)
 		return func(ctx context.Context) (Event, bool) { return next(ctx, heard) }, nil
 	}
@@ -46,7 +46,7 @@ func (e *Env) listen(
 		return nil, Skip("this system writes no trace with the event %s", name)
 	}
 	r := &poller{env: e, name: name}
-	r.before, _ = gather(e.all(), func(id sut.NodeID) (nodeView, error) { // without unanswered ones
+	r.before, _ = gather(e.all(), func(id sut.NodeID) (nodeView, error) { // skip silent nodes
 		return r.ask(ctx, id)
 	})
 	return func(ctx context.Context) (Event, bool) { return e.firstOf(ctx, r.follow) }, nil

@@ -131,7 +131,7 @@ func (s *Spec) chooseFaults() (err error) {
 		}
 	case s.external():
 		if len(cfg.Faults) > 1 {
-			return hint.Add(errors.New(`the fault "external" does not go with others`),
+			return hint.Add(errors.New(`the fault "external" cannot be combined with other faults`),
 				"the program that drives the faults can inject any of them")
 		}
 		s.Plan = &nemesis.Schedule{}
