@@ -29,8 +29,8 @@ func benchOps(n int) []Op {
 	return ops
 }
 
-// BenchmarkRecorder appends to a file, and to nothing. It reports lines a second, the quantiles of
-// one Append, and how often faster that is than encoding/json with the same writer.
+// BenchmarkRecorder appends to a file and to io.Discard. It reports lines per second, the quantiles
+// of one Append, and the speedup over encoding/json with the same writer.
 func BenchmarkRecorder(b *testing.B) {
 	for _, name := range []string{"file", "discard"} {
 		b.Run(name, func(b *testing.B) { benchRecorder(b, benchOps(1000), name == "file") })

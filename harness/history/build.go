@@ -23,7 +23,7 @@ type Build struct {
 	// not build. Two builds with the same digest are the same.
 	Digest string `json:"digest,omitempty"`
 	// Kept is where raftcheck kept the build on the machine of the run: the path of a copy, or an
-	// image. There is nothing else at the same place later.
+	// image. That location is never reused for another build.
 	Kept string `json:"kept,omitempty"`
 }
 

@@ -25,7 +25,7 @@ func TestReadBuildOfAGoProgramAndOfAScript(t *testing.T) {
 		t.Errorf("got %+v, %v, want digest %s", script, err, want)
 	}
 	if script.Same(first) || !script.Same(script) {
-		t.Error("programs are the same if their digests are")
+		t.Error("Same does not match the digests")
 	}
 }
 

@@ -26,10 +26,11 @@ type decoder struct {
 	strings map[string]string
 	recent  [recentTexts]string
 	arena   []byte
-	lends   bool // a Value is only valid until the next line
+	noCopy  bool // a Value is only valid until the next line
 }
 
-// op decodes a line without its end. The result shares no memory with line, unless d lends.
+// op decodes a line without its newline. The result shares no memory with line, unless d.noCopy is
+// set.
 func (d *decoder) op(line []byte) (op Op, err error) {
 	if op, ok := d.quick(line); ok {
 		return op, nil
@@ -159,7 +160,7 @@ func (d *decoder) intern(b []byte) string {
 
 // keep returns a copy of raw that remains valid.
 func (d *decoder) keep(raw []byte) []byte {
-	if d.lends {
+	if d.noCopy {
 		return raw
 	}
 	if len(raw) > arenaSize/4 {

@@ -18,7 +18,7 @@ type Effect struct {
 	WrongClock bool `json:"wrong_clock,omitempty"`
 	// Limited says that the node may use little processor time or memory.
 	Limited bool `json:"limited,omitempty"`
-	// Repeated says that the fault begins and ends repeatedly: in between the node may work, or suffer
-	// another effect.
+	// Repeated says that the fault begins and ends repeatedly. In between, the node may work, or
+	// the fault may have another effect.
 	Repeated bool `json:"repeated,omitempty"`
 }

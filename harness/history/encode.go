@@ -22,7 +22,7 @@ func appendOp(b []byte, op *Op) ([]byte, error) {
 		return b, fmt.Errorf("there is no process %d", int64(op.Process))
 	}
 	if op.Time < 0 || op.Start < 0 {
-		return b, fmt.Errorf("its time lies before the run")
+		return b, fmt.Errorf("its time is negative")
 	}
 	b = append(b, `{"index":`...)
 	b = strconv.AppendInt(b, op.Index, 10)
@@ -89,7 +89,7 @@ func appendExtra(
 ) ([]byte, error) {
 	for _, name := range slices.Sorted(maps.Keys(extra)) {
 		if known(name) {
-			return b, fmt.Errorf("its extra field %q is one that the format knows", name)
+			return b, fmt.Errorf("its extra field %q is reserved by the format", name)
 		}
 		b = appendString(append(b, ','), name)
 		var err error

@@ -47,7 +47,7 @@ func (e *FormatError) Hint() string { return e.hint }
 
 func errEmpty() error {
 	return &FormatError{Kind: ErrEmpty,
-		hint: "the run ended before anything was written down; make another one"}
+		hint: "the run ended before anything was recorded; run it again"}
 }
 
 func errNotHistory(detail string) error {
@@ -64,5 +64,5 @@ func errVersion(version int) error {
 
 func errCorrupt(line int, format string, args ...any) error {
 	return &FormatError{Kind: ErrCorrupt, Line: line, Detail: fmt.Sprintf(format, args...),
-		hint: "only the end of a history may be missing; take the file from the run's directory again"}
+		hint: "only the end of a history may be missing; copy the file from the run directory again"}
 }

@@ -20,7 +20,8 @@ type Fault struct {
 	Asked, From, To time.Duration
 	// Effects is what it does to each node from From on; nil in old files.
 	Effects map[string]Effect
-	// FileSystem names the one whose rules decided what a power failure lost; "" if nothing was lost.
+	// FileSystem names the file system whose rules decided what a power failure lost; "" if nothing
+	// was lost.
 	FileSystem string
 	// Index is the index of the operation that ends the injection.
 	Index int64
@@ -38,7 +39,7 @@ type faultValue struct {
 }
 
 // fileSystem returns the file system that the evidence of a power failure names. A fault that does
-// more than cutting the power has that evidence below its own.
+// more than cut the power nests that evidence under "power".
 func (v faultValue) fileSystem() string {
 	type power struct {
 		FileSystem string `json:"file_system"`

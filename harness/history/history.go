@@ -43,7 +43,7 @@ type Header struct {
 	Model    string `json:"model,omitempty"`
 	// System is the name of the system under test.
 	System string `json:"system,omitempty"`
-	// Seed drew the operations and the faults.
+	// Seed is the random seed of the operations and the faults.
 	Seed uint64 `json:"seed"`
 	// Nodes are the members at the start, by name. Images are the IDs of their images, by node.
 	Nodes  []string          `json:"nodes,omitempty"`

@@ -65,7 +65,7 @@ func record(t testing.TB, path string, h Header, ops []Op) {
 	}
 }
 
-// byOps compares histories by their operations, however those are kept.
+// byOps compares histories by their operations, regardless of how they are stored.
 func byOps() cmp.Options {
 	return cmp.Options{cmpopts.EquateEmpty(), cmpopts.IgnoreUnexported(History{}),
 		cmp.Transformer("ops", func(o Ops) []Op { return slices.Collect(o.All()) })}
@@ -92,7 +92,7 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// TestLinesAreJSON holds the lines written by hand against encoding/json.
+// TestLinesAreJSON checks the custom line encoder against encoding/json.
 func TestLinesAreJSON(t *testing.T) {
 	_, ops := sample()
 	for _, op := range ops {
@@ -111,7 +111,7 @@ func TestLinesAreJSON(t *testing.T) {
 	}
 }
 
-func TestRefusedToRecord(t *testing.T) {
+func TestAppendRejectsInvalidOps(t *testing.T) {
 	good := Op{Process: 1, Type: Ok, F: "read"}
 	tests := []struct {
 		name   string
@@ -119,7 +119,7 @@ func TestRefusedToRecord(t *testing.T) {
 	}{
 		{"no type", func(op *Op) { op.Type = 0 }},
 		{"no such process", func(op *Op) { op.Process = -3 }},
-		{"a value that is no JSON", func(op *Op) { op.Value = json.RawMessage("{") }},
+		{"a value that is not JSON", func(op *Op) { op.Value = json.RawMessage("{") }},
 		{"two values", func(op *Op) { op.Value = json.RawMessage("1 2") }},
 		{"a value that is not UTF-8", func(op *Op) { op.Value = json.RawMessage("\"\xff\"") }},
 		{"an extra field that is known", func(op *Op) {
@@ -143,7 +143,7 @@ func TestRefusedToRecord(t *testing.T) {
 				t.Error("it was recorded")
 			}
 			if err := r.Append(good); err != nil {
-				t.Errorf("after that a good one: %v", err)
+				t.Errorf("append a valid operation afterwards: %v", err)
 			}
 			if err := r.Close(); err != nil {
 				t.Error(err)
@@ -156,7 +156,8 @@ func TestRefusedToRecord(t *testing.T) {
 	}
 }
 
-// TestCutAnywhere cuts a history at every byte. It is judged, and nothing but the end is missing.
+// TestCutAnywhere truncates a history at every byte. It must remain readable, with only the end
+// missing.
 func TestCutAnywhere(t *testing.T) {
 	h, ops := sample()
 	for _, name := range []string{"h.jsonl", "h.jsonl.zst"} {
@@ -196,7 +197,7 @@ func TestCutAnywhere(t *testing.T) {
 	}
 }
 
-func TestRefusedToRead(t *testing.T) {
+func TestReadRejectsInvalidFiles(t *testing.T) {
 	header := `{"format":"raftcheck-history","version":1,"seed":1}` + "\n"
 	op := func(i int) string {
 		return fmt.Sprintf(`{"index":%d,"process":0,"type":"invoke","f":"read","time_ns":1}`+"\n", i)
@@ -209,17 +210,17 @@ func TestRefusedToRead(t *testing.T) {
 	}{
 		{"nothing at all", "", ErrEmpty, 0, "empty"},
 		{"another format", `{"format":"other","version":1}` + "\n", ErrNotHistory, 1, "no header"},
-		{"no JSON", "hello\n", ErrNotHistory, 1, "no header"},
+		{"not JSON", "hello\n", ErrNotHistory, 1, "no header"},
 		{"NUL bytes", strings.Repeat("\x00", 5000), ErrNotHistory, 1, "no header"},
 		{"a newer version", `{"format":"raftcheck-history","version":2}` + "\n", ErrVersion, 1,
 			"version 2"},
 		{"half a header", header[:40], ErrNotHistory, 1, "cut short"},
 		{"a field of a wrong type in the header",
 			`{"format":"raftcheck-history","version":1,"nodes":3}` + "\n", ErrCorrupt, 1, "nodes"},
-		{"a line that is no JSON", header + op(0) + "x\n" + op(1), ErrCorrupt, 3, "object"},
+		{"a line that is not JSON", header + op(0) + "x\n" + op(1), ErrCorrupt, 3, "object"},
 		{"NUL bytes in the middle", header + "\x00\x00\n" + op(0), ErrCorrupt, 2, ""},
 		{"an operation that is missing", header + op(0) + op(2), ErrCorrupt, 3, "index 2"},
-		{"an operation that is there twice", header + op(0) + op(0), ErrCorrupt, 3, "index 0"},
+		{"a duplicate operation", header + op(0) + op(0), ErrCorrupt, 3, "index 0"},
 		{"a field twice", header + `{"index":0,"index":0,"process":0,"type":"ok","f":"",` +
 			`"time_ns":1}` + "\n", ErrCorrupt, 2, "twice"},
 		{"no time", header + `{"index":0,"process":0,"type":"ok","f":""}` + "\n", ErrCorrupt, 2,
@@ -228,21 +229,21 @@ func TestRefusedToRead(t *testing.T) {
 			ErrCorrupt, 2, "want an integer from 0 to 9223372036854775807"},
 		{"a negative time", header + strings.Replace(op(0), ":1}", ":-1}", 1), ErrCorrupt, 2,
 			"integer"},
-		{"a process that is none", header + strings.Replace(op(0), `s":0`, `s":"x"`, 1),
+		{"an invalid process", header + strings.Replace(op(0), `s":0`, `s":"x"`, 1),
 			ErrCorrupt, 2, "process"},
-		{"a type that is none", header + strings.Replace(op(0), "invoke", "okay", 1),
+		{"an invalid type", header + strings.Replace(op(0), "invoke", "okay", 1),
 			ErrCorrupt, 2, "okay"},
 		{"invalid UTF-8", header + strings.Replace(op(0), "read", "\xff", 1), ErrCorrupt, 2,
 			"UTF-8"},
-		{"nesting without end", header + `{"index":0,"value":` + strings.Repeat("[", 1<<20) + "\n",
+		{"unclosed nesting", header + `{"index":0,"value":` + strings.Repeat("[", 1<<20) + "\n",
 			ErrCorrupt, 2, "JSON"},
 		{"deep nesting", header + `{"index":0,"value":` + strings.Repeat("[", 1<<17) +
 			strings.Repeat("]", 1<<17) + "\n", ErrCorrupt, 2, "JSON"},
-		{"a line without end", header + strings.Repeat("x", MaxLine+1), ErrCorrupt, 2, "16 MiB"},
-		{"a mark that counts wrong", header + op(0) + `{"complete":true,"ops":2}` + "\n",
+		{"an overlong line", header + strings.Repeat("x", MaxLine+1), ErrCorrupt, 2, "16 MiB"},
+		{"a wrong count in the end mark", header + op(0) + `{"complete":true,"ops":2}` + "\n",
 			ErrCorrupt, 3, "counts 2"},
 		{"something after the mark", header + `{"complete":true,"ops":0}` + "\n" + op(0),
-			ErrCorrupt, 3, "after the mark"},
+			ErrCorrupt, 3, "after the end mark"},
 		{"two operations on a line", header + strings.TrimSpace(op(0)) + op(1), ErrCorrupt, 2,
 			"more after its end"},
 	}
@@ -254,7 +255,7 @@ func TestRefusedToRead(t *testing.T) {
 			}
 			fe, ok := errors.AsType[*FormatError](err)
 			if !ok {
-				t.Fatalf("%v is no FormatError", err)
+				t.Fatalf("%v is not a FormatError", err)
 			}
 			if fe.Line != tc.line || !strings.Contains(err.Error(), tc.says) {
 				t.Errorf("got %q, want line %d and %q", err, tc.line, tc.says)
@@ -299,7 +300,7 @@ func TestStreaming(t *testing.T) {
 	}
 }
 
-// TestFlushedEachSecond holds that what is more than a second of the run old is in the file.
+// TestFlushedEachSecond checks that operations older than one second of run time are in the file.
 func TestFlushedEachSecond(t *testing.T) {
 	for _, name := range []string{"h.jsonl", "h.jsonl.zst"} {
 		path := filepath.Join(t.TempDir(), name)
@@ -323,8 +324,8 @@ func TestFlushedEachSecond(t *testing.T) {
 	}
 }
 
-// TestFirstErrorStays holds that a recorder whose file cannot be written says so ever after.
-func TestFirstErrorStays(t *testing.T) {
+// TestFirstErrorIsSticky checks that a recorder keeps returning its first write error.
+func TestFirstErrorIsSticky(t *testing.T) {
 	w := &failing{room: 100}
 	r, err := NewRecorder(w, Header{})
 	if err != nil {
@@ -372,7 +373,7 @@ func TestCalls(t *testing.T) {
 	}
 }
 
-func TestCallsRefused(t *testing.T) {
+func TestCallsRejectsUnpairedOps(t *testing.T) {
 	begin := Op{Process: 0, Type: Invoke, F: "write", Key: "k", Time: 10}
 	end := Op{Process: 0, Type: Ok, F: "write", Key: "k", Time: 12}
 	early, other := end, end
@@ -485,7 +486,7 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// FuzzQuick holds the quick decoding of lines against the one that takes any.
+// FuzzQuick compares the fast line decoder with the general one.
 func FuzzQuick(f *testing.F) {
 	_, ops := sample()
 	for i := range ops {

@@ -141,8 +141,8 @@ type Op struct {
 // OnlyReads reports whether operations with this function change nothing, in any workload.
 func (op *Op) OnlyReads() bool { return op.F == "read" || op.F == "list" || op.F == "watch" }
 
-// IsLast reports whether op, a final read, has read everything: a dequeue has if it finds the queue
-// empty.
+// IsLast reports whether op, a final read, has read everything. A dequeue has done so if it found
+// the queue empty.
 func (op *Op) IsLast() bool {
 	return op.Type == Ok && (op.F != "dequeue" || string(op.Value) == "null")
 }

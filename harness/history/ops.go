@@ -15,7 +15,7 @@ type Ops struct {
 	n      int
 	blocks []block
 	texts  *texts
-	others []int32 // positions of operations of other processes than clients
+	others []int32 // positions of operations of non-client processes
 	extra  map[int]map[string]json.RawMessage
 	end    time.Duration
 }
@@ -34,7 +34,7 @@ type block struct {
 	at   []uint32 // where each operation begins
 }
 
-// Flags of a packed operation, over its type.
+// Flags of a packed operation, in the bits above its type.
 const (
 	typeBits  = 0x07
 	hasStart  = 0x08
@@ -210,7 +210,7 @@ func (p *packed) signed() int64 {
 	return int64(v>>1) ^ -int64(v&1)
 }
 
-// texts numbers texts. It remembers the numbers of frequent ones.
+// texts assigns numbers to strings, and caches the numbers of frequent ones.
 type texts struct {
 	all     []string
 	numbers map[string]uint64

@@ -12,9 +12,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestOpsKeepAll holds that packing loses nothing, over the borders of blocks and with more texts
-// than are remembered.
-func TestOpsKeepAll(t *testing.T) {
+// TestOpsRoundTrip checks that packing loses nothing, across block boundaries and with more strings
+// than are cached.
+func TestOpsRoundTrip(t *testing.T) {
 	_, want := sample()
 	want = append(want,
 		Op{Process: math.MaxInt64, Type: Ok, Time: math.MaxInt64, Start: 1, Version: math.MaxUint64},
@@ -34,14 +34,14 @@ func TestOpsKeepAll(t *testing.T) {
 	}
 	clients := slices.DeleteFunc(want, func(op Op) bool { return op.Process.IsClient() })
 	if diff := cmp.Diff(clients, slices.Collect(list.Others())); diff != "" {
-		t.Errorf("of no client (-want +got):\n%s", diff)
+		t.Errorf("non-client operations (-want +got):\n%s", diff)
 	}
 	if list.Len() != len(got) || list.End() != math.MaxInt64 {
 		t.Errorf("%d operations until %d, want %d", list.Len(), list.End(), len(got))
 	}
 }
 
-// TestOpsAreSmall holds that an operation as runs have them takes less than 40 bytes.
+// TestOpsAreSmall checks that a typical operation takes less than 40 bytes.
 func TestOpsAreSmall(t *testing.T) {
 	list := List(benchOps(100_000)...)
 	size := 0

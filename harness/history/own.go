@@ -28,5 +28,5 @@ func OwnTrouble(text string) string {
 	return ownTrouble + text
 }
 
-// IsOwnTrouble says whether the operation ended as it did because of raftcheck itself.
+// IsOwnTrouble reports whether raftcheck itself caused the operation's error.
 func (op *Op) IsOwnTrouble() bool { return strings.HasPrefix(op.Error, ownTrouble) }

@@ -1,7 +1,7 @@
 package history
 
-// Part is the history of some of the clients' operations: those of which keep says so by how they
-// began. Everything else is there as before, and each operation keeps its index.
+// Part returns the history with only the client operations for whose invocation keep returns true.
+// Everything else is unchanged, and each operation keeps its index.
 func (h *History) Part(keep func(begin *Op) bool) (*History, error) {
 	calls, err := h.Calls()
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/scan"
 )
 
-// quick decodes a line whose fields stand in the order in which [Recorder] writes them, and hold
-// nothing out of the ordinary. It is false for any other, which op decodes or refuses.
+// quick decodes a line whose fields are in the order in which [Recorder] writes them and have
+// simple values. It returns false for any other line, which op then decodes or rejects.
 func (d *decoder) quick(line []byte) (op Op, ok bool) {
 	l := &plainLine{b: line}
 	l.want(`{"index":`)
@@ -49,7 +49,7 @@ func (d *decoder) quick(line []byte) (op Op, ok bool) {
 	return op, !l.bad && len(l.b) == 1 && l.b[0] == '}'
 }
 
-// plainLine is what is left of a line. Once something else stands there than was wanted, it is bad.
+// plainLine is the unread rest of a line. bad is set once the input differs from what was expected.
 type plainLine struct {
 	b   []byte
 	bad bool
@@ -69,7 +69,7 @@ func (l *plainLine) want(text string) {
 	}
 }
 
-// number reads an integer from 0.
+// number reads a non-negative integer.
 func (l *plainLine) number() int64 {
 	n, rest, ok := scan.Number(l.b)
 	l.b, l.bad = rest, l.bad || !ok || n > math.MaxInt64

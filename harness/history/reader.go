@@ -19,7 +19,7 @@ type Reader struct {
 	header   Header
 	in       *bufio.Reader
 	zst      *zstd.Decoder // nil if the file is not compressed
-	file     *os.File      // nil if it is not ours
+	file     *os.File      // nil if the caller owns the file
 	dec      decoder
 	long     []byte // a line that does not fit the buffer of in
 	line     int    // number of the line read last
@@ -67,7 +67,7 @@ func NewReader(in io.Reader) (*Reader, error) {
 	return r, nil
 }
 
-// Close frees what the reader holds. It does not close what [NewReader] was given.
+// Close releases the reader's resources. It does not close the reader passed to [NewReader].
 func (r *Reader) Close() error {
 	if r.zst != nil {
 		r.zst.Close()
@@ -78,17 +78,17 @@ func (r *Reader) Close() error {
 	return nil
 }
 
-// Header is what the file says of its run.
+// Header returns the header of the file.
 func (r *Reader) Header() Header { return r.header }
 
-// Complete says that the mark of the end was read: nothing is missing.
+// Complete reports whether the end mark was read, which shows that nothing is missing.
 func (r *Reader) Complete() bool { return r.complete }
 
-// Line is the number of the line read last, from 1.
+// Line returns the number of the last line read, starting at 1.
 func (r *Reader) Line() int { return r.line }
 
-// Next is the next operation. At the end it gives [io.EOF], be the file complete or cut short; a
-// half line at the end of a file is dropped. What is broken in the middle is a [*FormatError].
+// Next returns the next operation. At the end it returns [io.EOF], whether the file is complete or
+// truncated; a partial last line is dropped. Damage in the middle of the file is a [*FormatError].
 func (r *Reader) Next() (Op, error) {
 	if r.err != nil {
 		return Op{}, r.err
@@ -99,12 +99,12 @@ func (r *Reader) Next() (Op, error) {
 		return Op{}, err
 	}
 	if bytes.HasPrefix(line, []byte(`{"complete"`)) {
-		r.err = r.readMark(line, whole)
+		r.err = r.readEndMark(line, whole)
 		return Op{}, r.err
 	}
 	op, err := r.dec.op(line)
-	if err != nil && isMark(line) {
-		r.err = r.readMark(line, whole)
+	if err != nil && isEndMark(line) {
+		r.err = r.readEndMark(line, whole)
 		return Op{}, r.err
 	}
 	switch {
@@ -123,8 +123,8 @@ func (r *Reader) Next() (Op, error) {
 	return op, nil
 }
 
-// All gives the operations that are left. It ends after the first error, which comes with no
-// operation; the end of the file is none.
+// All returns an iterator over the remaining operations. It stops after the first error, which it
+// yields with a zero Op. The end of the file is not an error.
 func (r *Reader) All() iter.Seq2[Op, error] {
 	return func(yield func(Op, error) bool) {
 		for {
@@ -152,10 +152,10 @@ func (r *Reader) readHeader() error {
 		if !whole && bytes.HasPrefix(line, []byte(`{"format":"`+Format)) {
 			return errNotHistory("the header is cut short")
 		}
-		return errNotHistory("the first line is no header")
+		return errNotHistory("the file has no header in its first line")
 	}
 	if h.Format != Format {
-		return errNotHistory("the first line is no header")
+		return errNotHistory("the file has no header in its first line")
 	}
 	if h.Version != Version {
 		return errVersion(h.Version)
@@ -179,16 +179,15 @@ func (r *Reader) readHeader() error {
 	return nil
 }
 
-// isMark says whether a line that is no operation is the mark of the end, whose fields another
-// program may have put into another order.
-func isMark(line []byte) bool {
+// isEndMark reports whether a line that is not an operation is the end mark. Another program may
+// have reordered its fields.
+func isEndMark(line []byte) bool {
 	var mark struct{ Complete *bool }
 	return json.Unmarshal(line, &mark) == nil && mark.Complete != nil
 }
 
-// readMark reads the line that ends a complete file. What it returns is the end of the file if all
-// is well.
-func (r *Reader) readMark(line []byte, whole bool) error {
+// readEndMark reads the line that ends a complete file. It returns [io.EOF] on success.
+func (r *Reader) readEndMark(line []byte, whole bool) error {
 	var mark struct {
 		Complete bool  `json:"complete"`
 		Ops      int64 `json:"ops"`
@@ -197,14 +196,14 @@ func (r *Reader) readMark(line []byte, whole bool) error {
 		if !whole {
 			return io.EOF
 		}
-		return errCorrupt(r.line, "the mark of the end is not legible")
+		return errCorrupt(r.line, "the end mark is malformed")
 	}
 	if mark.Ops != r.next {
-		return errCorrupt(r.line, "the mark of the end counts %d operations, there are %d",
+		return errCorrupt(r.line, "the end mark counts %d operations, but there are %d",
 			mark.Ops, r.next)
 	}
 	if _, _, err := r.readLine(); err == nil {
-		return errCorrupt(r.line, "there is more after the mark of the end")
+		return errCorrupt(r.line, "there is data after the end mark")
 	} else if !errors.Is(err, io.EOF) {
 		return err
 	}
@@ -222,8 +221,8 @@ func (r *Reader) readLine() (line []byte, whole bool, err error) {
 	}
 }
 
-// anyLine reads a line, without its end. whole is false for a last line that has none. The line
-// is valid until the next call.
+// anyLine reads a line, without its newline. whole is false for a last line that has no newline.
+// The line is valid until the next call.
 func (r *Reader) anyLine() (line []byte, whole bool, err error) {
 	r.long = r.long[:0]
 	for {
@@ -277,10 +276,10 @@ func ReadFile(path string) (*History, error) {
 	return h, nil
 }
 
-// rest reads what is left and closes r.
+// rest reads the remaining operations and closes r.
 func (r *Reader) rest() (*History, error) {
 	h := &History{Header: r.Header()}
-	r.dec.lends = true
+	r.dec.noCopy = true
 	for op, err := range r.All() {
 		if err == nil && h.Ops.Len() == maxOps {
 			err = errCorrupt(r.line, "there are more than %d operations", maxOps)

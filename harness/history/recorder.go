@@ -15,12 +15,12 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// flushEvery is how much of the run's time may pass until what was appended is handed to the
-// operating system, so that it outlives the harness.
+// flushEvery is the longest run time for which appended operations stay buffered. Once flushed to
+// the operating system, they survive a crash of the harness.
 const flushEvery = time.Second
 
-// Recorder writes a history to a file while it happens. It is owned by one goroutine: no two calls
-// of its methods may overlap. The first error stays: after it nothing more is written.
+// Recorder writes a history to a file during the run. It is owned by one goroutine: calls of its
+// methods must not overlap. The first error is sticky: nothing is written after it.
 //
 //	Append ─► line ─► buffer ─► [zstd] ─► file
 //	                    ▲
@@ -28,15 +28,15 @@ const flushEvery = time.Second
 type Recorder struct {
 	out     *bufio.Writer
 	zst     *zstd.Encoder // nil if the file is not compressed
-	file    *os.File      // nil if it is not ours
+	file    *os.File      // nil if the caller owns the file
 	next    int64
 	line    []byte
-	flushed time.Duration // time of the last operation that was flushed by itself
+	flushed time.Duration // time of the last operation that triggered a flush
 	err     error
 }
 
-// NewRecorder writes the header to w and returns the recorder for what follows. w stays the
-// caller's, who closes it after [Recorder.Close].
+// NewRecorder writes the header to w and returns a recorder for the operations. The caller owns w
+// and closes it after [Recorder.Close].
 func NewRecorder(w io.Writer, h Header) (*Recorder, error) {
 	r := &Recorder{out: bufio.NewWriterSize(w, 1<<16)}
 	line, err := appendHeader(nil, h)
@@ -47,8 +47,8 @@ func NewRecorder(w io.Writer, h Header) (*Recorder, error) {
 	return r, r.Flush()
 }
 
-// Create makes the file path, which must not exist, and writes the header. If path ends in ".zst"
-// the file is compressed. The recorder closes the file.
+// Create creates the file path, which must not exist, and writes the header. If path ends in
+// ".zst", the file is compressed. The recorder closes the file.
 func Create(path string, h Header) (*Recorder, error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if err != nil {
@@ -71,9 +71,9 @@ func Create(path string, h Header) (*Recorder, error) {
 	return r, r.Flush()
 }
 
-// Append writes op as the next line and gives it the next index, whatever op.Index says. It keeps
-// nothing of op. An operation that could not be read back is refused, and nothing is written. What
-// was observed before the run's clock was zero is written as if it had been then.
+// Append writes op as the next line with the next index, ignoring op.Index. It does not retain op.
+// It rejects an operation that could not be read back, and writes nothing then. An observation from
+// before the run's clock started is recorded at time zero.
 func (r *Recorder) Append(op Op) error {
 	if r.err != nil {
 		return r.err
@@ -96,11 +96,11 @@ func (r *Recorder) Append(op Op) error {
 	return r.err
 }
 
-// Len is the number of operations appended.
+// Len returns the number of operations appended.
 func (r *Recorder) Len() int64 { return r.next }
 
-// Flush hands what was appended to the operating system. [Recorder.Append] does so by itself when a
-// second of the run's time has passed since it last did; the owner calls Flush when nothing has
+// Flush writes buffered operations to the operating system. [Recorder.Append] calls it when a
+// second of run time has passed since its last flush; the owner calls Flush when nothing has
 // happened for a while.
 func (r *Recorder) Flush() error {
 	if r.err != nil {
@@ -113,8 +113,8 @@ func (r *Recorder) Flush() error {
 	return r.err
 }
 
-// Close marks the history complete, and brings it to the disk. A history whose recorder was not
-// closed can still be judged.
+// Close marks the history complete and syncs it to disk. A history whose recorder was not closed
+// can still be judged.
 func (r *Recorder) Close() error {
 	if r.err == nil {
 		line := append(r.line[:0], `{"complete":true,"ops":`...)
@@ -124,7 +124,7 @@ func (r *Recorder) Close() error {
 	return r.Abandon()
 }
 
-// Abandon brings the history to the disk and does not mark it complete.
+// Abandon syncs the history to disk without marking it complete.
 func (r *Recorder) Abandon() error {
 	err := r.Flush()
 	if r.err == nil {
@@ -145,7 +145,8 @@ func (r *Recorder) put(line []byte) {
 	}
 }
 
-// appendHeader appends the header's line. A header is written once, so encoding/json will do.
+// appendHeader appends the header's line. A header is written once, so encoding/json is fast
+// enough.
 func appendHeader(b []byte, h Header) ([]byte, error) {
 	h.Format, h.Version = Format, Version
 	raw, err := json.Marshal(h)
@@ -163,7 +164,7 @@ func appendHeader(b []byte, h Header) ([]byte, error) {
 	return append(b, "}\n"...), nil
 }
 
-// headerFields are the names of the fields of a header that this version knows.
+// headerFields returns the names of the header fields that this version knows.
 func headerFields() map[string]bool {
 	known := map[string]bool{}
 	t := reflect.TypeFor[Header]()
