@@ -7,20 +7,20 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// TestAClusterWorksThatServedNothingBefore has a first fault that comes before the first answer.
-func TestAClusterWorksThatServedNothingBefore(t *testing.T) {
+// TestClusterWorksWithoutABaseline injects the first fault before the first answer.
+func TestClusterWorksWithoutABaseline(t *testing.T) {
 	in := &interpreter{}
 	in.served.change(time.Second)
 	if in.works() {
-		t.Error("it works, although it has not answered yet")
+		t.Error("works() = true before the first answer")
 	}
 	in.served.add(&history.Op{F: "read", Node: "n1", Type: history.Ok}, 2*time.Second)
 	if !in.works() {
-		t.Error("it does not work, although it answers")
+		t.Error("works() = false after an answer")
 	}
 }
 
-func TestTheEndOfARunIsShortIfNothingSucceedsAnyMore(t *testing.T) {
+func TestFinalPhaseIsShortIfNothingSucceeds(t *testing.T) {
 	in := &interpreter{healed: true, served: served{broken: true}}
 	in.served.add(&history.Op{F: "dequeue", Node: "n1", Type: history.Fail}, time.Second)
 	if got := in.patience(time.Hour); got != quietLimit {

@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-func TestOnlyReadersWorkUntilEveryNodeAnswersThem(t *testing.T) {
+func TestOnlyReadersRunUntilEveryNodeAnswers(t *testing.T) {
 	const limit = time.Minute
 	in := &interpreter{calm: calm{limit: limit}}
 	in.readers.Rate = 1

@@ -25,7 +25,7 @@ func TestWorkEndsWhenAllNodesHaveCrashed(t *testing.T) {
 	} {
 		op := observation(0, o.f, o.node, o.value)
 		if in.noteCrash(&op); in.nobodyLeft() != o.want {
-			t.Errorf("after observation %d, %s of %s: nobody is left: %v", i, o.f, o.node, !o.want)
+			t.Errorf("after observation %d, %s of %s: nobodyLeft() = %v", i, o.f, o.node, !o.want)
 		}
 	}
 }

@@ -27,23 +27,23 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// whole is the result of a run on the fake cluster, judged as `raftcheck test` does.
-type whole struct {
+// judgedRun is the result of a run on the fake cluster, judged as `raftcheck test` does.
+type judgedRun struct {
 	history *history.History
 	verdict *check.Verdict
 	outcome *harness.Outcome
 	err     error
 }
 
-// runWhole carries out a run of 30 s. In a synctest bubble it takes no time.
-func runWhole(t *testing.T, ctx context.Context, b fake.Behaviour, seed uint64) whole {
+// runAndJudge carries out a run of 30 s. In a synctest bubble it takes no time.
+func runAndJudge(t *testing.T, ctx context.Context, b fake.Behaviour, seed uint64) judgedRun {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "nodes"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	test, closeHistory := newTest(t, dir, b, seed)
-	var w whole
+	var w judgedRun
 	w.outcome, w.err = harness.Run(ctx, test)
 	if err := <-w.outcome.TornDown; err != nil {
 		t.Errorf("teardown: %v", err)
@@ -162,7 +162,7 @@ func TestWholeRunsGetTheRightVerdict(t *testing.T) {
 		for seed := range uint64(2) {
 			t.Run(c.name, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					w := runWhole(t, t.Context(), c.behaviour, seed)
+					w := runAndJudge(t, t.Context(), c.behaviour, seed)
 					if w.err != nil {
 						t.Fatal(w.err)
 					}
@@ -226,7 +226,7 @@ func TestARunLastsUntilEverythingWorksAgain(t *testing.T) {
 
 func TestHistoryRecordsFaultsAndTheirOutcome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := runWhole(t, t.Context(), fake.Behaviour{}, 7)
+		w := runAndJudge(t, t.Context(), fake.Behaviour{}, 7)
 		if w.err != nil {
 			t.Fatal(w.err)
 		}
@@ -324,7 +324,7 @@ func TestAnInterruptedRunIsHealedSavedAndJudged(t *testing.T) {
 		// The first fault starts after one second.
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
-		w := runWhole(t, ctx, fake.Behaviour{}, 3)
+		w := runAndJudge(t, ctx, fake.Behaviour{}, 3)
 		if w.err != nil || !w.outcome.Interrupted {
 			t.Errorf("error %v, interrupted %v", w.err, w.outcome.Interrupted)
 		}
@@ -354,7 +354,7 @@ func TestBootErrorNamesTheNode(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := runWhole(t, t.Context(), c.behaviour, 1)
+				w := runAndJudge(t, t.Context(), c.behaviour, 1)
 				if w.err == nil {
 					t.Fatal("no error")
 				}
@@ -400,47 +400,47 @@ func TestRunEndsWhenTheHistoryCannotBeWritten(t *testing.T) {
 	})
 }
 
-// clumsy is a nemesis that panics.
-type clumsy struct {
+// panickingNemesis is a nemesis that panics.
+type panickingNemesis struct {
 	harness.Nemesis
-	strikes, heals bool
+	inDo, inHeal bool
 }
 
-func (c clumsy) Do(ctx context.Context, op history.Op) history.Op {
-	if c.strikes {
+func (c panickingNemesis) Do(ctx context.Context, op history.Op) history.Op {
+	if c.inDo {
 		panic("no luck")
 	}
 	return c.Nemesis.Do(ctx, op)
 }
 
-func (c clumsy) Heal(ctx context.Context) history.Op {
-	if c.heals {
+func (c panickingNemesis) Heal(ctx context.Context) history.Op {
+	if c.inHeal {
 		panic("no luck")
 	}
 	return c.Nemesis.Heal(ctx)
 }
 
 func TestPanicIsAnErrorAndTheClusterIsRemoved(t *testing.T) {
-	with := func(c clumsy) func(*harness.Test) {
+	with := func(c panickingNemesis) func(*harness.Test) {
 		return func(t *harness.Test) {
-			whole := t.Nemesis
+			original := t.Nemesis
 			t.Nemesis = func(at harness.Site) (_ harness.Nemesis, err error) {
-				c.Nemesis, err = whole(at)
+				c.Nemesis, err = original(at)
 				return c, err
 			}
 		}
 	}
-	for where, spoil := range map[string]func(*harness.Test){
+	for where, sabotage := range map[string]func(*harness.Test){
 		"before anything is done": func(t *harness.Test) {
 			t.Begin = func([]sut.Node) (harness.Recorder, error) { panic("no luck") }
 		},
-		"in a fault": with(clumsy{strikes: true}),
-		"in healing": with(clumsy{heals: true}),
+		"in a fault": with(panickingNemesis{inDo: true}),
+		"in healing": with(panickingNemesis{inHeal: true}),
 	} {
 		t.Run(where, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				test, _ := newTest(t, t.TempDir(), fake.Behaviour{}, 1)
-				spoil(test)
+				sabotage(test)
 				out, err := harness.Run(t.Context(), test)
 				if err == nil || !strings.Contains(err.Error(), "a bug in raftcheck: no luck") {
 					t.Errorf("got %v", err)

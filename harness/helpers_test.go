@@ -22,16 +22,16 @@ import (
 
 var errKilled = errors.New("signal: killed")
 
-// mortalClients end when gone is closed.
-type mortalClients struct {
+// killableClients end when gone is closed.
+type killableClients struct {
 	harness.Clients
 	gone chan struct{}
 }
 
-func (c mortalClients) Gone() <-chan struct{} { return c.gone }
-func (c mortalClients) Err() error            { return errKilled }
+func (c killableClients) Gone() <-chan struct{} { return c.gone }
+func (c killableClients) Err() error            { return errKilled }
 
-func (c mortalClients) Do(ctx context.Context, op history.Op) driver.Done {
+func (c killableClients) Do(ctx context.Context, op history.Op) driver.Done {
 	select {
 	case <-c.gone:
 		op.Type, op.Error = history.Info, history.OwnTrouble("the client driver is gone")
@@ -41,18 +41,18 @@ func (c mortalClients) Do(ctx context.Context, op history.Op) driver.Done {
 	}
 }
 
-// attended is a runtime with an agent beside node n1, which ends together with its node.
-type attended struct {
+// agentRuntime is a runtime with an agent beside node n1, which ends together with its node.
+type agentRuntime struct {
 	cluster.Runtime
 	gone chan struct{}
 }
 
-func (a attended) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
+func (a agentRuntime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
 	c, err := a.Runtime.Up(ctx, spec)
 	if err != nil {
 		return nil, err
 	}
-	all := &attendedCluster{Cluster: c, gone: a.gone, exits: make(chan cluster.Exit, 16)}
+	all := &agentCluster{Cluster: c, gone: a.gone, exits: make(chan cluster.Exit, 16)}
 	go func() {
 		defer close(all.exits)
 		gone := a.gone
@@ -72,30 +72,30 @@ func (a attended) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, e
 	return all, nil
 }
 
-type attendedCluster struct {
+type agentCluster struct {
 	cluster.Cluster
 	gone  chan struct{}
 	exits chan cluster.Exit
 }
 
-func (c *attendedCluster) Exits() <-chan cluster.Exit { return c.exits }
-func (c *attendedCluster) Spares() []sut.Node {
+func (c *agentCluster) Exits() <-chan cluster.Exit { return c.exits }
+func (c *agentCluster) Spares() []sut.Node {
 	return c.Cluster.(cluster.Reserve).Spares()
 }
-func (c *attendedCluster) Host(id sut.NodeID) cluster.Host {
+func (c *agentCluster) Host(id sut.NodeID) cluster.Host {
 	if id != "n1" {
 		return c.Cluster.Host(id)
 	}
-	return attendedHost{c.Cluster.Host(id), c.gone}
+	return agentHost{c.Cluster.Host(id), c.gone}
 }
 
-type attendedHost struct {
+type agentHost struct {
 	cluster.Host
 	gone chan struct{}
 }
 
-func (h attendedHost) Unattended() <-chan struct{} { return h.gone }
-func (h attendedHost) AgentErr() error             { return errKilled }
+func (h agentHost) Unattended() <-chan struct{} { return h.gone }
+func (h agentHost) AgentErr() error             { return errKilled }
 
 func TestLostHelperEndsTheRunAndBlamesNoNode(t *testing.T) {
 	for _, helper := range []string{"client driver", "agent"} {
@@ -113,14 +113,14 @@ func loseHelper(t *testing.T, helper string) {
 	test, closeHistory := newTest(t, dir, fake.Behaviour{}, 1)
 	gone := make(chan struct{})
 	if helper == "agent" {
-		test.Runtime = attended{test.Runtime, gone}
+		test.Runtime = agentRuntime{test.Runtime, gone}
 	}
 	clients := test.Clients
 	test.Clients = func(ctx context.Context, c cluster.Cluster, now func() time.Duration) (
 		harness.Clients, error) {
 		all, err := clients(ctx, c, now)
 		if helper != "agent" {
-			all = mortalClients{all, gone}
+			all = killableClients{all, gone}
 		}
 		time.AfterFunc(20*time.Second, func() { close(gone) })
 		return all, err
@@ -133,7 +133,7 @@ func loseHelper(t *testing.T, helper string) {
 	}
 	lost, ok := errors.AsType[*harness.HelperError](err)
 	if !ok || lost.Helper != helper || !errors.Is(err, errKilled) {
-		t.Errorf("got %v, want that the %s ended", err, helper)
+		t.Errorf("got %v, want the loss of the %s", err, helper)
 	}
 	if out.Interrupted || took > 25*time.Second {
 		t.Errorf("interrupted %v, ended after %v", out.Interrupted, took)
@@ -161,7 +161,7 @@ func loseHelper(t *testing.T, helper string) {
 
 func TestCrashedNodeIsReportedWithItsLastLogLines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := runWhole(t, t.Context(), fake.Behaviour{Crash: 100}, 1)
+		w := runAndJudge(t, t.Context(), fake.Behaviour{Crash: 100}, 1)
 		for _, r := range w.verdict.Results {
 			for _, f := range r.Findings {
 				if f.Class == "node died" && strings.Contains(f.Text, "  panic: ") {
@@ -207,7 +207,7 @@ func TestRunEndsWhenOnlyOwnErrorsRemain(t *testing.T) {
 		}
 		own, ok := errors.AsType[*harness.OwnError](err)
 		if !ok || !strings.Contains(own.Text, "too many open files") {
-			t.Errorf("got %v, want that we ran out of files", err)
+			t.Errorf("got %v, want too many open files", err)
 		}
 		if took := time.Since(began); took > 35*time.Second {
 			t.Errorf("it took %v", took)

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// TestRefusedWorkersGetNoMoreThanServedOnes: workers 0 and 1 are refused at once, worker 2 is
-// served in 10 ms.
-func TestRefusedWorkersGetNoMoreThanServedOnes(t *testing.T) {
+// TestRefusedWorkersAreThrottled checks that refused workers get no more operations than
+// served ones. Workers 0 and 1 are refused at once, and worker 2 is served in 10 ms.
+func TestRefusedWorkersAreThrottled(t *testing.T) {
 	q := idle{all: 3, served: []int{0, 1, 2}}
 	var got [3]int
 	free := time.Duration(0) // when worker 2 is free

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestLastWordsNameTheReasonOfACrash(t *testing.T) {
+func TestLastLogLinesIncludeTheCrashReason(t *testing.T) {
 	before := strings.Repeat("served a request\n", 50)
 	goroutine := "\ngoroutine 7 [running]:\n" + strings.Repeat("main.apply()\n\t/src/main.go:12\n", 9)
 	java := strings.Repeat("\tat Log.restore(Log.java:7)\n", 30)

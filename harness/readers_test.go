@@ -48,17 +48,17 @@ func TestAReaderStaysWithEachNodeAndOnlyReads(t *testing.T) {
 	})
 }
 
-// ledOnly is a store in which only the leader serves clients.
-type ledOnly struct{ *fake.Store }
+// leaderOnly is a store in which only the leader serves clients.
+type leaderOnly struct{ *fake.Store }
 
-func (ledOnly) Serves() string { return "leader" }
+func (leaderOnly) Serves() string { return "leader" }
 
 func TestFinalReadsGoToTheLeaderIfOnlyItServes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		test, closeHistory := newTest(t, dir, fake.Behaviour{}, 1)
 		test.TimeLimit, test.Overtime, test.Nemesis = 5*time.Second, 0, nil
-		test.Spec.System = ledOnly{test.Spec.System.(*fake.Store)}
+		test.Spec.System = leaderOnly{test.Spec.System.(*fake.Store)}
 		h := recorded(t, dir, test, closeHistory)
 		var leader string
 		final, reads := false, 0

@@ -49,7 +49,7 @@ type echoClients struct{ Clients }
 
 func (echoClients) Do(_ context.Context, op history.Op) driver.Done { return driver.Done{Op: op} }
 
-// A run waits until every member answers, which it can only if somebody asks.
+// A run waits until every member answers, so some client must send requests to a new member.
 func TestANewMemberGetsAReaderAndClients(t *testing.T) {
 	nodes := []sut.Node{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}, {ID: "n4"}}
 	test := &Test{Concurrency: 12, Readers: Readers{Rate: 1}}

@@ -15,7 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// burner uses processor time until it has used enough. One that hangs does not answer.
+// burner uses processor time up to enough. If hangs is set, it does not answer.
 type burner struct {
 	began  time.Time
 	enough time.Duration
@@ -39,7 +39,7 @@ func TestBusyNodeIsMeasuredForLonger(t *testing.T) {
 		rests  time.Duration
 		notes  int
 	}{
-		{"it rests", 0, firstIdleWait, 0},
+		{"it is idle", 0, firstIdleWait, 0},
 		{"it had something to finish", 1200 * time.Millisecond, firstIdleWait + usageInterval, 0},
 		{"it never ends", time.Hour, firstIdleWait + leastIdle, 1},
 	} {
@@ -65,7 +65,7 @@ func TestBusyNodeIsMeasuredForLonger(t *testing.T) {
 			hosts["n2"] = burner{hangs: true}
 			now, _ := g.all(t.Context(), nil)
 			if len(now) != 1 {
-				t.Errorf("%s: beside one that hangs, %d were measured", c.what, len(now))
+				t.Errorf("%s: with one node hanging, %d were measured", c.what, len(now))
 			}
 		})
 	}
@@ -92,7 +92,7 @@ func TestStarvedNodeIsRecorded(t *testing.T) {
 		time.Sleep(3500 * time.Millisecond)
 		stop()
 		if noted["n1"] != 3 || noted["n2"] != 0 {
-			t.Errorf("n1 waited for three seconds, n2 computed: noted were %v", noted)
+			t.Errorf("n1 waited for three seconds, n2 was busy: got %v", noted)
 		}
 	})
 }

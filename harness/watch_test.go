@@ -25,9 +25,9 @@ func TestSettled(t *testing.T) {
 			"n2": {Leader: "n1", Applied: 4, Commit: 5}}, false, true, false},
 		{"one knows another", statuses{"n1": {Leader: "n1"}, "n2": {Leader: "n2"}}, false, false, false},
 		{"one is silent", statuses{"n1": {Leader: "n1"}}, false, false, false},
-		{"nobody knows a leader", statuses{"n1": {}, "n2": {}}, false, false, false},
-		{"nobody ever tells one", statuses{"n1": {}, "n2": {}}, true, true, true},
-		{"of those who never tell one is silent", statuses{"n1": {}}, true, false, false},
+		{"no node knows a leader", statuses{"n1": {}, "n2": {}}, false, false, false},
+		{"the system reports no leader", statuses{"n1": {}, "n2": {}}, true, true, true},
+		{"the system reports no leader, and one is silent", statuses{"n1": {}}, true, false, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			agree, quiescent := settled(c.all, 2, c.leaderless)
@@ -38,7 +38,7 @@ func TestSettled(t *testing.T) {
 	}
 }
 
-// refusing are clients without a status.
+// refusing is a Clients whose status requests fail.
 type refusing struct{ Clients }
 
 var errRefused = errors.New("refused")
@@ -60,14 +60,14 @@ func TestWatcherKeepsErrorsOfSilentNodes(t *testing.T) {
 	}
 }
 
-// unlike are clients whose nodes each answer after a time of their own.
-type unlike struct {
+// delayedClients is a Clients whose nodes each answer after their own delay.
+type delayedClients struct {
 	Clients
 	after map[sut.NodeID]time.Duration
 	began time.Time
 }
 
-func (u unlike) Status(ctx context.Context, id sut.NodeID) (sut.Status, error) {
+func (u delayedClients) Status(ctx context.Context, id sut.NodeID) (sut.Status, error) {
 	select {
 	case <-time.After(u.after[id]):
 		return sut.Status{ID: id, Term: uint64(time.Since(u.began) / time.Second)}, nil
@@ -79,7 +79,7 @@ func (u unlike) Status(ctx context.Context, id sut.NodeID) (sut.Status, error) {
 func TestSlowAndPausedNodesDoNotDelayOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
-		clients := unlike{began: began, after: map[sut.NodeID]time.Duration{
+		clients := delayedClients{began: began, after: map[sut.NodeID]time.Duration{
 			"quick": 0, "slow": 1500 * time.Millisecond, "paused": time.Hour}}
 		w := newWatcher(clients, []sut.Node{{ID: "quick"}, {ID: "slow"}, {ID: "paused"}},
 			func() time.Duration { return time.Since(began) })
@@ -92,7 +92,7 @@ func TestSlowAndPausedNodesDoNotDelayOthers(t *testing.T) {
 			heard[op.Node]++
 		}
 		if heard["quick"] != 10 || heard["slow"] < 5 || heard["paused"] != 0 {
-			t.Errorf("news were heard so often: %v", heard)
+			t.Errorf("status changes by node: %v", heard)
 		}
 	})
 }

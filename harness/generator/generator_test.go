@@ -73,7 +73,7 @@ func TestStaggerDoesNotMakeUpForALongStall(t *testing.T) {
 	}
 }
 
-func TestUntilEndsAtItsTimeAndWakesUpForIt(t *testing.T) {
+func TestUntilWakesUpAndEndsAtTheDeadline(t *testing.T) {
 	g := Until(time.Second, Stagger(0.001, rng(), Func(read)))
 	g.Next(0, 0)
 	op, st := g.Next(1, 0)
@@ -85,7 +85,7 @@ func TestUntilEndsAtItsTimeAndWakesUpForIt(t *testing.T) {
 	}
 }
 
-func TestLimitEndsAfterSoManyOperations(t *testing.T) {
+func TestLimitEndsAfterNOperations(t *testing.T) {
 	g := Limit(3, Func(read))
 	n := 0
 	for {
@@ -102,7 +102,7 @@ func TestLimitEndsAfterSoManyOperations(t *testing.T) {
 	}
 }
 
-func TestEachUntilOkTriesAgainWhatFailedAndOnlyThat(t *testing.T) {
+func TestEachUntilOkRetriesOnlyFailures(t *testing.T) {
 	a := history.Op{F: "read", Key: "a", Node: "n1"}
 	b := history.Op{F: "read", Key: "b", Node: "n1"}
 	g := EachUntilOk([]history.Op{a, b}, time.Minute, time.Second)
@@ -136,7 +136,7 @@ func TestEachUntilOkTriesAgainWhatFailedAndOnlyThat(t *testing.T) {
 	}
 }
 
-func TestWhoReadsEverywhereStaysWithItsNodeWhileItCan(t *testing.T) {
+func TestEachUntilOkKeepsAWorkerOnItsNode(t *testing.T) {
 	var ops []history.Op
 	for _, key := range []string{"a", "b"} {
 		for _, node := range []string{"n1", "n2"} {
@@ -154,7 +154,7 @@ func TestWhoReadsEverywhereStaysWithItsNodeWhileItCan(t *testing.T) {
 	}
 }
 
-func TestWithoutLeavesOutWhatIsNamedAndNothingElse(t *testing.T) {
+func TestWithoutSkipsOnlyMatchingOperations(t *testing.T) {
 	n := 0
 	g := Without(func(op history.Op) bool { return op.F == "odd" }, Limit(6, Func(func() history.Op {
 		n++
@@ -173,7 +173,7 @@ func TestWithoutLeavesOutWhatIsNamedAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestNobodyWaitsForOneNodeWhileOthersServe(t *testing.T) {
+func TestEachUntilOkMovesOnFromAHungNode(t *testing.T) {
 	var ops []history.Op
 	for _, node := range []string{"n1", "n2"} {
 		for _, key := range []string{"a", "b", "c", "d"} {

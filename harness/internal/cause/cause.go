@@ -1,9 +1,9 @@
-// Package cause says which findings are signs of the same failure, whatever checker, workload or
-// key shows them, and which of them is nearest to its cause.
+// Package cause groups findings that are symptoms of the same failure, regardless of checker,
+// workload or key, and ranks them by their distance from the root cause.
 //
-// A mistake in a store has many effects: a leader that commits too early loses entries, then
-// replicas differ, and clients read old values. The first effect names the failure, since it is
-// there in every run, and the others depend on the luck of the run.
+// A bug in a store has many effects: a leader that commits too early loses entries, then replicas
+// differ, and clients read old values. The first effect names the failure, since it occurs in every
+// run, while the others depend on chance.
 package cause
 
 import "slices"
@@ -14,8 +14,8 @@ type sign struct {
 	classes []string
 }
 
-// signs are ordered by how near they are to the cause. A class that several failures can have has
-// its place after those that tell them apart.
+// signs are ordered by their distance from the cause. A class that several failures share comes
+// after the classes that distinguish them.
 var signs = []sign{
 	// A node broke a rule of Raft.
 	{"", []string{"voted before it was saved", "acknowledged before it was saved", "term forgotten",
@@ -65,11 +65,11 @@ var signs = []sign{
 	{"refused but done", []string{"aborted read", "G1a"}},
 	{"phantom value", []string{"phantom value", "phantom", "phantom element", "garbage"}},
 	{"", []string{"another answer than the log's", "not linearizable"}},
-	// Nothing is wrong but the time that it takes.
+	// The store is correct but too slow.
 	{"unavailable", []string{"no progress", "never", "stuck", "unavailable", "slow"}},
 }
 
-// unlisted is the distance of a class that is in no list: that of what clients see.
+// unlisted is the rank of a class that is in no list: the same as for anomalies that clients see.
 var unlisted = slices.IndexFunc(signs, func(s sign) bool { return s.failure == "refused but done" })
 
 // Explains reports whether one failure may cause another that is farther from the cause. A node
@@ -83,8 +83,8 @@ func Explains(failure, effect string) bool {
 // majorities wrongly. Other failures concern only one of the two.
 const wrongMajority = "majority counted wrongly"
 
-// Together returns the name of the failure that findings of all these classes show together, if it
-// is another one than each shows by itself, and "" if not. signs are the classes that it explains.
+// Together returns the failure that findings of these classes show in combination, or "" if they
+// show nothing beyond their individual failures. signs are the classes that the failure explains.
 func Together(classes []string) (failure string, signs []string) {
 	signs = []string{"committed without a majority", "read without a majority",
 		"read after its lease", "elected without a majority"}
@@ -109,5 +109,5 @@ func Of(class string) (failure string, distance int) {
 	return class, unlisted * perSign
 }
 
-// perSign is more than any sign has classes.
+// perSign is greater than the number of classes of any sign.
 const perSign = 100

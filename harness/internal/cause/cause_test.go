@@ -15,7 +15,7 @@ func TestSignsOfOneFailure(t *testing.T) {
 		{"two entries committed", "node panicked", false},
 		{"node panicked", "lost update", false},
 		{"lost update", "stale read", false},
-		{"stale read", "lost write", false}, // which a reader that is behind reports, too
+		{"stale read", "lost write", false}, // a lagging reader reports this too
 		{"a class of another checker", "unavailable", false},
 	} {
 		a, near := Of(c.nearer)
@@ -38,14 +38,14 @@ func TestACrashExplainsNoWrongAnswers(t *testing.T) {
 	}
 }
 
-// TestEachClassHasOnePlace also checks that the name of a failure is one of its signs: nights
-// remember failures by name.
-func TestEachClassHasOnePlace(t *testing.T) {
+// TestEachClassIsListedOnce also checks that the name of a failure is one of its classes: nightly
+// runs remember failures by name.
+func TestEachClassIsListedOnce(t *testing.T) {
 	seen := map[string]bool{}
 	for _, s := range signs {
 		for _, class := range s.classes {
 			if seen[class] {
-				t.Errorf("%q is there twice", class)
+				t.Errorf("%q is listed twice", class)
 			}
 			seen[class] = true
 		}

@@ -1,6 +1,6 @@
-// Package scan reads JSON that is written in the usual way, many times as fast as encoding/json.
-// Each function takes the rest of a line, and returns what follows the value that it has read. ok
-// is false for anything out of the ordinary: encoding/json then has to decode or refuse it.
+// Package scan reads JSON in its most common form, many times faster than encoding/json. Each
+// function takes the rest of a line, and returns what follows the value that it has read. ok is
+// false for anything unusual, which encoding/json then has to decode or reject.
 package scan
 
 import (
@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-// Number reads an integer from 0 that fits into an uint64.
+// Number reads a non-negative integer that fits in a uint64.
 func Number(b []byte) (n uint64, rest []byte, ok bool) {
 	i := 0
 	for i < len(b) && b[i]-'0' <= 9 {

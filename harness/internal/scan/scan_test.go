@@ -18,7 +18,7 @@ func FuzzValue(f *testing.F) {
 		line := append(bytes.Clone(text), ",next"...)
 		value, rest, ok := Value(line)
 		if ok && (!json.Valid(value) || !utf8.Valid(value)) {
-			t.Fatalf("%q begins with %q, which is no value", line, value)
+			t.Fatalf("%q begins with %q, which is not a value", line, value)
 		}
 		if got := append(bytes.Clone(value), rest...); !bytes.Equal(got, line) {
 			t.Fatalf("%q was split into %q and %q", line, value, rest)

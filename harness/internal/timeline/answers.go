@@ -7,10 +7,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// Declined returns a function that reports whether the store may have carried out a failed call
-// and answered no, since a lock is held, for example, or a value has changed. A node that does not
-// serve clients fails their operations, too. The causes of the errors tell the two apart: reads and
-// plain writes can always be carried out, so what they fail with is no such answer.
+// Declined returns a function that reports whether the store may have executed a failed call and
+// answered no, for example because a lock is held or a value has changed. A node that does not
+// serve clients also fails their operations. The errors distinguish the two cases: reads and plain
+// writes are unconditional, so an error that they also get is not such an answer.
 func Declined(h *history.History, calls []history.Call) func(*history.Call) bool {
 	refusals := map[string]bool{}
 	for i := range calls {

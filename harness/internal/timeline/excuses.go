@@ -7,9 +7,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// This file answers what faults excuse. Checkers ask here, since they cannot see what a fault does.
+// This file decides what faults excuse. Checkers query it, since they cannot see what a fault does.
 
-// mayHave reports whether a fault that can do some of h may have been in force at a moment of s.
+// mayHave reports whether a fault with any of the harms in h may have been in force during s.
 func (t *Timeline) mayHave(h harm, s Stretch) bool {
 	for _, f := range t.During(s) {
 		if harmOf(f.Name).is(h) {
@@ -97,8 +97,8 @@ func (t *Timeline) SlowMinorities(n int, before time.Duration) []history.Fault {
 	})
 }
 
-// Attempts says what the faults of a run were meant to do, whatever became of them. The traces of
-// nodes have their own clocks, so their checkers cannot ask about a certain time.
+// Attempts says what the faults of a run were meant to do, whatever their outcomes. Node traces
+// have their own clocks, so their checkers cannot query a specific time.
 type Attempts struct {
 	ShortenFiles, ChangeMembers bool
 	// SetOnlyWallClocks says that they set wall clocks, and no monotonic ones.
@@ -117,7 +117,7 @@ func Attempted(h *history.History) Attempts {
 		SetOnlyWallClocks: all.is(setsWallClock) && !all.is(setsTimers)}
 }
 
-// OwnTrouble reports whether c ended as it did because of raftcheck itself.
+// OwnTrouble reports whether raftcheck itself caused the error of c.
 func OwnTrouble(h *history.History, c *history.Call) bool {
 	if c.Outcome == history.Ok || c.Done < 0 {
 		return false

@@ -12,10 +12,10 @@ type Exit struct {
 	Observation
 	// Cause is what led to it. It is [Itself] if nothing explains the exit but the node.
 	Cause Cause
-	// Killed says that raftcheck ended the process, or a part of the processes that belong to it.
-	// Otherwise it exited, if only because a fault gave it a reason.
+	// Killed says that raftcheck ended the process, or some of the node's processes. Otherwise it
+	// exited by itself, possibly because of a fault.
 	Killed bool
-	// BadDisk says that its disk was broken, so that it may have crashed on that before it was
+	// BadDisk says that its disk was broken, so it may have crashed for that reason before it was
 	// killed.
 	BadDisk bool
 	// Booting says that it had not answered since its start.
@@ -28,9 +28,10 @@ type Exit struct {
 const killedCode = 128 + 9
 
 const (
-	// agentSlack is how far apart raftcheck may hear of a node's end and of that of its agent.
+	// agentSlack is the longest time between raftcheck noticing the exit of a node and that of its
+	// agent.
 	agentSlack = 5 * time.Second
-	// memorySlack is the same for the kernel's killing of a process, and the limit that led to it.
+	// memorySlack is the same for an OOM kill and the memory limit that caused it.
 	memorySlack = time.Second
 )
 
@@ -83,7 +84,7 @@ func (t *Timeline) explain(x *Exit) {
 		x.Cause = t.inForce(node, at, limitsMemory)
 		return
 	case t.Lost != nil && x.Code == killedCode && (t.Lost.Op.Time-at).Abs() <= agentSlack:
-		x.Cause = Raftcheck // the agent holds what the node runs in
+		x.Cause = Raftcheck // the agent owns the node's environment
 		return
 	}
 	x.Cause = Itself
@@ -92,7 +93,7 @@ func (t *Timeline) explain(x *Exit) {
 		if !slices.Contains(f.Nodes, node) {
 			continue
 		}
-		// A program that had started the process that was killed exits with a code of its own.
+		// A launcher whose child was killed exits with a code of its own.
 		if does&^losesData == ends && f.Asked <= at && at <= f.From {
 			x.Cause, x.Killed = Cause(i), true
 		}
@@ -111,8 +112,8 @@ func (t *Timeline) explain(x *Exit) {
 	}
 }
 
-// inForce returns the last fault that was in force on a node, one that can do such harm if there
-// was one; [Raftcheck] if there was none.
+// inForce returns the last fault in force on a node, preferring one with a harm in some;
+// [Raftcheck] if there was none.
 func (t *Timeline) inForce(node string, at time.Duration, some harm) Cause {
 	last, likely := Raftcheck, Raftcheck
 	for cause, f := range t.During(Stretch{at, at}) {
@@ -129,17 +130,17 @@ func (t *Timeline) inForce(node string, at time.Duration, some harm) Cause {
 	return likely
 }
 
-// Damage is a fault that may have led to trouble of a node.
+// Damage is a fault that may have caused a node's problem.
 type Damage struct {
 	history.Fault
-	// OnDisk says that the node is booting, and finds on its disk what the fault left there.
+	// OnDisk says that the node is booting from a disk that the fault damaged.
 	OnDisk bool
 }
 
-// Damage returns the fault that most likely led to trouble of a node; false if there was none. A
-// node that does not boot has found something on its disk: what the last fault left there that lost
-// or damaged data, however many have followed, and even if it is still being healed. Otherwise it
-// is the last fault on the node that was over by then.
+// Damage returns the most likely cause of a node's problem, or false if there is none. For a node
+// that does not boot, that is the last fault that lost or damaged data on its disk, no matter how
+// many faults followed, and even if it is still being healed. Otherwise it is the last fault on the
+// node that had ended by then.
 func (t *Timeline) Damage(node string, at time.Duration, booting bool) (worst Damage, ok bool) {
 	for _, f := range t.Faults {
 		d, done := Damage{f, booting && harmOf(f.Name).is(losesData)}, f.To

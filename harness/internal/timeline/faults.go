@@ -31,9 +31,9 @@ func (t *Timeline) addFaults() {
 	}
 }
 
-// under returns the state of a node under a fault, and of [Cut] the nodes that cannot reach it. An
-// older history says only which nodes the fault named, and a fault that strikes again and again is
-// not described by what it did at first.
+// under returns the state of a node under a fault and, for [Cut], the nodes that cannot reach it.
+// It falls back to the fault's name for older histories, which list only the target nodes, and for
+// repeated faults, whose first effect does not describe them.
 func (t *Timeline) under(f *history.Fault, node string) (State, []string) {
 	named := slices.Contains(f.Nodes, node)
 	e := f.Effects[node]
@@ -43,7 +43,7 @@ func (t *Timeline) under(f *history.Fault, node string) (State, []string) {
 		}
 		return Serving, nil
 	}
-	// Others than the named ones count as cut off only if they are left without a majority.
+	// Nodes outside the target count as cut off only if they are left without a majority.
 	from := func(list func(history.Effect) []string) []string {
 		peers := slices.Clone(list(e))
 		for other, eff := range f.Effects {
@@ -74,7 +74,7 @@ func (t *Timeline) under(f *history.Fault, node string) (State, []string) {
 	return Serving, nil
 }
 
-// stateUnder returns the state of a node under a fault that can do this.
+// stateUnder returns the state of a node under a fault with the harms h.
 func stateUnder(h harm) State {
 	switch {
 	case h.only(restarts | changesMembers): // it is over as soon as it has been seen

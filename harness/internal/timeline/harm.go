@@ -2,7 +2,7 @@ package timeline
 
 import "strings"
 
-// harm is what a fault can do to the nodes that it names, as a set.
+// harm is the set of effects that a fault can have on its target nodes.
 type harm uint32
 
 const (
@@ -43,13 +43,14 @@ const (
 	hitsDisk = failsDisk | slowsDisk | losesData
 )
 
-// harms has the faults by name. A fault without an entry has that of the first word of its name.
+// harms maps fault names to harms. A fault without an entry uses that of the first word of its
+// name.
 var harms = map[string]harm{
 	"kill":            ends,
 	"stop":            ends,
 	"rolling":         restarts,
 	"upgrade":         restarts,
-	"start-twice":     0, // the first process goes on
+	"start-twice":     0, // the first process keeps running
 	"start-elsewhere": ends | cuts | misconfigures,
 	"pause":           pauses,
 	"pause-slow":      pauses | slows,
@@ -103,8 +104,8 @@ func harmOf(fault string) harm {
 	return harms[first]
 }
 
-// is reports whether h has some of these.
+// is reports whether h has any of the given harms.
 func (h harm) is(some harm) bool { return h&some != 0 }
 
-// only reports whether h has some of these, and nothing else.
+// only reports whether h has at least one of the given harms, and no others.
 func (h harm) only(these harm) bool { return h != 0 && h&^these == 0 }

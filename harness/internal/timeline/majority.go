@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// change is a moment in which the nemesis begins or ends something.
+// change is a time at which the nemesis begins or ends an operation.
 type change struct {
 	at time.Duration
 	// majority says that a majority is up and can talk from here on, as far as the nemesis knows. It
@@ -114,12 +114,12 @@ type Stretch struct {
 // Length returns how long it lasts.
 func (s Stretch) Length() time.Duration { return s.To - s.From }
 
-// Majorities returns the longest stretches in which one and the same majority of the members could
-// serve, whatever happened to other nodes. They may overlap, and the last one may end at
-// [history.Never]. A stretch also ends where the store may need an election: when its leader is
-// hit, or when other nodes come back so quickly one after the other that it had no time for one.
-// Times in which the leader was slow do not count: as long as the others hear from it they elect no
-// other one, and Raft promises nothing.
+// Majorities returns the longest stretches in which the same majority of the members could serve,
+// whatever happened to other nodes. They may overlap, and the last one may end at [history.Never].
+// A stretch also ends where the store may need an election: when a fault hits its leader, or when
+// other nodes come back in such quick succession that it had no time for one. Times in which the
+// leader was slow do not count: as long as the others hear from it they elect no new leader, and
+// Raft guarantees nothing.
 func (t *Timeline) Majorities() []Stretch {
 	return t.stretches(func(at time.Duration, now map[string][]Span) bool {
 		leader := t.Leader(at)
@@ -144,11 +144,11 @@ func (t *Timeline) Healthy(node string) []Stretch {
 // condition reports whether something holds at a time at which the nodes have these spans.
 type condition func(at time.Duration, now map[string][]Span) bool
 
-// moment is a time in which nothing changed.
+// moment is an interval in which nothing changed.
 type moment struct {
 	Stretch
 	members  []string
-	up       []string // the members that nothing is known to keep from serving
+	up       []string // the members not known to be unable to serve
 	spared   []string // those of them that no fault is being injected into; nil if unknown
 	serves   bool     // a majority can serve
 	election bool     // the store may need an election at its beginning
@@ -201,7 +201,7 @@ func (t *Timeline) moments(also condition) (all []moment) {
 	}
 	next := 0
 	var last moment
-	var elected time.Duration // when the store last may have needed one
+	var elected time.Duration // when the store last may have needed an election
 	t.sweep(t.Nodes, times, func(at time.Duration, now map[string][]Span) {
 		before := next
 		for next < len(t.changes) && t.changes[next].at <= at {
@@ -234,8 +234,8 @@ func (t *Timeline) moments(also condition) (all []moment) {
 	return all
 }
 
-// leaderHit reports whether the leader ceased to be up. Where none was ever seen, each node may be
-// the leader.
+// leaderHit reports whether the leader went down. If no leader was ever seen, any node may be the
+// leader.
 func (t *Timeline) leaderHit(before, now []string, at time.Duration) bool {
 	r := t.reign(at)
 	return slices.ContainsFunc(minus(before, now), func(n string) bool {
@@ -314,8 +314,8 @@ func (t *Timeline) nemesisMissed(members []string, at time.Duration, now map[str
 	return leaves && hit
 }
 
-// due returns when a node must serve at the latest. One that is booting may take as long as the
-// majority cluster did at the beginning of the run.
+// due returns the time by which a node must serve. A booting node may take as long as the cluster
+// did at the beginning of the run.
 func (t *Timeline) due(s *Span) time.Duration {
 	if s.State == Booting {
 		return min(s.From+t.boot, s.To)

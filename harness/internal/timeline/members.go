@@ -7,11 +7,11 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// place is where a node stands between being a member and not.
+// place is the membership status of a node.
 type place struct {
 	member   bool
 	answered bool          // as a member
-	since    time.Duration // when it ceased to be one that has answered
+	since    time.Duration // when it last stopped being a member that has answered
 }
 
 func (p place) inside() bool { return p.member && p.answered }
@@ -23,7 +23,7 @@ func (t *Timeline) addOutsiders(h *history.History) {
 	for _, node := range t.Nodes {
 		first := len(h.Header.Nodes) == 0 || slices.Contains(h.Header.Nodes, node)
 		now := place{member: first, answered: first}
-		before := now // the last request
+		before := now // the status before the last request
 		for _, o := range seen {
 			was, member := now, slices.Contains(o.Members, node)
 			switch {

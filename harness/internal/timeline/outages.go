@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Outages returns, for each time between two successes within some stretches, the longest part in
-// which clients kept trying, with pauses of this length at most: when there were no tries, the
-// cluster may have worked. The tries are in order, and of returns the time of one, and whether it
+// Outages returns, for each interval between two successes within the given stretches, the longest
+// part in which clients kept trying, with gaps no longer than pause: while no client tried, the
+// cluster may have worked. tries must be in order; of returns the time of a try and whether it
 // succeeded.
 func Outages[T any](
 	tries []T, of func(*T) (Stretch, bool), within []Stretch, pause time.Duration,

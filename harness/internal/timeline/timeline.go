@@ -60,7 +60,7 @@ type Span struct {
 	State    State
 	From, To time.Duration // To is [history.Never] if the state lasts to the end
 	Cause    Cause
-	// Peers are the nodes that cannot reach it, of Cut; nil if that is not known.
+	// Peers lists, for Cut, the nodes that cannot reach it; nil if that is not known.
 	Peers []string
 }
 
@@ -198,7 +198,7 @@ func (t *Timeline) States(node string) (states []Span) {
 	return states
 }
 
-// worst returns the span that counts.
+// worst returns the span whose state takes precedence.
 func worst(all []Span) Span {
 	worst := Span{To: history.Never, Cause: Itself}
 	for _, s := range all {
@@ -209,8 +209,8 @@ func worst(all []Span) Span {
 	return worst
 }
 
-// UpTo returns when a node was first down or booting in s, which may be before it; otherwise the end
-// of s.
+// UpTo returns the time at which a node first went down or was booting during s, which may be
+// before s begins; otherwise the end of s.
 func (t *Timeline) UpTo(node string, s Stretch) time.Duration {
 	up := s.To
 	for _, x := range t.troubles[node] {
@@ -231,8 +231,8 @@ func (t *Timeline) At(node string, at time.Duration) Span {
 	}))
 }
 
-// WaitedMost returns the longest time that a node waited for a processor between from and to. That
-// the store was slow then says nothing about it.
+// WaitedMost returns the longest time that a node waited for a processor between from and to.
+// Slowness during that time is not the store's fault.
 func (t *Timeline) WaitedMost(from, to time.Duration) (longest time.Duration) {
 	sums := map[string]time.Duration{} // by node
 	for _, s := range t.starved {

@@ -40,8 +40,8 @@ func read(t *testing.T, lines ...string) *timeline.Timeline {
 			}
 			v := fmt.Sprintf(`{"step":%d,"action":%q`, steps[about], what)
 			outcome := map[string]string{"inject": "installed", "heal": "healed"}[what]
-			named, effects, told := strings.Cut(rest, " {")
-			if told {
+			named, effects, hasEffects := strings.Cut(rest, " {")
+			if hasEffects {
 				v += `,"effects":{` + effects
 			}
 			nodes := `["` + strings.ReplaceAll(named, " ", `","`) + `"]`
@@ -70,7 +70,7 @@ func read(t *testing.T, lines ...string) *timeline.Timeline {
 	return timeline.New(h)
 }
 
-// states words how a node fared: "serving to 2, stopped by kill to 5".
+// states describes the states of a node: "serving to 2, stopped by kill to 5".
 func states(t *timeline.Timeline, node string) string {
 	var b strings.Builder
 	for _, s := range t.States(node) {
@@ -154,7 +154,7 @@ func TestCauseOfAnExit(t *testing.T) {
 			"disk-eio"},
 		{"the kernel killed it, and it had little memory", []string{"1 inject memory n1"},
 			`{"code":137,"oom":true}`, nil, "memory"},
-		{"the kernel killed it for want of memory that nobody took", nil, `{"code":137,"oom":true}`, nil,
+		{"the kernel killed it without a memory fault", nil, `{"code":137,"oom":true}`, nil,
 			"itself"},
 		{"a launcher whose child the kernel killed", []string{"1 inject memory n1"},
 			`{"code":1,"actions":{"memory_limited":true}}`, nil, "memory"},
@@ -179,7 +179,7 @@ func TestCauseOfAnExit(t *testing.T) {
 	}
 }
 
-// TestDamage holds that a node which does not boot is put down to what is on its disk.
+// TestDamage checks that a failure to boot is attributed to the fault that damaged the disk.
 func TestDamage(t *testing.T) {
 	lines := []string{"1 phase work", "2 inject disk-power n1", `2 exit n1 {"code":137,"asked":true}`,
 		"3 heal disk-power n1", `3.5 exit n1 {"code":1}`, "4 inject pause n1", "5 heal pause n1",
@@ -242,7 +242,7 @@ func TestMajorities(t *testing.T) {
 			"4 heal partition n3"), "0-2 2.1-4 4.1-"},
 		{"a fault comes again and again", append(leads, `2 inject partition n3 {"n3":{"repeated":true}}`,
 			"4 heal partition n3"), "0-2 2.1-4 4.1-"},
-		{"a fault waits in vain for a leader", append(leads, "2 inject pause n1", "3 skip pause -"),
+		{"a fault times out waiting for a leader", append(leads, "2 inject pause n1", "3 skip pause -"),
 			"0-2.1 2.1-"},
 		{"nodes return before the store had time for an election", append(leads, "1.5 phase work",
 			"2 inject pause n3", "4 heal pause n3", "4.2 inject pause n3", "5 heal pause n3",
@@ -257,7 +257,7 @@ func TestMajorities(t *testing.T) {
 		{"another one leads while a node is slow", []string{`1 status n1 {"role":"leader","term":1}`,
 			"2 inject network-loss n1", `3 status n2 {"role":"leader","term":2}`,
 			"4 heal network-loss n1"}, "0-2 3-4 4.1-"},
-		{"a node is slow, and nobody says who leads",
+		{"a node is slow, and no node reports a leader",
 			[]string{"2 inject network-loss n1", "4 heal network-loss n1"}, "0-2 4.1-"},
 		{"one exits while another is paused", []string{"1 inject pause n2", `2 exit n1 {"code":2}`},
 			"0-1.1 1.1-2"},

@@ -6,7 +6,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-func TestAllThatWorkedBeforeWorksAgain(t *testing.T) {
+func TestWorkIncludes(t *testing.T) {
 	type ended struct {
 		f, node string
 		outcome history.Type
@@ -38,10 +38,10 @@ func TestAllThatWorkedBeforeWorksAgain(t *testing.T) {
 			is.Add(e.f, e.node, e.outcome)
 		}
 		if got := is.Includes(&was, nil); got != c.some {
-			t.Errorf("%s: somebody does everything: got %t", c.what, got)
+			t.Errorf("%s: on any node: got %t", c.what, got)
 		}
 		if got := is.Includes(&was, []string{"n1", "n2"}); got != c.members {
-			t.Errorf("%s: all members do what they did: got %t", c.what, got)
+			t.Errorf("%s: on all members: got %t", c.what, got)
 		}
 	}
 }

@@ -56,14 +56,15 @@ const (
 	// growth is the growth of memory, in bytes a second, that is worth a note, if it is also more than
 	// timesSent times what the node received meanwhile.
 	growth, timesSent = 4 << 20, 4
-	// patience is how long an idle node must go on working for a note.
-	patience = 4 * time.Second
-	// more is how many times its load at work an idle node must have to count as restless.
-	more = 2
+	// noteAfter is how long an idle node must keep working to get a note.
+	noteAfter = 4 * time.Second
+	// restlessFactor is the multiple of its load under work that an idle node must exceed to count
+	// as restless.
+	restlessFactor = 2
 )
 
-// loads lists resources of which an idle node uses little. A node that uses at least as much as
-// least says is measured again.
+// loads lists resources of which an idle node uses little. A node whose usage reaches least is
+// measured again.
 var loads = [...]struct {
 	of    func(a, b Sample) float64
 	least float64
@@ -113,9 +114,9 @@ func Processors(a, b Sample) float64 {
 	return float64(max(b.CPU-a.CPU, 0)) / float64(b.Time-a.Time)
 }
 
-// Restless returns what a node went on doing for at least so long after all faults were healed and
-// clients had stopped. A node that works all the time by design did so from the beginning, and is
-// not restless.
+// Restless describes what a node kept doing, for at least the given time, after all faults were
+// healed and clients had stopped. A node that is always busy by design was busy from the beginning,
+// and is not restless.
 func Restless(all []Sample, least time.Duration) (what []string) {
 	for _, l := range loads {
 		begin := 0.0
@@ -123,7 +124,7 @@ func Restless(all []Sample, least time.Duration) (what []string) {
 			begin = l.of(all[0], all[1])
 		}
 		a, b, lasts := lasting(all, func(a, b Sample) bool { return l.of(a, b) >= l.least })
-		if lasts && b.Time-a.Time >= least && l.of(a, b) > more*begin {
+		if lasts && b.Time-a.Time >= least && l.of(a, b) > restlessFactor*begin {
 			what = append(what, fmt.Sprintf(l.text+" for %.0f s when all was healed and nobody worked",
 				l.of(a, b), (b.Time-a.Time).Seconds()))
 		}
@@ -134,15 +135,16 @@ func Restless(all []Sample, least time.Duration) (what []string) {
 // Notes returns what is unusual about a node: that it went on working, or taking memory, while it
 // was idle. These are facts, not verdicts.
 func Notes(all []Sample) []string {
-	notes := Restless(all, patience)
-	if a, b, ok := lasting(all, grows); ok && b.Time-a.Time >= patience {
+	notes := Restless(all, noteAfter)
+	if a, b, ok := lasting(all, grows); ok && b.Time-a.Time >= noteAfter {
 		notes = append(notes, fmt.Sprintf("took %d MiB more memory within %.0f s when all was healed "+
 			"and nobody worked", (b.Memory-a.Memory)>>20, (b.Time-a.Time).Seconds()))
 	}
 	return notes
 }
 
-// lasting returns the last period in which the node was idle and is held between any two samples.
+// lasting returns the final period in which the node was idle and the predicate held for every pair
+// of consecutive samples.
 func lasting(all []Sample, is func(a, b Sample) bool) (from, to Sample, ok bool) {
 	if len(all) == 0 {
 		return from, to, false

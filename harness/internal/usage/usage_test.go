@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// idle makes samples of a node: two at work, and then one each second in which nobody works.
+// idle returns samples of a node: two under load, then one for each idle second.
 func idle(atWork, processors float64, grows, sent int64, seconds int) []Sample {
 	cpu := func(share float64) time.Duration { return time.Duration(share * float64(time.Second)) }
 	all := []Sample{{Memory: 50 << 20}, {Time: time.Second, CPU: cpu(atWork), Memory: 50 << 20}}
@@ -21,21 +21,21 @@ func idle(atWork, processors float64, grows, sent int64, seconds int) []Sample {
 	return all
 }
 
-func TestOnlyWhatCanNotBeWorkIsStriking(t *testing.T) {
+func TestNotesReportOnlyUnexplainedUsage(t *testing.T) {
 	for _, c := range []struct {
 		what    string
 		samples []Sample
-		want    string // notes, in words that they must hold
+		want    string // a substring of the notes
 	}{
-		{"nobody looked", nil, ""},
-		{"it rests", idle(0.8, 0.02, 0, 0, 5), ""},
+		{"no samples", nil, ""},
+		{"it is idle", idle(0.8, 0.02, 0, 0, 5), ""},
 		{"it burns a processor", idle(0.1, 0.98, 0, 0, 5), "1.0 processors for 5 s"},
 		{"it had something to finish", idle(0.1, 0.98, 0, 0, 3), ""},
 		{"it polls, and always did", idle(1, 1, 0, 0, 5), ""},
 		{"it grows", idle(0.1, 0, 6<<20, 100, 5), "30 MiB more memory"},
 		{"it is sent a snapshot", idle(0.1, 0, 20<<20, 20<<20, 5), ""},
 		{"it collects garbage now and then", idle(0.1, 0, 1<<20, 0, 5), ""},
-		{"it was busy and rests in the end",
+		{"it was busy and is idle in the end",
 			append(idle(0.1, 0.98, 20<<20, 0, 5), idle(0.1, 0.98, 20<<20, 0, 5)[6]), ""},
 	} {
 		got := strings.Join(Notes(c.samples), "; ")
@@ -45,12 +45,12 @@ func TestOnlyWhatCanNotBeWorkIsStriking(t *testing.T) {
 	}
 }
 
-func TestALastLineThatIsCutShortIsLeftOut(t *testing.T) {
+func TestReadIgnoresAPartialLastLine(t *testing.T) {
 	all, err := Read(strings.NewReader(`{"time_ns":5,"node":"n1","cpu_ns":7}` + "\n" + `{"time_`))
 	if err != nil || len(all) != 1 || all[0].CPU != 7 {
 		t.Errorf("got %+v, %v", all, err)
 	}
 	if _, err := Read(strings.NewReader(`{"time_ns":"soon"}`)); err == nil {
-		t.Error("a time that is none: got no error")
+		t.Error("an invalid time: got no error")
 	}
 }
