@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-func TestWhatFailsOnceIsLuckUntilItFailsAgain(t *testing.T) {
+func TestSearchContinuesUntilAFailureReproduces(t *testing.T) {
 	var made []uint64
 	over := false
 	s := Search{Replays: 2, Ended: func(Run) {}, stop: func() { over = true },
@@ -33,12 +33,12 @@ func TestWhatFailsOnceIsLuckUntilItFailsAgain(t *testing.T) {
 		}
 		job.Ended(res)
 	}
-	valid, invalid := run.Result{Verdict: check.Valid}, broke("linearizability", "stale read")
+	valid, invalid := run.Result{Verdict: check.Valid}, invalidRun("linearizability", "stale read")
 	end(valid)
-	end(invalid) // plan 2 has two more runs, in vain
+	end(invalid) // plan 2 is replayed twice and does not fail again
 	end(valid)
 	end(valid)
-	end(invalid) // plan 3 has two, and fails in one
+	end(invalid) // plan 3 is replayed twice and fails once
 	end(invalid)
 	if over {
 		t.Error("the search ended before the rate of the plan was known")
@@ -48,11 +48,11 @@ func TestWhatFailsOnceIsLuckUntilItFailsAgain(t *testing.T) {
 		t.Errorf("over: %v, found %v", over, s.Finds)
 	}
 	if want := []uint64{1, 2, 2, 2, 3, 3, 3}; !slices.Equal(made, want) {
-		t.Errorf("plans %v were driven, want %v", made, want)
+		t.Errorf("plans %v were run, want %v", made, want)
 	}
 }
 
-func TestPlansNearThatOfARunAreNoLongerAndOfItsFaults(t *testing.T) {
+func TestNearPlansKeepTheFaultsAndTimeLimit(t *testing.T) {
 	steps := []nemesis.Step{
 		{Fault: "kill", Target: nemesis.Leader, At: time.Second, For: 2 * time.Second},
 		{Fault: "pause", Target: nemesis.Follower, At: 4 * time.Second, For: time.Second},
@@ -61,7 +61,7 @@ func TestPlansNearThatOfARunAreNoLongerAndOfItsFaults(t *testing.T) {
 		Short: 5 * time.Second, Quick: map[string]string{"args": "--fast"}}
 	near.Config.TimeLimit, near.Config.Workload = 8*time.Second, "bank"
 	near.Config.SystemOptions = map[string]string{"members": "change"}
-	anew, denser, quick := 0, 0, 0
+	redrawn, denser, quick := 0, 0, 0
 	for n := range 100 {
 		c, plan := near.Draw(n)
 		if err := c.Validate(); err != nil {
@@ -77,7 +77,7 @@ func TestPlansNearThatOfARunAreNoLongerAndOfItsFaults(t *testing.T) {
 			quick++
 		}
 		if plan == nil {
-			anew++
+			redrawn++
 			for _, name := range c.Faults {
 				if name != "kill" && name != "pause" {
 					t.Errorf("plan %d has the fault %s", n, name)
@@ -89,8 +89,8 @@ func TestPlansNearThatOfARunAreNoLongerAndOfItsFaults(t *testing.T) {
 			denser++
 		}
 	}
-	if anew != 50 || denser < 10 || quick < 20 {
-		t.Errorf("%d plans drawn anew, %d denser, %d with quick settings", anew, denser, quick)
+	if redrawn != 50 || denser < 10 || quick < 20 {
+		t.Errorf("%d plans redrawn, %d denser, %d with quick settings", redrawn, denser, quick)
 	}
 	if steps[1].At != 4*time.Second {
 		t.Error("the plan of the run was changed")

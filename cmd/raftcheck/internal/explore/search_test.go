@@ -13,14 +13,14 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// broke is a run in which a checker found something.
-func broke(checker, class string) run.Result {
+// invalidRun returns the result of a run in which a checker reported a finding.
+func invalidRun(checker, class string) run.Result {
 	return run.Result{Verdict: check.Invalid, Report: &report.Report{Verdict: check.Invalid,
 		Properties: []check.Result{{Checker: checker, Validity: check.Invalid,
 			Findings: []check.Finding{{Class: class}}}}}}
 }
 
-func TestFailuresAreKeptApartByWhatFailed(t *testing.T) {
+func TestFailuresAreGroupedByCause(t *testing.T) {
 	var fresh []string
 	s := Search{Replays: 2, Outcomes: map[report.Outcome]int{}, Situations: map[string]int{},
 		Ended: func(r Run) {
@@ -28,8 +28,9 @@ func TestFailuresAreKeptApartByWhatFailed(t *testing.T) {
 				fresh = append(fresh, r.Find.Name())
 			}
 		}}
-	for _, res := range []run.Result{broke("linearizability", "stale read"), broke("set", "lost"),
-		broke("linearizability", "non-monotonic read"),
+	for _, res := range []run.Result{invalidRun("linearizability", "stale read"),
+		invalidRun("set", "lost"),
+		invalidRun("linearizability", "non-monotonic read"),
 		{Verdict: check.Valid, Report: &report.Report{}}} {
 		s.ended(Find{}, res)
 	}
@@ -37,10 +38,11 @@ func TestFailuresAreKeptApartByWhatFailed(t *testing.T) {
 		t.Error(diff)
 	}
 	if s.Finds[0].Seen != 2 || len(s.again) != 4 || s.Outcomes[report.RunInvalid] != 3 {
-		t.Errorf("seen %d times, %d runs to be made again, outcomes %v", s.Finds[0].Seen, len(s.again),
+		t.Errorf("seen %d times, %d replays queued, outcomes %v", s.Finds[0].Seen, len(s.again),
 			s.Outcomes)
 	}
-	for _, res := range []run.Result{broke("set", "version went back"), broke("set", "lost")} {
+	for _, res := range []run.Result{invalidRun("set", "version went back"),
+		invalidRun("set", "lost")} {
 		s.replayed(s.Finds[0], res)
 	}
 	if f := s.Finds[0]; f.Tried != 2 || f.Again != 1 {
@@ -52,9 +54,10 @@ func TestFailuresAreKeptApartByWhatFailed(t *testing.T) {
 // TestACrashDoesNotHideAnotherFailure has nodes that crash in each run.
 func TestACrashDoesNotHideAnotherFailure(t *testing.T) {
 	s := Search{Outcomes: map[report.Outcome]int{}, Situations: map[string]int{}, Ended: func(Run) {}}
-	crash, both := broke("node-health", "node panicked"), broke("node-health", "node panicked")
+	crash := invalidRun("node-health", "node panicked")
+	both := invalidRun("node-health", "node panicked")
 	both.Report.Properties = append(both.Report.Properties,
-		broke("linearizability", "stale read").Report.Properties...)
+		invalidRun("linearizability", "stale read").Report.Properties...)
 	for _, res := range []run.Result{crash, both, crash} {
 		s.ended(Find{}, res)
 	}
@@ -84,7 +87,7 @@ func TestFailFastDrawsNothingAfterAFind(t *testing.T) {
 	if !next() {
 		t.Error("nothing was drawn before there was a find")
 	}
-	s.ended(Find{}, broke("linearizability", "stale read"))
+	s.ended(Find{}, invalidRun("linearizability", "stale read"))
 	if !next() {
 		t.Error("the failure was not repeated")
 	}
@@ -100,8 +103,8 @@ func TestFailFastWithoutReplaysInterruptsTheOtherRuns(t *testing.T) {
 		found   run.Result
 		want    bool
 	}{
-		{"a find", 0, broke("linearizability", "stale read"), true},
-		{"a failure that is to be repeated", 1, broke("linearizability", "stale read"), false},
+		{"a find", 0, invalidRun("linearizability", "stale read"), true},
+		{"a failure that is to be repeated", 1, invalidRun("linearizability", "stale read"), false},
 		{"a valid run", 0, run.Result{Verdict: check.Valid, Report: &report.Report{}}, false},
 	} {
 		stopped := false
@@ -114,7 +117,7 @@ func TestFailFastWithoutReplaysInterruptsTheOtherRuns(t *testing.T) {
 	}
 }
 
-func TestSituationsTellWhatElseWasInForce(t *testing.T) {
+func TestSituationsListOverlappingFaults(t *testing.T) {
 	s := Search{Situations: map[string]int{}}
 	kill := report.Fault{Name: "kill", Target: "leader", Outcome: report.Installed, From: 2, To: 4}
 	cut := report.Fault{Name: "cut", Target: "all", Outcome: report.Installed, From: 1, To: 3}
@@ -126,7 +129,7 @@ func TestSituationsTellWhatElseWasInForce(t *testing.T) {
 	}
 }
 
-func TestADoubtSaysWhatWasNotTested(t *testing.T) {
+func TestDoubtNamesWhatWasNotTested(t *testing.T) {
 	rep := &report.Report{Properties: []check.Result{
 		{Checker: "coverage", Findings: []check.Finding{{Class: "fault not tested", Text: "No kill."}}},
 		{Checker: "recovery", Findings: []check.Finding{{Class: "stuck", Text: "For 3.1 s."}}},
@@ -141,7 +144,7 @@ func TestADoubtSaysWhatWasNotTested(t *testing.T) {
 	}
 }
 
-func TestOptionsWithWhichNodesDoNotStartAreDrawnNoMore(t *testing.T) {
+func TestOptionsThatPreventBootAreDropped(t *testing.T) {
 	fast, wide := map[string]string{"args": "--fast"}, map[string]string{"args": "--wide"}
 	both := map[string]string{"args": "--wide --fast"}
 	space := testSpace()
@@ -167,13 +170,13 @@ func TestOptionsWithWhichNodesDoNotStartAreDrawnNoMore(t *testing.T) {
 		seen[s.Space.Draw(n).SystemOptions["args"]]++
 	}
 	if seen[""] == 0 || seen["--wide"] == 0 || len(seen) != 2 {
-		t.Errorf("drawn were %v, want none and --wide", seen)
+		t.Errorf("drew %v, want none and --wide", seen)
 	}
 	if space.Variants[0].Quick == nil {
-		t.Error("the space of others was changed, too")
+		t.Error("the caller's space was modified")
 	}
 	s.ended(Find{Config: config.Config{SystemOptions: wide}}, died)
 	if len(s.Space.Variants) > 0 {
-		t.Errorf("left is %v", s.Space.Variants)
+		t.Errorf("remaining variants: %v", s.Space.Variants)
 	}
 }

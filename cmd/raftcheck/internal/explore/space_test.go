@@ -27,8 +27,8 @@ func TestTheSameSpaceDrawsTheSameRuns(t *testing.T) {
 	}
 }
 
-func TestWhatIsDrawnIsRightAndVaried(t *testing.T) {
-	seen, patient := map[string]int{}, 0
+func TestDrawnRunsAreValidAndVaried(t *testing.T) {
+	seen, longTimeouts := map[string]int{}, 0
 	s := testSpace()
 	for n := range 400 {
 		c := s.Draw(n)
@@ -49,7 +49,7 @@ func TestWhatIsDrawnIsRightAndVaried(t *testing.T) {
 				t.Errorf("run %d: %v for %v", n, c.Faults, c.FaultDuration)
 			}
 			if c.OpTimeout > s.Base.OpTimeout {
-				patient++
+				longTimeouts++
 			}
 		}
 		seen[c.Workload]++
@@ -68,13 +68,14 @@ func TestWhatIsDrawnIsRightAndVaried(t *testing.T) {
 			t.Errorf("%q in %d of 400 runs", what, seen[what])
 		}
 	}
-	if patient < 10 {
-		t.Errorf("clients wait longer in %d runs", patient)
+	if longTimeouts < 10 {
+		t.Errorf("clients wait longer in %d runs", longTimeouts)
 	}
 }
 
-// TestALongOutageComesOnceInAWhile: clients work on after it, for longer than a cluster may take.
-func TestALongOutageComesOnceInAWhile(t *testing.T) {
+// TestLongOutagesAreDrawnOccasionally also checks that clients keep working after the outage for
+// longer than a cluster may take to recover.
+func TestLongOutagesAreDrawnOccasionally(t *testing.T) {
 	s, outages := testSpace(), 0
 	for n := range 400 {
 		c := s.Draw(n)
@@ -92,8 +93,9 @@ func TestALongOutageComesOnceInAWhile(t *testing.T) {
 	}
 }
 
-// TestEveryKindOfFaultComesSoon needs each within two rounds, of which each takes half of the runs.
-func TestEveryKindOfFaultComesSoon(t *testing.T) {
+// TestEveryFaultIsDrawnSoon expects each fault within two rounds; rounds make up half of the
+// runs.
+func TestEveryFaultIsDrawnSoon(t *testing.T) {
 	s := testSpace()
 	s.Fixed = func(setting string) bool { return setting == "nodes" }
 	s.Base.Nodes = 5
@@ -108,7 +110,7 @@ func TestEveryKindOfFaultComesSoon(t *testing.T) {
 	}
 	for name, fits := range missing {
 		if fits {
-			t.Errorf("%s did not come", name)
+			t.Errorf("%s was never drawn", name)
 		}
 	}
 }
@@ -138,7 +140,7 @@ func TestAVariantHasItsOwnFaults(t *testing.T) {
 	}
 }
 
-func TestMembersChangeWhereThatIsJudged(t *testing.T) {
+func TestMembershipFaultsUseTheMembershipWorkload(t *testing.T) {
 	s := testSpace()
 	s.Workloads = []string{"membership"}
 	seen := map[string]int{}
@@ -157,7 +159,7 @@ func TestMembersChangeWhereThatIsJudged(t *testing.T) {
 	}
 }
 
-func TestWhatIsSetStays(t *testing.T) {
+func TestFixedSettingsAreKept(t *testing.T) {
 	s := testSpace()
 	s.Base.Workload, s.Base.Nodes = "bank", 7
 	s.Base.FaultInterval = 700 * time.Millisecond

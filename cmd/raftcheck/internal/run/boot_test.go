@@ -19,8 +19,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// doSpoiled makes a run that spoil has changed.
-func doSpoiled(t *testing.T, ctx context.Context, spoil func(*Spec)) Result {
+// doModified performs a run after modify has changed its spec.
+func doModified(t *testing.T, ctx context.Context, modify func(*Spec)) Result {
 	t.Helper()
 	cfg := config.Default()
 	cfg.Runtime, cfg.Store, cfg.TimeLimit = "fake", t.TempDir(), time.Second
@@ -29,7 +29,7 @@ func doSpoiled(t *testing.T, ctx context.Context, spoil func(*Spec)) Result {
 	if err != nil {
 		t.Fatal(err)
 	}
-	spoil(&spec)
+	modify(&spec)
 	return Do(ctx, Request{Spec: spec, Watch: Watch{Say: func(string) {}}})
 }
 
@@ -38,7 +38,7 @@ type panicking struct{ cluster.Runtime }
 func (panicking) Up(context.Context, cluster.Spec) (cluster.Cluster, error) { panic("no luck") }
 
 func TestAPanicIsAFailureOfRaftcheck(t *testing.T) {
-	res := doSpoiled(t, t.Context(), func(s *Spec) { s.runtime = panicking{s.runtime} })
+	res := doModified(t, t.Context(), func(s *Spec) { s.runtime = panicking{s.runtime} })
 	if res.Failure == nil || !strings.Contains(res.Failure.Error(), "a bug in raftcheck: no luck") {
 		t.Errorf("got %v, and the failure %v", res.Verdict, res.Failure)
 	}
@@ -60,7 +60,7 @@ func (i interrupting) Status(context.Context, sut.Node) (sut.Status, error) {
 
 func TestAnInterruptedBootKeepsItsLogs(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
-	res := doSpoiled(t, ctx, func(s *Spec) { s.System = interrupting{s.System, stop} })
+	res := doModified(t, ctx, func(s *Spec) { s.System = interrupting{s.System, stop} })
 	if !res.Interrupted || res.Report != nil {
 		t.Fatalf("interrupted: %v; the failure is %v", res.Interrupted, res.Failure)
 	}
@@ -83,10 +83,10 @@ func (a asked) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 }
 
 // Times in the history are compared with the nodes' logs, so they must count from the same moment.
-func TestStartedIsWhenTheClockOfTheRunWasZero(t *testing.T) {
+func TestStartedIsTheZeroOfTheRunClock(t *testing.T) {
 	var first time.Time
 	note := sync.OnceFunc(func() { first = time.Now() })
-	res := doSpoiled(t, t.Context(), func(s *Spec) { s.System = asked{s.System, note} })
+	res := doModified(t, t.Context(), func(s *Spec) { s.System = asked{s.System, note} })
 	raw, err := os.ReadFile(filepath.Join(res.Dir, "history.jsonl"))
 	if err != nil {
 		t.Fatal(err)

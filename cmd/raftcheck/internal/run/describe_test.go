@@ -7,8 +7,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
-// TestATestIsTheSameEachNight compares the names under which build servers know two runs.
-func TestATestIsTheSameEachNight(t *testing.T) {
+// TestJobTestNameIsStable compares the test names that CI servers see for two runs.
+func TestJobTestNameIsStable(t *testing.T) {
 	with := func(change func(*config.Config)) string {
 		cfg := config.Default()
 		cfg.Seed, cfg.SeedDrawn = 7, true
@@ -23,7 +23,7 @@ func TestATestIsTheSameEachNight(t *testing.T) {
 	}{
 		{"another seed was drawn", func(c *config.Config) { c.Seed = 8 }, true},
 		{"another build", func(c *config.Config) { c.Binary = "bin/store-2" }, true},
-		{"a seed that was asked for", func(c *config.Config) { c.SeedDrawn = false }, false},
+		{"an explicit seed", func(c *config.Config) { c.SeedDrawn = false }, false},
 		{"other faults", func(c *config.Config) { c.Faults = []string{"kill"} }, false},
 	} {
 		if got := with(c.change) == usual; got != c.same {

@@ -33,8 +33,9 @@ func jepsen(ops string) string {
 	return b.String()
 }
 
-// TestHistoriesOfOtherTools judges a right and a wrong history of each kind that docs/HISTORIES.md
-// names; wrong is what is added to the right one. What there is no model for is unknown.
+// TestHistoriesOfOtherTools judges a valid and an invalid history of each kind that
+// docs/HISTORIES.md lists; appending wrong to right gives the invalid one. A kind without a model
+// is unknown.
 func TestHistoriesOfOtherTools(t *testing.T) {
 	for _, tc := range []struct{ name, right, wrong string }{
 		{"a register", "write 1\nread nil -> 1", "read nil -> nil"},
@@ -88,30 +89,30 @@ func TestHistoriesOfOtherTools(t *testing.T) {
 	}
 }
 
-// TestEqualValuesAreTheSame judges a right and a wrong history of each way in which programs write
-// one value differently. Each line has the function of an operation and its value in JSON; wrong is
-// what is added to the right one.
+// TestEqualValuesAreTheSame judges a valid and an invalid history for each way in which programs
+// spell the same value differently. Each line has the function of an operation and its value in
+// JSON; appending wrong to right gives the invalid history.
 func TestEqualValuesAreTheSame(t *testing.T) {
 	for _, tc := range []struct{ name, right, wrong string }{
-		{"a number and a text", "put 5\nget \"5\"\nput \"a\"\nget \"a\"", `get "5"`},
-		{"a fraction without one", "put 5\nget 5.0\nput 6.5\nget 6.50", "get 5.0"},
+		{"a number and a string", "put 5\nget \"5\"\nput \"a\"\nget \"a\"", `get "5"`},
+		{"trailing zeros", "put 5\nget 5.0\nput 6.5\nget 6.50", "get 5.0"},
 		{"a large number, as R writes it", "put 100000\nget 1e+05\nput 1", "get 1e+05"},
 		{"numbers that differ in the last of many digits", "put 9007199254740993\n" +
 			"get \"9007199254740993\"\nput 9007199254740992", `get "9007199254740993"`},
-		{"a truth and a text", "put true\nget \"true\"\nput false\nget \"False\"", `get "true"`},
+		{"a boolean and a string", "put true\nget \"true\"\nput false\nget \"False\"", `get "true"`},
 		{"a name of digits", "put \"007\"\nget \"007\"\nput 7\nget \"7\"", `get "007"`},
 		{"both values of a cas", "put 1\ncas [\"1\",\"2\"]\nget 2", "get 1"},
 		{"a list", "put [1,2]\nget [\"1\",\"2\"]\nput [3]\nget \"[3]\"", `get ["1","2"]`},
 		{"elements of a set", "add 1\nadd 2\nread [\"2\",\"1\"]", `read ["1"]`},
 		{"elements of a queue", "enqueue 1\nenqueue \"b\"\ndequeue \"1\"\ndequeue \"b\"", `dequeue "1"`},
-		{"what is counted in texts", "add \"3\"\nincrement null\nread \"4\"", `read "3"`},
-		{"accounts whose balances are texts",
+		{"a counter in strings", "add \"3\"\nincrement null\nread \"4\"", `read "3"`},
+		{"accounts whose balances are strings",
 			"read {\"a\":\"5\",\"b\":5}\ntransfer {\"from\":\"a\",\"to\":\"b\",\"amount\":\"2\"}\n" +
 				"read {\"a\":3,\"b\":\"7\"}", `read {"a":3,"b":"5"}`},
 		{"steps of transactions and their keys", "txn [[\"append\",3,\"8\"]]\ntxn [[\"r\",\"3\",[8]]]\n" +
 			"txn [[\"append\",3,9]]", `txn [["r","3",[8]]]`},
-		{"digits that are appended to a text", "put 1\nappend 2\nget 12", "get 1"},
-		{"words for nothing", "get \"nil\"\nput \"x\"\nget \"x\"\ndelete null\nget \"\"\nput \"y\"",
+		{"digits that are appended to a string", "put 1\nappend 2\nget 12", "get 1"},
+		{"spellings of null", "get \"nil\"\nput \"x\"\nget \"x\"\ndelete null\nget \"\"\nput \"y\"",
 			`get "nil"`},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -121,7 +122,7 @@ func TestEqualValuesAreTheSame(t *testing.T) {
 	}
 }
 
-// TestEqualKeysAreTheSame holds that a key is the same however it is written.
+// TestEqualKeysAreTheSame checks that a key is the same however it is spelled.
 func TestEqualKeysAreTheSame(t *testing.T) {
 	file := `{"op":"put","key":3,"value":1,"start":1,"end":2} {"op":"get","key":"3","value":1,"start":3,"end":4}
 {"op":"put","key":3.0,"value":2,"start":5,"end":6} {"op":"get","key":3,"value":2,"start":7,"end":8}

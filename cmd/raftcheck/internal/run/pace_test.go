@@ -15,9 +15,9 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// TestAStretchedPlanIsThatOfItsSettings checks that the settings saved of a run with a slow cluster
-// draw the plan that was carried out.
-func TestAStretchedPlanIsThatOfItsSettings(t *testing.T) {
+// TestStretchedPlanMatchesItsSettings checks that the saved settings of a run on a slow cluster
+// reproduce the plan that ran.
+func TestStretchedPlanMatchesItsSettings(t *testing.T) {
 	plan := func(cfg config.Config) nemesis.Schedule {
 		s, err := Resolve(cfg, nil)
 		if err == nil {
@@ -41,7 +41,7 @@ func TestAStretchedPlanIsThatOfItsSettings(t *testing.T) {
 	}
 }
 
-// late is a runtime that takes longer to start than is usual.
+// late is a runtime that takes unusually long to start.
 type late struct{ cluster.Runtime }
 
 func (l late) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
@@ -69,16 +69,16 @@ func TestASlowClusterGetsMoreTime(t *testing.T) {
 				t.Fatal(res.Failure)
 			}
 			longer := res.Report.Run.TimeLimit > cfg.TimeLimit
-			told := strings.Contains(strings.Join(said, "\n"), "is slow")
-			if longer != paced || told != paced {
-				t.Errorf("clients worked for %v, and it was said that the machine is slow: %v",
-					res.Report.Run.TimeLimit, told)
+			warned := strings.Contains(strings.Join(said, "\n"), "is slow")
+			if longer != paced || warned != paced {
+				t.Errorf("clients worked for %v, slow machine reported: %v",
+					res.Report.Run.TimeLimit, warned)
 			}
 		})
 	}
 }
 
-func TestTimesThatAFlagSetsAreExact(t *testing.T) {
+func TestExplicitTimesAreNotPaced(t *testing.T) {
 	for _, c := range []struct {
 		args  []string
 		paced bool

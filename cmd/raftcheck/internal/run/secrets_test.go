@@ -46,7 +46,7 @@ type kept struct{ ops []history.Op }
 func (k *kept) Append(op history.Op) error { k.ops = append(k.ops, op); return nil }
 func (*kept) Flush() error                 { return nil }
 
-func TestAHistoryKeepsItsValuesAndLosesSecrets(t *testing.T) {
+func TestHistoryRedactsSecretsButKeepsValues(t *testing.T) {
 	var got kept
 	rec := newFilter(map[string]config.Secret{"env:A": "1234", "env:B": `s3cr\`}).recorder(&got)
 	for _, op := range []history.Op{

@@ -51,7 +51,7 @@ func TestALimitFollowsThePaceOfTheStore(t *testing.T) {
 	}
 }
 
-func TestGroupsLeaveOutWhatOptionsCanNotStand(t *testing.T) {
+func TestGroupsOmitFaultsThatConflictWithOptions(t *testing.T) {
 	for _, c := range []struct {
 		args   string
 		faults []string
@@ -112,7 +112,7 @@ func TestThePrintedCommandDrawsTheSamePlan(t *testing.T) {
 	}
 }
 
-func TestOfGroupsAsManyFaultsAreTakenAsFit(t *testing.T) {
+func TestGroupsAreTrimmedToFitTheTimeLimit(t *testing.T) {
 	seen := map[string]bool{}
 	for seed := range uint64(60) {
 		cfg := config.Default()
@@ -146,7 +146,7 @@ func TestOfGroupsAsManyFaultsAreTakenAsFit(t *testing.T) {
 	}
 }
 
-func TestOnlyAMajorityReplacesALeaderThatIsAway(t *testing.T) {
+func TestLeaderChangeNeedsARemainingMajority(t *testing.T) {
 	for nodes, want := range map[int]bool{1: false, 2: false, 3: true, 4: true, 5: true} {
 		cfg := config.Default()
 		cfg.Runtime, cfg.Nodes, cfg.Faults = "docker", nodes, []string{"kill:target=leader:for=5s"}
@@ -157,7 +157,7 @@ func TestOnlyAMajorityReplacesALeaderThatIsAway(t *testing.T) {
 		}
 		h, err := s.header()
 		if err != nil || h.LeaderChange != want {
-			t.Errorf("%d nodes: a change of the leader is asked for: %v, want %v (%v)", nodes,
+			t.Errorf("%d nodes: LeaderChange: %v, want %v (%v)", nodes,
 				h.LeaderChange, want, err)
 		}
 	}

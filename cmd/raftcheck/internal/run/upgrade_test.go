@@ -8,12 +8,12 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-func TestWhoNamesAnotherBuildWantsAnUpgrade(t *testing.T) {
+func TestUpgradeToImpliesTheUpgradeFault(t *testing.T) {
 	for _, c := range []struct {
 		to     string
 		faults []string
 		want   int    // kinds of fault in the plan
-		says   string // of a mistake
+		says   string // a substring of the error
 	}{
 		{"", []string{"none"}, 0, ""},
 		{"store:next", []string{"none"}, 1, ""},

@@ -8,8 +8,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
-// What a run has without being asked must never be refused.
-func TestUsualFaultsAreThoseThatCanBeHad(t *testing.T) {
+// The default faults of a run must never be rejected.
+func TestUsualFaultsIncludeOnlySupportedOnes(t *testing.T) {
 	changes := []string{"membership-add", "membership-remove", "membership-transfer"}
 	for name, c := range map[string]struct {
 		system, runtime string
@@ -17,18 +17,18 @@ func TestUsualFaultsAreThoseThatCanBeHad(t *testing.T) {
 		keep            bool
 		want            []string
 	}{
-		"our node in containers":     {"raftkv", "docker", 5, false, append(changes, "disk-power")},
-		"our node in namespaces":     {"raftkv", "local", 5, false, append(changes, "disk-power")},
-		"with a majority left alone": {"raftkv", "docker", 5, true, append(changes, "disk-power")},
-		"a single node":              {"raftkv", "docker", 1, false, []string{"disk-power", changes[0]}},
-		"members that stay": {"etcd", "docker", 5, false,
+		"our node in containers": {"raftkv", "docker", 5, false, append(changes, "disk-power")},
+		"our node in namespaces": {"raftkv", "local", 5, false, append(changes, "disk-power")},
+		"keeping a majority":     {"raftkv", "docker", 5, true, append(changes, "disk-power")},
+		"a single node":          {"raftkv", "docker", 1, false, []string{"disk-power", changes[0]}},
+		"static membership": {"etcd", "docker", 5, false,
 			[]string{"disk-power", changes[2]}},
-		"the store that is not there": {"raftkv", "fake", 5, false, changes},
+		"the fake store": {"raftkv", "fake", 5, false, changes},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := config.Default()
 			cfg.System, cfg.Runtime, cfg.Nodes, cfg.KeepMajority = c.system, c.runtime, c.nodes, c.keep
-			beside := map[string]bool{}
+			extra := map[string]bool{}
 			for _, group := range []string{"usual", "standard"} {
 				cfg.Faults, cfg.TimeLimit = []string{group}, time.Minute
 				p, err := resolveAndDraw(cfg)
@@ -36,12 +36,12 @@ func TestUsualFaultsAreThoseThatCanBeHad(t *testing.T) {
 					t.Fatal(err)
 				}
 				for _, f := range p.Faults {
-					beside[f.Name()] = group == "usual"
+					extra[f.Name()] = group == "usual"
 				}
 			}
 			for _, name := range append(changes, "disk-power", "pause", "disk-torn") {
-				if want := slices.Contains(c.want, name); beside[name] != want {
-					t.Errorf("%s beside the standard faults: %v, want %v", name, beside[name], want)
+				if want := slices.Contains(c.want, name); extra[name] != want {
+					t.Errorf("%s in addition to the standard faults: %v, want %v", name, extra[name], want)
 				}
 			}
 		})
