@@ -10,9 +10,14 @@ import (
 // measureInterval is the time between two measurements of the machine's load.
 const measureInterval = 2 * time.Second
 
-// fullLoad is the share of the processors' time that runs may use. It is less than all, so that a
-// machine without idle time gets fewer runs.
-const fullLoad = 0.97
+// Loads are shares of the processors' time.
+const (
+	// fullLoad is the load from which on a machine gets fewer runs.
+	fullLoad = 0.97
+	// plannedLoad is the highest expected load with one more run. It is more than all, since runs
+	// often wait, and one that ends leaves a gap.
+	plannedLoad = 1.2
+)
 
 // gauge measures how busy the processors of the machine are.
 type gauge struct {
@@ -31,10 +36,15 @@ func (g *gauge) room(runs int) int {
 
 // fitting is [gauge.room] for the given times.
 func fitting(runs int, busy, idle float64) int {
-	if busy <= 0 {
+	switch load := busy / (busy + idle); {
+	case busy <= 0 || runs == 0:
+		return runs + 1
+	case load >= fullLoad:
+		return max(1, runs-1)
+	case load*float64(runs+1) < plannedLoad*float64(runs):
 		return runs + 1
 	}
-	return max(1, int(min(float64(runs+1), float64(runs)*fullLoad*(busy+idle)/busy)))
+	return runs
 }
 
 // newGauge makes the first measurement. If the system does not say how busy it is, any number of
