@@ -87,7 +87,7 @@ var stamp = regexp.MustCompile(
 // event.
 func eachLine(f fs.File, began time.Time, do func(time.Duration, string)) {
 	in := bufio.NewScanner(f)
-	in.Buffer(nil, 1<<20)
+	in.Buffer(nil, logScan)
 	var last time.Time    // the latest timestamp
 	var process time.Time // when the process began
 	for read := 0; in.Scan() && read < logScan; read += len(in.Bytes()) {
