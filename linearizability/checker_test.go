@@ -147,7 +147,7 @@ func TestCheckerJudges(t *testing.T) {
 			name:    "a failed write has no effect",
 			history: []string{"0 1-2 fail write x 1", "1 3-4 ok read x 1"},
 			want:    check.Invalid, class: "aborted read",
-			says: "Process 0 had been told that its write of 1 failed; process 1 read 1 all the same",
+			says: "The write of 1 by process 0 had failed, yet process 1 read 1",
 		}, {
 			name:    "a string and a number are different values",
 			history: []string{`0 1-2 ok write x "1"`, "1 3-4 ok read x 1"},

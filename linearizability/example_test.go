@@ -61,7 +61,7 @@ func ExampleChecker() {
 	// lost write
 	// The write of 7 by process 0 was acknowledged (from 0.001000 to 0.002000 s)
 	// Process 1 read absent from 0.003000 to 0.004000 s
-	// 7 had been written at 0.002 s; process 1 read absent all the same at 0.004 s.
+	// 7 had been written at 0.002 s, yet process 1 read absent at 0.004 s.
 }
 
 // A Live receives each operation as it is recorded, and reports the first violation at once.

@@ -63,7 +63,7 @@ func TestExplanation(t *testing.T) {
 			t.Errorf("got %q, want it to say %q", f.Text, want)
 		}
 	}
-	if end := "6 had replaced 5 at 0.004 s; process 2 read 5 all the same at 0.008 s."; !strings.
+	if end := "6 had replaced 5 at 0.004 s, yet process 2 read 5 at 0.008 s."; !strings.
 		HasSuffix(f.Text, end) {
 		t.Errorf("got %q, want it to end with %q", f.Text, end)
 	}

@@ -29,13 +29,13 @@ func (s *explainer) nameObject(ops []generalOp, x, b *generalOp) (class, point s
 	other, process := s.begin(b).Process, s.begin(x).Process
 	switch {
 	case x.F == "acquire" && b.F == "acquire":
-		return classAcquire, fmt.Sprintf("Process %v had acquired it at %s, and nobody had released it; "+
-			"process %v acquired it all the same at %s.", other, then, process, now)
+		return classAcquire, fmt.Sprintf("Process %v had acquired it at %s, and nobody had released it, "+
+			"yet process %v acquired it at %s.", other, then, process, now)
 	case x.F == "dequeue" && x.Answer == "null":
 		for i := range ops {
 			if o := &ops[i]; o.F == "enqueue" && o.ret < x.call && !maybeDequeued(ops, o.Arg, x.ret) {
 				return classLostElement, fmt.Sprintf("%.200s had been enqueued at %s, and nobody had "+
-					"dequeued it; process %v found the queue empty all the same at %s.", o.Arg,
+					"dequeued it, yet process %v found the queue empty at %s.", o.Arg,
 					at(time.Duration(o.ret)), process, now)
 			}
 		}

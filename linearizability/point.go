@@ -17,18 +17,18 @@ func (s *explainer) point(k *keyOps, p *proven, v verdict) string {
 	alone := timeFormatter(now, now)
 	switch {
 	case v.class == classSpurious:
-		return fmt.Sprintf("%s was there all the time; %s.", capitalize(value),
-			s.action(k, x, " all the same", alone))
+		return fmt.Sprintf("%s was there all the time, yet %s.", capitalize(value),
+			s.action(k, x, alone))
 	case v.failed >= 0:
 		failed := &s.calls[k.failed[v.failed].ID]
 		begin := s.h.Invocation(failed)
-		return fmt.Sprintf("Process %v had been told that its %s failed; %s.", begin.Process,
-			k.change(&k.failed[v.failed], begin.F), s.action(k, x, " all the same", alone))
+		return fmt.Sprintf("The %s by process %v had failed, yet %s.",
+			k.change(&k.failed[v.failed], begin.F), begin.Process, s.action(k, x, alone))
 	case v.class == classPhantom:
-		return fmt.Sprintf("Nobody had begun to write %s when %s.", value, s.action(k, x, "", alone))
+		return fmt.Sprintf("Nobody had begun to write %s when %s.", value, s.action(k, x, alone))
 	case v.by < 0:
 		return fmt.Sprintf("No order explains these operations from the moment when %s.",
-			s.action(k, x, "", alone))
+			s.action(k, x, alone))
 	}
 	by := &k.ops[v.by]
 	then := s.calls[by.ID].To
@@ -47,16 +47,14 @@ func (s *explainer) point(k *keyOps, p *proven, v verdict) string {
 	case x.A == register.Absent:
 		what = capitalize(k.text(by.B)) + " had been written"
 	}
-	return fmt.Sprintf("%s at %s; %s.", what, at(then), s.action(k, x, " all the same", at))
+	return fmt.Sprintf("%s at %s, yet %s.", what, at(then), s.action(k, x, at))
 }
 
-// action returns a clause that says what an operation did, how, and when it was answered.
-func (s *explainer) action(
-	k *keyOps, o *register.Op, how string, at func(time.Duration) string,
-) string {
+// action returns a clause that says what an operation did and when it was answered.
+func (s *explainer) action(k *keyOps, o *register.Op, at func(time.Duration) string) string {
 	c := &s.calls[o.ID]
 	begin := s.h.Invocation(c)
-	when := how + " at " + at(c.To)
+	when := " at " + at(c.To)
 	switch {
 	case o.Kind == register.CAS:
 		return fmt.Sprintf("the cas from %s succeeded%s", k.text(o.A), when)

@@ -110,8 +110,8 @@ func (k *counter) add(j *judgement, c *call, f *counterStats) error {
 		return nil //nolint:nilerr // it is a finding
 	}
 	if answer.Again != nil {
-		j.found("applied twice", c, nil, "An increment answered %d, and when the same request "+
-			"was sent again %d: it was carried out anew.", answer.Value, *answer.Again)
+		j.found("applied twice", c, nil, "An increment returned %d, and a retry of the same "+
+			"request returned %d: it was executed twice.", answer.Value, *answer.Again)
 	}
 	if answer.Garbage != "" {
 		j.found("garbage", c, nil, "An increment answered %d, and the answer to the repeated request "+
@@ -132,9 +132,9 @@ func checkAgain(j *judgement, c *call) error {
 		return err
 	}
 	if got := string(c.answer); got != strconv.FormatInt(first.Value, 10) {
-		j.found("applied twice", c, nil, "An increment answered %d, and when the same request was "+
-			"sent again much later, through %s, %.60s: it was carried out anew.", first.Value, c.begin.Node,
-			got)
+		j.found("applied twice", c, nil, "An increment returned %d, and a much later retry of the "+
+			"same request through %s returned %.60s: it was executed twice.", first.Value,
+			c.begin.Node, got)
 	}
 	return nil
 }

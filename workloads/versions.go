@@ -49,7 +49,7 @@ func judgeVersions(_ context.Context, all *judgement) (untested string, err erro
 			return "", err
 		}
 	}
-	j.res.Summary = fmt.Sprintf("%d versions told in answers about %d keys", j.count, len(keys))
+	j.res.Summary = fmt.Sprintf("%d versions returned for %d keys", j.count, len(keys))
 	j.res.Details = toJSON(map[string]any{"told": j.count, "violations": j.classes})
 	slices.SortStableFunc(j.res.Findings, func(a, b check.Finding) int {
 		return cmp.Compare(a.Time, b.Time)

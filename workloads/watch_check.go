@@ -176,13 +176,13 @@ func (j *watchJudge) checkEvents(s *stream) {
 	for _, e := range s.Events {
 		switch {
 		case e.version == last && last != s.After:
-			j.found("told twice", s, e.key, "The watcher by process %v on %s was told version %d "+
+			j.found("told twice", s, e.key, "The watcher of process %v on %s received version %d "+
 				"twice.", s.begin.Process, s.begin.Node, e.version)
 		case e.version <= s.After:
-			j.found("too old", s, e.key, "The watcher by process %v on %s asked for what is newer than "+
-				"version %d, and was told %d.", s.begin.Process, s.begin.Node, s.After, e.version)
+			j.found("too old", s, e.key, "The watcher of process %v on %s asked for changes after "+
+				"version %d, and received version %d.", s.begin.Process, s.begin.Node, s.After, e.version)
 		case e.version < last:
-			j.found("out of order", s, e.key, "The watcher by process %v on %s was told version %d "+
+			j.found("out of order", s, e.key, "The watcher of process %v on %s received version %d "+
 				"after %d.", s.begin.Process, s.begin.Node, e.version, last)
 		}
 		last = max(last, e.version)
@@ -256,24 +256,24 @@ func (j *watchJudge) checkChange(s *stream, e event) {
 	w := j.causeOf(e)
 	switch {
 	case w == nil || w.From > s.To:
-		j.found("phantom", s, e.key, "The watcher by process %v on %s was told (%s) that %s became %s, "+
+		j.found("phantom", s, e.key, "The watcher of process %v on %s saw (%s) that %s became %s, "+
 			"which nobody had written.", s.begin.Process, s.begin.Node, span(s.Call), e.key, e.value)
 		return
 	case w.Outcome == history.Fail:
-		j.found("phantom", s, e.key, "The watcher by process %v on %s was told that %s became %s, "+
+		j.found("phantom", s, e.key, "The watcher of process %v on %s saw that %s became %s, "+
 			"which was refused.", s.begin.Process, s.begin.Node, e.key, e.value)
 		return
 	case w.version == 0 && !w.deletes():
 		w.version = e.version // the write got no answer, but it took effect
 	case w.version != e.version && !w.deletes():
-		j.found("two versions", s, e.key, "The write of %s to %s has version %d, and the watcher by "+
-			"process %v on %s was told %d.", e.value, e.key, w.version, s.begin.Process, s.begin.Node,
-			e.version)
+		j.found("two versions", s, e.key, "The write of %s to %s has version %d, and the watcher of "+
+			"process %v on %s received version %d.", e.value, e.key, w.version, s.begin.Process,
+			s.begin.Node, e.version)
 	}
 	old, known := j.at[e.version]
 	if known && (old.key != e.key || string(old.value) != string(e.value)) {
-		j.found("two changes", s, e.key, "In version %d, %s became %s, and the watcher by process "+
-			"%v on %s was told that %s became %s.", e.version, old.key, old.value, s.begin.Process,
+		j.found("two changes", s, e.key, "In version %d, %s became %s, and the watcher of process "+
+			"%v on %s saw that %s became %s.", e.version, old.key, old.value, s.begin.Process,
 			s.begin.Node, e.key, e.value)
 		return
 	}
@@ -299,7 +299,7 @@ func (j *watchJudge) checkGaps(s *stream, versions []uint64) {
 		}
 		if !received[v] {
 			e := j.at[v]
-			j.found("gap", s, e.key, "The watcher by process %v on %s was told what happened after "+
+			j.found("gap", s, e.key, "The watcher of process %v on %s received the changes after "+
 				"version %d, up to %d, but not version %d: that %s became %s.", s.begin.Process, s.begin.Node,
 				s.After, last, v, e.key, e.value)
 			return

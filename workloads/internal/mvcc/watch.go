@@ -108,7 +108,7 @@ func (w *watch) judge(s *search) (text string, revision int64) {
 			c, at := s.changes[next], s.revisionOf(next)
 			switch {
 			case e.revision <= promised:
-				return fmt.Sprintf("it had been told that all changes up to revision %d were sent", promised),
+				return fmt.Sprintf("a progress notification had already covered revision %d", promised),
 					e.revision
 			case e.key != c.key || e.revision != at:
 				return fmt.Sprintf("it received a change of %s at revision %d, and the next one is that of %s "+
@@ -134,8 +134,8 @@ func (w *watch) judge(s *search) (text string, revision int64) {
 			skip()
 		}
 		if next >= 0 && next < len(s.changes) && s.revisionOf(next) <= r.progress {
-			return fmt.Sprintf("it was told that all changes up to revision %d were sent, and had not "+
-				"received that of %s", r.progress, s.changes[next].key), s.revisionOf(next)
+			return fmt.Sprintf("it received a progress notification for revision %d, but not the "+
+				"change of %s", r.progress, s.changes[next].key), s.revisionOf(next)
 		}
 		if next < 0 {
 			start(r.progress + 1)
