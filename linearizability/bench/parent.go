@@ -112,11 +112,11 @@ func (b *bench) oursOnly(ctx context.Context) error {
 		name, what string
 		simulate.Params
 	}{
-		{"online", "On line, 10,000,000 operations on one register",
+		{"online", "Online, 10,000,000 operations on one register",
 			simulate.Params{Ops: 1e7, Clients: 20, Keys: 1, Reads: .5, Seed: 1}},
 		{"file", "A file of 1,000,000 operations on 20 keys: read, indexed and judged",
 			simulate.Params{Ops: 1e6, Clients: 20, Keys: 20, Reads: .5, Indeterminate: .01, Seed: 1}},
-		{"minimize", "A stale read among 100,000 operations: decided, and the proof made small",
+		{"minimize", "A stale read among 100,000 operations: decided, and the proof minimized",
 			simulate.Params{Ops: 1e5, Clients: 20, Keys: 1, Reads: .5, Indeterminate: .01, Stale: true,
 				Seed: 1}},
 	} {
