@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"strings"
@@ -19,11 +18,12 @@ import (
 // process is a running client program.
 type process struct {
 	cmd      *exec.Cmd
-	in       io.WriteCloser
+	in       *os.File    // its standard input
 	results  chan result // its replies; closed when it has ended
 	errs     outputTail
 	since    time.Time
 	answered bool      // it has sent a reply
+	stuck    bool      // it has read its first request, and two operations have waited for the reply
 	busy     bool      // it has not replied to its latest request
 	asked    time.Time // when that was sent
 	requests uint64
@@ -51,14 +51,18 @@ func startProcess(argv []string) (*process, error) {
 		since: time.Now()}
 	p.cmd.Stderr = &p.errs
 	p.cmd.WaitDelay = exitTimeout // its children may keep its streams open
-	in, badIn := p.cmd.StdinPipe()
-	out, badOut := p.cmd.StdoutPipe()
-	if err := errors.Join(badIn, badOut); err != nil {
+	theirs, ours, err := os.Pipe()
+	if err != nil {
 		return nil, err
 	}
-	p.in = in
-	if err := p.cmd.Start(); err != nil {
-		return nil, err
+	defer theirs.Close()
+	p.cmd.Stdin, p.in = theirs, ours
+	out, err := p.cmd.StdoutPipe()
+	if err == nil {
+		err = p.cmd.Start()
+	}
+	if err != nil {
+		return nil, errors.Join(err, ours.Close())
 	}
 	go p.listen(bufio.NewReaderSize(out, 1<<16))
 	return p, nil

@@ -159,7 +159,7 @@ func (c *programConn) start() error {
 	if c.proc == nil {
 		c.proc = c.system.kept(c.at.Node.ID)
 	}
-	if c.proc != nil && c.proc.answered && c.proc.busy &&
+	if c.proc != nil && c.proc.busy && (c.proc.answered || c.proc.stuck) &&
 		c.system.mayReplace(c.at.Node.ID, c.proc) {
 		c.end()
 	}
@@ -185,8 +185,11 @@ func (c *programConn) do(ctx context.Context, a request) (reply, error) {
 	if err := c.start(); err != nil {
 		return reply{}, sut.Failed(sut.Hopeless(fmt.Errorf("start the client program: %w", err)))
 	}
-	if c.proc.busy {
+	if late := c.proc; late.busy {
 		if _, err := c.await(ctx); err != nil {
+			// A new program may be slow to start, or never flush. If it is neither, its first request
+			// hangs like any other, and must not keep all later ones from the node.
+			late.stuck = c.system.answered.Load() && isDrained(late.in)
 			return reply{}, sut.Failed(fmt.Errorf("the client program still has an earlier request: %w",
 				err))
 		}

@@ -1,0 +1,53 @@
+package driver
+
+import (
+	"context"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/wait"
+)
+
+func TestIsDrained(t *testing.T) {
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	defer w.Close()
+	if _, err := w.WriteString("x"); err != nil || isDrained(w) {
+		t.Errorf("a pipe with an unread byte is drained (error %v)", err)
+	}
+	if _, err := r.Read(make([]byte, 1)); err != nil || !isDrained(w) {
+		t.Errorf("an empty pipe is not drained (error %v)", err)
+	}
+}
+
+// A request that a fault has swallowed must not make a node that serves again look unavailable.
+func TestAProgramWhoseFirstRequestHangsIsReplaced(t *testing.T) {
+	s, other := programConnOf(t)
+	if _, err := other.Get(t.Context(), "there"); err != nil {
+		t.Fatal(err)
+	}
+	c := s.program(sut.Node{ID: "n1"})
+	t.Cleanup(func() { _ = c.Close() })
+	hang := func() error {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+		defer cancel()
+		return c.Put(ctx, "hangs", "v")
+	}
+	if err := hang(); err == nil {
+		t.Fatal("the request did not hang")
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), startTimeout/2)
+	defer cancel()
+	err := wait.Until(ctx, wait.Usual, func() bool { return sut.Definite(hang()) && c.proc.stuck })
+	if err != nil {
+		t.Fatalf("the program still counts as starting: %v", err)
+	}
+	if _, err := c.Get(ctx, "there"); err != nil {
+		t.Errorf("the next request did not reach the node: %v", err)
+	}
+}
