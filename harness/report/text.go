@@ -119,7 +119,7 @@ func (t *text) table(rows []check.Result) {
 	for _, row := range rows {
 		verdict := t.paint(row.Validity, fmt.Sprintf("%-8s", Word(row.Validity)))
 		promise := wrap(plain(explained(row)), wide)
-		text := details(row)
+		text := withoutQuote(details(row))
 		if row.Checker != "" {
 			text += " [" + row.Checker + "]"
 		}

@@ -76,6 +76,16 @@ func sentences(s string) (all []string) {
 	return all
 }
 
+// withoutQuote removes the lines that a text quotes at its end, and the sentence that introduces
+// them. A narrow column has no room for a log or a stack trace.
+func withoutQuote(s string) string {
+	before, _, quotes := strings.Cut(s, ":\n")
+	if end := strings.LastIndex(before, ". "); quotes && end >= 0 {
+		return before[:end+1]
+	}
+	return s
+}
+
 // human formats a duration with three digits and a suitable unit.
 func human(d time.Duration) string {
 	switch abs := max(d, -d); {
