@@ -45,9 +45,9 @@ func (in *interpreter) works() bool {
 	return in.served.now.Includes(&in.served.before, nil)
 }
 
-// worksEverywhere reports whether each member does, too, as far as each node did.
+// worksEverywhere reports whether each survivor does, too, as far as each node did.
 func (in *interpreter) worksEverywhere() bool {
-	return in.served.now.Includes(&in.served.before, in.memberNames())
+	return in.served.now.Includes(&in.served.before, in.survivors())
 }
 
 func (in *interpreter) memberNames() (names []string) {

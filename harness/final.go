@@ -38,8 +38,7 @@ func (r *run) finalReads(in *interpreter, reads []history.Op) generator.Generato
 	}
 	var ops []history.Op
 	for _, op := range reads {
-		for _, n := range in.counts.Nodes {
-			op.Node = string(n.ID)
+		for _, op.Node = range in.survivors() {
 			ops = append(ops, op)
 		}
 	}
@@ -84,7 +83,7 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 	calm := 0 // quiescent answers in a row: some nodes only have a digest when idle
 	all, quiescent := w.await(limited, func(all map[sut.NodeID]sut.Status) bool {
 		calm++
-		if _, quiescent := settled(all, len(w.members()), r.leaderless()); !quiescent {
+		if _, quiescent := settled(all, len(in.survivors()), r.leaderless()); !quiescent {
 			calm = 0
 		}
 		return calm == 2

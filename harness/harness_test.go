@@ -224,6 +224,22 @@ func TestARunLastsUntilEverythingWorksAgain(t *testing.T) {
 	}
 }
 
+func TestARunDoesNotWaitForANodeThatCrashed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		test, closeHistory := newTest(t, dir, fake.Behaviour{Crash: 20}, 1)
+		test.TimeLimit, test.Nemesis = 5*time.Second, nil
+		h := recorded(t, dir, test, closeHistory)
+		if after := h.Ops.End() - test.TimeLimit; after > 2*time.Second {
+			t.Errorf("the run ended %v after its time limit", after)
+		}
+		in := &check.Input{History: h, Promises: check.PromisesOf(h)}
+		if res := (check.NodeHealth{}).Check(t.Context(), in); res.Validity != check.Invalid {
+			t.Errorf("node health is %v, want the crash", res.Validity)
+		}
+	})
+}
+
 func TestHistoryRecordsFaultsAndTheirOutcome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := runAndJudge(t, t.Context(), fake.Behaviour{}, 7)

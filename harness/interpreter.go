@@ -500,15 +500,16 @@ func (in *interpreter) noteCrash(op *history.Op) {
 	}
 }
 
+// survivors returns the members that have not exited by themselves. Nothing starts the others after
+// the heal, so the end of a run does not wait for them.
+func (in *interpreter) survivors() []string {
+	return slices.DeleteFunc(in.memberNames(), func(n string) bool { return in.crashed[n] })
+}
+
 // nobodyLeft reports whether all nodes have exited by themselves, or, after the heal, so many that
 // no majority is left. There is nothing left to test.
 func (in *interpreter) nobodyLeft() bool {
-	left := len(in.counts.Nodes)
-	for _, n := range in.counts.Nodes {
-		if in.crashed[string(n.ID)] {
-			left--
-		}
-	}
+	left := len(in.survivors())
 	return left == 0 || in.healed && left <= len(in.counts.Nodes)/2
 }
 
