@@ -89,6 +89,9 @@ func runExplore(cmd *cobra.Command, flags exploreFlags) error {
 	if flags.cfg.Plan != "" {
 		return usage("raftcheck replay runs one plan many times", "--plan: explore draws its plans")
 	}
+	if slices.Contains(flags.cfg.Faults, run.ExternalFaults) {
+		return usage("raftcheck test --faults external", "--faults external: explore draws its faults")
+	}
 	space, err := spaceOf(flags.cfg, cmd.Flags())
 	if err != nil {
 		return exit{exitUsage, from.Locate(err)}
@@ -184,11 +187,31 @@ func searchRequests(
 func (x *explorer) run() error {
 	fmt.Fprintf(x.cmd.ErrOrStderr(), "searching for %v, up to %d clusters at once, seed %d\n",
 		x.flags.budget, x.flags.jobs, x.flags.cfg.Seed)
+	if err := x.dropUnsupported(); err != nil {
+		return exit{exitUsage, err}
+	}
 	if err := x.search.Run(x.cmd.Context()); err != nil {
 		return exit{exitUsage, err}
 	}
 	x.status()
 	return x.finish(x.cmd.Context().Err() != nil)
+}
+
+// dropUnsupported removes the faults from the search that this machine cannot do to these nodes.
+// Each run names its faults, so it would keep them and end without a verdict.
+func (x *explorer) dropUnsupported() error {
+	all := x.search.Space.Base
+	all.TimeLimit = ampleTimeLimit
+	q, err := x.search.Request(all, nil)
+	if err != nil {
+		return err
+	}
+	missing, dropped := run.Probe(x.cmd.Context(), q), run.Dropped{}
+	x.search.Space.DropFaults(func(f nemesis.Fault) bool { return q.Drops(f, missing, &dropped) })
+	for _, text := range dropped.Sentences() {
+		fmt.Fprintln(x.cmd.ErrOrStderr(), text)
+	}
+	return nil
 }
 
 // examples is the number of runs that are kept for each kind of failure.

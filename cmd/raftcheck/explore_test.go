@@ -1,6 +1,10 @@
 package main
 
 import (
+	"os"
+	"os/exec"
+	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -26,5 +30,21 @@ func TestExploreSummaryCountsRuns(t *testing.T) {
 	}
 	if want := "\n120 valid, 7 invalid, 2 unknown\n"; !strings.Contains(out.String(), want) {
 		t.Errorf("got:\n%s\nwant the line %q", &out, want)
+	}
+}
+
+// Only the monotonic clock of a Go program can be skewed.
+func TestExploreLeavesOutFaultsThatCannotWork(t *testing.T) {
+	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
+		t.Skip("needs Linux and root for the local runtime")
+	}
+	t.Parallel()
+	for faults, want := range map[string]bool{"clock": true, "clock-leap": false} {
+		out, _ := exec.CommandContext(t.Context(), testProgram(t, "raftcheck"), "explore", "--runtime",
+			"local", "--binary", "/bin/false", "--faults", faults, "--budget", "1s", "--store",
+			t.TempDir()).CombinedOutput() // it fails, since no node starts
+		if got, _ := regexp.Match("(?m)^left out.*clock-leap", out); got != want {
+			t.Errorf("--faults %s: left out clock-leap: %v, want %v:\n%s", faults, got, want, out)
+		}
 	}
 }

@@ -132,6 +132,15 @@ func (s Space) Draw(n int) config.Config {
 	return c
 }
 
+// DropFaults removes the faults for which drop returns true.
+func (s *Space) DropFaults(drop func(nemesis.Fault) bool) {
+	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults), drop)
+	s.Variants = slices.Clone(s.Variants)
+	for i, v := range s.Variants {
+		s.Variants[i].Faults = slices.DeleteFunc(slices.Clone(v.Faults), drop)
+	}
+}
+
 // refuse removes options with which nodes do not start, since another build may not know them. It
 // returns false for the options that all runs share.
 func (s *Space) refuse(options map[string]string) bool {
@@ -207,7 +216,7 @@ func (s Space) faults(n, nodes int, rng *rand.Rand) (names []string) {
 		slices.SortStableFunc(order, func(i, j int) int {
 			return cmp.Compare(rank(s.Faults[i]), rank(s.Faults[j]))
 		})
-	} else {
+	} else if len(s.Faults) > 0 {
 		kinds = max(kinds, dealt)
 		order = s.deal(n / 2)
 	}
@@ -215,6 +224,9 @@ func (s Space) faults(n, nodes int, rng *rand.Rand) (names []string) {
 		if f := s.Faults[i]; len(names) < kinds && nemesis.Fits(f, nodes) {
 			names = append(names, nemesis.Spec(f))
 		}
+	}
+	if len(names) == 0 {
+		return []string{"none"} // an empty list means the default faults
 	}
 	return names
 }

@@ -175,3 +175,17 @@ func TestFixedSettingsAreKept(t *testing.T) {
 		}
 	}
 }
+
+func TestDroppedFaultsAreNotDrawn(t *testing.T) {
+	for kept, want := range map[string]string{"kill": "kill", "": "none"} {
+		s := testSpace()
+		s.Variants = []Variant{{Faults: s.Faults}}
+		s.DropFaults(func(f nemesis.Fault) bool { return f.Name() != kept })
+		for n := range 100 {
+			c := s.Draw(n)
+			if err := c.Validate(); err != nil || !slices.Equal(c.Faults, []string{want}) {
+				t.Fatalf("run %d has the faults %q (error %v), want %s", n, c.Faults, err, want)
+			}
+		}
+	}
+}

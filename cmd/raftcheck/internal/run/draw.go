@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"log/slog"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -36,6 +38,31 @@ type Dropped struct {
 	NoTime  int                 // the number of those for which the run had no time
 }
 
+// Sentences says which faults the machine does not support, and why.
+func (d *Dropped) Sentences() (all []string) {
+	for _, why := range slices.Sorted(maps.Keys(d.Lacking)) {
+		all = append(all, fmt.Sprintf("left out, since this machine cannot do them: %s (%s)",
+			strings.Join(d.Lacking[why], ", "), why))
+	}
+	return all
+}
+
+// Drops reports whether a fault is left out since the machine does not support it, and notes that
+// in d. A fault that the settings name always stays.
+func (s *Spec) Drops(f nemesis.Fault, missing Missing, d *Dropped) bool {
+	why := missing.lacks(f)
+	if why == "" || s.isNamed(f) {
+		return false
+	}
+	if d.Lacking == nil {
+		d.Lacking = map[string][]string{}
+	}
+	if !slices.Contains(d.Lacking[why], f.Name()) {
+		d.Lacking[why] = append(d.Lacking[why], f.Name())
+	}
+	return true
+}
+
 // Draw draws the plan, unless there is one. It contains all faults that the settings name. From
 // groups, Draw drops the faults that the machine does not support, and if there is no time for all
 // others, the seed chooses as many as fit.
@@ -43,15 +70,8 @@ func (s *Spec) Draw(missing Missing) (dropped Dropped, err error) {
 	if s.Plan != nil {
 		return dropped, nil
 	}
-	dropped.Lacking = map[string][]string{}
-	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
-		why := missing.lacks(f)
-		if why == "" || s.isNamed(f) {
-			return false
-		}
-		dropped.Lacking[why] = append(dropped.Lacking[why], f.Name())
-		return true
-	})
+	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults),
+		func(f nemesis.Fault) bool { return s.Drops(f, missing, &dropped) })
 	if short, ok := errors.AsType[*nemesis.TooShortError](s.wishes(s.Faults).Check()); ok {
 		fit := s.fewest(short.Fit)
 		dropped.NoTime, s.Faults = len(s.Faults)-len(fit), fit
@@ -161,6 +181,18 @@ func (r *running) dependsOnMachine() bool {
 	})
 }
 
+// Probe finds out what the machine cannot do for a run, without making it. The result is nil if the
+// nodes cannot be prepared; the run itself then says why.
+func Probe(ctx context.Context, q Request) Missing {
+	r := &running{Request: q, log: slog.New(slog.DiscardHandler)}
+	var err error
+	if r.nodes, err = r.provide(ctx); err != nil {
+		return nil
+	}
+	defer r.nodes.Close()
+	return r.missing()
+}
+
 // missing is what this machine cannot do, as far as a fault depends on it that may be dropped.
 func (r *running) missing() Missing {
 	if r.nodes.Abilities == nil {
@@ -182,9 +214,8 @@ func (r *running) missing() Missing {
 
 // tellDropped says which faults of the groups are not in the plan.
 func (r *running) tellDropped(d Dropped) {
-	for _, why := range slices.Sorted(maps.Keys(d.Lacking)) {
-		r.say("left out, since this machine cannot do them: %s (%s)", strings.Join(d.Lacking[why], ", "),
-			why)
+	for _, text := range d.Sentences() {
+		r.say("%s", text)
 	}
 	if d.NoTime > 0 {
 		r.say("there is time for %d of %d kinds of fault, drawn by the seed: %s", len(r.Faults),
