@@ -81,8 +81,9 @@ func newNames() names {
 // directoryChanges holds the changed names of one directory, which may itself have been renamed or
 // removed.
 type directoryChanges struct {
-	dir *os.File
-	by  map[string]*change
+	dir     *os.File
+	by      map[string]*change
+	removed bool // the directory itself
 }
 
 // change is an unsynced change of a name.
@@ -203,8 +204,9 @@ func (j *journal) renamed(dir, ino uint64) {
 }
 
 // saveRelated records that the names of a file, or the names in a directory, are durable, and with
-// them all that they depend on: a new directory around them, and the new name of a file that was
-// replaced. So are the names of the files that were moved.
+// them all that they depend on: a new directory around them, the new name of a file that was
+// replaced, and that a removed directory was emptied. So are the names of the files that were
+// moved.
 func (j *journal) saveRelated(ino uint64, s syncing) {
 	if !s.dir && !s.changed && !j.involves(ino) {
 		return // nothing is written
@@ -217,7 +219,7 @@ func (j *journal) saveRelated(ino uint64, s syncing) {
 		grown = false
 		for dir, d := range j.dirs {
 			for name, c := range d.by {
-				if dir == ino || with[c.before] || with[c.now] {
+				if dir == ino || d.removed && with[dir] || with[c.before] || with[c.now] {
 					for _, other := range []uint64{dir, c.before, c.now} {
 						with[other] = other != 0
 					}
@@ -288,6 +290,11 @@ func (n *names) moveAside(path string, ino uint64) error {
 	}
 	if len(entries) > 0 {
 		return syscall.ENOTEMPTY
+	}
+	for _, j := range n.journals {
+		if d := j.dirs[ino]; d != nil {
+			d.removed = true
+		}
 	}
 	return syscall.Rename(path, n.aside(ino))
 }

@@ -22,7 +22,7 @@ import (
 
 // thing is a file or a directory of the model.
 type thing struct {
-	dir          bool
+	dir, renamed bool
 	text, synced string // current and synced contents of a file
 }
 
@@ -61,8 +61,19 @@ func (m *promises) moved(p, q string) {
 	m.now = next
 }
 
-// sure records that p and its parent directories are synced.
+// sure records that p, the names in it, and its parent directories are synced. A sync does not
+// promise the new name of a directory around it.
 func (m *promises) sure(p string) {
+	for q := path.Dir(p); q != "/"; q = path.Dir(q) {
+		if m.now[q].renamed {
+			return
+		}
+	}
+	for _, name := range []string{"/a", "/b", "/c"} {
+		if m.now[p].dir {
+			m.certain[p+name] = m.now[p+name] != nil
+		}
+	}
 	for ; p != "/" && p != "."; p = path.Dir(p) {
 		m.certain[p] = true
 	}
@@ -73,15 +84,15 @@ func (m *promises) sure(p string) {
 func (m *promises) step(rng *rand.Rand, dir, text string) string {
 	draw := func() string {
 		p := "/" + string("abc"[rng.IntN(3)])
-		for rng.IntN(2) == 0 && strings.Count(p, "/") < 3 {
+		for m.now[p] != nil && m.now[p].dir && rng.IntN(3) > 0 && strings.Count(p, "/") < 3 {
 			p += "/" + string("abc"[rng.IntN(3)])
 		}
 		return p
 	}
 	p, q := draw(), draw()
 	x := m.now[p]
-	switch rng.IntN(8) {
-	case 0:
+	switch rng.IntN(10) {
+	case 0, 8:
 		if os.Mkdir(dir+p, 0o755) == nil {
 			m.changed(p)
 			m.now[p] = &thing{dir: true}
@@ -101,22 +112,25 @@ func (m *promises) step(rng *rand.Rand, dir, text string) string {
 		if x != nil && syncAt(dir+p) == nil {
 			x.synced, m.written[x.text] = x.text, true
 			m.sure(p)
-			for _, name := range []string{"/a", "/b", "/c"} {
-				if x.dir {
-					m.certain[p+name] = m.now[p+name] != nil
-				}
-			}
 			return "sync " + p
 		}
 	case 5, 6:
 		if p != q && unix.Rename(dir+p, dir+q) == nil {
+			if m.now[q] != nil && x.synced != x.text { // a file that replaces another may be written
+				x.synced, m.written[x.text] = "", true
+			}
+			x.renamed = true
 			m.moved(p, q)
 			return "rename " + p + " " + q
 		}
 	case 7:
-		if os.Remove(dir+p) == nil {
+		if x != nil && os.RemoveAll(dir+p) == nil {
 			m.moved(p, "")
 			return "remove " + p
+		}
+	case 9:
+		if syncAt(dir) == nil {
+			return "sync /"
 		}
 	}
 	return ""
@@ -183,7 +197,7 @@ func (m *promises) broken(t *testing.T, dir string) (all []string) {
 
 // After random operations a crash keeps all promises.
 func TestRandomCrashes(t *testing.T) {
-	for seed := range uint64(25) {
+	for seed := range uint64(60) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		d, at := mounted(t)
 		m := &promises{now: map[string]*thing{}, certain: map[string]bool{}, written: map[string]bool{}}

@@ -63,6 +63,9 @@ type block struct {
 func (u *undo) touch(ino uint64, f *os.File) (*dirty, error) {
 	u.changed[ino] = true
 	if d := u.files[ino]; d != nil {
+		if len(d.begun) > 0 { // what a file system began to write does not include this change
+			d.since = time.Time{}
+		}
 		return d, u.writeBack(d)
 	}
 	own, err := os.OpenFile("/proc/self/fd/"+strconv.Itoa(int(f.Fd())), os.O_RDWR, 0)
