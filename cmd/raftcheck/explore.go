@@ -45,6 +45,7 @@ const exploreLimit = 5 * time.Second
 func exploreCmd() *cobra.Command {
 	flags := exploreFlags{cfg: config.Default()}
 	flags.cfg.TimeLimit, flags.cfg.Faults = exploreLimit, []string{"all"}
+	flags.cfg.OnEvents = explore.OnEvents // so that --event works alone
 	cmd := &cobra.Command{
 		Use:   "explore",
 		Short: "Search for bugs with many short, varied runs",

@@ -128,7 +128,7 @@ func (l Load) validate() error {
 	wrong(l.Skew != 0 && !(l.Skew > 1 && l.Skew <= 10),
 		"skew %v: want more than 1 and at most 10, or 0 for none", l.Skew)
 	wrong(l.Reads != 0 && !(l.Reads > 0 && l.Reads < 1),
-		"reads %v: want a fraction between 0 and 1", l.Reads)
+		"reads %v: want more than 0 and less than 1", l.Reads)
 	wrong(l.ValueBytes < 0 || l.ValueBytes > maxValueBytes,
 		"value bytes %d: want at most %d", l.ValueBytes, maxValueBytes)
 	wrong(l.Burst != 0 && !(l.Burst > 1 && l.Burst <= 1000),

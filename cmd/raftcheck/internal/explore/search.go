@@ -27,8 +27,8 @@ type Search struct {
 	Fails func(run.Result) bool
 	// Drive carries out the runs, within the time of the whole search.
 	Drive campaign.Campaign
-	// Request returns the run for some settings and a plan or nil, always the same. After a
-	// [nemesis.TooShortError] the next settings are drawn instead.
+	// Request returns the run for some settings and a plan or nil, always the same. After an error the
+	// next settings are drawn instead: these may not fit the fixed ones, or need more time.
 	Request func(config.Config, *nemesis.Schedule) (run.Request, error)
 	// Replays is how often the first run of each failure is repeated.
 	Replays int
@@ -140,7 +140,7 @@ func (s *Search) time() bool {
 	return s.Drawn == 0 || s.Drive.Fits(limit)
 }
 
-// redraws bounds how many settings in a row may need more time than there is.
+// redraws bounds how many settings in a row may be unusable.
 const redraws = 100
 
 func (s *Search) draw() (q run.Request, err error) {
@@ -159,9 +159,8 @@ func (s *Search) draw() (q run.Request, err error) {
 		if cfg.OnEvents > 0 && cfg.Event == "" && len(s.Space.Events) > 0 {
 			cfg.Event = s.Aims.choose(cfg, s.Space.Events)
 		}
-		q, err = s.Request(cfg, plan)
-		if _, short := errors.AsType[*nemesis.TooShortError](err); !short {
-			return q, err
+		if q, err = s.Request(cfg, plan); err == nil {
+			break
 		}
 	}
 	return q, err

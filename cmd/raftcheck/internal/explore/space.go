@@ -45,6 +45,10 @@ type Variant struct {
 // Nodes is the size of most clusters.
 const Nodes = 3
 
+// OnEvents is the share of the faults that wait for an event, in the runs that have such faults. If
+// all did, the cluster would never be stable for long enough.
+const OnEvents = 0.3
+
 // intervals are the times between two faults. Most bugs need frequent faults; some need time in
 // which a node falls behind. The first one is for stores that elect quickly, since a fault should
 // last longer than an election.
@@ -86,7 +90,12 @@ func (s Space) Draw(n int) config.Config {
 			}
 		}},
 		{"faults", func() { c.Faults = s.faults(n, c.Nodes, rng) }},
-		{"fault-interval", func() { c.FaultInterval = dense[rng.IntN(len(dense))] }},
+		{"fault-interval", func() {
+			c.FaultInterval = dense[rng.IntN(len(dense))]
+			if s.fixed("fault-duration") { // which must be shorter
+				c.FaultInterval += c.FaultDuration
+			}
+		}},
 		{"fault-duration", func() {
 			share := 0.5 + 0.4*rng.Float64()
 			if rng.IntN(6) == 0 {
@@ -96,8 +105,7 @@ func (s Space) Draw(n int) config.Config {
 				shortest)
 		}},
 		{"max-concurrent-faults", func() { c.Overlap = 1 + rng.IntN(3) }},
-		// If every fault waited for an event, the cluster would never be stable for long enough.
-		{"on-events", func() { c.OnEvents = []float64{0, 0.3}[rng.IntN(2)] }},
+		{"on-events", func() { c.OnEvents = []float64{0, OnEvents}[rng.IntN(2)] }},
 		{"rate", func() { c.Rate = []float64{100, 300, 600}[rng.IntN(3)] }},
 		{"load", func() {
 			c.Load.Keys = []int{0, 3}[rng.IntN(2)]

@@ -189,3 +189,17 @@ func TestDroppedFaultsAreNotDrawn(t *testing.T) {
 		}
 	}
 }
+
+// Otherwise raftcheck test refuses the command that repeats a run.
+func TestDrawnSettingsFitEachFixedOne(t *testing.T) {
+	for _, fixed := range append([]string{"event", "nodes", "op-timeout"}, outlasting...) {
+		s := testSpace()
+		s.Base.OnEvents, s.Base.Event = OnEvents, "leader_changed"
+		s.Fixed = func(setting string) bool { return setting == fixed }
+		for n := range 200 {
+			if err := s.Draw(n).Validate(); err != nil {
+				t.Fatalf("with a fixed %s, run %d: %v", fixed, n, err)
+			}
+		}
+	}
+}
