@@ -134,10 +134,13 @@
 - bug: hashicorp/consul#3489
   about: a node does not start after a power failure (open)
   cause: >-
-    Consul does not sync the file `node-id`, and refuses to start when it is empty.
+    Consul does not sync the file `node-id`, and refuses to start when it is empty. The control
+    gives each node its ID by a flag.
   finds: uuid string is wrong length
   test: raftcheck test --system examples/consul.yaml --binary bin/consul-VERSION --nodes 3
   affected: {1.22.2: 3 of 3}
+  control: {1.22.2: 0 of 10}
+  but: {--nodes 3: --nodes 3 --system-option id=flag}
 
 - bug: etcd-io/etcd#14382
   about: members of a cluster that only answers health checks do not start again
@@ -204,12 +207,15 @@
     Clients look for the leader at one node after the other, and wait 15 s for each
     (`AttemptTimeout`). The others had elected a leader long before. In one of seven such runs
     a write was also carried out twice: the driver reports a lost connection as `ErrBadConn`,
-    and `database/sql` sends the statement again.
+    and `database/sql` sends the statement again. In the control the node is dead, and refuses
+    connections.
   finds: unavailable
   test: >-
     raftcheck test --system examples/dqlite.yaml --nodes 3
     --faults pause:target=n1:for=20s --fault-interval 25s
   affected: {1.11.5: 3 of 3}
+  control: {1.11.5: 0 of 3}
+  but: {"pause:": "kill:"}
 
 - bug: etcd-io/etcd#19557
   about: members that joined as learners do not start after an upgrade from 3.5 to 3.6
@@ -295,8 +301,8 @@
   test: >-
     raftcheck test --system hashicorp --binary bin/hashicorp-VERSION --nodes 3 --workload register
     --time-limit 53s --plan examples/plans/hashicorp-696.yaml
-  affected: {1.8.0: 3 of 3}
-  control: {1.8.0: 0 of 1}
+  affected: {1.7.3: 3 of 3}
+  control: {1.7.3: 0 of 3}
   but: {--plan examples/plans/hashicorp-696.yaml: "--faults membership-transfer,pause:target=follower"}
 
 - bug: etcd-io/etcd#13119
@@ -391,3 +397,47 @@
   affected: {3.5.12: 3 of 3}
   control: {3.5.13: 0 of 3}
   search: not in 7 min
+
+- bug: hashicorp/raft-wal#31
+  about: a node does not start again after it dropped entries of a former leader
+  cause: >-
+    raft-wal 0.4.0, which the store in examples/hashicorp uses, marks a segment as sealed when it
+    cuts off its end, but writes no index. It cannot read that segment after a restart. In the
+    control the leader stays, so no node has to drop entries.
+  finds: sealed segment has no index block
+  test: >-
+    raftcheck test --system hashicorp --binary bin/hashicorp-VERSION --nodes 3 --workload register
+    --faults partition-leader,kill-all --fault-interval 3s --fault-duration 2s --time-limit 20s
+  affected: {1.7.3: 4 of 5}
+  control: {1.7.3: 0 of 3}
+  but: {"partition-leader,kill-all": "kill:target=follower"}
+  search: after 1 min
+
+- bug: kubeovn/kube-ovn#1968
+  about: a server of OVSDB does not start again after its disk was full
+  cause: >-
+    `raft_write_entry` adds an entry to the log in memory before it writes it, and keeps it if
+    that fails. The server later writes further entries, or a commit index beyond those in its
+    file, and refuses that file at its next start. The source of June 2026 still keeps the entry.
+    In the control the power fails instead.
+  finds: advances commit index to|skips past expected index
+  test: >-
+    raftcheck test --system examples/ovsdb.yaml --nodes 3 --rate 30 --concurrency 1n
+    --faults disk-full --fault-interval 3s --fault-duration 2s --time-limit 15s
+  affected: {3.1.0: 3 of 3}
+  control: {3.1.0: 0 of 3}
+  but: {disk-full: disk-power}
+  search: in the first run
+
+- bug: galera flush
+  about: committed transactions are lost when all nodes are killed, with the setting that Galera recommends
+  cause: >-
+    With `innodb_flush_log_at_trx_commit=0` a node writes its log once a second, and relies on the
+    others to have what it loses. Jepsen reported this for MariaDB 12.1.2. The control sets it to 1.
+  finds: lost element
+  test: >-
+    raftcheck test --system examples/galera.yaml --system-option flush=0 --nodes 3 --workload set
+    --rate 100 --faults kill-all --fault-interval 15s --fault-duration 1s --time-limit 75s
+  affected: {10.11.19: 3 of 3}
+  control: {10.11.19: 0 of 3}
+  but: {flush=0: flush=1}

@@ -1,0 +1,64 @@
+# MariaDB with Galera as Debian packages it (mariadb-server, mariadb-backup, galera-4, socat,
+# python3-pymysql), with a client in Python. It has no leader: every node takes writes. Both are
+# programs of this machine, so that it needs the local runtime.
+#   raftcheck test --system examples/galera.yaml --runtime local --nodes 3 --keep-majority
+# Once its nodes have lost their majority one by one, Galera waits for an operator. A node that starts
+# then gives up after 30 s, which raftcheck reports as a crash.
+name: galera
+options:
+  sync_wait: "7" # 0, the default of Galera: a node reads what it has, which may be old
+  flush: "1"     # 0, which Galera recommends: a node syncs its log once a second
+  locks: "true"  # false: a transaction reads a row without a lock, and relies on snapshot isolation
+binary: /bin/sh
+node:
+  data: /data
+  args:
+    - -c
+    - |
+      cat > /tmp/my.cnf <<END
+      [mysqld]
+      user=root
+      datadir=/data/db
+      socket=/tmp/socket
+      pid-file=/tmp/pid
+      bind-address={{.Node.Addr}}
+      skip-name-resolve
+      max_connections=1000
+      binlog_format=row
+      innodb_autoinc_lock_mode=2
+      innodb_snapshot_isolation=1
+      innodb_buffer_pool_size=32M
+      innodb_log_file_size=16M
+      innodb_flush_log_at_trx_commit={{.Options.flush}}
+      wsrep_on=1
+      wsrep_provider=/usr/lib/galera/libgalera_smm.so
+      wsrep_provider_options=gcache.size=32M
+      wsrep_cluster_address=gcomm://{{nodes "ADDR" "," .Nodes}}
+      wsrep_node_address={{.Node.Addr}}
+      wsrep_sst_method=mariabackup
+      wsrep_retry_autocommit=0
+      wsrep_sync_wait={{.Options.sync_wait}}
+      END
+      mkdir -p /data/db
+      if [ {{.Node.Number}} = 1 ] && [ ! -e /data/made ]; then
+        cat > /tmp/schema <<END
+      FLUSH PRIVILEGES;
+      CREATE DATABASE raftcheck;
+      CREATE TABLE raftcheck.kv (k VARBINARY(200) PRIMARY KEY, v LONGTEXT);
+      CREATE USER raftcheck;
+      GRANT ALL ON raftcheck.* TO raftcheck;
+      END
+        mariadb-install-db --defaults-file=/tmp/my.cnf --skip-test-db --extra-file=/tmp/schema --wsrep-on=0
+        touch /data/made && sync /data/made /data
+        exec /usr/sbin/mariadbd --defaults-file=/tmp/my.cnf --wsrep-new-cluster
+      fi
+      # As Debian's service does, ask the database how far it got before a crash.
+      at=$(/usr/sbin/mariadbd --defaults-file=/tmp/my.cnf --wsrep-recover 2>&1 |
+        sed -n 's/.*Recovered position: *//p')
+      exec /usr/sbin/mariadbd --defaults-file=/tmp/my.cnf ${at:+--wsrep-start-position=$at}
+election_timeout: 8s
+program:
+  binary: galera-client.py
+  command: ["{{.Program}}", "{{.Node.Addr}}", "{{.Options.locks}}"]
+  workloads: [register, counter, set]
+  lacks: [status]
