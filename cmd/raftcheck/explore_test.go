@@ -39,11 +39,12 @@ func TestExploreLeavesOutFaultsThatCannotWork(t *testing.T) {
 		t.Skip("needs Linux and root for the local runtime")
 	}
 	t.Parallel()
+	leftOut := regexp.MustCompile("(?m)^left out.*clock-leap")
 	for faults, want := range map[string]bool{"clock": true, "clock-leap": false} {
 		out, _ := exec.CommandContext(t.Context(), testProgram(t, "raftcheck"), "explore", "--runtime",
 			"local", "--binary", "/bin/false", "--faults", faults, "--budget", "1s", "--store",
 			t.TempDir()).CombinedOutput() // it fails, since no node starts
-		if got, _ := regexp.Match("(?m)^left out.*clock-leap", out); got != want {
+		if got := leftOut.Match(out); got != want {
 			t.Errorf("--faults %s: left out clock-leap: %v, want %v:\n%s", faults, got, want, out)
 		}
 	}
