@@ -90,10 +90,10 @@ func (e *Env) learn(ctx context.Context, id sut.NodeID, joins bool) error {
 		return Skip("%s has joined or left meanwhile, or is the last member", id)
 	}
 	become := func() error {
-		e.members.mu.Lock()
-		e.members.learners = union(e.members.learners, one)
-		e.members.mu.Unlock()
-		return e.setMembers(ctx, without(now, one), defaultRetry)
+		e.members.setLearner(id, true)
+		err := e.setMembers(ctx, without(now, one), defaultRetry)
+		e.members.setLearner(id, err == nil) // otherwise a newcomer may never be started
+		return err
 	}
 	if !joins {
 		return become()

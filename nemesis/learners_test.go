@@ -2,11 +2,13 @@ package nemesis
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
@@ -93,5 +95,42 @@ func TestTheOnlyMemberIsNotRemoved(t *testing.T) {
 	env, come, asked := withNewcomer(t, 1)
 	if err := env.change(t.Context(), come, []sut.NodeID{"n1"}); !Skipped(err) || len(*asked) > 0 {
 		t.Errorf("got %v, and the requests %v; want it skipped", err, *asked)
+	}
+}
+
+// withoutLearners is an Admin whose nodes refuse learners.
+type withoutLearners struct{ Admin }
+
+func (withoutLearners) ChangeMembers(context.Context, sut.NodeID, []sut.NodeID, []sut.NodeID) error {
+	return sut.Failed(errors.ErrUnsupported)
+}
+
+func TestARefusedLearnerIsNoMember(t *testing.T) {
+	env, come, _ := withNewcomer(t, 3)
+	env.Admin = withoutLearners{env.Admin}
+	if err := env.learn(t.Context(), come[0], true); err == nil || env.mayBeMember(come[0]) {
+		t.Errorf("got the error %v, and the learners %v", err, env.members.learners)
+	}
+}
+
+// A learner is a member: the heal of another fault neither ends its process nor leaves it dead.
+func TestALearnerKeepsRunning(t *testing.T) {
+	env, come, _ := withNewcomer(t, 3)
+	ctx, host := t.Context(), env.Cluster.Host(come[0])
+	if err := env.learn(ctx, come[0], true); err != nil {
+		t.Fatal(err)
+	}
+	for after, heal := range map[string]func() error{
+		"removed nodes were ended": func() error { return env.endRemoved(ctx, come) },
+		"a kill was healed": func() error {
+			return errors.Join(host.Signal(ctx, cluster.Kill), revive(ctx, env, come[0]))
+		},
+	} {
+		if err := heal(); err != nil {
+			t.Fatal(err)
+		}
+		if st, err := host.State(ctx); err != nil || st != cluster.Running {
+			t.Errorf("after %s, the learner is %v (error %v)", after, st, err)
+		}
 	}
 }

@@ -59,10 +59,13 @@ func (m *members) configurations(e *Env) [][]sut.NodeID {
 	return append([][]sut.NodeID{now}, m.next...)
 }
 
-// mayBeMember reports whether id is a member, or is one if a change with unknown outcome has
-// happened.
+// mayBeMember reports whether id is a member with or without a vote, or is one if a change with
+// unknown outcome has happened.
 func (e *Env) mayBeMember(id sut.NodeID) bool {
-	return slices.Contains(slices.Concat(e.members.configurations(e)...), id)
+	voters := slices.Concat(e.members.configurations(e)...)
+	e.members.mu.Lock()
+	defer e.members.mu.Unlock()
+	return slices.Contains(voters, id) || slices.Contains(e.members.learners, id)
 }
 
 // set records that the members are ids, and that no change is in progress or has an unknown
@@ -72,6 +75,15 @@ func (m *members) set(ids []sut.NodeID) {
 	defer m.mu.Unlock()
 	m.now, m.next = sorted(ids), nil
 	m.learners = without(m.learners, ids)
+}
+
+// setLearner records whether id is a learner.
+func (m *members) setLearner(id sut.NodeID, is bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.learners = without(m.learners, []sut.NodeID{id}); is {
+		m.learners = sorted(append(m.learners, id))
+	}
 }
 
 // begin records that the members may be next from now on. The caller calls the returned function if
