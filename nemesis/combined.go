@@ -143,6 +143,9 @@ func reconnectAndKillLeader(ctx context.Context, env *Env, step Step) (Effect, e
 		return away, err
 	}
 	sleep(ctx, isolationTime)
+	if _, err := env.leaderMeanwhile(ctx); err != nil {
+		return away, err
+	}
 	killed, err := kill(ctx, env, step.part(1).at(Leader))
 	both := together(away, killed)
 	if err != nil {
@@ -238,7 +241,7 @@ func transferToPausedNode(ctx context.Context, env *Env, step Step) (Effect, err
 	if err != nil {
 		return eff, err
 	}
-	via, err := env.leader(ctx)
+	via, err := env.leaderMeanwhile(ctx)
 	if err != nil {
 		return eff, err
 	}

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -30,6 +31,7 @@ type Env struct {
 	ledger  ledger
 	members members
 	choices choiceLog
+	waiting sync.Mutex // see leaderMeanwhile
 }
 
 // Admin reads the status of nodes and changes the members for a fault. Its errors have the same
@@ -87,6 +89,19 @@ func (e *Env) leader(ctx context.Context) (sut.NodeID, error) {
 		return "", Skip("no node led for %v", e.Pace.Extend(leaderLimit))
 	}
 	return id, nil
+}
+
+// leaderMeanwhile is leader for a fault that is already in effect. Only one such fault waits at a
+// time: two may together stop the majority, and would then wait for each other.
+func (e *Env) leaderMeanwhile(ctx context.Context) (sut.NodeID, error) {
+	if e.waiting.TryLock() {
+		defer e.waiting.Unlock()
+		return e.leader(ctx)
+	}
+	if id := e.leads(ctx); id != "" {
+		return id, nil
+	}
+	return "", Skip("no node leads, and another fault waits for one")
 }
 
 const (

@@ -97,6 +97,42 @@ func TestLeaderIsFoundWhileNodesAreSlow(t *testing.T) {
 	})
 }
 
+// quorumChecked is an Admin whose nodes lead only while a majority works.
+type quorumChecked struct {
+	Admin
+	env *Env
+}
+
+func (q quorumChecked) Status(ctx context.Context, id sut.NodeID) (sut.Status, error) {
+	if !q.env.majorityWorks() {
+		return sut.Status{ID: id, Role: "candidate"}, nil
+	}
+	return q.Admin.Status(ctx, id)
+}
+
+// Two faults have each cut off a follower of three nodes, and need a leader to go on.
+func TestFaultsDoNotWaitForEachOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		env, began := up(t, 3), time.Now()
+		leader := env.leads(t.Context())
+		env.Admin = quorumChecked{env.Admin, env}
+		errs := make(chan error)
+		for i, id := range without(env.ids(), []sut.NodeID{leader}) {
+			go func() {
+				eff, err := reconnectAndKillLeader(t.Context(), env, Step{ID: i + 1, Target: Target(id)})
+				if Skipped(err) {
+					_, _ = eff.Undo(t.Context())
+				}
+				errs <- err
+			}()
+		}
+		first, second := <-errs, <-errs
+		if took := time.Since(began); !Skipped(first) || second != nil || took >= leaderLimit {
+			t.Errorf("after %v: %v and %v; want one skipped soon, and one injected", took, first, second)
+		}
+	})
+}
+
 // stopping is a Host that records how long it may take to stop.
 type stopping struct {
 	cluster.Host
