@@ -77,8 +77,9 @@ func launch(ctx context.Context, argv, env []string) (*remote, error) {
 
 // timerSlack is how late the timers of a run's processes may be. The runtime of a busy Go program
 // polls its threads every 20 µs. With the kernel's usual slack of 50 µs that takes a fifth of the
-// processor time of a run, which many runs on one machine need for their work.
-const timerSlack = 300 * time.Microsecond
+// processor time of a run, which many runs on one machine need for their work. The timers of an
+// idle Go program are no more exact than this anyway.
+const timerSlack = time.Millisecond
 
 // start starts the process on a locked thread that waits for it: the kernel kills the process when
 // that thread ends, which must not happen before this program ends. All processes of the run
