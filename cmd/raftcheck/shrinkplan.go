@@ -146,6 +146,8 @@ func (z *planShrinker) try(steps []nemesis.Step, n int, enough bool) (again, end
 				}
 			} else if res.Failure == nil {
 				remove(res)
+			} else {
+				word = "error"
 			}
 			ended++
 			z.runs++
