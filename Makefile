@@ -178,6 +178,13 @@ track-record: build ## RUNS runs of each version in examples/track-record/bugs.y
 	PATH="$(CURDIR)/bin:$$PATH" RAFTCHECK_RUNS=$(RUNS) RAFTCHECK_FLAGS="$(FLAGS)" \
 		$(GO) test -count=1 -v -timeout 0 -parallel $(JOBS) -run 'TestTrackRecord/bug/($(BUGS))' ./cmd/raftcheck/internal/trackrecord
 
+BUDGET ?= 10m
+
+.PHONY: track-record-search
+track-record-search: build ## search for the same bugs without a hint, for BUDGET each; BUGS and FLAGS likewise
+	PATH="$(CURDIR)/bin:$$PATH" RAFTCHECK_BUDGET=$(BUDGET) RAFTCHECK_FLAGS="$(FLAGS)" \
+		$(GO) test -count=1 -v -timeout 0 -run 'TestSearches/($(BUGS))' ./cmd/raftcheck/internal/trackrecord
+
 .PHONY: week
 week: ## two weeks of nights with mistakes that come and go: what each morning says of them
 	$(GO) test -count=1 -v -run 'Test(Another)?Week$$' ./cmd/raftcheck

@@ -138,16 +138,7 @@ func TestTrackRecord(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	path, err := exec.LookPath("raftcheck")
-	if err != nil {
-		t.Fatal(err)
-	}
-	program, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	store := fmt.Sprintf("store/track-record/%.6x", sha256.Sum256(program))
-	all := readList(t)
+	all, store := readList(t), storeOfThisProgram(t)
 	rows := make([]strings.Builder, len(all))
 	t.Run("bug", func(t *testing.T) {
 		for n, b := range all {
@@ -178,6 +169,20 @@ func TestTrackRecord(t *testing.T) {
 	t.Logf("runs are in %s", store)
 }
 
+// storeOfThisProgram returns the directory for the runs of the raftcheck on the PATH.
+func storeOfThisProgram(t *testing.T) string {
+	t.Helper()
+	path, err := exec.LookPath("raftcheck")
+	if err != nil {
+		t.Fatal(err)
+	}
+	program, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return fmt.Sprintf("store/track-record/%.6x", sha256.Sum256(program))
+}
+
 // series is several runs of one command.
 type series struct {
 	bug            bug
@@ -199,32 +204,18 @@ func (s series) String() string {
 // makeRuns makes the missing runs and counts the results.
 func (s *series) makeRuns(t *testing.T, wanted int) {
 	t.Helper()
-	s.buildMissing(t)
-	runs := s.reports(t)
+	buildMissing(t, s.command)
+	runs := reports(t, s.store)
 	for len(runs) < wanted {
-		out, err := shell(t, fmt.Sprintf("exec %s --quiet --store %s %s", s.command, s.store,
-			os.Getenv("RAFTCHECK_FLAGS")))
-		made := s.reports(t)
+		out, err := runWith(t, s.command+" --quiet", s.store)
+		made := reports(t, s.store)
 		if len(made) == len(runs) {
 			t.Fatalf("%s\nmade no run: %v\n%s", s.command, err, out)
 		}
 		runs = made
 	}
-	finds, besides := regexp.MustCompile(s.bug.Finds), regexp.MustCompile(s.bug.Besides)
 	for _, r := range runs[:wanted] {
-		shown, others := 0, 0
-		for _, row := range r.Properties {
-			for _, f := range row.Findings {
-				text := f.Class + ": " + f.Text
-				switch {
-				case row.Validity != check.Invalid:
-				case finds.MatchString(text):
-					shown++
-				case s.bug.Besides == "" || !besides.MatchString(text):
-					others++
-				}
-			}
-		}
+		shown, others := s.bug.count(r)
 		switch {
 		case shown > 0:
 			s.found++
@@ -236,20 +227,35 @@ func (s *series) makeRuns(t *testing.T, wanted int) {
 	}
 }
 
-// reports returns the reports of the runs in the store that were not interrupted.
-func (s *series) reports(t *testing.T) (all []report.Report) {
+// count returns how many of the broken promises in a report show the bug, and how many show neither
+// it nor another known one.
+func (b bug) count(r report.Report) (shown, others int) {
+	finds, besides := regexp.MustCompile(b.Finds), regexp.MustCompile(b.Besides)
+	for _, row := range r.Properties {
+		for _, f := range row.Findings {
+			text := f.Class + ": " + f.Text
+			switch {
+			case row.Validity != check.Invalid:
+			case finds.MatchString(text):
+				shown++
+			case b.Besides == "" || !besides.MatchString(text):
+				others++
+			}
+		}
+	}
+	return shown, others
+}
+
+// reports returns the reports of the runs in a store that were not interrupted, the oldest first.
+func reports(t *testing.T, store string) (all []report.Report) {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(root, s.store, "2*", "report.json"))
+	files, err := filepath.Glob(filepath.Join(root, store, "2*", "report.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
 		var r report.Report
-		if err := json.Unmarshal(text, &r); err != nil {
+		if err := readJSON(file, &r); err != nil {
 			t.Fatalf("%s: %v", file, err)
 		}
 		if !r.Interrupted {
@@ -259,19 +265,34 @@ func (s *series) reports(t *testing.T) (all []report.Report) {
 	return all
 }
 
-// buildMissing builds the programs that the command names and that are missing.
-func (s *series) buildMissing(t *testing.T) {
+func readJSON(file string, into any) error {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, into)
+}
+
+// buildMissing builds the programs that a command names and that are missing.
+func buildMissing(t *testing.T, command string) {
 	t.Helper()
 	for _, program := range regexp.MustCompile(`bin/([a-z-]+)-(\d\S*)`).FindAllStringSubmatch(
-		s.command, -1) {
+		command, -1) {
 		if _, err := os.Stat(filepath.Join(root, program[0])); err == nil {
 			continue
 		}
-		command := fmt.Sprintf("examples/build.sh %s %s", program[1], program[2])
-		if out, err := shell(t, command); err != nil {
-			t.Fatalf("%s: %v\n%s", command, err, out)
+		build := fmt.Sprintf("examples/build.sh %s %s", program[1], program[2])
+		if out, err := shell(t, build); err != nil {
+			t.Fatalf("%s: %v\n%s", build, err, out)
 		}
 	}
+}
+
+// runWith runs a command of raftcheck with a store and the further flags RAFTCHECK_FLAGS.
+func runWith(t *testing.T, command, store string) ([]byte, error) {
+	t.Helper()
+	return shell(t, fmt.Sprintf("exec %s --store %s %s", command, store,
+		os.Getenv("RAFTCHECK_FLAGS")))
 }
 
 // shell runs a command in the directory of the module.
