@@ -140,7 +140,7 @@ func spaceOf(cfg config.Config, set *pflag.FlagSet) (explore.Space, error) {
 			return explore.Space{}, err
 		}
 		space.Variants = append(space.Variants, explore.Variant{Options: v.Options, Quick: v.Quick,
-			Faults: spec.Faults})
+			Faults: spec.Faults, Nodes: v.Nodes})
 	}
 	return space, nil
 }

@@ -118,6 +118,8 @@ type Variant struct {
 	Options, Quick map[string]string
 	// Without lists the faults under which the system promises less with these options.
 	Without []string
+	// Nodes is the size of the cluster; 0 for any.
+	Nodes int
 }
 
 // Conditional is a System that promises less under some faults with its current settings. Groups of

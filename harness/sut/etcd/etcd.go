@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -119,15 +120,29 @@ func (s *System) Quick() map[string]string {
 	return map[string]string{"args": strings.Join(append(quick, s.args...), " ")}
 }
 
-// Variants implements [sut.Varied]: the members can change, or some transactions fail.
-func (s *System) Variants() (all []sut.Variant) {
-	for _, more := range []map[string]string{{"members": "change"}, {"txns": "fail"}} {
-		v := sut.Variant{Options: map[string]string{"args": strings.Join(s.args, " ")}, Quick: s.Quick()}
-		maps.Copy(v.Options, more)
-		maps.Copy(v.Quick, more)
-		all = append(all, v)
+// Variants implements [sut.Varied]: the members can change, some transactions fail, there is a
+// single member, or a follower that missed ten entries instead of 5,000 gets a snapshot.
+func (s *System) Variants() []sut.Variant {
+	changing := map[string]string{"members": "change"}
+	single := s.variant(nil)
+	single.Nodes = 1
+	all := []sut.Variant{s.variant(changing), s.variant(map[string]string{"txns": "fail"}), single}
+	// The flag has the first name from 3.6 on, and the second from 3.5.14 to 3.6.
+	for _, flag := range []string{"--snapshot-catchup-entries=10",
+		"--experimental-snapshot-catchup-entries=10"} {
+		all = append(all, s.variant(changing, "--snapshot-count=50", flag))
 	}
 	return all
+}
+
+// variant returns s with further options, and with flags before those of the user.
+func (s *System) variant(options map[string]string, flags ...string) sut.Variant {
+	with := &System{args: slices.Concat(flags, s.args)}
+	v := sut.Variant{Options: map[string]string{"args": strings.Join(with.args, " ")},
+		Quick: with.Quick()}
+	maps.Copy(v.Options, options)
+	maps.Copy(v.Quick, options)
+	return v
 }
 
 // Command implements [sut.System].

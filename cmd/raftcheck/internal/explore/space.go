@@ -40,6 +40,8 @@ type Variant struct {
 	Options, Quick map[string]string
 	// Faults are those that the system supports with these options.
 	Faults []nemesis.Fault
+	// Nodes is the size of the cluster; 0 for any.
+	Nodes int
 }
 
 // Nodes is the size of most clusters.
@@ -63,7 +65,7 @@ func (s Space) Draw(n int) config.Config {
 	rng := rand.New(rand.NewPCG(s.Base.Seed, uint64(n)))
 	c := s.Base
 	c.Seed = uint64(rng.Uint32()) // short enough to type
-	dense := intervals
+	dense, common := intervals, s.Faults
 	long := n%2 == 0 && rng.IntN(5) == 0 && !slices.ContainsFunc(outlasting, s.fixed)
 	for _, d := range []struct {
 		setting string
@@ -77,11 +79,14 @@ func (s Space) Draw(n int) config.Config {
 			}
 		}},
 		{"system-option", func() {
-			v := Variant{c.SystemOptions, s.Quick, s.Faults}
+			v := Variant{Options: c.SystemOptions, Quick: s.Quick, Faults: s.Faults}
 			if rng.IntN(5) < 2 && len(s.Variants) > 0 {
 				v = s.Variants[rng.IntN(len(s.Variants))]
 			}
 			c.SystemOptions, s.Faults = v.Options, v.Faults
+			if v.Nodes > 0 && !s.fixed("nodes") {
+				c.Nodes = v.Nodes
+			}
 			// Some bugs show only with the default options.
 			if rng.IntN(2) == 0 && len(v.Quick) > 0 {
 				c.SystemOptions = v.Quick
@@ -89,7 +94,7 @@ func (s Space) Draw(n int) config.Config {
 				dense = intervals[1:]
 			}
 		}},
-		{"faults", func() { c.Faults = s.faults(n, c.Nodes, rng) }},
+		{"faults", func() { c.Faults = s.faults(n, c.Nodes, common, rng) }},
 		{"fault-interval", func() {
 			c.FaultInterval = dense[rng.IntN(len(dense))]
 			if s.fixed("fault-duration") { // which must be shorter
@@ -216,8 +221,9 @@ func (s Space) changesMembers(c config.Config) bool {
 
 // faults draws faults for the nth run that fit a cluster of the given size. Half of the runs prefer
 // the usual faults, which find most bugs. The other half goes through all faults before any is
-// repeated, since some bugs show only with one of them.
-func (s Space) faults(n, nodes int, rng *rand.Rand) (names []string) {
+// repeated, since some bugs show only with one of them. Before these comes a fault that is not one
+// of common, if a variant has any: no other run can test it.
+func (s Space) faults(n, nodes int, common []nemesis.Fault, rng *rand.Rand) (names []string) {
 	kinds := 2 + rng.IntN(4)
 	order := rng.Perm(len(s.Faults))
 	if n%2 == 0 {
@@ -228,8 +234,16 @@ func (s Space) faults(n, nodes int, rng *rand.Rand) (names []string) {
 		kinds = max(kinds, dealt)
 		order = s.deal(n / 2)
 	}
+	own := slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
+		return !nemesis.Fits(f, nodes) ||
+			slices.ContainsFunc(common, func(g nemesis.Fault) bool { return g.Name() == f.Name() })
+	})
+	if len(own) > 0 {
+		names, kinds = []string{nemesis.Spec(own[rng.IntN(len(own))])}, kinds+1
+	}
 	for _, i := range order {
-		if f := s.Faults[i]; len(names) < kinds && nemesis.Fits(f, nodes) {
+		f := s.Faults[i]
+		if len(names) < kinds && nemesis.Fits(f, nodes) && !slices.Contains(names, nemesis.Spec(f)) {
 			names = append(names, nemesis.Spec(f))
 		}
 	}

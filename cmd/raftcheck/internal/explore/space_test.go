@@ -203,3 +203,31 @@ func TestDrawnSettingsFitEachFixedOne(t *testing.T) {
 		}
 	}
 }
+
+func TestEachRunOfAVariantTestsWhatOnlyItCan(t *testing.T) {
+	s := testSpace()
+	s.Variants = []Variant{
+		{Options: map[string]string{"members": "change"}, Faults: nemesis.Faults()},
+		{Options: map[string]string{"alone": "yes"}, Faults: nemesis.Faults(), Nodes: 1},
+	}
+	s.Faults = slices.DeleteFunc(s.Faults, func(f nemesis.Fault) bool {
+		return f.Family() == "membership"
+	})
+	s.Fixed = func(setting string) bool { return setting == "time-limit" } // no outages
+	single := 0
+	for n := range 200 {
+		c := s.Draw(n)
+		if c.SystemOptions["members"] != "" && !strings.HasPrefix(c.Faults[0], "membership") {
+			t.Errorf("run %d may change the members, but has the faults %v", n, c.Faults)
+		}
+		if (c.SystemOptions["alone"] != "") != (c.Nodes == 1) {
+			t.Errorf("run %d with the options %v has %d nodes", n, c.SystemOptions, c.Nodes)
+		}
+		if c.Nodes == 1 {
+			single++
+		}
+	}
+	if single < 20 {
+		t.Errorf("%d of 200 runs have a single node", single)
+	}
+}
