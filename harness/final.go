@@ -75,19 +75,26 @@ func (l *toLeader) Update(done history.Op) {
 }
 
 // finalStatus records the status of every node once all have applied the same entries, or when
-// quietLimit is over.
+// quietLimit is over. Then it stops the watcher, and records what that has seen until then.
 func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) error {
 	limit := in.patience(max(quietLimit, r.RecoverLimit))
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	calm := 0 // quiescent answers in a row: some nodes only have a digest when idle
+	var failed error
 	all, quiescent := w.await(limited, func(all map[sut.NodeID]sut.Status) bool {
+		if failed = in.takeObserved(); failed != nil {
+			return true
+		}
 		calm++
 		if _, quiescent := settled(all, len(in.survivors()), r.leaderless()); !quiescent {
 			calm = 0
 		}
 		return calm == 2
 	})
+	if failed != nil {
+		return failed
+	}
 	for _, n := range w.members() {
 		if st, ok := all[n.ID]; ok {
 			if err := in.observe("final_status", string(n.ID), st); err != nil {
@@ -100,7 +107,21 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 			return err
 		}
 	}
+	w.stop()
+	if err := in.takeObserved(); err != nil {
+		return err
+	}
 	return in.phase("done")
+}
+
+// takeObserved records the observations that are waiting.
+func (in *interpreter) takeObserved() error {
+	for range len(in.observed) {
+		if err := in.record(<-in.observed); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // finalMembers records the voters that each member names, once these are the members or when limit

@@ -240,6 +240,44 @@ func TestARunDoesNotWaitForANodeThatCrashed(t *testing.T) {
 	})
 }
 
+// hooked is a recorder that calls before with each entry.
+type hooked struct {
+	harness.Recorder
+	before func(history.Op)
+}
+
+func (h hooked) Append(op history.Op) error {
+	h.before(op)
+	return h.Recorder.Append(op)
+}
+
+func TestAnExitAfterTheLastReadIsRecorded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		test, closeHistory := newTest(t, dir, fake.Behaviour{}, 1)
+		test.TimeLimit, test.Nemesis = time.Second, nil
+		clients, begin := test.Clients, test.Begin
+		var n2 cluster.Host
+		test.Clients = func(ctx context.Context, c cluster.Cluster, now func() time.Duration,
+		) (harness.Clients, error) {
+			n2 = c.Host("n2")
+			return clients(ctx, c, now)
+		}
+		test.Begin = func(nodes []sut.Node) (harness.Recorder, error) {
+			rec, err := begin(nodes)
+			return hooked{rec, func(op history.Op) {
+				if op.F == "final_status" && op.Node == "n1" {
+					_ = n2.Signal(t.Context(), cluster.Kill) // the history shows whether it worked
+					synctest.Wait()
+				}
+			}}, err
+		}
+		if exits := timeline.Observed(recorded(t, dir, test, closeHistory), "exit"); len(exits) != 1 {
+			t.Errorf("the history has %d exits, want that of n2", len(exits))
+		}
+	})
+}
+
 func TestHistoryRecordsFaultsAndTheirOutcome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := runAndJudge(t, t.Context(), fake.Behaviour{}, 7)

@@ -127,15 +127,12 @@ const (
 	calmLog, lateLog = 50 * time.Millisecond, time.Second
 )
 
-// noteLastWords records what a node wrote before it exited, once its log is complete.
+// noteLastWords records what a node wrote before it exited, once its log is complete. It
+// waits for that even if ctx ends, since the exit of a node is often what ends the run.
 func (w *watcher) noteLastWords(ctx context.Context, id sut.NodeID) {
 	before := w.words(id)
 	for waited := time.Duration(0); waited < lateLog; waited += calmLog {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(calmLog):
-		}
+		time.Sleep(calmLog)
 		now := w.words(id)
 		if len(now) > 0 && strings.Join(now, "\n") == strings.Join(before, "\n") {
 			break

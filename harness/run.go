@@ -122,10 +122,8 @@ func (r *run) drive(ctx context.Context) error {
 	in := newInterpreter(r.Test, rec, clients, nodes, r.now)
 	in.observed, in.seen = w.out, w.seen
 	in.named, in.onMembers, in.giveUp = r.named, w.follow, lose
-	watchCtx, stopWatch := context.WithCancel(ctx)
-	watching := make(chan struct{})
-	go func() { defer close(watching); w.run(watchCtx, r.cluster.Exits(), r.began) }()
-	defer func() { stopWatch(); <-watching }()
+	w.start(ctx, r.cluster.Exits(), r.began)
+	defer w.stop()
 	stop := in.start(context.WithoutCancel(ctx))
 	defer stop()
 	g := r.newGauge()

@@ -28,6 +28,7 @@ type watcher struct {
 	now     func() time.Duration
 	out     chan history.Op
 	words   func(sut.NodeID) []string // the last lines of a node's log; may be nil
+	stop    func()                    // ends what start began, and waits for its last observations
 
 	mu    sync.Mutex // guards the fields below
 	nodes []sut.Node // the members
@@ -41,6 +42,14 @@ func newWatcher(clients Clients, nodes []sut.Node, now func() time.Duration) *wa
 		out:  make(chan history.Op, 256),
 		last: map[sut.NodeID]sut.Status{}, mute: map[sut.NodeID]error{},
 	}
+}
+
+// start calls run in the background.
+func (w *watcher) start(ctx context.Context, exits <-chan cluster.Exit, began time.Time) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { w.run(ctx, exits, began) })
+	w.stop = func() { cancel(); running.Wait() }
 }
 
 // run watches until ctx is done. It also records exits of nodes.
@@ -144,10 +153,15 @@ func exitValue(e cluster.Exit) any {
 	}{e.Code, e.Asked, e.OOM, e.BadDisk, e.Terminated, e.Actions}
 }
 
+// send passes on an observation. It drops it only if ctx ends while there is no room for it.
 func (w *watcher) send(ctx context.Context, op history.Op) {
 	select {
 	case w.out <- op:
-	case <-ctx.Done():
+	default:
+		select {
+		case w.out <- op:
+		case <-ctx.Done():
+		}
 	}
 }
 

@@ -3,10 +3,13 @@ package harness
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
@@ -58,6 +61,24 @@ func TestWatcherKeepsErrorsOfSilentNodes(t *testing.T) {
 	if w.ask(ctx); w.mute["n1"] != nil {
 		t.Errorf("after the end: %v", w.mute)
 	}
+}
+
+func TestLastWordsOutlastTheWatcher(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWatcher(refusing{}, nil, func() time.Duration { return 0 })
+		w.words = func(sut.NodeID) []string { return []string{"the log is damaged"} }
+		exits := make(chan cluster.Exit)
+		w.start(t.Context(), exits, time.Now())
+		exits <- cluster.Exit{Node: "n1", Code: 1}
+		w.stop()
+		var seen []string
+		for range len(w.out) {
+			seen = append(seen, (<-w.out).F)
+		}
+		if want := []string{"exit", history.LastWords}; !slices.Equal(seen, want) {
+			t.Errorf("the watcher passed on %v, want %v", seen, want)
+		}
+	})
 }
 
 // delayedClients is a Clients whose nodes each answer after their own delay.
