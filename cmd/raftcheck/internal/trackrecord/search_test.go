@@ -1,11 +1,9 @@
 package trackrecord
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -31,8 +29,9 @@ func TestSearchGetsNoHint(t *testing.T) {
 	}
 }
 
-// TestSearches searches for each bug in the list for the time RAFTCHECK_BUDGET, and says when it
-// was found. Bugs of the same program share a search, and a search that the same raftcheck has
+// TestSearches searches for each bug in the list for the time RAFTCHECK_BUDGET, and lists the runs
+// that have its symptom. Somebody has to read them: an old version has other bugs with the same
+// symptom. Bugs of the same program share a search, and a search that the same raftcheck has
 // finished is not repeated. A miss is no failure, since a search is a matter of chance.
 func TestSearches(t *testing.T) {
 	budget := os.Getenv("RAFTCHECK_BUDGET")
@@ -45,17 +44,13 @@ func TestSearches(t *testing.T) {
 			command := b.search() + " --budget " + budget
 			store := filepath.Join(stores, regexp.MustCompile(`[^\w.]+`).ReplaceAllString(command, "-"))
 			search := searchOnce(t, command, store)
-			runs := reports(t, store)
-			i := slices.IndexFunc(runs, func(r report.Report) bool {
-				shown, _ := b.count(r)
-				return shown > 0
-			})
-			now := fmt.Sprintf("not in %v", search.Took.Round(time.Second))
-			if i >= 0 {
-				now = fmt.Sprintf("by the run that began after %v, %s",
-					runs[i].Run.Started.Sub(search.Began).Round(time.Second), runs[i].Run.Dir)
+			t.Logf("%s: searched for %v; the list says %q", b.Bug, search.Took.Round(time.Second), b.Search)
+			for _, r := range reports(t, store) {
+				after := r.Run.Started.Sub(search.Began) // later runs shrink plans
+				if shown, _ := b.count(r); shown > 0 && after < search.Took {
+					t.Logf("after %v, under %v: %s", after.Round(time.Second), r.Run.Faults, r.Run.Dir)
+				}
 			}
-			t.Logf("%s: %s; it was %q", b.Bug, now, b.Search)
 		})
 	}
 }
