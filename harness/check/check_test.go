@@ -622,6 +622,13 @@ func TestAvailability(t *testing.T) {
 			r.ask(0, "n1", "read", "a", history.Fail).wait(90)
 		}
 	}
+	hang := func(r *run) {
+		op := history.Op{Process: 0, Type: history.Invoke, F: "read"}
+		r.add(op)
+		r.wait(2000)
+		op.Type = history.Fail
+		r.add(op)
+	}
 	refuse := func(r *run, f string) {
 		for range 12 {
 			r.ask(0, "n1", "read", "a", history.Ok).ask(0, "n1", f, "a", history.Fail).wait(90)
@@ -730,13 +737,12 @@ func TestAvailability(t *testing.T) {
 			refuse(r, "write")
 			r.fault("disk-full", 1, "heal", "healed", true)
 		}},
-		{name: "one long operation", want: Invalid, promises: p, run: func(r *run) {
-			op := history.Op{Process: 0, Type: history.Invoke, F: "read"}
-			r.add(op)
-			r.wait(2000)
-			op.Type = history.Fail
-			r.add(op)
-		}},
+		{name: "a request that an election may have lost", want: Valid, promises: p,
+			run: func(r *run) { hang(r) }},
+		{name: "the next request hangs too", want: Invalid, promises: p,
+			run: func(r *run) { hang(r); hang(r) }},
+		{name: "a request hangs long after the last success", want: Invalid, promises: p,
+			run: func(r *run) { fail(r, 6); hang(r) }},
 	})
 }
 

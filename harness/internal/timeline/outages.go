@@ -10,6 +10,10 @@ import (
 // part in which clients kept trying, with gaps no longer than pause: while no client tried, the
 // cluster may have worked. tries must be in order; of returns the time of a try and whether it
 // succeeded.
+//
+// A try that begins within two pauses of the start of an interval counts only until they are over.
+// A correct store may lose a request while it changes its leader, and the client that still waits
+// for the answer does not find out whether the new leader serves.
 func Outages[T any](
 	tries []T, of func(*T) (Stretch, bool), within []Stretch, pause time.Duration,
 ) []Stretch {
@@ -44,6 +48,9 @@ func Outages[T any](
 		})
 		for ; i < len(between) && between[i].From < t.To; i++ {
 			from, to := max(t.From, between[i].From), min(t.To, between[i].To)
+			if start := between[i].From; (from-start)/2 < pause && (to-start)/2 > pause {
+				to = start + 2*pause
+			}
 			if now[i].To == 0 || from-now[i].To > pause {
 				now[i].From = from
 			}
