@@ -122,8 +122,8 @@ type Variant struct {
 	Nodes int
 }
 
-// Conditional is a System that promises less under some faults with its current settings. Groups of
-// faults leave these out.
+// Conditional is a System that, with its current settings, promises less under some faults or
+// refuses what they ask for. Groups of faults leave these out.
 type Conditional interface {
 	// Without returns the names of these faults.
 	Without() []string

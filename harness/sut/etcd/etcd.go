@@ -39,8 +39,8 @@ const (
 // Options describes the options of [New] for users.
 const Options = "reads=linearizable|serializable, members=fixed|change (by faults), " +
 	"txns=succeed|fail (some have a step that fails, which etcd survives from 3.7 on), " +
-	"args=FLAGS (further flags of etcd), retries=N (a broken client: it tries each request again " +
-	"after half a second)"
+	"args=FLAGS (further flags of etcd), env=NAME=VALUE (a variable for etcd), " +
+	"retries=N (a broken client: it tries each request again after half a second)"
 
 // System is etcd. Its zero value has no options.
 type System struct {
@@ -48,6 +48,7 @@ type System struct {
 	failingTxns  bool
 	retries      int
 	args         []string
+	env          map[string]string
 
 	mu sync.Mutex // guards the fields below
 	// addresses maps the peer URLs of known nodes to their names.
@@ -86,6 +87,12 @@ func New(options map[string]string) (sut.System, error) {
 			s.retries = n
 		case "args":
 			s.args = strings.Fields(value)
+		case "env":
+			variable, text, ok := strings.Cut(value, "=")
+			if !ok || variable == "" {
+				return nil, fmt.Errorf("option env=%s of etcd: want env=NAME=VALUE", value)
+			}
+			s.env = map[string]string{variable: text}
 		default:
 			return nil, fmt.Errorf("etcd has no option %q; it has %s", name, Options)
 		}
@@ -123,14 +130,16 @@ func (s *System) Quick() map[string]string {
 // Variants implements [sut.Varied]: the members can change, some transactions fail, there is a
 // single member, or a follower that missed ten entries instead of 5,000 gets a snapshot.
 func (s *System) Variants() []sut.Variant {
-	changing := map[string]string{"members": "change"}
 	single := s.variant(nil)
 	single.Nodes = 1
-	all := []sut.Variant{s.variant(changing), s.variant(map[string]string{"txns": "fail"}), single}
-	// The flag has the first name from 3.6 on, and the second from 3.5.14 to 3.6.
-	for _, flag := range []string{"--snapshot-catchup-entries=10",
-		"--experimental-snapshot-catchup-entries=10"} {
-		all = append(all, s.variant(changing, "--snapshot-count=50", flag))
+	all := []sut.Variant{s.variant(map[string]string{"members": "change"}),
+		s.variant(map[string]string{"txns": "fail"}), single}
+	// The setting has the first name from 3.6 on, and the second from 3.5.14 to 3.6, which refuses to
+	// get both. A build ignores a variable that it does not know, but not a flag.
+	for _, env := range []string{"ETCD_SNAPSHOT_CATCHUP_ENTRIES=10",
+		"ETCD_EXPERIMENTAL_SNAPSHOT_CATCHUP_ENTRIES=10"} {
+		options := map[string]string{"members": "change", "env": env}
+		all = append(all, s.variant(options, "--snapshot-count=50"))
 	}
 	return all
 }
@@ -165,7 +174,7 @@ func (s *System) command(self sut.Node, all []sut.Node, state string) sut.Comman
 		"--initial-cluster-state", state,
 		"--heartbeat-interval", heartbeatMS, "--election-timeout", electionMS,
 	}
-	return sut.Command{Args: append(args, s.args...), DataDir: volume}
+	return sut.Command{Args: append(args, s.args...), Env: s.env, DataDir: volume}
 }
 
 // Abilities implements [sut.Able].

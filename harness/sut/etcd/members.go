@@ -35,6 +35,9 @@ func (s Changing) Joining(self sut.Node, members, _ []sut.Node) sut.Joining {
 	}
 }
 
+// Without implements [sut.Conditional]: etcd adds only one member at a time.
+func (Changing) Without() []string { return []string{"membership-swap"} }
+
 // list returns the members that the node knows.
 func (c *Conn) list(ctx context.Context) ([]member, error) {
 	var a struct {
