@@ -100,6 +100,8 @@ type fault struct {
 	solitary bool
 	// phased: a plan has two fixed times for it, see [UpgradeFault].
 	phased bool
+	// last: a plan has it once, after all others.
+	last bool
 	// changesMembers: it changes the members or the leader. It is healed after all other faults, since
 	// members can change only when the cluster works.
 	changesMembers bool

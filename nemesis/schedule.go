@@ -173,14 +173,29 @@ func (w Wishes) quiet() time.Duration { return min(w.Quiet, w.TimeLimit/8) }
 
 // Plan draws a schedule of rounds. Each round contains every fault once, in random order.
 func Plan(w Wishes, rng *rand.Rand) (Schedule, error) {
-	if err := w.Check(); err != nil || len(w.Faults) == 0 {
+	if err := w.Check(); err != nil {
 		return Schedule{}, err
 	}
+	s := w.rounds(rng)
+	for _, f := range w.Faults {
+		if dataOf(f).last {
+			step := w.step(f, holdPause, rng)
+			step.ID, step.At = len(s.Steps)+1, w.TimeLimit-w.quiet()
+			s.Steps = append(s.Steps, step)
+		}
+	}
+	return s, nil
+}
+
+// rounds draws the steps of all faults but those that come last.
+func (w Wishes) rounds(rng *rand.Rand) (s Schedule) {
 	window, interval, _ := w.places()
+	if window == 0 {
+		return s
+	}
 	upgrades, kinds := w.split()
 	triggerEvents := min(2*len(upgrades), 2) // for upgrades, see [UpgradeFault]
 	at := time.Duration(max(w.Overlap, 1))
-	var s Schedule
 	var round []int
 	places := int((window-interval)/(interval/at)) + 1
 	for i := range places {
@@ -205,7 +220,7 @@ func Plan(w Wishes, rng *rand.Rand) (Schedule, error) {
 	if w.Long > 0 && len(s.Steps) > 0 {
 		s.Steps[0].For = w.Long
 	}
-	return s, nil
+	return s
 }
 
 // split returns the faults with fixed times and those that come in rounds.
@@ -213,7 +228,7 @@ func (w Wishes) split() (upgrades, rounds []Fault) {
 	for _, f := range w.Faults {
 		if dataOf(f).phased {
 			upgrades = append(upgrades, f)
-		} else {
+		} else if !dataOf(f).last {
 			rounds = append(rounds, f)
 		}
 	}

@@ -124,7 +124,7 @@ func (s Space) Draw(n int) config.Config {
 		}
 	}
 	switch {
-	case n%outages == outages/5 && !slices.ContainsFunc(outlasting, s.fixed) && s.cutsAll(c):
+	case n%outages == outages/5 && !slices.ContainsFunc(outlasting, s.fixed) && s.has(cutAll, c):
 		c.Faults = []string{cutAll}
 		outlast(&c, 11)
 	case long:
@@ -135,6 +135,10 @@ func (s Space) Draw(n int) config.Config {
 	case n%meanwhile == meanwhile/2 && !slices.ContainsFunc(outlasting, s.fixed):
 		c.TimeLimit *= 3
 		c.LongFault, c.Overlap, c.OnEvents = c.TimeLimit*2/3, 1, 0
+	}
+	// Many bugs leave data from which a node cannot start, and show only when it is restarted.
+	if rng.IntN(2) == 0 && s.has("rolling-restart", c) && !slices.Contains(c.Faults, restartLast) {
+		c.Faults = append(slices.Clip(c.Faults), restartLast)
 	}
 	if c.OnEvents == 0 {
 		c.Event = ""
@@ -200,13 +204,13 @@ const meanwhile = 9
 // afterwards.
 const outages = 80
 
-// cutAll is the fault that cuts all links.
-const cutAll = "partition-all"
+// cutAll is the fault that cuts all links, and restartLast the one that ends half of the runs.
+const cutAll, restartLast = "partition-all", "restart-last"
 
-// cutsAll reports whether a run can have that fault.
-func (s Space) cutsAll(c config.Config) bool {
+// has reports whether a run can have a fault.
+func (s Space) has(fault string, c config.Config) bool {
 	return slices.ContainsFunc(s.Faults,
-		func(f nemesis.Fault) bool { return nemesis.Spec(f) == cutAll && nemesis.Fits(f, c.Nodes) })
+		func(f nemesis.Fault) bool { return nemesis.Spec(f) == fault && nemesis.Fits(f, c.Nodes) })
 }
 
 func (s Space) fixed(setting string) bool { return s.Fixed != nil && s.Fixed(setting) }

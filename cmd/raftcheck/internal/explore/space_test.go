@@ -15,7 +15,10 @@ import (
 func testSpace() Space {
 	base := config.Default()
 	base.Seed, base.TimeLimit = 7, 5*time.Second
-	return Space{Base: base, Faults: nemesis.Faults(), Workloads: []string{"register", "set"},
+	faults := slices.DeleteFunc(nemesis.Faults(), func(f nemesis.Fault) bool {
+		return f.Name() == restartLast // it is in no group
+	})
+	return Space{Base: base, Faults: faults, Workloads: []string{"register", "set"},
 		Quick: map[string]string{"args": "--fast"}}
 }
 
@@ -34,6 +37,10 @@ func TestDrawnRunsAreValidAndVaried(t *testing.T) {
 		c := s.Draw(n)
 		if err := c.Validate(); err != nil {
 			t.Fatalf("run %d: %v", n, err)
+		}
+		if last := len(c.Faults) - 1; c.Faults[last] == restartLast {
+			seen["a restart at the end"]++
+			c.Faults = c.Faults[:last]
 		}
 		long := c.TimeLimit > s.Base.TimeLimit && c.LongFault == 0
 		if c.LongFault > s.Base.TimeLimit {
@@ -63,7 +70,7 @@ func TestDrawnRunsAreValidAndVaried(t *testing.T) {
 		}
 	}
 	for _, what := range []string{"register", "set", "every 300ms", "every 2s", "quick", "on events",
-		"10n clients", "one long fault", "short faults during a long one"} {
+		"10n clients", "one long fault", "short faults during a long one", "a restart at the end"} {
 		if seen[what] < 30 {
 			t.Errorf("%q in %d of 400 runs", what, seen[what])
 		}
@@ -79,7 +86,7 @@ func TestLongOutagesAreDrawnOccasionally(t *testing.T) {
 	s, outages := testSpace(), 0
 	for n := range 400 {
 		c := s.Draw(n)
-		if !slices.Equal(c.Faults, []string{"partition-all"}) || c.TimeLimit < 30*time.Second {
+		if c.Faults[0] != "partition-all" || c.TimeLimit < 30*time.Second {
 			continue
 		}
 		outages++
@@ -207,10 +214,10 @@ func TestDrawnSettingsFitEachFixedOne(t *testing.T) {
 func TestEachRunOfAVariantTestsWhatOnlyItCan(t *testing.T) {
 	s := testSpace()
 	s.Variants = []Variant{
-		{Options: map[string]string{"members": "change"}, Faults: nemesis.Faults()},
-		{Options: map[string]string{"alone": "yes"}, Faults: nemesis.Faults(), Nodes: 1},
+		{Options: map[string]string{"members": "change"}, Faults: s.Faults},
+		{Options: map[string]string{"alone": "yes"}, Faults: s.Faults, Nodes: 1},
 	}
-	s.Faults = slices.DeleteFunc(s.Faults, func(f nemesis.Fault) bool {
+	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
 		return f.Family() == "membership"
 	})
 	s.Fixed = func(setting string) bool { return setting == "time-limit" } // no outages
