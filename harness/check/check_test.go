@@ -675,6 +675,15 @@ func TestAvailability(t *testing.T) {
 				r.see("starved", "", `{"for_ns":500000000,"waited_ns":500000000}`)
 				r.ask(0, "n1", "read", "a", history.Ok)
 			}},
+		{name: "an outage while one node after the other was starved", want: Unknown, promises: p,
+			says: "0.800 s of them", run: func(r *run) {
+				for _, node := range []string{"n1", "n2"} {
+					fail(r, 8)
+					r.see("starved", node, `{"for_ns":800000000,"waited_ns":400000000}`)
+					r.see("starved", "n3", `{"for_ns":800000000,"waited_ns":100000000}`)
+				}
+				r.ask(0, "n1", "read", "a", history.Ok)
+			}},
 		{name: "an outage much longer than the CPU starvation", want: Invalid, promises: p,
 			run: func(r *run) {
 				fail(r, 22)

@@ -61,6 +61,9 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 		return f.Class == "slow" || f.Class == "stuck"
 	}):
 		res.Validity = Invalid
+		res.Findings = slices.DeleteFunc(res.Findings, func(f Finding) bool {
+			return f.Class == "busy machine" // it would be taken for a kind of failure
+		})
 	}
 	slices.SortStableFunc(res.Findings, func(a, b Finding) int {
 		return cmp.Compare(b.Class, a.Class) // slow and stuck before never

@@ -231,18 +231,26 @@ func (t *Timeline) At(node string, at time.Duration) Span {
 	}))
 }
 
-// WaitedMost returns the longest time that a node waited for a processor between from and to.
-// Slowness during that time is not the store's fault.
-func (t *Timeline) WaitedMost(from, to time.Duration) (longest time.Duration) {
-	sums := map[string]time.Duration{} // by node
+// WaitedMost returns how long the cluster waited for a processor between from and to. Slowness
+// during that time is not the store's fault. At each moment the node that waited most counts, since
+// a request passes through several.
+func (t *Timeline) WaitedMost(from, to time.Duration) (sum time.Duration) {
+	var cuts []time.Duration
 	for _, s := range t.starved {
-		within := min(to, s.Op.Time) - max(from, s.Op.Time-s.For)
-		if s.For <= 0 || within <= 0 {
-			continue
-		}
-		share := min(float64(s.Waited)/float64(s.For), 1) // it may have waited since before
-		sums[s.Op.Node] += time.Duration(share * float64(within))
-		longest = max(longest, sums[s.Op.Node])
+		cuts = append(cuts, min(max(s.Op.Time-s.For, from), to), min(max(s.Op.Time, from), to))
 	}
-	return longest
+	slices.Sort(cuts)
+	cuts = slices.Compact(cuts)
+	most := make([]time.Duration, len(cuts)) // from each cut to the next
+	for _, s := range t.starved {
+		i, _ := slices.BinarySearch(cuts, s.Op.Time-s.For)
+		for ; i+1 < len(cuts) && cuts[i+1] <= s.Op.Time; i++ {
+			share := min(float64(s.Waited)/float64(s.For), 1) // it may have waited since before
+			most[i] = max(most[i], time.Duration(share*float64(cuts[i+1]-cuts[i])))
+		}
+	}
+	for _, waited := range most {
+		sum += waited
+	}
+	return sum
 }
