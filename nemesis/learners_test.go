@@ -101,7 +101,7 @@ func TestTheOnlyMemberIsNotRemoved(t *testing.T) {
 // withoutLearners is an Admin whose nodes refuse learners.
 type withoutLearners struct{ Admin }
 
-func (withoutLearners) ChangeMembers(context.Context, sut.NodeID, []sut.NodeID, []sut.NodeID) error {
+func (withoutLearners) ChangeMembers(_ context.Context, _ sut.NodeID, _, _ []sut.NodeID) error {
 	return sut.Failed(errors.ErrUnsupported)
 }
 

@@ -10,7 +10,7 @@
 #             is built by examples/build.sh NAME VERSION
 #   affected  versions that have the bug, and how many runs showed it
 #   control   versions that do not have it, with the same command; but: replaces parts of the command
-#   search    when `raftcheck explore` found the bug without a hint
+#   search    when `raftcheck explore` found the bug without a hint: `make track-record-search`
 
 - bug: etcd-io/etcd#20418
   about: a leader that was paused answers linearizable reads from an old state
@@ -27,6 +27,7 @@
     --load keys=4 --time-limit 55s --plan examples/plans/etcd-20418.yaml
   affected: {3.6.8: 5 of 6}
   control: {3.6.16: 0 of 5}
+  search: not in 8 min
 
 - bug: etcd-io/etcd#21966
   about: a removed member crashes (open)
@@ -39,7 +40,7 @@
     --workload register --faults membership-remove --fault-interval 2s --fault-duration 500ms
     --time-limit 20s
   affected: {3.7.4: 5 of 6, 3.6.16: 4 of 4}
-  search: within 25 runs, in 3.5.12
+  search: after 1 min, in 3.5.16
 
 - bug: etcd-io/etcd#13766
   about: writes are missing on one member for ever
@@ -52,6 +53,7 @@
     --concurrency 20n --time-limit 50s --plan examples/plans/etcd-13766.yaml
   affected: {3.5.0: 3 of 3}
   control: {3.5.5: 0 of 3}
+  search: after 2 min
 
 - bug: etcd-io/etcd#14370
   about: a cluster of one loses acknowledged writes when the power fails
@@ -64,6 +66,7 @@
     --faults disk-power --fault-interval 1500ms --fault-duration 500ms --time-limit 15s
   affected: {3.5.0: 3 of 3}
   control: {3.5.5: 0 of 3}
+  search: after 7 min of a second search
 
 - bug: etcd-io/etcd#15068
   about: a member does not start after a power failure
@@ -76,6 +79,7 @@
     --faults disk-torn,disk-power --fault-interval 1500ms --fault-duration 500ms --time-limit 25s
   affected: {3.5.5: 3 of 3}
   control: {3.5.7: 0 of 3}
+  search: in the first run, by a full disk
 
 - bug: etcd-io/etcd#14685
   about: a member that is killed after it defragmented carries out entries again
@@ -118,6 +122,7 @@
     --plan examples/plans/power-failure.yaml
   affected: {2.12.1: 3 of 3, 2.15.2: 3 of 3}
   control: {always-2.15.2: 0 of 3}
+  search: in the first run
 
 - bug: nats-io/nats-server#6888
   about: the whole stream is gone after kills
@@ -130,6 +135,24 @@
     --plan examples/plans/nats-6888.yaml
   affected: {2.10.22: 4 of 6}
   control: {2.10.23: 0 of 1}
+  search: not in 8 min
+
+- bug: nats refusal
+  about: a conditional write is stored although it was refused, while the leader's disk hangs
+  cause: >-
+    A leader whose disk hangs does not notice that another one was elected, and both get each
+    message. The old one refuses it at once ("wrong last sequence", 10164), since it still holds an
+    unfinished write of that key; the new one stores it. The client takes the first answer. We found
+    no report of it. In the control the disk of a follower hangs.
+  finds: aborted read
+  besides: stale read|version went back|non-monotonic read
+  test: >-
+    raftcheck test --system nats --binary bin/nats-VERSION --nodes 3 --workload register
+    --concurrency 5n --faults disk-stall:target=leader:for=12s --fault-interval 14s --time-limit 35s
+  affected: {always-2.15.3: 3 of 3}
+  control: {always-2.15.3: 0 of 3}
+  but: {target=leader: target=follower}
+  search: after 2 min
 
 - bug: hashicorp/consul#3489
   about: a node does not start after a power failure (open)
@@ -141,6 +164,7 @@
   affected: {1.22.2: 3 of 3}
   control: {1.22.2: 0 of 10}
   but: {--nodes 3: --nodes 3 --system-option id=flag}
+  search: not searched
 
 - bug: etcd-io/etcd#14382
   about: members of a cluster that only answers health checks do not start again
@@ -153,6 +177,7 @@
     --load reads=0.95 --system-option args=--snapshot-count=2 --plan examples/plans/etcd-14382.yaml
   affected: {3.5.4: 3 of 3}
   control: {3.5.5: 0 of 3}
+  search: not in 8 min
 
 - bug: etcd-io/etcd#18089
   about: a watcher never hears that a key was deleted
@@ -165,6 +190,7 @@
     --faults maintenance:work=compact:for=10s
   affected: {3.5.5: 2 of 3}
   control: {3.5.16: 0 of 3}
+  search: not in 8 min
 
 - bug: etcd-io/etcd#18667
   about: members differ after a transaction with a read that fails
@@ -177,7 +203,7 @@
     --faults none --time-limit 15s
   affected: {3.6.14: 3 of 3}
   control: {3.7.4: 0 of 3}
-  search: within 8 runs, in 3.5.12
+  search: after 1 min, in 3.5.5
 
 - bug: etcd-io/etcd#20221
   about: a watcher that asked for later revisions gets old ones after a snapshot
@@ -190,6 +216,7 @@
     "args=--snapshot-count=10 --experimental-snapshot-catchup-entries=10"
   affected: {3.5.16: 2 of 3}
   control: {3.5.24: 0 of 3}
+  search: not in 8 min
 
 - bug: ZOOKEEPER-4712
   about: acknowledged writes are lost after a change of the leader, if the disk is slow
@@ -200,6 +227,7 @@
   finds: lost write|lost update|stale read
   test: raftcheck test --system examples/zookeeper.yaml --nodes 3
   affected: {3.8.0: 1 of 3}
+  search: not in 10 min
 
 - bug: go-dqlite
   about: while a node hangs, no client finds the new leader for 15 s
@@ -216,6 +244,7 @@
   affected: {1.11.5: 3 of 3}
   control: {1.11.5: 0 of 3}
   but: {"pause:": "kill:"}
+  search: not in 8 min
 
 - bug: etcd-io/etcd#19557
   about: members that joined as learners do not start after an upgrade from 3.5 to 3.6
@@ -229,6 +258,7 @@
     --plan examples/plans/etcd-19557.yaml
   affected: {3.5.16: 3 of 3}
   control: {3.5.24: 0 of 3}
+  search: not in 17 min
 
 - bug: etcd-io/etcd#20693
   about: watchers miss events because another client watches from revision -1
@@ -238,6 +268,7 @@
     --rate 400 --concurrency 10n --time-limit 30s
   affected: {3.5.16: 1 of 3}
   control: {3.5.24: 0 of 3}
+  search: after 5 min, in 3.5.0
 
 - bug: etcd-io/etcd#21640
   about: nobody can add a member while one of five is down
@@ -247,6 +278,7 @@
     --system-option members=change --faults membership-beside-dead
   affected: {3.6.8: 3 of 3}
   control: {3.6.14: 0 of 1}
+  search: after 2 min, in 3.5.16
 
 - bug: etcd-io/etcd#20340
   about: members do not start again after one that joined as a learner was promoted and left
@@ -261,7 +293,7 @@
     --workload register --time-limit 22s --plan examples/plans/etcd-20340.yaml
   affected: {3.6.3: 3 of 3}
   control: {3.6.4: 0 of 1}
-  search: not in 5 min
+  search: not in 8 min
 
 - bug: etcd-io/etcd#14110
   about: a member panics when a client gives up while a transaction that only reads is carried out
@@ -290,6 +322,7 @@
     --fault-duration 1200ms --time-limit 30s
   affected: {3.5.5: 2 of 3}
   control: {3.5.13: 0 of 1}
+  search: after 3 min
 
 - bug: hashicorp/raft#696
   about: a node refuses all writes when it leads again after an interrupted transfer (open)
@@ -304,6 +337,7 @@
   affected: {1.7.3: 3 of 3}
   control: {1.7.3: 0 of 3}
   but: {--plan examples/plans/hashicorp-696.yaml: "--faults membership-transfer,pause:target=follower"}
+  search: not in 8 min
 
 - bug: etcd-io/etcd#13119
   about: members do not start again after another one left
@@ -318,6 +352,7 @@
     --load reads=0.2 --time-limit 19s --plan examples/plans/etcd-13119.yaml
   affected: {3.5.0: 3 of 3}
   control: {3.5.4: 0 of 1}
+  search: after 4 min of a second search
 
 - bug: etcd-io/etcd#18810
   about: a member crashes after its disk was too full for a defragmentation
@@ -330,6 +365,7 @@
     --load reads=0.9,value-bytes=32768 --time-limit 14s --plan examples/plans/etcd-18810.yaml
   affected: {3.5.16: 3 of 3}
   control: {3.5.17: 0 of 1}
+  search: not in 8 min
 
 - bug: etcd-io/etcd#14025
   about: a member that accepted a request of more than 10 MiB does not start again
@@ -343,6 +379,7 @@
     --plan examples/plans/etcd-14025.yaml
   affected: {3.5.4: 3 of 3}
   control: {3.5.5: 0 of 1}
+  search: not in 8 min
 
 - bug: etcd-io/etcd#20051
   about: members do not start again after one that joined as a learner and was promoted has left
@@ -355,6 +392,7 @@
     --workload register --time-limit 15s --plan examples/plans/etcd-20051.yaml
   affected: {3.6.0: 3 of 3}
   control: {3.6.4: 0 of 1}
+  search: not in 17 min
 
 - bug: bakwc/PySyncObj#84
   about: all acknowledged writes are lost when the power fails (open)
@@ -369,6 +407,21 @@
     --load value-bytes=100 --faults disk-power:target=all --fault-interval 5s --fault-duration 1s
     --time-limit 12s
   affected: {0.3.11: 3 of 3}
+  search: not in 7 min
+
+- bug: bakwc/PySyncObj#196
+  about: a node stops working for good after an entry that is larger than its log
+  cause: >-
+    `ResizableFile.write` doubles the file of the log only once, however large the entry is. The
+    thread that runs Raft ends with an exception, and the process stays. The control has short values.
+  finds: mmap slice assignment is wrong size
+  test: >-
+    raftcheck test --system examples/pysyncobj.yaml --nodes 3 --workload register --rate 30
+    --load value-bytes=8192 --faults none --time-limit 20s
+  affected: {0.3.11: 3 of 3}
+  control: {0.3.11: 0 of 3}
+  but: {value-bytes=8192: value-bytes=100}
+  search: in the first run
 
 - bug: zookeeper snapshot
   about: a node does not start after a power failure that took its first snapshot
@@ -383,6 +436,7 @@
   affected: {3.8.0: 3 of 3}
   control: {3.8.0: 0 of 1}
   but: {trust_empty=false: trust_empty=true}
+  search: not in 10 min
 
 - bug: etcd-io/etcd#15247
   about: keys vanish although their leases were renewed in time, after the leader's disk hung
@@ -441,3 +495,4 @@
   affected: {10.11.19: 3 of 3}
   control: {10.11.19: 0 of 3}
   but: {flush=0: flush=1}
+  search: not in 6 min

@@ -123,6 +123,11 @@ func (s Space) Draw(n int) config.Config {
 			d.draw()
 		}
 	}
+	return s.shape(c, n, long, rng)
+}
+
+// shape makes some runs longer, ends some with a restart, and removes settings that have no effect.
+func (s Space) shape(c config.Config, n int, long bool, rng *rand.Rand) config.Config {
 	switch {
 	case n%outages == outages/5 && !slices.ContainsFunc(outlasting, s.fixed) && s.has(cutAll, c):
 		c.Faults = []string{cutAll}
