@@ -81,8 +81,10 @@ func (m *members) set(ids []sut.NodeID) {
 func (m *members) setLearner(id sut.NodeID, is bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.learners = without(m.learners, []sut.NodeID{id}); is {
-		m.learners = sorted(append(m.learners, id))
+	if one := []sut.NodeID{id}; is {
+		m.learners = union(m.learners, one)
+	} else {
+		m.learners = without(m.learners, one)
 	}
 }
 

@@ -171,7 +171,11 @@ func (w Wishes) places() (window, interval time.Duration, err error) {
 // quiet returns the time without faults at the start and at the end.
 func (w Wishes) quiet() time.Duration { return min(w.Quiet, w.TimeLimit/8) }
 
-// Plan draws a schedule of rounds. Each round contains every fault once, in random order.
+// lastDuration is the planned duration of a fault that comes last. It leaves nothing to heal.
+const lastDuration = 20 * time.Millisecond
+
+// Plan draws a schedule of rounds. Each round contains every fault once, in random order; only
+// restart-last comes once, after all rounds.
 func Plan(w Wishes, rng *rand.Rand) (Schedule, error) {
 	if err := w.Check(); err != nil {
 		return Schedule{}, err
@@ -179,7 +183,7 @@ func Plan(w Wishes, rng *rand.Rand) (Schedule, error) {
 	s := w.rounds(rng)
 	for _, f := range w.Faults {
 		if dataOf(f).last {
-			step := w.step(f, holdPause, rng)
+			step := w.step(f, lastDuration, rng)
 			step.ID, step.At = len(s.Steps)+1, w.TimeLimit-w.quiet()
 			s.Steps = append(s.Steps, step)
 		}

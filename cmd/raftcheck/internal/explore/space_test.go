@@ -86,7 +86,8 @@ func TestLongOutagesAreDrawnOccasionally(t *testing.T) {
 	s, outages := testSpace(), 0
 	for n := range 400 {
 		c := s.Draw(n)
-		if c.Faults[0] != "partition-all" || c.TimeLimit < 30*time.Second {
+		faults := slices.DeleteFunc(c.Faults, func(f string) bool { return f == restartLast })
+		if !slices.Equal(faults, []string{"partition-all"}) || c.TimeLimit < 30*time.Second {
 			continue
 		}
 		outages++
