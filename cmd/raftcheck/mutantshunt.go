@@ -232,7 +232,7 @@ func (h *hunter) search(s *searchResult) error {
 				up++
 			}
 			if r.New {
-				show(r.Find.Name())
+				show(r.Find.Problem.Failure())
 			} else if up == 0 && down == 2*h.jobs {
 				show(neverUp)
 			}

@@ -505,6 +505,13 @@ func TestNodeHealth(t *testing.T) {
 				breakDisk(r, "disk-full")
 				r.see("exit", "n1", `{"code":2,"asked":true}`)
 			}},
+		{name: "a runtime error names its function", want: Invalid, promises: one,
+			says: "nil pointer dereference, in log.(*Log).Cut[...]",
+			files: log("panic: runtime error: nil pointer dereference\n[signal SIGSEGV]\n\n" +
+				"goroutine 7 [running]:\npanic({0x1?, 0x2?})\n\truntime/panic.go:860 +0x13a\n" +
+				"runtime.goPanicIndex(0x3, 0x3)\n" +
+				"2026-01-02T03:04:05.678Z example.org/v3/log.(*Log).Cut[...](0x0, {0x1, 0x2})\n" +
+				"main.main()\n"), run: func(*run) {}},
 		{name: "a runtime error on a damaged file", want: Valid, promises: one,
 			files: log("panic: runtime error: index out of range\n"), run: func(r *run) {
 				breakDisk(r, "disk-flip")

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
+	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -45,7 +47,7 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 		alarms, err := scanLog(ctx, in.Dir, node)
 		excused := in.timeline().ExcusedCrashes(node)
 		alarms = slices.DeleteFunc(alarms, func(f Finding) bool {
-			return f.Class != "data race" && excused.Take(strings.Contains(f.Text, "panic: runtime error: "))
+			return f.Class != "data race" && excused.Take(strings.Contains(f.Text, runtimeError))
 		})
 		res.Findings = append(res.Findings, alarms...)
 		if err != nil {
@@ -123,13 +125,28 @@ func damage(in *Input, node string, t time.Duration, booting bool) string {
 	return fmt.Sprintf(" The last fault %s, %s, %s.", what, f.Name, when) + lost
 }
 
-// scanLog looks for alarms in the log of a node.
+// runtimeError begins the panics that Go itself raises. Their text does not say what failed.
+const runtimeError = "panic: runtime error: "
+
+// call matches a call in a stack trace of Go.
+var call = regexp.MustCompile(`^([\w./-]+\.\S+)\([^()]*\)\s*$`)
+
+// scanLog looks for alarms in the log of a node. To an error of Go's runtime it adds the function
+// in which it happened.
 func scanLog(ctx context.Context, dir fs.FS, node string) (found []Finding, err error) {
+	nameless := false
 	err = readLog(ctx, dir, node, func(n int, line []byte) bool {
 		if class := alarm(line); class != "" {
 			found = append(found, Finding{Class: class, Node: node, Text: printed(node, n, line)})
+			nameless = bytes.Contains(line, []byte(runtimeError))
+		} else if nameless {
+			m := call.FindSubmatch(withoutTime(line))
+			if m != nil && !bytes.HasPrefix(m[1], []byte("runtime.")) {
+				found[len(found)-1].Text += fmt.Sprintf(", in %.200s", path.Base(string(m[1])))
+				nameless = false
+			}
 		}
-		return len(found) < maxAlarms
+		return len(found) < maxAlarms || nameless && len(found) == maxAlarms
 	})
 	return found, err
 }

@@ -62,8 +62,8 @@ type Search struct {
 
 // Find is a failure that the search has found.
 type Find struct {
-	// Problem is the first sign of it.
-	Problem report.Problem
+	// Sign is its first sign.
+	Sign
 	// First is the run that showed it first. Its settings were drawn as the ones with this Number.
 	First  run.Result
 	Number int
@@ -73,9 +73,6 @@ type Find struct {
 	// Again times.
 	Seen, Tried, Again int
 }
-
-// Name returns the name of the failure. It does not depend on the checker that found it.
-func (f *Find) Name() string { return f.Problem.Failure() }
 
 // doubt returns why a run has no verdict, and names what was not tested.
 func doubt(rep *report.Report, p report.Problem) string {
@@ -156,8 +153,8 @@ func (s *Search) draw() (q run.Request, err error) {
 		if cfg.TimeLimit > s.Space.Base.TimeLimit && !s.Drive.Fits(cfg.TimeLimit) {
 			continue // a longer one
 		}
-		if cfg.OnEvents > 0 && cfg.Event == "" && len(s.Space.Events) > 0 {
-			cfg.Event = s.Aims.choose(cfg, s.Space.Events)
+		if events := s.Space.Events; cfg.OnEvents > 0 && cfg.Event == "" && len(events) > 0 {
+			cfg.Event = s.Aims.choose(cfg, events)
 		}
 		if q, err = s.Request(cfg, plan); err == nil {
 			break
@@ -177,18 +174,17 @@ func (s *Search) ended(f Find, res run.Result) {
 	}
 	s.Outcomes[res.Outcome()]++
 	if res.Report != nil && res.Outcome() == report.RunValid {
-		var row report.SuiteRun
-		row.Tell(res.Report)
+		row := rowOf(res)
 		s.Ops, s.Faults = s.Ops+row.Ops, s.Faults+row.Faults
 	}
 	s.situations(res.Report)
-	switch p := s.problemOf(res); {
-	case p == nil || s.Fails != nil && !s.Fails(res):
-	case p.Outcome == report.RunUnknown:
-		s.Unsure[doubt(res.Report, *p)]++
+	switch sign, ok := s.signOf(res); {
+	case !ok || s.Fails != nil && !s.Fails(res):
+	case sign.Problem.Outcome == report.RunUnknown:
+		s.Unsure[doubt(res.Report, sign.Problem)]++
 	default:
-		if r.Find = s.find(*p); r.Find == nil || s.Fails != nil {
-			f.Problem, f.First = *p, res
+		if r.Find = s.find(sign); r.Find == nil || s.Fails != nil {
+			f.Sign, f.First = sign, res
 			r.Find, r.New = &f, true
 			s.Finds = append(s.Finds, r.Find)
 			s.again = append(s.again, slices.Repeat([]*Find{r.Find}, s.Replays)...)
@@ -204,9 +200,7 @@ func (s *Search) ended(f Find, res run.Result) {
 // replayed records the result of a repeated run.
 func (s *Search) replayed(f *Find, res run.Result) {
 	f.Tried++
-	isAgain := func(p report.Problem) bool { return same(f.Problem, p) }
-	if s.Fails != nil && s.Fails(res) ||
-		s.Fails == nil && slices.ContainsFunc(rowOf(res).Problems, isAgain) {
+	if s.Fails != nil && s.Fails(res) || s.Fails == nil && shows(res, f.Sign) {
 		f.Again++
 	}
 	s.Ended(Run{Result: res, Find: f, Replay: true})
@@ -215,39 +209,24 @@ func (s *Search) replayed(f *Find, res run.Result) {
 	}
 }
 
-func (s *Search) find(p report.Problem) *Find {
+func (s *Search) find(sign Sign) *Find {
 	for _, f := range s.Finds {
-		if same(f.Problem, p) {
+		if f.same(sign) {
 			return f
 		}
 	}
 	return nil
 }
 
-// same reports whether two problems are signs of the same failure.
-func same(a, b report.Problem) bool { return a.Outcome == b.Outcome && a.Failure() == b.Failure() }
-
-// problemOf returns the first sign of a new failure in a run, or else of the failure that is
-// nearest to the cause; nil if the run shows none.
-func (s *Search) problemOf(res run.Result) *report.Problem {
-	row := rowOf(res)
-	failures := slices.DeleteFunc(row.Causes(), func(p report.Problem) bool {
-		return p.Outcome != res.Outcome()
-	})
-	if len(failures) == 0 {
-		return nil
+// signOf returns the first sign of a new failure in a run, or else of the failure that is nearest
+// to the cause; ok is false if the run shows none.
+func (s *Search) signOf(res run.Result) (sign Sign, ok bool) {
+	signs := causesOf(res)
+	if len(signs) == 0 {
+		return sign, false
 	}
-	isNew := func(p report.Problem) bool { return s.find(p) == nil }
-	return &failures[max(slices.IndexFunc(failures, isNew), 0)]
-}
-
-// rowOf returns the row of a run in a suite, which has its problems.
-func rowOf(res run.Result) (row report.SuiteRun) {
-	if res.Report != nil {
-		row.Outcome = res.Outcome()
-		row.Tell(res.Report)
-	}
-	return row
+	isNew := func(sign Sign) bool { return s.find(sign) == nil }
+	return signs[max(slices.IndexFunc(signs, isNew), 0)], true
 }
 
 // situations counts the situations of a run.
