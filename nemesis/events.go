@@ -39,10 +39,10 @@ func eventNames() []string {
 type Events struct {
 	listening atomic.Int32 // number of listeners; without any, most lines are skipped cheaply
 
-	mu        sync.Mutex            // guards the fields below
-	listeners map[chan Event]string // the event that each one waits for
-	leads     map[sut.NodeID]uint64 // the term in which a node leads, 0 if it does not
-	fresh     map[sut.NodeID]bool   // it leads and has committed nothing in its term
+	mu        sync.Mutex              // guards the fields below
+	listeners map[chan Event][]string // the events that each one waits for
+	leads     map[sut.NodeID]uint64   // the term in which a node leads, 0 if it does not
+	fresh     map[sut.NodeID]bool     // it leads and has committed nothing in its term
 }
 
 // Feed processes a line of a node's trace.
@@ -61,12 +61,13 @@ func (e *Events) Feed(id sut.NodeID, line []byte) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	names := e.eventsOf(id, said)
-	for ch, name := range e.listeners {
-		if !slices.Contains(names, name) {
+	for ch, wanted := range e.listeners {
+		i := slices.IndexFunc(wanted, func(name string) bool { return slices.Contains(names, name) })
+		if i < 0 {
 			continue
 		}
 		select {
-		case ch <- Event{Node: id, Name: name, At: at}:
+		case ch <- Event{Node: id, Name: wanted[i], At: at}:
 		default: // the listener wants only the first event
 		}
 	}
@@ -122,15 +123,15 @@ func (e *Events) hasTrace() bool {
 	return e.leads != nil
 }
 
-// listen returns a channel that receives the next event with the given name, until ctx ends.
-func (e *Events) listen(ctx context.Context, name string) <-chan Event {
+// listen returns a channel that receives the next event with one of the names, until ctx ends.
+func (e *Events) listen(ctx context.Context, names ...string) <-chan Event {
 	ch := make(chan Event, 1)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.listeners == nil {
-		e.listeners = map[chan Event]string{}
+		e.listeners = map[chan Event][]string{}
 	}
-	e.listeners[ch] = name
+	e.listeners[ch] = names
 	e.listening.Add(1)
 	context.AfterFunc(ctx, func() {
 		e.mu.Lock()
@@ -154,9 +155,9 @@ func next(ctx context.Context, heard <-chan Event) (ev Event, ok bool) {
 // Struck is the target of a step that waits for an event: the node in which the event happened.
 const Struck Target = "event"
 
-// injectOn waits for the event of step, and then calls inject.
+// injectOn waits for one of the events of step, and then calls inject.
 func (e *Env) injectOn(ctx context.Context, inject injector, step Step) (Effect, error) {
-	wait, err := e.listen(ctx, step.On)
+	wait, err := e.listen(ctx, strings.Split(step.On, "+")...)
 	if err != nil {
 		return Effect{}, err
 	}

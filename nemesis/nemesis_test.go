@@ -338,7 +338,8 @@ func (p *provoking) Status(ctx context.Context, id sut.NodeID) (sut.Status, erro
 
 func TestEventsArePolledWithoutATrace(t *testing.T) {
 	pausing := mustConfigure(t, "pause")
-	for _, on := range []string{"become_leader", "leader_changed", "term_changed"} {
+	for _, on := range []string{"become_leader", "leader_changed", "term_changed",
+		"members_changed+become_leader"} {
 		t.Run(on, func(t *testing.T) {
 			env := up(t, 5)
 			env.Events = &Events{} // receives no traces

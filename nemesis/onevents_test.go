@@ -60,3 +60,19 @@ func TestHarnessMarksAreNotATrace(t *testing.T) {
 		t.Error("a trace was not noticed")
 	}
 }
+
+func TestTheFirstOfSeveralEventsCounts(t *testing.T) {
+	env := up(t, 3)
+	env.Events = &Events{}
+	env.Events.Feed("n1", []byte(`{"ev":"start"}`))
+	wait, err := env.listen(t.Context(), "truncate", "snapshot", "disk_sync")
+	if err != nil {
+		t.Fatal(err)
+	}
+	env.Events.Feed("n1", []byte(`{"ev":"commit"}`))
+	env.Events.Feed("n2", []byte(`{"ev":"snapshot"}`))
+	env.Events.Feed("n3", []byte(`{"ev":"truncate"}`))
+	if ev, ok := wait(t.Context()); !ok || ev.Name != "snapshot" || ev.Node != "n2" {
+		t.Errorf("got %+v, %v; want the snapshot of n2", ev, ok)
+	}
+}

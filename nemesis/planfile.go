@@ -161,16 +161,20 @@ func (s *Step) completeEvent(v document.Value, system sut.System) error {
 		return nil
 	case s.On == "":
 		return v.Errorf("within and the target %s can be used only with on", Struck)
-	case !slices.Contains(eventNames(), s.On):
-		return v.At("on").Unknown(fmt.Sprintf("there is no event %q", s.On), s.On, eventNames())
-	case system != nil && !reportsEvent(system, s.On):
-		return v.At("on").Errorf("%q: the nodes of %s write no trace with this event; events that "+
-			"can be seen without one are %s", s.On, system.Name(),
-			strings.Join(slices.Concat(polledEvents(), observedEvents()), ", "))
 	case s.Within < 0 || s.Within > maxWithin:
 		return v.At("within").Errorf("%v: want a duration of at most %v", s.Within, maxWithin)
 	case s.Within == 0:
 		s.Within = reactLimit
+	}
+	for name := range strings.SplitSeq(s.On, "+") {
+		if !slices.Contains(eventNames(), name) {
+			return v.At("on").Unknown(fmt.Sprintf("there is no event %q", name), name, eventNames())
+		}
+		if system != nil && !reportsEvent(system, name) {
+			return v.At("on").Errorf("%q: the nodes of %s write no trace with this event; events that "+
+				"can be seen without one are %s", name, system.Name(),
+				strings.Join(slices.Concat(polledEvents(), observedEvents()), ", "))
+		}
 	}
 	if s.Target == "" {
 		s.Target = Struck

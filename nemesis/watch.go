@@ -30,68 +30,86 @@ func observedEvents() []string {
 	return []string{wire.DiskSync, wire.LargeTransfer, wire.NewConnection}
 }
 
-// listen returns a function that waits for the next event with the given name, from now until ctx
-// ends; ok is false if there was none. It returns an error if that event cannot be seen.
-func (e *Env) listen(
-	ctx context.Context, name string,
-) (wait func(context.Context) (ev Event, ok bool), err error) {
-	if slices.Contains(observedEvents(), name) {
-		return func(ctx context.Context) (Event, bool) { return e.observe(ctx, name) }, nil
+// source waits for the next event that can be seen in one way; ok is false if ctx ended first.
+type source func(ctx context.Context) (ev Event, ok bool)
+
+// listen returns a source of the events with the given names, from now until ctx ends. It returns
+// an error if one of them cannot be seen.
+func (e *Env) listen(ctx context.Context, names ...string) (source, error) {
+	var sources []source
+	var traced, polled []string
+	for _, name := range names {
+		switch {
+		case slices.Contains(observedEvents(), name):
+			for _, id := range e.all() {
+				sources = append(sources, e.observe(id, name))
+			}
+		case e.Events != nil && e.Events.hasTrace() && !onlyPolled(name):
+			traced = append(traced, name)
+		case slices.Contains(polledEvents(), name):
+			polled = append(polled, name)
+		default:
+			return nil, Skip("this system writes no trace with the event %s", name)
+		}
 	}
-	if e.Events != nil && e.Events.hasTrace() && !onlyPolled(name) {
-		heard := e.Events.listen(ctx, name)
-		return func(ctx context.Context) (Event, bool) { return next(ctx, heard) }, nil
+	if len(traced) > 0 {
+		heard := e.Events.listen(ctx, traced...)
+		sources = append(sources, func(ctx context.Context) (Event, bool) { return next(ctx, heard) })
 	}
-	if !slices.Contains(polledEvents(), name) {
-		return nil, Skip("this system writes no trace with the event %s", name)
+	if len(polled) > 0 {
+		r := &poller{env: e, names: polled}
+		if len(sources) == 0 { // other events must not wait for a node that hangs
+			r.before, _ = gather(e.all(), func(id sut.NodeID) (nodeView, error) { // skip silent nodes
+				return r.ask(ctx, id)
+			})
+		}
+		for _, id := range e.all() {
+			sources = append(sources, func(ctx context.Context) (Event, bool) { return r.follow(ctx, id) })
+		}
 	}
-	r := &poller{env: e, name: name}
-	r.before, _ = gather(e.all(), func(id sut.NodeID) (nodeView, error) { // skip silent nodes
-		return r.ask(ctx, id)
-	})
-	return func(ctx context.Context) (Event, bool) { return e.firstOf(ctx, r.follow) }, nil
+	return firstOf(sources), nil
 }
 
-// observe waits for an event that the agents see.
-func (e *Env) observe(ctx context.Context, name string) (Event, bool) {
-	return e.firstOf(ctx, func(ctx context.Context, id sut.NodeID) (Event, bool) {
+// observe returns a source of an event that the agent of a node sees.
+func (e *Env) observe(id sut.NodeID, name string) source {
+	return func(ctx context.Context) (Event, bool) {
 		host, ok := e.Cluster.Host(id).(cluster.Observer)
 		if !ok {
 			return Event{}, false
 		}
 		seen, err := host.Observe(ctx, name)
 		return Event{Node: id, Name: name, At: time.Now()}, seen && err == nil
-	})
+	}
 }
 
-// firstOf follows all nodes concurrently, since some may answer late or never, and returns the
-// first event. ok is false if there was none before ctx ended.
-func (e *Env) firstOf(
-	ctx context.Context, follow func(ctx context.Context, id sut.NodeID) (Event, bool),
-) (ev Event, ok bool) {
-	ctx, cancel := context.WithCancel(ctx)
-	seen := make(chan Event, len(e.all()))
-	var following sync.WaitGroup
-	defer following.Wait()
-	defer cancel()
-	for _, id := range e.all() {
-		following.Go(func() {
-			if ev, ok := follow(ctx, id); ok {
-				seen <- ev
-			}
-		})
+// firstOf returns a source of the first event of all sources. It follows them concurrently, since
+// some nodes may answer late or never.
+func firstOf(sources []source) source {
+	return func(ctx context.Context) (Event, bool) {
+		ctx, cancel := context.WithCancel(ctx)
+		seen := make(chan Event, len(sources))
+		var following sync.WaitGroup
+		defer following.Wait()
+		defer cancel()
+		for _, wait := range sources {
+			following.Go(func() {
+				if ev, ok := wait(ctx); ok {
+					seen <- ev
+				}
+			})
+		}
+		return next(ctx, seen)
 	}
-	return next(ctx, seen)
 }
 
 // poller sees events by asking the nodes for their status.
 type poller struct {
 	env    *Env
-	name   string
+	names  []string
 	before map[sut.NodeID]nodeView // the first answer of each node that answered
 }
 
-// follow polls a node until it sees the event, or ctx ends.
+// follow polls a node until it sees one of the events, or ctx ends.
 func (r *poller) follow(ctx context.Context, id sut.NodeID) (ev Event, ok bool) {
 	was, known := r.before[id]
 	err := poll(ctx, func() bool {
@@ -99,13 +117,14 @@ func (r *poller) follow(ctx context.Context, id sut.NodeID) (ev Event, ok bool) 
 		if err != nil {
 			return false
 		}
-		where := sut.NodeID("")
-		if known {
-			where = happened(r.name, id, was, now)
+		for _, name := range r.names {
+			if where := happened(name, id, was, now); known && where != "" {
+				ev = Event{Node: where, Name: name, At: time.Now(), Polled: time.Since(was.asked)}
+				return true
+			}
 		}
-		ev = Event{Node: where, Name: r.name, At: time.Now(), Polled: time.Since(was.asked)}
 		was, known = now, true
-		return where != ""
+		return false
 	})
 	return ev, err == nil
 }
@@ -123,7 +142,7 @@ func (r *poller) ask(ctx context.Context, id sut.NodeID) (nodeView, error) {
 	now := nodeView{asked: time.Now()}
 	var err error
 	now.Status, err = r.env.Admin.Status(ctx, id)
-	if err == nil && r.name == "members_changed" {
+	if err == nil && slices.Contains(r.names, "members_changed") {
 		var members []sut.NodeID
 		members, err = r.env.Admin.Members(ctx, id)
 		slices.Sort(members)

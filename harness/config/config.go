@@ -70,7 +70,8 @@ type Config struct {
 	// Paced says that the times above may be multiplied for a slow cluster, see [Config.Stretch].
 	Paced bool `json:"-"`
 	// OnEvents is the share of the faults, from 0 to 1, that wait for an event and hit the node where
-	// it happened. Event is its name; if that is empty, each fault draws one.
+	// it happened. Event is its name, or several joined by "+" of which the first to happen counts; if
+	// it is empty, each fault draws one.
 	OnEvents float64 `json:"on_events,omitempty"`
 	Event    string  `json:"event,omitempty"`
 	// OpTimeout is how long a client waits for the answer to an operation.

@@ -78,9 +78,11 @@ func Resolve(cfg config.Config, plan *nemesis.Schedule) (s Spec, err error) {
 	if w, ok := s.Workload.(workloads.Fitted); ok {
 		s.Workload = w.For(s.System)
 	}
-	if events := nemesis.EventsOf(s.System); cfg.Event != "" && !slices.Contains(events, cfg.Event) {
-		return s, mistake("event", fmt.Errorf("%s reports no event %q%s", s.System.Name(), cfg.Event,
-			suggest.Name(cfg.Event, events)))
+	for name := range strings.SplitSeq(cfg.Event, "+") {
+		if events := nemesis.EventsOf(s.System); cfg.Event != "" && !slices.Contains(events, name) {
+			return s, mistake("event", fmt.Errorf("%s reports no event %q%s", s.System.Name(), name,
+				suggest.Name(name, events)))
+		}
 	}
 	if err := s.addUpgrade(); err != nil {
 		return s, mistake("upgrade_to", fmt.Errorf("upgrade to %s: %w", cfg.UpgradeTo, err))

@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness"
@@ -245,7 +246,7 @@ func (s *Spec) clients(
 func (s *Spec) needsDisks() bool {
 	return slices.ContainsFunc(s.Faults, breaksDisks) ||
 		s.Plan != nil && slices.ContainsFunc(s.Plan.Steps, func(step nemesis.Step) bool {
-			return step.On == wire.DiskSync
+			return slices.Contains(strings.Split(step.On, "+"), wire.DiskSync)
 		})
 }
 

@@ -60,7 +60,7 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 		"share of the faults that wait for an event, such as an election, and hit the node where it "+
 			"happens")
 	f.StringVar(&cfg.Event, "event", cfg.Event,
-		"the event that --on-events waits for (default: drawn for each fault)")
+		"the event that --on-events waits for, or several joined by + (default: drawn for each fault)")
 	f.StringVar(&cfg.Image, "image", cfg.Image,
 		"node image (default: that of the system, or built from the checkout)")
 	f.StringVar(&cfg.Binary, "binary", cfg.Binary,
