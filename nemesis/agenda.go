@@ -129,20 +129,22 @@ func (a *agenda) isTooLate(p *planned, now time.Duration) bool {
 	if a.latest > 0 && now >= a.latest {
 		return true
 	}
-	return a.hurry > 0 && now > a.hurry && a.tested[p.step.Fault] && (a.deposed || !p.deposes)
+	needed := !a.tested[p.step.Fault] || p.deposes && !a.deposed || p.fault.when == last
+	return a.hurry > 0 && now > a.hurry && !needed
 }
 
 // mustWait reports whether p has to wait although its time has come. No more faults are open than
 // overlap in the plan, so that each can be healed in time even if others hang. A fault is retried
 // when no other fault is open or planned, since another fault may have prevented it. A solitary
-// fault waits until it is the only one.
+// fault waits until it is the only one, and a last one until all others are over.
 func (a *agenda) mustWait(p *planned) bool {
 	open := 0
 	for _, q := range a.steps {
 		waits := !q.over && !q.open && !q.heal && !q.again // not started yet
 		switch {
-		case q == p:
-		case p.again && (q.open || waits),
+		case q == p, q.fault.when == last && p.fault.when != last:
+		case p.fault.when == last && q.fault.when != last && !q.over,
+			p.again && (q.open || waits),
 			q.open && (q.fault.solitary || p.fault.solitary),
 			!p.again && waits && q.fault.solitary && q.at < p.at:
 			return true

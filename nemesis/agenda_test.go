@@ -287,3 +287,36 @@ func TestAFaultIsActiveWhileItIsInjected(t *testing.T) {
 		}
 	}
 }
+
+// The partition is late, and a kill was in effect before: neither may displace the last kill.
+func TestALastFaultWaitsForAllOthers(t *testing.T) {
+	n, err := New(up(t, 3), Schedule{Steps: []Step{
+		{ID: 1, Fault: "kill", Target: "n1", For: 3 * time.Second},
+		{ID: 2, Fault: "pause", Target: "n2", For: time.Second},
+		{ID: 3, Fault: "kill", Target: "n3", At: 2 * time.Second, For: time.Second,
+			Params: Params{"when": last}},
+		{ID: 4, Fault: "partition-leader", Target: "n1", At: 8 * time.Second, For: time.Second},
+	}}, 0, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.agenda.steps[2].fault.solitary = true // the partition must not wait for it in turn
+	n.HurryAfter(5 * time.Second)
+	var got []int
+	for now := time.Duration(0); !n.agenda.isDone() && now < time.Minute; now += time.Second {
+		op, state := n.Next(now, 0)
+		if state != generator.Ready {
+			continue
+		}
+		done := n.Do(t.Context(), op)
+		n.Update(done)
+		var v Value
+		if err := json.Unmarshal(done.Value, &v); err != nil {
+			t.Fatal(err)
+		}
+		got = append(got, v.Step)
+	}
+	if want := []int{1, 2, 2, 1, 4, 4, 3, 3}; !slices.Equal(got, want) {
+		t.Errorf("injected and healed the steps %v, want %v", got, want)
+	}
+}

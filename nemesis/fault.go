@@ -100,8 +100,6 @@ type fault struct {
 	solitary bool
 	// phased: a plan has two fixed times for it, see [UpgradeFault].
 	phased bool
-	// last: a plan has it once, after all others.
-	last bool
 	// changesMembers: it changes the members or the leader. It is healed after all other faults, since
 	// members can change only when the cluster works.
 	changesMembers bool
@@ -120,7 +118,14 @@ type fault struct {
 	params Params
 	aimed  []Target      // replaces targets unless nil
 	stays  time.Duration // duration; 0 for that of the plan
+	when   string        // throughout or last; empty for a fault that comes in rounds
 }
+
+// The values of the parameter "when". A drawn plan has such a fault only once.
+const (
+	throughout = "throughout" // beside all others
+	last       = "last"       // after all others
+)
 
 // majorityRule says when a fault leaves a majority of the members working.
 type majorityRule int

@@ -46,7 +46,8 @@ func (s Schedule) On(events []string, share float64, rng *rand.Rand) Schedule {
 		step := &s.Steps[i]
 		f, err := Configure(step.Fault, step.Params)
 		data := dataOf(f)
-		if err != nil || rng.Float64() >= share || data.reacts || data.changesMembers || data.last {
+		if err != nil || rng.Float64() >= share || data.reacts || data.changesMembers ||
+			data.when != "" {
 			continue
 		}
 		step.On, step.Within = events[rng.IntN(len(events))], eventWait

@@ -136,6 +136,8 @@ func (s *settings) read(f fault) fault {
 		}
 	}
 	f.stays, _ = s.duration("for", "how long it lasts", time.Millisecond, time.Hour)
+	f.when, _ = s.choice("when", "it comes only once, beside all other faults or after them",
+		throughout, last)
 	if f.configure != nil {
 		f.configure(s)
 	}

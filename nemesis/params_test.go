@@ -18,7 +18,7 @@ func TestInvalidParameters(t *testing.T) {
 		{"network-slow:delay=200ms:jitter=50ms", ""},
 		{"network-slow:delay=soon", `fault network-slow, parameter "delay": "soon": want a duration`},
 		{"network-slow:loss=0.5", `parameter "loss": there is no such parameter: there is target, ` +
-			"for, delay, jitter, way"},
+			"for, when, delay, jitter, way"},
 		{"network-loss:loss=2", `parameter "loss": "2": want a number from 0 to 1`},
 		{"network-loss:loss=NaN", "want a number from 0 to 1"},
 		{"partition-oneway:way=deaf", `parameter "way": "deaf": want one of hear, speak`},

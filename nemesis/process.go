@@ -31,7 +31,7 @@ func processes() []fault {
 		killLoop(),
 		process("stop", "the process gets SIGTERM, as from its operator, and is started again",
 			terminate, some...),
-		rollingRestart(), restartLast(), upgrade(), frozen, pauseSlowly(),
+		rollingRestart(), upgrade(), frozen, pauseSlowly(),
 	}
 }
 

@@ -18,14 +18,6 @@ func rollingRestart() fault {
 		configure: fixed(restartInTurn("restarted", func(cluster.Host) bool { return true }))}
 }
 
-// restartLast shows whether nodes can start from what the other faults have left on their disks.
-func restartLast() fault {
-	f := rollingRestart()
-	f.name, f.doc = "restart-last", "after all other faults, the nodes are restarted one by one"
-	f.isDefault, f.optional, f.solitary, f.last = false, true, true, true
-	return f
-}
-
 // UpgradeFault is the name of the fault for which [Plan] has two fixed times: a minority is
 // upgraded after a third of the faults, and the other nodes after two thirds. The faults in between
 // affect a cluster with both builds.

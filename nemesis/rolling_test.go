@@ -36,26 +36,6 @@ func TestRollingRestart(t *testing.T) {
 	}
 }
 
-func TestRestartLastComesOnceAfterAllOthers(t *testing.T) {
-	for _, names := range [][]string{{"restart-last"}, {"restart-last", "kill", "membership-add"}} {
-		faults, err := Select(names, 3)
-		if err != nil {
-			t.Fatal(err)
-		}
-		s, err := Plan(Wishes{Faults: faults, Nodes: 3, TimeLimit: 10 * time.Second, Quiet: time.Second,
-			Interval: time.Second, Duration: time.Second / 2, Overlap: 2}, rand.New(rand.NewPCG(1, 1)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		others, last := s.Steps[:len(s.Steps)-1], s.Steps[len(s.Steps)-1]
-		if last.Fault != "restart-last" || slices.ContainsFunc(others, func(step Step) bool {
-			return step.Fault == last.Fault || step.At+step.For > last.At
-		}) {
-			t.Errorf("the plan for %v is %+v", names, s.Steps)
-		}
-	}
-}
-
 func TestReachableSkipsSuspendedNodes(t *testing.T) {
 	env := up(t, 3)
 	injectAll(t, env, Step{ID: 1, Fault: "pause", Target: "n1"})

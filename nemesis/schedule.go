@@ -27,6 +27,7 @@ type Step struct {
 	// Seed is the seed of all random choices of the fault.
 	Seed uint64 `json:"seed"`
 	// On is the event that the fault waits for, starting at At and for at most Within; empty for none.
+	// Of several events, joined by "+", the first that happens counts.
 	On     string        `json:"on,omitempty"`
 	Within time.Duration `json:"within_ns,omitempty"`
 	// KeepMajority skips the fault if, together with the other faults, it would leave no majority of
@@ -171,27 +172,37 @@ func (w Wishes) places() (window, interval time.Duration, err error) {
 // quiet returns the time without faults at the start and at the end.
 func (w Wishes) quiet() time.Duration { return min(w.Quiet, w.TimeLimit/8) }
 
-// lastDuration is the planned duration of a fault that comes last. It leaves nothing to heal.
-const lastDuration = 20 * time.Millisecond
-
-// Plan draws a schedule of rounds. Each round contains every fault once, in random order; only
-// restart-last comes once, after all rounds.
+// Plan draws a schedule of rounds. Each round contains every fault once, in random order. Faults
+// with the parameter "when" are in no round.
 func Plan(w Wishes, rng *rand.Rand) (Schedule, error) {
 	if err := w.Check(); err != nil {
 		return Schedule{}, err
 	}
 	s := w.rounds(rng)
 	for _, f := range w.Faults {
-		if dataOf(f).last {
-			step := w.step(f, lastDuration, rng)
-			step.ID, step.At = len(s.Steps)+1, w.TimeLimit-w.quiet()
-			s.Steps = append(s.Steps, step)
+		if dataOf(f).when != "" {
+			s.Steps = append(s.Steps, w.once(f, rng))
 		}
+	}
+	slices.SortStableFunc(s.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
+	for i := range s.Steps {
+		s.Steps[i].ID = i + 1
 	}
 	return s, nil
 }
 
-// rounds draws the steps of all faults but those that come last.
+// once draws the step of a fault with the parameter "when", without its ID.
+func (w Wishes) once(f Fault, rng *rand.Rand) Step {
+	step := w.step(f, w.Duration, rng)
+	if data := dataOf(f); data.when == throughout {
+		step.At, step.For = w.quiet(), cmp.Or(data.stays, w.TimeLimit-2*w.quiet())
+	} else {
+		step.At = max(w.TimeLimit-max(w.quiet(), step.For), 0)
+	}
+	return step
+}
+
+// rounds draws the steps of the faults without the parameter "when", without their IDs.
 func (w Wishes) rounds(rng *rand.Rand) (s Schedule) {
 	window, interval, _ := w.places()
 	if window == 0 {
@@ -218,7 +229,7 @@ func (w Wishes) rounds(rng *rand.Rand) (s Schedule) {
 			step = w.step(kinds[round[0]], min(w.Duration, interval*2/3), rng)
 			round = round[1:]
 		}
-		step.ID, step.At = len(s.Steps)+1, w.quiet()+time.Duration(i)*interval/at
+		step.At = w.quiet() + time.Duration(i)*interval/at
 		s.Steps = append(s.Steps, step)
 	}
 	if w.Long > 0 && len(s.Steps) > 0 {
@@ -230,9 +241,11 @@ func (w Wishes) rounds(rng *rand.Rand) (s Schedule) {
 // split returns the faults with fixed times and those that come in rounds.
 func (w Wishes) split() (upgrades, rounds []Fault) {
 	for _, f := range w.Faults {
-		if dataOf(f).phased {
+		switch data := dataOf(f); {
+		case data.when != "":
+		case data.phased:
 			upgrades = append(upgrades, f)
-		} else if !dataOf(f).last {
+		default:
 			rounds = append(rounds, f)
 		}
 	}

@@ -24,7 +24,7 @@ func TestDoctorNamesUnsupportedFaults(t *testing.T) {
 			got = append(got, strings.Join(strings.Fields(line), " "))
 		}
 	}
-	want := []string{"ok process 9 of 10", "no freeze needs: freeze processes",
+	want := []string{"ok process 8 of 9", "no freeze needs: freeze processes",
 		"no clock needs: skew clocks"}
 	if diff := cmp.Diff(got, want); diff != "" {
 		t.Errorf("output:\n%s\n%s", out.String(), diff)

@@ -121,12 +121,8 @@ func spaceOf(cfg config.Config, set *pflag.FlagSet) (explore.Space, error) {
 	}
 	cfg.SystemOptions, cfg.Secrets = spec.Config.SystemOptions, spec.Config.Secrets
 	space := explore.Space{Base: cfg, Faults: spec.Faults, Events: nemesis.EventsOf(spec.System),
-		Fixed: func(setting string) bool { return setting != "faults" && set.Changed(setting) }}
-	for _, name := range workloads.FitFor(spec.System) {
-		if name != (workloads.Stale{}).Name() { // a control that breaks promises on purpose
-			space.Workloads = append(space.Workloads, name)
-		}
-	}
+		Workloads: workloadsOf(spec.System),
+		Fixed:     func(setting string) bool { return setting != "faults" && set.Changed(setting) }}
 	if quick, ok := spec.System.(sut.Quick); ok {
 		space.Quick = quick.Quick()
 	}
@@ -143,6 +139,21 @@ func spaceOf(cfg config.Config, set *pflag.FlagSet) (explore.Space, error) {
 			Faults: spec.Faults, Nodes: v.Nodes})
 	}
 	return space, nil
+}
+
+// workloadsOf returns the workloads of a search, each as often as it is to be drawn.
+func workloadsOf(system sut.System) (names []string) {
+	for _, name := range workloads.FitFor(system) {
+		switch name {
+		case workloads.Stale{}.Name(): // a control that breaks promises on purpose
+		case workloads.Watch{}.Name(), workloads.Lease{}.Name():
+			// No other workload reaches these parts of a store, not even the default one.
+			names = append(names, name, name, name, name)
+		default:
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // explorer is a search in progress, and prints its results.
@@ -259,12 +270,17 @@ func (x *explorer) row(r explore.Run) report.SuiteRun {
 	return row
 }
 
-// status prints the progress of the search.
-func (x *explorer) status() {
-	runs := 0
+// drawn returns the number of runs that have ended, without repetitions.
+func (x *explorer) drawn() (runs int) {
 	for _, n := range x.search.Outcomes {
 		runs += n
 	}
+	return runs
+}
+
+// status prints the progress of the search.
+func (x *explorer) status() {
+	runs := x.drawn()
 	for _, f := range x.search.Finds {
 		runs += f.Tried
 	}
@@ -295,8 +311,8 @@ func (x *explorer) finish(interrupted bool) error {
 		if f.Tried > 0 {
 			again = fmt.Sprintf("its plan failed again in %d of %d", f.Again, f.Tried)
 		}
-		fmt.Fprintf(out, "%s\n  seen in %d runs; %s\n  raftcheck replay %s\n", f.Name(), f.Seen, again,
-			f.First.Dir)
+		fmt.Fprintf(out, "%s\n  seen in %d of %d runs; %s\n  raftcheck replay %s\n", f.Name(), f.Seen,
+			x.drawn(), again, f.First.Dir)
 		if enough := x.flags.failFast && x.flags.replays == 0; !interrupted && !enough {
 			x.shrink(f)
 		}
@@ -325,8 +341,11 @@ func (x *explorer) printUndecided() {
 // shrink shrinks the history and the plan of a find, if there is time left.
 func (x *explorer) shrink(f *explore.Find) {
 	left := time.Until(x.sum.Began.Add(x.flags.budget)) / time.Duration(len(x.search.Finds))
+	if left < f.First.Took || len(f.Config.Faults) == 0 {
+		return
+	}
 	saved, err := store.Open(x.flags.cfg.Store, f.First.Dir)
-	if err != nil || left <= 0 || len(f.Config.Faults) == 0 {
+	if err != nil {
 		return
 	}
 	defer saved.Close()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/harness/sut/etcd"
 )
 
 // All valid runs share one row, and only a few examples of the others have one.
@@ -47,5 +48,19 @@ func TestExploreLeavesOutFaultsThatCannotWork(t *testing.T) {
 		if got := leftOut.Match(out); got != want {
 			t.Errorf("--faults %s: left out clock-leap: %v, want %v:\n%s", faults, got, want, out)
 		}
+	}
+}
+
+func TestSearchesPreferWorkloadsThatTheDefaultLacks(t *testing.T) {
+	system, err := etcd.New(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	times := map[string]int{}
+	for _, name := range workloadsOf(system) {
+		times[name]++
+	}
+	if times["bank"] != 1 || times["watch"] < 2 || times["lease"] < 2 || times["register-stale"] > 0 {
+		t.Errorf("got %v", times)
 	}
 }

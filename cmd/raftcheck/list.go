@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -65,7 +66,7 @@ func (it item) notes() string {
 		needs = append(needs, string(a))
 	}
 	for _, p := range it.Params {
-		if p.Key != "target" && p.Key != "for" {
+		if !slices.Contains([]string{"target", "for", "when"}, p.Key) {
 			keys = append(keys, p.Key)
 		}
 	}
@@ -99,9 +100,9 @@ func listCmd() *cobra.Command {
 				fmt.Fprintf(w, "  %s\t%s%s\n", it.Name, it.Doc, it.notes())
 			}
 			fmt.Fprint(w, "\n--faults also takes a family (partition), standard, usual, all or none. "+
-				"Parameters follow a name,\nas in name:key=value:key=value; the keys are target, for, and "+
-				"those in brackets above.\nWith --faults external, lines on stdin control the faults. See "+
-				"docs/FAULTS.md.\n")
+				"Parameters follow a name,\nas in name:key=value:key=value; the keys are target, for, when, "+
+				"and those in brackets above.\nWith --faults external, lines on stdin control the faults. "+
+				"See docs/FAULTS.md.\n")
 			return w.Flush()
 		},
 	}

@@ -49,7 +49,6 @@ var harms = map[string]harm{
 	"kill":            ends,
 	"stop":            ends,
 	"rolling":         restarts,
-	"restart":         restarts,
 	"upgrade":         restarts,
 	"start-twice":     0, // the first process keeps running
 	"start-elsewhere": ends | cuts | misconfigures,

@@ -132,8 +132,9 @@ func (s *System) Quick() map[string]string {
 func (s *System) Variants() []sut.Variant {
 	single := s.variant(nil)
 	single.Nodes = 1
-	all := []sut.Variant{s.variant(map[string]string{"members": "change"}),
-		s.variant(map[string]string{"txns": "fail"}), single}
+	// Without a snapshot, a member that starts carries out all changes of members again.
+	replays := s.variant(map[string]string{"members": "change"}, "--snapshot-count=100000")
+	all := []sut.Variant{replays, s.variant(map[string]string{"txns": "fail"}), single}
 	// The setting has the first name from 3.6 on, and the second from 3.5.14 to 3.6, which refuses to
 	// get both. A build ignores a variable that it does not know, but not a flag.
 	for _, env := range []string{"ETCD_SNAPSHOT_CATCHUP_ENTRIES=10",

@@ -1,8 +1,6 @@
 package explore
 
 import (
-	"cmp"
-	"math/rand/v2"
 	"slices"
 	"strings"
 
@@ -14,54 +12,36 @@ import (
 type pair struct{ event, fault string }
 
 // Aims counts the pairs of event and fault that a search has covered. The zero value has none.
-type Aims struct {
-	tried, hit map[pair]int
-}
+type Aims struct{ hits map[pair]int }
 
 // Covered returns the number of pairs whose fault was injected at its event.
-func (a *Aims) Covered() int { return len(a.hit) }
+func (a *Aims) Covered() int { return len(a.hits) }
 
-// choose returns the event with which the faults of a run are covered least. A try counts too,
-// since some events never come in some runs, and would otherwise be chosen for ever.
+// choose returns the events at which the faults of a run have begun least often: at least half of
+// all, since most events never come in a given run. They are joined by "+", the rarest first.
 func (a *Aims) choose(c config.Config, events []string) string {
-	pairs := func(event string) (all []pair) {
-		for _, spec := range c.Faults {
-			name, _, _ := strings.Cut(spec, ":")
-			all = append(all, pair{event, name})
+	hits := map[string]int{}
+	for _, spec := range c.Faults {
+		name, _, _ := strings.Cut(spec, ":")
+		for _, event := range events {
+			hits[event] += a.hits[pair{event, name}]
 		}
-		return all
-	}
-	coverage := func(event string) (n int) {
-		for _, p := range pairs(event) {
-			n += a.tried[p] + a.hit[p]
-		}
-		return n
 	}
 	events = slices.Clone(events)
-	rand.New(rand.NewPCG(c.Seed, 0)).Shuffle(len(events), func(i, j int) { // decides ties
-		events[i], events[j] = events[j], events[i]
-	})
-	least := slices.MinFunc(events, func(x, y string) int {
-		return cmp.Compare(coverage(x), coverage(y))
-	})
-	for _, p := range pairs(least) {
-		count(&a.tried, p)
-	}
-	return least
+	slices.SortStableFunc(events, func(x, y string) int { return hits[x] - hits[y] })
+	median := hits[events[(len(events)-1)/2]]
+	events = slices.DeleteFunc(events, func(e string) bool { return hits[e] > median })
+	return strings.Join(events, "+")
 }
 
 // add counts the faults of a run that began at an event.
 func (a *Aims) add(faults []report.Fault) {
+	if a.hits == nil {
+		a.hits = map[pair]int{}
+	}
 	for _, f := range faults {
 		if f.Event != "" {
-			count(&a.hit, pair{f.Event, f.Name})
+			a.hits[pair{f.Event, f.Name}]++
 		}
 	}
-}
-
-func count(counts *map[pair]int, p pair) {
-	if *counts == nil {
-		*counts = map[pair]int{}
-	}
-	(*counts)[p]++
 }

@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -9,19 +8,21 @@ import (
 )
 
 func TestUncoveredPairsOfEventAndFaultComeFirst(t *testing.T) {
-	events := []string{"become_leader", "disk_sync", "snapshot"}
+	events := []string{"disk_sync", "become_leader", "snapshot", "truncate"}
 	var a Aims
-	var got []string
-	for seed := range uint64(4) {
-		event := a.choose(config.Config{Seed: seed, Faults: []string{"kill:for=1s"}}, events)
-		if got = append(got, event); event != "snapshot" { // which never comes
-			a.add([]report.Fault{{Name: "kill", Event: event}, {Name: "pause"}})
+	for _, step := range []struct{ hit, want string }{
+		{"", "disk_sync+become_leader+snapshot+truncate"},
+		{"disk_sync", "become_leader+snapshot+truncate"},
+		{"become_leader", "snapshot+truncate"},
+		{"snapshot", "truncate+disk_sync+become_leader+snapshot"}, // one alone may never come
+		{"disk_sync", "truncate+become_leader+snapshot"},
+	} {
+		a.add([]report.Fault{{Name: "kill", Event: step.hit}, {Name: "pause", Event: "truncate"}})
+		if got := a.choose(config.Config{Faults: []string{"kill:for=1s"}}, events); got != step.want {
+			t.Errorf("after a kill at %q: chose %s, want %s", step.hit, got, step.want)
 		}
 	}
-	if !slices.Equal(slices.Sorted(slices.Values(got[:3])), events) || got[3] != "snapshot" {
-		t.Errorf("chose %v, want each event once, and then the one that did not come", got)
-	}
-	if a.Covered() != 2 {
-		t.Errorf("%d pairs are covered, want 2", a.Covered())
+	if a.Covered() != 4 {
+		t.Errorf("%d pairs are covered, want 4", a.Covered())
 	}
 }

@@ -153,7 +153,7 @@ func (s *Search) draw() (q run.Request, err error) {
 		if cfg.TimeLimit > s.Space.Base.TimeLimit && !s.Drive.Fits(cfg.TimeLimit) {
 			continue // a longer one
 		}
-		if events := s.Space.Events; cfg.OnEvents > 0 && cfg.Event == "" && len(events) > 0 {
+		if events := s.Space.events(); cfg.OnEvents > 0 && cfg.Event == "" && len(events) > 0 {
 			cfg.Event = s.Aims.choose(cfg, events)
 		}
 		if q, err = s.Request(cfg, plan); err == nil {

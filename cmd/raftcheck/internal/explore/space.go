@@ -1,7 +1,7 @@
 // Package explore searches for bugs with many short runs. [Space] draws different settings for each
 // run, and [Search] sorts the failures that the runs find.
 //
-// Earlier runs decide only which event the faults of a run wait for, see [Aims]. Frequent faults,
+// Earlier runs decide only which events the faults of a run wait for, see [Aims]. Frequent faults,
 // short timeouts of the store and varied work find more in the same time than whole plans that are
 // derived from what runs have covered.
 package explore
@@ -16,6 +16,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/nemesis"
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -25,7 +26,8 @@ type Space struct {
 	// flag, is one of them. All others are drawn.
 	Base  config.Config
 	Fixed func(setting string) bool
-	// Faults, Workloads and Events are those that the system supports.
+	// Faults, Workloads and Events are those that the system supports. A workload that is listed twice
+	// is drawn twice as often.
 	Faults            []nemesis.Fault
 	Workloads, Events []string
 	// Quick holds options of the system for short timeouts and frequent snapshots, if it has any.
@@ -80,7 +82,7 @@ func (s Space) Draw(n int) config.Config {
 		}},
 		{"system-option", func() {
 			v := Variant{Options: c.SystemOptions, Quick: s.Quick, Faults: s.Faults}
-			if rng.IntN(5) < 2 && len(s.Variants) > 0 {
+			if rng.IntN(2) == 0 && len(s.Variants) > 0 {
 				v = s.Variants[rng.IntN(len(s.Variants))]
 			}
 			c.SystemOptions, s.Faults = v.Options, v.Faults
@@ -110,7 +112,12 @@ func (s Space) Draw(n int) config.Config {
 				shortest)
 		}},
 		{"max-concurrent-faults", func() { c.Overlap = 1 + rng.IntN(3) }},
-		{"on-events", func() { c.OnEvents = []float64{0, OnEvents}[rng.IntN(2)] }},
+		{"on-events", func() {
+			// Most events need another fault that causes them.
+			if c.OnEvents = 0; rng.IntN(2) == 0 && c.Overlap > 1 {
+				c.OnEvents = OnEvents
+			}
+		}},
 		{"rate", func() { c.Rate = []float64{100, 300, 600}[rng.IntN(3)] }},
 		{"load", func() {
 			c.Load.Keys = []int{0, 3}[rng.IntN(2)]
@@ -126,7 +133,8 @@ func (s Space) Draw(n int) config.Config {
 	return s.shape(c, n, long, rng)
 }
 
-// shape makes some runs longer, ends some with a restart, and removes settings that have no effect.
+// shape makes some runs longer, adds faults that would rarely come at the right moment by chance,
+// and removes settings that have no effect.
 func (s Space) shape(c config.Config, n int, long bool, rng *rand.Rand) config.Config {
 	switch {
 	case n%outages == outages/5 && !slices.ContainsFunc(outlasting, s.fixed) && s.has(cutAll, c):
@@ -141,9 +149,17 @@ func (s Space) shape(c config.Config, n int, long bool, rng *rand.Rand) config.C
 		c.TimeLimit *= 3
 		c.LongFault, c.Overlap, c.OnEvents = c.TimeLimit*2/3, 1, 0
 	}
-	// Many bugs leave data from which a node cannot start, and show only when it is restarted.
-	if rng.IntN(2) == 0 && s.has("rolling-restart", c) && !slices.Contains(c.Faults, restartLast) {
-		c.Faults = append(slices.Clip(c.Faults), restartLast)
+	extra := func(oneIn int, fault, params string) {
+		if rng.IntN(oneIn) == 0 && s.has(fault, c) {
+			c.Faults = append(slices.Clip(c.Faults), fault+":"+params)
+		}
+	}
+	// Many bugs leave data from which a node cannot start.
+	extra(2, "kill-all", "for=20ms:when=last")
+	// Others need a fault during a compaction or a snapshot. Busy nodes do not count towards a
+	// majority, which longer runs need to show an outage.
+	if c.TimeLimit == s.Base.TimeLimit && !c.KeepMajority {
+		extra(4, "maintenance", "when=throughout")
 	}
 	if c.OnEvents == 0 {
 		c.Event = ""
@@ -161,6 +177,17 @@ func (s *Space) DropFaults(drop func(nemesis.Fault) bool) {
 	for i, v := range s.Variants {
 		s.Variants[i].Faults = slices.DeleteFunc(slices.Clone(v.Faults), drop)
 	}
+}
+
+// events returns the events that faults can wait for. Syncs can be seen only on disks that can be
+// broken.
+func (s Space) events() []string {
+	breaksDisks := func(f nemesis.Fault) bool {
+		return slices.Contains(nemesis.Needs(f), wire.BreakDisks)
+	}
+	return slices.DeleteFunc(slices.Clone(s.Events), func(event string) bool {
+		return event == wire.DiskSync && !slices.ContainsFunc(s.Faults, breaksDisks)
+	})
 }
 
 // refuse removes options with which nodes do not start, since another build may not know them. It
@@ -209,8 +236,8 @@ const meanwhile = 9
 // afterwards.
 const outages = 80
 
-// cutAll is the fault that cuts all links, and restartLast the one that ends half of the runs.
-const cutAll, restartLast = "partition-all", "restart-last"
+// cutAll is the fault that cuts all links.
+const cutAll = "partition-all"
 
 // has reports whether a run can have a fault.
 func (s Space) has(fault string, c config.Config) bool {

@@ -15,12 +15,11 @@ import (
 func testSpace() Space {
 	base := config.Default()
 	base.Seed, base.TimeLimit = 7, 5*time.Second
-	faults := slices.DeleteFunc(nemesis.Faults(), func(f nemesis.Fault) bool {
-		return f.Name() == restartLast // it is in no group
-	})
-	return Space{Base: base, Faults: faults, Workloads: []string{"register", "set"},
+	return Space{Base: base, Faults: nemesis.Faults(), Workloads: []string{"register", "set"},
 		Quick: map[string]string{"args": "--fast"}}
 }
+
+func isExtra(fault string) bool { return strings.Contains(fault, "when=") }
 
 func TestTheSameSpaceDrawsTheSameRuns(t *testing.T) {
 	for n := range 50 {
@@ -38,17 +37,23 @@ func TestDrawnRunsAreValidAndVaried(t *testing.T) {
 		if err := c.Validate(); err != nil {
 			t.Fatalf("run %d: %v", n, err)
 		}
-		if last := len(c.Faults) - 1; c.Faults[last] == restartLast {
-			seen["a restart at the end"]++
-			c.Faults = c.Faults[:last]
+		for _, f := range c.Faults {
+			seen[f]++
 		}
+		if _, err := nemesis.Select(c.Faults, c.Nodes); err != nil {
+			t.Errorf("run %d: %v", n, err)
+		}
+		if c.TimeLimit > s.Base.TimeLimit && slices.Contains(c.Faults, "maintenance:when=throughout") {
+			t.Errorf("run %d is long, and cannot show an outage", n)
+		}
+		c.Faults = slices.DeleteFunc(c.Faults, isExtra)
 		long := c.TimeLimit > s.Base.TimeLimit && c.LongFault == 0
 		if c.LongFault > s.Base.TimeLimit {
 			seen["short faults during a long one"]++
 		}
-		faults, err := nemesis.Select(c.Faults, c.Nodes)
-		if err != nil || len(faults) < 2 && !long {
-			t.Errorf("run %d with %d nodes: %v: %v", n, c.Nodes, c.Faults, err)
+		if len(c.Faults) < 2 && !long || c.OnEvents > 0 && c.Overlap < 2 {
+			t.Errorf("run %d has the faults %v, %d at once, %v on events", n, c.Faults, c.Overlap,
+				c.OnEvents)
 		}
 		if long {
 			seen["one long fault"]++
@@ -70,7 +75,8 @@ func TestDrawnRunsAreValidAndVaried(t *testing.T) {
 		}
 	}
 	for _, what := range []string{"register", "set", "every 300ms", "every 2s", "quick", "on events",
-		"10n clients", "one long fault", "short faults during a long one", "a restart at the end"} {
+		"10n clients", "one long fault", "short faults during a long one",
+		"kill-all:for=20ms:when=last", "maintenance:when=throughout"} {
 		if seen[what] < 30 {
 			t.Errorf("%q in %d of 400 runs", what, seen[what])
 		}
@@ -86,7 +92,7 @@ func TestLongOutagesAreDrawnOccasionally(t *testing.T) {
 	s, outages := testSpace(), 0
 	for n := range 400 {
 		c := s.Draw(n)
-		faults := slices.DeleteFunc(c.Faults, func(f string) bool { return f == restartLast })
+		faults := slices.DeleteFunc(c.Faults, isExtra)
 		if !slices.Equal(faults, []string{"partition-all"}) || c.TimeLimit < 30*time.Second {
 			continue
 		}
@@ -237,5 +243,17 @@ func TestEachRunOfAVariantTestsWhatOnlyItCan(t *testing.T) {
 	}
 	if single < 20 {
 		t.Errorf("%d of 200 runs have a single node", single)
+	}
+}
+
+func TestNoFaultWaitsForSyncsThatCannotBeSeen(t *testing.T) {
+	s := testSpace()
+	s.Events = []string{"snapshot", "disk_sync"}
+	if got := s.events(); !slices.Equal(got, s.Events) {
+		t.Errorf("got %v, want all events", got)
+	}
+	s.DropFaults(func(f nemesis.Fault) bool { return f.Family() == "disk" })
+	if got := s.events(); !slices.Equal(got, []string{"snapshot"}) {
+		t.Errorf("without faults of disks: got %v", got)
 	}
 }
