@@ -203,6 +203,8 @@ func (z *planShrinker) planFor(steps []nemesis.Step) (config.Config, nemesis.Sch
 		steps[i].At = (steps[i].At - max(idle-cfg.Quiet, 0)).Round(time.Millisecond)
 		steps[i].For = steps[i].For.Round(time.Millisecond)
 		end = max(end, steps[i].At+steps[i].For+steps[i].Within+campaign.AfterFaults)
+		// The run may have been cut during a long fault, which a plan must not outlast.
+		cfg.TimeLimit = max(cfg.TimeLimit, steps[i].At+steps[i].For)
 	}
 	cfg.TimeLimit = min(end.Round(time.Second), cfg.TimeLimit)
 	plan := nemesis.Schedule{Steps: steps}.Number()

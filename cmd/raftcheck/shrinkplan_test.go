@@ -2,6 +2,7 @@ package main
 
 import (
 	"testing"
+	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -54,5 +55,14 @@ func TestASmallerPlanNeedsNoBuildThatItDoesNotUse(t *testing.T) {
 		if got, _ := z.planFor([]nemesis.Step{{ID: 1, Fault: fault}}); got.UpgradeTo != want {
 			t.Errorf("a plan of %s is driven with an upgrade to %q, want %q", fault, got.UpgradeTo, want)
 		}
+	}
+}
+
+func TestAShrunkPlanEndsWithinItsTimeLimit(t *testing.T) {
+	z := planShrinker{replay: &replay{Plan: &campaign.Plan{}}}
+	z.replay.Config.TimeLimit = 3 * time.Second // cut soon after the failure
+	got, _ := z.planFor([]nemesis.Step{{ID: 1, For: 4 * time.Second}})
+	if got.TimeLimit < 4*time.Second {
+		t.Errorf("the time limit for a fault of 4 s is %v", got.TimeLimit)
 	}
 }
