@@ -113,8 +113,8 @@ type Site struct {
 	// Start is when clients start, on the clock of the run.
 	Start time.Duration
 	// Works reports whether the cluster does everything that it did before the first fault, since the
-	// last one came or went. [Nemesis.Next] may call it.
-	Works func() bool
+	// last one came or went. Recovered reports whether each node does. [Nemesis.Next] may call them.
+	Works, Recovered func() bool
 }
 
 // Progress is the current state of a run.

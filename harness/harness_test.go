@@ -119,7 +119,7 @@ func newTest(
 				Events: events, Note: at.Note}
 			n, err := nemesis.New(env, plan, at.Start, log)
 			if err == nil {
-				n.HoldUntil(at.Works, 15*time.Second)
+				n.HoldUntil(at.Works, at.Recovered, 15*time.Second)
 			}
 			return n, err
 		},
@@ -206,7 +206,7 @@ func TestARunLastsUntilEverythingWorksAgain(t *testing.T) {
 					nemesis.Schedule{Steps: []nemesis.Step{{ID: 1, Fault: "kill", Target: nemesis.Follower,
 						At: 2 * time.Second, For: time.Second}}}, at.Start, test.Log)
 				if err == nil {
-					n.HoldUntil(at.Works, 15*time.Second)
+					n.HoldUntil(at.Works, at.Recovered, 15*time.Second)
 				}
 				return n, err
 			}

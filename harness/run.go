@@ -244,6 +244,7 @@ func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
 	if r.Nemesis != nil {
 		nemesis, err := r.Nemesis(Site{
 			Cluster: r.cluster, Clients: in.clients, Start: start, Works: in.works,
+			Recovered: func() bool { return !in.served.broken || in.worksEverywhere() },
 			Note: func(f string, node sut.NodeID, value any) {
 				w.send(ctx, observation(r.now(), f, string(node), value))
 			},

@@ -35,6 +35,10 @@ type agenda struct {
 	// always.
 	works     func() bool
 	holdLimit time.Duration
+	// recovered is the same for the beginning of a last step.
+	recovered func() bool
+	// down says that the cluster did not work within holdLimit. No step begins after that.
+	down bool
 	// paced says that the plan follows the cluster, see [Nemesis.FollowPace]. healed is when the
 	// latest step was healed.
 	paced  bool
@@ -84,7 +88,8 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 				wake = p.at
 			}
 		case !p.heal && a.mustWait(p):
-		case p.heal && a.holds(p, p.at, now), !p.heal && a.paced && a.holds(p, a.healed, now):
+		case p.heal && a.holds(p, p.at, now), !p.heal && a.paced && a.holds(p, a.healed, now),
+			!p.heal && a.wouldHide(p, now):
 			wake = now + holdPause
 		case due == nil || p.at < due.at:
 			due = p
@@ -117,20 +122,31 @@ func (a *agenda) holds(p *planned, since, now time.Duration) bool {
 		return false
 	}
 	if now >= since+a.holdLimit {
-		a.works, a.latest = nil, now
+		a.works, a.down = nil, true
 		return !p.heal
 	}
 	return true
 }
 
+// wouldHide reports whether p is a last step, and the cluster has neither recovered from the others
+// nor had holdLimit to do so. A restart would cure a node that is stuck.
+func (a *agenda) wouldHide(p *planned, now time.Duration) bool {
+	return p.fault.when == last && a.recovered != nil && now < a.healed+a.holdLimit && !a.recovered()
+}
+
 // isTooLate reports whether a step that is not open should no longer begin. Faults that could not
-// be healed by then are healed at the end of the run.
+// be healed by then are healed at the end of the run. A last step begins however long the others
+// took.
 func (a *agenda) isTooLate(p *planned, now time.Duration) bool {
-	if a.latest > 0 && now >= a.latest {
+	switch {
+	case a.down:
+		return true
+	case p.fault.when == last:
+		return false
+	case a.latest > 0 && now >= a.latest:
 		return true
 	}
-	needed := !a.tested[p.step.Fault] || p.deposes && !a.deposed || p.fault.when == last
-	return a.hurry > 0 && now > a.hurry && !needed
+	return a.hurry > 0 && now > a.hurry && a.tested[p.step.Fault] && (a.deposed || !p.deposes)
 }
 
 // mustWait reports whether p has to wait although its time has come. No more faults are open than

@@ -288,7 +288,8 @@ func TestAFaultIsActiveWhileItIsInjected(t *testing.T) {
 	}
 }
 
-// The partition is late, and a kill was in effect before: neither may displace the last kill.
+// The last kill comes although the partition is planned after it, a kill was in effect before, and
+// the time is up.
 func TestALastFaultWaitsForAllOthers(t *testing.T) {
 	n, err := New(up(t, 3), Schedule{Steps: []Step{
 		{ID: 1, Fault: "kill", Target: "n1", For: 3 * time.Second},
@@ -301,6 +302,7 @@ func TestALastFaultWaitsForAllOthers(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.agenda.steps[2].fault.solitary = true // the partition must not wait for it in turn
+	n.EndAt(9 * time.Second)
 	n.HurryAfter(5 * time.Second)
 	var got []int
 	for now := time.Duration(0); !n.agenda.isDone() && now < time.Minute; now += time.Second {
@@ -318,5 +320,22 @@ func TestALastFaultWaitsForAllOthers(t *testing.T) {
 	}
 	if want := []int{1, 2, 2, 1, 4, 4, 3, 3}; !slices.Equal(got, want) {
 		t.Errorf("injected and healed the steps %v, want %v", got, want)
+	}
+}
+
+func TestALastFaultDoesNotHideAStuckNode(t *testing.T) {
+	for _, c := range []struct {
+		recovered bool
+		now       time.Duration
+		begins    bool
+	}{
+		{true, 3 * time.Second, true}, {false, 11 * time.Second, false}, {false, 12 * time.Second, true},
+	} {
+		a := agenda{deposes: func(Step) bool { return false }, healed: 2 * time.Second,
+			recovered: func() bool { return c.recovered }, holdLimit: 10 * time.Second}
+		a.add(Step{ID: 1, Fault: "kill-all"}, fault{when: last}, 0, time.Second)
+		if p, wake := a.next(c.now); (p != nil) != c.begins || p == nil && wake <= c.now {
+			t.Errorf("%+v: got the step %v, and the next look at %v", c, p, wake)
+		}
 	}
 }

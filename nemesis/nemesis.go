@@ -79,13 +79,15 @@ func (n *Nemesis) add(step Step) (fault, error) {
 	return dataOf(f), nil
 }
 
-// EndAt prevents faults from starting after t. Faults in effect at t are healed as planned.
+// EndAt prevents faults from starting after t, except for those with when=last. Faults in effect at
+// t are healed as planned.
 func (n *Nemesis) EndAt(t time.Duration) { n.agenda.latest = t }
 
 // HoldUntil keeps a fault that is alone in effect until works returns true, if a majority can work,
-// but for no longer than limit: a cluster that needs all of its nodes shows it then.
-func (n *Nemesis) HoldUntil(works func() bool, limit time.Duration) {
-	n.agenda.holdLimit = limit
+// but for no longer than limit: a cluster that needs all of its nodes shows it then. A fault with
+// when=last waits likewise until recovered returns true.
+func (n *Nemesis) HoldUntil(works, recovered func() bool, limit time.Duration) {
+	n.agenda.holdLimit, n.agenda.recovered = limit, recovered
 	n.agenda.works = func() bool { return !n.env.majorityWorks() || works() }
 }
 

@@ -154,7 +154,7 @@ func (r *running) addFaults(test *harness.Test, events *nemesis.Events) {
 		}
 		n.HurryAfter(at.Start + limit*3/2)
 		n.EndAt(at.Start + limit + overtime)
-		n.HoldUntil(at.Works, test.RecoverLimit*3/2)
+		n.HoldUntil(at.Works, at.Recovered, test.RecoverLimit*3/2)
 		if r.external() {
 			n.Drive(r.Commands, r.Answers)
 		} else if r.Config.Paced && !r.Hurry {
