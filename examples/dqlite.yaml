@@ -1,8 +1,8 @@
 # dqlite, SQLite replicated by Raft: the demo that Debian packages with it (go-dqlite), a table of
 # keys and values. It is a program of this machine, so that it needs the local runtime.
 #   raftcheck test --system examples/dqlite.yaml --runtime local --nodes 3
-# Only three nodes have a vote, so `raftcheck explore` needs --nodes 3 too.
 name: dqlite
+max_nodes: 3 # further ones have no vote
 binary: /usr/bin/dqlite-demo
 node:
   data: /data

@@ -116,6 +116,11 @@ func spaceOf(cfg config.Config, set *pflag.FlagSet) (explore.Space, error) {
 	all := cfg
 	all.TimeLimit = ampleTimeLimit
 	spec, err := run.Resolve(all, nil)
+	if b, ok := spec.System.(sut.Bounded); ok && b.MaxNodes() > 0 && !set.Changed("nodes") {
+		cfg.Nodes = min(cfg.Nodes, b.MaxNodes()) // larger clusters are refused, and drawn again
+		all.Nodes = cfg.Nodes
+		spec, err = run.Resolve(all, nil)
+	}
 	if err != nil {
 		return explore.Space{}, err
 	}

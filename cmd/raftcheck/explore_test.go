@@ -11,6 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/sut/etcd"
 )
@@ -62,5 +64,18 @@ func TestSearchesPreferWorkloadsThatTheDefaultLacks(t *testing.T) {
 	}
 	if times["bank"] != 1 || times["watch"] < 2 || times["lease"] < 2 || times["register-stale"] > 0 {
 		t.Errorf("got %v", times)
+	}
+}
+
+// Of five nodes of dqlite only three vote, so the loss of two may stop it.
+func TestNoClusterIsLargerThanTheSystemAllows(t *testing.T) {
+	cfg := config.Default()
+	cfg.System = "../../examples/dqlite.yaml"
+	if _, err := run.Resolve(cfg, nil); err == nil || !strings.Contains(err.Error(), "at most 3") {
+		t.Errorf("five nodes: got %v", err)
+	}
+	space, err := spaceOf(cfg, exploreCmd().Flags())
+	if err != nil || space.Base.Nodes != 3 {
+		t.Errorf("a search has %d nodes, and the error %v", space.Base.Nodes, err)
 	}
 }

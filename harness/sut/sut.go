@@ -106,6 +106,13 @@ type Quick interface {
 	Quick() map[string]string
 }
 
+// Bounded is a System in which only so many nodes vote. In a larger cluster a majority of the nodes
+// may be no majority of the voters, and an outage would be reported wrongly.
+type Bounded interface {
+	// MaxNodes returns the size of the largest cluster, or 0 for any.
+	MaxNodes() int
+}
+
 // Varied is a System with user-facing settings that change how it keeps its promises.
 type Varied interface {
 	// Variants returns the alternatives to the current settings.

@@ -26,9 +26,10 @@ type spec struct {
 	Quick           map[string]string `json:"quick"`   // values of options, for short runs
 	Node            nodeSpec          `json:"node"`
 	ElectionTimeout time.Duration     `json:"election_timeout"`
-	Trace           bool              `json:"trace"`  // nodes write a trace
-	Serves          string            `json:"serves"` // "leader" or "all"
-	Values          string            `json:"values"` // "text" or "numbers", see [sut.AbleText]
+	MaxNodes        int               `json:"max_nodes"` // 0 for any number
+	Trace           bool              `json:"trace"`     // nodes write a trace
+	Serves          string            `json:"serves"`    // "leader" or "all"
+	Values          string            `json:"values"`    // "text" or "numbers", see [sut.AbleText]
 
 	// Clients use either HTTP or a program.
 	Port    uint16      `json:"port"`
@@ -211,6 +212,7 @@ func (s *spec) validate() error {
 		wrong.add(!p.serves(registerWorkload) && slices.Contains(p.Lacks, "status"), p.From.At("lacks"),
 			"without the workload register it must have status, which shows that a node serves")
 	}
+	wrong.add(s.MaxNodes < 0, at("max_nodes"), "want a positive number")
 	if err := s.checkOptions(s.Quick); err != nil {
 		wrong.add(true, at("quick"), "%w", err)
 	}

@@ -78,6 +78,9 @@ func (s *spec) checkOptions(options map[string]string) error {
 // Quick implements [sut.Quick].
 func (s *System) Quick() map[string]string { return s.spec.Quick }
 
+// MaxNodes implements [sut.Bounded].
+func (s *System) MaxNodes() int { return s.spec.MaxNodes }
+
 // Name implements [sut.System].
 func (s *System) Name() string { return s.spec.Name }
 

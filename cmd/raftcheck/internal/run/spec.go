@@ -71,6 +71,10 @@ func Resolve(cfg config.Config, plan *nemesis.Schedule) (s Spec, err error) {
 		return s, mistake("runtime", hint.Add(fmt.Errorf(
 			"unknown runtime %q: there is docker, local, fake", cfg.Runtime), "raftcheck list"))
 	}
+	if b, ok := s.System.(sut.Bounded); ok && b.MaxNodes() > 0 && cfg.Nodes > b.MaxNodes() {
+		return s, mistake("nodes", hint.Add(fmt.Errorf("%d nodes: %s supports at most %d", cfg.Nodes,
+			s.System.Name(), b.MaxNodes()), fmt.Sprintf("--nodes %d", b.MaxNodes())))
+	}
 	if err := workloads.Fits(s.Workload, s.System); err != nil {
 		return s, mistake("workload", &UnfitError{hint.Add(err,
 			"it supports "+strings.Join(workloads.FitFor(s.System), ", "))})
