@@ -92,7 +92,7 @@
     --system-option args=--backend-batch-interval=2s --plan examples/plans/etcd-14685.yaml
   affected: {3.5.5: 3 of 3}
   control: {3.5.6: 0 of 3}
-  search: not in 8 min
+  search: after 10 min
 
 - bug: dragonboat clock
   about: a clock that is set right cuts off a follower; the control has no wrong clock
@@ -110,6 +110,24 @@
   affected: {4.0.0-20221229082114-168790480b9e: 3 of 3}
   control: {4.0.0-20221229082114-168790480b9e: 0 of 3}
   but: {--plan examples/plans/dragonboat-clock.yaml: "--faults kill:target=follower"}
+
+- bug: dragonboat copies
+  about: a leader floods a restarted follower with copies of its log; the control has no slow link
+  cause: >-
+    Until a follower has confirmed where its log ends, each answer to a heartbeat makes the leader
+    send all that it lacks, up to 64 MiB (`handleLeaderHeartbeatResp`), and each read causes a
+    heartbeat. With answers that take 500 ms the follower gets 1 to 2 GB and does not serve, and
+    the leader takes gigabytes of memory. If the library is changed to send a single entry in that
+    state, the follower gets 50 MB and the run is valid. We found no report of it.
+  finds: never rests|stuck|unavailable
+  test: >-
+    raftcheck test --system examples/dragonboat.yaml --binary bin/dragonboat-VERSION --nodes 3
+    --workload register --rate 300 --concurrency 10n --load value-bytes=65536 --time-limit 8s
+    --plan examples/plans/dragonboat-copies.yaml
+  affected: {4.0.0-20221229082114-168790480b9e: 3 of 3}
+  control: {4.0.0-20221229082114-168790480b9e: 0 of 3}
+  but: {--plan examples/plans/dragonboat-copies.yaml: "--faults kill:target=n3:for=2s"}
+  search: twice in 54 runs
 
 - bug: nats-io/nats-server#7564
   about: acknowledged writes are lost when the power fails
@@ -142,8 +160,9 @@
   cause: >-
     A leader whose disk hangs does not notice that another one was elected, and both get each
     message. The old one refuses it at once ("wrong last sequence", 10164), since it still holds an
-    unfinished write of that key; the new one stores it. The client takes the first answer. We found
-    no report of it. In the control the disk of a follower hangs.
+    unfinished write of that key; the new one stores it. The client takes the first answer. Searches
+    also show it just after a partition of the leader is healed. We found no report of it. In the
+    control the disk of a follower hangs.
   finds: aborted read
   besides: stale read|version went back|non-monotonic read
   test: >-
@@ -153,6 +172,24 @@
   control: {always-2.15.3: 0 of 3}
   but: {target=leader: target=follower}
   search: after 2 min
+
+- bug: nats former leader
+  about: a stream has no quorum for minutes while a former leader drops its entries one by one
+  cause: >-
+    A follower whose last entry conflicts with the leader's log removes only that entry, ends its
+    catch-up, and waits for the leader's next message (`processAppendEntry`). If the leader needs
+    this follower for its quorum, only heartbeats come: 50 entries took 97 s. We found no report
+    of it. In the control the second leader stays.
+  finds: unavailable
+  besides: stale read|version went back|non-monotonic read|lost write|lost update|aborted read
+  test: >-
+    raftcheck test --system nats --binary bin/nats-VERSION --nodes 3 --workload register --rate 100
+    --concurrency 5n --load reads=0.2 --op-timeout 1s --time-limit 75s
+    --plan examples/plans/nats-former-leader.yaml
+  affected: {always-2.15.3: 3 of 3}
+  control: {always-2.15.3: 0 of 3}
+  but: {--plan examples/plans/nats-former-leader.yaml: "--faults partition-leader:for=23s --fault-interval 60s"}
+  search: once in 98 runs
 
 - bug: hashicorp/consul#3489
   about: a node does not start after a power failure (open)
@@ -190,7 +227,7 @@
     --faults maintenance:work=compact:for=10s
   affected: {3.5.5: 2 of 3}
   control: {3.5.16: 0 of 3}
-  search: not in 8 min
+  search: after 4 min
 
 - bug: etcd-io/etcd#18667
   about: members differ after a transaction with a read that fails
@@ -216,7 +253,7 @@
     "args=--snapshot-count=10 --experimental-snapshot-catchup-entries=10"
   affected: {3.5.16: 2 of 3}
   control: {3.5.24: 0 of 3}
-  search: not in 8 min
+  search: not in 10 min
 
 - bug: ZOOKEEPER-4712
   about: acknowledged writes are lost after a change of the leader, if the disk is slow
@@ -293,7 +330,7 @@
     --workload register --time-limit 22s --plan examples/plans/etcd-20340.yaml
   affected: {3.6.3: 3 of 3}
   control: {3.6.4: 0 of 1}
-  search: not in 8 min
+  search: not in 10 min
 
 - bug: etcd-io/etcd#14110
   about: a member panics when a client gives up while a transaction that only reads is carried out
@@ -365,7 +402,7 @@
     --load reads=0.9,value-bytes=32768 --time-limit 14s --plan examples/plans/etcd-18810.yaml
   affected: {3.5.16: 3 of 3}
   control: {3.5.17: 0 of 1}
-  search: not in 8 min
+  search: not in 10 min
 
 - bug: etcd-io/etcd#14025
   about: a member that accepted a request of more than 10 MiB does not start again
@@ -392,7 +429,7 @@
     --workload register --time-limit 15s --plan examples/plans/etcd-20051.yaml
   affected: {3.6.0: 3 of 3}
   control: {3.6.4: 0 of 1}
-  search: not in 17 min
+  search: not in 10 min
 
 - bug: bakwc/PySyncObj#84
   about: all acknowledged writes are lost when the power fails (open)
