@@ -154,6 +154,25 @@ type timed struct{ sut.System }
 
 func (timed) ElectionTimeout() time.Duration { return time.Second }
 
+// actAll carries out a plan, with one action a second, and returns the results.
+func actAll(t *testing.T, n *Nemesis) (all []Value) {
+	t.Helper()
+	for now := time.Duration(0); !n.agenda.isDone() && now < time.Minute; now += time.Second {
+		op, state := n.Next(now, 0)
+		if state != generator.Ready {
+			continue
+		}
+		done := n.Do(t.Context(), op)
+		n.Update(done)
+		var v Value
+		if err := json.Unmarshal(done.Value, &v); err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, v)
+	}
+	return all
+}
+
 // After HurryAfter only faults start that were never in effect, or that depose the first leader.
 func TestHurryAfterKeepsFaultsThatAreStillNeeded(t *testing.T) {
 	env := up(t, 3)
@@ -172,17 +191,7 @@ func TestHurryAfterKeepsFaultsThatAreStillNeeded(t *testing.T) {
 	}
 	n.HurryAfter(5 * time.Second)
 	var got []int
-	for now := time.Duration(0); !n.agenda.isDone() && now < time.Minute; now += time.Second {
-		op, state := n.Next(now, 0)
-		if state != generator.Ready {
-			continue
-		}
-		done := n.Do(t.Context(), op)
-		n.Update(done)
-		var v Value
-		if err := json.Unmarshal(done.Value, &v); err != nil {
-			t.Fatal(err)
-		}
+	for _, v := range actAll(t, n) {
 		if v.Outcome == Installed {
 			got = append(got, v.Step)
 		}
@@ -305,17 +314,7 @@ func TestALastFaultWaitsForAllOthers(t *testing.T) {
 	n.EndAt(9 * time.Second)
 	n.HurryAfter(5 * time.Second)
 	var got []int
-	for now := time.Duration(0); !n.agenda.isDone() && now < time.Minute; now += time.Second {
-		op, state := n.Next(now, 0)
-		if state != generator.Ready {
-			continue
-		}
-		done := n.Do(t.Context(), op)
-		n.Update(done)
-		var v Value
-		if err := json.Unmarshal(done.Value, &v); err != nil {
-			t.Fatal(err)
-		}
+	for _, v := range actAll(t, n) {
 		got = append(got, v.Step)
 	}
 	if want := []int{1, 2, 2, 1, 4, 4, 3, 3}; !slices.Equal(got, want) {
