@@ -512,6 +512,10 @@ func TestNodeHealth(t *testing.T) {
 				"runtime.goPanicIndex(0x3, 0x3)\n" +
 				"2026-01-02T03:04:05.678Z example.org/v3/log.(*Log).Cut[...](0x0, {0x1, 0x2})\n" +
 				"main.main()\n"), run: func(*run) {}},
+		{name: "a runtime error that was raised again", want: Invalid, promises: one,
+			says: "[recovered], in main.promote",
+			files: log("panic: runtime error: nil pointer dereference [recovered]\nlog.Panic(0x2)\n" +
+				"panic({0x1?, 0x2?})\nmain.promote(0x0)\nmain.main()\n"), run: func(*run) {}},
 		{name: "a runtime error on a damaged file", want: Valid, promises: one,
 			files: log("panic: runtime error: index out of range\n"), run: func(r *run) {
 				breakDisk(r, "disk-flip")

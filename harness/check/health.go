@@ -134,11 +134,14 @@ var call = regexp.MustCompile(`^([\w./-]+\.\S+)\([^()]*\)\s*$`)
 // scanLog looks for alarms in the log of a node. To an error of Go's runtime it adds the function
 // in which it happened.
 func scanLog(ctx context.Context, dir fs.FS, node string) (found []Finding, err error) {
-	nameless := false
+	nameless, inHandler := false, false
 	err = readLog(ctx, dir, node, func(n int, line []byte) bool {
 		if class := alarm(line); class != "" {
 			found = append(found, Finding{Class: class, Node: node, Text: printed(node, n, line)})
 			nameless = bytes.Contains(line, []byte(runtimeError))
+			inHandler = bytes.Contains(line, []byte("[recovered"))
+		} else if inHandler { // the trace begins with the calls that raised the panic again
+			inHandler = !bytes.HasPrefix(withoutTime(line), []byte("panic("))
 		} else if nameless {
 			m := call.FindSubmatch(withoutTime(line))
 			if m != nil && !bytes.HasPrefix(m[1], []byte("runtime.")) {
