@@ -429,7 +429,7 @@
     --workload register --time-limit 15s --plan examples/plans/etcd-20051.yaml
   affected: {3.6.0: 3 of 3}
   control: {3.6.4: 0 of 1}
-  search: not in 10 min
+  search: after 6 min of a second search
 
 - bug: bakwc/PySyncObj#84
   about: all acknowledged writes are lost when the power fails (open)
