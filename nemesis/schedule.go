@@ -185,10 +185,7 @@ func Plan(w Wishes, rng *rand.Rand) (Schedule, error) {
 		}
 	}
 	slices.SortStableFunc(s.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
-	for i := range s.Steps {
-		s.Steps[i].ID = i + 1
-	}
-	return s, nil
+	return s.Number(), nil
 }
 
 // once draws the step of a fault with the parameter "when", without its ID.
