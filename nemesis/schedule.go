@@ -302,13 +302,15 @@ func (s Schedule) DeposesLeader(limit time.Duration) bool {
 // Spares returns how many spare nodes a cluster of n needs for the steps that change its members.
 func (s Schedule) Spares(n int) int {
 	few, lost := 0, 0
-	for _, step := range s.Steps {
-		f := dataOf(named(step.Fault))
+	for _, used := range s.Faults() {
+		f := dataOf(used)
 		if f.spares != nil {
 			few = max(few, f.spares(n))
 		}
-		if f.loses {
-			lost += 2 // a retry after an unclear result loses another node
+		for _, step := range s.Steps {
+			if f.loses && step.Fault == f.name {
+				lost += 2 // a retry after an unclear result loses another node
+			}
 		}
 	}
 	return few + min(lost, maxLost)
