@@ -172,9 +172,9 @@ type change struct {
 }
 
 func (l *ledger) lock(c change) (unlock func()) {
-	mu, _ := l.locks.LoadOrStore(c, &sync.Mutex{})
-	mu.(*sync.Mutex).Lock()
-	return mu.(*sync.Mutex).Unlock
+	mu, _ := l.locks.LoadOrStore(c, &longMutex{})
+	mu.(*longMutex).Lock()
+	return mu.(*longMutex).Unlock
 }
 
 // set replaces the entry of a part of a fault, and returns the old one. nil removes the entry.

@@ -14,7 +14,7 @@ import (
 
 // members records the members of the cluster as faults change them.
 type members struct {
-	change sync.Mutex // one change at a time
+	change longMutex // one change at a time
 
 	mu  sync.Mutex // guards the fields below
 	now []sut.NodeID
