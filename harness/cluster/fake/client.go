@@ -17,15 +17,13 @@ import (
 
 // CutData implements [cluster.DataCutter]. In this store everything is data.
 func (n *node) CutData(_ context.Context, from []sut.NodeID) error {
-	n.store.mu.Lock()
-	defer n.store.mu.Unlock()
+	defer n.lockForFault()()
 	return n.cutOff(n.dataCut, from)
 }
 
 // CutClients implements [cluster.ClientCutter].
 func (n *node) CutClients(_ context.Context, cut bool) error {
-	n.store.mu.Lock()
-	defer n.store.mu.Unlock()
+	defer n.lockForFault()()
 	n.clientsCut = cut
 	return nil
 }
@@ -106,21 +104,19 @@ type conn struct {
 	id    sut.NodeID
 	hint  *sut.NodeID // shared with views
 
-	serial uint64
+	serial uint64 // from 1, once it has made a request that may be retried
 	seq    uint64 // the last request that may be retried
 	once   uint64 // the number of the request of a view, from 1
 }
 
 // Dial implements [sut.System].
 func (s *Store) Dial(_ context.Context, n sut.Node) (sut.Conn, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.dialled++
-	return &conn{store: s, id: n.ID, serial: s.dialled, hint: new(sut.NodeID)}, nil
+	return &conn{store: s, id: n.ID, hint: new(sut.NodeID)}, nil
 }
 
 // Status implements [sut.System].
 func (s *Store) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
+	awaitTurn(n, statusStep)
 	st := sut.Status{ID: n.ID}
 	err := s.serve(ctx, n.ID, func(n *node) error {
 		st.Term, st.Role = n.knows, "follower"
@@ -175,10 +171,12 @@ func (s *Store) serve(ctx context.Context, id sut.NodeID, do func(*node) error) 
 			s.mu.Unlock()
 			return sut.Failed(errors.New("connection refused"))
 		}
-		resumed := n.resumed
+		n.waiting++
+		resumed, place := n.resumed, n.waiting
 		s.mu.Unlock()
 		select {
 		case <-resumed:
+			time.Sleep(time.Duration(place) * backlogStep)
 		case <-ctx.Done():
 			return ctx.Err()
 		}

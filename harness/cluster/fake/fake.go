@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -48,12 +49,11 @@ type Behaviour struct {
 // Store is both the system under test and the runtime. A Store runs one cluster at a time.
 type Store struct {
 	behaviour Behaviour
+	sessions  atomic.Uint64 // connections that have made a request that may be retried
 
 	mu   sync.Mutex // guards the fields below
 	up   *memory
 	seen int // requests served by n1
-	// dialled counts connections.
-	dialled uint64
 }
 
 // New returns a Store.
@@ -138,6 +138,7 @@ type node struct {
 	state      cluster.State
 	newer      bool          // upgraded
 	resumed    chan struct{} // closed when it is continued; nil if it is not stopped
+	waiting    int           // requests that arrived since it was stopped
 	cut        map[sut.NodeID]bool
 	dataCut    map[sut.NodeID]bool // cut for data
 	dropped    map[sut.NodeID]uint64
@@ -310,8 +311,7 @@ func (n *node) mayHaveDiverged() bool { return n.store.behaviour.EarlyAck }
 
 // Cut implements [cluster.Host].
 func (n *node) Cut(_ context.Context, from []sut.NodeID) error {
-	n.store.mu.Lock()
-	defer n.store.mu.Unlock()
+	defer n.lockForFault()()
 	return n.cutOff(n.cut, from)
 }
 
@@ -349,8 +349,7 @@ func (n *node) Dropped(context.Context) (map[sut.NodeID]uint64, error) {
 
 // Signal implements [cluster.Host].
 func (n *node) Signal(_ context.Context, sig cluster.Signal) error {
-	n.store.mu.Lock()
-	defer n.store.mu.Unlock()
+	defer n.lockForFault()()
 	switch {
 	case n.state == cluster.Gone:
 		return nil
@@ -371,7 +370,7 @@ func (n *node) Signal(_ context.Context, sig cluster.Signal) error {
 func (n *node) resume() {
 	if n.resumed != nil {
 		close(n.resumed)
-		n.resumed = nil
+		n.resumed, n.waiting = nil, 0
 	}
 }
 
@@ -402,8 +401,7 @@ func (n *node) Upgrade() bool {
 
 // Start implements [cluster.Host].
 func (n *node) Start(context.Context) error {
-	n.store.mu.Lock()
-	defer n.store.mu.Unlock()
+	defer n.lockForFault()()
 	if n.state == cluster.Gone {
 		n.state = cluster.Running
 		n.log(n.ID, "started")

@@ -290,7 +290,9 @@ func (c *conn) step(b *batch, s sut.Step, i int) (v sut.Value) {
 
 // Once implements [sut.Retrier].
 func (c *conn) Once(context.Context) (sut.Conn, error) {
-	c.seq++
+	if c.seq++; c.serial == 0 {
+		c.serial = c.store.sessions.Add(1)
+	}
 	view := *c
 	view.once = c.seq
 	return &view, nil

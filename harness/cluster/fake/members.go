@@ -22,8 +22,7 @@ func (m *memory) Spares() []sut.Node { return slices.Clone(m.spares) }
 
 // Join implements [cluster.Joiner]: the node starts without data.
 func (n *node) Join(context.Context, sut.Command) error {
-	n.store.mu.Lock()
-	defer n.store.mu.Unlock()
+	defer n.lockForFault()()
 	n.wipe()
 	n.state = cluster.Running
 	n.log(n.ID, "started")
@@ -33,8 +32,7 @@ func (n *node) Join(context.Context, sut.Command) error {
 
 // Wipe implements [cluster.Joiner].
 func (n *node) Wipe(context.Context) error {
-	n.store.mu.Lock()
-	defer n.store.mu.Unlock()
+	defer n.lockForFault()()
 	n.wipe()
 	n.elect()
 	return nil
