@@ -116,7 +116,8 @@ func (j *Judged) test(cfg config.Config) string {
 		var other jobTest
 		raw, err := os.ReadFile(filepath.Join(dir, r.ID, jobFile))
 		if err == nil && json.Unmarshal(raw, &other) == nil && other.Job == own.Job &&
-			other.Test == own.Test && other.Began.Before(own.Began) {
+			other.Test == own.Test &&
+			cmp.Or(other.Began.Compare(own.Began), cmp.Compare(r.ID, j.Run.ID())) < 0 {
 			number++
 		}
 	}
