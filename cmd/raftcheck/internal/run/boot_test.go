@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
@@ -19,8 +20,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// doModified performs a run after modify has changed its spec.
-func doModified(t *testing.T, ctx context.Context, modify func(*Spec)) Result {
+// doModified performs a run in virtual time, after modify has changed its spec. interrupt ends the
+// run early.
+func doModified(t *testing.T, modify func(s *Spec, interrupt func())) (res Result) {
 	t.Helper()
 	cfg := config.Default()
 	cfg.Runtime, cfg.Store, cfg.TimeLimit = "fake", t.TempDir(), time.Second
@@ -29,8 +31,13 @@ func doModified(t *testing.T, ctx context.Context, modify func(*Spec)) Result {
 	if err != nil {
 		t.Fatal(err)
 	}
-	modify(&spec)
-	return Do(ctx, Request{Spec: spec, Watch: Watch{Say: func(string) {}}})
+	synctest.Test(t, func(t *testing.T) {
+		ctx, interrupt := context.WithCancel(t.Context())
+		defer interrupt()
+		modify(&spec, interrupt)
+		res = Do(ctx, Request{Spec: spec, Watch: Watch{Say: func(string) {}}})
+	})
+	return res
 }
 
 type panicking struct{ cluster.Runtime }
@@ -38,7 +45,7 @@ type panicking struct{ cluster.Runtime }
 func (panicking) Up(context.Context, cluster.Spec) (cluster.Cluster, error) { panic("no luck") }
 
 func TestAPanicIsAFailureOfRaftcheck(t *testing.T) {
-	res := doModified(t, t.Context(), func(s *Spec) { s.runtime = panicking{s.runtime} })
+	res := doModified(t, func(s *Spec, _ func()) { s.runtime = panicking{s.runtime} })
 	if res.Failure == nil || !strings.Contains(res.Failure.Error(), "a bug in raftcheck: no luck") {
 		t.Errorf("got %v, and the failure %v", res.Verdict, res.Failure)
 	}
@@ -59,8 +66,7 @@ func (i interrupting) Status(context.Context, sut.Node) (sut.Status, error) {
 }
 
 func TestAnInterruptedBootKeepsItsLogs(t *testing.T) {
-	ctx, stop := context.WithCancel(t.Context())
-	res := doModified(t, ctx, func(s *Spec) { s.System = interrupting{s.System, stop} })
+	res := doModified(t, func(s *Spec, stop func()) { s.System = interrupting{s.System, stop} })
 	if !res.Interrupted || res.Report != nil {
 		t.Fatalf("interrupted: %v; the failure is %v", res.Interrupted, res.Failure)
 	}
@@ -86,7 +92,7 @@ func (a asked) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 func TestStartedIsTheZeroOfTheRunClock(t *testing.T) {
 	var first time.Time
 	note := sync.OnceFunc(func() { first = time.Now() })
-	res := doModified(t, t.Context(), func(s *Spec) { s.System = asked{s.System, note} })
+	res := doModified(t, func(s *Spec, _ func()) { s.System = asked{s.System, note} })
 	raw, err := os.ReadFile(filepath.Join(res.Dir, "history.jsonl"))
 	if err != nil {
 		t.Fatal(err)

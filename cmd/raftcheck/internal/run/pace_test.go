@@ -2,16 +2,19 @@ package run
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/cluster/fake"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -41,39 +44,64 @@ func TestStretchedPlanMatchesItsSettings(t *testing.T) {
 	}
 }
 
-// late is a runtime that takes unusually long to start.
-type late struct{ cluster.Runtime }
-
-func (l late) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
-	time.Sleep(7600 * time.Millisecond)
-	return l.Runtime.Up(ctx, spec)
+// slowRuntime takes delay to start a cluster.
+type slowRuntime struct {
+	cluster.Runtime
+	delay time.Duration
 }
 
-func TestASlowClusterGetsMoreTime(t *testing.T) {
-	for _, paced := range []bool{true, false} {
-		t.Run(fmt.Sprint("paced ", paced), func(t *testing.T) {
-			t.Parallel()
-			var said []string
-			cfg := config.Default()
-			cfg.Runtime, cfg.Store, cfg.TimeLimit, cfg.Paced = "fake", t.TempDir(), 5*time.Second, paced
-			cfg.Faults = []string{"kill"}
-			spec, err := Resolve(cfg, nil)
-			if err != nil {
-				t.Fatal(err)
-			}
-			spec.runtime = late{spec.runtime}
-			res := Do(t.Context(), Request{Spec: spec, Watch: Watch{
-				Say: func(text string) { said = append(said, text) },
-			}})
-			if res.Report == nil {
-				t.Fatal(res.Failure)
-			}
-			longer := res.Report.Run.TimeLimit > cfg.TimeLimit
-			warned := strings.Contains(strings.Join(said, "\n"), "is slow")
-			if longer != paced || warned != paced {
-				t.Errorf("clients worked for %v, slow machine reported: %v",
-					res.Report.Run.TimeLimit, warned)
-			}
+func (s slowRuntime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
+	time.Sleep(s.delay)
+	return s.Runtime.Up(ctx, spec)
+}
+
+// slowStore does not answer before it is ready.
+type slowStore struct {
+	*fake.Store
+	ready time.Time
+}
+
+func (s slowStore) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
+	if time.Now().Before(s.ready) {
+		return sut.Status{}, errors.New("booting")
+	}
+	return s.Store.Status(ctx, n)
+}
+
+func TestOnlyASlowStoreGetsMoreTime(t *testing.T) {
+	const limit, slow = 4 * time.Second, 7600 * time.Millisecond
+	for name, c := range map[string]struct {
+		runtime, store time.Duration
+		paced          bool
+		want           time.Duration
+	}{
+		"a slow store":                    {store: slow, paced: true, want: limit * 3 / 2},
+		"a slow store with explicit time": {store: slow, want: limit},
+		"a slow runtime":                  {runtime: slow, paced: true, want: limit},
+		"slow only together":              {runtime: slow / 2, store: slow / 2, paced: true, want: limit},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				cfg := config.Default()
+				cfg.Runtime, cfg.Store, cfg.TimeLimit, cfg.Paced = "fake", t.TempDir(), limit, c.paced
+				cfg.Faults = []string{"kill"}
+				spec, err := Resolve(cfg, nil)
+				if err != nil {
+					t.Fatal(err)
+				}
+				spec.runtime = slowRuntime{spec.runtime, c.runtime}
+				spec.System = slowStore{spec.System.(*fake.Store), time.Now().Add(c.runtime + c.store)}
+				told := false
+				res := Do(t.Context(), Request{Spec: spec, Watch: Watch{Say: func(text string) {
+					told = told || strings.Contains(text, "1.5 times as long")
+				}}})
+				if res.Report == nil {
+					t.Fatal(res.Failure)
+				}
+				if got := res.Report.Run.TimeLimit; got != c.want || told != (c.want > limit) {
+					t.Errorf("clients worked for %v, want %v; the user was told: %v", got, c.want, told)
+				}
+			})
 		})
 	}
 }

@@ -99,7 +99,9 @@ type running struct {
 	usage   *os.File // what each node uses
 	nodes   *provision.Ready
 
-	pace     cluster.Pace // of the cluster, once it serves
+	// pace extends the limits for which the run waits. It includes the time that the runtime took,
+	// since restarts of nodes take that time, too.
+	pace     cluster.Pace
 	recorder *history.Recorder
 	watched  *watched // the recorder, with a checker that judges each operation
 }

@@ -63,14 +63,16 @@ func (r *running) test(h history.Header) *harness.Test {
 		Usage:     r.usage, Progress: r.Watch.Progress, Log: r.log,
 	}
 	began, clock := time.Now(), func() time.Duration { return 0 }
+	var started time.Time // when the runtime had started the nodes and the clients
 	test.Clients = func(ctx context.Context, c cluster.Cluster, now func() time.Duration,
 	) (harness.Clients, error) {
-		clock = now
-		return r.clients(ctx, c, now)
+		clients, err := r.clients(ctx, c, now)
+		clock, started = now, time.Now()
+		return clients, err
 	}
 	test.Begin = func(nodes []sut.Node) (harness.Recorder, error) {
 		r.pace = cluster.Pace(time.Since(began))
-		h, err := r.followPace(h)
+		h, err := r.followPace(h, cluster.Pace(time.Since(started)))
 		if err != nil {
 			return nil, err
 		}
@@ -90,16 +92,16 @@ func (r *running) test(h history.Header) *harness.Test {
 	return test
 }
 
-// followPace gives a slow cluster more time for everything, unless flags set the times. It saves
-// the new settings, so that another run can repeat them.
-func (r *running) followPace(h history.Header) (history.Header, error) {
-	by := r.pace.Stretch()
+// followPace gives a slow store more time for everything, unless flags set the times. It saves the
+// new settings, so that another run can repeat them. boot is how long the running nodes took to
+// serve, without the time that the runtime took to start them.
+func (r *running) followPace(h history.Header, boot cluster.Pace) (history.Header, error) {
+	by := boot.Stretch()
 	if by == 1 || !r.Config.Paced || len(r.Plan.Steps) == 0 {
 		return h, nil
 	}
-	r.say("the machine or the store is slow: nodes served after %v; everything gets %v times as "+
-		"long",
-		time.Duration(r.pace).Round(time.Second/10), by)
+	r.say("the nodes served only %v after their start: work and faults last %v times as long",
+		time.Duration(boot).Round(time.Second/10), by)
 	plan := r.Plan.Stretch(by)
 	r.Plan = &plan
 	r.Config.Stretch(by)
@@ -231,7 +233,7 @@ func (s *Spec) clients(
 	}
 	host, ok := c.(cluster.DriverHost)
 	if !ok {
-		return driver.NewLocal(s.System, nodes, s.Workload.Do, timeout, now), nil
+		return driver.NewLocal(s.System, nodes, s.doWithLatency(now), timeout, now), nil
 	}
 	stream, err := host.Driver(ctx)
 	if err != nil {
