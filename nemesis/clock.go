@@ -27,6 +27,8 @@ func clockFaults() []fault {
 				return skewClocks(draw, clockSetting(s, key, false))
 			}}
 	}
+	jumps := wrong("jump", "the wall clock jumps by 0.1 s to an hour, either way", "offset", jump)
+	jumps.essential = true
 	boot := wrong("boot",
 		"the process is restarted with a wrong wall clock from its first instruction on",
 		"offset", jump)
@@ -39,8 +41,7 @@ func clockFaults() []fault {
 		return skewClocks(leap, clockSetting(s, "offset", true))
 	}
 	return []fault{
-		wrong("jump", "the wall clock jumps by 0.1 s to an hour, either way", "offset", jump),
-		boot,
+		jumps, boot,
 		wrong("rate", "the wall and monotonic clocks run at 0.5 to 2 times their speed", "rate", drift,
 			wire.SkewMonotonic),
 		wrong("rate-wall", "only the wall clock runs at 0.5 to 2 times its speed", "rate",

@@ -34,7 +34,7 @@ func disks() []fault {
 	}
 	power := disk("power", "the power fails: what was not synced is lost", powerFailure(false),
 		most...)
-	power.isDefault = true
+	power.usual = true
 	stall := disk("stall", "no fsync returns until the disk is healed",
 		fixed(breakDisk(badDisk{draw: stalled})), Leader, Leader, Follower, Minority)
 	stall.solitary = true // no signal ends or stops a process that waits for an fsync

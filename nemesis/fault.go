@@ -86,10 +86,13 @@ type fault struct {
 	// the fault works with every system.
 	lacks func(sut.System) string
 
-	// standard faults form the group "standard"; these and the default ones are used in a run without
-	// --faults. An optional fault is in no group: it needs another option, or a promise that not every
-	// store makes.
-	standard, isDefault, optional bool
+	// standard faults form the group "standard"; these and the usual faults form the group "usual".
+	// An optional fault is in no group: it needs another option, or a promise that not every store
+	// makes.
+	standard, usual, optional bool
+	// The group "default" has the essential faults, and those of the group "usual" that are not
+	// lengthy. A lengthy fault starts several nodes in turn, which takes seconds in containers.
+	essential, lengthy bool
 	// deposes: if it affects the leader for long enough, another leader must be elected.
 	deposes bool
 	// majority says whether it can leave a majority of the members working.

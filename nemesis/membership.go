@@ -22,10 +22,10 @@ func memberships() []fault {
 	one := func(int) int { return 1 }
 	add := change("add", "another node becomes a member, and leaves again", 1,
 		withMembers(addMember(false)), All)
-	add.spares, add.isDefault = one, true
+	add.spares, add.usual = one, true
 	remove := change("remove", "a member is removed while its process runs, and is added again", 3,
 		onMembers(removeMember(false)), Leader, Follower)
-	remove.isDefault = true
+	remove.usual = true
 	replace := change("replace", "a member is killed and its disk is lost; another node "+
 		"replaces it permanently", 3, onMembers(replaceMember), Leader, Follower)
 	replace.loses, replace.available = true, false
@@ -41,7 +41,7 @@ func memberships() []fault {
 	swap.spares = sameNumber
 	transfer := change("transfer", "the leader transfers leadership to a follower", 2,
 		onMembers(transferLeader), Follower)
-	transfer.lacks, transfer.isDefault = transfers, true
+	transfer.lacks, transfer.usual = transfers, true
 	exchange := change("exchange", "a minority of the members is replaced by other nodes in one "+
 		"change, and later changed back", 5, onMembers(exchangeMembers),
 		LeaderMinority, FollowerMinority)
@@ -49,7 +49,7 @@ func memberships() []fault {
 	crash := change("crash", "a node crashes while it joins: it restarts, is given up, or another "+
 		"joins instead; and a node joins while a member is down", 3, onMembers(crashNewcomer), Follower)
 	crash.lacks, crash.spares = severalAtOnce, func(int) int { return 2 }
-	crash.isDefault, crash.solitary, crash.available = true, true, false
+	crash.usual, crash.lengthy, crash.solitary, crash.available = true, true, true, false
 	beside := change("beside-dead", "another node becomes a member while one is down, and leaves "+
 		"again", 5, onMembers(addWithMemberDown), Follower)
 	beside.spares, beside.solitary, beside.available = one, true, false

@@ -17,6 +17,8 @@ func partitions() []fault {
 		return fault{name: "partition-" + name, family: "partition", doc: doc, min: min,
 			targets: targets, needs: []string{wire.CutLinks}, configure: fixed(inject)}
 	}
+	leader := links("leader", "the leader can talk to no other node", 2, isolate, Leader)
+	leader.essential = true
 	standard := func(f fault, deposes bool) fault {
 		f.standard, f.deposes = true, deposes
 		return f
@@ -28,7 +30,7 @@ func partitions() []fault {
 		onTarget(func(*chooser) harm { return harm{noClients: true} }), Leader, Follower, Minority)
 	clients.majority = never
 	return []fault{
-		standard(links("leader", "the leader can talk to no other node", 2, isolate, Leader), true),
+		standard(leader, true),
 		standard(links("minority", "the leader is left with a minority", 5, isolate,
 			LeaderMinority), true),
 		standard(links("halves", "a minority and a majority cannot talk to each other", 3, isolate,

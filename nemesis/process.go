@@ -18,7 +18,7 @@ func processes() []fault {
 	}
 	some := []Target{Leader, Leader, Follower, Minority}
 	paused := process("pause", "the process is suspended without noticing it", pause, some...)
-	paused.standard, paused.deposes = true, true
+	paused.standard, paused.essential, paused.deposes = true, true, true
 	killed := process("kill", "the process is killed, and started again with its data", kill,
 		append(some, All)...)
 	killed.standard, killed.deposes = true, true

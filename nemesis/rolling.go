@@ -12,9 +12,10 @@ import (
 )
 
 func rollingRestart() fault {
-	return fault{name: "rolling-restart", family: "process", isDefault: true, majority: always,
-		doc:     "the nodes are restarted one after the other, as in an upgrade",
-		targets: []Target{All}, needs: []string{wire.SignalProcesses},
+	return fault{name: "rolling-restart", family: "process", usual: true, lengthy: true,
+		doc:      "the nodes are restarted one after the other, as in an upgrade",
+		majority: always,
+		targets:  []Target{All}, needs: []string{wire.SignalProcesses},
 		configure: fixed(restartInTurn("restarted", func(cluster.Host) bool { return true }))}
 }
 

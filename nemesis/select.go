@@ -65,13 +65,32 @@ func targetsOf(f Fault, n int) []Target {
 	})
 }
 
-// IsUsual reports whether the fault is of the group "usual": those of a run without --faults.
-func IsUsual(f Fault) bool { return dataOf(f).standard || dataOf(f).isDefault }
+// IsUsual reports whether the fault is of the group "usual".
+func IsUsual(f Fault) bool { return dataOf(f).standard || dataOf(f).usual }
 
-// Select returns the faults for a list of names: names of faults, families, "standard", "usual",
-// "all" or "none". From a group it selects the faults for which a cluster of n nodes is large
-// enough. Parameters may follow a name, see [Spec]; those of a group apply to each of its faults.
-// The error for an unknown name suggests a similar one.
+// IsEssential reports whether a run of the group "default" keeps the fault when it has no time for
+// the whole group. A partition, a pause and a clock skew are essential.
+func IsEssential(f Fault) bool { return dataOf(f).essential }
+
+// isInGroup reports whether a fault is in the group or family with the given name.
+func (f fault) isInGroup(name string) bool {
+	switch {
+	case f.optional:
+		return false
+	case name == "standard":
+		return f.standard
+	case name == "usual":
+		return IsUsual(f)
+	case name == "default":
+		return f.essential || IsUsual(f) && !f.lengthy
+	}
+	return name == "all" || name == f.family
+}
+
+// Select returns the faults for a list of names: names of faults, families, "default", "standard",
+// "usual", "all" or "none". From a group it selects the faults for which a cluster of n nodes is
+// large enough. Parameters may follow a name, see [Spec]; those of a group apply to each of its
+// faults. The error for an unknown name suggests a similar one.
 func Select(names []string, n int) ([]Fault, error) {
 	return SelectFor(names, n, func(Fault) error { return nil })
 }
@@ -87,10 +106,7 @@ func SelectFor(names []string, n int, suits func(Fault) error) ([]Fault, error) 
 		}
 		found := name == "none"
 		for _, f := range Faults() {
-			data := dataOf(f)
-			group := !data.optional && (name == f.Family() || name == "all" ||
-				name == "standard" && data.standard || name == "usual" && IsUsual(f))
-			if name != f.Name() && !group {
+			if name != f.Name() && !dataOf(f).isInGroup(name) {
 				continue
 			}
 			found = true
@@ -121,7 +137,7 @@ func SelectFor(names []string, n int, suits func(Fault) error) ([]Fault, error) 
 
 // unknown returns the error for a name that is neither that of a fault nor of a group.
 func unknown(name string) error {
-	groups := []string{"standard", "usual", "all", "none"}
+	groups := []string{"default", "standard", "usual", "all", "none"}
 	var faults []string
 	for _, f := range Faults() {
 		faults = append(faults, f.Name())

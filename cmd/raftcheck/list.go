@@ -99,10 +99,10 @@ func listCmd() *cobra.Command {
 				}
 				fmt.Fprintf(w, "  %s\t%s%s\n", it.Name, it.Doc, it.notes())
 			}
-			fmt.Fprint(w, "\n--faults also takes a family (partition), standard, usual, all or none. "+
-				"Parameters follow a name,\nas in name:key=value:key=value; the keys are target, for, when, "+
-				"and those in brackets above.\nWith --faults external, lines on stdin control the faults. "+
-				"See docs/FAULTS.md.\n")
+			fmt.Fprint(w, "\n--faults also takes a family (partition) or a group: default, standard, "+
+				"usual, all or none.\nParameters follow a name, as in name:key=value:key=value; the keys are "+
+				"target, for, when,\nand those in brackets above.\nWith --faults external, lines on stdin "+
+				"control the faults. See docs/FAULTS.md.\n")
 			return w.Flush()
 		},
 	}

@@ -10,7 +10,7 @@ workloads:
   - append
 #  - {name: hot register, workload: register, rate: 1000, load: {keys: 2}}
 
-# Each entry is one set: a name or a family, several in a list, standard, usual, all or none.
+# Each entry is one set: a name or a family, several in a list, default, standard, usual, all or none.
 faults:
   - standard
   - [partition, kill]

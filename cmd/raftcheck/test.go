@@ -25,7 +25,7 @@ type testOptions struct {
 // flags returns the flags of `raftcheck test`.
 func (o *testOptions) flags() *pflag.FlagSet {
 	o.cfg = config.Default()
-	o.cfg.Faults = []string{"usual"}
+	o.cfg.Faults = []string{run.DefaultFaults}
 	f := pflag.NewFlagSet("test", pflag.ContinueOnError)
 	f.SortFlags = false
 	f.SetNormalizeFunc(settings.Renamed)

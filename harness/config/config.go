@@ -36,7 +36,7 @@ type Config struct {
 	// UpgradeTo is another build, an executable or an image, to which all nodes are upgraded while
 	// clients work; empty for none.
 	UpgradeTo string `json:"upgrade_to,omitempty"`
-	// Faults are names and families of faults, or "standard", "usual", "all" or "none".
+	// Faults are names and families of faults, or "default", "standard", "usual", "all" or "none".
 	Faults []string `json:"faults"`
 	// Plan is a file with a fault plan, which replaces Faults; empty to draw a plan.
 	Plan string `json:"plan,omitempty"`
@@ -101,7 +101,7 @@ type Config struct {
 const MaxNodes = 15
 
 // Default returns the default configuration, whose faults are the group "standard". The caller sets
-// the seed. `raftcheck test` uses the larger group "usual" instead, except on the fake runtime.
+// the seed. `raftcheck test` uses the larger group "default" instead, except on the fake runtime.
 func Default() Config {
 	return Config{
 		Nodes: 5, System: "raftkv", Workload: "mixed",

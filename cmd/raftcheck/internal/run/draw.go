@@ -119,13 +119,16 @@ func (s *Spec) leaderless() bool {
 }
 
 // fewest chooses n kinds of fault, at least one: all that the settings name, even if they are more,
-// and others by the seed.
+// then the essential faults of the default group, and others by the seed.
 func (s *Spec) fewest(n int) (chosen []nemesis.Fault) {
 	rank := func(i int) int {
-		if s.isNamed(s.Faults[i]) {
+		switch f := s.Faults[i]; {
+		case s.isNamed(f):
 			return 0
+		case nemesis.IsEssential(f) && isNamed(s.Config.Faults, DefaultFaults):
+			return 1
 		}
-		return 1
+		return 2
 	}
 	order := source(s.Config.Seed, "kinds").Perm(len(s.Faults))
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(rank(a), rank(b)) })

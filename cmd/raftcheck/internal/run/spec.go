@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
@@ -35,6 +36,9 @@ type Spec struct {
 	ref     sut.Ref         // names System to the client driver
 	runtime cluster.Runtime // the fake one; nil for those that provision opens
 }
+
+// InMemory reports whether the nodes are simulated in this process, by the fake runtime.
+func (s *Spec) InMemory() bool { return s.runtime != nil }
 
 // ExternalFaults is the value of --faults for faults that another program controls.
 const ExternalFaults = "external"
@@ -142,7 +146,7 @@ func (s *Spec) chooseFaults() (err error) {
 		}
 		s.Plan = &nemesis.Schedule{}
 	default:
-		if s.Faults, err = nemesis.SelectFor(cfg.Faults, cfg.Nodes, s.allows); err != nil {
+		if s.Faults, err = nemesis.SelectFor(s.faultNames(), cfg.Nodes, s.allows); err != nil {
 			return mistake("faults", hint.Add(err, "raftcheck list"))
 		}
 		if err := s.wishes(s.fewest(1)).Check(); err != nil {
@@ -150,6 +154,25 @@ func (s *Spec) chooseFaults() (err error) {
 		}
 	}
 	return nil
+}
+
+// DefaultFaults is the group of faults of a run without --faults.
+const DefaultFaults = "default"
+
+// roomForUsual is the time limit from which on the group [DefaultFaults] includes all of the group
+// "usual". In a shorter run its lengthy faults would delay the others beyond the limit.
+const roomForUsual = time.Minute
+
+// faultNames returns the faults and groups that the settings mean.
+func (s *Spec) faultNames() []string {
+	names := slices.Clone(s.Config.Faults)
+	for _, text := range s.Config.Faults {
+		params, ok := strings.CutPrefix(text, DefaultFaults)
+		if ok && s.Config.TimeLimit >= roomForUsual {
+			names = append(names, "usual"+params)
+		}
+	}
+	return names
 }
 
 // readPlan reads the plan from the file that the settings name.

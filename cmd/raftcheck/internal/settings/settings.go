@@ -31,7 +31,8 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 	f.IntVar(&cfg.Nodes, "nodes", cfg.Nodes, "size of the cluster")
 	f.StringVar(&cfg.Workload, "workload", cfg.Workload, "what clients do; see raftcheck list")
 	f.StringSliceVar(&cfg.Faults, "faults", cfg.Faults,
-		"which faults: names, families, standard, usual, all, none, or external (see docs/FAULTS.md)")
+		"which faults: names, families, default, standard, usual, all, none, "+
+			"or external (see docs/FAULTS.md)")
 	f.StringVar(&cfg.Plan, "plan", cfg.Plan, "a YAML file with the faults and their times")
 	f.DurationVar(&cfg.TimeLimit, "time-limit", cfg.TimeLimit,
 		"how long clients work; up to 5m more on a busy machine, where faults come late.\n"+

@@ -27,10 +27,10 @@ concurrency: 2n # number of clients; 2n means two for each node
 #  clients: half # which clients change nodes: half of them, all (roaming) or none (pinned)
 #seed: 7 # for operations and faults. Default: random
 
-# Which faults: names and families from `raftcheck list`, standard, usual, all or none. A fault can
-# have parameters:
+# Which faults: names and families from `raftcheck list`, default, standard, usual, all or none.
+# A fault can have parameters:
 #   - {fault: network-slow, target: leader, params: {delay: 200ms, jitter: 50ms}}
-faults: [usual] # on the fake runtime the default is standard
+faults: [default] # on the fake runtime, a run without this setting has the group standard
 #plan: plan.yaml # the faults and their times, instead of faults; see docs/FAULTS.md
 fault_interval: 5s # time between the starts of two faults
 fault_duration: 3s # how long each lasts, plus or minus a quarter

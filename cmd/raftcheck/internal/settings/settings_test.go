@@ -32,7 +32,7 @@ func TestExampleMatchesDefaults(t *testing.T) {
 	got, _ := read(Example)
 	want := config.Default()
 	want.Overlap = 1 // which is what 0 means
-	want.Faults = []string{"usual"}
+	want.Faults = []string{"default"}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Errorf("the example differs from the defaults (-want +got):\n%s", d)
 	}
