@@ -75,8 +75,9 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 	begun, delivered, failures := 0, 0, 0
 	look := time.NewTicker(measureInterval)
 	defer look.Stop()
-	for underWay, room := 0, measure(0); ; {
-		for err == nil && ctx.Err() == nil && underWay < min(room, max(c.AtOnce, 1)) {
+	// processes counts the runs under way whose nodes are processes. Only these depend on the load.
+	for underWay, processes, room := 0, 0, measure(0); ; {
+		for err == nil && ctx.Err() == nil && underWay < max(c.AtOnce, 1) && processes < room {
 			var job *Job
 			if job, err = next(); err != nil || job == nil {
 				break
@@ -84,6 +85,9 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 			n := begun
 			begun++
 			underWay++
+			if !job.Request.InMemory() {
+				processes++
+			}
 			go func() { results <- ended{n, job, do(ctx, job.Request)} }()
 		}
 		if underWay == 0 {
@@ -93,10 +97,13 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 		select {
 		case e = <-results:
 		case <-look.C:
-			room = measure(underWay)
+			room = measure(processes)
 			continue
 		}
 		underWay--
+		if !e.job.Request.InMemory() {
+			processes--
+		}
 		if e.res.Failure == nil { // a failed run may have waited for a timeout
 			c.took(e.res.Took - e.job.Request.Config.TimeLimit)
 		}

@@ -64,6 +64,28 @@ func TestABusyMachineGetsFewerRuns(t *testing.T) {
 	})
 }
 
+func TestRunsInMemoryIgnoreTheLoad(t *testing.T) {
+	cfg := config.Default()
+	cfg.Runtime = "fake"
+	spec, err := run.Resolve(cfg, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		c := Campaign{AtOnce: 3, do: lasting, measure: func(int) int { return 1 }}
+		began, runs := time.Now(), 0
+		runAll(t, &c, func() (*Job, error) {
+			if runs++; runs > 3 {
+				return nil, nil
+			}
+			return &Job{Request: run.Request{Spec: spec}, Ended: func(run.Result) {}}, nil
+		})
+		if took, one := time.Since(began), cfg.TimeLimit+time.Second; took != one {
+			t.Errorf("three runs took %v, want %v, as long as one", took, one)
+		}
+	})
+}
+
 func TestTheGaugeSeesABusyMachine(t *testing.T) {
 	if now := newGauge(); now.busy == 0 || now.idle == 0 {
 		t.Fatalf("got %+v", now)
