@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -163,19 +162,14 @@ func (c command) planted(t *testing.T) {
 	if code != exitValid {
 		t.Fatalf("build: exit code %d", code)
 	}
-	store, out := t.TempDir(), ""
-	// On a busy machine a run may have too few operations to show the bug, but it must not fail.
-	const row = "linearizability: "
-	for seed := 1; seed <= 4 && !strings.Contains(out, row); seed++ {
-		code, out, _ = c.run(t, "test", "--nodes", "3", "--time-limit", "6s", "--store", store,
-			"--workload", "register",
-			"--seed", strconv.Itoa(seed), "--faults", "pause", "--quiet",
-			"--image", strings.TrimSpace(image))
-	}
+	// The run ends at the first anomaly, however long a busy machine takes to show it.
+	code, out, _ := c.run(t, "test", "--nodes", "3", "--time-limit", "10m", "--fail-fast",
+		"--store", t.TempDir(), "--workload", "register", "--seed", "1", "--faults", "pause", "--quiet",
+		"--image", strings.TrimSpace(image))
 	if code != exitInvalid {
-		t.Fatalf("exit code %d, want %d in one of four runs", code, exitInvalid)
+		t.Fatalf("exit code %d, want %d", code, exitInvalid)
 	}
-	for _, want := range []string{row, "operations ", " of k"} {
+	for _, want := range []string{"linearizability: ", "operations ", " of k"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("the report does not say %q", want)
 		}

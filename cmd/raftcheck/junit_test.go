@@ -33,8 +33,8 @@ func TestJUnitNamesAreUniqueAndStable(t *testing.T) {
 	for i, job := range []string{"1000", "1001"} {
 		for _, args := range [][]string{test, test, {"suite", "nightly.yaml"},
 			{"suite", "nightly.yaml", "--out", "again"}, compare} {
-			cmd := exec.CommandContext(t.Context(), "raftcheck", args...)
-			cmd.Dir, cmd.Env = dir, append(os.Environ(), "CI_JOB_ID="+job)
+			cmd := virtualCommand(t, dir, args...)
+			cmd.Env = append(cmd.Env, "CI_JOB_ID="+job)
 			out, err := cmd.CombinedOutput()
 			if e, ended := errors.AsType[*exec.ExitError](err); err != nil &&
 				(!ended || e.ExitCode() != exitUnknown) {
@@ -59,9 +59,6 @@ func TestJUnitNamesAreUniqueAndStable(t *testing.T) {
 			t.Errorf("%d cases have %d names:\n%s", len(nights[i]), len(once),
 				strings.Join(nights[i], "\n"))
 		}
-		nights[i] = slices.DeleteFunc(nights[i], func(name string) bool {
-			return strings.Contains(name, `.failures" `) // a busy machine may cause one
-		})
 	}
 	if d := cmp.Diff(nights[0], nights[1]); d != "" {
 		t.Errorf("the names of the second night differ (-first +second)\n%s", d)

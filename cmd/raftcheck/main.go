@@ -93,25 +93,28 @@ func main() {
 	if filepath.Base(os.Args[0]) == provision.NodeName { // in node images made from raftcheck
 		os.Exit(raftnode.Main(os.Args[1:], os.Stdout, os.Stderr))
 	}
-	os.Exit(program(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+	os.Exit(program(untilSignal(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
 
 // duplicateSignalWindow is the time in which two signals count as one.
 const duplicateSignalWindow = time.Second
 
-// program runs raftcheck and returns its exit code.
-func program(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+// untilSignal returns a context that ends when the process is asked to stop.
+func untilSignal() context.Context {
 	signals := []os.Signal{syscall.SIGINT, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) { // under nohup a run continues when its terminal closes
 		signals = append(signals, syscall.SIGHUP)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), signals...)
-	defer stop()
 	// The first signal asks for an orderly end. Soon after it signals have their default effect, so
 	// that a second one kills the program; the guardian then cleans up. Some programs, such as
 	// timeout, send their signal twice at once.
 	context.AfterFunc(ctx, func() { time.AfterFunc(duplicateSignalWindow, stop) })
+	return ctx
+}
 
+// program runs raftcheck and returns its exit code. The end of ctx interrupts it.
+func program(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	root, parsed := newRoot(), false
 	root.SetArgs(args)
 	root.SetIn(stdin)

@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 	// The test binary is both raftcheck and its node, depending on its name.
-	testscript.Main(m, map[string]func(){"raftcheck": main, provision.NodeName: main})
+	testscript.Main(m, map[string]func(){"raftcheck": mainOfTests, provision.NodeName: main})
 }
 
 // programs returns the directory of raftcheck and its node for tests that start clusters. Both are
@@ -65,7 +65,8 @@ func testProgram(t *testing.T, name string) string {
 
 // TestScripts runs the real command as a person would, in testdata/script.
 //
-// $FIRST is a run that was saved by the first version.
+// $FIRST is a run that was saved by the first version. Commands run in virtual time, unless a script
+// clears $VIRTUAL_CLOCK.
 func TestScripts(t *testing.T) {
 	t.Parallel()
 	first, err := filepath.Abs("testdata/first-format")
@@ -73,8 +74,12 @@ func TestScripts(t *testing.T) {
 		t.Fatal(err)
 	}
 	testscript.Run(t, testscript.Params{
-		Dir:   "testdata/script",
-		Setup: func(env *testscript.Env) error { env.Setenv("FIRST", first); return nil },
+		Dir: "testdata/script",
+		Setup: func(env *testscript.Env) error {
+			env.Setenv("FIRST", first)
+			env.Setenv(clockVariable, filepath.Join(env.WorkDir, ".tmp", "clock"))
+			return nil
+		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exits":  exits,
 			"cutoff": cutoff,

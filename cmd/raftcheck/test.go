@@ -1,9 +1,10 @@
 package main
 
 import (
+	"crypto/rand"
+	"encoding/binary"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -120,8 +121,13 @@ func testCmd() *cobra.Command {
 	return cmd
 }
 
-// newSeed draws a seed that is short enough to type.
-func newSeed() uint64 { return uint64(rand.Uint32()) }
+// newSeed draws a seed that is short enough to type. It uses crypto/rand, which tests can make
+// deterministic.
+func newSeed() uint64 {
+	var b [4]byte
+	_, _ = rand.Read(b[:]) // it never fails
+	return uint64(binary.BigEndian.Uint32(b[:]))
+}
 
 // runTest is `raftcheck test` with parsed arguments.
 func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {

@@ -115,8 +115,7 @@ func testWeek(t *testing.T, work string, week []morning) {
 // night runs a suite with these arguments, and returns what it printed.
 func night(t *testing.T, dir string, args []string) string {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "raftcheck", append([]string{"suite"}, args...)...)
-	cmd.Dir = dir
+	cmd := virtualCommand(t, dir, append([]string{"suite"}, args...)...)
 	var progress bytes.Buffer
 	cmd.Stderr = &progress
 	out, err := cmd.Output()
