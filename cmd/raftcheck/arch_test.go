@@ -77,7 +77,8 @@ var layout = []rule{
 		"=harness/history", "=harness/sut", "=internal/tail", "=nemesis/agent/wire"},
 		[]string{"github.com/containerd/errdefs", "github.com/distribution/reference",
 			"github.com/docker/", "github.com/magiconair/properties",
-			"github.com/moby/go-archive", "github.com/moby/patternmatcher",
+			"github.com/moby/go-archive", "github.com/moby/moby/api/", "github.com/moby/moby/client",
+			"github.com/moby/patternmatcher",
 			"github.com/testcontainers/testcontainers-go", "golang.org/x/",
 			"google.golang.org/protobuf/encoding/protowire"}},
 	{"harness/cluster/local", []string{"=harness/cluster", "=harness/cluster/beside",
@@ -239,7 +240,8 @@ func TestTheRuleOfImportsCanFail(t *testing.T) {
 		{"the harness knows no workload", "harness", module + "workloads", false},
 		{"the harness knows no specific system", "harness", module + "harness/sut/raftkv", false},
 		{"a leaf of the harness", "harness", module + "harness/sut", true},
-		{"no other client of Docker", "harness/cluster/docker", "github.com/moby/moby/client", false},
+		{"a client, not the engine", "harness/cluster/docker", "github.com/moby/moby/v2/daemon", false},
+		{"testcontainers' client stays in one package", "harness", "github.com/moby/moby/client", false},
 		{"the Docker client stays in one package", "harness", "github.com/docker/docker/client", false},
 		{"the standard library", "harness/history", "encoding/json", true},
 		{"a name that only shares a prefix", "node", module + "nodelike", false},
@@ -262,15 +264,14 @@ func TestNodeAndHarnessTestsDoNotImportEachOther(t *testing.T) {
 	}
 }
 
-// Two Docker clients in one program have incompatible types. From version 0.42 on,
-// testcontainers-go imports the other client.
-func TestThereIsOneDockerClient(t *testing.T) {
-	mod, err := os.ReadFile(filepath.Join(root(t), "go.mod"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if strings.Contains(string(mod), "github.com/moby/moby/") {
-		t.Error("go.mod holds github.com/moby/moby; keep testcontainers-go at v0.41.0")
+// A module that has raftcheck as a tool selects the versions of its libraries. This package of
+// docker/cli returns the types of one Docker client up to version 28, and of the other from 29 on.
+func TestNoImportDependsOnTheVersionOfDockerCLI(t *testing.T) {
+	const unstable = "github.com/docker/cli/cli/context/docker"
+	for _, p := range allPackages(t) {
+		if slices.Contains(p.Imports, unstable) {
+			t.Errorf("%s imports %s; see harness/cluster/docker/context.go", p.path(), unstable)
+		}
 	}
 }
 

@@ -2,15 +2,12 @@ package docker
 
 import (
 	"cmp"
-	"fmt"
 	"os"
 	"path/filepath"
 
 	"github.com/docker/cli/cli/config"
 	"github.com/docker/cli/cli/config/configfile"
 	"github.com/docker/cli/cli/connhelper"
-	endpoint "github.com/docker/cli/cli/context/docker"
-	"github.com/docker/cli/cli/context/store"
 	"github.com/docker/docker/client"
 )
 
@@ -64,11 +61,17 @@ func addressOf(host string) (address, error) {
 		return a, &Error{Problem: "DOCKER_HOST is " + host, Err: err,
 			Advice: "write it as unix:///PATH, tcp://HOST:PORT or ssh://USER@HOST"}
 	}
-	if helper != nil { // ssh, which the Docker client itself does not support
-		a.opts = []client.Opt{client.WithHost(helper.Host), client.WithDialContext(helper.Dialer),
-			client.WithVersionFromEnv()}
+	if helper != nil {
+		a.opts = helperOptions(helper)
 	}
 	return a, nil
+}
+
+// helperOptions returns the options of a client that connects through ssh, which the Docker client
+// itself does not support.
+func helperOptions(helper *connhelper.ConnectionHelper) []client.Opt {
+	return []client.Opt{client.WithHost(helper.Host), client.WithDialContext(helper.Dialer),
+		client.WithVersionFromEnv()}
 }
 
 // currentContext returns the context that the docker command would use, or "" for the default.
@@ -78,36 +81,6 @@ func currentContext() string {
 		return ""
 	}
 	return name
-}
-
-// contextAddress returns the address in a Docker context.
-func contextAddress(name string) (address, error) {
-	a := address{context: name}
-	contexts := store.New(filepath.Join(configDir(), "contexts"), store.NewConfig(
-		func() any { return &map[string]any{} },
-		store.EndpointTypeGetter(endpoint.DockerEndpoint,
-			func() any { return &endpoint.EndpointMeta{} })))
-	wrong := func(err error) (address, error) {
-		return a, &Error{Problem: fmt.Sprintf("read the Docker context %q", name), Err: err,
-			Advice: "choose another: docker context ls, docker context use NAME"}
-	}
-	meta, err := contexts.GetMetadata(name)
-	if err != nil {
-		return wrong(err)
-	}
-	at, err := endpoint.EndpointFromContext(meta)
-	if err != nil {
-		return wrong(err)
-	}
-	full, err := endpoint.WithTLSData(contexts, name, at)
-	if err != nil {
-		return wrong(err)
-	}
-	a.host = cmp.Or(full.Host, client.DefaultDockerHost)
-	if a.opts, err = full.ClientOpts(); err != nil {
-		return wrong(err)
-	}
-	return a, nil
 }
 
 // configDir returns the directory of the docker command's settings, contexts and logins.

@@ -3,9 +3,9 @@ package docker
 import (
 	"context"
 
-	"github.com/docker/docker/api/types/container"
-	"github.com/docker/docker/api/types/mount"
-	"github.com/docker/docker/api/types/network"
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
+	"github.com/moby/moby/api/types/network"
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -66,7 +66,7 @@ func (c *dockerCluster) endpoint(n sut.Node) func(map[string]*network.EndpointSe
 	return func(settings map[string]*network.EndpointSettings) {
 		settings[c.network] = &network.EndpointSettings{
 			Aliases:    []string{string(n.ID)},
-			IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: n.Addr.String()},
+			IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: n.Addr},
 		}
 	}
 }

@@ -32,7 +32,7 @@ func (e *Engine) attach(ctx context.Context, id string) (*attachment, error) {
 	if err != nil {
 		if ctx.Err() == nil {
 			// Podman prepares the container here, but returns the reason for a failure only on start.
-			err = errors.Join(err, e.cli.ContainerStart(ctx, id, container.StartOptions{}))
+			err = errors.Join(err, e.startContainer(ctx, id))
 		}
 		return nil, fmt.Errorf("attach to container %.12s: %w", id, err)
 	}
@@ -44,6 +44,11 @@ func (e *Engine) attach(ctx context.Context, id string) (*attachment, error) {
 		w.CloseWithError(err)
 	}()
 	return a, nil
+}
+
+// startContainer starts a container that testcontainers does not manage.
+func (e *Engine) startContainer(ctx context.Context, id string) error {
+	return e.cli.ContainerStart(ctx, id, container.StartOptions{})
 }
 
 // Read reads the container's standard output.

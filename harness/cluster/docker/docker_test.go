@@ -107,8 +107,12 @@ func engineAt(t *testing.T, host string) *Engine {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { cli.Close() })
-	return &Engine{cli: cli, Host: host, log: slog.New(slog.DiscardHandler)}
+	e := &Engine{cli: cli, Host: host, log: slog.New(slog.DiscardHandler)}
+	if e.moby, err = newMobyClient(cli); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { e.Close() })
+	return e
 }
 
 func asError(err error) (*Error, bool) { return errors.AsType[*Error](err) }

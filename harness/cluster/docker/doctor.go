@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/system"
+	"github.com/moby/moby/api/types/container"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
@@ -177,24 +177,23 @@ func (e *Engine) probe(ctx context.Context, image string) ([]wire.Ability, error
 	restrict(h)
 	e.agentRights(h)
 	e.diskRights(h)
-	created, err := e.cli.ContainerCreate(ctx, &container.Config{Image: image,
+	id, err := e.createContainer(ctx, "", &container.Config{Image: image,
 		Cmd: []string{"agent"}, Labels: labels("doctor", "", "agent", false),
-		OpenStdin: true, AttachStdin: true, AttachStdout: true, AttachStderr: true},
-		h, nil, nil, "")
+		OpenStdin: true, AttachStdin: true, AttachStdout: true, AttachStderr: true}, h)
 	if err != nil {
 		return nil, err
 	}
 	defer func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
 		defer cancel()
-		_ = e.cli.ContainerRemove(ctx, created.ID, container.RemoveOptions{Force: true})
+		_ = e.removeContainer(ctx, id)
 	}()
-	stream, err := e.attach(ctx, created.ID)
+	stream, err := e.attach(ctx, id)
 	if err != nil {
 		return nil, err
 	}
 	defer stream.Close()
-	if err := e.cli.ContainerStart(ctx, created.ID, container.StartOptions{}); err != nil {
+	if err := e.startContainer(ctx, id); err != nil {
 		return nil, err
 	}
 	abilities, err := wire.NewClient(stream, stream).Probe(ctx)

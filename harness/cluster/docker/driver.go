@@ -7,7 +7,7 @@ import (
 	"io"
 	"sync"
 
-	"github.com/docker/docker/api/types/container"
+	"github.com/moby/moby/api/types/container"
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
@@ -81,8 +81,7 @@ func (d *driver) Close() error {
 		d.err = d.attachment.Close()
 		ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 		defer cancel()
-		d.err = errors.Join(d.err, ignoreGone(d.engine.cli.ContainerRemove(ctx, d.id,
-			container.RemoveOptions{Force: true, RemoveVolumes: true})))
+		d.err = errors.Join(d.err, ignoreGone(d.engine.removeContainer(ctx, d.id)))
 	})
 	return d.err
 }

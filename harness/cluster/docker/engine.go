@@ -9,8 +9,9 @@
 //
 // So the effects of the agent outlive the node, connections to a killed node are refused at once,
 // as by a real machine, and a restart needs no network set-up. testcontainers-go creates and starts
-// containers; the Docker client does the rest. Everything has the labels of labels.go, by which the
-// run itself, its guardian or a later run finds and removes it.
+// containers, which are therefore described with the types of its client, github.com/moby/moby; the
+// client of github.com/docker/docker does the rest. Everything has the labels of labels.go, by which
+// the run itself, its guardian or a later run finds and removes it.
 package docker
 
 import (
@@ -25,6 +26,7 @@ import (
 
 	"github.com/docker/docker/api/types"
 	"github.com/docker/docker/client"
+	moby "github.com/moby/moby/client"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 )
@@ -60,8 +62,9 @@ func (e *Error) Hint() string { return e.Advice }
 
 // Engine is a connection to a Docker engine that is new enough.
 type Engine struct {
-	cli *client.Client
-	log *slog.Logger
+	cli  *client.Client
+	moby *moby.Client // creates containers; see [newMobyClient]
+	log  *slog.Logger
 
 	podman bool // it is Podman, behind Docker's API
 
@@ -132,6 +135,10 @@ func connect(ctx context.Context, a address, log *slog.Logger) (*Engine, error) 
 		cli.Close()
 		return nil, err
 	}
+	if e.moby, err = newMobyClient(cli); err != nil {
+		cli.Close()
+		return nil, err
+	}
 	return e, nil
 }
 
@@ -152,7 +159,7 @@ func (e *Engine) checkSupported() error {
 }
 
 // Close ends the connections to the engine.
-func (e *Engine) Close() error { return e.cli.Close() }
+func (e *Engine) Close() error { return errors.Join(e.cli.Close(), e.moby.Close()) }
 
 // apiAtLeast compares versions such as "1.41".
 func apiAtLeast(have, want string) bool {

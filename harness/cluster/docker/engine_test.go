@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os/exec"
 	"strings"
 	"testing"
 )
@@ -75,21 +74,5 @@ func TestVersions(t *testing.T) {
 		if got := apiAtLeast(c.have, c.want); got != c.ok {
 			t.Errorf("%q is at least %q: got %v", c.have, c.want, got)
 		}
-	}
-}
-
-// TestOneDockerClient checks the pinned versions: a newer testcontainers would add a second Docker
-// client with other types to the binary, and still compile.
-func TestOneDockerClient(t *testing.T) {
-	out, err := exec.CommandContext(t.Context(), "go", "list", "-m", "all").Output()
-	if err != nil {
-		t.Skipf("needs go: %v", err)
-	}
-	list := string(out)
-	if strings.Contains(list, "github.com/moby/moby/client") {
-		t.Error("github.com/moby/moby/client is in the module graph")
-	}
-	if !strings.Contains(list, "github.com/docker/docker v28.") {
-		t.Error("github.com/docker/docker v28 is not in the module graph")
 	}
 }

@@ -14,9 +14,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/docker/docker/api/types/container"
-	"github.com/docker/docker/api/types/mount"
 	"github.com/docker/docker/client"
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 )
@@ -93,26 +93,27 @@ func (c *dockerCluster) guardOnEngine(ctx context.Context, mounts []mount.Mount,
 		Mounts: mounts, LogConfig: container.LogConfig{Type: "none"}}
 	restrict(h)
 	h.SecurityOpt = append(h.SecurityOpt, "label=disable") // SELinux would deny the socket
-	created, err := e.cli.ContainerCreate(making, &container.Config{Image: c.cfg.ToolImage,
+	id, err := e.createContainer(making, c.network+"-guardian", &container.Config{
+		Image:  c.cfg.ToolImage,
 		Cmd:    append(c.cfg.GuardianArgs[:len(c.cfg.GuardianArgs):len(c.cfg.GuardianArgs)], c.spec.Run),
 		Env:    []string{client.EnvOverrideHost + "=unix://" + engineSocket},
 		Labels: labels(c.spec.Run, "", roleGuardian, c.spec.Keep),
 		// Its input ends when the engine loses the harness.
-		OpenStdin: true, StdinOnce: true, AttachStdin: true, AttachStdout: true, AttachStderr: true},
-		h, nil, nil, c.network+"-guardian")
+		OpenStdin: true, StdinOnce: true, AttachStdin: true, AttachStdout: true, AttachStderr: true,
+	}, h)
 	if err != nil {
 		return nil, "", err
 	}
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, e.removeContainer(context.WithoutCancel(making), created.ID))
+			err = errors.Join(err, e.removeContainer(context.WithoutCancel(making), id))
 		}
 	}()
-	stream, err := e.attach(making, created.ID)
+	stream, err := e.attach(making, id)
 	if err != nil {
 		return nil, "", err
 	}
-	if err := e.cli.ContainerStart(making, created.ID, container.StartOptions{}); err != nil {
+	if err := e.startContainer(making, id); err != nil {
 		return nil, "", errors.Join(err, stream.Close())
 	}
 	unblock := context.AfterFunc(making, func() { _ = stream.Close() })
@@ -123,7 +124,7 @@ func (c *dockerCluster) guardOnEngine(ctx context.Context, mounts []mount.Mount,
 		words := fmt.Errorf("the guardian said %q and %q", line, stream.errs.String())
 		return nil, "", errors.Join(words, err, stream.Close())
 	}
-	return &pod.Guardian{Input: stream, Close: c.attend(stream, created.ID)}, said, nil
+	return &pod.Guardian{Input: stream, Close: c.attend(stream, id)}, said, nil
 }
 
 // attend logs an error if the guardian ends too early, since the run is then about to be removed.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/docker/docker/api/types/container"
+	mobycontainer "github.com/moby/moby/api/types/container"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
@@ -118,9 +119,10 @@ func (n *node) Limit(ctx context.Context, l cluster.Limits) error {
 	if err != nil {
 		return err
 	}
-	n.limits = container.Resources{}
+	n.limits = mobycontainer.Resources{}
 	if l != (cluster.Limits{}) { // also for the next container
-		n.limits = want
+		n.limits = mobycontainer.Resources{CPUPeriod: want.CPUPeriod, CPUQuota: want.CPUQuota,
+			Memory: want.Memory, MemorySwap: want.MemorySwap}
 	}
 	return verifyLimits(want, now.HostConfig.Resources)
 }

@@ -38,7 +38,7 @@ func loginFor(image string) (string, error) {
 	if auth == (types.AuthConfig{}) || auth == (types.AuthConfig{ServerAddress: host}) {
 		return "", nil
 	}
-	return registry.EncodeAuthConfig(registry.AuthConfig(auth))
+	return registry.EncodeAuthConfig(engineLogin(auth))
 }
 
 // logins returns all logins from `docker login` and credential helpers, by registry. A build may
@@ -56,9 +56,16 @@ func logins() (map[string]registry.AuthConfig, error) {
 	}
 	out := make(map[string]registry.AuthConfig, len(all))
 	for host, auth := range all {
-		out[host] = registry.AuthConfig(auth)
+		out[host] = engineLogin(auth)
 	}
 	return out, nil
+}
+
+// engineLogin converts a login to the type of the engine's API. It copies each field, since the two
+// types have the same fields only if docker/cli and docker/docker have the same version.
+func engineLogin(a types.AuthConfig) registry.AuthConfig {
+	return registry.AuthConfig{Username: a.Username, Password: a.Password, Auth: a.Auth,
+		ServerAddress: a.ServerAddress, IdentityToken: a.IdentityToken, RegistryToken: a.RegistryToken}
 }
 
 // examineLogins reports the registries with a login, and credential helpers that are missing.

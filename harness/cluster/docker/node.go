@@ -8,8 +8,9 @@ import (
 	"reflect"
 
 	"github.com/containerd/errdefs"
-	"github.com/docker/docker/api/types/container"
-	"github.com/docker/docker/api/types/mount"
+	dockercontainer "github.com/docker/docker/api/types/container"
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
 	"github.com/testcontainers/testcontainers-go"
 	"golang.org/x/sync/errgroup"
 
@@ -240,7 +241,7 @@ func (n *node) removeContainer(ctx context.Context) error {
 	n.logs.stop()
 	ctx, cancel := uninterruptible(ctx)
 	defer cancel()
-	err := n.c.engine.cli.ContainerRemove(ctx, n.containerID(), container.RemoveOptions{})
+	err := n.c.engine.cli.ContainerRemove(ctx, n.containerID(), dockercontainer.RemoveOptions{})
 	if err != nil && !errdefs.IsNotFound(err) {
 		return err
 	}

@@ -8,12 +8,10 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"strings"
 
 	"github.com/containerd/errdefs"
 	"github.com/distribution/reference"
 	"github.com/docker/docker/api/types/image"
-	"github.com/docker/docker/client"
 	"github.com/docker/docker/pkg/jsonmessage"
 	"github.com/magiconair/properties"
 )
@@ -84,32 +82,3 @@ func testcontainersSetting(env, property string) string {
 
 // hubPrefix returns the mirror of Docker Hub that is configured for testcontainers.
 func hubPrefix() string { return testcontainersSetting(envHubPrefix, "hub.image.name.prefix") }
-
-// sharedClient is the Docker client that testcontainers uses, too.
-type sharedClient struct {
-	client.APIClient
-	prefix string // what testcontainers puts before every image without a registry
-}
-
-// Close does nothing. testcontainers closes its client after each call; that would close idle
-// connections that other calls are about to use.
-func (sharedClient) Close() error { return nil }
-
-// ImageInspect also finds images that were built locally, which have no prefix of a mirror.
-func (l sharedClient) ImageInspect(
-	ctx context.Context, ref string, opts ...client.ImageInspectOption,
-) (image.InspectResponse, error) {
-	info, err := l.APIClient.ImageInspect(ctx, ref, opts...)
-	if own, found := cutDir(ref, l.prefix); found && errdefs.IsNotFound(err) {
-		return l.APIClient.ImageInspect(ctx, own, opts...)
-	}
-	return info, err
-}
-
-// cutDir removes the directory dir from the start of a path.
-func cutDir(name, dir string) (string, bool) {
-	if dir == "" {
-		return name, false
-	}
-	return strings.CutPrefix(name, path.Clean(dir)+"/")
-}

@@ -127,8 +127,8 @@ func (r *Runtime) testcontainers() (*testcontainers.DockerProvider, error) {
 	if err != nil {
 		return nil, fmt.Errorf("set up testcontainers: %w", err)
 	}
-	// Share one client, so that both always use the same engine.
-	p.SetClient(sharedClient{r.engine.cli, p.Config().Config.HubImageNamePrefix})
+	// Replace the client that testcontainers made, so that it always uses this engine.
+	p.SetClient(sharedClient{r.engine.moby, p.Config().Config.HubImageNamePrefix})
 	r.provider = p
 	return p, nil
 }

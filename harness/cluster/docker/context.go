@@ -1,0 +1,98 @@
+package docker
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"strings"
+
+	"github.com/docker/cli/cli/connhelper"
+	clicontext "github.com/docker/cli/cli/context"
+	"github.com/docker/cli/cli/context/store"
+	"github.com/docker/docker/client"
+)
+
+// The package github.com/docker/cli/cli/context/docker also turns a context into options, but for
+// another client from version 29 on, and a module that has raftcheck as a tool may select either.
+
+// engineEndpoint is the name of the part of a Docker context that describes the engine.
+const engineEndpoint = "docker"
+
+// contextAddress returns the address in a Docker context.
+func contextAddress(name string) (address, error) {
+	a := address{context: name}
+	at, certs, err := readContext(name)
+	if err == nil {
+		a.host = cmp.Or(at.Host, client.DefaultDockerHost)
+		a.opts, err = contextOptions(a.host, at.SkipTLSVerify, certs)
+	}
+	if err != nil {
+		return a, &Error{Problem: fmt.Sprintf("read the Docker context %q", name), Err: err,
+			Advice: "choose another: docker context ls, docker context use NAME"}
+	}
+	return a, nil
+}
+
+// readContext returns the engine of a Docker context, and its certificates; nil for none.
+func readContext(name string) (clicontext.EndpointMetaBase, *clicontext.TLSData, error) {
+	contexts := store.New(filepath.Join(configDir(), "contexts"), store.NewConfig(
+		func() any { return &map[string]any{} },
+		store.EndpointTypeGetter(engineEndpoint, func() any { return &clicontext.EndpointMetaBase{} })))
+	meta, err := contexts.GetMetadata(name)
+	if err != nil {
+		return clicontext.EndpointMetaBase{}, nil, err
+	}
+	at, ok := meta.Endpoints[engineEndpoint].(clicontext.EndpointMetaBase)
+	if !ok {
+		return at, nil, errors.New("it names no Docker engine")
+	}
+	certs, err := clicontext.LoadTLSData(contexts, name, engineEndpoint)
+	return at, certs, err
+}
+
+// contextOptions returns the options of a client for the engine of a context. Like the docker
+// command it uses TLS only over TCP, and only if the context has settings for it.
+func contextOptions(host string, skipVerify bool, certs *clicontext.TLSData) ([]client.Opt, error) {
+	helper, err := connhelper.GetConnectionHelper(host)
+	if err != nil {
+		return nil, err
+	}
+	if helper != nil {
+		return helperOptions(helper), nil
+	}
+	var opts []client.Opt
+	if strings.HasPrefix(host, "tcp://") && (certs != nil || skipVerify) {
+		cfg, err := tlsConfig(cmp.Or(certs, &clicontext.TLSData{}))
+		if err != nil {
+			return nil, err
+		}
+		cfg.InsecureSkipVerify = skipVerify
+		opts = append(opts, client.WithHTTPClient(&http.Client{
+			Transport: &http.Transport{TLSClientConfig: cfg}, CheckRedirect: client.CheckRedirect}))
+	}
+	return append(opts, client.WithHost(host), client.WithVersionFromEnv()), nil
+}
+
+// tlsConfig returns the settings for the certificates of a context. Without a CA it trusts the CAs
+// of the system.
+func tlsConfig(certs *clicontext.TLSData) (*tls.Config, error) {
+	cfg := &tls.Config{MinVersion: tls.VersionTLS12}
+	if certs.CA != nil {
+		cfg.RootCAs = x509.NewCertPool()
+		if !cfg.RootCAs.AppendCertsFromPEM(certs.CA) {
+			return nil, errors.New("its ca.pem contains no certificate")
+		}
+	}
+	if certs.Cert != nil && certs.Key != nil {
+		pair, err := tls.X509KeyPair(certs.Cert, certs.Key)
+		if err != nil {
+			return nil, fmt.Errorf("its cert.pem and key.pem: %w", err)
+		}
+		cfg.Certificates = []tls.Certificate{pair}
+	}
+	return cfg, nil
+}
