@@ -114,6 +114,12 @@ func (c Config) command(ctx context.Context, t testing.TB) []string {
 	if path, err := tool.Output(); err == nil {
 		return []string{strings.TrimSpace(string(path))}
 	}
+	// A raftcheck on the PATH may be another version, so it must not replace a broken tool.
+	tools, _ := exec.CommandContext(ctx, "go", "tool").Output() // empty without Go
+	if bytes.Contains(tools, []byte(module)) {
+		t.Fatalf("the module's tool raftcheck does not build: %s\nhint: go get -tool %s@latest",
+			bytes.TrimSpace(why.Bytes()), module)
+	}
 	path, err := exec.LookPath("raftcheck")
 	if err != nil {
 		t.Fatalf("raftcheck was not found: %s\nhint: go get -tool %s", bytes.TrimSpace(why.Bytes()),
