@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -101,7 +100,7 @@ func runExplore(cmd *cobra.Command, flags exploreFlags) error {
 		flags.out = filepath.Join(flags.cfg.Store, "explore")
 	}
 	files := &suiteFiles{out: flags.out}
-	if err := files.hold(flags.out, syscall.LOCK_EX); err != nil {
+	if err := files.hold(flags.out, lockExclusive); err != nil {
 		return err
 	}
 	defer files.close()

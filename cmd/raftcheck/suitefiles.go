@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -151,7 +150,7 @@ func mergeSuite(cmd *cobra.Command, dirs []string, out string) error {
 		parts = append(parts, of...)
 	}
 	files := &suiteFiles{out: out}
-	if err := files.hold(out, syscall.LOCK_EX); err != nil {
+	if err := files.hold(out, lockExclusive); err != nil {
 		return err
 	}
 	defer files.close()

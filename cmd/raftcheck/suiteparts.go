@@ -45,9 +45,9 @@ func openSuite(out, file string, part *shard, resume bool) (*suiteFiles, error) 
 	if f.last = last; !errors.Is(err, fs.ErrNotExist) {
 		f.lastErr = err
 	}
-	how := syscall.LOCK_EX
+	how := lockExclusive
 	if part.of > 0 {
-		how = syscall.LOCK_SH
+		how = lockShared
 		f.part = filepath.Join(out, suiteParts, strings.ReplaceAll(part.String(), "/", "-of-"))
 	}
 	if err := f.hold(out, how); err != nil {
@@ -67,7 +67,7 @@ func openSuite(out, file string, part *shard, resume bool) (*suiteFiles, error) 
 
 // hold creates a directory and locks it until the suite ends.
 func (f *suiteFiles) hold(dir string, how int) error {
-	held, err := lockDir(dir, how|syscall.LOCK_NB)
+	held, err := lockDir(dir, how|lockNoWait)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
 		err = fmt.Errorf("another suite is running in %s", dir)
 	}
@@ -87,7 +87,7 @@ func lockDir(dir string, how int) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := syscall.Flock(int(f.Fd()), how); err != nil {
+	if err := flock(f, how); err != nil {
 		_ = f.Close() // it was only read
 		return nil, fmt.Errorf("lock %s: %w", dir, err)
 	}
@@ -104,12 +104,12 @@ func (f *suiteFiles) close() {
 // join adds this part to the existing parts. It starts a new night instead if the part has already
 // run, or if the suite is a different one.
 func (f *suiteFiles) join(file string, part *shard, resume bool) error {
-	all, err := lockDir(filepath.Join(f.out, suiteParts), syscall.LOCK_EX)
+	all, err := lockDir(filepath.Join(f.out, suiteParts), lockExclusive)
 	if err != nil {
 		return err
 	}
 	defer all.Close()
-	if err := f.hold(f.part, syscall.LOCK_EX); err != nil {
+	if err := f.hold(f.part, lockExclusive); err != nil {
 		return err
 	}
 	if resume {
@@ -144,7 +144,7 @@ func (f *suiteFiles) sweep() error {
 	}
 	for _, dir := range dirs {
 		if dir != f.part {
-			held, err := lockDir(dir, syscall.LOCK_EX|syscall.LOCK_NB)
+			held, err := lockDir(dir, lockExclusive|lockNoWait)
 			if err != nil {
 				continue // it is running
 			}
@@ -172,7 +172,7 @@ func (f *suiteFiles) write(s *report.Suite) error {
 	if f.part == "" {
 		return writeSuite(f.out, s)
 	}
-	all, err := lockDir(filepath.Join(f.out, suiteParts), syscall.LOCK_EX)
+	all, err := lockDir(filepath.Join(f.out, suiteParts), lockExclusive)
 	if err != nil {
 		return err
 	}
