@@ -1,12 +1,11 @@
 #!/bin/sh
 # build.sh SYSTEM VERSION [OUTPUT]: build a real store, unmodified, from the Go module proxy, as one
 # static Linux binary for `raftcheck test --binary`. SYSTEM is etcd, raftexample, nats,
-# nats-always, consul, hashicorp, dragonboat.
+# nats-always, hashicorp, dragonboat.
 #
 #   examples/build.sh etcd 3.5.0          writes bin/etcd-3.5.0
 #   examples/build.sh nats 2.10.22        writes bin/nats-2.10.22
 #   examples/build.sh nats-always 2.15.2  the same with sync_interval: always
-#   examples/build.sh consul 1.22.2       writes bin/consul-1.22.2, which takes ten minutes
 #   examples/build.sh raftexample 3.5.11  writes bin/raftexample-3.5.11
 #   examples/build.sh hashicorp 1.7.3     writes bin/hashicorp-1.7.3: our store on their library
 #   examples/build.sh dragonboat 4.0.0-20221229082114-168790480b9e    likewise; the newest that the
@@ -16,7 +15,7 @@
 set -eu
 
 usage() {
-	sed -n '2,16s/^# \{0,1\}//p' "$0" >&2
+	sed -n '2,14s/^# \{0,1\}//p' "$0" >&2
 	exit 254
 }
 
@@ -97,13 +96,6 @@ func main() {
 }
 GO
 	package=.
-	;;
-consul)
-	# As a tool: a module that only requires it gets other versions of what it is made of.
-	cd "$work"
-	printf 'module build\n\ngo 1.26\n' >go.mod
-	package=github.com/hashicorp/consul
-	go get -tool "$package@v$version"
 	;;
 hashicorp | dragonboat)
 	case $system in

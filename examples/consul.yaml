@@ -1,6 +1,8 @@
 # Consul, with the usual durability. Clients ask for consistent reads; its compare-and-set goes by
 # index and not by value, so that the workload does without.
-#   examples/build.sh consul 1.22.2
+#
+# Bring your own binary for Linux: examples/build.sh does not build Consul, since it needs modules
+# without an open-source licence. Put it at bin/consul-1.22.2, or name it with --binary.
 #   raftcheck test --system examples/consul.yaml --nodes 3
 name: consul
 values: text

@@ -8,6 +8,8 @@
 #   besides   the same for findings of other known bugs in these versions, which do not count
 #   test      the command. VERSION stands for a version from the lists below. A missing bin/NAME-VERSION
 #             is built by examples/build.sh NAME VERSION
+#   bring     true if examples/build.sh does not build the program: the bug is skipped unless you bring
+#             your own bin/NAME-VERSION
 #   affected  versions that have the bug, and how many runs showed it
 #   control   versions that do not have it, with the same command; but: replaces parts of the command
 #   search    when `raftcheck explore` found the bug without a hint: `make track-record-search`
@@ -198,6 +200,7 @@
     gives each node its ID by a flag.
   finds: uuid string is wrong length
   test: raftcheck test --system examples/consul.yaml --binary bin/consul-VERSION --nodes 3
+  bring: true
   affected: {1.22.2: 3 of 3}
   control: {1.22.2: 0 of 10}
   but: {--nodes 3: --nodes 3 --system-option id=flag}

@@ -41,6 +41,7 @@ func TestSearches(t *testing.T) {
 	all, stores := readList(t), storeOfThisProgram(t)
 	for _, b := range all {
 		t.Run(b.name(), func(t *testing.T) {
+			b.skipUnlessBrought(t)
 			command := b.search() + " --budget " + budget
 			store := filepath.Join(stores, regexp.MustCompile(`[^\w.]+`).ReplaceAllString(command, "-"))
 			search := searchOnce(t, command, store)

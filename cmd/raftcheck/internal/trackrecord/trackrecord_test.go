@@ -35,6 +35,7 @@ type bug struct {
 	Besides string `json:"besides"`
 	Test    string `json:"test"`
 	Search  string `json:"search"`
+	Bring   bool   `json:"bring"`
 
 	Affected versions          `json:"affected"`
 	Control  versions          `json:"control"`
@@ -95,6 +96,9 @@ func TestResultsHaveTheList(t *testing.T) {
 			name = fmt.Sprintf("[%s #%s](https://github.com/%s/issues/%s)", path.Base(repository), number,
 				repository, number)
 		}
+		if b.Bring {
+			b.About += "; bring your own binary"
+		}
 		fmt.Fprintf(&table, "| %s: %s | %s | %s | %s |\n", name, b.About, rates(b.Affected),
 			rates(b.Control), b.Search)
 	}
@@ -144,6 +148,7 @@ func TestTrackRecord(t *testing.T) {
 		for n, b := range all {
 			t.Run(b.name(), func(t *testing.T) {
 				t.Parallel()
+				b.skipUnlessBrought(t)
 				fmt.Fprintf(&rows[n], "%s: %s\n", b.Bug, b.About)
 				for i, v := range slices.Concat(b.Affected, b.Control) {
 					version, control := v.version, i >= len(b.Affected)
@@ -273,14 +278,57 @@ func readJSON(file string, into any) error {
 	return json.Unmarshal(text, into)
 }
 
+// programPattern matches the path of a program in a command, with its name and version.
+var programPattern = regexp.MustCompile(`bin/([a-z-]+)-(\d\S*)`)
+
+// missingPrograms returns the matches of programPattern in a command whose files do not exist.
+func missingPrograms(command string) [][]string {
+	return slices.DeleteFunc(programPattern.FindAllStringSubmatch(command, -1), func(p []string) bool {
+		_, err := os.Stat(filepath.Join(root, p[0]))
+		return err == nil
+	})
+}
+
+// commands returns the commands for all versions.
+func (b bug) commands() string {
+	var all []string
+	for i, v := range slices.Concat(b.Affected, b.Control) {
+		all = append(all, b.command(v.version, i >= len(b.Affected)))
+	}
+	return strings.Join(all, "\n")
+}
+
+// skipUnlessBrought skips the test if a program that the user must bring is missing.
+func (b bug) skipUnlessBrought(t *testing.T) {
+	t.Helper()
+	if missing := missingPrograms(b.commands()); b.Bring && len(missing) > 0 {
+		t.Skipf("%s is missing, and examples/build.sh does not build it; bring your own", missing[0][0])
+	}
+}
+
+// TestEveryProgramIsBuiltOrBrought compares the list with the systems of examples/build.sh.
+func TestEveryProgramIsBuiltOrBrought(t *testing.T) {
+	script, err := os.ReadFile(filepath.Join(root, "examples/build.sh"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var systems []string
+	for _, label := range regexp.MustCompile(`(?m)^([a-z |-]+)\)$`).FindAllSubmatch(script, -1) {
+		systems = append(systems, strings.Split(string(label[1]), " | ")...)
+	}
+	for _, b := range readList(t) {
+		for _, p := range programPattern.FindAllStringSubmatch(b.commands(), -1) {
+			if built := slices.Contains(systems, p[1]); built == b.Bring {
+				t.Errorf("%s: examples/build.sh builds %s: %v, but bring is %v", b.Bug, p[0], built, b.Bring)
+			}
+		}
+	}
+}
+
 // buildMissing builds the programs that a command names and that are missing.
 func buildMissing(t *testing.T, command string) {
 	t.Helper()
-	for _, program := range regexp.MustCompile(`bin/([a-z-]+)-(\d\S*)`).FindAllStringSubmatch(
-		command, -1) {
-		if _, err := os.Stat(filepath.Join(root, program[0])); err == nil {
-			continue
-		}
+	for _, program := range missingPrograms(command) {
 		build := fmt.Sprintf("examples/build.sh %s %s", program[1], program[2])
 		if out, err := shell(t, build); err != nil {
 			t.Fatalf("%s: %v\n%s", build, err, out)
