@@ -139,7 +139,11 @@ func TestJobIsKilledWhole(t *testing.T) {
 			mustDisappear(t, e, run)
 			continue
 		}
+		died := time.Now()
 		for r := (Run{}); !r.Dead || len(r.Items) > itemsOfTwo; r = seenFromElsewhere(t, e, run) {
+			if time.Since(died) > time.Minute {
+				t.Fatalf("got %+v, want a dead run without its guardian", r)
+			}
 			pause(t.Context(), 10*time.Millisecond) // until the guardian has gone
 		}
 		mustBeLeft(t, e, run, itemsOfTwo)
@@ -205,11 +209,15 @@ func TestReapDead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for run, keep := range map[string]string{dead: "remove", kept: "keep"} {
+	// The run to remove dies last, so that other processes have little time to find it.
+	for _, victim := range []struct{ run, keep string }{{kept, "keep"}, {dead, "remove"}} {
+		run, keep := victim.run, victim.keep
 		harness, guardian := startVictim(t, image, image, run, keep)
 		if (guardian == 0) != (keep == "keep") {
 			t.Fatalf("to %s: the guardian is process %d", keep, guardian)
 		}
+		// Once the harness is dead, any raftcheck that starts on this engine may remove its run.
+		mustBeLeft(t, e, run, itemsOfTwo)
 		if guardian != 0 {
 			p, err := os.FindProcess(guardian)
 			if err == nil {
@@ -223,7 +231,6 @@ func TestReapDead(t *testing.T) {
 			t.Fatal(err)
 		}
 		_ = harness.Wait()
-		mustBeLeft(t, e, run, itemsOfTwo)
 	}
 
 	reaped, err := e.ReapDead(t.Context())

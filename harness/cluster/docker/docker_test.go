@@ -83,6 +83,9 @@ func (e *Engine) left(ctx context.Context, run string) ([]string, error) {
 }
 
 func TestRuntime(t *testing.T) {
+	if !allOfDocker() { // the whole suite measures times, and runs alone
+		t.Parallel()
+	}
 	e := testEngine(t)
 	image := testImage(t, e)
 	clustertest.Run(t, clustertest.Config{

@@ -8,6 +8,7 @@ import (
 )
 
 func TestBuildDockerfile(t *testing.T) {
+	t.Parallel()
 	e := testEngine(t)
 	dir := t.TempDir()
 	write := func(name, text string) {
@@ -41,6 +42,7 @@ func TestBuildDockerfile(t *testing.T) {
 
 // TestBuildKitBuilds uses features that the classic builder lacks, and checks the output of a step.
 func TestBuildKitBuilds(t *testing.T) {
+	t.Parallel()
 	e := testEngine(t)
 	if !e.hasBuildKit() {
 		t.Skip("this engine has no BuildKit")

@@ -12,6 +12,7 @@ import (
 // TestExamine checks a healthy machine. It must report the agent's abilities and leave nothing
 // behind.
 func TestExamine(t *testing.T) {
+	t.Parallel()
 	e := testEngine(t)
 	image := testImage(t, e)
 	found := map[string]Finding{}
@@ -27,7 +28,14 @@ func TestExamine(t *testing.T) {
 			t.Errorf("%s: got %+v, want ok", name, found[name])
 		}
 	}
-	mustBeLeft(t, e, "doctor", 0)
+	// The probes of all processes on the engine belong to the run "doctor".
+	probes, err := e.list(t.Context(), "doctor")
+	must(t, err)
+	for _, p := range probes {
+		if p.labels[LabelOwner] == self().label() {
+			t.Errorf("%s is left behind", p)
+		}
+	}
 }
 
 // TestExamineWithout checks that a missing tool image is reported with a hint.

@@ -17,6 +17,7 @@ import (
 // TestEndOfANode uses an engine that drops requests or loses a container while we wait for its
 // process. The end must be reported once, with the engine's data.
 func TestEndOfANode(t *testing.T) {
+	t.Parallel()
 	at := time.Date(2026, 1, 2, 3, 4, 5, 6, time.UTC)
 	for _, c := range []struct {
 		name    string

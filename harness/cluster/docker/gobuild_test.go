@@ -9,7 +9,7 @@ import (
 )
 
 func TestProcessBuildsOnlyOnce(t *testing.T) {
-	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	useEmptyBinaryCache(t)
 	dir := t.TempDir()
 	write := func(name, text string) {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {

@@ -44,6 +44,7 @@ func TestImageIsMadeOnce(t *testing.T) {
 
 // TestOverlay compiles a changed file without touching it.
 func TestOverlay(t *testing.T) {
+	t.Parallel()
 	e := testEngine(t)
 	checkout, err := FindCheckout(".")
 	if err != nil {
@@ -96,11 +97,18 @@ func TestBuildErrorHasOutputOfGo(t *testing.T) {
 	must(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module x\ngo 1.26\n"), 0o644))
 	must(t, os.WriteFile(filepath.Join(dir, "x.go"),
 		[]byte("package main\nfunc main() { nonsense }\n"), 0o644))
-	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	t.Setenv("GOCACHE", goEnv(t, "GOCACHE"))
+	useEmptyBinaryCache(t)
 	err := e.Build(t.Context(), GoBuild{Checkout: dir, Package: "."},
 		func(string) error { return nil })
 	wantHint(t, err, "undefined: nonsense", "go build")
+}
+
+// useEmptyBinaryCache gives the test its own cache of binaries. Go's build cache is in the same
+// directory by default, but must stay: without it Go compiles the runtime again.
+func useEmptyBinaryCache(t *testing.T) {
+	t.Helper()
+	t.Setenv("GOCACHE", goEnv(t, "GOCACHE"))
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 }
 
 func goEnv(t *testing.T, name string) string {
@@ -113,6 +121,7 @@ func goEnv(t *testing.T, name string) string {
 }
 
 func TestCheckBinary(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	src := filepath.Join(dir, "main.go")
 	must(t, os.WriteFile(src, []byte("package main\nfunc main() {}\n"), 0o644))

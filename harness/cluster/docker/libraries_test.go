@@ -17,6 +17,7 @@ import (
 // TestDynamicProgramInImage builds images of this machine's shell, from scratch and from other
 // images, and runs them.
 func TestDynamicProgramInImage(t *testing.T) {
+	t.Parallel()
 	e := testEngine(t)
 	shell, err := exec.LookPath("sh")
 	if err != nil || e.CheckBinary(shell) == nil || e.CanRun(shell) != nil {
@@ -49,6 +50,7 @@ func TestDynamicProgramInImage(t *testing.T) {
 // TestDynamicGate uses agents that are not static, and a node whose image contains only a static
 // program.
 func TestDynamicGate(t *testing.T) {
+	t.Parallel()
 	e := testEngine(t)
 	tools := testImage(t, e)
 	if libs, err := e.librariesIn(t.Context(), tools); err != nil || len(libs) == 0 {
