@@ -143,8 +143,7 @@ papers: build ## the manual page and the shells' completions, into DIR
 .PHONY: release-images
 release-images: node build ## the images of raftnode and of raftcheck itself: agent and clients
 	docker build --target prebuilt -t "$(REGISTRY)raftcheck-node:$(VERSION)" .
-	printf 'FROM scratch\nCOPY raftcheck /raftcheck\nENTRYPOINT ["/raftcheck"]\n' | \
-		docker build -t "$(REGISTRY)raftcheck:$(VERSION)" -f - bin
+	docker build --target raftcheck-prebuilt -t "$(REGISTRY)raftcheck:$(VERSION)" .
 
 .PHONY: node
 node: ## bin/raftnode, static, for an image
@@ -216,6 +215,10 @@ compose-up: node ## five nodes to try by hand, at localhost:7101 to 7105
 .PHONY: compose-down
 compose-down: ## remove them and their disks
 	$(COMPOSE) --profile five down -v
+
+.PHONY: arm64
+arm64: ## prove clock faults on an arm64 kernel under qemu; takes minutes
+	.ci/arm64
 
 .PHONY: ci
 ci: ## what the continuous build does

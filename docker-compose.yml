@@ -1,4 +1,9 @@
-# A cluster of raftnodes to try by hand; raftcheck itself does not use it.
+# raftcheck in a container, for macOS, Windows, and Linux without Go; see docs/CI.md.
+#
+#   docker compose run --rm raftcheck test        or any other command; runs are saved in store/
+#   docker compose build raftcheck                compile it again after the sources have changed
+#
+# And a cluster of raftnodes to try by hand, which raftcheck itself does not use.
 #
 #   make node                                     build bin/raftnode (no registry is needed)
 #   docker-compose up -d --build                  three nodes
@@ -33,6 +38,26 @@ x-env: &env
   RAFTNODE_PEERS: ${RAFTCHECK_PEERS:-n1=172.30.77.11,n2=172.30.77.12,n3=172.30.77.13}
 
 services:
+  raftcheck:
+    profiles: [raftcheck] # so that "up" does not start it
+    build:
+      context: .
+      # "raftcheck" compiles, which needs a registry; "raftcheck-prebuilt" takes bin/raftcheck.
+      target: ${RAFTCHECK_TOOL_TARGET:-raftcheck}
+      args: [GO_IMAGE]
+    working_dir: /checkout
+    volumes:
+      - .:/checkout
+      - ${TESTCONTAINERS_DOCKER_SOCKET_OVERRIDE:-/var/run/docker.sock}:/var/run/docker.sock
+    environment: [TESTCONTAINERS_DOCKER_SOCKET_OVERRIDE, NO_COLOR]
+    # raftcheck offers disk faults only if it sees that the engine's machine has this device.
+    devices: [/dev/fuse]
+    network_mode: bridge
+    # A second Ctrl-C would not kill process 1.
+    init: true
+    # An interrupted run heals its faults, writes its report and removes its cluster.
+    stop_grace_period: 1m
+
   n1:
     <<: *node
     hostname: n1

@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -37,6 +38,9 @@ func doctorCmd() *cobra.Command {
 			log := slog.New(slog.DiscardHandler)
 			if m.times < 0 || m.times > maxReplays {
 				return usage("--measure 20", "--measure %d: want 1 to %d", m.times, maxReplays)
+			}
+			if err := provision.CheckOS(runtime.GOOS); err != nil {
+				return err
 			}
 			if m.times == 0 {
 				return runDoctor(cmd.Context(), cmd.OutOrStdout(), log)

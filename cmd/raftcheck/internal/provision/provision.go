@@ -63,7 +63,13 @@ func (r *Ready) Close() {
 }
 
 // Open prepares the runtime and the programs of a run.
-func Open(ctx context.Context, q Request) (*Ready, error) {
+func Open(ctx context.Context, q Request) (*Ready, error) { return q.open(ctx, runtime.GOOS) }
+
+// open is [Open] on the operating system goos.
+func (q Request) open(ctx context.Context, goos string) (*Ready, error) {
+	if err := CheckOS(goos); err != nil {
+		return nil, err
+	}
 	if q.Runtime == "local" {
 		return q.openLocal(ctx)
 	}
@@ -92,15 +98,15 @@ func (q Request) probe(ctx context.Context, r prober) []wire.Ability {
 // ChooseRuntime chooses where nodes run, unless that is set: in containers, or in namespaces where
 // no Docker engine answers. In the latter case why says what is wrong with Docker.
 func ChooseRuntime(ctx context.Context, log *slog.Logger) (name string, why error) {
+	if CheckOS(runtime.GOOS) != nil {
+		return "docker", nil // [Open] then says how to run raftcheck in a container
+	}
 	engine, err := docker.Connect(ctx, log)
 	if err == nil {
 		_ = engine.Close() // only connections
 		return "docker", nil
 	}
 	log.Debug("no Docker engine", "err", err)
-	if runtime.GOOS != "linux" {
-		return "docker", nil // then the error explains why Docker does not work
-	}
 	return "local", err
 }
 
