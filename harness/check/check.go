@@ -86,7 +86,7 @@ type Result struct {
 	Term string `json:"term,omitempty"`
 	// Validity is the verdict.
 	Validity Validity `json:"verdict"`
-	// Summary is a line about what was judged, and how ("4,113 operations on 20 keys; porcupine").
+	// Summary is a line about what was judged, and how ("4113 operations on 20 keys; porcupine").
 	Summary string `json:"summary,omitempty"`
 	// Reason says why it is Unknown or NotObservable, or what was broken.
 	Reason string `json:"reason,omitempty"`

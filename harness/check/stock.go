@@ -51,12 +51,10 @@ func details(v any) json.RawMessage {
 // at formats a time of the run.
 func at(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }
 
-// count formats a number of things: "1 node", "3 nodes", "12,345 entries".
+// count formats a number of things: "1 node", "3 nodes", "12345 entries". Digits are not
+// grouped, like those of the indices and values in the same sentences.
 func count(n int, one string) string {
 	s := fmt.Sprint(n)
-	for i := len(s) - 3; i > 0; i -= 3 {
-		s = s[:i] + "," + s[i:]
-	}
 	if n == 1 {
 		return s + " " + one
 	}

@@ -219,6 +219,7 @@ func TestInABrowser(t *testing.T) {
 	for name, part := range map[string]func(*browser){
 		"every page opens without complaint": (*browser).pages,
 		"the time line filters":              (*browser).timeLine,
+		"charts show values and faults":      (*browser).charts,
 		"the site lists and compares":        (*browser).site,
 		"the suite's page opens":             (*browser).suite,
 		"a week of nights":                   (*browser).week,
@@ -396,12 +397,18 @@ func (b *browser) timeLine() {
 		!strings.Contains(hint, "write 77002") {
 		t.Errorf("a jump to the evidence: %g marked, told %q", on, hint)
 	}
+}
 
-	b.eval(`document.querySelector("#charts .plot").dispatchEvent(
-		new PointerEvent("pointermove", {clientX: 700}))`, nil)
-	var readout string
-	b.eval(`document.getElementById("readout").textContent`, &readout)
-	if !strings.Contains(readout, "ok/s") {
-		t.Errorf("the chart under the pointer: %q", readout)
+// charts points at the middle of a chart in each section, where a fault is in force.
+func (b *browser) charts() {
+	b.open(page(b.t, "valid"), 1280, false)
+	for section, want := range map[string]string{"#charts": "ok/s", "#usage": "; n1 0.0"} {
+		b.eval(`document.querySelector("`+section+` .plot:not(.time)").dispatchEvent(
+			new PointerEvent("pointermove", {clientX: 600}))`, nil)
+		var got string
+		b.eval(`document.querySelector("`+section+` .hint").textContent`, &got)
+		if !strings.Contains(got, want) || !strings.Contains(got, "broken: partition-leader") {
+			b.t.Errorf("%s under the pointer: got %q, want %q and the fault", section, got, want)
+		}
 	}
 }

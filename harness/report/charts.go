@@ -144,7 +144,7 @@ func (c *charts) rate(s series, x func(time.Duration) float64, end time.Duration
 	y := func(n int) float64 { return chartHigh * (1 - perSecond(n)/top) }
 	for i := range 5 {
 		v := top * float64(i) / 4
-		c.Rate = append(c.Rate, yTick{percent(chartHigh * (1 - v/top)), fmt.Sprintf("%g/s", v)})
+		c.Rate = append(c.Rate, yTick{percent(chartHigh * (1 - v/top)), fmt.Sprintf("%.0f/s", v)})
 	}
 	var ok, fail, info strings.Builder
 	for i, b := range s.buckets {

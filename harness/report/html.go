@@ -32,8 +32,9 @@ func (r *Report) WriteHTML(w io.Writer) error {
 func renderPage(w io.Writer, html string, data any) error {
 	t, err := template.New("page").Funcs(template.FuncMap{
 		"clock": clock, "human": human, "list": list, "sentences": sentences, "word": Word,
-		"details": details, "explained": explained, "headline": (*Report).headline, "facts": facts,
-		"overall": (*Figures).facts, "operations": operationTable, "used": usageTable,
+		"name": name, "details": details, "explained": explained, "facts": facts,
+		"headline": (*Report).headline,
+		"overall":  (*Figures).facts, "operations": operationTable, "used": usageTable,
 		"injected": faultTable, "plan": planText, "pageOf": pageOf, "brief": (*SuiteRun).brief,
 		"cells": cellsOf, "failing": (*Suite).failing, "outcome": (*Report).outcome,
 		"about":   func(of interface{ about() string }) string { return of.about() },

@@ -26,9 +26,8 @@ type page struct {
 	*Report
 	Because []string
 
-	Rows     []check.Result // promises that are broken or undecided
-	Kept     []check.Result // the others, if there are any above
-	Unseen   []reason       // why some promises were not observable
+	Violated []pageRow // broken promises, the nearest to the cause first, each name once
+	Groups   []pageGroup
 	Findings []pageFinding
 	More     int // number of findings that are left out
 	Charts   *charts
@@ -49,7 +48,7 @@ type fact struct {
 }
 
 type pageFinding struct {
-	check.Finding
+	finding
 	ID       string // of the first of its class
 	Refs     []ref
 	MoreRefs int
@@ -68,19 +67,14 @@ func newPage(r *Report) *page {
 		Ticks: ticks(0, r.Figures.Duration), Charts: newCharts(r), Nodes: r.nodes, Logs: r.logs,
 		Pictures: r.pictures, FaultCut: max(len(r.Faults)-pageFaults, 0),
 	}
-	if r.Verdict == check.Invalid {
-		p.Because = p.Because[:min(len(p.Because), 1)] // the table below has the others
-	}
-	judged, unseen := splitNotObservable(r.Properties)
-	p.Unseen = unseen
-	for _, row := range judged {
-		if r.Verdict == check.Invalid && row.Validity == check.Valid {
-			p.Kept = append(p.Kept, row)
-		} else {
-			p.Rows = append(p.Rows, row)
+	p.findings(r)
+	p.Groups = p.groups()
+	if r.outcome() == RunInvalid {
+		p.Because = p.Because[:min(len(p.Because), 1)] // the groups have the others
+		for _, row := range p.rows(byCause(r.Properties), check.Invalid) {
+			entry(&p.Violated, row, func(o pageRow) bool { return name(o.Result) == name(row.Result) })
 		}
 	}
-	p.findings(r)
 	for i := range r.Moments {
 		from, to := r.Moments[i].Evidence()
 		p.Marks = append(p.Marks, micros((from+to)/2))
@@ -102,7 +96,7 @@ func (p *page) findings(r *Report) {
 	fs := r.findings()
 	p.More = max(len(fs)-pageFindings, 0)
 	for i, f := range fs[:min(len(fs), pageFindings)] {
-		pf := pageFinding{Finding: f.Finding, MoreRefs: max(len(f.Ops)-pageRefs, 0)}
+		pf := pageFinding{finding: f, MoreRefs: max(len(f.Ops)-pageRefs, 0)}
 		if f.nth == 0 {
 			pf.ID = anchor(f.checker, f.Class)
 		}

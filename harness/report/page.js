@@ -139,7 +139,7 @@
   const charts = () => {
     const data = JSON.parse($("data").textContent);
     const span = +getComputedStyle(document.querySelector(".xs .plot")).getPropertyValue("--span");
-    const plots = [...document.querySelectorAll("#charts .plot:not(.time)")];
+    const plots = [...document.querySelectorAll(".plot:not(.time)")];
     const cursors = plots.map((plot) => {
       const c = document.createElement("div");
       c.className = "cursor";
@@ -153,7 +153,7 @@
       const text = chart && data.use.texts[chart][Math.floor(at / data.use.width)];
       return text ? "; " + text : "";
     };
-    const bands = [...document.querySelectorAll("#charts .chart:first-of-type .band")];
+    const bands = [...plots[0].querySelectorAll(".band")];
     const read = (e) => {
       const box = e.currentTarget.getBoundingClientRect();
       const share = Math.min(Math.max((e.clientX - box.left) / box.width, 0), 1);
@@ -172,7 +172,8 @@
         }
       }
       const per = (n) => (n * 1e6 / data.width).toFixed(0);
-      $("readout").textContent = secs(share * span, 2) + " s: " + per(ok) + " ok/s, " +
+      const readout = e.currentTarget.closest("section").querySelector(".hint");
+      readout.textContent = secs(share * span, 2) + " s: " + per(ok) + " ok/s, " +
         per(fail) + " fail/s, " + per(info) + " info/s" +
         (ok ? "; p50 " + unit(p50) + ", p95 " + unit(p95) + ", p99 " + unit(p99) + ", max " +
           unit(max) : "; nothing succeeded") +
