@@ -2,14 +2,12 @@ package server
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"io"
-	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/raftcheck/raftcheck/node/raft"
 )
@@ -18,9 +16,9 @@ import (
 func (c *cluster) raw(id raft.ID, op, body string) (int, string) {
 	c.t.Helper()
 	url := "http://" + c.peers[id-1].ClientAddr() + "/" + op
-	resp, err := http.Post(url, "application/json", strings.NewReader(body))
+	resp, err := c.client(id).Post(url, "application/json", strings.NewReader(patient(body)))
 	if body == "" && !strings.HasPrefix(op, "v1/") {
-		resp, err = http.Get(url)
+		resp, err = c.client(id).Get(url)
 	}
 	if err != nil {
 		c.t.Fatal(err)
@@ -96,40 +94,30 @@ func TestSessionsApplyRetriesOnce(t *testing.T) {
 	c := startCluster(t, 3)
 	const clients, each = 4, 40
 	var wg sync.WaitGroup
-	done := make(chan struct{})
+	var answered atomic.Int64
 	for range clients {
-		status, body := c.raw(c.leader(), "v1/session/open", `{}`)
-		var open struct {
-			Session uint64 `json:"session"`
-		}
-		if err := json.Unmarshal([]byte(body), &open); err != nil || status != 200 {
-			t.Fatal(status, body, err)
-		}
+		session := c.do("session/open", `{}`).Session
 		wg.Go(func() {
 			for seq := 1; seq <= each; seq++ {
-				for target := seq; ; target++ {
-					r, err := c.call(raft.ID(target%3+1), "increment", fmt.Sprintf(
-						`{"key":"sum","session":%d,"seq":%d,"ack":%d,"timeout_ms":500}`,
-						open.Session, seq, seq))
-					if err == nil && r.Status == 200 {
-						break
-					}
-					time.Sleep(2 * time.Millisecond) // until there is a leader again
-				}
+				body := fmt.Sprintf(`{"key":"sum","session":%d,"seq":%d,"ack":%d,"timeout_ms":500}`,
+					session, seq, seq)
+				target := seq
+				eventually(t, "increment "+body, func() bool {
+					target++
+					r, err := c.call(raft.ID(target%3+1), "increment", body)
+					return err == nil && r.Status == 200
+				})
+				answered.Add(1)
 			}
 		})
 	}
-	go func() { wg.Wait(); close(done) }()
-	for running := true; running; {
-		select {
-		case <-done:
-			running = false
-		default:
-			old := c.leader()
-			c.kill(old)
-			c.leader()
-			c.start(old)
-		}
+	defer wg.Wait()
+	for n := int64(0); n < clients*each; n = answered.Load() {
+		old := c.leader()
+		c.kill(old)
+		c.leader()
+		c.start(old)
+		eventually(t, "more answers", func() bool { return answered.Load() >= min(n+10, clients*each) })
 	}
 	if r := c.do("get", `{"key":"sum"}`); r.Value != fmt.Sprint(clients*each) {
 		t.Errorf("the sum is %s, want %d", r.Value, clients*each)
@@ -147,6 +135,7 @@ func (c *cluster) admin(op, body string) reply {
 func TestMembership(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 6, func(cfg *Config) {
+		realElections(cfg) // the leader may be removed
 		cfg.Voters = []raft.ID{1, 2, 3}
 		cfg.SnapshotEntries, cfg.KeepTail = 100, 20
 	})
@@ -154,9 +143,16 @@ func TestMembership(t *testing.T) {
 		c.start(id + 1)
 	}
 	c.fill(400)
-	if r, err := c.call(c.leader(), "admin/members", `{"voters":["n1","n9"]}`); err != nil ||
-		r.Code != "bad_config" || !r.Definite {
-		t.Errorf("unknown node: %+v, %v", r, err)
+	var r reply
+	eventually(t, "an answer of the leader", func() bool {
+		var err error
+		if r, err = c.call(c.leader(), "admin/members", `{"voters":["n1","n9"]}`); err != nil {
+			t.Fatal(err)
+		}
+		return r.Code != "not_leader" && r.Code != "no_leader"
+	})
+	if r.Code != "bad_config" || !r.Definite {
+		t.Errorf("unknown node: %+v", r)
 	}
 	for id := raft.ID(4); id <= 6; id++ {
 		c.start(id)
@@ -174,7 +170,8 @@ func (c *cluster) changeTo(voters string) {
 	c.t.Helper()
 	eventually(c.t, "members "+voters, func() bool {
 		for id := range c.nodes {
-			r, err := c.call(id, "admin/members", `{"wait":true,"voters":[`+voters+`]}`)
+			r, err := c.call(id, "admin/members",
+				`{"wait":true,"timeout_ms":5000,"voters":[`+voters+`]}`)
 			if err == nil && r.Status == 200 {
 				return true
 			}
@@ -210,6 +207,7 @@ func TestTransferAndSnapshotOnRequest(t *testing.T) {
 		t.Errorf("%s leads, not %s", now, to)
 	}
 	c.admin("transfer", `{"wait":true}`)
+	c.converged()
 	status, body := c.raw(old, "v1/admin/snapshot", `{}`)
 	if status != 200 || c.status(old).Snapshot == 0 {
 		t.Errorf("snapshot: %d %s", status, body)

@@ -21,7 +21,7 @@ func BenchmarkCluster(b *testing.B) {
 	nodes := map[raft.ID]*Server{}
 	for _, p := range peers {
 		s, err := Start(Config{ID: p.ID, Peers: peers, Data: filepath.Join(dir, p.ID.String()),
-			Listen: "127.0.0.1"})
+			Listen: p.Host})
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -7,26 +7,34 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/internal/testport"
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
+// patience is how long a test waits for something that must happen.
+const patience = time.Minute
+
 // cluster is a few servers on the loopback interface.
 type cluster struct {
-	t     *testing.T
-	peers []Peer
-	dir   string
-	nodes map[raft.ID]*Server
-	trace map[raft.ID]*safeBuffer
-	edit  func(*Config)
+	t       *testing.T
+	peers   []Peer
+	dir     string
+	nodes   map[raft.ID]*Server
+	trace   map[raft.ID]*safeBuffer
+	logs    map[raft.ID]*safeBuffer
+	edit    func(*Config)
+	clients sync.Map // raft.ID to *http.Client
+	// vacant reports that the cluster is new or has lost a node since it last had a leader.
+	vacant bool
 }
 
 type safeBuffer struct {
@@ -46,21 +54,14 @@ func (s *safeBuffer) String() string {
 	return s.b.String()
 }
 
-// freePeers returns peers on free ports. It reserves all ports together, because a released port
-// may be handed out again at once.
+// freePeers returns peers on ports that are reserved for the test.
 func freePeers(t testing.TB, ids ...raft.ID) []Peer {
 	t.Helper()
 	peers := make([]Peer, len(ids))
 	for i, id := range ids {
-		peers[i] = Peer{ID: id, Host: "127.0.0.1"}
-		for _, port := range []*int{&peers[i].PeerPort, &peers[i].ClientPort} {
-			ln, err := net.Listen("tcp", "127.0.0.1:0")
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer ln.Close()
-			*port = ln.Addr().(*net.TCPAddr).Port
-		}
+		raftAddr, clientAddr := testport.Reserve(t), testport.Reserve(t)
+		peers[i] = Peer{ID: id, Host: raftAddr.Addr().String(), PeerPort: int(raftAddr.Port()),
+			ClientPort: int(clientAddr.Port())}
 	}
 	return peers
 }
@@ -68,12 +69,16 @@ func freePeers(t testing.TB, ids ...raft.ID) []Peer {
 func newCluster(t *testing.T, n int, edit func(*Config)) *cluster {
 	t.Helper()
 	c := &cluster{t: t, dir: t.TempDir(), nodes: map[raft.ID]*Server{},
-		trace: map[raft.ID]*safeBuffer{}, edit: edit}
+		trace: map[raft.ID]*safeBuffer{}, logs: map[raft.ID]*safeBuffer{},
+		edit: edit, vacant: true}
 	ids := make([]raft.ID, n)
 	for i := range ids {
 		ids[i] = raft.ID(i + 1)
 	}
 	c.peers = freePeers(t, ids...)
+	for _, id := range ids {
+		c.clients.Store(id, http.DefaultClient) // refused until the node starts
+	}
 	t.Cleanup(func() {
 		for _, s := range c.nodes {
 			s.Kill()
@@ -82,11 +87,14 @@ func newCluster(t *testing.T, n int, edit func(*Config)) *cluster {
 	return c
 }
 
-// startCluster starts nodes that keep their leader even on a busy machine, since most tests name
-// the node to ask.
-func startCluster(t *testing.T, n int) *cluster {
+// startCluster starts n nodes, each with the changes of edits.
+func startCluster(t *testing.T, n int, edits ...func(*Config)) *cluster {
 	t.Helper()
-	c := newCluster(t, n, func(cfg *Config) { cfg.ElectionTimeout = 1500 * time.Millisecond })
+	c := newCluster(t, n, func(cfg *Config) {
+		for _, edit := range edits {
+			edit(cfg)
+		}
+	})
 	for _, p := range c.peers {
 		c.start(p.ID)
 	}
@@ -95,14 +103,16 @@ func startCluster(t *testing.T, n int) *cluster {
 
 func (c *cluster) config(id raft.ID) Config {
 	if c.trace[id] == nil {
-		c.trace[id] = &safeBuffer{}
+		c.trace[id], c.logs[id] = &safeBuffer{}, &safeBuffer{}
+	}
+	var log io.Writer = c.logs[id]
+	if testing.Verbose() {
+		log = io.MultiWriter(log, c.t.Output())
 	}
 	cfg := Config{
-		ID: id, Peers: c.peers, Data: filepath.Join(c.dir, id.String()), Listen: "127.0.0.1",
-		Trace: c.trace[id], Log: slog.New(slog.DiscardHandler), SegmentSize: 1 << 20,
-	}
-	if testing.Verbose() {
-		cfg.Log = slog.New(slog.NewTextHandler(c.t.Output(), nil)).With("node", id.String())
+		ID: id, Peers: c.peers, Data: filepath.Join(c.dir, id.String()), Listen: c.peers[0].Host,
+		Trace: c.trace[id], Log: slog.New(slog.NewTextHandler(log, nil)).With("node", id.String()),
+		SegmentSize: 1 << 20, ElectionTimeout: never,
 	}
 	if c.edit != nil {
 		c.edit(&cfg)
@@ -117,19 +127,41 @@ func (c *cluster) start(id raft.ID) *Server {
 		c.t.Fatalf("start %s: %v", id, err)
 	}
 	c.nodes[id] = s
+	client := &http.Client{Timeout: 2 * patience, Transport: &http.Transport{MaxIdleConnsPerHost: 8}}
+	c.t.Cleanup(client.CloseIdleConnections)
+	c.clients.Store(id, client)
 	return s
 }
 
 // stop shuts a node down cleanly.
 func (c *cluster) stop(id raft.ID) {
 	c.t.Helper()
-	stop(c.t, c.nodes[id])
+	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
+	defer cancel()
+	if err := c.nodes[id].Stop(ctx); err != nil {
+		c.t.Errorf("stop: %v", err)
+	}
 	delete(c.nodes, id)
+	c.vacant = len(c.nodes) == 0 // a leader that is stopped must hand over by itself
 }
 
 func (c *cluster) kill(id raft.ID) {
 	c.nodes[id].Kill()
 	delete(c.nodes, id)
+	c.vacant = true
+}
+
+// logged waits until a node has logged a line with all of the texts.
+func (c *cluster) logged(id raft.ID, texts ...string) {
+	c.t.Helper()
+	eventually(c.t, fmt.Sprintf("%s logs %q", id, texts), func() bool {
+		for line := range strings.Lines(c.logs[id].String()) {
+			if !slices.ContainsFunc(texts, func(s string) bool { return !strings.Contains(line, s) }) {
+				return true
+			}
+		}
+		return false
+	})
 }
 
 // reply is any answer of the API.
@@ -144,13 +176,21 @@ type reply struct {
 	Version  uint64 `json:"version"`
 	Swapped  bool   `json:"swapped"`
 	Deleted  bool   `json:"deleted"`
+	Session  uint64 `json:"session"`
+}
+
+// patient gives a request the longest timeout, unless it has its own.
+func patient(body string) string {
+	if rest, ok := strings.CutPrefix(body, `{"`); ok && !strings.Contains(body, "timeout_ms") {
+		return fmt.Sprintf(`{"timeout_ms":%d,"%s`, maxTimeout.Milliseconds(), rest)
+	}
+	return body
 }
 
 // call sends a request to one node. An error means that there was no answer.
 func (c *cluster) call(id raft.ID, op, body string) (reply, error) {
 	url := "http://" + c.peers[id-1].ClientAddr() + "/v1/" + op
-	client := http.Client{Timeout: 10 * time.Second}
-	resp, err := client.Post(url, "application/json", strings.NewReader(body))
+	resp, err := c.client(id).Post(url, "application/json", strings.NewReader(patient(body)))
 	if err != nil {
 		return reply{}, err
 	}
@@ -166,39 +206,23 @@ func (c *cluster) call(id raft.ID, op, body string) (reply, error) {
 	return r, nil
 }
 
+// client returns the HTTP client for the current start of a node, so that no request is sent over a
+// connection to a node that was killed.
+func (c *cluster) client(id raft.ID) *http.Client {
+	client, _ := c.clients.Load(id)
+	return client.(*http.Client)
+}
+
 // eventually waits until the condition holds.
 func eventually(t *testing.T, what string, cond func() bool) {
 	t.Helper()
-	deadline := time.Now().Add(15 * time.Second)
+	deadline := time.Now().Add(patience)
 	for !cond() {
 		if time.Now().After(deadline) {
 			t.Fatalf("never: %s", what)
 		}
 		time.Sleep(2 * time.Millisecond)
 	}
-}
-
-// leader waits for a leader that the running nodes agree on.
-func (c *cluster) leader() raft.ID {
-	c.t.Helper()
-	var leader raft.ID
-	eventually(c.t, "a leader", func() bool {
-		leaders := map[string]int{}
-		for _, s := range c.nodes {
-			if st, err := s.Status(); err == nil {
-				leaders[st.Leader]++
-			}
-		}
-		for name, n := range leaders {
-			if n == len(c.nodes) && name != "" {
-				leader, _ = ParseID(name)
-				_, alive := c.nodes[leader]
-				return alive
-			}
-		}
-		return false
-	})
-	return leader
 }
 
 // do performs an operation on the current leader. It retries only after a definite failure.
@@ -220,12 +244,13 @@ func (c *cluster) do(op, body string) reply {
 // are equal.
 func (c *cluster) converged() {
 	c.t.Helper()
+	c.leader()
 	eventually(c.t, "all nodes have applied the same", func() bool {
 		digests := map[string]bool{}
 		applied := map[raft.Index]bool{}
-		for _, s := range c.nodes {
-			st, err := s.Status()
-			if err != nil || st.Applied != st.LastIndex {
+		for id := range c.nodes {
+			st := c.status(id)
+			if st.Applied != st.LastIndex {
 				return false
 			}
 			digests[st.Digest], applied[st.Applied] = true, true
@@ -235,15 +260,6 @@ func (c *cluster) converged() {
 		}
 		return len(applied) == 1
 	})
-}
-
-func stop(t *testing.T, s *Server) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), 5*time.Second)
-	defer cancel()
-	if err := s.Stop(ctx); err != nil {
-		t.Errorf("stop: %v", err)
-	}
 }
 
 func putBody(key, value string) string {

@@ -55,16 +55,13 @@ func (f *brokenFile) Sync() error {
 // brokenCluster has three nodes on disks that may break.
 func brokenCluster(t *testing.T) (*cluster, map[raft.ID]*brokenFS) {
 	disks := map[raft.ID]*brokenFS{}
-	c := newCluster(t, 3, func(cfg *Config) {
+	c := startCluster(t, 3, func(cfg *Config) {
 		id := cfg.ID
 		cfg.openFS = func(dir string) wal.FS {
 			disks[id] = &brokenFS{FS: wal.OSDir(dir)}
 			return disks[id]
 		}
 	})
-	for _, p := range c.peers {
-		c.start(p.ID)
-	}
 	return c, disks
 }
 
@@ -84,7 +81,14 @@ func TestNothingIsAcknowledgedBeforeItIsOnDisk(t *testing.T) {
 		for _, id := range held {
 			disks[id].slow.Lock()
 		}
-		r, err := c.call(leader, "put", `{"key":"a","value":"2","timeout_ms":100}`)
+		// A request that times out before it is appended fails definitely, and tests nothing.
+		var r reply
+		var err error
+		before := c.status(leader).LastIndex
+		eventually(t, "a put is appended", func() bool {
+			r, err = c.call(leader, "put", `{"key":"a","value":"2","timeout_ms":100}`)
+			return c.status(leader).LastIndex > before
+		})
 		if err != nil || r.Code != "timeout" || r.Definite {
 			t.Errorf("with the syncs of %v held up: %+v, %v", held, r, err)
 		}
@@ -109,14 +113,18 @@ func TestABrokenDiskStopsTheNode(t *testing.T) {
 			c, disks := brokenCluster(t)
 			c.do("put", `{"key":"a","value":"1"}`)
 			victim := c.leader()
+			eventually(t, "the leader has saved its log", func() bool {
+				st := c.status(victim)
+				return st.Durable == st.LastIndex
+			})
 			breakIt(disks[victim])
-			r, err := c.call(victim, "put", `{"key":"a","value":"2","timeout_ms":1000}`)
+			r, err := c.call(victim, "put", `{"key":"a","value":"2"}`)
 			if err == nil && r.Status != 200 && r.Definite {
 				t.Errorf("who knows what became of it? %+v", r)
 			}
 			select {
 			case <-c.nodes[victim].Failed():
-			case <-time.After(5 * time.Second):
+			case <-time.After(patience):
 				t.Fatal("the node lives on")
 			}
 			if _, ok := errors.AsType[*DiskError](c.nodes[victim].Err()); !ok {

@@ -56,7 +56,7 @@ func TestUnsavedPagesAreRewritten(t *testing.T) {
 	}
 	select {
 	case <-c.nodes[1].Failed():
-	case <-time.After(10 * time.Second):
+	case <-time.After(patience):
 		t.Fatal("the node lives on")
 	}
 	if _, ok := errors.AsType[*DiskError](c.nodes[1].Err()); !ok {
@@ -89,7 +89,7 @@ func withOwnMounts(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("mounting needs root")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*patience)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
 	cmd.Env = append(os.Environ(), ownMounts+"=1")

@@ -17,6 +17,7 @@ import (
 // TestOnlyTextIsAccepted checks that every route definitely rejects strings that JSON cannot
 // represent, which would be stored as something else.
 func TestOnlyTextIsAccepted(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 1)
 	leader := c.leader()
 	bad := map[string]string{
@@ -60,6 +61,7 @@ func TestOnlyTextIsAccepted(t *testing.T) {
 
 // TestLargeAnswersArrive checks that a transaction may read more than a request can hold.
 func TestLargeAnswersArrive(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 1)
 	conn := c.dial(c.leader())
 	value := strings.Repeat("v", kv.MaxValue)
@@ -75,6 +77,7 @@ func TestLargeAnswersArrive(t *testing.T) {
 
 // TestRequestsThatNeverEndAreClosed opens connections that begin a request, in either protocol.
 func TestRequestsThatNeverEndAreClosed(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1, func(cfg *Config) {
 		cfg.timeouts = timeouts{300 * time.Millisecond, time.Second, 600 * time.Millisecond}
 	})
@@ -98,7 +101,7 @@ func TestRequestsThatNeverEndAreClosed(t *testing.T) {
 			if _, err := conn.Write([]byte(begin)); err != nil {
 				t.Fatal(err)
 			}
-			if err := conn.SetDeadline(time.Now().Add(10 * time.Second)); err != nil {
+			if err := conn.SetDeadline(time.Now().Add(patience / 2)); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := io.Copy(io.Discard, conn); errors.Is(err, os.ErrDeadlineExceeded) {
@@ -111,23 +114,21 @@ func TestRequestsThatNeverEndAreClosed(t *testing.T) {
 // TestTimeoutsDoNotLimitWaiting stops two of three nodes, so that a request waits longer than the
 // request timeout. It must still be answered, and so must the next request on the same connection.
 func TestTimeoutsDoNotLimitWaiting(t *testing.T) {
-	c := newCluster(t, 3, func(cfg *Config) {
-		cfg.timeouts = timeouts{100 * time.Millisecond, time.Second, 200 * time.Millisecond}
+	t.Parallel()
+	c := startCluster(t, 3, func(cfg *Config) {
+		cfg.timeouts = timeouts{time.Second, patience, time.Second}
 	})
-	for _, p := range c.peers {
-		c.start(p.ID)
-	}
 	leader := c.leader()
-	conn := c.dial(leader)
 	c.kill(leader%3 + 1)
 	c.kill((leader+1)%3 + 1)
+	conn := c.dial(leader)
 	done := make(chan error, 1)
 	go func() {
 		_, err := conn.Do(t.Context(), &kv.Command{Op: kv.OpPut, Key: "k", Value: "v"})
 		done <- err
 	}()
 	for range 2 {
-		r, err := c.call(leader, "put", `{"key":"k","value":"v","timeout_ms":500}`)
+		r, err := c.call(leader, "put", `{"key":"k","value":"v","timeout_ms":1200}`)
 		if err != nil || r.Status == 200 || r.Code == "" {
 			t.Errorf("over HTTP: %+v, %v", r, err)
 		}

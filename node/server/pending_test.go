@@ -1,6 +1,7 @@
 package server
 
 import (
+	"sync/atomic"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/node/kv"
@@ -101,17 +102,26 @@ func TestReadsWaitForTheirIndex(t *testing.T) {
 // outcome of an entry that it has appended, and must not report a definite failure.
 func TestWriteWithoutQuorumIsIndefinite(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 3, nil) // its leader steps down before a request times out
-	for _, p := range c.peers {
-		c.start(p.ID)
-	}
+	c := startCluster(t, 3)
 	leader := c.leader()
 	for id := range raft.ID(3) {
 		if id+1 != leader {
 			c.kill(id + 1)
 		}
 	}
-	r, err := c.call(leader, "put", `{"key":"a","value":"1"}`)
+	before := c.status(leader).LastIndex
+	var r reply
+	var err error
+	var answered atomic.Bool
+	go func() {
+		r, err = c.call(leader, "put", `{"key":"a","value":"1"}`)
+		answered.Store(true)
+	}()
+	eventually(t, "the put is appended", func() bool { return c.status(leader).LastIndex > before })
+	eventually(t, "the leader steps down and gives up", func() bool {
+		c.skip(leader, 2*never)
+		return answered.Load()
+	})
 	if err != nil || r.Code != "leadership_lost" || r.Definite {
 		t.Errorf("got %+v, %v", r, err)
 	}

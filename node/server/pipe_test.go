@@ -95,7 +95,7 @@ func TestGarbageClosesOnlyItsConnection(t *testing.T) {
 		if _, err := conn.Write([]byte(garbage)); err != nil {
 			t.Fatal(err)
 		}
-		if err := conn.SetDeadline(time.Now().Add(5 * time.Second)); err != nil {
+		if err := conn.SetDeadline(time.Now().Add(patience / 2)); err != nil {
 			t.Fatal(err)
 		}
 		buf := make([]byte, 100)

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -100,13 +101,14 @@ func TestRefusals(t *testing.T) {
 			}
 		})
 	}
-	if st, _ := c.nodes[leader].Status(); st.LastIndex != 1 {
+	if st := c.status(leader); st.LastIndex != 1 {
 		t.Errorf("refused requests are in the log: it ends at %d", st.LastIndex)
 	}
 }
 
 func TestANodeAloneKnowsNoLeader(t *testing.T) {
-	c := newCluster(t, 3, nil)
+	t.Parallel()
+	c := newCluster(t, 3, realElections)
 	c.start(1)
 	r, err := c.call(1, "put", `{"key":"a","value":"1"}`)
 	if err != nil || r.Status != 503 || r.Code != "no_leader" || !r.Definite {
@@ -121,12 +123,10 @@ func TestRestartFromDisk(t *testing.T) {
 	for i := range 50 {
 		last = c.do("put", putBody(fmt.Sprint("k", i%7), fmt.Sprint(i)))
 	}
-	for id := range raft.ID(3) {
-		if id == 1 {
-			c.stop(id + 1)
-		} else {
-			c.kill(id + 1)
-		}
+	follower := c.leader()%3 + 1
+	c.stop(follower)
+	for id := range c.nodes {
+		c.kill(id)
 	}
 	for id := range raft.ID(3) {
 		c.start(id + 1)
@@ -148,6 +148,7 @@ func TestAStoppedLeaderHandsOver(t *testing.T) {
 	for range 3 {
 		term := c.status(c.leader()).Term
 		old := c.leader()
+		c.connected()
 		c.stop(old)
 		c.leader() // wait until the other node has heard from the winner
 		for id := range c.nodes {
@@ -181,8 +182,9 @@ func TestLeaderLoss(t *testing.T) {
 // items must be present, definitely rejected items absent, and no item duplicated.
 func TestAnswersHoldAcrossCrashes(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, 3)
+	c := startCluster(t, 3, realElections)
 	c.leader()
+	var acknowledged, refused atomic.Int64
 	var mu sync.Mutex
 	outcome := map[string]string{} // item to "ok", "definite" or "open"
 	stopClients := make(chan struct{})
@@ -203,8 +205,10 @@ func TestAnswersHoldAcrossCrashes(t *testing.T) {
 				case err != nil:
 				case r.Status == http.StatusOK:
 					o = "ok"
+					acknowledged.Add(1)
 				case r.Definite:
 					o = "definite"
+					refused.Add(1)
 				}
 				mu.Lock()
 				outcome[item] = o
@@ -221,6 +225,10 @@ func TestAnswersHoldAcrossCrashes(t *testing.T) {
 			c.leader()
 			c.start(id + 1)
 			c.leader()
+			ok, definite := acknowledged.Load(), refused.Load()
+			eventually(t, "an append is acknowledged and an append is refused", func() bool {
+				return acknowledged.Load() > ok && refused.Load() > definite
+			})
 		}
 	}
 	close(stopClients)
@@ -412,7 +420,12 @@ func TestANodeThatLostItsDiskIsKeptOut(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(c.dir, victim.String())); err != nil {
 		t.Fatal(err)
 	}
-	s := c.start(victim)
+	c.start(victim)
+	for id := range c.nodes {
+		if id != victim {
+			c.logged(id, "level=WARN", "peer="+victim.String())
+		}
+	}
 	for i := range 20 {
 		r, err := c.call(victim%3+1, "put", putBody("a", fmt.Sprint(i)))
 		if err == nil && r.Leader != "" {
@@ -423,17 +436,14 @@ func TestANodeThatLostItsDiskIsKeptOut(t *testing.T) {
 			t.Errorf("the others: %+v, %v", r, err)
 		}
 	}
-	if st, _ := s.Status(); st.Term != 0 || st.LastIndex != 0 || st.Leader != "" {
+	if st := c.status(victim); st.Term != 0 || st.LastIndex != 0 || st.Leader != "" {
 		t.Errorf("it takes part: %+v", st)
 	}
 }
 
 func TestLeaseReads(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 3, func(cfg *Config) { cfg.LeaseReads = true })
-	for _, p := range c.peers {
-		c.start(p.ID)
-	}
+	c := startCluster(t, 3, func(cfg *Config) { cfg.LeaseReads = true })
 	for i := range 20 {
 		c.do("put", putBody("a", fmt.Sprint(i)))
 		if r := c.do("get", `{"key":"a"}`); r.Value != fmt.Sprint(i) {

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/raftcheck/raftcheck/node/kv"
 	"github.com/raftcheck/raftcheck/node/raft"
@@ -17,11 +16,7 @@ import (
 )
 
 func snapshotCluster(t *testing.T) *cluster {
-	c := newCluster(t, 3, func(cfg *Config) { cfg.SnapshotEntries, cfg.KeepTail = 100, 20 })
-	for _, p := range c.peers {
-		c.start(p.ID)
-	}
-	return c
+	return startCluster(t, 3, func(cfg *Config) { cfg.SnapshotEntries, cfg.KeepTail = 100, 20 })
 }
 
 // fill puts n values from several clients at once.
@@ -34,7 +29,7 @@ func (c *cluster) fill(n int) {
 		wg.Go(func() {
 			for i := range n / 8 {
 				body := putBody(fmt.Sprintf("%d-%d", client, i%50), "x")
-				// A busy machine may cause a leader change. Repeating such a put is harmless.
+				// With real elections the leader may change. Repeating such a put is harmless.
 				eventually(c.t, "put "+body, func() bool {
 					r, err := c.call(at.Load().(raft.ID), "put", body)
 					if err == nil && r.Status == 200 {
@@ -49,15 +44,6 @@ func (c *cluster) fill(n int) {
 	wg.Wait()
 }
 
-func (c *cluster) status(id raft.ID) Status {
-	c.t.Helper()
-	st, err := c.nodes[id].Status()
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	return st
-}
-
 func TestASlowFollowerCatchesUpThroughASnapshot(t *testing.T) {
 	t.Parallel()
 	c := snapshotCluster(t)
@@ -66,10 +52,12 @@ func TestASlowFollowerCatchesUpThroughASnapshot(t *testing.T) {
 	c.kill(slow)
 	c.fill(800)
 	eventually(t, "a snapshot that the log in memory does not reach back behind", func() bool {
+		c.fill(8) // only a new entry starts a snapshot
 		st := c.status(leader)
 		return st.Snapshot > 600 && st.First > 500
 	})
 	c.start(slow)
+	c.passTimeout()
 	c.fill(80) // the leader serves meanwhile
 	c.converged()
 	if st := c.status(slow); st.Snapshot < 600 {
@@ -88,12 +76,21 @@ func TestRestartFromSnapshots(t *testing.T) {
 	for range 3 {
 		c.fill(400)
 		c.converged()
+		for id := range c.nodes {
+			eventually(t, "a snapshot", func() bool { return c.status(id).Snapshot >= 100 })
+		}
+		c.fill(8) // its mark in the log is synced with these entries
+		for id := range c.nodes {
+			eventually(t, "a saved log", func() bool {
+				return c.status(id).Durable == c.status(c.leader()).LastIndex
+			})
+		}
 		for id := range raft.ID(3) {
 			c.kill(id + 1)
 		}
 		for id := range raft.ID(3) {
-			s := c.start(id + 1)
-			if st, _ := s.Status(); st.Snapshot < 100 {
+			c.start(id + 1)
+			if st := c.status(id + 1); st.Snapshot < 100 {
 				t.Errorf("no snapshot: %+v", st)
 			}
 		}
@@ -103,9 +100,14 @@ func TestRestartFromSnapshots(t *testing.T) {
 
 func TestADamagedOrMissingSnapshotIsRefused(t *testing.T) {
 	t.Parallel()
-	c := snapshotCluster(t)
-	c.fill(800)
-	eventually(t, "snapshots", func() bool { return c.status(1).Snapshot > 600 })
+	// Snapshots are taken on request: a file that the log does not name yet would not be missed.
+	c := startCluster(t, 1)
+	for range 2 {
+		c.fill(80)
+		c.converged()
+		c.admin("snapshot", `{}`)
+	}
+	c.do("put", `{"key":"a","value":"1"}`) // syncs the mark of the snapshot
 	c.kill(1)
 	files, err := filepath.Glob(filepath.Join(c.dir, "n1", "snap-*"))
 	if err != nil || len(files) == 0 {
@@ -135,48 +137,42 @@ func TestADamagedOrMissingSnapshotIsRefused(t *testing.T) {
 // follower that is down must not prevent compaction.
 func TestMemoryStaysBoundedWithAFollowerDown(t *testing.T) {
 	const every, tail, size = 1000, 500, 1000
-	c := newCluster(t, 3, func(cfg *Config) {
-		cfg.SnapshotEntries, cfg.KeepTail = every, tail
-		// The leader must not change even on a slow machine: with two nodes there is no spare.
-		cfg.Heartbeat, cfg.ElectionTimeout = 100*time.Millisecond, 3*time.Second
-	})
-	for _, p := range c.peers {
-		c.start(p.ID)
-	}
+	t.Parallel()
+	c := startCluster(t, 3, func(cfg *Config) { cfg.SnapshotEntries, cfg.KeepTail = every, tail })
 	leader := c.leader()
 	c.kill(leader%3 + 1)
 	conn := c.dial(leader)
 	value := strings.Repeat("x", size)
-	var highest atomic.Int64
-	var wg sync.WaitGroup
-	for client := range 64 {
-		wg.Go(func() {
-			for i := range 20 * every / 64 {
-				put := &kv.Command{Op: kv.OpPut, Key: fmt.Sprint(client), Value: value}
-				if _, err := conn.Do(t.Context(), put); err != nil {
-					t.Error(err)
-					return
-				}
-				if i%10 == 0 {
-					st, err := c.nodes[leader].Status()
-					if err != nil {
+	for range 20 {
+		var wg sync.WaitGroup
+		for client := range 50 {
+			wg.Go(func() {
+				for range every / 50 {
+					put := &kv.Command{Op: kv.OpPut, Key: fmt.Sprint(client), Value: value}
+					if _, err := conn.Do(t.Context(), put); err != nil {
 						t.Error(err)
 						return
 					}
-					highest.Store(max(highest.Load(), int64(st.LogBytes)))
 				}
-			}
+			})
+		}
+		wg.Wait()
+		// While a snapshot is written the log grows; twice the interval and the tail are plenty.
+		if got, limit := c.status(leader).LogBytes, (3*every+tail)*(size+100); got > limit {
+			t.Fatalf("the log takes %d bytes in memory, the limit is %d", got, limit)
+		}
+		// The test does not depend on how fast a snapshot is written.
+		eventually(t, "a snapshot", func() bool {
+			c.do("put", `{"key":"a","value":"1"}`) // only a new entry starts a snapshot
+			st := c.status(leader)
+			return st.LastIndex-st.Snapshot <= every
 		})
 	}
-	wg.Wait()
-	// While a snapshot is written the log grows; twice the interval and the tail are plenty.
-	if limit := int64((3*every + tail) * (size + 100)); highest.Load() > limit {
-		t.Errorf("the log took up to %d bytes in memory, the limit is %d", highest.Load(), limit)
-	}
-	files, err := filepath.Glob(filepath.Join(c.dir, leader.String(), "wal-*.seg"))
-	if err != nil || len(files) > 8 {
-		t.Errorf("%d segments of 1 MiB on disk, %v", len(files), err)
-	}
+	eventually(t, "at most 8 segments of 1 MiB are on disk", func() bool {
+		files, err := filepath.Glob(filepath.Join(c.dir, leader.String(), "wal-*.seg"))
+		return err == nil && len(files) <= 8
+	})
 	c.start(leader%3 + 1)
+	c.passTimeout()
 	c.converged()
 }

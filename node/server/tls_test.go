@@ -81,10 +81,7 @@ func (a *authority) issue(name string) PeerTLS {
 func TestNodesAuthenticateEachOther(t *testing.T) {
 	t.Parallel()
 	ca := newAuthority(t)
-	c := newCluster(t, 3, func(cfg *Config) { cfg.PeerTLS = ca.issue(cfg.ID.String()) })
-	for _, p := range c.peers {
-		c.start(p.ID)
-	}
+	c := startCluster(t, 3, func(cfg *Config) { cfg.PeerTLS = ca.issue(cfg.ID.String()) })
 	c.do("put", `{"key":"a","value":"1"}`)
 	c.converged()
 }
@@ -112,9 +109,12 @@ func TestANodeWithoutItsOwnCertificateIsKeptOut(t *testing.T) {
 			defer s.Kill()
 			c.start(1)
 			c.start(2)
+			c.logged(1, "no connection to peer", "peer=n3")
+			c.logged(2, "no connection to peer", "peer=n3")
 			c.do("put", `{"key":"a","value":"1"}`)
 			c.converged()
-			if st, _ := s.Status(); st.Term != 0 || st.LastIndex != 0 {
+			c.nodes[3] = s
+			if st := c.status(3); st.Term != 0 || st.LastIndex != 0 {
 				t.Errorf("it takes part: %+v", st)
 			}
 		})

@@ -14,10 +14,8 @@ func TestTraceRecordsEvents(t *testing.T) {
 	c := startCluster(t, 3)
 	c.do("put", `{"key":"a","value":"1"}`)
 	c.converged()
-	for id := range c.nodes {
-		c.stop(id)
-	}
-	leaders := map[uint64]int{} // by term; stopping a leader transfers leadership
+	c.stopAll()
+	leaders := map[uint64]int{} // by term
 	for id, trace := range c.trace {
 		var kinds []string
 		for i, line := range strings.Split(strings.TrimSpace(trace.String()), "\n") {
@@ -55,17 +53,14 @@ func TestTraceRecordsEvents(t *testing.T) {
 // TestTraceShowsSaveBeforeAck relies on every follower tracing both events.
 func TestTraceShowsSaveBeforeAck(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 3, func(cfg *Config) { cfg.TraceEntries = true })
-	for _, p := range c.peers {
-		c.start(p.ID)
-	}
+	c := startCluster(t, 3, func(cfg *Config) { cfg.TraceEntries = true })
 	for range 5 {
 		c.do("put", `{"key":"a","value":"1"}`)
 	}
 	c.converged()
 	acks := 0
-	for id := range c.nodes {
-		c.stop(id)
+	c.stopAll()
+	for id := range c.trace {
 		var saved, vote uint64
 		for line := range strings.Lines(c.trace[id].String()) {
 			var e struct {
@@ -100,15 +95,12 @@ func TestTraceShowsSaveBeforeAck(t *testing.T) {
 // lease.
 func TestTraceShowsReads(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 3, func(cfg *Config) { cfg.TraceEntries, cfg.LeaseReads = true, true })
-	for _, p := range c.peers {
-		c.start(p.ID)
-	}
+	c := startCluster(t, 3, func(cfg *Config) { cfg.TraceEntries, cfg.LeaseReads = true, true })
 	c.do("put", `{"key":"a","value":"1"}`)
 	c.do("get", `{"key":"a"}`)
 	answered := 0
-	for id := range c.nodes {
-		c.stop(id)
+	c.stopAll()
+	for id := range c.trace {
 		asked := map[string]int64{}
 		for line := range strings.Lines(c.trace[id].String()) {
 			var e struct {
@@ -141,15 +133,10 @@ func TestTraceShowsReads(t *testing.T) {
 func TestMessagesAreFoundInBothTraces(t *testing.T) {
 	t.Parallel()
 	for _, all := range []bool{false, true} {
-		c := newCluster(t, 3, func(cfg *Config) { cfg.TraceMessages = all })
-		for _, p := range c.peers {
-			c.start(p.ID)
-		}
+		c := startCluster(t, 3, func(cfg *Config) { cfg.TraceMessages = all })
 		c.do("put", `{"key":"a","value":"1"}`)
 		c.converged()
-		for id := range c.nodes {
-			c.stop(id)
-		}
+		c.stopAll()
 		type message struct{ Node, Ev, Mid, Peer, Detail string }
 		sent, received := map[string]message{}, map[string]message{}
 		kinds := map[string]bool{}
