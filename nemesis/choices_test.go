@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -47,62 +48,66 @@ func TestRepeatMakesTheSameChoices(t *testing.T) {
 	for _, fault := range []string{"partition-ring", "partition-bridge", "network-chaos", "clock-rate",
 		"cpu", "pause-slow", "kill-loop"} {
 		t.Run(fault, func(t *testing.T) {
-			drive := func(plan Schedule) (Value, *history.History) {
-				n, err := New(up(t, 5), plan, 0, slog.New(slog.DiscardHandler))
-				if err != nil {
-					t.Fatal(err)
+			synctest.Test(t, func(t *testing.T) {
+				drive := func(plan Schedule) (Value, *history.History) {
+					n, err := New(up(t, 5), plan, 0, slog.New(slog.DiscardHandler))
+					if err != nil {
+						t.Fatal(err)
+					}
+					op, _ := n.Next(time.Hour, 0)
+					done := n.Do(t.Context(), op)
+					done.Process, done.Type = history.Nemesis, history.Info
+					h := &history.History{}
+					h.Ops.Append(done)
+					var v Value
+					if err := json.Unmarshal(done.Value, &v); err != nil || v.Outcome != Installed {
+						t.Fatalf("%s, %v", done.Value, err)
+					}
+					n.Heal(t.Context())
+					return v, h
 				}
-				op, _ := n.Next(time.Hour, 0)
-				done := n.Do(t.Context(), op)
-				done.Process, done.Type = history.Nemesis, history.Info
-				h := &history.History{}
-				h.Ops.Append(done)
-				var v Value
-				if err := json.Unmarshal(done.Value, &v); err != nil || v.Outcome != Installed {
-					t.Fatalf("%s, %v", done.Value, err)
+				plan := Schedule{Steps: []Step{{ID: 1, Fault: fault, Target: Follower, Seed: 1}}}
+				first, h := drive(plan)
+				plan.Steps[0].Seed = 2
+				exactly := plan.Exactly(h)
+				again, _ := drive(exactly)
+				if diff := cmp.Diff(first.Chosen, again.Chosen); diff != "" || len(first.Chosen) == 0 {
+					t.Errorf("chosen (-first +again):\n%s", diff)
 				}
-				n.Heal(t.Context())
-				return v, h
-			}
-			plan := Schedule{Steps: []Step{{ID: 1, Fault: fault, Target: Follower, Seed: 1}}}
-			first, h := drive(plan)
-			plan.Steps[0].Seed = 2
-			exactly := plan.Exactly(h)
-			again, _ := drive(exactly)
-			if diff := cmp.Diff(first.Chosen, again.Chosen); diff != "" || len(first.Chosen) == 0 {
-				t.Errorf("chosen (-first +again):\n%s", diff)
-			}
-			for name := range plan.Repeat(h).Steps[0].Chosen {
-				if strings.HasSuffix(name, nodesChoice) {
-					t.Errorf("%s is repeated, but roles must be resolved again", name)
+				for name := range plan.Repeat(h).Steps[0].Chosen {
+					if strings.HasSuffix(name, nodesChoice) {
+						t.Errorf("%s is repeated, but roles must be resolved again", name)
+					}
 				}
-			}
+			})
 		})
 	}
 }
 
 // The other random choices of a step must not depend on how its target is written.
 func TestNamedTargetDrawsAsManyNumbersAsItsRole(t *testing.T) {
-	env := up(t, 5)
-	at := func(target Target, rng *rand.Rand) *chooser {
-		c := env.chooser(Step{Target: target})
-		c.rng = rng
-		return c
-	}
-	for _, role := range []Target{Minority, Majority} {
-		drawn, named := rand.New(rand.NewPCG(1, 2)), rand.New(rand.NewPCG(1, 2))
-		if _, err := env.resolve(t.Context(), at(role, drawn)); err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 5)
+		at := func(target Target, rng *rand.Rand) *chooser {
+			c := env.chooser(Step{Target: target})
+			c.rng = rng
+			return c
 		}
-		ids, err := env.resolve(t.Context(), at(role+"=n2+n5", named))
-		if d := cmp.Diff(ids, []sut.NodeID{"n2", "n5"}); d != "" || err != nil {
-			t.Errorf("%s: %v (-got +want)\n%s", role, err, d)
+		for _, role := range []Target{Minority, Majority} {
+			drawn, named := rand.New(rand.NewPCG(1, 2)), rand.New(rand.NewPCG(1, 2))
+			if _, err := env.resolve(t.Context(), at(role, drawn)); err != nil {
+				t.Fatal(err)
+			}
+			ids, err := env.resolve(t.Context(), at(role+"=n2+n5", named))
+			if d := cmp.Diff(ids, []sut.NodeID{"n2", "n5"}); d != "" || err != nil {
+				t.Errorf("%s: %v (-got +want)\n%s", role, err, d)
+			}
+			if a, b := drawn.Uint64(), named.Uint64(); a != b {
+				t.Errorf("%s: the next choice is %d, was %d", role, b, a)
+			}
 		}
-		if a, b := drawn.Uint64(), named.Uint64(); a != b {
-			t.Errorf("%s: the next choice is %d, was %d", role, b, a)
+		if _, err := env.resolve(t.Context(), env.chooser(Step{Target: "leader=n77"})); !Skipped(err) {
+			t.Errorf("an unknown node: got %v, want a skip", err)
 		}
-	}
-	if _, err := env.resolve(t.Context(), env.chooser(Step{Target: "leader=n77"})); !Skipped(err) {
-		t.Errorf("an unknown node: got %v, want a skip", err)
-	}
+	})
 }

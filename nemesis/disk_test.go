@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -47,46 +48,50 @@ func (damageableHost) ReplaceDisk(
 }
 
 func TestNodeGetsStaleOrForeignFiles(t *testing.T) {
-	for fault, own := range map[string]bool{"disk-old": true, "disk-foreign": false} {
-		env := up(t, 3)
-		env.Cluster = damageable{env.Cluster.(present)}
-		f, err := Configure(fault, nil)
-		if err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		for fault, own := range map[string]bool{"disk-old": true, "disk-foreign": false} {
+			env := up(t, 3)
+			env.Cluster = damageable{env.Cluster.(present)}
+			f, err := Configure(fault, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			eff, err := f.Inject(t.Context(), env, Step{ID: 1, Fault: fault, Target: "follower=n2"})
+			if err != nil {
+				t.Fatalf("%s: %v", fault, err)
+			}
+			seen := eff.Evidence.(map[string]any)["damaged"].(map[sut.NodeID]any)["n2"].(map[string]any)
+			if owner := seen["file"]; owner == "" || (owner == "n2") != own {
+				t.Errorf("%s: n2 got the files of %v", fault, owner)
+			}
+			if _, err := eff.Undo(t.Context()); err != nil {
+				t.Errorf("%s: %v", fault, err)
+			}
 		}
-		eff, err := f.Inject(t.Context(), env, Step{ID: 1, Fault: fault, Target: "follower=n2"})
-		if err != nil {
-			t.Fatalf("%s: %v", fault, err)
-		}
-		seen := eff.Evidence.(map[string]any)["damaged"].(map[sut.NodeID]any)["n2"].(map[string]any)
-		if owner := seen["file"]; owner == "" || (owner == "n2") != own {
-			t.Errorf("%s: n2 got the files of %v", fault, owner)
-		}
-		if _, err := eff.Undo(t.Context()); err != nil {
-			t.Errorf("%s: %v", fault, err)
-		}
-	}
+	})
 }
 
 // Nodes that are not members now count, too: they may become members, or may have been members and
 // ask for votes.
 func TestNodeWithDamagedDiskIsIsolated(t *testing.T) {
-	for _, fault := range []string{"disk-truncate", "disk-old", "disk-foreign"} {
-		env := up(t, 3)
-		env.Cluster = damageable{env.Cluster.(present)}
-		n := injectAll(t, env, Step{ID: 1, Fault: fault, Target: "n2", Params: map[string]Params{
-			"disk-old": {"age": "1ms"}}[fault]})
-		cut := cutNow(env)
-		for _, id := range env.all() {
-			if id != "n2" && (!cut[link{id, "n2"}] || !cut[link{"n2", id}]) {
-				t.Errorf("%s: %s and n2 can talk", fault, id)
+	synctest.Test(t, func(t *testing.T) {
+		for _, fault := range []string{"disk-truncate", "disk-old", "disk-foreign"} {
+			env := up(t, 3)
+			env.Cluster = damageable{env.Cluster.(present)}
+			n := injectAll(t, env, Step{ID: 1, Fault: fault, Target: "n2", Params: map[string]Params{
+				"disk-old": {"age": "1ms"}}[fault]})
+			cut := cutNow(env)
+			for _, id := range env.all() {
+				if id != "n2" && (!cut[link{id, "n2"}] || !cut[link{"n2", id}]) {
+					t.Errorf("%s: %s and n2 can talk", fault, id)
+				}
+			}
+			n.Heal(t.Context())
+			if cut := cutNow(env); len(cut) > 0 {
+				t.Errorf("%s: after the heal %v are cut", fault, cut)
 			}
 		}
-		n.Heal(t.Context())
-		if cut := cutNow(env); len(cut) > 0 {
-			t.Errorf("%s: after the heal %v are cut", fault, cut)
-		}
-	}
+	})
 }
 
 // noDiskFaults is a cluster that does not support disk faults, and reports that only when one is
@@ -105,12 +110,14 @@ func (noDiskFaultsHost) DiskCounts(context.Context) (c cluster.DiskCounts, err e
 
 // Healing a fault that was never injected would kill the node.
 func TestUnsupportedDiskFaultIsSkipped(t *testing.T) {
-	env := up(t, 3)
-	env.Cluster = noDiskFaults{damageable{env.Cluster.(present)}}
-	for _, f := range disks() {
-		eff, err := f.Inject(t.Context(), env, Step{ID: 1, Fault: f.Name(), Target: "n2"})
-		if !Skipped(err) || eff.Undo != nil || len(heldNow(env)) > 0 {
-			t.Errorf("%s: got %v, %v; held are %v", f.Name(), eff, err, heldNow(env))
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		env.Cluster = noDiskFaults{damageable{env.Cluster.(present)}}
+		for _, f := range disks() {
+			eff, err := f.Inject(t.Context(), env, Step{ID: 1, Fault: f.Name(), Target: "n2"})
+			if !Skipped(err) || eff.Undo != nil || len(heldNow(env)) > 0 {
+				t.Errorf("%s: got %v, %v; held are %v", f.Name(), eff, err, heldNow(env))
+			}
 		}
-	}
+	})
 }

@@ -3,6 +3,7 @@ package nemesis
 import (
 	"log/slog"
 	"testing"
+	"testing/synctest"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -27,28 +28,30 @@ func TestEffectsInHistory(t *testing.T) {
 		"rolling-restart": nil, // it has ended when the injection returns
 	} {
 		t.Run(fault, func(t *testing.T) {
-			env := up(t, 3)
-			env.Cluster = withoutSpares{env.Cluster}
-			n, err := New(env, Schedule{Steps: []Step{{ID: 1, Fault: fault, Target: "n1"}}}, 0,
-				slog.New(slog.DiscardHandler))
-			if err != nil {
-				t.Fatal(err)
-			}
-			v := act(t, n)
-			if diff := cmp.Diff(want, v.Effects); diff != "" {
-				t.Errorf("in force (-want +got):\n%s", diff)
-			}
-			if want == nil {
-				want = effects{"n1": {Process: "stopped"}}
-				if diff := cmp.Diff(want, v.During); diff != "" {
-					t.Errorf("in between (-want +got):\n%s", diff)
+			synctest.Test(t, func(t *testing.T) {
+				env := up(t, 3)
+				env.Cluster = withoutSpares{env.Cluster}
+				n, err := New(env, Schedule{Steps: []Step{{ID: 1, Fault: fault, Target: "n1"}}}, 0,
+					slog.New(slog.DiscardHandler))
+				if err != nil {
+					t.Fatal(err)
 				}
-			} else if v.During != nil {
-				t.Errorf("in between: %v", v.During)
-			}
-			if healed := act(t, n); healed.Effects != nil {
-				t.Errorf("healed: %v", healed.Effects)
-			}
+				v := act(t, n)
+				if diff := cmp.Diff(want, v.Effects); diff != "" {
+					t.Errorf("in force (-want +got):\n%s", diff)
+				}
+				if want == nil {
+					want = effects{"n1": {Process: "stopped"}}
+					if diff := cmp.Diff(want, v.During); diff != "" {
+						t.Errorf("in between (-want +got):\n%s", diff)
+					}
+				} else if v.During != nil {
+					t.Errorf("in between: %v", v.During)
+				}
+				if healed := act(t, n); healed.Effects != nil {
+					t.Errorf("healed: %v", healed.Effects)
+				}
+			})
 		})
 	}
 }

@@ -12,53 +12,59 @@ import (
 )
 
 func TestExitedNodesAreStartedForTheNextFault(t *testing.T) {
-	env := up(t, 5)
-	held := Step{ID: 1, Fault: "kill", Target: "n1"}
-	if _, err := kill(t.Context(), env, held); err != nil {
-		t.Fatal(err)
-	}
-	if err := env.Cluster.Host("n2").Signal(t.Context(), cluster.Kill); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := pause(t.Context(), env, Step{ID: 2, Target: Follower}); err != nil {
-		t.Fatal(err)
-	}
-	for id, want := range map[sut.NodeID]bool{"n1": true, "n2": false} {
-		if st, err := env.Cluster.Host(id).State(t.Context()); err != nil || st == cluster.Gone != want {
-			t.Errorf("%s is %s (%v); gone should be %t", id, st, err, want)
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 5)
+		held := Step{ID: 1, Fault: "kill", Target: "n1"}
+		if _, err := kill(t.Context(), env, held); err != nil {
+			t.Fatal(err)
 		}
-	}
+		if err := env.Cluster.Host("n2").Signal(t.Context(), cluster.Kill); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := pause(t.Context(), env, Step{ID: 2, Target: Follower}); err != nil {
+			t.Fatal(err)
+		}
+		for id, want := range map[sut.NodeID]bool{"n1": true, "n2": false} {
+			if st, err := env.Cluster.Host(id).State(t.Context()); err != nil || st == cluster.Gone != want {
+				t.Errorf("%s is %s (%v); gone should be %t", id, st, err, want)
+			}
+		}
+	})
 }
 
 func TestSmallClustersLackSomeTargets(t *testing.T) {
-	lacks := map[int][]Target{
-		1: {Minority, Follower, LeaderMinority, FollowerMinority},
-		2: {Minority, LeaderMinority, FollowerMinority},
-		3: nil,
-	}
-	for n, without := range lacks {
-		env := up(t, n)
-		for _, target := range []Target{
-			All, Minority, Majority, Leader, Follower, LeaderMinority, FollowerMinority,
-		} {
-			nodes, err := env.resolve(t.Context(), env.chooser(Step{Target: target}))
-			if want := slices.Contains(without, target); Skipped(err) != want || err == nil == want {
-				t.Errorf("%s of %d nodes: got %v, %v; missing should be %t", target, n, nodes, err, want)
+	synctest.Test(t, func(t *testing.T) {
+		lacks := map[int][]Target{
+			1: {Minority, Follower, LeaderMinority, FollowerMinority},
+			2: {Minority, LeaderMinority, FollowerMinority},
+			3: nil,
+		}
+		for n, without := range lacks {
+			env := up(t, n)
+			for _, target := range []Target{
+				All, Minority, Majority, Leader, Follower, LeaderMinority, FollowerMinority,
+			} {
+				nodes, err := env.resolve(t.Context(), env.chooser(Step{Target: target}))
+				if want := slices.Contains(without, target); Skipped(err) != want || err == nil == want {
+					t.Errorf("%s of %d nodes: got %v, %v; missing should be %t", target, n, nodes, err, want)
+				}
 			}
 		}
-	}
+	})
 }
 
 func TestATargetListsNodesAndRoles(t *testing.T) {
-	env := up(t, 5) // n1 leads
-	for target, want := range map[Target][]sut.NodeID{
-		"n2+n4": {"n2", "n4"}, "leader+n3": {"n3", "n1"}, "n1+leader": {"n1"}, "n2+n99": nil,
-	} {
-		got, err := env.resolve(t.Context(), env.chooser(Step{Target: target}))
-		if !slices.Equal(got, want) || Skipped(err) != (want == nil) {
-			t.Errorf("%s: got %v, %v, want %v", target, got, err, want)
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 5) // n1 leads
+		for target, want := range map[Target][]sut.NodeID{
+			"n2+n4": {"n2", "n4"}, "leader+n3": {"n3", "n1"}, "n1+leader": {"n1"}, "n2+n99": nil,
+		} {
+			got, err := env.resolve(t.Context(), env.chooser(Step{Target: target}))
+			if !slices.Equal(got, want) || Skipped(err) != (want == nil) {
+				t.Errorf("%s: got %v, %v, want %v", target, got, err, want)
+			}
 		}
-	}
+	})
 }
 
 // busy is an Admin whose nodes answer slowly.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"testing/synctest"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -56,46 +57,52 @@ func withNewcomer(t *testing.T, n int) (env *Env, come []sut.NodeID, asked *[]st
 // TestLearners checks that a learner stays one when another member leaves, and that it is promoted
 // without a restart.
 func TestLearners(t *testing.T) {
-	env, come, asked := withNewcomer(t, 3)
-	for _, change := range []func() error{
-		func() error { return env.learn(t.Context(), come[0], true) },
-		func() error { return env.change(t.Context(), nil, []sut.NodeID{"n1"}) },
-		func() error { return env.change(t.Context(), come, nil) },
-	} {
-		if err := change(); err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		env, come, asked := withNewcomer(t, 3)
+		for _, change := range []func() error{
+			func() error { return env.learn(t.Context(), come[0], true) },
+			func() error { return env.change(t.Context(), nil, []sut.NodeID{"n1"}) },
+			func() error { return env.change(t.Context(), come, nil) },
+		} {
+			if err := change(); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	want := []string{"[n1 n2 n3] learning [n4]", "[n2 n3] learning [n4]", "[n2 n3 n4] learning []"}
-	if diff := cmp.Diff(want, *asked); diff != "" {
-		t.Errorf("asked for (-want +got):\n%s", diff)
-	}
-	select {
-	case x := <-env.Cluster.Exits():
-		t.Errorf("the process of %s was ended", x.Node)
-	default:
-	}
+		want := []string{"[n1 n2 n3] learning [n4]", "[n2 n3] learning [n4]", "[n2 n3 n4] learning []"}
+		if diff := cmp.Diff(want, *asked); diff != "" {
+			t.Errorf("asked for (-want +got):\n%s", diff)
+		}
+		select {
+		case x := <-env.Cluster.Exits():
+			t.Errorf("the process of %s was ended", x.Node)
+		default:
+		}
+	})
 }
 
 // Overlapping faults may leave a single member. No fault requests an empty membership.
 func TestTheLastMemberIsNotDemoted(t *testing.T) {
-	env := up(t, 3)
-	var asked []string
-	env.Admin = recordingAdmin{env.Admin, &asked}
-	if err := env.change(t.Context(), nil, []sut.NodeID{"n1", "n2"}); err != nil {
-		t.Fatal(err)
-	}
-	if err := env.learn(t.Context(), "n3", false); !Skipped(err) || len(asked) != 1 {
-		t.Errorf("got %v, and the requests %v; want it skipped", err, asked)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		var asked []string
+		env.Admin = recordingAdmin{env.Admin, &asked}
+		if err := env.change(t.Context(), nil, []sut.NodeID{"n1", "n2"}); err != nil {
+			t.Fatal(err)
+		}
+		if err := env.learn(t.Context(), "n3", false); !Skipped(err) || len(asked) != 1 {
+			t.Errorf("got %v, and the requests %v; want it skipped", err, asked)
+		}
+	})
 }
 
 // Where a newcomer cannot start before it is a member, the old one would have to leave first.
 func TestTheOnlyMemberIsNotRemoved(t *testing.T) {
-	env, come, asked := withNewcomer(t, 1)
-	if err := env.change(t.Context(), come, []sut.NodeID{"n1"}); !Skipped(err) || len(*asked) > 0 {
-		t.Errorf("got %v, and the requests %v; want it skipped", err, *asked)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		env, come, asked := withNewcomer(t, 1)
+		if err := env.change(t.Context(), come, []sut.NodeID{"n1"}); !Skipped(err) || len(*asked) > 0 {
+			t.Errorf("got %v, and the requests %v; want it skipped", err, *asked)
+		}
+	})
 }
 
 // withoutLearners is an Admin whose nodes refuse learners.
@@ -106,31 +113,35 @@ func (withoutLearners) ChangeMembers(_ context.Context, _ sut.NodeID, _, _ []sut
 }
 
 func TestARefusedLearnerIsNoMember(t *testing.T) {
-	env, come, _ := withNewcomer(t, 3)
-	env.Admin = withoutLearners{env.Admin}
-	if err := env.learn(t.Context(), come[0], true); err == nil || env.mayBeMember(come[0]) {
-		t.Errorf("got the error %v, and the learners %v", err, env.members.learners)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		env, come, _ := withNewcomer(t, 3)
+		env.Admin = withoutLearners{env.Admin}
+		if err := env.learn(t.Context(), come[0], true); err == nil || env.mayBeMember(come[0]) {
+			t.Errorf("got the error %v, and the learners %v", err, env.members.learners)
+		}
+	})
 }
 
 // A learner is a member: the heal of another fault neither ends its process nor leaves it dead.
 func TestALearnerKeepsRunning(t *testing.T) {
-	env, come, _ := withNewcomer(t, 3)
-	ctx, host := t.Context(), env.Cluster.Host(come[0])
-	if err := env.learn(ctx, come[0], true); err != nil {
-		t.Fatal(err)
-	}
-	for after, heal := range map[string]func() error{
-		"removed nodes were ended": func() error { return env.endRemoved(ctx, come) },
-		"a kill was healed": func() error {
-			return errors.Join(host.Signal(ctx, cluster.Kill), revive(ctx, env, come[0]))
-		},
-	} {
-		if err := heal(); err != nil {
+	synctest.Test(t, func(t *testing.T) {
+		env, come, _ := withNewcomer(t, 3)
+		ctx, host := t.Context(), env.Cluster.Host(come[0])
+		if err := env.learn(ctx, come[0], true); err != nil {
 			t.Fatal(err)
 		}
-		if st, err := host.State(ctx); err != nil || st != cluster.Running {
-			t.Errorf("after %s, the learner is %v (error %v)", after, st, err)
+		for after, heal := range map[string]func() error{
+			"removed nodes were ended": func() error { return env.endRemoved(ctx, come) },
+			"a kill was healed": func() error {
+				return errors.Join(host.Signal(ctx, cluster.Kill), revive(ctx, env, come[0]))
+			},
+		} {
+			if err := heal(); err != nil {
+				t.Fatal(err)
+			}
+			if st, err := host.State(ctx); err != nil || st != cluster.Running {
+				t.Errorf("after %s, the learner is %v (error %v)", after, st, err)
+			}
 		}
-	}
+	})
 }

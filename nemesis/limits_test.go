@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"syscall"
 	"testing"
+	"testing/synctest"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -31,19 +32,21 @@ func (u usingHost) Limit(_ context.Context, l cluster.Limits) error {
 }
 
 func TestMemoryLimitIsRaisedToCurrentUsage(t *testing.T) {
-	const uses = 100 << 20
-	env := up(t, 3)
-	env.Cluster = using{env.Cluster, uses}
-	f, err := Configure("memory", nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	eff, err := f.Inject(t.Context(), env, Step{ID: 1, Target: Follower})
-	if err != nil {
-		t.Fatal(err)
-	}
-	got := eff.Evidence.(map[string]any)["limits"].(cluster.Limits).Memory
-	if got < uses || got > uses*9/8 {
-		t.Errorf("a node that uses %d bytes may use %d", uses, got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		const uses = 100 << 20
+		env := up(t, 3)
+		env.Cluster = using{env.Cluster, uses}
+		f, err := Configure("memory", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		eff, err := f.Inject(t.Context(), env, Step{ID: 1, Target: Follower})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := eff.Evidence.(map[string]any)["limits"].(cluster.Limits).Memory
+		if got < uses || got > uses*9/8 {
+			t.Errorf("a node that uses %d bytes may use %d", uses, got)
+		}
+	})
 }

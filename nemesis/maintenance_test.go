@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
@@ -29,44 +30,46 @@ func (m maintainer) Maintain(_ context.Context, id sut.NodeID, work string) erro
 }
 
 func TestMaintenanceIsRepeated(t *testing.T) {
-	env := up(t, 3)
-	f := mustConfigure(t, "maintenance")
-	if err := Suits(f, struct{ sut.System }{env.System}); err == nil {
-		t.Error("a system without maintenance work supports the fault")
-	}
-	asked := make(chan sut.NodeID)
-	env.System, env.Admin = maintained{env.System}, maintainer{env.Admin, asked}
-	if err := Suits(f, env.System); err != nil {
-		t.Error(err)
-	}
-	var eff Effect
-	done := make(chan error)
-	go func() {
-		var err error
-		eff, err = f.Inject(t.Context(), env, Step{ID: 1, Target: "n2"})
-		done <- err
-	}()
-	if id := <-asked; id != "n2" {
-		t.Errorf("%s was asked, want n2", id)
-	}
-	if err := <-done; err != nil {
-		t.Fatal(err)
-	}
-	<-asked
-	go func() {
-		_, err := eff.Undo(t.Context())
-		done <- err
-	}()
-	for {
-		select {
-		case <-asked: // a last request was on its way
-		case err := <-done:
-			if err != nil || !env.majorityWorks() {
-				t.Errorf("healed: %v; held nodes: %v", err, heldNow(env))
-			}
-			return
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		f := mustConfigure(t, "maintenance")
+		if err := Suits(f, struct{ sut.System }{env.System}); err == nil {
+			t.Error("a system without maintenance work supports the fault")
 		}
-	}
+		asked := make(chan sut.NodeID)
+		env.System, env.Admin = maintained{env.System}, maintainer{env.Admin, asked}
+		if err := Suits(f, env.System); err != nil {
+			t.Error(err)
+		}
+		var eff Effect
+		done := make(chan error)
+		go func() {
+			var err error
+			eff, err = f.Inject(t.Context(), env, Step{ID: 1, Target: "n2"})
+			done <- err
+		}()
+		if id := <-asked; id != "n2" {
+			t.Errorf("%s was asked, want n2", id)
+		}
+		if err := <-done; err != nil {
+			t.Fatal(err)
+		}
+		<-asked
+		go func() {
+			_, err := eff.Undo(t.Context())
+			done <- err
+		}()
+		for {
+			select {
+			case <-asked: // a last request was on its way
+			case err := <-done:
+				if err != nil || !env.majorityWorks() {
+					t.Errorf("healed: %v; held nodes: %v", err, heldNow(env))
+				}
+				return
+			}
+		}
+	})
 }
 
 // unreachable is a maintainer that cannot reach some nodes.
@@ -83,17 +86,19 @@ func (w unreachable) Maintain(_ context.Context, id sut.NodeID, _ string) error 
 }
 
 func TestMaintenanceSkipsNodesThatAreDown(t *testing.T) {
-	env := up(t, 3)
-	env.System = maintained{env.System}
-	for _, c := range []struct{ down, want []sut.NodeID }{
-		{nil, []sut.NodeID{"n1", "n2", "n3"}},
-		{[]sut.NodeID{"n1"}, []sut.NodeID{"n2", "n3"}},
-		{[]sut.NodeID{"n1", "n2", "n3"}, nil},
-	} {
-		env.Admin = unreachable{env.Admin, c.down}
-		eff, err := aimed(maintain(""))(t.Context(), env, Step{ID: 1, Target: All})
-		if !slices.Equal(eff.Nodes, c.want) || Skipped(err) != (c.want == nil) {
-			t.Errorf("%v are down: %v did it, %v; want %v", c.down, eff.Nodes, err, c.want)
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		env.System = maintained{env.System}
+		for _, c := range []struct{ down, want []sut.NodeID }{
+			{nil, []sut.NodeID{"n1", "n2", "n3"}},
+			{[]sut.NodeID{"n1"}, []sut.NodeID{"n2", "n3"}},
+			{[]sut.NodeID{"n1", "n2", "n3"}, nil},
+		} {
+			env.Admin = unreachable{env.Admin, c.down}
+			eff, err := aimed(maintain(""))(t.Context(), env, Step{ID: 1, Target: All})
+			if !slices.Equal(eff.Nodes, c.want) || Skipped(err) != (c.want == nil) {
+				t.Errorf("%v are down: %v did it, %v; want %v", c.down, eff.Nodes, err, c.want)
+			}
 		}
-	}
+	})
 }

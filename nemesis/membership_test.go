@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -44,21 +43,23 @@ func neverHeal(n *Nemesis) {
 }
 
 func TestMajorityCountsOnlyCurrentMembers(t *testing.T) {
-	env := up(t, 3)
-	n := injectAll(t, env, Step{ID: 1, Fault: "membership-swap", Target: All},
-		Step{ID: 2, Fault: "kill", Target: "n1"}, Step{ID: 3, Fault: "kill", Target: "n2"})
-	if got, want := env.ids(), []sut.NodeID{"n4", "n5", "n6"}; !slices.Equal(got, want) {
-		t.Fatalf("members: got %v, want %v", got, want)
-	}
-	if !env.majorityWorks() {
-		t.Error("two nodes that are not members are down, and majorityWorks returns false")
-	}
-	n.Heal(t.Context())
-	for _, id := range []sut.NodeID{"n1", "n2", "n3"} {
-		if st, _ := env.Cluster.Host(id).State(t.Context()); st != cluster.Gone {
-			t.Errorf("%s has left, and is %s after the heal", id, st)
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		n := injectAll(t, env, Step{ID: 1, Fault: "membership-swap", Target: All},
+			Step{ID: 2, Fault: "kill", Target: "n1"}, Step{ID: 3, Fault: "kill", Target: "n2"})
+		if got, want := env.ids(), []sut.NodeID{"n4", "n5", "n6"}; !slices.Equal(got, want) {
+			t.Fatalf("members: got %v, want %v", got, want)
 		}
-	}
+		if !env.majorityWorks() {
+			t.Error("two nodes that are not members are down, and majorityWorks returns false")
+		}
+		n.Heal(t.Context())
+		for _, id := range []sut.NodeID{"n1", "n2", "n3"} {
+			if st, _ := env.Cluster.Host(id).State(t.Context()); st != cluster.Gone {
+				t.Errorf("%s has left, and is %s after the heal", id, st)
+			}
+		}
+	})
 }
 
 // present is a cluster with spare nodes. wiping is one that records whose disks were deleted.
@@ -92,184 +93,208 @@ func (h wipingHost) Wipe(ctx context.Context) error {
 }
 
 func TestNodeWithLostDiskNeverRejoins(t *testing.T) {
-	env := up(t, 3)
-	disks := &wiping{present: env.Cluster.(present)}
-	env.Cluster = disks
-	n := injectAll(t, env, Step{ID: 1, Fault: "membership-replace", Target: "n2"})
-	if want := []sut.NodeID{"n2"}; !slices.Equal(disks.wiped, want) {
-		t.Errorf("the disks of %v were deleted, want those of %v", disks.wiped, want)
-	}
-	n.Heal(t.Context())
-	if got, want := env.ids(), []sut.NodeID{"n1", "n3", "n4"}; !slices.Equal(got, want) {
-		t.Fatalf("members: got %v, want %v", got, want)
-	}
-	if _, err := env.newcomers(3, false); !Skipped(err) {
-		t.Errorf("n5 and n6 are left, and three newcomers are found: %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		disks := &wiping{present: env.Cluster.(present)}
+		env.Cluster = disks
+		n := injectAll(t, env, Step{ID: 1, Fault: "membership-replace", Target: "n2"})
+		if want := []sut.NodeID{"n2"}; !slices.Equal(disks.wiped, want) {
+			t.Errorf("the disks of %v were deleted, want those of %v", disks.wiped, want)
+		}
+		n.Heal(t.Context())
+		if got, want := env.ids(), []sut.NodeID{"n1", "n3", "n4"}; !slices.Equal(got, want) {
+			t.Fatalf("members: got %v, want %v", got, want)
+		}
+		if _, err := env.newcomers(3, false); !Skipped(err) {
+			t.Errorf("n5 and n6 are left, and three newcomers are found: %v", err)
+		}
+	})
 }
 
 func TestFormerMemberCanBeAReplacement(t *testing.T) {
-	env := up(t, 3)
-	for range 3 { // n4 to n6 join, so that every node has been a member
-		come, err := env.newcomers(1, true)
-		if err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		for range 3 { // n4 to n6 join, so that every node has been a member
+			come, err := env.newcomers(1, true)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := errors.Join(env.admit(t.Context(), come, nil),
+				env.change(t.Context(), nil, come)); err != nil {
+				t.Fatal(err)
+			}
 		}
-		if err := errors.Join(env.admit(t.Context(), come, nil),
-			env.change(t.Context(), nil, come)); err != nil {
-			t.Fatal(err)
+		injectAll(t, env, Step{ID: 1, Fault: "membership-replace", Target: "n2"})
+		if got, want := env.ids(), []sut.NodeID{"n1", "n3", "n4"}; !slices.Equal(got, want) {
+			t.Errorf("members: got %v, want %v", got, want)
 		}
-	}
-	injectAll(t, env, Step{ID: 1, Fault: "membership-replace", Target: "n2"})
-	if got, want := env.ids(), []sut.NodeID{"n1", "n3", "n4"}; !slices.Equal(got, want) {
-		t.Errorf("members: got %v, want %v", got, want)
-	}
+	})
 }
 
 func TestMemberRemovedByTwoFaultsRejoins(t *testing.T) {
-	for name, remove := range map[string]strike{
-		"remove": removeMember(false), "exchange": exchangeMembers,
-	} {
-		env := up(t, 3)
-		if got := env.ids(); len(got) != 3 {
-			t.Fatalf("members: got %v", got)
+	synctest.Test(t, func(t *testing.T) {
+		for name, remove := range map[string]strike{
+			"remove": removeMember(false), "exchange": exchangeMembers,
+		} {
+			env := up(t, 3)
+			if got := env.ids(); len(got) != 3 {
+				t.Fatalf("members: got %v", got)
+			}
+			first, err := removeMember(false)(t.Context(), env, env.chooser(Step{ID: 1}), []sut.NodeID{"n1"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			_, err = remove(t.Context(), env, env.chooser(Step{ID: 2}), []sut.NodeID{"n1"})
+			if !Skipped(err) {
+				t.Errorf("%s a node that has left: got %v", name, err)
+			}
+			if _, err := first.Undo(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			if got, want := env.ids(), []sut.NodeID{"n1", "n2", "n3"}; !slices.Equal(got, want) {
+				t.Errorf("%s: members: got %v, want %v", name, got, want)
+			}
 		}
-		first, err := removeMember(false)(t.Context(), env, env.chooser(Step{ID: 1}), []sut.NodeID{"n1"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, err = remove(t.Context(), env, env.chooser(Step{ID: 2}), []sut.NodeID{"n1"})
-		if !Skipped(err) {
-			t.Errorf("%s a node that has left: got %v", name, err)
-		}
-		if _, err := first.Undo(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		if got, want := env.ids(), []sut.NodeID{"n1", "n2", "n3"}; !slices.Equal(got, want) {
-			t.Errorf("%s: members: got %v, want %v", name, got, want)
-		}
-	}
+	})
 }
 
 func TestLastMemberIsNotRemoved(t *testing.T) {
-	env := up(t, 1)
-	if err := env.change(t.Context(), nil, env.ids()); !Skipped(err) || len(env.ids()) != 1 {
-		t.Errorf("got %v, and the members %v", err, env.ids())
-	}
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 1)
+		if err := env.change(t.Context(), nil, env.ids()); !Skipped(err) || len(env.ids()) != 1 {
+			t.Errorf("got %v, and the members %v", err, env.ids())
+		}
+	})
 }
 
 func TestOverlappingChangesKeepTheSizeOfTheCluster(t *testing.T) {
-	env := up(t, 5)
-	n := injectAll(t, env, Step{ID: 1, Fault: "membership-remove", Target: "n1"},
-		Step{ID: 2, Fault: "membership-rotate", Target: All})
-	n.Heal(t.Context())
-	if got := env.ids(); len(got) != 5 || !slices.Contains(got, "n1") {
-		t.Errorf("members: got %v, want five, n1 among them", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 5)
+		n := injectAll(t, env, Step{ID: 1, Fault: "membership-remove", Target: "n1"},
+			Step{ID: 2, Fault: "membership-rotate", Target: All})
+		n.Heal(t.Context())
+		if got := env.ids(); len(got) != 5 || !slices.Contains(got, "n1") {
+			t.Errorf("members: got %v, want five, n1 among them", got)
+		}
+	})
 }
 
 func TestHealingRemovesAMemberForAReplacedNewcomer(t *testing.T) {
-	env := up(t, 3)
-	n := injectAll(t, env, Step{ID: 1, Fault: "membership-add", Target: All},
-		Step{ID: 2, Fault: "membership-rotate", Target: All})
-	env.members.set([]sut.NodeID{"n1", "n2", "n3", "n5"}) // n4 joined, and n5 replaced it
-	for range 2 {
-		v := Value{Step: 1, Action: "heal"}
-		if n.heal(t.Context(), &v); v.Outcome != Healed {
-			t.Fatalf("heal: %+v", v)
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		n := injectAll(t, env, Step{ID: 1, Fault: "membership-add", Target: All},
+			Step{ID: 2, Fault: "membership-rotate", Target: All})
+		env.members.set([]sut.NodeID{"n1", "n2", "n3", "n5"}) // n4 joined, and n5 replaced it
+		for range 2 {
+			v := Value{Step: 1, Action: "heal"}
+			if n.heal(t.Context(), &v); v.Outcome != Healed {
+				t.Fatalf("heal: %+v", v)
+			}
 		}
-	}
-	if got := env.ids(); len(got) != 3 {
-		t.Errorf("members: got %v, want three", got)
-	}
+		if got := env.ids(); len(got) != 3 {
+			t.Errorf("members: got %v, want three", got)
+		}
+	})
 }
 
 func TestNodeThatLeftBeforeTheFaultDoesNotRejoin(t *testing.T) {
-	env := up(t, 3)
-	if err := env.change(t.Context(), []sut.NodeID{"n4"}, []sut.NodeID{"n1"}); err != nil {
-		t.Fatal(err)
-	} // another change removed it first
-	eff, err := removeMember(false)(t.Context(), env, env.chooser(Step{ID: 1}), []sut.NodeID{"n1"})
-	if !Skipped(err) {
-		t.Fatalf("remove n1, which is not a member: got %v", err)
-	}
-	if _, err := eff.Undo(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if got, want := env.ids(), []sut.NodeID{"n2", "n3", "n4"}; !slices.Equal(got, want) {
-		t.Errorf("members: got %v, want %v", got, want)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		if err := env.change(t.Context(), []sut.NodeID{"n4"}, []sut.NodeID{"n1"}); err != nil {
+			t.Fatal(err)
+		} // another change removed it first
+		eff, err := removeMember(false)(t.Context(), env, env.chooser(Step{ID: 1}), []sut.NodeID{"n1"})
+		if !Skipped(err) {
+			t.Fatalf("remove n1, which is not a member: got %v", err)
+		}
+		if _, err := eff.Undo(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if got, want := env.ids(), []sut.NodeID{"n2", "n3", "n4"}; !slices.Equal(got, want) {
+			t.Errorf("members: got %v, want %v", got, want)
+		}
+	})
 }
 
 func TestRemovedMemberRejoinsAfterAnEarlierChangeIsHealed(t *testing.T) {
-	for _, change := range []Step{{ID: 1, Fault: "membership-swap", Target: All},
-		{ID: 1, Fault: "membership-replace", Target: "n1"}} {
+	synctest.Test(t, func(t *testing.T) {
+		for _, change := range []Step{{ID: 1, Fault: "membership-swap", Target: All},
+			{ID: 1, Fault: "membership-replace", Target: "n1"}} {
+			env := up(t, 3)
+			n := injectAll(t, env, change, Step{ID: 2, Fault: "membership-remove", Target: "n4"})
+			for _, step := range []int{1, 2} {
+				v := Value{Step: step, Action: "heal"}
+				if n.heal(t.Context(), &v); v.Outcome != Healed {
+					t.Fatalf("heal: %+v", v)
+				}
+			}
+			if got := env.ids(); len(got) != 3 || !slices.Contains(got, "n4") {
+				t.Errorf("%s: members: got %v, want three, n4 among them", change.Fault, got)
+			}
+		}
+	})
+}
+
+func TestFaultsReserveTheirNewcomers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3) // with three spares
+		for range 3 {
+			if _, err := env.newcomers(1, false); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if come, err := env.newcomers(1, false); !Skipped(err) {
+			t.Errorf("got %v, which other faults have reserved: %v", come, err)
+		}
+	})
+}
+
+func TestNewcomerRemovedMeanwhileDoesNotRejoin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
-		n := injectAll(t, env, change, Step{ID: 2, Fault: "membership-remove", Target: "n4"})
+		n := injectAll(t, env, Step{ID: 1, Fault: "membership-add", Target: All},
+			Step{ID: 2, Fault: "membership-remove", Target: "n4"})
 		for _, step := range []int{1, 2} {
 			v := Value{Step: step, Action: "heal"}
 			if n.heal(t.Context(), &v); v.Outcome != Healed {
 				t.Fatalf("heal: %+v", v)
 			}
 		}
-		if got := env.ids(); len(got) != 3 || !slices.Contains(got, "n4") {
-			t.Errorf("%s: members: got %v, want three, n4 among them", change.Fault, got)
+		if got, want := env.ids(), []sut.NodeID{"n1", "n2", "n3"}; !slices.Equal(got, want) {
+			t.Errorf("members: got %v, want %v", got, want)
 		}
-	}
-}
-
-func TestFaultsReserveTheirNewcomers(t *testing.T) {
-	env := up(t, 3) // with three spares
-	for range 3 {
-		if _, err := env.newcomers(1, false); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if come, err := env.newcomers(1, false); !Skipped(err) {
-		t.Errorf("got %v, which other faults have reserved: %v", come, err)
-	}
-}
-
-func TestNewcomerRemovedMeanwhileDoesNotRejoin(t *testing.T) {
-	env := up(t, 3)
-	n := injectAll(t, env, Step{ID: 1, Fault: "membership-add", Target: All},
-		Step{ID: 2, Fault: "membership-remove", Target: "n4"})
-	for _, step := range []int{1, 2} {
-		v := Value{Step: step, Action: "heal"}
-		if n.heal(t.Context(), &v); v.Outcome != Healed {
-			t.Fatalf("heal: %+v", v)
-		}
-	}
-	if got, want := env.ids(), []sut.NodeID{"n1", "n2", "n3"}; !slices.Equal(got, want) {
-		t.Errorf("members: got %v, want %v", got, want)
-	}
+	})
 }
 
 func TestLeaderMinorityOfThreeIsTheLeader(t *testing.T) {
-	env := up(t, 3)
-	leader, err := env.resolve(t.Context(), env.chooser(Step{Target: Leader}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, err := env.resolve(t.Context(), env.chooser(Step{Target: LeaderMinority}))
-	if err != nil || !slices.Equal(got, leader) {
-		t.Errorf("got %v, want %v: %v", got, leader, err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		leader, err := env.resolve(t.Context(), env.chooser(Step{Target: Leader}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := env.resolve(t.Context(), env.chooser(Step{Target: LeaderMinority}))
+		if err != nil || !slices.Equal(got, leader) {
+			t.Errorf("got %v, want %v: %v", got, leader, err)
+		}
+	})
 }
 
 func TestFollowerIsANodeThatRuns(t *testing.T) {
-	env := up(t, 3)
-	dead, err := env.resolve(t.Context(), env.chooser(Step{Target: Follower}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	env.ledger.set(piece{step: 1}, forEach(dead, harm{process: cluster.Kill}))
-	for seed := range uint64(20) {
-		got, err := env.resolve(t.Context(), env.chooser(Step{Target: Follower, Seed: seed}))
-		if err != nil || got[0] == dead[0] {
-			t.Fatalf("got %v, which is down: %v", got, err)
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		dead, err := env.resolve(t.Context(), env.chooser(Step{Target: Follower}))
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
+		env.ledger.set(piece{step: 1}, forEach(dead, harm{process: cluster.Kill}))
+		for seed := range uint64(20) {
+			got, err := env.resolve(t.Context(), env.chooser(Step{Target: Follower, Seed: seed}))
+			if err != nil || got[0] == dead[0] {
+				t.Fatalf("got %v, which is down: %v", got, err)
+			}
+		}
+	})
 }
 
 // indefiniteAdmin is an Admin whose changes take effect although it returns an indefinite error.
@@ -286,59 +311,63 @@ func (d *indefiniteAdmin) SetMembers(ctx context.Context, via sut.NodeID, want [
 }
 
 func TestHealResolvesChangeWithUnknownOutcome(t *testing.T) {
-	for _, effect := range []bool{false, true} {
-		env := up(t, 3)
-		doubt := &indefiniteAdmin{Admin: env.Admin, effect: effect}
-		env.Admin = doubt
-		n, err := New(env, Schedule{Steps: []Step{{ID: 1, Fault: "membership-add", Target: All}}},
-			0, slog.New(slog.DiscardHandler))
-		if err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		for _, effect := range []bool{false, true} {
+			env := up(t, 3)
+			doubt := &indefiniteAdmin{Admin: env.Admin, effect: effect}
+			env.Admin = doubt
+			n, err := New(env, Schedule{Steps: []Step{{ID: 1, Fault: "membership-add", Target: All}}},
+				0, slog.New(slog.DiscardHandler))
+			if err != nil {
+				t.Fatal(err)
+			}
+			op, _ := n.Next(time.Hour, 0)
+			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+			defer cancel()
+			n.Do(ctx, op)
+			if sets := env.members.configurations(env); len(sets) != 2 {
+				t.Fatalf("a change has an unknown outcome, but the member sets are %v", sets)
+			}
+			doubt.effect, env.Admin = true, doubt.Admin // changes return their real result again
+			n.Heal(t.Context())
+			if got := len(env.members.configurations(env)); got != 1 {
+				t.Errorf("effect %v: after the heal the outcome is still unknown", effect)
+			}
+			want := []sut.NodeID{"n1", "n2", "n3"} // the added member was removed
+			if got := env.ids(); !slices.Equal(got, want) {
+				t.Errorf("effect %v: members: got %v, want %v", effect, got, want)
+			}
 		}
-		op, _ := n.Next(time.Hour, 0)
-		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
-		defer cancel()
-		n.Do(ctx, op)
-		if sets := env.members.configurations(env); len(sets) != 2 {
-			t.Fatalf("a change has an unknown outcome, but the member sets are %v", sets)
-		}
-		doubt.effect, env.Admin = true, doubt.Admin // changes return their real result again
-		n.Heal(t.Context())
-		if got := len(env.members.configurations(env)); got != 1 {
-			t.Errorf("effect %v: after the heal the outcome is still unknown", effect)
-		}
-		want := []sut.NodeID{"n1", "n2", "n3"} // the added member was removed
-		if got := env.ids(); !slices.Equal(got, want) {
-			t.Errorf("effect %v: members: got %v, want %v", effect, got, want)
-		}
-	}
+	})
 }
 
 // The refusal of a change does not resolve the change before it: the leader may be one of its
 // members.
 func TestFailedChangeDoesNotResolveAnEarlierOne(t *testing.T) {
-	env := up(t, 3)
-	admin := env.Admin
-	env.Admin = &indefiniteAdmin{Admin: admin, effect: true}
-	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
-	defer cancel()
-	if err := env.change(ctx, []sut.NodeID{"n4", "n5", "n6"}, env.ids()); err == nil {
-		t.Fatal("a change with unknown outcome counts as done")
-	}
-	ctx, cancel = context.WithTimeout(t.Context(), 300*time.Millisecond)
-	defer cancel()
-	env.Admin = refusing{admin}
-	if err := env.change(ctx, nil, []sut.NodeID{"n1"}); err == nil {
-		t.Fatal("a refused change counts as done")
-	}
-	env.Admin = admin
-	if id := env.leads(t.Context()); !slices.Contains([]sut.NodeID{"n4", "n5", "n6"}, id) {
-		t.Errorf("the leader is %q, which is not one of the members n4, n5 and n6", id)
-	}
-	if err := env.refresh(t.Context()); err != nil || !slices.Equal(env.ids(),
-		[]sut.NodeID{"n4", "n5", "n6"}) {
-		t.Errorf("got the members %v, %v", env.ids(), err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		admin := env.Admin
+		env.Admin = &indefiniteAdmin{Admin: admin, effect: true}
+		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+		defer cancel()
+		if err := env.change(ctx, []sut.NodeID{"n4", "n5", "n6"}, env.ids()); err == nil {
+			t.Fatal("a change with unknown outcome counts as done")
+		}
+		ctx, cancel = context.WithTimeout(t.Context(), 300*time.Millisecond)
+		defer cancel()
+		env.Admin = refusing{admin}
+		if err := env.change(ctx, nil, []sut.NodeID{"n1"}); err == nil {
+			t.Fatal("a refused change counts as done")
+		}
+		env.Admin = admin
+		if id := env.leads(t.Context()); !slices.Contains([]sut.NodeID{"n4", "n5", "n6"}, id) {
+			t.Errorf("the leader is %q, which is not one of the members n4, n5 and n6", id)
+		}
+		if err := env.refresh(t.Context()); err != nil || !slices.Equal(env.ids(),
+			[]sut.NodeID{"n4", "n5", "n6"}) {
+			t.Errorf("got the members %v, %v", env.ids(), err)
+		}
+	})
 }
 
 // refusing is an Admin that refuses every change.
@@ -349,34 +378,38 @@ func (refusing) SetMembers(context.Context, sut.NodeID, []sut.NodeID) error {
 }
 
 func TestRequestsOfFaultsAreRecorded(t *testing.T) {
-	env := up(t, 3)
-	var notes []MemberOp
-	env.Note = func(f string, _ sut.NodeID, value any) { notes = append(notes, value.(MemberOp)) }
-	injectAll(t, env, Step{ID: 1, Fault: "membership-remove", Target: "n2"})
-	left := []sut.NodeID{"n1", "n3"}
-	want := []MemberOp{{Op: "set-members", Members: left, Type: "invoke"},
-		{Op: "set-members", Members: left, Type: "ok"}, {Op: "members", Members: left, Type: "ok"}}
-	if diff := cmp.Diff(want, notes); diff != "" {
-		t.Error(diff)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		var notes []MemberOp
+		env.Note = func(f string, _ sut.NodeID, value any) { notes = append(notes, value.(MemberOp)) }
+		injectAll(t, env, Step{ID: 1, Fault: "membership-remove", Target: "n2"})
+		left := []sut.NodeID{"n1", "n3"}
+		want := []MemberOp{{Op: "set-members", Members: left, Type: "invoke"},
+			{Op: "set-members", Members: left, Type: "ok"}, {Op: "members", Members: left, Type: "ok"}}
+		if diff := cmp.Diff(want, notes); diff != "" {
+			t.Error(diff)
+		}
+	})
 }
 
 func TestKeepMajoritySkipsFaults(t *testing.T) {
-	env := up(t, 5)
-	n := injectAll(t, env, Step{ID: 1, Fault: "kill", Target: "n1", KeepMajority: true},
-		Step{ID: 2, Fault: "pause", Target: "n2", KeepMajority: true})
-	for i, fault := range []string{"kill", "partition-halves", "clock-jump", "network-slow", "cpu",
-		"kill-loop", "partition-clients"} {
-		third := Step{ID: 3 + i, Fault: fault, Target: "n3", KeepMajority: true}
-		f, err := n.add(third)
-		if err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 5)
+		n := injectAll(t, env, Step{ID: 1, Fault: "kill", Target: "n1", KeepMajority: true},
+			Step{ID: 2, Fault: "pause", Target: "n2", KeepMajority: true})
+		for i, fault := range []string{"kill", "partition-halves", "clock-jump", "network-slow", "cpu",
+			"kill-loop", "partition-clients"} {
+			third := Step{ID: 3 + i, Fault: fault, Target: "n3", KeepMajority: true}
+			f, err := n.add(third)
+			if err != nil {
+				t.Fatal(err)
+			}
+			n.agenda.add(third, f, 0, onRequest)
+			if v := act(t, n); v.Outcome != SkippedFault || v.Majority == nil || !*v.Majority {
+				t.Errorf("%s: got %+v", fault, v)
+			}
 		}
-		n.agenda.add(third, f, 0, onRequest)
-		if v := act(t, n); v.Outcome != SkippedFault || v.Majority == nil || !*v.Majority {
-			t.Errorf("%s: got %+v", fault, v)
-		}
-	}
+	})
 }
 
 func mustConfigure(t *testing.T, name string) Fault {
@@ -389,75 +422,77 @@ func mustConfigure(t *testing.T, name string) Fault {
 }
 
 func TestOverlappingFaultsEndWhenBothAreHealed(t *testing.T) {
-	env := up(t, 5)
-	n, err := New(env, Schedule{Steps: []Step{
-		{ID: 1, Fault: "pause", Target: "n2", For: 3},
-		{ID: 2, Fault: "kill", Target: "n2", At: 1, For: 1},
-		{ID: 3, Fault: "partition-leader", Target: "n3", At: 4, For: 4},
-		{ID: 4, Fault: "partition-oneway", Target: "n3", At: 5, For: 1},
-	}}, 0, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	state := func() cluster.State {
-		st, _ := env.Cluster.Host("n2").State(t.Context())
-		return st
-	}
-	for i, want := range []cluster.State{
-		cluster.Stopped, cluster.Gone, cluster.Stopped, cluster.Running,
-	} {
-		if act(t, n); state() != want {
-			t.Errorf("after action %d n2 is %s, want %s", i, state(), want)
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 5)
+		n, err := New(env, Schedule{Steps: []Step{
+			{ID: 1, Fault: "pause", Target: "n2", For: 3},
+			{ID: 2, Fault: "kill", Target: "n2", At: 1, For: 1},
+			{ID: 3, Fault: "partition-leader", Target: "n3", At: 4, For: 4},
+			{ID: 4, Fault: "partition-oneway", Target: "n3", At: 5, For: 1},
+		}}, 0, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	act(t, n)
-	all := len(cutNow(env))
-	act(t, n)
-	act(t, n)
-	if got := len(cutNow(env)); got != all || got == 0 {
-		t.Errorf("after the second partition was healed %d links are cut, want %d", got, all)
-	}
-	if act(t, n); len(cutNow(env)) != 0 {
-		t.Error("links are cut after both partitions were healed")
-	}
+		state := func() cluster.State {
+			st, _ := env.Cluster.Host("n2").State(t.Context())
+			return st
+		}
+		for i, want := range []cluster.State{
+			cluster.Stopped, cluster.Gone, cluster.Stopped, cluster.Running,
+		} {
+			if act(t, n); state() != want {
+				t.Errorf("after action %d n2 is %s, want %s", i, state(), want)
+			}
+		}
+		act(t, n)
+		all := len(cutNow(env))
+		act(t, n)
+		act(t, n)
+		if got := len(cutNow(env)); got != all || got == 0 {
+			t.Errorf("after the second partition was healed %d links are cut, want %d", got, all)
+		}
+		if act(t, n); len(cutNow(env)) != 0 {
+			t.Error("links are cut after both partitions were healed")
+		}
+	})
 }
 
 func TestStepTargetsTheNodeOfItsEvent(t *testing.T) {
-	env := up(t, 5)
-	s, err := ReadPlan(strings.NewReader(`
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 5)
+		s, err := ReadPlan(strings.NewReader(`
 steps:
   - {at: 0s, for: 8s, fault: pause, on: first_commit, within: 5s}
   - {at: 10ms, for: 8s, fault: partition-leader}
 `), 10*time.Second, 5, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if s.Steps[0].Target != Struck || s.Steps[0].Within != 5*time.Second {
-		t.Errorf("got %+v", s.Steps[0])
-	}
-	n, err := New(env, s, 0, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	waits, _ := n.Next(time.Hour, 0)
-	done := make(chan history.Op)
-	go func() { done <- n.Do(t.Context(), waits) }()
-	for env.Events.listening.Load() == 0 {
-		runtime.Gosched()
-	}
-	if v := act(t, n); v.Outcome != Installed {
-		t.Fatalf("got %+v", v)
-	}
-	var v Value
-	if err := json.Unmarshal((<-done).Value, &v); err != nil {
-		t.Fatal(err)
-	}
-	if v.Outcome != Installed || !slices.Equal(v.Nodes, []sut.NodeID{"n2"}) {
-		t.Errorf("n2 led next: got %+v", v)
-	}
-	if at, ok := v.Evidence.(map[string]any)["begun_after_us"].(float64); !ok || at > 1e6 {
-		t.Errorf("evidence: got %v", v.Evidence)
-	}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if s.Steps[0].Target != Struck || s.Steps[0].Within != 5*time.Second {
+			t.Errorf("got %+v", s.Steps[0])
+		}
+		n, err := New(env, s, 0, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		waits, _ := n.Next(time.Hour, 0)
+		done := make(chan history.Op)
+		go func() { done <- n.Do(t.Context(), waits) }()
+		synctest.Wait() // until it waits for its event
+		if v := act(t, n); v.Outcome != Installed {
+			t.Fatalf("got %+v", v)
+		}
+		var v Value
+		if err := json.Unmarshal((<-done).Value, &v); err != nil {
+			t.Fatal(err)
+		}
+		if v.Outcome != Installed || !slices.Equal(v.Nodes, []sut.NodeID{"n2"}) {
+			t.Errorf("n2 led next: got %+v", v)
+		}
+		if at, ok := v.Evidence.(map[string]any)["begun_after_us"].(float64); !ok || at > 1e6 {
+			t.Errorf("evidence: got %v", v.Evidence)
+		}
+	})
 }
 
 func TestEventsDerivedFromSeveralLines(t *testing.T) {
@@ -498,54 +533,60 @@ func TestInvalidEventSteps(t *testing.T) {
 }
 
 func TestChangeOfOutdatedMembersIsSkipped(t *testing.T) {
-	env := up(t, 3)
-	come, err := env.newcomers(1, false)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := env.change(t.Context(), come, nil); err != nil {
-		t.Fatal(err)
-	}
-	if err := env.change(t.Context(), come, []sut.NodeID{"n1"}); !Skipped(err) {
-		t.Errorf("add a current member: got %v", err)
-	}
-	if err := env.change(t.Context(), nil, []sut.NodeID{"n6"}); !Skipped(err) {
-		t.Errorf("remove a node that is not a member: got %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		come, err := env.newcomers(1, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := env.change(t.Context(), come, nil); err != nil {
+			t.Fatal(err)
+		}
+		if err := env.change(t.Context(), come, []sut.NodeID{"n1"}); !Skipped(err) {
+			t.Errorf("add a current member: got %v", err)
+		}
+		if err := env.change(t.Context(), nil, []sut.NodeID{"n6"}); !Skipped(err) {
+			t.Errorf("remove a node that is not a member: got %v", err)
+		}
+	})
 }
 
 func TestExchangedMembersRejoin(t *testing.T) {
-	env := up(t, 5)
-	first := env.ids()
-	n := injectAll(t, env, Step{ID: 1, Fault: "membership-exchange", Target: LeaderMinority})
-	now := env.ids()
-	both := slices.DeleteFunc(slices.Clone(now), func(id sut.NodeID) bool {
-		return !slices.Contains(first, id)
-	})
-	if len(now) != 5 || len(both) != 3 {
-		t.Fatalf("members: %v, want five, three of them the old ones", now)
-	}
-	n.Heal(t.Context())
-	if got := env.ids(); !slices.Equal(got, first) {
-		t.Errorf("members: got %v, want %v again", got, first)
-	}
-	for _, id := range now {
-		if st, _ := env.Cluster.Host(id).State(t.Context()); !slices.Contains(first, id) &&
-			st != cluster.Gone {
-			t.Errorf("%s had joined for the fault, and is %s after the heal", id, st)
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 5)
+		first := env.ids()
+		n := injectAll(t, env, Step{ID: 1, Fault: "membership-exchange", Target: LeaderMinority})
+		now := env.ids()
+		both := slices.DeleteFunc(slices.Clone(now), func(id sut.NodeID) bool {
+			return !slices.Contains(first, id)
+		})
+		if len(now) != 5 || len(both) != 3 {
+			t.Fatalf("members: %v, want five, three of them the old ones", now)
 		}
-	}
+		n.Heal(t.Context())
+		if got := env.ids(); !slices.Equal(got, first) {
+			t.Errorf("members: got %v, want %v again", got, first)
+		}
+		for _, id := range now {
+			if st, _ := env.Cluster.Host(id).State(t.Context()); !slices.Contains(first, id) &&
+				st != cluster.Gone {
+				t.Errorf("%s had joined for the fault, and is %s after the heal", id, st)
+			}
+		}
+	})
 }
 
 func TestExchangeKeepsTheSizeOfTheCluster(t *testing.T) {
-	env := up(t, 5)
-	n := injectAll(t, env, Step{ID: 1, Fault: "membership-exchange", Target: FollowerMinority},
-		Step{ID: 2, Fault: "membership-remove", Target: Leader},
-		Step{ID: 3, Fault: "membership-rotate", Target: All})
-	n.Heal(t.Context())
-	if got := env.ids(); len(got) != 5 {
-		t.Errorf("members: got %v, want five", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 5)
+		n := injectAll(t, env, Step{ID: 1, Fault: "membership-exchange", Target: FollowerMinority},
+			Step{ID: 2, Fault: "membership-remove", Target: Leader},
+			Step{ID: 3, Fault: "membership-rotate", Target: All})
+		n.Heal(t.Context())
+		if got := env.ids(); len(got) != 5 {
+			t.Errorf("members: got %v, want five", got)
+		}
+	})
 }
 
 // listed is a system that must add a newcomer before its process starts.
@@ -576,21 +617,23 @@ func (o *observed) SetMembers(ctx context.Context, via sut.NodeID, want []sut.No
 }
 
 func TestNewcomerJoinsTheOtherMembers(t *testing.T) {
-	env := up(t, 3)
-	system := listed{env.System.(*fake.Store), map[sut.NodeID][]sut.Node{}}
-	env.System, env.Admin = system, &observed{Admin: env.Admin, host: env.Cluster.Host("n4")}
-	injectAll(t, env, Step{ID: 1, Fault: "membership-add", Target: All})
-	admin := env.Admin.(*observed)
-	if !slices.Equal(admin.states, []cluster.State{cluster.Gone}) {
-		t.Errorf("while n4 was added it was %v, want no process yet", admin.states)
-	}
-	var with []sut.NodeID
-	for _, n := range system.with["n4"] {
-		with = append(with, n.ID)
-	}
-	if want := []sut.NodeID{"n1", "n2", "n3"}; !slices.Equal(with, want) {
-		t.Errorf("n4 joined %v, want %v", with, want)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		system := listed{env.System.(*fake.Store), map[sut.NodeID][]sut.Node{}}
+		env.System, env.Admin = system, &observed{Admin: env.Admin, host: env.Cluster.Host("n4")}
+		injectAll(t, env, Step{ID: 1, Fault: "membership-add", Target: All})
+		admin := env.Admin.(*observed)
+		if !slices.Equal(admin.states, []cluster.State{cluster.Gone}) {
+			t.Errorf("while n4 was added it was %v, want no process yet", admin.states)
+		}
+		var with []sut.NodeID
+		for _, n := range system.with["n4"] {
+			with = append(with, n.ID)
+		}
+		if want := []sut.NodeID{"n1", "n2", "n3"}; !slices.Equal(with, want) {
+			t.Errorf("n4 joined %v, want %v", with, want)
+		}
+	})
 }
 
 // silentOnce is an Admin whose first transfer of leadership is never answered.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -203,32 +204,34 @@ func TestEveryFaultIsInjectedVerifiedAndHealed(t *testing.T) {
 	for _, f := range Faults() {
 		for _, target := range f.Targets() {
 			t.Run(f.Name()+" "+string(target), func(t *testing.T) {
-				env := up(t, 5)
-				s := Schedule{Steps: []Step{{ID: 1, Fault: f.Name(), Target: target, Seed: 3}}}
-				n, err := New(env, s, 0, slog.New(slog.DiscardHandler))
-				if err != nil {
-					t.Fatal(err)
-				}
-				in := act(t, n)
-				if f.Family() == "disk" || f.Family() == "messages" { // the fake nodes have neither
-					if in.Outcome != SkippedFault || in.Reason == "" {
+				synctest.Test(t, func(t *testing.T) {
+					env := up(t, 5)
+					s := Schedule{Steps: []Step{{ID: 1, Fault: f.Name(), Target: target, Seed: 3}}}
+					n, err := New(env, s, 0, slog.New(slog.DiscardHandler))
+					if err != nil {
+						t.Fatal(err)
+					}
+					in := act(t, n)
+					if f.Family() == "disk" || f.Family() == "messages" { // the fake nodes have neither
+						if in.Outcome != SkippedFault || in.Reason == "" {
+							t.Errorf("injected: %+v", in)
+						}
+					} else if in.Outcome != Installed || len(in.Nodes) == 0 || in.Evidence == nil {
 						t.Errorf("injected: %+v", in)
 					}
-				} else if in.Outcome != Installed || len(in.Nodes) == 0 || in.Evidence == nil {
-					t.Errorf("injected: %+v", in)
-				}
-				out := act(t, n)
-				if out.Outcome != Healed || out.Majority == nil || !*out.Majority {
-					t.Errorf("healed: %+v", out)
-				}
-				for _, id := range env.ids() {
-					if err := expect(t.Context(), env, id, cluster.Running); err != nil {
-						t.Error(err)
+					out := act(t, n)
+					if out.Outcome != Healed || out.Majority == nil || !*out.Majority {
+						t.Errorf("healed: %+v", out)
 					}
-				}
-				if len(cutNow(env)) > 0 || len(heldNow(env)) > 0 {
-					t.Errorf("links are still cut: %v; nodes are held: %v", cutNow(env), heldNow(env))
-				}
+					for _, id := range env.ids() {
+						if err := expect(t.Context(), env, id, cluster.Running); err != nil {
+							t.Error(err)
+						}
+					}
+					if len(cutNow(env)) > 0 || len(heldNow(env)) > 0 {
+						t.Errorf("links are still cut: %v; nodes are held: %v", cutNow(env), heldNow(env))
+					}
+				})
 			})
 		}
 	}
@@ -272,49 +275,53 @@ func act(t *testing.T, n *Nemesis) Value {
 }
 
 func TestFaultWithoutATargetIsSkipped(t *testing.T) {
-	env := up(t, 3)
-	s := Schedule{Steps: []Step{{ID: 1, Fault: "kill", Target: "n9"}}}
-	n, err := New(env, s, 0, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if v := act(t, n); v.Outcome != SkippedFault || !strings.Contains(v.Reason, "n9") {
-		t.Errorf("got %+v", v)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		s := Schedule{Steps: []Step{{ID: 1, Fault: "kill", Target: "n9"}}}
+		n, err := New(env, s, 0, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if v := act(t, n); v.Outcome != SkippedFault || !strings.Contains(v.Reason, "n9") {
+			t.Errorf("got %+v", v)
+		}
+	})
 }
 
 func TestHealFromAnyState(t *testing.T) {
-	env := up(t, 5)
-	s := Schedule{Steps: []Step{
-		{ID: 1, Fault: "kill", Target: "n2"}, {ID: 2, Fault: "pause", Target: "n3"},
-		{ID: 3, Fault: "partition-ring", Target: All},
-	}}
-	n, err := New(env, s, 0, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	neverHeal(n)
-	for range s.Steps {
-		act(t, n)
-	}
-	if env.majorityWorks() {
-		t.Error("two nodes are down and the others are in a ring, but majorityWorks returns true")
-	}
-	for range 2 {
-		var v Value
-		done := n.Heal(t.Context())
-		if err := json.Unmarshal(done.Value, &v); err != nil || v.Outcome != Healed {
-			t.Fatalf("heal: %s, %v", done.Value, err)
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 5)
+		s := Schedule{Steps: []Step{
+			{ID: 1, Fault: "kill", Target: "n2"}, {ID: 2, Fault: "pause", Target: "n3"},
+			{ID: 3, Fault: "partition-ring", Target: All},
+		}}
+		n, err := New(env, s, 0, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	for _, id := range env.ids() {
-		if err := expect(t.Context(), env, id, cluster.Running); err != nil {
-			t.Error(err)
+		neverHeal(n)
+		for range s.Steps {
+			act(t, n)
 		}
-	}
-	if !env.majorityWorks() || len(n.Active()) > 0 {
-		t.Errorf("after the heal: majority works %v, active %v", env.majorityWorks(), n.Active())
-	}
+		if env.majorityWorks() {
+			t.Error("two nodes are down and the others are in a ring, but majorityWorks returns true")
+		}
+		for range 2 {
+			var v Value
+			done := n.Heal(t.Context())
+			if err := json.Unmarshal(done.Value, &v); err != nil || v.Outcome != Healed {
+				t.Fatalf("heal: %s, %v", done.Value, err)
+			}
+		}
+		for _, id := range env.ids() {
+			if err := expect(t.Context(), env, id, cluster.Running); err != nil {
+				t.Error(err)
+			}
+		}
+		if !env.majorityWorks() || len(n.Active()) > 0 {
+			t.Errorf("after the heal: majority works %v, active %v", env.majorityWorks(), n.Active())
+		}
+	})
 }
 
 // provoking is an Admin that calls a function after a number of status requests.
@@ -328,6 +335,7 @@ type provoking struct {
 }
 
 func (p *provoking) Status(ctx context.Context, id sut.NodeID) (sut.Status, error) {
+	time.Sleep(time.Millisecond) // the evidence has the time between two polls only if it is not 0
 	p.mu.Lock()
 	if p.asked++; p.asked == p.after+1 {
 		p.do()
@@ -341,27 +349,29 @@ func TestEventsArePolledWithoutATrace(t *testing.T) {
 	for _, on := range []string{"become_leader", "leader_changed", "term_changed",
 		"members_changed+become_leader"} {
 		t.Run(on, func(t *testing.T) {
-			env := up(t, 5)
-			env.Events = &Events{} // receives no traces
-			old, err := env.leader(t.Context())
-			if err != nil {
-				t.Fatal(err)
-			}
-			// After the first poll, which asks every node once.
-			env.Admin = &provoking{Admin: env.Admin, after: len(env.all()), do: func() {
-				if err := env.Cluster.Host(old).Signal(t.Context(), cluster.Kill); err != nil {
-					t.Error(err)
+			synctest.Test(t, func(t *testing.T) {
+				env := up(t, 5)
+				env.Events = &Events{} // receives no traces
+				old, err := env.leader(t.Context())
+				if err != nil {
+					t.Fatal(err)
 				}
-			}}
-			eff, err := env.injectOn(t.Context(), pausing.Inject, Step{ID: 1, On: on, Target: Struck,
-				Within: 10 * time.Second})
-			if err != nil {
-				t.Fatal(err)
-			}
-			seen := eff.Evidence.(map[string]any)
-			if len(eff.Nodes) != 1 || eff.Nodes[0] == old || seen["polled_within_us"] == nil {
-				t.Errorf("the fault affected %v, the leader was %s; evidence %v", eff.Nodes, old, seen)
-			}
+				// After the first poll, which asks every node once.
+				env.Admin = &provoking{Admin: env.Admin, after: len(env.all()), do: func() {
+					if err := env.Cluster.Host(old).Signal(t.Context(), cluster.Kill); err != nil {
+						t.Error(err)
+					}
+				}}
+				eff, err := env.injectOn(t.Context(), pausing.Inject, Step{ID: 1, On: on, Target: Struck,
+					Within: 10 * time.Second})
+				if err != nil {
+					t.Fatal(err)
+				}
+				seen := eff.Evidence.(map[string]any)
+				if len(eff.Nodes) != 1 || eff.Nodes[0] == old || seen["polled_within_us"] == nil {
+					t.Errorf("the fault affected %v, the leader was %s; evidence %v", eff.Nodes, old, seen)
+				}
+			})
 		})
 	}
 	env := up(t, 5)
@@ -375,22 +385,26 @@ func TestEventsArePolledWithoutATrace(t *testing.T) {
 
 // A skipped fault excuses nothing, so what it has already done must not stay.
 func TestASkippedFaultLeavesNothingBehind(t *testing.T) {
-	env := up(t, 3)
-	n, err := New(env, Schedule{Steps: []Step{{ID: 1, Fault: "pause", Target: "n1"}}}, 0,
-		slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	n.tasks[1].fault.configure = fixed(func(ctx context.Context, env *Env, step Step) (Effect, error) {
-		cut := dropPackets(linksAround(env.all(), []sut.NodeID{"n1"}))
-		eff := Effect{Nodes: []sut.NodeID{"n1"}, Undo: env.undo(step.piece())}
-		return eff, errors.Join(env.impose(ctx, step.piece(), cut), Skip("nobody leads"))
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		n, err := New(env, Schedule{Steps: []Step{{ID: 1, Fault: "pause", Target: "n1"}}}, 0,
+			slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		n.tasks[1].fault.configure = fixed(func(
+			ctx context.Context, env *Env, step Step,
+		) (Effect, error) {
+			cut := dropPackets(linksAround(env.all(), []sut.NodeID{"n1"}))
+			eff := Effect{Nodes: []sut.NodeID{"n1"}, Undo: env.undo(step.piece())}
+			return eff, errors.Join(env.impose(ctx, step.piece(), cut), Skip("nobody leads"))
+		})
+		v := act(t, n)
+		if v.Outcome != SkippedFault || len(v.During) == 0 || len(v.Effects) > 0 {
+			t.Errorf("got %+v, want it skipped, with what it did meanwhile", v)
+		}
+		if cut := cutNow(env); len(cut) > 0 {
+			t.Errorf("%v are still cut", cut)
+		}
 	})
-	v := act(t, n)
-	if v.Outcome != SkippedFault || len(v.During) == 0 || len(v.Effects) > 0 {
-		t.Errorf("got %+v, want it skipped, with what it did meanwhile", v)
-	}
-	if cut := cutNow(env); len(cut) > 0 {
-		t.Errorf("%v are still cut", cut)
-	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/netip"
 	"testing"
+	"testing/synctest"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -32,19 +33,21 @@ func (h movableHost) Move(ctx context.Context, away bool) (netip.Addr, error) {
 }
 
 func TestNodeStartsAtAnotherAddress(t *testing.T) {
-	env, away := up(t, 3), false
-	env.Cluster = movable{env.Cluster, &away}
-	n := injectAll(t, env, Step{ID: 1, Fault: "start-elsewhere", Target: "n2"})
-	check := func(wantAway bool) {
-		t.Helper()
-		if err := expect(t.Context(), env, "n2", cluster.Running); err != nil || away != wantAway {
-			t.Errorf("away: %v, want %v; %v", away, wantAway, err)
+	synctest.Test(t, func(t *testing.T) {
+		env, away := up(t, 3), false
+		env.Cluster = movable{env.Cluster, &away}
+		n := injectAll(t, env, Step{ID: 1, Fault: "start-elsewhere", Target: "n2"})
+		check := func(wantAway bool) {
+			t.Helper()
+			if err := expect(t.Context(), env, "n2", cluster.Running); err != nil || away != wantAway {
+				t.Errorf("away: %v, want %v; %v", away, wantAway, err)
+			}
+			if env.majorityWorks() == wantAway { // it may lead where no client finds it
+				t.Errorf("away: %v, and service is required: %v", away, env.majorityWorks())
+			}
 		}
-		if env.majorityWorks() == wantAway { // it may lead where no client finds it
-			t.Errorf("away: %v, and service is required: %v", away, env.majorityWorks())
-		}
-	}
-	check(true)
-	n.Heal(t.Context())
-	check(false)
+		check(true)
+		n.Heal(t.Context())
+		check(false)
+	})
 }

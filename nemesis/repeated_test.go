@@ -3,59 +3,63 @@ package nemesis
 import (
 	"context"
 	"encoding/json"
-	"runtime"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
 func TestRepeatedFaultFollowsTheLeader(t *testing.T) {
-	env := up(t, 5)
-	falls := repeat(isolate, rhythm{moves: true, on: 5 * time.Millisecond, off: time.Millisecond})
-	eff, err := falls(t.Context(), env, Step{ID: 1, Target: Leader})
-	if err != nil {
-		t.Fatal(err)
-	}
-	hit := map[sut.NodeID]bool{}
-	for begin := time.Now(); len(hit) < 2; runtime.Gosched() {
-		cut := cutNow(env)
-		for _, id := range env.ids() {
-			if cut[link{id, "n6"}] { // a spare node, from which each target is cut off
-				hit[id] = true
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 5)
+		falls := repeat(isolate, rhythm{moves: true, on: 5 * time.Millisecond, off: time.Millisecond})
+		eff, err := falls(t.Context(), env, Step{ID: 1, Target: Leader})
+		if err != nil {
+			t.Fatal(err)
+		}
+		hit := map[sut.NodeID]bool{}
+		for begin := time.Now(); len(hit) < 2; time.Sleep(time.Millisecond) {
+			cut := cutNow(env)
+			for _, id := range env.ids() {
+				if cut[link{id, "n6"}] { // a spare node, from which each target is cut off
+					hit[id] = true
+				}
+			}
+			if time.Since(begin) > 30*time.Second {
+				t.Fatalf("only %v were affected", hit)
 			}
 		}
-		if time.Since(begin) > 30*time.Second {
-			t.Fatalf("only %v were affected", hit)
+		if _, err := eff.Undo(t.Context()); err != nil || len(cutNow(env)) > 0 {
+			t.Errorf("healed: %v; cut links: %v", err, cutNow(env))
 		}
-	}
-	if _, err := eff.Undo(t.Context()); err != nil || len(cutNow(env)) > 0 {
-		t.Errorf("healed: %v; cut links: %v", err, cutNow(env))
-	}
+	})
 }
 
 func TestRepeatedFaultKeepsTheTimesOfAnEarlierRun(t *testing.T) {
-	injected := make(chan struct{}, 3)
-	count := func(context.Context, *Env, Step) (Effect, error) {
-		select {
-		case injected <- struct{}{}:
-		default:
+	synctest.Test(t, func(t *testing.T) {
+		injected := make(chan struct{}, 3)
+		count := func(context.Context, *Env, Step) (Effect, error) {
+			select {
+			case injected <- struct{}{}:
+			default:
+			}
+			return Effect{}, nil
 		}
-		return Effect{}, nil
-	}
-	step := Step{ID: 1, Target: Leader, Chosen: Choices{"phases": json.RawMessage("[1000000]")}}
-	eff, err := repeat(count, rhythm{least: time.Hour})(t.Context(), up(t, 3), step)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i := range cap(injected) {
-		select {
-		case <-injected:
-		case <-time.After(30 * time.Second):
-			t.Errorf("injection %d did not come after the saved millisecond", i+1)
+		step := Step{ID: 1, Target: Leader, Chosen: Choices{"phases": json.RawMessage("[1000000]")}}
+		eff, err := repeat(count, rhythm{least: time.Hour})(t.Context(), up(t, 3), step)
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	if _, err := eff.Undo(t.Context()); err != nil {
-		t.Error(err)
-	}
+		for i := range cap(injected) {
+			select {
+			case <-injected:
+			case <-time.After(30 * time.Second):
+				t.Errorf("injection %d did not come after the saved millisecond", i+1)
+			}
+		}
+		if _, err := eff.Undo(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -14,53 +15,59 @@ import (
 )
 
 func TestRollingRestart(t *testing.T) {
-	env := up(t, 3)
-	n := injectAll(t, env, Step{ID: 1, Fault: "kill", Target: "n2"},
-		Step{ID: 2, Fault: "rolling-restart", Target: All})
-	for _, want := range []struct {
-		id         sut.NodeID
-		terminated bool
-	}{{"n2", false}, {"n1", true}, {"n3", true}} { // a node that is down stays down
-		if x := <-env.Cluster.Exits(); x.Node != want.id || x.Terminated != want.terminated {
-			t.Errorf("exit %+v, want one of %+v", x, want)
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		n := injectAll(t, env, Step{ID: 1, Fault: "kill", Target: "n2"},
+			Step{ID: 2, Fault: "rolling-restart", Target: All})
+		for _, want := range []struct {
+			id         sut.NodeID
+			terminated bool
+		}{{"n2", false}, {"n1", true}, {"n3", true}} { // a node that is down stays down
+			if x := <-env.Cluster.Exits(); x.Node != want.id || x.Terminated != want.terminated {
+				t.Errorf("exit %+v, want one of %+v", x, want)
+			}
 		}
-	}
-	if down := heldNow(env); !slices.Equal(down, []sut.NodeID{"n2"}) {
-		t.Errorf("%v are down, want n2", down)
-	}
-	n.Heal(t.Context())
-	for _, id := range env.ids() {
-		if st, err := env.Cluster.Host(id).State(t.Context()); st != cluster.Running || err != nil {
-			t.Errorf("%s is %s, %v", id, st, err)
+		if down := heldNow(env); !slices.Equal(down, []sut.NodeID{"n2"}) {
+			t.Errorf("%v are down, want n2", down)
 		}
-	}
+		n.Heal(t.Context())
+		for _, id := range env.ids() {
+			if st, err := env.Cluster.Host(id).State(t.Context()); st != cluster.Running || err != nil {
+				t.Errorf("%s is %s, %v", id, st, err)
+			}
+		}
+	})
 }
 
 func TestReachableSkipsSuspendedNodes(t *testing.T) {
-	env := up(t, 3)
-	injectAll(t, env, Step{ID: 1, Fault: "pause", Target: "n1"})
-	for sig, want := range map[cluster.Signal]bool{cluster.Term: false, cluster.Kill: true} {
-		got, _ := env.reachable([]sut.NodeID{"n1"}, harm{process: sig})
-		if slices.Contains(got, "n1") != want {
-			t.Errorf("%s: reachable nodes are %v; want n1 among them: %v", sig, got, want)
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		injectAll(t, env, Step{ID: 1, Fault: "pause", Target: "n1"})
+		for sig, want := range map[cluster.Signal]bool{cluster.Term: false, cluster.Kill: true} {
+			got, _ := env.reachable([]sut.NodeID{"n1"}, harm{process: sig})
+			if slices.Contains(got, "n1") != want {
+				t.Errorf("%s: reachable nodes are %v; want n1 among them: %v", sig, got, want)
+			}
 		}
-	}
+	})
 }
 
 func TestUpgradeRestartsNodesWithTheOldBuild(t *testing.T) {
-	env := up(t, 3)
-	n := injectAll(t, env, Step{ID: 1, Fault: "upgrade", Target: "n2"},
-		Step{ID: 2, Fault: "upgrade", Target: All})
-	for _, want := range []sut.NodeID{"n2", "n1", "n3"} {
-		if x := <-env.Cluster.Exits(); x.Node != want || !x.Terminated {
-			t.Errorf("exit %+v, want one of %s", x, want)
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		n := injectAll(t, env, Step{ID: 1, Fault: "upgrade", Target: "n2"},
+			Step{ID: 2, Fault: "upgrade", Target: All})
+		for _, want := range []sut.NodeID{"n2", "n1", "n3"} {
+			if x := <-env.Cluster.Exits(); x.Node != want || !x.Terminated {
+				t.Errorf("exit %+v, want one of %s", x, want)
+			}
 		}
-	}
-	n.Heal(t.Context())
-	_, err := upgrade().Inject(t.Context(), env, Step{ID: 3, Target: All})
-	if !Skipped(err) {
-		t.Errorf("upgrade when all nodes run the new build: got %v", err)
-	}
+		n.Heal(t.Context())
+		_, err := upgrade().Inject(t.Context(), env, Step{ID: 3, Target: All})
+		if !Skipped(err) {
+			t.Errorf("upgrade when all nodes run the new build: got %v", err)
+		}
+	})
 }
 
 func TestPlanUpgradesAMinorityFirst(t *testing.T) {
@@ -133,16 +140,18 @@ func (b *booting) Status(ctx context.Context, id sut.NodeID) (sut.Status, error)
 }
 
 func TestHealWaitsUntilTheNodeAnswers(t *testing.T) {
-	env := up(t, 3)
-	n, err := New(env, Schedule{Steps: []Step{{ID: 1, Fault: "kill", Target: "n1"}}}, 0,
-		slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	act(t, n)
-	slow := &booting{Admin: env.Admin, answers: 3}
-	env.Admin = slow
-	if healed := act(t, n); healed.Outcome != Healed || slow.asked != 3 {
-		t.Errorf("%s after %d requests, want healed after 3", healed.Outcome, slow.asked)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		n, err := New(env, Schedule{Steps: []Step{{ID: 1, Fault: "kill", Target: "n1"}}}, 0,
+			slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		act(t, n)
+		slow := &booting{Admin: env.Admin, answers: 3}
+		env.Admin = slow
+		if healed := act(t, n); healed.Outcome != Healed || slow.asked != 3 {
+			t.Errorf("%s after %d requests, want healed after 3", healed.Outcome, slow.asked)
+		}
+	})
 }

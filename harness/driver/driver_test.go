@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -102,69 +103,72 @@ func remote(t *testing.T, timeout time.Duration) (*Remote, func() time.Duration)
 }
 
 func TestRemoteRunsOperationOnRequestedNode(t *testing.T) {
-	r, now := remote(t, time.Minute)
-	before := now()
-	d := r.Do(t.Context(), history.Op{Process: 1, Type: history.Invoke, F: "read", Node: "n3"})
-	if d.Op.Type != history.Ok || string(d.Op.Value) != `"n3"` || d.Leader != "n3" {
-		t.Errorf("got %+v", d)
-	}
-	if d.Op.Start < before || d.Op.Time < d.Op.Start || d.Op.Time > now()+10*time.Millisecond {
-		t.Errorf("it ran from %v to %v, but between %v and %v", d.Op.Start, d.Op.Time, before, now())
-	}
-	st, err := r.Status(t.Context(), "n1")
-	if err != nil || st.Term != 7 {
-		t.Errorf("status %+v, %v", st, err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		r, now := remote(t, time.Minute)
+		before := now()
+		d := r.Do(t.Context(), history.Op{Process: 1, Type: history.Invoke, F: "read", Node: "n3"})
+		if d.Op.Type != history.Ok || string(d.Op.Value) != `"n3"` || d.Leader != "n3" {
+			t.Errorf("got %+v", d)
+		}
+		if d.Op.Start < before || d.Op.Time < d.Op.Start || d.Op.Time > now() {
+			t.Errorf("it ran from %v to %v, but between %v and %v", d.Op.Start, d.Op.Time, before, now())
+		}
+		st, err := r.Status(t.Context(), "n1")
+		if err != nil || st.Term != 7 {
+			t.Errorf("status %+v, %v", st, err)
+		}
+	})
 }
 
 func TestAnOperationThatCouldNotConnectHasFailed(t *testing.T) {
-	r, _ := remote(t, time.Minute)
-	d := r.Do(t.Context(), history.Op{Process: 1, Type: history.Invoke, F: "write", Node: "n2"})
-	if d.Op.Type != history.Fail || !strings.Contains(d.Op.Error, "no route") {
-		t.Errorf("got %+v", d.Op)
-	}
-	if _, err := r.Status(t.Context(), "n2"); err == nil {
-		t.Error("a node without route has a status")
-	}
+	synctest.Test(t, func(t *testing.T) {
+		r, _ := remote(t, time.Minute)
+		d := r.Do(t.Context(), history.Op{Process: 1, Type: history.Invoke, F: "write", Node: "n2"})
+		if d.Op.Type != history.Fail || !strings.Contains(d.Op.Error, "no route") {
+			t.Errorf("got %+v", d.Op)
+		}
+		if _, err := r.Status(t.Context(), "n2"); err == nil {
+			t.Error("a node without route has a status")
+		}
+	})
 }
 
 func TestOperationEndsAtItsTimeout(t *testing.T) {
-	r, _ := remote(t, 50*time.Millisecond)
-	d := r.Do(t.Context(), history.Op{Process: 1, Type: history.Invoke, F: "hang", Node: "n1"})
-	if d.Op.Type != history.Info || d.Op.Time-d.Op.Start < 50*time.Millisecond {
-		t.Errorf("got %+v", d.Op)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		r, _ := remote(t, 50*time.Millisecond)
+		d := r.Do(t.Context(), history.Op{Process: 1, Type: history.Invoke, F: "hang", Node: "n1"})
+		if d.Op.Type != history.Info || d.Op.Time-d.Op.Start != 50*time.Millisecond {
+			t.Errorf("got %+v", d.Op)
+		}
+	})
 }
 
 func TestPendingOperationIsIndeterminateIfDriverDies(t *testing.T) {
-	r, _ := remote(t, time.Minute)
-	got := make(chan Done, 1)
-	hang := history.Op{Process: 1, Type: history.Invoke, F: "hang", Node: "n1"}
-	go func() { got <- r.Do(t.Context(), hang) }()
-	for asked := 0; asked == 0; time.Sleep(time.Millisecond) {
-		r.mu.Lock()
-		asked = len(r.waiting)
-		r.mu.Unlock()
-		if t.Context().Err() != nil {
-			t.Fatal("nothing is asked")
+	synctest.Test(t, func(t *testing.T) {
+		r, _ := remote(t, time.Minute)
+		got := make(chan Done, 1)
+		hang := history.Op{Process: 1, Type: history.Invoke, F: "hang", Node: "n1"}
+		go func() { got <- r.Do(t.Context(), hang) }()
+		synctest.Wait() // until the driver has the operation
+		if err := r.stream.(duplex).Reader.(*io.PipeReader).Close(); err != nil {
+			t.Fatal(err)
 		}
-	}
-	if err := r.stream.(duplex).Reader.(*io.PipeReader).Close(); err != nil {
-		t.Fatal(err)
-	}
-	if d := <-got; d.Op.Type != history.Info || !d.Op.IsOwnTrouble() {
-		t.Errorf("got %+v", d.Op)
-	}
-	if d := r.Do(t.Context(), hang); d.Op.Type != history.Fail || !d.Op.IsOwnTrouble() {
-		t.Errorf("after its end, when nothing is asked any more: %+v", d.Op)
-	}
+		if d := <-got; d.Op.Type != history.Info || !d.Op.IsOwnTrouble() {
+			t.Errorf("got %+v", d.Op)
+		}
+		if d := r.Do(t.Context(), hang); d.Op.Type != history.Fail || !d.Op.IsOwnTrouble() {
+			t.Errorf("after its end, when nothing is asked any more: %+v", d.Op)
+		}
+	})
 }
 
 func TestUnknownSystemIsReportedAtOnce(t *testing.T) {
-	_, err := NewRemote(t.Context(), connect(t), Config{
-		System: sut.Ref{Name: "nope"}, Timeout: time.Second, Now: func() time.Duration { return 0 },
+	synctest.Test(t, func(t *testing.T) {
+		_, err := NewRemote(t.Context(), connect(t), Config{
+			System: sut.Ref{Name: "nope"}, Timeout: time.Second, Now: func() time.Duration { return 0 },
+		})
+		if err == nil || !strings.Contains(err.Error(), "unknown system nope") {
+			t.Errorf("got %v", err)
+		}
 	})
-	if err == nil || !strings.Contains(err.Error(), "unknown system nope") {
-		t.Errorf("got %v", err)
-	}
 }

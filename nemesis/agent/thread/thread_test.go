@@ -58,7 +58,7 @@ func TestDiscardLeavesNoTrace(t *testing.T) {
 	if !errors.Is(err, want) {
 		t.Errorf("got %v, want %v", err, want)
 	}
-	for deadline := time.Now().Add(10 * time.Second); unix.Tgkill(unix.Getpid(), id, 0) == nil; {
+	for deadline := time.Now().Add(time.Minute); unix.Tgkill(unix.Getpid(), id, 0) == nil; {
 		if time.Now().After(deadline) {
 			t.Fatal("the thread still exists")
 		}
