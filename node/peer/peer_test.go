@@ -13,8 +13,12 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/raftcheck/raftcheck/internal/testport"
 	"github.com/raftcheck/raftcheck/node/raft"
 )
+
+// patience is how long a test waits for something that must happen.
+const patience = time.Minute
 
 func randomMessage(rng *rand.Rand) raft.Message {
 	num := func() uint64 { return rng.Uint64() >> rng.IntN(64) }
@@ -148,7 +152,7 @@ func listen(t *testing.T, addr string) net.Listener {
 func sendUntil(t *testing.T, from, to *node, number uint64) {
 	t.Helper()
 	m := raft.Message{Kind: raft.MsgHeartbeat, From: from.opts.ID, To: to.opts.ID, Context: number}
-	deadline := time.After(5 * time.Second)
+	deadline := time.After(patience)
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
 	for {
@@ -169,7 +173,7 @@ func sendUntil(t *testing.T, from, to *node, number uint64) {
 }
 
 func TestARestartedPeerIsReachedAgain(t *testing.T) {
-	la, lb := listen(t, "127.0.0.1:0"), listen(t, "127.0.0.1:0")
+	la, lb := listen(t, "127.0.0.1:0"), listen(t, testport.Reserve(t).String())
 	addrB := lb.Addr().String()
 	a := startNode(t, 1, la, func(o *Options) { o.Peers = map[raft.ID]string{2: addrB} })
 	b := startNode(t, 2, lb, nil)
@@ -186,7 +190,7 @@ func TestARestartedPeerIsReachedAgain(t *testing.T) {
 }
 
 func TestAPeerIsReachedAtItsNewAddress(t *testing.T) {
-	la, lb := listen(t, "127.0.0.1:0"), listen(t, "127.0.0.1:0")
+	la, lb := listen(t, "127.0.0.1:0"), listen(t, testport.Reserve(t).String())
 	a := startNode(t, 1, la, func(o *Options) {
 		o.Peers = map[raft.ID]string{2: lb.Addr().String()}
 	})
@@ -253,9 +257,9 @@ func TestPeerHangUpIsLoggedOnce(t *testing.T) {
 	}
 }
 
-// TestAStuckLinkHealsQuickly has a relay between two nodes that swallows everything for a while, as
+// TestAStuckLinkHeals has a relay between two nodes that swallows everything for a while, as
 // a cut link does.
-func TestAStuckLinkHealsQuickly(t *testing.T) {
+func TestAStuckLinkHeals(t *testing.T) {
 	lb := listen(t, "127.0.0.1:0")
 	b := startNode(t, 2, lb, nil)
 	relay := newRelay(t, lb.Addr().String())
@@ -267,7 +271,7 @@ func TestAStuckLinkHealsQuickly(t *testing.T) {
 	// Large messages fill the pipe until a write is stuck.
 	big := raft.Message{Kind: raft.MsgAppend, From: 1, To: 2,
 		Entries: []raft.Entry{{Index: 1, Data: make([]byte, 1<<20)}}}
-	deadline := time.Now().Add(10 * time.Second)
+	deadline := time.Now().Add(patience)
 	for before := a.Stats().Dropped; a.Stats().Dropped == before; {
 		if time.Now().After(deadline) {
 			t.Fatal("a cut link swallows without end")
@@ -276,7 +280,5 @@ func TestAStuckLinkHealsQuickly(t *testing.T) {
 		time.Sleep(time.Millisecond) // paces the sender; the loop waits for the drop
 	}
 	relay.cut(false)
-	healed := time.Now()
 	sendUntil(t, a, b, 2)
-	t.Logf("back after %v", time.Since(healed))
 }

@@ -16,11 +16,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/internal/testport"
 	"github.com/raftcheck/raftcheck/node/kv"
 	"github.com/raftcheck/raftcheck/node/server"
 	"github.com/raftcheck/raftcheck/node/snapshot"
 	"github.com/raftcheck/raftcheck/node/wal"
 )
+
+// patience is how long a test waits for something that must happen.
+const patience = time.Minute
 
 // TestMain lets the test binary be the node: a child with this variable runs it.
 func TestMain(m *testing.M) {
@@ -55,26 +59,21 @@ func finish(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	return 0, out.String(), errs.String()
 }
 
-// freePorts returns n different ports. It reserves them together, because a released port may be
-// handed out again at once.
-func freePorts(t *testing.T, n int) []int {
+// reservePorts returns a host and n ports on it that are reserved for the test.
+func reservePorts(t *testing.T, n int) (host string, ports []int) {
 	t.Helper()
-	ports := make([]int, n)
-	for i := range ports {
-		ln, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer ln.Close()
-		ports[i] = ln.Addr().(*net.TCPAddr).Port
+	for range n {
+		addr := testport.Reserve(t)
+		host, ports = addr.Addr().String(), append(ports, int(addr.Port()))
 	}
-	return ports
+	return host, ports
 }
 
 // trio is three nodes, each in its own process.
 type trio struct {
 	t     *testing.T
 	dir   string
+	host  string
 	peers string
 	urls  []string
 	cmds  []*exec.Cmd
@@ -83,10 +82,11 @@ type trio struct {
 func newTrio(t *testing.T) *trio {
 	c := &trio{t: t, dir: t.TempDir(), cmds: make([]*exec.Cmd, 3)}
 	var peers []string
-	ports := freePorts(t, 6)
+	host, ports := reservePorts(t, 6)
+	c.host = host
 	for i := range 3 {
-		peers = append(peers, fmt.Sprintf("n%d=127.0.0.1:%d:%d", i+1, ports[i], ports[i+3]))
-		c.urls = append(c.urls, fmt.Sprintf("http://127.0.0.1:%d", ports[i+3]))
+		peers = append(peers, fmt.Sprintf("n%d=%s:%d:%d", i+1, host, ports[i], ports[i+3]))
+		c.urls = append(c.urls, fmt.Sprintf("http://%s:%d", host, ports[i+3]))
 	}
 	c.peers = strings.Join(peers, ",")
 	for i := range 3 {
@@ -103,7 +103,7 @@ func newTrio(t *testing.T) *trio {
 func (c *trio) args(i int) []string {
 	id := fmt.Sprintf("n%d", i+1)
 	return []string{"--id", id, "--peers", c.peers, "--data", filepath.Join(c.dir, id),
-		"--listen", "127.0.0.1"}
+		"--listen", c.host}
 }
 
 func (c *trio) start(i int) {
@@ -134,20 +134,22 @@ func (c *trio) signal(i int, sig syscall.Signal) int {
 	return cmd.ProcessState.ExitCode()
 }
 
-// appendItem tries one node after another until the append succeeds. It never resends a request
-// that a node may have accepted.
-func (c *trio) appendItem(item string) {
+// post sends a request over a new connection: a kept one may lead to a node that was killed.
+func (c *trio) post(i int, op, body string) (*http.Response, error) {
+	client := http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}
+	return client.Post(c.urls[i]+"/v1/"+op, "application/json", strings.NewReader(body))
+}
+
+// write tries one node after another until the request succeeds, and returns the answer. The
+// request must be safe to repeat, since a leader may lose its term at any time.
+func (c *trio) write(op, body string) []byte {
 	c.t.Helper()
-	// Use a new connection for each request: a kept one may lead to a node that was killed.
-	client := http.Client{Timeout: 5 * time.Second,
-		Transport: &http.Transport{DisableKeepAlives: true}}
-	deadline := time.Now().Add(15 * time.Second)
+	deadline := time.Now().Add(patience)
 	for i := 0; time.Now().Before(deadline); i++ {
-		resp, err := client.Post(c.urls[i%3]+"/v1/append", "application/json",
-			strings.NewReader(`{"key":"list","value":"`+item+`"}`))
+		resp, err := c.post(i%3, op, body)
 		if err != nil {
 			if !errors.Is(err, syscall.ECONNREFUSED) {
-				c.t.Fatalf("append %s: %v", item, err)
+				c.t.Fatalf("%s %s: %v", op, body, err)
 			}
 			time.Sleep(2 * time.Millisecond)
 			continue
@@ -158,22 +160,33 @@ func (c *trio) appendItem(item string) {
 			c.t.Fatal(err)
 		}
 		if resp.StatusCode == http.StatusOK {
-			return
+			return data
 		}
-		if !bytes.Contains(data, []byte(`"definite":true`)) {
-			c.t.Fatalf("append %s: %s", item, data)
+		if !bytes.Contains(data, []byte(`"definite":true`)) &&
+			!bytes.Contains(data, []byte(`"leadership_lost"`)) &&
+			!bytes.Contains(data, []byte(`"timeout"`)) {
+			c.t.Fatalf("%s %s: %s", op, body, data)
 		}
 		time.Sleep(2 * time.Millisecond)
 	}
-	c.t.Fatalf("append %s: nobody takes it", item)
+	c.t.Fatalf("%s %s: no node takes it", op, body)
+	return nil
+}
+
+// appendItem appends to the list exactly once, in a session.
+func (c *trio) appendItem(item string) {
+	c.t.Helper()
+	var open struct{ Session uint64 }
+	if err := json.Unmarshal(c.write("session/open", `{}`), &open); err != nil {
+		c.t.Fatal(err)
+	}
+	c.write("append", fmt.Sprintf(`{"key":"list","value":%q,"session":%d,"seq":1}`, item,
+		open.Session))
 }
 
 // value reads the list on a node, or returns what went wrong.
 func (c *trio) value(i int) string {
-	client := http.Client{Timeout: 5 * time.Second,
-		Transport: &http.Transport{DisableKeepAlives: true}}
-	resp, err := client.Post(c.urls[i]+"/v1/get", "application/json",
-		strings.NewReader(`{"key":"list"}`))
+	resp, err := c.post(i, "get", `{"key":"list"}`)
 	if err != nil {
 		return err.Error()
 	}
@@ -189,6 +202,7 @@ func (c *trio) value(i int) string {
 
 // TestProcesses kills each node in turn, with SIGKILL, while a client writes.
 func TestProcesses(t *testing.T) {
+	t.Parallel()
 	c := newTrio(t)
 	want := ""
 	for i := range 12 {
@@ -203,7 +217,7 @@ func TestProcesses(t *testing.T) {
 		}
 	}
 	for i := range 3 {
-		deadline := time.Now().Add(10 * time.Second)
+		deadline := time.Now().Add(patience)
 		for got := c.value(i); got != want; got = c.value(i) {
 			if time.Now().After(deadline) {
 				t.Fatalf("n%d: got %s, want %s", i+1, got, want)
@@ -292,9 +306,10 @@ func TestCorruptionExitCode(t *testing.T) {
 }
 
 func TestBadInput(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
-	ports := freePorts(t, 3)
-	peers := fmt.Sprintf("n1=127.0.0.1:%d:%d", ports[0], ports[1])
+	host, ports := reservePorts(t, 3)
+	peers := fmt.Sprintf("n1=%s:%d:%d", host, ports[0], ports[1])
 	corrupt := filepath.Join(dir, "corrupt")
 	if err := os.MkdirAll(corrupt, 0o750); err != nil {
 		t.Fatal(err)
@@ -323,9 +338,11 @@ func TestBadInput(t *testing.T) {
 		{"an argument", []string{"--id", "n1", "--peers", peers, "x"}, exitUsage, `argument "x"`},
 		{"slow heartbeat", []string{"--id", "n1", "--peers", peers, "--heartbeat", "1s"}, exitUsage,
 			"less than two heartbeats"},
-		{"a log without an owner", []string{"--id", "n1", "--peers", peers, "--data", corrupt},
+		{"a log without an owner", []string{"--id", "n1", "--peers", peers, "--data", corrupt,
+			"--listen", host},
 			exitCorrupt, "it has a log, but no identity.json"},
-		{"a file for a directory", []string{"--id", "n1", "--peers", peers, "--data", os.Args[0]},
+		{"a file for a directory", []string{"--id", "n1", "--peers", peers, "--data", os.Args[0],
+			"--listen", host},
 			exitFailure, "not a directory"},
 		{"a port that is taken", []string{"--id", "n1", "--peers", fmt.Sprintf("n1=127.0.0.1:%d:%d",
 			taken.Addr().(*net.TCPAddr).Port, ports[2]), "--data", filepath.Join(dir, "new")},

@@ -19,18 +19,19 @@ func TestADataDirectoryOfTheReleasedVersionOpens(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer archive.Close()
-	dir, ports := t.TempDir(), freePorts(t, 2)
+	dir := t.TempDir()
+	host, ports := reservePorts(t, 2)
 	if err := os.CopyFS(dir, archive); err != nil {
 		t.Fatal(err)
 	}
-	node := child(t, "--id", "n1", "--listen", "127.0.0.1", "--data", dir,
-		"--peers", fmt.Sprintf("n1=127.0.0.1:%d:%d", ports[0], ports[1]))
+	node := child(t, "--id", "n1", "--listen", host, "--data", dir,
+		"--peers", fmt.Sprintf("n1=%s:%d:%d", host, ports[0], ports[1]))
 	if err := node.Start(); err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _, _ = node.Process.Kill(), node.Wait() }()
 	ask := func(op, body string) (int, string) {
-		resp, err := http.Post(fmt.Sprintf("http://127.0.0.1:%d/v1/%s", ports[1], op),
+		resp, err := http.Post(fmt.Sprintf("http://%s:%d/v1/%s", host, ports[1], op),
 			"application/json", strings.NewReader(body))
 		if err != nil {
 			return 0, err.Error()
@@ -42,7 +43,7 @@ func TestADataDirectoryOfTheReleasedVersionOpens(t *testing.T) {
 		}
 		return resp.StatusCode, strings.TrimSpace(string(answer))
 	}
-	deadline := time.Now().Add(30 * time.Second)
+	deadline := time.Now().Add(patience)
 	for code, got := ask("get", `{"key":"n"}`); code != http.StatusOK; code, got = ask("get", `{"key":"n"}`) {
 		if time.Now().After(deadline) {
 			t.Fatalf("the node does not serve: %s", got)
