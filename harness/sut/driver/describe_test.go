@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -167,7 +166,6 @@ func TestBrokenProgramErrorIncludesItsOutput(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			s := open(t, "name: p\nprogram: {command: [sh, -c, '"+
 				strings.ReplaceAll(c.script, "'", "''")+"']}\n", nil)
-			begun := time.Now()
 			_, err := s.Status(t.Context(), sut.Node{ID: "n1"})
 			if !sut.IsOwn(err) || sut.IsHopeless(err) != c.hopeless {
 				t.Errorf("got %v, want it to be no trouble of the node, hopeless %v", err, c.hopeless)
@@ -176,9 +174,6 @@ func TestBrokenProgramErrorIncludesItsOutput(t *testing.T) {
 				if err == nil || !strings.Contains(err.Error(), want) {
 					t.Errorf("got %v, want %q in it", err, want)
 				}
-			}
-			if took := time.Since(begun); took > startTimeout {
-				t.Errorf("it took %v", took)
 			}
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // TestMain also runs the test binary as the client program.
@@ -27,8 +29,13 @@ func TestMain(m *testing.M) {
 
 // clientProgram answers depending on the key, or on the function if there is no key.
 func clientProgram() {
-	if os.Args[2] == "slow" {
-		time.Sleep(100 * time.Millisecond)
+	if gate, slow := strings.CutPrefix(os.Args[2], "after="); slow {
+		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+		defer cancel()
+		exists := func() bool { _, err := os.Stat(gate); return err == nil }
+		if wait.Until(ctx, time.Millisecond, exists) != nil {
+			return
+		}
 	}
 	in := bufio.NewScanner(os.Stdin)
 	for in.Scan() {
@@ -166,32 +173,49 @@ func TestAProgramThatHangsIsEndedAndAnotherStarted(t *testing.T) {
 	}
 }
 
-func TestAProgramThatBeginsSlowlyIsWaitedFor(t *testing.T) {
+// slowProgram returns a system whose program does not finish starting until ready is called.
+func slowProgram(t *testing.T) (s *System, ready func()) {
+	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := open(t, "name: p\nprogram: {command: ["+self+", client-program, slow]}\n", nil)
-	c := dial(t, s, sut.Node{ID: "n1"})
-	for begun := time.Now(); ; {
-		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Millisecond)
-		v, err := c.Get(ctx, "there")
-		cancel()
-		if err == nil && v.Data == "17" {
-			return
-		}
-		if !errors.Is(err, context.DeadlineExceeded) || time.Since(begun) > startTimeout {
-			t.Fatalf("got %v, %v", v, err)
+	gate := filepath.Join(t.TempDir(), "ready")
+	s = open(t, "name: p\nprogram: {command: ["+self+", client-program, 'after="+gate+"']}\n", nil)
+	return s, func() {
+		if err := os.WriteFile(gate, nil, 0o600); err != nil {
+			t.Fatal(err)
 		}
 	}
 }
 
-func TestTheNextClientGetsAProgramThatIsStillStarting(t *testing.T) {
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
+func TestAProgramThatBeginsSlowlyIsWaitedFor(t *testing.T) {
+	s, ready := slowProgram(t)
+	c := s.program(sut.Node{ID: "n1"})
+	t.Cleanup(func() { _ = c.Close() })
+	var started *process
+	for i := range 5 {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+		v, err := c.Get(ctx, "there")
+		cancel()
+		if !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatalf("while it starts: got %v, %v", v, err)
+		}
+		if i == 0 {
+			started = c.proc
+		}
 	}
-	s := open(t, "name: p\nprogram: {command: ["+self+", client-program, slow]}\n", nil)
+	ready()
+	if v, err := c.Get(t.Context(), "there"); err != nil || v.Data != "17" {
+		t.Errorf("got %v, %v", v, err)
+	}
+	if c.proc != started {
+		t.Error("another program was started")
+	}
+}
+
+func TestTheNextClientGetsAProgramThatIsStillStarting(t *testing.T) {
+	s, ready := slowProgram(t)
 	n := sut.Node{ID: "n1"}
 	hasty := s.program(n)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
@@ -201,6 +225,7 @@ func TestTheNextClientGetsAProgramThatIsStillStarting(t *testing.T) {
 	}
 	started := hasty.proc
 	_ = hasty.Close()
+	ready()
 	next := s.program(n)
 	t.Cleanup(func() { _ = next.Close() })
 	if v, err := next.Get(t.Context(), "empty"); err != nil || !v.Present || v.Data != "" {

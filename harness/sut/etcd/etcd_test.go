@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -18,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/web"
+	"github.com/raftcheck/raftcheck/internal/testport"
 )
 
 // gateway is an etcd that answers each path with the value in the map, and records the requests.
@@ -119,20 +119,23 @@ func TestWhichErrorsOfEtcdAreDefinite(t *testing.T) {
 
 func TestRefusedConnectionIsDefiniteButTimeoutIsNot(t *testing.T) {
 	release := make(chan struct{})
+	ctx, cancel := context.WithCancelCause(t.Context())
+	defer cancel(nil)
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		cancel(context.DeadlineExceeded) // the time is up once the node has the request
 		<-release
 	}))
 	addr := netip.MustParseAddrPort(server.Listener.Addr().String())
 	conn := &Conn{web: web.New(addr)}
 	defer conn.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-	defer cancel()
 	if err := conn.Put(ctx, "k", "1"); err == nil || sut.Definite(err) {
 		t.Errorf("a silent node: %v", err)
 	}
 	close(release)
 	server.Close()
-	if err := conn.Put(t.Context(), "k", "1"); !sut.Definite(err) {
+	gone := &Conn{web: web.New(testport.Reserve(t))}
+	defer gone.Close()
+	if err := gone.Put(t.Context(), "k", "1"); !sut.Definite(err) {
 		t.Errorf("a node that is gone: %v", err)
 	}
 }
@@ -354,9 +357,8 @@ func TestTransactionEncoding(t *testing.T) {
 }
 
 func TestMembersAreChangedOneAtATime(t *testing.T) {
-	node := func(i byte) sut.Node {
-		return sut.Node{ID: sut.NodeID([]byte{'n', '0' + i}), Addr: netip.AddrFrom4([4]byte{10, 0, 0, i})}
-	}
+	// The nodes have no address, so that the wait for a new member connects to no host.
+	node := func(i byte) sut.Node { return sut.Node{ID: sut.NodeID([]byte{'n', '0' + i})} }
 	for _, c := range []struct {
 		name        string
 		want        []sut.Node
@@ -377,8 +379,10 @@ func TestMembersAreChangedOneAtATime(t *testing.T) {
 		{"a member is replaced", []sut.Node{node(1), node(2), node(4)}, nil, "", true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
 			s := Changing{&System{}}
-			s.rememberAddresses(node(3)) // it was added but has not started, so it has no name
+			// n3 was added but has not started, so it has no name.
+			s.rememberAddresses(sut.Node{ID: "n3", Addr: netip.MustParseAddr("10.0.0.3")})
 			conn, g := serve(t, s.System, 0, map[string]string{
 				"cluster/member/add": "{}", "cluster/member/remove": "{}", "cluster/member/promote": "{}",
 				"cluster/member/list": `{"members":[{"ID":"11","name":"n1"},{"ID":"12","name":"n2"},

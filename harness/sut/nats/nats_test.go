@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/testport"
 )
 
 // server supports the part of NATS's protocol that requests need. It answers by the prefix of the
@@ -132,18 +133,24 @@ func TestWhichErrorsOfNATSAreDefinite(t *testing.T) {
 		{"an empty acknowledgement", "{}", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			conn := serve(t, map[string]string{prefix: c.answer}).conn(t, false)
-			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+			s := serve(t, map[string]string{prefix: c.answer})
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			err := conn.Put(ctx, "k", "1")
+			if c.answer == silent {
+				go func() { // the time is up once the node has the request
+					<-s.asked
+					cancel()
+				}()
+			}
+			err := s.conn(t, false).Put(ctx, "k", "1")
 			if err == nil || sut.Definite(err) != c.definite {
 				t.Errorf("got %v, want definite %v", err, c.definite)
 			}
 		})
 	}
-	gone := serve(t, nil)
-	_ = gone.listener.Close()
-	if err := gone.conn(t, false).Put(t.Context(), "k", "1"); !sut.Definite(err) {
+	gone := &Conn{url: "nats://" + testport.Reserve(t).String()}
+	defer gone.Close()
+	if err := gone.Put(t.Context(), "k", "1"); !sut.Definite(err) {
 		t.Errorf("a node that is gone: %v", err)
 	}
 }

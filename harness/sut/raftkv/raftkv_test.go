@@ -3,7 +3,6 @@ package raftkv
 import (
 	"context"
 	"encoding/json"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -12,11 +11,11 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/testport"
 )
 
 // serve starts a node that answers every request with handler.
@@ -75,10 +74,13 @@ func TestErrorIsDefiniteOnlyIfNodeSaysSo(t *testing.T) {
 
 func TestATimeoutIsIndefinite(t *testing.T) {
 	release := make(chan struct{})
-	conn := serve(t, func(http.ResponseWriter, *http.Request) { <-release })
 	defer close(release)
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(t.Context())
+	defer cancel(nil)
+	conn := serve(t, func(http.ResponseWriter, *http.Request) {
+		cancel(context.DeadlineExceeded) // the time is up once the node has the request
+		<-release
+	})
 	if err := conn.Put(ctx, "k", "1"); err == nil || sut.Definite(err) {
 		t.Errorf("got %v", err)
 	}
@@ -110,15 +112,8 @@ func TestSomeRequestsSayHowLongTheNodeMayTake(t *testing.T) {
 }
 
 func TestARefusedConnectionIsDefinite(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
 	c := System{}.conn(sut.Node{ID: "n1", Addr: netip.MustParseAddr("127.0.0.1")})
-	c.base = "http://" + l.Addr().String()
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
+	c.base = "http://" + testport.Reserve(t).String()
 	if err := c.Put(t.Context(), "k", "1"); !sut.Definite(err) {
 		t.Errorf("got %v", err)
 	}

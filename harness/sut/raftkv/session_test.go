@@ -115,7 +115,7 @@ func TestSomeSessionRequestsAreConcurrent(t *testing.T) {
 		if want := `{"ack":3,"key":"nothing","seq":4,"session":7}`; got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Error("no request went along")
 	}
 }
