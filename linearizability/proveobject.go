@@ -182,20 +182,24 @@ func (f *objectFrontier) proves(core []int32) bool {
 }
 
 // reachable returns the states that operations of these classes can lead to. If there are too many,
-// it uses up the steps, and nothing is proven this way.
+// it uses up the steps, and nothing is proven this way. It does the same if a state takes many more
+// operations than there are classes: an append leads to ever longer lists, and the time to compute
+// them grows with the square of their number.
 func (f *objectFrontier) reachable(classes map[int32]bool) []uint32 {
 	const most = 1 << 13
-	known := map[object.State]bool{0: true}
+	deepest := len(classes) + 64
+	depth := map[object.State]int{0: 0} // how many operations lead to each state
 	all := []uint32{0}
 	for at := 0; at < len(all) && f.steps > 0; at++ {
-		if len(all) > most {
+		from := object.State(all[at])
+		if len(all) > most || depth[from] > deepest {
 			f.steps = 0
 		}
 		for class := range classes {
 			f.steps--
-			for _, s := range f.step(object.State(all[at]), class) {
-				if !known[s] {
-					known[s] = true
+			for _, s := range f.step(from, class) {
+				if _, known := depth[s]; !known {
+					depth[s] = depth[from] + 1
 					all = append(all, uint32(s))
 				}
 			}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/linearizability/object"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
@@ -90,5 +91,30 @@ func TestTwoHoldersOfALock(t *testing.T) {
 		&check.Input{History: script(t, lines...)}).Findings[0]
 	if len(f.Ops) != 2 || f.Time.Milliseconds() != 3003 {
 		t.Errorf("got operations %v at %v: %s", f.Ops, f.Time, f.Text)
+	}
+}
+
+// Each state of a list is longer than the one before, so it took many seconds to reach the limit on
+// their number, for a history of three operations.
+func TestReachableGivesUpEarlyOnAListThatGrows(t *testing.T) {
+	for _, c := range []struct {
+		name         string
+		last         object.State
+		most         int
+		wantGivingUp bool
+	}{
+		{"a chain that ends is followed to its end", 50, 51, false},
+		{"a chain without an end is given up", -1, 100, true},
+	} {
+		f := &objectFrontier{steps: askSteps, step: func(s object.State, _ int32) []object.State {
+			if s == c.last {
+				return nil
+			}
+			return []object.State{s + 1}
+		}}
+		got := len(f.reachable(map[int32]bool{0: true}))
+		if gaveUp := f.steps <= 0; got > c.most || gaveUp != c.wantGivingUp {
+			t.Errorf("%s: got %d states, gave up %v; want at most %d", c.name, got, gaveUp, c.most)
+		}
 	}
 }
