@@ -40,10 +40,10 @@ func testClocks(t *testing.T, cfg Config) {
 	})
 	must(t, h.SkewClocks(t.Context(), nil, nil))
 	gained = gain(t, spec)
-	until := last(t, spec, "n2").Mono + time.Second
+	until := last(t, spec, "n1").Wall + int64(time.Second)
 	eventually(t, "a second goes by", func() error {
-		if m := last(t, spec, "n2").Mono; m < until {
-			return fmt.Errorf("it is %v, want %v", m, until)
+		if left := time.Duration(until - last(t, spec, "n1").Wall); left > 0 {
+			return fmt.Errorf("%v are left", left)
 		}
 		return nil
 	})
@@ -77,7 +77,7 @@ func testClocks(t *testing.T, cfg Config) {
 		return nil
 	}))
 	wallIs(t, spec, "n1", -time.Hour)
-	all, err := looks(spec, "n1")
+	all, err := looks(spec, "n1", 0)
 	must(t, err)
 	for _, l := range all {
 		if l.Boot > 1 && time.Since(time.Unix(0, l.Wall)) < 50*time.Minute {
@@ -139,9 +139,17 @@ func wallIs(t *testing.T, spec cluster.Spec, id sut.NodeID, offset time.Duration
 	})
 }
 
-// gain returns how far the monotonic clock of n1 is ahead of that of n2. Both started at about the
-// same time.
+// gain returns the monotonic clock of n1 minus its wall clock, which must be right. Both are from
+// the same new line of its log, so the result does not depend on when the node gets to run.
 func gain(t *testing.T, spec cluster.Spec) time.Duration {
 	t.Helper()
-	return last(t, spec, "n1").Mono - last(t, spec, "n2").Mono
+	var l Look
+	asked := time.Now().UnixNano()
+	eventually(t, "a new line from n1", func() error {
+		if l = last(t, spec, "n1"); l.Wall < asked {
+			return fmt.Errorf("the last is %v older", time.Duration(asked-l.Wall))
+		}
+		return nil
+	})
+	return l.Mono - time.Duration(l.Wall)
 }

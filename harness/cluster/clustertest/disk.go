@@ -200,9 +200,14 @@ func testReplacedDisk(t *testing.T, cfg Config) {
 		}
 		return nil
 	})
-	_, marked, _ := strings.Cut(logText(t, spec, "n1"), `"ev":"damaged"`)
-	old, own, _ := strings.Cut(marked, `"ev":"repaired"`)
-	if strings.Count(old, `"testnode"`) == 0 || strings.Count(own, `"testnode"`) == 0 {
-		t.Errorf("its log does not show where it ran on the old files:\n%s", logText(t, spec, "n1"))
-	}
+	// A node may answer before it has written its first line.
+	eventually(t, "its log shows where it ran on the old files", func() error {
+		log := logText(t, spec, "n1")
+		_, marked, _ := strings.Cut(log, `"ev":"damaged"`)
+		old, own, _ := strings.Cut(marked, `"ev":"repaired"`)
+		if !strings.Contains(old, `"testnode"`) || !strings.Contains(own, `"testnode"`) {
+			return fmt.Errorf("it is:\n%s", log)
+		}
+		return nil
+	})
 }

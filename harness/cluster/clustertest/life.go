@@ -52,10 +52,10 @@ func testInterrupted(t *testing.T, cfg Config) {
 	enough := errors.New("enough")
 	var runs []string
 	for wait := 20 * time.Millisecond; ; wait += wait {
-		spec := NewSpec(t, cfg, 3)
+		rt, spec := cfg.New(t), NewSpec(t, cfg, 3)
 		runs = append(runs, spec.Run)
 		ctx, cancel := context.WithTimeoutCause(t.Context(), wait, enough)
-		c, err := cfg.New(t).Up(ctx, spec)
+		c, err := rt.Up(ctx, spec)
 		cancel()
 		if err == nil { // Up was faster
 			must(t, c.Down(t.Context()))

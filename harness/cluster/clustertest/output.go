@@ -46,7 +46,7 @@ func testLogs(t *testing.T, cfg Config) {
 		t.Errorf("Lines received %d bytes that differ from the %d of the log", len(received), len(text))
 	}
 	mu.Unlock()
-	all, err := looks(spec, "n1")
+	all, err := looks(spec, "n1", 0)
 	must(t, err)
 	var prev Look
 	for i, l := range all {

@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -70,41 +71,34 @@ type Look struct {
 	RTT   map[sut.NodeID]int64  `json:"rtt"`
 }
 
-// looks returns all Looks in the log of a node. It ignores other lines, and a line that is still
-// being written.
-func looks(spec cluster.Spec, id sut.NodeID) ([]Look, error) {
-	f, err := os.Open(filepath.Join(spec.LogDir, string(id)+".log"))
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	var all []Look
-	sc := bufio.NewScanner(f)
-	sc.Buffer(nil, 1<<20)
-	for sc.Scan() {
+// looks returns the last n Looks in the log of a node, or all if n is 0. It ignores
+// other lines, and a line that is still being written.
+func looks(spec cluster.Spec, id sut.NodeID, n int) (all []Look, err error) {
+	log, err := os.ReadFile(filepath.Join(spec.LogDir, string(id)+".log"))
+	for _, line := range slices.Backward(bytes.Split(log, []byte("\n"))) {
 		var l Look
-		if json.Unmarshal(sc.Bytes(), &l) == nil && l.ID == id {
-			all = append(all, l)
+		if json.Unmarshal(line, &l) != nil || l.ID != id {
+			continue
+		}
+		if all = append(all, l); len(all) == n {
+			break
 		}
 	}
-	return all, sc.Err()
+	slices.Reverse(all)
+	return all, err
 }
 
 // last returns the last Look of a node.
 func last(t *testing.T, spec cluster.Spec, id sut.NodeID) Look {
 	t.Helper()
-	var l Look
-	eventually(t, "a line from "+string(id), func() error {
-		all, err := looks(spec, id)
-		if err == nil && len(all) == 0 {
+	var all []Look
+	eventually(t, "a line from "+string(id), func() (err error) {
+		if all, err = looks(spec, id, 1); err == nil && len(all) == 0 {
 			err = errors.New("it wrote none")
-		}
-		if err == nil {
-			l = all[len(all)-1]
 		}
 		return err
 	})
-	return l
+	return all[0]
 }
 
 // runsPrograms reports whether the nodes are testnodes. If not, the functions below do nothing.

@@ -29,7 +29,7 @@ func testUpgrade(t *testing.T, cfg Config) {
 	if !cfg.programs() {
 		return
 	}
-	all, err := looks(spec, "n2")
+	all, err := looks(spec, "n2", 0)
 	must(t, err)
 	for _, l := range all {
 		want := "testnode"

@@ -107,8 +107,14 @@ func TestRuntime(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	var parallel sync.Map // tests that have called Parallel; a test may ask for several runtimes
 	clustertest.Run(t, clustertest.Config{
-		New:   func(*testing.T) cluster.Runtime { return rt },
+		New: func(t *testing.T) cluster.Runtime {
+			if _, called := parallel.LoadOrStore(t, true); !called {
+				t.Parallel() // most of the time a test waits for its nodes
+			}
+			return rt
+		},
 		Image: node,
 		Next:  next,
 		Left:  func(_ context.Context, run string) ([]string, error) { return left(dir, run) },
