@@ -161,6 +161,7 @@ func TestWholeRunsGetTheRightVerdict(t *testing.T) {
 	} {
 		for seed := range uint64(2) {
 			t.Run(c.name, func(t *testing.T) {
+				t.Parallel()
 				synctest.Test(t, func(t *testing.T) {
 					w := runAndJudge(t, t.Context(), c.behaviour, seed)
 					if w.err != nil {

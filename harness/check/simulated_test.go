@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -25,39 +26,44 @@ var (
 func TestSimulatedClustersAreValid(t *testing.T) {
 	dir := t.TempDir()
 	sim := filepath.Join(dir, "sim")
-	build := exec.Command("go", "build", "-o", sim, "../../node/sim")
+	build := exec.Command("go", "build", "-ldflags=-w", "-o", sim, "../../node/sim")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build the simulator: %v\n%s", err, out)
 	}
-	judged := 0
-	for seed := range *simulated {
-		name := strconv.Itoa(*first + seed)
-		out, err := exec.Command(sim, "-from", name, "-seeds", "1", "-traces", dir).CombinedOutput()
-		if err != nil {
-			t.Fatalf("seed %s: %v\n%s", name, err, out)
+	var judged atomic.Int64
+	t.Run("seed", func(t *testing.T) {
+		for seed := range *simulated {
+			name := strconv.Itoa(*first + seed)
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				out, err := exec.Command(sim, "-from", name, "-seeds", "1", "-traces", dir).CombinedOutput()
+				if err != nil {
+					t.Fatalf("%v\n%s", err, out)
+				}
+				run := filepath.Join(dir, name)
+				logs, err := filepath.Glob(filepath.Join(run, "nodes", "*.log"))
+				if err != nil || len(logs) == 0 {
+					t.Fatalf("%d traces, %v", len(logs), err)
+				}
+				in := &Input{History: &history.History{}, Dir: os.DirFS(run)}
+				for _, path := range logs {
+					in.Promises.Nodes = append(in.Promises.Nodes, strings.TrimSuffix(filepath.Base(path), ".log"))
+				}
+				for _, c := range Traces() {
+					switch r := c.Check(t.Context(), in); r.Validity {
+					case Invalid:
+						t.Errorf("%s: %s: %s", c.Name(), r.Findings[0].Class, r.Reason)
+					case Valid:
+						judged.Add(1)
+					}
+				}
+				if err := os.RemoveAll(run); err != nil {
+					t.Fatal(err)
+				}
+			})
 		}
-		run := filepath.Join(dir, name)
-		logs, err := filepath.Glob(filepath.Join(run, "nodes", "*.log"))
-		if err != nil || len(logs) == 0 {
-			t.Fatalf("seed %s: %d traces, %v", name, len(logs), err)
-		}
-		in := &Input{History: &history.History{}, Dir: os.DirFS(run)}
-		for _, path := range logs {
-			in.Promises.Nodes = append(in.Promises.Nodes, strings.TrimSuffix(filepath.Base(path), ".log"))
-		}
-		for _, c := range Traces() {
-			switch r := c.Check(t.Context(), in); r.Validity {
-			case Invalid:
-				t.Errorf("seed %s: %s: %s: %s", name, c.Name(), r.Findings[0].Class, r.Reason)
-			case Valid:
-				judged++
-			}
-		}
-		if err := os.RemoveAll(run); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if judged < *simulated*8 {
-		t.Errorf("%d promises were judged in %d clusters, want most", judged, *simulated)
+	})
+	if n := int(judged.Load()); n < *simulated*8 {
+		t.Errorf("%d promises were judged in %d clusters, want most", n, *simulated)
 	}
 }

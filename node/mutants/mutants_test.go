@@ -34,6 +34,7 @@ func needGit(t *testing.T) {
 
 // TestPatchesApply fails when a refactoring changes the code without updating the patches.
 func TestPatchesApply(t *testing.T) {
+	t.Parallel()
 	needGit(t)
 	mutants := load(t)
 	if len(mutants) < 25 {
@@ -52,6 +53,7 @@ func TestMutantsAreFound(t *testing.T) {
 	if testing.Short() {
 		t.Skip("building mutants takes a while")
 	}
+	t.Parallel()
 	needGit(t)
 	few := []string{"A07", "B01", "B12", "C01", "D14", "E03", "F03", "F18"}
 	for _, m := range load(t) {
@@ -59,6 +61,7 @@ func TestMutantsAreFound(t *testing.T) {
 			continue
 		}
 		t.Run(m.ID, func(t *testing.T) {
+			t.Parallel()
 			overlay, err := m.Overlay(root, t.TempDir())
 			if err != nil {
 				t.Fatal(err)
@@ -75,7 +78,7 @@ func TestMutantsAreFound(t *testing.T) {
 // huntByTest runs a test of the core, which must fail on the mutant.
 func huntByTest(t *testing.T, overlay, name string) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay,
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", overlay,
 		"-run", "^"+name+"$", "./node/raft")
 	cmd.Dir = root
 	out, err := cmd.CombinedOutput()
@@ -96,7 +99,7 @@ func huntBySeed(t *testing.T, m *Mutant, overlay string) {
 	}
 	bin := filepath.Join(t.TempDir(), "sim")
 	build := exec.CommandContext(t.Context(), "go", "build", "-overlay", overlay,
-		"-o", bin, "./node/sim")
+		"-ldflags=-w", "-o", bin, "./node/sim")
 	build.Dir = root
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, out)

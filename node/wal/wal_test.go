@@ -8,6 +8,7 @@ import (
 	"hash/crc32"
 	"io/fs"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"syscall"
 	"testing"
@@ -119,6 +120,9 @@ func diff(want, got state) string {
 		if len(s.Entries) == 0 {
 			s.Entries = nil
 		}
+	}
+	if reflect.DeepEqual(want, got) { // cmp.Diff is slow, even for equal states
+		return ""
 	}
 	return cmp.Diff(want, got)
 }

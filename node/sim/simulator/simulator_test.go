@@ -4,10 +4,16 @@ import (
 	"bytes"
 	"math/rand/v2"
 	"runtime"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"testing"
 )
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(800) // runs are short-lived, and the heap is small
+	m.Run()
+}
 
 // runAll runs the first n multiples of every as seeds, on all processors, and sums their
 // statistics.
