@@ -3,7 +3,7 @@
 // These functions are never called here. Their code is copied into another process, where it
 // replaces functions of the vDSO: it follows the calling convention of C, makes calls only through
 // the page whose address replaces PAGE, and ends with END, which marks its length for copyCode.
-// The layout of the page is in page_linux_amd64.go.
+// The layout of the page is in page_linux.go.
 
 #define PAGE $0x7261667463686b01
 #define END  BYTE $0x0f; BYTE $0x0b; BYTE $0x72; BYTE $0x63; BYTE $0x65; BYTE $0x6e; BYTE $0x64; BYTE $0x0b

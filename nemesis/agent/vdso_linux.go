@@ -1,3 +1,5 @@
+//go:build amd64
+
 package agent
 
 import (
@@ -28,11 +30,20 @@ type patch struct {
 
 // entry is the start of a vDSO function.
 type entry struct {
-	name string
-	addr uint64
-	size uint64 // of the whole instructions that a jump overwrites
-	off  uint64 // offset of its replacement in our pages
-	old  []byte // the overwritten bytes
+	name  string
+	start uint64 // address of the function
+	addr  uint64 // address of the jump
+	size  uint64 // of the whole instructions that a jump overwrites
+	off   uint64 // offset of its replacement in our pages
+	old   []byte // the overwritten bytes
+}
+
+// site is the place for a jump at the start of a function.
+type site struct {
+	skip int // size of the landing pad for indirect calls, which must stay before the jump
+	size int // of the whole instructions that the jump overwrites
+	// displaced is code that does their work at another address, or nil if there is no such code.
+	displaced []byte
 }
 
 // vdso is a process's copy of the code that reads clocks without a system call.
@@ -101,7 +112,7 @@ func parseVDSO(base uint64, image []byte) (*vdso, error) {
 	if err != nil {
 		return nil, err
 	}
-	if file.Class != elf.ELFCLASS64 || file.Machine != elf.EM_X86_64 {
+	if file.Class != elf.ELFCLASS64 || file.Machine != machine {
 		return nil, fmt.Errorf("it has an unsupported format: %v, %v", file.Class, file.Machine)
 	}
 	at := slices.IndexFunc(file.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_LOAD })
@@ -118,12 +129,13 @@ func parseVDSO(base uint64, image []byte) (*vdso, error) {
 			v.symbols[s.Name] = s
 		}
 	}
-	insn := bytes.Index(v.image, []byte{0x0f, 0x05})
-	if insn < 0 {
-		return nil, errors.New("it has no syscall instruction")
+	for off := 0; off < len(image); off += insnAlign {
+		if bytes.HasPrefix(image[off:], []byte(syscallInsn)) {
+			v.insn = base + uint64(off)
+			return v, nil
+		}
 	}
-	v.insn = v.base + uint64(insn)
-	return v, nil
+	return nil, errors.New("it has no syscall instruction")
 }
 
 // gapNear returns an address for our pages within reach of a jump, with a free page on either side.
@@ -131,11 +143,9 @@ func parseVDSO(base uint64, image []byte) (*vdso, error) {
 func gapNear(all []region, near uint64) (uint64, error) {
 	const (
 		room   = imagePages * pageSize
-		reach  = 1 << 30
-		growth = reach / 2
-		top    = 1<<47 - pageSize // end of the address space of a process
+		growth = 1 << 29
 	)
-	best, distance := uint64(0), uint64(reach)
+	best, distance := uint64(0), uint64(jumpReach)
 	try := func(at, lo, hi uint64) {
 		far := max(at, near) - min(at, near)
 		if at >= lo+pageSize && at+room+pageSize <= hi && far < distance {
@@ -143,8 +153,8 @@ func gapNear(all []region, near uint64) (uint64, error) {
 		}
 	}
 	lo := uint64(1 << 16)
-	for _, r := range append(slices.Clone(all), region{from: top}) {
-		hi := min(r.from, top)
+	for _, r := range append(slices.Clone(all), region{from: addressEnd}) {
+		hi := min(r.from, addressEnd)
 		if hi > lo {
 			try(lo+pageSize, lo, hi)
 			if strings.HasPrefix(r.name, "[stack") {
@@ -178,17 +188,19 @@ func (h *held) install() (*patch, error) {
 	if err != nil {
 		return nil, fmt.Errorf("map pages at %#x: %w", v.gap, err)
 	}
-	code, err := buildCode(p.base, displaced, p.entries[0].addr+uint64(len(displaced)))
+	code, err := buildCode(p.base, displaced, p.entries[0].addr+p.entries[0].size)
 	if err != nil {
 		return nil, err
-	}
-	err = errors.Join(h.write(p.base, code), h.write(p.base+pageSize, buildData(p.base)))
-	if err != nil {
-		return nil, fmt.Errorf("fill pages at %#x: %w", p.base, err)
 	}
 	if _, err := h.syscall(tid, v.insn, unix.SYS_MPROTECT, p.base, pageSize,
 		unix.PROT_READ|unix.PROT_EXEC); err != nil {
 		return nil, fmt.Errorf("make the code executable: %w", err)
+	}
+	// Write the code only now: the kernel updates the instruction caches, which arm64 does not keep
+	// coherent, when a tracer writes to an executable page.
+	err = errors.Join(h.write(p.base, code), h.write(p.base+pageSize, buildData(p.base)))
+	if err != nil {
+		return nil, fmt.Errorf("fill pages at %#x: %w", p.base, err)
 	}
 	return p, nil
 }
@@ -198,32 +210,27 @@ func (h *held) install() (*patch, error) {
 func (v *vdso) entries() ([]entry, []byte, error) {
 	var entries []entry
 	var displaced []byte
-	for _, e := range []entry{{name: "__vdso_clock_gettime"},
-		{name: "__vdso_gettimeofday", off: offTimeOfDay}, {name: "__vdso_time", off: offTime}} {
-		s, ok := v.symbols[e.name]
+	for i, f := range replacements() {
+		symbol, ok := v.symbols[f.name]
 		if !ok {
-			if len(entries) == 0 {
-				return nil, nil, fmt.Errorf("the vDSO has no %s", e.name)
+			if i == 0 {
+				return nil, nil, fmt.Errorf("the vDSO has no %s", f.name)
 			}
 			continue
 		}
-		e.addr = v.base + s.Value
-		code := v.image[s.Value:]
-		if endbr := []byte{0xf3, 0x0f, 0x1e, 0xfa}; bytes.HasPrefix(code, endbr) {
-			e.addr, code = e.addr+4, code[4:]
-		}
-		whole, movable, err := firstInstructions(code)
-		if err == nil && len(entries) == 0 && !movable {
-			err = fmt.Errorf("its first instructions, % x, depend on their place", whole)
-		}
+		s, err := findSite(v.image[symbol.Value:])
 		if err != nil {
-			return nil, nil, fmt.Errorf("%s: %w", e.name, err)
+			return nil, nil, fmt.Errorf("%s: %w", f.name, err)
 		}
-		if len(entries) == 0 {
-			displaced = whole
+		start, code := v.base+symbol.Value, v.image[symbol.Value:][s.skip:]
+		if i == 0 {
+			if displaced = s.displaced; displaced == nil {
+				return nil, nil, fmt.Errorf("%s: its first instructions, % x, depend on their place",
+					f.name, code[:s.size])
+			}
 		}
-		e.size, e.old = uint64(len(whole)), bytes.Clone(code[:jumpSize])
-		entries = append(entries, e)
+		entries = append(entries, entry{name: f.name, start: start, addr: start + uint64(s.skip),
+			size: uint64(s.size), off: uint64(f.off), old: bytes.Clone(code[:jumpSize])})
 	}
 	return entries, displaced, nil
 }
@@ -258,7 +265,7 @@ func (h *held) divert(p *patch, lines func() (clockLines, error)) error {
 
 // stepOut runs threads that are inside the size bytes at addr until they have left them.
 func (h *held) stepOut(addr, size uint64) error {
-	inside := func(r unix.PtraceRegs) bool { return r.Rip > addr && r.Rip < addr+size }
+	inside := func(r unix.PtraceRegs) bool { return r.PC() > addr && r.PC() < addr+size }
 	for _, tid := range h.threads {
 		var regs unix.PtraceRegs
 		if err := unix.PtraceGetRegs(tid, &regs); err != nil {
@@ -297,9 +304,11 @@ func (p *patch) change(mem *os.File, lines clockLines) error {
 	if _, err := mem.WriteAt(want, int64(block)); err != nil {
 		return fmt.Errorf("write clock lines: %w", err)
 	}
+	storeBarrier() // a thread that sees the new generation must see the new lines
 	if _, err := mem.WriteAt([]byte{next}, int64(p.base+pageSize)); err != nil {
 		return fmt.Errorf("switch to the new clock lines: %w", err)
 	}
+	storeBarrier() // and it must see the generation before the next change overwrites the old lines
 	p.gen, p.lines = next, lines
 	got := make([]byte, len(want))
 	if _, err := mem.ReadAt(got, int64(block)); err != nil || !bytes.Equal(got, want) {
@@ -312,7 +321,7 @@ var errDiffer = errors.New("they are not what was written")
 
 // readClock makes the process read one of its own clocks through its vDSO.
 func (h *held) readClock(p *patch, clock uint64) (int64, error) {
-	fn, trap := p.entries[0].addr, p.base+offTrap
+	fn, trap := p.entries[0].start, p.base+offTrap
 	stack, ts := p.base+imagePages*pageSize-64, p.base+offTimespec
 	res, err := h.call(h.threads[0], fn, stack, trap, clock, ts)
 	if err == nil && int32(res) != 0 {
@@ -328,5 +337,3 @@ func (h *held) readClock(p *patch, clock uint64) (int64, error) {
 	return int64(binary.LittleEndian.Uint64(b))*int64(time.Second) +
 		int64(binary.LittleEndian.Uint64(b[8:])), nil
 }
-
-func le64(v uint64) []byte { return binary.LittleEndian.AppendUint64(nil, v) }

@@ -1,20 +1,18 @@
+//go:build amd64
+
 package agent
 
 import (
 	"bytes"
 	"encoding/binary"
 	"errors"
-	"fmt"
-	"slices"
 	"unsafe"
-
-	"golang.org/x/arch/x86/x86asm"
 )
 
 // The agent maps three pages into a process: one of code, one of data, and one that serves as a
 // stack when the agent makes the process read its own clock.
 //
-//	code  0x000 fakeClockGettime   0x200 fakeGettimeofday   0x300 fakeTime
+//	code  0x000 fakeClockGettime   0x200 fakeGettimeofday   0x300 fakeTime (amd64)
 //	      0x400 the displaced first instructions of clock_gettime, and a jump back
 //	      0x500 a trap
 //	data  0x000 generation, one byte: block generation&1 is in use
@@ -22,8 +20,8 @@ import (
 //	      0x100 block 0   0x300 block 1: a line of four words for each clock ID
 //	      0xe00 a struct timespec
 const (
-	pageSize     = 0x1000
 	imagePages   = 3
+	usedSize     = 0x1000 // of the code page and of the data page
 	offTimeOfDay = 0x200
 	offTime      = 0x300
 	offDisplaced = 0x400
@@ -43,10 +41,14 @@ const pageMark = 0x7261667463686b01
 
 var codeEnd = [...]byte{0x0f, 0x0b, 0x72, 0x63, 0x65, 0x6e, 0x64, 0x0b}
 
-func codeAddrs() (clockGettime, gettimeofday, time uintptr)
+// replacement is a function of the vDSO and the function in assembly that replaces it.
+type replacement struct {
+	name      string  // the symbol in the vDSO
+	code      uintptr // address of our function in the agent
+	off, room int     // its place in the code page
+}
 
-// copyCode returns a copy of one of the functions in clock_linux_amd64.s that uses the data page at
-// the address data.
+// copyCode returns a copy of a function in assembly that uses the data page at the address data.
 func copyCode(addr uintptr, data uint64, room int) ([]byte, error) {
 	p := *(*unsafe.Pointer)(unsafe.Pointer(&addr)) // code does not move
 	code := unsafe.Slice((*byte)(p), room)
@@ -62,17 +64,12 @@ func copyCode(addr uintptr, data uint64, room int) ([]byte, error) {
 	return bytes.Replace(code, mark, binary.LittleEndian.AppendUint64(nil, data), 1), nil
 }
 
-// buildCode returns the code page for an address. displaced holds the first whole instructions of
-// clock_gettime, and rest is the address of the instruction after them.
+// buildCode returns the code page for an address. displaced does the work of the instructions of
+// clock_gettime that the jump overwrites, and rest is the address of the instruction after them.
 func buildCode(at uint64, displaced []byte, rest uint64) ([]byte, error) {
-	page := bytes.Repeat([]byte{0xcc}, pageSize) // traps
-	cg, tod, tm := codeAddrs()
-	for _, f := range []struct {
-		addr      uintptr
-		off, room int
-	}{{cg, 0, offTimeOfDay}, {tod, offTimeOfDay, offTime - offTimeOfDay},
-		{tm, offTime, offDisplaced - offTime}} {
-		code, err := copyCode(f.addr, at+pageSize, f.room)
+	page := trapPage()
+	for _, f := range replacements() {
+		code, err := copyCode(f.code, at+pageSize, f.room)
 		if err != nil {
 			return nil, err
 		}
@@ -89,7 +86,7 @@ func buildCode(at uint64, displaced []byte, rest uint64) ([]byte, error) {
 
 // buildData returns the data page, without any skew.
 func buildData(at uint64) []byte {
-	page := make([]byte, pageSize)
+	page := make([]byte, usedSize)
 	binary.LittleEndian.PutUint64(page[0x08:], at+offDisplaced)
 	binary.LittleEndian.PutUint64(page[0x10:], at)
 	return page
@@ -117,35 +114,4 @@ func decodeLines(b []byte) (lines clockLines) {
 			before: word(3)}
 	}
 	return lines
-}
-
-// jumpSize is the size of a jump with a 32-bit offset.
-const jumpSize = 5
-
-func jumpTo(from, to uint64) ([]byte, error) {
-	d := int64(to) - int64(from) - jumpSize
-	if int64(int32(d)) != d {
-		return nil, fmt.Errorf("%#x is too far from %#x for a jump", to, from)
-	}
-	return binary.LittleEndian.AppendUint32([]byte{0xe9}, uint32(d)), nil
-}
-
-// firstInstructions returns the whole instructions at the start of code that a jump would
-// overwrite, and whether they would work at another address.
-func firstInstructions(code []byte) (whole []byte, movable bool, err error) {
-	n := 0
-	movable = true
-	for n < jumpSize {
-		in, err := x86asm.Decode(code[n:], 64)
-		if err != nil {
-			return nil, false, fmt.Errorf("decode % x: %w", code[n:min(n+8, len(code))], err)
-		}
-		n += in.Len
-		movable = movable && in.PCRel == 0 && !slices.ContainsFunc(in.Args[:], func(a x86asm.Arg) bool {
-			m, _ := a.(x86asm.Mem)
-			_, relative := a.(x86asm.Rel)
-			return m.Base == x86asm.RIP || relative
-		})
-	}
-	return code[:n], movable, nil
 }

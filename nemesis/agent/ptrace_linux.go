@@ -1,3 +1,5 @@
+//go:build amd64
+
 package agent
 
 import (
@@ -214,10 +216,6 @@ func run(tid int) error    { return unix.PtraceCont(tid, 0) }
 // All signals except SIGTRAP are masked meanwhile; if SIGTRAP were masked, too, the kernel would
 // reset the process's handler for it.
 func (h *held) borrow(tid int, do func(regs unix.PtraceRegs) error) error {
-	var saved unix.PtraceRegs
-	if err := unix.PtraceGetRegs(tid, &saved); err != nil {
-		return err
-	}
 	const trap = 1 << (unix.SIGTRAP - 1)
 	var mask, most uint64 = 0, ^uint64(trap)
 	if err := sigmask(ptraceGetSigmask, tid, &mask); err != nil {
@@ -226,8 +224,12 @@ func (h *held) borrow(tid int, do func(regs unix.PtraceRegs) error) error {
 	if err := sigmask(ptraceSetSigmask, tid, &most); err != nil {
 		return fmt.Errorf("set the signal mask: %w", err)
 	}
-	err := do(saved)
-	return errors.Join(err, unix.PtraceSetRegs(tid, &saved), sigmask(ptraceSetSigmask, tid, &mask))
+	saved, err := h.save(tid)
+	if err == nil {
+		err = do(saved.regs)
+		err = errors.Join(err, saved.restore(tid))
+	}
+	return errors.Join(err, sigmask(ptraceSetSigmask, tid, &mask))
 }
 
 const (
@@ -248,19 +250,13 @@ func sigmask(request, tid int, mask *uint64) error {
 func (h *held) syscall(tid int, insn uint64, nr uint64, args ...uint64) (uint64, error) {
 	var result uint64
 	err := h.borrow(tid, func(regs unix.PtraceRegs) error {
-		for i, reg := range []*uint64{&regs.Rdi, &regs.Rsi, &regs.Rdx, &regs.R10, &regs.R8, &regs.R9} {
-			if i < len(args) {
-				*reg = args[i]
-			}
-		}
-		regs.Rip, regs.Rax = insn, nr
-		regs.Orig_rax = ^uint64(0) // otherwise the kernel would restart the interrupted call here
+		prepareSyscall(&regs, insn, nr, args)
 		if err := unix.PtraceSetRegs(tid, &regs); err != nil {
 			return err
 		}
 		return h.stepUntil(tid, single, func(r unix.PtraceRegs) bool {
-			result = r.Rax
-			return r.Rip == insn+2
+			result = resultOf(&r)
+			return r.PC() == insn+uint64(len(syscallInsn))
 		})
 	})
 	if err == nil && result > ^uint64(4095) {
@@ -274,17 +270,15 @@ func (h *held) syscall(tid int, insn uint64, nr uint64, args ...uint64) (uint64,
 func (h *held) call(tid int, fn, stack, trap, arg1, arg2 uint64) (uint64, error) {
 	var result uint64
 	err := h.borrow(tid, func(regs unix.PtraceRegs) error {
-		stack = stack&^15 - 8
-		if err := h.write(stack, le64(trap)); err != nil {
+		if err := h.prepareCall(&regs, fn, stack, trap, arg1, arg2); err != nil {
 			return err
 		}
-		regs.Rip, regs.Rsp, regs.Rdi, regs.Rsi, regs.Orig_rax = fn, stack, arg1, arg2, ^uint64(0)
 		if err := unix.PtraceSetRegs(tid, &regs); err != nil {
 			return err
 		}
 		return h.stepUntil(tid, run, func(r unix.PtraceRegs) bool {
-			result = r.Rax
-			return r.Rip == trap+1
+			result = resultOf(&r)
+			return r.PC() == trap+trapAdvance
 		})
 	})
 	return result, err
