@@ -28,7 +28,14 @@ type victim struct {
 
 func newVictim(t *testing.T) *victim {
 	t.Helper()
-	v := &victim{t: t, cmd: exec.Command("/proc/self/exe", "clock")}
+	v := startVictim(t, "/proc/self/exe", "clock")
+	v.look() // wait until it runs
+	return v
+}
+
+func startVictim(t *testing.T, program, role string) *victim {
+	t.Helper()
+	v := &victim{t: t, cmd: exec.Command(program, role)}
 	in, err := v.cmd.StdinPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -49,7 +56,6 @@ func newVictim(t *testing.T) *victim {
 		}
 	})
 	v.in, v.out = in, bufio.NewReader(out)
-	v.look() // wait until it runs
 	v.c = &clocks{processes: &processes{self: os.Getpid()}}
 	v.key = processKey{pid: v.cmd.Process.Pid}
 	if err := tryPtrace(); err != nil {
@@ -58,22 +64,32 @@ func newVictim(t *testing.T) *victim {
 	return v
 }
 
-// look returns how far the victim's wall clock is ahead, its monotonic clock, and the ticks it
-// counted.
-func (v *victim) look() (wall, mono time.Duration, ticks int) {
+// scan reads a line of the victim's output.
+func (v *victim) scan(values ...any) {
+	v.t.Helper()
+	if _, err := fmt.Fscanln(v.out, values...); err != nil {
+		v.t.Fatal(err)
+	}
+}
+
+// ask makes the victim print its clocks.
+func (v *victim) ask(values ...any) {
 	v.t.Helper()
 	if _, err := fmt.Fprintln(v.in); err != nil {
 		v.t.Fatal(err)
 	}
-	line, err := v.out.ReadString('\n')
-	if err != nil {
-		v.t.Fatal(err)
-	}
-	var w, m int64
-	if _, err := fmt.Sscan(line, &w, &m, &ticks); err != nil {
-		v.t.Fatal(err)
-	}
-	return time.Duration(w - time.Now().UnixNano()), time.Duration(m), ticks
+	v.scan(values...)
+}
+
+// look returns how far the victim's wall clock is ahead, its monotonic clock, and the ticks it
+// counted.
+func (v *victim) look() (wall bounds, mono time.Duration, ticks int) {
+	v.t.Helper()
+	var nanos int64
+	before := time.Now()
+	v.ask(&nanos, &mono, &ticks)
+	shown := time.Unix(0, nanos)
+	return bounds{time.Until(shown), shown.Sub(before)}, mono, ticks
 }
 
 // skew changes the victim's clocks, without checking what kind of program it is.
@@ -86,9 +102,24 @@ func (v *victim) skew(args wire.SkewArgs) wire.Clocks {
 	return seen
 }
 
-func wantAhead(t *testing.T, what string, got, want time.Duration) {
+// bounds says how far a clock is ahead. It is a range because the true time of a reading is known
+// only to be between two other readings.
+type bounds struct{ least, most time.Duration }
+
+func (b bounds) String() string { return fmt.Sprintf("%v to %v", b.least, b.most) }
+
+// reported returns how far the agent found a wall clock to be ahead. If the process read the clock,
+// it did so while it was held.
+func reported(seen wire.Clocks) bounds {
+	if !seen.Read {
+		return bounds{seen.Realtime, seen.Realtime}
+	}
+	return bounds{seen.Realtime - seen.Held/2, seen.Realtime + seen.Held/2}
+}
+
+func wantAhead(t *testing.T, what string, got bounds, want time.Duration) {
 	t.Helper()
-	if d := got - want; d < -time.Second || d > time.Second {
+	if want < got.least || want > got.most {
 		t.Errorf("%s: the wall clock is %v ahead, want %v", what, got, want)
 	}
 }
@@ -96,22 +127,24 @@ func wantAhead(t *testing.T, what string, got, want time.Duration) {
 func TestWallClock(t *testing.T) {
 	v := newVictim(t)
 	for _, offset := range []time.Duration{-time.Hour, time.Hour, 0, 24 * time.Hour, 0} {
+		begin := time.Now()
 		_, before, _ := v.look()
 		seen := v.skew(wire.SkewArgs{Realtime: &wire.Skew{Offset: offset}})
 		wall, after, _ := v.look()
 		wantAhead(t, "offset "+offset.String(), wall, offset)
-		if after < before || after > before+10*time.Second {
+		t.Logf("offset %v: time.Now is %v ahead", offset, wall)
+		if after < before || after > before+time.Since(begin) {
 			t.Errorf("offset %v: the monotonic clock went from %v to %v", offset, before, after)
 		}
 		if seen.Read {
-			wantAhead(t, "as it reads it itself", seen.Realtime, offset)
+			wantAhead(t, "as it reads it itself", reported(seen), offset)
 		}
 	}
 	begin := time.Now()
 	v.skew(wire.SkewArgs{Realtime: &wire.Skew{Offset: time.Minute, Rate: 1000}})
 	until(t, "it runs ahead", func() (bool, error) {
 		wall, _, _ := v.look()
-		return wall > time.Minute+100*time.Second, nil
+		return wall.least > time.Minute+100*time.Second, nil
 	})
 	if took := time.Since(begin); took < 50*time.Millisecond {
 		t.Errorf("100 s at 1000 times the speed took only %v", took)
@@ -204,7 +237,7 @@ func TestManySkews(t *testing.T) {
 
 // TestSkewRefused checks that harmful skews are refused.
 func TestSkewRefused(t *testing.T) {
-	c := pod(t)
+	c, pid := podWithPID(t, "victim")
 	for _, s := range []struct {
 		why  string
 		args wire.SkewArgs
@@ -220,17 +253,20 @@ func TestSkewRefused(t *testing.T) {
 		}
 		wantKind(t, err, wire.Refused)
 	}
+	until(t, "the node has started its children, and listens", func() (bool, error) {
+		sockets, err := os.ReadFile(fmt.Sprintf("/proc/%d/net/udp", pid))
+		return strings.Contains(string(sockets), fmt.Sprintf(":%04X ", 7000)), err
+	})
 	until(t, "two programs", func() (bool, error) {
 		n, err := c.State(t.Context())
-		starting := func(p wire.Process) bool { return p.State == "D" } // it waits for its child
-		return len(n.Processes) == 2 && !slices.ContainsFunc(n.Processes, starting), err
+		return len(n.Processes) == 2, err
 	})
 	res, err := c.Skew(t.Context(), wire.SkewArgs{Realtime: &wire.Skew{Offset: time.Hour}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, p := range res.Processes {
-		wantAhead(t, p.Name, p.Realtime, time.Hour)
+		wantAhead(t, p.Name, reported(p), time.Hour)
 		if !p.Patched || !p.Read || p.Held == 0 {
 			t.Errorf("got %+v", p)
 		}
@@ -248,12 +284,16 @@ func TestSkewRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, p := range res.Processes {
-		wantAhead(t, "healed "+p.Name, p.Realtime, 0)
+		wantAhead(t, "healed "+p.Name, reported(p), 0)
 	}
 }
 
 func TestGapNear(t *testing.T) {
-	const mib, stack, limit = 1 << 20, 0x7ffc00000000, 1<<47 - pageSize
+	const mib, stack, limit = 1 << 20, 0x7ffc00000000, addressEnd
+	var belowStack uint64 // the stack keeps room to grow, so the jump may not reach that far
+	if jumpReach > 600*mib {
+		belowStack = stack - mib - 512*mib - 4*pageSize
+	}
 	vdso := func(at uint64) region { return region{at, at + 2*pageSize, "[vdso]"} }
 	grown := region{stack - mib, stack, "[stack]"}
 	heap := region{mib, 2 * mib, "[heap]"}
@@ -268,7 +308,7 @@ func TestGapNear(t *testing.T) {
 		{"no room between stack and vDSO", []region{heap, grown, vdso(stack + 4*pageSize)},
 			stack + 7*pageSize},
 		{"nor above", []region{heap, grown, vdso(stack), {stack + 2*pageSize, limit, ""}},
-			stack - mib - 512*mib - 4*pageSize},
+			belowStack},
 		{"nor anywhere", []region{{pageSize, stack, ""}, vdso(stack), {stack + 2*pageSize, limit, ""}},
 			0},
 	} {

@@ -60,7 +60,7 @@ func TestClocksStaySkewedAfterExec(t *testing.T) {
 		if err != nil || len(res.Processes) != 1 {
 			t.Fatalf("heal: %+v, %v", res, err)
 		}
-		wantAhead(t, "healed", res.Processes[0].Realtime, 0)
+		wantAhead(t, "healed", reported(res.Processes[0]), 0)
 	}
 }
 
