@@ -1,4 +1,4 @@
-//go:build amd64
+//go:build amd64 || arm64
 
 package agent
 
@@ -41,7 +41,7 @@ type clocks struct {
 }
 
 func (c *clocks) family() family {
-	return family{ability: wire.SkewClocks, needs: "amd64, a vDSO, ptrace with CAP_SYS_PTRACE",
+	return family{ability: wire.SkewClocks, needs: clocksNeed,
 		try: tryClocks, close: c.close,
 		ops: map[string]handler{wire.OpSkew: takes(c.skew), wire.OpBoot: takes(c.boot),
 			wire.OpClocks: c.read}}

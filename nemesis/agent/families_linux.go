@@ -8,6 +8,9 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
+// clocksNeed says what a machine needs for skewed clocks.
+const clocksNeed = "amd64 or arm64, a vDSO, ptrace with CAP_SYS_PTRACE"
+
 // newFamilies returns every family of faults. None changes the system before its first op.
 func newFamilies() []family {
 	p := &processes{self: os.Getpid()}

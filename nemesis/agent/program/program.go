@@ -43,7 +43,8 @@ func IsStaticGo(path string) bool { return IsGo(path) }
 // isLibC reports whether a library is a part of the C library.
 func isLibC(lib string) bool {
 	name, _, _ := strings.Cut(lib, ".")
-	return slices.Contains([]string{"libc", "libpthread", "libresolv", "ld-linux-x86-64"}, name)
+	return slices.Contains([]string{"libc", "libpthread", "libresolv", "ld-linux-x86-64",
+		"ld-linux-aarch64"}, name)
 }
 
 // mayWaitUntil reports whether a function of the C library can wait until a time, or can call one
