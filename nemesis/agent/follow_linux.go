@@ -5,6 +5,7 @@ package agent
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -62,7 +63,9 @@ func (c *clocks) catchUp(ctx context.Context, args wire.SkewArgs) {
 		if stopped, err := allThreadsStopped(pr.PID); err != nil || stopped {
 			continue
 		}
-		if _, err := c.applyTo(ctx, pr.Process, args); err != nil {
+		// On a busy machine the threads may need longer to stop: the next call tries again.
+		_, err := c.applyTo(ctx, pr.Process, args)
+		if err != nil && !errors.Is(err, errNotStopping) {
 			c.skip(key, program) // retried after the process has called exec
 		}
 	}
