@@ -68,10 +68,10 @@ func TestDocker(t *testing.T) {
 
 func (c command) clean(t *testing.T) {
 	store := t.TempDir()
-	code, _, _ := c.run(t, "test", "--nodes", "3", "--time-limit", "14s", "--store", store,
+	code, _, stderr := c.run(t, "test", "--nodes", "3", "--time-limit", "14s", "--store", store,
 		"--seed", "1", "--faults", "partition-leader,pause,kill", "--quiet")
-	if code != exitValid {
-		t.Fatalf("exit code %d, want %d", code, exitValid)
+	if code != exitValid || stderr != "" {
+		t.Fatalf("exit code %d, want %d; with --quiet it wrote %q to stderr", code, exitValid, stderr)
 	}
 	h, err := history.ReadFile(filepath.Join(store, "latest", "history.jsonl"))
 	if err != nil {
