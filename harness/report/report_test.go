@@ -438,7 +438,7 @@ func TestEveryFieldOfTheDocumentIsDocumented(t *testing.T) {
 }
 
 func TestASummarySaysThatFaultsCameLate(t *testing.T) {
-	const line = "time      13 s more for late faults"
+	const line = "time      13 s more than planned, since faults began late"
 	for from, want := range map[int]bool{31_000: false, 33_000: true} {
 		s := newSampler(t)
 		for phase, at := range map[string]int{"work": 2000, "heal": 45_500} {

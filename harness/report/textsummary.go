@@ -35,7 +35,7 @@ func (t *text) summary(r *Report, opt Options) {
 	t.fact("promises", countPromises(r.Properties))
 	t.fact("faults", t.countFaults(r.Figures.Faults)+noTime(r))
 	if r.overtime >= time.Second {
-		t.fact("time", fmt.Sprintf("%d s more for late faults: the machine or the store was slow",
+		t.fact("time", fmt.Sprintf("%d s more than planned, since faults began late",
 			r.overtime/time.Second))
 	}
 	f := &r.Figures
