@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -42,111 +43,119 @@ func (h flakyStartHost) Start(ctx context.Context) error {
 // A node that could not be started again is down until the next attempt: two nodes have no
 // majority.
 func TestFailedHealIsRetried(t *testing.T) {
-	env := up(t, 3)
-	c := &flakyStart{Cluster: env.Cluster}
-	c.fails.Store(2)
-	env.Cluster = c
-	s := Schedule{Steps: []Step{{ID: 1, Fault: "kill", Target: Majority, For: time.Second}}}
-	n, err := New(env, s, 0, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	act(t, n)
-	if v := act(t, n); v.Outcome != Indeterminate || *v.Majority {
-		t.Errorf("after the failed heal: got %+v, want no majority", v)
-	}
-	if v := act(t, n); v.Action != "heal" || v.Outcome != Healed || !*v.Majority {
-		t.Errorf("after the retry: got %+v, want it healed", v)
-	}
-	if !n.agenda.isDone() {
-		t.Errorf("still to do: %+v", n.agenda.steps)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		c := &flakyStart{Cluster: env.Cluster}
+		c.fails.Store(2)
+		env.Cluster = c
+		s := Schedule{Steps: []Step{{ID: 1, Fault: "kill", Target: Majority, For: time.Second}}}
+		n, err := New(env, s, 0, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		act(t, n)
+		if v := act(t, n); v.Outcome != Indeterminate || *v.Majority {
+			t.Errorf("after the failed heal: got %+v, want no majority", v)
+		}
+		if v := act(t, n); v.Action != "heal" || v.Outcome != Healed || !*v.Majority {
+			t.Errorf("after the retry: got %+v, want it healed", v)
+		}
+		if !n.agenda.isDone() {
+			t.Errorf("still to do: %+v", n.agenda.steps)
+		}
+	})
 }
 
 // A fault that failed is retried after all others; a fault that is not supported here is not.
 func TestFailedInjectionIsRetriedLast(t *testing.T) {
-	s := Schedule{Steps: []Step{
-		{ID: 1, Fault: "kill", Target: "n1", At: 1 * time.Second, For: 9 * time.Second},
-		{ID: 2, Fault: "kill-all", Target: "n1", At: 2 * time.Second, For: time.Second},
-		{ID: 5, Fault: "clock-jump", Target: "n1", At: 3 * time.Second, For: time.Second},
-		{ID: 3, Fault: "disk-full", Target: "n1", At: 4 * time.Second, For: time.Second},
-		{ID: 4, Fault: "pause", Target: "n2", At: 20 * time.Second, For: time.Second},
-	}}
-	n, err := New(up(t, 3), s, 0, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var got []string
-	for !n.agenda.isDone() && len(got) < 20 {
-		if v := act(t, n); v.Action == "inject" {
-			got = append(got, n.tasks[v.Step].step.Fault+" "+string(v.Outcome))
+	synctest.Test(t, func(t *testing.T) {
+		s := Schedule{Steps: []Step{
+			{ID: 1, Fault: "kill", Target: "n1", At: 1 * time.Second, For: 9 * time.Second},
+			{ID: 2, Fault: "kill-all", Target: "n1", At: 2 * time.Second, For: time.Second},
+			{ID: 5, Fault: "clock-jump", Target: "n1", At: 3 * time.Second, For: time.Second},
+			{ID: 3, Fault: "disk-full", Target: "n1", At: 4 * time.Second, For: time.Second},
+			{ID: 4, Fault: "pause", Target: "n2", At: 20 * time.Second, For: time.Second},
+		}}
+		n, err := New(up(t, 3), s, 0, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	want := []string{"kill installed", "kill-all skipped", "clock-jump skipped", "disk-full skipped",
-		"pause installed", "kill-all installed", "clock-jump installed"}
-	if diff := cmp.Diff(got, want); diff != "" {
-		t.Errorf("injected:\n%s", diff)
-	}
+		var got []string
+		for !n.agenda.isDone() && len(got) < 20 {
+			if v := act(t, n); v.Action == "inject" {
+				got = append(got, n.tasks[v.Step].step.Fault+" "+string(v.Outcome))
+			}
+		}
+		want := []string{"kill installed", "kill-all skipped", "clock-jump skipped", "disk-full skipped",
+			"pause installed", "kill-all installed", "clock-jump installed"}
+		if diff := cmp.Diff(got, want); diff != "" {
+			t.Errorf("injected:\n%s", diff)
+		}
+	})
 }
 
 // While a fault hangs, others are healed, and no more faults start than overlap in the plan.
 func TestHangingFaultDoesNotPileUpOthers(t *testing.T) {
-	s := Schedule{Steps: []Step{
-		{ID: 1, Fault: "kill", Target: "n1", At: 1 * time.Second, For: 3 * time.Second},
-		{ID: 2, Fault: "pause", Target: "n2", At: 2 * time.Second, For: 3 * time.Second},
-		{ID: 3, Fault: "pause", Target: "n3", At: 5 * time.Second, For: time.Second},
-	}}
-	n, err := New(up(t, 3), s, 0, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	hangs, st := n.Next(time.Hour, 0)
-	if st != generator.Ready {
-		t.Fatalf("state %v, want an operation", st)
-	}
-	for _, want := range []string{"pause inject", "pause heal", "pause inject", "pause heal"} {
-		if v := act(t, n); n.tasks[v.Step].step.Fault+" "+v.Action != want {
-			t.Errorf("got %+v, want %s", v, want)
+	synctest.Test(t, func(t *testing.T) {
+		s := Schedule{Steps: []Step{
+			{ID: 1, Fault: "kill", Target: "n1", At: 1 * time.Second, For: 3 * time.Second},
+			{ID: 2, Fault: "pause", Target: "n2", At: 2 * time.Second, For: 3 * time.Second},
+			{ID: 3, Fault: "pause", Target: "n3", At: 5 * time.Second, For: time.Second},
+		}}
+		n, err := New(up(t, 3), s, 0, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	if _, st := n.Next(time.Hour, 0); st != generator.Wait {
-		t.Errorf("state %v while a fault hangs, want to wait", st)
-	}
-	n.Update(n.Do(t.Context(), hangs))
-	if v := act(t, n); v.Step != 1 || v.Outcome != Healed {
-		t.Errorf("got %+v, want the first step healed", v)
-	}
-	if _, st := n.Next(time.Hour, 0); st != generator.Done {
-		t.Errorf("state %v at the end, want done", st)
-	}
+		hangs, st := n.Next(time.Hour, 0)
+		if st != generator.Ready {
+			t.Fatalf("state %v, want an operation", st)
+		}
+		for _, want := range []string{"pause inject", "pause heal", "pause inject", "pause heal"} {
+			if v := act(t, n); n.tasks[v.Step].step.Fault+" "+v.Action != want {
+				t.Errorf("got %+v, want %s", v, want)
+			}
+		}
+		if _, st := n.Next(time.Hour, 0); st != generator.Wait {
+			t.Errorf("state %v while a fault hangs, want to wait", st)
+		}
+		n.Update(n.Do(t.Context(), hangs))
+		if v := act(t, n); v.Step != 1 || v.Outcome != Healed {
+			t.Errorf("got %+v, want the first step healed", v)
+		}
+		if _, st := n.Next(time.Hour, 0); st != generator.Done {
+			t.Errorf("state %v at the end, want done", st)
+		}
+	})
 }
 
 // A fault that was injected late stays long enough to affect clients, and no other fault starts
 // then.
 func TestNoFaultStartsAfterEndAt(t *testing.T) {
-	env := up(t, 3)
-	n, err := New(env, Schedule{Steps: []Step{
-		{ID: 1, Fault: "pause", Target: Leader, For: 10 * time.Second},
-		{ID: 2, Fault: "kill", Target: Leader, At: 5 * time.Second, For: time.Second},
-	}}, 0, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	n.EndAt(3 * time.Second)
-	op, _ := n.Next(2*time.Second, 0)
-	n.Update(n.Do(t.Context(), op))
-	if op, state := n.Next(6*time.Second, 0); state != generator.Wait {
-		t.Fatalf("after EndAt no other fault may start: got %s %s", op.F, op.Value)
-	}
-	op, _ = n.Next(10*time.Second, 0)
-	if done := n.Do(t.Context(), op); op.F != "pause" {
-		t.Errorf("got %s %s, want the pause to be healed", done.F, done.Value)
-	} else {
-		n.Update(done)
-	}
-	if _, state := n.Next(10*time.Second, 0); state != generator.Done {
-		t.Errorf("after the last heal: got %v, want %v", state, generator.Done)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		n, err := New(env, Schedule{Steps: []Step{
+			{ID: 1, Fault: "pause", Target: Leader, For: 10 * time.Second},
+			{ID: 2, Fault: "kill", Target: Leader, At: 5 * time.Second, For: time.Second},
+		}}, 0, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		n.EndAt(3 * time.Second)
+		op, _ := n.Next(2*time.Second, 0)
+		n.Update(n.Do(t.Context(), op))
+		if op, state := n.Next(6*time.Second, 0); state != generator.Wait {
+			t.Fatalf("after EndAt no other fault may start: got %s %s", op.F, op.Value)
+		}
+		op, _ = n.Next(10*time.Second, 0)
+		if done := n.Do(t.Context(), op); op.F != "pause" {
+			t.Errorf("got %s %s, want the pause to be healed", done.F, done.Value)
+		} else {
+			n.Update(done)
+		}
+		if _, state := n.Next(10*time.Second, 0); state != generator.Done {
+			t.Errorf("after the last heal: got %v, want %v", state, generator.Done)
+		}
+	})
 }
 
 // timed is a system with a known election timeout.
@@ -175,49 +184,53 @@ func actAll(t *testing.T, n *Nemesis) (all []Value) {
 
 // After HurryAfter only faults start that were never in effect, or that depose the first leader.
 func TestHurryAfterKeepsFaultsThatAreStillNeeded(t *testing.T) {
-	env := up(t, 3)
-	env.System = timed{env.System}
-	n, err := New(env, Schedule{Steps: []Step{
-		{ID: 1, Fault: "kill", Target: Follower, At: time.Second, For: time.Second},
-		{ID: 2, Fault: "kill", Target: Follower, At: 6 * time.Second, For: 3 * time.Second},
-		{ID: 3, Fault: "kill", Target: Leader, At: 7 * time.Second, For: time.Second},
-		{ID: 4, Fault: "kill", Target: Leader, At: 8 * time.Second, For: 3 * time.Second},
-		{ID: 5, Fault: "kill", Target: Leader, At: 9 * time.Second, For: 3 * time.Second},
-		{ID: 6, Fault: "pause", Target: Struck, At: 10 * time.Second, For: time.Second,
-			On: "become_leader", Within: time.Millisecond},
-	}}, 0, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	n.HurryAfter(5 * time.Second)
-	var got []int
-	for _, v := range actAll(t, n) {
-		if v.Outcome == Installed {
-			got = append(got, v.Step)
-		}
-	}
-	if want := []int{1, 4, 6}; !slices.Equal(got, want) {
-		t.Errorf("steps %v were in effect, want %v", got, want)
-	}
-}
-
-func TestHurryAfterStopsWaitingForEvents(t *testing.T) {
-	for hurry, want := range map[time.Duration]Outcome{0: SkippedFault, 2 * time.Hour: Installed} {
-		n, err := New(up(t, 3), Schedule{Steps: []Step{{ID: 1, Fault: "pause", Target: Struck,
-			For: time.Second, On: "become_leader", Within: time.Millisecond}}}, 0,
-			slog.New(slog.DiscardHandler))
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		env.System = timed{env.System}
+		n, err := New(env, Schedule{Steps: []Step{
+			{ID: 1, Fault: "kill", Target: Follower, At: time.Second, For: time.Second},
+			{ID: 2, Fault: "kill", Target: Follower, At: 6 * time.Second, For: 3 * time.Second},
+			{ID: 3, Fault: "kill", Target: Leader, At: 7 * time.Second, For: time.Second},
+			{ID: 4, Fault: "kill", Target: Leader, At: 8 * time.Second, For: 3 * time.Second},
+			{ID: 5, Fault: "kill", Target: Leader, At: 9 * time.Second, For: 3 * time.Second},
+			{ID: 6, Fault: "pause", Target: Struck, At: 10 * time.Second, For: time.Second,
+				On: "become_leader", Within: time.Millisecond},
+		}}, 0, slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
 		}
-		n.HurryAfter(hurry)
-		if v := act(t, n); v.Outcome != SkippedFault {
-			t.Errorf("no node became leader: got %+v", v)
+		n.HurryAfter(5 * time.Second)
+		var got []int
+		for _, v := range actAll(t, n) {
+			if v.Outcome == Installed {
+				got = append(got, v.Step)
+			}
 		}
-		act(t, n)
-		if v := act(t, n); v.Action != "inject" || v.Outcome != want {
-			t.Errorf("HurryAfter(%v): got %+v, want %s", hurry, v, want)
+		if want := []int{1, 4, 6}; !slices.Equal(got, want) {
+			t.Errorf("steps %v were in effect, want %v", got, want)
 		}
-	}
+	})
+}
+
+func TestHurryAfterStopsWaitingForEvents(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for hurry, want := range map[time.Duration]Outcome{0: SkippedFault, 2 * time.Hour: Installed} {
+			n, err := New(up(t, 3), Schedule{Steps: []Step{{ID: 1, Fault: "pause", Target: Struck,
+				For: time.Second, On: "become_leader", Within: time.Millisecond}}}, 0,
+				slog.New(slog.DiscardHandler))
+			if err != nil {
+				t.Fatal(err)
+			}
+			n.HurryAfter(hurry)
+			if v := act(t, n); v.Outcome != SkippedFault {
+				t.Errorf("no node became leader: got %+v", v)
+			}
+			act(t, n)
+			if v := act(t, n); v.Action != "inject" || v.Outcome != want {
+				t.Errorf("HurryAfter(%v): got %+v, want %s", hurry, v, want)
+			}
+		}
+	})
 }
 
 func TestNoFaultStartsAfterTheHoldLimitExpires(t *testing.T) {
@@ -280,46 +293,50 @@ func TestAPlanFollowsASlowCluster(t *testing.T) {
 }
 
 func TestAFaultIsActiveWhileItIsInjected(t *testing.T) {
-	s := Schedule{Steps: []Step{{ID: 1, Fault: "rolling-restart", Target: All}}}
-	n, err := New(up(t, 3), s, 0, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, want := range [][]string{{"rolling-restart all"}, {}} {
-		op, _ := n.Next(time.Hour, 0)
-		if got := n.Active(); !slices.Equal(got, []string{"rolling-restart all"}) {
-			t.Errorf("during %s: got %v", op.Value, got)
+	synctest.Test(t, func(t *testing.T) {
+		s := Schedule{Steps: []Step{{ID: 1, Fault: "rolling-restart", Target: All}}}
+		n, err := New(up(t, 3), s, 0, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
 		}
-		done := n.Do(t.Context(), op)
-		if n.Update(done); !slices.Equal(n.Active(), want) {
-			t.Errorf("after %s: got %v, want %v", op.Value, n.Active(), want)
+		for _, want := range [][]string{{"rolling-restart all"}, {}} {
+			op, _ := n.Next(time.Hour, 0)
+			if got := n.Active(); !slices.Equal(got, []string{"rolling-restart all"}) {
+				t.Errorf("during %s: got %v", op.Value, got)
+			}
+			done := n.Do(t.Context(), op)
+			if n.Update(done); !slices.Equal(n.Active(), want) {
+				t.Errorf("after %s: got %v, want %v", op.Value, n.Active(), want)
+			}
 		}
-	}
+	})
 }
 
 // The last kill comes although the partition is planned after it, a kill was in effect before, and
 // the time is up.
 func TestALastFaultWaitsForAllOthers(t *testing.T) {
-	n, err := New(up(t, 3), Schedule{Steps: []Step{
-		{ID: 1, Fault: "kill", Target: "n1", For: 3 * time.Second},
-		{ID: 2, Fault: "pause", Target: "n2", For: time.Second},
-		{ID: 3, Fault: "kill", Target: "n3", At: 2 * time.Second, For: time.Second,
-			Params: Params{"when": last}},
-		{ID: 4, Fault: "partition-leader", Target: "n1", At: 8 * time.Second, For: time.Second},
-	}}, 0, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	n.agenda.steps[2].fault.solitary = true // the partition must not wait for it in turn
-	n.EndAt(9 * time.Second)
-	n.HurryAfter(5 * time.Second)
-	var got []int
-	for _, v := range actAll(t, n) {
-		got = append(got, v.Step)
-	}
-	if want := []int{1, 2, 2, 1, 4, 4, 3, 3}; !slices.Equal(got, want) {
-		t.Errorf("injected and healed the steps %v, want %v", got, want)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		n, err := New(up(t, 3), Schedule{Steps: []Step{
+			{ID: 1, Fault: "kill", Target: "n1", For: 3 * time.Second},
+			{ID: 2, Fault: "pause", Target: "n2", For: time.Second},
+			{ID: 3, Fault: "kill", Target: "n3", At: 2 * time.Second, For: time.Second,
+				Params: Params{"when": last}},
+			{ID: 4, Fault: "partition-leader", Target: "n1", At: 8 * time.Second, For: time.Second},
+		}}, 0, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		n.agenda.steps[2].fault.solitary = true // the partition must not wait for it in turn
+		n.EndAt(9 * time.Second)
+		n.HurryAfter(5 * time.Second)
+		var got []int
+		for _, v := range actAll(t, n) {
+			got = append(got, v.Step)
+		}
+		if want := []int{1, 2, 2, 1, 4, 4, 3, 3}; !slices.Equal(got, want) {
+			t.Errorf("injected and healed the steps %v, want %v", got, want)
+		}
+	})
 }
 
 func TestALastFaultDoesNotHideAStuckNode(t *testing.T) {
