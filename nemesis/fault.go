@@ -91,7 +91,7 @@ type fault struct {
 	// makes.
 	standard, usual, optional bool
 	// The group "default" has the essential faults, and those of the group "usual" that are not
-	// lengthy. A lengthy fault starts several nodes in turn, which takes seconds in containers.
+	// lengthy. A lengthy fault starts a new node or several in turn, which takes seconds on Docker.
 	essential, lengthy bool
 	// deposes: if it affects the leader for long enough, another leader must be elected.
 	deposes bool

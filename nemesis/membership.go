@@ -22,7 +22,7 @@ func memberships() []fault {
 	one := func(int) int { return 1 }
 	add := change("add", "another node becomes a member, and leaves again", 1,
 		withMembers(addMember(false)), All)
-	add.spares, add.usual = one, true
+	add.spares, add.usual, add.lengthy = one, true, true
 	remove := change("remove", "a member is removed while its process runs, and is added again", 3,
 		onMembers(removeMember(false)), Leader, Follower)
 	remove.usual = true

@@ -46,7 +46,7 @@ func TestDefaultRunsPartitionPauseAndSkew(t *testing.T) {
 func TestDefaultRunsHaveLengthyFaultsFromAMinuteOn(t *testing.T) {
 	for limit, want := range map[time.Duration]bool{30 * time.Second: false, time.Minute: true} {
 		s, dropped := drawGroup(t, DefaultFaults, limit, 1, nil)
-		for _, fault := range []string{"rolling-restart", "membership-crash"} {
+		for _, fault := range []string{"rolling-restart", "membership-add", "membership-crash"} {
 			if got := s.Plan.Uses(fault); got != want || dropped.NoTime > 0 {
 				t.Errorf("a run of %v has %s: %v, want %v; no time for %d faults", limit, fault, got, want,
 					dropped.NoTime)
