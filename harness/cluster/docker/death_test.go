@@ -31,6 +31,8 @@ func TestMain(m *testing.M) {
 			err = Watch(context.Background(), os.Args[2], os.Stdin, os.Stdout, slog.Default())
 		case "agent":
 			err = agent.Run(context.Background(), os.Stdin, os.Stdout, agent.Options{Stay: true})
+		case "provider":
+			err = makeProvider()
 		case "dial":
 			err = dialStdio(os.Args[2])
 		default:

@@ -10,8 +10,8 @@
 // So the effects of the agent outlive the node, connections to a killed node are refused at once,
 // as by a real machine, and a restart needs no network set-up. testcontainers-go creates and starts
 // containers, which are therefore described with the types of its client, github.com/moby/moby; the
-// client of github.com/docker/docker does the rest. Everything has the labels of labels.go, by which
-// the run itself, its guardian or a later run finds and removes it.
+// client of github.com/docker/docker does the rest. Everything has the labels of labels.go, by
+// which the run itself, its guardian or a later run finds and removes it.
 package docker
 
 import (

@@ -13,8 +13,8 @@ import (
 	moby "github.com/moby/moby/client"
 )
 
-// A module that has raftcheck as a tool may select a newer github.com/moby/moby/client, whose API is
-// not stable. So this package calls only what testcontainers calls too, and only in this file.
+// A module that has raftcheck as a tool may select a newer github.com/moby/moby/client, whose API
+// is not stable. So this package calls only what testcontainers calls too, and only in this file.
 
 // newMobyClient returns a client of the type that testcontainers needs. It connects through cli, so
 // that it reaches the same engine with the same certificates or ssh command, and it uses the API

@@ -120,6 +120,9 @@ func (r *Runtime) testcontainers() (*testcontainers.DockerProvider, error) {
 	}
 	var p *testcontainers.DockerProvider
 	err := r.engine.asDockerHost(func() (err error) {
+		// testcontainers describes the engine to its global logger, which writes to standard error.
+		defer tclog.SetDefault(tclog.Default())
+		tclog.SetDefault(silence{})
 		p, err = testcontainers.NewDockerProvider(testcontainers.WithLogger(silence{}),
 			testcontainers.WithDefaultBridgeNetwork("bridge"))
 		return err

@@ -1,13 +1,8 @@
 package docker
 
 import (
-	"io"
-	"log"
 	"os"
 	"strings"
-	"sync"
-
-	tclog "github.com/testcontainers/testcontainers-go/log"
 )
 
 const (
@@ -17,14 +12,10 @@ const (
 	envSocketOverride = "TESTCONTAINERS_DOCKER_SOCKET_OVERRIDE"
 )
 
-// silenceTestcontainers keeps testcontainers from describing the engine on stderr.
-var silenceTestcontainers = sync.OnceFunc(func() { tclog.SetDefault(log.New(io.Discard, "", 0)) })
-
 // prepareTestcontainers sets environment variables that testcontainers reads once, at its first
 // call: the address of published ports, and that it must not start Ryuk, its own guardian. It keeps
 // settings of the user.
 func (e *Engine) prepareTestcontainers() error {
-	silenceTestcontainers()
 	if strings.HasPrefix(e.Host, "unix://") && os.Getenv(envHostOverride) == "" {
 		// Inside a container testcontainers uses the gateway as the engine's address, which is wrong if
 		// the engine's socket is available.

@@ -98,7 +98,7 @@ func (q Request) probe(ctx context.Context, r prober) []wire.Ability {
 // ChooseRuntime chooses where nodes run, unless that is set: in containers, or in namespaces where
 // no Docker engine answers. In the latter case why says what is wrong with Docker.
 func ChooseRuntime(ctx context.Context, log *slog.Logger) (name string, why error) {
-	if CheckOS(runtime.GOOS) != nil {
+	if runtime.GOOS != "linux" {
 		return "docker", nil // [Open] then says how to run raftcheck in a container
 	}
 	engine, err := docker.Connect(ctx, log)
