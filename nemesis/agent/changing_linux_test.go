@@ -12,16 +12,23 @@ import (
 )
 
 // runChanging calls exec again and again, as a shell script does at its end: for the nth time when
-// there is a file n in the directory ORDERS.
+// there is a file n in the directory ORDERS. It creates the file waits-n there when it waits for n.
 func runChanging() error {
 	n, err := strconv.Atoi(cmp.Or(os.Getenv("TIMES"), "1"))
 	if err != nil {
 		return err
 	}
+	// Replace the variable: if it were there twice, the next program would read the old value.
+	if err := os.Setenv("TIMES", strconv.Itoa(n+1)); err != nil {
+		return err
+	}
+	waits := filepath.Join(os.Getenv("ORDERS"), fmt.Sprintf("waits-%d", n))
+	if err := os.WriteFile(waits, nil, 0o600); err != nil {
+		return err
+	}
 	for ; ; time.Sleep(time.Millisecond) {
 		if _, err := os.Stat(filepath.Join(os.Getenv("ORDERS"), strconv.Itoa(n))); err == nil {
-			return unix.Exec("/proc/self/exe", []string{"node", "changing"},
-				append(os.Environ(), fmt.Sprintf("TIMES=%d", n+1)))
+			return unix.Exec("/proc/self/exe", []string{"node", "changing"}, os.Environ())
 		}
 	}
 }

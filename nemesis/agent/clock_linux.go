@@ -232,7 +232,7 @@ func (c *clocks) install(ctx context.Context, key processKey, args wire.SkewArgs
 	}
 	p := c.patches[key] // the pages may exist from an earlier skew
 	var err error
-	seen.Held, err = hold(ctx, key.pid, false, nil, func(h *held) (err error) {
+	seen.Held, err = holdPatched(ctx, key.pid, p, false, func(h *held) (err error) {
 		p, err = h.skew(p, args, seen)
 		return err
 	})
@@ -346,9 +346,8 @@ func (c *clocks) remove(ctx context.Context, key processKey, seen *wire.Clocks) 
 	if err != nil || stopped {
 		return err
 	}
-	seen.Held, err = hold(ctx, key.pid, false, nil, func(h *held) error {
-		return h.remove(c.patches[key])
-	})
+	p := c.patches[key]
+	seen.Held, err = holdPatched(ctx, key.pid, p, false, func(h *held) error { return h.remove(p) })
 	if errors.Is(err, errNotStopping) {
 		return nil
 	}
@@ -385,7 +384,9 @@ func (c *clocks) readOne(ctx context.Context, key processKey, seen *wire.Clocks)
 	}
 	err := c.checkRunning(key.pid)
 	if err == nil {
-		seen.Held, err = hold(ctx, key.pid, true, nil, func(h *held) error { return readOwn(h, p, seen) })
+		seen.Held, err = holdPatched(ctx, key.pid, p, true, func(h *held) error {
+			return readOwn(h, p, seen)
+		})
 	}
 	return err
 }

@@ -135,10 +135,27 @@ func (c *clocks) retryAfterExec(key processKey, do func() error) error {
 	for n := 1; ; n++ {
 		program := programOf(key.pid)
 		c.refresh(key)
-		if err := do(); err == nil || program == programOf(key.pid) || n == attempts {
+		err := do()
+		// An exec ends the other threads before the program changes.
+		execed := gone(err) || errors.Is(err, errPatchLost) || program != programOf(key.pid)
+		if err == nil || !execed || n == attempts {
 			return err
 		}
 	}
+}
+
+var errPatchLost = errors.New("it has started another program")
+
+// holdPatched is like [hold], but returns errPatchLost if the process no longer has the pages of p:
+// it may call exec until it is held. p is nil if it has no pages yet.
+func holdPatched(ctx context.Context, pid int, p *patch, onlyOne bool, do func(*held) error,
+) (time.Duration, error) {
+	return hold(ctx, pid, onlyOne, nil, func(h *held) error {
+		if p != nil && !p.isIn(h.mem) {
+			return errPatchLost
+		}
+		return do(h)
+	})
 }
 
 // refresh updates the recorded patch of a process. A process that has called exec has lost its

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"debug/elf"
 	"encoding/binary"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -27,22 +28,14 @@ func order(t *testing.T, dir string, n int) {
 func TestClocksStaySkewedAfterExec(t *testing.T) {
 	orders := t.TempDir()
 	t.Setenv("ORDERS", orders)
-	c, pod := podWithPID(t, "changing")
-	var pid int // in the test's own namespace
-	until(t, "the node", func() (bool, error) {
-		all, err := listProcesses(os.Getpid())
-		for _, st := range all {
-			if st.parent == pod {
-				pid = st.PID
-			}
-		}
-		return pid != 0, err
-	})
+	c, _ := podWithPID(t, "changing")
 	change := func(n int) {
 		t.Helper()
-		before := programOf(pid)
 		order(t, orders, n)
-		until(t, "another program", func() (bool, error) { return programOf(pid) != before, nil })
+		until(t, "another program", func() (bool, error) {
+			_, err := os.Stat(filepath.Join(orders, "waits-"+strconv.Itoa(n+1)))
+			return err == nil, nil
+		})
 	}
 	for i := range 5 {
 		hours := time.Duration(i+1) * time.Hour
@@ -62,6 +55,26 @@ func TestClocksStaySkewedAfterExec(t *testing.T) {
 		}
 		wantAhead(t, "healed", reported(res.Processes[0]), 0)
 	}
+}
+
+// A process may call exec while the agent waits for it to stop. A call into the pages that it had
+// before would kill it.
+func TestLostPatchIsNotUsed(t *testing.T) {
+	before, after := newVictim(t), newVictim(t)
+	skew := wire.SkewArgs{Realtime: &wire.Skew{Offset: time.Hour}}
+	before.skew(skew)
+	p := *before.c.patches[before.key]
+	after.c.setPatch(after.key, &p)
+	if err := after.c.readOne(t.Context(), after.key, &wire.Clocks{}); !errors.Is(err, errPatchLost) {
+		t.Errorf("read: got %v, want %v", err, errPatchLost)
+	}
+	p.diverted = false
+	err := after.c.set(t.Context(), after.key, skew, &wire.Clocks{})
+	if !errors.Is(err, errPatchLost) {
+		t.Errorf("skew: got %v, want %v", err, errPatchLost)
+	}
+	wall, _, _ := after.look()
+	wantAhead(t, "afterwards", wall, 0)
 }
 
 func TestChildrenInheritSkewAndAreHealed(t *testing.T) {
