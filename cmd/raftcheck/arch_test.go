@@ -257,6 +257,9 @@ func TestNodeAndHarnessTestsDoNotImportEachOther(t *testing.T) {
 		isNode := within(p.path(), "node") || within(p.path(), "cmd/raftnode")
 		for _, imp := range slices.Concat(p.TestImports, p.XTestImports) {
 			inner, ours := strings.CutPrefix(imp, module)
+			if inner == "internal/porttest" {
+				continue // it is part of neither, and only tests import it
+			}
 			if ours && isNode != within(inner, "node") && isNode != within(inner, "cmd/raftnode") {
 				t.Errorf("a test of %s imports %s", p.path(), inner)
 			}

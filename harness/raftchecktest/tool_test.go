@@ -23,7 +23,7 @@ func TestBrokenToolIsNotReplacedFromThePath(t *testing.T) {
 	}
 	t.Chdir(dir)
 	t.Setenv("PATH", dir+string(filepath.ListSeparator)+os.Getenv("PATH"))
-	e := &ending{failing{TB: t}, make(chan string, 1)}
+	e := &ending{TB: t, ended: make(chan string, 1)}
 	go raftchecktest.Run(e, raftchecktest.Config{})
 	if got, want := <-e.ended, "undefined: nonsense"; !strings.Contains(got, want) {
 		t.Errorf("got %q, want %q", got, want)

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/raftcheck/raftcheck/internal/testport"
+	"github.com/raftcheck/raftcheck/internal/porttest"
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
@@ -173,7 +173,7 @@ func sendUntil(t *testing.T, from, to *node, number uint64) {
 }
 
 func TestARestartedPeerIsReachedAgain(t *testing.T) {
-	la, lb := listen(t, "127.0.0.1:0"), listen(t, testport.Reserve(t).String())
+	la, lb := listen(t, "127.0.0.1:0"), listen(t, porttest.Reserve(t).String())
 	addrB := lb.Addr().String()
 	a := startNode(t, 1, la, func(o *Options) { o.Peers = map[raft.ID]string{2: addrB} })
 	b := startNode(t, 2, lb, nil)
@@ -190,7 +190,7 @@ func TestARestartedPeerIsReachedAgain(t *testing.T) {
 }
 
 func TestAPeerIsReachedAtItsNewAddress(t *testing.T) {
-	la, lb := listen(t, "127.0.0.1:0"), listen(t, testport.Reserve(t).String())
+	la, lb := listen(t, "127.0.0.1:0"), listen(t, porttest.Reserve(t).String())
 	a := startNode(t, 1, la, func(o *Options) {
 		o.Peers = map[raft.ID]string{2: lb.Addr().String()}
 	})

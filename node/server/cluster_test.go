@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/testport"
+	"github.com/raftcheck/raftcheck/internal/porttest"
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
@@ -59,7 +59,7 @@ func freePeers(t testing.TB, ids ...raft.ID) []Peer {
 	t.Helper()
 	peers := make([]Peer, len(ids))
 	for i, id := range ids {
-		raftAddr, clientAddr := testport.Reserve(t), testport.Reserve(t)
+		raftAddr, clientAddr := porttest.Reserve(t), porttest.Reserve(t)
 		peers[i] = Peer{ID: id, Host: raftAddr.Addr().String(), PeerPort: int(raftAddr.Port()),
 			ClientPort: int(clientAddr.Port())}
 	}

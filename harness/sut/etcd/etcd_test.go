@@ -17,7 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/web"
-	"github.com/raftcheck/raftcheck/internal/testport"
+	"github.com/raftcheck/raftcheck/internal/porttest"
 )
 
 // gateway is an etcd that answers each path with the value in the map, and records the requests.
@@ -133,7 +133,7 @@ func TestRefusedConnectionIsDefiniteButTimeoutIsNot(t *testing.T) {
 	}
 	close(release)
 	server.Close()
-	gone := &Conn{web: web.New(testport.Reserve(t))}
+	gone := &Conn{web: web.New(porttest.Reserve(t))}
 	defer gone.Close()
 	if err := gone.Put(t.Context(), "k", "1"); !sut.Definite(err) {
 		t.Errorf("a node that is gone: %v", err)

@@ -1,5 +1,5 @@
-// Package testport gives tests TCP addresses that nothing else can take.
-package testport
+// Package porttest gives tests TCP addresses that nothing else can take.
+package porttest
 
 import (
 	"net"
