@@ -8,7 +8,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -330,7 +329,7 @@ type provoking struct {
 	after int
 	do    func()
 
-	mu    sync.Mutex // guards asked
+	mu    longMutex // guards asked, and holds back other requests during do
 	asked int
 }
 
