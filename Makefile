@@ -1,6 +1,6 @@
 # What is run before a push, and by the continuous build: `make`.
 #
-# Every target works on a machine with Go and nothing else, but for those of Docker.
+# Every target works on a machine with Go and nothing else, except for arm64 and the targets for Docker.
 
 GO            ?= go
 GOLANGCI      ?= $(shell $(GO) env GOPATH)/bin/golangci-lint
@@ -217,8 +217,8 @@ compose-down: ## remove them and their disks
 	$(COMPOSE) --profile five down -v
 
 .PHONY: arm64
-arm64: ## prove clock faults on an arm64 kernel under qemu; takes minutes
-	.ci/arm64
+arm64: ## prove clock faults on an arm64 kernel under qemu; takes minutes; KERNEL=FILE.deb for another
+	.ci/arm64 $(KERNEL)
 
 .PHONY: ci
 ci: ## what the continuous build does

@@ -65,8 +65,8 @@ func testProgram(t *testing.T, name string) string {
 
 // TestScripts runs the real command as a person would, in testdata/script.
 //
-// $FIRST is a run that was saved by the first version. Commands run in virtual time, unless a script
-// clears $VIRTUAL_CLOCK.
+// $FIRST is a run that was saved by the first version. Commands run in virtual time, unless a
+// script clears $VIRTUAL_CLOCK.
 func TestScripts(t *testing.T) {
 	t.Parallel()
 	first, err := filepath.Abs("testdata/first-format")

@@ -77,7 +77,7 @@ func mainOfTests() {
 			time.Sleep(time.Until(start))
 			code := program(untilVirtualInterrupt(t), args, os.Stdin, os.Stdout, os.Stderr)
 			writeClock(t, clock, time.Now().Add(time.Minute).Truncate(time.Minute))
-			os.Exit(code)
+			os.Exit(code) //nolint:revive // this is the main function of the process
 		})
 	}}}, nil, nil)
 }

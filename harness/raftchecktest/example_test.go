@@ -7,13 +7,14 @@ import (
 	"github.com/raftcheck/raftcheck/harness/raftchecktest"
 )
 
-// This is the body of a test in a store's own module.
+// In a store's own module, the function is a test such as TestStore.
 func ExampleRun() {
-	var t *testing.T // the argument of the test
-	report := raftchecktest.Run(t, raftchecktest.Config{
-		System: "store.yaml", Binary: "bin/store",
-		Faults: []string{"pause", "kill"}, TimeLimit: 10 * time.Second,
-	})
-	t.Logf("%.0f operations a second, the slowest took %v", report.Figures.Rate,
-		report.Figures.Total.Max)
+	_ = func(t *testing.T) {
+		report := raftchecktest.Run(t, raftchecktest.Config{
+			System: "store.yaml", Binary: "bin/store",
+			Faults: []string{"pause", "kill"}, TimeLimit: 10 * time.Second,
+		})
+		t.Logf("%.0f operations a second, the slowest took %v", report.Figures.Rate,
+			report.Figures.Total.Max)
+	}
 }
