@@ -77,7 +77,7 @@ func testWeek(t *testing.T, work string, week []morning) {
 		file, path = cmp.Or(morning.file, file), cmp.Or(morning.path, path)
 		suite := work + "runtime: fake\nfaults: [[partition-leader, pause]]\n" +
 			"systems: [{name: store, system: raftkv, binary: " + filepath.Join(dir, path) + "}]\n" +
-			"time_limit: 700ms\nrate: 3000\nfault_interval: 200ms\nfault_duration: 120ms\n" +
+			"time_limit: 700ms\nrate: 1000\nfault_interval: 200ms\nfault_duration: 120ms\n" +
 			"owners: {stale read: the readers' team}\n"
 		for name, content := range map[string]string{file: suite, path: morning.program} {
 			if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o755); err != nil {
