@@ -16,14 +16,14 @@ import (
 // The in-memory store has no packets, so faults of packets only change counters.
 
 // CutData implements [cluster.DataCutter]. In this store everything is data.
-func (n *node) CutData(_ context.Context, from []sut.NodeID) error {
-	defer n.lockForFault()()
+func (n *node) CutData(ctx context.Context, from []sut.NodeID) error {
+	defer n.lockForFault(ctx)()
 	return n.cutOff(n.dataCut, from)
 }
 
 // CutClients implements [cluster.ClientCutter].
-func (n *node) CutClients(_ context.Context, cut bool) error {
-	defer n.lockForFault()()
+func (n *node) CutClients(ctx context.Context, cut bool) error {
+	defer n.lockForFault(ctx)()
 	n.clientsCut = cut
 	return nil
 }
@@ -116,7 +116,7 @@ func (s *Store) Dial(_ context.Context, n sut.Node) (sut.Conn, error) {
 
 // Status implements [sut.System].
 func (s *Store) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
-	awaitTurn(n, statusStep)
+	awaitTurn(ctx, n, statusStep)
 	st := sut.Status{ID: n.ID}
 	err := s.serve(ctx, n.ID, func(n *node) error {
 		st.Term, st.Role = n.knows, "follower"
@@ -176,7 +176,7 @@ func (s *Store) serve(ctx context.Context, id sut.NodeID, do func(*node) error) 
 		s.mu.Unlock()
 		select {
 		case <-resumed:
-			time.Sleep(time.Duration(place) * backlogStep)
+			sleep(ctx, time.Duration(place)*backlogStep)
 		case <-ctx.Done():
 			return ctx.Err()
 		}

@@ -310,8 +310,8 @@ func (m *memory) replicate() {
 func (n *node) mayHaveDiverged() bool { return n.store.behaviour.EarlyAck }
 
 // Cut implements [cluster.Host].
-func (n *node) Cut(_ context.Context, from []sut.NodeID) error {
-	defer n.lockForFault()()
+func (n *node) Cut(ctx context.Context, from []sut.NodeID) error {
+	defer n.lockForFault(ctx)()
 	return n.cutOff(n.cut, from)
 }
 
@@ -348,8 +348,8 @@ func (n *node) Dropped(context.Context) (map[sut.NodeID]uint64, error) {
 }
 
 // Signal implements [cluster.Host].
-func (n *node) Signal(_ context.Context, sig cluster.Signal) error {
-	defer n.lockForFault()()
+func (n *node) Signal(ctx context.Context, sig cluster.Signal) error {
+	defer n.lockForFault(ctx)()
 	switch {
 	case n.state == cluster.Gone:
 		return nil
@@ -400,8 +400,8 @@ func (n *node) Upgrade() bool {
 }
 
 // Start implements [cluster.Host].
-func (n *node) Start(context.Context) error {
-	defer n.lockForFault()()
+func (n *node) Start(ctx context.Context) error {
+	defer n.lockForFault(ctx)()
 	if n.state == cluster.Gone {
 		n.state = cluster.Running
 		n.log(n.ID, "started")

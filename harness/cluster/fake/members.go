@@ -21,8 +21,8 @@ var (
 func (m *memory) Spares() []sut.Node { return slices.Clone(m.spares) }
 
 // Join implements [cluster.Joiner]: the node starts without data.
-func (n *node) Join(context.Context, sut.Command) error {
-	defer n.lockForFault()()
+func (n *node) Join(ctx context.Context, _ sut.Command) error {
+	defer n.lockForFault(ctx)()
 	n.wipe()
 	n.state = cluster.Running
 	n.log(n.ID, "started")
@@ -31,8 +31,8 @@ func (n *node) Join(context.Context, sut.Command) error {
 }
 
 // Wipe implements [cluster.Joiner].
-func (n *node) Wipe(context.Context) error {
-	defer n.lockForFault()()
+func (n *node) Wipe(ctx context.Context) error {
+	defer n.lockForFault(ctx)()
 	n.wipe()
 	n.elect()
 	return nil

@@ -1,6 +1,7 @@
 package fake
 
 import (
+	"context"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -18,20 +19,28 @@ const (
 
 // lockForFault waits for the node's turn and locks the store. unlock lets a moment pass, so that an
 // exit of the node is recorded before the fault returns.
-func (n *node) lockForFault() (unlock func()) {
-	awaitTurn(n.Node, faultStep)
+func (n *node) lockForFault(ctx context.Context) (unlock func()) {
+	awaitTurn(ctx, n.Node, faultStep)
 	n.store.mu.Lock()
 	return func() {
 		n.store.mu.Unlock()
-		time.Sleep(time.Nanosecond)
+		sleep(ctx, time.Nanosecond)
 	}
 }
 
 // awaitTurn sleeps for one step on n1, for two steps on n2, and so on.
-func awaitTurn(n sut.Node, step time.Duration) {
+func awaitTurn(ctx context.Context, n sut.Node, step time.Duration) {
 	var number time.Duration
 	if addr := n.Addr.AsSlice(); len(addr) > 0 {
 		number = time.Duration(addr[len(addr)-1])
 	}
-	time.Sleep(number * step)
+	sleep(ctx, number*step)
+}
+
+// sleep waits for d or for the end of ctx.
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
 }
