@@ -27,6 +27,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
+	log.Print("Started") // testcontainers waits for this word
 	var mu sync.Mutex
 	filters := map[string]bool{}
 	came, went := make(chan bool), make(chan bool)
