@@ -32,6 +32,10 @@ func TestUsageOutlivesNode(t *testing.T) {
 	if err := errors.Join(c.DiskOpen(t.Context(), args), c.DiskMount(t.Context(), args)); err != nil {
 		t.Skipf("needs a disk that supports faults: %v", err)
 	}
+	// Without access to /dev/fuse the agent mounts a plain directory, which counts nothing.
+	if _, err := c.DiskSet(t.Context(), wire.DiskFaults{}); err != nil {
+		t.Skipf("needs a disk that supports faults: %v", err)
+	}
 	if err := os.WriteFile(filepath.Join(backing, "ready"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
