@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // admit calls change for reserved newcomers, and releases them once they have certainly become
@@ -248,7 +249,7 @@ func (e *Env) askLeader(ctx context.Context, ask func(leader sut.NodeID) bool) e
 		if id := e.leads(ctx); id != "" && ask(id) {
 			return nil
 		}
-		sleep(ctx, changePause)
+		wait.Sleep(ctx, changePause)
 	}
 	return context.Cause(ctx)
 }
@@ -269,7 +270,7 @@ func (e *Env) whileLeads(
 				lost(errDeposed)
 			}
 			term = st.Term
-			sleep(ctx, changePause)
+			wait.Sleep(ctx, changePause)
 		}
 	}()
 	return ctx, cancel

@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/wait"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -115,7 +116,7 @@ func cutOffWithSlowClocks(
 	if err != nil {
 		return late, err
 	}
-	sleep(ctx, 100*time.Millisecond) // a monotonic clock changes its speed with a delay
+	wait.Sleep(ctx, 100*time.Millisecond) // a monotonic clock changes its speed with a delay
 	away, err := isolate(ctx, env, step.part(1))
 	both := together(late, away)
 	both.Nodes = nodes
@@ -142,7 +143,7 @@ func reconnectAndKillLeader(ctx context.Context, env *Env, step Step) (Effect, e
 	if err != nil {
 		return away, err
 	}
-	sleep(ctx, isolationTime)
+	wait.Sleep(ctx, isolationTime)
 	if _, err := env.leaderMeanwhile(ctx); err != nil {
 		return away, err
 	}
@@ -185,7 +186,7 @@ func replaceLeaderForAWhile(
 	if err != nil {
 		return two, err
 	}
-	sleep(ctx, isolationTime)
+	wait.Sleep(ctx, isolationTime)
 	one, err := isolate(ctx, env, step.part(2).at(Target(follower[0])))
 	both := together(two, one)
 	both.Nodes = []sut.NodeID{first, follower[0]}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // fileDamager changes the files of stopped nodes, and returns what it did to each.
@@ -137,7 +138,7 @@ func backup(s *settings) injector {
 		if err != nil {
 			return nil, err
 		}
-		sleep(ctx, choose(c, "age", func(rng *rand.Rand) time.Duration {
+		wait.Sleep(ctx, choose(c, "age", func(rng *rand.Rand) time.Duration {
 			if set {
 				return age
 			}

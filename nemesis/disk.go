@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/wait"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -281,7 +282,7 @@ func (e *Env) awaitDiskErrors(
 func (e *Env) repairDisks(ctx context.Context, step Step, nodes []sut.NodeID, restart bool) error {
 	err := e.impose(ctx, step.piece(), nil)
 	if err == nil && restart {
-		sleep(ctx, runBeforeRestart)
+		wait.Sleep(ctx, runBeforeRestart)
 		err = e.impose(ctx, step.piece(), forEach(nodes, harm{process: cluster.Kill}))
 	}
 	if err == nil && restart {
@@ -296,7 +297,7 @@ func (e *Env) repairDisks(ctx context.Context, step Step, nodes []sut.NodeID, re
 // some time to do so before fsync fails again, and the power soon after.
 func failSyncs(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 	pause := func(name string, low, high time.Duration) {
-		sleep(ctx, choose(c, name, func(rng *rand.Rand) time.Duration { return between(rng, low, high) }))
+		wait.Sleep(ctx, choose(c, name, func(rng *rand.Rand) time.Duration { return between(rng, low, high) }))
 	}
 	step := c.step.at(c.step.Target.exactly(nodes))
 	syncFails := func(*rand.Rand) cluster.DiskFaults { return cluster.DiskFaults{Sync: true} }

@@ -280,11 +280,3 @@ func draw(ids []sut.NodeID, n int, rng *rand.Rand, t Target) ([]sut.NodeID, erro
 func poll(ctx context.Context, done func() bool) error {
 	return wait.Until(ctx, time.Millisecond, done)
 }
-
-// sleep waits for d or for the end of ctx.
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}

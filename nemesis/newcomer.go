@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // crashLimit is the time after which [crashNewcomer] starts no further trial.
@@ -113,7 +114,7 @@ func (j *join) restartAndAdd(ctx context.Context) error {
 	}
 	started := make(chan error, 1)
 	go func() {
-		sleep(ctx, 600*time.Millisecond)
+		wait.Sleep(ctx, 600*time.Millisecond)
 		started <- j.env.start(ctx, j.id, j.members)
 	}()
 	err := j.env.setMembers(ctx, j.with(j.id), longRetry)
@@ -156,7 +157,7 @@ func (j *join) killAndAdd(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%s does not answer: %w", j.id, err)
 	}
-	sleep(ctx, j.lives)
+	wait.Sleep(ctx, j.lives)
 	if err := j.env.Cluster.Host(j.id).Signal(ctx, cluster.Kill); err != nil {
 		return err
 	}

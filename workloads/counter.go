@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // counters is the number of counters.
@@ -176,7 +177,7 @@ func addOnce(ctx context.Context, conn sut.Conn, op history.Op) (any, error) {
 			//nolint:errorlint // not wrapped, so that it does not count as definite
 			return nil, fmt.Errorf("no attempt was answered, the last with %v", err)
 		}
-		pause(ctx, attemptTimeout/10)
+		wait.Sleep(ctx, attemptTimeout/10)
 	}
 }
 
@@ -191,16 +192,6 @@ func addAgain(ctx context.Context, conn sut.Conn, op history.Op) (any, error) {
 		return nil, err
 	}
 	return view.(sut.Incrementer).Increment(ctx, op.Key, 1)
-}
-
-// pause waits for d or until ctx is done.
-func pause(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-	case <-timer.C:
-	}
 }
 
 // Retry is the counter with requests that are sent more than once.

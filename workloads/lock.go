@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 const (
@@ -212,7 +213,7 @@ func hold(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		return complete(op, false, nil, errors.New("it is unknown whether the lock was taken"))
 	}
 	if id%10 == 0 {
-		pause(ctx, holderPause)
+		wait.Sleep(ctx, holderPause)
 	}
 	h.work(ctx, conn, which, id)
 	h.Lapsed = time.Now().After(until)

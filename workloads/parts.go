@@ -7,6 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // The workloads in this file are used only as parts of [Mixed].
@@ -116,7 +117,7 @@ func twice(
 	}
 	done := send(view)
 	if done.Type == history.Ok {
-		pause(ctx, attemptTimeout/20) // gives others time to change the keys
+		wait.Sleep(ctx, attemptTimeout/20) // gives others time to change the keys
 		send(view)
 	}
 	return done

@@ -1,4 +1,4 @@
-// Package wait polls for conditions that nothing announces.
+// Package wait sleeps and polls until a context ends.
 package wait
 
 import (
@@ -22,4 +22,12 @@ func Until(ctx context.Context, first time.Duration, done func() bool) error {
 		}
 	}
 	return nil
+}
+
+// Sleep returns after d, or when ctx ends.
+func Sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
 }

@@ -33,3 +33,17 @@ func TestAWaitEndsWithItsContext(t *testing.T) {
 		t.Errorf("got %v, want %v", err, why)
 	}
 }
+
+func TestASleepEndsOnTimeOrWithItsContext(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+		defer cancel()
+		began := time.Now()
+		for _, want := range []time.Duration{2 * time.Second, 3 * time.Second} {
+			Sleep(ctx, 2*time.Second)
+			if got := time.Since(began); got != want {
+				t.Errorf("awake after %v, want %v", got, want)
+			}
+		}
+	})
+}

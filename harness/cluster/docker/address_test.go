@@ -13,6 +13,8 @@ import (
 
 	endpoint "github.com/docker/cli/cli/context/docker"
 	"github.com/docker/cli/cli/context/store"
+
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // dockerDir creates a settings directory for the docker command, with a context "far".
@@ -107,7 +109,7 @@ func TestThroughSSH(t *testing.T) {
 			must(t, harness.Process.Kill())
 			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 			defer cancel()
-			for left := []string{""}; len(left) > 0; pause(ctx, 10*time.Millisecond) {
+			for left := []string{""}; len(left) > 0; wait.Sleep(ctx, 10*time.Millisecond) {
 				var err error
 				if left, err = e.left(ctx, run); err != nil {
 					t.Fatalf("the guardian left %v: %v", left, errors.Join(err, context.Cause(ctx)))

@@ -15,6 +15,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // downTimeout bounds a teardown, whatever the context of the caller says.
@@ -112,7 +113,7 @@ func (c *dockerCluster) up(ctx context.Context) error {
 	}
 	// A program that cannot run, because a flag is missing say, needs a moment to exit. Reported here,
 	// with its last output, it saves users the wait for a node that never becomes ready.
-	if pause(ctx, bootGrace); ctx.Err() != nil {
+	if wait.Sleep(ctx, bootGrace); ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	return pod.Each(ctx, members, func(ctx context.Context, p *pod.Pod) error {

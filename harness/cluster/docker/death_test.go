@@ -16,6 +16,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
+	"github.com/raftcheck/raftcheck/internal/wait"
 	"github.com/raftcheck/raftcheck/nemesis/agent"
 )
 
@@ -146,7 +147,7 @@ func TestJobIsKilledWhole(t *testing.T) {
 			if time.Since(died) > time.Minute {
 				t.Fatalf("got %+v, want a dead run without its guardian", r)
 			}
-			pause(t.Context(), 10*time.Millisecond) // until the guardian has gone
+			wait.Sleep(t.Context(), 10*time.Millisecond) // until the guardian has gone
 		}
 		mustBeLeft(t, e, run, itemsOfTwo)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/docker/docker/api/types/container"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // awaitEnd calls ended when the process of a container that was just started has ended. The
@@ -24,7 +25,7 @@ func (c *dockerCluster) awaitEnd(id string, ended func(pod.End)) {
 			}
 			if c.watch.Err() == nil {
 				c.log.Warn("wait for the end of a node; trying again", "container", id, "err", err)
-				pause(c.watch, time.Second)
+				wait.Sleep(c.watch, time.Second)
 			}
 		}
 	})

@@ -19,6 +19,7 @@ import (
 	"github.com/moby/moby/api/types/mount"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // A guardian removes everything that a run has created after its harness has ended for whatever
@@ -179,7 +180,7 @@ func Watch(ctx context.Context, run string, in io.Reader, out io.Writer, log *sl
 	}
 	for pass := range guardPasses {
 		if pass > 0 {
-			if pause(ctx, guardInterval); ctx.Err() != nil {
+			if wait.Sleep(ctx, guardInterval); ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
 		}

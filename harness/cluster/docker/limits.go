@@ -12,6 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // engineLag is how long an engine may take to notice a change of a container. Until then it may
@@ -56,7 +57,7 @@ func (n *node) Freeze(ctx context.Context, freeze, was bool) (frozen bool, err e
 			}
 			failed = err // the engine may have just noticed an earlier change
 		}
-		pause(ctx, 5*time.Millisecond)
+		wait.Sleep(ctx, 5*time.Millisecond)
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/docker/docker/pkg/stdcopy"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // follower copies the output of a node's container to a log, across restarts, each line exactly
@@ -97,17 +98,9 @@ func (f *follower) run() {
 			}
 			if f.ctx.Err() == nil {
 				f.engine.log.Warn("follow a node's log", "container", f.container, "err", err)
-				pause(f.ctx, time.Second)
+				wait.Sleep(f.ctx, time.Second)
 			}
 		}
-	}
-}
-
-// pause waits for d or for the end of ctx.
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // The in-memory store has no packets, so faults of packets only change counters.
@@ -176,7 +177,7 @@ func (s *Store) serve(ctx context.Context, id sut.NodeID, do func(*node) error) 
 		s.mu.Unlock()
 		select {
 		case <-resumed:
-			sleep(ctx, time.Duration(place)*backlogStep)
+			wait.Sleep(ctx, time.Duration(place)*backlogStep)
 		case <-ctx.Done():
 			return ctx.Err()
 		}

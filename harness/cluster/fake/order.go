@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // In virtual time, calls that are made at the same instant run in an order that the scheduler
@@ -24,7 +25,7 @@ func (n *node) lockForFault(ctx context.Context) (unlock func()) {
 	n.store.mu.Lock()
 	return func() {
 		n.store.mu.Unlock()
-		sleep(ctx, time.Nanosecond)
+		wait.Sleep(ctx, time.Nanosecond)
 	}
 }
 
@@ -34,13 +35,5 @@ func awaitTurn(ctx context.Context, n sut.Node, step time.Duration) {
 	if addr := n.Addr.AsSlice(); len(addr) > 0 {
 		number = time.Duration(addr[len(addr)-1])
 	}
-	sleep(ctx, number*step)
-}
-
-// sleep waits for d or for the end of ctx.
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
+	wait.Sleep(ctx, number*step)
 }
