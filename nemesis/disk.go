@@ -297,7 +297,8 @@ func (e *Env) repairDisks(ctx context.Context, step Step, nodes []sut.NodeID, re
 // some time to do so before fsync fails again, and the power soon after.
 func failSyncs(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 	pause := func(name string, low, high time.Duration) {
-		wait.Sleep(ctx, choose(c, name, func(rng *rand.Rand) time.Duration { return between(rng, low, high) }))
+		draw := func(rng *rand.Rand) time.Duration { return between(rng, low, high) }
+		wait.Sleep(ctx, choose(c, name, draw))
 	}
 	step := c.step.at(c.step.Target.exactly(nodes))
 	syncFails := func(*rand.Rand) cluster.DiskFaults { return cluster.DiskFaults{Sync: true} }
