@@ -40,6 +40,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/limit"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
@@ -186,7 +187,7 @@ type decided struct {
 // that finds a violation: deciding the others would not change the verdict, and could use up the
 // time needed for a proof.
 func decideAll(ctx context.Context, subjects []subject, budget register.Budget) []decided {
-	const firstSteps = 1_000_000
+	firstSteps := int64(limit.FirstSearchSteps.Value())
 	decisions := make([]decided, len(subjects))
 	left := make([]int, len(subjects))
 	for i := range subjects {
@@ -254,9 +255,6 @@ type undecided struct {
 	Reason     string `json:"reason"`
 }
 
-// maxIllegal limits the number of keys that get a finding.
-const maxIllegal = 10
-
 // conclude combines all decisions into a result; what is the plural noun for the subjects.
 func conclude(
 	ctx context.Context, subjects []subject, decisions []decided, what string,
@@ -269,7 +267,7 @@ func conclude(
 			illegal++
 		}
 	}
-	toExplain := min(illegal, maxIllegal)
+	toExplain := min(illegal, limit.IllegalKeys.Value())
 	for i, s := range subjects {
 		d := &decisions[i]
 		if d.err != nil {

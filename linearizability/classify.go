@@ -292,7 +292,7 @@ func newerStaysVisible(all []register.Op, late *register.Op) int32 {
 
 // proves reports whether core is a proof about ops.
 func proves(ops []register.Op, core []int32) bool {
-	return proof.NewJudge(ops, askSteps).Proves(core)
+	return proof.NewJudge(ops, decisionSteps()).Proves(core)
 }
 
 // with returns the core together with the witness and the operations that it depends on, so that
@@ -301,7 +301,7 @@ func (v *verdict) with(ops []register.Op, core []int32) []int32 {
 	if v.witness < 0 {
 		return core
 	}
-	all := append(proof.NewJudge(ops, askSteps).Close([]int32{v.witness}), core...)
+	all := append(proof.NewJudge(ops, decisionSteps()).Close([]int32{v.witness}), core...)
 	slices.Sort(all)
 	return slices.Compact(all)
 }

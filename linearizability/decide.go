@@ -3,6 +3,7 @@ package linearizability
 import (
 	"context"
 
+	"github.com/raftcheck/raftcheck/internal/limit"
 	"github.com/raftcheck/raftcheck/linearizability/certify"
 	"github.com/raftcheck/raftcheck/linearizability/object"
 	"github.com/raftcheck/raftcheck/linearizability/register"
@@ -19,7 +20,9 @@ type Decision struct {
 
 // DefaultBudget is enough for runs of several minutes, without using up the memory of a machine.
 func DefaultBudget() register.Budget {
-	return register.Budget{Steps: 50_000_000, Bytes: 1 << 30}
+	return register.Budget{
+		Steps: int64(limit.SearchSteps.Value()), Bytes: int64(limit.SearchBytes.Value()),
+	}
 }
 
 // Decide reports whether the operations have a sequential order in which each takes effect between

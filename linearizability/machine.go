@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/internal/limit"
 	"github.com/raftcheck/raftcheck/linearizability/certify"
 	"github.com/raftcheck/raftcheck/linearizability/object"
 	"github.com/raftcheck/raftcheck/linearizability/register"
@@ -109,7 +110,7 @@ func (k *machine) confirm(ops []object.Op) bool {
 			next = append(next, int32(n))
 		}
 		return next
-	}, 1<<20)
+	}, limit.ObjectConfirmSteps.Value())
 	return illegal && decided
 }
 

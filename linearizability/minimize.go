@@ -7,13 +7,12 @@ import (
 	"sort"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/limit"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
-const (
-	// minimizeSteps bounds the work to minimize one violation, askSteps the work for one decision.
-	minimizeSteps, askSteps = 20_000_000, 1_000_000
-)
+func minimizeSteps() int64 { return int64(limit.MinimizeSteps.Value()) }
+func decisionSteps() int64 { return int64(limit.DecisionSteps.Value()) }
 
 // Minimize returns a small set of operations that shows that ops is illegal. core are indexes into
 // ops to start with, as an engine returned them, or nil.
@@ -76,7 +75,7 @@ type minimizer struct {
 }
 
 func newMinimizer(ctx context.Context, s invalidHistory) *minimizer {
-	m := &minimizer{invalidHistory: s, ctx: ctx, left: minimizeSteps, base: make([]int32, s.size())}
+	m := &minimizer{invalidHistory: s, ctx: ctx, left: minimizeSteps(), base: make([]int32, s.size())}
 	for i := range m.base {
 		m.base[i] = int32(i)
 	}
@@ -96,7 +95,7 @@ func (m *minimizer) illegal(known []int32) bool {
 	if m.left <= 0 || m.ctx.Err() != nil || len(known) == 0 {
 		return false
 	}
-	budget := register.Budget{Steps: min(askSteps, m.left), Bytes: 256 << 20}
+	budget := register.Budget{Steps: min(decisionSteps(), m.left), Bytes: 256 << 20}
 	d, kept := m.decide(m.ctx, m.base, known, budget)
 	m.left -= d.Steps + int64(len(m.base))
 	if d.Answer != register.Illegal {

@@ -43,7 +43,7 @@ func prove(ctx context.Context, s invalidHistory) (p proven, found bool) {
 		}
 	}
 	if pivots == nil {
-		m.left = minimizeSteps
+		m.left = minimizeSteps()
 		return coreOf(ctx, s, m.fewest(slices.Sorted(slices.Values(known))), m.base, end), true
 	}
 	// Try to drop operations that only observe first, then the latest ones.

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/limit"
 	"github.com/raftcheck/raftcheck/linearizability/certify"
 	"github.com/raftcheck/raftcheck/linearizability/internal/proof"
 	"github.com/raftcheck/raftcheck/linearizability/object"
@@ -142,7 +143,7 @@ type objectFrontier struct {
 
 func newObjectFrontier(m *Model, ops []generalOp) *objectFrontier {
 	k, in := newMachine(m, ops)
-	f := &objectFrontier{in: in, step: k.step, steps: askSteps}
+	f := &objectFrontier{in: in, step: k.step, steps: decisionSteps()}
 	next := func(next []uint32, state uint32, i int32) []uint32 {
 		for _, s := range k.step(object.State(state), in[i].Class) {
 			next = append(next, uint32(s))
@@ -186,13 +187,12 @@ func (f *objectFrontier) proves(core []int32) bool {
 // operations than there are classes: an append leads to ever longer lists, and the time to compute
 // them grows with the square of their number.
 func (f *objectFrontier) reachable(classes map[int32]bool) []uint32 {
-	const most = 1 << 13
 	deepest := len(classes) + 64
 	depth := map[object.State]int{0: 0} // how many operations lead to each state
 	all := []uint32{0}
 	for at := 0; at < len(all) && f.steps > 0; at++ {
 		from := object.State(all[at])
-		if len(all) > most || depth[from] > deepest {
+		if len(all) > limit.ReachableStates.Value() || depth[from] > deepest {
 			f.steps = 0
 		}
 		for class := range classes {

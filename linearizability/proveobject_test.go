@@ -106,7 +106,7 @@ func TestReachableGivesUpEarlyOnAListThatGrows(t *testing.T) {
 		{"a chain that ends is followed to its end", 50, 51, false},
 		{"a chain without an end is given up", -1, 100, true},
 	} {
-		f := &objectFrontier{steps: askSteps, step: func(s object.State, _ int32) []object.State {
+		f := &objectFrontier{steps: decisionSteps(), step: func(s object.State, _ int32) []object.State {
 			if s == c.last {
 				return nil
 			}

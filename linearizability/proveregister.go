@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/internal/limit"
 	"github.com/raftcheck/raftcheck/linearizability/certify"
 	"github.com/raftcheck/raftcheck/linearizability/internal/proof"
 	"github.com/raftcheck/raftcheck/linearizability/register"
@@ -20,7 +21,7 @@ type invalidRegister struct {
 }
 
 func newInvalidRegister(ops []register.Op) *invalidRegister {
-	return &invalidRegister{ops, proof.NewJudge(ops, minimizeSteps)}
+	return &invalidRegister{ops, proof.NewJudge(ops, minimizeSteps())}
 }
 
 func (s *invalidRegister) size() int { return len(s.ops) }
@@ -113,7 +114,7 @@ func (s *invalidRegister) impossible(known, maybe []int32) bool {
 		o.Maybe, o.Ret = true, register.Never
 		few = append(few, o)
 	}
-	illegal, decided := certify.Illegal(few, 1<<22)
+	illegal, decided := certify.Illegal(few, limit.RegisterConfirmSteps.Value())
 	return illegal && decided
 }
 

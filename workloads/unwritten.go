@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
 // Initials returns the possible initial states of the objects in a history: values that were read
@@ -123,7 +124,7 @@ func writesAndReads(op *history.Op, arg json.RawMessage) (steps []step) {
 // initial value plus all adds that had completed when it began, and at most the initial value plus
 // all adds that had begun when it ended.
 func initialCounts(h *history.History) map[string][]json.RawMessage {
-	const most = 16
+	most := limit.InitialCounts.Value()
 	type sums struct{ up, down int64 }
 	type counts struct {
 		begun, ended sums

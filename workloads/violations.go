@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
 // callChecker is a [check.Checker] for the calls of clients.
@@ -72,12 +73,9 @@ func (b *byKey[T]) of(key string) *T {
 	return b.at[key]
 }
 
-// maxFindings is the largest number of findings that are kept of one class.
-const maxFindings = 5
-
 // add counts a violation, and keeps the first ones of each class.
 func (j *judgement) add(f check.Finding) {
-	if j.classes[f.Class]++; j.classes[f.Class] <= maxFindings {
+	if j.classes[f.Class]++; j.classes[f.Class] <= limit.FindingsOfClass.Value() {
 		j.res.Findings = append(j.res.Findings, f)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
 // applied is an entry, as printed by the first node that applied it.
@@ -43,7 +45,7 @@ func (l *appliedLog) restart() { l.last = 0 }
 
 // take adds an entry that a node applied, and compares it with the same entry on other nodes.
 func (l *appliedLog) take(node string, at int, e *line) {
-	if len(l.findings)+len(l.differ) >= maxTraceFindings && l.differ[e.Index] == nil {
+	if len(l.findings)+len(l.differ) >= limit.TraceFindings.Value() && l.differ[e.Index] == nil {
 		return // further differences are consequences
 	}
 	if e.Index <= l.last {

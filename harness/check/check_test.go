@@ -521,6 +521,35 @@ func TestNodeHealth(t *testing.T) {
 				breakDisk(r, "disk-flip")
 				r.see("exit", "n1", `{"code":2,"asked":true}`)
 			}},
+		{name: "the excuse of one exit does not cover the crash of another", want: Invalid,
+			promises: one, says: "nil pointer", files: log("panic: runtime error: nil pointer\n"),
+			run: func(r *run) {
+				r.see("exit", "n1", `{"code":1,"asked":true}`).wait(10)
+				breakDisk(r, "disk-full")
+				r.see("exit", "n1", `{"code":2,"asked":true}`)
+			}},
+		{name: "either of two processes may have crashed, and one has an excuse", want: Unknown,
+			promises: one, says: "not known which", files: log("panic: oh\n"), run: func(r *run) {
+				r.see("exit", "n1", `{"code":1,"asked":true}`)
+				r.see("exit", "n1", `{"code":137,"asked":true}`)
+			}},
+		{name: "the last words say which process crashed", want: Valid, promises: one,
+			files: log("panic: oh\n"), run: func(r *run) {
+				r.see("exit", "n1", `{"code":1,"asked":true}`)
+				r.see(history.LastWords, "n1", `{"lines":["panic: oh"]}`)
+				r.see("exit", "n1", `{"code":137,"asked":true}`)
+			}},
+		{name: "a data race after many excused panics", want: Invalid, promises: one, says: "DATA RACE",
+			files: log(strings.Repeat("panic: input/output error\n", 9) + "WARNING: DATA RACE\n"),
+			run: func(r *run) {
+				for range 9 {
+					r.see("exit", "n1", `{"code":2,"asked":true}`)
+				}
+			}},
+		{name: "the middle of the log was cut", want: Unknown, promises: one, says: "--node-log-limit",
+			files: log(`{"seq":1,"node":"n1","ev":"cut","detail":"raftcheck cut 9 bytes"}` + "\n")},
+		{name: "the middle of the log was cut, except for alarms", want: Valid, promises: one,
+			files: log(`{"seq":1,"node":"n1","ev":"cut","alarms":"kept"}` + "\n")},
 		{name: "a data race", want: Invalid, promises: one, says: "DATA RACE",
 			files: log("WARNING: DATA RACE\n")},
 		{name: "a crash", want: Invalid, promises: one, says: "fatal error",

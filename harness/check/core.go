@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
 // Prover is a [Checker] whose findings can name a complete proof: no additional operations make it
@@ -34,7 +35,7 @@ func Core(
 	if err != nil {
 		return nil, err
 	}
-	z := &shrinker{ctx: ctx, from: h, checker: c, found: found, faults: h.Faults(), left: coreWork}
+	z := &shrinker{ctx: ctx, from: h, checker: c, found: found, faults: h.Faults(), left: limit.CoreOperations.Value()}
 	for op := range h.Ops.Others() {
 		if op.Process == history.Nemesis {
 			z.nemesis = append(z.nemesis, op)
@@ -71,9 +72,6 @@ func Core(
 	known = Fewest(known, func(few []history.Call) bool { return z.shows(all, few, z.class) })
 	return z.cut(z.supported(all, known), known), nil
 }
-
-// coreWork bounds the number of operations that are judged to make a core small.
-const coreWork = 400_000
 
 // supported adds to the calls that prove a violation those that they depend on, and those that
 // determine its class: only other calls distinguish a stale read from a lost write.

@@ -60,8 +60,9 @@ const (
 type trace struct {
 	node   string
 	events []event
-	lines  int // events, including applied entries
-	gaps   int // places where events are missing in between
+	lines  int  // events, including applied entries
+	gaps   int  // places where events are missing in between
+	cut    bool // one of the gaps is a part of the log that raftcheck cut out
 	// short is a start with a log that was too short, or nil. The process may be one whose events were
 	// left out.
 	short *Finding
@@ -76,6 +77,8 @@ type traceSet struct {
 	// kinds are the events that some node printed at least once. After an upgrade, both builds did.
 	kinds    map[string]bool
 	upgraded bool // a node was upgraded to another build
+	// cut are the nodes from whose traces raftcheck cut a part.
+	cut []string
 	// lasted is how long the run took if its faults set wall clocks and no monotonic ones;
 	// otherwise 0.
 	lasted time.Duration
@@ -87,13 +90,15 @@ func (in *Input) traceSet() (*traceSet, error) {
 	return in.traces.all, in.traces.err
 }
 
-// errNoTrace says that no node printed an event.
-var errNoTrace = errors.New("the nodes print no trace")
+var (
+	errNoLogs  = errors.New("there are no node logs")
+	errNoTrace = errors.New("the nodes print no trace")
+)
 
 // readTraces reads the traces of all nodes.
 func readTraces(in *Input) (*traceSet, error) {
 	if in.Dir == nil {
-		return nil, errors.New("there are no node logs")
+		return nil, errNoLogs
 	}
 	tried := timeline.Attempted(in.History)
 	r := &traceReader{cuts: tried.ShortenFiles,
@@ -175,6 +180,9 @@ func (r *traceReader) read(dir fs.FS, id string) error {
 		}
 		t.events = withoutDamaged(t.events)
 		r.all.traces = append(r.all.traces, t)
+		if t.cut {
+			r.all.cut = append(r.all.cut, id)
+		}
 	}
 	return nil
 }
@@ -197,7 +205,7 @@ func (r *traceReader) take(t *trace, l *line, seq uint64) uint64 {
 		t.events = append(t.events, event{Ev: evGap})
 	}
 	if cut {
-		t.events[len(t.events)-1].Detail, r.damaged = evCut, false
+		t.events[len(t.events)-1].Detail, t.cut, r.damaged = evCut, true, false
 		return l.Seq
 	}
 	t.lines++

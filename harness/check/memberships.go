@@ -2,6 +2,7 @@ package check
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -128,25 +129,35 @@ func judgeJointEnds(all *traceSet) []Finding {
 	return found
 }
 
-// maxOverlap is the largest number of nodes for which all majorities are tried.
-const maxOverlap = 16
-
-// overlap reports whether every majority of a has a node in common with every majority of b.
+// overlap reports whether every majority of a has a node in common with every majority of b. It
+// tries to divide the nodes between two such majorities. Nodes that are in the same sets of voters
+// are interchangeable, so only their number on each side matters.
 func overlap(a, b *members) bool {
-	all := slices.Concat(a.voters, a.old, b.voters, b.old)
+	sets := [...][]string{a.voters, a.old, b.voters, b.old}
+	all := slices.Concat(sets[:]...)
 	slices.Sort(all)
-	all = slices.Compact(all)
-	if len(all) > maxOverlap {
-		return true // too many to try
-	}
-	for set := range uint32(1) << len(all) {
-		in := func(id string) bool { return set>>slices.Index(all, id)&1 == 1 }
-		out := func(id string) bool { return !in(id) }
-		if a.minority(in) == nil && b.minority(out) == nil {
-			return false
+	alike := map[[len(sets)]bool][]string{}
+	for _, id := range slices.Compact(all) {
+		var in [len(sets)]bool
+		for i, set := range sets {
+			in[i] = slices.Contains(set, id)
 		}
+		alike[in] = append(alike[in], id)
 	}
-	return true
+	var divisible func(groups [][]string, forA []string) bool
+	divisible = func(groups [][]string, forA []string) bool {
+		if len(groups) == 0 {
+			in := func(id string) bool { return slices.Contains(forA, id) }
+			return a.minority(in) == nil && b.minority(func(id string) bool { return !in(id) }) == nil
+		}
+		for n := range len(groups[0]) + 1 {
+			if divisible(groups[1:], slices.Concat(forA, groups[0][:n])) {
+				return true
+			}
+		}
+		return false
+	}
+	return !divisible(slices.Collect(maps.Values(alike)), nil)
 }
 
 func (m *members) String() string {

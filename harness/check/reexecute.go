@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
 // reexecution executes the log that the nodes applied on a model of the store. The model must give
@@ -25,17 +27,21 @@ func (reexecution) Name() string { return "re-execution" }
 
 func (c reexecution) Check(_ context.Context, in *Input) Result {
 	const property = "the log, executed again, gives every client's answer"
-	traces, err := in.traceSet()
-	if err != nil {
-		return notObservable(property, err.Error())
-	}
-	all := &traces.applied
+	return judgeTraces(in, property, func(traces *traceSet) Result {
+		return c.check(in, property, &traces.applied)
+	})
+}
+
+func (c reexecution) check(in *Input, property string, all *appliedLog) Result {
 	if len(all.entries) == 0 {
 		return notObservable(property, "the nodes do not print what they apply")
 	}
-	log, reason := execute(all)
-	if reason != "" {
-		return notObservable(property, reason)
+	log, err := execute(all)
+	switch {
+	case errors.Is(err, errBeyondModel):
+		return unknown(property, "%v", err)
+	case err != nil:
+		return notObservable(property, err.Error())
 	}
 	calls, err := in.History.Calls()
 	if err != nil {
@@ -164,7 +170,7 @@ func (j *comparison) judge() {
 		if c.Outcome == history.Ok && place > j.floor {
 			reached[c.Invoke] = place
 		}
-		if len(j.findings) >= maxTraceFindings {
+		if len(j.findings) >= limit.TraceFindings.Value() {
 			return
 		}
 	}

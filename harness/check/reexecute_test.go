@@ -183,9 +183,9 @@ func TestModelMatchesTheStore(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, reason := execute(&all.applied)
-		if reason != "" {
-			t.Errorf("%s: %s", c.name, reason)
+		r, err := execute(&all.applied)
+		if err != nil {
+			t.Errorf("%s: %v", c.name, err)
 		} else if got := r.item("k").text; got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}

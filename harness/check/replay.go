@@ -2,11 +2,14 @@ package check
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"sort"
 	"strconv"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
 // state is the text of a key from the entry at from until the entry at to, which changed it; to is
@@ -48,12 +51,8 @@ type session struct {
 	done  map[uint64]bool
 }
 
-// The limits of raftnode. Beyond them it forgets sessions and answers, which is not modelled here:
-// the clients of a run never get so far.
-const (
-	maxSessions = 4096
-	maxAnswers  = 64
-)
+// errBeyondModel says that the log has reached [limit.Sessions] or [limit.Answers].
+var errBeyondModel = errors.New("more sessions, or open requests of a session, than are modelled")
 
 // txn is a transaction as it appears in a trace.
 type txn struct {
@@ -76,25 +75,29 @@ type step struct {
 	Delta int64  `json:"delta"`
 }
 
-// execute executes the log. If it cannot, reason says why.
-func execute(all *appliedLog) (r *replay, reason string) {
-	r = &replay{
+// execute executes the log.
+func execute(all *appliedLog) (*replay, error) {
+	r := &replay{
 		states: make([]state, 1, len(all.entries)+1), now: map[string]int32{},
 		changes: make(map[Change][]int32, len(all.entries)), sessions: map[uint64]*session{},
 	}
 	for i, index := range all.indices() {
 		if want := uint64(i + 1); index != want {
-			return nil, fmt.Sprintf("index %d is in no trace of applied entries", want)
+			return nil, fmt.Errorf("index %d is in no trace of applied entries", want)
 		}
 		e := all.entries[index]
 		if reason := r.entry(e); reason != "" {
-			return nil, fmt.Sprintf("index %d holds %s", index, reason)
+			return nil, fmt.Errorf("index %d holds %s", index, reason)
+		}
+		if s := r.sessions[e.Session]; len(r.sessions) > limit.Sessions.Value() ||
+			s != nil && len(s.done) > limit.Answers.Value() {
+			return nil, fmt.Errorf("at index %d there are %w", index, errBeyondModel)
 		}
 	}
 	for i := range r.states[1:] {
 		r.note(i+1, r.states[i+1].Text.Text, Wrote)
 	}
-	return r, ""
+	return r, nil
 }
 
 // entry executes an entry of the log. If it cannot, reason names what it does not know.
@@ -103,9 +106,7 @@ func (r *replay) entry(e *applied) (reason string) {
 	case "none", "get":
 		return ""
 	case "open_session":
-		if r.sessions[e.Index] = (&session{done: map[uint64]bool{}}); len(r.sessions) > maxSessions {
-			return "one session more than are kept"
-		}
+		r.sessions[e.Index] = &session{done: map[uint64]bool{}}
 		return ""
 	case "close_session":
 		delete(r.sessions, e.Session)
@@ -115,9 +116,6 @@ func (r *replay) entry(e *applied) (reason string) {
 		s := r.sessions[e.Session]
 		if s == nil || !s.first(e) {
 			return ""
-		}
-		if len(s.done) > maxAnswers {
-			return "one request more than a session keeps"
 		}
 	}
 	if !e.hasDetails() {

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"regexp"
+
+	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 )
 
 // threadEnded matches what Python, Java and Rust print when an exception or a panic ends a thread.
@@ -23,7 +25,7 @@ func endedThreads(ctx context.Context, in *Input, nodes ...string) (text string)
 		at := 0
 		// A log that cannot be read explains nothing.
 		_ = readLog(ctx, in.Dir, node, func(n int, line []byte) bool {
-			line = withoutTime(line)
+			line = alarm.WithoutTime(line)
 			if first == nil {
 				if !threadEnded.Match(line) {
 					return true

@@ -2,8 +2,11 @@ package check
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
 // Traces returns the checkers of Raft's own promises, which no client can see. They read the events
@@ -75,10 +78,27 @@ type traced struct {
 func (c traced) Name() string { return c.name }
 
 func (c traced) Check(_ context.Context, in *Input) Result {
+	return judgeTraces(in, c.property, c.check)
+}
+
+// judgeTraces calls check with the traces of the nodes. If raftcheck cut a part out of a trace, a
+// violation may have been in that part, so any result but Invalid becomes Unknown.
+func judgeTraces(in *Input, property string, check func(*traceSet) Result) Result {
 	all, err := in.traceSet()
-	if err != nil {
-		return notObservable(c.property, err.Error())
+	switch {
+	case errors.Is(err, errNoLogs), errors.Is(err, errNoTrace):
+		return notObservable(property, err.Error())
+	case err != nil:
+		return unknown(property, "%v", err)
 	}
+	res := check(all)
+	if len(all.cut) > 0 && res.Validity != Invalid {
+		return unknown(property, "%s", logsWereCut(all.cut))
+	}
+	return res
+}
+
+func (c traced) check(all *traceSet) Result {
 	summary, findings := c.judge(all)
 	events, gaps := 0, 0
 	for _, t := range all.traces {
@@ -86,7 +106,7 @@ func (c traced) Check(_ context.Context, in *Input) Result {
 		gaps += t.gaps
 	}
 	r := judged(c.property, fmt.Sprintf("%s, in %d events of %d traces", summary, events,
-		len(all.traces)), findings[:min(len(findings), maxTraceFindings)])
+		len(all.traces)), findings[:min(len(findings), limit.TraceFindings.Value())])
 	if gaps > 0 {
 		r.Summary += fmt.Sprintf("; %d gaps", gaps)
 	}
@@ -102,6 +122,3 @@ func (c traced) Check(_ context.Context, in *Input) Result {
 	}
 	return r
 }
-
-// maxTraceFindings bounds the evidence: the first few findings show what is wrong.
-const maxTraceFindings = 10

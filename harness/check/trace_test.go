@@ -411,7 +411,7 @@ func TestTracesShowRaftViolations(t *testing.T) {
 					if r.Validity != Invalid || r.Findings[0].Class != c.class {
 						t.Errorf("%s: %s, %+v, want %q", checker.Name(), r.Validity, r.Findings, c.class)
 					}
-				} else if c.by == "" && r.Validity != Valid &&
+				} else if c.by == "" && r.Validity != Valid && !strings.Contains(r.Reason, "was cut out") &&
 					!slices.Contains(needMoreEvents, checker.Name()) {
 					t.Errorf("%s: %s, %s", checker.Name(), r.Validity, r.Reason)
 				}
@@ -501,9 +501,9 @@ func TestOlderBuildMayTraceFewerEvents(t *testing.T) {
 	}
 }
 
-// TestCutLogIsNotAViolation cuts a section out of a node's log, at every position. The events
+// TestCutLogIsUnknown cuts a section out of a node's log, at every position. The events
 // after it are numbered from 1, as after a restart whose first events were cut too.
-func TestCutLogIsNotAViolation(t *testing.T) {
+func TestCutLogIsUnknown(t *testing.T) {
 	lines := healthy()["n1"]
 	for from := range lines {
 		for _, to := range []int{from + 1, (from + len(lines)) / 2, len(lines)} {
@@ -515,8 +515,9 @@ func TestCutLogIsNotAViolation(t *testing.T) {
 				events("n1", lines[to:]...)
 			in := traceInput(logs)
 			for _, c := range Traces() {
-				if r := c.Check(t.Context(), in); r.Validity == Invalid {
-					t.Errorf("lines %d to %d are cut: %s is broken: %s", from, to, c.Name(), r.Reason)
+				traced := from > 0 || to < len(lines) // otherwise n1 seems to print no trace
+				if r := c.Check(t.Context(), in); r.Validity == Invalid || traced && r.Validity != Unknown {
+					t.Errorf("lines %d to %d are cut: %s is %v: %s", from, to, c.Name(), r.Validity, r.Reason)
 				}
 			}
 		}

@@ -135,11 +135,21 @@ func (v *Verdict) summarise() {
 	if v.Validity == Valid {
 		return
 	}
-	var why []string
+	var reasons, why []string
+	checkers := map[string][]string{} // by reason
 	for _, res := range v.Results {
-		if res.Validity == v.Validity {
-			why = append(why, res.Checker+": "+cmp.Or(res.Reason, res.Summary))
+		if reason := cmp.Or(res.Reason, res.Summary); res.Validity == v.Validity {
+			if checkers[reason] = append(checkers[reason], res.Checker); len(checkers[reason]) == 1 {
+				reasons = append(reasons, reason)
+			}
 		}
+	}
+	for _, reason := range reasons {
+		who := checkers[reason][0]
+		if more := len(checkers[reason]) - 1; more > 0 {
+			who += " and " + count(more, "other checker")
+		}
+		why = append(why, who+": "+reason)
 	}
 	if v.Reason = strings.Join(why, "; "); v.Reason == "" {
 		v.Reason = "nothing was observed"

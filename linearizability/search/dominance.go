@@ -3,12 +3,9 @@ package search
 import (
 	"math"
 	"slices"
-)
 
-// maxClasses is the largest number of classes of indeterminate operations for which states are
-// compared by dominance. With more classes, states are the same only if they used the same
-// operations.
-const maxClasses = 64
+	"github.com/raftcheck/raftcheck/internal/limit"
+)
 
 // antichains holds the states that were visited. Of states that differ only in the indeterminate
 // operations that they used, it holds those that used the fewest. A state is dominated by another
@@ -24,9 +21,8 @@ type antichains struct {
 // newAntichains compares no classes if they are too many or too large to be worth it.
 func newAntichains(classes []class) *antichains {
 	a := &antichains{width: len(classes), heads: map[sum]int32{}}
-	if len(classes) > maxClasses || slices.ContainsFunc(classes, func(c class) bool {
-		return len(c.ops) > math.MaxUint16
-	}) {
+	large := func(c class) bool { return len(c.ops) > math.MaxUint16 }
+	if len(classes) > limit.DominanceClasses.Value() || slices.ContainsFunc(classes, large) {
 		a.width = 0
 	}
 	return a

@@ -5,14 +5,15 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/internal/limit"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
-// maxOpen is how many determinate operations may be open at once.
-const maxOpen = 128
+// slots is the number of slots for open operations; [limit.OpenOperations] is at most as large.
+const slots = 128
 
 // mask is a set of slots.
-type mask [maxOpen / 64]uint64
+type mask [slots / 64]uint64
 
 func (m *mask) has(s int32) bool { return m[s>>6]&(1<<(s&63)) != 0 }
 func (m *mask) set(s int32)      { m[s>>6] |= 1 << (s & 63) }
@@ -91,7 +92,7 @@ func prepare(in []register.Op) (*problem, bool) {
 			}
 			free := mask{^open[0], ^open[1]}
 			s := free.pop()
-			if s < 0 {
+			if s < 0 || int(s) >= limit.OpenOperations.Value() {
 				return nil, false
 			}
 			open.set(s)

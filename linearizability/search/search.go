@@ -29,8 +29,8 @@ import (
 // Candidates are the operations that may take effect next, encoded as numbers: the open operations
 // by slot, then absorb, then the classes of indeterminate operations.
 const (
-	absorb     = maxOpen
-	firstClass = maxOpen + 1
+	absorb     = slots
+	firstClass = slots + 1
 )
 
 // config is the part of a state that is copied as a whole.
@@ -119,7 +119,7 @@ func Decide(
 
 func newSearcher(p *problem) *searcher {
 	s := &searcher{
-		problem: p, slots: make([]int32, maxOpen), usedOf: make([]int32, len(p.classes)),
+		problem: p, slots: make([]int32, slots), usedOf: make([]int32, len(p.classes)),
 		observers: make([]int32, p.values), writers: make([]int32, p.values),
 	}
 	s.arrays = [...][]int32{s.slots, s.usedOf, s.observers, s.writers}

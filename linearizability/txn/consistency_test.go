@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+
+	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
 // TestWeakestExcludingModel checks for each anomaly which model is the weakest to exclude it.
@@ -138,4 +140,31 @@ func after(state map[string][]string, steps []Step) map[string][]string {
 		}
 	}
 	return next
+}
+
+// TestForbiddenCycleAmongManyAllowedOnes chains write skews, which snapshot isolation allows, into
+// one component, and adds a forbidden cycle at its end. The search has no work to spare.
+func TestForbiddenCycleAmongManyAllowedOnes(t *testing.T) {
+	defer limit.CycleWork.Lower()()
+	const skews = 200
+	var allowed []Txn
+	for i := range skews { // each reads the keys of both neighbours before they are written
+		allowed = append(allowed, parse(fmt.Sprintf("k%d= k%d= k%d+1", i, i+2, i+1), 0, 100))
+	}
+	if found := SnapshotIsolation.Check(allowed); found != nil {
+		t.Fatalf("got %+v, want no anomaly", found)
+	}
+	last := fmt.Sprintf("k%d= k%d+1", skews, skews+1)
+	for want, more := range map[string][]string{
+		"G-single":      {last + " x+1 y+1", "x=1 y="},
+		"G-nonadjacent": {last + " x+1", "y+1", "x=1 y=", "x= y=1"},
+	} {
+		txns := slices.Clone(allowed)
+		for _, text := range more {
+			txns = append(txns, parse(text, 0, 100))
+		}
+		if found := SnapshotIsolation.Check(txns); len(found) != 1 || found[0].Name != want {
+			t.Errorf("got %+v, want %s", found, want)
+		}
+	}
 }

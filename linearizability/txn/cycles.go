@@ -3,6 +3,8 @@ package txn
 import (
 	"math"
 	"slices"
+
+	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
 // kinds is a set of kinds of edges.
@@ -36,24 +38,25 @@ func (a *analysis) cycles() {
 	a.build()
 	everywhere := make([]int, len(a.graph.out)) // start with all nodes in one component
 	all := stages[len(stages)-1].kinds
-	knots := a.graph.components(all, everywhere)
-	if len(knots.members) == 0 {
+	cyclic := a.graph.components(all, everywhere)
+	if len(cyclic.members) == 0 {
 		return
 	}
 	for _, s := range stages {
 		if !a.consistency.excludes(s.name) {
 			continue
 		}
-		parts := a.graph.components(s.kinds, knots.of)
+		parts := a.graph.components(s.kinds, cyclic.of)
+		many, apart := s.many, []int(nil)
+		if !a.consistency.excludes(many) {
+			many, apart = "G-nonadjacent", a.graph.componentsOfSpots(s.kinds, parts.of)
+		}
 		for _, members := range parts.members {
 			c := search{g: &a.graph, kinds: s.kinds, within: parts.of, comp: parts.of[members[0]]}
-			x, ok := c.shortest(members, s.name, s.many)
-			if ok && !a.consistency.excludes(x.Name) {
-				c.apart, c.work = true, 0
-				x, ok = c.withRW(members)
-				x.Name = "G-nonadjacent"
-			}
-			if ok {
+			if x, ok := c.shortest(members, apart); ok {
+				if x.Name = s.name; countRW(x.Edges) > 1 {
+					x.Name = many
+				}
 				x.Shown = a.shown(&x)
 				a.report(x)
 			}
@@ -62,6 +65,15 @@ func (a *analysis) cycles() {
 			return
 		}
 	}
+}
+
+func countRW(edges []Edge) (n int) {
+	for _, e := range edges {
+		if e.Kind == RW {
+			n++
+		}
+	}
+	return n
 }
 
 // shown returns the transactions whose reads of whole lists prove the order of writes in a cycle.
@@ -75,85 +87,6 @@ func (a *analysis) shown(x *Anomaly) (all []int) {
 	return all
 }
 
-// components are the strongly connected components of a graph.
-type components struct {
-	of      []int   // by node, its component, or -1 if it is on no cycle
-	members [][]int // the nodes of each component with more than one
-}
-
-// components returns the components by Tarjan's algorithm, using edges of the given kinds that do
-// not leave a component of within.
-func (g *graph) components(ks kinds, within []int) components {
-	n := len(g.out)
-	c := components{of: make([]int, n)}
-	index, low := make([]int, n), make([]int, n)
-	on := make([]bool, n)
-	for i := range n {
-		c.of[i], index[i] = -1, -1
-	}
-	type frame struct{ node, next int }
-	var stack []int
-	var calls []frame
-	count := 0
-	enter := func(v int) {
-		index[v], low[v] = count, count
-		count++
-		stack, on[v] = append(stack, v), true
-		calls = append(calls, frame{v, 0})
-	}
-	for root := range n {
-		if index[root] >= 0 || within[root] < 0 {
-			continue
-		}
-		enter(root)
-		for len(calls) > 0 {
-			f := &calls[len(calls)-1]
-			v := f.node
-			if f.next < len(g.out[v]) {
-				l := &g.out[v][f.next]
-				f.next++
-				switch {
-				case !ks.has(l.Kind) || within[l.to] != within[v]:
-				case index[l.to] < 0:
-					enter(l.to)
-				case on[l.to]:
-					low[v] = min(low[v], index[l.to])
-				}
-				continue
-			}
-			calls = calls[:len(calls)-1]
-			if len(calls) > 0 {
-				up := calls[len(calls)-1].node
-				low[up] = min(low[up], low[v])
-			}
-			if low[v] == index[v] {
-				stack = c.pop(stack, on, v)
-			}
-		}
-	}
-	return c
-}
-
-// pop removes the component that starts with v from the stack.
-func (c *components) pop(stack []int, on []bool, v int) []int {
-	at := len(stack) - 1
-	for stack[at] != v {
-		at--
-	}
-	for _, m := range stack[at:] {
-		on[m] = false
-	}
-	if len(stack)-at > 1 {
-		members := slices.Clone(stack[at:])
-		slices.Sort(members)
-		for _, m := range members {
-			c.of[m] = len(c.members)
-		}
-		c.members = append(c.members, members)
-	}
-	return stack[:at]
-}
-
 // search looks for a short cycle in a component.
 type search struct {
 	g      *graph
@@ -165,47 +98,46 @@ type search struct {
 	apart bool
 }
 
-// maxWork bounds the search for a shorter cycle once one was found.
-const maxWork = 20_000_000
-
-// shortest returns a short cycle. It first looks for one with a single rw edge, if there are any.
-func (s *search) shortest(members []int, single, many string) (Anomaly, bool) {
+// shortest returns a short cycle, if possible with a single rw edge. If spots is not nil, it is the
+// result of [graph.componentsOfSpots], and the cycle has no adjacent rw edges.
+//
+// Only the search for a single rw edge and the search for a shorter cycle are bounded by
+// [limit.CycleWork], so a cycle is never missed.
+func (s *search) shortest(members, spots []int) (Anomaly, bool) {
+	starts := func(int, *link) bool { return true }
+	if spots != nil {
+		starts = func(from int, l *link) bool {
+			component := spots[spot{from, false}.id()]
+			return l.Kind == RW && component >= 0 && component == spots[spot{l.to, true}.id()]
+		}
+	}
 	if s.kinds.has(RW) {
-		if x, ok := s.withRW(members); ok {
-			x.Name = single
+		x, ok := s.shortestFrom(members, s.kinds&^of(RW), func(from int, l *link) bool {
+			return l.Kind == RW && starts(from, l) && s.work <= limit.CycleWork.Value()
+		})
+		if ok {
 			return x, true
 		}
 	}
-	best, found := Anomaly{Name: many}, false
+	if spots != nil {
+		s.apart, s.work = true, 0
+	}
+	return s.shortestFrom(members, s.kinds, starts)
+}
+
+// shortestFrom returns a short cycle that begins with an edge for which starts returns true, and
+// continues over edges of the given kinds.
+func (s *search) shortestFrom(
+	members []int, ks kinds, starts func(from int, l *link) bool,
+) (best Anomaly, found bool) {
 	for _, v := range members {
-		if v >= s.g.real || found && s.work > maxWork {
+		if v >= s.g.real || found && s.work > limit.CycleWork.Value() {
 			continue
 		}
 		for i := range s.g.out[v] {
 			l := &s.g.out[v][i]
-			if !s.allowed(l, s.kinds) {
+			if !s.allowed(l, s.kinds) || !starts(v, l) {
 				continue
-			}
-			x, ok := s.cycle(v, l, s.kinds)
-			if ok && (!found || len(x.Txns) < len(best.Txns)) {
-				best.Txns, best.Edges, found = x.Txns, x.Edges, true
-			}
-		}
-	}
-	return best, found
-}
-
-// withRW returns a cycle with one rw edge, or with several that are not adjacent if apart is set.
-func (s *search) withRW(members []int) (best Anomaly, found bool) {
-	for _, v := range members {
-		for i := range s.g.out[v] {
-			l := &s.g.out[v][i]
-			if l.Kind != RW || !s.allowed(l, s.kinds) || s.work > maxWork {
-				continue
-			}
-			ks := s.kinds
-			if !s.apart {
-				ks &^= of(RW)
 			}
 			x, ok := s.cycle(v, l, ks)
 			if ok && (!found || len(x.Txns) < len(best.Txns)) {
@@ -245,7 +177,7 @@ func (s *search) cycle(from int, first *link, ks kinds) (Anomaly, bool) {
 			for i := range s.g.out[v.node] {
 				l := &s.g.out[v.node][i]
 				s.work++
-				to, ok := s.follow(v, l)
+				to, ok := s.g.follow(v, l, s.apart)
 				old, known := cost[to]
 				if !known {
 					old = math.MaxInt
@@ -284,13 +216,22 @@ type spot struct {
 	rw   bool
 }
 
-// follow returns the position after an edge, or false if the edge must not be taken. An edge that
-// leaves a helper continues the edge that led there.
-func (s *search) follow(v spot, l *link) (spot, bool) {
-	if v.node >= s.g.real {
+// id numbers the spots of a graph from 0.
+func (v spot) id() int {
+	if v.rw {
+		return 2*v.node + 1
+	}
+	return 2 * v.node
+}
+
+// follow returns the position after an edge, or false if the edge must not be taken, since apart is
+// set and it is the second rw edge in a row. An edge that leaves a helper continues the edge that
+// led there.
+func (g *graph) follow(v spot, l *link, apart bool) (spot, bool) {
+	if v.node >= g.real {
 		return spot{l.to, v.rw}, true
 	}
-	rw := s.apart && l.Kind == RW
+	rw := apart && l.Kind == RW
 	return spot{l.to, rw}, !rw || !v.rw
 }
 

@@ -105,9 +105,6 @@ const (
 
 func (k EdgeKind) String() string { return [...]string{"ww", "wr", "rw", "rt"}[k] }
 
-// maxAnomalies bounds how many of each name are reported.
-const maxAnomalies = 5
-
 // Check checks transactions for strict serializability. It returns the most severe anomalies first,
 // and none if there is an order; see the package comment for the limits. The result is
 // deterministic.

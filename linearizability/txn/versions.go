@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
 // object is what is known of a key.
@@ -51,7 +53,7 @@ func (a *analysis) report(x Anomaly) {
 	if !a.consistency.excludes(x.Name) {
 		return
 	}
-	if a.count[x.Name]++; a.count[x.Name] <= maxAnomalies {
+	if a.count[x.Name]++; a.count[x.Name] <= limit.FindingsOfClass.Value() {
 		a.found = append(a.found, x)
 	}
 }

@@ -47,39 +47,6 @@ func (t *Timeline) EndedSince(node string, at time.Duration) bool {
 	})
 }
 
-// Crashes counts the crashes of a node that its broken disk excuses.
-type Crashes struct {
-	all int
-	// runtimeErrors counts those that may be runtime errors. A program may give up when its disk is
-	// full, but it has read nothing wrong that could lead to a runtime error.
-	runtimeErrors int
-}
-
-// ExcusedCrashes returns the crashes that a node may have because of its disk.
-func (t *Timeline) ExcusedCrashes(node string) (c Crashes) {
-	for _, x := range t.Exits {
-		if x.Op.Node != node || !x.BadDisk {
-			continue
-		}
-		c.all++
-		if x.Cause < 0 || !harmOf(t.Faults[x.Cause].Name).is(fillsDisk) {
-			c.runtimeErrors++
-		}
-	}
-	return c
-}
-
-// Take reports whether c excuses one more crash, and if so counts it.
-func (c *Crashes) Take(runtimeError bool) bool {
-	if c.all == 0 || runtimeError && c.runtimeErrors == 0 {
-		return false
-	}
-	if c.all--; runtimeError {
-		c.runtimeErrors--
-	}
-	return true
-}
-
 // SlowMinorities returns the faults that should cost a cluster of n nodes nothing: they made only a
 // minority of followers slow or unavailable, and no other fault was in force during them or in the
 // given time before.

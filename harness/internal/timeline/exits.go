@@ -7,7 +7,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// Exit is the end of a node's process.
+// Exit is the end of a node's process. Its Lines are the last lines of the node's log at that time,
+// if they were recorded.
 type Exit struct {
 	Observation
 	// Cause is what led to it. It is [Itself] if nothing explains the exit but the node.
@@ -38,15 +39,22 @@ const (
 // addExits finds what ended each process, and when the next one answered. raftcheck records the
 // first status of a node that comes back.
 func (t *Timeline) addExits(h *history.History) {
-	away := map[string]int{} // by node, the exit after which it has not answered yet
-	for _, o := range Observed(h, "exit", "status", "final_status") {
+	away := map[string]int{}   // by node, the exit after which it has not answered yet
+	latest := map[string]int{} // by node, its latest exit
+	for _, o := range Observed(h, "exit", "status", "final_status", history.LastWords) {
+		if o.Op.F == history.LastWords {
+			if i, ok := latest[o.Op.Node]; ok && t.Exits[i].Lines == nil {
+				t.Exits[i].Lines = o.Lines
+			}
+			continue
+		}
 		i, silent := away[o.Op.Node]
 		if silent {
 			t.Exits[i].Back = o.Op.Time
 			delete(away, o.Op.Node)
 		}
 		if o.Op.F == "exit" {
-			away[o.Op.Node] = len(t.Exits)
+			away[o.Op.Node], latest[o.Op.Node] = len(t.Exits), len(t.Exits)
 			t.Exits = append(t.Exits, Exit{Observation: o, Booting: silent, Back: history.Never})
 		}
 	}
@@ -63,8 +71,30 @@ func (t *Timeline) addExits(h *history.History) {
 			}
 		}
 		t.add(node, Span{State: state, From: at, To: min(restarted, x.Back), Cause: x.Cause})
-		t.add(node, Span{State: Booting, From: restarted, To: x.Back, Cause: x.Cause})
+		t.add(node, Span{State: Booting, From: restarted, To: x.Back, Cause: x.Cause,
+			stayedAway: x.Back == history.Never && lastServed(h)-t.boot > restarted})
 	}
+}
+
+// lastServed returns when the last successful operation of a client began.
+func lastServed(h *history.History) (last time.Duration) {
+	calls, _ := h.Calls() // checkers report invalid calls
+	for i := range calls {
+		if calls[i].Outcome == history.Ok {
+			last = max(last, calls[i].From)
+		}
+	}
+	return last
+}
+
+// LastExit returns the last exit of a node's process, or nil if there was none.
+func (t *Timeline) LastExit(node string) *Exit {
+	for i, x := range slices.Backward(t.Exits) {
+		if x.Op.Node == node {
+			return &t.Exits[i]
+		}
+	}
+	return nil
 }
 
 // explain finds what led to an exit.

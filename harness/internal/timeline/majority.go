@@ -137,7 +137,9 @@ func (t *Timeline) Healthy(node string) []Stretch {
 		for range t.During(Stretch{at, at}) {
 			return false
 		}
-		return !t.hit(now[node], at)
+		return !slices.ContainsFunc(now[node], func(s Span) bool {
+			return at < t.due(&s) && s.State != Starved
+		})
 	})
 }
 
@@ -290,7 +292,9 @@ func sparesOthers(f *history.Fault) bool {
 
 // hit reports whether one of the spans of a node keeps it from serving.
 func (t *Timeline) hit(now []Span, at time.Duration) bool {
-	return slices.ContainsFunc(now, func(s Span) bool { return at < t.due(&s) && s.State != Starved })
+	return slices.ContainsFunc(now, func(s Span) bool {
+		return at < t.downUntil(&s) && s.State != Starved
+	})
 }
 
 // nemesisMissed reports whether the nemesis counted members that could not serve. It knows which
@@ -301,7 +305,7 @@ func (t *Timeline) nemesisMissed(members []string, at time.Duration, now map[str
 	for _, node := range members {
 		for _, s := range now[node] {
 			switch {
-			case at >= t.due(&s) || s.State == Starved:
+			case at >= t.downUntil(&s) || s.State == Starved:
 			case s.State == Exited || s.State == Booting:
 				return true
 			case s.State == Outside:
@@ -321,4 +325,14 @@ func (t *Timeline) due(s *Span) time.Duration {
 		return min(s.From+t.boot, s.To)
 	}
 	return s.To
+}
+
+// downUntil returns the time from which a node counts for a majority again. That is when it is due,
+// even if it has not answered: many stores answer only while the whole cluster works. A node that
+// stayed away while the cluster did work never counts again.
+func (t *Timeline) downUntil(s *Span) time.Duration {
+	if s.stayedAway {
+		return s.To
+	}
+	return t.due(s)
 }

@@ -62,6 +62,10 @@ type Span struct {
 	Cause    Cause
 	// Peers lists, for Cut, the nodes that cannot reach it; nil if that is not known.
 	Peers []string
+
+	// stayedAway says, for Booting, that the node never answered again, although the others served
+	// clients after its time to boot was over. So it was not waiting for them.
+	stayedAway bool
 }
 
 func (s *Span) covers(at time.Duration) bool { return s.From <= at && at < s.To }
@@ -148,7 +152,7 @@ func (t *Timeline) add(node string, s Span) {
 	all := t.troubles[node]
 	if n := len(all) - 1; n >= 0 && all[n].State == s.State && all[n].Cause == s.Cause &&
 		all[n].From <= s.From && s.From <= all[n].To {
-		all[n].To = max(all[n].To, s.To)
+		all[n].To, all[n].stayedAway = max(all[n].To, s.To), s.stayedAway
 	} else if s.From < s.To {
 		t.troubles[node] = append(all, s)
 	}
@@ -216,7 +220,7 @@ func (t *Timeline) UpTo(node string, s Stretch) time.Duration {
 	for _, x := range t.troubles[node] {
 		switch x.State {
 		case Cut, BadDisk, Booting, Paused, Stopped, Exited, Outside:
-			if x.From <= s.To && s.From < t.due(&x) {
+			if x.From <= s.To && s.From < t.downUntil(&x) {
 				up = min(up, x.From-1)
 			}
 		}

@@ -8,10 +8,8 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/limit"
 )
-
-// maxSteps bounds how many operations a search applies.
-const maxSteps = 50_000_000
 
 // search finds the order of all operations. The revisions determine most of it: a change comes
 // first among the operations that saw its revision. If no answer accounts for a change, an
@@ -138,7 +136,7 @@ func (s *search) run(ctx context.Context) (bool, error) {
 		if s.steps&1023 == 0 && ctx.Err() != nil {
 			return false, errors.New(check.OutOfTime(context.Cause(ctx)))
 		}
-		if s.steps++; s.steps > maxSteps {
+		if s.steps++; s.steps > int64(limit.RevisionSteps.Value()) {
 			return false, errors.New("there are too many orders in which changes without an answer can " +
 				"have taken effect")
 		}

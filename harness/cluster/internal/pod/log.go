@@ -1,21 +1,25 @@
 package pod
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
 // Log writes the output of one node to <id>.log, across restarts. If the log exceeds its limit,
-// only the beginning and the end are kept, with a line between them that says so.
+// only the beginning and the end are kept, with a line between them that says so. Lines of the
+// middle that report a crash or a data race are kept too, before that line.
 type Log struct {
 	id     sut.NodeID
 	path   string
@@ -29,6 +33,10 @@ type Log struct {
 	// begin is the size of the kept beginning. end is the offset of the kept end, after the line about
 	// the cut bytes. cut is the number of cut bytes. All are 0 if nothing was cut.
 	begin, end, cut int64
+	// alarms are the lines of the cut bytes that are kept. lostAlarms says that there were more than
+	// an eighth of the limit.
+	alarms     []byte
+	lostAlarms bool
 }
 
 // OpenLog opens the log of a node. It must be closed.
@@ -114,9 +122,17 @@ func (l *Log) shorten() (err error) {
 		return err
 	}
 	l.cut += from - l.end
+	if err := l.keepAlarms(io.NewSectionReader(l.file, l.end, from-l.end)); err != nil {
+		return err
+	}
+	kept := "," + alarm.Kept
+	if l.lostAlarms {
+		kept = ""
+	}
 	// The notice is an event of the node's trace, so that readers of the trace know about the gap.
-	notice := fmt.Sprintf("{\"seq\":1,\"node\":%q,\"ev\":\"cut\",\"detail\":\"raftcheck cut %d bytes "+
-		"here: this log had grown beyond the %d of --node-log-limit\"}\n", l.id, l.cut, l.limit)
+	notice := fmt.Sprintf("%s{\"seq\":1,\"node\":%q,\"ev\":\"cut\",\"detail\":\"raftcheck cut %d "+
+		"bytes here: this log had grown beyond the %d of --node-log-limit\"%s}\n",
+		l.alarms, l.id, l.cut, l.limit, kept)
 	next, err := os.OpenFile(l.path+".new", os.O_CREATE|os.O_TRUNC|os.O_RDWR|os.O_APPEND, 0o644)
 	if err != nil {
 		return err
@@ -133,6 +149,23 @@ func (l *Log) shorten() (err error) {
 	old := l.file
 	l.file, l.size, l.end = next, size, l.begin+int64(len(notice))
 	return old.Close()
+}
+
+// keepAlarms adds the alarms in a part of the log to l.alarms.
+func (l *Log) keepAlarms(part io.Reader) error {
+	lines := bufio.NewScanner(part)
+	lines.Buffer(nil, math.MaxInt)
+	for lines.Scan() {
+		line := lines.Bytes()
+		switch {
+		case alarm.Class(line) == "":
+		case int64(len(l.alarms)+len(line)) >= l.limit/8:
+			l.lostAlarms = true
+		default:
+			l.alarms = append(append(l.alarms, line...), '\n')
+		}
+	}
+	return lines.Err()
 }
 
 // lineAfter returns the offset of the next line after offset, or offset itself if that is in a line

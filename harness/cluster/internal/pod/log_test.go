@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
@@ -61,5 +62,33 @@ func TestLogKeepsBeginningAndEnd(t *testing.T) {
 	}
 	if told != lines {
 		t.Errorf("%d lines were passed on, want %d", told, lines)
+	}
+}
+
+func TestCutLogKeepsItsAlarms(t *testing.T) {
+	for races, whole := range map[int]bool{3: true, 300: false} {
+		dir := t.TempDir()
+		l, err := OpenLog(cluster.Spec{LogDir: dir, LogLimit: 4096}, "n1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		noise := strings.Repeat("all is well\n", 1000)
+		for line := range strings.Lines(noise + strings.Repeat("WARNING: DATA RACE\n", races) + noise) {
+			if _, err := l.Write([]byte(line)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := l.Close(); err != nil {
+			t.Fatal(err)
+		}
+		text, err := os.ReadFile(filepath.Join(dir, "n1.log"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		kept, says := bytes.Count(text, []byte("DATA RACE")), bytes.Contains(text, []byte(alarm.Kept))
+		if kept == 0 || (kept == races) != whole || says != whole || len(text) > 4096 {
+			t.Errorf("%d of %d alarms are in %d bytes; the log says that it has all: %t, want %t", kept,
+				races, len(text), says, whole)
+		}
 	}
 }

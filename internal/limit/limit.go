@@ -1,0 +1,99 @@
+// Package limit lists the limits of all checkers: the numbers that bound their work, their memory
+// and the evidence that they keep.
+//
+// A checker that reaches a limit may give a poorer proof, or answer unknown. It never answers valid
+// for that reason. The limits are in one place so that a test can show this: it lowers each limit
+// to its minimum, and judges saved runs that are known to be invalid.
+package limit
+
+import "sync/atomic"
+
+// Limit is a number that bounds something that a checker does.
+type Limit struct {
+	// Name is the name of its variable.
+	Name           string
+	usual, minimum int
+	lowered        atomic.Bool
+}
+
+// Limits on the search for a verdict. At each of these the verdict is unknown, unless the comment
+// says otherwise.
+var (
+	// SearchSteps and SearchBytes bound the search for a linearization of one key or object.
+	SearchSteps = define("SearchSteps", 50_000_000, 1)
+	SearchBytes = define("SearchBytes", 1<<30, 1)
+	// FirstSearchSteps bounds the first round of that search; later rounds get more.
+	FirstSearchSteps = define("FirstSearchSteps", 1_000_000, 1)
+	// OpenOperations is the number of answered operations on a register that may overlap in the
+	// fast search. Beyond it a general search decides.
+	OpenOperations = define("OpenOperations", 128, 0)
+	// DominanceClasses is the number of classes of indeterminate operations up to which states are
+	// compared by dominance. Beyond it the search visits more states.
+	DominanceClasses = define("DominanceClasses", 64, 0)
+	// RevisionSteps bounds the search for an order of operations that carry revisions.
+	RevisionSteps = define("RevisionSteps", 50_000_000, 0)
+	// Sessions, and Answers in each session, are what raftnode remembers. The model on which its log
+	// is executed again does not know what it forgets beyond them.
+	Sessions = define("Sessions", 4096, 0)
+	Answers  = define("Answers", 64, 0)
+	// InitialCounts is the number of values that are tried as the initial value of a counter.
+	InitialCounts = define("InitialCounts", 16, 0)
+)
+
+// Limits on the search for a good proof. At each of these the proof is longer, or has a more general
+// name.
+var (
+	// CycleWork is the number of edges that are visited in search of a shorter cycle of
+	// transactions.
+	CycleWork = define("CycleWork", 20_000_000, 0)
+	// MinimizeSteps bounds the work to minimize one violation of linearizability, and DecisionSteps
+	// the work for each decision on the way.
+	MinimizeSteps = define("MinimizeSteps", 20_000_000, 1)
+	DecisionSteps = define("DecisionSteps", 1_000_000, 1)
+	// ReachableStates is the number of states of an object that a proof considers.
+	ReachableStates = define("ReachableStates", 1<<13, 0)
+	// RegisterConfirmSteps and ObjectConfirmSteps bound the confirmation of a proof by porcupine.
+	RegisterConfirmSteps = define("RegisterConfirmSteps", 1<<22, 0)
+	ObjectConfirmSteps   = define("ObjectConfirmSteps", 1<<20, 0)
+	// CoreOperations is the number of operations that are judged to shrink a history.
+	CoreOperations = define("CoreOperations", 400_000, 0)
+)
+
+// Limits on the evidence. They apply to findings that nothing excuses any more.
+var (
+	// FindingsOfClass is the number of findings of one class in a workload's result.
+	FindingsOfClass = define("FindingsOfClass", 5, 1)
+	// IllegalKeys is the number of keys that get a finding of the linearizability checker.
+	IllegalKeys = define("IllegalKeys", 10, 1)
+	// TraceFindings is the number of findings of a checker of traces.
+	TraceFindings = define("TraceFindings", 10, 1)
+	// LogAlarms is the number of lines of one node's log that become findings.
+	LogAlarms = define("LogAlarms", 5, 1)
+)
+
+// all has the limits in the order of their definitions. It does not change after initialization.
+var all []*Limit
+
+func define(name string, usual, minimum int) *Limit {
+	l := &Limit{Name: name, usual: usual, minimum: minimum}
+	all = append(all, l)
+	return l
+}
+
+// All returns all limits.
+func All() []*Limit { return all }
+
+// Value returns the limit.
+func (l *Limit) Value() int {
+	if l.lowered.Load() {
+		return l.minimum
+	}
+	return l.usual
+}
+
+// Lower sets the limit to its minimum, in the whole process, until restore is called. It is for
+// tests that do not run in parallel with others.
+func (l *Limit) Lower() (restore func()) {
+	l.lowered.Store(true)
+	return func() { l.lowered.Store(false) }
+}

@@ -1,0 +1,101 @@
+package txn
+
+import "slices"
+
+// components are the strongly connected components of a graph.
+type components struct {
+	of      []int   // by node, its component, or -1 if it is on no cycle
+	members [][]int // the nodes of each component with more than one
+}
+
+// components returns the components by Tarjan's algorithm, using edges of the given kinds that do
+// not leave a component of within.
+func (g *graph) components(ks kinds, within []int) components {
+	n := len(g.out)
+	c := components{of: make([]int, n)}
+	index, low := make([]int, n), make([]int, n)
+	on := make([]bool, n)
+	for i := range n {
+		c.of[i], index[i] = -1, -1
+	}
+	type frame struct{ node, next int }
+	var stack []int
+	var calls []frame
+	count := 0
+	enter := func(v int) {
+		index[v], low[v] = count, count
+		count++
+		stack, on[v] = append(stack, v), true
+		calls = append(calls, frame{v, 0})
+	}
+	for root := range n {
+		if index[root] >= 0 || within[root] < 0 {
+			continue
+		}
+		enter(root)
+		for len(calls) > 0 {
+			f := &calls[len(calls)-1]
+			v := f.node
+			if f.next < len(g.out[v]) {
+				l := &g.out[v][f.next]
+				f.next++
+				switch {
+				case !ks.has(l.Kind) || within[l.to] != within[v]:
+				case index[l.to] < 0:
+					enter(l.to)
+				case on[l.to]:
+					low[v] = min(low[v], index[l.to])
+				}
+				continue
+			}
+			calls = calls[:len(calls)-1]
+			if len(calls) > 0 {
+				up := calls[len(calls)-1].node
+				low[up] = min(low[up], low[v])
+			}
+			if low[v] == index[v] {
+				stack = c.pop(stack, on, v)
+			}
+		}
+	}
+	return c
+}
+
+// pop removes the component that starts with v from the stack.
+func (c *components) pop(stack []int, on []bool, v int) []int {
+	at := len(stack) - 1
+	for stack[at] != v {
+		at--
+	}
+	for _, m := range stack[at:] {
+		on[m] = false
+	}
+	if len(stack)-at > 1 {
+		members := slices.Clone(stack[at:])
+		slices.Sort(members)
+		for _, m := range members {
+			c.of[m] = len(c.members)
+		}
+		c.members = append(c.members, members)
+	}
+	return stack[:at]
+}
+
+// componentsOfSpots returns, by [spot.id], the components of the graph in which no rw edge follows
+// another. An rw edge is on a cycle without adjacent rw edges only if both of its ends are in the
+// same component. So a history without such a cycle takes linear time, however many others it has.
+func (g *graph) componentsOfSpots(ks kinds, within []int) []int {
+	spots := graph{out: make([][]link, 2*len(g.out))}
+	spotsWithin := make([]int, len(spots.out))
+	for node, links := range g.out {
+		for _, from := range []spot{{node, false}, {node, true}} {
+			spotsWithin[from.id()] = within[node]
+			for i := range links {
+				if to, ok := g.follow(from, &links[i], true); ok && within[node] >= 0 {
+					spots.add(from.id(), to.id(), Edge{Kind: links[i].Kind})
+				}
+			}
+		}
+	}
+	return spots.components(ks, spotsWithin).of
+}
