@@ -63,10 +63,21 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 			Class: "unavailable", Time: worst.From,
 			Text: fmt.Sprintf("From %s to %s no %s succeeded, although clients kept trying, and a "+
 				"majority of the nodes was up and could communicate.", at(worst.From), at(worst.To), what) +
-				endedThreads(ctx, in, in.Promises.Nodes...),
+				silentNodes(in, worst.To) + endedThreads(ctx, in, in.Promises.Nodes...),
 		}}
 	}
 	return res
+}
+
+// silentNodes names the nodes that count as up at the end of an outage, since they have had their
+// time to boot, but have not answered since.
+func silentNodes(in *Input, end time.Duration) (text string) {
+	for _, node := range in.timeline().Nodes {
+		if s := in.timeline().At(node, end-1); s.State == timeline.Booting {
+			text += fmt.Sprintf(" %s had been started at %s, and had not answered since.", node, at(s.From))
+		}
+	}
+	return text
 }
 
 // longestOfFunctions returns the longest outage of a function, and the names of all functions with

@@ -228,6 +228,20 @@ func TestNodeIsNotBlamedForHarnessFailures(t *testing.T) {
 			run: func(r *run) {
 				healed(r).ask(0, "n1", "read", "a", history.Ok)
 				r.ask(0, "n2", "read", "a", history.Fail)
+				r.see("final_status", "n1", `{}`).see("final_status", "n2", `{}`)
+			}},
+		{name: "only the leader serves, and a follower never comes back", want: Invalid,
+			says:     "No request for the status of node n2 succeeded",
+			promises: Promises{Nodes: limit.Nodes, RecoveryLimit: time.Second, Serves: OnlyLeader},
+			run: func(r *run) {
+				r.see("exit", "n2", `{"code":137,"asked":true}`).wait(10)
+				healed(r).ask(0, "n1", "read", "a", history.Ok).wait(3000).see("final_status", "n1", `{}`)
+			}},
+		{name: "only the leader serves, and a follower does not answer at the end", want: Unknown,
+			says:     "No last request for the status of node n2 succeeded",
+			promises: Promises{Nodes: limit.Nodes, RecoveryLimit: time.Second, Serves: OnlyLeader},
+			run: func(r *run) {
+				healed(r).ask(0, "n1", "read", "a", history.Ok).wait(3000).see("final_status", "n1", `{}`)
 			}},
 	})
 }

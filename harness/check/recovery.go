@@ -16,7 +16,8 @@ import (
 // are healed: every node, every key, and on each node the functions that every node served before
 // the first fault. If a key never answers, the result is Unknown, since its state cannot be
 // checked. The same holds for a node, unless it was running and refused for as long as a recovery
-// may take, while others answered.
+// may take, while others answered. If only the leader serves clients, the other nodes must answer
+// requests for their status.
 type Recovery struct{}
 
 // Name implements [Checker].
@@ -42,6 +43,9 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 		return unknown(property, "the faults were never healed")
 	}
 	r := newRecovered(in, calls, healed)
+	if len(r.services) == 0 {
+		return unknown(property, "no key and no node is known that would have to work again")
+	}
 	res := Result{Property: property}
 	slow := time.Duration(0)
 	for _, s := range r.services {
@@ -105,10 +109,12 @@ func newRecovered(in *Input, calls []history.Call, healed time.Duration) *recove
 		services[id].tries = append(services[id].tries, tries...)
 	}
 	members := in.membersAtTheEnd()
-	each := in.Promises.Serves != OnlyLeader // otherwise no particular node has to answer
+	each := in.Promises.Serves != OnlyLeader // otherwise no particular node has to serve clients
 	for _, n := range members {
 		if each {
 			add("", n, "")
+		} else {
+			services[[3]string{"", n, ""}] = statusService(in, n, healed)
 		}
 	}
 	healthy := map[string][]timeline.Stretch{} // by node
@@ -150,6 +156,30 @@ func newRecovered(in *Input, calls []history.Call, healed time.Duration) *recove
 		}
 	}
 	return r
+}
+
+// statusService returns the service of a node that does not have to serve clients. raftcheck asks it
+// for its status all the time, and records the first answer of each process and the last answer.
+func statusService(in *Input, node string, healed time.Duration) *service {
+	s := &service{what: "request for the status of node " + node, node: node}
+	back := healed
+	if x := in.timeline().LastExit(node); x != nil {
+		back = max(back, x.Back)
+	}
+	answered := slices.ContainsFunc(timeline.Observed(in.History, "status", "final_status"),
+		func(o observation) bool { return o.Op.Node == node && o.Op.Time >= healed })
+	switch {
+	case back == history.Never:
+		const askEvery = 200 * time.Millisecond
+		for from := healed; from+askEvery <= in.History.Ops.End(); from += askEvery {
+			s.tries = append(s.tries, try{gap: gap{From: from, To: from + askEvery}})
+		}
+	case answered:
+		s.tries = []try{{gap: gap{From: back, To: back}, done: true}}
+	default:
+		s.what = "last " + s.what
+	}
+	return s
 }
 
 // judge adds a finding if a service was unavailable for too long or never came back, and returns
