@@ -119,20 +119,21 @@ func doubtAssumptions(
 				return err
 			}
 		}
-		initial := ""
+		initial, then := "", ""
 		if weakest.Validity == check.Invalid && how.Initial == "" && !ours {
-			if initial, begun, err = explainingInitial(ctx, r, p.Model, how.Limit); err != nil {
+			if initial, then, begun, err = explainingInitial(ctx, r, p.Model, how.Limit); err != nil {
 				return err
 			}
 		}
 		switch {
 		case initial != "" && i == 0:
-			doubt(v, fmt.Sprintf("values were found before anybody wrote them: it is valid if they were "+
-				"there at first (--initial '%.200s'), and invalid if nothing was (--initial null)", initial))
+			doubt(v, fmt.Sprintf("values were found before anybody wrote them: it is %s if they were "+
+				"there at first (--initial '%.200s'), and invalid if nothing was (--initial null)", then,
+				initial))
 			return nil
 		case initial != "":
-			doubt(v, fmt.Sprintf("values were found before anybody wrote them: it is valid if they were "+
-				"there at first, and if %s (--model %s --initial '%.200s')", p.If, p.Model, initial))
+			doubt(v, fmt.Sprintf("values were found before anybody wrote them: it is %s if they were "+
+				"there at first, and if %s (--model %s --initial '%.200s')", then, p.If, p.Model, initial))
 			return nil
 		case weakest.Validity != check.Invalid:
 			doubt(v, fmt.Sprintf("what the store promises is not known: --model %s if %s; the history is "+
@@ -160,11 +161,11 @@ type begunWith struct {
 const evenIf = "it is invalid even if"
 
 // explainingInitial returns what the objects of an invalid history may have held at first, so that
-// it would not be invalid. If it is invalid whatever that was, it returns "" and the history with
-// the last that was tried, and notes why.
+// it is not known to be invalid; then says what it is in that case. If it is invalid whatever the
+// objects held, it returns "" and the history with the last values that were tried, and notes why.
 func explainingInitial(
 	ctx context.Context, r *importer.Reading, model string, limit time.Duration,
-) (initial string, last *begunWith, err error) {
+) (initial, then string, last *begunWith, err error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var impossible map[string]bool // the keys that no initial value has explained so far
@@ -172,11 +173,16 @@ func explainingInitial(
 	for i, initial := range workloads.Initials(r.History, model) {
 		with, err := workloads.WithInitial(r.History, model, initial)
 		if err != nil {
-			return "", nil, err
+			return "", "", nil, err
 		}
 		v, err := judge(ctx, with, model, nil, limit)
-		if err != nil || v.Validity != check.Invalid {
-			return initial, nil, err
+		switch {
+		case err != nil:
+			return "", "", nil, err
+		case v.Validity == check.Valid:
+			return initial, "valid", nil, nil
+		case v.Validity != check.Invalid:
+			return initial, "undecided (" + v.Reason + ")", nil, nil
 		}
 		if last = nil; i == 0 { // later ones may explain what the first does not
 			last = &begunWith{with, v}
@@ -192,13 +198,13 @@ func explainingInitial(
 			}
 		}
 		if impossible = still; len(still) == 0 {
-			return initial, nil, nil
+			return initial, "perhaps valid, with different values for different keys,", nil, nil
 		}
 	}
 	if note != "" {
 		r.Notes = append(r.Notes, note)
 	}
-	return "", last, nil
+	return "", "", last, nil
 }
 
 // doubt withdraws a verdict that depends on something unknown.
