@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/internal/cause"
 )
 
 // summaryReasons is the number of lines that say why a run is not valid, summaryRows that of
@@ -45,10 +46,7 @@ func (t *text) summary(r *Report, opt Options) {
 		t.fact("crashes", fmt.Sprintf("the client program ended %d %s: %s", c.Count,
 			plural(c.Count, "time"), plain(c.Example)))
 	}
-	if u := f.Unavailable; u.Length() > 0 {
-		t.fact("outage", fmt.Sprintf("%s without a success at the longest, from %s s", human(u.Length()),
-			clock(u.From)))
-	}
+	t.fact("outage", r.outage())
 	if r.headline() != "VALID" {
 		t.fact("build", plain(buildsOf(r.Run.Builds)))
 		t.fact("rerun", copyable(r.Run.Repeat))
@@ -58,6 +56,20 @@ func (t *text) summary(r *Report, opt Options) {
 	}
 	t.fact("details", copyable(opt.Details))
 	t.limits(r)
+}
+
+// outage describes the longest time without any success. It returns "" if a checker found an outage,
+// since one function or one node may have been out for much longer while others worked.
+func (r *Report) outage() string {
+	u := r.Figures.Unavailable
+	if u.Length() == 0 || slices.ContainsFunc(r.findings(), func(f finding) bool {
+		failure, _ := cause.Of(f.Class)
+		return failure == "unavailable"
+	}) {
+		return ""
+	}
+	return fmt.Sprintf("%s without a success at the longest, from %s s", human(u.Length()),
+		clock(u.From))
 }
 
 // factIndent is the width of a fact's label, in columns.
