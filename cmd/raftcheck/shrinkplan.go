@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -55,6 +54,7 @@ func shrinkPlan(cmd *cobra.Command, j *run.Judged, checker string, flags shrinkF
 		return err
 	}
 	r.Jobs = flags.jobs
+	planned := len(r.Schedule.Steps)
 	r.Cut(r.Until)
 	z := &planShrinker{cmd: cmd, replay: r, all: len(r.Schedule.Steps), broken: broken,
 		tries: maxFullPlanTries,
@@ -66,12 +66,19 @@ func shrinkPlan(cmd *cobra.Command, j *run.Judged, checker string, flags shrinkF
 	} else {
 		what += " is INVALID"
 	}
+	if z.all < planned {
+		fmt.Fprintf(out, "\n%d of the run's %d faults began after the failure, and are left out",
+			planned-z.all, planned)
+	}
 	fmt.Fprintf(out, "\nshrinking the plan of %d faults for up to %v, %d clusters at once; a plan "+
 		"fails\nif %s again\n", z.all, flags.budget.Round(time.Second), z.drive.AtOnce, what)
 	if !z.fails(r.Schedule.Steps) && !z.findOtherPlan() {
-		return exit{exitUnknown, errors.Join(z.trouble, hint.Add(
+		if z.trouble != nil {
+			return z.trouble
+		}
+		return exit{exitUnknown, hint.Add(
 			fmt.Errorf("the whole plan did not fail again in %d runs", z.runs),
-			"raftcheck replay measures how often it fails"))}
+			"raftcheck replay measures how often it fails")}
 	}
 	z.tries = min(max(2*z.runs, minTries), 2*z.drive.AtOnce) // a rare failure needs more runs
 	steps := check.Fewest(z.replay.Schedule.Steps, z.fails)
@@ -89,7 +96,10 @@ func (z *planShrinker) findOtherPlan() bool {
 	}
 	fmt.Fprintln(z.cmd.OutOrStdout(), "it does not fail again; looking for another plan that does")
 	s, err := z.replay.reproduce(z.cmd, z.drive.Until, z.failed)
-	if err != nil || len(s.Finds) == 0 {
+	if z.trouble = err; z.cmd.Context().Err() != nil {
+		z.trouble = exit{exitInterrupted, nil}
+	}
+	if z.trouble != nil || len(s.Finds) == 0 {
 		return false
 	}
 	saved, err := store.Open(z.replay.Config.Store, s.Finds[0].First.Dir)
@@ -105,6 +115,7 @@ func (z *planShrinker) findOtherPlan() bool {
 	}
 	z.replay.Jobs = r.Jobs
 	z.all = len(z.replay.Schedule.Steps)
+	fmt.Fprintf(z.cmd.OutOrStdout(), "shrinking that plan instead, which has %d faults\n", z.all)
 	return true
 }
 
@@ -156,10 +167,10 @@ func (z *planShrinker) try(steps []nemesis.Step, n int, enough bool) (again, end
 		}}, err
 	})
 	switch {
-	case err != nil:
-		z.trouble = exit{exitUsage, err}
 	case z.cmd.Context().Err() != nil:
 		z.trouble = exit{exitInterrupted, nil}
+	case err != nil:
+		z.trouble = exit{exitUsage, err}
 	}
 	return again, ended
 }
@@ -243,8 +254,8 @@ func (z *planShrinker) conclude(steps []nemesis.Step, path string) error {
 		failed, n, 100*low, 100*high)
 	if len(steps) == 0 {
 		cfg.Faults = []string{"none"}
-		fmt.Fprintf(out, "\nthe failure needs none of the %d faults, after %d runs; %s:\n  %s\n",
-			z.all, z.runs, often, settings.Command(cfg))
+		fmt.Fprintf(out, "\nthe failure occurs without faults, after %d runs; %s:\n  %s\n",
+			z.runs, often, settings.Command(cfg))
 		return nil
 	}
 	cfg.Plan = path
