@@ -105,7 +105,7 @@ func (c *Checker) subjects(
 	if err != nil {
 		return nil, "", err
 	}
-	s := &explainer{h, calls, h.Faults()}
+	s := &explainer{h, calls, h.Faults(), &check.Input{History: h}}
 	if m.isRegister {
 		all, err = s.registers(ctx)
 		return all, "keys", err
@@ -351,4 +351,5 @@ type explainer struct {
 	h      *history.History
 	calls  []history.Call
 	faults []history.Fault
+	in     *check.Input // of h
 }

@@ -91,7 +91,7 @@ func TestCheckerJudges(t *testing.T) {
 		}, {
 			name: "an acknowledged write that nobody ever sees is lost",
 			history: []string{"0 1-2 ok write x 5", "0 3-4 ok write x 6", "1 5-6 ok read x 5",
-				"2 7-8 ok read x 5"},
+				"2 2007-2008 ok read x 5"},
 			want: check.Invalid, class: "lost write", says: "write of 6 by process 0 at n0",
 		}, {
 			name: "reads by two clients must not go back in time",
@@ -119,7 +119,7 @@ func TestCheckerJudges(t *testing.T) {
 			name: "a refused cas that returns the value counts as a read",
 			history: []string{"0 1-2 ok write x 1", "0 3-4 ok write x 2",
 				`1 5-6 ok cas x [9,3] {"swapped":false,"found":1}`},
-			want: check.Invalid, class: "lost write",
+			want: check.Invalid, class: "stale read",
 		}, {
 			name: "a cas that was refused may find nothing",
 			history: []string{`1 5-6 ok cas x [9,3] {"swapped":false,"found":null}`,

@@ -20,7 +20,7 @@ const (
 	classConflict = "conflicting cas"
 	// classStale: an old value was found, and other clients could see the newer one, or may have.
 	classStale = "stale read"
-	// classLost: the newer value was gone for good.
+	// classLost: the newer value never showed up, although the cluster had time to converge.
 	classLost = "lost write"
 	// classUpdate: a cas replaced the old value and overwrote the newer one, as if that had never
 	// existed.
@@ -70,13 +70,16 @@ func formerNames(class string) []string {
 // classify returns the class of a violation. A core is too small to distinguish a lost write from
 // one that a single reader missed, so classify searches all operations on the key for what happened
 // to the value. failed holds the writes that were reported as failed.
-func classify(all, failed []register.Op, p *proven) verdict {
-	v := nameOf(all, failed, p)
-	v.formerly = append(v.formerly, formerNames(v.class)...)
+func classify(all, failed []register.Op, p *proven, converged convergence) verdict {
+	v := nameOf(all, failed, p, converged)
+	v.formerly = formerNames(v.class)
 	return v
 }
 
-func nameOf(all, failed []register.Op, p *proven) verdict {
+// convergence reports whether the cluster had time to converge between a change and a read.
+type convergence func(changed, read int64) bool
+
+func nameOf(all, failed []register.Op, p *proven, converged convergence) verdict {
 	v := verdict{class: classNone, by: -1, failed: -1, witness: -1}
 	x := &all[p.step]
 	switch x.Kind {
@@ -105,17 +108,13 @@ func nameOf(all, failed []register.Op, p *proven) verdict {
 	if !all[v.by].Mutates() {
 		newer = all[v.by].A
 	}
-	v.class, v.witness = classOfStale(all, x, newer)
-	if w := v.witness; w >= 0 && v.class == classStale && all[w].A != newer &&
-		newerStaysVisible(all, x) < 0 {
-		v.formerly = []string{classLost} // the newer value was never read
-	}
+	v.class, v.witness = classOfStale(all, x, newer, converged)
 	return v
 }
 
 // abortedWrite returns the index of a write that was reported as failed and wrote what the step
 // found. Either no other operation had begun to write that value, or the proof no longer holds if
-// the failed write took effect.
+// the failed write took effect while it was under way.
 func abortedWrite(all, failed []register.Op, p *proven) int32 {
 	x := &all[p.step]
 	best := int32(-1) // the last one called before the step returned
@@ -132,6 +131,11 @@ func abortedWrite(all, failed []register.Op, p *proven) int32 {
 		return -1
 	}
 	happened := failed[best]
+	if slices.ContainsFunc(all, func(o register.Op) bool {
+		return o.Mutates() && !o.Maybe && o.B != x.A && o.Call > happened.Ret && o.Ret < x.Call
+	}) {
+		return -1 // its value would have been replaced since, like that of the other writer
+	}
 	happened.Maybe, happened.Ret = true, register.Never
 	if proves(append(slices.Clone(all), happened), p.core) {
 		return -1
@@ -208,11 +212,13 @@ func firstReplacing(all []register.Op, x *register.Op, among []int32, since int6
 //
 //   - If newer was seen after late was called, only late was behind.
 //   - If late is a cas, it has overwritten newer as if that had never existed.
-//   - If the old value was found again later, or nothing was read after late, newer is gone.
+//   - If the old value was still found after the cluster had time to converge, newer is lost.
+//   - Otherwise the replica may only have been behind.
 func classOfStale(
-	all []register.Op, late *register.Op, newer register.Value,
+	all []register.Op, late *register.Op, newer register.Value, converged convergence,
 ) (class string, witness int32) {
-	if !acknowledged(all, late, newer) {
+	written := acknowledged(all, late, newer)
+	if written == register.Never {
 		return classNonMonotonic, -1
 	}
 	if w := newerStaysVisible(all, late); w >= 0 {
@@ -221,25 +227,40 @@ func classOfStale(
 	if late.Kind == register.CAS {
 		return classUpdate, -1
 	}
-	if w := firstObserver(all, func(o *register.Op) bool {
-		return o.Call > late.Ret && o.A == late.A
-	}); w >= 0 {
-		return classLost, w
+	after := func(o *register.Op) bool { return o.Call > late.Ret }
+	for _, rule := range []struct {
+		class string
+		like  func(o *register.Op) bool
+	}{
+		{classStale, func(o *register.Op) bool { return o.A == newer && o.Call > late.Call }},
+		{classLost, func(o *register.Op) bool {
+			return after(o) && o.A == late.A && converged(written, o.Call)
+		}},
+		{classStale, func(o *register.Op) bool { return o.A == newer }},
+		{classStale, func(o *register.Op) bool { return after(o) && o.A != late.A }},
+	} {
+		if w := firstObserver(all, rule.like); w >= 0 {
+			return rule.class, w
+		}
 	}
-	if w := firstObserver(all, func(o *register.Op) bool { return o.A == newer }); w >= 0 {
-		return classStale, w
+	if converged(written, late.Call) {
+		return classLost, -1
 	}
-	if w := firstObserver(all, func(o *register.Op) bool { return o.Call > late.Ret }); w >= 0 {
-		return classStale, w
-	}
-	return classLost, -1
+	return classStale, -1
 }
 
-// acknowledged reports whether a write of newer had been acknowledged before late was called.
-func acknowledged(all []register.Op, late *register.Op, newer register.Value) bool {
-	return slices.ContainsFunc(all, func(o register.Op) bool {
-		return o.Mutates() && !o.Maybe && o.B == newer && o.Ret < late.Call
-	})
+// acknowledged returns when the last write of newer was acknowledged before late was called, or
+// [register.Never].
+func acknowledged(all []register.Op, late *register.Op, newer register.Value) int64 {
+	last := register.Never
+	for i := range all {
+		o := &all[i]
+		if o.Mutates() && !o.Maybe && o.B == newer && o.Ret < late.Call &&
+			(last == register.Never || o.Ret > last) {
+			last = o.Ret
+		}
+	}
+	return last
 }
 
 // firstObserver returns the first operation that observes a value and satisfies like, or -1.

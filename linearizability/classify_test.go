@@ -35,18 +35,27 @@ func TestStaleReadOrLostWrite(t *testing.T) {
 			others: []string{"1 7-8 ok read x 6"},
 			want:   "stale read",
 		}, {
-			name:   "nobody ever sees the new value",
+			name:   "the cluster has had no time to converge",
 			others: []string{"3 21-22 ok read x 5", "1 23-24 ok read x 5"},
+			want:   "stale read",
+		}, {
+			name:   "the new value shows up at last",
+			others: []string{"3 2021-2022 ok read x 5", "1 9023-9024 ok read x 6"},
+			want:   "stale read",
+		}, {
+			name:   "nobody ever sees the new value",
+			others: []string{"3 21-22 ok read x 5", "1 2023-2024 ok read x 5"},
 			want:   "lost write",
 		}, {
 			name: "the new value was seen, and then everybody finds the old one",
 			others: []string{"2 3-4 ok read x 5", "1 7-8 ok read x 6", "3 21-22 ok read x 5",
-				"1 23-24 ok read x 5"},
+				"1 2023-2024 ok read x 5"},
 			want: "lost write",
 		}, {
-			name:   "what is written later does not bring the new value back",
-			others: []string{"3 21-22 ok read x 5", "0 23-24 ok write x 7", "1 25-26 ok read x 7"},
-			want:   "lost write",
+			name: "what is written later does not bring the new value back",
+			others: []string{"3 2021-2022 ok read x 5", "0 2023-2024 ok write x 7",
+				"1 2025-2026 ok read x 7"},
+			want: "lost write",
 		},
 	}
 	for _, tc := range tests {
@@ -62,9 +71,22 @@ func TestStaleReadOrLostWrite(t *testing.T) {
 // TestLostStore checks a store that loses all its data.
 func TestLostStore(t *testing.T) {
 	core := []string{"0 1-2 ok write x 5", "2 11-12 ok read x null"}
-	core = append(core, "1 3-4 ok read x 5", "1 21-22 ok read x null")
+	core = append(core, "1 3-4 ok read x 5", "1 2021-2022 ok read x null")
 	if got := classOf(t, core...); got != "lost write" {
 		t.Errorf("got %q, want a lost write", got)
+	}
+}
+
+// TestRefusedCASIsBlamedOnlyIfItExplainsTheRead refuses a cas that would have written 7, and later
+// reads 7, which an acknowledged write had written too.
+func TestRefusedCASIsBlamedOnlyIfItExplainsTheRead(t *testing.T) {
+	for want, ops := range map[string][]string{
+		"stale read":   {`0 3-4 fail cas x [5,7] null`, "0 5-6 ok write x 5"},
+		"aborted read": {"0 3-4 ok write x 5", `0 5-6 fail cas x [5,7] null`},
+	} {
+		if got := classOf(t, append(ops, "0 1-2 ok write x 7", "1 7-8 ok read x 7")...); got != want {
+			t.Errorf("%q: got %q, want %q", ops, got, want)
+		}
 	}
 }
 

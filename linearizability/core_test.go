@@ -12,7 +12,7 @@ func TestCoreKeepsClass(t *testing.T) {
 	c := NewChecker(Options{})
 	for want, others := range map[string][]string{
 		"stale read": {"3 21-22 ok read x 5", "1 23-24 ok read x 6", "4 31-32 ok read x 6"},
-		"lost write": {"3 21-22 ok read x 5", "1 23-24 ok read x 5", "4 31-32 ok read x 5"},
+		"lost write": {"3 21-22 ok read x 5", "1 23-24 ok read x 5", "4 2031-2032 ok read x 5"},
 	} {
 		h := script(t, append([]string{"0 1-2 ok write x 5",
 			`1 5-6 ok cas x [5,6] {"swapped":true}`, "2 11-12 ok read x 5"}, others...)...)

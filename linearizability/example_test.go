@@ -58,7 +58,7 @@ func ExampleChecker() {
 	}
 	// Output:
 	// invalid
-	// lost write
+	// stale read
 	// The write of 7 by process 0 was acknowledged (from 0.001000 to 0.002000 s)
 	// Process 1 read absent from 0.003000 to 0.004000 s
 	// 7 had been written at 0.002 s, yet process 1 read absent at 0.004 s.

@@ -71,10 +71,10 @@ func (s *explainer) finding(
 func (s *explainer) explain(
 	ctx context.Context, k *keyOps, r *invalidRegister, p proven,
 ) check.Finding {
-	v := classify(k.ops, k.failed, &p)
+	v := classify(k.ops, k.failed, &p, s.converged)
 	if v.by >= 0 {
 		worse := r.lostUpdate(ctx, p, v.by)
-		if w := classify(k.ops, k.failed, &worse); w.class == classUpdate {
+		if w := classify(k.ops, k.failed, &worse, s.converged); w.class == classUpdate {
 			p, v = worse, w
 		}
 	}
@@ -92,6 +92,11 @@ func (s *explainer) explain(
 	return s.finding(a, &p, r.highlights(&p), func(i int32) int { return int(k.ops[i].ID) })
 }
 
+// converged is [check.Input.HadTimeToConverge] for the times of operations.
+func (s *explainer) converged(changed, read int64) bool {
+	return s.in.HadTimeToConverge(time.Duration(changed), time.Duration(read))
+}
+
 // sentence describes one operation.
 func (s *explainer) sentence(k *keyOps, o *register.Op) string {
 	c := &s.calls[o.ID]
@@ -99,6 +104,8 @@ func (s *explainer) sentence(k *keyOps, o *register.Op) string {
 	who := clientOf(&begin)
 	v := func(n register.Value) string { return k.text(n) }
 	switch {
+	case begin.Process == history.Initial:
+		return fmt.Sprintf("The initial value was %s.", v(o.B))
 	case o.Kind == register.Read && begin.F == "cas":
 		return fmt.Sprintf("%s was told %s that its %s found %s.", capitalize(who), span(c),
 			begin.F, v(o.A))
@@ -197,9 +204,6 @@ func (k *keyOps) text(v register.Value) string {
 
 // span returns the time interval of c.
 func span(c *history.Call) string {
-	if c.To < time.Microsecond { // it writes the initial value
-		return "before all others"
-	}
 	return fmt.Sprintf("from %.6f to %s", c.From.Seconds(), at(c.To))
 }
 

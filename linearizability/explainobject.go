@@ -20,6 +20,9 @@ func (s *explainer) explainObject(o *objectOps, r *invalidObject, p proven) chec
 	if a.Class, a.point = s.objectPoint(o, &p); a.Class != classNone {
 		a.Formerly = []string{classNone}
 	}
+	if a.Class == classMissing && o.ops[p.step].F == "dequeue" {
+		a.Formerly = append(a.Formerly, classLostElement)
+	}
 	return s.finding(a, &p, r.highlights(&p), func(i int32) int { return o.ops[i].id })
 }
 
@@ -35,7 +38,7 @@ func (s *explainer) objectPoint(o *objectOps, p *proven) (class, point string) {
 	}
 	if before < 0 || o.ops[before].ret == register.Never {
 		class, point = s.nameObject(o.ops, x, x)
-		if class == classElement || class == classLostElement {
+		if class == classElement || class == classLostElement || class == classMissing {
 			return class, point
 		}
 		return classNone, fmt.Sprintf("Whatever the other operations did, it is impossible that %s.",
@@ -53,6 +56,9 @@ func (s *explainer) objectPoint(o *objectOps, p *proven) (class, point string) {
 // objectAction returns a clause that says what an operation did, and when it was answered.
 func (s *explainer) objectAction(o *generalOp, at func(time.Duration) string) string {
 	who := s.begin(o).Process
+	if who == history.Initial {
+		return initialState(o)
+	}
 	if !isInformative(o) {
 		return fmt.Sprintf("the %s by process %v succeeded at %s", describeCall(o), who,
 			at(time.Duration(o.ret)))
@@ -69,6 +75,8 @@ func (s *explainer) objectSentence(o *generalOp) string {
 	begin := s.begin(o)
 	who := clientOf(&begin)
 	switch {
+	case begin.Process == history.Initial:
+		return initialState(o) + "."
 	case o.ret == register.Never:
 		return unanswered(describeCall(o), who, c)
 	case !isInformative(o):
@@ -79,6 +87,17 @@ func (s *explainer) objectSentence(o *generalOp) string {
 	}
 	return fmt.Sprintf("The %s by %s answered %.200s (%s).", describeCall(o), who, o.Answer,
 		span(c))
+}
+
+// initialState describes an operation that stands for the initial state of its object.
+func initialState(o *generalOp) string {
+	switch o.F {
+	case "acquire":
+		return "It was held from the start"
+	case "permit":
+		return fmt.Sprintf("The lock lets in %.200s at a time", o.Arg)
+	}
+	return fmt.Sprintf("It had %.200s from the start", o.Arg)
 }
 
 // isInformative reports whether the answer of o says more than that it took effect.

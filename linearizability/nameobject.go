@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
@@ -29,14 +30,14 @@ func (s *explainer) nameObject(ops []generalOp, x, b *generalOp) (class, point s
 	other, process := s.begin(b).Process, s.begin(x).Process
 	switch {
 	case x.F == "acquire" && b.F == "acquire":
-		return classAcquire, fmt.Sprintf("Process %v had acquired it at %s, and nobody had released it, "+
-			"yet process %v acquired it at %s.", other, then, process, now)
+		return classAcquire, fmt.Sprintf("%s, and nobody had released it, yet process %v acquired it "+
+			"at %s.", s.orInitial(b, "Process %v had acquired it at %s", other, then), process, now)
 	case x.F == "dequeue" && x.Answer == "null":
 		for i := range ops {
 			if o := &ops[i]; o.F == "enqueue" && o.ret < x.call && !maybeDequeued(ops, o.Arg, x.ret) {
-				return classLostElement, fmt.Sprintf("%.200s had been enqueued at %s, and nobody had "+
-					"dequeued it, yet process %v found the queue empty at %s.", o.Arg,
-					at(time.Duration(o.ret)), process, now)
+				enqueued := s.orInitial(o, "%.200s had been enqueued at %s", o.Arg, at(time.Duration(o.ret)))
+				return s.lostOrMissing(ops, o), fmt.Sprintf("%s, and nobody had dequeued it, yet process "+
+					"%v found the queue empty at %s.", enqueued, process, now)
 			}
 		}
 	case x.F == "dequeue" && !slices.ContainsFunc(ops, func(o generalOp) bool {
@@ -53,8 +54,8 @@ func (s *explainer) nameObject(ops []generalOp, x, b *generalOp) (class, point s
 		return classOrder, overtaken(b.Arg, x.Answer, now)
 	case x.F == "read" && b.F == "add" && isList([]byte(x.Answer)):
 		if !slices.Contains(x.sorted(), b.Arg) {
-			return classMissing, fmt.Sprintf("%.200s had been added at %s; the read by process %v did not "+
-				"have it at %s.", b.Arg, then, process, now)
+			return classMissing, fmt.Sprintf("%s; the read by process %v did not have it at %s.",
+				s.orInitial(b, "%.200s had been added at %s", b.Arg, then), process, now)
 		}
 	case x.F == "read" && b.F == "read" && isList([]byte(x.Answer)):
 		has := x.sorted()
@@ -75,6 +76,30 @@ func (s *explainer) nameObject(ops []generalOp, x, b *generalOp) (class, point s
 		}
 	}
 	return classNone, ""
+}
+
+// orInitial formats a clause about an operation, unless the operation stands for the initial state.
+func (s *explainer) orInitial(o *generalOp, format string, args ...any) string {
+	if s.begin(o).Process == history.Initial {
+		return initialState(o)
+	}
+	return fmt.Sprintf(format, args...)
+}
+
+// lostOrMissing returns the class for an enqueued element that a dequeue did not find. It is lost
+// if it was never dequeued, and the queue was still empty after the cluster had time to converge.
+func (s *explainer) lostOrMissing(ops []generalOp, enqueue *generalOp) string {
+	class := classMissing
+	for i := range ops {
+		switch o := &ops[i]; {
+		case o.F != "dequeue" || !o.Answered:
+		case o.Answer == enqueue.Arg:
+			return classMissing
+		case o.Answer == "null" && s.converged(enqueue.ret, o.call):
+			class = classLostElement
+		}
+	}
+	return class
 }
 
 // maybeDequeued reports whether a dequeue that began by then may have returned element.

@@ -130,6 +130,9 @@ func (p *picture) call(h *history.History, c *history.Call, wrong bool) {
 	if begin.Node != "" {
 		label += " at " + begin.Node
 	}
+	if begin.Process == history.Initial {
+		label, text = "initial state", short(begin.Value)
+	}
 	p.row(label, text, colour, more, c.From, c.To)
 }
 

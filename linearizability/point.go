@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
@@ -36,6 +37,10 @@ func (s *explainer) point(k *keyOps, p *proven, v verdict) string {
 	if by.Ret >= x.Call {
 		return fmt.Sprintf("Only one cas from %s can have succeeded; one did at %s, the other at %s.",
 			value, at(then), at(now))
+	}
+	if s.h.Invocation(&s.calls[by.ID]).Process == history.Initial {
+		return fmt.Sprintf("%s was there from the start, yet %s.", capitalize(k.text(by.B)),
+			s.action(k, x, alone))
 	}
 	what := fmt.Sprintf("%s had replaced %s", capitalize(k.text(by.B)), value)
 	switch {

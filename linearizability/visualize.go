@@ -41,11 +41,15 @@ func Visualize(ctx context.Context, h *history.History, key string, w io.Writer)
 		return fmt.Errorf("%d operations on key %s are too many to be shown, at most %d can be",
 			len(k.ops), keyName(key), maxVisualized)
 	}
+	initial := register.Absent
+	if len(k.ops) > 0 && h.Invocation(&calls[k.ops[0].ID]).Process == history.Initial {
+		initial, k.ops = k.ops[0].B, k.ops[1:]
+	}
 	// Porcupine itself can only be stopped by a time limit. So the model rejects every operation once
 	// ctx is done or porcupine has kept too many states.
 	states := 1 << 30 / (len(k.ops)/8 + 100)
 	model := porcupine.Model{
-		Init: func() any { return register.Absent },
+		Init: func() any { return initial },
 		Step: func(state, in, _ any) (bool, any) {
 			if states <= 0 || ctx.Err() != nil {
 				return false, state

@@ -15,7 +15,7 @@ import (
 
 // WithInitial returns the history with the initial state of the objects of a model. initial is
 // JSON: one value for all keys, or an object with a value for each key. The initial values are
-// written by a separate process before the other operations, so that checkers need no special case.
+// written by [history.Initial] before the other operations, so that checkers need no special case.
 func WithInitial(h *history.History, model, initial string) (*history.History, error) {
 	var value any
 	if err := json.Unmarshal([]byte(initial), &value); err != nil {
@@ -29,15 +29,11 @@ func WithInitial(h *history.History, model, initial string) (*history.History, e
 	if err != nil {
 		return nil, err
 	}
-	process := history.Process(0)
-	for op := range h.Ops.All() {
-		process = max(process, op.Process+1)
-	}
 	out := &history.History{Header: h.Header, Complete: h.Complete}
 	now := time.Duration(0)
 	for _, op := range first {
 		answer := op.Value
-		op.Process, op.Type = process, history.Invoke
+		op.Process, op.Type = history.Initial, history.Invoke
 		if op.F == "read" {
 			op.Value = json.RawMessage("null")
 		}

@@ -42,9 +42,8 @@ func (s *setHistory) missing(r *setRead, t *setTally) {
 		if e.add.Outcome != history.Ok || r.elements[e.value] > 0 {
 			continue
 		}
-		t.j.found("missing element", r.call, []*call{e.add, r.call}, "The add of %s by process %v was "+
-			"acknowledged (%s), and the final read by process %v (%s) does not have it.", e.value,
-			e.add.begin.Process, span(e.add.Call), r.begin.Process, span(r.Call))
+		t.j.found("missing element", r.call, []*call{e.add, r.call}, "%s, and the final read by "+
+			"process %v (%s) does not have it.", e.acknowledged(), r.begin.Process, span(r.Call))
 	}
 }
 

@@ -173,7 +173,6 @@ func (s semaphore) Check(ctx context.Context, in *check.Input) check.Result {
 	// The findings are about h, which begins with the permits.
 	for i := range res.Findings {
 		f := &res.Findings[i]
-		f.Text = permitSentence.ReplaceAllString(f.Text, "The lock lets in $1 at a time.")
 		for k := range f.Ops {
 			f.Ops[k] -= int64(h.Ops.Len() - in.History.Ops.Len())
 		}
@@ -181,10 +180,6 @@ func (s semaphore) Check(ctx context.Context, in *check.Input) check.Result {
 	}
 	return res
 }
-
-// permitSentence matches how findings describe the initial operation that sets the permits.
-var permitSentence = regexp.MustCompile(
-	`The permit of (\d+) by process \d+ was acknowledged \([^)]*\)\.`)
 
 // refusals lists the errors of an acquire that found the lock taken. Other errors, such as a lost
 // connection, say nothing about the lock.

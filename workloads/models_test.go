@@ -144,8 +144,8 @@ func TestModels(t *testing.T) {
 		{"a counter with an initial value", "counter", []string{"add 2", "read nil -> 9"},
 			"7", check.Valid, ""},
 		{"a set", "set-full", []string{"add 1", "add 2", "read nil -> #{2 1}"}, "", check.Valid, ""},
-		{"an element that is lost", "set-full", []string{"add 1", "add 2", "read nil -> #{2}"}, "",
-			check.Invalid, "lost element"},
+		{"an element that is missed", "set-full", []string{"add 1", "add 2", "read nil -> #{2}"}, "",
+			check.Invalid, "stale read"},
 		{"a set that answers a number", "set", []string{"add 1", "read nil -> 1"}, "", check.Unknown,
 			"is not a list"},
 		{"one order of writes", "long-fork",
@@ -193,6 +193,43 @@ func TestModels(t *testing.T) {
 				t.Errorf("got %v (%s), want %v, %q", res.Validity, said, tc.want, tc.says)
 			}
 		})
+	}
+}
+
+// TestInitialStateIsNotAnOperation checks that no proof attributes the initial state to a process.
+func TestInitialStateIsNotAnOperation(t *testing.T) {
+	for _, tc := range []struct {
+		model, initial string
+		ops            []string
+	}{
+		{"register", "0", []string{"write 1", "read nil -> 0"}},
+		{"register", "0", []string{"read nil -> nil"}},
+		{"kv", `"a"`, []string{`get nil -> "b"`, `get nil -> "a"`}},
+		{"counter", "7", []string{"add 2", "read nil -> 2"}},
+		{"counter", "7", []string{"read nil -> 2"}},
+		{"set", "[1]", []string{"read nil -> #{}"}},
+		{"set-full", "[1]", []string{"read nil -> #{}"}},
+		{"eventual-set", "[1]", []string{"read nil -> #{}"}},
+		{"fifo-queue", "[1]", []string{"dequeue nil -> nil"}},
+		{"fifo-queue", "[1,2]", []string{"dequeue nil -> 2", "dequeue nil -> 1"}},
+		{"mutex", "true", []string{"acquire nil"}},
+		{"semaphore", "1", []string{"acquire nil", "acquire nil"}},
+		{"list-append", "[1]", []string{"txn [[:r 1 nil]] -> [[:r 1 []]]"}},
+		{"rw-register", "1", []string{"txn [[:r 1 nil]] -> [[:r 1 nil]]"}},
+	} {
+		h, err := WithInitial(sequential(t, tc.ops...), tc.model, tc.initial)
+		if err != nil {
+			t.Fatal(err)
+		}
+		res := checkModel(t, h, tc.model)
+		if res.Validity != check.Invalid {
+			t.Errorf("%s %q: got %v (%s), want invalid", tc.model, tc.ops, res.Validity, res.Reason)
+		}
+		for _, f := range res.Findings {
+			if strings.Contains(f.Text, "rocess initial") {
+				t.Errorf("%s %q: %s", tc.model, tc.ops, f.Text)
+			}
+		}
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/linearizability/unique"
 )
@@ -52,17 +53,33 @@ func (j *queueJudge) explain() {
 
 // overtaken reports that b was dequeued before a, which had certainly been enqueued earlier.
 func (j *queueJudge) overtaken(a, b *item) {
-	fate, class := "is still there, or gone", "lost element"
+	fate := "is still there, or gone"
 	switch {
 	case a.sure:
-		fate, class = "was dequeued "+span(a.out.Call), "out of order"
+		fate = "was dequeued " + span(a.out.Call)
 	case a.out != nil:
 		fate = "was never returned; no dequeue without an answer can have taken it before " +
 			at(a.out.From)
 	}
-	j.found(class, b.out, []*call{a.in, b.in, b.out},
+	f := findingOf("out of order", b.out, []*call{a.in, b.in, b.out},
 		"%s was enqueued (%s) before %s was (%s). But %s was dequeued first (%s), and %s %s.",
 		a.value, span(a.in.Call), b.value, span(b.in.Call), b.value, span(b.out.Call), a.value, fate)
+	j.addMissing(f, a, b.out)
+}
+
+// addMissing adds a finding about an element that c should have found. If the element never shows
+// up afterwards, not even when the cluster has had time to converge, the class is "lost element".
+func (j *queueJudge) addMissing(f check.Finding, it *item, c *call) {
+	latest, showsUp := c.From, it.sure
+	for _, r := range j.lists {
+		if r.To >= c.From {
+			latest, showsUp = max(latest, r.From), showsUp || slices.Contains(r.values, it.value)
+		}
+	}
+	if f.Formerly = []string{"lost element"}; !showsUp && j.HadTimeToConverge(it.in.To, latest) {
+		f.Class, f.Formerly = "lost element", nil
+	}
+	j.add(f)
 }
 
 // list checks the elements that a list operation returned.
@@ -87,9 +104,10 @@ func (j *queueJudge) list(r queueList) {
 	for _, it := range j.items {
 		if it.in.Outcome == history.Ok && it.in.To < r.From && !at[it.value] &&
 			(it.out == nil || it.out.From > r.To) {
-			j.found("lost element", r.call, []*call{r.call, it.in}, "%s was enqueued (%s) and nobody has "+
-				"dequeued it, but %s does not list it (%s).", it.value, span(it.in.Call), r.begin.Node,
+			f := findingOf("stale read", r.call, []*call{r.call, it.in}, "%s was enqueued (%s) and nobody "+
+				"had dequeued it, but %s does not list it (%s).", it.value, span(it.in.Call), r.begin.Node,
 				span(r.Call))
+			j.addMissing(f, it, r.call)
 		}
 	}
 	j.listOrder(r)

@@ -177,10 +177,9 @@ func (s *setHistory) follow(e *element, t *setTally) {
 	})
 	after := s.reads[first:]
 	var missing []*setRead
-	last := map[string]bool{} // by node, whether its last read has it
+	last := map[string]*setRead{} // by node
 	for _, r := range after {
-		last[r.begin.Node] = r.elements[e.value] > 0
-		if !last[r.begin.Node] {
+		if last[r.begin.Node] = r; r.elements[e.value] == 0 {
 			missing = append(missing, r)
 		}
 	}
@@ -190,47 +189,64 @@ func (s *setHistory) follow(e *element, t *setTally) {
 		t.unread = fmt.Sprintf("%s of %s was acknowledged, and nobody read the set after that",
 			e.value, s.key)
 	case len(missing) > 0:
-		class, text := e.missed(after, missing, last)
-		t.j.found(class, missing[0].call, nil, "%s", text)
+		t.j.add(e.missed(t.j.Input, missing, last))
 	default:
 		t.Stable++
 	}
 }
 
-// missed classifies the reads that began after e was in the set and did not return it.
-func (e *element) missed(
-	after, missing []*setRead, last map[string]bool,
-) (class, text string) {
+// acknowledged says since when e has been in the set, in a clause.
+func (e *element) acknowledged() string {
 	op := &e.add.begin
-	how := fmt.Sprintf("The add of %s by process %v%s was acknowledged (%s).", e.value,
-		op.Process, onNode(op.Node), span(e.add.Call))
-	if e.add.Outcome != history.Ok || e.known < e.add.To {
-		how = fmt.Sprintf("The add of %s by process %v%s began at %s, and somebody had read it "+
+	if op.Process == history.Initial {
+		return e.value + " was in the set from the start"
+	}
+	return fmt.Sprintf("The add of %s by process %v%s was acknowledged (%s)", e.value, op.Process,
+		onNode(op.Node), span(e.add.Call))
+}
+
+// missed describes the reads that began after e was in the set and did not return it. last has the
+// last of all such reads on each node. e is lost on a node if that read lacks it although the
+// cluster had time to converge.
+func (e *element) missed(
+	in *check.Input, missing []*setRead, last map[string]*setRead,
+) check.Finding {
+	text := e.acknowledged() + "."
+	if op := &e.add.begin; e.add.Outcome != history.Ok || e.known < e.add.To {
+		text = fmt.Sprintf("The add of %s by process %v%s began at %s, and somebody had read it "+
 			"by %s.", e.value, op.Process, onNode(op.Node), at(e.add.From), at(e.known))
 	}
-	var without, with []string
-	for node, has := range last {
-		if has {
+	first := missing[0]
+	text += fmt.Sprintf(" The read by process %v%s (%s) does not have it.", first.begin.Process,
+		onNode(first.begin.Node), span(first.Call))
+	var with, lost, behind []string
+	for _, node := range slices.Sorted(maps.Keys(last)) {
+		switch r := last[node]; {
+		case r.elements[e.value] > 0:
 			with = append(with, node)
-		} else {
-			without = append(without, node)
+		case in.HadTimeToConverge(e.known, r.From):
+			lost = append(lost, node)
+		default:
+			behind = append(behind, node)
 		}
 	}
-	slices.Sort(without)
-	slices.Sort(with)
-	r := missing[0]
-	how += fmt.Sprintf(" The read by process %v%s (%s) does not have it", r.begin.Process,
-		onNode(r.begin.Node), span(r.Call))
-	if len(after) == 1 {
-		return "lost element", how + ", and nobody read again."
-	}
-	how += fmt.Sprintf("; nor do %d of the %d reads since then.", len(missing)-1, len(after)-1)
+	class, formerly := "stale read", []string(nil)
 	switch {
-	case len(with) == 0:
-		return "lost element", how + " On no node does the last read have it."
-	case len(without) > 0:
-		return "lost on a node", how + fmt.Sprintf(" The last read has it on %s, and not on %s.",
-			strings.Join(with, ", "), strings.Join(without, ", "))
+	case len(lost) > 0 && len(with) == 0:
+		class = "lost element"
+		text += fmt.Sprintf(" It was still missing at %s, when the cluster had had time to converge.",
+			at(last[lost[0]].From))
+	case len(lost) > 0:
+		class = "lost on a node"
+		text += fmt.Sprintf(" The last read has it on %s, and not on %s, which had had time to catch up.",
+			strings.Join(with, ", "), strings.Join(lost, ", "))
+	case len(behind) > 0:
+		formerly = []string{"lost element", "lost on a node"}
+		text += " Only a read after the cluster has had time to converge could show that it is lost."
+	default:
+		text += " It was seen again later."
 	}
-	return "stale read", how + " It was seen again later."
+	f := findingOf(class, first.call, nil, "%s", text)
+	f.Formerly = formerly
+	return f
 }

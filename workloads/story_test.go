@@ -99,6 +99,30 @@ func runCheckerTests(t *testing.T, c check.Checker, all []checkerTest) {
 			if j.contains != "" && !strings.Contains(res.Findings[0].Text, j.contains) {
 				t.Errorf("%q does not say %q", res.Findings[0].Text, j.contains)
 			}
+			if res.Validity == check.Invalid {
+				in.History.Header = j.promises
+				checkCore(t, c, in.History, res.Findings)
+			}
 		})
+	}
+}
+
+// checkCore shrinks an invalid history. The core must have the same headline, and only classes of
+// findings that the history has.
+func checkCore(t *testing.T, c check.Checker, h *history.History, whole []check.Finding) {
+	t.Helper()
+	first := slices.MinFunc(whole, check.Finding.Compare)
+	core, err := check.Core(t.Context(), h, c, first)
+	if err != nil {
+		t.Fatal(err)
+	}
+	part := c.Check(t.Context(), &check.Input{History: core, Promises: core.Header}).Findings
+	if len(part) == 0 || slices.MinFunc(part, check.Finding.Compare).Headline() != first.Headline() {
+		t.Errorf("the core shows %v, want the headline %q", part, first.Headline())
+	}
+	for _, f := range part {
+		if !slices.ContainsFunc(whole, func(o check.Finding) bool { return o.Class == f.Class }) {
+			t.Errorf("only the core shows this: %s", f.Text)
+		}
 	}
 }

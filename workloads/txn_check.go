@@ -226,8 +226,11 @@ func (j *judgement) describeAnomaly(
 		if last < 0 || j.History.Ended(c) >= j.History.Ended(&calls[last]) {
 			last, f.Time, f.Node = i, c.From, op.Node
 		}
-		text = append(text, fmt.Sprintf("T%d, by process %v%s (%s), %s.", n+1, op.Process,
-			onNode(op.Node), span(*c), describeSteps(&txns[i], keys)))
+		who := fmt.Sprintf("by process %v%s (%s)", op.Process, onNode(op.Node), span(*c))
+		if op.Process == history.Initial {
+			who = "which stands for the initial state"
+		}
+		text = append(text, fmt.Sprintf("T%d, %s, %s.", n+1, who, describeSteps(&txns[i], keys)))
 	}
 	for _, i := range x.Shown {
 		f.Ops = append(f.Ops, int64(calls[i].Invoke))

@@ -88,18 +88,26 @@ func shrink(cmd *cobra.Command, j *run.Judged, flags shrinkFlags) error {
 		return usage("name a run that is INVALID", "run %s is %s: it broke no promise that could be "+
 			"reduced", j.Run.ID(), report.Word(j.Verdict.Validity))
 	}
+	first := brokenByCause(j.Verdict.Results)[0]
 	core, row, err := coreOf(cmd.Context(), j)
+	if cmd.Context().Err() != nil {
+		return exit{exitInterrupted, nil}
+	}
 	if err != nil && !flags.faults {
 		return exit{exitUnknown, err}
 	}
 	if err != nil {
 		fmt.Fprintf(out, "could not shrink the history: %v\n", err)
-		row = firstBroken(j.Verdict.Results)
+		row = first
 	} else {
 		path := derivedPath(j.Run, flags.out, "core.jsonl")
 		err := writeFile(path, func(w io.Writer) error { return writeAs(w, core, "jsonl") })
 		if err != nil {
 			return err
+		}
+		if row.Checker != first.Checker {
+			fmt.Fprintf(out, "operations of clients alone do not prove the run's first finding, of %s; "+
+				"this is the next\n\n", first.Checker)
 		}
 		text := strings.ReplaceAll(row.Findings[0].Text, ". ", ".\n  ") // a line for each sentence
 		fmt.Fprintf(out, "%s: %s\n\n", row.Checker, text)
@@ -112,28 +120,40 @@ func shrink(cmd *cobra.Command, j *run.Judged, flags shrinkFlags) error {
 	return shrinkPlan(cmd, j, row.Checker, flags)
 }
 
-// firstBroken returns the first broken promise, if possible one with findings.
-func firstBroken(rows []check.Result) check.Result {
-	broken := slices.DeleteFunc(slices.Clone(rows), func(row check.Result) bool {
-		return row.Validity != check.Invalid
+// brokenByCause returns the broken promises, and the findings of each, in the order of a report:
+// the nearest to the cause first. Promises without findings come last.
+func brokenByCause(rows []check.Result) (broken []check.Result) {
+	for _, row := range rows {
+		if row.Validity == check.Invalid {
+			row.Findings = slices.SortedStableFunc(slices.Values(row.Findings), check.Finding.Compare)
+			broken = append(broken, row)
+		}
+	}
+	slices.SortStableFunc(broken, func(a, b check.Result) int {
+		if len(a.Findings) == 0 || len(b.Findings) == 0 {
+			return len(b.Findings) - len(a.Findings)
+		}
+		return a.Findings[0].Compare(b.Findings[0])
 	})
-	shown := slices.IndexFunc(broken, func(row check.Result) bool { return len(row.Findings) > 0 })
-	return broken[max(shown, 0)]
+	return broken
 }
 
-// coreOf reduces the history to the operations that prove the first finding. Findings that need
-// more than operations of clients are skipped.
+// coreOf reduces the history to the operations that prove the headline of the run. If that takes
+// more than operations of clients, it tries the next checker. It returns the checker's result for
+// these operations, with the headline first.
 func coreOf(ctx context.Context, j *run.Judged) (*history.History, check.Result, error) {
 	checkers, err := run.CheckersOf(j.History.Header, j.Model)
 	if err != nil {
 		return nil, check.Result{}, err
 	}
 	why := errors.New("no finding names operations")
-	for i, c := range checkers {
-		row := j.Verdict.Results[i]
-		if row.Validity != check.Invalid || len(row.Findings) == 0 || len(row.Findings[0].Ops) == 0 {
+	for _, row := range brokenByCause(j.Verdict.Results) {
+		if len(row.Findings) == 0 || len(row.Findings[0].Ops) == 0 {
 			continue
 		}
+		c := checkers[slices.IndexFunc(checkers, func(c check.Checker) bool {
+			return c.Name() == row.Checker
+		})]
 		core, err := check.Core(ctx, j.History, c, row.Findings[0])
 		if err != nil {
 			why = err
@@ -142,9 +162,12 @@ func coreOf(ctx context.Context, j *run.Judged) (*history.History, check.Result,
 		if j.Model != "" {
 			core.Header.Workload, core.Header.Model = "", j.Model
 		}
-		again := c.Check(ctx, &check.Input{History: core})
+		again := c.Check(ctx, &check.Input{History: core, Promises: core.Header})
+		if again.Validity != check.Invalid {
+			return nil, check.Result{}, fmt.Errorf("check the remaining operations: %s", again.Reason)
+		}
 		again.Checker = row.Checker
-		return core, again, nil
+		return core, brokenByCause([]check.Result{again})[0], nil
 	}
 	return nil, check.Result{}, why
 }

@@ -146,6 +146,12 @@ func (in *Input) HadWrongClock(from, to time.Duration) bool {
 	return in.timeline().HadWrongClock(timeline.Stretch{From: from, To: to})
 }
 
+// HadTimeToConverge reports whether every replica should have had a change that was acknowledged
+// at one time when a read began at another. Only what such a read misses may be called lost.
+func (in *Input) HadTimeToConverge(changed, read time.Duration) bool {
+	return in.timeline().HadTimeToConverge(changed, read)
+}
+
 // timeline returns the states of all nodes over the run, and their causes. Checkers report nothing
 // that it explains. They share it and must not change it.
 func (in *Input) timeline() *timeline.Timeline {

@@ -18,8 +18,9 @@ type Prover interface {
 	Proves(found Finding) bool
 }
 
-// Core reduces a history to the few operations that show a finding of c. c finds the same in the
-// result.
+// Core reduces a history to the few operations that show a finding of c. In the result c finds the
+// same again, and nothing that the whole history does not show. If found is the first finding by
+// [Finding.Compare], it is the first in the result too.
 //
 // The result is a proof about the whole history. Core first forgets the outcomes of operations, as
 // if their answers had been lost. A valid history stays valid without some answers, so if few known
@@ -39,6 +40,8 @@ func Core(
 	for op := range h.Ops.Others() {
 		if op.Process == history.Nemesis {
 			z.nemesis = append(z.nemesis, op)
+		} else if op.F == "phase" && string(op.Value) == `"final"` {
+			z.final = &op
 		}
 	}
 	var all, cited []history.Call
@@ -59,17 +62,17 @@ func Core(
 		}
 	}
 	z.whole = z.findings(all, all)
-	if !z.shows(all, all, z.class) {
+	if !slices.ContainsFunc(z.whole, z.isFound) {
 		return nil, errors.New("what was found does not show in what clients did alone")
 	}
-	if p, ok := c.(Prover); ok && p.Proves(found) && z.findings(cited, cited) != nil {
+	if p, ok := c.(Prover); ok && p.Proves(found) && z.alike(z.findings(cited, cited)) {
 		return z.cut(cited, cited), nil
 	}
 	known := all
-	if z.shows(all, cited, z.class) {
+	if z.shows(all, cited, z.alike) {
 		known = cited
 	}
-	known = Fewest(known, func(few []history.Call) bool { return z.shows(all, few, z.class) })
+	known = Fewest(known, func(few []history.Call) bool { return z.shows(all, few, z.alike) })
 	return z.cut(z.supported(all, known), known), nil
 }
 
@@ -81,15 +84,17 @@ func (z *shrinker) supported(all, known []history.Call) []history.Call {
 		among[c.Invoke] = true
 	}
 	rest := slices.DeleteFunc(slices.Clone(all), func(c history.Call) bool { return among[c.Invoke] })
-	for _, like := range []func([]Finding) bool{z.same, z.class} {
-		shows := func(few []history.Call) bool {
-			return z.shows(slices.Concat(known, few), known, like)
-		}
-		if shows(rest) {
-			return slices.Concat(known, Fewest(rest, shows))
-		}
+	// Forgetting outcomes cannot make up a finding, but removing an operation can: a value without
+	// its write. So each finding must remain word for word one that the known calls lead to.
+	genuine := slices.Concat(z.whole, z.findings(all, known))
+	shows := func(few []history.Call) bool {
+		return z.shows(slices.Concat(known, few), known, func(found []Finding) bool {
+			return z.alike(found) && !slices.ContainsFunc(found, func(f Finding) bool {
+				return !slices.ContainsFunc(genuine, func(o Finding) bool { return o.Text == f.Text })
+			})
+		})
 	}
-	return all
+	return slices.Concat(known, Fewest(rest, shows))
 }
 
 // shrinker judges smaller and smaller parts of a history.
@@ -101,28 +106,28 @@ type shrinker struct {
 	whole   []Finding // all findings in the operations of clients
 	faults  []history.Fault
 	nemesis []history.Op // the operations of the nemesis
+	final   *history.Op  // the beginning of the final reads, or nil
 	left    int          // the number of operations that may still be judged
 }
 
-// class reports whether a finding has the same class and key.
-func (z *shrinker) class(all []Finding) bool {
-	return slices.ContainsFunc(all, func(f Finding) bool {
-		return f.Class == z.found.Class && f.Key == z.found.Key
-	})
-}
+// isFound reports whether f has the headline of the finding that is being shrunk.
+func (z *shrinker) isFound(f Finding) bool { return f.Headline() == z.found.Headline() }
 
-// same reports whether the finding has the same text, and all others are also found in the whole
-// history.
-func (z *shrinker) same(all []Finding) bool {
-	present := false
-	for _, f := range all {
-		like := func(o Finding) bool { return o.Class == f.Class && o.Key == f.Key && o.Text == f.Text }
-		if !slices.ContainsFunc(z.whole, like) {
+// alike reports whether the findings in a part of the history resemble those in the whole: each has
+// a class and a key that the whole has, and they lead to the same headline.
+func (z *shrinker) alike(part []Finding) bool {
+	for _, f := range part {
+		if !slices.ContainsFunc(z.whole, func(o Finding) bool {
+			return o.Class == f.Class && o.Key == f.Key
+		}) {
 			return false
 		}
-		present = present || like(z.found)
 	}
-	return present
+	if !slices.ContainsFunc(part, z.isFound) {
+		return false
+	}
+	leads := func(all []Finding) bool { return z.isFound(slices.MinFunc(all, Finding.Compare)) }
+	return leads(part) || !leads(z.whole)
 }
 
 // shows judges the remaining calls; only the outcomes of those in known are known.
@@ -134,7 +139,8 @@ func (z *shrinker) shows(left, known []history.Call, like func([]Finding) bool) 
 }
 
 func (z *shrinker) findings(left, known []history.Call) []Finding {
-	res := z.checker.Check(z.ctx, &Input{History: z.cut(left, known)})
+	h := z.cut(left, known)
+	res := z.checker.Check(z.ctx, &Input{History: h, Promises: h.Header})
 	if res.Validity != Invalid {
 		return nil
 	}
@@ -178,6 +184,9 @@ func (z *shrinker) cut(left, known []history.Call) *history.History {
 				keep[int32(op.Index)] = true
 			}
 		}
+	}
+	if z.final != nil && z.final.Time <= last { // it tells a lost write from a stale read
+		keep[int32(z.final.Index)] = true
 	}
 	ops := make([]history.Op, 0, len(keep))
 	for at, whole := range keep {

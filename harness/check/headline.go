@@ -59,3 +59,11 @@ func (f Finding) Like(o Finding) bool {
 	other, _ := cause.Of(o.Class)
 	return one == other
 }
+
+// Compare orders findings by their distance from the cause of a failure. The nearest finding of a
+// run is its headline.
+func (f Finding) Compare(o Finding) int {
+	_, one := cause.Of(f.Class)
+	_, other := cause.Of(o.Class)
+	return one - other
+}

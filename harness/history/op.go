@@ -9,6 +9,7 @@ package history
 import (
 	"encoding/json"
 	"fmt"
+	"math"
 	"strconv"
 	"time"
 )
@@ -23,6 +24,9 @@ const (
 	// Observer is the process for observations of the harness itself, such as the status of nodes and
 	// exits; "observer" in files.
 	Observer Process = -2
+	// Initial is the client that writes the initial state, if a checker needs that as operations.
+	// These operations never happened, so reports must not present them as those of a process.
+	Initial Process = math.MaxInt32
 )
 
 // IsClient reports whether p is a client.
@@ -34,6 +38,8 @@ func (p Process) String() string {
 		return "nemesis"
 	case Observer:
 		return "observer"
+	case Initial:
+		return "initial"
 	}
 	return strconv.FormatInt(int64(p), 10)
 }

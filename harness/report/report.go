@@ -144,6 +144,9 @@ func Build(in Input) *Report {
 	}
 	r.Run.Builds = withVersions(r.Run.Builds, h)
 	calls, _ := h.Calls() // none if the history is malformed; checkers say what is wrong
+	for len(calls) > 0 && h.Invocation(&calls[0]).Process == history.Initial {
+		calls = calls[1:] // it never happened
+	}
 	r.Faults = nonNil(faults(h))
 	r.overtime = overtime(h, r.Faults, r.Run.TimeLimit)
 	nodes := timeline.New(h)

@@ -160,7 +160,7 @@ func (t *text) finding(f check.Finding) {
 	for _, s := range sentences(f.Text) {
 		t.para("    ", s)
 	}
-	if len(f.Ops) > 0 {
+	if len(f.Ops) > 0 && len(f.Source) == 0 { // the file of another tool has lines, not indices
 		var ops []string
 		for _, op := range f.Ops {
 			ops = append(ops, fmt.Sprint(op))

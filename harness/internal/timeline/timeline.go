@@ -87,6 +87,7 @@ type Timeline struct {
 	changes  []change
 	unknown  time.Duration // from when on the states of the nodes are not known
 	boot     time.Duration // how long the cluster took to serve at the beginning
+	final    time.Duration // when the final reads began
 	end      time.Duration // of the history
 }
 
@@ -94,7 +95,7 @@ type Timeline struct {
 func New(h *history.History) *Timeline {
 	t := &Timeline{Faults: h.Faults(), troubles: map[string][]Span{}, end: h.Ops.End(),
 		starved: Observed(h, history.Starved), changes: changes(h), Reigns: reigns(h)}
-	t.Nodes = t.nodes(h)
+	t.Nodes, t.final = t.nodes(h), Phase(h, "final")
 	if t.boot = Phase(h, "work"); t.boot == history.Never {
 		t.boot = 0
 	}

@@ -216,6 +216,23 @@ func TestABootingNodeIsNotUp(t *testing.T) {
 	}
 }
 
+func TestTimeToConverge(t *testing.T) {
+	nodes := read(t, "3 inject pause n1", "6 heal pause n1", "9 inject pause n1", "10 heal pause n1",
+		"10.5 phase final")
+	for _, c := range []struct {
+		changed, read time.Duration // in milliseconds
+		want          bool
+	}{
+		{1000, 1049, false}, {1000, 2500, true}, {1000, 5000, false}, {1000, 6500, false},
+		{1000, 8000, true}, {1000, 10600, true}, {10400, 10600, false},
+	} {
+		got := nodes.HadTimeToConverge(c.changed*time.Millisecond, c.read*time.Millisecond)
+		if got != c.want {
+			t.Errorf("from %d to %d ms: got %t, want %t", c.changed, c.read, got, c.want)
+		}
+	}
+}
+
 func TestMajorities(t *testing.T) {
 	all := []string{"1 phase work", "2 inject kill-all n1 n2 n3",
 		`2 exit n1 {"code":137,"asked":true}`, `2 exit n2 {"code":137,"asked":true}`,

@@ -179,6 +179,5 @@ func begin(r *importer.Reading, how How) error {
 		return hint.Add(err, `--initial 0, or --initial '{"x":0,"y":1}' for single keys`)
 	}
 	r.History = with
-	r.Notes = append(r.Notes, "what was there at first is written by a process of its own")
 	return nil
 }
