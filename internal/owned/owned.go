@@ -1,0 +1,113 @@
+// Package owned creates directories that raftcheck may remove later, even in another process.
+//
+// A name or a place does not show who made a directory: a user may have chosen the same. So [Mkdir]
+// leaves a mark, and [Remove] removes nothing without it.
+package owned
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// markName returns the name of the empty file that marks dir. It contains the name of dir, so that
+// a directory which the user has copied or renamed is the user's.
+func markName(dir string) string { return ".raftcheck-" + filepath.Base(dir) }
+
+// Mkdir creates and marks a directory. If it exists, the error is [fs.ErrExist].
+func Mkdir(dir string) error {
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		return err
+	}
+	if err := Mark(dir); err != nil {
+		return errors.Join(err, os.Remove(dir))
+	}
+	return nil
+}
+
+// Mark marks a directory that the caller has just created, or knows by other means to be ours.
+func Mark(dir string) error { return os.WriteFile(filepath.Join(dir, markName(dir)), nil, 0o644) }
+
+// Is reports whether dir is a marked directory. A link to such a directory is not.
+func Is(dir string) bool {
+	info, err := os.Lstat(dir)
+	if err != nil || !info.IsDir() {
+		return false
+	}
+	_, err = os.Lstat(filepath.Join(dir, markName(dir)))
+	return err == nil
+}
+
+// Remove removes a marked directory with its content, including read-only directories. It follows
+// no link and enters no mount. If anything remains, so does the mark, and a later call can try
+// again. A missing directory is no error.
+func Remove(dir string) error {
+	if _, err := os.Lstat(dir); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if !Is(dir) {
+		return fmt.Errorf("remove %s: raftcheck did not create it", dir)
+	}
+	parent, err := os.OpenRoot(filepath.Dir(dir))
+	if err != nil {
+		return err
+	}
+	defer parent.Close()
+	return remove(parent, filepath.Base(dir), markName(dir))
+}
+
+// remove removes an entry of parent. If it is a directory, its entry last is removed only after all
+// others are gone. The error is that of the first entry that remains.
+func remove(parent *os.Root, name, last string) error {
+	err := parent.Remove(name)
+	// Only "not empty" leads into a directory. For a mount point the error is "busy".
+	if errors.Is(err, fs.ErrExist) {
+		if err := empty(parent, name, last); err != nil {
+			return err
+		}
+		err = parent.Remove(name)
+	}
+	return explain(parent, name, err)
+}
+
+// empty removes the content of a directory for [remove].
+func empty(parent *os.Root, name, last string) (first error) {
+	if info, err := parent.Lstat(name); err == nil && info.Mode().Perm()&0o700 != 0o700 {
+		_ = parent.Chmod(name, 0o700) // if it fails, so does what follows
+	}
+	dir, err := parent.OpenRoot(name)
+	if err != nil {
+		return explain(parent, name, err)
+	}
+	defer dir.Close()
+	entries, err := fs.ReadDir(dir.FS(), ".")
+	if err != nil {
+		return explain(parent, name, err)
+	}
+	for _, e := range entries {
+		if e.Name() == last {
+			continue
+		}
+		if err := remove(dir, e.Name(), ""); first == nil {
+			first = err
+		}
+	}
+	if first != nil || last == "" {
+		return first
+	}
+	return remove(dir, last, "")
+}
+
+// explain adds the whole path to an error about an entry of parent. It returns nil if the entry is
+// gone.
+func explain(parent *os.Root, name string, err error) error {
+	if err == nil || errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if p, ok := errors.AsType[*fs.PathError](err); ok {
+		err = p.Err
+	}
+	return fmt.Errorf("remove %s: %w", filepath.Join(parent.Name(), name), err)
+}
