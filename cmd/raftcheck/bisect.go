@@ -2,12 +2,14 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/bisection"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/report"
@@ -27,7 +29,7 @@ func bisectCmd() *cobra.Command {
 		Use:   "bisect RUN|latest --good REV --build COMMAND",
 		Short: "Find the commit that introduced a failure",
 		Long: "Find the commit that introduced the failure of a saved run. Call it in the git " +
-			"repository of the\nstore. It builds revisions in a separate work tree and runs the plan of " +
+			"repository of the\nstore. It builds revisions in a clone of its own and runs the plan of " +
 			"the saved run on them.\nSince a failure may show in only some runs, each commit has a " +
 			"probability of being the first bad\none, which every run updates; the search ends when one " +
 			"commit has 97 %. Revisions that do not\nbuild are skipped. After an interruption, the same " +
@@ -89,8 +91,9 @@ func bisectRun(cmd *cobra.Command, ref string, flags bisectFlags) (found bisectR
 		return found, exit{exitUsage, err}
 	}
 	defer func() {
-		if down := b.builds.Close(); down != nil && err == nil {
-			err = down
+		if down := b.close(); down != nil {
+			code, why := codeOf(err)
+			err = exit{code, errors.Join(why, down)}
 		}
 	}()
 	return b.find()
@@ -104,6 +107,28 @@ func addNightBisectFlags(f *pflag.FlagSet, flags *bisectFlags) {
 	f.StringVar(&flags.build, "bisect-build", "", "the shell command that builds a revision")
 	f.StringVar(&flags.binary, "bisect-binary", "",
 		"the executable that the command creates, in the repository (default: that of the run)")
+}
+
+// checkNightBisect returns an error if the repository does not allow the search that the flags of a
+// suite ask for. Otherwise that would show only after the runs of a night with a new failure.
+func checkNightBisect(cmd *cobra.Command, flags bisectFlags) error {
+	if flags.good == "" {
+		return nil
+	}
+	repo, err := bisection.Find(cmd.Context(), ".")
+	if err == nil && flags.binary != "" {
+		if _, err := programIn(repo, flags.binary, ""); err != nil {
+			return usage("--bisect-binary bin/store", "--bisect-binary: %s is outside of the repository",
+				flags.binary)
+		}
+	}
+	if err == nil {
+		_, err = commitsToSearch(cmd, repo, flags.good, "HEAD")
+	}
+	if err == nil || errors.Is(err, bisection.ErrNoCommits) { // as on the night after a release
+		return nil
+	}
+	return exit{exitUsage, fmt.Errorf("--bisect-from: %w", err)}
 }
 
 // bisectNew searches for the commits that introduced the new failures until the budget ends. If it
@@ -138,6 +163,9 @@ func (s *suite) bisectNew() {
 		case len(commits) > 0:
 			s.sum.Commits = append(s.sum.Commits, report.Commit{System: f.System, Failure: f.Title,
 				Commit: strings.Join(commits, " or ")})
+			if err != nil {
+				s.sum.Notes = append(s.sum.Notes, err.Error())
+			}
 			continue
 		case err != nil:
 			why = err.Error()

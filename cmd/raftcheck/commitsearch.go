@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -11,12 +10,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/bisection"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
 )
@@ -28,6 +29,7 @@ type commitSearch struct {
 	out     io.Writer
 	limit   int // maximum number of runs
 	builds  bisection.Builds
+	lock    *os.File // of the directory of the builds
 	commits []bisection.Commit
 	search  bisection.Search // has the results of each commit
 	// known has those results and earlier ones, by commit. It is saved in a file, so that a search can
@@ -43,27 +45,38 @@ type bisectResult struct {
 	commits []bisection.Commit
 }
 
-// open reads the commits and the results of an earlier search.
+// open reads the commits and the results of an earlier search. If it succeeds, call close.
 func (b *commitSearch) open(flags bisectFlags, id string) error {
 	ctx := b.cmd.Context()
 	dir, err := filepath.Abs(cmp.Or(flags.out, filepath.Join(flags.store, "bisect", id)))
 	if err != nil {
 		return err
 	}
-	b.builds = bisection.Builds{Repo: ".", Command: flags.build}
-	if b.builds.Binary, err = b.program(ctx, flags.binary); err != nil {
+	b.builds = bisection.Builds{Command: flags.build}
+	if b.builds.Repo, err = bisection.Find(ctx, "."); err != nil {
+		return err
+	}
+	if b.builds.Binary, err = programIn(b.builds.Repo, flags.binary, b.Config.Binary); err != nil {
 		return err
 	}
 	// Another build command may produce different programs, so each command has its own directory.
 	how := crc32.ChecksumIEEE([]byte(flags.build + "\x00" + b.builds.Binary))
 	dir = filepath.Join(dir, fmt.Sprintf("%08x", how))
 	b.builds.Dir = dir
-	if b.commits, err = b.builds.Between(ctx, flags.good, flags.bad); err != nil {
+	if b.commits, err = commitsToSearch(b.cmd, b.builds.Repo, flags.good, flags.bad); err != nil {
+		return err
+	}
+	b.lock, err = lockDir(dir, lockExclusive|lockNoWait)
+	if errors.Is(err, syscall.EWOULDBLOCK) {
+		return hint.Add(fmt.Errorf("another search is running in %s", dir),
+			"choose another directory with --out")
+	}
+	if err != nil {
 		return err
 	}
 	b.known = map[string]*bisection.Revision{}
-	if err := errors.Join(os.MkdirAll(dir, 0o755), readState(b.memory(), &b.known)); err != nil {
-		return err
+	if err := readState(b.memory(), &b.known); err != nil {
+		return errors.Join(err, b.close())
 	}
 	for _, c := range b.commits {
 		if b.known[c.Hash] == nil {
@@ -76,23 +89,45 @@ func (b *commitSearch) open(flags bisectFlags, id string) error {
 
 func (b *commitSearch) memory() string { return filepath.Join(b.builds.Dir, "runs.json") }
 
-// program returns where the build command leaves the executable, as a path in the repository.
-func (b *commitSearch) program(ctx context.Context, given string) (string, error) {
-	if given != "" {
+// close removes the clone, and lets other searches use the directory.
+func (b *commitSearch) close() error { return errors.Join(b.builds.Close(), b.lock.Close()) }
+
+// commitsToSearch returns the commits after good up to bad. It prints a note if their builds will
+// lack submodules.
+func commitsToSearch(
+	cmd *cobra.Command, repo *bisection.Repository, good, bad string,
+) ([]bisection.Commit, error) {
+	commits, err := repo.Between(cmd.Context(), good, bad)
+	if err != nil {
+		return nil, err
+	}
+	empty, err := repo.EmptySubmodules(cmd.Context(), commits[len(commits)-1].Hash)
+	if len(empty) > 0 {
+		printNotes(cmd.ErrOrStderr(), []string{"these submodules are not initialized, and are empty " +
+			"in the builds: " + strings.Join(empty, ", ") +
+			"; if the build needs them, run git submodule update --init --recursive"})
+	}
+	return commits, err
+}
+
+// programIn returns where the build command leaves the executable, as a path in the repository.
+// given is the value of the flag, if any; ran is the executable of the run.
+func programIn(repo *bisection.Repository, given, ran string) (string, error) {
+	if filepath.IsLocal(given) {
 		return given, nil
 	}
-	top, err := b.builds.Top(ctx)
+	if given != "" && !filepath.IsAbs(given) {
+		return "", fmt.Errorf("%s is outside of the repository: name the executable that the build "+
+			"command creates by its path from the top folder", given)
+	}
+	path, err := filepath.Abs(cmp.Or(given, ran))
 	if err != nil {
 		return "", err
 	}
-	path, err := filepath.Abs(b.Config.Binary)
-	if err != nil {
-		return "", err
-	}
-	rel, err := filepath.Rel(top, path)
-	if b.Config.Binary == "" || err != nil || !filepath.IsLocal(rel) {
-		return "", errors.New("the run's build is not in this repository: set --binary to the " +
-			"executable that the build command creates")
+	rel, err := filepath.Rel(repo.Top, path)
+	if given+ran == "" || err != nil || !filepath.IsLocal(rel) {
+		return "", fmt.Errorf("%s is not in this repository: set --binary to the executable that the "+
+			"build command creates", cmp.Or(given, "the run's build"))
 	}
 	return rel, nil
 }
@@ -212,7 +247,7 @@ func (b *commitSearch) result() (found bisectResult, err error) {
 	switch {
 	case !b.shown():
 		found.text = fmt.Sprintf("%s did not break the promise in %d runs: there is nothing to bisect",
-			b.commits[len(b.commits)-1].Short(), b.limit)
+			b.commits[len(b.commits)-1].Short(), b.search[len(b.search)-1].Passed)
 		return found, exit{exitUnknown, nil}
 	case p < bisection.Sure:
 		found.text = fmt.Sprintf("undecided after %d runs; run the same command to continue. Most "+

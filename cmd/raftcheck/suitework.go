@@ -36,6 +36,9 @@ func runSuite(cmd *cobra.Command, path, storeDir string, flags suiteFlags) error
 	if s.known, err = readKnown(flags.known, s.began); err != nil {
 		return usage("docs/CI.md shows such a file", "%w", err)
 	}
+	if err := checkNightBisect(cmd, flags.bisect); err != nil {
+		return err
+	}
 	if s.files, err = openSuite(flags.out, path, &flags.shard, flags.resume); err != nil {
 		return err
 	}

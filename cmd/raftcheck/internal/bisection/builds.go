@@ -5,26 +5,29 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
+	"syscall"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/internal/owned"
 )
 
-// Commit is one revision of a repository.
-type Commit struct{ Hash, Subject string }
-
-// Short is a human-readable description of the commit.
-func (c Commit) Short() string { return fmt.Sprintf("%.10s %s", c.Hash, c.Subject) }
-
-// Builds builds revisions of a git repository, each once, in a separate work tree. It does not
-// change the user's work tree.
+// Builds builds revisions of a git repository, each once, in a clone. It changes neither the user's
+// checkout nor the repository. The caller keeps other searches out of Dir, and calls Close.
 type Builds struct {
-	Repo string // a folder of the repository
-	Dir  string // where builds and the work tree are kept
-	// Command is what the shell runs in the work tree. It leaves the program at Binary, a path in the
-	// work tree.
+	Repo *Repository
+	Dir  string // where the programs and the clone are kept
+	// Command is what the shell runs in the clone. It leaves the program at Binary, a local path (see
+	// [filepath.IsLocal]) in the clone.
 	Command, Binary string
+
+	clone *clone
+	made  []string // the directories that were created for clones
 }
 
 // NotBuilt says that a revision cannot be built. Log is the file with the command's output.
@@ -36,122 +39,138 @@ type NotBuilt struct {
 func (e *NotBuilt) Error() string { return fmt.Sprintf("%v; see %s", e.Why, e.Log) }
 func (e *NotBuilt) Unwrap() error { return e.Why }
 
-// Top returns the repository's top folder.
-func (b *Builds) Top(ctx context.Context) (string, error) {
-	out, err := b.git(ctx, b.Repo, "rev-parse", "--show-toplevel")
-	return strings.TrimSpace(out), err
-}
-
-// Between returns the commits after good up to bad, the oldest first. A merge counts as one commit.
-func (b *Builds) Between(ctx context.Context, good, bad string) ([]Commit, error) {
-	for _, rev := range []string{good, bad} {
-		if _, err := b.git(ctx, b.Repo, "rev-parse", "--verify", "-q", "--end-of-options",
-			rev+"^{commit}"); err != nil {
-			return nil, fmt.Errorf("%q is not a commit of the repository in %s", rev, b.Repo)
-		}
-	}
-	if _, err := b.git(ctx, b.Repo, "merge-base", "--is-ancestor", good, bad); err != nil {
-		return nil, fmt.Errorf("%s is not an ancestor of %s", good, bad)
-	}
-	out, err := b.git(ctx, b.Repo, "log", "--first-parent", "--reverse", "--format=%H %s",
-		good+".."+bad)
-	if err != nil {
-		return nil, err
-	}
-	var all []Commit
-	for line := range strings.Lines(out) {
-		hash, subject, _ := strings.Cut(strings.TrimSpace(line), " ")
-		all = append(all, Commit{hash, subject})
-	}
-	if len(all) == 0 {
-		return nil, fmt.Errorf("there is no commit between %s and %s", good, bad)
-	}
-	return all, nil
-}
-
 // Build returns the program of a commit. The error is a [NotBuilt] if the commit is to blame.
 func (b *Builds) Build(ctx context.Context, c Commit) (program string, err error) {
 	program = filepath.Join(b.Dir, c.Hash)
 	if _, err := os.Stat(program); err == nil {
 		return program, nil
 	}
-	tree := filepath.Join(b.Dir, "tree")
-	if err := b.checkOut(ctx, tree, c); err != nil {
+	if err := b.checkOut(ctx, c); err != nil {
 		return "", err
 	}
-	log := program + ".log"
-	out, err := os.Create(log)
+	log, err := os.Create(program + ".log")
 	if err != nil {
 		return "", err
 	}
-	cmd := exec.CommandContext(ctx, "sh", "-c", b.Command)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = tree, out, out
-	err = errors.Join(cmd.Run(), out.Close())
-	if ctx.Err() != nil {
+	defer func() { _ = log.Close() }() // only the command writes to it
+	failed, err := runShell(ctx, b.Command, b.clone.tree, b.Repo.env, log)
+	switch {
+	case ctx.Err() != nil:
 		return "", context.Cause(ctx)
+	case err != nil:
+		return "", err
+	case failed != nil:
+		return "", blame(c, failed, log)
 	}
+	content, err := os.ReadFile(filepath.Join(b.clone.tree, b.Binary))
+	if err != nil {
+		return "", blame(c, fmt.Errorf("the build command left no program: %w", err), log)
+	}
+	if err := os.WriteFile(program+".part", content, 0o755); err != nil {
+		return "", errors.Join(err, os.Remove(program+".part"))
+	}
+	return program, os.Rename(program+".part", program)
+}
+
+// blame returns the error for a build that failed: a [NotBuilt], unless a disk is full. That shows
+// at the end of the log, or by a log that cannot grow.
+func blame(c Commit, why error, log *os.File) error {
+	end := make([]byte, 64<<10)
+	size, err := log.Seek(0, io.SeekEnd)
 	if err == nil {
-		err = copyProgram(program, filepath.Join(tree, b.Binary))
+		_, err = log.Write(end)
+		err = errors.Join(err, log.Truncate(size))
+	}
+	n, _ := log.ReadAt(end, max(size-int64(len(end)), 0)) // a short log ends early
+	if err == nil && bytes.Contains(bytes.ToLower(end[:n]), []byte(syscall.ENOSPC.Error())) {
+		err = syscall.ENOSPC
 	}
 	if err != nil {
-		return "", &NotBuilt{err, log}
+		return fmt.Errorf("build %.10s: %w; see %s", c.Hash, err, log.Name())
 	}
-	return program, nil
+	return &NotBuilt{why, log.Name()}
 }
 
-// checkOut checks out a commit in the work tree. It removes files of earlier builds, except for
-// those that git ignores, which may make the next build faster.
-func (b *Builds) checkOut(ctx context.Context, tree string, c Commit) error {
-	if _, err := os.Stat(tree); err != nil {
-		// A work tree that was deleted by hand is still registered.
-		if _, err := b.git(ctx, b.Repo, "worktree", "prune"); err != nil {
-			return err
-		}
-		_, err := b.git(ctx, b.Repo, "worktree", "add", "--detach", "--force", tree, c.Hash)
-		return err
-	}
-	if _, err := b.git(ctx, tree, "checkout", "--detach", "--force", c.Hash); err != nil {
-		return err
-	}
-	if _, err := b.git(ctx, tree, "clean", "-ffdq"); err != nil {
-		return err
-	}
-	// An ignored program of another commit must not be mistaken for this one's.
-	if err := os.Remove(filepath.Join(tree, b.Binary)); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	return nil
-}
-
-// Close removes the work tree. The programs stay, for the next search.
-func (b *Builds) Close() error {
-	tree := filepath.Join(b.Dir, "tree")
-	if _, err := os.Stat(tree); errors.Is(err, os.ErrNotExist) {
+// checkOut checks out a commit. If the last build has left the clone unusable, for example with
+// files that git cannot delete, it starts over with a new clone.
+func (b *Builds) checkOut(ctx context.Context, c Commit) error {
+	if b.clone != nil && b.removeProgram() == nil && b.clone.checkOut(ctx, c.Hash) == nil {
 		return nil
 	}
-	_, err := b.git(context.Background(), b.Repo, "worktree", "remove", "--force", tree)
+	b.clone = nil
+	tree, err := b.makeTree()
+	if err != nil {
+		return err
+	}
+	fresh, err := newClone(ctx, b.Repo, tree)
+	if err == nil {
+		err = fresh.checkOut(ctx, c.Hash)
+	}
+	if err == nil {
+		b.clone = fresh
+	}
 	return err
 }
 
-func (b *Builds) git(ctx context.Context, dir string, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, "git", args...)
-	cmd.Dir = dir
-	var out, complaint bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &complaint
-	if err := cmd.Run(); err != nil {
-		return "", fmt.Errorf("git %s: %w: %s", args[0], err, bytes.TrimSpace(complaint.Bytes()))
+// removeProgram removes the program of the last build, which must not be mistaken for that of the
+// next. If its path has a link, which may lead out of the clone, it removes that link instead.
+func (b *Builds) removeProgram() error {
+	tree := b.clone.tree
+	parts := strings.Split(filepath.Clean(b.Binary), string(filepath.Separator))
+	path := filepath.Dir(tree)
+	for _, part := range append([]string{filepath.Base(tree)}, parts...) {
+		path = filepath.Join(path, part)
+		info, err := os.Lstat(path)
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		if err != nil || !info.IsDir() {
+			break
+		}
 	}
-	return out.String(), nil
+	return os.Remove(path)
 }
 
-// copyProgram copies an executable atomically.
-func copyProgram(to, from string) error {
-	program, err := os.ReadFile(from)
+// makeTree returns an empty directory for a clone. It has the same path each time, which caches of
+// compilers prefer, unless something that cannot or must not be removed is there.
+func (b *Builds) makeTree() (string, error) {
+	base, err := filepath.Abs(b.Dir)
+	if err == nil {
+		base, err = filepath.EvalSymlinks(base)
+	}
 	if err != nil {
-		return fmt.Errorf("the build command left no program: %w", err)
+		return "", err
 	}
-	if err := os.WriteFile(to+".part", program, 0o755); err != nil {
-		return err
+	var dir string
+	for n := 1; ; n++ {
+		dir = filepath.Join(base, fmt.Sprintf("clone-%d", n))
+		_ = owned.Remove(dir) // if it stays, the next name is used
+		if err = owned.Mkdir(dir); !errors.Is(err, fs.ErrExist) {
+			break
+		}
 	}
-	return os.Rename(to+".part", to)
+	if err != nil {
+		return "", err
+	}
+	if !slices.Contains(b.made, dir) {
+		b.made = append(b.made, dir)
+	}
+	// The store is usually inside the user's checkout. If a build loses the clone's .git, its git
+	// commands search upwards; an invalid .git ends that search with an error.
+	const barrier = "This file keeps git from finding the repository above.\n"
+	tree := filepath.Join(dir, "tree")
+	return tree, errors.Join(os.WriteFile(filepath.Join(dir, ".git"), []byte(barrier), 0o644),
+		os.Mkdir(tree, 0o755))
+}
+
+// Close removes the clone. The programs stay, for the next search.
+func (b *Builds) Close() error {
+	var errs []error
+	for _, dir := range b.made {
+		if err := owned.Remove(dir); err != nil {
+			errs = append(errs, hint.Add(err, "remove "+dir+" yourself; later searches do not need it"))
+		}
+	}
+	b.clone, b.made = nil, nil
+	return errors.Join(errs...)
 }
