@@ -5,6 +5,8 @@ package scratch
 import (
 	"os"
 	"path/filepath"
+
+	"github.com/raftcheck/raftcheck/internal/owned"
 )
 
 // lock holds a file open within, since an open file cannot be removed here.
@@ -15,6 +17,6 @@ func lock(dir string) (unlock func(), err error) {
 	}
 	return func() {
 		_ = f.Close()
-		_ = os.RemoveAll(dir)
+		_ = owned.Remove(dir)
 	}, nil
 }

@@ -5,7 +5,10 @@ package scratch
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
+
+	"github.com/raftcheck/raftcheck/internal/owned"
 )
 
 // prefix is the beginning of all names.
@@ -16,42 +19,47 @@ const prefix = "raftcheck-tmp-"
 const young = time.Minute
 
 // Dir creates a temporary directory; kind becomes a part of its name. remove removes it. If this
-// program ends before that, the next one that calls Dir does.
+// program ends before that, the next one that calls Dir does, as long as the hidden file in the
+// directory is there.
 func Dir(kind string) (dir string, remove func(), err error) {
 	Sweep()
 	dir, err = os.MkdirTemp("", prefix+kind+"-")
 	if err != nil {
 		return "", nil, err
 	}
+	if err := owned.Mark(dir); err != nil {
+		_ = os.Remove(dir)
+		return "", nil, err
+	}
 	unlock, err := lock(dir)
 	if err != nil {
-		_ = os.RemoveAll(dir)
+		_ = owned.Remove(dir)
 		return "", nil, err
 	}
 	return dir, func() {
-		_ = os.RemoveAll(dir) // the next program removes what remains
+		_ = owned.Remove(dir) // the next program removes what remains
 		unlock()
 	}, nil
 }
 
 // Sweep removes the directories whose programs have ended, and returns their names. It keeps those
-// of other users.
+// of other users, and those that [Dir] did not create.
 func Sweep() []string {
-	dirs, err := filepath.Glob(filepath.Join(os.TempDir(), prefix+"*"))
-	if err != nil {
-		return nil // the name of the temporary directory is a pattern
-	}
+	entries, _ := os.ReadDir(os.TempDir()) // what cannot be listed stays
 	var removed []string
-	for _, dir := range dirs {
-		info, err := os.Lstat(dir)
-		if err != nil || !info.IsDir() || time.Since(info.ModTime()) < young {
+	for _, e := range entries {
+		dir := filepath.Join(os.TempDir(), e.Name())
+		if !strings.HasPrefix(e.Name(), prefix) || !owned.Is(dir) {
+			continue
+		}
+		if info, err := e.Info(); err != nil || time.Since(info.ModTime()) < young {
 			continue
 		}
 		unlock, err := lock(dir)
 		if err != nil {
 			continue // it is in use, or belongs to another user
 		}
-		if os.RemoveAll(dir) == nil {
+		if owned.Remove(dir) == nil {
 			removed = append(removed, dir)
 		}
 		unlock()

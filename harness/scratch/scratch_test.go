@@ -58,7 +58,7 @@ func TestWhatAKilledProgramLeftIsRemoved(t *testing.T) {
 	if got := Sweep(); len(got) != 0 {
 		t.Errorf("at once: got %q, want none", got)
 	}
-	other := filepath.Join(tmp, "raftcheck-of-the-user")
+	other := filepath.Join(tmp, prefix+"of-the-user")
 	if err := os.Mkdir(other, 0o755); err != nil {
 		t.Fatal(err)
 	}

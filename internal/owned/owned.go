@@ -55,7 +55,10 @@ func Remove(dir string) error {
 		return err
 	}
 	defer parent.Close()
-	return remove(parent, filepath.Base(dir), markName(dir))
+	if err = remove(parent, filepath.Base(dir), markName(dir)); err != nil {
+		_ = Mark(dir) // a file may have appeared after the mark was removed
+	}
+	return err
 }
 
 // remove removes an entry of parent. If it is a directory, its entry last is removed only after all

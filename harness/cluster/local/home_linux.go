@@ -13,9 +13,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/raftcheck/raftcheck/internal/owned"
 )
 
 // runDir is the directory of a run. It also records everything that does not disappear with the
@@ -57,7 +60,7 @@ func makeHome(base, run string) (*runDir, error) {
 	if err := os.MkdirAll(base, 0o755); err != nil {
 		return nil, err
 	}
-	if err := os.Mkdir(h.dir, 0o755); err != nil {
+	if err := owned.Mkdir(h.dir); err != nil {
 		return nil, err
 	}
 	var err error
@@ -66,7 +69,7 @@ func makeHome(base, run string) (*runDir, error) {
 		err = unix.Flock(int(h.lock.Fd()), unix.LOCK_EX|unix.LOCK_NB)
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("lock %s: %w", h.dir, err), os.RemoveAll(h.dir))
+		return nil, errors.Join(fmt.Errorf("lock %s: %w", h.dir, err), owned.Remove(h.dir))
 	}
 	return h, nil
 }
@@ -100,8 +103,8 @@ func (h *runDir) remove() error {
 		errs = append(errs, g.remove(deadline))
 	}
 	for {
-		err = os.RemoveAll(h.dir)
-		if err == nil || time.Now().After(deadline) {
+		err = owned.Remove(h.dir)
+		if err == nil || !owned.Is(h.dir) || time.Now().After(deadline) {
 			break
 		}
 		time.Sleep(10 * time.Millisecond) // a process of the run is still writing
@@ -177,9 +180,32 @@ func ReapDead(dir string, log *slog.Logger) ([]string, error) {
 	return reaped, errors.Join(errs...)
 }
 
-// dead reports whether the run's raftcheck has died, and takes over its lock if so. A new directory
-// may exist for a while without a lock.
+// isRun reports whether raftcheck has made the directory. Earlier versions left no mark, so it adds
+// the mark if the directory has their lock, and their record of its control groups.
+func (h *runDir) isRun() bool {
+	if owned.Is(h.dir) {
+		return true
+	}
+	var groups []group
+	text, err := os.ReadFile(filepath.Join(h.dir, groupsName))
+	if err != nil || json.Unmarshal(text, &groups) != nil {
+		return false
+	}
+	ofRun := func(dir string) bool {
+		return strings.HasPrefix(dir, groupRoot) &&
+			strings.HasSuffix(filepath.Dir(dir), "-"+filepath.Base(h.dir))
+	}
+	return len(groups) > 0 && exists(filepath.Join(h.dir, lockName)) &&
+		(groups[0].Missing != "" || slices.ContainsFunc(groups[0].dirs(), ofRun)) &&
+		owned.Mark(h.dir) == nil
+}
+
+// dead reports whether it is a run whose raftcheck has died, and takes over its lock if so. A new
+// directory may exist for a while without a lock.
 func (h *runDir) dead() bool {
+	if !h.isRun() {
+		return false
+	}
 	f, err := os.OpenFile(filepath.Join(h.dir, lockName), os.O_RDWR, 0)
 	if err != nil {
 		info, serr := os.Stat(h.dir)

@@ -4,10 +4,12 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"hash"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 
 	"golang.org/x/sys/unix"
 )
@@ -56,7 +58,7 @@ func keep(from io.Reader, dir, name string) (string, error) {
 	if err := errors.Join(err, to.Chmod(0o755), to.Close()); err != nil {
 		return "", err
 	}
-	kept := filepath.Join(dir, hex.EncodeToString(sum.Sum(nil))[:16], name)
+	kept := filepath.Join(dir, folderOf(sum), name)
 	if err := os.MkdirAll(filepath.Dir(kept), 0o755); err != nil {
 		return "", err
 	}
@@ -65,6 +67,9 @@ func keep(from io.Reader, dir, name string) (string, error) {
 	}
 	return kept, os.Rename(to.Name(), kept)
 }
+
+// folderOf returns the name of the folder for the copies of a program with that digest.
+func folderOf(sum hash.Hash) string { return hex.EncodeToString(sum.Sum(nil))[:16] }
 
 // programs returns the directory of the copies.
 func programs() string {
@@ -85,7 +90,8 @@ func lockPrograms(how int) error {
 	return err
 }
 
-// RemovePrograms removes all copies, unless a running raftcheck may still need one.
+// RemovePrograms removes all copies, unless a running raftcheck may still need one. Other files
+// stay.
 func RemovePrograms() error {
 	switch err := lockPrograms(unix.LOCK_EX | unix.LOCK_NB); {
 	case errors.Is(err, unix.EWOULDBLOCK), errors.Is(err, fs.ErrNotExist):
@@ -93,10 +99,45 @@ func RemovePrograms() error {
 	case err != nil:
 		return err
 	}
-	copies, err := os.ReadDir(programs())
+	entries, err := os.ReadDir(programs())
 	errs := []error{err}
-	for _, c := range copies { // keep the directory: others may wait for its lock
-		errs = append(errs, os.RemoveAll(filepath.Join(programs(), c.Name())))
+	for _, e := range entries { // keep the directory: others may wait for its lock
+		path := filepath.Join(programs(), e.Name())
+		if e.IsDir() {
+			errs = append(errs, removeCopies(path))
+		} else if partialCopy.MatchString(e.Name()) {
+			errs = append(errs, os.Remove(path))
+		}
 	}
 	return errors.Join(errs...)
+}
+
+// partialCopy matches the name of a copy that is not complete.
+var partialCopy = regexp.MustCompile(`^new-\d+$`)
+
+// removeCopies removes the files in dir whose digest is the name of dir, then dir if it is empty.
+func removeCopies(dir string) error {
+	entries, err := os.ReadDir(dir)
+	errs, left := []error{err}, len(entries)
+	for _, e := range entries {
+		if path := filepath.Join(dir, e.Name()); e.Type().IsRegular() && isCopy(path) {
+			errs = append(errs, os.Remove(path))
+			if left--; left == 0 {
+				errs = append(errs, os.Remove(dir))
+			}
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// isCopy reports whether a file is in the folder for its digest.
+func isCopy(path string) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	sum := sha256.New()
+	_, err = io.Copy(sum, f)
+	return err == nil && folderOf(sum) == filepath.Base(filepath.Dir(path))
 }

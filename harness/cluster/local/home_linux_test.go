@@ -1,0 +1,68 @@
+package local
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// putOld writes a file in a directory, both an hour ago.
+func putOld(t *testing.T, path, content string) string {
+	t.Helper()
+	dir, old := filepath.Dir(path), time.Now().Add(-time.Hour)
+	if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(path, []byte(content), 0o644),
+		os.Chtimes(dir, old, old)); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func TestCleanupKeepsFilesOfTheUser(t *testing.T) {
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	runs := runsDir("")
+	dead, err := makeHome("", "dead")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dead.lock.Close()
+	putOld(t, filepath.Join(runs, "earlier", groupsName),
+		`[{"Unified":"`+groupRoot+`/raftcheck-earlier/n1"}]`)
+	putOld(t, filepath.Join(runs, "earlier", lockName), "")
+	putOld(t, filepath.Join(programs(), "new-1"), "half")
+	alone, err := keep(strings.NewReader("a"), programs(), "node")
+	beside, other := keep(strings.NewReader("b"), programs(), "node")
+	if err := errors.Join(err, other); err != nil {
+		t.Fatal(err)
+	}
+	users := []string{
+		putOld(t, filepath.Join(runs, "notes", "todo"), "mine"),
+		putOld(t, filepath.Join(runs, "database", lockName), ""),
+		putOld(t, filepath.Join(runs, "accounts", groupsName), `[{"name":"staff"}]`),
+		putOld(t, filepath.Join(programs(), "tool"), "mine"),
+		putOld(t, filepath.Join(programs(), "tools", "tool"), "mine"),
+		putOld(t, beside+".notes", "mine"),
+	}
+	reaped, err := ReapDead("", slog.New(slog.DiscardHandler))
+	if err := errors.Join(err, RemovePrograms()); err != nil {
+		t.Fatal(err)
+	}
+	if d := cmp.Diff(reaped, []string{"dead", "earlier"}); d != "" {
+		t.Errorf("reaped runs (-got +want)\n%s", d)
+	}
+	for _, path := range users {
+		if !exists(path) {
+			t.Errorf("%s was removed", path)
+		}
+	}
+	for _, path := range []string{filepath.Dir(alone), beside, filepath.Join(programs(), "new-1")} {
+		if exists(path) {
+			t.Errorf("%s remains", path)
+		}
+	}
+}
