@@ -60,7 +60,7 @@ var (
 
 func newCluster(r *Runtime, prov *testcontainers.DockerProvider, spec cluster.Spec) *dockerCluster {
 	c := &dockerCluster{engine: r.engine, provider: prov, cfg: r.cfg, spec: spec,
-		log: r.cfg.Log.With("run", spec.Run), network: "raftcheck-" + spec.Run}
+		log: r.cfg.Log.With("run", spec.Run), network: runName(spec.Run)}
 	c.watch, c.unwatch = context.WithCancel(context.Background())
 	return c
 }

@@ -178,7 +178,7 @@ func (e *Engine) probe(ctx context.Context, image string) ([]wire.Ability, error
 	e.agentRights(h)
 	e.diskRights(h)
 	id, err := e.createContainer(ctx, "", &container.Config{Image: image,
-		Cmd: []string{"agent"}, Labels: labels("doctor", "", "agent", false),
+		Cmd: []string{"agent"}, Labels: labels(doctorRun, "", "agent", false),
 		OpenStdin: true, AttachStdin: true, AttachStdout: true, AttachStderr: true}, h)
 	if err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -230,6 +231,21 @@ func (l labelled) endsWithHarness() bool {
 // startLimit is the longest time between the creation and the start of a container.
 const startLimit = 2 * callTimeout
 
+// isOurs reports whether raftcheck has created a container with the label of a run. The label does
+// not show that: containers inherit it from an image that the user has committed from a node.
+func isOurs(c container.Summary) bool {
+	run := c.Labels[LabelRun]
+	return run == doctorRun || slices.ContainsFunc(c.Names, func(name string) bool {
+		return strings.HasPrefix(name, "/"+runName(run)+"-")
+	})
+}
+
+// doctorRun is the run of the doctor's containers, which have no names.
+const doctorRun = "doctor"
+
+// runName returns the name of a run's network, with which the names of its other objects begin.
+func runName(run string) string { return "raftcheck-" + run }
+
 // list returns the objects of a run, or of all runs if run is empty.
 func (e *Engine) list(ctx context.Context, run string) ([]labelled, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
@@ -241,6 +257,9 @@ func (e *Engine) list(ctx context.Context, run string) ([]labelled, error) {
 		return nil, fmt.Errorf("list containers: %w", err)
 	}
 	for _, c := range containers {
+		if !isOurs(c) {
+			continue
+		}
 		name := c.ID[:12]
 		if len(c.Names) > 0 {
 			name = c.Names[0][1:] // they begin with a slash
