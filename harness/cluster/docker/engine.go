@@ -66,7 +66,8 @@ type Engine struct {
 	moby *moby.Client // creates containers; see [newMobyClient]
 	log  *slog.Logger
 
-	podman bool // it is Podman, behind Docker's API
+	podman  bool // it is Podman, behind Docker's API
+	desktop bool // it is Docker Desktop, which runs in a virtual machine
 
 	// Host is where it listens, in the format of DOCKER_HOST. Context is the Docker context that
 	// contains this address; empty for none.
@@ -127,7 +128,7 @@ func connect(ctx context.Context, a address, log *slog.Logger) (*Engine, error) 
 	}
 	e := &Engine{cli: cli, log: log, Host: a.host, Context: a.context, Version: v.Version,
 		API: v.APIVersion, Speaks: cli.ClientVersion(), OS: v.Os, Arch: v.Arch,
-		Kernel: v.KernelVersion}
+		Kernel: v.KernelVersion, desktop: strings.HasPrefix(v.Platform.Name, "Docker Desktop")}
 	e.podman = slices.ContainsFunc(v.Components, func(c types.ComponentVersion) bool {
 		return strings.HasPrefix(c.Name, "Podman")
 	})

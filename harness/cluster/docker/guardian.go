@@ -78,7 +78,7 @@ func (c *dockerCluster) guard(ctx context.Context) error {
 // socket returns the likely path of the engine's socket on the engine's machine.
 func (e *Engine) socket() string {
 	path, _ := strings.CutPrefix(e.Host, "unix://")
-	if path == e.Host {
+	if path == e.Host || e.desktop {
 		path = engineSocket
 	}
 	return cmp.Or(os.Getenv(envSocketOverride), path)
