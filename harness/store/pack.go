@@ -145,15 +145,20 @@ func (r *Run) Thin() error {
 			return fmt.Errorf("thin run %s: %w", r.id, err)
 		}
 	}
-	if _, err := r.root.Stat(HistoryFile + packed); err == nil {
-		r.history = r.Path(HistoryFile + packed)
-	}
+	r.history = historyIn(r.path)
 	return nil
 }
 
 // compress replaces the file name by a compressed one. At any time one of the two exists and is
-// complete.
+// complete. It leaves links alone, and files of which there is a compressed one: the user may have
+// unpacked and edited these.
 func (r *Run) compress(name string) error {
+	if info, err := r.root.Lstat(name); err != nil || !info.Mode().IsRegular() {
+		return err
+	}
+	if _, err := r.root.Lstat(name + packed); err == nil {
+		return nil
+	}
 	in, err := r.root.Open(name)
 	if err != nil {
 		return err

@@ -151,8 +151,7 @@ func (r *Run) ReadJSON(name string, v any) error {
 }
 
 // MarkLatest makes the link "latest" in the store point to this run. The link is replaced
-// atomically. Call it once the history has its header: from then on even a run that is killed can
-// be judged.
+// atomically. A file or directory with that name is not replaced.
 func (r *Run) MarkLatest() error {
 	if r.store == "" {
 		return errSingleFile
@@ -162,6 +161,10 @@ func (r *Run) MarkLatest() error {
 		return storeWriteError(r.store, err)
 	}
 	defer root.Close()
+	if info, err := root.Lstat(Latest); err == nil && info.Mode()&fs.ModeSymlink == 0 {
+		return &Error{fmt.Errorf("%s is not a link, and stays", filepath.Join(r.store, Latest)),
+			"move it away, or name another directory with --store"}
+	}
 	tmp := "." + Latest + "-" + r.id
 	if err := root.Remove(tmp); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return storeWriteError(r.store, err)
@@ -181,7 +184,7 @@ func (r *Run) Discard() error {
 	if r.store == "" {
 		return errSingleFile
 	}
-	if info, err := r.root.Stat(HistoryFile); err == nil && info.Size() > 0 {
+	if info, err := os.Stat(historyIn(r.path)); err == nil && info.Size() > 0 {
 		return fmt.Errorf("discard run %s: it has a history", r.id)
 	}
 	root, err := os.OpenRoot(r.store)

@@ -42,7 +42,7 @@ const (
 	JUnitFile    = "junit.xml"
 )
 
-// Latest is the name of the link to the run that started last.
+// Latest is the name of the link to the run that was saved last.
 const Latest = "latest"
 
 // Error is an error that the user can correct.
