@@ -169,14 +169,17 @@ func trendsOf(system string, nights []Night) []trend {
 		return nil
 	}
 	return []trend{
-		drawTrend("ok/s", days, rates, func(x float64) string { return fmt.Sprintf("%.1f", x) }),
-		drawTrend("p99", days, p99s, func(x float64) string {
+		drawTrend("ok/s", +1, days, rates, func(x float64) string { return fmt.Sprintf("%.1f", x) }),
+		drawTrend("p99", -1, days, p99s, func(x float64) string {
 			return human(time.Duration(x * float64(time.Second)))
 		}),
 	}
 }
 
-func drawTrend(name string, days []string, values []float64, show func(float64) string) trend {
+// drawTrend returns the bars of a figure. better is the sign of a change for the better.
+func drawTrend(
+	name string, better float64, days []string, values []float64, show func(float64) string,
+) trend {
 	t := trend{Name: name, Last: show(values[len(values)-1])}
 	most, step := slices.Max(values), stepLimit
 	for i, x := range values {
@@ -186,8 +189,10 @@ func drawTrend(name string, days []string, values []float64, show func(float64) 
 		}
 		if i > 0 && values[i-1] > 0 {
 			change := x/values[i-1] - 1
-			if max(change, -change) >= stepLimit {
-				b.Class = "step"
+			if change*better >= stepLimit {
+				b.Class = "better"
+			} else if -change*better >= stepLimit {
+				b.Class = "worse"
 			}
 			if max(change, -change) > step {
 				step = max(change, -change)
