@@ -11,7 +11,7 @@ import (
 )
 
 // State compares a failure with earlier nights. The zero value means that there are no earlier
-// nights.
+// nights, or that it is a failure of raftcheck.
 type State string
 
 const (
@@ -159,6 +159,9 @@ func (f *Failure) collect(r *SuiteRun) {
 func (f *Failure) compare(nights []Night) bool {
 	all := f.nights
 	f.Shown, f.Ran, f.Build = all[0].shown, all[0].ran, buildsOf(all[0].builds)
+	if f.Outcome == RunFailed { // it says nothing about a build, so it is neither new nor fixed
+		return f.Shown > 0
+	}
 	// rate counts the runs from night a to night b in which it occurred, and in which it could have.
 	rate := func(a, b int) (shown, ran int) {
 		for _, n := range all[a : b+1] {

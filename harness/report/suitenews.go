@@ -23,9 +23,13 @@ func (s *Suite) news() []chapter {
 	}
 	all := []chapter{{Title: "Failing; no earlier night is known"},
 		{Title: "New since last night" + last}, {Title: "Still failing"},
-		{Title: "Fixed"}, {Title: "Not seen tonight, which may be chance"}}
+		{Title: "Fixed"}, {Title: "Not seen tonight, which may be chance"},
+		{Title: "Runs that raftcheck could not complete"}}
 	for _, f := range s.Sum() {
 		at := map[State]int{"": 0, New: 1, Still: 2, Fixed: 3, Unseen: 4}[f.State]
+		if f.Outcome == RunFailed {
+			at = 5
+		}
 		all[at].Failures = append(all[at].Failures, f)
 	}
 	return slices.DeleteFunc(all, func(c chapter) bool { return len(c.Failures) == 0 })
