@@ -3,11 +3,13 @@
 package campaign
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"runtime"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -53,8 +55,8 @@ type Job struct {
 
 // Run makes the runs that next returns. A nil job means that there is nothing to do now; next is
 // called again soon. Run returns when there is nothing to do and no run is in progress. When ctx
-// ends, or next returns an error, Run starts no more runs, and returns the error once the current
-// ones have ended.
+// ends, next returns an error, or a run finds a disk full, Run starts no more runs, and returns the
+// error once the current ones have ended.
 //
 // One goroutine calls next and the functions of all jobs, so they may share variables.
 func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err error) {
@@ -107,7 +109,9 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 		if e.res.Failure == nil { // a failed run may have waited for a timeout
 			c.took(e.res.Took - e.job.Request.Config.TimeLimit)
 		}
-		if e.res.Outcome() != report.RunFailed {
+		if DiskFull(e.res.Failure) {
+			err = cmp.Or(err, e.res.Failure)
+		} else if e.res.Outcome() != report.RunFailed {
 			failures = 0
 		} else if failures++; failures == c.Patience {
 			err = errors.Join(err, fmt.Errorf("%d runs failed in a row: %w", failures, e.res.Failure))
@@ -121,6 +125,11 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 			delete(held, delivered)
 		}
 	}
+}
+
+// DiskFull reports whether err says that raftcheck could not write because a disk is full.
+func DiskFull(err error) bool {
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
 func (j *Job) tell(res run.Result) {
