@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -142,7 +143,11 @@ func printError(err error, stderr io.Writer) int {
 		return code
 	}
 	fmt.Fprintf(stderr, "raftcheck: %s\n", sanitizeForTerminal(why.Error()))
-	if advice := hint.Of(why); advice != "" {
+	advice := hint.Of(why)
+	if advice == "" && campaign.DiskFull(why) {
+		advice = "free some space; old runs can simply be deleted"
+	}
+	if advice != "" {
 		fmt.Fprintf(stderr, "hint: %s\n", advice)
 	}
 	return code
@@ -150,10 +155,14 @@ func printError(err error, stderr io.Writer) int {
 
 // codeOf returns the exit code for an error, and the error to print, if any.
 func codeOf(err error) (code int, why error) {
-	if e, ok := errors.AsType[exit](err); ok {
-		return e.code, e.err
+	e, ok := errors.AsType[exit](err)
+	switch {
+	case !ok:
+		return exitFailure, err
+	case e.code == exitUsage && campaign.DiskFull(e.err): // no argument is to blame
+		return exitFailure, e.err
 	}
-	return exitFailure, err
+	return e.code, e.err
 }
 
 func newRoot() *cobra.Command {
