@@ -1,8 +1,12 @@
 package main
 
 import (
+	"archive/zip"
 	"fmt"
 	"os"
+	"path"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -32,6 +36,10 @@ func bundleCmd() *cobra.Command {
 			if path == "" {
 				path = run.ID() + ".zip"
 			}
+			if info, err := os.Lstat(path); err == nil && info.Size() > 0 && !isBundle(path) {
+				return usage("name another file with --out; nothing is overwritten",
+					"%s already exists, and is not an archive that bundle wrote", path)
+			}
 			if err := writeFile(path, run.Pack); err != nil {
 				return err
 			}
@@ -46,4 +54,18 @@ func bundleCmd() *cobra.Command {
 	cmd.Flags().StringVarP(&path, "out", "o", "", "file to write (default: the run's name, .zip)")
 	storeFlag(cmd.Flags(), &storeDir)
 	return cmd
+}
+
+// isBundle reports whether a file is an unchanged archive of a run. Other programs give the files
+// in an archive a date.
+func isBundle(file string) bool {
+	z, err := zip.OpenReader(file)
+	if err != nil {
+		return false
+	}
+	defer z.Close()
+	dated := func(f *zip.File) bool { return f.Modified.Year() >= 1980 }
+	return !slices.ContainsFunc(z.File, dated) && slices.ContainsFunc(z.File, func(f *zip.File) bool {
+		return strings.HasPrefix(path.Base(f.Name), store.HistoryFile)
+	})
 }

@@ -12,8 +12,12 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 )
 
-// writeFile writes a file atomically.
+// writeFile writes a file atomically. It replaces only a regular file: as root it would otherwise
+// replace /dev/null or the link /dev/stdout.
 func writeFile(path string, write func(io.Writer) error) error {
+	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
+		return usage("name another file", "%s already exists, and is not a regular file", path)
+	}
 	tmp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-")
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
@@ -23,6 +27,9 @@ func writeFile(path string, write func(io.Writer) error) error {
 		err = os.Rename(tmp.Name(), path)
 	}
 	if err != nil {
+		if p, ok := errors.AsType[*fs.PathError](err); ok { // it names the temporary file
+			err = p.Err
+		}
 		return errors.Join(fmt.Errorf("write %s: %w", path, err), os.Remove(tmp.Name()))
 	}
 	return nil
