@@ -29,9 +29,9 @@ spec:
             - name: raftcheck
               image: registry.example/raftcheck:latest
               command: [sh, -c]
-              args:
+              args: # without exec the shell is process 1, and does not pass SIGTERM on
                 - >-
-                  raftcheck suite /suite/nightly.yaml --runtime local --budget 2h
+                  exec raftcheck suite /suite/nightly.yaml --runtime local --budget 2h
                   --seed "${JOB##*-}" --shard "$((JOB_COMPLETION_INDEX + 1))/4"
                   --store "/store/part-$JOB_COMPLETION_INDEX" --keep-last 50
               env:

@@ -25,7 +25,7 @@ jobs:
       - run: make fuzz FUZZTIME=60s
       - name: keep what was found
         if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: fuzz
           path: "**/testdata/fuzz/"
@@ -42,7 +42,7 @@ jobs:
         run: make mutants
       - name: keep the runs
         if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: mutants
           path: store/
@@ -64,11 +64,11 @@ jobs:
         env:
           BUDGET: ${{ inputs.budget || '1h' }}
         run: >-
-          bin/raftcheck suite .github/suite.yaml --budget "$BUDGET"
+          exec bin/raftcheck suite .github/suite.yaml --budget "$BUDGET"
           --seed ${{ github.run_id }} --shard ${{ matrix.part }}/4
       - name: keep the runs, and the page over them
         if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: suite-${{ matrix.part }}
           path: store/
@@ -117,7 +117,7 @@ jobs:
             --time-limit 15s --rate 1000 --concurrency 10n
       - name: keep the runs
         if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: systems
           path: store/

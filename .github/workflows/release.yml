@@ -19,7 +19,9 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          # go.mod names the oldest release that works, which lacks all later fixes.
+          go-version: "1.26"
+          check-latest: true
       - run: make release
       - name: what is released tests a cluster in containers, away from the checkout
         run: .ci/installed archive image

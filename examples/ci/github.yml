@@ -9,12 +9,14 @@ jobs:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v5
-      - uses: actions/cache/restore@v4
+        # For --bisect-from, add with: {fetch-depth: 0}, and submodules: recursive if there are any.
+      - uses: actions/cache/restore@v5
         with: {path: store, key: raftcheck, restore-keys: raftcheck-}
-      - run: ./raftcheck suite nightly.yaml --budget 2h --keep-last 50
-      - uses: actions/cache/save@v4
+      # With exec, raftcheck gets the signal when the job is cancelled, and saves its results.
+      - run: exec ./raftcheck suite nightly.yaml --budget 2h --keep-last 50
+      - uses: actions/cache/save@v5
         if: always()      # actions/cache alone forgets a night that failed
         with: {path: store, key: "raftcheck-${{ github.run_id }}-${{ github.run_attempt }}"}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with: {name: runs, path: store/}

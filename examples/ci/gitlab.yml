@@ -1,7 +1,8 @@
 # A suite on GitLab each night, in four parts that the second job merges.
 #
 # The runner needs the options in docs/CI.md: cap_add, security_opt and devices of [runners.docker] in
-# its config.toml. The cache has suite.json only.
+# its config.toml. The cache has suite.json only. For --bisect-from, set the variables GIT_DEPTH: 0 and,
+# if there are submodules, GIT_SUBMODULE_STRATEGY: recursive.
 stages: [night, morning]
 
 raftcheck:
