@@ -88,6 +88,9 @@ func bisectRun(cmd *cobra.Command, ref string, flags bisectFlags) (found bisectR
 	plan.Jobs = flags.jobs
 	plan.Cut(plan.Until)
 	if err := b.open(flags, saved.ID()); err != nil {
+		if cmd.Context().Err() != nil { // git was ended, so its failure means nothing
+			return found, exit{exitInterrupted, nil}
+		}
 		return found, exit{exitUsage, err}
 	}
 	defer func() {
@@ -127,6 +130,9 @@ func checkNightBisect(cmd *cobra.Command, flags bisectFlags) error {
 	}
 	if err == nil || errors.Is(err, bisection.ErrNoCommits) { // as on the night after a release
 		return nil
+	}
+	if cmd.Context().Err() != nil {
+		return exit{exitInterrupted, nil}
 	}
 	return exit{exitUsage, fmt.Errorf("--bisect-from: %w", err)}
 }
