@@ -54,11 +54,12 @@ func compareCmd() *cobra.Command {
 			"  raftcheck compare etcd-3.5.yaml etcd-3.6.yaml --config nightly.yaml",
 		Args: wantArgs(2, "raftcheck compare bin/old bin/new", "compare requires two builds"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			_, wrong := readSettings(&cfg, flags.configFile, cmd.Flags()) // they may name the store
+			if err := cmp.Or(wrong, retractComparison(cfg.Store)); err != nil {
+				return err
+			}
 			if flags.pairs < 1 || flags.pairs > maxPairs {
 				return usage("--pairs 8", "--pairs %d: want 1 to %d", flags.pairs, maxPairs)
-			}
-			if _, err := readSettings(&cfg, flags.configFile, cmd.Flags()); err != nil {
-				return err
 			}
 			cfg.Paced = false // both builds get the same times
 			flags.all = cmd.Flags().Changed("pairs")
@@ -83,6 +84,17 @@ func compareCmd() *cobra.Command {
 }
 
 const maxPairs = 200
+
+// comparisonDir is the folder of the store that has the results of the last comparison.
+const comparisonDir = "compare"
+
+// retractComparison removes the results of the last comparison. It fails if other files have their
+// names.
+func retractComparison(storeDir string) error {
+	dir := filepath.Join(storeDir, comparisonDir)
+	names := []string{comparisonFile, junitFile, summaryFile}
+	return cmp.Or(removeResults(dir, names...), checkResults(dir, names...))
+}
 
 // percent is a ratio that is written as 10%.
 type percent float64
@@ -181,10 +193,10 @@ func runCompare(cmd *cobra.Command, args []string, cfg config.Config, flags comp
 	} else {
 		r.writeText(cmd.OutOrStdout())
 	}
-	dir := filepath.Join(cfg.Store, "compare")
-	err = errors.Join(err, saveState(filepath.Join(dir, "compare.json"), r),
-		writeFile(filepath.Join(dir, "junit.xml"), r.writeJUnit),
-		writeFile(filepath.Join(dir, "summary.md"), r.writeMarkdown), summarise(r.writeMarkdown))
+	dir := filepath.Join(cfg.Store, comparisonDir)
+	err = errors.Join(err, saveState(filepath.Join(dir, comparisonFile), r),
+		writeFile(filepath.Join(dir, junitFile), r.writeJUnit),
+		writeFile(filepath.Join(dir, summaryFile), r.writeMarkdown), summarise(r.writeMarkdown))
 	switch {
 	case cmd.Context().Err() != nil:
 		return exit{exitInterrupted, nil}

@@ -58,9 +58,6 @@ func suiteCmd() *cobra.Command {
 				_, err := fmt.Fprint(cmd.OutOrStdout(), suiteExample)
 				return err
 			}
-			if err := flags.check(); err != nil {
-				return err
-			}
 			flags.bisect.store = over.Store
 			if flags.out == "" {
 				flags.out = filepath.Join(over.Store, "suite")

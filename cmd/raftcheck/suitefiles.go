@@ -2,12 +2,15 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -15,24 +18,26 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 )
 
-// suiteState is the file from which --resume continues, and which scripts read.
-const suiteState = "suite.json"
-
-// writeSuite writes all files of a suite. It is called after each run, so that they show the
-// progress, and are never those of an earlier suite.
+// writeSuite writes all files of a suite. It is called before the first run and after each run, so
+// that they show the progress. A page that cannot be written is removed, since it is out of date.
 func writeSuite(dir string, s *report.Suite) error {
 	s.Dir = dir
-	var errs []error
+	if err := checkResults(dir, suiteState, pageFile, junitFile, summaryFile); err != nil {
+		return err
+	}
+	first := writeFile(filepath.Join(dir, suiteState), s.WriteJSON)
+	if first == nil {
+		first = removeResults(dir, earlierState)
+	}
 	for _, f := range []struct {
 		name  string
 		write func(io.Writer) error
-	}{
-		{"index.html", s.WriteHTML}, {"junit.xml", s.WriteJUnit}, {"summary.md", s.WriteMarkdown},
-		{suiteState, s.WriteJSON},
-	} {
-		errs = append(errs, writeFile(filepath.Join(dir, f.name), f.write))
+	}{{junitFile, s.WriteJUnit}, {summaryFile, s.WriteMarkdown}, {pageFile, s.WriteHTML}} {
+		if err := writeFile(filepath.Join(dir, f.name), f.write); err != nil {
+			first = cmp.Or(first, err, removeResults(dir, f.name))
+		}
 	}
-	return errors.Join(errs...)
+	return first
 }
 
 // maxSummary is the maximum size of a summary in bytes. GitHub drops a longer one as a whole.
@@ -74,7 +79,7 @@ func firstLines(text []byte, room int) []byte {
 }
 
 // thin compresses the valid runs of a store, except the last ones. All other runs are evidence, and
-// stay as they are.
+// stay as they are. So do runs that the user has copied or renamed.
 func thin(storeDir string, keep int) error {
 	entries, err := store.List(storeDir)
 	if err != nil {
@@ -82,14 +87,15 @@ func thin(storeDir string, keep int) error {
 	}
 	var errs []error
 	for _, e := range entries {
-		run, err := store.Open(storeDir, e.ID)
+		run, err := store.Open(storeDir, filepath.Join(storeDir, e.ID))
 		if err != nil {
 			errs = append(errs, err)
 			continue
 		}
 		var rep report.Report
 		err = run.ReadJSON(store.ReportJSON, &rep)
-		if err == nil && rep.Verdict.String() == "valid" && rep.Failure == "" && !rep.Interrupted {
+		valid := rep.Verdict.String() == "valid" && rep.Failure == "" && !rep.Interrupted
+		if err == nil && valid && rep.Run.ID == e.ID {
 			if keep--; keep < 0 {
 				errs = append(errs, run.Thin())
 			}
@@ -141,32 +147,72 @@ func mergeCmd() *cobra.Command {
 
 // mergeSuite is `raftcheck suite merge` with parsed arguments.
 func mergeSuite(cmd *cobra.Command, dirs []string, out string) error {
-	var parts []*report.Suite
-	for _, dir := range dirs {
-		of, err := partsIn(dir, out)
-		if err != nil {
-			return usage("name the --out directory of the part, or the store", "%w", err)
-		}
-		parts = append(parts, of...)
-	}
+	parts, unreadable := partsInAll(dirs, out) // first, since out may be among them
 	files := &suiteFiles{out: out}
 	if err := files.hold(out, lockExclusive); err != nil {
 		return err
 	}
 	defer files.close()
+	if err := cmp.Or(unreadable, retractSuite(out)); err != nil {
+		return err
+	}
+	parts, notes := tonightsParts(parts)
 	whole, err := report.Merge(parts)
 	if err != nil {
 		return usage("raftcheck suite --shard 1/4 makes a part", "%w", err)
 	}
+	var only shard
+	if only.Set(whole.Shard) == nil && only.of > 1 { // Merge returns a single part as it is
+		whole.Shard = ""
+		for i := 1; i <= only.of; i++ {
+			if i != only.part {
+				whole.Missing = append(whole.Missing, (&shard{i, only.of}).String())
+			}
+		}
+	}
+	whole.Notes = append(whole.Notes, notes...)
 	return endOfSuite(whole, files.publish(cmd.OutOrStdout(), whole))
+}
+
+// tonightsParts leaves out the parts of earlier nights, and returns a note for each. Such a part
+// remains in the store of a machine that did not start tonight. It has another seed than a later
+// part, and began nearer to the night that this part remembers than to the part itself.
+func tonightsParts(all []*report.Suite) (parts []*report.Suite, notes []string) {
+	for _, p := range all {
+		earlier := slices.ContainsFunc(all, func(later *report.Suite) bool {
+			return later.Seed != p.Seed && len(later.Nights) > 0 &&
+				p.Began.Add(p.Took).Before(later.Began) &&
+				p.Began.Sub(later.Nights[0].Began) < later.Began.Sub(p.Began)
+		})
+		if !earlier {
+			parts = append(parts, p)
+			continue
+		}
+		notes = append(notes, fmt.Sprintf("left out: part %s of %s UTC, which is from an earlier night",
+			p.Shard, p.Began.UTC().Format(time.DateTime)))
+	}
+	return parts, notes
+}
+
+// partsInAll reads the parts in several directories, see [partsIn].
+func partsInAll(dirs []string, out string) (parts []*report.Suite, err error) {
+	for _, dir := range dirs {
+		of, err := partsIn(dir, out)
+		if err != nil {
+			return nil, usage("name the --out directory of the part, or the store", "%w", err)
+		}
+		parts = append(parts, of...)
+	}
+	return parts, nil
 }
 
 // partsIn reads the parts in a directory, or in its folder suite. It changes their links to start
 // from out.
 func partsIn(dir, out string) (all []*report.Suite, err error) {
 	for _, at := range []string{dir, filepath.Join(dir, "suite")} {
-		for _, pattern := range []string{filepath.Join(at, suiteParts, "*"), at} {
-			if all, err = readParts(pattern); err != nil || len(all) > 0 {
+		matches, _ := filepath.Glob(at) // for shells that do not expand patterns
+		for _, dirs := range [][]string{partDirs(at), {at}, matches} {
+			if all, err = readParts(dirs); err != nil || len(all) > 0 {
 				for _, s := range all {
 					follow(s, at, out)
 				}

@@ -1,12 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -28,8 +31,9 @@ type suiteFiles struct {
 }
 
 // openSuite creates and locks the directory of a suite. Other parts of the same suite may use it at
-// the same time. The locks are released when the process ends, and leave no file. If a suite is
-// resumed without naming a part, part is set to the one that ran.
+// the same time. The locks are released when the process ends, and leave no file. The results of an
+// earlier night are retracted. If a suite is resumed without naming a part, part is set to the one
+// that ran.
 func openSuite(out, file string, part *shard, resume bool) (*suiteFiles, error) {
 	f := &suiteFiles{out: out}
 	last, err := readSuiteState(out)
@@ -54,7 +58,7 @@ func openSuite(out, file string, part *shard, resume bool) (*suiteFiles, error) 
 		return nil, err
 	}
 	if part.of == 0 {
-		err = os.RemoveAll(filepath.Join(out, suiteParts)) // of an earlier suite
+		err = f.takeOver(resume)
 	} else {
 		err = f.join(file, part, resume)
 	}
@@ -63,6 +67,26 @@ func openSuite(out, file string, part *shard, resume bool) (*suiteFiles, error) 
 		return nil, err
 	}
 	return f, nil
+}
+
+// takeOver removes the parts of an earlier suite and, unless it is resumed, retracts its results.
+func (f *suiteFiles) takeOver(resume bool) error {
+	if !resume {
+		if err := retractSuite(f.out); err != nil {
+			return err
+		}
+	}
+	dirs := partDirs(f.out)
+	for _, dir := range dirs {
+		if err := removeResults(dir, suiteState); err != nil {
+			return err
+		}
+		_ = os.Remove(dir) // it stays if it has other files
+	}
+	if len(dirs) > 0 {
+		_ = os.Remove(filepath.Join(f.out, suiteParts)) // likewise
+	}
+	return nil
 }
 
 // hold creates a directory and locks it until the suite ends.
@@ -119,30 +143,25 @@ func (f *suiteFiles) join(file string, part *shard, resume bool) error {
 		}
 		return nil
 	}
-	parts, err := readParts(filepath.Join(f.out, suiteParts, "*"))
+	parts, err := readParts(partDirs(f.out))
 	if err != nil {
-		return err
+		return cmp.Or(err, retractSuite(f.out))
 	}
-	for _, p := range parts {
-		var i, of int
-		_, _ = fmt.Sscanf(p.Shard, "%d/%d", &i, &of) // we wrote it
-		if p.Shard == part.String() || of != part.of || p.File != file {
-			return f.sweep()
-		}
+	earlier := slices.ContainsFunc(parts, func(p *report.Suite) bool {
+		var other shard
+		_ = other.Set(p.Shard) // we wrote it
+		return other == *part || other.of != part.of || p.File != file
+	})
+	if earlier || len(parts) == 0 {
+		return cmp.Or(retractSuite(f.out), f.sweep())
 	}
-	if len(parts) > 0 { // tonight's other parts hold the earlier results
-		f.last = &report.Suite{Nights: parts[0].Nights}
-	}
+	f.last = &report.Suite{Nights: parts[0].Nights} // tonight's other parts hold the earlier results
 	return nil
 }
 
 // sweep removes the parts of the last night, except for running ones.
 func (f *suiteFiles) sweep() error {
-	dirs, err := filepath.Glob(filepath.Join(f.out, suiteParts, "*"))
-	if err != nil {
-		return err
-	}
-	for _, dir := range dirs {
+	for _, dir := range partDirs(f.out) {
 		if dir != f.part {
 			held, err := lockDir(dir, lockExclusive|lockNoWait)
 			if err != nil {
@@ -150,7 +169,7 @@ func (f *suiteFiles) sweep() error {
 			}
 			_ = held.Close() // all parts are locked, so that no other process can start one
 		}
-		if err := os.Remove(filepath.Join(dir, suiteState)); err != nil && !os.IsNotExist(err) {
+		if err := removeResults(dir, suiteState); err != nil {
 			return err
 		}
 	}
@@ -163,7 +182,9 @@ func (f *suiteFiles) publish(out io.Writer, s *report.Suite) error {
 	if os.Getenv("GITHUB_ACTIONS") == "true" {
 		err = errors.Join(err, s.WriteAnnotations(out), summarise(s.WriteMarkdown))
 	}
-	fmt.Fprintf(out, "page: %s\n", filepath.Join(f.out, "index.html"))
+	if isResult(f.out, pageFile) {
+		fmt.Fprintf(out, "page: %s\n", filepath.Join(f.out, pageFile))
+	}
 	return err
 }
 
@@ -178,9 +199,9 @@ func (f *suiteFiles) write(s *report.Suite) error {
 	}
 	defer all.Close()
 	if err := writeFile(filepath.Join(f.part, suiteState), s.WriteJSON); err != nil {
-		return err
+		return cmp.Or(err, removeResults(f.out, pageFile, junitFile, summaryFile))
 	}
-	parts, err := readParts(filepath.Join(f.out, suiteParts, "*"))
+	parts, err := readParts(partDirs(f.out))
 	if err != nil {
 		return err
 	}
@@ -191,14 +212,27 @@ func (f *suiteFiles) write(s *report.Suite) error {
 	return writeSuite(f.out, whole)
 }
 
-// readParts reads the suites in the directories that match a pattern.
-func readParts(pattern string) (all []*report.Suite, err error) {
-	paths, err := filepath.Glob(filepath.Join(pattern, suiteState))
-	if err != nil {
-		return nil, err
+// partName matches the name of a part's folder.
+var partName = regexp.MustCompile(`^\d+-of-\d+$`)
+
+// partDirs returns the folders of the parts that share the directory out.
+func partDirs(out string) (dirs []string) {
+	entries, _ := os.ReadDir(filepath.Join(out, suiteParts)) // without that folder there are none
+	for _, e := range entries {
+		if e.IsDir() && partName.MatchString(e.Name()) {
+			dirs = append(dirs, filepath.Join(out, suiteParts, e.Name()))
+		}
 	}
-	for _, path := range paths {
-		s, err := readSuiteState(filepath.Dir(path))
+	return dirs
+}
+
+// readParts reads the suites in those of the directories that have one.
+func readParts(dirs []string) (all []*report.Suite, err error) {
+	for _, dir := range dirs {
+		s, err := readSuiteFile(filepath.Join(dir, suiteState))
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -207,9 +241,18 @@ func readParts(pattern string) (all []*report.Suite, err error) {
 	return all, nil
 }
 
-// readSuiteState reads the suite.json in dir.
-func readSuiteState(dir string) (s *report.Suite, err error) {
-	f, err := os.Open(filepath.Join(dir, suiteState))
+// readSuiteState reads the last suite in dir, even if it has been retracted.
+func readSuiteState(dir string) (*report.Suite, error) {
+	s, err := readSuiteFile(filepath.Join(dir, suiteState))
+	if errors.Is(err, fs.ErrNotExist) && isResult(dir, earlierState) {
+		return readSuiteFile(filepath.Join(dir, earlierState))
+	}
+	return s, err
+}
+
+// readSuiteFile reads the state of a suite.
+func readSuiteFile(path string) (s *report.Suite, err error) {
+	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -63,8 +62,8 @@ func (s *suite) plan(path string, all []*suiteRun, last *report.Suite) error {
 	return nil
 }
 
-// planRest continues an interrupted suite. It applies the known issues to the saved runs again,
-// since their file may have changed.
+// planRest continues an interrupted suite, and repeats the runs in which raftcheck failed. It
+// applies the known issues to the saved runs again, since their file may have changed.
 func (s *suite) planRest(path string, all []*suiteRun, last *report.Suite) error {
 	s.sum.Began, s.sum.Nights = last.Began, last.Nights
 	for _, r := range all {
@@ -74,7 +73,7 @@ func (s *suite) planRest(path string, all []*suiteRun, last *report.Suite) error
 				"%s has changed since the suite began, when it had no run %q", path, r.Name)
 		}
 		old := last.Runs[i]
-		if old.Outcome == report.NotRun {
+		if old.Outcome == report.NotRun || old.Outcome == report.RunFailed {
 			r.Place = cmp.Or(old.Place, r.Place)
 			old = r.SuiteRun
 			s.todo = append(s.todo, r)
@@ -112,11 +111,13 @@ func (s *suite) arrange(all []*suiteRun) {
 		last, day := s.sum.LastRun(r.Group)
 		switch worst := last.Worst(); {
 		case worst == report.RunInvalid, worst == report.RunFailed:
-			r.Place = fmt.Sprintf("it was %s on %s", strings.ToLower(worst.String()),
-				day.UTC().Format(time.DateOnly))
+			// Only the combination is remembered. Its seeds may have been others.
+			r.Place = fmt.Sprintf("a run of this combination %s on %s",
+				map[report.Outcome]string{report.RunInvalid: "was invalid",
+					report.RunFailed: "could not be completed"}[worst], day.UTC().Format(time.DateOnly))
 		case s.sum.LeftOut(r.Group):
 			rank[r.Group] = 1
-			r.Place = "it was not run last night"
+			r.Place = "this combination was not run last night"
 		default:
 			rank[r.Group] = 2
 		}

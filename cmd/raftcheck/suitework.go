@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"time"
 
@@ -28,21 +30,19 @@ type suite struct {
 
 // runSuite is `raftcheck suite` with parsed arguments.
 func runSuite(cmd *cobra.Command, path, storeDir string, flags suiteFlags) error {
-	file, err := readSuite(path)
-	if err != nil {
-		return usage("raftcheck suite --init prints a valid file", "%w", err)
-	}
 	s := &suite{cmd: cmd, began: time.Now()}
-	if s.known, err = readKnown(flags.known, s.began); err != nil {
-		return usage("docs/CI.md shows such a file", "%w", err)
+	file, wrong := s.read(path, flags)
+	if _, err := os.Stat(flags.out); wrong != nil && err != nil {
+		return wrong // there are no results to retract
 	}
-	if err := checkNightBisect(cmd, flags.bisect); err != nil {
-		return err
-	}
+	var err error
 	if s.files, err = openSuite(flags.out, path, &flags.shard, flags.resume); err != nil {
-		return err
+		return cmp.Or(wrong, err)
 	}
 	defer s.files.close()
+	if err := cmp.Or(wrong, checkNightBisect(cmd, flags.bisect)); err != nil {
+		return err
+	}
 	last := s.files.last
 	if flags.resume {
 		flags.seed = last.Seed
@@ -68,15 +68,33 @@ func runSuite(cmd *cobra.Command, path, storeDir string, flags suiteFlags) error
 	for _, text := range skipped {
 		s.sum.Notes = append(s.sum.Notes, "left out: "+text)
 	}
+	if err := s.files.write(s.sum); err != nil {
+		return err
+	}
 	return s.finish(s.runAll(), storeDir)
 }
 
-// runAll makes the runs for which there is time, and reports whether it was interrupted.
-func (s *suite) runAll() (interrupted bool) {
+// read checks the flags, and reads the file of the suite and its known issues.
+func (s *suite) read(path string, flags suiteFlags) (*suiteFile, error) {
+	if err := flags.check(); err != nil {
+		return nil, err
+	}
+	file, err := readSuite(path)
+	if err != nil {
+		return nil, usage("raftcheck suite --init prints a valid file", "%w", err)
+	}
+	if s.known, err = readKnown(flags.known, s.began); err != nil {
+		return nil, usage("docs/CI.md shows such a file", "%w", err)
+	}
+	return file, nil
+}
+
+// runAll makes the runs for which there is time. It returns an error if a full disk ended them.
+func (s *suite) runAll() error {
 	s.announce()
 	c := campaign.Campaign{AtOnce: s.flags.jobs}
 	left := s.todo
-	_ = c.Run(s.cmd.Context(), func() (*campaign.Job, error) { // no job has an error
+	full := c.Run(s.cmd.Context(), func() (*campaign.Job, error) {
 		for len(left) > 0 {
 			r := left[0]
 			left = left[1:]
@@ -92,10 +110,14 @@ func (s *suite) runAll() (interrupted bool) {
 		}
 		return nil, nil
 	})
-	for _, r := range left {
-		s.result(r.Name).Why = []string{"the suite was interrupted before this run"}
+	why := "the suite was interrupted before this run"
+	if full != nil {
+		why = "the suite ended before this run, since a disk was full"
 	}
-	return s.cmd.Context().Err() != nil
+	for _, r := range left {
+		s.result(r.Name).Why = []string{why}
+	}
+	return full
 }
 
 // announce prints the number of runs, and why the first ones come first.
@@ -161,11 +183,14 @@ func (s *suite) ended(r *suiteRun, res run.Result, first bool) {
 // fillRow writes the result of a run into its row of a page in the directory out.
 func fillRow(row *report.SuiteRun, res run.Result, out string) {
 	row.Took, row.Dir, row.Outcome = res.Took, res.Dir, res.Outcome()
-	switch {
-	case res.Report != nil:
+	if res.Report != nil {
 		row.Tell(res.Report)
 		row.Link = relative(out, res.Dir)
-	case res.Failure != nil:
+	}
+	// A report does not know that it could not be saved.
+	if res.Failure != nil && (res.Report == nil || res.Report.Failure == "" &&
+		row.Outcome == report.RunFailed) {
+		row.Link = ""
 		why := []string{res.Failure.Error()}
 		if advice := hint.Of(res.Failure); advice != "" {
 			why = append(why, "hint: "+advice)
@@ -174,14 +199,17 @@ func fillRow(row *report.SuiteRun, res run.Result, out string) {
 	}
 }
 
-// finish prints and saves the results, and returns the exit code.
-func (s *suite) finish(interrupted bool, storeDir string) error {
+// finish prints and saves the results, and returns the exit code. full is the error of runAll.
+func (s *suite) finish(full error, storeDir string) error {
+	interrupted := s.cmd.Context().Err() != nil
 	s.sum.Interrupted = interrupted
 	for _, issue := range s.known {
 		s.sum.Known = append(s.sum.Known, issue.seen)
 	}
-	s.bisectNew()
-	failed := s.files.publish(s.cmd.OutOrStdout(), s.sum)
+	if full == nil {
+		s.bisectNew()
+	}
+	failed := errors.Join(full, s.files.publish(s.cmd.OutOrStdout(), s.sum))
 	if s.flags.keepLast > 0 && !interrupted {
 		failed = errors.Join(failed, thin(storeDir, s.flags.keepLast))
 	}
