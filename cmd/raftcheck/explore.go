@@ -77,34 +77,44 @@ func exploreCmd() *cobra.Command {
 
 // runExplore is `raftcheck explore`, with its arguments parsed.
 func runExplore(cmd *cobra.Command, flags exploreFlags) error {
-	if flags.budget <= 0 || flags.jobs < 1 || flags.replays < 0 {
-		return usage("raftcheck explore --help", "--budget %v, --jobs %d, --replays %d: want a "+
-			"positive budget, 1 or more jobs, and 0 or more replays", flags.budget, flags.jobs,
-			flags.replays)
-	}
-	from, err := readSettings(&flags.cfg, flags.configFile, cmd.Flags())
-	if err != nil {
-		return err
-	}
-	if flags.cfg.Plan != "" {
-		return usage("raftcheck replay runs one plan many times", "--plan: explore draws its plans")
-	}
-	if slices.Contains(flags.cfg.Faults, run.ExternalFaults) {
-		return usage("raftcheck test --faults external", "--faults external: explore draws its faults")
-	}
-	space, err := spaceOf(flags.cfg, cmd.Flags())
-	if err != nil {
-		return exit{exitUsage, from.Locate(err)}
-	}
+	space, wrong := flags.space(cmd)
 	if flags.out == "" {
 		flags.out = filepath.Join(flags.cfg.Store, "explore")
 	}
+	if _, err := os.Stat(flags.out); wrong != nil && err != nil {
+		return wrong // there are no results to retract
+	}
 	files := &suiteFiles{out: flags.out}
 	if err := files.hold(flags.out, lockExclusive); err != nil {
-		return err
+		return cmp.Or(wrong, err)
 	}
 	defer files.close()
+	if err := cmp.Or(wrong, retractSuite(flags.out)); err != nil {
+		return err
+	}
 	return newExplorer(cmd, flags, space, files).run()
+}
+
+// space reads the settings, and returns what the search varies. Every error is about the arguments.
+func (f *exploreFlags) space(cmd *cobra.Command) (space explore.Space, err error) {
+	from, err := readSettings(&f.cfg, f.configFile, cmd.Flags())
+	switch {
+	case f.budget <= 0 || f.jobs < 1 || f.replays < 0:
+		return space, usage("raftcheck explore --help", "--budget %v, --jobs %d, --replays %d: want a "+
+			"positive budget, 1 or more jobs, and 0 or more replays", f.budget, f.jobs, f.replays)
+	case err != nil:
+		return space, err
+	case f.cfg.Plan != "":
+		return space, usage("raftcheck replay runs one plan many times",
+			"--plan: explore draws its plans")
+	case slices.Contains(f.cfg.Faults, run.ExternalFaults):
+		return space, usage("raftcheck test --faults external",
+			"--faults external: explore draws its faults")
+	}
+	if space, err = spaceOf(f.cfg, cmd.Flags()); err != nil {
+		return space, exit{exitUsage, from.Locate(err)}
+	}
+	return space, nil
 }
 
 // ampleTimeLimit is a time limit that is long enough for every kind of fault.
@@ -170,6 +180,7 @@ type explorer struct {
 	reported time.Time // time of the latest progress line
 	// refused are options that are no longer used.
 	refused []string
+	full    error // of the full disk that ended the search, if any
 }
 
 func newExplorer(
@@ -206,9 +217,11 @@ func (x *explorer) run() error {
 	if err := x.dropUnsupported(); err != nil {
 		return exit{exitUsage, err}
 	}
-	if err := x.search.Run(x.cmd.Context()); err != nil {
+	err := x.search.Run(x.cmd.Context())
+	if err != nil && !campaign.DiskFull(err) {
 		return exit{exitUsage, err}
 	}
+	x.full = err
 	x.status()
 	return x.finish(x.cmd.Context().Err() != nil)
 }
@@ -317,12 +330,12 @@ func (x *explorer) finish(interrupted bool) error {
 		}
 		fmt.Fprintf(out, "%s\n  seen in %d of %d runs; %s\n  raftcheck replay %s\n", f.Name(), f.Seen,
 			x.drawn(), again, f.First.Dir)
-		if enough := x.flags.failFast && x.flags.replays == 0; !interrupted && !enough {
+		if enough := x.flags.failFast && x.flags.replays == 0; !interrupted && !enough && x.full == nil {
 			x.shrink(f)
 		}
 	}
 	// Most other runs were removed.
-	failed := errors.Join(markLatest(x.flags.cfg.Store, first...), x.files.publish(out, x.sum))
+	failed := errors.Join(x.full, markLatest(x.flags.cfg.Store, first...), x.files.publish(out, x.sum))
 	if interrupted {
 		return exit{exitInterrupted, failed}
 	}
