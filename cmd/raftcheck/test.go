@@ -140,6 +140,9 @@ func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
 	q.Watch = live.watch(level)
 	res := run.Do(cmd.Context(), q)
 	live.stop()
+	if res.Outcome() == report.RunFailed {
+		retractLatest(q.Config.Store, res.Dir)
+	}
 	if res.Report != nil {
 		how := report.Options{Brief: !opts.verbose, Timeline: true,
 			Details: "raftcheck show " + settings.Quote(res.Dir)}
