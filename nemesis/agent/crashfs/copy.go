@@ -8,13 +8,13 @@ import (
 	"encoding/gob"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
-	"golang.org/x/sys/unix"
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // entry is a file, a directory or a symbolic link on a disk.
@@ -23,16 +23,17 @@ type entry struct {
 	Mode     fs.FileMode
 	UID, GID int
 	Size     int64
-	// Data is the content of a file without the zeros at its end, or the target of a link.
-	Data []byte
+	Target   string // of a link
+	Parts    []part // the data of a file in a copy; all else is zeros
+	written  int64  // the size of a file without the zeros at its end
 }
 
 // isDamageable reports whether e is a file with something written to it.
-func (e entry) isDamageable() bool { return e.Mode.IsRegular() && len(e.Data) > 0 }
+func (e entry) isDamageable() bool { return e.written > 0 }
 
-// list returns everything on the disk, sorted by name, except for sockets and the like. The caller
-// holds mu.
-func (d *Disk) list() (all []entry, err error) {
+// list returns everything on the disk, sorted by name, except for sockets and the like. It calls
+// read for each file. The caller holds mu.
+func (d *Disk) list(read func(*entry, *os.File) error) (all []entry, err error) {
 	err = filepath.WalkDir(d.dir, func(path string, found fs.DirEntry, err error) error {
 		if err != nil || path == d.dir {
 			return err
@@ -47,11 +48,12 @@ func (d *Disk) list() (all []entry, err error) {
 		e := entry{Mode: info.Mode(), Size: info.Size()}
 		switch {
 		case e.Mode.IsRegular():
-			e.Data, err = readWritten(path, e.Size)
+			var f *os.File
+			if f, err = os.Open(path); err == nil {
+				err = errors.Join(read(&e, f), f.Close())
+			}
 		case e.Mode&fs.ModeSymlink != 0:
-			var target string
-			target, err = os.Readlink(path)
-			e.Data = []byte(target)
+			e.Target, err = os.Readlink(path)
 		case !e.Mode.IsDir():
 			return nil
 		}
@@ -65,40 +67,48 @@ func (d *Disk) list() (all []entry, err error) {
 	return all, err
 }
 
-// readWritten returns the content of a file without the zeros at its end. It skips preallocated
-// space, of which some stores have a lot: the node waits meanwhile.
-func readWritten(path string, size int64) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	end := int64(0) // of the data found so far
-	for end < size {
-		from, err := unix.Seek(int(f.Fd()), end, unix.SEEK_DATA)
-		if errors.Is(err, unix.ENXIO) { // nothing but holes follows
+// findWritten sets e.written.
+func (e *entry) findWritten(f *os.File) (err error) {
+	var buf []byte
+	for _, c := range slices.Backward(slices.Collect(chunks(f, span{0, e.Size}))) {
+		if buf, err = readSpan(f, c, buf); err != nil {
+			return err
+		}
+		if data := trimZeros(buf); len(data) > 0 {
+			e.written = c.from + int64(len(data))
 			break
 		}
-		if err == nil {
-			end, err = unix.Seek(int(f.Fd()), from, unix.SEEK_HOLE)
-		}
-		if err != nil {
-			end = size // the file system does not know
-		}
 	}
-	data := make([]byte, end)
-	n, err := f.ReadAt(data, 0)
-	if errors.Is(err, io.EOF) {
-		err = nil
-	}
-	return bytes.Clone(bytes.TrimRight(data[:n], "\x00")), err
+	return nil
 }
+
+// maxCopied bounds the bytes that [Disk.Copy] holds in memory, and so how long the node waits.
+const maxCopied = 256 << 20
 
 // Copy returns a copy of all files as they are at one moment, synced or not. That is what a node
 // finds that is killed then, so it must be able to start on it.
-func (d *Disk) Copy() ([]byte, error) {
+func (d *Disk) Copy() ([]byte, error) { return d.copyAtMost(maxCopied) }
+
+func (d *Disk) copyAtMost(limit int) ([]byte, error) {
+	var buf []byte
+	copied := 0
 	d.mu.Lock()
-	all, err := d.list()
+	all, err := d.list(func(e *entry, f *os.File) (err error) {
+		for c := range chunks(f, span{0, e.Size}) {
+			if buf, err = readSpan(f, c, buf); err != nil {
+				return err
+			}
+			data := trimZeros(buf)
+			if copied += len(data); copied > limit {
+				return wire.Errorf(wire.Unable,
+					"its files are too large to be copied: they have more than %d MiB of data", limit>>20)
+			}
+			if len(data) > 0 {
+				e.Parts = append(e.Parts, part{c.from, bytes.Clone(data)})
+			}
+		}
+		return nil
+	})
 	d.mu.Unlock()
 	if err != nil {
 		return nil, err
@@ -150,6 +160,21 @@ func sizeOf(all []entry) (size int64) {
 	return size
 }
 
+// create creates a file with the contents of e.
+func (e entry) create(path string) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	err = f.Truncate(e.Size)
+	for _, p := range e.Parts {
+		if err == nil {
+			_, err = f.WriteAt(p.Data, p.Offset)
+		}
+	}
+	return errors.Join(err, f.Close())
+}
+
 // add creates a file, a directory or a symbolic link. The caller holds mu.
 func (d *Disk) add(e entry) error {
 	path := filepath.Join(d.dir, e.Name)
@@ -158,11 +183,9 @@ func (d *Disk) add(e entry) error {
 	case e.Mode.IsDir():
 		err = os.Mkdir(path, 0o700)
 	case e.Mode.IsRegular():
-		if err = os.WriteFile(path, e.Data, 0o600); err == nil {
-			err = os.Truncate(path, e.Size)
-		}
+		err = e.create(path)
 	default:
-		err = os.Symlink(string(e.Data), path)
+		err = os.Symlink(e.Target, path)
 	}
 	if err == nil {
 		err = os.Lchown(path, e.UID, e.GID)

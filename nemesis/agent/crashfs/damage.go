@@ -42,7 +42,7 @@ func (d *Disk) Damage(kind string, seed uint64) (what Damaged, err error) {
 	files = slices.DeleteFunc(files, func(f entry) bool { return !f.isDamageable() })
 	rng := rand.New(rand.NewPCG(seed, 0))
 	hit := files[rng.IntN(len(files))]
-	what.File, what.Size, what.Offset = hit.Name, hit.Size, rng.Int64N(int64(len(hit.Data)))
+	what.File, what.Size, what.Offset = hit.Name, hit.Size, rng.Int64N(hit.written)
 	path := filepath.Join(d.dir, what.File)
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -78,7 +78,7 @@ func (d *Disk) beginDamage() ([]entry, error) {
 	if d.undo.all {
 		return nil, errors.New("the disk is already damaged")
 	}
-	files, err := d.list()
+	files, err := d.list((*entry).findWritten)
 	if err != nil {
 		return nil, err
 	}

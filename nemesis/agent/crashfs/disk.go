@@ -113,7 +113,7 @@ func Open(dir string) (*Disk, error) {
 		return nil, err
 	}
 	d := At(dir)
-	d.undo.side = side
+	d.undo.side, d.undo.space = side, backupSpace{dir: side, free: backupMemory}
 	return d, nil
 }
 
@@ -121,6 +121,7 @@ func Open(dir string) (*Disk, error) {
 func At(dir string) *Disk {
 	d := &Disk{dir: dir, undo: undo{names: newNames(), files: map[uint64]*dirty{},
 		reserved: map[uint64]bool{}, changed: map[uint64]bool{}}}
+	d.undo.released = d.undo.dropIfDeleted
 	d.faults.Store(&failing{over: make(chan struct{})})
 	return d
 }
@@ -311,9 +312,8 @@ func (d *Disk) write(ino uint64, f *os.File, data []byte, offset int64) (int, sy
 // file without holes, or where it has been written. In a file with holes, space that was allocated
 // and never written counts as a hole.
 func hasRoom(f *os.File, from, to int64) bool {
-	const block = 512 // the unit of st_blocks, whatever the file system uses
 	var st syscall.Stat_t
-	if syscall.Fstat(int(f.Fd()), &st) == nil && st.Blocks*block >= max(to, st.Size) {
+	if syscall.Fstat(int(f.Fd()), &st) == nil && st.Blocks*statBlock >= max(to, st.Size) {
 		return true
 	}
 	hole, err := unix.Seek(int(f.Fd()), from, unix.SEEK_HOLE)

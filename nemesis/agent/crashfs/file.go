@@ -76,7 +76,12 @@ func (h *file) Flush(context.Context) syscall.Errno {
 	return 0
 }
 
-func (h *file) Release(context.Context) syscall.Errno { return errno(h.f.Close()) }
+func (h *file) Release(context.Context) syscall.Errno {
+	h.disk.mu.Lock()
+	h.disk.undo.dropIfDeleted(h.ino)
+	h.disk.mu.Unlock()
+	return errno(h.f.Close())
+}
 
 func (h *file) Getattr(_ context.Context, out *fuse.AttrOut) syscall.Errno {
 	var st syscall.Stat_t
@@ -103,9 +108,12 @@ func (h *file) Allocate(_ context.Context, offset, size uint64, mode uint32) sys
 	if h.disk.Ills().Full {
 		return h.disk.fault(syscall.ENOSPC)
 	}
-	n := int64(size)
-	if mode&(unix.FALLOC_FL_COLLAPSE_RANGE|unix.FALLOC_FL_INSERT_RANGE) != 0 {
+	var n int64 // preallocation changes no contents
+	switch {
+	case mode&(unix.FALLOC_FL_COLLAPSE_RANGE|unix.FALLOC_FL_INSERT_RANGE) != 0:
 		n = -1 // everything after offset moves
+	case mode&^unix.FALLOC_FL_KEEP_SIZE != 0:
+		n = int64(size)
 	}
 	return h.disk.resize(h.ino, h.f, int64(offset), n, func() error {
 		h.disk.undo.reserved[h.ino] = true

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -29,6 +28,7 @@ import (
 type names struct {
 	side     string
 	journals map[string]*journal // by file system
+	released func(ino uint64)    // called when an inode is no longer kept
 }
 
 // journal holds the changes of names that a crash undoes on one kind of file system.
@@ -37,12 +37,25 @@ type journal struct {
 	save  func(j *journal, ino uint64, s syncing)
 	dirs  map[uint64]*directoryChanges // by inode
 	since time.Time                    // the first change in dirs
+	// before and now count the changes in dirs by their inodes, so that no call has to read them all.
+	before, now counts
+	// freed lists the inodes that a change no longer needs; see [names.release].
+	freed []uint64
 	// commits counts how often a sync made all names durable. Only ext4 needs it.
 	commits int
 	// synced says when an inode was last written by a sync, and moved has those that were renamed soon
 	// after. Only Btrfs needs them.
 	synced map[uint64]time.Time
 	moved  map[uint64]bool
+}
+
+// counts counts inodes. It has no entries that are zero.
+type counts map[uint64]int
+
+func (c counts) add(ino uint64, n int) {
+	if c[ino] += n; c[ino] == 0 {
+		delete(c, ino)
+	}
 }
 
 // commitInterval is how long Linux keeps changes in memory at the most.
@@ -60,22 +73,26 @@ func newNames() names {
 	return names{journals: map[string]*journal{
 		// ext4 and XFS write their journals in order. So a sync makes all names durable if it has to
 		// write the journal at all.
-		wire.Ext4: {dirs: map[uint64]*directoryChanges{}, save: func(j *journal, ino uint64, s syncing) {
+		wire.Ext4: newJournal(func(j *journal, ino uint64, s syncing) {
 			if s.dir || s.resized || !s.dataOnly && (s.changed || j.involves(ino)) {
 				j.commits++
 				j.saveAll()
 			}
-		}},
-		wire.XFS: {dirs: map[uint64]*directoryChanges{}, save: func(j *journal, ino uint64, s syncing) {
+		}),
+		wire.XFS: newJournal(func(j *journal, ino uint64, s syncing) {
 			if s.resized || j.involves(ino) || !s.dataOnly && s.changed {
 				j.saveAll()
 			}
-		}},
+		}),
 		// Btrfs writes only what belongs to the synced file or directory, and the new names of files that
 		// it has written before, or whose directory it has written.
-		wire.Btrfs: {dirs: map[uint64]*directoryChanges{}, save: (*journal).saveRelated,
-			synced: map[uint64]time.Time{}, moved: map[uint64]bool{}},
+		wire.Btrfs: newJournal((*journal).saveRelated),
 	}}
+}
+
+func newJournal(save func(*journal, uint64, syncing)) *journal {
+	return &journal{save: save, dirs: map[uint64]*directoryChanges{}, before: counts{}, now: counts{},
+		synced: map[uint64]time.Time{}, moved: map[uint64]bool{}}
 }
 
 // directoryChanges holds the changed names of one directory, which may itself have been renamed or
@@ -105,17 +122,20 @@ func (n *names) keep(path string, ino uint64) error {
 	return err
 }
 
-// release deletes kept inodes unless a change of a name may still have to be undone with them.
+// release deletes kept inodes, the given ones and those that the journals have freed, unless a
+// change of a name may still have to be undone with them.
 func (n *names) release(inos ...uint64) {
-	wanted := map[uint64]bool{0: true}
 	for _, j := range n.journals {
-		for _, c := range j.changes() {
-			wanted[c.before] = true
-		}
+		inos, j.freed = append(inos, j.freed...), nil
 	}
 	for _, ino := range inos {
-		if !wanted[ino] {
+		wanted := ino == 0
+		for _, j := range n.journals {
+			wanted = wanted || j.before[ino] > 0
+		}
+		if !wanted {
 			_ = os.RemoveAll(n.aside(ino)) // the directory is hidden, and emptied later in any case
+			n.released(ino)
 		}
 	}
 }
@@ -148,43 +168,47 @@ func (j *journal) set(dir, name string, was, now uint64) error {
 	if c == nil {
 		c = &change{before: was}
 		d.by[name] = c
+		j.count(c, 1)
 	}
+	j.now.add(c.now, -1)
+	j.now.add(now, 1)
 	if c.now = now; c.now == c.before {
 		j.forget(ino, name)
 	}
 	return nil
 }
 
+// count counts a change that is added to the journal (n is 1) or removed from it (-1).
+func (j *journal) count(c *change, n int) {
+	j.before.add(c.before, n)
+	j.now.add(c.now, n)
+	if n < 0 && c.before != 0 {
+		j.freed = append(j.freed, c.before)
+	}
+}
+
 // forget removes the change of a name in the directory with the inode ino.
 func (j *journal) forget(ino uint64, name string) {
 	d := j.dirs[ino]
+	j.count(d.by[name], -1)
 	if delete(d.by, name); len(d.by) == 0 {
 		_ = d.dir.Close()
 		delete(j.dirs, ino)
 	}
 }
 
-// changes returns all changes.
-func (j *journal) changes() (all []*change) {
-	for _, d := range j.dirs {
-		all = slices.AppendSeq(all, maps.Values(d.by))
-	}
-	return all
-}
-
 // involves reports whether a name in the directory ino, or a name of the file ino, has changed.
 func (j *journal) involves(ino uint64) bool {
-	return j.dirs[ino] != nil || slices.ContainsFunc(j.changes(), func(c *change) bool {
-		return c.before == ino || c.now == ino
-	})
+	return j.dirs[ino] != nil || j.before[ino] > 0 || j.now[ino] > 0
 }
 
 // saveAll records that all names are durable.
 func (j *journal) saveAll() {
-	for _, d := range j.dirs {
-		_ = d.dir.Close()
+	for ino, d := range j.dirs {
+		for name := range d.by {
+			j.forget(ino, name)
+		}
 	}
-	clear(j.dirs)
 	clear(j.synced)
 	clear(j.moved)
 }
@@ -212,6 +236,9 @@ func (j *journal) saveRelated(ino uint64, s syncing) {
 		return // nothing is written
 	}
 	j.synced[ino] = time.Now()
+	if len(j.moved) == 0 && !j.involves(ino) {
+		return
+	}
 	with := maps.Clone(j.moved)
 	with[ino] = true
 	clear(j.moved)
@@ -232,22 +259,15 @@ func (j *journal) saveRelated(ino uint64, s syncing) {
 }
 
 // has reports whether an inode has an unsynced name.
-func (n *names) has(ino uint64) bool {
-	return slices.ContainsFunc(n.journals[wire.Ext4].changes(),
-		func(c *change) bool { return c.now == ino })
-}
+func (n *names) has(ino uint64) bool { return n.journals[wire.Ext4].now[ino] > 0 }
 
 // synced records which names a sync has made durable.
 func (n *names) synced(ino uint64, s syncing) {
-	var before []uint64
 	for _, j := range n.journals {
-		for _, c := range j.changes() {
-			before = append(before, c.before)
-		}
 		j.save(j, ino, s)
 		j.saveOld()
 	}
-	n.release(before...)
+	n.release()
 }
 
 // made records that name was just created.

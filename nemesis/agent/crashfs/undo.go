@@ -5,6 +5,7 @@ package crashfs
 import (
 	"errors"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -31,15 +32,19 @@ type undo struct {
 	// changed is the set of files whose contents or attributes have changed since their last sync.
 	changed map[uint64]bool
 	// all keeps the record of all changes, as if nothing was ever written to the disk.
-	all bool
+	all   bool
+	space backupSpace
 }
 
 // dirty is a file with unsynced changes.
 type dirty struct {
-	f       *os.File // our own descriptor, so that a deleted file can be restored, too
-	size    int64    // at the last sync
-	room    int64    // space on the disk at the last sync
-	blocks  map[int64]*block
+	f    *os.File // our own descriptor, so that a deleted file can be restored, too
+	size int64    // at the last sync
+	room int64    // space on the disk at the last sync
+	old  backup   // of the blocks that have changed since
+	// lost is the set of blocks that a sync failed to write. The kernel then considers them clean:
+	// another sync writes them only if they change again.
+	lost    spans
 	bytes   int64     // written since the last sync
 	moved   bool      // changed since the last sync, even if that failed
 	since   time.Time // the first of these changes
@@ -48,15 +53,6 @@ type dirty struct {
 	begun []string
 	// grown is the number of the commit of ext4 that saves a new length; 0 for none.
 	grown int
-}
-
-// block is the synced content of a block that has changed since. It is shorter if the file ended
-// there.
-type block struct {
-	old []byte
-	// lost says that a sync failed to write the block. The kernel then considers it clean: another
-	// sync writes it only if it changes again.
-	lost bool
 }
 
 // touch returns the record of unsynced changes of f, and creates it if necessary.
@@ -76,7 +72,7 @@ func (u *undo) touch(ino uint64, f *os.File) (*dirty, error) {
 	if err != nil {
 		return nil, errors.Join(err, own.Close())
 	}
-	d := &dirty{f: own, size: st.Size(), room: room(st), blocks: map[int64]*block{}}
+	d := &dirty{f: own, size: st.Size(), room: room(st), old: backup{space: &u.space}}
 	u.files[ino] = d
 	return d, nil
 }
@@ -86,17 +82,7 @@ func (d *dirty) keep(offset, n int64) error {
 	if !d.moved {
 		d.moved, d.since = true, time.Now()
 	}
-	for b := offset / blockSize; b*blockSize < min(offset+n, d.size); b++ {
-		if d.blocks[b] != nil {
-			continue
-		}
-		old := make([]byte, min(blockSize, d.size-b*blockSize))
-		if _, err := d.f.ReadAt(old, b*blockSize); err != nil {
-			return err
-		}
-		d.blocks[b] = &block{old: old}
-	}
-	return nil
+	return d.old.save(d.f, span{offset, min(offset+n, d.size)}, d.size)
 }
 
 // write is keep for a write. It also records the new blocks, since a sync must write them.
@@ -104,13 +90,25 @@ func (d *dirty) write(offset, n int64) error {
 	if err := d.keep(offset, n); err != nil {
 		return err
 	}
-	for b := offset / blockSize; b*blockSize < offset+n; b++ {
-		if d.blocks[b] == nil {
-			d.blocks[b] = &block{}
-		}
-		d.blocks[b].lost = false
+	blocks := span{offset, offset + n}.blocks()
+	d.lost.remove(blocks)
+	return d.old.save(d.f, blocks, d.size)
+}
+
+// drop forgets the changes of a file.
+func (u *undo) drop(ino uint64) {
+	d := u.files[ino]
+	_, _ = d.old.keepOnly(nil, 0), d.f.Close() // only needed for undoing changes
+	delete(u.files, ino)
+}
+
+// dropIfDeleted forgets the changes of a file that has no name and cannot get one back. Its
+// descriptor would keep its space in use.
+func (u *undo) dropIfDeleted(ino uint64) {
+	var st unix.Stat_t
+	if d := u.files[ino]; d != nil && unix.Fstat(int(d.f.Fd()), &st) == nil && st.Nlink == 0 {
+		u.drop(ino)
 	}
-	return nil
 }
 
 // close records that a file was closed. If a program has written it anew, no file system waits for
@@ -149,20 +147,18 @@ func (u *undo) writeBack(d *dirty) error {
 
 // revert returns the file to its synced contents.
 func (d *dirty) revert() error {
-	errs := []error{d.f.Truncate(d.size)}
-	for b, was := range d.blocks {
-		_, err := d.f.WriteAt(was.old, b*blockSize)
-		errs = append(errs, err)
+	err := errors.Join(d.f.Truncate(d.size), d.old.restore(d.f, d.size))
+	if d.room*statBlock >= d.size {
+		// The file had no holes, so a full disk must not keep the node from writing to it. If the file
+		// system cannot preallocate space, the backup has had no holes either.
+		_ = unix.Fallocate(int(d.f.Fd()), 0, 0, d.size)
 	}
-	return errors.Join(errs...)
+	return err
 }
 
 // failed records that a sync failed to write the changes.
 func (d *dirty) failed() {
-	d.moved = false
-	for _, b := range d.blocks {
-		b.lost = true
-	}
+	d.moved, d.lost = false, slices.Clone(d.old.saved)
 }
 
 // written records that a sync has written the changes since the last one. all reports whether the
@@ -176,18 +172,11 @@ func (d *dirty) written() (all, inPlace bool, err error) {
 	inPlace = st.Size() == d.size && room(st) == d.room
 	d.size, d.room, d.bytes, d.moved = st.Size(), room(st), 0, false
 	d.emptied, d.begun, d.grown = false, nil, 0
-	for b, was := range d.blocks {
-		room := min(blockSize, d.size-b*blockSize)
-		if !was.lost || room <= 0 {
-			delete(d.blocks, b)
-			continue
-		}
-		old := make([]byte, room)
-		copy(old, was.old)
-		was.old = old
-		d.bytes += room
+	d.lost.remove(span{span{0, d.size}.blocks().to, math.MaxInt64})
+	for _, s := range d.lost {
+		d.bytes += min(s.to, d.size) - s.from
 	}
-	return len(d.blocks) == 0, inPlace, nil
+	return len(d.lost) == 0, inPlace, d.old.keepOnly(d.lost, d.size)
 }
 
 // synced records that the contents of a file and some names are on the disk. What an earlier sync
@@ -202,8 +191,7 @@ func (u *undo) synced(ino uint64, dataOnly bool) error {
 		}
 		s.resized = s.changed && (!inPlace || u.reserved[ino])
 		if all {
-			_ = d.f.Close() // only needed for undoing changes
-			delete(u.files, ino)
+			u.drop(ino)
 		}
 	}
 	u.names.synced(ino, s)
@@ -236,7 +224,7 @@ func (u *undo) rollBack(fileSystem string) (lost Lost, err error) {
 		if !u.all && u.isWritten(ino, d, fileSystem) {
 			continue
 		}
-		if lost.Bytes += d.bytes; d.moved || len(d.blocks) > 0 {
+		if lost.Bytes += d.bytes; d.moved || len(d.old.saved) > 0 {
 			lost.Files++
 		}
 		errs = append(errs, u.lose(d, fileSystem))
@@ -263,13 +251,13 @@ func (u *undo) lose(d *dirty, fileSystem string) error {
 
 // forget makes the current state the one to which changes are undone.
 func (u *undo) forget() error {
-	for _, d := range u.files {
-		_ = d.f.Close() // only needed for undoing changes
+	for ino := range u.files {
+		u.drop(ino)
 	}
-	clear(u.files)
 	clear(u.changed)
 	for _, j := range u.journals {
 		j.saveAll()
+		j.freed = nil // side is emptied
 	}
 	return errors.Join(os.RemoveAll(u.side), os.Mkdir(u.side, 0o755))
 }
@@ -283,7 +271,10 @@ func inodeOf(path string) uint64 {
 	return st.Ino
 }
 
-// room returns the space that a file takes on the disk, in blocks.
+// statBlock is the unit of st_blocks in bytes, whatever the file system uses.
+const statBlock = 512
+
+// room returns the space that a file takes on the disk, in units of statBlock.
 func room(st fs.FileInfo) int64 {
 	if sys, ok := st.Sys().(*syscall.Stat_t); ok {
 		return sys.Blocks
