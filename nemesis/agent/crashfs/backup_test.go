@@ -221,8 +221,7 @@ func (m *plainFile) step(t *testing.T, rng *rand.Rand, h *file) {
 func TestRandomContents(t *testing.T) {
 	for _, memory := range []int64{0, 20 * blockSize, backupMemory} {
 		t.Run(fmt.Sprint(memory), func(t *testing.T) {
-			d, err := Open(t.TempDir())
-			do(t, err)
+			d := opened(t)
 			d.undo.space.free = memory
 			f, err := os.Create(d.dir + "/a")
 			do(t, err)

@@ -48,13 +48,27 @@ func TestMain(m *testing.M) {
 	}
 }
 
+// opened returns a disk whose time passes only with [letTimePass].
+func opened(t *testing.T) *Disk {
+	t.Helper()
+	d, err := Open(t.TempDir())
+	do(t, err)
+	now := time.Now()
+	d.undo.clock = func() time.Time { return now }
+	return d
+}
+
+func letTimePass(d *Disk, by time.Duration) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	now := d.undo.clock().Add(by)
+	d.undo.clock = func() time.Time { return now }
+}
+
 // mounted returns a disk and the path where it is mounted.
 func mounted(t *testing.T) (*Disk, string) {
 	t.Helper()
-	d, err := Open(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
+	d := opened(t)
 	at := t.TempDir()
 	remount(t, d, at)
 	return d, at
@@ -405,7 +419,7 @@ func TestDamage(t *testing.T) {
 			t.Errorf("seed %d: got %.20q in %+v, want it damaged", seed, got, what)
 		}
 		put(t, at+"/c", 0, "a new file", true)
-		letTimePass(d)
+		letTimePass(d, dirtyInterval)
 		put(t, at+"/b", 0, "longer than before"+room, true)
 		do(t, os.Rename(at+"/b", at+"/a"))
 		syncDir(t, at)

@@ -156,6 +156,7 @@ func (d *Disk) FailAt(ctx context.Context, patience time.Duration, when Moment) 
 	}
 	c := &cut{Moment: when, reached: make(chan struct{})}
 	d.cut, d.torn, d.fileSystem = c, 0, cmp.Or(when.FileSystem, wire.Ext4)
+	d.undo.saveOld()
 	unsynced := len(d.undo.files)+len(d.undo.journals[d.fileSystem].dirs) > 0
 	if when.Tear == nil && !when.Names && when.Sync == 0 && unsynced {
 		d.now()
@@ -203,7 +204,11 @@ func (d *Disk) Recover() (Lost, error) {
 // lock locks the mutex. If the power is off, it waits for [Disk.Release] and returns EIO instead.
 func (d *Disk) lock() syscall.Errno {
 	d.mu.Lock()
-	return d.powered()
+	e := d.powered()
+	if e == 0 {
+		d.undo.saveOld()
+	}
+	return e
 }
 
 // powered returns 0 if the power is on. Otherwise it unlocks the mutex, waits for [Disk.Release],

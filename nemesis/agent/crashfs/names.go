@@ -28,15 +28,18 @@ import (
 type names struct {
 	side     string
 	journals map[string]*journal // by file system
-	released func(ino uint64)    // called when an inode is no longer kept
+	clock    func() time.Time
+	released func(ino uint64) // called when an inode is no longer kept
 }
 
 // journal holds the changes of names that a crash undoes on one kind of file system.
 type journal struct {
 	// save records what a sync of an inode makes durable.
-	save  func(j *journal, ino uint64, s syncing)
-	dirs  map[uint64]*directoryChanges // by inode
-	since time.Time                    // the first change in dirs
+	save func(j *journal, ino uint64, s syncing)
+	// interval is how long the file system keeps a change of a name in memory at the most.
+	interval time.Duration
+	dirs     map[uint64]*directoryChanges // by inode
+	since    time.Time                    // the first change in dirs
 	// before and now count the changes in dirs by their inodes, so that no call has to read them all.
 	before, now counts
 	// freed lists the inodes that a change no longer needs; see [names.release].
@@ -58,8 +61,13 @@ func (c counts) add(ino uint64, n int) {
 	}
 }
 
-// commitInterval is how long Linux keeps changes in memory at the most.
-const commitInterval = 30 * time.Second
+// How long Linux, with its default settings, keeps changes in memory.
+const (
+	ext4Interval  = 5 * time.Second  // names; the mount option commit
+	xfsInterval   = 30 * time.Second // names; fs.xfs.xfssyncd_centisecs
+	btrfsInterval = 30 * time.Second // names; the mount option commit
+	dirtyInterval = 30 * time.Second // contents; vm.dirty_expire_centisecs
+)
 
 // syncing describes a successful sync of a file or a directory.
 type syncing struct {
@@ -67,32 +75,33 @@ type syncing struct {
 	dataOnly bool // fdatasync
 	changed  bool // contents or attributes have changed since the last sync
 	resized  bool // so has the size, or the space on the disk
+	at       time.Time
 }
 
 func newNames() names {
-	return names{journals: map[string]*journal{
+	return names{clock: time.Now, journals: map[string]*journal{
 		// ext4 and XFS write their journals in order. So a sync makes all names durable if it has to
 		// write the journal at all.
-		wire.Ext4: newJournal(func(j *journal, ino uint64, s syncing) {
+		wire.Ext4: newJournal(ext4Interval, func(j *journal, ino uint64, s syncing) {
 			if s.dir || s.resized || !s.dataOnly && (s.changed || j.involves(ino)) {
 				j.commits++
 				j.saveAll()
 			}
 		}),
-		wire.XFS: newJournal(func(j *journal, ino uint64, s syncing) {
+		wire.XFS: newJournal(xfsInterval, func(j *journal, ino uint64, s syncing) {
 			if s.resized || j.involves(ino) || !s.dataOnly && s.changed {
 				j.saveAll()
 			}
 		}),
 		// Btrfs writes only what belongs to the synced file or directory, and the new names of files that
 		// it has written before, or whose directory it has written.
-		wire.Btrfs: newJournal((*journal).saveRelated),
+		wire.Btrfs: newJournal(btrfsInterval, (*journal).saveRelated),
 	}}
 }
 
-func newJournal(save func(*journal, uint64, syncing)) *journal {
-	return &journal{save: save, dirs: map[uint64]*directoryChanges{}, before: counts{}, now: counts{},
-		synced: map[uint64]time.Time{}, moved: map[uint64]bool{}}
+func newJournal(interval time.Duration, save func(*journal, uint64, syncing)) *journal {
+	return &journal{save: save, interval: interval, dirs: map[uint64]*directoryChanges{},
+		before: counts{}, now: counts{}, synced: map[uint64]time.Time{}, moved: map[uint64]bool{}}
 }
 
 // directoryChanges holds the changed names of one directory, which may itself have been renamed or
@@ -143,6 +152,9 @@ func (n *names) release(inos ...uint64) {
 // set records that name, in the directory dir, referred to the inode was and now refers to now.
 func (n *names) set(dir, name string, was, now uint64) error {
 	for _, j := range n.journals {
+		if len(j.dirs) == 0 {
+			j.since = n.clock()
+		}
 		if err := j.set(dir, name, was, now); err != nil {
 			return err
 		}
@@ -157,9 +169,6 @@ func (j *journal) set(dir, name string, was, now uint64) error {
 		fd, err := unix.Open(dir, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 		if err != nil {
 			return err
-		}
-		if len(j.dirs) == 0 {
-			j.since = time.Now()
 		}
 		d = &directoryChanges{dir: os.NewFile(uintptr(fd), dir), by: map[string]*change{}}
 		j.dirs[ino] = d
@@ -213,16 +222,20 @@ func (j *journal) saveAll() {
 	clear(j.moved)
 }
 
-// saveOld records what the file system writes although nobody asks for it.
-func (j *journal) saveOld() {
-	if len(j.dirs) > 0 && time.Since(j.since) > commitInterval {
-		j.saveAll()
+// saveOld records the names that the file systems write although nobody asks for it.
+func (n *names) saveOld() {
+	now := n.clock()
+	for _, j := range n.journals {
+		if len(j.dirs) > 0 && now.Sub(j.since) >= j.interval {
+			j.saveAll()
+		}
 	}
+	n.release()
 }
 
 // renamed records that a file or directory, which was in dir, has another name.
-func (j *journal) renamed(dir, ino uint64) {
-	if time.Since(j.synced[dir]) < commitInterval || time.Since(j.synced[ino]) < commitInterval {
+func (j *journal) renamed(dir, ino uint64, now time.Time) {
+	if now.Sub(j.synced[dir]) < j.interval || now.Sub(j.synced[ino]) < j.interval {
 		j.moved[ino] = true
 	}
 }
@@ -235,7 +248,7 @@ func (j *journal) saveRelated(ino uint64, s syncing) {
 	if !s.dir && !s.changed && !j.involves(ino) {
 		return // nothing is written
 	}
-	j.synced[ino] = time.Now()
+	j.synced[ino] = s.at
 	if len(j.moved) == 0 && !j.involves(ino) {
 		return
 	}
@@ -263,9 +276,9 @@ func (n *names) has(ino uint64) bool { return n.journals[wire.Ext4].now[ino] > 0
 
 // synced records which names a sync has made durable.
 func (n *names) synced(ino uint64, s syncing) {
+	s.at = n.clock()
 	for _, j := range n.journals {
 		j.save(j, ino, s)
-		j.saveOld()
 	}
 	n.release()
 }
@@ -347,7 +360,7 @@ func (n *names) rename(fromDir, from, toDir, to string) error {
 		return err
 	}
 	for _, j := range n.journals {
-		j.renamed(inodeOf(fromDir), ino)
+		j.renamed(inodeOf(fromDir), ino, n.clock())
 	}
 	return errors.Join(n.set(fromDir, from, ino, 0), n.set(toDir, to, replaced, ino))
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -96,21 +97,47 @@ func TestFailedSyncKeepsNewName(t *testing.T) {
 func TestOldChangesAreKept(t *testing.T) {
 	d, at := mounted(t)
 	put(t, at+"/a", 0, "kept", false)
-	letTimePass(d)
+	letTimePass(d, dirtyInterval)
 	put(t, at+"/a", 4, "lost", false)
 	crash(t, d, at)
 	wants(t, at+"/a", "kept")
 }
 
-// letTimePass makes all changes so old that Linux would write them by itself.
-func letTimePass(d *Disk) {
+// Each file system commits old names by itself, and a commit does not include later names.
+func TestOldNamesAreKept(t *testing.T) {
+	for _, c := range []struct {
+		fileSystem string
+		age        time.Duration
+		want       string
+	}{
+		{wire.Ext4, 4 * time.Second, ""}, {wire.Ext4, 6 * time.Second, "old/"},
+		{wire.XFS, 29 * time.Second, ""}, {wire.XFS, 31 * time.Second, "old/"},
+		{wire.Btrfs, 29 * time.Second, ""}, {wire.Btrfs, 31 * time.Second, "old/"},
+	} {
+		d, at := mounted(t)
+		do(t, os.Mkdir(at+"/old", 0o755))
+		letTimePass(d, c.age)
+		do(t, os.Mkdir(at+"/young", 0o755))
+		do(t, d.FailAt(t.Context(), 0, Moment{FileSystem: c.fileSystem}))
+		_, err := d.Recover()
+		do(t, err)
+		remount(t, d, at)
+		if got := contents(t, at); got != c.want {
+			t.Errorf("%s after %v: got %q, want %q", c.fileSystem, c.age, got, c.want)
+		}
+	}
+}
+
+// A file that nobody syncs does not keep a descriptor in use forever.
+func TestOldFilesAreForgotten(t *testing.T) {
+	d, at := mounted(t)
+	put(t, at+"/a", 0, "kept", false)
+	letTimePass(d, dirtyInterval)
+	put(t, at+"/b", 0, "lost", false)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, f := range d.undo.files {
-		f.since = f.since.Add(-commitInterval)
-	}
-	for _, j := range d.undo.journals {
-		j.since = j.since.Add(-commitInterval)
+	if len(d.undo.files) != 1 {
+		t.Errorf("%d files are open, want 1", len(d.undo.files))
 	}
 }
 
@@ -120,7 +147,7 @@ func TestAFileWrittenAnewIsNeverEmpty(t *testing.T) {
 	for _, fileSystem := range []string{wire.Ext4, wire.XFS, wire.Btrfs} {
 		d, at := mounted(t)
 		put(t, at+"/a", 0, "one", false)
-		letTimePass(d)
+		letTimePass(d, dirtyInterval)
 		do(t, os.WriteFile(at+"/a", []byte("two"), 0o644))
 		put(t, at+"/b", 0, "one", false)
 		do(t, os.WriteFile(at+"/b", []byte("two"), 0o644))
@@ -156,6 +183,6 @@ func letNamesPass(d *Disk) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, j := range d.undo.journals {
-		j.since = j.since.Add(-2 * commitInterval)
+		j.since = j.since.Add(-j.interval)
 	}
 }

@@ -34,6 +34,7 @@ type undo struct {
 	// all keeps the record of all changes, as if nothing was ever written to the disk.
 	all   bool
 	space backupSpace
+	swept time.Time // when saveOld last looked at all files
 }
 
 // dirty is a file with unsynced changes.
@@ -55,15 +56,28 @@ type dirty struct {
 	grown int
 }
 
-// touch returns the record of unsynced changes of f, and creates it if necessary.
-func (u *undo) touch(ino uint64, f *os.File) (*dirty, error) {
+// touch returns the record of unsynced changes of f, which is about to change, and creates the
+// record if necessary.
+func (u *undo) touch(ino uint64, f *os.File) (_ *dirty, err error) {
 	u.changed[ino] = true
-	if d := u.files[ino]; d != nil {
-		if len(d.begun) > 0 { // what a file system began to write does not include this change
-			d.since = time.Time{}
+	d := u.files[ino]
+	if d == nil {
+		if d, err = u.newDirty(f); err != nil {
+			return nil, err
 		}
-		return d, u.writeBack(d)
+		u.files[ino] = d
 	}
+	if len(d.begun) > 0 { // what a file system began to write does not include this change
+		d.since = time.Time{}
+	}
+	err = u.writeBack(d)
+	if !d.moved {
+		d.moved, d.since = true, u.clock()
+	}
+	return d, err
+}
+
+func (u *undo) newDirty(f *os.File) (*dirty, error) {
 	own, err := os.OpenFile("/proc/self/fd/"+strconv.Itoa(int(f.Fd())), os.O_RDWR, 0)
 	if err != nil {
 		return nil, err
@@ -72,24 +86,16 @@ func (u *undo) touch(ino uint64, f *os.File) (*dirty, error) {
 	if err != nil {
 		return nil, errors.Join(err, own.Close())
 	}
-	d := &dirty{f: own, size: st.Size(), room: room(st), old: backup{space: &u.space}}
-	u.files[ino] = d
-	return d, nil
+	return &dirty{f: own, size: st.Size(), room: room(st), old: backup{space: &u.space}}, nil
 }
 
 // keep saves the synced contents of the n bytes at offset, which are about to change.
 func (d *dirty) keep(offset, n int64) error {
-	if !d.moved {
-		d.moved, d.since = true, time.Now()
-	}
 	return d.old.save(d.f, span{offset, min(offset+n, d.size)}, d.size)
 }
 
 // write is keep for a write. It also records the new blocks, since a sync must write them.
 func (d *dirty) write(offset, n int64) error {
-	if err := d.keep(offset, n); err != nil {
-		return err
-	}
 	blocks := span{offset, offset + n}.blocks()
 	d.lost.remove(blocks)
 	return d.old.save(d.f, blocks, d.size)
@@ -138,11 +144,29 @@ func (u *undo) isWritten(ino uint64, d *dirty, fileSystem string) bool {
 
 // writeBack does what the kernel does with old changes: it writes them although nobody asks for it.
 func (u *undo) writeBack(d *dirty) error {
-	if u.all || !d.moved || time.Since(d.since) < commitInterval {
+	if u.all || !d.moved || u.clock().Sub(d.since) < dirtyInterval {
 		return nil
 	}
 	_, _, err := d.written()
 	return err
+}
+
+// saveOld records what Linux has written by now although nobody asked for it. It is called before
+// each change, which must not be saved with the old ones.
+func (u *undo) saveOld() {
+	if u.all {
+		return
+	}
+	u.names.saveOld()
+	if now := u.clock(); now.Sub(u.swept) >= time.Second {
+		u.swept = now
+		for ino, d := range u.files {
+			// After an error the record stays, and the next change of the file reports the error.
+			if u.writeBack(d) == nil && !d.moved && len(d.old.saved) == 0 {
+				u.drop(ino)
+			}
+		}
+	}
 }
 
 // revert returns the file to its synced contents.
@@ -215,9 +239,7 @@ func (u *undo) failed(ino uint64, reverts bool) (did bool, err error) {
 // rollBack undoes all changes that are lost on the given file system, and returns how many there
 // were.
 func (u *undo) rollBack(fileSystem string) (lost Lost, err error) {
-	if !u.all {
-		u.journals[fileSystem].saveOld()
-	}
+	u.saveOld()
 	var errs []error
 	for ino, d := range u.files {
 		errs = append(errs, u.writeBack(d))
