@@ -330,13 +330,16 @@ func syncing(t *testing.T, delay time.Duration) *wire.Client {
 	t.Setenv("DISK", disk)
 	c, _ := podWithPID(t, "syncing")
 	args := wire.DiskArgs{Backing: backing, Target: disk, Here: true}
-	if err := errors.Join(c.DiskOpen(t.Context(), args), c.DiskMount(t.Context(), args)); err != nil {
+	if err := c.DiskOpen(t.Context(), args); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := c.DiskSet(t.Context(), wire.DiskFaults{SyncDelay: delay}); err != nil {
 		t.Skip(err)
 	}
 	if err := os.WriteFile(filepath.Join(backing, "ready"), nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.DiskMount(t.Context(), args); err != nil {
 		t.Fatal(err)
 	}
 	until(t, "a sync", func() (bool, error) {

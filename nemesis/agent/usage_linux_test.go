@@ -28,6 +28,9 @@ func TestUsageOutlivesNode(t *testing.T) {
 	if use.Written != nil || use.Syncs != nil {
 		t.Errorf("written bytes without a disk that counts them: got %+v", use)
 	}
+	if err := os.WriteFile(filepath.Join(backing, "ready"), nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
 	args := wire.DiskArgs{Backing: backing, Target: disk, Here: true}
 	if err := errors.Join(c.DiskOpen(t.Context(), args), c.DiskMount(t.Context(), args)); err != nil {
 		t.Skipf("needs a disk that supports faults: %v", err)
@@ -35,9 +38,6 @@ func TestUsageOutlivesNode(t *testing.T) {
 	// Without access to /dev/fuse the agent mounts a plain directory, which counts nothing.
 	if _, err := c.DiskSet(t.Context(), wire.DiskFaults{}); err != nil {
 		t.Skipf("needs a disk that supports faults: %v", err)
-	}
-	if err := os.WriteFile(filepath.Join(backing, "ready"), nil, 0o644); err != nil {
-		t.Fatal(err)
 	}
 	until(t, "it computes, writes and syncs", look(func() bool {
 		return use.CPU > 50*time.Millisecond && use.Waited > 0 && use.Written != nil &&

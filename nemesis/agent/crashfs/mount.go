@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
@@ -25,7 +26,8 @@ type Detached struct {
 }
 
 // Mount creates a mount of the disk. It becomes visible with [Detached.Attach], so there is nothing
-// to clean up if that is never called.
+// to clean up if that is never called. The kernel caches what it sees through a mount: after any
+// other change of the backing directory, such as [Disk.Recover], use a new mount.
 func (d *Disk) Mount() (*Detached, error) {
 	top, err := d.newRoot()
 	if err != nil {
@@ -40,9 +42,13 @@ func (d *Disk) Mount() (*Detached, error) {
 		_ = unix.Close(dev)
 		return nil, err
 	}
-	raw := fs.NewNodeFS(top, &fs.Options{NullPermissions: true})
+	// Each question from the kernel costs many times what the call costs on a plain disk, so the
+	// kernel keeps what it knows. Only a failed sync changes files behind its back; see [node.Fsync].
+	keep := time.Hour
+	raw := fs.NewNodeFS(top, &fs.Options{NullPermissions: true, EntryTimeout: &keep,
+		AttrTimeout: &keep, NegativeTimeout: &keep})
 	server, err := fuse.NewServer(raw, "/dev/fd/"+strconv.Itoa(dev),
-		&fuse.MountOptions{MaxWrite: 128 << 10, DisableXAttrs: true})
+		&fuse.MountOptions{MaxWrite: 1 << 20, DisableXAttrs: true, ExplicitDataCacheControl: true})
 	if err != nil {
 		_, _ = unix.Close(fd), unix.Close(dev)
 		return nil, err
