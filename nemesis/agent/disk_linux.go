@@ -69,16 +69,19 @@ func (d *disks) close() error {
 	return d.gate.Close()
 }
 
-// written returns the bytes written to all disks so far and how often they were synced. ok is false
-// if there is no disk.
-func (d *disks) written() (bytes, syncs uint64, ok bool) {
+// counts returns the bytes, the syncs and the busy time of all disks so far. ok is false if there
+// is no disk.
+func (d *disks) counts() (sum crashfs.Counts, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.disk == nil {
-		return 0, 0, false
+		return sum, false
 	}
-	c := d.disk.Counts()
-	return d.former.Bytes + c.Bytes, d.former.Syncs + c.Syncs, true
+	return plus(d.former, d.disk.Counts()), true
+}
+
+func plus(a, b crashfs.Counts) crashfs.Counts {
+	return crashfs.Counts{Bytes: a.Bytes + b.Bytes, Syncs: a.Syncs + b.Syncs, Busy: a.Busy + b.Busy}
 }
 
 func (d *disks) opened() (*crashfs.Disk, error) {
@@ -102,8 +105,7 @@ func (d *disks) open(_ context.Context, args wire.DiskArgs) (any, error) {
 		if _, err := d.disk.Recover(); err != nil {
 			return nil, fmt.Errorf("discard the previous disk: %w", err)
 		}
-		c := d.disk.Counts()
-		d.former.Bytes, d.former.Syncs = d.former.Bytes+c.Bytes, d.former.Syncs+c.Syncs
+		d.former = plus(d.former, d.disk.Counts())
 	}
 	if args.Wipe {
 		if err := wipe(args.Backing); err != nil {

@@ -42,14 +42,14 @@ func (m *meter) observe(ctx context.Context, args wire.ObserveArgs) (any, error)
 func (m *meter) diskSync() func() (bool, error) {
 	var before *uint64
 	return func() (bool, error) {
-		_, syncs, ok := m.disks.written()
+		c, ok := m.disks.counts()
 		if !ok {
 			return false, wire.Errorf(wire.Unable, "the syncs of the node's disk cannot be seen here")
 		}
 		if before == nil {
-			before = &syncs
+			before = &c.Syncs
 		}
-		return syncs > *before, nil
+		return c.Syncs > *before, nil
 	}
 }
 

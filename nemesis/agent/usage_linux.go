@@ -56,8 +56,8 @@ func (m *meter) usage(context.Context, json.RawMessage) (any, error) {
 	}
 	// The kernel's count of written bytes is useless here: for one byte it can count the whole
 	// cached range around it, up to some megabytes.
-	if bytes, syncs, ok := m.disks.written(); ok {
-		res.Written, res.Syncs = &bytes, &syncs
+	if c, ok := m.disks.counts(); ok {
+		res.Written, res.Syncs, res.DiskBusy = &c.Bytes, &c.Syncs, c.Busy
 	}
 	res.Received, res.Sent, err = networkBytes()
 	return res, err

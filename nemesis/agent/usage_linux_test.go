@@ -41,7 +41,7 @@ func TestUsageOutlivesNode(t *testing.T) {
 	}
 	until(t, "it computes, writes and syncs", look(func() bool {
 		return use.CPU > 50*time.Millisecond && use.Waited > 0 && use.Written != nil &&
-			*use.Written > 3 && *use.Syncs > 3
+			*use.Written > 3 && *use.Syncs > 3 && use.DiskBusy > 0
 	}))
 	if *use.Written > 1000**use.Syncs {
 		t.Errorf("it syncs each byte, but has written %d bytes with %d syncs", *use.Written, *use.Syncs)

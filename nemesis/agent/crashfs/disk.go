@@ -19,7 +19,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -44,6 +43,9 @@ type Ills = Faults
 type Counts struct {
 	Writes, Syncs, Errors, Delayed uint64
 	Bytes                          uint64 // written
+	// Busy is how long the disk has worked on changes, or has got one change right after the other.
+	// It does not include the delays of faults.
+	Busy time.Duration
 }
 
 // Lost counts what a crash undid.
@@ -86,7 +88,7 @@ type Disk struct {
 
 	writes, syncs, errors, delayed, bytes atomic.Uint64
 
-	mu   sync.Mutex // guards the fields below, and serializes changes of the backing directory
+	mu   timedMutex // guards the fields below, and serializes changes of the backing directory
 	undo undo
 	// dead is closed when a power failure is over; it is nil while the power is on. Calls wait for
 	// it, so that the node, which is killed meanwhile, never sees an error.
@@ -135,7 +137,7 @@ func (d *Disk) Ills() Faults { return d.faults.Load().Faults }
 // Counts returns the current counts.
 func (d *Disk) Counts() Counts {
 	return Counts{Writes: d.writes.Load(), Syncs: d.syncs.Load(), Errors: d.errors.Load(),
-		Delayed: d.delayed.Load(), Bytes: d.bytes.Load()}
+		Delayed: d.delayed.Load(), Bytes: d.bytes.Load(), Busy: d.mu.used()}
 }
 
 // Fail is [Disk.FailAt] for a [Moment] with only a Tear, which may be nil.

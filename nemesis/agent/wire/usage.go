@@ -16,6 +16,9 @@ type UsageResult struct {
 	// both are absent if the disk does not support faults.
 	Written *uint64 `json:"written_bytes,omitempty"`
 	Syncs   *uint64 `json:"syncs,omitempty"`
+	// DiskBusy is how long the file system that injects disk faults was busy with the node's calls,
+	// without the delays of faults. On a plain disk they would have taken less time.
+	DiskBusy time.Duration `json:"disk_busy_ns,omitempty"`
 	// Received and Sent are the bytes that went over the node's network device.
 	Received uint64 `json:"received_bytes"`
 	Sent     uint64 `json:"sent_bytes"`
