@@ -128,8 +128,7 @@ func (r *run) drive(ctx context.Context) error {
 	defer stop()
 	g := r.newGauge()
 	g.starved = func(ctx context.Context, id sut.NodeID, a, b usage.Sample) {
-		w.send(ctx, observation(b.Time, history.Starved, string(id), map[string]time.Duration{
-			"for_ns": b.Time - a.Time, "waited_ns": b.Waited - a.Waited}))
+		w.send(ctx, observation(b.Time, history.Starved, string(id), usage.WaitBetween(a, b)))
 	}
 	stopGauge := g.start(ctx)
 	err = r.phases(ctx, in, w)

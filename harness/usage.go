@@ -28,7 +28,8 @@ type gauge struct {
 	run   *run
 	hosts map[sut.NodeID]cluster.Metered
 
-	// starved is called when a node had to wait for a processor, or raftcheck itself, without an ID.
+	// starved is called when a node had to wait for a processor or for raftcheck's disk, or
+	// raftcheck itself, without an ID.
 	starved func(ctx context.Context, id sut.NodeID, from, to usage.Sample)
 
 	mu  sync.Mutex // guards enc
@@ -122,7 +123,7 @@ func (g *gauge) measure(ctx context.Context, id sut.NodeID, idle bool) (s usage.
 	s = usage.Sample{
 		Time: g.run.now(), Node: string(id), Idle: idle, CPU: u.CPU, Waited: u.Waited,
 		Memory:  int64(u.Memory),
-		Written: signed(u.Written), Syncs: signed(u.Syncs),
+		Written: signed(u.Written), Syncs: signed(u.Syncs), DiskBusy: u.DiskBusy,
 		Received: int64(u.Received), Sent: int64(u.Sent),
 	}
 	g.mu.Lock()

@@ -709,6 +709,12 @@ func TestAvailability(t *testing.T) {
 				r.see("starved", "n1", `{"for_ns":500000000,"waited_ns":2000000000}`)
 				r.ask(0, "n1", "read", "a", history.Ok)
 			}},
+		{name: "an outage while a node waited for raftcheck's disk", want: Unknown, promises: p,
+			says: "injects disk faults", run: func(r *run) {
+				fail(r, 11)
+				r.see("starved", "n1", `{"for_ns":500000000,"waited_ns":500000000,"disk":true}`)
+				r.ask(0, "n1", "read", "a", history.Ok)
+			}},
 		{name: "an outage while raftcheck was starved", want: Unknown, promises: p, says: "0.500 s",
 			run: func(r *run) {
 				fail(r, 11)

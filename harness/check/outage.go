@@ -45,6 +45,7 @@ func tries(in *Input, calls []history.Call) (all []try) {
 type outage struct {
 	gap
 	lacked time.Duration // how long a node waited for a processor in it
+	disk   bool          // or for raftcheck's disk
 }
 
 // explained reports whether it may have been within the limit on an idle machine.
@@ -59,8 +60,13 @@ func (o *outage) worse(other *outage, limit time.Duration) bool {
 	return o.Length() > other.Length()
 }
 
-// busy describes how long the nodes waited for a processor.
-func (o *outage) busy() string { return fmt.Sprintf(busyMachine, o.lacked.Seconds()) }
+// busy describes how long the nodes waited for a processor or for raftcheck's disk.
+func (o *outage) busy() string {
+	if o.disk {
+		return fmt.Sprintf(busyDisk, o.lacked.Seconds())
+	}
+	return fmt.Sprintf(busyMachine, o.lacked.Seconds())
+}
 
 // manyDeclined is the number of declined operations in a row that rules out chance: if the store
 // worked, some client would have got the lock or changed the value.
@@ -98,6 +104,7 @@ func longestWithout(
 		o := outage{gap: g}
 		if limit > 0 && o.Length() > limit {
 			o.lacked = in.timeline().WaitedMost(o.From, o.To)
+			o.disk = in.timeline().WaitedForDisk(o.From, o.To)
 		}
 		if o.worse(&worst, limit) {
 			worst = o

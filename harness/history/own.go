@@ -12,7 +12,8 @@ const LastWords = "last_words"
 // FinalMembers is the observation of the voting members that a node names at the end of a run.
 const FinalMembers = "final_members"
 
-// Starved is the observation that a node waited for a processor for most of about a second.
+// Starved is the observation that a node waited for a processor, or for the file system that
+// injects disk faults, for most of about a second.
 const Starved = "starved"
 
 // ownTrouble begins the error of an operation that raftcheck did not send to the node, or whose

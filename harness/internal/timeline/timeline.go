@@ -19,7 +19,8 @@ const (
 	Serving State = iota
 	// Slowed: a fault makes the node slow, disturbs its messages, or sets its clocks.
 	Slowed
-	// Starved: the node had work to do but got no processor, since the machine was busy.
+	// Starved: the node had work to do but got no processor, since the machine was busy, or it
+	// waited for raftcheck's disk.
 	Starved
 	// Cut: some nodes or clients cannot reach it.
 	Cut
@@ -236,7 +237,14 @@ func (t *Timeline) At(node string, at time.Duration) Span {
 	}))
 }
 
-// WaitedMost returns how long the cluster waited for a processor between from and to. Slowness
+// WaitedForDisk reports whether a part of [Timeline.WaitedMost] was for raftcheck's disk.
+func (t *Timeline) WaitedForDisk(from, to time.Duration) bool {
+	return slices.ContainsFunc(t.starved, func(s Observation) bool {
+		return s.Disk && from < s.Op.Time && s.Op.Time-s.For < to
+	})
+}
+
+// WaitedMost returns how long the cluster was starved between from and to. Slowness
 // during that time is not the store's fault. At each moment the node that waited most counts, since
 // a request passes through several.
 func (t *Timeline) WaitedMost(from, to time.Duration) (sum time.Duration) {

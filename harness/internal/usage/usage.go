@@ -31,6 +31,8 @@ type Sample struct {
 	// is not known.
 	Written *int64 `json:"written_bytes,omitempty"`
 	Syncs   *int64 `json:"syncs,omitempty"`
+	// DiskBusy is how long raftcheck's disk was busy with its calls, see [cluster.Usage].
+	DiskBusy time.Duration `json:"disk_busy_ns,omitempty"`
 	// Received and Sent are the bytes that went over the network.
 	Received int64 `json:"received_bytes"`
 	Sent     int64 `json:"sent_bytes"`
@@ -83,10 +85,26 @@ var loads = [...]struct {
 
 func seconds(a, b Sample) float64 { return max((b.Time - a.Time).Seconds(), 1e-3) }
 
-// Starved reports whether a node mostly waited for a processor between two samples, and did not
-// keep the processors busy itself.
+// Wait is how long a node waited in a period, through no fault of its own.
+type Wait struct {
+	For    time.Duration `json:"for_ns"`
+	Waited time.Duration `json:"waited_ns"`
+	// Disk says that it waited for raftcheck's disk, not for a processor.
+	Disk bool `json:"disk,omitempty"`
+}
+
+// WaitBetween returns the longer of a node's waits between two samples. They are not added up,
+// since they may overlap.
+func WaitBetween(a, b Sample) Wait {
+	processor, disk := b.Waited-a.Waited, b.DiskBusy-a.DiskBusy
+	return Wait{For: b.Time - a.Time, Waited: max(processor, disk), Disk: disk > processor}
+}
+
+// Starved reports whether a node mostly waited for a processor or for raftcheck's disk between two
+// samples, and did not keep the processors busy itself.
 func Starved(a, b Sample) bool {
-	return b.Waited-a.Waited >= (b.Time-a.Time)/2 && Processors(a, b) < 0.5
+	w := WaitBetween(a, b)
+	return w.Waited >= w.For/2 && Processors(a, b) < 0.5
 }
 
 // Busy reports whether an idle node went on working, or took more memory, between two samples. It

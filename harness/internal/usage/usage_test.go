@@ -54,3 +54,22 @@ func TestReadIgnoresAPartialLastLine(t *testing.T) {
 		t.Error("an invalid time: got no error")
 	}
 }
+
+func TestWaitingForOurDiskIsStarving(t *testing.T) {
+	const ms = time.Millisecond
+	for _, c := range []struct {
+		waited, disk time.Duration
+		want         Wait
+		starved      bool
+	}{
+		{100 * ms, 900 * ms, Wait{time.Second, 900 * ms, true}, true},
+		{900 * ms, 100 * ms, Wait{time.Second, 900 * ms, false}, true},
+		{300 * ms, 400 * ms, Wait{time.Second, 400 * ms, true}, false},
+	} {
+		a := Sample{Time: time.Second, DiskBusy: time.Second}
+		b := Sample{Time: 2 * time.Second, Waited: c.waited, DiskBusy: time.Second + c.disk}
+		if got := WaitBetween(a, b); got != c.want || Starved(a, b) != c.starved {
+			t.Errorf("got %+v, starved %v, want %+v, %v", got, Starved(a, b), c.want, c.starved)
+		}
+	}
+}
