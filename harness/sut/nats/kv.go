@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"time"
 
 	"github.com/nats-io/nats.go"
 
@@ -66,9 +67,9 @@ func (c *Conn) call(ctx context.Context, m *nats.Msg, answer any) error {
 	return json.Unmarshal(reply.Data, answer)
 }
 
-// Get implements [sut.KV]: it reads from the leader of the bucket, or from any replica. If
-// JetStream's leader says that the bucket does not exist, the key does not exist either, since the
-// bucket is created before the first operation.
+// Get implements [sut.KV]: it reads from the leader of the bucket, or from any replica. If the
+// bucket is gone for good, the key does not exist either, since the bucket is created before the
+// first operation.
 func (c *Conn) Get(ctx context.Context, key string) (sut.Value, error) {
 	if c.direct {
 		return c.getDirect(ctx, key)
@@ -83,9 +84,10 @@ func (c *Conn) Get(ctx context.Context, key string) (sut.Value, error) {
 			Data     []byte `json:"data"`
 		} `json:"message"`
 	}
+	asked := time.Now()
 	err = c.call(ctx, &nats.Msg{Subject: api + "STREAM.MSG.GET." + bucket, Data: body}, &a)
 	// If the bucket is gone, its keys are lost. An error would look like a slow cluster.
-	if hasCode(err, noMessage, noStream) {
+	if c.absences.isGone(c.url, asked, err) || hasCode(err, noMessage) {
 		return sut.Value{}, nil
 	}
 	if err != nil {

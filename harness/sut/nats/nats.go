@@ -37,6 +37,7 @@ const Options = "reads=leader|direct (any replica answers, as with NATS's own cl
 type System struct {
 	direct   bool
 	replicas int
+	absences absences
 
 	mu   sync.Mutex // guards made
 	made bool       // the bucket has been created, which happens only once
@@ -95,7 +96,7 @@ func (s *System) Abilities() []sut.Ability {
 
 // Dial implements [sut.System]. The first operation connects.
 func (s *System) Dial(_ context.Context, n sut.Node) (sut.Conn, error) {
-	return &Conn{url: url(n, clientPort), direct: s.direct}, nil
+	return &Conn{url: url(n, clientPort), direct: s.direct, absences: &s.absences}, nil
 }
 
 // Conn is a client of one node. If the connection breaks, the next operation connects again.
@@ -103,6 +104,8 @@ type Conn struct {
 	url    string
 	direct bool
 	nc     *nats.Conn
+
+	absences *absences // shared by all clients; only reads need it
 }
 
 // Close implements [sut.Conn].

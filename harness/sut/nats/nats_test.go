@@ -3,13 +3,16 @@ package nats
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -106,7 +109,7 @@ func (s *server) answer(conn net.Conn, subject, reply, sid string) bool {
 
 func (s *server) conn(t *testing.T, direct bool) *Conn {
 	t.Helper()
-	c := &Conn{url: "nats://" + s.listener.Addr().String(), direct: direct}
+	c := &Conn{url: "nats://" + s.listener.Addr().String(), direct: direct, absences: &absences{}}
 	t.Cleanup(func() { _ = c.Close() })
 	return c
 }
@@ -166,7 +169,6 @@ func TestGetAnswersAreParsed(t *testing.T) {
 	}{
 		{"the leader has it", found, false, there},
 		{"absent on the leader", failed(10037), false, sut.Value{}},
-		{"there is no bucket", failed(10059), false, sut.Value{}},
 		{"a replica has it", "NATS/1.0\r\nNats-Sequence: 7\r\n\r\n17", true, there},
 		{"absent on a replica", "NATS/1.0 404 Message Not Found\r\n\r\n", true, sut.Value{}},
 	} {
@@ -175,6 +177,46 @@ func TestGetAnswersAreParsed(t *testing.T) {
 			got, err := conn.Get(t.Context(), "k")
 			if err != nil || got != c.want {
 				t.Errorf("got %v, %v, want %v", got, err, c.want)
+			}
+		})
+	}
+}
+
+func TestMissingBucketIsAnError(t *testing.T) {
+	conn := serve(t, map[string]string{api: failed(10059)}).conn(t, false)
+	if got, err := conn.Get(t.Context(), "k"); !hasCode(err, noStream) {
+		t.Errorf("get: got %v, %v, want the error", got, err)
+	}
+	if got, err := conn.CAS(t.Context(), "k", "1", "2"); !sut.Definite(err) {
+		t.Errorf("cas: got %v, %v, want a definite error", got, err)
+	}
+}
+
+func TestBucketIsGoneIfItStaysMissing(t *testing.T) {
+	missing, other := &apiError{Code: noStream}, errors.New("no answer")
+	five := slices.Repeat([]error{missing}, 5)
+	for _, c := range []struct {
+		name    string
+		answers []error
+		apart   time.Duration
+		want    bool
+	}{
+		{"it stays missing", five, 3 * time.Second, true},
+		{"it is missing for a short time", five, time.Second, false},
+		{"few reads say so", five[:2], time.Minute, false},
+		{"it was found in between", slices.Concat(five, []error{nil, missing}), time.Minute, false},
+		{"the node was down in between", slices.Concat(five, []error{other, missing}), time.Minute,
+			false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var a absences
+			got := false
+			for _, err := range c.answers {
+				time.Sleep(c.apart)
+				got = a.isGone("n1", time.Now(), err)
+			}
+			if got != c.want || a.isGone("n2", time.Now(), missing) {
+				t.Errorf("%s: got %v, want %v, and only on that node", c.name, got, c.want)
 			}
 		})
 	}
