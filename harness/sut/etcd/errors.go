@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -71,4 +72,18 @@ func refused(status int, body []byte) error {
 // refusedWith reports whether err is a definite refusal whose message ends with text.
 func refusedWith(err error, text string) bool {
 	return sut.Definite(err) && strings.HasSuffix(err.Error(), text)
+}
+
+// ofPromotion returns the error of a promotion. A node that is not the leader forwards the request,
+// and repeats it if no answer comes (server/etcdserver: PromoteMember). So a refusal by the leader
+// may follow an attempt that was applied, or still will be.
+func ofPromotion(err error) error {
+	for _, text := range []string{
+		"can only promote a learner member", "which is in sync with leader", "member not found",
+	} {
+		if refusedWith(err, text) {
+			return errors.New(err.Error())
+		}
+	}
+	return err
 }

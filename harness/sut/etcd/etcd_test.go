@@ -401,6 +401,26 @@ func TestMembersAreChangedOneAtATime(t *testing.T) {
 	}
 }
 
+// A node that forwards a promotion repeats it, so a refusal may follow an attempt that succeeds.
+func TestRefusedPromotionMayHaveHappened(t *testing.T) {
+	for answer, definite := range map[string]bool{
+		`{"code":9,"message":"etcdserver: can only promote a learner member"}`: false,
+		`{"code":9,"message":"etcdserver: can only promote a learner member which is in sync ` +
+			`with leader"}`: false,
+		`{"code":5,"message":"etcdserver: member not found"}`:               false,
+		`{"code":14,"message":"etcdserver: rpc not supported for learner"}`: true,
+	} {
+		s := &System{}
+		conn, g := serve(t, s, 0, map[string]string{"cluster/member/promote": answer,
+			"cluster/member/list": `{"members":[{"ID":"11","name":"n1","isLearner":true}]}`})
+		g.after = func(string) { g.status = http.StatusBadRequest }
+		err := s.changeMembers(t.Context(), conn, []sut.Node{{ID: "n1"}}, nil)
+		if err == nil || sut.Definite(err) != definite {
+			t.Errorf("%s: got %v, want definite %v", answer, err, definite)
+		}
+	}
+}
+
 func TestClientRetriesOnlyWithOption(t *testing.T) {
 	for retries, want := range map[string]int{"": 1, "3": 4} {
 		s := &System{}

@@ -111,7 +111,11 @@ func (s *System) changeMembers(
 	var steps []func() error
 	step := func(do string, m member) {
 		steps = append(steps, func() error {
-			return c.call(ctx, "cluster/member/"+do, object{"ID": fmt.Sprint(m.ID)}, &struct{}{})
+			err := c.call(ctx, "cluster/member/"+do, object{"ID": fmt.Sprint(m.ID)}, &struct{}{})
+			if do == "promote" {
+				return ofPromotion(err)
+			}
+			return err
 		})
 	}
 	all := slices.Concat(voters, learners)
