@@ -266,10 +266,11 @@ type codedError struct {
 	code int
 }
 
+// hasCode reports whether err is definite and has one of the codes.
 func hasCode(err error, codes ...int) bool {
 	r, ok := errors.AsType[codedError](err)
 	for _, code := range codes {
-		if ok && r.code == code {
+		if ok && r.code == code && sut.Definite(err) {
 			return true
 		}
 	}

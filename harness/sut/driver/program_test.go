@@ -48,13 +48,15 @@ func clientProgram() {
 			"swaps": `"swapped":true`, "other": `"swapped":false,"value":"9"`,
 			"differs": `"error":{"code":22,"text":"no"}`, "busy": `"error":{"code":11}`,
 			"late": `"error":{"code":0,"text":"timed out"}`, "crash": `"error":{"code":13}`,
-			"own":    `"error":{"code":1000,"text":"mine","definite":true}`,
-			"unsure": `"error":{"code":11,"definite":false}`,
-			"":       `"status":{"role":"leader","leader":"n1","term":3}`,
-			"null":   `"value":null`,
-			"number": `"value":17`,
-			"mute":   `"text":"done"`,
-			"pid":    fmt.Sprintf(`"value":"%d"`, os.Getpid()),
+			"own":       `"error":{"code":1000,"text":"mine","definite":true}`,
+			"unsure":    `"error":{"code":11,"definite":false}`,
+			"unsure 20": `"error":{"code":20,"definite":false}`,
+			"unsure 22": `"error":{"code":22,"definite":false}`,
+			"":          `"status":{"role":"leader","leader":"n1","term":3}`,
+			"null":      `"value":null`,
+			"number":    `"value":17`,
+			"mute":      `"text":"done"`,
+			"pid":       fmt.Sprintf(`"value":"%d"`, os.Getpid()),
 		}
 		switch a.Key {
 		case "ends":
@@ -129,8 +131,13 @@ func TestIncompleteAnswerIsAnError(t *testing.T) {
 			t.Errorf("a get of %s: %v, %v", key, v, err)
 		}
 	}
-	if r, err := c.CAS(t.Context(), "mute", "1", "2"); err == nil || sut.Definite(err) {
-		t.Errorf("a cas: %v, %v, want an indefinite error", r, err)
+	if v, err := c.Get(t.Context(), "unsure 20"); err == nil {
+		t.Errorf("a get that is not definite: %v, want an error", v)
+	}
+	for _, key := range []string{"mute", "unsure 20", "unsure 22"} {
+		if r, err := c.CAS(t.Context(), key, "1", "2"); err == nil || sut.Definite(err) {
+			t.Errorf("a cas of %s: %v, %v, want an indefinite error", key, r, err)
+		}
 	}
 }
 

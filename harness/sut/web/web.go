@@ -63,8 +63,11 @@ func (c *Client) Do(ctx context.Context, r Request) (status int, body []byte, er
 		return 0, nil, err
 	}
 	defer stream.Close()
-	if body, err = io.ReadAll(io.LimitReader(stream, maxAnswer)); err != nil {
+	if body, err = io.ReadAll(io.LimitReader(stream, maxAnswer+1)); err != nil {
 		return 0, nil, fmt.Errorf("read the answer: %w", err)
+	}
+	if len(body) > maxAnswer {
+		return 0, nil, fmt.Errorf("the answer has more than %d MiB", maxAnswer>>20)
 	}
 	return status, body, nil
 }
@@ -83,8 +86,7 @@ func (c *Client) Stream(ctx context.Context, r Request) (int, io.ReadCloser, err
 			req.Host = value // net/http ignores the header Host
 		}
 	}
-	// Without GetBody, net/http cannot send the request a second time.
-	req.GetBody = nil
+	sendOnce(req)
 	resp, err := c.client.Do(req)
 	if err != nil {
 		if dial, ok := errors.AsType[*net.OpError](err); ok && dial.Op == "dial" {
@@ -93,6 +95,19 @@ func (c *Client) Stream(ctx context.Context, r Request) (int, io.ReadCloser, err
 		return 0, nil, err
 	}
 	return resp.StatusCode, resp.Body, nil
+}
+
+// sendOnce keeps net/http from sending a write a second time. If that attempt could not connect,
+// the write would count as failed.
+func sendOnce(req *http.Request) {
+	req.GetBody = nil
+	// A request without a body is repeated if it has one of these headers, in this spelling.
+	for _, name := range []string{"Idempotency-Key", "X-Idempotency-Key"} {
+		if values, ok := req.Header[name]; ok {
+			delete(req.Header, name)
+			req.Header[strings.ToLower(name)] = values
+		}
+	}
 }
 
 // Close closes the connection.

@@ -25,12 +25,16 @@ func TestAWriteIsSentOnceWhateverHappens(t *testing.T) {
 	defer server.Close()
 	c := New(netip.MustParseAddrPort(server.Listener.Addr().String()))
 	defer c.Close()
-	for i, body := range [][]byte{nil, []byte("x")} {
+	for i, r := range []Request{{}, {Body: []byte("x")},
+		{Headers: map[string]string{"Idempotency-Key": "1"}},
+		{Headers: map[string]string{"x-idempotency-key": "1"}},
+	} {
 		// net/http retries requests only on connections that were kept open.
 		if _, _, err := c.Do(t.Context(), Request{Method: "GET", Path: "/"}); err != nil {
 			t.Fatal(err)
 		}
-		_, _, err := c.Do(t.Context(), Request{Method: "PUT", Path: "/", Body: body})
+		r.Method, r.Path = "PUT", "/"
+		_, _, err := c.Do(t.Context(), r)
 		if err == nil || sut.Definite(err) {
 			t.Errorf("got %v", err)
 		}
@@ -53,5 +57,18 @@ func TestNoRedirectIsFollowed(t *testing.T) {
 	status, _, err := c.Do(t.Context(), Request{Method: "PUT", Path: "/", Body: []byte("x")})
 	if err != nil || status != http.StatusTemporaryRedirect {
 		t.Errorf("got %d, %v", status, err)
+	}
+}
+
+func TestAnAnswerIsNeverCutShort(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = w.Write(make([]byte, maxAnswer+1))
+	}))
+	defer server.Close()
+	c := New(netip.MustParseAddrPort(server.Listener.Addr().String()))
+	defer c.Close()
+	_, body, err := c.Do(t.Context(), Request{Method: "GET", Path: "/"})
+	if err == nil || sut.Definite(err) {
+		t.Errorf("got %d bytes and %v", len(body), err)
 	}
 }
