@@ -65,7 +65,6 @@ type pending struct {
 	send          []Outgoing
 	reads         []ReadDone
 	events        []Event
-	commit        Index // as last handed out
 	leaderChanged bool
 }
 

@@ -26,7 +26,7 @@ func New(now Time, opts Options, from Restored) (*Node, error) {
 	if n.commit > n.log.last() {
 		return nil, fmt.Errorf("restore: applied %d, but the log ends at %d", n.commit, n.log.last())
 	}
-	n.applied, n.handed, n.out.commit = n.commit, n.commit, n.commit
+	n.applied, n.handed = n.commit, n.commit
 	n.disk.durable = n.log.last()
 	n.reads.context = n.rng.Uint64() // must differ from the contexts used before the restart
 	n.preVote = n.reads.context
