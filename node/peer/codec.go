@@ -28,6 +28,9 @@ const (
 	flagForce
 	flagEntries
 	flagSnapshot
+	// flagClock says that Clock is in the place of Refused; no message has both. Nodes of the first
+	// releases ignore the flag, and read Refused only in a refusal.
+	flagClock
 )
 
 // AppendMessage appends the encoded message to dst; [DecodeMessage] reads it back.
@@ -45,10 +48,14 @@ func AppendMessage(dst []byte, m *raft.Message) []byte {
 	if m.Snapshot != nil {
 		flags |= flagSnapshot
 	}
+	refusedOrClock := uint64(m.Refused)
+	if m.Clock != 0 {
+		flags, refusedOrClock = flags|flagClock, uint64(m.Clock)
+	}
 	dst = append(dst, byte(m.Kind), flags)
 	for _, v := range [...]uint64{
 		uint64(m.From), uint64(m.To), uint64(m.Term), uint64(m.Index), uint64(m.LogTerm),
-		uint64(m.Commit), uint64(m.Refused), m.Context,
+		uint64(m.Commit), refusedOrClock, m.Context,
 	} {
 		dst = binary.AppendUvarint(dst, v)
 	}
@@ -81,6 +88,9 @@ func DecodeMessage(data []byte) (raft.Message, error) {
 	m.Index, m.LogTerm = raft.Index(v[3]), raft.Term(v[4])
 	m.Commit, m.Refused, m.Context = raft.Index(v[5]), raft.Index(v[6]), v[7]
 	m.Reject, m.Force = flags&flagReject != 0, flags&flagForce != 0
+	if flags&flagClock != 0 {
+		m.Refused, m.Clock = 0, raft.Time(v[6])
+	}
 	var err error
 	if flags&flagEntries != 0 {
 		if m.Entries, data, err = wal.DecodeEntries(data); err != nil {

@@ -29,6 +29,9 @@ func randomMessage(rng *rand.Rand) raft.Message {
 		Refused: raft.Index(num()), Context: num(),
 		Reject: rng.IntN(2) == 0, Force: rng.IntN(2) == 0,
 	}
+	if rng.IntN(2) == 0 {
+		m.Refused, m.Clock = 0, raft.Time(num())
+	}
 	first := raft.Index(rng.Uint32()) + 1
 	for i := range rng.IntN(4) {
 		e := raft.Entry{Index: first + raft.Index(i), Term: raft.Term(num()),
@@ -66,6 +69,15 @@ func TestMessageRoundTrip(t *testing.T) {
 	}
 	if _, err := ReadFrame(r); !errors.Is(err, io.EOF) {
 		t.Errorf("at the end: %v", err)
+	}
+}
+
+// Nodes of the first releases reject a message with more than eight numbers.
+func TestClockAddsNoNumber(t *testing.T) {
+	got := AppendMessage(nil, &raft.Message{Kind: raft.MsgTimeoutNow, From: 1, To: 2, Clock: 9})
+	want := []byte{byte(raft.MsgTimeoutNow), flagClock, 1, 2, 0, 0, 0, 0, 9, 0}
+	if !bytes.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
 

@@ -119,6 +119,7 @@ func (n *Node) answerStale(m *Message) {
 }
 
 func (n *Node) dispatch(m *Message) {
+	n.readClock(m)
 	switch m.Kind {
 	case MsgPreVote:
 		n.onPreVote(m)
@@ -249,6 +250,9 @@ func (n *Node) send(m Message, after Ticket) {
 	m.From = n.id
 	if m.Term == 0 {
 		m.Term = n.hard.Term
+	}
+	if m.Kind == MsgHeartbeatResp || m.Kind == MsgAppendResp && !m.Reject {
+		m.Clock = n.now
 	}
 	n.out.send = append(n.out.send, Outgoing{Message: m, After: after})
 }

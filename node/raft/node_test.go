@@ -185,6 +185,46 @@ func TestLateTimeoutNowIsIgnored(t *testing.T) {
 	}
 }
 
+// A leader appends no commands during a transfer, so a later entry shows that it has given up.
+func TestTimeoutNowBeforeLaterEntriesIsIgnored(t *testing.T) {
+	a := newTestNode(t, 1, 2, 3)
+	a.step(Message{Kind: MsgAppend, From: 2, Term: 3, Entries: []Entry{
+		{Index: 1, Term: 3, Kind: EntryNoop}, {Index: 2, Term: 3, Kind: EntryCommand}}})
+	if a.step(Message{Kind: MsgTimeoutNow, From: 2, Term: 3, Index: 1, LogTerm: 3}); a.Term() != 3 {
+		t.Errorf("%s of term %d", a.Role(), a.Term())
+	}
+}
+
+// The target obeys only while the transfer lasts, even if it hears nothing else from the leader,
+// as after a pause. The two clocks have nothing in common.
+func TestTimeoutNowExpiresWithTheTransfer(t *testing.T) {
+	for delay, want := range map[Time]Role{299 * millisecond: Candidate, 301 * millisecond: Follower} {
+		leader, target := newTestNode(t, 1, 2, 3), newTestNode(t, 1, 2, 3)
+		target.now = 3600_000 * millisecond
+		deliver := func(from, to *testNode, kind MessageKind) { // each is n2 for the other
+			i := slices.IndexFunc(from.sent, func(m Message) bool { return m.Kind == kind && m.To == 2 })
+			if i < 0 {
+				t.Fatalf("no %s was sent", kind)
+			}
+			m := from.sent[i]
+			m.From = 2
+			to.step(m)
+		}
+		leader.elect()
+		deliver(leader, target, MsgAppend)
+		deliver(target, leader, MsgAppendResp)
+		leader.now, target.now = leader.now+20*millisecond, target.now+20*millisecond
+		if err := leader.Transfer(leader.now, 2); err != nil {
+			t.Fatal(err)
+		}
+		leader.drainAll()
+		target.now += delay
+		if deliver(leader, target, MsgTimeoutNow); target.Role() != want {
+			t.Errorf("after %d ms: got %s, want %s", delay/millisecond, target.Role(), want)
+		}
+	}
+}
+
 func TestRefusalsAppendNothing(t *testing.T) {
 	a := newTestNode(t, 1, 2, 3)
 	refused := func(name string, want error) {

@@ -36,6 +36,10 @@ type progress struct {
 	// since is when the oldest unanswered message was sent, or when the last response arrived.
 	since Time
 
+	// ahead is how far its clock is ahead of ours at least, if knowsClock is set.
+	ahead      Time
+	knowsClock bool
+
 	lastSeen Time   // when we last heard from it in this term
 	readAck  uint64 // the last read round that it answered
 	leaseAt  Time   // when that round's heartbeat was sent

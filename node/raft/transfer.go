@@ -64,12 +64,39 @@ func (n *Node) sendTimeoutNow(to ID) {
 	n.lead.noLease = true
 	n.send(Message{
 		Kind: MsgTimeoutNow, To: to, Index: n.log.last(), LogTerm: n.log.lastTerm(),
+		Clock: n.transferEnd(n.peer(to)),
 	}, 0)
 }
 
+// readClock records the time that a follower reports. The answer took a while, so its clock is
+// already further on.
+func (n *Node) readClock(m *Message) {
+	if p := n.peer(m.From); p != nil && m.Clock != 0 {
+		p.ahead, p.knowsClock = m.Clock-n.now, true
+	}
+}
+
+// transferEnd returns a time that the clock of p reaches before we give up the transfer, or zero if
+// p does not report its clock. Only liveness depends on it, so drift does not matter.
+func (n *Node) transferEnd(p *progress) Time {
+	if !p.knowsClock {
+		return 0
+	}
+	end := n.now + n.opts.ElectionTimeout // a removed leader does not wait for its successor
+	if t := &n.lead.transfer; t.to != 0 {
+		end = t.deadline
+	}
+	return end + p.ahead
+}
+
 // onTimeoutNow campaigns at once and without a pre-vote, which the leader's followers would refuse.
-// A message that arrives late, or at a node that lacks the leader's last entry, is ignored.
+// It ignores the message if this node lacks the leader's last entry, or if the leader has given up:
+// the time is over, or it has appended more entries. An election would depose a leader that works,
+// for a candidate that may be unable to win.
 func (n *Node) onTimeoutNow(m *Message) {
+	if m.Clock != 0 && n.now >= m.Clock || n.log.last() > m.Index {
+		return
+	}
 	if n.role != Leader && n.mayLead() && n.log.matches(m.Index, m.LogTerm) {
 		n.campaign(true)
 	}

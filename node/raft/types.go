@@ -114,6 +114,9 @@ type Message struct {
 	// Never reused.
 	Context uint64
 	Force   bool // Vote: a leader asked for this election (leadership transfer)
+	// Clock is a time on the follower's clock. HeartbeatResp, AppendResp without Reject: when it
+	// answered. TimeoutNow: when the transfer ends. Nodes of the first releases leave it zero.
+	Clock Time
 
 	Snapshot *SnapshotMeta // Snapshot
 }
