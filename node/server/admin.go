@@ -34,12 +34,12 @@ func (s *Server) onLoop(f func(*loop) *Error) *Error {
 	}
 }
 
-// waitFor polls the status until cond holds.
+// waitFor polls the status until cond holds. Its errors are not definite: what has begun may go on.
 func (s *Server) waitFor(deadline time.Time, cond func(Status) bool) *Error {
 	for {
 		st, err := s.Status()
 		if err != nil {
-			return errStopping()
+			return errUndecided(err)
 		}
 		if cond(st) {
 			return nil

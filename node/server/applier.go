@@ -1,6 +1,7 @@
 package server
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -28,8 +29,9 @@ type applier struct {
 	lastSize     atomic.Int64
 	snapshotting atomic.Bool
 
-	mu      sync.Mutex // guards queue and closed
+	mu      sync.Mutex // guards queue, queued and closed
 	queue   []applyJob
+	queued  int // the reads in queue
 	closed  bool
 	wake    chan struct{}
 	stopped chan struct{}
@@ -85,11 +87,26 @@ func newApplier(m *kv.Machine, in *inbox, store *snapshot.Store, policy snapshot
 	return a
 }
 
+// add queues a job. If too many reads are queued already, it fails those of the job instead.
 func (a *applier) add(j applyJob) {
+	var refused []readJob
 	a.mu.Lock()
-	a.queue = append(a.queue, j)
+	if a.queued >= maxQueued {
+		refused, j.reads = j.reads, nil
+	}
+	for _, r := range j.reads {
+		a.queued += len(r.reads)
+	}
+	if refused == nil || len(j.entries) > 0 || j.restore != nil {
+		a.queue = append(a.queue, j)
+	}
 	a.mu.Unlock()
 	signal(a.wake)
+	for _, r := range refused {
+		for _, one := range r.reads {
+			one.fail(errOverloaded())
+		}
+	}
 }
 
 func (a *applier) run() {
@@ -97,7 +114,7 @@ func (a *applier) run() {
 	var jobs []applyJob
 	for range a.wake {
 		a.mu.Lock()
-		jobs, a.queue = a.queue, jobs[:0]
+		jobs, a.queue, a.queued = a.queue, jobs[:0], 0
 		closed := a.closed
 		a.mu.Unlock()
 		before := a.machine.Applied()
@@ -192,13 +209,24 @@ func (a *applier) applyEntries(j *applyJob) {
 	}
 }
 
+// abortIfAbandoned fails a read if its client waits no longer, and reports whether it did.
+func abortIfAbandoned(r *read) bool {
+	if r.awaited == nil || r.awaited() {
+		return false
+	}
+	r.fail(errReadAborted())
+	return true
+}
+
 // serveReads serves the reads whose index has been applied.
 func (a *applier) serveReads(j *applyJob) {
 	a.waiting = append(a.waiting, j.reads...)
 	kept := a.waiting[:0]
 	for _, r := range a.waiting {
 		if uint64(r.index) > a.machine.Applied() {
-			kept = append(kept, r)
+			if r.reads = slices.DeleteFunc(r.reads, abortIfAbandoned); len(r.reads) > 0 {
+				kept = append(kept, r)
+			}
 			continue
 		}
 		for _, one := range r.reads {

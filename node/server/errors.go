@@ -1,6 +1,7 @@
 package server
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 
@@ -67,6 +68,16 @@ func errInterrupted() *Error {
 
 func errTimeout(definite bool) *Error {
 	return &Error{http.StatusGatewayTimeout, "timeout", "no decision within the time", definite, 0}
+}
+
+// errUndecided is the error of a request that has begun, if the node cannot say how it ended.
+func errUndecided(status error) *Error {
+	if e, ok := errors.AsType[*Error](status); ok && e.Code == errTimeout(false).Code {
+		return errTimeout(false)
+	}
+	e := errInterrupted()
+	e.Message = "the node stopped after the change had begun"
+	return e
 }
 
 func errReadAborted() *Error {

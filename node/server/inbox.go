@@ -3,6 +3,7 @@ package server
 import (
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/raftcheck/raftcheck/node/kv"
 	"github.com/raftcheck/raftcheck/node/peer"
@@ -111,7 +112,8 @@ func (in *inbox) close() {
 	signal(in.wake)
 }
 
-// maxQueued bounds how many requests wait for the loop, of each kind.
+// maxQueued bounds how many requests wait for the loop, of each kind, and how many reads wait for
+// the applier.
 const maxQueued = 16 << 10
 
 // answerer receives the answer to a request exactly once, with the request's id. It must not block.
@@ -165,6 +167,13 @@ type read struct {
 	limit  int
 	id     uint64
 	to     answerer
+	// awaited reports whether the client still waits for the answer; nil if it always does.
+	awaited func() bool
+}
+
+// until returns a function that reports whether the deadline is still ahead.
+func until(deadline time.Time) func() bool {
+	return func() bool { return time.Now().Before(deadline) }
 }
 
 func (r *read) fail(err *Error) { r.to.answer(r.id, answer{err: err}) }

@@ -62,6 +62,7 @@ func (p *pipe) end() {
 func (p *pipe) readAll(r *bufio.Reader) error {
 	var writes []*write
 	var reads []*read
+	awaited := p.isOpen
 	for {
 		if err := p.await(r); err != nil {
 			return err
@@ -81,11 +82,11 @@ func (p *pipe) readAll(r *bufio.Reader) error {
 			}
 			writes = append(writes, &write{data: body, id: id, to: p})
 		case wire.KindGet, wire.KindStale:
-			rd := &read{key: string(body), id: id, to: p}
+			rd := &read{key: string(body), id: id, to: p, awaited: awaited}
 			if e := validate(&kv.Command{Op: kv.OpGet, Key: rd.key}); e != nil {
 				rd.fail(e)
 			} else if kind == wire.KindStale {
-				_ = p.s.submitRead(rd, true) // never fails
+				_ = p.s.submitRead(rd, true) // a refusal comes as the answer
 			} else {
 				reads = append(reads, rd)
 			}
@@ -120,6 +121,12 @@ func (p *pipe) await(r *bufio.Reader) error {
 			return err
 		}
 	}
+}
+
+func (p *pipe) isOpen() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return !p.ended
 }
 
 // waiting reports whether any request is unanswered.

@@ -201,7 +201,7 @@ func (s *Server) write(c kv.Command, timeout time.Duration) answer {
 // read reads from the state machine. The read is linearizable unless stale is set.
 func (s *Server) read(r read, stale bool, timeout time.Duration) answer {
 	done := newWaiter()
-	r.to = done
+	r.to, r.awaited = done, until(time.Now().Add(timeout))
 	if err := s.submitRead(&r, stale); err != nil {
 		return answer{err: err}
 	}
