@@ -31,8 +31,9 @@ vet: ## go vet
 	$(GO) vet ./...
 
 .PHONY: vet-bench
-vet-bench: ## go vet of node/bench, which is a module of its own; a minute the first time
+vet-bench: ## go vet of the benchmarks that are modules of their own; minutes the first time
 	cd node/bench && $(GO) vet ./...
+	cd nemesis/agent/crashfs/bench && GOOS=linux $(GO) vet ./...
 
 .PHONY: fix-check
 fix-check: ## fail if go fix knows a newer, clearer way
@@ -80,6 +81,10 @@ bench: ## benchmarks, for benchstat; COUNT=6
 .PHONY: bench-node
 bench-node: node ## the node beside etcd and hashicorp/raft, in alternating rounds; takes minutes
 	cd node/bench && $(GO) run . -raftnode $(CURDIR)/bin/raftnode
+
+.PHONY: bench-disk
+bench-disk: ## Badger, Pebble, bbolt and SQLite on crashfs and on the plain disk; needs root and sqlite3
+	cd nemesis/agent/crashfs/bench && CGO_ENABLED=0 $(GO) run . $(FLAGS)
 
 .PHONY: bench-check
 bench-check: ## the checker beside plain porcupine, on the same histories; takes minutes
