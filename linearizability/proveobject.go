@@ -21,11 +21,19 @@ type invalidObject struct {
 	model    *Model
 	ops      []generalOp
 	frontier *objectFrontier // nil if the model does not say what operations find
+	stepCost int64           // what one step of a search takes from the budget for a proof
 }
+
+// queueStepCost is the cost of a step in a queue. The search for a proof hides the answers of
+// dequeues, and a dequeue without an answer leads to a new state for each element that it may take.
+const queueStepCost = 200
 
 func newInvalidObject(m *Model, ops []generalOp) *invalidObject {
 	slices.SortStableFunc(ops, func(a, b generalOp) int { return cmp.Compare(a.call, b.call) })
-	s := &invalidObject{model: m, ops: ops}
+	s := &invalidObject{model: m, ops: ops, stepCost: 1}
+	if _, isQueue := m.Functions["dequeue"]; isQueue && m.rules != nil {
+		s.stepCost = queueStepCost
+	}
 	if m.finds != nil { // otherwise there can be too many states
 		s.frontier = newObjectFrontier(m, ops)
 	}
@@ -66,7 +74,12 @@ func (s *invalidObject) decide(
 		ops, kept = append(ops, o), append(kept, i)
 	}
 	ops, seen := s.model.observed(ops)
-	return s.model.decide(ctx, ops, budget).Decision, positions(kept, seen)
+	budget.Steps = max(budget.Steps/s.stepCost, 1)
+	d := s.model.decide(ctx, ops, budget)
+	if d.Engine != "rules" {
+		d.Steps *= s.stepCost
+	}
+	return d.Decision, positions(kept, seen)
 }
 
 func (s *invalidObject) quickProof(int64) []int32 { return nil }
@@ -120,6 +133,10 @@ func (s *invalidObject) impossible(known, maybe []int32) bool {
 	}
 	for _, i := range maybe {
 		few = append(few, s.ops[i].unknown())
+	}
+	if s.stepCost > 1 && len(maybe) > 0 { // porcupine takes seconds for dequeues without answers
+		budget := register.Budget{Steps: askSteps / s.stepCost, Bytes: 256 << 20}
+		return s.model.decide(context.Background(), few, budget).Answer == register.Illegal
 	}
 	k, in := newMachine(s.model, few)
 	return k.confirm(in)

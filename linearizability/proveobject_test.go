@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -115,6 +116,45 @@ func TestReachableGivesUpEarlyOnAListThatGrows(t *testing.T) {
 		got := len(f.reachable(map[int32]bool{0: true}))
 		if gaveUp := f.steps <= 0; got > c.most || gaveUp != c.wantGivingUp {
 			t.Errorf("%s: got %d states, gave up %v; want at most %d", c.name, got, gaveUp, c.most)
+		}
+	}
+}
+
+// TestQueueProofNeedsNoLongSearch checks that a violation which the rules find is explained by a
+// few operations, although many dequeues overlap. The clients use two queues that the history does
+// not tell apart.
+func TestQueueProofNeedsNoLongSearch(t *testing.T) {
+	const clients, rounds = 16, 20
+	rng := rand.New(rand.NewPCG(1, 2))
+	queues := map[int][]string{}
+	var ops []generalOp
+	for i := range clients * rounds {
+		now := int64(10 * i)
+		o := generalOp{call: now - rng.Int64N(10*clients), ret: now + rng.Int64N(10*clients), id: i}
+		o.F, o.Arg, o.Answer, o.Answered = "dequeue", "null", "null", true
+		switch q := queues[i%2]; {
+		case rng.IntN(2) == 0:
+			o.F, o.Arg = "enqueue", strconv.Itoa(i)
+			queues[i%2] = append(q, o.Arg)
+		case len(q) > 0:
+			o.Answer, queues[i%2] = q[0], q[1:]
+		}
+		o.call, o.ret = o.call+10*clients, o.ret+10*clients
+		ops = append(ops, o)
+	}
+	for _, name := range []string{"fifo-queue", "unordered-queue"} {
+		m, err := ModelNamed(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if d := decideObject(t.Context(), m, ops, DefaultBudget()); d.Answer != register.Illegal {
+			t.Fatalf("%s: got %v, want an illegal history", name, d.Answer)
+		}
+		r := newInvalidObject(m, slices.Clone(ops))
+		p, found := prove(t.Context(), r)
+		if !found || len(p.core) > 2*clients || !p.confirm(t.Context(), r) {
+			t.Errorf("%s: got a core of %d operations, want a small one that is confirmed", name,
+				len(p.core))
 		}
 	}
 }

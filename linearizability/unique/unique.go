@@ -80,13 +80,19 @@ func Bag(ops []Op) register.Decision {
 	var p plan
 	held := presence(ops, all)
 	full := union(held)
+	open := slices.ContainsFunc(ops, func(o Op) bool { return o.Takes && o.Maybe })
+	if open {
+		if core := emptyBeforeTaken(ops, held); core != nil {
+			return illegal(core...)
+		}
+	}
 	for i := range ops {
 		if !ops[i].Takes || ops[i].Maybe || ops[i].Element != "" {
 			continue
 		}
 		at := emptyFrom(full, ops[i].Call)
 		if at > ops[i].Ret {
-			if slices.ContainsFunc(ops, func(o Op) bool { return o.Takes && o.Maybe }) {
+			if open {
 				return undecided("an operation without an answer may have taken what is missing")
 			}
 			return illegal(append(holders(held, ops[i].Call), int32(i))...)
@@ -110,6 +116,20 @@ func Bag(ops []Op) register.Decision {
 		}
 	}
 	return p.legal()
+}
+
+// emptyBeforeTaken finds an operation that found the queue empty while it held elements that were
+// taken later, and returns it with the operations on those elements, or nil. No operation without
+// an answer can explain that, because an element is taken only once.
+func emptyBeforeTaken(ops []Op, held []stay) (core []int32) {
+	held = slices.DeleteFunc(slices.Clone(held), func(s stay) bool { return s.take < 0 })
+	full := union(held)
+	for i, o := range ops {
+		if o.Takes && !o.Maybe && o.Element == "" && emptyFrom(full, o.Call) > o.Ret {
+			return append(holders(held, o.Call), int32(i))
+		}
+	}
+	return nil
 }
 
 // stay is the open interval in which an element is certainly in a queue.
