@@ -97,18 +97,17 @@ func (r *Reading) ask(q Question) {
 
 // unknownFunction records a doubt about an unrecognised function. Its effect could change any
 // verdict.
-func (b *builder) unknownFunction(f *fact, line int) {
+func (r *reader) unknownFunction(f *fact, line int) {
 	where := f.field.source
-	if mapped := b.sources["f"]; mapped != "" {
+	if mapped := r.sources["f"]; mapped != "" {
 		where = "(" + mapped + ")"
 	}
 	name, value := nameOf(f.value), f.value
 	if value[0] == '"' {
 		value = quoted([]byte(name))
 	}
-	b.blind = true
 	is := fmt.Sprintf("=%s==%.40s", where, value)
-	b.out.doubt(Doubt{
+	r.out.doubt(Doubt{
 		Line: line, Text: fmt.Sprintf("the function %.40q is not known", name), Valid: true,
 		Invalid: true, rule: "FUNCTION" + is, Hint: fmt.Sprintf("--map 'read%s' if it reads, or another "+
 			"function in place of read; --map 'ignore%[1]s' leaves it out", is),
@@ -185,30 +184,30 @@ func (f *field) isPath() bool {
 
 // keysFromPaths uses URL paths as keys if reads return what was written to the same path. If the
 // map marks such a field as unused, it asks a question instead.
-func (b *builder) keysFromPaths(all []*call) {
-	for _, f := range b.unrecognised {
-		unused := slices.Contains(b.unused, f.source)
-		if b.keyed || b.opts.Keyed == No || b.sources["key"] != "" || !f.isPath() ||
-			b.uses(f) && !unused || len(f.values) < 2 {
+func (p *callParser) keysFromPaths(all []*call) {
+	for _, f := range p.unrecognised {
+		unused := slices.Contains(p.unused, f.source)
+		if p.hasKeyField || p.opts.Keyed == No || p.sources["key"] != "" || !f.isPath() ||
+			p.uses(f) && !unused || len(f.values) < 2 {
 			continue
 		}
 		same, others := f.countReads(all)
 		switch {
 		case same == 0 || others > 0:
 		case unused:
-			rest, rule := slices.Clone(b.unused), ""
+			rest, rule := slices.Clone(p.unused), ""
 			rest = slices.DeleteFunc(rest, func(source string) bool { return source == f.source })
 			if len(rest) > 0 {
 				rule = "unused=" + strings.Join(rest, ",")
 			}
-			b.out.ask(Question{Invalid: true, Weaker: true, Else: b.opts.with(rule, "unused"),
+			p.out.ask(Question{Invalid: true, Weaker: true, Else: p.opts.with(rule, "unused"),
 				Text: fmt.Sprintf("reads found only what was written with the same %s, which seems to be "+
 					"the key", f.source),
 				Hint: fmt.Sprintf("leave %s out of unused if it is, or say --keyed no", f.source)})
 		default:
-			b.keyed, f.known = true, true
+			p.hasKeyField, f.known = true, true
 			for _, c := range all {
-				c.key = b.texts.of(f.of(c))
+				c.key = p.keyTexts.of(f.of(c))
 			}
 		}
 	}
@@ -217,13 +216,13 @@ func (b *builder) keysFromPaths(all []*call) {
 // askKey asks whether an unrecognised field is the key. It skips fields that are constant, that
 // have only one value on success, or that the user's map mentions. A field that differs almost
 // every time, or that many requests lack, is a candidate only if all reads are consistent with it.
-func (b *builder) askKey(all []*call) {
-	if b.sources["key"] != "" {
+func (d *formatDetector) askKey(all []*call) {
+	if d.sources["key"] != "" {
 		return
 	}
 	var fields []*field
-	for _, f := range b.unrecognised {
-		if f.known || b.uses(f) || len(f.values) < 2 {
+	for _, f := range d.unrecognised {
+		if f.known || d.uses(f) || len(f.values) < 2 {
 			continue
 		}
 		same, others := f.countReads(all)
@@ -233,7 +232,7 @@ func (b *builder) askKey(all []*call) {
 		}
 		proven := 0
 		for value := range f.values {
-			if b.isProven(f, []byte(value)) {
+			if d.evidence.isProven(f, []byte(value)) {
 				proven++
 			}
 		}
@@ -246,15 +245,15 @@ func (b *builder) askKey(all []*call) {
 	})
 	const most = 3
 	for _, f := range fields[:min(most, len(fields))] {
-		key := b.source(f)
+		key := d.source(f)
 		if known := all[0].facts.fact(partKey); known != nil {
-			key = "[" + b.source(known.field) + "," + key + "]"
+			key = "[" + d.source(known.field) + "," + key + "]"
 		}
-		b.out.ask(Question{
+		d.out.ask(Question{
 			Text: fmt.Sprintf("line %d: it is not known whether %s is the key of an operation: the name "+
-				"of its register, lock or queue", f.line, b.source(f)),
-			Hint: fmt.Sprintf("--map 'key=%s' if it is, --map 'unused=%s' if not", key, b.source(f)),
-			Else: b.opts.with("key=" + key), Weaker: true, Invalid: b.keyed,
+				"of its register, lock or queue", f.line, d.source(f)),
+			Hint: fmt.Sprintf("--map 'key=%s' if it is, --map 'unused=%s' if not", key, d.source(f)),
+			Else: d.opts.with("key=" + key), Weaker: true, Invalid: d.hasKeyField,
 		})
 	}
 }

@@ -59,11 +59,11 @@ func trimmed(b, value []byte) (out []byte, unknown string) {
 
 // etcdRequest interprets a request to etcd. A request that cannot affect the verdict gets no
 // function.
-func (b *builder) etcdRequest(c *call) error {
+func (r *reader) etcdRequest(c *call) error {
 	request, strange := trimmed(nil, c.facts.inRequest(partRequest))
 	response, also := trimmed(nil, orNull(c.facts.inReply(partReply)))
 	if strange += also; strange != "" {
-		b.out.doubt(Doubt{Line: c.line, Valid: true, Invalid: true,
+		r.out.doubt(Doubt{Line: c.line, Valid: true, Invalid: true,
 			Text: fmt.Sprintf("the field %.40q of a request of etcd is not known", strange)})
 	}
 	var res struct {

@@ -5,7 +5,7 @@ import "slices"
 // findValues identifies the fields for written and read values when no recognised field has them.
 // It looks for a pair of fields where reads return in one what was written in the other, as in
 // {"op":"add","elem":7} and {"op":"read","elems":[7]}. It does nothing if several pairs match.
-func (b *builder) findValues(all []*call) {
+func (r *reader) findValues(all []*call) {
 	var writes, finds []*call
 	replaced := map[string]bool{} // what a cas wrote
 	for _, c := range all {
@@ -18,8 +18,8 @@ func (b *builder) findValues(all []*call) {
 			finds = append(finds, c)
 		}
 	}
-	from, written := b.valueFields(writes, partArgument, partValue, partContent, partNew)
-	to, read := b.valueFields(finds, partValue, partAnswer)
+	from, written := r.valueFields(writes, partArgument, partValue, partContent, partNew)
+	to, read := r.valueFields(finds, partValue, partAnswer)
 	if written && read {
 		return
 	}
@@ -66,8 +66,8 @@ func (b *builder) findValues(all []*call) {
 	}) {
 		return
 	}
-	b.note("reads found in %s what was written in %s: these are the values", b.source(pair[1]),
-		b.source(pair[0]))
+	r.note("reads found in %s what was written in %s: these are the values", r.source(pair[1]),
+		r.source(pair[0]))
 	for _, c := range all {
 		for i := range c.facts {
 			f := &c.facts[i]
@@ -85,7 +85,7 @@ func (b *builder) findValues(all []*call) {
 
 // valueFields returns the fields that could hold the values of operations: the one that is
 // recognised as one of parts, or else all unrecognised fields.
-func (b *builder) valueFields(all []*call, parts ...part) (fields []*field, known bool) {
+func (r *reader) valueFields(all []*call, parts ...part) (fields []*field, known bool) {
 	for _, c := range all {
 		for _, f := range c.facts {
 			if slices.Contains(parts, f.part) && !isEmpty(orNull(f.value)) {
@@ -93,7 +93,7 @@ func (b *builder) valueFields(all []*call, parts ...part) (fields []*field, know
 			}
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(b.unrecognised), b.explains), false
+	return slices.DeleteFunc(slices.Clone(r.unrecognised), r.explains), false
 }
 
 // valuesOf returns the values of f in c: the elements of a list, or a single value.

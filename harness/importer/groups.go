@@ -49,12 +49,12 @@ func (f *field) groups(records int) bool {
 }
 
 // doubtGroups puts an INVALID verdict in doubt if a field seems to group operations.
-func (b *builder) doubtGroups() {
-	for _, f := range b.unrecognised {
-		if !f.known && !b.explains(f) && f.groups(b.number) {
-			b.out.doubt(Doubt{Line: f.line, Invalid: true, Text: fmt.Sprintf("several records have the "+
+func (r *reader) doubtGroups() {
+	for _, f := range r.unrecognised {
+		if !f.known && !r.explains(f) && f.groups(r.number) {
+			r.out.doubt(Doubt{Line: f.line, Invalid: true, Text: fmt.Sprintf("several records have the "+
 				"same %s; if they belong together, as in a transaction, none can be judged alone",
-				b.source(f)), Hint: fmt.Sprintf("--map 'unused=%s' if they do not", b.source(f))})
+				r.source(f)), Hint: fmt.Sprintf("--map 'unused=%s' if they do not", r.source(f))})
 		}
 	}
 }

@@ -65,12 +65,12 @@ func (e *valueSet) example() string { return slices.Min(slices.Collect(maps.Keys
 // reconcile checks that written and read values are comparable. If no read value has the type of a
 // written one and the reason is unknown, a seemingly impossible operation may be legal, so
 // reconcile records a doubt.
-func (b *builder) reconcile(all []*call) {
+func (n *normalizer) reconcile(all []*call) {
 	var gave, got valueSet
 	common := false // values were read that had been written, or their sum
 	for _, c := range all {
 		answer, value := c.answer, c.written()
-		if p, isList := split(answer); isList && (b.lists || c.f == "drain") {
+		if p, isList := split(answer); isList && (n.lists || c.f == "drain") {
 			answer = p.all[0] // nil if there is none
 		}
 		if isStep(c.f) && isNull(value) {
@@ -81,7 +81,7 @@ func (b *builder) reconcile(all []*call) {
 			got.add(c, answer)
 		case roleOf(c.f) == roleWrite || c.f == "cas":
 			gave.add(c, value)
-			common = common || c.f == "append" || isStep(c.f) || c.f == "add" && !b.lists
+			common = common || c.f == "append" || isStep(c.f) || c.f == "add" && !n.lists
 		}
 	}
 	for value := range got.values {
@@ -92,22 +92,22 @@ func (b *builder) reconcile(all []*call) {
 	switch both := gave.kinds | got.kinds; {
 	case gave.first == nil || got.first == nil:
 	case !common && (gave.kinds&got.kinds != 0 || both&^scalars == 0) &&
-		(len(got.values) > 1 || len(b.unrecognised) > 0):
-		b.out.doubt(Doubt{Line: got.first.end().line, Invalid: true,
+		(len(got.values) > 1 || len(n.unrecognised) > 0):
+		n.out.doubt(Doubt{Line: got.first.end().line, Invalid: true,
 			Hint: "--map 'value=… answer=…' can convert them to the same form",
 			Text: fmt.Sprintf("what was read, such as %.40q, was never written, and what was written, "+
 				"such as %.40q, was never read", got.example(), gave.example())})
 	case !mixed && gave.kinds&got.kinds != 0, both&^scalars == 0:
 	case got.kinds == lists && gave.kinds&^scalars == 0 &&
-		(b.opts.Model == "" || strings.Contains(b.opts.Model, "set")):
-		b.note("reads answer lists of what was written: a write is taken for an add to a set")
+		(n.opts.Model == "" || strings.Contains(n.opts.Model, "set")):
+		n.note("reads answer lists of what was written: a write is taken for an add to a set")
 		for _, c := range all {
 			if c.f == "write" || c.f == "put" {
 				c.f = "add"
 			}
 		}
 	default: // they cannot be compared
-		b.out.doubt(Doubt{Line: 1, Invalid: true,
+		n.out.doubt(Doubt{Line: 1, Invalid: true,
 			Hint: "--map 'value=…' or 'answer=…' can convert them to the same form",
 			Text: fmt.Sprintf("the written values are %v, but the read values are %v", gave.kinds,
 				got.kinds)})

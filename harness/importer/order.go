@@ -240,3 +240,24 @@ func fromZero(times []int64) {
 		}
 	}
 }
+
+// spread converts times to seconds if they are too close together to be nanoseconds.
+func (r *reader) spread(all []moment) {
+	n := len(all)
+	if n == 0 || !tooDenseForNanos(all[0].time, all[n-1].time, n) {
+		if n > 0 && r.clock.isCounter() && !r.isJepsens() && r.names.within["Input"] == nil {
+			r.note("the unit of the times is not known, and they are taken for nanoseconds; a map can " +
+				"multiply them: start=.NAME*1000")
+		}
+		return
+	}
+	for i := range all {
+		all[i].time *= int64(time.Second)
+	}
+	if all[0].from == missing {
+		r.note("the history has no times: operation 3 is shown at 3 s")
+		return
+	}
+	r.note("the times are too close to be nanoseconds: the last, %d, is shown as seconds",
+		all[n-1].time/int64(time.Second))
+}

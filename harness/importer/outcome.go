@@ -2,7 +2,6 @@ package importer
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -39,17 +38,49 @@ type unknownWord struct {
 	line int
 }
 
+// outcomeDecider decides the outcomes of operations, and collects what it has to ask about.
+type outcomeDecider struct {
+	*reader
+	layout
+	outcomeEvidence
+	// unknownWords may say how an operation ended. They appear in a field for outcomes, in other
+	// fields, or in both.
+	unknownWords                               []unknownWord
+	unknownInOutcomeField, unknownInOtherField bool
+	// readsUnidentified is set if the reads or their answers were not identified, so that no word can
+	// be proven to mean success.
+	readsUnidentified bool
+	sparseFields      []*field     // fields that only some operations have, including reads
+	firstError        *unknownWord // the first error after which a change may have happened
+}
+
+// decideOutcomes sets the outcome of each call, and asks about words that are not understood.
+func (r *reader) decideOutcomes(all []*call, l layout) *outcomeEvidence {
+	d := &outcomeDecider{reader: r, layout: l, readsUnidentified: l.hasUnknownFunctions,
+		outcomeEvidence: outcomeEvidence{successWords: map[word]int{}, written: map[string]bool{},
+			unwrittenAnswers: map[string]int{}}}
+	d.learn(all)
+	for _, c := range all {
+		if c.ended = d.outcome(c); reads(c.f) && c.ended != happened {
+			c.answer = nil
+		}
+		d.checkMissing(c)
+	}
+	d.askOutcome()
+	return &d.outcomeEvidence
+}
+
 // outcome returns the outcome of an operation from its whole reply. One word that indicates failure
 // outweighs any that indicate success. An outcome given by Jepsen or by the map is final, except
 // for a compare-and-set that is ok but returns false.
-func (b *builder) outcome(c *call) outcome {
+func (d *outcomeDecider) outcome(c *call) outcome {
 	if !c.hasEnded() {
 		return unsure
 	}
 	if certain := c.facts.reply(partOutcome); certain != nil {
 		switch o := outcomeOf(certain.value); {
 		case o == notUnderstood:
-			return b.ask(c, certain)
+			return d.ask(c, certain)
 		case o == happened && slices.ContainsFunc(c.facts, c.isRefusal):
 			return refused
 		default:
@@ -58,17 +89,17 @@ func (b *builder) outcome(c *call) outcome {
 	}
 	out := happened
 	for i := range c.facts {
-		if o := b.factOutcome(c, &c.facts[i]); o != happened && out != unsure {
+		if o := d.factOutcome(c, &c.facts[i]); o != happened && out != unsure {
 			out = o
 		}
 	}
-	if out == happened && reads(c.f) && b.hasSparseField(c) &&
-		b.opts.unknownOutcomes == distrustSparseReads {
+	if out == happened && reads(c.f) && d.hasSparseField(c) &&
+		d.opts.unknownOutcomes == distrustSparseReads {
 		return unsure
 	}
-	if out == happened && b.hasUnknownWord(c) {
-		b.inOtherField = true
-		switch b.opts.unknownOutcomes {
+	if out == happened && d.hasUnknownWord(c) {
+		d.unknownInOtherField = true
+		switch d.opts.unknownOutcomes {
 		case assumeUnknown:
 			return unsure
 		case assumeFailed:
@@ -79,7 +110,7 @@ func (b *builder) outcome(c *call) outcome {
 }
 
 // factOutcome returns the outcome that one fact indicates.
-func (b *builder) factOutcome(c *call, f *fact) outcome {
+func (d *outcomeDecider) factOutcome(c *call, f *fact) outcome {
 	value := f.truth()
 	o := outcomeOf(value)
 	switch {
@@ -88,17 +119,17 @@ func (b *builder) factOutcome(c *call, f *fact) outcome {
 	case c.isRefusal(*f):
 		return refused
 	case f.part == partValue || f.part == partAnswer:
-		if !b.isState(c, value) {
+		if !d.isState(c, value) {
 			return happened
 		}
 	case f.part == partError && isEmpty(value):
 		return happened
 	case f.part == partError && (o == notUnderstood || string(value) == "true"):
-		if b.opts.unknownOutcomes == assumeErrorsFailed {
+		if d.opts.unknownOutcomes == assumeErrorsFailed {
 			return failed
 		}
-		if roleOf(c.f) != roleNoArg && b.firstError == nil {
-			b.firstError = &unknownWord{word{f.field, string(value)}, c.end().line}
+		if roleOf(c.f) != roleNoArg && d.firstError == nil {
+			d.firstError = &unknownWord{word{f.field, string(value)}, c.end().line}
 		}
 		return unsure // there was an error
 	case f.part == partFound && string(value) == "false":
@@ -112,12 +143,12 @@ func (b *builder) factOutcome(c *call, f *fact) outcome {
 	switch {
 	case o != notUnderstood:
 		return o
-	case b.isProven(f.field, value):
+	case d.isProven(f.field, value):
 		return happened
-	case reads(c.f) && isNull(c.answer) && b.found:
+	case reads(c.f) && isNull(c.answer) && d.provenWithoutAnswer:
 		return unsure // this file reports an empty result differently
 	}
-	return b.ask(c, f)
+	return d.ask(c, f)
 }
 
 // isRefusal reports whether f is the answer false to a compare-and-set.
@@ -129,12 +160,12 @@ func (c *call) isRefusal(f fact) bool {
 // isState reports whether the answer of an operation is its outcome. That requires that the
 // function returns nothing else, or returns it in another field, and that the answer does not
 // repeat the written value.
-func (b *builder) isState(c *call, answer []byte) bool {
+func (d *outcomeDecider) isState(c *call, answer []byte) bool {
 	switch {
 	case isNull(answer) || !isScalar(answer) || same(answer, c.written()):
 		return false
 	case reads(c.f):
-		return b.answers && string(answer) != string(c.answer)
+		return d.answersInValueField && string(answer) != string(c.answer)
 	}
 	return roleOf(c.f) != roleOther && !isStep(c.f) && (answer[0] == '"' || isTruth(answer))
 }
@@ -165,176 +196,15 @@ func (all facts) reply(p part) *fact {
 	return &all[i]
 }
 
-// learn collects what the operations themselves prove: which values were written, which words mean
-// success, and which unrecognised fields differ between calls of the same function.
-func (b *builder) learn(all []*call) {
-	b.exact = !b.isJepsens() // Jepsen's outcomes are certain
-	for _, c := range all {
-		switch value := c.written(); {
-		case c.f == "append" || c.f == "add" || isStep(c.f) || roleOf(c.f) == roleOther:
-			b.exact = false
-		case b.exact && !reads(c.f) && isScalar(value):
-			b.written[plainText(value)] = true
-		}
-	}
-	b.exact = b.exact && len(b.written) > 0
-	for scalar := range scalarsIn(cellValue(b.opts.Initial)) {
-		b.written[plainText(scalar)] = true
-	}
-	for _, c := range all {
-		if reads(c.f) && c.hasEnded() && !b.written[plainText(c.answer)] {
-			b.unwritten[plainText(c.answer)]++
-		}
-	}
-	last := map[string]*call{} // by client
-	var held []*call
-	releasesOnlyHeld := false // clients release only what they acquired
-	for _, c := range all {
-		client := string(c.facts.client())
-		switch before := last[client]; {
-		case b.isAnswered(c):
-			b.prove(c)
-		case client == "" || before == nil || !isLock(c.f) || !acquires(before.f):
-		case acquires(c.f):
-			releasesOnlyHeld = true
-		default:
-			held = append(held, before)
-		}
-		last[client] = c
-	}
-	for _, c := range held {
-		if releasesOnlyHeld || !b.keyed {
-			b.prove(c)
-		}
-	}
-	for _, c := range all {
-		b.found = b.found || reads(c.f) && isNull(c.answer) &&
-			slices.ContainsFunc(c.facts, func(f fact) bool {
-				return f.tellsOutcome() && b.isProven(f.field, f.value)
-			})
-	}
-	b.findCodes(all)
-	for _, f := range b.unrecognised {
-		if !f.known && !b.explains(f) {
-			f.varies = b.variesIn(f, all)
-			f.sparse = slices.ContainsFunc(all, func(c *call) bool {
-				return c.hasEnded() && !slices.ContainsFunc(c.facts, fact.isFailure) && isNull(f.of(c))
-			})
-		}
-	}
-}
-
-// findCodes finds the fields in which writes return numbers. Differing numbers may be status codes,
-// unless all are distinct, in which case they are lengths or revisions.
-func (b *builder) findCodes(all []*call) {
-	var writes []*call
-	var codes []*field
-	for _, c := range all {
-		if roleOf(c.f) != roleWrite || isStep(c.f) {
-			continue
-		}
-		writes = append(writes, c)
-		for _, f := range c.facts {
-			if f.part == partAnswer && isInteger(f.value) && !slices.Contains(codes, f.field) {
-				codes = append(codes, f.field)
-			}
-		}
-	}
-	b.suspects = slices.Clone(b.unrecognised)
-	for _, f := range codes {
-		if f.varies = b.variesIn(f, writes); !slices.Contains(b.suspects, f) {
-			b.suspects = append(b.suspects, f)
-		}
-	}
-}
-
-// tellsOutcome reports whether f is in an outcome field of the reply.
-func (f *fact) tellsOutcome() bool {
-	return f.isReply && f.part >= partOutcome && f.part <= partSuccess
-}
-
-// prove records the words of an operation that succeeded.
-func (b *builder) prove(c *call) {
-	for i := range c.facts {
-		f := &c.facts[i]
-		if (f.tellsOutcome() || f.part == partUnknown || f.part == partAnswer) &&
-			string(f.value) != "false" && string(f.value) != string(c.answer) &&
-			len(f.field.values) < maxValues {
-			b.proven[word{f.field, string(withoutHost(f.value))}]++
-			f.field.proofs++
-		}
-	}
-}
-
-// isProven reports whether a word accompanies success often enough to mean success. Once is not
-// enough, because a program may leave a stale answer next to a word for failure.
-func (b *builder) isProven(f *field, value []byte) bool {
-	const maxRatio = 20
-	n := b.proven[word{f, string(value)}]
-	return n > 0 && maxRatio*n >= f.proofs
-}
-
-// variesIn returns the functions whose operations have differing values in f, which may then be an
-// outcome. It returns nil for operation numbers and times, which differ every time.
-func (b *builder) variesIn(f *field, all []*call) map[string]bool {
-	const few = 8
-	first, varies := map[string]string{}, map[string]bool{}
-	numbers, n, inRow := map[string]bool{}, 0, true
-	previous := int64(0)
-	for _, c := range all {
-		if !c.hasEnded() || slices.ContainsFunc(c.facts, fact.isFailure) {
-			continue // the reply to a failed operation can lack the field
-		}
-		value := string(b.last(c, f))
-		if was, known := first[c.f]; !known {
-			first[c.f] = value
-		} else if was != value {
-			varies[c.f] = true
-		}
-		n++
-		if strings.ContainsAny(value, "0123456789") {
-			numbers[value] = true
-		}
-		next, _ := integer([]byte(textOf([]byte(value))))
-		inRow = inRow && (n == 1 || next == previous+1)
-		previous = next
-	}
-	if len(f.values) >= maxValues || n > 2 && inRow || n >= few && 10*len(numbers) >= 9*n {
-		return nil
-	}
-	return varies
-}
-
-// isFailure reports whether f is a recognised word for an operation that did not succeed.
-func (f fact) isFailure() bool {
-	o := outcomeOf(f.truth())
-	return f.tellsOutcome() && o != happened && o != notUnderstood ||
-		f.part == partError && !isEmpty(f.value)
-}
-
-// isDate matches dates, which are never outcomes.
-var isDate = regexp.MustCompile(`^"\d{4}-\d\d-\d\d[T ]`)
-
-// last returns the value of an unrecognised field at the end of an operation, or nil.
-func (b *builder) last(c *call, f *field) (value []byte) {
-	for _, said := range c.facts {
-		if said.field == f && (said.isReply || b.whole) && !isNull(said.value) && !isObject(said.value) &&
-			!isDate.Match(said.value) {
-			value = withoutHost(said.value)
-		}
-	}
-	return value
-}
-
 // hasSparseField reports whether a read has an unrecognised field that other operations lack, and
 // records the field. It may mean that the answer comes from a snapshot or is a repeat.
-func (b *builder) hasSparseField(c *call) (is bool) {
-	for _, f := range b.unrecognised {
+func (d *outcomeDecider) hasSparseField(c *call) (is bool) {
+	for _, f := range d.unrecognised {
 		if !f.sparse || isNull(f.of(c)) {
 			continue
 		}
-		if is = true; !slices.Contains(b.sparseFields, f) {
-			b.sparseFields = append(b.sparseFields, f)
+		if is = true; !slices.Contains(d.sparseFields, f) {
+			d.sparseFields = append(d.sparseFields, f)
 		}
 	}
 	return is
@@ -342,51 +212,38 @@ func (b *builder) hasSparseField(c *call) (is bool) {
 
 // hasUnknownWord reports whether a seemingly successful operation has a word that is not understood
 // and could mean failure. It records such words.
-func (b *builder) hasUnknownWord(c *call) (is bool) {
-	for _, f := range b.suspects {
+func (d *outcomeDecider) hasUnknownWord(c *call) (is bool) {
+	for _, f := range d.possibleOutcomeFields {
 		known := func(said fact) bool { return said.field == f && said.part == partState }
-		if value := b.last(c, f); f.varies[c.f] && value != nil && !b.isProven(f, value) &&
+		if value := d.last(c, f); f.varies[c.f] && value != nil && !d.isProven(f, value) &&
 			!slices.ContainsFunc(c.facts, known) {
-			b.addUnknownWord(f, value, c)
+			d.addUnknownWord(f, value, c)
 			is = true
 		}
 	}
-	if b.isStray(c) && !slices.ContainsFunc(c.facts, func(f fact) bool {
+	if d.isStray(c) && !slices.ContainsFunc(c.facts, func(f fact) bool {
 		return f.tellsOutcome() && !isNull(f.value) // and it is a word for success
 	}) {
-		b.addUnknownWord(b.answerField(c), c.answer, c)
+		d.addUnknownWord(d.answerField(c), c.answer, c)
 		is = true
 	}
 	return is
 }
 
-// isAnswered reports whether a read returned a written value, as far as that can be determined.
-func (b *builder) isAnswered(c *call) bool {
-	return reads(c.f) && c.hasEnded() && !isEmpty(orNull(c.answer)) &&
-		(!b.exact || !isScalar(c.answer) || b.written[plainText(c.answer)])
-}
-
-// isStray reports whether a read returned a string that was never written, or such a number that
-// other reads also returned. The value may stand for an error or for null.
-func (b *builder) isStray(c *call) bool {
-	n := b.unwritten[plainText(c.answer)]
-	return b.exact && reads(c.f) && isScalar(c.answer) && n > 0 && (c.answer[0] == '"' || n > 1)
-}
-
 // answerField returns the field that holds the answer of an operation.
-func (b *builder) answerField(c *call) *field {
+func (d *outcomeDecider) answerField(c *call) *field {
 	i := slices.IndexFunc(c.facts, func(f fact) bool { return string(f.value) == string(c.answer) })
 	return c.facts[max(i, 0)].field
 }
 
 // ask records a word that is not understood and returns the outcome that the options assume.
-func (b *builder) ask(c *call, f *fact) outcome {
-	b.addUnknownWord(f.field, f.value, c)
-	b.inOutcomeField = true
+func (d *outcomeDecider) ask(c *call, f *fact) outcome {
+	d.addUnknownWord(f.field, f.value, c)
+	d.unknownInOutcomeField = true
 	switch no := string(f.value) == "false"; {
-	case b.opts.unknownOutcomes == assumeFailed:
+	case d.opts.unknownOutcomes == assumeFailed:
 		return failed
-	case b.opts.unknownOutcomes != assumeOK:
+	case d.opts.unknownOutcomes != assumeOK:
 		return unsure
 	case no && reads(c.f):
 		return absent
@@ -396,42 +253,42 @@ func (b *builder) ask(c *call, f *fact) outcome {
 	return happened
 }
 
-func (b *builder) addUnknownWord(f *field, value []byte, c *call) {
+func (d *outcomeDecider) addUnknownWord(f *field, value []byte, c *call) {
 	at := word{f, string(value)}
-	if !slices.ContainsFunc(b.unknownWords, func(p unknownWord) bool { return p.word == at }) {
-		b.unknownWords = append(b.unknownWords, unknownWord{at, c.end().line})
+	if !slices.ContainsFunc(d.unknownWords, func(p unknownWord) bool { return p.word == at }) {
+		d.unknownWords = append(d.unknownWords, unknownWord{at, c.end().line})
 	}
 }
 
 // askOutcome asks what the unknown words mean. An INVALID verdict must hold without their
 // operations, and a VALID verdict must hold if those operations did not happen.
-func (b *builder) askOutcome() {
+func (d *outcomeDecider) askOutcome() {
 	const most = 4
-	if b.firstError != nil {
-		q := Question{Else: b.opts, Text: fmt.Sprintf("it is valid only because operations with an "+
-			"error may have happened, such as that of line %d", b.firstError.line), Hint: fmt.Sprintf(
-			"--map 'fail=%s==%.60s' says that it did not", b.source(b.firstError.field), b.firstError.value)}
+	if d.firstError != nil {
+		q := Question{Else: d.opts, Text: fmt.Sprintf("it is valid only because operations with an "+
+			"error may have happened, such as that of line %d", d.firstError.line), Hint: fmt.Sprintf(
+			"--map 'fail=%s==%.60s' says that it did not", d.source(d.firstError.field), d.firstError.value)}
 		q.Else.unknownOutcomes = assumeErrorsFailed
-		b.out.Remarks = append(b.out.Remarks, q)
+		d.out.Remarks = append(d.out.Remarks, q)
 	}
-	if b.sparseFields != nil {
+	if d.sparseFields != nil {
 		var names []string
-		for _, f := range b.sparseFields {
-			names = append(names, b.source(f))
+		for _, f := range d.sparseFields {
+			names = append(names, d.source(f))
 		}
-		q := Question{Else: b.opts, Invalid: true, Weaker: true, Text: fmt.Sprintf("line %d: only some "+
+		q := Question{Else: d.opts, Invalid: true, Weaker: true, Text: fmt.Sprintf("line %d: only some "+
 			"operations have %s, and it is not known whether such a read returns the latest value",
-			b.sparseFields[0].line, strings.Join(names, " or ")),
+			d.sparseFields[0].line, strings.Join(names, " or ")),
 			Hint: fmt.Sprintf("--map 'unused=%s' if it does", strings.Join(names, ","))}
 		q.Else.unknownOutcomes = distrustSparseReads
-		b.out.ask(q)
+		d.out.ask(q)
 	}
-	if len(b.unknownWords) == 0 || b.blind {
+	if len(d.unknownWords) == 0 || d.readsUnidentified {
 		return
 	}
 	var words, rules, unused, paths []string
-	for _, p := range b.unknownWords[:min(most, len(b.unknownWords))] {
-		is := fmt.Sprintf("%s==%.60s", b.source(p.field), p.value)
+	for _, p := range d.unknownWords[:min(most, len(d.unknownWords))] {
+		is := fmt.Sprintf("%s==%.60s", d.source(p.field), p.value)
 		words, rules = append(words, is), append(rules, "unknown="+is)
 		switch {
 		case p.part != partUnknown || slices.Contains(unused, p.source) ||
@@ -443,11 +300,11 @@ func (b *builder) askOutcome() {
 		}
 	}
 	more := ""
-	if n := len(b.unknownWords) - most; n > 0 {
+	if n := len(d.unknownWords) - most; n > 0 {
 		more = fmt.Sprintf(" or %d other values", n)
 	}
-	q := Question{Else: b.opts, Text: fmt.Sprintf("line %d: it is not known whether operations with "+
-		"%s%s succeeded", b.unknownWords[0].line, strings.Join(words, " or "), more),
+	q := Question{Else: d.opts, Text: fmt.Sprintf("line %d: it is not known whether operations with "+
+		"%s%s succeeded", d.unknownWords[0].line, strings.Join(words, " or "), more),
 		Hint: fmt.Sprintf("--map '%s' if the outcome is unknown, or with refused, absent, fail or ok in "+
 			"place of unknown", strings.Join(rules, " "))}
 	if unused != nil {
@@ -458,13 +315,40 @@ func (b *builder) askOutcome() {
 		q.Hint += "; --map 'key=" + paths[0] + "' if it names the key, or a part of it"
 	}
 	q.Else.unknownOutcomes = assumeFailed
-	b.out.ask(q)
-	if b.inOutcomeField {
+	d.out.ask(q)
+	if d.unknownInOutcomeField {
 		q.Else.unknownOutcomes = assumeOK
-		b.out.ask(q)
+		d.out.ask(q)
 	}
-	if b.inOtherField {
+	if d.unknownInOtherField {
 		q.Else.unknownOutcomes, q.Invalid, q.Weaker = assumeUnknown, true, true
-		b.out.ask(q)
+		d.out.ask(q)
+	}
+}
+
+// checkMissing records a doubt if the answer or the value of an operation seems to be in an
+// unrecognised field, because no call of its function has one.
+func (d *outcomeDecider) checkMissing(c *call) {
+	has := d.byFunction[c.f]
+	hidden := len(d.unrecognised) > 0 && d.sources["answer"] == ""
+	switch role := roleOf(c.f); {
+	case d.isJepsens():
+	case role == roleWrite && !isStep(c.f) && (c.arg == nil || !has.argument):
+		d.doubtMissing(c, fmt.Sprintf("the %s has no value", c.f), "value", "")
+	case !c.hasEnded() || has.answer:
+	case role == roleSwap, reads(c.f) && (c.answer == nil || hidden) && c.ended != absent:
+		d.readsUnidentified = d.readsUnidentified || reads(c.f)
+		d.doubtMissing(c, fmt.Sprintf("no %s has an answer", c.f), "answer", "")
+	}
+	if again := strings.Contains(d.opts.Model, "reentrant"); isLock(c.f) && c.facts.client() == nil &&
+		(again || d.opts.Model == "") {
+		d.out.doubt(Doubt{Line: c.line, Valid: again, Invalid: true,
+			Text: "the lock may be reentrant, and no field names the client",
+			Hint: "--map 'process=.NAME' names it; use --model mutex if the lock is not reentrant"})
+	}
+	if isStep(c.f) && c.arg == nil && d.sources["value"] == "" &&
+		slices.ContainsFunc(d.unrecognised, func(f *field) bool { return f.numbers }) {
+		d.out.doubt(Doubt{Line: c.line, Text: "the amount of this counter change is not known",
+			Invalid: true, Hint: "--map 'value=.NAME' or 'value=1' sets the amount"})
 	}
 }

@@ -110,10 +110,11 @@ type reader struct {
 	etcd         bool // the requests are etcd requests
 	watches      int
 	unrecognised []*field // fields of unknown meaning
+	keyTexts     keys
 }
 
 func newReader(opts Options) (*reader, error) {
-	r := &reader{opts: opts, out: &Reading{complete: true}}
+	r := &reader{opts: opts, out: &Reading{complete: true}, keyTexts: keys{}}
 	r.sources, _ = rules(opts.Map)
 	if opts.Map == "" {
 		return r, nil

@@ -12,7 +12,7 @@ import (
 
 // This file is the one place that decides whether two values are equal. Programs write one value in
 // several ways: after a write of 5, a store may return "5" or 5.0. Models compare values as text,
-// so [builder.canonicalize] gives equal values the same spelling.
+// so [normalizer.canonicalize] gives equal values the same spelling.
 
 // plainText returns the canonical text of a value: 5 for 5, "5" and 5.0.
 func plainText(value []byte) string {
@@ -58,8 +58,8 @@ func nullAnswers(all []*call) {
 
 // canonicalize gives equal values the same spelling. Most histories are consistent already and do
 // not change.
-func (b *builder) canonicalize(all []*call) {
-	s := b.spelling(all)
+func (n *normalizer) canonicalize(all []*call) {
+	s := n.spelling(all)
 	if s == nil {
 		return
 	}
@@ -69,7 +69,7 @@ func (b *builder) canonicalize(all []*call) {
 		}
 	}
 	if s.changed {
-		b.note("some numbers are quoted in the file: strings of digits count as numbers")
+		n.note("some numbers are quoted in the file: strings of digits count as numbers")
 	}
 }
 
@@ -82,13 +82,13 @@ type spelling struct {
 }
 
 // spelling chooses the spelling of values. It returns nil if they need no change.
-func (b *builder) spelling(all []*call) *spelling {
+func (n *normalizer) spelling(all []*call) *spelling {
 	s := &spelling{bare: map[string]bool{}}
 	adds, sums, several := false, false, false
 	for _, c := range all {
-		s.texts = s.texts || c.f == "append" && !b.lists
+		s.texts = s.texts || c.f == "append" && !n.lists
 		s.numbers = s.numbers || isStep(c.f) || c.f == "transfer"
-		adds, sums = adds || c.f == "add" && !b.lists, sums || reads(c.f) && isScalar(c.answer)
+		adds, sums = adds || c.f == "add" && !n.lists, sums || reads(c.f) && isScalar(c.answer)
 		for scalar := range c.scalars() {
 			several = several || scalar[0] == '"' && isPrinted(scalar) ||
 				scalar[0] != '"' && plainText(scalar) != string(scalar)
@@ -104,7 +104,7 @@ func (b *builder) spelling(all []*call) *spelling {
 			}
 		}
 	}
-	note(scalarsIn(cellValue(b.opts.Initial)))
+	note(scalarsIn(cellValue(n.opts.Initial)))
 	for _, c := range all {
 		note(c.scalars())
 	}

@@ -41,7 +41,7 @@ func isTransaction(value []byte) bool {
 
 // stepsAsLists converts steps that are objects, such as {"op":"read","key":"x","value":5}, to
 // lists. It returns any other value unchanged, including one with a step that is not understood,
-// for which [builder.normalize] records a doubt.
+// for which [normalizer.normalize] records a doubt.
 func stepsAsLists(value []byte) []byte {
 	if !bytes.HasPrefix(value, []byte(`[{"`)) {
 		return value

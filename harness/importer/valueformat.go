@@ -34,18 +34,27 @@ func setIfNil(at **call, c *call) {
 	}
 }
 
-// detectFormat infers the format of the values from all operations. found is true if reads are
-// already known to return lists.
-func (b *builder) detectFormat(all []*call, found bool) error {
+// formatDetector infers the format of the values.
+type formatDetector struct {
+	*reader
+	layout
+	valueFormat
+	evidence *outcomeEvidence
+}
+
+// detectFormat infers the format of the values from all operations.
+func (r *reader) detectFormat(all []*call, l layout, e *outcomeEvidence) (valueFormat, error) {
+	d := &formatDetector{reader: r, layout: l, evidence: e}
+	readsLists := l.hasPrintedLists
 	var keys keyEvidence
 	var versions [2]versionEvidence // with keys: the second
 	adds, nothing, written := false, false, false
 	for _, c := range all {
 		adds = adds || c.f == "add" || c.f == "append"
-		b.empty = b.empty || c.f == "append" && isText(c.arg)
+		d.empty = d.empty || c.f == "append" && isText(c.arg)
 		if answer, isList := split(c.answer); c.f == "read" && isList && !isTransaction(c.answer) {
 			_, inner := split(answer.all[1])
-			found = found || answer.n != 2 || inner
+			readsLists = readsLists || answer.n != 2 || inner
 		}
 		if reads(c.f) && (c.ended == happened || c.ended == absent) {
 			nothing = nothing || isNull(c.answer)
@@ -53,7 +62,7 @@ func (b *builder) detectFormat(all []*call, found bool) error {
 		}
 		value := c.arg
 		if isNull(value) && !isNull(c.answer) && roleOf(c.f) != roleNoArg && !isStep(c.f) {
-			value, b.late = c.answer, true
+			value, d.late = c.answer, true
 		}
 		keys.add(c, value)
 		if !IsRegister(c.f) {
@@ -68,19 +77,19 @@ func (b *builder) detectFormat(all []*call, found bool) error {
 			versions[1].add(c, p.all[1], answer)
 		}
 	}
-	if err := b.decideKeys(keys, all); err != nil {
-		return err
+	if err := d.decideKeys(keys, all); err != nil {
+		return valueFormat{}, err
 	}
 	// Go programs write an empty string for a value that is not set.
-	b.empty = b.empty || b.opts.Model == "kv" || written && !nothing && !b.isJepsens()
-	model := strings.TrimPrefix(b.opts.Model, "eventual-")
-	b.lists = adds && found && model != "counter" || model == "set" || model == "set-full"
+	d.empty = d.empty || d.opts.Model == "kv" || written && !nothing && !d.isJepsens()
+	model := strings.TrimPrefix(d.opts.Model, "eventual-")
+	d.lists = adds && readsLists && model != "counter" || model == "set" || model == "set-full"
 	which := 0
-	if b.pairs {
+	if d.pairs {
 		which = 1
 	}
-	b.versioned = versions[which].hasVersions(b)
-	return nil
+	d.versioned = versions[which].hasVersions(r)
+	return d.valueFormat, nil
 }
 
 // add examines the argument of an operation.
@@ -128,30 +137,30 @@ func isText(value []byte) bool {
 }
 
 // decideKeys decides whether values are [key value].
-func (b *builder) decideKeys(e keyEvidence, all []*call) error {
+func (d *formatDetector) decideKeys(e keyEvidence, all []*call) error {
 	switch {
-	case b.keyed || b.opts.Keyed == No:
-	case b.opts.Keyed == Yes:
-		b.pairs = true
+	case d.hasKeyField || d.opts.Keyed == No:
+	case d.opts.Keyed == Yes:
+		d.pairs = true
 	case e.yes != nil && e.no != nil:
 		return &Error{Line: min(e.yes.line, e.no.line), Text: fmt.Sprintf("whether values are "+
 			"[key value] is not certain: line %d has a key, line %d has none", e.yes.line, e.no.line),
 			hint: "say --keyed yes or --keyed no"}
 	case e.yes != nil, e.maybe != nil && e.no == nil && e.first != nil:
-		b.pairs = true
+		d.pairs = true
 	case e.second != nil:
 		return &Error{Line: e.first.line, Text: fmt.Sprintf("whether %.40s is a key is not certain: "+
 			"line %d has another value in its place", e.first.arg, e.second.line),
 			hint: "say --keyed yes, or --keyed no if all is about one object"}
 	case e.maybe != nil && e.no == nil:
-		b.pairs = true
-		other := b.opts
+		d.pairs = true
+		other := d.opts
 		other.Keyed = No
-		b.out.ask(Question{Hint: "--keyed yes or --keyed no says which", Else: other, Text: fmt.Sprintf(
+		d.out.ask(Question{Hint: "--keyed yes or --keyed no says which", Else: other, Text: fmt.Sprintf(
 			"line %d: every value is a pair, and can be [key value] or a value of its own", e.maybe.line)})
 	}
-	if !b.pairs {
-		b.askKey(all)
+	if !d.pairs {
+		d.askKey(all)
 	}
 	return nil
 }
@@ -192,10 +201,10 @@ func (e *versionEvidence) add(c *call, value, answer []byte) {
 }
 
 // hasVersions reports whether values have versions.
-func (e *versionEvidence) hasVersions(b *builder) bool {
+func (e *versionEvidence) hasVersions(r *reader) bool {
 	if e.yes == nil && e.pairs != nil && e.plainReads == nil && e.plainWrites != nil &&
 		e.listWrites == nil {
-		b.note("what was read is a pair, and nothing that was written is: it is taken for [version "+
+		r.note("what was read is a pair, and nothing that was written is: it is taken for [version "+
 			"value] (line %d)", e.pairs.line)
 		return true
 	}
@@ -213,61 +222,4 @@ func withoutVersion(value []byte, role role) (rest []byte, version uint64) {
 	}
 	n, _ := integer(p.all[0])
 	return p.all[1], uint64(max(n, 0))
-}
-
-// takeKey removes the key from the argument and the answer of an operation.
-func (b *builder) takeKey(c *call) error {
-	asked := c.arg
-	p, _ := split(c.arg)
-	role := roleOf(c.f)
-	switch {
-	case role == roleNoArg && isScalar(c.arg):
-		c.key, c.arg = b.texts.of(c.arg), nil
-	case p.n == 2 && isScalar(p.all[0]):
-		c.key, c.arg = b.texts.of(p.all[0]), p.all[1]
-	case p.n == 3 && role == roleSwap:
-		c.key, c.arg = b.texts.of(p.all[0]), withoutFirst(c.arg, p)
-	default:
-		return c.fail("a %s has no key: its value is %.60s, but [key value] was expected", c.f,
-			orNull(c.arg))
-	}
-	if len(c.answer) > 0 && string(c.answer) == string(asked) && role != roleNoArg {
-		c.answer = c.arg // the answer only repeats the request
-		return nil
-	}
-	p, _ = split(c.answer)
-	switch {
-	case p.n == 3 && role == roleSwap && b.texts.of(p.all[0]) == c.key:
-		c.answer = withoutFirst(c.answer, p)
-	case p.n != 2 || !isScalar(p.all[0]) || !b.canFollowKey(p.all[1], c.f):
-	case b.texts.of(p.all[0]) == c.key:
-		c.answer = p.all[1]
-	case role != roleSwap && c.ended == happened:
-		return &Error{Line: c.until.line, Text: fmt.Sprintf("the answer %.60s is for a different key "+
-			"than the requested %s", c.answer, c.key)}
-	}
-	return nil
-}
-
-// withoutFirst returns a list without its first element.
-func withoutFirst(list []byte, p parts) []byte {
-	return append([]byte{'['}, list[1+len(p.all[0])+1:]...)
-}
-
-// canFollowKey reports whether value can be what follows the key in an answer, rather than the
-// second half of an answer that has no key.
-func (b *builder) canFollowKey(value []byte, f string) bool {
-	p, isList := split(value)
-	switch {
-	case isNull(value):
-		return true
-	case b.lists && f == "read":
-		return isList
-	case b.versioned && roleOf(f) == roleSwap:
-		_, pair := split(p.all[1])
-		return p.n == 2 && pair
-	case b.versioned && IsRegister(f):
-		return p.n == 2
-	}
-	return true
 }

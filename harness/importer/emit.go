@@ -1,0 +1,149 @@
+package importer
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+// emitter appends operations to the history, and gives each operation a process.
+type emitter struct {
+	*reader
+	clients processes
+}
+
+// emitHistory appends an operation to the history for each moment. all holds the calls of clients.
+func (r *reader) emitHistory(all []*call, moments []moment) {
+	e := &emitter{r, processes{numbers: map[string]history.Process{},
+		busy: map[history.Process]bool{}}}
+	for _, c := range all {
+		e.clients.next = max(e.clients.next, numberOf(c.facts.client())+1)
+	}
+	for i := range moments {
+		e.emit(&moments[i])
+	}
+	e.clients.report(r.note)
+}
+
+// emit appends the invocation or completion of an operation to the history.
+func (e *emitter) emit(m *moment) {
+	c := m.call
+	op := history.Op{Time: time.Duration(m.time), F: c.f, Key: c.key, Type: history.Invoke,
+		Value: orNull(c.arg), Node: nameOf(c.facts.find(partNode, m.ends && c.until.line > 0))}
+	switch p := special(c.facts.client()); {
+	case p != 0:
+		op.Process, op.Type = p, history.Info
+		op.F, op.Value = nameOf(c.facts.inEither(partFunction)), c.facts.inEither(partValue)
+	case c.f == "":
+		return
+	case !m.ends:
+		c.process = e.clients.free(c.facts.client())
+		op.Process = c.process
+	default:
+		delete(e.clients.busy, c.process)
+		op.Process = c.process
+		e.end(c, &op)
+	}
+	if c.f == "drain" {
+		e.drain(m, op)
+	} else {
+		e.append(m, op)
+	}
+}
+
+// append appends an operation to the history.
+func (e *emitter) append(m *moment, op history.Op) {
+	op.Index = int64(e.out.History.Ops.Len())
+	e.out.History.Ops.Append(op)
+	e.out.places = append(e.out.places, m.at())
+}
+
+// end turns op into the completion of c.
+func (e *emitter) end(c *call, op *history.Op) {
+	op.Type, op.Value, op.Version = types[c.ended], c.answer, c.version
+	switch {
+	case c.ended == refused && c.f != "cas", c.ended == absent && c.f != "cas" &&
+		(roleOf(c.f) != roleNoArg || isLock(c.f)):
+		op.Type = history.Fail
+	case c.f == "cas" && op.Type == history.Ok:
+		op.Value = fmt.Appendf(nil, `{"swapped":%t}`, c.ended == happened)
+	case c.ended == failed && c.f == "cas" && e.opts.Refused && c.errorText() == "":
+		op.Type, op.Value = history.Ok, []byte(`{"swapped":false}`)
+	case isStep(c.f) && c.arg == nil && op.Type == history.Ok:
+		op.Value = e.newSum(c)
+	case op.Type == history.Ok:
+		op.Value = orNull(c.answer)
+	}
+	if op.Type != history.Ok {
+		op.Error = c.errorText()
+	}
+}
+
+// errorText returns the reason for the outcome of an operation.
+func (c *call) errorText() string {
+	const most = 1000
+	text := cmp.Or(nameOf(c.facts.inReply(partError)), nameOf(c.facts.inReply(partState)))
+	if len(text) > most {
+		text = strings.ToValidUTF8(text[:most], "") + "…"
+	}
+	return text
+}
+
+// drain expands an operation that empties a queue into concurrent dequeues: one per element, plus
+// one that finds the queue empty. If the drain has no answer, the elements it took are unknown.
+func (e *emitter) drain(m *moment, op history.Op) {
+	c := m.call
+	var taken []json.RawMessage
+	switch {
+	case c.ended != happened:
+		taken = slices.Repeat([]json.RawMessage{nil}, e.untaken())
+	case isNull(c.answer) || json.Unmarshal(c.answer, &taken) == nil:
+		taken = slices.Concat(taken, []json.RawMessage{json.RawMessage("null")})
+	default:
+		e.out.doubt(Doubt{Line: c.line, Valid: true, Invalid: true,
+			Text: fmt.Sprintf("a drain answers %.60s, which is not a list", c.answer)})
+	}
+	op.F = "dequeue"
+	for k, element := range taken {
+		if op.Type == history.Ok {
+			op.Value = element
+		}
+		if k > 0 {
+			op.Process = e.clients.concurrent(c.facts.client(), k+1)
+		}
+		e.append(m, op)
+	}
+}
+
+// untaken counts the elements that no dequeue returned.
+func (e *emitter) untaken() (n int) {
+	for _, c := range e.all {
+		switch {
+		case c.f == "enqueue":
+			n++
+		case c.f == "dequeue" && c.ended == happened:
+			n--
+		}
+	}
+	return max(n, 1)
+}
+
+// newSum returns the sum after an increment by one, or null if the answer does not give it.
+func (e *emitter) newSum(c *call) []byte {
+	n, ok := integer(c.answer)
+	switch {
+	case !ok:
+		return []byte("null")
+	case e.opts.incrementAnswer == oldSum && c.f == "increment":
+		n++
+	case e.opts.incrementAnswer == oldSum:
+		n--
+	}
+	return strconv.AppendInt(nil, n, 10)
+}

@@ -1,0 +1,199 @@
+package importer
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// outcomeEvidence is what the operations themselves prove about the words in their records.
+type outcomeEvidence struct {
+	// successWords counts how often a word accompanied the answer of a read, or a lock that was later
+	// released. Either shows success.
+	successWords map[word]int
+	// provenWithoutAnswer is set if such a word also accompanies a read without an answer, which then
+	// means that the read found nothing.
+	provenWithoutAnswer bool
+	// written holds the written values as strings. readsReturnWritten is set if every read should
+	// return one of them, and unwrittenAnswers counts the other answers of reads.
+	written            map[string]bool
+	readsReturnWritten bool
+	unwrittenAnswers   map[string]int
+	// possibleOutcomeFields holds the fields whose values may be outcomes.
+	possibleOutcomeFields []*field
+}
+
+// learn collects what the operations themselves prove: which values were written, which words mean
+// success, and which unrecognised fields differ between calls of the same function.
+func (d *outcomeDecider) learn(all []*call) {
+	d.readsReturnWritten = !d.isJepsens() // Jepsen's outcomes are certain
+	for _, c := range all {
+		switch value := c.written(); {
+		case c.f == "append" || c.f == "add" || isStep(c.f) || roleOf(c.f) == roleOther:
+			d.readsReturnWritten = false
+		case d.readsReturnWritten && !reads(c.f) && isScalar(value):
+			d.written[plainText(value)] = true
+		}
+	}
+	d.readsReturnWritten = d.readsReturnWritten && len(d.written) > 0
+	for scalar := range scalarsIn(cellValue(d.opts.Initial)) {
+		d.written[plainText(scalar)] = true
+	}
+	for _, c := range all {
+		if reads(c.f) && c.hasEnded() && !d.written[plainText(c.answer)] {
+			d.unwrittenAnswers[plainText(c.answer)]++
+		}
+	}
+	last := map[string]*call{} // by client
+	var held []*call
+	releasesOnlyHeld := false // clients release only what they acquired
+	for _, c := range all {
+		client := string(c.facts.client())
+		switch before := last[client]; {
+		case d.isAnswered(c):
+			d.prove(c)
+		case client == "" || before == nil || !isLock(c.f) || !acquires(before.f):
+		case acquires(c.f):
+			releasesOnlyHeld = true
+		default:
+			held = append(held, before)
+		}
+		last[client] = c
+	}
+	for _, c := range held {
+		if releasesOnlyHeld || !d.hasKeyField {
+			d.prove(c)
+		}
+	}
+	for _, c := range all {
+		d.provenWithoutAnswer = d.provenWithoutAnswer || reads(c.f) && isNull(c.answer) &&
+			slices.ContainsFunc(c.facts, func(f fact) bool {
+				return f.tellsOutcome() && d.isProven(f.field, f.value)
+			})
+	}
+	d.findCodes(all)
+	for _, f := range d.unrecognised {
+		if !f.known && !d.explains(f) {
+			f.varies = d.variesIn(f, all)
+			f.sparse = slices.ContainsFunc(all, func(c *call) bool {
+				return c.hasEnded() && !slices.ContainsFunc(c.facts, fact.isFailure) && isNull(f.of(c))
+			})
+		}
+	}
+}
+
+// findCodes finds the fields in which writes return numbers. Differing numbers may be status codes,
+// unless all are distinct, in which case they are lengths or revisions.
+func (d *outcomeDecider) findCodes(all []*call) {
+	var writes []*call
+	var codes []*field
+	for _, c := range all {
+		if roleOf(c.f) != roleWrite || isStep(c.f) {
+			continue
+		}
+		writes = append(writes, c)
+		for _, f := range c.facts {
+			if f.part == partAnswer && isInteger(f.value) && !slices.Contains(codes, f.field) {
+				codes = append(codes, f.field)
+			}
+		}
+	}
+	d.possibleOutcomeFields = slices.Clone(d.unrecognised)
+	for _, f := range codes {
+		if f.varies = d.variesIn(f, writes); !slices.Contains(d.possibleOutcomeFields, f) {
+			d.possibleOutcomeFields = append(d.possibleOutcomeFields, f)
+		}
+	}
+}
+
+// tellsOutcome reports whether f is in an outcome field of the reply.
+func (f *fact) tellsOutcome() bool {
+	return f.isReply && f.part >= partOutcome && f.part <= partSuccess
+}
+
+// prove records the words of an operation that succeeded.
+func (d *outcomeDecider) prove(c *call) {
+	for i := range c.facts {
+		f := &c.facts[i]
+		if (f.tellsOutcome() || f.part == partUnknown || f.part == partAnswer) &&
+			string(f.value) != "false" && string(f.value) != string(c.answer) &&
+			len(f.field.values) < maxValues {
+			d.successWords[word{f.field, string(withoutHost(f.value))}]++
+			f.field.proofs++
+		}
+	}
+}
+
+// isProven reports whether a word accompanies success often enough to mean success. Once is not
+// enough, because a program may leave a stale answer next to a word for failure.
+func (e *outcomeEvidence) isProven(f *field, value []byte) bool {
+	const maxRatio = 20
+	n := e.successWords[word{f, string(value)}]
+	return n > 0 && maxRatio*n >= f.proofs
+}
+
+// variesIn returns the functions whose operations have differing values in f, which may then be an
+// outcome. It returns nil for operation numbers and times, which differ every time.
+func (d *outcomeDecider) variesIn(f *field, all []*call) map[string]bool {
+	const few = 8
+	first, varies := map[string]string{}, map[string]bool{}
+	numbers, n, inRow := map[string]bool{}, 0, true
+	previous := int64(0)
+	for _, c := range all {
+		if !c.hasEnded() || slices.ContainsFunc(c.facts, fact.isFailure) {
+			continue // the reply to a failed operation can lack the field
+		}
+		value := string(d.last(c, f))
+		if was, known := first[c.f]; !known {
+			first[c.f] = value
+		} else if was != value {
+			varies[c.f] = true
+		}
+		n++
+		if strings.ContainsAny(value, "0123456789") {
+			numbers[value] = true
+		}
+		next, _ := integer([]byte(textOf([]byte(value))))
+		inRow = inRow && (n == 1 || next == previous+1)
+		previous = next
+	}
+	if len(f.values) >= maxValues || n > 2 && inRow || n >= few && 10*len(numbers) >= 9*n {
+		return nil
+	}
+	return varies
+}
+
+// isFailure reports whether f is a recognised word for an operation that did not succeed.
+func (f fact) isFailure() bool {
+	o := outcomeOf(f.truth())
+	return f.tellsOutcome() && o != happened && o != notUnderstood ||
+		f.part == partError && !isEmpty(f.value)
+}
+
+// isDate matches dates, which are never outcomes.
+var isDate = regexp.MustCompile(`^"\d{4}-\d\d-\d\d[T ]`)
+
+// last returns the value of an unrecognised field at the end of an operation, or nil.
+func (d *outcomeDecider) last(c *call, f *field) (value []byte) {
+	for _, said := range c.facts {
+		if said.field == f && (said.isReply || d.whole) && !isNull(said.value) && !isObject(said.value) &&
+			!isDate.Match(said.value) {
+			value = withoutHost(said.value)
+		}
+	}
+	return value
+}
+
+// isAnswered reports whether a read returned a written value, as far as that can be determined.
+func (d *outcomeDecider) isAnswered(c *call) bool {
+	return reads(c.f) && c.hasEnded() && !isEmpty(orNull(c.answer)) &&
+		(!d.readsReturnWritten || !isScalar(c.answer) || d.written[plainText(c.answer)])
+}
+
+// isStray reports whether a read returned a string that was never written, or such a number that
+// other reads also returned. The value may stand for an error or for null.
+func (d *outcomeDecider) isStray(c *call) bool {
+	n := d.unwrittenAnswers[plainText(c.answer)]
+	return d.readsReturnWritten && reads(c.f) && isScalar(c.answer) && n > 0 &&
+		(c.answer[0] == '"' || n > 1)
+}

@@ -1,0 +1,91 @@
+package importer
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+// The meaning of one operation can depend on all the others, so the records are interpreted after
+// the last record has been read. Each stage fills in some fields of every call, and returns what it
+// learned about the whole file:
+//
+//	stage           fills in                        returns
+//	parseCalls      function, key, argument, answer layout
+//	decideOutcomes  outcome                         outcomeEvidence
+//	detectFormat                                    valueFormat
+//	normalizeCalls  the values that models expect
+//	emitHistory     process                         the history
+
+// build builds the history from the moments at which operations begin and end.
+func (r *reader) build(moments []moment) error {
+	r.out.History = &history.History{Complete: r.out.complete}
+	var all []*call
+	for _, m := range moments {
+		if !m.ends && m.isClient() {
+			all = append(all, m.call)
+		}
+	}
+	if err := r.interpret(all); err != nil {
+		return err
+	}
+	if r.opts.Paced && r.out.Conflict == "" {
+		r.spread(moments)
+	}
+	r.emitHistory(all, moments)
+	r.out.unknownFields = r.unknownFields()
+	return nil
+}
+
+// interpret determines the function, key, values and outcome of each operation.
+func (r *reader) interpret(all []*call) error {
+	l, err := r.parseCalls(all)
+	if err != nil || r.etcd || r.watches > 0 {
+		return err
+	}
+	if !r.isJepsens() {
+		r.doubtGroups()
+	}
+	evidence := r.decideOutcomes(all, l)
+	r.onlyFinal(all)
+	format, err := r.detectFormat(all, l, evidence)
+	if err != nil {
+		return err
+	}
+	if err := r.normalizeCalls(all, format); err != nil {
+		return err
+	}
+	appends := func(c *call) bool { return c.f == "append" }
+	if format.lists && r.opts.Model == "" && slices.ContainsFunc(all, appends) {
+		r.out.History.Header.Model = "list-append"
+		r.note("judged as list-append, since reads answer lists; --model names another")
+	}
+	if g := newGuard(all); g != nil {
+		for _, c := range all {
+			g.apply(c)
+		}
+	}
+	return nil
+}
+
+// onlyFinal discards non-final reads if any read is marked final. Maelstrom checks only the final
+// reads of an eventually consistent store.
+func (r *reader) onlyFinal(all []*call) {
+	isFinal := func(c *call) bool { return string(c.facts.inEither(partFinal)) == "true" }
+	if !slices.ContainsFunc(all, isFinal) {
+		return
+	}
+	r.note("some reads are final: the others may be stale and are not checked")
+	r.out.History.Header.FinalReads = true
+	for _, c := range all {
+		if c.f == "read" && !isFinal(c) {
+			c.ended, c.answer = unsure, nil
+		}
+	}
+}
+
+// note records something that the user needs to know along with the verdict.
+func (r *reader) note(format string, args ...any) {
+	r.out.Notes = append(r.out.Notes, fmt.Sprintf(format, args...))
+}
