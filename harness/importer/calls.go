@@ -32,6 +32,8 @@ type call struct {
 	from, to int64 // when it begins and ends, or missing
 	index    int64 // of the record, or missing
 	facts    facts
+	// outsider is the nemesis or the observer, or 0 for a client.
+	outsider history.Process
 
 	// The function, the key, and the argument and answer as JSON. They are derived from the facts once
 	// all operations have been read.
@@ -158,7 +160,7 @@ func (r *reader) add(entries []forms.Entry, at place) error {
 	phase := slices.IndexFunc(said, func(f fact) bool { return f.field == r.phase })
 	switch {
 	case r.isOther(said):
-		if r.others++; r.refused == nil {
+		if r.count.skip(skipNoOperation, at.line); r.refused == nil {
 			r.refused = r.incomplete(said, at)
 		}
 		return nil

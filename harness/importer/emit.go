@@ -36,9 +36,12 @@ func (e *emitter) emit(m *moment) {
 	c := m.call
 	op := history.Op{Time: time.Duration(m.time), F: c.f, Key: c.key, Type: history.Invoke,
 		Value: orNull(c.arg), Node: nameOf(c.facts.find(partNode, m.ends && c.until.line > 0))}
-	switch p := special(c.facts.client()); {
-	case p != 0:
-		op.Process, op.Type = p, history.Info
+	if !m.ends {
+		e.countCall(c)
+	}
+	switch {
+	case !c.isClient():
+		op.Process, op.Type = c.outsider, history.Info
 		op.F, op.Value = nameOf(c.facts.inEither(partFunction)), c.facts.inEither(partValue)
 	case c.f == "":
 		return

@@ -96,13 +96,15 @@ func isWatch(entries []forms.Entry) bool {
 // watch adds a watch, which lasts from its first response to its last.
 func (r *reader) watch(entries []forms.Entry, at place) error {
 	if len(entries) < 2 {
-		return nil // it received nothing
+		r.count.skip(skipNoEffect, at.line) // it received nothing
+		return nil
 	}
 	var times []struct{ Time int64 }
 	if err := json.Unmarshal(entries[1].Value, &times); err != nil {
 		return &Error{Line: at.line, Text: "the responses of a watch: " + err.Error()}
 	}
 	if len(times) == 0 {
+		r.count.skip(skipNoEffect, at.line)
 		return nil
 	}
 	r.watches++

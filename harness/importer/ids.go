@@ -28,9 +28,23 @@ func (r *reader) findIDs() {
 	anonymous := func(c *call) bool { return !c.ends && !names(c) }
 	known := func(c *call) bool { return c.ends && names(c) }
 	if slices.ContainsFunc(r.all, known) && !slices.ContainsFunc(r.all, anonymous) {
-		n := len(r.all)
+		for _, c := range r.all {
+			if unknown(c) {
+				r.skipEnd(c)
+			}
+		}
 		r.all = slices.DeleteFunc(r.all, unknown)
-		r.others += n - len(r.all)
+	}
+}
+
+// skipEnd counts an end record that belongs to no start. If the record names a function, an
+// operation loses its answer, so a VALID verdict is in doubt.
+func (r *reader) skipEnd(c *call) {
+	r.count.skip(skipNoOperation, c.line)
+	if c.facts.names() {
+		r.out.doubt(Doubt{Line: c.line, Valid: true,
+			Text: "an operation ends here, but the record names neither its client nor its request",
+			Hint: "--map 'process=.NAME' or 'id=.NAME' names the field, 'ignore=…' leaves it out"})
 	}
 }
 

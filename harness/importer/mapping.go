@@ -208,12 +208,14 @@ type mapped struct {
 	rest  []any
 	again bool
 	line  int
-	// ignored holds the fields of the last record, in case the map ignores it.
+	// ignored holds the fields of the last record, in case the map ignores it. It is nil if the rule
+	// "fields" gave nothing for the record.
 	ignored []forms.Entry
 }
 
 // Next implements records. It returns no entries for an ignored record.
 func (m *mapped) Next() ([]forms.Entry, int, error) {
+	m.ignored = nil
 	if m.again = len(m.rest) > 0; !m.again {
 		entries, line, err := m.records.Next()
 		if m.line = line; err != nil {
@@ -236,6 +238,10 @@ func (m *mapped) Next() ([]forms.Entry, int, error) {
 			m.rest = append(m.rest, fields)
 		}
 		if len(m.rest) == 0 {
+			// The condition is written for the fields of operations, so it may fail on this record.
+			if ignore, _ := m.holds("ignore", object); ignore {
+				m.ignored = entries
+			}
 			return nil, line, nil
 		}
 	}

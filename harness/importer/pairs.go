@@ -13,14 +13,14 @@ import (
 //	time=2026-05-01T10:00:00Z level=info msg="request done" op=put key=x value=1 start=1.2 end=1.3
 
 // parsePairs returns the fields of such a line.
-func parsePairs(line []byte) ([]forms.Entry, error) {
+func parsePairs(line []byte) []forms.Entry {
 	entries := append([]forms.Entry{}, entriesIn(line)...) // not nil: the line counts
 	if date := lineDate.FindSubmatch(line); date != nil {
 		text := bytes.Join(bytes.Fields(date[1]), []byte(" "))
 		entries = append(entries, forms.Entry{Key: []byte("level"), Value: []byte(`"log"`)},
 			forms.Entry{Key: []byte("time"), Value: quoted(text)})
 	}
-	return entries, nil
+	return entries
 }
 
 // object matches the start of a JSON object or a Python dict.

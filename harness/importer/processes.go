@@ -35,19 +35,8 @@ func numberOf(client []byte) history.Process {
 	return history.Process(n)
 }
 
-// isClient reports whether c belongs to a client rather than to Jepsen's nemesis.
-func (c *call) isClient() bool { return special(c.facts.client()) == 0 }
-
-// special returns the process of the nemesis or the observer, or 0 for a client.
-func special(client []byte) history.Process {
-	switch nameOf(client) {
-	case "nemesis":
-		return history.Nemesis
-	case "observer":
-		return history.Observer
-	}
-	return 0
-}
+// isClient reports whether c belongs to a client rather than to the nemesis or the observer.
+func (c *call) isClient() bool { return c.outsider == 0 }
 
 // number returns the process of a client. A named client gets the next free number.
 func (all *processes) number(client []byte) history.Process {

@@ -97,8 +97,10 @@ type reader struct {
 	clock   clock
 	number  int     // of records
 	all     []*call // the calls in the records
-	others  int     // records that are about something else
-	refused error   // why the first of them is not an operation
+	refused error   // why the first record that was skipped is not an operation
+	count   recordCount
+	// unmatched holds the functions named in lines that the pattern of the map skipped.
+	unmatched []unmatchedWord
 	// whole is set if each record has both the start and the end of an operation, and both is set if
 	// fields give both times. Otherwise phase is the field that says which of the two a record is.
 	whole, both  bool
@@ -176,7 +178,9 @@ func (r *reader) open(in io.Reader) (records, error) {
 		if r.out.fields == "" {
 			path = pathTo(head)
 		}
-		r.out.Form, from = "operations as JSON", forms.NewJSONReader(text, path...)
+		objects := forms.NewJSONReader(text, path...)
+		objects.OnSkip = r.doubtUnread
+		r.out.Form, from = "operations as JSON", objects
 	case maps:
 		r.out.Form, from = "operations as EDN", forms.NewReader(text)
 	case strings.Contains(r.out.fields, ".line"):
@@ -185,7 +189,7 @@ func (r *reader) open(in io.Reader) (records, error) {
 		r.out.Form = "a picture of porcupine"
 		return newPictureReader(text)
 	case hasOperations(head):
-		r.out.Form, from = "Jepsen's text log", newLineReader(text, parseJepsenLine)
+		r.out.Form, from = "Jepsen's text log", newJepsenLogReader(text, r.skipLine)
 	case isYAML(rest):
 		json, err := fromYAML(text)
 		if err != nil {
@@ -198,7 +202,7 @@ func (r *reader) open(in io.Reader) (records, error) {
 		r.out.Form, from = "lines of name=value", newLineReader(text, parsePairs)
 	case isTable(head):
 		r.out.Form = "a table"
-		return newTableReader(text, head)
+		return newTableReader(text, head, r.skipLine)
 	default:
 		return nil, errUnknown()
 	}
@@ -217,15 +221,15 @@ func (r *reader) finish() (*Reading, error) {
 	}
 	if len(r.all) == 0 {
 		r.out.History = &history.History{Complete: r.out.complete}
+		r.reportRecords()
 		return r.out, r.refused
 	}
+	r.markOutsiders()
+	r.doubtUnmatched()
 	r.secondsSince1970()
 	byRecord := r.whole || r.etcd || r.watches > 0
 	if !byRecord {
 		r.findIDs()
-	}
-	if r.others > 0 {
-		r.note("%d records are not operations and were skipped", r.others)
 	}
 	if byRecord {
 		if err := r.complete(); err != nil {

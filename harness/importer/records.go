@@ -41,14 +41,29 @@ func (r *reader) readRecords(from records) error {
 		if m == nil || !m.again {
 			r.number++
 		}
-		if entries == nil { // an ignored record
-			if m != nil {
-				r.spans(r.names.factsOf(nil, m.ignored))
-			}
+		r.count.read++
+		if entries == nil {
+			r.skipUnmapped(m, line)
 			continue
 		}
 		if err := r.add(entries, place{line, r.number}); err != nil {
 			return r.withFormatHint(err)
+		}
+	}
+}
+
+// skipUnmapped counts a record without fields. m is the map that left it out, or nil.
+func (r *reader) skipUnmapped(m *mapped, line int) {
+	switch {
+	case m == nil:
+		r.count.skip(skipNoOperation, line)
+	case m.ignored != nil:
+		r.count.skip(skipIgnored, line)
+		r.spans(r.names.factsOf(nil, m.ignored))
+	default:
+		r.count.skip(skipNoFields, line)
+		if _, isText := m.records.(*lineReader); isText {
+			r.noteUnmatched(m.Text(), line)
 		}
 	}
 }
@@ -124,16 +139,21 @@ type tableReader struct {
 	// ruled is set if a line is drawn below the names, as in database output and Markdown. Such a
 	// table can end with a row count.
 	ruled bool
+	skip  func(line int) // counts a line that is not a row
 }
 
 // Text implements records.
 func (r *tableReader) Text() string { return string(r.row.text) }
 
-func newTableReader(in *bufio.Reader, head []byte) (*tableReader, error) {
+func newTableReader(in *bufio.Reader, head []byte, skip func(line int)) (*tableReader, error) {
 	header, above := headerOf(head)
-	for range above {
-		if _, err := in.ReadString('\n'); err != nil {
+	for i := range above {
+		title, err := in.ReadString('\n')
+		if err != nil {
 			return nil, err
+		}
+		if strings.Trim(title, delimiters+" \r\n") != "" {
+			skip(i + 1)
 		}
 	}
 	row := &rowText{in: in}
@@ -144,7 +164,7 @@ func newTableReader(in *bufio.Reader, head []byte) (*tableReader, error) {
 	r := csv.NewReader(row)
 	r.Comma = rune(delimiter[0])
 	r.FieldsPerRecord = -1
-	return &tableReader{in: r, row: row, above: above}, nil
+	return &tableReader{in: r, row: row, above: above, skip: skip}, nil
 }
 
 // rowText reads one line at a time and keeps the text of the current row. It rejects a row that is
@@ -199,6 +219,7 @@ func (r *tableReader) Next() ([]forms.Entry, int, error) {
 		case strings.Trim(strings.Join(cells, ""), " -+:=") == "":
 			r.ruled = true
 		case (r.ruled || r.row.aligned) && len(cells) == 1: // such as how many rows there are
+			r.skip(line)
 		case len(cells) != len(r.names) && (!r.row.aligned || !r.place(&cells)):
 			return nil, line, &Error{Line: line, Text: fmt.Sprintf("the row has %d cells, and there are "+
 				"names for %d", len(cells), len(r.names))}

@@ -106,7 +106,7 @@ func TestSources(t *testing.T) {
 time=10:00:01 level=info msg="no. \"3\"" op=put key=x value=1 client=7 start=1 end=2 status=ok
 time=10:00:02 level=info msg="done" op=get key=x value="a b" client=7 start=3 end=4 status=ok`,
 			want: "7 invoke put x: 1\n7 ok put x: null\n7 invoke get x: null\n7 ok get x: \"a b\"\n",
-			says: "1 records are not operations"},
+			says: "skipped 1 record without an operation"},
 		{name: "a type that is in no table",
 			file: lines("3 invoke write 1", "3 weird write 1"),
 			want: "3 invoke write 1\n3 info write 1 (weird)\n",
@@ -292,6 +292,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 			want: "1 invoke write x: 1\n1 ok write x: null\n2 invoke get x: null\n2 ok get x: 1\n" +
 				"2 invoke get y: null\n2 ok get y: null\n"},
 		{name: "a table below comments, with dates of Europe",
+			says: "skipped 2 records without an operation",
 			file: "# exported\n# by hand\nclient,op,value,start,end\n" +
 				"1,read,5,01.03.2024 10:00:00.1,01.03.2024 10:00:00.2\n",
 			want: "1 invoke read null\n1 ok read 5\n"},
@@ -300,6 +301,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 {"worker":4,"input":{"Get":{"key":"a"}},"output":{"Value":1},"timing":{"t_start":3,"t_end":4}}`,
 			want: "4 invoke put a: 1\n4 ok put a: null\n4 invoke get a: null\n4 ok get a: 1\n"},
 		{name: "what psql prints of a table",
+			says: "skipped 1 record without an operation",
 			file: " client | op   | value | start | end \n--------+------+-------+-------+-----\n" +
 				"      1 | read |     5 |     1 |   2\n(1 row)\n",
 			want: "1 invoke read null\n1 ok read 5\n"},
@@ -340,7 +342,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 				"INFO\tnode 3 leads\n" +
 				"10:00:02.5 INFO\tdone\t{\"op\":\"get\", \"value\":5, \"took\":\"1ms\"}\n",
 			want: "0 invoke put 5\n0 ok put null\n0 invoke get null\n0 ok get 5\n",
-			says: "1 records are not operations"},
+			says: "skipped 1 record without an operation"},
 		{name: "lines of name=value without a function, which the map gives",
 			opts: Options{Map: `end=.ts acquire=.msg=="got it" release=.msg=="gave it back"`},
 			file: "ts=10:00:00.100 level=info msg=\"got it\" lock=a took=1ms\n" +
@@ -436,6 +438,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 {"op":"read","got":5,"result":"ok","start":3,"end":4}`,
 			want: "0 invoke read null\n0 info read (timeout)\n0 invoke read null\n0 ok read 5\n"},
 		{name: "the map names a function, and leaves the types of Jepsen's operations",
+			says: "skipped 2 records by the ignore rule",
 			opts: Options{Map: `read=.f=="strong-read" ignore=.f=="refresh"`},
 			file: lines("0 invoke refresh nil", "0 ok refresh nil", "0 invoke strong-read nil",
 				"0 ok strong-read 5"),
@@ -471,6 +474,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 			want: "0 invoke write 5\n0 ok write null\n1 invoke read null\n0 invoke read null\n" +
 				"1 ok read null\n0 ok read 5\n"},
 		{name: "lines of text that the map takes apart",
+			says: "gives nothing: line 2",
 			opts: Options{Map: `fields=(.line | capture("^(?<time>\\S+) .*(?<phase>start|done) (?<op>\\w+) ` +
 				`(?<key>\\w+)(=(?<value>\\d+))?(: (?<result>.*))?"))`},
 			file: "10:00:00,001 INFO start PUT x=5\n10:00:00,002 INFO elected node 3\n" +
@@ -535,7 +539,8 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 			file: "10:00:00,001 INFO [a] {'event': 'call', 'id': 1, 'op': 'write', 'value': 'it\\'s'}\n" +
 				"10:00:00,002 INFO [b] {'event': 'elected', 'term': 3}\n" +
 				"10:00:00,003 INFO [a] {'event': 'return', 'id': 1, 'result': True}\n",
-			want: "0 invoke write \"it's\"\n0 ok write null\n", says: "1 records are not operations"},
+			want: "0 invoke write \"it's\"\n0 ok write null\n",
+			says: "skipped 1 record without an operation"},
 		{name: "an end record with only a client and an outcome",
 			file: `{"event":"request_sent","client":3,"op":"write","value":1}
 {"event":"response_received","client":3} {"event":"request_sent","client":3,"op":"write","value":2}
@@ -558,7 +563,8 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 			want: "0 invoke read null\n0 ok read {\"a\":5,\"b\":5}\n" +
 				`0 invoke transfer {"from":"a","to":"b","amount":2}` + "\n" +
 				`0 ok transfer {"from":"a","to":"b","amount":2}` + "\n"},
-		{name: "custom names", opts: Options{Map: `f=.what key=.where value=.load process=.who
+		{name: "custom names",
+			says: "skipped 1 record by the ignore rule", opts: Options{Map: `f=.what key=.where value=.load process=.who
 # the clock counts in ticks
 start=.from_tick end=.to_tick ok=.how == "done" unknown=(.how | startswith("late"))
 ignore=.what=="ping"

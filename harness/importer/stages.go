@@ -34,6 +34,7 @@ func (r *reader) build(moments []moment) error {
 		r.spread(moments)
 	}
 	r.emitHistory(all, moments)
+	r.reportRecords()
 	r.out.unknownFields = r.unknownFields()
 	return nil
 }

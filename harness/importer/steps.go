@@ -62,9 +62,9 @@ func stepsAsLists(value []byte) []byte {
 				given = part
 			case p == partAnswer:
 				answer = part
-			case p == partUnknown, p == partError && !isEmpty(part),
+			case p == partUnknown, p == partOld, p == partNew, p == partError && !isEmpty(part),
 				(p == partOutcome || p == partState || p == partSuccess) && outcomeOf(part) != happened:
-				return value // it may be part of the key, or the step failed
+				return value // it may be part of the key or a condition, or the step failed
 			}
 		}
 		if isNull(key) {

@@ -78,7 +78,7 @@ func TestEveryField(t *testing.T) {
 {"time":2,"msg":"started","req":"bb","op":"add","value":3} {"time":3,"msg":"gc finished","heap":5}
 {"time":4,"msg":"finished","req":"aa"} {"time":5,"msg":"finished","req":"bb","status":"timeout"}`,
 			want: "0 invoke add 2\n1 invoke add 3\n0 ok add null\n1 info add (timeout)\n",
-			says: "1 records are not operations"},
+			says: "skipped 1 record without an operation"},
 		{name: "statements of transactions",
 			opts: Options{Map: `ignore=(.op=="BEGIN" or .op=="COMMIT")`},
 			file: "tx,op,value,start,end\n1,BEGIN,,1,1\n1,write,5,2,2\n1,COMMIT,,3,3\n2,BEGIN,,4,4\n" +

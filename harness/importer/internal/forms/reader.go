@@ -25,6 +25,9 @@ const (
 // ErrCut means that the file ends inside a form, or inside the list that encloses all forms.
 var ErrCut = errors.New("the file ends within a form")
 
+// ErrUnfinished means that a text ends inside a value.
+var ErrUnfinished = errors.New("the value does not end")
+
 // errMore means that the form continues past the end of the buffer.
 var errMore = errors.New("more is needed")
 
@@ -44,6 +47,10 @@ type Entry struct{ Key, Value []byte }
 //
 // JSON is read as EDN, ignoring the colon between a name and its value.
 type Reader struct {
+	// OnSkip, if not nil, receives each member that is not on the path: its name, its value as JSON,
+	// which is valid only during the call, and its line.
+	OnSkip func(name string, value []byte, line int)
+
 	in   io.Reader
 	buf  []byte // buffered input; buf[pos:] has not been returned yet
 	pos  int
@@ -129,7 +136,7 @@ func (r *Reader) step() error {
 			return err
 		}
 		if string(r.out) != r.path[depth-1] {
-			return r.drop(1)
+			return r.skipMember()
 		}
 		r.from, r.out = r.i, r.out[:0]
 	}
@@ -146,6 +153,20 @@ func (r *Reader) step() error {
 		return r.drop(1)
 	}
 	return r.fail("want a map for an operation")
+}
+
+// skipMember reads the value of a member that is not on the path. r.out holds its name.
+func (r *Reader) skipMember() error {
+	name, begun, from := len(r.out), r.begun, r.i
+	r.begun = true
+	if err := r.value(1); err != nil {
+		return err
+	}
+	if r.begun = begun; r.OnSkip != nil {
+		line := r.line + bytes.Count(r.buf[r.pos:from], []byte{'\n'})
+		r.OnSkip(string(r.out[:name]), r.out[name:], line)
+	}
+	return nil
 }
 
 // top skips metadata and tags before a map or the enclosing list.
@@ -212,8 +233,8 @@ func (r *Reader) at(err error) error {
 	return &SyntaxError{r.line + bytes.Count(r.buf[r.pos:m.at], []byte{'\n'}), m.text}
 }
 
-// Value returns the first form in text as JSON, and the text after it. text is a whole line, so a
-// form that does not end within it is an error. If there is no form, value is nil.
+// Value returns the first form in text as JSON, and the text after it. If the form does not end
+// within text, the error is [ErrUnfinished]. If there is no form, value is nil.
 func Value(text []byte) (value, rest []byte, err error) {
 	var s scanner
 	s.reset(text, 0, true)
@@ -222,7 +243,7 @@ func Value(text []byte) (value, rest []byte, err error) {
 	}
 	if err := s.value(0); err != nil {
 		if errors.Is(err, io.EOF) {
-			err = errors.New("the value does not end")
+			err = ErrUnfinished
 		}
 		return nil, nil, err
 	}

@@ -1,0 +1,197 @@
+package importer
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+// Every record that is read either becomes part of an operation or is skipped for a reason that a
+// note gives. The importer counts both, and doubts every verdict if the counts do not add up.
+
+// skipReason says why a record is not judged.
+type skipReason uint8
+
+const (
+	skipNoOperation skipReason = iota
+	skipIgnored
+	skipNoFields
+	skipNoFunction
+	skipNoEffect
+	skipNemesis
+	skipObserver
+	numSkipReasons
+)
+
+// skipNotes holds the words that follow "skipped 3 records" for each reason.
+var skipNotes = [numSkipReasons]string{
+	skipNoOperation: "without an operation",
+	skipIgnored:     "by the ignore rule of the map",
+	skipNoFields:    "for which the fields rule of the map gives nothing",
+	skipNoFunction:  "without a function",
+	skipNoEffect:    "without an effect, such as a defragmentation",
+	skipNemesis:     "of the nemesis, which no model judges",
+	skipObserver:    "of the observer, which no model judges",
+}
+
+// recordCount counts the records that were read, and what became of them.
+type recordCount struct {
+	read, used int
+	skipped    [numSkipReasons]struct{ n, firstLine int }
+}
+
+// skip counts a record that was read and is not judged.
+func (rc *recordCount) skip(why skipReason, line int) {
+	s := &rc.skipped[why]
+	if s.n++; s.n == 1 || line < s.firstLine {
+		s.firstLine = line
+	}
+}
+
+// skipLine counts a line of a text that is not a record.
+func (r *reader) skipLine(line int) {
+	r.count.read++
+	r.count.skip(skipNoOperation, line)
+}
+
+// countCall counts the records of a call that has reached the last stage.
+func (r *reader) countCall(c *call) {
+	for _, at := range []place{c.place, c.until} {
+		switch {
+		case at.line == 0:
+		case c.outsider == history.Nemesis:
+			r.count.skip(skipNemesis, at.line)
+		case c.outsider == history.Observer:
+			r.count.skip(skipObserver, at.line)
+		case c.f != "":
+			r.count.used++
+		case r.etcd:
+			r.count.skip(skipNoEffect, at.line)
+		default:
+			r.count.skip(skipNoFunction, at.line)
+		}
+	}
+}
+
+// reportRecords adds a note for each reason to skip records.
+func (r *reader) reportRecords() {
+	lost := r.count.read - r.count.used
+	for why, s := range r.count.skipped {
+		switch lost -= s.n; {
+		case s.n == 1:
+			r.note("skipped 1 record %s: line %d", skipNotes[why], s.firstLine)
+		case s.n > 1:
+			r.note("skipped %d records %s; the first is line %d", s.n, skipNotes[why], s.firstLine)
+		}
+	}
+	if lost != 0 {
+		r.out.doubt(Doubt{Line: 1, Valid: true, Invalid: true, Hint: "this is a bug in raftcheck",
+			Text: fmt.Sprintf("%d records were read, but %d were judged or skipped", r.count.read,
+				r.count.read-lost)})
+	}
+}
+
+// markOutsiders finds the records that belong to no client: those of the nemesis, and those of an
+// observer that, like raftcheck's own, only writes records of the type info.
+func (r *reader) markOutsiders() {
+	isInfo := func(c *call) bool {
+		return r.isJepsens() && nameOf(c.facts.inReply(partOutcome)) == "info"
+	}
+	var observed []*call
+	for _, c := range r.all {
+		switch nameOf(c.facts.client()) {
+		case "observer":
+			observed = append(observed, c)
+		case "nemesis":
+			c.outsider = history.Nemesis
+			if !isInfo(c) && (c.ends || !r.isJepsens()) {
+				r.doubtNemesis(c)
+			}
+		}
+	}
+	if !slices.ContainsFunc(observed, func(c *call) bool { return !isInfo(c) }) {
+		for _, c := range observed {
+			c.outsider = history.Observer
+		}
+	}
+}
+
+// doubtNemesis doubts every verdict if a record of the nemesis has the function of a client.
+func (r *reader) doubtNemesis(c *call) {
+	f := functionOf(c.facts.inEither(partFunction))
+	if f == "" {
+		return
+	}
+	who := c.facts.fact(partProcess)
+	if who == nil {
+		who = c.facts.fact(partWorker)
+	}
+	r.out.doubt(Doubt{Line: c.line, Valid: true, Invalid: true,
+		Text: fmt.Sprintf("it is not known whether a %s by the nemesis is a fault or an operation", f),
+		Hint: fmt.Sprintf(`--map 'ignore=%s=="nemesis"' if it is a fault, --map 'process=(if %[1]s==`+
+			`"nemesis" then "client" else %[1]s end)' if it is an operation`, r.source(who.field))})
+}
+
+// doubtUnread doubts every verdict if a member of a JSON file holds operations, but is not on the
+// path to the operations that are read.
+func (r *reader) doubtUnread(name string, value []byte, line int) {
+	if !holdsOperations(value) {
+		return
+	}
+	r.out.doubt(Doubt{Line: line, Valid: true, Invalid: true,
+		Text: fmt.Sprintf("the member %.40q has operations too, and was not read", name),
+		Hint: "--map 'fields=.NAME[]' reads one list, --map 'fields=.[][]' all lists of an object"})
+}
+
+// holdsOperations reports whether a JSON value has an operation in it, at any depth.
+func holdsOperations(value []byte) bool {
+	if isObject(value) {
+		said := factsIn(entriesOf(value))
+		if said.names() && (said.isWhole() || said.phaseField() != nil) {
+			return true
+		}
+	}
+	for _, inner := range members(value) {
+		if holdsOperations(inner) {
+			return true
+		}
+	}
+	return false
+}
+
+// lineWord matches a word in a line of text.
+var lineWord = regexp.MustCompile(`[A-Za-z][\w-]*`)
+
+// noteUnmatched remembers the names of functions in a line that the pattern of the map skipped.
+func (r *reader) noteUnmatched(text string, line int) {
+	for _, word := range lineWord.FindAllString(text, -1) {
+		known := func(u unmatchedWord) bool { return u.word == word }
+		if functions[plainWord(word)] != "" && len(r.unmatched) < maxValues &&
+			!slices.ContainsFunc(r.unmatched, known) {
+			r.unmatched = append(r.unmatched, unmatchedWord{word, line})
+		}
+	}
+}
+
+// unmatchedWord is the name of a function, and the first skipped line that has it.
+type unmatchedWord struct {
+	word string
+	line int
+}
+
+// doubtUnmatched doubts every verdict if a line that the pattern skipped names a function just as
+// the operations do. Such a line may be an operation that ended in another way.
+func (r *reader) doubtUnmatched() {
+	for _, u := range r.unmatched {
+		if slices.ContainsFunc(r.all, func(c *call) bool {
+			return nameOf(c.facts.inEither(partFunction)) == u.word
+		}) {
+			r.out.doubt(Doubt{Line: u.line, Valid: true, Invalid: true,
+				Text: fmt.Sprintf("a line with %s does not match the pattern of the map", u.word),
+				Hint: fmt.Sprintf(`widen the pattern, or leave such lines out: --map 'ignore=(.line // `+
+					`"" | test("%s"))'`, u.word)})
+		}
+	}
+}
