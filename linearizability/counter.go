@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// stepCounter adds the argument, or one if there is none. An add without an argument may answer the
-// new value.
+// stepCounter adds the argument, or one if there is none. Any change may answer the new value as
+// {"sum":10}, and a change without an argument also as a plain number.
 func stepCounter(state string, op *Operation) []string {
 	n, err := strconv.ParseInt(state, 10, 64)
 	if err != nil {
@@ -29,7 +29,9 @@ func stepCounter(state string, op *Operation) []string {
 		by = -by
 	}
 	next := strconv.FormatInt(n+by, 10)
-	if op.Arg == "null" && op.Answered && op.Answer != "null" && op.Answer != next {
+	sum, marked := strings.CutPrefix(op.Answer, `{"sum":`)
+	if op.Answered && (marked || op.Arg == "null" && sum != "null") &&
+		strings.TrimSuffix(sum, "}") != next {
 		return nil
 	}
 	return []string{next}

@@ -1,7 +1,9 @@
 package workloads
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -86,6 +88,9 @@ func (e eventualCounter) Check(ctx context.Context, in *check.Input) check.Resul
 		h := editOps(in.History, func(i int32, op *history.Op) {
 			if isRead(op.F) && op.Type == history.Ok && !now[i] {
 				op.Type, op.Value = history.Info, nil
+			}
+			if bytes.HasPrefix(op.Value, []byte(`{"sum":`)) { // it may be as stale as a read
+				op.Value = json.RawMessage("null")
 			}
 		})
 		got := e.Checker.Check(ctx, &check.Input{History: h, Promises: in.Promises})
