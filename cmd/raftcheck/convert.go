@@ -68,8 +68,11 @@ func convertCmd() *cobra.Command {
 				return exit{exitUsage, err}
 			}
 			printNotes(cmd.ErrOrStderr(), reading.Notes)
-			if open := reading.Questions; len(open) > 0 { // the new file could record only one answer
-				return usage(open[0].Hint, "%s", open[0].Text)
+			for _, q := range reading.Questions {
+				if !q.Valid { // the new file could record only one answer
+					return usage(q.Hint, "%s", q.Text)
+				}
+				printNotes(cmd.ErrOrStderr(), []string{q.Text})
 			}
 			for _, d := range reading.Doubts {
 				printNotes(cmd.ErrOrStderr(), []string{d.String()})

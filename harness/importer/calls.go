@@ -37,11 +37,12 @@ type call struct {
 
 	// The function, the key, and the argument and answer as JSON. They are derived from the facts once
 	// all operations have been read.
-	f, key      string
-	arg, answer []byte
-	version     uint64
-	ended       outcome
-	process     history.Process
+	f, key        string
+	functionField *field // the field that gave f
+	arg, answer   []byte
+	version       uint64
+	ended         outcome
+	process       history.Process
 }
 
 // isWhole reports whether a record has both the start and the end of an operation.
@@ -232,7 +233,11 @@ func (r *reader) keep(c *call, said facts) error {
 	}
 	n, size := 0, 0
 	written := int64(missing)
+	var start, end fact
 	for _, f := range said {
+		if !f.isContainer() {
+			f.field.variation.add(f.value)
+		}
 		if slices.Contains(r.unused, f.field.source) {
 			if !f.field.isPath() {
 				continue
@@ -242,17 +247,24 @@ func (r *reader) keep(c *call, said facts) error {
 		if f.part == partContent && (contents > 1 || said.inRequest(partValue) != nil) {
 			f.part = partUnknown // it may name the object
 		}
+		if isTime(f.part) && !r.whole {
+			f.field.used = f.field.used || f.part != partDuration
+		}
 		var err error
 		switch f.part {
 		case partIndex:
 			if i, ok := integer(f.value); ok {
-				c.index = i
+				c.index, f.field.used = i, !r.whole
 			}
 			continue
 		case partStart:
+			r.askSecondTime(c, start, f)
+			start = f
 			c.from, err = r.time(c, f)
 		case partEnd:
 			if !isNull(f.value) && string(f.value) != "0" {
+				r.askSecondTime(c, end, f)
+				end = f
 				c.to, err = r.time(c, f)
 			}
 		case partMoment:

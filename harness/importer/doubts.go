@@ -58,7 +58,7 @@ func (r *Reading) Unclear(valid, invalid bool) string {
 		hints = append([]string{hint}, hints...)
 	}
 	for _, q := range r.Questions { // they may matter once the doubts are resolved
-		if !slices.Contains(hints, q.Hint) {
+		if !q.Valid && !slices.Contains(hints, q.Hint) {
 			hints = append(hints, q.Text, q.Hint)
 		}
 	}
@@ -74,6 +74,8 @@ type Question struct {
 	// Invalid is set if only an INVALID verdict depends on the answer: a VALID one already explains
 	// more than it would with Else.
 	Invalid bool
+	// Valid is set if only a VALID verdict depends on the answer, because Else checks more.
+	Valid bool
 	// Weaker is set if Else demands less of the store, so that an INVALID verdict with Else proves
 	// more.
 	Weaker bool

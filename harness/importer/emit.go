@@ -78,7 +78,7 @@ func (e *emitter) end(c *call, op *history.Op) {
 		op.Value = fmt.Appendf(nil, `{"swapped":%t}`, c.ended == happened)
 	case c.ended == failed && c.f == "cas" && e.opts.Refused && c.errorText() == "":
 		op.Type, op.Value = history.Ok, []byte(`{"swapped":false}`)
-	case isStep(c.f) && c.arg == nil && op.Type == history.Ok:
+	case isStep(c.f) && c.arg == nil && op.Type == history.Ok && !isSum(c.answer):
 		op.Value = e.newSum(c)
 	case op.Type == history.Ok:
 		op.Value = orNull(c.answer)

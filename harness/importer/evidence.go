@@ -87,13 +87,15 @@ func (d *outcomeDecider) learn(all []*call) {
 func (d *outcomeDecider) findCodes(all []*call) {
 	var writes []*call
 	var codes []*field
+	sums := d.mapNamesSums(all)
 	for _, c := range all {
-		if roleOf(c.f) != roleWrite || isStep(c.f) {
+		if roleOf(c.f) != roleWrite || isStep(c.f) || sums && c.f == "add" {
 			continue
 		}
 		writes = append(writes, c)
 		for _, f := range c.facts {
-			if f.part == partAnswer && isInteger(f.value) && !slices.Contains(codes, f.field) {
+			if f.part == partAnswer && isInteger(f.value) && !slices.Contains(codes, f.field) &&
+				!d.isUnchecked(f.field) {
 				codes = append(codes, f.field)
 			}
 		}

@@ -82,6 +82,10 @@ type field struct {
 	varies map[string]bool
 	// sparse is set if some operations lack the field.
 	sparse bool
+	// variation covers the values in the records of operations. used is set if an operation contains
+	// a value of the field, or depends on it.
+	variation variation
+	used      bool
 }
 
 // plainName matches a name that needs no quotes in an expression.
@@ -99,6 +103,9 @@ func (f *field) member(name []byte) *field {
 	}
 	if m == nil {
 		m = &field{path: string(name), source: f.source + "." + string(name), part: partOf(string(name))}
+		if string(name) == namelessColumn(0) { // where pandas and R number the rows
+			m.part = irrelevant
+		}
 		if !plainName.Match(name) {
 			m.source = f.source + "." + strconv.Quote(string(name))
 		}

@@ -64,6 +64,9 @@ func withVersion(value, version []byte) []byte {
 
 // apply rewrites c to operate on versioned values.
 func (g guard) apply(c *call) {
+	for _, f := range c.facts {
+		f.field.used = f.field.used || f.part == partVersion
+	}
 	version := c.facts.inRequest(partVersion)
 	switch roleOf(c.f) {
 	case roleNoArg:

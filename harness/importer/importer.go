@@ -47,6 +47,9 @@ type Options struct {
 	incrementAnswer incrementAnswer
 	// otherOrder selects the second order if the file gives two conflicting ones.
 	otherOrder bool
+	// withoutSums drops what changes of a counter returned. emptyDeletesRead takes a delete that found
+	// nothing for a read.
+	withoutSums, emptyDeletesRead bool
 }
 
 // incrementAnswer is the meaning of the number returned by an increment that has no amount.

@@ -106,6 +106,9 @@ func (p *callParser) function(c *call) string {
 			best = f
 		}
 	}
+	if best != nil {
+		c.functionField = best.field
+	}
 	switch {
 	case isTransaction(c.facts.inEither(partValue)):
 		return "txn" // whatever it is called

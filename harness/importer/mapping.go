@@ -107,13 +107,13 @@ func newMapping(text string) (*mapping, error) {
 		expression := all[name]
 		outcome := slices.ContainsFunc(mapOutcomes, func(o [2]string) bool { return o[0] == name })
 		function := functions[name] == name
-		other := slices.Contains([]string{"ignore", "fields", "unused"}, name)
+		other := slices.Contains([]string{"ignore", "fields", "unused", "unchecked"}, name)
 		if expression == "" || !other && !outcome && !function && !slices.Contains(mapFields, name) {
 			return nil, &Error{Text: fmt.Sprintf("--map: %.60q is not a rule",
 				strings.TrimSuffix(name+"="+expression, "=")), hint: "a map is like " +
 				`'f=.op key=.k value=.val ok=.status=="done"'; there are ` + strings.Join(mapFields, ", ") +
-				", ok, fail, unknown, absent, refused, invoke, ignore, unused, fields, and functions such " +
-				"as write"}
+				", ok, fail, unknown, absent, refused, invoke, ignore, unused, unchecked, fields, and " +
+				"functions such as write"}
 		}
 		query, err := gojq.Parse(expression)
 		if err != nil {
@@ -150,7 +150,7 @@ func rules(text string) (all map[string]string, names []string) {
 		switch before, again := all[name]; {
 		case !again:
 			names = append(names, name)
-		case name == "unused":
+		case name == "unused", name == "unchecked":
 			expression = before + "," + expression
 		case slices.Contains(mapFields, name) || name == "fields":
 			expression = "(" + before + ") // (" + expression + ")"

@@ -19,6 +19,7 @@ func (r *reader) normalizeCalls(all []*call, format valueFormat) error {
 			return err
 		}
 	}
+	n.markSums(all)
 	n.canonicalize(all)
 	n.reconcile(all)
 	return nil

@@ -25,12 +25,15 @@ func TestUnknownWordIsNotSuccess(t *testing.T) {
 			want: "0 ok put null\n0 ok get 5\n0 ok get null\n",
 			wary: "0 ok put null\n0 ok get 5\n0 info get\n", says: `.fin=="perdu"`},
 		{name: "a field in which each word comes with success says nothing of failures",
+			says: "fields that vary and were not used: .rack",
 			file: "op,value,rack,start,end\nput,5,a,1,2\nget,5,a,3,4\nget,5,b,5,6\n",
 			want: "0 ok put null\n0 ok get 5\n0 ok get 5\n"},
 		{name: "numbers of operations say nothing of failures",
+			says: "fields that vary and were not used: .lfd",
 			file: "op,value,lfd,start,end\nput,5,1,1,2\nput,6,2,3,4\nget,5,3,5,6\n",
 			want: "0 ok put null\n0 ok put null\n0 ok get 5\n"},
 		{name: "a field that is the same for all operations with a function",
+			says: "fields that vary and were not used: .fin",
 			file: "op,value,fin,start,end\nput,5,abgelegt,1,2\nput,6,abgelegt,3,4\nget,6,da,5,6\n",
 			want: "0 ok put null\n0 ok put null\n0 ok get 6\n"},
 		{name: "an unwritten string in place of an answer",
@@ -87,7 +90,8 @@ func TestUnknownWordIsNotSuccess(t *testing.T) {
 				t.Errorf("with assumeUnknown (-want +got):\n%s",
 					cmp.Diff(tc.wary, got))
 			}
-			if says := remarks(r); !strings.Contains(says, tc.says) || tc.says == "" && says != "" {
+			if says := remarks(r); !strings.Contains(says, tc.says) || tc.says == "" && says != "" ||
+				strings.HasPrefix(tc.says, "fields that vary") && says != tc.says {
 				t.Errorf("got remarks %q, want %q", says, tc.says)
 			}
 		})
@@ -113,8 +117,8 @@ func TestAnsweredQuestionIsNotRepeated(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if says := remarks(r); says != "" {
-			t.Errorf("after %s it says %q", answer, says)
+		if len(r.Questions)+len(r.Doubts) > 0 {
+			t.Errorf("after %s it says %q", answer, remarks(r))
 		}
 	}
 }

@@ -229,14 +229,22 @@ func (r *tableReader) Next() ([]forms.Entry, int, error) {
 				if (r.in.Comma == ';' || r.row.aligned) && decimal.MatchString(cell) {
 					cell = strings.Replace(cell, ",", ".", 1)
 				}
-				if name := strings.TrimSpace(r.names[i]); name != "" {
-					r.entries = append(r.entries, forms.Entry{Key: []byte(name), Value: cellValue(cell)})
+				name, value := strings.TrimSpace(r.names[i]), cellValue(cell)
+				if name == "" && isNull(value) {
+					continue
 				}
+				if name == "" {
+					name = namelessColumn(i)
+				}
+				r.entries = append(r.entries, forms.Entry{Key: []byte(name), Value: value})
 			}
 			return r.entries, line, nil
 		}
 	}
 }
+
+// namelessColumn returns the name for the column at index i if the table gives it none.
+func namelessColumn(i int) string { return fmt.Sprintf("column%d", i+1) }
 
 // nullWords lists how people, databases and languages spell null.
 var nullWords = []string{"", "-", "NULL", `\N`, "(nil)", "nil", "<nil>", "None", "(none)", "NaN",

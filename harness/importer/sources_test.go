@@ -93,6 +93,7 @@ func TestSources(t *testing.T) {
 {"clientId":4,"kind":"return","value":{},"id":0}]`,
 			want: "4 invoke put x: \"a\"\n4 ok put x: null\n"},
 		{name: "what Python prints",
+			says: "fields that vary and were not used: .ok",
 			file: `{'process': 0, 'type': 'invoke', 'f': 'write', 'value': 'it\'s "None"', 'ok': True}
 {'process': 0, 'type': 'ok', 'f': 'write', 'value': "it's \"None\""}
 {'process': 0, 'type': 'invoke', 'f': 'read', 'value': None}`,
@@ -243,6 +244,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 			file: "start,took,op\n10:00:01,12,delete", want: "0 invoke delete null\n0 ok delete null\n",
 			says: `question line 2: the unit of .took is not known; --map 'duration="\(.took)s"'`},
 		{name: "a duration without an end, where others have one: it has not ended",
+			says: "fields that vary and were not used: .latency",
 			file: `{"op":"delete","client":1,"start":"10:00:00","latency":"5ms"}
 {"op":"delete","client":2,"start":"10:00:01","end":"10:00:02","latency":"1s"}`,
 			want: "1 invoke delete null\n2 invoke delete null\n2 ok delete null\n"},
@@ -486,6 +488,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 			file: `{"names":["op","value","start","end"],"rows":[["put",5,1,2],["get",5,3,4]]}`,
 			want: "0 invoke put 5\n0 ok put null\n0 invoke get null\n0 ok get 5\n"},
 		{name: "documents that were found, with fields in several objects",
+			says: "fields that vary and were not used: ._id",
 			file: `{"took":3,"hits":{"total":2,"hits":[{"_id":"a","_source":{"event":{"action":"put","start":1,
 "end":2},"kv":{"key":"x","value":5}}},{"_id":"b","_source":{
 "event":{"action":"get","start":3,"end":4},"kv":{"key":"x","value":5}}}]}}`,

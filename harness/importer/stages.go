@@ -16,6 +16,7 @@ import (
 //	decideOutcomes  outcome                         outcomeEvidence
 //	detectFormat                                    valueFormat
 //	normalizeCalls  the values that models expect
+//	auditFields                                     the values that no operation uses
 //	emitHistory     process                         the history
 
 // build builds the history from the moments at which operations begin and end.
@@ -54,9 +55,12 @@ func (r *reader) interpret(all []*call) error {
 	if err != nil {
 		return err
 	}
+	raw := rawValuesOf(all)
 	if err := r.normalizeCalls(all, format); err != nil {
 		return err
 	}
+	leftovers := r.auditFields(all, raw, format)
+	r.askEmptyDeletes(all)
 	appends := func(c *call) bool { return c.f == "append" }
 	if format.lists && r.opts.Model == "" && slices.ContainsFunc(all, appends) {
 		r.out.History.Header.Model = "list-append"
@@ -67,6 +71,7 @@ func (r *reader) interpret(all []*call) error {
 			g.apply(c)
 		}
 	}
+	r.reportFields(len(all), leftovers)
 	return nil
 }
 

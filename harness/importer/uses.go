@@ -115,7 +115,7 @@ func (r *reader) mergeWithMap(said facts) facts {
 		case (use == partly || taken) && isAbout:
 			f.part = partUnknown
 		case (use == partly || taken) && f.part != partUnknown:
-			continue
+			f.part = irrelevant
 		}
 		said[n] = f
 		n++

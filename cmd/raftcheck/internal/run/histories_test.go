@@ -2,14 +2,10 @@ package run
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/linearizability/edn"
 )
 
@@ -148,23 +144,11 @@ func plainLines(ops string) string {
 // expectVerdict judges a file with this text, and returns it as it is converted to EDN.
 func expectVerdict(t *testing.T, text string, want check.Validity) (converted string) {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "history.edn")
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	saved, err := store.Open("", path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer saved.Close()
-	j, err := Judge(t.Context(), saved, How{Limit: time.Minute})
-	if err != nil {
-		t.Fatal(err)
-	}
+	j := judgeText(t, text, How{})
 	if v := j.Verdict; v.Validity != want {
 		t.Errorf("got %v (%s), want %v for\n%s%v", v.Validity, v.Reason, want, text, j.Notes)
 	}
-	r, err := ReadHistory(path, How{})
+	r, err := ReadHistory(j.Run.HistoryPath(), How{})
 	if err != nil {
 		t.Fatal(err)
 	}

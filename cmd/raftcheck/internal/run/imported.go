@@ -29,7 +29,8 @@ func judgeOtherwise(
 		if v.Validity == check.Unknown {
 			return r, nil, nil
 		}
-		if q.Invalid && v.Validity == check.Valid || tried[q.Else] {
+		if q.Invalid && v.Validity == check.Valid || q.Valid && v.Validity == check.Invalid ||
+			tried[q.Else] {
 			continue
 		}
 		tried[q.Else] = true

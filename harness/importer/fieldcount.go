@@ -1,0 +1,233 @@
+package importer
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Every field that varies either ends up in an operation or is named in a note. The stages do not
+// report what they use. Instead the facts of each call are compared with the finished operation, so
+// that a fact cannot get lost unnoticed in any stage. leftovers.go decides which of the remaining
+// facts could change a verdict.
+
+// variation records whether a series of values varies. Null counts as no value.
+type variation struct {
+	n       int
+	first   string
+	differs bool
+}
+
+func (v *variation) add(value []byte) {
+	if isNull(value) {
+		return
+	}
+	if v.n++; v.n == 1 {
+		v.first = string(value)
+	}
+	v.differs = v.differs || v.first != string(value)
+}
+
+// among reports whether the values differ, or only some of a number of operations have a value.
+func (v *variation) among(operations int) bool { return v.differs || v.n > 0 && v.n < operations }
+
+// isContainer reports whether f only holds other facts.
+func (f fact) isContainer() bool {
+	return f.part == partRequest || f.part == partReply || f.field.within != nil && isObject(f.value)
+}
+
+// A leftover holds the values of one field that the calls of one function did not use.
+type leftover struct {
+	field    *field
+	function string
+	part     part
+	isReply  bool
+	variation
+	samples []sample // the first values
+}
+
+// sample is a value that a call did not use.
+type sample struct {
+	*call
+	value []byte
+}
+
+// rawValues holds the argument and the answer of a call as they stand in the file.
+type rawValues struct{ arg, answer []byte }
+
+func rawValuesOf(all []*call) []rawValues {
+	raw := make([]rawValues, len(all))
+	for i, c := range all {
+		raw[i] = rawValues{c.arg, c.answer}
+	}
+	return raw
+}
+
+// fieldAudit compares the facts of calls with the operations that were made of them.
+type fieldAudit struct {
+	*reader
+	valueFormat
+	calls     []*call
+	answered  map[string]int // how many calls of each function the store answered
+	leftovers []*leftover    // those that vary
+}
+
+// auditFields marks the fields that the operations use, and doubts the verdicts that the other
+// facts could change. It returns the unused values that vary.
+func (r *reader) auditFields(all []*call, raw []rawValues, format valueFormat) []*leftover {
+	a := &fieldAudit{reader: r, valueFormat: format, calls: all, answered: map[string]int{}}
+	type place struct {
+		field    *field
+		function string
+		isReply  bool
+	}
+	found := map[place]*leftover{}
+	for i, c := range all {
+		answered := c.ended == happened || c.ended == refused || c.ended == absent
+		if answered {
+			a.answered[c.f]++
+		}
+		for _, f := range c.facts {
+			switch {
+			case isNull(f.value):
+				continue
+			case a.isUsed(c, raw[i], f) || !answered && isData(f.part):
+				f.field.used = true
+				continue
+			case !answered:
+				continue
+			}
+			at := place{f.field, c.f, f.isReply}
+			l := found[at]
+			if l == nil {
+				l = &leftover{field: f.field, function: c.f, part: f.part, isReply: f.isReply}
+				found[at], a.leftovers = l, append(a.leftovers, l)
+			}
+			if l.add(f.value); len(l.samples) < maxValues {
+				l.samples = append(l.samples, sample{c, a.plainValue(c, f.value)})
+			}
+		}
+	}
+	a.askSecondKey()
+	a.leftovers = slices.DeleteFunc(a.leftovers, func(l *leftover) bool {
+		return !l.among(a.answered[l.function])
+	})
+	a.doubtLeftovers()
+	return a.leftovers
+}
+
+// isData reports whether p is an argument or an answer, or a part of either.
+func isData(p part) bool { return p >= partValue && p <= partAnswer }
+
+// isUsed reports whether the operation of c contains f, or depends on it.
+func (a *fieldAudit) isUsed(c *call, raw rawValues, f fact) bool {
+	switch f.part {
+	case partUnknown, irrelevant:
+		return f.field.known
+	case partFunction:
+		return f.field == c.functionField || functionOf(f.value) == c.f
+	case partKey:
+		return a.keyTexts.of(f.value) == c.key
+	case partProcess, partWorker:
+		return bytes.Equal(f.value, c.facts.client())
+	case partMoment, partDuration:
+		return !a.both
+	case partID:
+		return !a.whole
+	case partVersion:
+		return c.version != 0
+	}
+	return !isData(f.part) || a.isArgument(c, raw, f) || a.isAnswer(c, raw, f)
+}
+
+// isArgument reports whether f is the argument of c, is a part of it, or repeats it.
+func (a *fieldAudit) isArgument(c *call, raw rawValues, f fact) bool {
+	if bytes.Equal(f.value, raw.arg) {
+		return true
+	}
+	if role := roleOf(c.f); !f.isReply && (role == roleSwap || role == roleOther) {
+		for _, operand := range members(raw.arg) {
+			if bytes.Equal(f.value, operand) {
+				return true
+			}
+		}
+	}
+	value := a.plainValue(c, f.value)
+	return roleOf(c.f) != roleNoArg && (same(value, c.arg) || same(value, c.written()))
+}
+
+// isAnswer reports whether f is an answer of c that a model checks, or gave the outcome of c.
+func (a *fieldAudit) isAnswer(c *call, raw rawValues, f fact) bool {
+	isWord := f.value[0] == '"' && (c.facts.reply(partOutcome) == nil || isOutcome(f.value))
+	switch {
+	case isSum(c.answer):
+		return f.isReply
+	case reads(c.f) && (c.ended != happened || slices.Contains(nullWords, textOf(f.value))):
+		return true
+	case reads(c.f), roleOf(c.f) == roleOther && c.f != "transfer", isStep(c.f) && c.arg == nil:
+		return bytes.Equal(f.value, raw.answer) || same(printedList(f.value), raw.answer) ||
+			string(f.value) == "{}"
+	}
+	return f.isReply && (isWord || isTruth(f.value))
+}
+
+// plainValue returns a value of c without the key and the version, if values have them.
+func (a *fieldAudit) plainValue(c *call, value []byte) []byte {
+	if a.pairs {
+		if p, _ := split(value); p.n == 2 && a.keyTexts.of(p.all[0]) == c.key {
+			value = p.all[1]
+		}
+	}
+	if a.versioned {
+		value, _ = withoutVersion(value, roleOf(c.f))
+	}
+	return value
+}
+
+// reportFields adds a note that names the fields that vary and were not used: by no operation, or
+// not by the operations of some function.
+func (r *reader) reportFields(operations int, leftovers []*leftover) {
+	const most = 30
+	var names []string
+	var visit func(f *field)
+	visit = func(f *field) {
+		if !f.used && f != r.phase && !f.given && f.variation.among(operations) && !r.isInMap(f) {
+			names = append(names, f.source)
+		}
+		for _, inner := range f.within {
+			visit(inner)
+		}
+	}
+	visit(&r.names)
+	for _, l := range leftovers {
+		if isData(l.part) && (l.field.used || l.field.given) {
+			names = append(names, fmt.Sprintf("%s of %s", r.source(l.field), l.function))
+		}
+	}
+	slices.Sort(names)
+	if names = slices.Compact(names); len(names) > most {
+		names = append(names[:most], fmt.Sprintf("and %d more", len(names)-most))
+	}
+	if names != nil {
+		r.note("fields that vary and were not used: %s", strings.Join(names, ", "))
+	}
+}
+
+// isInMap reports whether a rule of the map names f, or a member of f.
+func (r *reader) isInMap(f *field) bool {
+	inner := func(path string) bool { return strings.HasPrefix(path, f.source+".") }
+	for name, expression := range r.sources {
+		if name != "fields" &&
+			(mentions(expression, f.source) || slices.ContainsFunc(pathsIn(expression), inner)) {
+			return true
+		}
+	}
+	return false
+}
+
+// isUnchecked reports whether the map accepts that values of f are not checked.
+func (r *reader) isUnchecked(f *field) bool {
+	rule, source := r.sources["unchecked"], r.source(f)
+	return mentions(rule, source) || pathOf(source) == nil && strings.Contains(rule, source)
+}

@@ -1,0 +1,205 @@
+package importer
+
+import (
+	"fmt"
+	"slices"
+)
+
+// A value that no operation uses could change a verdict if it names an object, or if it shows the
+// state of an object: a value that was written, or the sum of a counter. Other values, such as
+// latencies and the numbers of requests, only get a note.
+
+// doubtLeftovers doubts the verdicts that the unused values could change.
+func (a *fieldAudit) doubtLeftovers() {
+	for _, l := range a.leftovers {
+		// A field that reads have too, and that is not an answer, describes requests.
+		if a.isUnchecked(l.field) || !isData(l.part) &&
+			(l.part != partUnknown || a.isInMap(l.field) || a.isInReads(l.field)) {
+			continue
+		}
+		source := a.source(l.field)
+		d := Doubt{Line: l.samples[0].end().line, Valid: true,
+			Hint: fmt.Sprintf("--map 'unchecked=%s' judges the history without that", source)}
+		switch {
+		case a.mayBeKey(l):
+			d.Valid, d.Invalid = false, true
+			d.Text = fmt.Sprintf("a %s has an argument in %s, which may be the key", l.function, source)
+			d.Hint = fmt.Sprintf("--map 'key=%s' if it is, --map 'unchecked=%[1]s' if not", source)
+		case a.contradictsArgument(l):
+			d.Invalid = true
+			d.Text = fmt.Sprintf("a %s ends with another %s than it began with", l.function, source)
+		case a.holdsSums(l):
+			d.Text = fmt.Sprintf("%s seems to be the sum after each %s", source, l.function)
+			d.Hint = fmt.Sprintf("--map 'answer=%s' if it is, --map 'unchecked=%[1]s' if not", source)
+		case a.holdsWrittenValues(l):
+			// It may be the real answer of a read, or show that a cas was refused.
+			d.Invalid = reads(l.function) || l.function == "cas" && l.samples[0].ended == happened
+			d.Text = fmt.Sprintf("%s of a %s has values that were written before, and no model checks "+
+				"them", source, l.function)
+		default:
+			continue
+		}
+		a.out.doubt(d)
+	}
+}
+
+// isInReads reports whether a read has the field f.
+func (a *fieldAudit) isInReads(f *field) bool {
+	return slices.ContainsFunc(a.calls, func(c *call) bool { return reads(c.f) && f.of(c) != nil })
+}
+
+// mayBeKey reports whether l holds the arguments of a function that takes only a key, in a file
+// without keys. The name of the client, as the owner of a lock, is not a key.
+func (a *fieldAudit) mayBeKey(l *leftover) bool {
+	if roleOf(l.function) != roleNoArg || l.isReply || l.samples[0].key != "" || !l.differs ||
+		l.part != partValue && l.part != partArgument || a.opts.Keyed == No {
+		return false
+	}
+	return slices.ContainsFunc(l.samples, func(s sample) bool {
+		return !same(s.value, s.facts.client())
+	})
+}
+
+// contradictsArgument reports whether l holds the exceptions in a history of Jepsen in which the
+// end of a change usually repeats the argument.
+func (a *fieldAudit) contradictsArgument(l *leftover) bool {
+	first := l.samples[0]
+	if !a.isJepsens() || !l.isReply || l.part != partValue || roleOf(l.function) == roleNoArg ||
+		isNull(first.arg) || kindOf(first.value) != kindOf(first.arg) {
+		return false
+	}
+	repeats := 0
+	for _, c := range a.calls {
+		if c.f == l.function && c.ended == happened && same(c.answer, c.arg) {
+			repeats++
+		}
+	}
+	return repeats >= l.n
+}
+
+// holdsSums reports whether most values of l are the amount of their call plus either zero or
+// another value of l, as the sums of a counter are.
+func (a *fieldAudit) holdsSums(l *leftover) bool {
+	if !a.changesCounter(l.function) || !l.differs {
+		return false
+	}
+	sums := map[keyedValue]bool{}
+	for _, s := range l.samples {
+		sums[keyedValue{s.key, "0"}], sums[keyedValue{s.key, plainText(s.value)}] = true, true
+	}
+	return l.mostly(func(s sample) bool {
+		sum, ok := integer([]byte(plainText(s.value)))
+		return ok && sums[keyedValue{s.key, fmt.Sprint(sum - s.change())}]
+	})
+}
+
+// keyedValue is a value of the object with a key.
+type keyedValue struct{ key, value string }
+
+// holdsWrittenValues reports whether most values of l were written to the key of their call by a
+// call that began before that call ended. In a field of unknown meaning, where small numbers could
+// match by chance, they must be the value of the preceding write.
+func (a *fieldAudit) holdsWrittenValues(l *leftover) bool {
+	if !IsRegister(l.function) || reads(l.function) && !l.isReply {
+		return false
+	}
+	began, last, previous := map[keyedValue]int{}, map[string][]byte{}, map[*call][]byte{}
+	order := map[*call]int{}
+	for i, c := range a.calls {
+		if order[c], previous[c] = i, last[c.key]; roleOf(c.f) == roleNoArg || c.ended == failed ||
+			c.ended == refused {
+			continue
+		}
+		last[c.key] = c.written()
+		at := keyedValue{c.key, plainText(orNull(c.written()))}
+		if _, again := began[at]; !again {
+			began[at] = i
+		}
+	}
+	return l.mostly(func(s sample) bool {
+		if l.part == partUnknown {
+			return same(s.value, previous[s.call])
+		}
+		i, written := began[keyedValue{s.key, plainText(s.value)}]
+		return written && (i < order[s.call] || s.to != missing && a.calls[i].from <= s.to)
+	})
+}
+
+// mostly reports whether at least half of the samples of l have a property.
+func (l *leftover) mostly(has func(sample) bool) bool {
+	n := 0
+	for _, s := range l.samples {
+		if has(s) {
+			n++
+		}
+	}
+	return 2*n >= len(l.samples)
+}
+
+// askSecondKey asks whether a field that has the name of a key, beside the field that gave the key,
+// is a part of the key. It need not ask if the key determines the value of that field.
+func (a *fieldAudit) askSecondKey() {
+	byKey := map[*field]map[string]string{}
+	for _, l := range a.leftovers {
+		if l.part != partKey || a.isUnchecked(l.field) {
+			continue
+		}
+		if byKey[l.field] == nil {
+			byKey[l.field] = map[string]string{}
+		}
+		for _, s := range l.samples {
+			was, known := byKey[l.field][s.key]
+			if !known {
+				byKey[l.field][s.key] = plainText(s.value)
+			} else if was != plainText(s.value) {
+				second := a.source(l.field)
+				key := fmt.Sprintf("key=[%s,%s]", a.source(s.facts.fact(partKey).field), second)
+				a.out.ask(Question{Else: a.opts.with(key, "key"), Weaker: true,
+					Text: fmt.Sprintf("line %d: it is not known whether %s is a part of the key", s.line,
+						second),
+					Hint: fmt.Sprintf("--map '%s' if it is, --map 'unused=%s' if not", key, second)})
+				break
+			}
+		}
+	}
+}
+
+// askEmptyDeletes asks whether deletes that found nothing are right. The models accept every
+// delete, so the other reading takes such a delete for a read that found nothing.
+func (r *reader) askEmptyDeletes(all []*call) {
+	for _, c := range all {
+		at := slices.IndexFunc(c.facts, func(f fact) bool {
+			return c.f == "delete" && c.ended == absent && f.isReply &&
+				(f.part == partFound || outcomeOf(f.value) == absent)
+		})
+		switch {
+		case at < 0 || r.isUnchecked(c.facts[at].field):
+		case r.opts.emptyDeletesRead:
+			c.f, c.arg, c.answer = "read", nil, nil
+		default:
+			q := Question{Else: r.opts, Valid: true,
+				Text: fmt.Sprintf("line %d: some deletes found nothing, and no model checks that the key "+
+					"was absent", c.end().line),
+				Hint: fmt.Sprintf("--map 'read=CONDITION' checks them as reads, --map 'unchecked=%s' "+
+					"accepts them", r.source(c.facts[at].field))}
+			q.Else.emptyDeletesRead = true
+			r.out.ask(q)
+			return
+		}
+	}
+}
+
+// askSecondTime asks which of two fields gives the start, or the end, of operations. other is
+// the zero fact if the record has only one.
+func (r *reader) askSecondTime(c *call, other, taken fact) {
+	if other.field == nil || other.field == taken.field || other.field.known ||
+		same(other.value, taken.value) {
+		return
+	}
+	other.field.known = true
+	name := map[part]string{partStart: "start", partEnd: "end"}[taken.part]
+	r.out.ask(Question{Else: r.opts.with(name + "=" + other.field.source),
+		Text: fmt.Sprintf("line %d: either %s or %s can be the %s of an operation", c.line,
+			other.field.source, taken.field.source, name),
+		Hint: fmt.Sprintf("--map '%s=%s' chooses one", name, taken.field.source)})
+}
