@@ -31,17 +31,19 @@ func checkCmd() *cobra.Command {
 	var storeDir string
 	var how run.How
 	cmd := &cobra.Command{
-		Use:   "check RUN|FILE|latest",
+		Use:   "check RUN|FILE...|latest",
 		Short: "Check a saved history again, without a cluster",
 		Long: "Check a saved history again. The verdict is the same as that of the run, byte for\n" +
 			"byte, unless raftcheck has changed. In that case it lists the promises with another\n" +
 			"result. Nothing is overwritten.\n\n" +
 			"Histories of other tools are checked against the model that --model names:\n  " +
-			modelNames() + "\ndocs/HISTORIES.md says which files can be read, and how.\n\n" +
+			modelNames() + "\n" +
+			"Several files, or a directory with a file for each client, are one history.\n" +
+			"docs/HISTORIES.md says which files can be read, and how.\n\n" +
 			exitCodes,
 		Example: "  raftcheck check latest\n  raftcheck check history.jsonl --json\n" +
 			"  raftcheck check history.edn --model cas-register",
-		Args: wantArgs(1, "raftcheck check latest", "check requires one run, file or \"latest\""),
+		Args: historyArgs("raftcheck check latest", "check requires one run, file or \"latest\""),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if explain {
 				how.Explain = cmd.OutOrStdout()
@@ -49,7 +51,7 @@ func checkCmd() *cobra.Command {
 			if explain && asJSON { // stdout has the verdict
 				how.Explain = cmd.ErrOrStderr()
 			}
-			j, err := judged(cmd, storeDir, args[0], how)
+			j, err := judged(cmd, storeDir, args, how)
 			if err != nil {
 				return err
 			}
@@ -93,11 +95,11 @@ func showCmd() *cobra.Command {
 	as, storeDir := "text", ""
 	var how run.How
 	cmd := &cobra.Command{
-		Use: "show RUN|FILE|latest", Short: "Show the report of a run in the terminal",
+		Use: "show RUN|FILE...|latest", Short: "Show the report of a run in the terminal",
 		Long: "Check a run again and show its report: the promises, the findings, and the\n" +
 			"operations around them on a timeline as wide as the terminal.",
 		Example: "  raftcheck show latest\n  raftcheck show history.edn --format html > report.html",
-		Args:    wantArgs(1, "raftcheck show latest", "show requires one run, file or \"latest\""),
+		Args:    historyArgs("raftcheck show latest", "show requires one run, file or \"latest\""),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if asJSON {
 				as = "json"
@@ -112,7 +114,7 @@ func showCmd() *cobra.Command {
 			if !known {
 				return usage("--format html", "--format %s: want text, html, json or junit", as)
 			}
-			j, err := judged(cmd, storeDir, args[0], how)
+			j, err := judged(cmd, storeDir, args, how)
 			if err != nil {
 				return err
 			}

@@ -51,12 +51,11 @@ func convertCmd() *cobra.Command {
 					return exit{exitUsage, hint.Add(err, "raftcheck check --help")}
 				}
 			}
-			saved, took, err := openHistory(storeDir, args[0])
+			saved, err := openHistory(storeDir, args[:1], &how)
 			if err != nil {
 				return exit{exitUsage, err}
 			}
 			defer saved.Close()
-			how.Took = took
 			ctx := cmd.Context()
 			reading, err := untilInterrupted(ctx, func() (*importer.Reading, error) {
 				return run.ReadHistory(saved.HistoryPath(), how)

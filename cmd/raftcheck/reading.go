@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -57,30 +59,59 @@ func (m *mapFlag) Set(text string) error {
 	return err
 }
 
-// openHistory opens a saved run, or a history of another tool. If ref is a directory with such a
-// history, took is the path of the file.
-func openHistory(storeDir, ref string) (saved *store.Run, took string, err error) {
-	if info, err := os.Stat(ref); err == nil && info.IsDir() {
-		took, err = importer.Find(ref)
-		if runs, _ := store.List(ref); err != nil && len(runs) == 0 {
-			return nil, "", err
+// openHistory opens a saved run, or a history of another tool: a file, a directory, or several
+// files. It records in how which files it took.
+func openHistory(storeDir string, refs []string, how *run.How) (*store.Run, error) {
+	ref := refs[0]
+	if len(refs) > 1 {
+		for _, path := range refs {
+			if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+				return nil, hint.Add(fmt.Errorf("%s is not a file, and several arguments must be the "+
+					"files of one history", path), "name one run or directory at a time")
+			}
+		}
+		how.Files = refs
+	} else if info, err := os.Stat(ref); err == nil && info.IsDir() {
+		if err := findHistory(ref, how); err != nil {
+			return nil, err
 		}
 	}
-	if took != "" {
-		ref = took
+	if how.Files != nil {
+		ref = how.Files[0]
 	}
-	saved, err = store.Open(storeDir, ref)
-	return saved, took, err
+	return store.Open(storeDir, cmp.Or(how.Took, ref))
+}
+
+// findHistory records in how which files of a directory are the history, unless the directory is a
+// run or a store of raftcheck.
+func findHistory(dir string, how *run.How) (err error) {
+	how.Took, err = importer.Find(dir)
+	if runs, _ := store.List(dir); err == nil || len(runs) > 0 {
+		return nil
+	}
+	if how.Files, err = importer.FindFiles(dir); len(how.Files) == 1 {
+		how.Took, how.Files = how.Files[0], nil
+	}
+	return err
+}
+
+// historyArgs requires a run, or the files of a history.
+func historyArgs(example, wants string) cobra.PositionalArgs {
+	return func(_ *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return usage(example, "%s", wants)
+		}
+		return nil
+	}
 }
 
 // judged opens a saved run, or a history without one, and judges it. The caller closes the run.
-func judged(cmd *cobra.Command, storeDir, ref string, how run.How) (*run.Judged, error) {
-	saved, took, err := openHistory(storeDir, ref)
+func judged(cmd *cobra.Command, storeDir string, refs []string, how run.How) (*run.Judged, error) {
+	saved, err := openHistory(storeDir, refs, &how)
 	if err != nil {
 		return nil, exit{exitUsage, err}
 	}
-	printLaterRuns(cmd.ErrOrStderr(), storeDir, ref, saved)
-	how.Took = took
+	printLaterRuns(cmd.ErrOrStderr(), storeDir, refs[0], saved)
 	ctx := cmd.Context()
 	j, err := untilInterrupted(ctx, func() (*run.Judged, error) {
 		if how.Explain != nil {

@@ -48,7 +48,7 @@ func shrinkCmd() *cobra.Command {
 					"--budget %v, --jobs %d: want a positive budget and 0 or more jobs",
 					flags.budget, flags.jobs)
 			}
-			j, err := judged(cmd, flags.store, args[0], how)
+			j, err := judged(cmd, flags.store, args, how)
 			if err != nil {
 				return err
 			}

@@ -428,7 +428,8 @@ func (r *reader) matchStart(open []*call, end *call) (*call, error) {
 			"as the number of the request: --map '%s'", rule)
 		return nil, err
 	case begin.from != missing && end.from != missing && end.from < begin.from:
-		return nil, end.fail("by its time, the operation ends before it begins (line %d)", begin.line)
+		return nil, end.fail("by its time, the operation ends before it begins (%s)",
+			r.out.where(begin.line))
 	}
 	r.numbered = r.numbered || !isNull(end.facts.inRequest(partID)) &&
 		string(end.facts.inRequest(partID)) == string(begin.facts.inRequest(partID))

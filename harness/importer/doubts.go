@@ -16,11 +16,12 @@ type Doubt struct {
 	// Valid and Invalid say which verdicts it puts in doubt.
 	Valid, Invalid bool
 
+	file string // the name of the file with Line, if there are several
 	rule string // the map rule that resolves it; FUNCTION stands for a function name
 }
 
 func (d Doubt) String() string {
-	s := fmt.Sprintf("line %d: %s", d.Line, d.Text)
+	s := lineIn(d.file, d.Line) + ": " + d.Text
 	if d.Hint != "" {
 		s += "; " + d.Hint
 	}
@@ -35,7 +36,7 @@ func (r *Reading) Unclear(valid, invalid bool) string {
 		if matters := valid && d.Valid || invalid && d.Invalid || d.Valid && d.Invalid; !matters {
 			continue
 		}
-		texts = append(texts, fmt.Sprintf("line %d: %s", d.Line, d.Text))
+		texts = append(texts, lineIn(d.file, d.Line)+": "+d.Text)
 		switch {
 		case d.rule == "" && d.Hint != "":
 			hints = append(hints, d.Hint)
@@ -83,6 +84,8 @@ type Question struct {
 
 // doubt records d unless it is a duplicate.
 func (r *Reading) doubt(d Doubt) {
+	f, line := r.locate(d.Line)
+	d.file, d.Line = f.name, line
 	same := func(known Doubt) bool { return known.Text == d.Text }
 	if !slices.ContainsFunc(r.Doubts, same) {
 		r.Doubts = append(r.Doubts, d)
@@ -252,8 +255,8 @@ func (d *formatDetector) askKey(all []*call) {
 			key = "[" + d.source(known.field) + "," + key + "]"
 		}
 		d.out.ask(Question{
-			Text: fmt.Sprintf("line %d: it is not known whether %s is the key of an operation: the name "+
-				"of its register, lock or queue", f.line, d.source(f)),
+			Text: fmt.Sprintf("%s: it is not known whether %s is the key of an operation: the name "+
+				"of its register, lock or queue", d.out.where(f.line), d.source(f)),
 			Hint: fmt.Sprintf("--map 'key=%s' if it is, --map 'unused=%s' if not", key, d.source(f)),
 			Else: d.opts.with("key=" + key), Weaker: true, Invalid: d.hasKeyField,
 		})

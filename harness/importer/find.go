@@ -1,8 +1,10 @@
 package importer
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 )
 
 // Find returns the path of the history in another tool's run directory, or in its latest run. It
@@ -29,6 +31,31 @@ func Find(dir string) (string, error) {
 		return "", &Error{Text: "there is no history in " + dir, Kind: ErrUnknown, hint: hintForms()}
 	}
 	return all[0], nil
+}
+
+// FindFiles returns the files of a directory that has no subdirectories, such as one with a file
+// for each client, for [ReadFiles]. Hidden files do not count. The error is [ErrUnknown] if there
+// are no files.
+func FindFiles(dir string) ([]string, error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	var files []string
+	for _, e := range entries {
+		switch path := filepath.Join(dir, e.Name()); {
+		case strings.HasPrefix(e.Name(), "."):
+		case isFile(path):
+			files = append(files, path)
+		default:
+			return nil, &Error{Kind: ErrUnknown, Text: fmt.Sprintf("there is no history in %s that has "+
+				"a usual name, and %s is not a file", dir, path), hint: "name the files of the history"}
+		}
+	}
+	if files == nil {
+		return nil, &Error{Text: "there is no history in " + dir, Kind: ErrUnknown, hint: hintForms()}
+	}
+	return files, nil
 }
 
 func isFile(path string) bool {

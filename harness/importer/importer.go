@@ -88,8 +88,8 @@ type Reading struct {
 
 	complete bool
 	places   []place // of the operations of History
-	files    []string
-	fields   string // the map rule that finds the fields of operations
+	files    []sourceFile
+	fields   string // the map rule that finds the fields of operations in the current file
 	// unknownFields names the unrecognised fields.
 	unknownFields string
 }

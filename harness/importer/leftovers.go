@@ -155,8 +155,8 @@ func (a *fieldAudit) askSecondKey() {
 				second := a.source(l.field)
 				key := fmt.Sprintf("key=[%s,%s]", a.source(s.facts.fact(partKey).field), second)
 				a.out.ask(Question{Else: a.opts.with(key, "key"), Weaker: true,
-					Text: fmt.Sprintf("line %d: it is not known whether %s is a part of the key", s.line,
-						second),
+					Text: fmt.Sprintf("%s: it is not known whether %s is a part of the key",
+						a.out.where(s.line), second),
 					Hint: fmt.Sprintf("--map '%s' if it is, --map 'unused=%s' if not", key, second)})
 				break
 			}
@@ -178,8 +178,8 @@ func (r *reader) askEmptyDeletes(all []*call) {
 			c.f, c.arg, c.answer = "read", nil, nil
 		default:
 			q := Question{Else: r.opts, Valid: true,
-				Text: fmt.Sprintf("line %d: some deletes found nothing, and no model checks that the key "+
-					"was absent", c.end().line),
+				Text: fmt.Sprintf("%s: some deletes found nothing, and no model checks that the key "+
+					"was absent", r.out.where(c.end().line)),
 				Hint: fmt.Sprintf("--map 'read=CONDITION' checks them as reads, --map 'unchecked=%s' "+
 					"accepts them", r.source(c.facts[at].field))}
 			q.Else.emptyDeletesRead = true
@@ -199,7 +199,7 @@ func (r *reader) askSecondTime(c *call, other, taken fact) {
 	other.field.known = true
 	name := map[part]string{partStart: "start", partEnd: "end"}[taken.part]
 	r.out.ask(Question{Else: r.opts.with(name + "=" + other.field.source),
-		Text: fmt.Sprintf("line %d: either %s or %s can be the %s of an operation", c.line,
+		Text: fmt.Sprintf("%s: either %s or %s can be the %s of an operation", r.out.where(c.line),
 			other.field.source, taken.field.source, name),
 		Hint: fmt.Sprintf("--map '%s=%s' chooses one", name, taken.field.source)})
 }

@@ -123,8 +123,8 @@ func (r *reader) areEnds(all []*call, ends []int64) bool {
 		rule = "start=" + source
 	}
 	r.out.ask(Question{Else: r.opts.with(rule, "start", "end", "time"), Invalid: said,
-		Text: fmt.Sprintf("line %d: whether %s is when an operation began or when it ended is "+
-			"not certain", all[0].line, source),
+		Text: fmt.Sprintf("%s: whether %s is when an operation began or when it ended is "+
+			"not certain", r.out.where(all[0].line), source),
 		Hint: "--map 'start=…' and 'end=…' set both times explicitly"})
 	return atEnd
 }
@@ -173,7 +173,7 @@ func (r *reader) durationUnit(all []*call) (time.Duration, error) {
 			}
 			r.out.ask(Question{Else: r.opts.with(rule(unit), "duration"),
 				Hint: fmt.Sprintf("--map '%s' sets it; the shorter units are ms, us or ns", rule(longest)),
-				Text: fmt.Sprintf("line %d: the unit of %s is not known", all[0].line, source)})
+				Text: fmt.Sprintf("%s: the unit of %s is not known", r.out.where(all[0].line), source)})
 		}
 	}
 	return longest, nil

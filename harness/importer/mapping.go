@@ -213,6 +213,16 @@ type mapped struct {
 	ignored []forms.Entry
 }
 
+// repeats reports whether the last operation came from the same record of the file as the operation
+// before it. m may be nil.
+func (m *mapped) repeats() bool {
+	if m == nil {
+		return false
+	}
+	inner, _ := m.records.(*mapped)
+	return m.again || inner.repeats()
+}
+
 // Next implements records. It returns no entries for an ignored record.
 func (m *mapped) Next() ([]forms.Entry, int, error) {
 	m.ignored = nil

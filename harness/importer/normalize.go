@@ -59,8 +59,8 @@ func (n *normalizer) normalize(c *call) error {
 	}
 	if isNull(c.arg) && role == roleWrite && n.late {
 		// It may have written anything, so give it a unique value that no read returned.
-		c.arg = fmt.Appendf(nil, `"(not known: line %d)"`, c.line)
-		n.out.Unsure = fmt.Sprintf("what the %s of line %d wrote was never known", c.f, c.line)
+		c.arg = quoted([]byte("(not known: " + n.out.where(c.line) + ")"))
+		n.out.Unsure = fmt.Sprintf("what the %s of %s wrote was never known", c.f, n.out.where(c.line))
 		n.out.doubt(Doubt{Line: c.line, Text: "what this wrote was never known", Invalid: true})
 	}
 	for _, value := range []*[]byte{&c.arg, &c.answer} {
@@ -88,7 +88,8 @@ func (n *normalizer) answersSum(c *call) bool {
 		other := n.opts
 		other.incrementAnswer = meaning
 		n.out.ask(Question{Invalid: true, Else: other, Hint: "--map 'answer=…' gives the new sum",
-			Text: fmt.Sprintf("line %d: whether %s is the new sum is not known", c.line, c.answer)})
+			Text: fmt.Sprintf("%s: whether %s is the new sum is not known", n.out.where(c.line),
+				c.answer)})
 	}
 	return n.opts.incrementAnswer != amount
 }

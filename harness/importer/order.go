@@ -87,7 +87,7 @@ func (r *reader) arrange() (times []int64, err error) {
 	}
 	known := timed < n // the order
 	if indexed == n {
-		sorted, twice := sortedBy(r.all, func(c *call) int64 { return c.index })
+		sorted, twice := r.sortedBy(r.all, func(c *call) int64 { return c.index })
 		switch {
 		case twice == "":
 			known, r.all = true, sorted
@@ -115,8 +115,8 @@ func (r *reader) arrange() (times []int64, err error) {
 		return increasing(times), nil
 	}
 	if known {
-		where := fmt.Sprintf("line %d comes before line %d by its place or :index, and not by :time",
-			a.line, b.line)
+		where := fmt.Sprintf("%s comes before %s by its place or :index, and not by :time",
+			r.out.where(a.line), r.out.where(b.line))
 		if timed < n {
 			return nil, errors.New(where + "; not every operation has a time, so that the order is not " +
 				"known")
@@ -126,7 +126,7 @@ func (r *reader) arrange() (times []int64, err error) {
 		}
 	}
 	r.byTime = true
-	r.all, _ = sortedBy(r.all, func(c *call) int64 { return c.from })
+	r.all, _ = r.sortedBy(r.all, func(c *call) int64 { return c.from })
 	slices.Sort(times)
 	return increasing(times), nil
 }
@@ -136,8 +136,8 @@ func (r *reader) checkIndexOrder() error {
 	var last *call
 	for _, c := range r.all {
 		if last != nil && c.index != missing && c.index < last.index {
-			return c.fail("it comes after line %d, and has the lesser :index %d; not every operation has "+
-				"one, so that the order is not known", last.line, c.index)
+			return c.fail("it comes after %s, and has the lesser :index %d; not every operation has "+
+				"one, so that the order is not known", r.out.where(last.line), c.index)
 		}
 		if c.index != missing {
 			last = c
@@ -147,13 +147,13 @@ func (r *reader) checkIndexOrder() error {
 }
 
 // sortedBy returns the records sorted by value. If a value occurs twice, twice says where.
-func sortedBy(all []*call, value func(c *call) int64) (sorted []*call, twice string) {
+func (r *reader) sortedBy(all []*call, value func(*call) int64) (sorted []*call, twice string) {
 	sorted = slices.Clone(all)
 	slices.SortStableFunc(sorted, func(a, b *call) int { return cmp.Compare(value(a), value(b)) })
 	for i, c := range sorted[1:] {
 		if value(sorted[i]) == value(c) {
-			return sorted, fmt.Sprintf("lines %d and %d have the same :index %d", sorted[i].line, c.line,
-				value(c))
+			return sorted, fmt.Sprintf("%s and %s have the same :index %d",
+				r.out.where(sorted[i].line), r.out.where(c.line), value(c))
 		}
 	}
 	return sorted, ""

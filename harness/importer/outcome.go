@@ -266,8 +266,9 @@ func (d *outcomeDecider) askOutcome() {
 	const most = 4
 	if d.firstError != nil {
 		q := Question{Else: d.opts, Text: fmt.Sprintf("it is valid only because operations with an "+
-			"error may have happened, such as that of line %d", d.firstError.line), Hint: fmt.Sprintf(
-			"--map 'fail=%s==%.60s' says that it did not", d.source(d.firstError.field), d.firstError.value)}
+			"error may have happened, such as that of %s", d.out.where(d.firstError.line)),
+			Hint: fmt.Sprintf("--map 'fail=%s==%.60s' says that it did not", d.source(d.firstError.field),
+				d.firstError.value)}
 		q.Else.unknownOutcomes = assumeErrorsFailed
 		d.out.Remarks = append(d.out.Remarks, q)
 	}
@@ -276,9 +277,9 @@ func (d *outcomeDecider) askOutcome() {
 		for _, f := range d.sparseFields {
 			names = append(names, d.source(f))
 		}
-		q := Question{Else: d.opts, Invalid: true, Weaker: true, Text: fmt.Sprintf("line %d: only some "+
+		q := Question{Else: d.opts, Invalid: true, Weaker: true, Text: fmt.Sprintf("%s: only some "+
 			"operations have %s, and it is not known whether such a read returns the latest value",
-			d.sparseFields[0].line, strings.Join(names, " or ")),
+			d.out.where(d.sparseFields[0].line), strings.Join(names, " or ")),
 			Hint: fmt.Sprintf("--map 'unused=%s' if it does", strings.Join(names, ","))}
 		q.Else.unknownOutcomes = distrustSparseReads
 		d.out.ask(q)
@@ -303,8 +304,8 @@ func (d *outcomeDecider) askOutcome() {
 	if n := len(d.unknownWords) - most; n > 0 {
 		more = fmt.Sprintf(" or %d other values", n)
 	}
-	q := Question{Else: d.opts, Text: fmt.Sprintf("line %d: it is not known whether operations with "+
-		"%s%s succeeded", d.unknownWords[0].line, strings.Join(words, " or "), more),
+	q := Question{Else: d.opts, Text: fmt.Sprintf("%s: it is not known whether operations with "+
+		"%s%s succeeded", d.out.where(d.unknownWords[0].line), strings.Join(words, " or "), more),
 		Hint: fmt.Sprintf("--map '%s' if the outcome is unknown, or with refused, absent, fail or ok in "+
 			"place of unknown", strings.Join(rules, " "))}
 	if unused != nil {

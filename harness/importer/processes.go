@@ -25,6 +25,14 @@ func (all facts) client() []byte {
 	return all.inRequest(partWorker)
 }
 
+// clientField returns the field that names the client. There must be one.
+func (all facts) clientField() *field {
+	if !isNull(all.inRequest(partProcess)) {
+		return all.fact(partProcess).field
+	}
+	return all.fact(partWorker).field
+}
+
 // numberOf returns the client's number in the file, or -1. A spreadsheet may have turned 7 into
 // 7.0.
 func numberOf(client []byte) history.Process {

@@ -8,8 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -27,52 +25,6 @@ import (
 
 // headSize is how many bytes of a file are examined to detect its format.
 const headSize = 1 << 16
-
-// ReadFile reads the history file at path. For a run of etcd's robustness tests it reads the files
-// of all clients, because one file alone has reads of values that other clients wrote.
-func ReadFile(path string, opts Options) (*Reading, error) {
-	paths := clients(path)
-	r, err := newReader(opts)
-	if err != nil {
-		return nil, err
-	}
-	r.out.files = paths
-	for _, path := range paths {
-		f, err := os.Open(path)
-		if err != nil {
-			return nil, err
-		}
-		if err := errors.Join(r.read(f), f.Close()); err != nil {
-			return nil, fmt.Errorf("read %s: %w", path, err)
-		}
-	}
-	if len(paths) > 1 {
-		r.note("read the files of all clients: %d files", len(paths))
-	}
-	out, err := r.finish()
-	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", path, err)
-	}
-	return out, nil
-}
-
-// clients returns the files of all clients in the run that path belongs to, or just path.
-func clients(path string) []string {
-	abs, err := filepath.Abs(path)
-	dir := filepath.Dir(abs)
-	if err != nil || !strings.HasPrefix(filepath.Base(dir), "client-") {
-		return []string{path}
-	}
-	var all []string
-	for _, name := range []string{filepath.Base(path), "watch.json"} {
-		files, _ := filepath.Glob(filepath.Join(filepath.Dir(dir), "client-*", name))
-		all = append(all, files...)
-	}
-	if len(all) == 0 {
-		return []string{path}
-	}
-	return all
-}
 
 // Read reads a history, which may be compressed.
 func Read(in io.Reader, opts Options) (*Reading, error) {
@@ -99,6 +51,9 @@ type reader struct {
 	all     []*call // the calls in the records
 	refused error   // why the first record that was skipped is not an operation
 	count   recordCount
+	// linesBefore counts the lines of the files before the current file, and lastLine is the last line
+	// that was read, counted through all files.
+	linesBefore, lastLine int
 	// unmatched holds the functions named in lines that the pattern of the map skipped.
 	unmatched []unmatchedWord
 	// whole is set if each record has both the start and the end of an operation, and both is set if
@@ -123,22 +78,23 @@ func newReader(opts Options) (*reader, error) {
 	}
 	r.unused = strings.Split(strings.ReplaceAll(r.sources["unused"], " ", ""), ",")
 	var err error
-	if r.rules, err = newMapping(opts.Map); err == nil {
-		r.out.fields = r.sources["fields"]
-	}
+	r.rules, err = newMapping(opts.Map)
 	return r, err
 }
 
 // read reads a file.
 func (r *reader) read(in io.Reader) error {
+	r.out.fields = r.sources["fields"]
 	from, err := r.open(in)
 	if err != nil || from == nil {
 		return err
 	}
-	if r.rules == nil && r.out.fields != "" || r.out.fields == columns {
-		if r.rules, err = newMapping("fields=" + columns + " " + r.opts.Map); err != nil {
+	if r.out.fields == columns {
+		rows, err := newMapping("fields=" + columns)
+		if err != nil {
 			return err
 		}
+		from = &mapped{records: from, mapping: rows}
 	}
 	if r.rules != nil {
 		from = &mapped{records: from, mapping: r.rules}
@@ -227,25 +183,35 @@ func (r *reader) finish() (*Reading, error) {
 	r.markOutsiders()
 	r.doubtUnmatched()
 	r.secondsSince1970()
-	byRecord := r.whole || r.etcd || r.watches > 0
-	if !byRecord {
-		r.findIDs()
-	}
-	if byRecord {
-		if err := r.complete(); err != nil {
-			return nil, err
-		}
-		return r.out, r.build(r.bothEnds())
-	}
-	times, err := r.arrange()
-	if err != nil {
-		return nil, err
-	}
-	moments, err := r.join(times)
+	moments, err := r.moments()
 	if err != nil {
 		return nil, err
 	}
 	return r.out, r.build(moments)
+}
+
+// moments returns the starts and ends of all operations, in order.
+func (r *reader) moments() ([]moment, error) {
+	switch {
+	case r.whole || r.etcd || r.watches > 0:
+		if err := r.complete(); err != nil {
+			return nil, err
+		}
+		return r.bothEnds(), nil
+	case len(r.out.files) > 1:
+		return r.joinFiles()
+	}
+	return r.joinRecords()
+}
+
+// joinRecords orders the start and end records in r.all, and pairs them.
+func (r *reader) joinRecords() ([]moment, error) {
+	r.findIDs()
+	times, err := r.arrange()
+	if err != nil {
+		return nil, err
+	}
+	return r.join(times)
 }
 
 // errUnknown returns an error that lists the supported formats.

@@ -53,7 +53,7 @@ func (rc *recordCount) skip(why skipReason, line int) {
 // skipLine counts a line of a text that is not a record.
 func (r *reader) skipLine(line int) {
 	r.count.read++
-	r.count.skip(skipNoOperation, line)
+	r.count.skip(skipNoOperation, r.historyLine(line))
 }
 
 // countCall counts the records of a call that has reached the last stage.
@@ -81,9 +81,10 @@ func (r *reader) reportRecords() {
 	for why, s := range r.count.skipped {
 		switch lost -= s.n; {
 		case s.n == 1:
-			r.note("skipped 1 record %s: line %d", skipNotes[why], s.firstLine)
+			r.note("skipped 1 record %s: %s", skipNotes[why], r.out.where(s.firstLine))
 		case s.n > 1:
-			r.note("skipped %d records %s; the first is line %d", s.n, skipNotes[why], s.firstLine)
+			r.note("skipped %d records %s; the first is %s", s.n, skipNotes[why],
+				r.out.where(s.firstLine))
 		}
 	}
 	if lost != 0 {
@@ -124,14 +125,11 @@ func (r *reader) doubtNemesis(c *call) {
 	if f == "" {
 		return
 	}
-	who := c.facts.fact(partProcess)
-	if who == nil {
-		who = c.facts.fact(partWorker)
-	}
 	r.out.doubt(Doubt{Line: c.line, Valid: true, Invalid: true,
 		Text: fmt.Sprintf("it is not known whether a %s by the nemesis is a fault or an operation", f),
 		Hint: fmt.Sprintf(`--map 'ignore=%s=="nemesis"' if it is a fault, --map 'process=(if %[1]s==`+
-			`"nemesis" then "client" else %[1]s end)' if it is an operation`, r.source(who.field))})
+			`"nemesis" then "client" else %[1]s end)' if it is an operation`,
+			r.source(c.facts.clientField()))})
 }
 
 // doubtUnread doubts every verdict if a member of a JSON file holds operations, but is not on the
@@ -140,7 +138,7 @@ func (r *reader) doubtUnread(name string, value []byte, line int) {
 	if !holdsOperations(value) {
 		return
 	}
-	r.out.doubt(Doubt{Line: line, Valid: true, Invalid: true,
+	r.out.doubt(Doubt{Line: r.historyLine(line), Valid: true, Invalid: true,
 		Text: fmt.Sprintf("the member %.40q has operations too, and was not read", name),
 		Hint: "--map 'fields=.NAME[]' reads one list, --map 'fields=.[][]' all lists of an object"})
 }

@@ -38,16 +38,17 @@ func (r *reader) readRecords(from records) error {
 			return r.withFormatHint(err)
 		}
 		m, _ := from.(*mapped)
-		if m == nil || !m.again {
+		if !m.repeats() {
 			r.number++
 		}
 		r.count.read++
+		line = r.historyLine(line)
 		if entries == nil {
 			r.skipUnmapped(m, line)
 			continue
 		}
 		if err := r.add(entries, place{line, r.number}); err != nil {
-			return r.withFormatHint(err)
+			return r.withFormatHint(r.inCurrentFile(err))
 		}
 	}
 }

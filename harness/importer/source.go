@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -35,8 +36,8 @@ func (r *Reading) Quote(indices []int64) (quotes []string, err error) {
 	wanted = slices.Compact(wanted)
 	wanted = wanted[:min(len(wanted), most)]
 	number := 0
-	for _, path := range r.files {
-		if quotes, err = r.quoteFile(path, wanted, &number, quotes); err != nil {
+	for _, file := range r.files {
+		if quotes, err = file.quote(wanted, &number, quotes); err != nil {
 			return nil, err
 		}
 	}
@@ -46,26 +47,33 @@ func (r *Reading) Quote(indices []int64) (quotes []string, err error) {
 // before counts the operations that were inserted before those of the file.
 func (r *Reading) before() int { return r.History.Ops.Len() - len(r.places) }
 
-// Line returns the line number of an operation in the file, or 0 if it has none.
+// Line returns the line number of an operation in its file, or 0 if it has none.
 func (r *Reading) Line(index int64) int {
+	_, line := r.locate(r.historyLine(index))
+	return line
+}
+
+// historyLine is like Line, but counts through all files.
+func (r *Reading) historyLine(index int64) int {
 	if n := int(index) - r.before(); n >= 0 && len(r.places) > 0 {
 		return r.places[n].line
 	}
 	return 0
 }
 
-// quoteFile appends the wanted records of a file. number counts all records that were read.
-func (r *Reading) quoteFile(
-	path string, wanted []int, number *int, quotes []string,
-) ([]string, error) {
+// quote appends the wanted records of the file. number counts all records that were read.
+func (file sourceFile) quote(wanted []int, number *int, quotes []string) ([]string, error) {
 	const longest = 300
-	f, err := os.Open(path)
+	f, err := os.Open(file.path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	again := reader{out: &Reading{fields: r.fields}}
+	again := reader{out: &Reading{fields: file.fields}}
 	from, err := again.open(f)
+	if errors.Is(err, history.ErrEmpty) {
+		return quotes, nil
+	}
 	if err != nil || from == nil {
 		return quotes, err
 	}
@@ -81,7 +89,7 @@ func (r *Reading) quoteFile(
 		if len(text) > longest {
 			text = strings.ToValidUTF8(text[:longest], "") + " …"
 		}
-		quotes = append(quotes, fmt.Sprintf("line %d: %s", line, text))
+		quotes = append(quotes, lineIn(file.name, line)+": "+text)
 	}
 	return quotes, nil
 }
@@ -104,7 +112,7 @@ func (r *Reading) Explain(most int) (lines []string, err error) {
 	for i := range calls[:min(most, len(calls))] {
 		c := &calls[i]
 		begin, end := r.History.Invocation(c), r.History.Completion(c)
-		text := fmt.Sprintf("line %d", r.Line(begin.Index))
+		text := r.where(r.historyLine(begin.Index))
 		if last := r.Line(end.Index); c.Done >= 0 && last != r.Line(begin.Index) {
 			text += fmt.Sprintf(" and %d", last)
 		}

@@ -89,8 +89,8 @@ func (n *normalizer) markSums(all []*call) {
 		return
 	}
 	q := Question{Else: n.opts, Invalid: true, Weaker: true,
-		Text: fmt.Sprintf("line %d: whether %s of each %s is the new sum is not known",
-			first.end().line, source, first.f),
+		Text: fmt.Sprintf("%s: whether %s of each %s is the new sum is not known",
+			n.out.where(first.end().line), source, first.f),
 		Hint: fmt.Sprintf("--map 'answer=%s' if it is, --map 'unchecked=%[1]s' if not", source)}
 	if named {
 		q.Hint = fmt.Sprintf("--map 'unchecked=%s' if it only repeats the amount", source)

@@ -144,20 +144,22 @@ func (d *formatDetector) decideKeys(e keyEvidence, all []*call) error {
 		d.pairs = true
 	case e.yes != nil && e.no != nil:
 		return &Error{Line: min(e.yes.line, e.no.line), Text: fmt.Sprintf("whether values are "+
-			"[key value] is not certain: line %d has a key, line %d has none", e.yes.line, e.no.line),
+			"[key value] is not certain: %s has a key, %s has none", d.out.where(e.yes.line),
+			d.out.where(e.no.line)),
 			hint: "say --keyed yes or --keyed no"}
 	case e.yes != nil, e.maybe != nil && e.no == nil && e.first != nil:
 		d.pairs = true
 	case e.second != nil:
 		return &Error{Line: e.first.line, Text: fmt.Sprintf("whether %.40s is a key is not certain: "+
-			"line %d has another value in its place", e.first.arg, e.second.line),
+			"%s has another value in its place", e.first.arg, d.out.where(e.second.line)),
 			hint: "say --keyed yes, or --keyed no if all is about one object"}
 	case e.maybe != nil && e.no == nil:
 		d.pairs = true
 		other := d.opts
 		other.Keyed = No
 		d.out.ask(Question{Hint: "--keyed yes or --keyed no says which", Else: other, Text: fmt.Sprintf(
-			"line %d: every value is a pair, and can be [key value] or a value of its own", e.maybe.line)})
+			"%s: every value is a pair, and can be [key value] or a value of its own",
+			d.out.where(e.maybe.line))})
 	}
 	if !d.pairs {
 		d.askKey(all)
@@ -205,7 +207,7 @@ func (e *versionEvidence) hasVersions(r *reader) bool {
 	if e.yes == nil && e.pairs != nil && e.plainReads == nil && e.plainWrites != nil &&
 		e.listWrites == nil {
 		r.note("what was read is a pair, and nothing that was written is: it is taken for [version "+
-			"value] (line %d)", e.pairs.line)
+			"value] (%s)", r.out.where(e.pairs.line))
 		return true
 	}
 	return e.yes != nil

@@ -23,7 +23,7 @@ import (
 
 // describe says how a run was made, from what it saved.
 func (j *Judged) describe() report.Run {
-	desc, cfg := report.Run{ID: j.Run.ID(), Dir: j.Run.Dir()}, config.Config{}
+	desc, cfg := report.Run{ID: cmp.Or(j.name, j.Run.ID()), Dir: j.Run.Dir()}, config.Config{}
 	if json.Unmarshal(j.History.Header.Config, &cfg) != nil {
 		return desc
 	}

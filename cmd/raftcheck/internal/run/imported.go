@@ -34,7 +34,7 @@ func judgeOtherwise(
 			continue
 		}
 		tried[q.Else] = true
-		other, err := importer.ReadFile(run.HistoryPath(), q.Else)
+		other, err := how.read(run.HistoryPath(), q.Else)
 		if err != nil {
 			continue // it cannot be read so
 		}
@@ -62,7 +62,7 @@ func judgeOtherwise(
 		if v.Validity != check.Valid {
 			break
 		}
-		other, err := importer.ReadFile(run.HistoryPath(), q.Else)
+		other, err := how.read(run.HistoryPath(), q.Else)
 		if err != nil {
 			continue // it cannot be read so
 		}
@@ -108,7 +108,7 @@ func Explain(path string, how How) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(w, "%s is read as %s\n", path, r.Form)
+	fmt.Fprintf(w, "%s is read as %s\n", how.name(path), r.Form)
 	for _, l := range lines {
 		fmt.Fprintln(w, l)
 	}
@@ -143,6 +143,8 @@ type How struct {
 	Map string
 	// Took is the file that was taken where a directory was named.
 	Took string
+	// Files are the files of a history that has several. They replace the file of the run.
+	Files []string
 	// Explain receives how the first operations were understood; nil for nobody, see [Explain].
 	Explain io.Writer
 
@@ -158,7 +160,7 @@ func ReadHistory(path string, how How) (*importer.Reading, error) {
 		return nil, hint.Add(fmt.Errorf("--keyed %s: want auto, yes or no", how.Keyed),
 			"raftcheck check --help")
 	}
-	r, err := importer.ReadFile(path, importer.Options{Model: how.Model, Keyed: keyed,
+	r, err := how.read(path, importer.Options{Model: how.Model, Keyed: keyed,
 		Refused: how.Refused, Map: how.Map, Paced: how.paced, Initial: how.Initial})
 	if err != nil {
 		return nil, err
@@ -167,6 +169,22 @@ func ReadHistory(path string, how How) (*importer.Reading, error) {
 		r.Notes = append([]string{"read " + how.Took}, r.Notes...)
 	}
 	return r, nil
+}
+
+// read reads the files of the history, or the file at path if there is only one.
+func (how How) read(path string, opts importer.Options) (*importer.Reading, error) {
+	if len(how.Files) > 0 {
+		return importer.ReadFiles(how.Files, opts)
+	}
+	return importer.ReadFile(path, opts)
+}
+
+// name returns a name for the history whose first file is first.
+func (how How) name(first string) string {
+	if len(how.Files) > 1 {
+		return fmt.Sprintf("%s and %d more", first, len(how.Files)-1)
+	}
+	return first
 }
 
 // begin lets the objects of a history begin as how says.

@@ -28,6 +28,7 @@ type Judged struct {
 	// Notes say how a history of another tool was read.
 	Notes []string
 
+	name        string // of the run, or of the files
 	interrupted bool
 	failure     string
 	versions    map[string]string // other than that of raftcheck
@@ -59,7 +60,8 @@ func Judge(ctx context.Context, run *store.Run, how How) (*Judged, error) {
 	if err := quote(v, r); err != nil {
 		return nil, err
 	}
-	return &Judged{Run: run, History: r.History, Verdict: v, Model: how.Model, Notes: r.Notes}, nil
+	return &Judged{Run: run, History: r.History, Verdict: v, Model: how.Model, Notes: r.Notes,
+		name: how.name(run.ID())}, nil
 }
 
 // judgeReading judges a history as it was read. It notes the model that it suggests in how.

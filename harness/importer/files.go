@@ -1,0 +1,323 @@
+package importer
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+// Several files can be one history, usually with a file for each client. Inside the importer their
+// lines are numbered as if the files were joined; [Reading.where] gives the file and its own line.
+
+// sourceFile is a file of a history.
+type sourceFile struct {
+	path string
+	// name is the name in messages, or "" if the history has only one file.
+	name string
+	// fields is the rule of the map that finds the fields of operations.
+	fields string
+	// linesBefore counts the lines of the files before it.
+	linesBefore int
+}
+
+// locate returns the file that has a line of the history, and the number of the line in that file.
+func (r *Reading) locate(line int) (sourceFile, int) {
+	for _, f := range slices.Backward(r.files) {
+		if line > f.linesBefore {
+			return f, line - f.linesBefore
+		}
+	}
+	return sourceFile{}, line
+}
+
+// where names a line of the history: "line 3", or "line 3 of a.json" if there are several files.
+func (r *Reading) where(line int) string {
+	f, line := r.locate(line)
+	return lineIn(f.name, line)
+}
+
+func lineIn(file string, line int) string {
+	if file == "" {
+		return fmt.Sprintf("line %d", line)
+	}
+	return fmt.Sprintf("line %d of %s", line, file)
+}
+
+// historyLine converts the number of a line in the current file to its number in the history.
+func (r *reader) historyLine(line int) int {
+	r.lastLine = max(r.lastLine, r.linesBefore+line)
+	return r.linesBefore + line
+}
+
+// inCurrentFile converts the line of an error back to its number in the current file.
+func (r *reader) inCurrentFile(err error) error {
+	if e, ok := errors.AsType[*Error](err); ok && e.Line > 0 {
+		e.Line -= r.linesBefore
+	}
+	return err
+}
+
+// ReadFile reads the history file at path. For a run of etcd's robustness tests it reads the files
+// of all clients, because one file alone has reads of values that other clients wrote.
+func ReadFile(path string, opts Options) (*Reading, error) {
+	return ReadFiles(clients(path), opts)
+}
+
+// ReadFiles reads files as one history, such as the files of the clients of one test. The times of
+// all files must come from the same clock.
+func ReadFiles(paths []string, opts Options) (*Reading, error) {
+	r, err := newReader(opts)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkDistinct(paths); err != nil {
+		return nil, err
+	}
+	names := shortNames(paths)
+	var first recordShape
+	for i, path := range paths {
+		shape, err := r.readFile(sourceFile{path: path, name: names[i]})
+		if err == nil && len(paths) > 1 {
+			err = first.merge(shape)
+		}
+		if e, ok := errors.AsType[*Error](err); ok && len(paths) > 1 && errors.Is(e, ErrUnknown) {
+			e.hint = "name only the files of the history; " + e.hint
+		}
+		if err != nil {
+			return nil, fmt.Errorf("read %s: %w", path, err)
+		}
+	}
+	if len(paths) > 1 {
+		r.whole, r.both, r.phase = first.whole, first.both, first.phase
+		r.note("read %d files as one history; their times must come from the same clock", len(paths))
+	}
+	if len(paths) > 1 && !r.etcd && r.watches == 0 {
+		r.doubtSharedClients()
+		r.doubtSeparateClocks()
+	}
+	out, err := r.finish()
+	if err == nil {
+		return out, nil
+	}
+	path := strings.Join(paths[:min(len(paths), 3)], ", ")
+	if e, ok := errors.AsType[*Error](err); ok && e.Line > 0 {
+		var f sourceFile
+		f, e.Line = r.out.locate(e.Line)
+		path = f.path
+	}
+	return nil, fmt.Errorf("read %s: %w", path, err)
+}
+
+// clients returns the files of all clients in the run that path belongs to, or just path.
+func clients(path string) []string {
+	abs, err := filepath.Abs(path)
+	dir := filepath.Dir(abs)
+	if err != nil || !strings.HasPrefix(filepath.Base(dir), "client-") {
+		return []string{path}
+	}
+	var all []string
+	for _, name := range []string{filepath.Base(path), "watch.json"} {
+		files, _ := filepath.Glob(filepath.Join(filepath.Dir(dir), "client-*", name))
+		all = append(all, files...)
+	}
+	if len(all) == 0 {
+		return []string{path}
+	}
+	return all
+}
+
+// checkDistinct returns an error unless paths names at least one file, and no file twice.
+func checkDistinct(paths []string) error {
+	if len(paths) == 0 {
+		return errors.New("no file was named")
+	}
+	var seen []os.FileInfo
+	for _, path := range paths {
+		info, err := os.Stat(path)
+		if err != nil {
+			return err
+		}
+		at := slices.IndexFunc(seen, func(other os.FileInfo) bool { return os.SameFile(other, info) })
+		if at >= 0 {
+			return &Error{Text: fmt.Sprintf("%s and %s are the same file", paths[at], path),
+				hint: "name each file once"}
+		}
+		seen = append(seen, info)
+	}
+	return nil
+}
+
+// shortNames returns the paths without the directories that all have in common. A single path needs
+// no name.
+func shortNames(paths []string) []string {
+	names := make([]string, len(paths))
+	if len(paths) == 1 {
+		return names
+	}
+	common, _ := filepath.Split(paths[0])
+	for _, path := range paths {
+		for !strings.HasPrefix(path, common) {
+			common, _ = filepath.Split(common[:len(common)-1])
+		}
+	}
+	for i, path := range paths {
+		names[i] = path[len(common):]
+	}
+	return names
+}
+
+// recordShape says how the records of a file give the start and the end of operations. Its fields
+// are those of [reader].
+type recordShape struct {
+	file        string // "" if there are no operations
+	whole, both bool
+	durations   bool // they have durations, and no record has both times
+	phase       *field
+}
+
+// merge adds the shape of another file to s. It returns an error if the shapes differ.
+func (s *recordShape) merge(other recordShape) error {
+	switch {
+	case other.file == "":
+	case s.file == "":
+		*s = other
+	case s.whole != other.whole || s.phase != other.phase || s.both && other.durations ||
+		s.durations && other.both:
+		return &Error{Text: "its records give the start and the end of operations in another way than " +
+			"those of " + s.file, hint: "the files of one history must have the same fields"}
+	default:
+		s.both, s.durations = s.both || other.both, s.durations || other.durations
+	}
+	return nil
+}
+
+// readFile reads one file of the history.
+func (r *reader) readFile(file sourceFile) (recordShape, error) {
+	f, err := os.Open(file.path)
+	if err != nil {
+		return recordShape{}, err
+	}
+	file.linesBefore, r.linesBefore = r.lastLine, r.lastLine
+	r.whole, r.both, r.phase, r.refused = false, false, nil, nil
+	r.out.files = append(r.out.files, file)
+	before, wasComplete := len(r.all), r.out.complete
+	r.out.complete = true
+	err = errors.Join(r.read(f), f.Close())
+	r.out.files[len(r.out.files)-1].fields = r.out.fields
+	empty, several := errors.Is(err, history.ErrEmpty), file.name != ""
+	if several && (empty || !r.out.complete) {
+		if empty {
+			err = nil
+		}
+		r.out.doubt(Doubt{Line: max(r.lastLine, r.historyLine(1)), Invalid: true,
+			Text: fmt.Sprintf("%s is empty or cut short, so writes that others read may be missing",
+				file.name), Hint: "repair its end, or leave the file out if its client did nothing"})
+	}
+	r.out.complete = r.out.complete && wasComplete
+	calls := r.all[before:]
+	switch {
+	case err != nil || !several:
+		return recordShape{}, err
+	case r.out.History != nil:
+		return recordShape{}, &Error{Text: "a history of raftcheck is complete in one file",
+			hint: "check each history by itself"}
+	case len(calls) == 0:
+		r.note("%s has no operations", file.name)
+		return recordShape{}, r.inCurrentFile(r.refused)
+	case !r.whole && r.phase == nil: // it has only watches of etcd
+		return recordShape{}, nil
+	}
+	hasDuration := func(c *call) bool { return c.facts.has(partDuration) }
+	return recordShape{file.name, r.whole, r.both, !r.both && slices.ContainsFunc(calls, hasDuration),
+		r.phase}, nil
+}
+
+// byFile returns the records of each file that has any.
+func (r *reader) byFile() (files [][]*call) {
+	last := -1
+	for _, c := range r.all {
+		if f, _ := r.out.locate(c.line); f.linesBefore != last {
+			files, last = append(files, nil), f.linesBefore
+		}
+		files[len(files)-1] = append(files[len(files)-1], c)
+	}
+	return files
+}
+
+// doubtSharedClients doubts every verdict if two files have the same client. They may be the
+// histories of separate tests.
+func (r *reader) doubtSharedClients() {
+	firstLine := map[string]int{} // by client
+	for _, calls := range r.byFile() {
+		for _, c := range calls {
+			client := nameOf(c.facts.client())
+			line, known := firstLine[client]
+			if !known {
+				firstLine[client] = c.line
+			} else if line < calls[0].line && client != "" && client != "nemesis" {
+				r.out.doubt(Doubt{Line: c.line, Valid: true, Invalid: true,
+					Text: fmt.Sprintf("the client %.40q is also in %s, so the files may be separate tests",
+						client, r.out.where(line)),
+					Hint: fmt.Sprintf("check each file by itself if they are; --map 'unused=%s' if they are "+
+						"one test", r.source(c.facts.clientField()))})
+				return
+			}
+		}
+	}
+}
+
+// doubtSeparateClocks doubts every verdict if two files begin at the time zero. Each client may
+// have counted from its own start.
+func (r *reader) doubtSeparateClocks() {
+	var zero []int // lines
+	for _, calls := range r.byFile() {
+		if at := slices.IndexFunc(calls, func(c *call) bool { return c.from == 0 }); at >= 0 {
+			zero = append(zero, calls[at].line)
+		}
+	}
+	if len(zero) > 1 {
+		r.out.doubt(Doubt{Line: zero[1], Valid: true, Invalid: true,
+			Text: fmt.Sprintf("the time is zero here and in %s, so each file may have its own clock",
+				r.out.where(zero[0])),
+			Hint: "record all times by one clock; if the files have the same clock, join them"})
+	}
+}
+
+// joinFiles pairs the start and end records within each file, and orders all operations by their
+// times, since the lines of different files have no order.
+func (r *reader) joinFiles() ([]moment, error) {
+	if at := slices.IndexFunc(r.all, func(c *call) bool { return c.from == missing }); at >= 0 {
+		_, twice := r.sortedBy(r.all, func(c *call) int64 { return c.index })
+		if twice == "" && !slices.ContainsFunc(r.all, func(c *call) bool { return c.index == missing }) {
+			return r.joinRecords()
+		}
+		err := r.all[at].fail("there is no time, so the order of operations in different files is " +
+			"not known")
+		err.hint = "--map 'time=.NAME' names its field; if the files are consecutive parts of one log, " +
+			"join them with cat"
+		return nil, err
+	}
+	var calls []*call
+	for _, r.all = range r.byFile() {
+		moments, err := r.joinRecords()
+		if e, ok := errors.AsType[*Error](err); ok {
+			e.hint = strings.TrimPrefix(e.hint+"; if an operation can end in another file than it began "+
+				"in, join the files with cat", "; ")
+		}
+		if err != nil {
+			return nil, err
+		}
+		for _, m := range moments {
+			if !m.ends {
+				calls = append(calls, m.call)
+			}
+		}
+	}
+	r.all = calls
+	return r.bothEnds(), nil
+}
