@@ -26,6 +26,8 @@ type Verdict struct {
 	Reason   string   `json:"reason,omitempty"`
 	// Results are the rows of the property table, in the order of the checkers.
 	Results []Result `json:"results"`
+	// Notes say how the history of another tool was read, and what of it was not judged.
+	Notes []string `json:"notes,omitempty"`
 }
 
 // WriteJSON writes verdict.json.

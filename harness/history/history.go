@@ -80,6 +80,11 @@ type Header struct {
 	// Checker names the only checker that judges the history, if that is not a whole run but the few
 	// operations that show a finding of this checker; empty for all checkers.
 	Checker string `json:"checker,omitempty"`
+	// Imported says that another tool recorded the history, so its faults are not known.
+	Imported bool `json:"imported,omitempty"`
+	// Times is empty if the times were measured. It is "order" if the other tool recorded no times, or
+	// not all, and "no unit" if it recorded numbers of an unknown unit. Such times show only order.
+	Times string `json:"times,omitempty"`
 	// Config is the saved configuration of the run.
 	Config json.RawMessage `json:"config,omitempty"`
 	// Extra has the fields that this version does not know.

@@ -16,6 +16,9 @@ import (
 
 // Figures are the statistics of a history.
 type Figures struct {
+	// Times is not empty if the times of the history show only the order of operations; see
+	// [history.Header]. Then there are no latencies, no rate and no time without a success.
+	Times string `json:"times,omitempty"`
 	// Duration is the time from the start of the run to the last entry of the history.
 	Duration time.Duration `json:"duration_ns"`
 	// Total counts all client operations, Functions those of each function, sorted by name.
@@ -59,6 +62,9 @@ type Leader = timeline.Reign
 
 // facts returns the figures of the whole run as people read them.
 func (f *Figures) facts() []fact {
+	if f.Times != "" {
+		return nil
+	}
 	outage := human(f.Unavailable.Length())
 	if f.Unavailable.Length() > 0 {
 		outage += ", from " + clock(f.Unavailable.From) + " s"
@@ -69,7 +75,8 @@ func (f *Figures) facts() []fact {
 }
 
 func figures(h *history.History, calls []history.Call, fs []Fault) Figures {
-	f := Figures{Duration: h.Ops.End(), Functions: []Count{}, Faults: countFaults(fs)}
+	f := Figures{Duration: h.Ops.End(), Functions: []Count{}, Faults: countFaults(fs),
+		Times: h.Header.Times}
 	var total tally
 	functions := map[string]*tally{}
 	for _, c := range calls {
@@ -81,11 +88,16 @@ func figures(h *history.History, calls []history.Call, fs []Fault) Figures {
 		total.add(&c)
 	}
 	for _, name := range sortedKeys(functions) {
+		if f.Times != "" {
+			functions[name].took, total.took = nil, nil
+		}
 		f.Functions = append(f.Functions, functions[name].count(name))
 	}
 	f.Total = total.count("")
-	f.Rate = okRate(h, calls, f.Total.Ok)
-	f.Unavailable = unavailable(h, calls)
+	if f.Times == "" {
+		f.Rate = okRate(h, calls, f.Total.Ok)
+		f.Unavailable = unavailable(h, calls)
+	}
 	return f
 }
 
@@ -252,6 +264,9 @@ func faults(h *history.History) []Fault {
 		var v faultValue
 		if op.Process != history.Nemesis || len(op.Value) > 0 && json.Unmarshal(op.Value, &v) != nil {
 			continue
+		}
+		if h.Header.Imported && v.Action == "" {
+			continue // the nemesis of another tool does not say whether a fault begins or ends
 		}
 		at, known := steps[v.Step]
 		ends := op.Type != history.Invoke

@@ -33,8 +33,8 @@ func renderPage(w io.Writer, html string, data any) error {
 	t, err := template.New("page").Funcs(template.FuncMap{
 		"clock": clock, "human": human, "list": list, "sentences": sentences, "word": Word,
 		"name": name, "details": details, "explained": explained, "facts": facts,
-		"headline": (*Report).headline,
-		"overall":  (*Figures).facts, "operations": operationTable, "used": usageTable,
+		"headline": (*Report).headline, "timesNote": (*Figures).timesNote,
+		"overall": (*Figures).facts, "operations": operationTable, "used": usageTable,
 		"injected": faultTable, "plan": planText, "pageOf": pageOf, "brief": (*SuiteRun).brief,
 		"cells": cellsOf, "failing": (*Suite).failing, "outcome": (*Report).outcome,
 		"about":   func(of interface{ about() string }) string { return of.about() },

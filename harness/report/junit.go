@@ -60,7 +60,7 @@ type (
 func (r *Report) WriteJUnit(w io.Writer) error {
 	s := junitSuite{
 		Name: "raftcheck." + cmp.Or(r.Run.Workload, "run") + prefixed(".", r.Run.System) +
-			prefixed(".", r.Run.Test), Time: clock(r.Figures.Duration),
+			prefixed(".", r.Run.Test), Time: clock(r.Figures.measuredDuration()),
 		Properties: withValues([]fact{
 			{"seed", fmt.Sprint(r.Run.Seed)}, {"run", r.Run.ID}, {"system", r.Run.System},
 			{"faults", strings.Join(r.Run.Faults, ",")}, {"image", r.Run.Image}, {"repeat", r.Run.Repeat},

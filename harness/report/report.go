@@ -74,6 +74,8 @@ type Input struct {
 	Verdict check.Validity
 	Why     string
 	Results []check.Result
+	// Notes say how the history of another tool was read.
+	Notes []string
 	// Interrupted reports that the user ended the run early.
 	Interrupted bool
 	// Failure describes a failure of the harness itself, if there was one. It is neither a pass nor
@@ -96,6 +98,10 @@ type Report struct {
 	Interrupted bool `json:"interrupted"`
 	Complete    bool `json:"complete"`
 	Run         Run  `json:"run"`
+	// Imported reports that another tool recorded the history, so that its faults are not known. Notes
+	// say how it was read, and what of it was not judged.
+	Imported bool     `json:"imported,omitempty"`
+	Notes    []string `json:"notes,omitempty"`
 	// Properties is the property table: one row for each promise.
 	Properties []check.Result `json:"properties"`
 	// Missing lists what the run should have tested and did not.
@@ -131,7 +137,7 @@ func Build(in Input) *Report {
 	r := &Report{
 		Schema: Schema, Verdict: in.Verdict, Why: in.Why, Failure: in.Failure,
 		Interrupted: in.Interrupted, Complete: h.Complete, Run: in.Run.fill(h.Header),
-		Properties: []check.Result{},
+		Properties: []check.Result{}, Imported: h.Header.Imported, Notes: in.Notes,
 	}
 	for _, res := range in.Results {
 		res.Term = cmp.Or(res.Term, promises[res.Checker].term)
@@ -164,7 +170,9 @@ func Build(in Input) *Report {
 			r.Moments = append(r.Moments, moment(h, calls, f))
 		}
 	}
-	r.series = newSeries(h, calls)
+	if r.Figures.Times == "" {
+		r.series = newSeries(h, calls)
+	}
 	r.logs = readLogs(in.Dir, r.Run.Nodes)
 	addLogs(in.Dir, r.Run, r.Moments)
 	r.pictures = pictures(in.Dir)

@@ -119,6 +119,13 @@ func operationTable(f *Figures) Table {
 	for _, c := range append(slices.Clip(f.Functions), f.Total) {
 		t.add(cmp.Or(c.Function, "all"), c.Ok, c.Fail, c.Info, c.P50, c.P95, c.P99, c.Max)
 	}
+	if f.Times != "" {
+		const counts = 4 // columns without a latency
+		t.Head = t.Head[:counts]
+		for i := range t.Rows {
+			t.Rows[i] = t.Rows[i][:counts]
+		}
+	}
 	return t
 }
 

@@ -58,6 +58,10 @@ func (r *Report) WriteText(w io.Writer, opt Options) error {
 	t.line(t.paint(r.outcome(), r.headline()) + "  " + plain(r.about()))
 	t.line("")
 	t.table(r.Properties)
+	if note := r.Figures.timesNote(); note != "" && len(r.findings()) > 0 {
+		t.line("")
+		t.para("  ", note)
+	}
 	t.findings(r, opt)
 	if len(r.Missing) > 0 {
 		t.line("")
@@ -66,7 +70,7 @@ func (r *Report) WriteText(w io.Writer, opt Options) error {
 	for _, m := range r.Missing {
 		t.para("    ", "- "+m)
 	}
-	t.figures(&r.Figures)
+	t.figures(r)
 	t.faultReasons(r.Faults)
 	t.section(usageTable(r.Usage))
 	for _, u := range r.Usage {
@@ -183,15 +187,18 @@ func (t *text) section(tab Table) {
 	}
 }
 
-func (t *text) figures(f *Figures) {
+func (t *text) figures(r *Report) {
+	f := &r.Figures
 	t.section(operationTable(f))
-	t.linef("  %.1f ok a second; %s in all", f.Rate, human(f.Duration))
+	if f.Times == "" {
+		t.linef("  %.1f ok a second; %s in all", f.Rate, human(f.Duration))
+	}
 	if u := f.Unavailable; u.Length() > 0 {
 		t.linef("  longest time without a success: %s, from %s s", human(u.Length()), clock(u.From))
 	}
 	t.section(errorTable(f))
 	if len(f.Faults) == 0 {
-		t.line("  no faults were injected")
+		t.line("  " + r.withoutFaults())
 		return
 	}
 	t.section(faultTable(f))

@@ -60,6 +60,9 @@ func Judge(ctx context.Context, run *store.Run, how How) (*Judged, error) {
 	if err := quote(v, r); err != nil {
 		return nil, err
 	}
+	if r.History.Header.Imported {
+		v.Notes = r.Notes
+	}
 	return &Judged{Run: run, History: r.History, Verdict: v, Model: how.Model, Notes: r.Notes,
 		name: how.name(run.ID())}, nil
 }
@@ -224,6 +227,7 @@ func (j *Judged) Report() *report.Report {
 	return report.Build(report.Input{
 		Run: j.describe(), History: j.History,
 		Verdict: j.Verdict.Validity, Why: j.Verdict.Reason, Results: j.Verdict.Results,
+		Notes:       j.Verdict.Notes,
 		Interrupted: j.interrupted, Failure: j.failure, Dir: j.Run.FS(),
 	})
 }
