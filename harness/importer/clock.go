@@ -21,6 +21,10 @@ type clock struct {
 	// layout is the layout of the previous date. The next date almost always has the same one.
 	layout string
 	last   time.Time // the previous time that had no date
+	// hasOwnUnits is set if a time has its unit in its text, as in 1.5s.
+	hasOwnUnits bool
+	// hasNamedUnit is set if unit comes from the name of a field.
+	hasNamedUnit bool
 }
 
 // fraction matches the fractional seconds of a date.
@@ -157,24 +161,27 @@ func (c *clock) read(unit time.Duration, value []byte, scale func(by int64)) (in
 			if since == int64(time.Second) {
 				since = 0
 			}
+			c.hasNamedUnit = unit > 0
 			if c.unit = cmp.Or(int64(unit), since); c.unit > 1 {
 				scale(c.unit)
 			}
 		}
-		return n * max(c.unit, 1), nil
+		return n * max(c.unitFor(unit), 1), nil
 	}
 	if n, err := strconv.ParseFloat(text, 64); err == nil && math.Abs(n) < 9e18 {
 		whole, part := math.Modf(n)
 		if c.unit == 0 && (part != 0 || sinceEpoch(n) != 1) {
-			c.unit = cmp.Or(int64(unit), sinceEpoch(n), int64(time.Second))
+			c.unit, c.hasNamedUnit = cmp.Or(int64(unit), sinceEpoch(n), int64(time.Second)), unit > 0
 			scale(c.unit)
 		}
+		own := c.unitFor(unit)
 		if _, digits, found := strings.Cut(text, "."); found {
-			c.noteResolution(digits, time.Duration(max(c.unit, 1)))
+			c.noteResolution(digits, time.Duration(max(own, 1)))
 		}
-		return int64(whole)*max(c.unit, 1) + int64(math.Round(part*float64(c.unit))), nil
+		return int64(whole)*max(own, 1) + int64(math.Round(part*float64(own))), nil
 	}
 	if d, err := time.ParseDuration(text); err == nil {
+		c.hasOwnUnits = true
 		return int64(d), nil
 	}
 	if t, err := time.Parse(c.layout, text); err == nil && c.layout != "" {
@@ -190,6 +197,15 @@ func (c *clock) read(unit time.Duration, value []byte, scale func(by int64)) (in
 	c.layout = ""
 	return 0, &Error{Text: fmt.Sprintf("%.60s is not understood as a time", value),
 		hint: `convert it, as in --map 'start=(.begin | strptime("%d/%m/%Y %H:%M:%S") | mktime)'`}
+}
+
+// unitFor returns the unit of a number in a field whose name implies the unit named, or none.
+// Fields such as start_ms and end_us each keep their own.
+func (c *clock) unitFor(named time.Duration) int64 {
+	if c.hasNamedUnit && named > 0 {
+		return int64(named)
+	}
+	return c.unit
 }
 
 // sum parses a time given in several units, such as {"seconds":17,"nanos":5}.

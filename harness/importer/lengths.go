@@ -70,6 +70,7 @@ func (r *reader) complete() error {
 		switch took := ends[i] - c.from; {
 		case atEnd && isNull(c.facts.fact(partDuration).value):
 			c.from, c.to = first, c.from // it may have begun at any time
+			r.lacksTimes = true
 		case atEnd:
 			c.from, c.to = c.from-took, c.from
 		case !isNull(c.facts.fact(partDuration).value):

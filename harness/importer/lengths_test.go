@@ -42,3 +42,14 @@ func TestDurationUnit(t *testing.T) {
 		t.Errorf("it asks about %d other units, want 3", asked)
 	}
 }
+
+// TestTimesInTwoUnits checks that each field keeps the unit in its name.
+func TestTimesInTwoUnits(t *testing.T) {
+	r, err := Read(strings.NewReader("op,value,start_ms,end_us\nput,1,2,2500\n"), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := r.History.Ops.End().Microseconds(); got != 2500 {
+		t.Errorf("the operation ends at %d microseconds, want 2500", got)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -47,7 +48,7 @@ func (r *reader) bothEnds() []moment {
 	var all []moment
 	for _, c := range r.all {
 		if c.from == missing { // it may have begun at any time
-			c.from = min(first, c.to)
+			c.from, r.lacksTimes = min(first, c.to), true
 		}
 		all = append(all, moment{call: c, time: c.from})
 		if c.to != missing {
@@ -85,6 +86,7 @@ func (r *reader) arrange() (times []int64, err error) {
 			timed++
 		}
 	}
+	r.lacksTimes = timed < n
 	known := timed < n // the order
 	if indexed == n {
 		sorted, twice := r.sortedBy(r.all, func(c *call) int64 { return c.index })
@@ -241,23 +243,55 @@ func fromZero(times []int64) {
 	}
 }
 
-// spread converts times to seconds if they are too close together to be nanoseconds.
-func (r *reader) spread(all []moment) {
+// The values of [history.Header].Times for times that were not measured.
+const (
+	timesAreOrder   = "order"
+	timesHaveNoUnit = "no unit"
+)
+
+// timesOf says what the times of the moments are; "" means that they were measured, in a known
+// unit. Jepsen and porcupine count nanoseconds, unless their times are too close together for that.
+func (r *reader) timesOf(all []moment) string {
 	n := len(all)
-	if n == 0 || !tooDenseForNanos(all[0].time, all[n-1].time, n) {
-		if n > 0 && r.clock.isCounter() && !r.isJepsens() && r.names.within["Input"] == nil {
-			r.note("the unit of the times is not known, and they are taken for nanoseconds; a map can " +
-				"multiply them: start=.NAME*1000")
+	switch {
+	case r.lacksTimes:
+		return timesAreOrder
+	case n == 0 || !r.clock.isCounter() || r.clock.hasOwnUnits:
+		return ""
+	case tooDenseForNanos(all[0].time, all[n-1].time, n), !r.countsNanos():
+		return timesHaveNoUnit
+	}
+	return ""
+}
+
+// countsNanos reports whether the file is from a tool whose times are nanoseconds, or the map
+// multiplies the times to make them so.
+func (r *reader) countsNanos() bool {
+	multiplied := strings.Contains(r.sources["start"]+r.sources["end"]+r.sources["time"], "*")
+	return multiplied || r.isJepsens() || r.names.within["Input"] != nil || r.etcd ||
+		r.watches > 0
+}
+
+// spread converts times to seconds if they show only an order, and are too close together to tell
+// them apart in a report.
+func (r *reader) spread(all []moment) {
+	n, times := len(all), r.out.History.Header.Times
+	switch {
+	case times == "":
+	case !tooDenseForNanos(all[0].time, all[n-1].time, n) && times == timesAreOrder:
+		r.note("some records have no time, and are shown at the time of another record")
+	case !tooDenseForNanos(all[0].time, all[n-1].time, n):
+		r.note("the unit of the times is not known, and they are shown as nanoseconds; a map can " +
+			"multiply them: start=.NAME*1000")
+	default:
+		for i := range all {
+			all[i].time *= int64(time.Second)
 		}
-		return
+		if all[0].from == missing {
+			r.note("the history has no times: operation 3 is shown at 3 s")
+			return
+		}
+		r.note("the times are too close to be nanoseconds: the last, %d, is shown as seconds",
+			all[n-1].time/int64(time.Second))
 	}
-	for i := range all {
-		all[i].time *= int64(time.Second)
-	}
-	if all[0].from == missing {
-		r.note("the history has no times: operation 3 is shown at 3 s")
-		return
-	}
-	r.note("the times are too close to be nanoseconds: the last, %d, is shown as seconds",
-		all[n-1].time/int64(time.Second))
 }

@@ -60,6 +60,7 @@ type reader struct {
 	// fields give both times. Otherwise phase is the field that says which of the two a record is.
 	whole, both  bool
 	phase        *field
+	lacksTimes   bool // the time of some start or end had to be made up
 	byTime       bool // only the times give the order
 	numbered     bool // both records have the number of the request
 	scratch      facts
@@ -176,7 +177,8 @@ func (r *reader) finish() (*Reading, error) {
 		}
 	}
 	if len(r.all) == 0 {
-		r.out.History = &history.History{Complete: r.out.complete}
+		r.out.History = &history.History{Header: history.Header{Imported: true},
+			Complete: r.out.complete}
 		r.reportRecords()
 		return r.out, r.refused
 	}

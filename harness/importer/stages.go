@@ -21,7 +21,8 @@ import (
 
 // build builds the history from the moments at which operations begin and end.
 func (r *reader) build(moments []moment) error {
-	r.out.History = &history.History{Complete: r.out.complete}
+	r.out.History = &history.History{Complete: r.out.complete,
+		Header: history.Header{Imported: true, Times: r.timesOf(moments)}}
 	var all []*call
 	for _, m := range moments {
 		if !m.ends && m.isClient() {
@@ -70,6 +71,7 @@ func (r *reader) interpret(all []*call) error {
 		for _, c := range all {
 			g.apply(c)
 		}
+		r.note("a write that names a version is shown as a cas of that version")
 	}
 	r.reportFields(len(all), leftovers)
 	return nil
