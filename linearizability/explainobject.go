@@ -59,6 +59,9 @@ func (s *explainer) objectAction(o *generalOp, at func(time.Duration) string) st
 	if who == history.Initial {
 		return initialState(o)
 	}
+	if o.F == "dequeue" && o.Answer == "null" {
+		return fmt.Sprintf("the dequeue by process %v found nothing at %s", who, at(time.Duration(o.ret)))
+	}
 	if !isInformative(o) {
 		return fmt.Sprintf("the %s by process %v succeeded at %s", describeCall(o), who,
 			at(time.Duration(o.ret)))
@@ -102,7 +105,7 @@ func initialState(o *generalOp) string {
 
 // isInformative reports whether the answer of o says more than that it took effect.
 func isInformative(o *generalOp) bool {
-	return o.observer || o.Answered && o.Answer != o.Arg && (o.Answer != "null" || o.F == "dequeue")
+	return o.observer || o.Answered && (o.F == "dequeue" || o.Answer != o.Arg && o.Answer != "null")
 }
 
 // describeCall returns an operation with its argument.

@@ -111,7 +111,7 @@ func (s *invalidObject) extend(
 		return core
 	}
 	with := func(more []int32) []int32 {
-		return slices.Sorted(slices.Values(slices.Concat(core, more)))
+		return slices.Compact(slices.Sorted(slices.Values(slices.Concat(core, more, s.sources(more)))))
 	}
 	holds := func(more []int32) bool { return ordered(with(more)) }
 	var near []int32
@@ -126,6 +126,20 @@ func (s *invalidObject) extend(
 	return core
 }
 
+// sources returns the operations that added the elements which some operations took. Without them
+// a proof would show an element from nowhere.
+func (s *invalidObject) sources(takers []int32) (all []int32) {
+	for i := range s.ops {
+		o := &s.ops[i]
+		if s.model.elements && o.Arg != "null" && slices.ContainsFunc(takers, func(t int32) bool {
+			return s.ops[t].Answer == o.Arg && o.call <= s.ops[t].ret
+		}) {
+			all = append(all, int32(i))
+		}
+	}
+	return all
+}
+
 func (s *invalidObject) impossible(known, maybe []int32) bool {
 	var few []generalOp
 	for _, i := range known {
@@ -135,7 +149,7 @@ func (s *invalidObject) impossible(known, maybe []int32) bool {
 		few = append(few, s.ops[i].unknown())
 	}
 	if s.stepCost > 1 && len(maybe) > 0 { // porcupine takes seconds for dequeues without answers
-		budget := register.Budget{Steps: askSteps / s.stepCost, Bytes: 256 << 20}
+		budget := register.Budget{Steps: decisionSteps() / s.stepCost, Bytes: 256 << 20}
 		return s.model.decide(context.Background(), few, budget).Answer == register.Illegal
 	}
 	k, in := newMachine(s.model, few)
