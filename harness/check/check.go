@@ -147,9 +147,10 @@ func (in *Input) HadWrongClock(from, to time.Duration) bool {
 }
 
 // HadTimeToConverge reports whether every replica should have had a change that was acknowledged
-// at one time when a read began at another. Only what such a read misses may be called lost.
+// at one time when a read began at another. Only what such a read misses may be called lost. It is
+// false for a history whose times show only the order of operations.
 func (in *Input) HadTimeToConverge(changed, read time.Duration) bool {
-	return in.timeline().HadTimeToConverge(changed, read)
+	return in.History.Header.Times == "" && in.timeline().HadTimeToConverge(changed, read)
 }
 
 // timeline returns the states of all nodes over the run, and their causes. Checkers report nothing
