@@ -144,9 +144,13 @@ func (c *comparer) result() *comparison {
 		Early: c.early}
 	r.Failures = c.failures(r.Promises)
 	for _, p := range r.Promises {
-		if p.Worse && p.OldBroken == 0 {
+		switch {
+		case !p.Worse:
+		case p.OldJudged == 0:
+			r.Worse = append(r.Worse, "it breaks a promise on which OLD was not judged: "+p.Property)
+		case p.OldBroken == 0:
 			r.Worse = append(r.Worse, "it breaks a promise that OLD does not: "+p.Property)
-		} else if p.Worse {
+		default:
 			r.Worse = append(r.Worse, "it breaks a promise more often: "+p.Property)
 		}
 	}
