@@ -10,8 +10,6 @@ import "sync/atomic"
 
 // Limit is a number that bounds something that a checker does.
 type Limit struct {
-	// Name is the name of its variable.
-	Name           string
 	usual, minimum int
 	lowered        atomic.Bool
 }
@@ -20,24 +18,24 @@ type Limit struct {
 // says otherwise.
 var (
 	// SearchSteps and SearchBytes bound the search for a linearization of one key or object.
-	SearchSteps = define("SearchSteps", 50_000_000, 1)
-	SearchBytes = define("SearchBytes", 1<<30, 1)
+	SearchSteps = define(50_000_000, 1)
+	SearchBytes = define(1<<30, 1)
 	// FirstSearchSteps bounds the first round of that search; later rounds get more.
-	FirstSearchSteps = define("FirstSearchSteps", 1_000_000, 1)
+	FirstSearchSteps = define(1_000_000, 1)
 	// OpenOperations is the number of answered operations on a register that may overlap in the
 	// fast search. Beyond it a general search decides.
-	OpenOperations = define("OpenOperations", 128, 0)
+	OpenOperations = define(128, 0)
 	// DominanceClasses is the number of classes of indeterminate operations up to which states are
 	// compared by dominance. Beyond it the search visits more states.
-	DominanceClasses = define("DominanceClasses", 64, 0)
+	DominanceClasses = define(64, 0)
 	// RevisionSteps bounds the search for an order of operations that carry revisions.
-	RevisionSteps = define("RevisionSteps", 50_000_000, 0)
+	RevisionSteps = define(50_000_000, 0)
 	// Sessions, and Answers in each session, are what raftnode remembers. The model on which its log
 	// is executed again does not know what it forgets beyond them.
-	Sessions = define("Sessions", 4096, 0)
-	Answers  = define("Answers", 64, 0)
+	Sessions = define(4096, 0)
+	Answers  = define(64, 0)
 	// InitialCounts is the number of values that are tried as the initial value of a counter.
-	InitialCounts = define("InitialCounts", 16, 0)
+	InitialCounts = define(16, 0)
 )
 
 // Limits on the search for a good proof. At each of these the proof is longer, or has a more general
@@ -45,43 +43,59 @@ var (
 var (
 	// CycleWork is the number of edges that are visited in search of a shorter cycle of
 	// transactions.
-	CycleWork = define("CycleWork", 20_000_000, 0)
+	CycleWork = define(20_000_000, 0)
 	// MinimizeSteps bounds the work to minimize one violation of linearizability, and DecisionSteps
 	// the work for each decision on the way.
-	MinimizeSteps = define("MinimizeSteps", 20_000_000, 1)
-	DecisionSteps = define("DecisionSteps", 1_000_000, 1)
+	MinimizeSteps = define(20_000_000, 1)
+	DecisionSteps = define(1_000_000, 1)
 	// ReachableStates is the number of states of an object that a proof considers.
-	ReachableStates = define("ReachableStates", 1<<13, 0)
+	ReachableStates = define(1<<13, 0)
 	// RegisterConfirmSteps and ObjectConfirmSteps bound the confirmation of a proof by porcupine.
-	RegisterConfirmSteps = define("RegisterConfirmSteps", 1<<22, 0)
-	ObjectConfirmSteps   = define("ObjectConfirmSteps", 1<<20, 0)
+	RegisterConfirmSteps = define(1<<22, 0)
+	ObjectConfirmSteps   = define(1<<20, 0)
 	// CoreOperations is the number of operations that are judged to shrink a history.
-	CoreOperations = define("CoreOperations", 400_000, 0)
+	CoreOperations = define(400_000, 0)
 )
 
 // Limits on the evidence. They apply to findings that nothing excuses any more.
 var (
 	// FindingsOfClass is the number of findings of one class in a workload's result.
-	FindingsOfClass = define("FindingsOfClass", 5, 1)
+	FindingsOfClass = define(5, 1)
 	// IllegalKeys is the number of keys that get a finding of the linearizability checker.
-	IllegalKeys = define("IllegalKeys", 10, 1)
+	IllegalKeys = define(10, 1)
 	// TraceFindings is the number of findings of a checker of traces.
-	TraceFindings = define("TraceFindings", 10, 1)
+	TraceFindings = define(10, 1)
 	// LogAlarms is the number of lines of one node's log that become findings.
-	LogAlarms = define("LogAlarms", 5, 1)
+	LogAlarms = define(5, 1)
 )
 
-// all has the limits in the order of their definitions. It does not change after initialization.
-var all []*Limit
+func define(usual, minimum int) *Limit { return &Limit{usual: usual, minimum: minimum} }
 
-func define(name string, usual, minimum int) *Limit {
-	l := &Limit{Name: name, usual: usual, minimum: minimum}
-	all = append(all, l)
-	return l
+// All returns all limits by name.
+func All() map[string]*Limit {
+	return map[string]*Limit{
+		"SearchSteps":          SearchSteps,
+		"SearchBytes":          SearchBytes,
+		"FirstSearchSteps":     FirstSearchSteps,
+		"OpenOperations":       OpenOperations,
+		"DominanceClasses":     DominanceClasses,
+		"RevisionSteps":        RevisionSteps,
+		"Sessions":             Sessions,
+		"Answers":              Answers,
+		"InitialCounts":        InitialCounts,
+		"CycleWork":            CycleWork,
+		"MinimizeSteps":        MinimizeSteps,
+		"DecisionSteps":        DecisionSteps,
+		"ReachableStates":      ReachableStates,
+		"RegisterConfirmSteps": RegisterConfirmSteps,
+		"ObjectConfirmSteps":   ObjectConfirmSteps,
+		"CoreOperations":       CoreOperations,
+		"FindingsOfClass":      FindingsOfClass,
+		"IllegalKeys":          IllegalKeys,
+		"TraceFindings":        TraceFindings,
+		"LogAlarms":            LogAlarms,
+	}
 }
-
-// All returns all limits.
-func All() []*Limit { return all }
 
 // Value returns the limit.
 func (l *Limit) Value() int {

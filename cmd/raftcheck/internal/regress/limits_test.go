@@ -73,9 +73,9 @@ func lowerLimits(t *testing.T, path string) {
 	input := func(dir fs.FS) *check.Input {
 		return &check.Input{History: j.History, Promises: check.PromisesOf(j.History), Dir: dir}
 	}
-	for _, l := range limit.All() {
+	for name, l := range limit.All() {
 		restore := l.Lower()
-		mustNotPass(l.Name, check.Judge(t.Context(), input(saved.FS()), broken))
+		mustNotPass(name, check.Judge(t.Context(), input(saved.FS()), broken))
 		restore()
 	}
 	cut := cutLogs(t, saved.FS(), check.PromisesOf(j.History).Nodes)
