@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -130,6 +131,9 @@ func (r *Run) Packed() bool { return r.bundle != nil }
 // packed is the extension of compressed files.
 const packed = ".zst"
 
+// ownLog matches the logs of nodes and of their agents. Users may keep other files beside them.
+var ownLog = regexp.MustCompile(`/n\d+(\.agent)?\.log$`)
+
 // Thin compresses the history and the logs of a run, to about a seventh. The run is judged and
 // shown as before. A second call changes nothing.
 func (r *Run) Thin() error {
@@ -140,6 +144,7 @@ func (r *Run) Thin() error {
 	if err != nil {
 		return fmt.Errorf("thin run %s: %w", r.id, err)
 	}
+	logs = slices.DeleteFunc(logs, func(name string) bool { return !ownLog.MatchString(name) })
 	for _, name := range append(logs, LogFile, HistoryFile) {
 		if err := r.compress(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("thin run %s: %w", r.id, err)

@@ -57,6 +57,7 @@ func TestFilesOfTheUserStay(t *testing.T) {
 	}
 	defer run.Close()
 	files := map[string]string{run.Path("nodes/n1.log"): "an excerpt",
+		run.Path("nodes/errors.log"): "the result of a search",
 		run.Path("nodes/n1.log.zst"): "the whole log", filepath.Join(dir, store.Latest): "notes"}
 	for path, text := range files {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
