@@ -29,6 +29,10 @@ func (r *reader) emitHistory(all []*call, moments []moment) {
 		e.emit(&moments[i])
 	}
 	e.clients.report(r.note)
+	if slices.ContainsFunc(all, func(c *call) bool { return isNull(c.facts.client()) }) {
+		r.note("operations without a client were given process numbers, which only tell concurrent " +
+			"operations apart")
+	}
 	if slices.ContainsFunc(all, func(c *call) bool { return c.f == "drain" }) {
 		r.note("a drain is shown as concurrent dequeues: one for each element that it took or may have " +
 			"taken, and one that found nothing if it ended")
