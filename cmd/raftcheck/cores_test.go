@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -91,7 +92,7 @@ func addBack(
 	for op := range core.Ops.All() {
 		if op.Process.IsClient() {
 			kind := op.Type
-			if op.Error == "forgotten" {
+			if strings.HasPrefix(op.Error, "forgotten") {
 				kind = 0
 			}
 			proof[moment{op.Process, kind, op.Time}] = op

@@ -48,7 +48,24 @@ var resultSigns = map[string]*regexp.Regexp{
 // isResult reports whether the file with that name in dir is a result of raftcheck.
 func isResult(dir, name string) bool {
 	path := filepath.Join(dir, name)
-	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() {
+	if beginsWith(path, resultSigns[name]) {
+		return true
+	}
+	if name != suiteState && name != earlierState || !isRegular(path) {
+		return false
+	}
+	_, err := readSuiteFile(path) // a script may have formatted it
+	return err == nil
+}
+
+func isRegular(path string) bool {
+	info, err := os.Lstat(path)
+	return err == nil && info.Mode().IsRegular()
+}
+
+// beginsWith reports whether path is a regular file whose beginning matches sign.
+func beginsWith(path string, sign *regexp.Regexp) bool {
+	if !isRegular(path) {
 		return false
 	}
 	f, err := os.Open(path)
@@ -57,14 +74,7 @@ func isResult(dir, name string) bool {
 	}
 	defer f.Close()
 	head, _ := io.ReadAll(io.LimitReader(f, 4<<10)) // what cannot be read does not match
-	if resultSigns[name].Match(head) {
-		return true
-	}
-	if name != suiteState && name != earlierState {
-		return false
-	}
-	_, err = readSuiteFile(path) // a script may have formatted it
-	return err == nil
+	return sign.Match(head)
 }
 
 // checkResults returns an error if writing results with these names would overwrite another file.

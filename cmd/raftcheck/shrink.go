@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -88,6 +90,16 @@ func shrink(cmd *cobra.Command, j *run.Judged, flags shrinkFlags) error {
 		return usage("name a run that is INVALID", "run %s is %s: it broke no promise that could be "+
 			"reduced", j.Run.ID(), report.Word(j.Verdict.Validity))
 	}
+	path := derivedPath(j.Run, flags.out, "core.jsonl")
+	if err := checkReplaceable(path, coreSign, "--out"); err != nil {
+		return err
+	}
+	if flags.faults {
+		flags.plan = derivedPath(j.Run, flags.plan, "core-plan.yaml")
+		if err := checkReplaceable(flags.plan, corePlanSign, "--out-plan"); err != nil {
+			return err
+		}
+	}
 	first := brokenByCause(j.Verdict.Results)[0]
 	core, row, err := coreOf(cmd.Context(), j)
 	if cmd.Context().Err() != nil {
@@ -100,7 +112,6 @@ func shrink(cmd *cobra.Command, j *run.Judged, flags shrinkFlags) error {
 		fmt.Fprintf(out, "could not shrink the history: %v\n", err)
 		row = first
 	} else {
-		path := derivedPath(j.Run, flags.out, "core.jsonl")
 		err := writeFile(path, func(w io.Writer) error { return writeAs(w, core, "jsonl") })
 		if err != nil {
 			return err
@@ -111,13 +122,39 @@ func shrink(cmd *cobra.Command, j *run.Judged, flags shrinkFlags) error {
 		}
 		text := strings.ReplaceAll(row.Findings[0].Text, ". ", ".\n  ") // a line for each sentence
 		fmt.Fprintf(out, "%s: %s\n\n", row.Checker, text)
-		fmt.Fprintf(out, "%d of %d lines of the history prove it: raftcheck check %s\n",
-			core.Ops.Len(), j.History.Ops.Len(), path)
+		fmt.Fprintf(out, "%d of %d operations prove it: raftcheck check %s\n", countOperations(core),
+			countOperations(j.History), path)
 	}
 	if !flags.faults {
 		return nil
 	}
 	return shrinkPlan(cmd, j, row.Checker, flags)
+}
+
+// coreSign and corePlanSign match the beginnings of the files that shrink writes.
+var (
+	coreSign     = regexp.MustCompile(`^\{"format":[^\n]*"checker":"`)
+	corePlanSign = regexp.MustCompile(`^# raftcheck test [^\n]*\n# it broke the promise in `)
+)
+
+// checkReplaceable returns an error if path names a file that is not empty, and that shrink did not
+// write. flag is the flag that names another path.
+func checkReplaceable(path string, sign *regexp.Regexp, flag string) error {
+	if info, err := os.Lstat(path); err != nil || info.Size() == 0 || beginsWith(path, sign) {
+		return nil //nolint:nilerr // writing the file reports what is wrong with the path
+	}
+	return usage("name another file with "+flag+"; nothing is overwritten",
+		"%s already exists, and is not a file that shrink wrote", path)
+}
+
+// countOperations returns the number of operations that clients invoked.
+func countOperations(h *history.History) (n int) {
+	for op := range h.Ops.All() {
+		if op.Type == history.Invoke && op.Process.IsClient() && op.Process != history.Initial {
+			n++
+		}
+	}
+	return n
 }
 
 // brokenByCause returns the broken promises, and the findings of each, in the order of a report:

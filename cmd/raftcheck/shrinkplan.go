@@ -86,7 +86,7 @@ func shrinkPlan(cmd *cobra.Command, j *run.Judged, checker string, flags shrinkF
 	if z.trouble != nil {
 		return z.trouble
 	}
-	return z.conclude(steps, derivedPath(j.Run, flags.plan, "core-plan.yaml"))
+	return z.conclude(steps, flags.plan)
 }
 
 // findOtherPlan looks for another plan that fails, and reports whether it found one.

@@ -147,6 +147,9 @@ func (z *shrinker) findings(left, known []history.Call) []Finding {
 	return res.Findings
 }
 
+// forgottenOutcome is the error of an operation whose outcome a core leaves out.
+const forgottenOutcome = "forgotten by shrink, since the proof does not depend on the outcome"
+
 // around is the time before the first operation from which faults are kept.
 const around = 2 * time.Second
 
@@ -192,7 +195,7 @@ func (z *shrinker) cut(left, known []history.Call) *history.History {
 	for at, whole := range keep {
 		op := z.from.Ops.At(int(at))
 		if !whole {
-			op.Type, op.Value, op.Error, op.Start = history.Info, nil, "forgotten", 0
+			op.Type, op.Value, op.Error, op.Start = history.Info, nil, forgottenOutcome, 0
 		}
 		ops = append(ops, op)
 	}
