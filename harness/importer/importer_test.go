@@ -58,7 +58,8 @@ func lines(ops ...string) string {
 
 // remarks returns all notes, doubts and questions of r.
 func remarks(r *Reading) string {
-	all := slices.Clone(r.Notes)
+	// Most files of the tests name no clients; TestMadeUpProcessesAreNamed covers that note.
+	all := slices.DeleteFunc(slices.Clone(r.Notes), isAboutMadeUpProcesses)
 	for _, d := range r.Doubts {
 		all = append(all, fmt.Sprintf("doubt %v %v %v", d.Valid, d.Invalid, d))
 	}
@@ -66,6 +67,21 @@ func remarks(r *Reading) string {
 		all = append(all, "question "+q.Text+"; "+q.Hint)
 	}
 	return strings.Join(all, "\n")
+}
+
+func isAboutMadeUpProcesses(note string) bool {
+	return strings.HasPrefix(note, "operations without a client")
+}
+
+func TestMadeUpProcessesAreNamed(t *testing.T) {
+	for file, want := range map[string]bool{
+		"op,value,start,end\nput,1,1,2\n": true, "client,op,value,start,end\n0,put,1,1,2\n": false,
+	} {
+		r := wantHistory(t, file, Options{}, "0 invoke put 1\n0 ok put null\n")
+		if got := slices.ContainsFunc(r.Notes, isAboutMadeUpProcesses); got != want {
+			t.Errorf("%q: got the notes %q", file, r.Notes)
+		}
+	}
 }
 
 func TestValueFormats(t *testing.T) {
