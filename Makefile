@@ -8,6 +8,7 @@ GOLANGCI_VERSION := v2.15.0
 COMPOSE       ?= docker-compose
 COUNT         ?= 6
 VERSION       ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
+VERSION_VARIABLE := github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version.release
 
 .PHONY: all
 all: fmt-check vet vet-bench fix-check lint test
@@ -115,7 +116,7 @@ fuzz: ## every fuzz target for FUZZTIME
 
 .PHONY: build
 build: ## bin/raftcheck
-	CGO_ENABLED=0 $(GO) build -trimpath -ldflags='-X main.release=$(VERSION)' \
+	CGO_ENABLED=0 $(GO) build -trimpath -ldflags='-X $(VERSION_VARIABLE)=$(VERSION)' \
 		-o bin/raftcheck ./cmd/raftcheck
 
 # Runs need Linux; macOS gets what judges, shows and serves saved ones.
@@ -128,7 +129,7 @@ release: ## dist/: an archive for each of PLATFORMS, the same bytes for the same
 		os=$${platform%/*} arch=$${platform#*/} name=raftcheck-$(VERSION)-$$os-$$arch; \
 		echo "$$name"; mkdir -p "dist/$$name"; \
 		build() { CGO_ENABLED=0 GOOS=$$os GOARCH=$$arch $(GO) build -trimpath \
-			-ldflags='-s -w -X main.release=$(VERSION)' -o "dist/$$name/" "./cmd/$$1"; }; \
+			-ldflags='-s -w -X $(VERSION_VARIABLE)=$(VERSION)' -o "dist/$$name/" "./cmd/$$1"; }; \
 		build raftcheck; \
 		if [ "$$os" = linux ]; then build raftnode; fi; \
 		cp LICENSE README.md CHANGELOG.md "dist/$$name/"; \
@@ -191,7 +192,7 @@ track-record-search: build ## search for the same bugs without a hint, for BUDGE
 
 .PHONY: week
 week: ## two weeks of nights with mistakes that come and go: what each morning says of them
-	$(GO) test -count=1 -v -run 'Test(Another)?Week$$' ./cmd/raftcheck
+	$(GO) test -count=1 -v -run 'Test(Another)?Week$$' ./cmd/raftcheck/program
 
 CORES ?= C06 B27 C16
 SEEDS ?= 34
@@ -203,7 +204,7 @@ cores: build ## SEEDS runs with each bug of CORES, whose proofs are held against
 		for seed in $$(seq $(SEEDS)); do echo "$$image $$seed"; done; \
 	done | xargs -P 6 -L 1 sh -c 'bin/raftcheck test --quiet --runtime local --image $$0 --seed $$1 --nodes 3 \
 		--time-limit 8s --faults partition-leader,pause --store store/cores >/dev/null; test $$? -le 2'
-	RAFTCHECK_CORES=$(CURDIR)/store/cores $(GO) test -v -timeout 0 -run TestCoresOfRuns ./cmd/raftcheck
+	RAFTCHECK_CORES=$(CURDIR)/store/cores $(GO) test -v -timeout 0 -run TestCoresOfRuns ./cmd/raftcheck/program
 
 .PHONY: hunt
 hunt: build ## search for planted bugs, for node/mutants/HUNT.md; hours, or HUNT="E10 F04 --budget 1m"

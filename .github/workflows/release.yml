@@ -53,5 +53,5 @@ jobs:
           gh release download "$GITHUB_REF_NAME" --pattern '*-darwin-arm64.tar.gz'
           tar -xzf raftcheck-*-darwin-arm64.tar.gz
           code=0
-          raftcheck-*/raftcheck check cmd/raftcheck/testdata/first-format || code=$?
+          raftcheck-*/raftcheck check cmd/raftcheck/program/testdata/first-format || code=$?
           [ "$code" = 1 ]

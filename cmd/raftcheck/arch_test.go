@@ -33,7 +33,9 @@ type rule struct {
 var layout = []rule{
 	// The program raftcheck contains the program raftnode, so that it can be installed alone. It uses
 	// nothing but its main function, and the bugs that can be planted in it.
-	{"cmd/raftcheck", []string{"cmd/raftcheck/internal", "=cmd/raftnode/program", "=node/mutants",
+	{"cmd/raftcheck", []string{"=cmd/raftcheck/program"}, nil},
+	{"cmd/raftcheck/program", []string{"cmd/raftcheck/internal", "=cmd/raftnode/program",
+		"=node/mutants",
 		"harness", "=internal/suggest", "nemesis", "workloads", "linearizability"},
 		[]string{"github.com/spf13/", "golang.org/x/"}},
 	// Packages for commands neither parse flags nor exit.

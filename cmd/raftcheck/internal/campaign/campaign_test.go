@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -67,7 +68,7 @@ func TestABusyMachineGetsFewerRuns(t *testing.T) {
 func TestRunsInMemoryIgnoreTheLoad(t *testing.T) {
 	cfg := config.Default()
 	cfg.Runtime = "fake"
-	spec, err := run.Resolve(cfg, nil)
+	spec, err := run.Resolve(catalog.Catalog{}, cfg, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
@@ -39,7 +40,7 @@ type Plan struct {
 
 // OpenPlan reads the plan and the settings of a saved run. Settings that are missing in runs of an
 // earlier version get their defaults. New runs are stored in storeDir.
-func OpenPlan(saved *store.Run, storeDir string) (*Plan, error) {
+func OpenPlan(c catalog.Catalog, saved *store.Run, storeDir string) (*Plan, error) {
 	if saved.FS() == nil {
 		return nil, hint.Add(fmt.Errorf("%s is a single history file, without the plan of its run",
 			saved.ID()), "name the directory of a run")
@@ -66,7 +67,7 @@ func OpenPlan(saved *store.Run, storeDir string) (*Plan, error) {
 	if err := p.Config.Validate(); err != nil {
 		return nil, fmt.Errorf("%s: %w", saved.Path(store.ConfigFile), err)
 	}
-	spec, err := run.Resolve(p.Config, &p.Schedule)
+	spec, err := run.Resolve(c, p.Config, &p.Schedule)
 	if err != nil {
 		return nil, err
 	}

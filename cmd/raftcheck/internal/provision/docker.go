@@ -8,6 +8,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	custom "github.com/raftcheck/raftcheck/harness/sut/driver"
@@ -101,9 +103,17 @@ func ToolImage(ctx context.Context, e *docker.Engine, from string) (string, erro
 func ownImage(
 	ctx context.Context, e *docker.Engine, mainPackage string, spec docker.ImageSpec,
 ) (string, error) {
-	if own, err := os.Executable(); err == nil && e.CanRun(own) == nil {
+	own, err := os.Executable()
+	if err == nil {
+		err = e.CanRun(own)
+	}
+	switch {
+	case err == nil:
 		spec.Binary = own
 		return e.BuildImage(ctx, spec)
+	case version.IsExtended() && mainPackage != nodePackage: // raftcheck's sources lack the extensions
+		return "", hint.Add(fmt.Errorf("this program is its own client driver, but %w", err),
+			"build it for the processor of the Docker engine, and run it there")
 	}
 	return compileImage(ctx, e, docker.GoBuild{Package: mainPackage}, spec)
 }

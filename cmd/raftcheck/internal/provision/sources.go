@@ -8,9 +8,10 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"runtime/debug"
+	"path/filepath"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 )
 
@@ -36,16 +37,18 @@ func Sources(ctx context.Context) (string, error) {
 			Problem: outside.Error() + ", and the sources of this raftcheck are not available",
 			Advice:  "run it in a checkout, with Go"}
 	}
-	info, ok := debug.ReadBuildInfo()
-	if !ok || info.Main.Path != docker.ModulePath || !strings.HasPrefix(info.Main.Version, "v") ||
-		strings.Contains(info.Main.Version, "+") {
+	built, ok := version.Module()
+	if ok && filepath.IsAbs(built.Path) { // a program that replaces raftcheck by a checkout
+		return docker.FindCheckout(built.Path)
+	}
+	if !ok || !strings.HasPrefix(built.Version, "v") || strings.Contains(built.Version, "+") {
 		return "", missing(errors.New("it was built from a checkout without a version"))
 	}
 	goTool, err := exec.LookPath("go")
 	if err != nil {
 		return "", missing(errors.New("the go command is not installed"))
 	}
-	module := info.Main.Path + "@" + info.Main.Version
+	module := built.Path + "@" + built.Version
 	cmd := exec.CommandContext(ctx, goTool, "mod", "download", "-json", module)
 	cmd.Dir = os.TempDir() // outside of any module, whose settings could interfere
 	var said bytes.Buffer

@@ -53,7 +53,7 @@ func lowerLimits(t *testing.T, path string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	all, err := run.CheckersOf(j.History.Header, "")
+	all, err := j.Checkers()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -27,7 +28,7 @@ func doModified(t *testing.T, modify func(s *Spec, interrupt func())) (res Resul
 	cfg := config.Default()
 	cfg.Runtime, cfg.Store, cfg.TimeLimit = "fake", t.TempDir(), time.Second
 	cfg.Faults = []string{"none"}
-	spec, err := Resolve(cfg, nil)
+	spec, err := Resolve(catalog.Catalog{}, cfg, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -19,7 +20,7 @@ func drawGroup(
 	t.Helper()
 	cfg := config.Default()
 	cfg.Runtime, cfg.Faults, cfg.TimeLimit, cfg.Seed = "docker", []string{group}, limit, seed
-	s, err := Resolve(cfg, nil)
+	s, err := Resolve(catalog.Catalog{}, cfg, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/importer"
@@ -128,6 +129,9 @@ func Explain(path string, how How) error {
 // How says how a history is to be read and judged. The zero value, but for Limit, is as after the
 // run.
 type How struct {
+	// Catalog has the workload whose checkers judge the history.
+	Catalog catalog.Catalog
+	// Limit is the time for the checkers.
 	Limit time.Duration
 	// Model judges instead of the workload's checkers.
 	Model string

@@ -8,8 +8,8 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/importer"
@@ -29,6 +29,7 @@ type Judged struct {
 	Notes []string
 
 	name        string // of the run, or of the files
+	catalog     catalog.Catalog
 	interrupted bool
 	failure     string
 	versions    map[string]string // other than that of raftcheck
@@ -63,7 +64,8 @@ func Judge(ctx context.Context, run *store.Run, how How) (*Judged, error) {
 	if r.History.Header.Imported {
 		v.Notes = r.Notes
 	}
-	return &Judged{Run: run, History: r.History, Verdict: v, Model: how.Model, Notes: r.Notes,
+	return &Judged{catalog: how.Catalog,
+		Run: run, History: r.History, Verdict: v, Model: how.Model, Notes: r.Notes,
 		name: how.name(run.ID())}, nil
 }
 
@@ -90,7 +92,7 @@ func judgeReading(
 	if err := begin(r, *how); err != nil {
 		return nil, err
 	}
-	v, err := judge(ctx, r.History, how.Model, dir, how.Limit)
+	v, err := judge(ctx, r.History, how.Model, dir, how)
 	if err != nil {
 		return nil, err
 	}
@@ -120,13 +122,13 @@ func doubtAssumptions(
 	var begun *begunWith
 	for i, p := range promises {
 		if i > 0 {
-			if weakest, err = judge(ctx, r.History, p.Model, nil, how.Limit); err != nil {
+			if weakest, err = judge(ctx, r.History, p.Model, nil, how); err != nil {
 				return err
 			}
 		}
 		initial, then := "", ""
 		if weakest.Validity == check.Invalid && how.Initial == "" && !ours {
-			if initial, then, begun, err = explainingInitial(ctx, r, p.Model, how.Limit); err != nil {
+			if initial, then, begun, err = explainingInitial(ctx, r, p.Model, how); err != nil {
 				return err
 			}
 		}
@@ -169,9 +171,9 @@ const evenIf = "it is invalid even if"
 // it is not known to be invalid; then says what it is in that case. If it is invalid whatever the
 // objects held, it returns "" and the history with the last values that were tried, and notes why.
 func explainingInitial(
-	ctx context.Context, r *importer.Reading, model string, limit time.Duration,
+	ctx context.Context, r *importer.Reading, model string, how *How,
 ) (initial, then string, last *begunWith, err error) {
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := context.WithTimeout(ctx, how.Limit)
 	defer cancel()
 	var impossible map[string]bool // the keys that no initial value has explained so far
 	note := ""
@@ -180,7 +182,7 @@ func explainingInitial(
 		if err != nil {
 			return "", "", nil, err
 		}
-		v, err := judge(ctx, with, model, nil, limit)
+		v, err := judge(ctx, with, model, nil, how)
 		switch {
 		case err != nil:
 			return "", "", nil, err
@@ -232,10 +234,15 @@ func (j *Judged) Report() *report.Report {
 	})
 }
 
-// CheckersOf returns the checkers of a history: those of its workload and those of every run. If
+// Checkers returns the checkers that judged the run, in the order of their results.
+func (j *Judged) Checkers() ([]check.Checker, error) {
+	return checkersOf(j.catalog, j.History.Header, j.Model)
+}
+
+// checkersOf returns the checkers of a history: those of its workload and those of every run. If
 // the history has no workload, since another tool wrote it, or if a model is named, only the
 // checkers of the model are used.
-func CheckersOf(h history.Header, model string) ([]check.Checker, error) {
+func checkersOf(c catalog.Catalog, h history.Header, model string) ([]check.Checker, error) {
 	if model != "" || h.Workload == "" {
 		m, err := workloads.ModelNamed(cmp.Or(model, h.Model, workloads.Register{}.Model()))
 		if err != nil {
@@ -243,7 +250,7 @@ func CheckersOf(h history.Header, model string) ([]check.Checker, error) {
 		}
 		return m.Checkers(), nil
 	}
-	w, err := workloads.Named(h.Workload)
+	w, err := c.Workload(h.Workload)
 	if err != nil {
 		return nil, err
 	}
@@ -262,14 +269,14 @@ func CheckersOf(h history.Header, model string) ([]check.Checker, error) {
 // judge judges a history, by its own model unless another one is named. It uses only the history
 // and the run's directory with the nodes' logs, so the verdict does not change over time.
 func judge(
-	ctx context.Context, h *history.History, model string, dir fs.FS, limit time.Duration,
+	ctx context.Context, h *history.History, model string, dir fs.FS, how *How,
 ) (*check.Verdict, error) {
-	checkers, err := CheckersOf(h.Header, model)
+	checkers, err := checkersOf(how.Catalog, h.Header, model)
 	if err != nil {
 		return nil, err
 	}
 	in := &check.Input{History: h, Promises: check.PromisesOf(h), Dir: dir}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := context.WithTimeout(ctx, how.Limit)
 	defer cancel()
 	return check.Judge(ctx, in, checkers), nil
 }

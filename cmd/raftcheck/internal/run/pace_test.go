@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
@@ -22,7 +23,7 @@ import (
 // reproduce the plan that ran.
 func TestStretchedPlanMatchesItsSettings(t *testing.T) {
 	plan := func(cfg config.Config) nemesis.Schedule {
-		s, err := Resolve(cfg, nil)
+		s, err := Resolve(catalog.Catalog{}, cfg, nil)
 		if err == nil {
 			_, err = s.Draw(nil)
 		}
@@ -85,7 +86,7 @@ func TestOnlyASlowStoreGetsMoreTime(t *testing.T) {
 				cfg := config.Default()
 				cfg.Runtime, cfg.Store, cfg.TimeLimit, cfg.Paced = "fake", t.TempDir(), limit, c.paced
 				cfg.Faults = []string{"kill"}
-				spec, err := Resolve(cfg, nil)
+				spec, err := Resolve(catalog.Catalog{}, cfg, nil)
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -208,7 +208,7 @@ func (r *running) judge(ctx context.Context, failed error) Result {
 	res := Result{Dir: r.dir.Dir(), Interrupted: ctx.Err() != nil, Failure: failed}
 	ctx = context.WithoutCancel(ctx)
 	r.say("judging %d lines of history", r.recorder.Len())
-	j, err := Judge(ctx, r.dir, How{Limit: r.Config.CheckLimit})
+	j, err := Judge(ctx, r.dir, How{Catalog: r.catalog, Limit: r.Config.CheckLimit})
 	if err != nil {
 		res.Failure = errors.Join(failed, err)
 		return res

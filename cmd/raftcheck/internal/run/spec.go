@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/systems"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -33,6 +33,7 @@ type Spec struct {
 	// Plan says which fault comes when. It is nil until it is drawn.
 	Plan *nemesis.Schedule
 
+	catalog catalog.Catalog
 	ref     sut.Ref         // names System to the client driver
 	runtime cluster.Runtime // the fake one; nil for those that provision opens
 }
@@ -51,9 +52,9 @@ func (s *Spec) external() bool {
 // Resolve finds what cfg names, and refuses settings that contradict each other; every error is
 // about the arguments. It uses the given plan of an earlier run as it is; if that is nil, the plan
 // is drawn, or read from the file that cfg names. A fake runtime serves one run.
-func Resolve(cfg config.Config, plan *nemesis.Schedule) (s Spec, err error) {
-	s = Spec{Config: cfg, Plan: plan}
-	if s.Workload, err = workloads.Named(cfg.Workload); err != nil {
+func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Spec, err error) {
+	s = Spec{Config: cfg, Plan: plan, catalog: c}
+	if s.Workload, err = c.Workload(cfg.Workload); err != nil {
 		return s, mistake("workload", hint.Add(err, "raftcheck list"))
 	}
 	if _, err := cfg.Clients(); err != nil {
@@ -68,7 +69,7 @@ func Resolve(cfg config.Config, plan *nemesis.Schedule) (s Spec, err error) {
 		both := fake.New(b)
 		s.System, s.runtime = both, both
 	case "", "docker", "local":
-		if s.ref, s.System, err = systems.Choose(&s.Config); err != nil {
+		if s.ref, s.System, err = c.ChooseSystem(&s.Config); err != nil {
 			return s, mistake("system", err)
 		}
 	default:
@@ -81,7 +82,7 @@ func Resolve(cfg config.Config, plan *nemesis.Schedule) (s Spec, err error) {
 	}
 	if err := workloads.Fits(s.Workload, s.System); err != nil {
 		return s, mistake("workload", &UnfitError{hint.Add(err,
-			"it supports "+strings.Join(workloads.FitFor(s.System), ", "))})
+			"it supports "+strings.Join(catalog.Names(c.WorkloadsFor(s.System)), ", "))})
 	}
 	if w, ok := s.Workload.(workloads.Fitted); ok {
 		s.Workload = w.For(s.System)

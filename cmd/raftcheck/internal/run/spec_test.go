@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -21,7 +22,7 @@ import (
 
 // resolveAndDraw resolves a run for a machine that can do everything.
 func resolveAndDraw(cfg config.Config) (Spec, error) {
-	s, err := Resolve(cfg, nil)
+	s, err := Resolve(catalog.Catalog{}, cfg, nil)
 	if err == nil {
 		_, err = s.Draw(nil)
 	}
@@ -118,7 +119,7 @@ func TestGroupsAreTrimmedToFitTheTimeLimit(t *testing.T) {
 		cfg := config.Default()
 		cfg.Seed, cfg.Runtime, cfg.TimeLimit = seed, "docker", 10*time.Second
 		cfg.Faults = []string{"kill", "standard"}
-		p, err := Resolve(cfg, nil)
+		p, err := Resolve(catalog.Catalog{}, cfg, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,0 +1,32 @@
+package run
+
+import (
+	"io"
+	"log/slog"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// Env is what a command gives to the code that makes its runs.
+type Env struct {
+	// Catalog has the systems, workloads and faults of the program.
+	Catalog catalog.Catalog
+	// Stdout receives what the user asked for, and Stderr progress and errors.
+	Stdout, Stderr io.Writer
+}
+
+// Request returns the request for a run with this plan, or with the plan that the settings draw if
+// plan is nil. The run prints nothing but errors.
+func (e Env) Request(cfg config.Config, plan *nemesis.Schedule) (Request, error) {
+	spec, err := Resolve(e.Catalog, cfg, plan)
+	return e.RequestFor(spec), err
+}
+
+// RequestFor is [Env.Request] for settings that have been resolved.
+func (e Env) RequestFor(spec Spec) Request {
+	return Request{Spec: spec, Version: version.String(),
+		Watch: Watch{Log: e.Stderr, Level: slog.LevelError}}
+}

@@ -1,0 +1,73 @@
+package program
+
+import (
+	"archive/zip"
+	"fmt"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
+	"github.com/raftcheck/raftcheck/harness/store"
+)
+
+func bundleCmd() *cobra.Command {
+	var storeDir, path string
+	cmd := &cobra.Command{
+		Use:   "bundle RUN|latest",
+		Short: "Pack a run into one archive, to share it",
+		Long: "Pack a run into one archive: the report, the history, the plan and the logs. Anyone\n" +
+			"can open its report.html in a browser, and check, show, replay and shrink accept the\n" +
+			"archive itself. The same run always gives the same bytes.\n\n" +
+			"The archive does not contain the program of the nodes; the report names it.",
+		Example: "  raftcheck bundle latest\n  raftcheck check 20261221T071500Z-register-7.zip",
+		Args:    wantArgs(1, "raftcheck bundle latest", "bundle requires one run or \"latest\""),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			run, err := store.Open(storeDir, args[0])
+			if err != nil {
+				return exit.With(exit.Usage, err)
+			}
+			defer run.Close()
+			if run.FS() == nil {
+				return exit.Usagef("name the directory of a run", "%s is a single history file", args[0])
+			}
+			if path == "" {
+				path = run.ID() + ".zip"
+			}
+			if info, err := os.Lstat(path); err == nil && info.Size() > 0 && !isBundle(path) {
+				return exit.Usagef("name another file with --out; nothing is overwritten",
+					"%s already exists, and is not an archive that bundle wrote", path)
+			}
+			if err := output.Write(path, run.Pack); err != nil {
+				return err
+			}
+			info, err := os.Stat(path)
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(cmd.OutOrStdout(), "%s  %.1f MB\n", path, float64(info.Size())/1e6)
+			return nil
+		},
+	}
+	cmd.Flags().StringVarP(&path, "out", "o", "", "file to write (default: the run's name, .zip)")
+	storeFlag(cmd.Flags(), &storeDir)
+	return cmd
+}
+
+// isBundle reports whether a file is an unchanged archive of a run. Other programs give the files
+// in an archive a date.
+func isBundle(file string) bool {
+	z, err := zip.OpenReader(file)
+	if err != nil {
+		return false
+	}
+	defer z.Close()
+	dated := func(f *zip.File) bool { return f.Modified.Year() >= 1980 }
+	return !slices.ContainsFunc(z.File, dated) && slices.ContainsFunc(z.File, func(f *zip.File) bool {
+		return strings.HasPrefix(path.Base(f.Name), store.HistoryFile)
+	})
+}

@@ -1,0 +1,131 @@
+package program
+
+import (
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+// writeText writes the comparison for a terminal: the answer, its figures, and where to look.
+func (r *comparison) writeText(out io.Writer) {
+	t := report.Table{Head: []string{"", "OLD", "NEW", "change", "", "report"},
+		Rows: [][]string{{"build", r.Old, r.New, "", "", ""}}}
+	for _, f := range r.Failures {
+		t.Rows = append(t.Rows, []string{f.Name, fmt.Sprintf("in %d of %d", f.OldShown, f.OldRuns),
+			fmt.Sprintf("in %d of %d", f.NewShown, f.NewRuns), "", mark(f.Worse), f.Page})
+	}
+	for _, f := range r.Figures {
+		runs := ""
+		for _, dir := range f.Runs {
+			if f.Worse && dir != "" {
+				runs += " " + filepath.Join(dir, "report.html")
+			}
+		}
+		t.Rows = append(t.Rows, []string{f.Name, f.show(f.Old), f.show(f.Paired),
+			fmt.Sprintf("%+.1f %%", 100*f.Change), f.word(r.Tolerance), runs})
+	}
+	kept := 0
+	for _, p := range r.Promises {
+		if p.OldBroken+p.NewBroken == 0 && p.OldJudged > 0 && p.NewJudged > 0 {
+			kept++
+		}
+	}
+	fmt.Fprintf(out, "%s.\n\n%s", report.Printable(r.conclusion()), t.Text())
+	fmt.Fprintf(out, "\nBoth builds kept %d promises. Pairs of runs: %d; figures are medians.\n", kept,
+		r.Pairs)
+	if r.Early {
+		fmt.Fprintln(out, "The other pairs were skipped, since the answer was clear; --pairs runs all.")
+	}
+	if r.Undecided > 0 {
+		fmt.Fprintf(out, "%d pairs do not count, since one of their runs had no verdict.\n", r.Undecided)
+	}
+}
+
+// word says what a change means; "" if it is within the tolerance.
+func (f *figureChange) word(tolerance float64) string {
+	slower := f.Change
+	if f.more {
+		slower = -slower
+	}
+	if !f.Worse && slower > tolerance {
+		return "may be chance"
+	}
+	return mark(f.Worse)
+}
+
+// conclusion is the answer in one sentence.
+func (r *comparison) conclusion() string {
+	switch r.Verdict {
+	case "worse":
+		return "NEW is WORSE: " + r.whatIsWorse()
+	case tooFew:
+		return fmt.Sprintf("TOO FEW RUNS to tell: %d pairs, and at least %d are needed; --pairs %d",
+			r.Pairs, r.Needed, r.Needed+r.Undecided)
+	}
+	return fmt.Sprintf("NEW is no worse: it breaks no promise more often than OLD, and is not found "+
+		"to be slower by more than %g %%", 100*r.Tolerance)
+}
+
+// whatIsWorse names the failures that occur only or more often in NEW, and the figures that are
+// worse.
+func (r *comparison) whatIsWorse() string {
+	var all []string
+	for _, f := range r.Failures {
+		if f.Worse {
+			all = append(all, fmt.Sprintf("%s in %d of %d runs (OLD: %d of %d)", f.Name, f.NewShown,
+				f.NewRuns, f.OldShown, f.OldRuns))
+		}
+	}
+	for _, f := range r.Figures {
+		if f.Worse {
+			all = append(all, fmt.Sprintf("%s from %s to %s (%+.0f %%)", f.Name, f.show(f.Old),
+				f.show(f.Paired), 100*f.Change))
+		}
+	}
+	return strings.Join(all, "; ")
+}
+
+func mark(worse bool) string {
+	if worse {
+		return "WORSE"
+	}
+	return ""
+}
+
+// writeMarkdown writes the comparison for the summary of a job.
+func (r *comparison) writeMarkdown(w io.Writer) error {
+	var text strings.Builder
+	r.writeText(&text)
+	// Names from users are escaped and cannot end the block.
+	_, err := fmt.Fprintf(w, "### raftcheck compare: %s\n\n````text\n%s````\n\n", r.Verdict,
+		strings.ReplaceAll(text.String(), "````", "'''"))
+	return err
+}
+
+// writeJUnit writes a test case for each promise and figure, and one for the conclusion.
+func (r *comparison) writeJUnit(w io.Writer) error {
+	var all []report.Case
+	add := func(name string, worse bool, text string) {
+		c := report.Case{Name: name, Outcome: report.RunValid, Text: text}
+		if worse {
+			c.Outcome = report.RunInvalid
+		}
+		all = append(all, c)
+	}
+	for _, p := range r.Promises {
+		add(p.Property, p.Worse, fmt.Sprintf("broken by OLD in %d of %d runs, by NEW in %d of %d",
+			p.OldBroken, p.OldJudged, p.NewBroken, p.NewJudged))
+	}
+	for _, f := range r.Figures {
+		add(f.Name, f.Worse, fmt.Sprintf("%s, then %s: %+.1f %%", f.show(f.Old), f.show(f.Paired),
+			100*f.Change))
+	}
+	add("NEW is no worse than OLD", r.Verdict == "worse", r.conclusion())
+	if r.Verdict == tooFew {
+		all[len(all)-1].Outcome = report.RunUnknown
+	}
+	return report.WriteCases(w, "raftcheck compare", all)
+}

@@ -1,0 +1,64 @@
+package program
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/raftcheck/raftcheck/harness/store"
+)
+
+// addCompletions registers shell completions for arguments and flags: runs of the store, and
+// everything that raftcheck list shows.
+func addCompletions(root *cobra.Command) {
+	for _, c := range root.Commands() {
+		if strings.Contains(c.Use, "RUN") {
+			c.ValidArgsFunction = completeRun
+		}
+		for _, kind := range []string{"system", "workload", "faults", "runtime"} {
+			if c.Flag(kind) != nil {
+				_ = c.RegisterFlagCompletionFunc(kind, completeItem(kind)) // the flag exists
+			}
+		}
+	}
+}
+
+// completeRun completes the runs of the store, the latest first, and files.
+func completeRun(
+	cmd *cobra.Command, args []string, begun string,
+) ([]cobra.Completion, cobra.ShellCompDirective) {
+	if len(args) > 0 {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	runs, err := store.List(cmd.Flag("store").Value.String())
+	if err != nil {
+		return nil, cobra.ShellCompDirectiveDefault
+	}
+	var all []cobra.Completion
+	for _, r := range slices.Insert(runs, 0, store.Entry{ID: store.Latest}) {
+		if strings.HasPrefix(r.ID, begun) {
+			all = append(all, r.ID)
+		}
+	}
+	return all, cobra.ShellCompDirectiveKeepOrder
+}
+
+// completeItem completes the names that raftcheck list shows under kind, after the last comma.
+func completeItem(kind string) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, _ []string, begun string) (
+		[]cobra.Completion, cobra.ShellCompDirective,
+	) {
+		before := begun[:strings.LastIndex(begun, ",")+1]
+		if kind != "faults" {
+			before = ""
+		}
+		var all []cobra.Completion
+		for _, it := range items(envOf(cmd).Catalog) {
+			if it.Kind == kind && strings.HasPrefix(before+it.Name, begun) {
+				all = append(all, cobra.CompletionWithDesc(before+it.Name, it.Doc))
+			}
+		}
+		return all, cobra.ShellCompDirectiveNoFileComp
+	}
+}

@@ -1,0 +1,164 @@
+package program
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/importer"
+	"github.com/raftcheck/raftcheck/linearizability/edn"
+	"github.com/raftcheck/raftcheck/workloads"
+)
+
+func convertCmd() *cobra.Command {
+	var to, storeDir string
+	var how run.How
+	cmd := &cobra.Command{
+		Use:   "convert RUN|FILE|latest OUT",
+		Short: "Convert a history to raftcheck's or Jepsen's format",
+		Long: "Convert a history to another format. The format of the input is detected by its\n" +
+			"content, that of the output by the extension of OUT or by --to:\n\n" +
+			"  .jsonl, .jsonl.zst  raftcheck's format, plain or compressed\n" +
+			"  .edn                Jepsen's EDN, a map on each line\n" +
+			"  .log                Jepsen's text log of 2014\n\n" +
+			"OUT must not exist; \"-\" is stdout. Information that the format does not support is\n" +
+			"lost. Jepsen's formats lack the value that a refused cas found, and the observations\n" +
+			"of the nodes.",
+		Example: "  raftcheck convert latest history.edn\n" +
+			"  raftcheck convert etcd_007.log history.jsonl.zst --model cas-register --refused",
+		Args: wantArgs(2, "raftcheck convert latest history.edn",
+			"convert requires a run or a file, and an output file"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			format, err := formatOf(args[1], to)
+			if err != nil {
+				return err
+			}
+			if _, err := os.Lstat(args[1]); args[1] != "-" && !errors.Is(err, fs.ErrNotExist) {
+				return exit.Usagef("name another file; nothing is overwritten", "%s already exists", args[1])
+			}
+			if how.Model != "" {
+				if _, err := workloads.ModelNamed(how.Model); err != nil {
+					return exit.With(exit.Usage, hint.Add(err, "raftcheck check --help"))
+				}
+			}
+			saved, err := openHistory(storeDir, args[:1], &how)
+			if err != nil {
+				return exit.With(exit.Usage, err)
+			}
+			defer saved.Close()
+			ctx := cmd.Context()
+			reading, err := untilInterrupted(ctx, func() (*importer.Reading, error) {
+				return run.ReadHistory(saved.HistoryPath(), how)
+			})
+			if ctx.Err() != nil {
+				return err
+			}
+			if err != nil {
+				return exit.With(exit.Usage, err)
+			}
+			printNotes(cmd.ErrOrStderr(), reading.Notes)
+			for _, q := range reading.Questions {
+				if !q.Valid { // the new file could record only one answer
+					return exit.Usagef(q.Hint, "%s", q.Text)
+				}
+				printNotes(cmd.ErrOrStderr(), []string{q.Text})
+			}
+			for _, d := range reading.Doubts {
+				printNotes(cmd.ErrOrStderr(), []string{d.String()})
+			}
+			h := reading.History
+			h.Header.Model = cmp.Or(how.Model, h.Header.Model)
+			return convert(ctx, cmd.OutOrStdout(), h, args[1], format)
+		},
+	}
+	cmd.Flags().StringVar(&to, "to", "", "the format of OUT: jsonl, jsonl.zst, edn or log")
+	storeFlag(cmd.Flags(), &storeDir)
+	readingFlags(cmd, &how)
+	return cmd
+}
+
+// formatOf returns the format of a file: the requested one, or that of its extension.
+func formatOf(path, asked string) (string, error) {
+	if path == "-" && (asked == "" || asked == "jsonl.zst") {
+		return "", exit.Usagef("--to jsonl, edn or log", "the format of stdout must be named")
+	}
+	formats := []string{"jsonl.zst", "jsonl", "edn", "log"}
+	for _, f := range formats {
+		if asked == f || asked == "" && strings.HasSuffix(path, "."+f) {
+			return f, nil
+		}
+	}
+	if asked != "" {
+		return "", exit.Usagef("raftcheck convert --help", "unknown format %q: want one of %s", asked,
+			strings.Join(formats, ", "))
+	}
+	return "", exit.Usagef("end it in ."+strings.Join(formats, ", .")+", or name one with --to",
+		"cannot infer a format from the name %q", filepath.Base(path))
+}
+
+// convert writes h to the file path. The file only gets this name once it is complete.
+func convert(
+	ctx context.Context, stdout io.Writer, h *history.History, path, format string,
+) error {
+	if path == "-" {
+		return writeAs(stdout, h, format)
+	}
+	dir, err := os.MkdirTemp(filepath.Dir(path), ".part-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(dir) }() // empty, or holds a partial file
+	part := filepath.Join(dir, "history."+format)
+	if format == "jsonl.zst" { // the recorder compresses it
+		var rec *history.Recorder
+		if rec, err = history.Create(part, h.Header); err == nil {
+			err = record(rec, h)
+		}
+	} else {
+		err = output.Write(part, func(w io.Writer) error { return writeAs(w, h, format) })
+	}
+	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return err
+	}
+	return os.Rename(part, path)
+}
+
+// writeAs writes h as plain text.
+func writeAs(w io.Writer, h *history.History, format string) error {
+	switch format {
+	case "edn":
+		return edn.Write(w, h)
+	case "log":
+		return edn.WriteText(w, h)
+	}
+	rec, err := history.NewRecorder(w, h.Header)
+	if err != nil {
+		return err
+	}
+	return record(rec, h)
+}
+
+// record writes the operations of h, and closes rec.
+func record(rec *history.Recorder, h *history.History) (err error) {
+	for op := range h.Ops.All() {
+		if err = rec.Append(op); err != nil {
+			break
+		}
+	}
+	if err != nil || !h.Complete {
+		return errors.Join(err, rec.Abandon())
+	}
+	return rec.Close()
+}

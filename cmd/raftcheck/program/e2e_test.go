@@ -1,0 +1,206 @@
+package program
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/harness/cluster/docker"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// needDocker skips a test if no Docker engine answers, or fails it if one is required.
+func needDocker(t *testing.T) {
+	t.Helper()
+	engine, err := docker.Connect(t.Context(), nil)
+	if err == nil {
+		engine.Close()
+		return
+	}
+	if os.Getenv("RAFTCHECK_REQUIRE_DOCKER") == "1" {
+		t.Fatalf("RAFTCHECK_REQUIRE_DOCKER=1, but %v", err)
+	}
+	t.Skipf("needs a Docker engine: %v", err)
+}
+
+// command is the compiled program, run from the checkout.
+type command struct {
+	path string
+	env  []string // in addition to the environment
+}
+
+// run runs the program and returns its exit code and output.
+func (c command) run(t *testing.T, args ...string) (code int, stdout, stderr string) {
+	t.Helper()
+	var out, errs bytes.Buffer
+	cmd := exec.CommandContext(t.Context(), c.path, args...)
+	cmd.Stdout, cmd.Stderr, cmd.Env = &out, &errs, append(os.Environ(), c.env...)
+	err := cmd.Run()
+	if e, ok := errors.AsType[*exec.ExitError](err); ok {
+		code = e.ExitCode()
+	} else if err != nil {
+		t.Fatal(err)
+	}
+	t.Logf("raftcheck %s: exit code %d\n%s%s", strings.Join(args, " "), code, &errs, &out)
+	return code, out.String(), errs.String()
+}
+
+// TestDocker tests the compiled program with containers.
+func TestDocker(t *testing.T) {
+	needDocker(t)
+	t.Parallel()
+	c := command{path: testProgram(t, "raftcheck")}
+	t.Run("a clean node is valid and judged the same again", c.clean)
+	if os.Getenv("RAFTCHECK_REQUIRE_DOCKER") != "1" {
+		t.Skip("the others take a minute, for which .ci/run has time")
+	}
+	t.Run("a planted bug is found and explained", c.planted)
+	t.Run("a store that a file describes is judged like any other", c.byFile)
+	t.Run("no node is blamed when one of our containers dies", c.killContainer)
+	t.Run("an image that is missing or dies at boot is reported with a hint", c.badImage)
+}
+
+func (c command) clean(t *testing.T) {
+	store := t.TempDir()
+	code, _, stderr := c.run(t, "test", "--nodes", "3", "--time-limit", "14s", "--store", store,
+		"--seed", "1", "--faults", "partition-leader,pause,kill", "--quiet")
+	if code != exit.Valid || stderr != "" {
+		t.Fatalf("exit code %d, want %d; with --quiet it wrote %q to stderr", code, exit.Valid, stderr)
+	}
+	h, err := history.ReadFile(filepath.Join(store, "latest", "history.jsonl"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !h.Complete || len(h.Header.Images) != 3 {
+		t.Errorf("complete %v, images %v", h.Complete, h.Header.Images)
+	}
+	assertFaults(t, h, "partition-leader", "pause", "kill")
+	for _, id := range h.Header.Nodes {
+		log, err := os.ReadFile(filepath.Join(store, "latest", "nodes", id+".log"))
+		if err != nil || !bytes.Contains(log, []byte(`"ev":"start"`)) {
+			t.Errorf("the log of %s has no start of the node: %v", id, err)
+		}
+	}
+	old, err := os.ReadFile(filepath.Join(store, "latest", "verdict.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.env = []string{"DOCKER_HOST=unix:///nowhere/docker.sock"}
+	code, again, _ := c.run(t, "check", "latest", "--store", store, "--json")
+	if code != exit.Valid || again != string(old) {
+		t.Errorf("judged again, without Docker: exit code %d, another verdict: %v",
+			code, again != string(old))
+	}
+}
+
+// byFile tests raftnode as an unknown system: described by a file, and from a binary.
+func (c command) byFile(t *testing.T) {
+	node := filepath.Join(t.TempDir(), "raftnode")
+	build := exec.CommandContext(t.Context(), "go", "build", "-o", node, "../../raftnode")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("build: %v\n%s", err, out)
+	}
+	store := t.TempDir()
+	code, _, _ := c.run(t, "test", "--nodes", "3", "--time-limit", "8s", "--store", store,
+		"--seed", "1", "--faults", "kill", "--quiet",
+		"--system", "testdata/raftkv.yaml", "--binary", node)
+	if code != exit.Valid {
+		t.Fatalf("exit code %d, want %d", code, exit.Valid)
+	}
+	h, err := history.ReadFile(filepath.Join(store, "latest", "history.jsonl"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	assertFaults(t, h, "kill")
+	done := map[string]int{}
+	for op := range h.Ops.All() {
+		if op.Process.IsClient() && op.Type == history.Ok {
+			done[op.F]++
+		}
+	}
+	if h.Header.System != "raftkv-by-file" || done["cas"] == 0 {
+		t.Errorf("system %q, operations %v", h.Header.System, done)
+	}
+}
+
+// assertFaults requires that each of these faults was injected with evidence and healed.
+func assertFaults(t *testing.T, h *history.History, names ...string) {
+	t.Helper()
+	seen := map[string]bool{}
+	for op := range h.Ops.All() {
+		if op.Process != history.Nemesis || op.Type != history.Info {
+			continue
+		}
+		var v nemesis.Value
+		if err := json.Unmarshal(op.Value, &v); err != nil {
+			t.Fatal(err)
+		}
+		switch v.Outcome {
+		case nemesis.Installed:
+			seen[op.F] = v.Evidence != nil && len(v.Nodes) > 0
+		case nemesis.Healed:
+		default:
+			t.Errorf("%s of %s: %s, %s", v.Action, op.F, v.Outcome, v.Reason)
+		}
+	}
+	for _, name := range names {
+		if !seen[name] {
+			t.Errorf("%s was not installed with evidence", name)
+		}
+	}
+}
+
+func (c command) planted(t *testing.T) {
+	code, image, _ := c.run(t, "mutants", "build", "C06")
+	if code != exit.Valid {
+		t.Fatalf("build: exit code %d", code)
+	}
+	// The run ends at the first anomaly, however long a busy machine takes to show it.
+	code, out, _ := c.run(t, "test", "--nodes", "3", "--time-limit", "10m", "--fail-fast",
+		"--store", t.TempDir(), "--workload", "register", "--seed", "1", "--faults", "pause", "--quiet",
+		"--image", strings.TrimSpace(image))
+	if code != exit.Invalid {
+		t.Fatalf("exit code %d, want %d", code, exit.Invalid)
+	}
+	for _, want := range []string{"linearizability: ", "operations ", " of k"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("the report does not say %q", want)
+		}
+	}
+}
+
+func (c command) badImage(t *testing.T) {
+	engine, err := docker.Connect(t.Context(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer engine.Close()
+	tools, err := engine.BuildImage(t.Context(), docker.ImageSpec{
+		Name: "raftcheck-tools", Program: "raftcheck", Label: "tools", Binary: c.path,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The image of the tools contains no node, and exits when it is started as one.
+	for _, tc := range []struct{ image, want string }{
+		{"raftcheck-no-such-image:1", "no image raftcheck-no-such-image:1"},
+		{tools, "unknown flag: --id"},
+	} {
+		code, out, errs := c.run(t, "test", "--nodes", "3", "--store", t.TempDir(),
+			"--image", tc.image)
+		if code != exit.Failure || out != "" {
+			t.Errorf("%s: exit code %d, on stdout %q", tc.image, code, out)
+		}
+		if !strings.Contains(errs, tc.want) || !strings.Contains(errs, "hint: ") {
+			t.Errorf("%s: it says\n%s", tc.image, errs)
+		}
+	}
+}

@@ -1,0 +1,88 @@
+package program
+
+import (
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/raftcheck/raftcheck/harness/cluster/docker"
+	"github.com/raftcheck/raftcheck/harness/cluster/local"
+	"github.com/raftcheck/raftcheck/harness/driver"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/nemesis/agent"
+)
+
+// hiddenCmds returns the commands with which raftcheck starts itself beside the nodes.
+func hiddenCmds() []*cobra.Command {
+	hidden := func(use, short string, args cobra.PositionalArgs,
+		run func(*cobra.Command, []string) error) *cobra.Command {
+		return &cobra.Command{Use: use, Short: short, Args: args, Hidden: true, RunE: run}
+	}
+	// The gate is the first program in a node's container if faults may affect the disk.
+	gate := hidden("gate PROGRAM ARG...", "start a node once its disk is mounted",
+		cobra.MinimumNArgs(1), func(_ *cobra.Command, args []string) error { return agent.Gate(args) })
+	gate.DisableFlagParsing = true // the flags are those of the program
+
+	// The guardian waits during a run, and removes everything that the run created once its harness
+	// has exited. The harness keeps its standard input open.
+	inNamespaces := false
+	guardian := hidden("guardian RUN", "clean up after a raftcheck that died", cobra.ExactArgs(1),
+		func(cmd *cobra.Command, args []string) error {
+			if inNamespaces {
+				return local.Guard("", args[0], cmd.InOrStdin())
+			}
+			return docker.Watch(cmd.Context(), args[0], cmd.InOrStdin(), cmd.OutOrStdout(),
+				textLog(cmd.ErrOrStderr()))
+		})
+	guardian.Flags().BoolVar(&inNamespaces, "local", false, "the run does not use Docker")
+
+	return []*cobra.Command{gate, guardian,
+		hidden("driver", "run client operations (started by raftcheck)", noArgs, runDriver),
+		hidden("agent", "inject faults into a node (started by raftcheck)", noArgs, runAgent),
+		hidden("fabric RUN", "hold the namespaces of a run (started by raftcheck)",
+			cobra.ExactArgs(1), func(cmd *cobra.Command, _ []string) error {
+				return local.Fabric(textLog(cmd.ErrOrStderr()))
+			}),
+		hidden("pod SPEC", "inject faults into a node without Docker (started by raftcheck)",
+			cobra.ExactArgs(1), func(cmd *cobra.Command, args []string) error {
+				if err := local.Pod(args[0]); err != nil { // it sets up the node's namespaces
+					return err
+				}
+				return runAgent(cmd, nil)
+			}),
+	}
+}
+
+// runAgent runs the agent beside a node. As process 1 of a pod it does not exit when its input
+// ends, since the namespaces of the node exist only as long as it does.
+func runAgent(cmd *cobra.Command, _ []string) error {
+	return agent.Run(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout(),
+		agent.Options{Stay: os.Getpid() == 1, Log: textLog(cmd.ErrOrStderr())})
+}
+
+// runDriver runs the client driver, in the network of the cluster.
+func runDriver(cmd *cobra.Command, _ []string) error {
+	c := envOf(cmd).Catalog
+	err := driver.Serve(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout(),
+		func(system sut.Ref, workload string) (sut.System, driver.Do, error) {
+			s, err := c.OpenSystem(system)
+			if err != nil {
+				return nil, nil, err
+			}
+			w, err := c.Workload(workload)
+			if err != nil {
+				return nil, nil, err
+			}
+			return s, w.Do, nil
+		})
+	if err != nil {
+		return fmt.Errorf("driver: %w", err)
+	}
+	return nil
+}
+
+// textLog returns a logger that writes plain lines to w.
+func textLog(w io.Writer) *slog.Logger { return slog.New(slog.NewTextHandler(w, nil)) }

@@ -1,0 +1,179 @@
+package program
+
+import (
+	"errors"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+// knownIssue is a known failure, and how to recognize it.
+type knownIssue struct {
+	Name string `json:"name"`
+	// Empty fields match everything. A property is matched by its term, its description or its
+	// checker.
+	Property string `json:"property"`
+	Workload string `json:"workload"`
+	System   string `json:"system"`
+	// Failure is the name that a suite gives to the failure, Evidence a pattern for findings.
+	Failure  string         `json:"failure"`
+	Evidence string         `json:"evidence"`
+	Until    string         `json:"until"` // the last day on which the issue excuses anything
+	In       config.Setting // the issue in its file
+
+	evidence *regexp.Regexp
+	seen     report.KnownIssue // in this suite
+}
+
+// knownIssues are the issues of a file.
+type knownIssues []*knownIssue
+
+// readKnown reads a file of known issues; an empty path is none:
+//
+//	known:
+//	  - name: "#123: a paused leader answers reads"
+//	    property: linearizable reads and writes
+//	    workload: register
+//	    evidence: 'stale read of k\d+'
+//	    until: 2027-01-31
+//	  - {name: "#124", failure: node crashed, until: 2027-01-31}
+func readKnown(path string, now time.Time) (k knownIssues, err error) {
+	if path == "" {
+		return nil, nil
+	}
+	file, err := config.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range file {
+		if s.Key != "known" {
+			return nil, s.Wrong(errors.New("want known: with a list"))
+		}
+		if err := s.Decode(&k); err != nil {
+			return nil, err
+		}
+	}
+	for _, issue := range k {
+		if err := issue.parse(now); err != nil {
+			return nil, err
+		}
+	}
+	return k, nil
+}
+
+// parse parses the pattern and the day.
+func (i *knownIssue) parse(now time.Time) (err error) {
+	if i.Name == "" || i.Failure == "" && i.Evidence == "" || i.Until == "" {
+		return i.In.Errorf("want at least name, failure or evidence (a pattern), and until (a day): " +
+			"without an end it would hide later failures")
+	}
+	if i.evidence, err = regexp.Compile(i.Evidence); err != nil {
+		return i.In.At("evidence").Wrong(err)
+	}
+	day, err := time.ParseInLocation(time.DateOnly, i.Until, time.Local)
+	if err != nil {
+		return i.In.At("until").Errorf("%q: want a day such as 2027-01-31", i.Until)
+	}
+	if i.seen.Name = i.Name; !now.Before(day.AddDate(0, 0, 1)) {
+		i.seen.Ended = day
+	}
+	return nil
+}
+
+// withoutKnown returns the outcome of a run without its known issues, and the names of those
+// issues. An issue excuses a promise only if it explains every finding: one new finding makes the
+// promise count as broken.
+func (k knownIssues) withoutKnown(
+	r *report.Report, got *report.SuiteRun,
+) (report.Outcome, []string) {
+	var used []*knownIssue
+	rest := []check.Validity{}
+	explained := map[string]string{}
+	for _, row := range r.Properties {
+		by := k.explain(r, got, row)
+		if by == nil {
+			rest = append(rest, row.Validity)
+		} else {
+			explained[row.Checker] = by[0].Name
+		}
+		used = append(used, by...)
+	}
+	got.Explain(func(checker string) string { return explained[checker] })
+	var names []string
+	for _, issue := range k {
+		if slices.Contains(used, issue) {
+			issue.seen.Seen++
+			names = append(names, issue.Name)
+		}
+	}
+	switch check.Merge(rest...) {
+	case check.Valid:
+		return report.RunKnown, names
+	case check.Invalid:
+		return report.RunInvalid, names
+	}
+	return report.RunUnknown, names
+}
+
+// explain returns the issues that explain all findings of a broken promise, or nil.
+func (k knownIssues) explain(
+	r *report.Report, got *report.SuiteRun, row check.Result,
+) []*knownIssue {
+	if row.Validity != check.Invalid {
+		return nil
+	}
+	all := row.Findings
+	if len(all) == 0 {
+		all = []check.Finding{{Class: row.Reason}}
+	}
+	var by []*knownIssue
+	for _, f := range all {
+		i := slices.IndexFunc(k, func(issue *knownIssue) bool {
+			return issue.seen.Ended.IsZero() && issue.fits(r, got) && issue.about(row) &&
+				(issue.Failure == "" || r.SignOf(f, issue.Failure)) && issue.describes(f)
+		})
+		if i < 0 {
+			return nil
+		}
+		by = append(by, k[i])
+	}
+	return by
+}
+
+// fits reports whether the issue could occur in the run. System and workload may also be the names
+// in the suite file, which distinguish two builds of one system.
+func (i *knownIssue) fits(r *report.Report, got *report.SuiteRun) bool {
+	return (i.Workload == "" || i.Workload == r.Run.Workload || i.Workload == got.Workload) &&
+		(i.System == "" || i.System == r.Run.System || i.System == got.System)
+}
+
+// describes reports whether the pattern matches the finding in the wording of this or an earlier
+// version.
+func (i *knownIssue) describes(f check.Finding) bool {
+	return i.evidence == nil || slices.ContainsFunc(f.Headlines(), func(headline string) bool {
+		return i.evidence.MatchString(headline + ": " + f.Text)
+	})
+}
+
+// about reports whether the issue is about the promise of a row, which has three names.
+func (i *knownIssue) about(row check.Result) bool {
+	return i.Property == "" ||
+		slices.Contains([]string{row.Property, row.Term, row.Checker}, i.Property)
+}
+
+// apply counts the issues that a run could show, and marks its failures that are known. A broken
+// promise counts even if the run was interrupted.
+func (k knownIssues) apply(got *report.SuiteRun, rep *report.Report) {
+	for _, issue := range k {
+		if issue.fits(rep, got) {
+			issue.seen.Possible++
+		}
+	}
+	if rep.Verdict == check.Invalid {
+		got.Outcome, got.Known = k.withoutKnown(rep, got)
+	}
+}

@@ -1,0 +1,49 @@
+package program
+
+import (
+	"testing"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+func TestAKnownIssueNamesItsPromiseByAnyOfItsNames(t *testing.T) {
+	row := check.Result{Checker: "trace-logs", Term: "log matching",
+		Property: "the same entry has the same past in all logs"}
+	for property, want := range map[string]bool{"": true, row.Checker: true, row.Term: true,
+		row.Property: true, "leader completeness": false} {
+		if got := (&knownIssue{Property: property}).about(row); got != want {
+			t.Errorf("an issue about %q: got %v, want %v", property, got, want)
+		}
+	}
+}
+
+// TestKnownFailureCoversAllItsFindings has a failure with findings of several checkers, and with
+// effects that are failures of their own in other runs.
+func TestKnownFailureCoversAllItsFindings(t *testing.T) {
+	run := func(classes ...string) *report.Report {
+		r := &report.Report{Verdict: check.Invalid, Properties: []check.Result{{Validity: check.Valid}}}
+		for _, class := range classes {
+			r.Properties = append(r.Properties, check.Result{Checker: "checker of " + class,
+				Validity: check.Invalid, Findings: []check.Finding{{Class: class}}})
+		}
+		return r
+	}
+	for _, c := range []struct {
+		failure string
+		classes []string
+		want    report.Outcome
+	}{
+		{"stale read", []string{"stale read", "version went back", "lost write"}, report.RunKnown},
+		{"stale read", []string{"stale read", "node panicked"}, report.RunInvalid},
+		{"stale read", []string{"lost write"}, report.RunInvalid},
+		{"lost update", []string{"conflicting cas", "stale read"}, report.RunKnown},
+		{"node crashed", []string{"node panicked", "never"}, report.RunKnown},
+		{"node crashed", []string{"node panicked", "stale read"}, report.RunInvalid},
+	} {
+		known := knownIssues{{Name: "#1", Failure: c.failure}}
+		if got, _ := known.withoutKnown(run(c.classes...), &report.SuiteRun{}); got != c.want {
+			t.Errorf("%s, %q: the run is %s, want %s", c.failure, c.classes, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,69 @@
+package program
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness"
+)
+
+// progressOf reports the progress of a run of 30 s that lasts 6 s longer, ten times a second.
+func progressOf(l *live) {
+	for at := time.Duration(0); at <= 38*time.Second; at += 100 * time.Millisecond {
+		p := harness.Progress{Phase: "work", At: at, Ok: int64(at / time.Millisecond), Leader: "n1",
+			Term: 2}
+		if at > 36*time.Second {
+			p.Phase = "final"
+		}
+		if at > 15*time.Second && at < 25*time.Second {
+			p.Broken = []string{"kill n3"}
+		}
+		l.progress(p)
+	}
+}
+
+func TestLogProgressEveryTenSeconds(t *testing.T) {
+	var out bytes.Buffer
+	progressOf(newLive(&out, false, 30*time.Second))
+	want := `10s of 30s  1000 ok/s  n1 leads term 2  nothing is broken
+20s of 30s  1000 ok/s  n1 leads term 2  BROKEN: kill n3
+30s of 30s  1000 ok/s  n1 leads term 2  nothing is broken
+`
+	if got := out.String(); got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}
+
+func TestProgressOmitsUnreportedLeader(t *testing.T) {
+	l := newLive(&bytes.Buffer{}, false, 30*time.Second)
+	got := l.line(harness.Progress{Phase: "work", At: time.Second, Ok: 7, Leaderless: true})
+	if want := "1s of 30s  7 ok/s  nothing is broken"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestATerminalHasOneLineOfProgress(t *testing.T) {
+	var out bytes.Buffer
+	l := newLive(&out, false, 30*time.Second)
+	l.terminal = true
+	progressOf(l)
+	l.say("judging")
+	lines := strings.Split(out.String(), "\n")
+	if len(lines) != 2 || !strings.HasSuffix(lines[0], "\r\x1b[Kjudging") {
+		t.Errorf("%d lines, want one, which \"judging\" replaces; the first ends %q", len(lines)-1,
+			lines[0][max(0, len(lines[0])-80):])
+	}
+	seen := map[string]bool{}
+	for shown := range strings.SplitSeq(lines[0], "\r\x1b[K") {
+		stage, _, _ := strings.Cut(shown, "  ")
+		seen[stage] = true
+	}
+	for _, stage := range []string{"[##########----------] 15s of 30s", "6s more for late faults",
+		"final reads"} {
+		if !seen[stage] {
+			t.Errorf("it never says %q", stage)
+		}
+	}
+}

@@ -1,0 +1,200 @@
+package program
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/importer"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/linearizability/txn"
+	"github.com/raftcheck/raftcheck/workloads"
+)
+
+// readingFlags adds the flags of all commands that read histories.
+func readingFlags(cmd *cobra.Command, how *run.How) {
+	how.Limit = config.Default().CheckLimit
+	var levels []string
+	for _, c := range txn.Consistencies() {
+		levels = append(levels, string(c))
+	}
+	cmd.Flags().StringVar(&how.Model, "model", how.Model, "check against this model only")
+	cmd.Flags().StringVar(&how.Consistency, "consistency", "",
+		"isolation level of transactions: "+strings.Join(levels, ", "))
+	cmd.Flags().StringVar(&how.Keyed, "keyed", "auto",
+		"whether the values of another tool's history are [key value]: auto, yes or no")
+	cmd.Flags().Var((*mapFlag)(&how.Map), "map",
+		"what the fields of the history mean, as jq expressions or a file that has them:\n"+
+			`'f=.op key=.k value=.val ok=.status=="done"'`)
+	cmd.Flags().StringVar(&how.Initial, "initial", "",
+		"initial value of all objects, in JSON; a JSON object has one for each key")
+	cmd.Flags().BoolVar(&how.Refused, "refused", how.Refused,
+		"in Jepsen's format, a cas that failed without an error found another value")
+}
+
+// mapFlag is a mapping of fields, or the path of a file with one.
+type mapFlag string
+
+func (m *mapFlag) String() string { return string(*m) }
+func (m *mapFlag) Type() string   { return "map" }
+
+func (m *mapFlag) Set(text string) error {
+	if strings.Contains(text, "=") {
+		*m = mapFlag(text)
+		return nil
+	}
+	file, err := config.ReadText(text)
+	*m = mapFlag(file)
+	return err
+}
+
+// openHistory opens a saved run, or a history of another tool: a file, a directory, or several
+// files. It records in how which files it took.
+func openHistory(storeDir string, refs []string, how *run.How) (*store.Run, error) {
+	ref := refs[0]
+	if len(refs) > 1 {
+		for _, path := range refs {
+			if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+				return nil, hint.Add(fmt.Errorf("%s is not a file, and several arguments must be the "+
+					"files of one history", path), "name one run or directory at a time")
+			}
+		}
+		how.Files = refs
+	} else if info, err := os.Stat(ref); err == nil && info.IsDir() {
+		if err := findHistory(ref, how); err != nil {
+			return nil, err
+		}
+	}
+	if how.Files != nil {
+		ref = how.Files[0]
+	}
+	return store.Open(storeDir, cmp.Or(how.Took, ref))
+}
+
+// findHistory records in how which files of a directory are the history, unless the directory is a
+// run or a store of raftcheck.
+func findHistory(dir string, how *run.How) (err error) {
+	how.Took, err = importer.Find(dir)
+	if runs, _ := store.List(dir); err == nil || len(runs) > 0 {
+		return nil
+	}
+	if how.Files, err = importer.FindFiles(dir); len(how.Files) == 1 {
+		how.Took, how.Files = how.Files[0], nil
+	}
+	return err
+}
+
+// historyArgs requires a run, or the files of a history.
+func historyArgs(example, wants string) cobra.PositionalArgs {
+	return func(_ *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return exit.Usagef(example, "%s", wants)
+		}
+		return nil
+	}
+}
+
+// judged opens a saved run, or a history without one, and judges it. The caller closes the run.
+func judged(cmd *cobra.Command, storeDir string, refs []string, how run.How) (*run.Judged, error) {
+	saved, err := openHistory(storeDir, refs, &how)
+	if err != nil {
+		return nil, exit.With(exit.Usage, err)
+	}
+	printLaterRuns(cmd.ErrOrStderr(), storeDir, refs[0], saved)
+	ctx := cmd.Context()
+	how.Catalog = envOf(cmd).Catalog
+	j, err := untilInterrupted(ctx, func() (*run.Judged, error) {
+		if how.Explain != nil {
+			if err := run.Explain(saved.HistoryPath(), how); err != nil {
+				return nil, err
+			}
+		}
+		return run.Judge(ctx, saved, how)
+	})
+	if err != nil {
+		_ = saved.Close() // it was only read
+	}
+	if err != nil && ctx.Err() == nil {
+		err = exit.With(exit.Usage, err)
+	}
+	return j, err
+}
+
+// untilInterrupted returns the results of work, or an error as soon as ctx is done, even if work
+// does not notice that, as when it checks a long history.
+func untilInterrupted[T any](ctx context.Context, work func() (T, error)) (result T, err error) {
+	type results struct {
+		result T
+		err    error
+	}
+	done := make(chan results, 1)
+	go func() {
+		result, err := work()
+		done <- results{result, err}
+	}()
+	select {
+	case r := <-done:
+		if ctx.Err() == nil {
+			return r.result, r.err
+		}
+	case <-ctx.Done():
+	}
+	return result, ctx.Err()
+}
+
+// printLaterRuns notes which runs started after the latest checked one and have no verdict.
+func printLaterRuns(w io.Writer, storeDir, ref string, latest *store.Run) {
+	if ref != store.Latest {
+		return
+	}
+	runs, err := store.List(storeDir)
+	if err != nil {
+		return // there is at least one
+	}
+	for _, e := range runs {
+		dir := filepath.Join(storeDir, e.ID)
+		_, err := os.Stat(filepath.Join(dir, store.VerdictFile))
+		switch {
+		case e.ID == latest.ID():
+			return
+		case err == nil: // it has a verdict, but another run ended later
+		case store.Running(dir):
+			fmt.Fprintf(w, "note: run %s is in progress; using the latest finished run\n", e.ID)
+		default:
+			fmt.Fprintf(w, "note: run %s was killed before it was judged; using the previous run. "+
+				"raftcheck check %s\nchecks its partial history\n", e.ID, settings.Quote(dir))
+		}
+	}
+}
+
+// printNotes prints how ambiguous parts of a history were read.
+func printNotes(w io.Writer, notes []string) {
+	for _, n := range notes {
+		fmt.Fprintf(w, "note: %s\n", n)
+	}
+}
+
+// modelNames lists all models, for the help text.
+func modelNames() string {
+	const inLine = 7
+	var names, lines []string
+	for _, m := range workloads.Models() {
+		names = append(names, m.Name)
+	}
+	for some := range slices.Chunk(names, inLine) {
+		lines = append(lines, strings.Join(some, ", "))
+	}
+	return strings.Join(lines, ",\n  ")
+}

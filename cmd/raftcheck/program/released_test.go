@@ -1,0 +1,179 @@
+package program
+
+import (
+	"encoding/json"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/spf13/pflag"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// Files in testdata/released were read or written by the released raftcheck, commit 5cfc7cf. Users
+// have such files, and they must keep working.
+
+func released(name string) string { return filepath.Join("testdata", "released", name) }
+
+// readJSON reads a file of the released version.
+func readJSON(t *testing.T, name string, into any) {
+	t.Helper()
+	raw, err := os.ReadFile(released(name))
+	if err == nil {
+		err = json.Unmarshal(raw, into)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// openReleased opens a run of the released version.
+func openReleased(t *testing.T, name string) *store.Run {
+	t.Helper()
+	saved, err := store.Open("", released(name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { saved.Close() })
+	return saved
+}
+
+func judgeReleased(t *testing.T, saved *store.Run) *run.Judged {
+	t.Helper()
+	j, err := run.Judge(t.Context(), saved, run.How{Limit: time.Minute})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return j
+}
+
+func TestReleasedRunKeepsItsVerdict(t *testing.T) {
+	for _, name := range []string{"valid.zip", "invalid.zip"} {
+		saved := openReleased(t, name)
+		j := judgeReleased(t, saved)
+		var then check.Verdict
+		if err := saved.ReadJSON("verdict.json", &then); err != nil {
+			t.Fatal(err)
+		}
+		verdicts := func(v *check.Verdict) map[string]check.Validity {
+			all := map[string]check.Validity{"": v.Validity}
+			for _, r := range v.Results {
+				all[r.Checker] = r.Validity
+			}
+			return all
+		}
+		today := verdicts(j.Verdict)
+		maps.DeleteFunc(today, func(checker string, _ check.Validity) bool { // there may be new ones
+			return !slices.ContainsFunc(then.Results, func(r check.Result) bool {
+				return checker == "" || r.Checker == checker
+			})
+		})
+		if d := cmp.Diff(verdicts(&then), today); d != "" {
+			t.Errorf("%s (-then +today)\n%s", name, d)
+		}
+	}
+}
+
+func TestAReleasedSeedDrawsItsPlan(t *testing.T) {
+	for _, name := range []string{"valid.zip", "invalid.zip"} {
+		saved := openReleased(t, name)
+		r, err := campaign.OpenPlan(catalog.Catalog{}, saved, "store")
+		if err != nil {
+			t.Fatal(err)
+		}
+		drawn, err := run.Resolve(catalog.Catalog{}, r.Config, nil)
+		if err == nil {
+			_, err = drawn.Draw(nil)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if d := cmp.Diff(&r.Schedule, drawn.Plan); d != "" || len(drawn.Plan.Steps) == 0 {
+			t.Errorf("%s (-then +today)\n%s", name, d)
+		}
+	}
+}
+
+func TestReleasedSettingsKeepTheirMeaning(t *testing.T) {
+	var want config.Config
+	readJSON(t, "settings.json", &want)
+	want.Load.Readers = config.ReadEach // a new default, which the file does not mention
+	want.NodeLogLimit, want.BootLimit = config.Default().NodeLogLimit, config.Default().BootLimit
+	got := config.Default()
+	if _, err := settings.Read(released("settings.yaml"), settings.Flags(&got)); err != nil {
+		t.Fatal(err)
+	}
+	if d := cmp.Diff(want, got); d != "" {
+		t.Errorf("(-then +today)\n%s", d)
+	}
+}
+
+func TestReleasedPlanKeepsItsMeaning(t *testing.T) {
+	var want nemesis.Schedule
+	readJSON(t, "plan.json", &want)
+	cfg := config.Default()
+	cfg.Runtime, cfg.Plan, cfg.TimeLimit = "fake", released("plan.yaml"), time.Second
+	got, err := run.Resolve(catalog.Catalog{}, cfg, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if d := cmp.Diff(&want, got.Plan); d != "" {
+		t.Errorf("(-then +today)\n%s", d)
+	}
+}
+
+func TestAReleasedSuiteHasTheSameRuns(t *testing.T) {
+	raw, err := os.Open(released("suite.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer raw.Close()
+	then, err := report.ReadSuite(raw)
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, err := readSuite(released("suite.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	over := pflag.NewFlagSet("over", pflag.ContinueOnError)
+	all, _, err := file.runs(drawSeeds(then.Seed, file.newSeeds), over)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var want, got []string
+	for _, r := range then.Runs {
+		want = append(want, r.Name)
+	}
+	for _, r := range all {
+		got = append(got, r.Name)
+	}
+	if d := cmp.Diff(want, got); d != "" || len(got) != 8 {
+		t.Errorf("(-then +today)\n%s", d)
+	}
+}
+
+func TestReleasedKnownIssuesAreFound(t *testing.T) {
+	known, err := readKnown(released("known.yaml"), time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	rep := judgeReleased(t, openReleased(t, "invalid.zip")).Report()
+	outcome, by := known.withoutKnown(rep, &report.SuiteRun{})
+	if outcome != report.RunKnown || len(by) != 3 {
+		t.Errorf("the run is %s, known as %q, want all three", outcome, by)
+	}
+}

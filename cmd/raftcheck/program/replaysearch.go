@@ -1,0 +1,105 @@
+package program
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// freshRuns is how often a plan from the search runs again to measure its rate.
+const freshRuns = 10
+
+// search looks for another plan that breaks a promise of the run, and prints its rate. If it finds
+// none, it returns notFound.
+func (r *replay) search(cmd *cobra.Command, budget time.Duration, notFound error) error {
+	out := cmd.OutOrStdout()
+	fmt.Fprintf(out, "\nlooking for another plan that reproduces the failure, for up to %v\n", budget)
+	s, err := r.reproduce(cmd, time.Now().Add(budget), r.FailsAgain)
+	if err != nil {
+		return exit.With(exit.Usage, err)
+	}
+	show := r.last
+	if len(s.Finds) == 0 {
+		fmt.Fprintf(out, "none of %d did\n", s.Drawn)
+	} else {
+		show = s.Finds[0].First.Dir
+		r.printFound(cmd, s.Finds[0])
+	}
+	if err := markLatest(r.Config.Store, show); err != nil {
+		return err
+	}
+	switch {
+	case cmd.Context().Err() != nil:
+		return exit.With(exit.Interrupted, nil)
+	case len(s.Finds) == 0:
+		return notFound
+	}
+	return exit.With(exit.Invalid, nil)
+}
+
+// remove deletes the directory of a run that did not reproduce the failure.
+func remove(res run.Result) {
+	if res.Dir != "" {
+		_ = os.RemoveAll(res.Dir)
+	}
+}
+
+// printFound prints the plan that fails most often, and saves its rate.
+func (r *replay) printFound(cmd *cobra.Command, best *explore.Find) {
+	out := cmd.OutOrStdout()
+	fmt.Fprintf(out, "plan %d reproduces the failure", best.Number)
+	if best.Tried > 0 {
+		low, high := clopperPearson(best.Again, best.Tried)
+		fmt.Fprintf(out, ", and failed again in %d of %d runs (rate between %.1f and %.1f %%)",
+			best.Again,
+			best.Tried, 100*low, 100*high)
+	}
+	fmt.Fprintf(out, "\n  raftcheck replay %s\n", settings.Quote(best.First.Dir))
+	if saved, err := store.Open(r.Config.Store, best.First.Dir); err == nil {
+		_ = saved.WriteJSON(ratesFile, rate{Invalid: best.Again, Valid: best.Tried - best.Again})
+		_ = saved.Close()
+	}
+}
+
+// reproduce tries other plans until one has failed twice or the time is up. The result has those
+// that failed, the one that fails most often first. It removes runs that did not fail.
+func (r *replay) reproduce(
+	cmd *cobra.Command, until time.Time, fails func(run.Result) bool,
+) (*explore.Search, error) {
+	near := explore.Near{Config: r.Config, Plan: r.Schedule, Short: exploreLimit}
+	if quick, ok := r.System.(sut.Quick); ok {
+		near.Quick = quick.Quick()
+	}
+	out := cmd.OutOrStdout()
+	s := &explore.Search{Fails: fails, Replays: freshRuns, Drive: r.Campaign(until), Draw: near.Draw,
+		Space: explore.Space{Base: r.Config}, Interrupted: remove,
+		Request: func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
+			return envOf(cmd).Request(cfg, plan)
+		},
+		Ended: func(res explore.Run) {
+			switch {
+			case res.New:
+				fmt.Fprintf(out, "  found  %s\n         %s\n", res.Dir, clip(res.Report.Why, 90))
+			case res.Failure != nil:
+				fmt.Fprintf(out, "  failed %s\n         %s\n", res.Dir, clip(res.Failure.Error(), 90))
+			default:
+				remove(res.Result)
+			}
+		},
+	}
+	err := s.Run(cmd.Context())
+	slices.SortStableFunc(s.Finds, func(a, b *explore.Find) int { return b.Again - a.Again })
+	return s, err
+}

@@ -1,0 +1,190 @@
+package program
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/suggest"
+)
+
+// ended returns the error with which a run ends the program.
+func ended(r run.Result) error {
+	if r.Interrupted && r.Report != nil { // the report says what went wrong
+		return exit.With(exit.Interrupted, nil)
+	}
+	return exit.With(exit.CodeFor(r.Outcome()), r.Failure)
+}
+
+// duplicateSignalWindow is the time in which two signals count as one.
+const duplicateSignalWindow = time.Second
+
+// untilSignal returns a context that ends when the process is asked to stop.
+func untilSignal() context.Context {
+	signals := []os.Signal{syscall.SIGINT, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) { // under nohup a run continues when its terminal closes
+		signals = append(signals, syscall.SIGHUP)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), signals...)
+	// The first signal asks for an orderly end. Soon after it signals have their default effect, so
+	// that a second one kills the program; the guardian then cleans up. Some programs, such as
+	// timeout, send their signal twice at once.
+	context.AfterFunc(ctx, func() { time.AfterFunc(duplicateSignalWindow, stop) })
+	return ctx
+}
+
+// catalogKey is the key under which the context of a command has the catalog of the program.
+type catalogKey struct{}
+
+// envOf returns the catalog and the output streams of a command.
+func envOf(cmd *cobra.Command) run.Env {
+	c, _ := cmd.Context().Value(catalogKey{}).(catalog.Catalog) // the zero value is ready for use
+	return run.Env{Catalog: c, Stdout: cmd.OutOrStdout(), Stderr: cmd.ErrOrStderr()}
+}
+
+// execute runs the command that args name, and returns its exit code. The end of ctx interrupts it.
+func (w With) execute(
+	ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer,
+) int {
+	c, err := w.catalog()
+	if err != nil {
+		return printError(fmt.Errorf("this program extends raftcheck wrongly: %w", err), stderr)
+	}
+	ctx = context.WithValue(ctx, catalogKey{}, c)
+	root, parsed := newRoot(), false
+	root.SetArgs(args)
+	root.SetIn(stdin)
+	root.SetOut(stdout)
+	root.SetErr(stderr)
+	root.PersistentPreRun = func(*cobra.Command, []string) { parsed = true }
+	err = root.ExecuteContext(ctx)
+	if _, coded := errors.AsType[exit.Error](err); err != nil && !coded {
+		if !parsed {
+			err = exit.With(exit.Usage, hint.Add(err, "raftcheck --help"))
+		} else if ctx.Err() != nil && errors.Is(err, context.Canceled) {
+			err = exit.With(exit.Interrupted, nil)
+		}
+	}
+	return printError(err, stderr)
+}
+
+// printError prints an error with its hint and returns its exit code.
+func printError(err error, stderr io.Writer) int {
+	if err == nil {
+		return exit.Valid
+	}
+	code, why := exit.CodeOf(err)
+	if why == nil {
+		return code
+	}
+	fmt.Fprintf(stderr, "raftcheck: %s\n", terminal.Sanitize(why.Error()))
+	advice := hint.Of(why)
+	if advice == "" && campaign.DiskFull(why) {
+		advice = "free some space; old runs can simply be deleted"
+	}
+	if advice != "" {
+		fmt.Fprintf(stderr, "hint: %s\n", advice)
+	}
+	return code
+}
+
+func newRoot() *cobra.Command {
+	root := &cobra.Command{
+		Use:   "raftcheck",
+		Short: "Inject faults into a Raft cluster and prove whether it kept its promises",
+		Long: "raftcheck starts real nodes, lets clients work while it partitions, pauses and kills\n" +
+			"the nodes, and checks what the clients observed with a linearizability checker.\n\n" +
+			exit.Help,
+		Example:       "  raftcheck test\n  raftcheck check latest",
+		Version:       version.String(),
+		SilenceErrors: true,
+		SilenceUsage:  true,
+		Args:          noSuchCommand,
+		RunE:          func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	root.SetVersionTemplate(version.Details())
+	root.SuggestionsMinimumDistance = 2
+	root.AddCommand(testCmd(), exploreCmd(), suiteCmd(), compareCmd(), checkCmd(), convertCmd(),
+		showCmd(), replayCmd(), bisectCmd(), shrinkCmd(), bundleCmd(), manCmd(), serveCmd(), mutantsCmd(),
+		listCmd(), doctorCmd(), cleanupCmd())
+	root.AddCommand(hiddenCmds()...)
+	for _, c := range root.Commands() {
+		if c.Args == nil {
+			c.Args = noArgs
+		}
+	}
+	root.SetGlobalNormalizationFunc(settings.Renamed)
+	root.SetFlagErrorFunc(suggestFlag)
+	addCompletions(root)
+	return root
+}
+
+// suggestFlag adds to the error for an unknown flag the one that was probably meant.
+func suggestFlag(cmd *cobra.Command, err error) error {
+	unknown, ok := errors.AsType[*pflag.NotExistError](err)
+	if !ok {
+		return err
+	}
+	var names []string
+	cmd.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, "--"+f.Name) })
+	return exit.Usagef(cmd.CommandPath()+" --help", "%w%s", err,
+		suggest.Name("--"+unknown.GetSpecifiedName(), names))
+}
+
+// noSuchCommand returns an error that suggests similar commands.
+func noSuchCommand(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	advice := "raftcheck --help lists the commands"
+	if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
+		advice = "did you mean " + strings.Join(near, " or ") + "?"
+	}
+	return exit.Usagef(advice, "unknown command %q", args[0])
+}
+
+// storeFlag adds the flag --store, which sets dir.
+func storeFlag(f *pflag.FlagSet, dir *string) {
+	f.StringVar(dir, "store", config.Default().Store, "directory of all runs")
+}
+
+// fakeFlag adds the hidden flag --fake, see [config.Config].
+func fakeFlag(f *pflag.FlagSet, mistakes *string) {
+	f.StringVar(mistakes, "fake", "", "bugs to plant in the store of the fake runtime")
+	_ = f.MarkHidden("fake") // the flag exists
+}
+
+// wantArgs requires n arguments. The error message is wants, with example as a hint.
+func wantArgs(n int, example, wants string) cobra.PositionalArgs {
+	return func(_ *cobra.Command, args []string) error {
+		if len(args) != n {
+			return exit.Usagef(example, "%s", wants)
+		}
+		return nil
+	}
+}
+
+func noArgs(cmd *cobra.Command, args []string) error {
+	if len(args) > 0 {
+		return exit.Usagef(cmd.CommandPath()+" --help", "%s takes no argument, but got %q", cmd.Name(), args[0])
+	}
+	return nil
+}

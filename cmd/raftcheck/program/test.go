@@ -1,0 +1,155 @@
+package program
+
+import (
+	"crypto/rand"
+	"encoding/binary"
+	"fmt"
+	"log/slog"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+// testOptions are the options of `raftcheck test`.
+type testOptions struct {
+	cfg                  config.Config
+	configFile           string
+	json, quiet, verbose bool
+	failFast             bool
+}
+
+// flags returns the flags of `raftcheck test`.
+func (o *testOptions) flags() *pflag.FlagSet {
+	o.cfg = config.Default()
+	o.cfg.Faults = []string{run.DefaultFaults}
+	f := pflag.NewFlagSet("test", pflag.ContinueOnError)
+	f.SortFlags = false
+	f.SetNormalizeFunc(settings.Renamed)
+	f.AddFlagSet(settings.Flags(&o.cfg))
+	f.StringVar(&o.configFile, "config", "", "a settings file (YAML); flags take precedence")
+	f.BoolVar(&o.failFast, "fail-fast", false, "end the run at the first anomaly (registers only)")
+	f.BoolVar(&o.json, "json", false, "print the report as JSON, on stdout")
+	f.BoolVar(&o.quiet, "quiet", false, "print nothing but the report")
+	f.BoolVarP(&o.verbose, "verbose", "v", false,
+		"print the whole report, and a detailed log on stderr")
+	fakeFlag(f, &o.cfg.Fake)
+	return f
+}
+
+// request returns the requested run once flags have been parsed. Every error is about the
+// arguments.
+func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.Request, err error) {
+	from, err := readSettings(&o.cfg, o.configFile, flags)
+	if err != nil {
+		return q, err
+	}
+	if o.cfg.Plan != "" && flags.Changed("faults") {
+		return q, exit.Usagef("use only one of them", "--plan and --faults contradict each other")
+	}
+	_, inFile := from["faults"]
+	if (o.cfg.Runtime == "fake" || o.cfg.Plan != "") && !inFile && !flags.Changed("faults") {
+		o.cfg.Faults = config.Default().Faults // all that fake supports; a plan has its own
+	}
+	spec, err := run.Resolve(envOf(cmd).Catalog, o.cfg, nil)
+	if err != nil {
+		return q, exit.With(exit.Usage, from.Locate(err))
+	}
+	if o.failFast && !run.CanFailFast(spec.Workload.Model()) {
+		return q, exit.Usagef("omit --fail-fast",
+			"--fail-fast: the workload %s can only be checked after the run", spec.Workload.Name())
+	}
+	q = envOf(cmd).RequestFor(spec)
+	q.FailFast, q.Commands, q.Answers = o.failFast, cmd.InOrStdin(), cmd.ErrOrStderr()
+	return q, nil
+}
+
+// readSettings adds the settings in a file, if one is named, to those that flags have set. It draws
+// a seed unless one is set.
+func readSettings(
+	cfg *config.Config, file string, flags *pflag.FlagSet,
+) (from settings.Places, err error) {
+	from, err = settings.Read(file, flags)
+	if err == nil {
+		settings.Derive(cfg, flags)
+		err = from.Locate(cfg.Validate())
+	}
+	if err != nil {
+		advice := "raftcheck test --help"
+		if file != "" {
+			advice = "raftcheck test --init prints a valid file"
+		}
+		return nil, exit.Usagef(advice, "%w", err)
+	}
+	if !flags.Changed("seed") {
+		cfg.Seed, cfg.SeedDrawn = newSeed(), true
+	}
+	return from, nil
+}
+
+func testCmd() *cobra.Command {
+	var opts testOptions
+	initFile := false
+	cmd := &cobra.Command{
+		Use:   "test",
+		Short: "Make one run: start a cluster, inject faults, check the history",
+		Long: "Make one run: start a cluster, let clients work while faults are injected, heal all\n" +
+			"faults, and check what the clients observed.\n\n" + exit.Help,
+		Example: "  raftcheck test\n" +
+			"  raftcheck test --faults partition,kill --time-limit 1m --seed 7\n" +
+			"  raftcheck test --image registry.example/store:nightly --json > report.json",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if initFile {
+				_, err := fmt.Fprint(cmd.OutOrStdout(), settings.Example)
+				return err
+			}
+			q, err := opts.request(cmd, cmd.Flags())
+			if err != nil {
+				return err
+			}
+			return runTest(cmd, q, opts)
+		},
+	}
+	cmd.Flags().SortFlags = false
+	cmd.Flags().AddFlagSet(opts.flags())
+	cmd.Flags().BoolVar(&initFile, "init", false,
+		"print a file for --config with all settings and their meaning")
+	return cmd
+}
+
+// newSeed draws a seed that is short enough to type. It uses crypto/rand, which tests can make
+// deterministic.
+func newSeed() uint64 {
+	var b [4]byte
+	_, _ = rand.Read(b[:]) // it never fails
+	return uint64(binary.BigEndian.Uint32(b[:]))
+}
+
+// runTest is `raftcheck test` with parsed arguments.
+func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
+	live, level := newLive(cmd.ErrOrStderr(), opts.quiet, q.Config.TimeLimit), slog.LevelWarn
+	if opts.quiet {
+		level = slog.LevelError
+	} else if opts.verbose {
+		level = slog.LevelDebug
+	}
+	q.Watch = live.watch(level)
+	res := run.Do(cmd.Context(), q)
+	live.stop()
+	if res.Outcome() == report.RunFailed {
+		retractLatest(q.Config.Store, res.Dir)
+	}
+	if res.Report != nil {
+		how := report.Options{Brief: !opts.verbose, Timeline: true,
+			Details: "raftcheck show " + settings.Quote(res.Dir)}
+		if err := show(cmd.OutOrStdout(), res.Report, opts.json, how); err != nil {
+			return err
+		}
+	}
+	return ended(res)
+}
