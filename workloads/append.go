@@ -205,26 +205,26 @@ func (Append) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		if whole {
 			answer, err := byClient(ctx, conn, []step{{f: "r", key: op.Key}})
 			if err != nil {
-				return complete(op, true, nil, err)
+				return Complete(op, true, nil, err)
 			}
-			return complete(op, true, answer[0].value, nil)
+			return Complete(op, true, answer[0].value, nil)
 		}
 		v, err := conn.(sut.KV).Get(ctx, op.Key)
-		return complete(op, true, stored(op.Key, v), err)
+		return Complete(op, true, stored(op.Key, v), err)
 	case "append":
 		if a, ok := conn.(sut.Appender); ok {
-			return complete(op, false, nil, a.Append(ctx, op.Key, string(op.Value)+" "))
+			return Complete(op, false, nil, a.Append(ctx, op.Key, string(op.Value)+" "))
 		}
 		do := compareAndWrite
 		if whole {
 			do = byClient
 		}
 		_, err := do(ctx, conn, []step{{"append", op.Key, op.Value}})
-		return complete(op, false, nil, err)
+		return Complete(op, false, nil, err)
 	case "txn":
 		return transact(ctx, conn, op)
 	}
-	return complete(op, false, nil, unknownFunction(op))
+	return Complete(op, false, nil, unknownFunction(op))
 }
 
 // transact executes a transaction in one of the ways that conn supports. The written values select
@@ -232,7 +232,7 @@ func (Append) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 func transact(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	var steps []step
 	if err := json.Unmarshal(op.Value, &steps); err != nil {
-		return complete(op, false, nil, sut.Failed(err))
+		return Complete(op, false, nil, sut.Failed(err))
 	}
 	readOnly := true
 	var sum int64
@@ -244,7 +244,7 @@ func transact(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	do := sendAsTxn
 	send := func(conn sut.Conn) history.Op {
 		answer, err := do(ctx, conn, steps)
-		return complete(op, readOnly, answer, err)
+		return Complete(op, readOnly, answer, err)
 	}
 	_, whole := conn.(sut.Doer)
 	_, appends := conn.(sut.Appender)

@@ -122,26 +122,26 @@ func (Bank) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	switch op.F {
 	case "balance":
 		v, err := conn.(sut.KV).Get(ctx, op.Key)
-		return complete(op, true, balanceText(v), err)
+		return Complete(op, true, balanceText(v), err)
 	case "read":
 		var steps []step
 		if err := json.Unmarshal(op.Value, &steps); err != nil {
-			return complete(op, true, nil, sut.Failed(err))
+			return Complete(op, true, nil, sut.Failed(err))
 		}
 		answer, err := readAll(ctx, conn, steps)
-		return complete(op, true, answer, err)
+		return Complete(op, true, answer, err)
 	case "transfer":
 		var t transfer
 		if err := json.Unmarshal(op.Value, &t); err != nil {
-			return complete(op, false, nil, sut.Failed(err))
+			return Complete(op, false, nil, sut.Failed(err))
 		}
 		steps, err := t.transact(ctx, conn)
 		if steps != nil {
 			op.Value = toJSON(steps) // the writes, also if the outcome is unknown
 		}
-		return complete(op, false, nil, err)
+		return Complete(op, false, nil, err)
 	}
-	return complete(op, false, nil, unknownFunction(op))
+	return Complete(op, false, nil, unknownFunction(op))
 }
 
 // readAll reads the keys of the steps in one transaction.

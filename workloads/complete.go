@@ -2,20 +2,24 @@ package workloads
 
 import (
 	"encoding/json"
+	"fmt"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// complete returns op with its outcome, given the answer and the error of the adapter. It is the
-// one place where an error becomes Fail or Info:
+// Complete returns op with its outcome, given the answer and the error of the adapter. Every return
+// path of [Workload.Do] goes through Complete, the only place where an error becomes Fail or Info:
 //
-//   - no error: Ok, with the answer;
-//   - an error that proves that nothing happened: Fail;
-//   - a failed operation that only reads: Fail, since it does not matter whether it was carried
-//     out;
-//   - everything else: Info.
-func complete(op history.Op, readOnly bool, answer any, err error) history.Op {
+//   - no error: Ok, with the answer as JSON in Value; a nil answer leaves Value as it is;
+//   - an error that proves that nothing happened (see [sut.Failed]): Fail;
+//   - any error, if readOnly says that the operation changes nothing: Fail, since it does not
+//     matter whether the store executed it;
+//   - any other error: Info.
+//
+// An answer that cannot be encoded as JSON counts as an error of the test, not of the store; see
+// [sut.Own].
+func Complete(op history.Op, readOnly bool, answer any, err error) history.Op {
 	if err != nil {
 		op.Type = history.Info
 		if readOnly || sut.Definite(err) {
@@ -30,13 +34,13 @@ func complete(op history.Op, readOnly bool, answer any, err error) history.Op {
 		}
 		return op
 	}
-	op.Type = history.Ok
 	if answer != nil {
 		raw, err := json.Marshal(answer)
 		if err != nil {
-			panic("workloads: an answer that cannot be encoded as JSON: " + err.Error())
+			return Complete(op, readOnly, nil, sut.Own(fmt.Errorf("encode the answer: %w", err)))
 		}
 		op.Value = raw
 	}
+	op.Type = history.Ok
 	return op
 }

@@ -94,18 +94,18 @@ func (Counter) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op 
 	switch op.F {
 	case "read":
 		v, err := conn.(sut.KV).Get(ctx, op.Key)
-		return complete(op, true, counterValue(v), err)
+		return Complete(op, true, counterValue(v), err)
 	case "add":
 		n, err := conn.(sut.Incrementer).Increment(ctx, op.Key, 1)
-		return complete(op, false, n, err)
+		return Complete(op, false, n, err)
 	case "add-once":
 		answer, err := addOnce(ctx, conn, op)
-		return complete(op, false, answer, err)
+		return Complete(op, false, answer, err)
 	case "add-again":
 		n, err := addAgain(ctx, conn, op)
-		return complete(op, true, n, err) // the first request already took effect
+		return Complete(op, true, n, err) // the first request already took effect
 	}
-	return complete(op, false, nil, unknownFunction(op))
+	return Complete(op, false, nil, unknownFunction(op))
 }
 
 // counterValue returns the value of a counter's key: 0 if it is absent, and a JSON string if it is

@@ -45,6 +45,10 @@ func (Lease) Doc() string {
 // Model implements [Workload].
 func (Lease) Model() string { return "lease" }
 
+// Traits returns the [Traits] of the workload. It is drawn more often, since no other workload
+// tests leases.
+func (Lease) Traits() Traits { return Traits{Weight: 4} }
+
 // Functions implements [Workload]. A short run may end before any lease is revoked.
 func (Lease) Functions() []string { return []string{"grant", "renew", "read"} }
 
@@ -159,16 +163,16 @@ func (Lease) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	switch leaser := conn.(sut.Leaser); {
 	case op.F == "read":
 		v, err := conn.(sut.KV).Get(ctx, op.Key)
-		return complete(op, true, v.Present, err)
+		return Complete(op, true, v.Present, err)
 	case op.F == "grant" && json.Unmarshal(op.Value, &g) == nil:
 		id, ttl, err := leaser.Grant(ctx, op.Key, g.ttl())
-		return complete(op, false, grant{id, ttl.Milliseconds()}, err)
+		return Complete(op, false, grant{id, ttl.Milliseconds()}, err)
 	case op.F == "renew" && json.Unmarshal(op.Value, &g.ID) == nil:
 		existed, err := leaser.Renew(ctx, g.ID)
-		return complete(op, false, existed, err)
+		return Complete(op, false, existed, err)
 	case op.F == "revoke" && json.Unmarshal(op.Value, &g.ID) == nil:
 		existed, err := leaser.Revoke(ctx, g.ID)
-		return complete(op, false, existed, err)
+		return Complete(op, false, existed, err)
 	}
-	return complete(op, false, nil, unknownFunction(op))
+	return Complete(op, false, nil, unknownFunction(op))
 }

@@ -172,11 +172,11 @@ func (Lock) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	switch op.F {
 	case "read":
 		v, err := conn.(sut.KV).Get(ctx, op.Key)
-		return complete(op, true, textOf(v), err)
+		return Complete(op, true, textOf(v), err)
 	case "hold":
 		return hold(ctx, conn, op)
 	}
-	return complete(op, false, nil, unknownFunction(op))
+	return Complete(op, false, nil, unknownFunction(op))
 }
 
 func textOf(v sut.Value) *string {
@@ -191,26 +191,26 @@ func textOf(v sut.Value) *string {
 func hold(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	id, err := strconv.Atoi(string(op.Value))
 	if err != nil {
-		return complete(op, false, nil, sut.Failed(err))
+		return Complete(op, false, nil, sut.Failed(err))
 	}
 	lock, which := op.Key, strings.TrimPrefix(op.Key, lockKeys[0])
 	v, err := conn.(sut.KV).Get(ctx, lock)
 	if err != nil {
-		return complete(op, false, nil, sut.Failed(err))
+		return Complete(op, false, nil, sut.Failed(err))
 	}
 	token, end := lockParts(textOf(v))
 	if time.Now().UnixNano() < end {
-		return complete(op, false, nil, sut.Failed(errors.New("the lock is held")))
+		return Complete(op, false, nil, sut.Failed(errors.New("the lock is held")))
 	}
 	until := time.Now().Add(lease)
 	h := holding{Token: token + 1}
 	h.Lock = replace(ctx, conn, lock, v, fmt.Sprintf("%d:%d:%d", h.Token, id, until.UnixNano()))
 	switch h.Lock.Outcome {
 	case "refused":
-		return complete(op, false, nil, sut.Failed(errChanged))
+		return Complete(op, false, nil, sut.Failed(errChanged))
 	case "unknown":
 		op.Value = toJSON(h)
-		return complete(op, false, nil, errors.New("it is unknown whether the lock was taken"))
+		return Complete(op, false, nil, errors.New("it is unknown whether the lock was taken"))
 	}
 	if id%10 == 0 {
 		wait.Sleep(ctx, holderPause)
@@ -220,7 +220,7 @@ func hold(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	mine := sut.Value{Data: h.Lock.Wrote, Present: true}
 	given := replace(ctx, conn, lock, mine, fmt.Sprintf("%d:%d:0", h.Token, id))
 	h.Released = &given
-	return complete(op, false, h, nil)
+	return Complete(op, false, h, nil)
 }
 
 // work writes to the two guarded keys: to the first only if its token is not newer, to the second

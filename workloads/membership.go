@@ -27,6 +27,14 @@ func (Membership) Doc() string {
 	return "the register while members change (--faults membership), and what each change costs"
 }
 
+// Traits returns the [Traits] of the workload. [Register] has the same operations, and no checker
+// that needs a change of the members.
+func (m Membership) Traits() Traits {
+	t := m.Register.Traits()
+	t.WithoutMemberChanges = m.Register
+	return t
+}
+
 // Checkers implements [Workload].
 func (m Membership) Checkers() []check.Checker {
 	return append(m.Register.Checkers(), rotation)

@@ -68,10 +68,9 @@ func partOf(parts []part, op *history.Op) *part {
 	return &parts[len(parts)-1]
 }
 
-// IsLive reports whether an operation of a workload with this model can be checked as a register
-// operation while the run goes on.
-func IsLive(model string, op *history.Op) bool {
-	return model != Mixed{}.Model() || !op.Process.IsClient() || strings.HasPrefix(op.Key, "k")
+// Traits returns the [Traits] of the workload: only its plain registers are checked live.
+func (Mixed) Traits() Traits {
+	return Traits{Live: func(op *history.Op) bool { return strings.HasPrefix(op.Key, "k") }}
 }
 
 // For implements [Fitted]. A system without registers gets the first workload that it supports.

@@ -70,7 +70,7 @@ func (d deletes) Do(ctx context.Context, conn sut.Conn, op history.Op) history.O
 		return d.Register.Do(ctx, conn, op)
 	}
 	existed, err := conn.(sut.Deleter).Delete(ctx, op.Key)
-	return complete(op, false, existed, err)
+	return Complete(op, false, existed, err)
 }
 
 // Deeds implements [Workload].
@@ -113,7 +113,7 @@ func twice(
 ) history.Op {
 	view, err := conn.(sut.Retrier).Once(ctx)
 	if err != nil {
-		return complete(op, false, nil, sut.Failed(err))
+		return Complete(op, false, nil, sut.Failed(err))
 	}
 	done := send(view)
 	if done.Type == history.Ok {
@@ -165,7 +165,7 @@ func (p paged) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op 
 		return p.Set.Do(ctx, conn, op)
 	}
 	items, err := conn.(sut.Pager).Pages(ctx, op.Key+"/", page)
-	return complete(op, true, setElements(op.Key+"/", items), err)
+	return Complete(op, true, setElements(op.Key+"/", items), err)
 }
 
 // failingTxns is [Append] with some transactions whose last step must fail, because it increments a

@@ -20,7 +20,7 @@ func runOnClient(
 	if err == nil && answer != nil {
 		err = decodeAnswer(raw, answer)
 	}
-	return complete(op, op.OnlyReads(), answer, err)
+	return Complete(op, op.OnlyReads(), answer, err)
 }
 
 // decodeAnswer decodes a client's answer and returns an error if it has the wrong form. Such an

@@ -120,25 +120,25 @@ func (Queue) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	switch op.F {
 	case "enqueue":
 		err := conn.(sut.Appender).Append(ctx, op.Key, string(op.Value)+" ")
-		return complete(op, false, nil, err)
+		return Complete(op, false, nil, err)
 	case "dequeue":
 		return dequeue(ctx, conn.(sut.KV), op)
 	case "list":
 		v, err := conn.(sut.KV).Get(ctx, op.Key)
-		return complete(op, true, stored("a", v), err)
+		return Complete(op, true, stored("a", v), err)
 	}
-	return complete(op, false, nil, unknownFunction(op))
+	return Complete(op, false, nil, unknownFunction(op))
 }
 
 // dequeue removes the first element. A failed read changes nothing, so it is a Fail.
 func dequeue(ctx context.Context, kv sut.KV, op history.Op) history.Op {
 	v, err := kv.Get(ctx, op.Key)
 	if err != nil {
-		return complete(op, true, nil, err)
+		return Complete(op, true, nil, err)
 	}
 	head, rest, _ := strings.Cut(v.Data, " ")
 	if head == "" {
-		return complete(op, true, json.RawMessage("null"), nil)
+		return Complete(op, true, json.RawMessage("null"), nil)
 	}
 	if _, err := strconv.ParseInt(head, 10, 64); err != nil {
 		head = jsonText(head)
@@ -147,9 +147,9 @@ func dequeue(ctx context.Context, kv sut.KV, op history.Op) history.Op {
 	switch {
 	case err != nil:
 		op.Value = json.RawMessage(head)
-		return complete(op, false, nil, err)
+		return Complete(op, false, nil, err)
 	case !res.Swapped:
-		return complete(op, false, nil, sut.Failed(fmt.Errorf("the queue has changed")))
+		return Complete(op, false, nil, sut.Failed(fmt.Errorf("the queue has changed")))
 	}
-	return complete(op, false, json.RawMessage(head), nil)
+	return Complete(op, false, json.RawMessage(head), nil)
 }

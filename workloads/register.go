@@ -47,6 +47,9 @@ func (Register) Functions() []string { return []string{"read", "write", "cas"} }
 // Needs implements [Workload].
 func (Register) Needs() []sut.Ability { return []sut.Ability{sut.AbleKV} }
 
+// Traits returns the [Traits] of the workload: all its operations are checked live.
+func (Register) Traits() Traits { return Traits{Live: func(*history.Op) bool { return true }} }
+
 // Operations implements [Workload].
 func (Register) Operations(rng *rand.Rand, load Load) Operations {
 	return newRegisterOps(rng, load)
@@ -166,44 +169,44 @@ type casAnswer struct {
 func (Register) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	kv, ok := conn.(sut.KV)
 	if !ok {
-		return complete(op, false, nil, sut.Failed(fmt.Errorf("the system is not a key-value store")))
+		return Complete(op, false, nil, sut.Failed(fmt.Errorf("the system is not a key-value store")))
 	}
 	switch op.F {
 	case "read":
 		v, err := kv.Get(ctx, op.Key)
 		op.Version = v.Version
-		return complete(op, true, registerValue(v), err)
+		return Complete(op, true, registerValue(v), err)
 	case "write":
 		text := padded(string(op.Value))
 		versioned, ok := kv.(sut.VersionedWriter)
 		if !ok {
-			return complete(op, false, nil, kv.Put(ctx, op.Key, text))
+			return Complete(op, false, nil, kv.Put(ctx, op.Key, text))
 		}
 		var err error
 		op.Version, err = versioned.PutVersioned(ctx, op.Key, text)
-		return complete(op, false, nil, err)
+		return Complete(op, false, nil, err)
 	case "cas":
 		return registerCAS(ctx, kv, op)
 	}
-	return complete(op, false, nil, unknownFunction(op))
+	return Complete(op, false, nil, unknownFunction(op))
 }
 
 func registerCAS(ctx context.Context, kv sut.KV, op history.Op) history.Op {
 	var pair [2]json.RawMessage
 	if err := json.Unmarshal(op.Value, &pair); err != nil {
-		return complete(op, false, nil, sut.Failed(fmt.Errorf("cas of %s: %w", op.Value, err)))
+		return Complete(op, false, nil, sut.Failed(fmt.Errorf("cas of %s: %w", op.Value, err)))
 	}
 	res, version, err := swapVersioned(ctx, kv, op.Key, padded(string(pair[0])),
 		padded(string(pair[1])))
 	if err != nil {
-		return complete(op, false, nil, err)
+		return Complete(op, false, nil, err)
 	}
 	op.Version = version
 	answer := casAnswer{Swapped: res.Swapped}
 	if !res.Swapped && res.Found != nil {
 		answer.Found, op.Version = new(registerValue(*res.Found)), res.Found.Version
 	}
-	return complete(op, false, answer, nil)
+	return Complete(op, false, answer, nil)
 }
 
 // swapVersioned does a compare-and-set, and returns the new version if the store supports it.

@@ -129,20 +129,20 @@ func (Set) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	switch op.F {
 	case "read":
 		items, err := conn.(sut.Ranger).Range(ctx, prefix)
-		return complete(op, true, setElements(prefix, items), err)
+		return Complete(op, true, setElements(prefix, items), err)
 	case "add":
 		key, value := prefix+string(op.Value), padded(string(op.Value))
 		guarder, ok := conn.(sut.Guarder)
 		if n, err := strconv.Atoi(string(op.Value)); !ok || err != nil || n%2 == 0 {
-			return complete(op, false, nil, conn.(sut.KV).Put(ctx, key, value))
+			return Complete(op, false, nil, conn.(sut.KV).Put(ctx, key, value))
 		}
 		applied, err := guarder.PutGuarded(ctx, prefix, key, value)
 		if err == nil && !applied {
 			err = sut.Failed(fmt.Errorf("the guard does not hold"))
 		}
-		return complete(op, false, nil, err)
+		return Complete(op, false, nil, err)
 	}
-	return complete(op, false, nil, unknownFunction(op))
+	return Complete(op, false, nil, unknownFunction(op))
 }
 
 // setElements returns the elements found, as JSON. An element whose stored value is wrong becomes a

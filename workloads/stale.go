@@ -23,6 +23,13 @@ func (Stale) Doc() string {
 // Needs implements [Workload].
 func (Stale) Needs() []sut.Ability { return []sut.Ability{sut.AbleKV, sut.AbleStale} }
 
+// Traits returns the [Traits] of the workload.
+func (s Stale) Traits() Traits {
+	t := s.Register.Traits()
+	t.Control = true
+	return t
+}
+
 // Do implements [Workload].
 func (s Stale) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	if op.F != "read" {
@@ -30,5 +37,5 @@ func (s Stale) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op 
 	}
 	v, err := conn.(sut.StaleReader).GetStale(ctx, op.Key)
 	op.Version = v.Version
-	return complete(op, true, registerValue(v), err)
+	return Complete(op, true, registerValue(v), err)
 }

@@ -59,6 +59,10 @@ func (Watch) Doc() string {
 // Model implements [Workload].
 func (Watch) Model() string { return "watch" }
 
+// Traits returns the [Traits] of the workload. It is drawn more often, since no other workload
+// tests watches.
+func (Watch) Traits() Traits { return Traits{Weight: 4} }
+
 // Functions implements [Workload].
 func (Watch) Functions() []string { return []string{"write", "delete", "watch"} }
 
@@ -199,19 +203,19 @@ func (Watch) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	case "read":
 		v, err := readAt(ctx, conn, op)
 		if _, gone := errors.AsType[sut.CompactedError](err); gone {
-			return complete(op, true, compacted, nil)
+			return Complete(op, true, compacted, nil)
 		}
-		return complete(op, true, event{op.Key, registerValue(v), v.Version}, err)
+		return Complete(op, true, event{op.Key, registerValue(v), v.Version}, err)
 	case "write":
 		v, err := conn.(sut.VersionedWriter).PutVersioned(ctx, op.Key, string(op.Value))
-		return complete(op, false, map[string]uint64{"version": v}, err)
+		return Complete(op, false, map[string]uint64{"version": v}, err)
 	case "delete":
 		v, err := conn.(sut.VersionedDeleter).DeleteVersioned(ctx, op.Key)
-		return complete(op, false, map[string]uint64{"version": v}, err)
+		return Complete(op, false, map[string]uint64{"version": v}, err)
 	case "watch":
 		var w watching
 		if err := json.Unmarshal(op.Value, &w); err != nil {
-			return complete(op, true, nil, sut.Failed(err))
+			return Complete(op, true, nil, sut.Failed(err))
 		}
 		ready, err := w.listen(ctx, conn.(sut.Watcher))
 		if err == nil && !ready {
@@ -220,9 +224,9 @@ func (Watch) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		if err != nil && ready {
 			w.Broken, err = err.Error(), nil // keep the events received before the error
 		}
-		return complete(op, true, w, err)
+		return Complete(op, true, w, err)
 	}
-	return complete(op, false, nil, unknownFunction(op))
+	return Complete(op, false, nil, unknownFunction(op))
 }
 
 // readAt reads a key at the version that op names, or else at the newest one.

@@ -1,6 +1,9 @@
 // Package workloads defines what clients do to a store and what they must observe. A [Workload] has
-// a generator of operations, a client that carries them out, and the checkers that judge the
-// results. There is one file per workload.
+// a generator of operations, a client that executes them, and the checkers that judge the history.
+//
+// This package is for users who write a workload of their own. They need [New] with its [Spec],
+// and [Complete]; [Workload] is the full contract, and [Traits] are optional. The other exported
+// names are the built-in workloads, one in each file, and the functions that look them up.
 package workloads
 
 import (
@@ -40,7 +43,8 @@ type Workload interface {
 	// Checkers returns the checkers of the promise.
 	Checkers() []check.Checker
 	// Deeds returns the effects of an operation with outcome how on the keys of the store; see
-	// [check.Deeds].
+	// [check.Effects]. A workload that returns false for every operation, as those of [New] do, is
+	// not compared with the log in the traces of nodes.
 	Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool)
 }
 
@@ -59,21 +63,33 @@ type Operations interface {
 	Final() []history.Op
 }
 
-// All lists the workloads in order of their names.
+// All lists the built-in workloads in order of their names.
 func All() []Workload {
 	return []Workload{Append{}, Bank{}, Counter{}, Retry{}, Lease{}, Lock{}, Membership{}, Mixed{},
 		Queue{}, Register{}, Stale{}, Set{}, Watch{}}
 }
 
-// Fits returns an error that names what w needs and s does not support, or nil.
+// Fits returns an error that names what w needs and s does not support, or what the [Spec] of w
+// lacks. It returns nil if w can run on s.
 func Fits(w Workload, s sut.System) error {
+	if spec, ok := w.(interface{ validate() error }); ok {
+		if err := spec.validate(); err != nil {
+			return err
+		}
+	}
 	if fitted, ok := w.(Fitted); ok {
 		w = fitted.For(s)
 	}
 	needs := w.Needs()
-	if whole, err := Named(w.Name()); err == nil && runsNatively(s, whole) {
-		needs = slices.DeleteFunc(needs, func(a sut.Ability) bool {
-			return slices.Contains(whole.Needs(), a) // w may be a variant that needs more
+	if runsNatively(s, w) {
+		// The clients replace what the plain workload needs. A variant of a built-in workload has the
+		// same name, and may need more.
+		plain := w
+		if builtIn, err := Named(w.Name()); err == nil {
+			plain = builtIn
+		}
+		needs = slices.DeleteFunc(slices.Clone(needs), func(a sut.Ability) bool {
+			return slices.Contains(plain.Needs(), a)
 		})
 	}
 	missing := sut.Missing(s, needs)
@@ -93,7 +109,7 @@ func runsNatively(s sut.System, w Workload) bool {
 	return slices.Contains(sut.Abilities(s), sut.AbleAll(w.Name()))
 }
 
-// FitFor returns the names of the workloads that s supports.
+// FitFor returns the names of the built-in workloads that s supports.
 func FitFor(s sut.System) (names []string) {
 	for _, w := range All() {
 		if Fits(w, s) == nil {
@@ -103,7 +119,7 @@ func FitFor(s sut.System) (names []string) {
 	return names
 }
 
-// Named returns a workload by its name. The error lists the existing workloads.
+// Named returns a built-in workload by its name. The error suggests names that exist.
 func Named(name string) (Workload, error) {
 	var names []string
 	for _, w := range All() {

@@ -82,7 +82,8 @@ type Result struct {
 	Checker string `json:"checker"`
 	// Property is the promise in words, e.g. "linearizable reads and writes".
 	Property string `json:"property"`
-	// Term is the field's own name for the promise, e.g. "log matching"; reports fill it in.
+	// Term is the field's own name for the promise, e.g. "log matching". A checker may set it;
+	// reports know the terms of the built-in checkers.
 	Term string `json:"term,omitempty"`
 	// Validity is the verdict.
 	Validity Validity `json:"verdict"`
