@@ -12,10 +12,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
@@ -24,9 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis"
-	"github.com/raftcheck/raftcheck/workloads"
 )
 
 type exploreFlags struct {
@@ -113,63 +109,10 @@ func (f *exploreFlags) space(cmd *cobra.Command) (space explore.Space, err error
 		return space, exit.Usagef("raftcheck test --faults external",
 			"--faults external: explore draws its faults")
 	}
-	if space, err = spaceOf(envOf(cmd).Catalog, f.cfg, cmd.Flags()); err != nil {
+	if space, err = explore.SpaceOf(envOf(cmd).Catalog, f.cfg, cmd.Flags().Changed); err != nil {
 		return space, exit.With(exit.Usage, from.Locate(err))
 	}
 	return space, nil
-}
-
-// ampleTimeLimit is a time limit that is long enough for every kind of fault.
-const ampleTimeLimit = time.Hour
-
-// spaceOf returns what can be varied for the system in cfg.
-func spaceOf(c catalog.Catalog, cfg config.Config, set *pflag.FlagSet) (explore.Space, error) {
-	all := cfg
-	all.TimeLimit = ampleTimeLimit
-	spec, err := run.Resolve(c, all, nil)
-	if b, ok := spec.System.(sut.Bounded); ok && b.MaxNodes() > 0 && !set.Changed("nodes") {
-		cfg.Nodes = min(cfg.Nodes, b.MaxNodes()) // larger clusters are refused, and drawn again
-		all.Nodes = cfg.Nodes
-		spec, err = run.Resolve(c, all, nil)
-	}
-	if err != nil {
-		return explore.Space{}, err
-	}
-	cfg.SystemOptions, cfg.Secrets = spec.Config.SystemOptions, spec.Config.Secrets
-	space := explore.Space{Base: cfg, Faults: spec.Faults, Events: nemesis.EventsOf(spec.System),
-		Workloads: workloadsOf(c, spec.System),
-		Fixed:     func(setting string) bool { return setting != "faults" && set.Changed(setting) }}
-	if quick, ok := spec.System.(sut.Quick); ok {
-		space.Quick = quick.Quick()
-	}
-	varied, ok := spec.System.(sut.Varied)
-	if !ok || set.Changed("faults") { // with other options these faults may break promises
-		return space, nil
-	}
-	for _, v := range varied.Variants() {
-		all.SystemOptions = v.Options
-		if spec, err = run.Resolve(c, all, nil); err != nil {
-			return explore.Space{}, err
-		}
-		space.Variants = append(space.Variants, explore.Variant{Options: v.Options, Quick: v.Quick,
-			Faults: spec.Faults, Nodes: v.Nodes})
-	}
-	return space, nil
-}
-
-// workloadsOf returns the workloads of a search, each as often as it is to be drawn.
-func workloadsOf(c catalog.Catalog, system sut.System) (names []string) {
-	for _, name := range catalog.Names(c.WorkloadsFor(system)) {
-		switch name {
-		case workloads.Stale{}.Name(): // a control that breaks promises on purpose
-		case workloads.Watch{}.Name(), workloads.Lease{}.Name():
-			// No other workload reaches these parts of a store, not even the default one.
-			names = append(names, name, name, name, name)
-		default:
-			names = append(names, name)
-		}
-	}
-	return names
 }
 
 // explorer is a search in progress, and prints its results.
@@ -232,7 +175,7 @@ func (x *explorer) run() error {
 // Each run names its faults, so it would keep them and end without a verdict.
 func (x *explorer) dropUnsupported() error {
 	all := x.search.Space.Base
-	all.TimeLimit = ampleTimeLimit
+	all.TimeLimit = explore.AmpleTimeLimit
 	q, err := x.search.Request(all, nil)
 	if err != nil {
 		return err

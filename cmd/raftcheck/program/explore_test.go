@@ -10,13 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/harness/sut/etcd"
 )
 
 // All valid runs share one row, and only a few examples of the others have one.
@@ -52,32 +48,5 @@ func TestExploreLeavesOutFaultsThatCannotWork(t *testing.T) {
 		if got := leftOut.Match(out); got != want {
 			t.Errorf("--faults %s: left out clock-leap: %v, want %v:\n%s", faults, got, want, out)
 		}
-	}
-}
-
-func TestSearchesPreferWorkloadsThatTheDefaultLacks(t *testing.T) {
-	system, err := etcd.New(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	times := map[string]int{}
-	for _, name := range workloadsOf(catalog.Catalog{}, system) {
-		times[name]++
-	}
-	if times["bank"] != 1 || times["watch"] < 2 || times["lease"] < 2 || times["register-stale"] > 0 {
-		t.Errorf("got %v", times)
-	}
-}
-
-// Of five nodes of dqlite only three vote, so the loss of two may stop it.
-func TestNoClusterIsLargerThanTheSystemAllows(t *testing.T) {
-	cfg := config.Default()
-	cfg.System = "../../../examples/dqlite.yaml"
-	if _, err := run.Resolve(catalog.Catalog{}, cfg, nil); err == nil || !strings.Contains(err.Error(), "at most 3") {
-		t.Errorf("five nodes: got %v", err)
-	}
-	space, err := spaceOf(catalog.Catalog{}, cfg, exploreCmd().Flags())
-	if err != nil || space.Base.Nodes != 3 {
-		t.Errorf("a search has %d nodes, and the error %v", space.Base.Nodes, err)
 	}
 }

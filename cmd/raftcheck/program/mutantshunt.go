@@ -211,7 +211,7 @@ func (h *hunter) search(s *searchResult) error {
 	cfg := config.Default()
 	cfg.TimeLimit, cfg.Faults, cfg.Runtime = exploreLimit, []string{"all"}, h.where
 	cfg.Image, cfg.Seed, cfg.Store = s.Build, s.Seed, filepath.Join(dir, "store")
-	space, err := spaceOf(catalog.Catalog{}, cfg, h.cmd.Flags())
+	space, err := explore.SpaceOf(catalog.Catalog{}, cfg, h.cmd.Flags().Changed)
 	if err != nil {
 		return err
 	}

@@ -60,7 +60,7 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 	if err != nil {
 		return q, exit.With(exit.Usage, from.Locate(err))
 	}
-	if o.failFast && !run.CanFailFast(spec.Workload.Model()) {
+	if o.failFast && !run.CanFailFast(spec.Workload) {
 		return q, exit.Usagef("omit --fail-fast",
 			"--fail-fast: the workload %s can only be checked after the run", spec.Workload.Name())
 	}

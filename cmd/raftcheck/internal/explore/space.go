@@ -14,6 +14,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
@@ -30,6 +31,8 @@ type Space struct {
 	// is drawn twice as often.
 	Faults            []nemesis.Fault
 	Workloads, Events []string
+	// Catalog has the Workloads.
+	Catalog catalog.Catalog
 	// Quick holds options of the system for short timeouts and frequent snapshots, if it has any.
 	Quick map[string]string
 	// Variants are other ways to run the system.
@@ -164,8 +167,10 @@ func (s Space) shape(c config.Config, n int, long bool, rng *rand.Rand) config.C
 	if c.OnEvents == 0 {
 		c.Event = ""
 	}
-	if c.Workload == (workloads.Membership{}).Name() && !s.fixed("workload") && !s.changesMembers(c) {
-		c.Workload = (workloads.Register{}).Name() // it does the same, but has other checkers
+	if w, err := s.Catalog.Workload(c.Workload); err == nil && !s.fixed("workload") {
+		if other := workloads.TraitsOf(w).WithoutMemberChanges; other != nil && !s.changesMembers(c) {
+			c.Workload = other.Name()
+		}
 	}
 	return c
 }

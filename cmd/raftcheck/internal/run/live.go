@@ -12,22 +12,20 @@ import (
 // it.
 type watched struct {
 	harness.Recorder
-	judge *linearizability.Live // nil for models that cannot be judged live
-	model string
-	next  int64
-	found *check.Finding       // the first violation
-	tell  func(*check.Finding) // may be nil
+	judge  *linearizability.Live  // nil for models that cannot be judged live
+	isLive func(*history.Op) bool // whether the judge can judge an operation of a client
+	next   int64
+	found  *check.Finding       // the first violation
+	tell   func(*check.Finding) // may be nil
 }
 
-// CanFailFast reports whether operations of a model can be judged during the run.
-func CanFailFast(model string) bool {
-	return model == workloads.Register{}.Model() || model == workloads.Mixed{}.Model()
-}
+// CanFailFast reports whether operations of a workload can be judged during the run.
+func CanFailFast(w workloads.Workload) bool { return workloads.TraitsOf(w).Live != nil }
 
-// watch adds a live checker to a recorder, if the workload's model has one.
-func watch(rec harness.Recorder, model string, tell func(*check.Finding)) *watched {
-	w := &watched{Recorder: rec, model: model, tell: tell}
-	if CanFailFast(model) {
+// watch adds a live checker to a recorder, if the workload has one.
+func watch(rec harness.Recorder, workload workloads.Workload, tell func(*check.Finding)) *watched {
+	w := &watched{Recorder: rec, isLive: workloads.TraitsOf(workload).Live, tell: tell}
+	if w.isLive != nil {
 		w.judge = linearizability.NewLive()
 	}
 	return w
@@ -40,7 +38,7 @@ func (w *watched) Append(op history.Op) error {
 	}
 	op.Index = w.next
 	w.next++
-	if w.judge == nil || w.found != nil || !workloads.IsLive(w.model, &op) {
+	if w.judge == nil || w.found != nil || op.Process.IsClient() && !w.isLive(&op) {
 		return nil
 	}
 	if w.found = w.judge.Append(op); w.found != nil && w.tell != nil {

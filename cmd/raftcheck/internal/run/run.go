@@ -199,7 +199,7 @@ func (r *running) begin(h history.Header, nodes []sut.Node) (_ harness.Recorder,
 	}
 	r.say("working for %v; first operation %v after the command",
 		r.Config.TimeLimit, time.Since(r.began).Round(time.Millisecond))
-	r.watched = watch(r.recorder, r.Workload.Model(), r.Watch.Anomaly)
+	r.watched = watch(r.recorder, r.Workload, r.Watch.Anomaly)
 	return r.secrets.recorder(r.watched), nil
 }
 

@@ -1,0 +1,64 @@
+package explore
+
+import (
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/nemesis"
+	"github.com/raftcheck/raftcheck/workloads"
+)
+
+// AmpleTimeLimit is a time limit that is long enough for every kind of fault.
+const AmpleTimeLimit = time.Hour
+
+// SpaceOf returns what can be varied for the system in cfg. changed reports whether the user has
+// set a flag.
+func SpaceOf(
+	c catalog.Catalog, cfg config.Config, changed func(flag string) bool,
+) (Space, error) {
+	all := cfg
+	all.TimeLimit = AmpleTimeLimit
+	spec, err := run.Resolve(c, all, nil)
+	if b, ok := spec.System.(sut.Bounded); ok && b.MaxNodes() > 0 && !changed("nodes") {
+		cfg.Nodes = min(cfg.Nodes, b.MaxNodes()) // larger clusters are refused, and drawn again
+		all.Nodes = cfg.Nodes
+		spec, err = run.Resolve(c, all, nil)
+	}
+	if err != nil {
+		return Space{}, err
+	}
+	cfg.SystemOptions, cfg.Secrets = spec.Config.SystemOptions, spec.Config.Secrets
+	space := Space{Base: cfg, Faults: spec.Faults, Events: nemesis.EventsOf(spec.System),
+		Workloads: catalog.Names(workloadsOf(c, spec.System)), Catalog: c,
+		Fixed: func(setting string) bool { return setting != "faults" && changed(setting) }}
+	if quick, ok := spec.System.(sut.Quick); ok {
+		space.Quick = quick.Quick()
+	}
+	varied, ok := spec.System.(sut.Varied)
+	if !ok || changed("faults") { // with other options these faults may break promises
+		return space, nil
+	}
+	for _, v := range varied.Variants() {
+		all.SystemOptions = v.Options
+		if spec, err = run.Resolve(c, all, nil); err != nil {
+			return Space{}, err
+		}
+		space.Variants = append(space.Variants, Variant{Options: v.Options, Quick: v.Quick,
+			Faults: spec.Faults, Nodes: v.Nodes})
+	}
+	return space, nil
+}
+
+// workloadsOf returns the workloads of a search, each as often as it is to be drawn.
+func workloadsOf(c catalog.Catalog, system sut.System) (all []workloads.Workload) {
+	for _, w := range c.WorkloadsFor(system) {
+		if traits := workloads.TraitsOf(w); !traits.Control {
+			all = append(all, slices.Repeat([]workloads.Workload{w}, traits.Weight)...)
+		}
+	}
+	return all
+}

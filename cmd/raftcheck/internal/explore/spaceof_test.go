@@ -1,0 +1,39 @@
+package explore
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/sut/etcd"
+)
+
+func TestSearchesPreferWorkloadsThatTheDefaultLacks(t *testing.T) {
+	system, err := etcd.New(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	times := map[string]int{}
+	for _, name := range catalog.Names(workloadsOf(catalog.Catalog{}, system)) {
+		times[name]++
+	}
+	if times["bank"] != 1 || times["watch"] < 2 || times["lease"] < 2 || times["register-stale"] > 0 {
+		t.Errorf("got %v", times)
+	}
+}
+
+// Of five nodes of dqlite only three vote, so the loss of two may stop it.
+func TestNoClusterIsLargerThanTheSystemAllows(t *testing.T) {
+	cfg := config.Default()
+	cfg.System = "../../../../examples/dqlite.yaml"
+	_, err := run.Resolve(catalog.Catalog{}, cfg, nil)
+	if err == nil || !strings.Contains(err.Error(), "at most 3") {
+		t.Errorf("five nodes: got %v", err)
+	}
+	space, err := SpaceOf(catalog.Catalog{}, cfg, func(string) bool { return false })
+	if err != nil || space.Base.Nodes != 3 {
+		t.Errorf("a search has %d nodes, and the error %v", space.Base.Nodes, err)
+	}
+}
