@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/wait"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
@@ -41,6 +42,7 @@ func together(first, last Effect) Effect {
 func pauseSlowly() fault {
 	return fault{name: "pause-slow", family: "process",
 		doc: "the links become slow, and then the process is suspended", min: 2,
+		harms:     history.PausesProcess | history.SlowsNode,
 		targets:   []Target{Leader, Leader, Follower},
 		needs:     []string{wire.ShapeLinks, wire.SignalProcesses},
 		configure: fixed(aimed(pauseOnSlowLinks))}
@@ -68,6 +70,7 @@ func pauseOnSlowLinks(
 func electionStorm() fault {
 	return fault{name: "messages-storm", family: "messages",
 		doc:     "one leader after the other is cut off while messages arrive in later terms",
+		harms:   history.CutsLinks | history.DisturbsMessages,
 		min:     3, // a majority must be left without the leader
 		targets: []Target{All}, needs: []string{wire.RelayMessages, wire.CutLinks}, lacks: framing,
 		configure: fixed(cutLeadersWhileMessagesAreLate)}
@@ -95,8 +98,9 @@ func cutLeadersWhileMessagesAreLate(ctx context.Context, env *Env, step Step) (E
 
 func slowClockLeader() fault {
 	return fault{name: "clock-leader", family: "clock",
-		doc: "the leader's clock is slow, and it is cut off with a minority, where clients keep reading",
-		min: 3, targets: []Target{LeaderMinority},
+		doc:   "the leader's clock is slow, and it is cut off with a minority, where clients keep reading",
+		harms: history.SetsMonotonicClock | history.CutsLinks,
+		min:   3, targets: []Target{LeaderMinority},
 		needs:     []string{wire.SkewClocks, wire.SkewMonotonic, wire.CutLinks},
 		configure: fixed(aimed(cutOffWithSlowClocks))}
 }
@@ -127,6 +131,7 @@ func cutOffWithSlowClocks(
 func staleFollower() fault {
 	return fault{name: "reactive-stale-follower", family: "reactive",
 		doc:     "a follower that was cut off is reconnected when the leader is killed",
+		harms:   reactionHarms,
 		min:     3, // without the leader, and at first without the follower, a majority must be left
 		targets: []Target{Follower, Minority}, needs: []string{wire.CutLinks, wire.SignalProcesses},
 		standard: true, reacts: true, configure: fixed(reconnectAndKillLeader)}
@@ -163,7 +168,8 @@ func leaderReturns() fault {
 	return fault{name: "reactive-leader-returns", family: "reactive",
 		doc: "the leader is replaced and leads again, while a follower that was cut off keeps its " +
 			"old log",
-		min: 5, targets: []Target{Leader}, needs: []string{wire.CutLinks}, lacks: transfers,
+		harms: reactionHarms,
+		min:   5, targets: []Target{Leader}, needs: []string{wire.CutLinks}, lacks: transfers,
 		reacts: true, configure: fixed(aimed(replaceLeaderForAWhile))}
 }
 
@@ -227,8 +233,9 @@ func leadAgain(ctx context.Context, env *Env, to sut.NodeID) (from sut.NodeID, e
 
 func transferToPausedFault() fault {
 	return fault{name: "reactive-lost-heir", family: "reactive",
-		doc: "the leader is asked to transfer leadership to a suspended follower",
-		min: 3, targets: []Target{Follower}, needs: []string{wire.SignalProcesses}, lacks: transfers,
+		doc:   "the leader is asked to transfer leadership to a suspended follower",
+		harms: reactionHarms,
+		min:   3, targets: []Target{Follower}, needs: []string{wire.SignalProcesses}, lacks: transfers,
 		reacts: true, configure: fixed(transferToPausedNode)}
 }
 

@@ -9,62 +9,68 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/wait"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 func disks() []fault {
-	disk := func(name, doc string, configure func(*settings) injector, targets ...Target) fault {
-		return fault{name: "disk-" + name, family: "disk", doc: doc, targets: targets,
+	disk := func(
+		name, doc string, harms history.Harms, configure func(*settings) injector, targets ...Target,
+	) fault {
+		return fault{name: "disk-" + name, family: "disk", doc: doc, harms: harms, targets: targets,
 			needs: []string{wire.BreakDisks}, configure: configure}
 	}
 	some := []Target{Leader, Follower, Minority}
 	most := []Target{Leader, Follower, Minority, All, All}
-	damaged := func(name, doc string, configure func(*settings) injector) fault {
-		f := disk(name, doc, configure, Leader, Follower)
+	damaged := func(name, doc string, harms history.Harms, configure func(*settings) injector) fault {
+		f := disk(name, doc, harms|history.FailsDisk|history.CutsLinks, configure, Leader, Follower)
 		f.min, f.needs = 3, append(f.needs, wire.CutLinks) // a majority must be left
 		return f
 	}
 	// Operators make these mistakes. The documentation of some stores permits the behaviour that
 	// clients then see, such as a node forming a new cluster whose data is later lost.
 	mistake := func(name, doc string, configure func(*settings) injector) fault {
-		f := damaged(name, doc+"; then it gets its own ones back", configure)
+		f := damaged(name, doc+"; then it gets its own ones back", history.ShortensFiles, configure)
 		f.optional = true
 		return f
 	}
-	power := disk("power", "the power fails: what was not synced is lost", powerFailure(false),
-		most...)
+	power := disk("power", "the power fails: what was not synced is lost",
+		history.EndsProcess|history.LosesData, powerFailure(false), most...)
 	power.usual = true
-	stall := disk("stall", "no fsync returns until the disk is healed",
+	stall := disk("stall", "no fsync returns until the disk is healed", history.SlowsDisk,
 		fixed(breakDisk(badDisk{draw: stalled})), Leader, Leader, Follower, Minority)
 	stall.solitary = true // no signal ends or stops a process that waits for an fsync
 	return []fault{
 		power,
-		disk("torn", "the power fails in the middle of a write, and tears it", powerFailure(true),
-			most...),
+		disk("torn", "the power fails in the middle of a write, and tears it",
+			history.EndsProcess|history.LosesData, powerFailure(true), most...),
 		disk("eio", "writes or fsync fail with EIO; then the node is restarted",
+			history.FailsDisk|history.LosesData,
 			func(s *settings) injector {
 				fs, _ := s.choice("fs", "the file system whose errors are imitated", wire.FileSystems()...)
 				return breakDisk(badDisk{draw: failing, restart: true, reverts: fs == wire.Btrfs})
 			}, some...),
 		disk("read", "the node is restarted on a disk whose reads fail with EIO, and later on a healthy "+
-			"one", fixed(breakDisk(badDisk{draw: unreadable, restart: true, reread: true})), some...),
+			"one", history.FailsDisk,
+			fixed(breakDisk(badDisk{draw: unreadable, restart: true, reread: true})), some...),
 		disk("full", "writes fail with ENOSPC; then the node is restarted", // some stores need a restart
+			history.FailsDisk|history.LosesData|history.FillsDisk,
 			fixed(breakDisk(badDisk{draw: full, restart: true})), some...),
-		disk("slow", "each fsync takes 20 to 300 ms longer", fixed(breakDisk(badDisk{draw: slowSync})),
-			some...),
+		disk("slow", "each fsync takes 20 to 300 ms longer", history.SlowsDisk,
+			fixed(breakDisk(badDisk{draw: slowSync})), some...),
 		stall,
 		damaged("flip", "a bit in a stopped node's files flips; it is started alone, then repaired",
-			fixed(damage(inFiles("flip")))),
+			history.FailsDisk, fixed(damage(inFiles("flip")))),
 		damaged("truncate", "a stopped node's file loses its end; it is started alone, then repaired",
-			fixed(damage(inFiles("truncate")))),
+			history.ShortensFiles, fixed(damage(inFiles("truncate")))),
 		mistake("empty", "a node is started alone without its files", fixed(damage(inFiles("empty")))),
 		mistake("old", "a node is started alone with its files of some time ago", backup),
 		mistake("foreign", "a node is started alone with the files of another member",
 			fixed(swap(copyOtherMember))),
 		disk("fsync", "fsync fails twice, a node that exits is started again, and then the power fails",
-			fixed(aimed(failSyncs)), All, Majority, Leader, Minority),
+			history.FailsDisk|history.LosesData, fixed(aimed(failSyncs)), All, Majority, Leader, Minority),
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
@@ -77,6 +78,8 @@ type injector func(ctx context.Context, env *Env, step Step) (Effect, error)
 // names.
 type fault struct {
 	name, family, doc string
+	// harms is what the fault may do to its nodes. Checkers excuse nothing else.
+	harms history.Harms
 	// targets is the result of Targets; min is the smallest size of the cluster, 0 for one node.
 	targets []Target
 	min     int
@@ -149,6 +152,9 @@ func (f fault) Targets() []Target {
 	}
 	return f.targets
 }
+
+// Harms returns what the fault may do to the nodes that it affects.
+func (f fault) Harms() history.Harms { return f.harms }
 
 // MinNodes returns how many nodes the cluster must have.
 func (f fault) MinNodes() int { return f.min }

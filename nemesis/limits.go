@@ -7,18 +7,22 @@ import (
 	"syscall"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 func resources() []fault {
-	little := func(name, doc string, configure func(*settings) func(*rand.Rand) cluster.Limits) fault {
-		return fault{name: name, family: "resources", doc: doc,
+	little := func(
+		name, doc string, harms history.Harms,
+		configure func(*settings) func(*rand.Rand) cluster.Limits,
+	) fault {
+		return fault{name: name, family: "resources", doc: doc, harms: harms,
 			targets: []Target{Leader, Follower, Minority}, needs: []string{wire.LimitNodes},
 			configure: func(s *settings) injector { return limit(configure(s)) }}
 	}
 	return []fault{
-		little("cpu", "the node gets 2 to 20 % of a processor",
+		little("cpu", "the node gets 2 to 20 % of a processor", history.SlowsNode,
 			func(s *settings) func(*rand.Rand) cluster.Limits {
 				share, set := s.number("share", "of a processor", 0.01, 64)
 				return func(rng *rand.Rand) cluster.Limits {
@@ -29,6 +33,7 @@ func resources() []fault {
 				}
 			}),
 		little("memory", "the node gets 24 to 64 MiB of memory; the kernel may kill it",
+			history.LimitsMemory,
 			func(s *settings) func(*rand.Rand) cluster.Limits {
 				mib, set := s.number("mib", "MiB of memory", 6, 1<<20)
 				return func(rng *rand.Rand) cluster.Limits {

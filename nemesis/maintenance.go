@@ -10,11 +10,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
 func maintenances() []fault {
-	return []fault{{name: "maintenance", family: "maintenance",
+	return []fault{{name: "maintenance", family: "maintenance", harms: history.HarmsNothing,
 		doc: "the node repeatedly does maintenance work: it compacts, defragments, takes a snapshot " +
 			"or whatever its system defines",
 		targets: []Target{Leader, Follower, All}, lacks: maintenanceWork,

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -16,6 +17,7 @@ import (
 func memberships() []fault {
 	change := func(name, doc string, min int, inject injector, targets ...Target) fault {
 		return fault{name: "membership-" + name, family: "membership", doc: doc, min: min,
+			harms:   history.ChangesMembers,
 			targets: targets, needs: []string{wire.SignalProcesses}, lacks: changeable,
 			majority: always, available: true, changesMembers: true, configure: fixed(inject)}
 	}
@@ -41,6 +43,7 @@ func memberships() []fault {
 	swap.spares = sameNumber
 	transfer := change("transfer", "the leader transfers leadership to a follower", 2,
 		onMembers(transferLeader), Follower)
+	transfer.harms = history.HarmsNothing // the members stay
 	transfer.lacks, transfer.usual = transfers, true
 	exchange := change("exchange", "a minority of the members is replaced by other nodes in one "+
 		"change, and later changed back", 5, onMembers(exchangeMembers),

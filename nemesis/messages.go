@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -18,7 +19,7 @@ func messageFaults() []fault {
 	some := func(
 		name, doc string, draw func(*rand.Rand) cluster.MessageFaults, keys ...string,
 	) fault {
-		return fault{name: "messages-" + name, family: "messages",
+		return fault{name: "messages-" + name, family: "messages", harms: history.DisturbsMessages,
 			doc: "some messages between nodes " + doc, min: 2, targets: []Target{All, Leader, Follower},
 			needs: []string{wire.RelayMessages}, lacks: framing,
 			configure: func(s *settings) injector {

@@ -128,7 +128,7 @@ func (n *Nemesis) Next(now time.Duration, _ int) (history.Op, generator.State) {
 // invocation returns the value of the history's invoke entry. It says so if a majority keeps
 // working during the fault.
 func (n *Nemesis) invocation(p *planned) Value {
-	v := Value{Step: p.step.ID, Target: p.step.Target, Action: "inject"}
+	v := Value{Step: p.step.ID, Target: p.step.Target, Action: "inject", Harms: p.fault.harms}
 	if p.heal {
 		v.Action = "heal"
 	}
@@ -190,6 +190,8 @@ type Value struct {
 	During  map[sut.NodeID]history.Effect `json:"during,omitempty"`
 	// Chosen holds the random choices of an injection, see [Schedule.Repeat].
 	Chosen Choices `json:"chosen,omitempty"`
+	// Harms is what the fault declares that it may do. It is set in the invocation, too.
+	Harms history.Harms `json:"harms,omitempty"`
 }
 
 func (v Value) op(f string) history.Op {

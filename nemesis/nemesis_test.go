@@ -219,6 +219,9 @@ func TestEveryFaultIsInjectedVerifiedAndHealed(t *testing.T) {
 						t.Errorf("injected: %+v", in)
 					}
 					out := act(t, n)
+					if want := dataOf(f).harms; in.Harms != want || out.Harms != want {
+						t.Errorf("recorded harms: got %v and %v, want %v", in.Harms, out.Harms, want)
+					}
 					if out.Outcome != Healed || out.Majority == nil || !*out.Majority {
 						t.Errorf("healed: %+v", out)
 					}
@@ -406,4 +409,13 @@ func TestASkippedFaultLeavesNothingBehind(t *testing.T) {
 			t.Errorf("%v are still cut", cut)
 		}
 	})
+}
+
+// A fault without harms would excuse nothing, and the store would be blamed for what it does.
+func TestEveryFaultDeclaresItsHarms(t *testing.T) {
+	for _, f := range Faults() {
+		if dataOf(f).harms == 0 {
+			t.Errorf("%s declares no harms", f.Name())
+		}
+	}
 }

@@ -7,29 +7,34 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 func networks() []fault {
 	links := func(
-		name, doc string, draw func(*rand.Rand) cluster.Link, keys []string, targets ...Target,
+		name, doc string, harms history.Harms, draw func(*rand.Rand) cluster.Link, keys []string,
+		targets ...Target,
 	) fault {
 		return fault{name: "network-" + name, family: "network", doc: doc, min: 2, targets: targets,
-			needs: []string{wire.ShapeLinks}, configure: func(s *settings) injector {
+			harms: harms, needs: []string{wire.ShapeLinks}, configure: func(s *settings) injector {
 				set := linkSettings(s, keys)
 				way, _ := s.choice("way", "on which way only, for the target", "hear", "speak")
 				return degrade(way, "link", draw, set, shape)
 			}}
 	}
 	return []fault{
-		links("slow", "packets are late by 20 to 400 ms, with jitter", slow, []string{"delay", "jitter"},
-			Leader, Follower, All),
-		links("loss", "5 to 40 % of packets are lost", lossy, []string{"loss"}, Leader, Minority, All),
-		links("rate", "links carry 64 to 512 kbit/s", thin, []string{"rate"}, Leader, Follower, All),
-		links("jam", "packets are held back, and arrive late, all at once",
+		links("slow", "packets are late by 20 to 400 ms, with jitter", history.SlowsNode,
+			slow, []string{"delay", "jitter"}, Leader, Follower, All),
+		links("loss", "5 to 40 % of packets are lost", history.DisturbsMessages,
+			lossy, []string{"loss"}, Leader, Minority, All),
+		links("rate", "links carry 64 to 512 kbit/s", history.SlowsNode,
+			thin, []string{"rate"}, Leader, Follower, All),
+		links("jam", "packets are held back, and arrive late, all at once", history.SlowsNode,
 			func(*rand.Rand) cluster.Link { return cluster.Link{Hold: true} }, nil, Leader, Follower),
-		links("chaos", "packets are delayed, lost, duplicated and reordered, all at once", chaotic,
+		links("chaos", "packets are delayed, lost, duplicated and reordered, all at once",
+			history.SlowsNode|history.DisturbsMessages, chaotic,
 			[]string{"delay", "jitter", "loss", "duplicate", "reorder"}, Leader, Follower, All),
 		flap(), resetLinks(),
 	}
@@ -154,6 +159,7 @@ func degradingLinks() kind {
 func resetLinks() fault {
 	return fault{name: "network-reset", family: "network",
 		doc: "connections between nodes are reset; the nodes can reconnect", min: 2,
+		harms:   history.DisturbsMessages,
 		targets: []Target{Leader, Follower, All}, needs: []string{wire.ResetLinks},
 		configure: fixed(aimed(reset))}
 }

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -13,12 +14,14 @@ import (
 func operators() []fault {
 	twice := fault{name: "start-twice", family: "operator",
 		doc:     "the node's program is started a second time, with the same data and addresses",
+		harms:   history.HarmsNothing, // the first process keeps running
 		targets: []Target{Leader, Follower}, needs: []string{wire.SignalProcesses}, majority: always,
 		available: true,
 		configure: fixed(onTarget(func(*chooser) harm { return harm{doubled: true} }))}
 	// Other faults find a node by its first address. Some stores take it for the node's identity.
 	elsewhere := fault{name: "start-elsewhere", family: "operator",
 		doc:     "the node is started with its data at another address, and later at its own again",
+		harms:   history.EndsProcess | history.CutsLinks | history.Misconfigures,
 		targets: []Target{Leader, Follower}, needs: []string{wire.SignalProcesses, wire.CutLinks},
 		majority: never, solitary: true, optional: true, configure: fixed(aimed(startElsewhere))}
 	return []fault{twice, elsewhere}

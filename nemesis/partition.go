@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -15,6 +16,7 @@ import (
 func partitions() []fault {
 	links := func(name, doc string, min int, inject injector, targets ...Target) fault {
 		return fault{name: "partition-" + name, family: "partition", doc: doc, min: min,
+			harms:   history.CutsLinks,
 			targets: targets, needs: []string{wire.CutLinks}, configure: fixed(inject)}
 	}
 	leader := links("leader", "the leader can talk to no other node", 2, isolate, Leader)

@@ -7,30 +7,34 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 func processes() []fault {
-	process := func(name, doc string, inject injector, targets ...Target) fault {
-		return fault{name: name, family: "process", doc: doc, targets: targets,
+	process := func(
+		name, doc string, harms history.Harms, inject injector, targets ...Target,
+	) fault {
+		return fault{name: name, family: "process", doc: doc, harms: harms, targets: targets,
 			needs: []string{wire.SignalProcesses}, configure: fixed(inject)}
 	}
 	some := []Target{Leader, Leader, Follower, Minority}
-	paused := process("pause", "the process is suspended without noticing it", pause, some...)
+	paused := process("pause", "the process is suspended without noticing it",
+		history.PausesProcess, pause, some...)
 	paused.standard, paused.essential, paused.deposes = true, true, true
-	killed := process("kill", "the process is killed, and started again with its data", kill,
-		append(some, All)...)
+	killed := process("kill", "the process is killed, and started again with its data",
+		history.EndsProcess, kill, append(some, All)...)
 	killed.standard, killed.deposes = true, true
 	frozen := process("freeze", "the process is suspended, and signals cannot continue it",
-		signal(freeze), some...)
+		history.PausesProcess, signal(freeze), some...)
 	frozen.needs = []string{wire.FreezeProcesses}
 	return []fault{
 		paused, killed,
-		process("kill-all", "all processes are killed at once", kill, All),
+		process("kill-all", "all processes are killed at once", history.EndsProcess, kill, All),
 		killLoop(),
 		process("stop", "the process gets SIGTERM, as from its operator, and is started again",
-			terminate, some...),
+			history.EndsProcess, terminate, some...),
 		rollingRestart(), upgrade(), frozen, pauseSlowly(),
 	}
 }

@@ -8,15 +8,20 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
+
+// reactionHarms is the harms of the faults that provoke an election and then disturb it.
+const reactionHarms = history.EndsProcess | history.CutsLinks | history.PausesProcess
 
 // reactions returns the faults that react to an event. Classic bugs of Raft show at such moments,
 // which random faults rarely hit.
 func reactions() []fault {
 	reaction := func(name, doc string, provoke injector, on string, strike injector) fault {
 		return fault{name: "reactive-" + name, family: "reactive", doc: doc, reacts: true,
+			harms:   reactionHarms,
 			min:     5, // two nodes fail
 			targets: []Target{Leader}, needs: []string{wire.CutLinks, wire.SignalProcesses},
 			lacks:     traceOf(on),
@@ -29,6 +34,7 @@ func reactions() []fault {
 		"all members are replaced, and the leader is killed when both sets begin to decide",
 		nil, "joint", nil)
 	config.configure = fixed(react(onMembers(swapMembers), "joint", kill, true))
+	config.harms = history.EndsProcess | history.ChangesMembers
 	config.lacks = func(s sut.System) string { return cmp.Or(changeable(s), traceOf("joint")(s)) }
 	config.min, config.targets, config.spares = 3, []Target{All}, sameNumber // no other node is down
 	return []fault{

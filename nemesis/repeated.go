@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -24,6 +25,7 @@ type rhythm struct {
 func flap() fault {
 	return fault{name: "network-flap", family: "network",
 		doc: "links are cut and restored, several times a second", min: 2,
+		harms:   history.CutsLinks | history.DisturbsMessages,
 		targets: []Target{Leader, Follower, Minority}, needs: []string{wire.CutLinks},
 		configure: repeated(isolate, rhythm{least: 50 * time.Millisecond})}
 }
@@ -31,6 +33,7 @@ func flap() fault {
 func killLoop() fault {
 	return fault{name: "kill-loop", family: "process",
 		doc:     "the process is killed soon after each start, again and again",
+		harms:   history.EndsProcess,
 		targets: []Target{Leader, Follower, Minority}, needs: []string{wire.SignalProcesses},
 		configure: repeated(kill, rhythm{on: time.Millisecond, least: 20 * time.Millisecond})}
 }
@@ -38,6 +41,7 @@ func killLoop() fault {
 func strobe() fault {
 	return fault{name: "clock-strobe", family: "clock",
 		doc:     "the wall clock jumps back and forth, many times a second",
+		harms:   history.SetsWallClock,
 		targets: []Target{Leader, Follower, Minority}, needs: []string{wire.SkewClocks},
 		configure: repeated(skewClocks(jump, nil), rhythm{least: 5 * time.Millisecond})}
 }

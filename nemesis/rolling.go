@@ -7,15 +7,16 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 func rollingRestart() fault {
 	return fault{name: "rolling-restart", family: "process", usual: true, lengthy: true,
-		doc:      "the nodes are restarted one after the other, as in an upgrade",
-		majority: always,
-		targets:  []Target{All}, needs: []string{wire.SignalProcesses},
+		doc:   "the nodes are restarted one after the other, as in an upgrade",
+		harms: history.RestartsProcess, majority: always,
+		targets: []Target{All}, needs: []string{wire.SignalProcesses},
 		configure: fixed(restartInTurn("restarted", func(cluster.Host) bool { return true }))}
 }
 
@@ -27,6 +28,7 @@ const UpgradeFault = "upgrade"
 func upgrade() fault {
 	return fault{name: UpgradeFault, family: "process", optional: true, phased: true, majority: always,
 		doc:     "the nodes are restarted one after the other with the build of --upgrade-to",
+		harms:   history.RestartsProcess,
 		targets: []Target{Minority, All}, needs: []string{wire.SignalProcesses},
 		configure: fixed(restartInTurn("upgraded", func(host cluster.Host) bool {
 			u, able := host.(cluster.Upgrader)

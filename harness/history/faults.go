@@ -18,6 +18,10 @@ type Fault struct {
 	// Asked is when its injection began. From is when it was verified to be in effect, and To when it
 	// was verified to be gone; [Never] if it was not.
 	Asked, From, To time.Duration
+	// Harms is what the fault declares that it may do to Nodes; zero in old files.
+	Harms Harms
+	// Custom says that the fault is not built into raftcheck, so that Effects may be incomplete.
+	Custom bool
 	// Effects is what it does to each node from From on; nil in old files.
 	Effects map[string]Effect
 	// FileSystem names the file system whose rules decided what a power failure lost; "" if nothing
@@ -34,6 +38,8 @@ type faultValue struct {
 	Outcome string            `json:"outcome"`
 	Nodes   []string          `json:"nodes"`
 	Effects map[string]Effect `json:"effects"`
+	Harms   Harms             `json:"harms"`
+	Custom  bool              `json:"custom"`
 	// Evidence has another form for each fault.
 	Evidence json.RawMessage `json:"evidence"`
 }
@@ -90,6 +96,7 @@ func (h *History) Faults() []Fault {
 			fs = append(fs, Fault{
 				Name: op.F, Step: v.Step, Nodes: slices.Clone(v.Nodes),
 				Installed: v.Outcome == "installed", Asked: began, From: op.Time, To: Never,
+				Harms: v.Harms, Custom: v.Custom,
 				Effects: v.Effects, FileSystem: v.fileSystem(), Index: op.Index,
 			})
 		case v.Action == "heal" && v.Outcome == "healed":

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 )
 
@@ -91,6 +92,6 @@ func possibleExits(exits []Exit, crashes []string, fits func(*Exit, string) bool
 // may give up when its disk is full, but it has read nothing wrong that could lead to a runtime
 // error.
 func (t *Timeline) excuses(x *Exit, crash string) bool {
-	full := x.Cause >= 0 && harmOf(t.Faults[x.Cause].Name).is(fillsDisk)
+	full := x.Cause >= 0 && t.Faults[x.Cause].Harms.Any(history.FillsDisk)
 	return x.BadDisk && (!full || !strings.HasPrefix(crash, alarm.RuntimeError))
 }

@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"encoding/json"
 	"slices"
 	"time"
 
@@ -10,9 +11,9 @@ import (
 // This file decides what faults excuse. Checkers query it, since they cannot see what a fault does.
 
 // mayHave reports whether a fault with any of the harms in h may have been in force during s.
-func (t *Timeline) mayHave(h harm, s Stretch) bool {
+func (t *Timeline) mayHave(h history.Harms, s Stretch) bool {
 	for _, f := range t.During(s) {
-		if harmOf(f.Name).is(h) {
+		if f.Harms.Any(h) {
 			return true
 		}
 	}
@@ -24,14 +25,16 @@ func (t *Timeline) mayHave(h harm, s Stretch) bool {
 func (t *Timeline) MayRefuseWrites(s Stretch) bool { return t.mayHave(hitsDisk, s) }
 
 // HadWrongClock reports whether the clock of a node may have been wrong at a moment of s.
-func (t *Timeline) HadWrongClock(s Stretch) bool { return t.mayHave(setsWallClock|setsTimers, s) }
+func (t *Timeline) HadWrongClock(s Stretch) bool {
+	return t.mayHave(history.SetsWallClock|history.SetsMonotonicClock, s)
+}
 
 // MustChangeMembers reports whether nothing excuses a change of members that does not succeed
 // during s: the only fault, if any, is that change, and no process exited.
 func (t *Timeline) MustChangeMembers(s Stretch) bool {
 	faults := 0
 	for _, f := range t.During(s) {
-		if faults++; faults > 1 || !harmOf(f.Name).only(changesMembers) {
+		if faults++; faults > 1 || !only(f.Harms, history.ChangesMembers) {
 			return false
 		}
 	}
@@ -60,7 +63,7 @@ func (t *Timeline) SlowMinorities(n int, before time.Duration) []history.Fault {
 		leader := t.Leader(f.From)
 		return !f.Installed || f.To == history.Never || len(f.Nodes) == 0 || 2*len(f.Nodes) >= n ||
 			leader == "" || slices.Contains(f.Nodes, leader) ||
-			!harmOf(f.Name).only(ends|pauses|slows|slowsDisk)
+			!only(f.Harms, history.EndsProcess|history.PausesProcess|history.SlowsNode|history.SlowsDisk)
 	})
 }
 
@@ -74,14 +77,22 @@ type Attempts struct {
 
 // Attempted returns the attempts of a run.
 func Attempted(h *history.History) Attempts {
-	var all harm
+	var all history.Harms
 	for op := range h.Ops.Others() {
-		if op.Process == history.Nemesis {
-			all |= harmOf(op.F)
+		if op.Process != history.Nemesis {
+			continue
 		}
+		var v struct {
+			Harms history.Harms `json:"harms"`
+		}
+		_ = json.Unmarshal(op.Value, &v) // an unreadable value declares no harms
+		all |= harmsOf(op.F, v.Harms)
 	}
-	return Attempts{ShortenFiles: all.is(shortensFiles), ChangeMembers: all.is(changesMembers),
-		SetOnlyWallClocks: all.is(setsWallClock) && !all.is(setsTimers)}
+	return Attempts{
+		ShortenFiles:      all.Any(history.ShortensFiles),
+		ChangeMembers:     all.Any(history.ChangesMembers),
+		SetOnlyWallClocks: all.Any(history.SetsWallClock) && !all.Any(history.SetsMonotonicClock),
+	}
 }
 
 // OwnTrouble reports whether raftcheck itself caused the error of c.

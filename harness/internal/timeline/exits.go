@@ -66,7 +66,7 @@ func (t *Timeline) addExits(h *history.History) {
 		state, restarted := Exited, t.HealedAll(at)
 		if x.Killed {
 			state, restarted = Stopped, at
-			if x.Cause >= 0 && !harmOf(t.Faults[x.Cause].Name).is(restarts) {
+			if x.Cause >= 0 && !t.Faults[x.Cause].Harms.Any(history.RestartsProcess) {
 				restarted = t.Faults[x.Cause].To
 			}
 		}
@@ -105,13 +105,13 @@ func (t *Timeline) explain(x *Exit) {
 	x.BadDisk = did.DiskBroken || x.Observation.BadDisk || x.Asked && !x.Killed
 	switch {
 	case x.Killed:
-		x.Cause = t.inForce(node, at, ends|restarts|failsDisk|losesData)
+		x.Cause = t.inForce(node, at, stopsProcess|history.FailsDisk|history.LosesData)
 		return
 	case x.BadDisk:
-		x.Cause = t.inForce(node, at, failsDisk)
+		x.Cause = t.inForce(node, at, history.FailsDisk)
 		return
 	case did.MemoryLimited:
-		x.Cause = t.inForce(node, at, limitsMemory)
+		x.Cause = t.inForce(node, at, history.LimitsMemory)
 		return
 	case t.Lost != nil && x.Code == killedCode && (t.Lost.Op.Time-at).Abs() <= agentSlack:
 		x.Cause = Raftcheck // the agent owns the node's environment
@@ -119,18 +119,19 @@ func (t *Timeline) explain(x *Exit) {
 	}
 	x.Cause = Itself
 	for i, f := range t.Faults {
-		does := harmOf(f.Name)
+		does := f.Harms
 		if !slices.Contains(f.Nodes, node) {
 			continue
 		}
 		// A launcher whose child was killed exits with a code of its own.
-		if does&^losesData == ends && f.Asked <= at && at <= f.From {
+		if does&^history.LosesData == history.EndsProcess && f.Asked <= at && at <= f.From {
 			x.Cause, x.Killed = Cause(i), true
 		}
-		if does.is(misconfigures) && f.Asked <= at && at <= f.To {
+		if does.Any(history.Misconfigures) && f.Asked <= at && at <= f.To {
 			x.Cause = Cause(i)
 		}
-		if does == limitsMemory && x.OOM && f.From-memorySlack <= at && at-memorySlack <= f.To {
+		if does == history.LimitsMemory && x.OOM &&
+			f.From-memorySlack <= at && at-memorySlack <= f.To {
 			x.Cause = Cause(i)
 		}
 	}
@@ -144,12 +145,12 @@ func (t *Timeline) explain(x *Exit) {
 
 // inForce returns the last fault in force on a node, preferring one with a harm in some;
 // [Raftcheck] if there was none.
-func (t *Timeline) inForce(node string, at time.Duration, some harm) Cause {
+func (t *Timeline) inForce(node string, at time.Duration, some history.Harms) Cause {
 	last, likely := Raftcheck, Raftcheck
 	for cause, f := range t.During(Stretch{at, at}) {
-		if slices.Contains(f.Nodes, node) && harmOf(f.Name) != 0 {
+		if slices.Contains(f.Nodes, node) && f.Harms != 0 {
 			last = cause
-			if harmOf(f.Name).is(some) {
+			if f.Harms.Any(some) {
 				likely = cause
 			}
 		}
@@ -173,7 +174,7 @@ type Damage struct {
 // node that had ended by then.
 func (t *Timeline) Damage(node string, at time.Duration, booting bool) (worst Damage, ok bool) {
 	for _, f := range t.Faults {
-		d, done := Damage{f, booting && harmOf(f.Name).is(losesData)}, f.To
+		d, done := Damage{f, booting && f.Harms.Any(history.LosesData)}, f.To
 		if d.OnDisk {
 			done = f.From
 		}

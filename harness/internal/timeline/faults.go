@@ -32,14 +32,14 @@ func (t *Timeline) addFaults() {
 }
 
 // under returns the state of a node under a fault and, for [Cut], the nodes that cannot reach it.
-// It falls back to the fault's name for older histories, which list only the target nodes, and for
+// It falls back to the fault's harms for older histories, which list only the target nodes, and for
 // repeated faults, whose first effect does not describe them.
 func (t *Timeline) under(f *history.Fault, node string) (State, []string) {
 	named := slices.Contains(f.Nodes, node)
 	e := f.Effects[node]
 	if f.Effects == nil || e.Repeated {
 		if named {
-			return stateUnder(harmOf(f.Name)), nil
+			return stateUnder(f.Harms), nil
 		}
 		return Serving, nil
 	}
@@ -75,17 +75,17 @@ func (t *Timeline) under(f *history.Fault, node string) (State, []string) {
 }
 
 // stateUnder returns the state of a node under a fault with the harms h.
-func stateUnder(h harm) State {
+func stateUnder(h history.Harms) State {
 	switch {
-	case h.only(restarts | changesMembers): // it is over as soon as it has been seen
-		return Serving
-	case h.is(ends):
+	case only(h, history.RestartsProcess|history.ChangesMembers):
+		return Serving // the fault is over as soon as it has been seen
+	case h.Any(history.EndsProcess):
 		return Stopped
-	case h.is(pauses):
+	case h.Any(history.PausesProcess):
 		return Paused
-	case h.is(failsDisk):
+	case h.Any(breaksDisk):
 		return BadDisk
-	case h.is(cuts):
+	case h.Any(history.CutsLinks):
 		return Cut
 	case h != 0:
 		return Slowed

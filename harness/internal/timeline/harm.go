@@ -1,111 +1,107 @@
 package timeline
 
-import "strings"
+import (
+	"cmp"
 
-// harm is the set of effects that a fault can have on its target nodes.
-type harm uint32
-
-const (
-	// ends: their processes end, and start again when the fault is healed.
-	ends harm = 1 << iota
-	// restarts: their processes end, and start again at once.
-	restarts
-	// pauses: their processes are suspended.
-	pauses
-	// cuts: some nodes or clients cannot reach them.
-	cuts
-	// slows: their links or processors are slow.
-	slows
-	// garbles: packets or messages get lost, or arrive twice or out of order.
-	garbles
-	// failsDisk: their disks answer with errors, or have damaged files.
-	failsDisk
-	// slowsDisk: their disks are slow.
-	slowsDisk
-	// losesData: something that they had written is missing on their disks from then on.
-	losesData
-	// shortensFiles: files lost their ends, which looks like writes that a crash cut short.
-	shortensFiles
-	// limitsMemory: they get little memory, and the kernel may end them.
-	limitsMemory
-	// setsWallClock: their wall clocks are wrong.
-	setsWallClock
-	// setsTimers: their monotonic clocks are wrong, and timeouts with them.
-	setsTimers
-	// changesMembers: they join or leave the cluster.
-	changesMembers
-	// fillsDisk: their disks refuse to store more, and keep what they have.
-	fillsDisk
-	// misconfigures: they are started with wrong settings, and may refuse to run.
-	misconfigures
-
-	// hitsDisk is any of the harms to a disk.
-	hitsDisk = failsDisk | slowsDisk | losesData
+	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// harms maps fault names to harms. A fault without an entry uses that of the first word of its
-// name.
-var harms = map[string]harm{
-	"kill":            ends,
-	"stop":            ends,
-	"rolling":         restarts,
-	"upgrade":         restarts,
-	"start-twice":     0, // the first process keeps running
-	"start-elsewhere": ends | cuts | misconfigures,
-	"pause":           pauses,
-	"pause-slow":      pauses | slows,
-	"freeze":          pauses,
-	"cpu":             slows,
-	"memory":          limitsMemory,
-	"partition":       cuts,
-	"network-slow":    slows,
-	"network-rate":    slows,
-	"network-jam":     slows,
-	"network-loss":    garbles,
-	"network-chaos":   slows | garbles,
-	"network-flap":    cuts | garbles,
-	"network-reset":   garbles,
-	"messages":        garbles,
-	"messages-storm":  cuts | garbles,
-	"clock-jump":      setsWallClock,
-	"clock-strobe":    setsWallClock,
-	"clock-rate-wall": setsWallClock,
-	"clock-boot":      setsWallClock | restarts,
-	"clock":           setsTimers,
-	"clock-leader":    setsTimers | cuts,
-	"disk-power":      ends | losesData,
-	"disk-torn":       ends | losesData,
-	"disk-fsync":      failsDisk | losesData,
-	"disk-full":       failsDisk | losesData | fillsDisk,
-	"disk-slow":       slowsDisk,
-	"disk-stall":      slowsDisk,
-	"disk-truncate":   failsDisk | cuts | shortensFiles,
-	"disk-flip":       failsDisk | cuts,
-	"disk-empty":      failsDisk | cuts | shortensFiles,
-	"disk-old":        failsDisk | cuts | shortensFiles,
-	"disk-foreign":    failsDisk | cuts | shortensFiles,
-	"disk-read":       failsDisk,
-	"disk":            failsDisk | losesData,
-	"membership":      changesMembers,
-	// The members stay; the leader hands over.
-	"membership-transfer": 0,
-	"maintenance":         0,
-	"reactive":            ends | cuts | pauses,
-	// All members are replaced first.
-	"reactive-config-kill": ends | changesMembers,
-}
+const (
+	// breaksDisk is the harms after which a disk returns errors or wrong data.
+	breaksDisk = history.FailsDisk | history.FillsDisk | history.ShortensFiles
+	// hitsDisk is all harms to a disk.
+	hitsDisk = breaksDisk | history.SlowsDisk | history.LosesData
+	// stopsProcess is the harms that end a process.
+	stopsProcess = history.EndsProcess | history.RestartsProcess
+)
 
-// harmOf returns what a fault of that name can do.
-func harmOf(fault string) harm {
-	if h, known := harms[fault]; known {
-		return h
+// faultsOf returns the faults of a history, each with its harms as [harmsOf] returns them.
+func faultsOf(h *history.History) []history.Fault {
+	faults := h.Faults()
+	for i := range faults {
+		f := &faults[i]
+		f.Harms = harmsOf(f.Name, f.Harms)
+		if f.Custom {
+			f.Effects = nil // the nemesis sees only a part of what a custom fault does
+		}
 	}
-	first, _, _ := strings.Cut(fault, "-")
-	return harms[first]
+	return faults
 }
 
-// is reports whether h has any of the given harms.
-func (h harm) is(some harm) bool { return h&some != 0 }
+// harmsOf returns the harms that a history declares for a fault or, if it declares none, the harms
+// of the released fault with that name. The result is zero if the fault excuses nothing.
+func harmsOf(name string, declared history.Harms) history.Harms {
+	return cmp.Or(declared, releasedHarms(name)) &^ history.HarmsNothing
+}
 
-// only reports whether h has at least one of the given harms, and no others.
-func (h harm) only(these harm) bool { return h != 0 && h&^these == 0 }
+// only reports whether h has at least one of the allowed harms, and no other harm.
+func only(h, allowed history.Harms) bool { return h != 0 && h&^allowed == 0 }
+
+// releasedHarms returns the harms of a fault in a history that was written before faults declared
+// their harms, or zero for any other name. New faults are not added here.
+func releasedHarms(name string) history.Harms {
+	switch name {
+	case "partition-leader", "partition-minority", "partition-halves", "partition-majority",
+		"partition-ring", "partition-bridge", "partition-oneway", "partition-data",
+		"partition-clients", "partition-all":
+		return history.CutsLinks
+	case "partition": // the example in FORMAT.md of released versions
+		return history.CutsLinks
+	case "pause", "freeze":
+		return history.PausesProcess
+	case "kill", "kill-all", "kill-loop", "stop":
+		return history.EndsProcess
+	case "rolling-restart", "upgrade":
+		return history.RestartsProcess
+	case "pause-slow":
+		return history.PausesProcess | history.SlowsNode
+	case "network-slow", "network-rate", "network-jam", "cpu":
+		return history.SlowsNode
+	case "network-loss", "network-reset", "messages-duplicate", "messages-reorder",
+		"messages-late", "messages-loss":
+		return history.DisturbsMessages
+	case "network-chaos":
+		return history.SlowsNode | history.DisturbsMessages
+	case "network-flap", "messages-storm":
+		return history.CutsLinks | history.DisturbsMessages
+	case "clock-jump", "clock-rate-wall", "clock-strobe":
+		return history.SetsWallClock
+	case "clock-boot":
+		return history.SetsWallClock | history.RestartsProcess
+	case "clock-rate", "clock-rate-monotonic", "clock-leap":
+		return history.SetsMonotonicClock
+	case "clock-leader":
+		return history.SetsMonotonicClock | history.CutsLinks
+	case "disk-power", "disk-torn":
+		return history.EndsProcess | history.LosesData
+	case "disk-eio", "disk-fsync":
+		return history.FailsDisk | history.LosesData
+	case "disk-read":
+		return history.FailsDisk
+	case "disk-full":
+		return history.FailsDisk | history.LosesData | history.FillsDisk
+	case "disk-slow", "disk-stall":
+		return history.SlowsDisk
+	case "disk-flip":
+		return history.FailsDisk | history.CutsLinks
+	case "disk-truncate", "disk-empty", "disk-old", "disk-foreign":
+		return history.FailsDisk | history.CutsLinks | history.ShortensFiles
+	case "memory":
+		return history.LimitsMemory
+	case "membership-add", "membership-remove", "membership-replace", "membership-rotate",
+		"membership-swap", "membership-exchange", "membership-crash", "membership-learner",
+		"membership-demote", "membership-beside-dead", "membership-race":
+		return history.ChangesMembers
+	case "membership-transfer", "maintenance", "start-twice":
+		return history.HarmsNothing
+	case "reactive-leader-kill", "reactive-leader-cut", "reactive-leader-pause",
+		"reactive-voter-kill", "reactive-commit-cut", "reactive-stale-follower",
+		"reactive-leader-returns", "reactive-lost-heir":
+		return history.EndsProcess | history.CutsLinks | history.PausesProcess
+	case "reactive-config-kill":
+		return history.EndsProcess | history.ChangesMembers
+	case "start-elsewhere":
+		return history.EndsProcess | history.CutsLinks | history.Misconfigures
+	}
+	return 0
+}

@@ -272,9 +272,9 @@ func minus(nodes, others []string) []string {
 // sparesOthers reports whether a fault certainly leaves the nodes that it does not name as they
 // are, and the links between them.
 func sparesOthers(f *history.Fault) bool {
-	does := harmOf(f.Name)
-	if len(f.Nodes) == 0 || does.is(changesMembers) ||
-		f.Effects == nil && does.is(cuts|slows|garbles) { // an old history does not name all nodes
+	const hitsLinks = history.CutsLinks | history.SlowsNode | history.DisturbsMessages
+	if len(f.Nodes) == 0 || f.Harms.Any(history.ChangesMembers) ||
+		f.Effects == nil && f.Harms.Any(hitsLinks) { // an old history does not name all nodes
 		return false
 	}
 	for node, e := range f.Effects {

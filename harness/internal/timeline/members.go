@@ -53,7 +53,7 @@ func (t *Timeline) addOutsiders(h *history.History) {
 func (t *Timeline) addOutside(node string, from, to time.Duration) {
 	s := Span{State: Outside, From: from, To: to, Cause: Raftcheck}
 	for cause, f := range t.During(Stretch{from, from}) {
-		if harmOf(f.Name).is(changesMembers) {
+		if f.Harms.Any(history.ChangesMembers) {
 			s.Cause = cause
 		}
 	}

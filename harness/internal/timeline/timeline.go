@@ -94,7 +94,7 @@ type Timeline struct {
 
 // New reads the timeline of a history.
 func New(h *history.History) *Timeline {
-	t := &Timeline{Faults: h.Faults(), troubles: map[string][]Span{}, end: h.Ops.End(),
+	t := &Timeline{Faults: faultsOf(h), troubles: map[string][]Span{}, end: h.Ops.End(),
 		starved: Observed(h, history.Starved), changes: changes(h), Reigns: reigns(h)}
 	t.Nodes, t.final = t.nodes(h), Phase(h, "final")
 	if t.boot = Phase(h, "work"); t.boot == history.Never {
