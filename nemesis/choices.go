@@ -92,7 +92,7 @@ func (s Schedule) repeat(h *history.History, exactly bool) Schedule {
 	steps := make([]Step, len(s.Steps))
 	for i, step := range s.Steps {
 		was := injected[step.ID]
-		f, err := Configure(step.Fault, step.Params)
+		f, err := step.configured()
 		data := dataOf(f)
 		aim := exactly && err == nil && step.On == "" && !data.reacts && !data.changesMembers
 		step.Chosen = was.Chosen.without(!aim)
@@ -101,7 +101,8 @@ func (s Schedule) repeat(h *history.History, exactly bool) Schedule {
 		}
 		steps[i] = step
 	}
-	return Schedule{Steps: steps}
+	s.Steps = steps
+	return s
 }
 
 // without returns the choices that are not nodes, or all of them.

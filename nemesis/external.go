@@ -131,7 +131,7 @@ func (n *Nemesis) command(line []byte, now time.Duration) error {
 	case known:
 		return fmt.Errorf("the id %q was used before", c.ID)
 	}
-	step, err := c.step(len(n.external.steps)+1, n.external.max)
+	step, err := c.step(n.catalog, len(n.external.steps)+1, n.external.max)
 	if err != nil {
 		return err
 	}
@@ -146,7 +146,7 @@ func (n *Nemesis) command(line []byte, now time.Duration) error {
 }
 
 // step returns the step for an inject command.
-func (c Command) step(id, nodes int) (Step, error) {
+func (c Command) step(catalog Catalog, id, nodes int) (Step, error) {
 	step := Step{ID: id, Fault: c.Fault, Target: c.Target, Seed: c.Seed, For: time.Second,
 		KeepMajority: c.KeepMajority}
 	if len(c.Params) > 0 {
@@ -162,7 +162,8 @@ func (c Command) step(id, nodes int) (Step, error) {
 			return step, err
 		}
 	}
-	return step, step.complete(document.Value{}, time.Hour, nodes, nil)
+	err := step.complete(catalog, document.Value{}, time.Hour, nodes, nil)
+	return step, err
 }
 
 // ended replies to a command that has finished.

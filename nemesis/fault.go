@@ -56,6 +56,26 @@ func (t Target) exists(nodes int) bool {
 }
 
 // Fault is a way of breaking a cluster. It is immutable; [Effect] describes what it did.
+//
+// A custom fault, which another module passes to [NewCatalog], also has the method
+//
+//	Harms() history.Harms
+//
+// that declares what the fault may do to the nodes in [Effect.Nodes]. Checkers excuse nothing else,
+// and the fault must leave other nodes alone. It finds its nodes with [Env.Resolve], and acts on
+// them through the hosts of [Env.Cluster] or in any other way. It takes its random numbers from
+// [Step.Seed]. It may have two more methods:
+//
+//	MinNodes() int   // the smallest cluster in which it works
+//	Needs() []string // the capabilities that the machine must have, see [Needs]
+//
+// The nemesis does the rest. It handles the parameters target, for and when, and records the target
+// as Effect.Nodes if that is empty. After Undo it starts or continues the processes that the
+// declared harms may have stopped. It calls Undo again only after an error.
+//
+// Since the nemesis cannot combine a custom fault with other faults on the same node, no other
+// fault is in effect at the same time, unless the fault declares [history.HarmsNothing] or has the
+// parameter when=throughout. A custom fault cannot change the members.
 type Fault interface {
 	// Name is the name for --faults, Family the group of the fault, Doc a one-line description.
 	Name() string
@@ -120,6 +140,9 @@ type fault struct {
 	// has, whether they are set or not.
 	configure func(s *settings) injector
 
+	// custom is the fault of another module that this value adapts; nil for a built-in fault.
+	custom Fault
+
 	// The fields below are set by [Configure].
 	params Params
 	aimed  []Target      // replaces targets unless nil
@@ -181,10 +204,12 @@ func fixed(inject injector) func(*settings) injector {
 	return func(*settings) injector { return inject }
 }
 
-// dataOf returns the data of f, or the zero value if f is not from this package.
+// dataOf returns the data of f, or the zero value if f is nil.
 func dataOf(f Fault) fault {
-	own, _ := f.(fault)
-	return own
+	if own, ok := f.(fault); ok || f == nil {
+		return own
+	}
+	return adapt(f)
 }
 
 // Effect describes what a fault did.

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
@@ -37,6 +38,8 @@ type harm struct {
 	doubled bool
 	// repeated: it is broken and healed again and again.
 	repeated bool
+	// declared is what custom faults may do to the node. The faults apply these harms themselves.
+	declared history.Harms
 }
 
 // harms is the effect of a fault on each node.
@@ -73,6 +76,7 @@ func (h harm) plus(o harm) harm {
 	h.moved = h.moved || o.moved
 	h.doubled = h.doubled || o.doubled
 	h.repeated = h.repeated || o.repeated
+	h.declared |= o.declared
 	return h
 }
 
@@ -138,8 +142,8 @@ func (h harm) hasNoProcess() bool { return severity(h.process) >= severity(clust
 // badDisk reports whether the node may exit because of its disk.
 func (h harm) badDisk() bool { return h.damaged || h.disk != cluster.DiskFaults{} }
 
-// mayExit reports whether a fault gives the node a reason to exit.
-func (h harm) mayExit() bool { return h.badDisk() || h.moved }
+// mayExit reports whether a fault gives the node a reason to exit, or a custom fault may stop it.
+func (h harm) mayExit() bool { return h.badDisk() || h.moved || h.declared.Any(holdsProcess) }
 
 // isHeld reports whether a fault stops the node or may make it exit, so that no other fault may
 // start it.
@@ -148,7 +152,7 @@ func (h harm) isHeld() bool { return h.process != "" || h.mayExit() }
 // isUnreliable reports whether Raft guarantees nothing about the node.
 func (h harm) isUnreliable() bool {
 	return h.isHeld() || h.wall != nil || h.monotonic != nil || h.limits != cluster.Limits{} ||
-		h.repeated
+		h.repeated || h.declared != 0
 }
 
 // ledger records what each part of each fault does to each node.

@@ -31,7 +31,7 @@ func (e *Env) majorityWith(more harms) bool {
 	down, cut := map[sut.NodeID]bool{}, map[link]bool{}
 	for _, id := range e.all() {
 		h := e.ledger.of(id).plus(more[id])
-		if h.noClients || h.moved {
+		if h.noClients || h.moved || h.declared.Any(cutsClients) {
 			return false // clients may need this node
 		}
 		down[id] = h.isUnreliable()

@@ -32,6 +32,7 @@ const (
 // concurrently with them and with itself. Heal is called when no other call is running.
 type Nemesis struct {
 	env      *Env
+	catalog  Catalog // has the faults that [Nemesis.Drive] accepts
 	log      *slog.Logger
 	external *external // nil unless another program drives the faults
 	agenda   agenda    // belongs to Next, Update, Active and Heal
@@ -54,7 +55,11 @@ type task struct {
 
 // New returns a Nemesis that runs s on the cluster of env. start is when the clients begin.
 func New(env *Env, s Schedule, start time.Duration, log *slog.Logger) (*Nemesis, error) {
-	n := &Nemesis{env: env, log: log, tasks: map[int]*task{}}
+	catalog, err := NewCatalog(s.catalog().custom...)
+	if err != nil {
+		return nil, err
+	}
+	n := &Nemesis{env: env, catalog: catalog, log: log, tasks: map[int]*task{}}
 	n.agenda = agenda{atOnce: s.AtOnce(), tested: map[string]bool{}, deposes: n.deposes,
 		healed: start}
 	for _, step := range s.Steps {
@@ -69,7 +74,7 @@ func New(env *Env, s Schedule, start time.Duration, log *slog.Logger) (*Nemesis,
 
 // add registers a step.
 func (n *Nemesis) add(step Step) (fault, error) {
-	f, err := Configure(step.Fault, step.Params)
+	f, err := step.configured()
 	if err != nil {
 		return fault{}, err
 	}
@@ -128,7 +133,8 @@ func (n *Nemesis) Next(now time.Duration, _ int) (history.Op, generator.State) {
 // invocation returns the value of the history's invoke entry. It says so if a majority keeps
 // working during the fault.
 func (n *Nemesis) invocation(p *planned) Value {
-	v := Value{Step: p.step.ID, Target: p.step.Target, Action: "inject", Harms: p.fault.harms}
+	v := Value{Step: p.step.ID, Target: p.step.Target, Action: "inject", Harms: p.fault.harms,
+		Custom: p.fault.custom != nil}
 	if p.heal {
 		v.Action = "heal"
 	}
@@ -192,6 +198,8 @@ type Value struct {
 	Chosen Choices `json:"chosen,omitempty"`
 	// Harms is what the fault declares that it may do. It is set in the invocation, too.
 	Harms history.Harms `json:"harms,omitempty"`
+	// Custom says that the fault is not built in. It is set in the invocation, too.
+	Custom bool `json:"custom,omitempty"`
 }
 
 func (v Value) op(f string) history.Op {

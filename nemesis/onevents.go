@@ -44,7 +44,7 @@ func (s Schedule) On(events []string, share float64, rng *rand.Rand) Schedule {
 	s.Steps = slices.Clone(s.Steps)
 	for i := range s.Steps {
 		step := &s.Steps[i]
-		f, err := Configure(step.Fault, step.Params)
+		f, err := step.configured()
 		data := dataOf(f)
 		if err != nil || rng.Float64() >= share || data.reacts || data.changesMembers ||
 			data.when != "" {

@@ -33,24 +33,19 @@ func (e *ParamError) Error() string {
 	return fmt.Sprintf("fault %s, parameter %q: %s", e.Fault, e.Key, e.Problem)
 }
 
-// Configure returns the fault with the given name and parameters. The error joins a [ParamError]
-// for each invalid parameter.
+// Configure is [Catalog.Configure] for the built-in faults.
 func Configure(name string, params Params) (Fault, error) {
-	f := named(name)
-	if f == nil {
-		return nil, unknown(name)
-	}
-	return configure(f, params)
+	return Catalog{}.Configure(name, params)
 }
 
-// named returns the fault of that name, nil if there is none.
-func named(name string) Fault {
-	for _, f := range Faults() {
-		if f.Name() == name {
-			return f
-		}
+// Configure returns the fault with the given name and parameters. The error joins a [ParamError]
+// for each invalid parameter.
+func (c Catalog) Configure(name string, params Params) (Fault, error) {
+	f := c.named(name)
+	if f == nil {
+		return nil, c.unknown(name)
 	}
-	return nil
+	return configure(f, params)
 }
 
 func configure(f Fault, params Params) (Fault, error) {
@@ -138,6 +133,9 @@ func (s *settings) read(f fault) fault {
 	f.stays, _ = s.duration("for", "how long it lasts", time.Millisecond, time.Hour)
 	f.when, _ = s.choice("when", "it comes only once, beside all other faults or after them",
 		throughout, last)
+	if f.custom != nil && f.when == throughout {
+		f.solitary = false // otherwise no other fault would ever begin
+	}
 	if f.configure != nil {
 		f.configure(s)
 	}

@@ -54,28 +54,40 @@ func (p *Params) FromDocument(v document.Value) error {
 	return errors.Join(errs...)
 }
 
+// ReadPlanFile is [Catalog.ReadPlanFile] for the built-in faults.
+func ReadPlanFile(path string, limit time.Duration, n int, system sut.System) (Schedule, error) {
+	return Catalog{}.ReadPlanFile(path, limit, n, system)
+}
+
+// ReadPlan is [Catalog.ReadPlan] for the built-in faults.
+func ReadPlan(r io.Reader, limit time.Duration, n int, system sut.System) (Schedule, error) {
+	return Catalog{}.ReadPlan(r, limit, n, system)
+}
+
 // ReadPlanFile reads a schedule from a YAML file, for a run with the time limit limit on n nodes of
 // a system. system is nil if it is not known yet. Errors name the line and the valid values.
-func ReadPlanFile(
+func (c Catalog) ReadPlanFile(
 	path string, limit time.Duration, n int, system sut.System,
 ) (Schedule, error) {
 	text, err := document.ReadText(path)
 	if err != nil {
 		return Schedule{}, err
 	}
-	return parsePlan(path, text, limit, n, system)
+	return c.parsePlan(path, text, limit, n, system)
 }
 
-// ReadPlan is like [ReadPlanFile] but reads the plan from r.
-func ReadPlan(r io.Reader, limit time.Duration, n int, system sut.System) (Schedule, error) {
+// ReadPlan is like [Catalog.ReadPlanFile] but reads the plan from r.
+func (c Catalog) ReadPlan(
+	r io.Reader, limit time.Duration, n int, system sut.System,
+) (Schedule, error) {
 	text, err := io.ReadAll(r)
 	if err != nil {
 		return Schedule{}, err
 	}
-	return parsePlan("plan", string(text), limit, n, system)
+	return c.parsePlan("plan", string(text), limit, n, system)
 }
 
-func parsePlan(
+func (c Catalog) parsePlan(
 	name, text string, limit time.Duration, n int, system sut.System,
 ) (s Schedule, err error) {
 	var file planFile
@@ -95,7 +107,7 @@ func parsePlan(
 		step := Step{ID: i + 1, KeepMajority: file.KeepMajority}
 		err := v.Decode(&step)
 		if err == nil {
-			err = step.complete(v, limit, n, system)
+			err = step.complete(c, v, limit, n, system)
 		}
 		if slices.ContainsFunc(s.Steps, func(other Step) bool { return other.ID == step.ID }) {
 			err = v.At("step").Errorf("%d is used twice", step.ID)
@@ -117,7 +129,9 @@ func parsePlan(
 }
 
 // complete checks a step that v describes, and sets its defaults.
-func (s *Step) complete(v document.Value, limit time.Duration, n int, system sut.System) error {
+func (s *Step) complete(
+	c Catalog, v document.Value, limit time.Duration, n int, system sut.System,
+) error {
 	name, params, err := parseSpec(s.Fault) // as --faults takes it
 	if err != nil {
 		return v.At("fault").Wrong(err)
@@ -126,15 +140,16 @@ func (s *Step) complete(v document.Value, limit time.Duration, n int, system sut
 		maps.Copy(params, s.Params)
 		s.Params = params
 	}
-	if chosen, err := Select([]string{s.Fault}, n); err != nil {
+	if chosen, err := c.Select([]string{s.Fault}, n); err != nil {
 		return v.At("fault").Wrong(err)
 	} else if len(chosen) != 1 || chosen[0].Name() != s.Fault {
 		return v.At("fault").Errorf("%q is not a single fault", s.Fault)
 	}
-	fault, err := Configure(s.Fault, s.Params)
+	fault, err := c.Configure(s.Fault, s.Params)
 	if err != nil {
 		return locate(v.At("params"), err)
 	}
+	s.Custom = dataOf(fault).custom
 	switch {
 	case !Fits(fault, n):
 		return v.At("fault").Errorf("the fault %s needs more than %d nodes", s.Fault, n)

@@ -14,6 +14,9 @@ import (
 // plan.
 type Schedule struct {
 	Steps []Step `json:"steps"`
+	// Custom lists the custom faults that [Nemesis.Drive] accepts besides the faults of the steps.
+	// [Catalog.Bind] sets it.
+	Custom []Fault `json:"-"`
 }
 
 // Step is one fault at one time.
@@ -39,6 +42,9 @@ type Step struct {
 	Chosen Choices `json:"chosen,omitempty"`
 	// Part is the path to a part of a combined fault, for example "/1/0". It is empty in a plan.
 	Part string `json:"-"`
+	// Custom is the definition of the fault; nil for a built-in fault. [Plan], [Catalog.ReadPlanFile]
+	// and [Catalog.Bind] set it.
+	Custom Fault `json:"-"`
 }
 
 // piece identifies a step, or a part of one, in the ledger.
@@ -262,7 +268,7 @@ func (w Wishes) step(f Fault, duration time.Duration, rng *rand.Rand) Step {
 	return Step{
 		Fault: f.Name(), Target: targets[rng.IntN(len(targets))],
 		For:  cmp.Or(data.stays, duration*3/4+time.Duration(rng.Int64N(int64(duration/2)))),
-		Seed: rng.Uint64(), Params: data.params, KeepMajority: w.KeepMajority,
+		Seed: rng.Uint64(), Params: data.params, KeepMajority: w.KeepMajority, Custom: data.custom,
 	}
 }
 
@@ -295,7 +301,7 @@ func (s Schedule) Stretch(by float64) Schedule {
 func (s Schedule) DeposesLeader(limit time.Duration) bool {
 	return slices.ContainsFunc(s.Steps, func(step Step) bool {
 		aimed := step.Target == Leader || step.Target == LeaderMinority
-		return aimed && step.For >= 2*limit && dataOf(named(step.Fault)).deposes
+		return aimed && step.For >= 2*limit && dataOf(step.catalog().named(step.Fault)).deposes
 	})
 }
 
@@ -336,7 +342,7 @@ func (s Schedule) AtOnce() int {
 
 // Faults returns the kinds of fault in the schedule.
 func (s Schedule) Faults() []Fault {
-	return slices.DeleteFunc(Faults(), func(f Fault) bool { return !s.Uses(f.Name()) })
+	return slices.DeleteFunc(s.catalog().Faults(), func(f Fault) bool { return !s.Uses(f.Name()) })
 }
 
 // Uses reports whether some step injects the fault with the given name.

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/suggest"
 )
 
 // Needs returns the abilities that a machine needs for f, by their names in package wire. [Suits]
@@ -87,17 +86,26 @@ func (f fault) isInGroup(name string) bool {
 	return name == "all" || name == f.family
 }
 
+// Select is [Catalog.Select] for the built-in faults.
+func Select(names []string, n int) ([]Fault, error) { return Catalog{}.Select(names, n) }
+
+// SelectFor is [Catalog.SelectFor] for the built-in faults.
+func SelectFor(names []string, n int, suits func(Fault) error) ([]Fault, error) {
+	return Catalog{}.SelectFor(names, n, suits)
+}
+
 // Select returns the faults for a list of names: names of faults, families, "default", "standard",
 // "usual", "all" or "none". From a group it selects the faults for which a cluster of n nodes is
 // large enough. Parameters may follow a name, see [Spec]; those of a group apply to each of its
 // faults. The error for an unknown name suggests a similar one.
-func Select(names []string, n int) ([]Fault, error) {
-	return SelectFor(names, n, func(Fault) error { return nil })
+func (c Catalog) Select(names []string, n int) ([]Fault, error) {
+	return c.SelectFor(names, n, func(Fault) error { return nil })
 }
 
-// SelectFor is [Select] for a run in which some faults cannot be injected: suits returns an error
-// for these. SelectFor omits them from groups, and returns the error if they are named.
-func SelectFor(names []string, n int, suits func(Fault) error) ([]Fault, error) {
+// SelectFor is [Catalog.Select] for a run in which some faults cannot be injected: suits returns an
+// error for such a fault. SelectFor omits the fault from groups, and returns the error if the fault
+// is named.
+func (c Catalog) SelectFor(names []string, n int, suits func(Fault) error) ([]Fault, error) {
 	var chosen []Fault
 	for _, text := range names {
 		name, params, err := parseSpec(text)
@@ -105,7 +113,7 @@ func SelectFor(names []string, n int, suits func(Fault) error) ([]Fault, error) 
 			return nil, err
 		}
 		found := name == "none"
-		for _, f := range Faults() {
+		for _, f := range c.Faults() {
 			if name != f.Name() && !dataOf(f).isInGroup(name) {
 				continue
 			}
@@ -126,7 +134,7 @@ func SelectFor(names []string, n int, suits func(Fault) error) ([]Fault, error) 
 			}
 		}
 		if !found {
-			return nil, unknown(name)
+			return nil, c.unknown(name)
 		}
 	}
 	if slices.Contains(names, "none") && len(names) > 1 {
@@ -135,15 +143,5 @@ func SelectFor(names []string, n int, suits func(Fault) error) ([]Fault, error) 
 	return chosen, nil
 }
 
-// unknown returns the error for a name that is neither that of a fault nor of a group.
-func unknown(name string) error {
-	groups := []string{"default", "standard", "usual", "all", "none"}
-	var faults []string
-	for _, f := range Faults() {
-		faults = append(faults, f.Name())
-		if !slices.Contains(groups, f.Family()) {
-			groups = append(groups, f.Family())
-		}
-	}
-	return fmt.Errorf("unknown fault %q%s", name, suggest.Name(name, slices.Concat(faults, groups)))
-}
+// groupNames returns the groups of faults that are not families.
+func groupNames() []string { return []string{"default", "standard", "usual", "all", "none"} }

@@ -16,7 +16,7 @@ const (
 	NotExcused Excuse = iota
 	// PerhapsExcused: several processes may have crashed this way, and only some had an excuse.
 	PerhapsExcused
-	// Excused: the process had a broken disk.
+	// Excused: the process had a broken disk, or a custom fault made it crash.
 	Excused
 )
 
@@ -93,5 +93,5 @@ func possibleExits(exits []Exit, crashes []string, fits func(*Exit, string) bool
 // error.
 func (t *Timeline) excuses(x *Exit, crash string) bool {
 	full := x.Cause >= 0 && t.Faults[x.Cause].Harms.Any(history.FillsDisk)
-	return x.BadDisk && (!full || !strings.HasPrefix(crash, alarm.RuntimeError))
+	return x.Provoked || x.BadDisk && (!full || !strings.HasPrefix(crash, alarm.RuntimeError))
 }

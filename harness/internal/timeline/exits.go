@@ -19,6 +19,8 @@ type Exit struct {
 	// BadDisk says that its disk was broken, so it may have crashed for that reason before it was
 	// killed.
 	BadDisk bool
+	// Provoked says that a custom fault made the process exit, by other means than a signal.
+	Provoked bool
 	// Booting says that it had not answered since its start.
 	Booting bool
 	// Back is when the next process of the node answered, or ended; [history.Never] if none did.
@@ -123,6 +125,9 @@ func (t *Timeline) explain(x *Exit) {
 		if !slices.Contains(f.Nodes, node) {
 			continue
 		}
+		if f.Custom && f.Asked <= at && at <= f.To {
+			t.explainByCustom(x, Cause(i))
+		}
 		// A launcher whose child was killed exits with a code of its own.
 		if does&^history.LosesData == history.EndsProcess && f.Asked <= at && at <= f.From {
 			x.Cause, x.Killed = Cause(i), true
@@ -139,6 +144,28 @@ func (t *Timeline) explain(x *Exit) {
 	for _, s := range t.troubles[node] {
 		if s.State == Outside && s.covers(at) && x.Code <= 1 && x.Cause == Itself {
 			x.Cause = s.Cause
+		}
+	}
+}
+
+// explainByCustom attributes an exit that raftcheck did not ask for to a custom fault that was in
+// force on the node, if the harms of the fault explain the exit. Such a fault may act in ways that
+// raftcheck does not see, for example through a failpoint of the store.
+func (t *Timeline) explainByCustom(x *Exit, cause Cause) {
+	f := &t.Faults[cause]
+	switch {
+	case f.Harms.Any(breaksDisk):
+		x.Cause, x.BadDisk = cause, true
+	case f.Harms.Any(history.LimitsMemory) && (x.OOM || x.Code == killedCode):
+		x.Cause = cause
+	case f.Harms.Any(stopsProcess):
+		// After the first exit, the store is to blame if it crashes while it starts, or if the fault
+		// has shown that it uses signals.
+		first := &t.Exits[slices.IndexFunc(t.Exits, func(other Exit) bool {
+			return other.Op.Node == x.Op.Node && other.Op.Time >= f.Asked
+		})]
+		if first == x || first.Provoked && !x.Booting {
+			x.Cause, x.Killed, x.Provoked = cause, true, true
 		}
 	}
 }

@@ -2,6 +2,7 @@ package timeline_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -295,6 +296,43 @@ func TestMajorities(t *testing.T) {
 		}
 		if got = strings.TrimSpace(got); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.why, got, c.want)
+		}
+	}
+}
+
+func TestExitsUnderACustomFault(t *testing.T) {
+	const (
+		crash  = `3 exit n1 {"code":2}`
+		killed = `3 exit n1 {"code":137,"asked":true}`
+		answer = `4 status n1 {}`
+		again  = `5 exit n1 {"code":2}`
+	)
+	for _, c := range []struct {
+		why, declares string
+		events        []string
+		excused       bool // the last exit
+	}{
+		{"it ends processes", `["ends_process"],"custom":true`, []string{crash}, true},
+		{"it restarts processes", `["restarts_process"],"custom":true`, []string{crash}, true},
+		{"it fills disks", `["fills_disk"],"custom":true`, []string{crash, again}, true},
+		{"it repeats the crash", `["ends_process"],"custom":true`, []string{crash, answer, again}, true},
+		{"the store crashes at boot", `["ends_process"],"custom":true`, []string{crash, again}, false},
+		{"it uses signals", `["ends_process"],"custom":true`, []string{killed, answer, again}, false},
+		{"it only pauses", `["pauses_process"],"custom":true`, []string{crash}, false},
+		{"it harms nothing", `[],"custom":true`, []string{crash}, false},
+		{"it is built in", `["ends_process"]`, []string{crash}, false},
+		{"it hit another node", `["ends_process"],"custom":true`, []string{`3 exit n2 {}`}, false},
+		{"it was healed", `["ends_process"],"custom":true`, []string{"2 heal own n1", crash}, false},
+	} {
+		tl := read(t, append([]string{`1 inject own n1 {},"harms":` + c.declares}, c.events...)...)
+		last := tl.Exits[len(tl.Exits)-1]
+		if got := last.Cause != timeline.Itself; got != c.excused {
+			t.Errorf("%s: the exit is excused: got %t, want %t", c.why, got, c.excused)
+		}
+		panics := slices.Repeat([]string{"panic: failpoint"}, len(tl.Exits))
+		excuses := tl.ExcuseCrashes(last.Op.Node, panics)
+		if got := excuses[len(panics)-1] == timeline.Excused; got != c.excused {
+			t.Errorf("%s: the panic is excused: got %t, want %t", c.why, got, c.excused)
 		}
 	}
 }
