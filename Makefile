@@ -20,12 +20,12 @@ help: ## list the targets
 
 .PHONY: fmt-check
 fmt-check: ## fail if a file is not as gofmt writes it
-	@files=$$(gofmt -l cmd harness internal linearizability nemesis node workloads); \
+	@files=$$(gofmt -l cmd examples harness internal linearizability nemesis node workloads); \
 		test -z "$$files" || { echo "not gofmt'ed:"; echo "$$files"; exit 1; }
 
 .PHONY: fmt
 fmt: ## write every file as gofmt would
-	gofmt -w cmd harness internal linearizability nemesis node workloads
+	gofmt -w cmd examples harness internal linearizability nemesis node workloads
 
 .PHONY: vet
 vet: ## go vet
@@ -221,6 +221,10 @@ compose-up: node ## five nodes to try by hand, at localhost:7101 to 7105
 .PHONY: compose-down
 compose-down: ## remove them and their disks
 	$(COMPOSE) --profile five down -v
+
+.PHONY: ownstore
+ownstore: ## build examples/ownstore and run it; RUNTIMES='local docker'
+	.ci/ownstore $(RUNTIMES)
 
 .PHONY: arm64
 arm64: ## prove clock faults on an arm64 kernel under qemu; takes minutes; KERNEL=FILE.deb for another

@@ -2,6 +2,7 @@ package program
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -10,6 +11,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
@@ -38,7 +41,7 @@ func items(c catalog.Catalog) []item {
 	for _, m := range workloads.Models() {
 		all = append(all, item{Kind: "model", Name: m.Name, Doc: m.Doc})
 	}
-	for _, f := range nemesis.Faults() {
+	for _, f := range c.Faults().Faults() {
 		all = append(all, item{Kind: "faults", Name: f.Name(), Family: f.Family(), Doc: f.Doc(),
 			Params: nemesis.ParamsOf(f)})
 	}
@@ -82,31 +85,54 @@ func (it item) notes() string {
 
 func listCmd() *cobra.Command {
 	var asJSON bool
+	cfg := config.Default()
 	cmd := &cobra.Command{
 		Use: "list", Short: "List systems, workloads, models, faults and runtimes",
+		Long: "List systems, workloads, models, faults and runtimes.\n\n" +
+			"With --system, show what raftcheck has found in that system's adapter or file, and\n" +
+			"which workloads and faults it supports.",
+		Example: "  raftcheck list\n  raftcheck list --system etcd",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if asJSON {
-				return output.WriteJSON(cmd.OutOrStdout(), items(envOf(cmd).Catalog))
-			}
-			w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
-			kind := ""
-			for _, it := range items(envOf(cmd).Catalog) {
-				if it.Kind != kind {
-					if kind != "" {
-						fmt.Fprintln(w)
-					}
-					kind = it.Kind
-					fmt.Fprintf(w, "--%s%s\n", kind, flagOwner(kind))
+			c, out := envOf(cmd).Catalog, cmd.OutOrStdout()
+			if cfg.System == "" {
+				if asJSON {
+					return output.WriteJSON(out, items(c))
 				}
-				fmt.Fprintf(w, "  %s\t%s%s\n", it.Name, it.Doc, it.notes())
+				return writeItems(out, items(c))
 			}
-			fmt.Fprint(w, "\n--faults also takes a family (partition) or a group: default, standard, "+
-				"usual, all or none.\nParameters follow a name, as in name:key=value:key=value; the keys are "+
-				"target, for, when,\nand those in brackets above.\nWith --faults external, lines on stdin "+
-				"control the faults. See docs/FAULTS.md.\n")
-			return w.Flush()
+			sum, err := summarizeSystem(c, cfg)
+			if err != nil {
+				return err
+			}
+			if asJSON {
+				return output.WriteJSON(out, sum)
+			}
+			return sum.writeText(out)
 		},
 	}
+	cmd.Flags().AddFlag(settings.Flags(&cfg).Lookup("system-option"))
+	cmd.Flags().StringVar(&cfg.System, "system", "", "a system or its file: show what it supports")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "machine-readable, on stdout")
 	return cmd
+}
+
+// writeItems writes the items as a table, grouped by their flags.
+func writeItems(out io.Writer, all []item) error {
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	kind := ""
+	for _, it := range all {
+		if it.Kind != kind {
+			if kind != "" {
+				fmt.Fprintln(w)
+			}
+			kind = it.Kind
+			fmt.Fprintf(w, "--%s%s\n", kind, flagOwner(kind))
+		}
+		fmt.Fprintf(w, "  %s\t%s%s\n", it.Name, it.Doc, it.notes())
+	}
+	fmt.Fprint(w, "\n--faults also takes a family (partition) or a group: default, standard, "+
+		"usual, all or none.\nParameters follow a name, as in name:key=value:key=value; the keys are "+
+		"target, for, when,\nand those in brackets above.\nWith --faults external, lines on stdin "+
+		"control the faults. See docs/FAULTS.md.\n")
+	return w.Flush()
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	raftnode "github.com/raftcheck/raftcheck/cmd/raftnode/program"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -29,8 +30,11 @@ import (
 type With struct {
 	// Systems are more values for --system.
 	Systems []System
-	// Workloads are more values for --workload. Each brings its checkers.
+	// Workloads are more values for --workload. Each brings its checkers; see [workloads.New].
 	Workloads []workloads.Workload
+	// Faults are more values for --faults and for plans. Each must declare its harms, see
+	// [nemesis.Fault].
+	Faults []nemesis.Fault
 }
 
 // System is a kind of store that --system can name.
@@ -61,5 +65,5 @@ func (w With) catalog() (catalog.Catalog, error) {
 	for _, s := range w.Systems {
 		systems = append(systems, catalog.System(s))
 	}
-	return catalog.New(systems, w.Workloads)
+	return catalog.New(systems, w.Workloads, w.Faults)
 }

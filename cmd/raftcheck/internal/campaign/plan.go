@@ -62,6 +62,9 @@ func OpenPlan(c catalog.Catalog, saved *store.Run, storeDir string) (*Plan, erro
 	if err != nil {
 		return nil, fmt.Errorf("the run is incomplete: %w", err)
 	}
+	if p.Schedule, err = c.Faults().Bind(p.Schedule); err != nil {
+		return nil, err
+	}
 	p.Schedule, p.ran = p.Schedule.Repeat(h), h.Header.Builds
 	p.Config.Store, p.Config.Plan, p.Config.Keep = storeDir, "", false
 	if err := p.Config.Validate(); err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/suggest"
+	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -18,13 +19,14 @@ import (
 type Catalog struct {
 	systems   []System
 	workloads []workloads.Workload
+	faults    nemesis.Catalog
 }
 
-// New returns a catalog with more systems and workloads. The error names each one that cannot be
-// used.
-func New(systems []System, more []workloads.Workload) (Catalog, error) {
-	var c Catalog
-	var errs []error
+// New returns a catalog with more systems, workloads and faults. The error names each of them that
+// cannot be used.
+func New(systems []System, more []workloads.Workload, faults []nemesis.Fault) (Catalog, error) {
+	withFaults, err := nemesis.NewCatalog(faults...)
+	c, errs := Catalog{faults: withFaults}, []error{err}
 	for _, s := range systems {
 		taken := slices.ContainsFunc(c.Systems(), func(o System) bool { return o.Name == s.Name })
 		errs = append(errs, checkName("system", s.Name, taken))
@@ -58,6 +60,9 @@ func checkName(kind, name string, taken bool) error {
 	}
 	return nil
 }
+
+// Faults returns the built-in faults and those of the program.
+func (c Catalog) Faults() nemesis.Catalog { return c.faults }
 
 // Workloads returns the built-in workloads, followed by those of the program.
 func (c Catalog) Workloads() []workloads.Workload { return append(workloads.All(), c.workloads...) }

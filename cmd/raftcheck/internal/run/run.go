@@ -128,6 +128,9 @@ func Do(ctx context.Context, q Request) (res Result) {
 // closes the history.
 func (r *running) work(ctx context.Context) (err error) {
 	r.say("run %s, seed %d", r.dir.ID(), r.Config.Seed)
+	for _, text := range r.catalog.Suspicions(r.System) {
+		r.log.Warn(text)
+	}
 	if r.nodes, err = r.provide(ctx); err != nil {
 		return err
 	}

@@ -132,10 +132,10 @@ func (s *Spec) addUpgrade() error {
 // chooseFaults finds the kinds of fault of the run: those of its plan if it has one, or else those
 // that the settings name.
 func (s *Spec) chooseFaults() (err error) {
-	cfg := s.Config
+	cfg, faults := s.Config, s.catalog.Faults()
 	switch {
 	case s.Plan != nil:
-		s.Faults = s.Plan.Faults()
+		return s.usePlan(*s.Plan)
 	case cfg.Plan != "":
 		if err := s.readPlan(); err != nil {
 			return mistake("plan", err)
@@ -145,9 +145,9 @@ func (s *Spec) chooseFaults() (err error) {
 			return hint.Add(errors.New(`the fault "external" cannot be combined with other faults`),
 				"the program that drives the faults can inject any of them")
 		}
-		s.Plan = &nemesis.Schedule{}
+		return s.usePlan(nemesis.Schedule{})
 	default:
-		if s.Faults, err = nemesis.SelectFor(s.faultNames(), cfg.Nodes, s.allows); err != nil {
+		if s.Faults, err = faults.SelectFor(s.faultNames(), cfg.Nodes, s.allows); err != nil {
 			return mistake("faults", hint.Add(err, "raftcheck list"))
 		}
 		if err := s.wishes(s.fewest(1)).Check(); err != nil {
@@ -155,6 +155,14 @@ func (s *Spec) chooseFaults() (err error) {
 		}
 	}
 	return nil
+}
+
+// usePlan makes plan the plan of the run. It finds the faults of the plan in the catalog, since a
+// saved plan only has their names.
+func (s *Spec) usePlan(plan nemesis.Schedule) error {
+	plan, err := s.catalog.Faults().Bind(plan)
+	s.Plan, s.Faults = &plan, plan.Faults()
+	return err
 }
 
 // DefaultFaults is the group of faults of a run without --faults.
@@ -179,7 +187,7 @@ func (s *Spec) faultNames() []string {
 // readPlan reads the plan from the file that the settings name.
 func (s *Spec) readPlan() error {
 	cfg := s.Config
-	plan, err := nemesis.ReadPlanFile(cfg.Plan, cfg.TimeLimit, cfg.Nodes, s.System)
+	plan, err := s.catalog.Faults().ReadPlanFile(cfg.Plan, cfg.TimeLimit, cfg.Nodes, s.System)
 	if err != nil {
 		return hint.Add(err, "raftcheck list shows the faults")
 	}
