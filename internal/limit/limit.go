@@ -38,8 +38,8 @@ var (
 	InitialCounts = define(16, 0)
 )
 
-// Limits on the search for a good proof. At each of these the proof is longer, or has a more general
-// name.
+// Limits on the search for a good proof. At each of these the proof is longer, or has a more
+// general name.
 var (
 	// CycleWork is the number of edges that are visited in search of a shorter cycle of
 	// transactions.

@@ -53,9 +53,9 @@ func builtin(name string) func(map[string]string) (sut.System, error) {
 	return func(options map[string]string) (sut.System, error) { return custom.Builtin(name, options) }
 }
 
-// ChooseSystem finds the system that cfg names, and its reference for the client driver. It adds the text
-// of the system's file to cfg, and removes the values of secret options. Every error is about the
-// arguments.
+// ChooseSystem finds the system that cfg names, and its reference for the client driver. It adds
+// the text of the system's file to cfg, and removes the values of secret options. Every error is
+// about the arguments.
 func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 	ref := sut.Ref{Name: cfg.System, Options: cfg.SystemOptions, Spec: cfg.SystemSpec}
 	if isFile(cfg.System) {

@@ -44,7 +44,7 @@ func (j *Judged) describe() report.Run {
 	return desc
 }
 
-// build names what was tested as it was asked for; empty if it is what the system says.
+// build returns the binary, image or Dockerfile that the user named, or "" if the system chose it.
 func build(cfg config.Config) string {
 	named := cmp.Or(cfg.Image, cfg.Binary, cfg.Dockerfile)
 	if named != "" {
@@ -56,10 +56,10 @@ func build(cfg config.Config) string {
 	return named
 }
 
-// drawn is cfg with the kinds of fault that groups of them meant when the run began.
+// drawn returns cfg with each group of faults replaced by the faults that the run took from it.
 func drawn(cfg config.Config, h history.Header) config.Config {
 	if len(h.Faults) > 0 && !slices.ContainsFunc(cfg.Faults, func(name string) bool {
-		return strings.Contains(name, ":") // something is set of it, which the header does not say
+		return strings.Contains(name, ":") // the fault has parameters, which the header lacks
 	}) {
 		cfg.Faults = h.Faults
 	}
@@ -111,7 +111,7 @@ func (j *Judged) test(cfg config.Config) string {
 		return jobTestOf(cfg, own.Began).Test
 	}
 	dir, number := filepath.Dir(j.Run.Dir()), 1
-	runs, _ := store.List(dir) // without the list it is the first
+	runs, _ := store.List(dir) // if the list cannot be read, the run counts as the first
 	for _, r := range runs {
 		var other jobTest
 		raw, err := os.ReadFile(filepath.Join(dir, r.ID, jobFile))

@@ -18,7 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// Missing says why abilities of a machine are missing, by the names of package wire.
+// Missing maps each capability that a machine lacks to the reason.
 type Missing map[string]string
 
 // lacks returns an ability that a fault needs and the machine does not have, and the reason; "" if
@@ -35,7 +35,7 @@ func (m Missing) lacks(f nemesis.Fault) string {
 // Dropped are kinds of fault that are in the named groups but not in the plan.
 type Dropped struct {
 	Lacking map[string][]string // by the ability that the machine lacks
-	NoTime  int                 // the number of those for which the run had no time
+	NoTime  int                 // the number of kinds for which the run had no time
 }
 
 // Sentences says which faults the machine does not support, and why.
@@ -118,8 +118,9 @@ func (s *Spec) leaderless() bool {
 	return ok && l.Leaderless()
 }
 
-// fewest chooses n kinds of fault, at least one: all that the settings name, even if they are more,
-// then the essential faults of the default group, and others by the seed.
+// fewest chooses n kinds of fault, and at least one. It takes all faults that the settings name,
+// even if there are more than n, then the essential faults of the default group, then others by the
+// seed.
 func (s *Spec) fewest(n int) (chosen []nemesis.Fault) {
 	rank := func(i int) int {
 		switch f := s.Faults[i]; {
@@ -150,7 +151,7 @@ func source(seed uint64, purpose string) *rand.Rand {
 	return rand.New(rand.NewPCG(seed, h))
 }
 
-// provide makes ready what the nodes run on.
+// provide prepares the runtime, and the programs or images of the nodes.
 func (r *running) provide(ctx context.Context) (*provision.Ready, error) {
 	c := &r.Config
 	if r.runtime != nil {
@@ -184,8 +185,8 @@ func (r *running) dependsOnMachine() bool {
 	})
 }
 
-// Probe finds out what the machine cannot do for a run, without making it. The result is nil if the
-// nodes cannot be prepared; the run itself then says why.
+// Probe returns the capabilities that the machine lacks, without making the run. It returns nil if
+// the nodes cannot be prepared; the run itself then says why.
 func Probe(ctx context.Context, q Request) Missing {
 	r := &running{Request: q, log: slog.New(slog.DiscardHandler)}
 	var err error
@@ -196,7 +197,8 @@ func Probe(ctx context.Context, q Request) Missing {
 	return r.missing()
 }
 
-// missing is what this machine cannot do, as far as a fault depends on it that may be dropped.
+// missing returns the capabilities that this machine lacks. It returns nil if the machine was not
+// probed, because no fault that may be dropped depends on it.
 func (r *running) missing() Missing {
 	if r.nodes.Abilities == nil {
 		return nil

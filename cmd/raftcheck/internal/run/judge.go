@@ -23,7 +23,7 @@ type Judged struct {
 	Run     *store.Run
 	History *history.History
 	Verdict *check.Verdict
-	// Model is what judged in place of the workload's checkers; empty if they did.
+	// Model is the model whose checkers judged the history; empty if those of the workload did.
 	Model string
 	// Notes say how a history of another tool was read.
 	Notes []string
@@ -32,28 +32,28 @@ type Judged struct {
 	catalog     catalog.Catalog
 	interrupted bool
 	failure     string
-	versions    map[string]string // other than that of raftcheck
+	versions    map[string]string // of the programs that took part, except raftcheck
 }
 
 // Judge reads a run back from disk and judges it. A history of another tool is judged once for each
 // way in which it can be read.
 func Judge(ctx context.Context, run *store.Run, how How) (*Judged, error) {
-	bound()
+	limitMemory()
 	how.paced = true
 	r, err := ReadHistory(run.HistoryPath(), how)
 	if err != nil {
 		return nil, err
 	}
-	told := r.History
+	original := r.History
 	v, err := judgeReading(ctx, r, &how, run.FS())
 	if err != nil {
 		return nil, err
 	}
-	if r, _, err = judgeOtherwise(ctx, v, r, how, run, map[importer.Options]bool{}); err != nil {
+	if r, _, err = judgeAlternatives(ctx, v, r, how, run, map[importer.Options]bool{}); err != nil {
 		return nil, err
 	}
-	if v.Validity == check.Unknown { // what was tried to explain it proves nothing
-		r.History = told
+	if v.Validity == check.Unknown { // initial values that were only tried are not a part of it
+		r.History = original
 		r.Notes = slices.DeleteFunc(r.Notes, func(note string) bool {
 			return strings.HasPrefix(note, evenIf)
 		})
@@ -64,12 +64,12 @@ func Judge(ctx context.Context, run *store.Run, how How) (*Judged, error) {
 	if r.History.Header.Imported {
 		v.Notes = r.Notes
 	}
-	return &Judged{catalog: how.Catalog,
-		Run: run, History: r.History, Verdict: v, Model: how.Model, Notes: r.Notes,
-		name: how.name(run.ID())}, nil
+	return &Judged{Run: run, History: r.History, Verdict: v, Model: how.Model, Notes: r.Notes,
+		name: how.name(run.ID()), catalog: how.Catalog}, nil
 }
 
-// judgeReading judges a history as it was read. It notes the model that it suggests in how.
+// judgeReading judges a history as it was read. If the history names no model, it
+// chooses one by the functions of the operations, and records the choice in how.
 func judgeReading(
 	ctx context.Context, r *importer.Reading, how *How, dir fs.FS,
 ) (*check.Verdict, error) {
@@ -79,7 +79,7 @@ func judgeReading(
 		case how.Model == "":
 			how.Model, how.suggested = suggested, true
 			r.Notes = append(r.Notes, "judged as "+suggested+", by its functions; --model names another")
-		case suggested == "etcd": // no other model has its function
+		case suggested == "etcd": // only this model knows the function of etcd's requests
 			r.Notes = append(r.Notes, "judged as etcd, which keeps all that "+how.Model+" promises")
 			how.Model = suggested
 		}
@@ -89,7 +89,7 @@ func judgeReading(
 			how.Consistency
 		how.Consistency = "" // it is in the name of the model now
 	}
-	if err := begin(r, *how); err != nil {
+	if err := addInitialValues(r, *how); err != nil {
 		return nil, err
 	}
 	v, err := judge(ctx, r.History, how.Model, dir, how)
@@ -103,125 +103,6 @@ func judgeReading(
 		err = doubtAssumptions(ctx, v, r, how)
 	}
 	return v, err
-}
-
-// doubtAssumptions withdraws an INVALID that depends on what the history does not say: what objects
-// held at first, or a promise that the store may not have given. If the weakest promise is broken
-// too, v becomes the verdict on that one. --initial says what was there, and --model what is
-// promised, unless the file marks final reads.
-func doubtAssumptions(
-	ctx context.Context, v *check.Verdict, r *importer.Reading, how *How,
-) (err error) {
-	header := &r.History.Header
-	strict := cmp.Or(how.Model, header.Model, workloads.Register{}.Model())
-	promises := []workloads.Promise{{Model: strict}}
-	if how.suggested || header.FinalReads {
-		promises = append(promises, workloads.Weaker(strict)...)
-	}
-	weakest, ours := v, header.Workload != "" || header.Checker != ""
-	var begun *begunWith
-	for i, p := range promises {
-		if i > 0 {
-			if weakest, err = judge(ctx, r.History, p.Model, nil, how); err != nil {
-				return err
-			}
-		}
-		initial, then := "", ""
-		if weakest.Validity == check.Invalid && how.Initial == "" && !ours {
-			if initial, then, begun, err = explainingInitial(ctx, r, p.Model, how); err != nil {
-				return err
-			}
-		}
-		switch {
-		case initial != "" && i == 0:
-			doubt(v, fmt.Sprintf("values were found before anybody wrote them: it is %s if they were "+
-				"there at first (--initial '%.200s'), and invalid if nothing was (--initial null)", then,
-				initial))
-			return nil
-		case initial != "":
-			doubt(v, fmt.Sprintf("values were found before anybody wrote them: it is %s if they were "+
-				"there at first, and if %s (--model %s --initial '%.200s')", then, p.If, p.Model, initial))
-			return nil
-		case weakest.Validity != check.Invalid:
-			doubt(v, fmt.Sprintf("what the store promises is not known: --model %s if %s; the history is "+
-				"invalid if not (--model %s)", p.Model, p.If, strict))
-			return nil
-		}
-	}
-	if p := promises[len(promises)-1]; len(promises) > 1 {
-		r.Notes = append(r.Notes, fmt.Sprintf(evenIf+" %s (%s)", p.If, p.Model))
-		*v, how.Model = *weakest, p.Model
-	}
-	if begun != nil { // what proves more than a value that nobody wrote
-		*v, r.History = *begun.verdict, begun.history
-	}
-	return nil
-}
-
-// begunWith is an invalid history with initial values that do not explain it, and its verdict.
-type begunWith struct {
-	history *history.History
-	verdict *check.Verdict
-}
-
-// evenIf begins notes on what does not explain an INVALID.
-const evenIf = "it is invalid even if"
-
-// explainingInitial returns what the objects of an invalid history may have held at first, so that
-// it is not known to be invalid; then says what it is in that case. If it is invalid whatever the
-// objects held, it returns "" and the history with the last values that were tried, and notes why.
-func explainingInitial(
-	ctx context.Context, r *importer.Reading, model string, how *How,
-) (initial, then string, last *begunWith, err error) {
-	ctx, cancel := context.WithTimeout(ctx, how.Limit)
-	defer cancel()
-	var impossible map[string]bool // the keys that no initial value has explained so far
-	note := ""
-	for i, initial := range workloads.Initials(r.History, model) {
-		with, err := workloads.WithInitial(r.History, model, initial)
-		if err != nil {
-			return "", "", nil, err
-		}
-		v, err := judge(ctx, with, model, nil, how)
-		switch {
-		case err != nil:
-			return "", "", nil, err
-		case v.Validity == check.Valid:
-			return initial, "valid", nil, nil
-		case v.Validity != check.Invalid:
-			return initial, "undecided (" + v.Reason + ")", nil, nil
-		}
-		if last = nil; i == 0 { // later ones may explain what the first does not
-			last = &begunWith{with, v}
-		}
-		note = fmt.Sprintf(evenIf+" what was found had been there at first (--initial "+
-			"'%.200s'): %s", initial, v.Reason)
-		still := map[string]bool{}
-		for _, res := range v.Results {
-			for _, f := range res.Findings {
-				if i == 0 || impossible[f.Key] {
-					still[f.Key] = true
-				}
-			}
-		}
-		if impossible = still; len(still) == 0 {
-			return initial, "perhaps valid, with different values for different keys,", nil, nil
-		}
-	}
-	if note != "" {
-		r.Notes = append(r.Notes, note)
-	}
-	return "", "", last, nil
-}
-
-// doubt withdraws a verdict that depends on something unknown.
-func doubt(v *check.Verdict, why string) {
-	v.Validity, v.Reason = check.Unknown, why
-	for i := range v.Results {
-		if r := &v.Results[i]; r.Validity != check.NotObservable {
-			r.Validity, r.Reason, r.Findings = check.Unknown, why, nil
-		}
-	}
 }
 
 // Report returns the report.

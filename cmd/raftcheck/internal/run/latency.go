@@ -11,9 +11,10 @@ import (
 // latency is the longest time that a request to a cluster in memory, or its answer, is under way.
 const latency = 50 * time.Microsecond
 
-// doWithLatency returns the workload's Do for a cluster in memory, which has no network. Each
-// process has a nanosecond of its own in every period of latency, at which its requests and answers
-// arrive. In virtual time no two of them then coincide, and the seed alone decides their order.
+// doWithLatency returns the workload's Do for a cluster in memory, which has no network. The
+// requests and answers of a process arrive at an offset within each period of latency that no other
+// process uses. In virtual time no two arrivals then coincide,
+// and the seed alone decides their order.
 func (s *Spec) doWithLatency(
 	now func() time.Duration,
 ) func(context.Context, sut.Conn, history.Op) history.Op {

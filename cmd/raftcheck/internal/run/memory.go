@@ -7,27 +7,26 @@ import (
 	"runtime/metrics"
 )
 
-// frugal is how much memory judging may take before the collector works harder: a history of a
-// million operations fits, and a small machine that builds can judge it.
-const frugal = 850 << 20
+// softMemoryLimit is how much memory judging may take before the garbage collector works harder.
+// A history of a million operations fits into it, and so a small build machine can judge one.
+const softMemoryLimit = 850 << 20
 
-// bound lets the collector keep the memory below frugal. Where what is alive takes more, a quarter
-// of that is left free, or the collector would do nothing but look for more. Who has set GOMEMLIMIT
-// knows better.
-func bound() {
+// limitMemory sets the soft memory limit of the Go runtime, unless the user has set GOMEMLIMIT.
+func limitMemory() {
 	if debug.SetMemoryLimit(-1) == math.MaxInt64 {
-		debug.SetMemoryLimit(frugal)
-		afterCollection()
+		debug.SetMemoryLimit(softMemoryLimit)
+		adjustAfterCollection()
 	}
 }
 
-// afterCollection sets the bound after each collection.
-func afterCollection() {
+// adjustAfterCollection keeps the limit a quarter above the live heap, after each garbage
+// collection. With less room the collector would run all the time.
+func adjustAfterCollection() {
 	type garbage struct{ _ *int }
 	runtime.AddCleanup(&garbage{}, func(struct{}) {
 		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 		metrics.Read(live)
-		debug.SetMemoryLimit(max(frugal, int64(live[0].Value.Uint64()/4*5)))
-		afterCollection()
+		debug.SetMemoryLimit(max(softMemoryLimit, int64(live[0].Value.Uint64()/4*5)))
+		adjustAfterCollection()
 	}, struct{}{})
 }

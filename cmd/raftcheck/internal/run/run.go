@@ -29,8 +29,8 @@ type Request struct {
 	Spec
 	// FailFast ends the run at the first anomaly, if the workload [CanFailFast].
 	FailFast bool
-	// Hurry waits only half of the time limit for late faults, except for those that the run must
-	// show, and lets more clients read at the end.
+	// Hurry shortens the run: it waits only half of the time limit for late faults, except for faults
+	// that the run must show, and more clients make the final reads.
 	Hurry bool
 	// Common is what the run shares with other runs of the same campaign, or nil.
 	Common *provision.Common

@@ -19,8 +19,8 @@ import (
 )
 
 // filter takes the values of secret options out of text: what nodes write, what is logged, and the
-// history. All that raftcheck keeps or prints of a run is made of these and of the settings, which
-// do not hold secrets.
+// history. Everything that raftcheck saves or prints of a run comes from these three sources or
+// from the settings, which hold no secrets.
 type filter []*regexp.Regexp
 
 // shortestSecret is the length of the shortest value that is looked for. A shorter one would be
@@ -82,7 +82,7 @@ func spellings(r rune) string {
 var escapeNames = map[rune]string{' ': `\+`, '\n': `\\+n`, '\r': `\\+r`, '\t': `\\+t`,
 	'&': "&amp;", '<': "&lt;", '>': "&gt;", '"': "&quot;", '\'': "&apos;"}
 
-// bytes is b without secrets.
+// bytes returns b without secrets.
 func (f filter) bytes(b []byte) []byte {
 	for _, secret := range f {
 		if secret.Match(b) {
@@ -92,10 +92,10 @@ func (f filter) bytes(b []byte) []byte {
 	return b
 }
 
-// text is s without secrets.
+// text returns s without secrets.
 func (f filter) text(s string) string { return string(f.bytes([]byte(s))) }
 
-// error is err without secrets in its text.
+// error returns err without secrets in its text.
 func (f filter) error(err error) error {
 	if err == nil || f.text(err.Error()) == err.Error() {
 		return err
@@ -111,7 +111,8 @@ type filteredError struct {
 func (e *filteredError) Error() string { return e.text }
 func (e *filteredError) Unwrap() error { return e.err }
 
-// writer writes to w without secrets. None may be spread over two calls of Write.
+// writer returns a writer to w that removes secrets. It misses a secret that is split between two
+// calls of Write.
 func (f filter) writer(w io.Writer) io.Writer { return filteredWriter{f, w} }
 
 type filteredWriter struct {
@@ -126,8 +127,9 @@ func (w filteredWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// filteredRecorder records without secrets. A secret that a client sends before any answer has it,
-// such as 1234, is a value of the workload by chance: it stays in values, which checkers compare.
+// filteredRecorder records without secrets. A short secret, such as 1234, may equal a value of the
+// workload by chance. If a client sends it before any answer contains it, it is such a value, and
+// stays in the history, since checkers compare values.
 type filteredRecorder struct {
 	harness.Recorder
 	secrets  filter

@@ -29,13 +29,13 @@ type Spec struct {
 	System   sut.System
 	// Faults are the kinds of fault that the run has to show.
 	Faults []nemesis.Fault
-	drawn  []string // the names of those that were drawn from a group
+	drawn  []string // the names of the Faults that were drawn from a group
 	// Plan says which fault comes when. It is nil until it is drawn.
 	Plan *nemesis.Schedule
 
 	catalog catalog.Catalog
 	ref     sut.Ref         // names System to the client driver
-	runtime cluster.Runtime // the fake one; nil for those that provision opens
+	runtime cluster.Runtime // the fake runtime; nil for the runtimes that package provision opens
 }
 
 // InMemory reports whether the nodes are simulated in this process, by the fake runtime.
@@ -204,7 +204,7 @@ func (s *Spec) readPlan() error {
 	return nil
 }
 
-// allows says why the run cannot have a fault, nil if it can.
+// allows returns nil if the run can have a fault, and otherwise the reason why it cannot.
 func (s *Spec) allows(f nemesis.Fault) error {
 	cfg := s.Config
 	if f.Name() == nemesis.UpgradeFault && cfg.UpgradeTo == "" {

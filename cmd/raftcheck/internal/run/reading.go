@@ -17,11 +17,12 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// judgeOtherwise judges a history once more for each question that its file leaves open. A verdict
-// that depends on the answer is taken back. An INVALID must also hold for all answers together that
-// ask less of the store. It returns the reading to which the verdict belongs in the end, one of
-// those that ask least, and the questions on which the verdict depends.
-func judgeOtherwise(
+// judgeAlternatives judges a history again for each question that its file leaves open, with the
+// other answer. A verdict that depends on an answer becomes UNKNOWN. An INVALID verdict must also
+// hold for the combination of all answers that demand less of the store. The results are the
+// reading to which the final verdict belongs, which is among the least demanding, and the questions
+// on which the verdict depends.
+func judgeAlternatives(
 	ctx context.Context, v *check.Verdict, r *importer.Reading, how How, run *store.Run,
 	tried map[importer.Options]bool,
 ) (least *importer.Reading, open []string, err error) {
@@ -37,13 +38,13 @@ func judgeOtherwise(
 		tried[q.Else] = true
 		other, err := how.read(run.HistoryPath(), q.Else)
 		if err != nil {
-			continue // it cannot be read so
+			continue // the file cannot be read with this answer
 		}
 		how := how
 		judged, err := judgeReading(ctx, other, &how, run.FS())
 		var further []string
 		if err == nil && judged.Validity == check.Invalid && (q.Weaker || q.Invalid) {
-			other, further, err = judgeOtherwise(ctx, judged, other, how, run, tried)
+			other, further, err = judgeAlternatives(ctx, judged, other, how, run, tried)
 		}
 		if err != nil {
 			return nil, nil, err
@@ -65,7 +66,7 @@ func judgeOtherwise(
 		}
 		other, err := how.read(run.HistoryPath(), q.Else)
 		if err != nil {
-			continue // it cannot be read so
+			continue // the file cannot be read with this answer
 		}
 		how := how
 		judged, err := judgeReading(ctx, other, &how, run.FS())
@@ -82,7 +83,7 @@ func judgeOtherwise(
 	return least, open, nil
 }
 
-// quote shows the operations of each proof as they stand in the file.
+// quote adds to each finding the lines of the file that hold its operations.
 func quote(v *check.Verdict, r *importer.Reading) error {
 	for i := range v.Results {
 		for k := range v.Results[i].Findings {
@@ -97,7 +98,7 @@ func quote(v *check.Verdict, r *importer.Reading) error {
 }
 
 // Explain writes to how.Explain how the first operations of a history are understood, one on each
-// line, and what of it is not.
+// line, and which parts of the file are not understood.
 func Explain(path string, how How) error {
 	const most = 20
 	w := how.Explain
@@ -117,7 +118,7 @@ func Explain(path string, how How) error {
 		fmt.Fprintf(w, "not understood: %s\n", d)
 	}
 	last := ""
-	for _, q := range r.Questions { // one can be asked in several ways
+	for _, q := range r.Questions { // a question may be listed once for each other answer
 		if q.Text != last {
 			fmt.Fprintf(w, "open: %s; %s\n", q.Text, q.Hint)
 		}
@@ -126,34 +127,36 @@ func Explain(path string, how How) error {
 	return nil
 }
 
-// How says how a history is to be read and judged. The zero value, but for Limit, is as after the
-// run.
+// How says how a history is to be read and judged. With only Catalog and Limit set, it is judged
+// as at the end of its run.
 type How struct {
 	// Catalog has the workload whose checkers judge the history.
 	Catalog catalog.Catalog
 	// Limit is the time for the checkers.
 	Limit time.Duration
-	// Model judges instead of the workload's checkers.
+	// Model names a model whose checkers replace those of the workload.
 	Model string
-	// Consistency is that of a model of transactions; empty for strict serializability.
+	// Consistency is the isolation level for a model of transactions; empty for strict
+	// serializability.
 	Consistency string
-	// Refused: a cas of Jepsen's that failed without an error found another value.
+	// Refused says that in Jepsen's format a cas that failed without an error found another value.
 	Refused bool
 	// Keyed says whether the values of another tool's history are [key value].
-	Keyed string // auto, which is also what an empty text means, yes or no
-	// Initial is what objects are at first, in JSON; empty for nothing.
+	Keyed string // "auto" (or empty), "yes" or "no"
+	// Initial has the initial values of objects, in JSON; empty if objects start absent or empty.
 	Initial string
 	// Map says what the fields of the file mean, see [importer.Options].
 	Map string
-	// Took is the file that was taken where a directory was named.
+	// Took is the file that was chosen because the user named a directory.
 	Took string
 	// Files are the files of a history that has several. They replace the file of the run.
 	Files []string
-	// Explain receives how the first operations were understood; nil for nobody, see [Explain].
+	// Explain receives how the first operations were understood; nil for no explanation, see
+	// [Explain].
 	Explain io.Writer
 
-	paced     bool // for people, see [importer.Options]
-	suggested bool // Model is what the functions of the history speak for, and nobody has named it
+	paced     bool // spread made-up times, so that people can read them; see [importer.Options]
+	suggested bool // Model was inferred from the functions in the history; the user named none
 }
 
 // ReadHistory reads a history, whatever tool wrote it.
@@ -191,8 +194,8 @@ func (how How) name(first string) string {
 	return first
 }
 
-// begin lets the objects of a history begin as how says.
-func begin(r *importer.Reading, how How) error {
+// addInitialValues gives the objects of a history the initial values in how.
+func addInitialValues(r *importer.Reading, how How) error {
 	if how.Initial == "" {
 		return nil
 	}

@@ -84,7 +84,7 @@ func (r *running) test(h history.Header) *harness.Test {
 		return r.begin(h, nodes)
 	}
 	if r.Hurry {
-		test.FinalConcurrency = finishers * c.Nodes
+		test.FinalConcurrency = finalReadersPerNode * c.Nodes
 	}
 	if len(r.Plan.Steps) > 0 || r.external() {
 		r.addFaults(test, events)
@@ -109,23 +109,23 @@ func (r *running) followPace(h history.Header, boot cluster.Pace) (history.Heade
 }
 
 const (
-	// leastElections is the number of elections that every limit allows: the first ones may fail, as
+	// minElections is the number of elections that every limit allows: the first ones may fail, as
 	// they do in ZooKeeper when nodes still follow a leader that was just suspended.
-	leastElections = 4
+	minElections = 4
 	// elections is the number of elections that a cluster may need until it serves again, unless the
 	// settings limit that time.
 	elections = 8
 )
 
-// limit returns how long a cluster of this pace may take to serve again. Unless it is set, it
-// follows from the time that the cluster takes to boot and to elect a leader, up to the usual
-// limit. Zero means no limit.
+// limit returns how long a cluster of this pace may take to serve again. If the user has not
+// changed the setting from its usual value, the limit follows from the time that the cluster takes
+// to boot and to elect a leader, and is at most the usual value. Zero means no limit.
 func (s *Spec) limit(set, usual time.Duration, pace cluster.Pace) time.Duration {
 	timing, ok := s.System.(sut.Timing)
 	if !ok || set == 0 {
 		return pace.Extend(set)
 	}
-	limit := pace.Extend(max(set, leastElections*timing.ElectionTimeout()))
+	limit := pace.Extend(max(set, minElections*timing.ElectionTimeout()))
 	if set == usual {
 		limit = min(limit, pace.Extend(elections*timing.ElectionTimeout())+time.Duration(pace))
 	}
@@ -141,12 +141,12 @@ func (r *running) addFaults(test *harness.Test, events *nemesis.Events) {
 	test.Nemesis = func(at harness.Site) (harness.Nemesis, error) {
 		limit := r.Config.TimeLimit
 		// On a busy machine faults come late. Clients continue until each kind was in force.
-		overtime := mostOvertime
+		overtime := maxOvertime
 		if r.Hurry {
-			overtime = max(limit/2, leastOvertime)
+			overtime = max(limit/2, minOvertime)
 		}
 		if !r.external() { // external faults have no end
-			test.Overtime = overtime + lastFault
+			test.Overtime = overtime + lastFaultTime
 		}
 		env := &nemesis.Env{Cluster: at.Cluster, System: r.System, Admin: at.Clients,
 			Events: events, Note: at.Note, Pace: r.pace}
@@ -167,17 +167,17 @@ func (r *running) addFaults(test *harness.Test, events *nemesis.Events) {
 }
 
 const (
-	// mostOvertime bounds the additional time for kinds of fault that were not in force yet.
-	// leastOvertime suffices to try one again and to heal it.
-	mostOvertime, leastOvertime = 5 * time.Minute, 10 * time.Second
-	// lastFault suffices to inject, verify and heal a fault that began at the last moment.
-	lastFault = time.Minute
-	// finishers is the number of clients for each node that read at the end of a run in a hurry: most
-	// of the time a read waits for a heartbeat.
-	finishers = 5
-	// mostReads bounds the reads a second of one reader. With it, a partition of a second sees several
-	// reads, most of them of keys that were written meanwhile.
-	mostReads = 10
+	// maxOvertime bounds the additional time for kinds of fault that were not in force yet.
+	// minOvertime suffices to try such a fault again and to heal it.
+	maxOvertime, minOvertime = 5 * time.Minute, 10 * time.Second
+	// lastFaultTime suffices to inject, verify and heal a fault that began at the last moment.
+	lastFaultTime = time.Minute
+	// finalReadersPerNode is the number of clients for each node that make the final reads if
+	// [Request.Hurry] is set. Several are faster than one, since a read mostly waits for a heartbeat.
+	finalReadersPerNode = 5
+	// maxReadsPerSecond bounds the reads a second of one reader. With it, a partition of a second
+	// sees several reads, most of them of keys that were written meanwhile.
+	maxReadsPerSecond = 10
 )
 
 // readers configures the clients that only read. Together they make at most half as many operations
@@ -187,7 +187,7 @@ func readers(cfg config.Config) harness.Readers {
 		return harness.Readers{}
 	}
 	return harness.Readers{
-		Rate: min(mostReads, cfg.Rate/2/float64(cfg.Nodes)), Rand: source(cfg.Seed, "readers"),
+		Rate: min(maxReadsPerSecond, cfg.Rate/2/float64(cfg.Nodes)), Rand: source(cfg.Seed, "readers"),
 	}
 }
 

@@ -1,0 +1,133 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/importer"
+	"github.com/raftcheck/raftcheck/workloads"
+)
+
+// doubtAssumptions turns an INVALID verdict into UNKNOWN if it depends on something that the
+// history does not say: the initial values of objects, or a promise that the store may not have
+// made. If even the weakest promise is broken, v becomes the verdict on that promise. --initial
+// removes the first doubt. --model removes the second, unless the file marks final reads.
+func doubtAssumptions(
+	ctx context.Context, v *check.Verdict, r *importer.Reading, how *How,
+) (err error) {
+	header := &r.History.Header
+	strict := cmp.Or(how.Model, header.Model, workloads.Register{}.Model())
+	promises := []workloads.Promise{{Model: strict}}
+	if how.suggested || header.FinalReads {
+		promises = append(promises, workloads.Weaker(strict)...)
+	}
+	weakest, ours := v, header.Workload != "" || header.Checker != ""
+	var begun *withInitialValues
+	for i, p := range promises {
+		if i > 0 {
+			if weakest, err = judge(ctx, r.History, p.Model, nil, how); err != nil {
+				return err
+			}
+		}
+		initial, then := "", ""
+		if weakest.Validity == check.Invalid && how.Initial == "" && !ours {
+			if initial, then, begun, err = findInitialValues(ctx, r, p.Model, how); err != nil {
+				return err
+			}
+		}
+		switch {
+		case initial != "" && i == 0:
+			doubt(v, fmt.Sprintf("values were found before anybody wrote them: it is %s if they were "+
+				"there at first (--initial '%.200s'), and invalid if nothing was (--initial null)", then,
+				initial))
+			return nil
+		case initial != "":
+			doubt(v, fmt.Sprintf("values were found before anybody wrote them: it is %s if they were "+
+				"there at first, and if %s (--model %s --initial '%.200s')", then, p.If, p.Model, initial))
+			return nil
+		case weakest.Validity != check.Invalid:
+			doubt(v, fmt.Sprintf("what the store promises is not known: --model %s if %s; the history is "+
+				"invalid if not (--model %s)", p.Model, p.If, strict))
+			return nil
+		}
+	}
+	if p := promises[len(promises)-1]; len(promises) > 1 {
+		r.Notes = append(r.Notes, fmt.Sprintf(evenIf+" %s (%s)", p.If, p.Model))
+		*v, how.Model = *weakest, p.Model
+	}
+	if begun != nil { // this proof is stronger than one that only shows a value without a write
+		*v, r.History = *begun.verdict, begun.history
+	}
+	return nil
+}
+
+// withInitialValues is an invalid history with initial values that do not explain it, and its
+// verdict.
+type withInitialValues struct {
+	history *history.History
+	verdict *check.Verdict
+}
+
+// evenIf begins a note about an assumption under which the history is still invalid.
+const evenIf = "it is invalid even if"
+
+// findInitialValues looks for initial values with which an invalid history is not known to be
+// invalid. It returns them, and the verdict with them in words. If the history is invalid with all
+// values that it tries, it returns "" and adds a note. last is then the history with the initial
+// values, if there was only one guess.
+func findInitialValues(
+	ctx context.Context, r *importer.Reading, model string, how *How,
+) (initial, then string, last *withInitialValues, err error) {
+	ctx, cancel := context.WithTimeout(ctx, how.Limit)
+	defer cancel()
+	var impossible map[string]bool // the keys that no initial value has explained so far
+	note := ""
+	for i, initial := range workloads.Initials(r.History, model) {
+		with, err := workloads.WithInitial(r.History, model, initial)
+		if err != nil {
+			return "", "", nil, err
+		}
+		v, err := judge(ctx, with, model, nil, how)
+		switch {
+		case err != nil:
+			return "", "", nil, err
+		case v.Validity == check.Valid:
+			return initial, "valid", nil, nil
+		case v.Validity != check.Invalid:
+			return initial, "undecided (" + v.Reason + ")", nil, nil
+		}
+		if last = nil; i == 0 { // only the first guess is shown: a later guess may explain other keys
+			last = &withInitialValues{with, v}
+		}
+		note = fmt.Sprintf(evenIf+" what was found had been there at first (--initial "+
+			"'%.200s'): %s", initial, v.Reason)
+		still := map[string]bool{}
+		for _, res := range v.Results {
+			for _, f := range res.Findings {
+				if i == 0 || impossible[f.Key] {
+					still[f.Key] = true
+				}
+			}
+		}
+		if impossible = still; len(still) == 0 {
+			return initial, "perhaps valid, with different values for different keys,", nil, nil
+		}
+	}
+	if note != "" {
+		r.Notes = append(r.Notes, note)
+	}
+	return "", "", last, nil
+}
+
+// doubt withdraws a verdict that depends on something unknown.
+func doubt(v *check.Verdict, why string) {
+	v.Validity, v.Reason = check.Unknown, why
+	for i := range v.Results {
+		if r := &v.Results[i]; r.Validity != check.NotObservable {
+			r.Validity, r.Reason, r.Findings = check.Unknown, why, nil
+		}
+	}
+}
