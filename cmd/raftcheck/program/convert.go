@@ -124,7 +124,7 @@ func convert(
 	if format == "jsonl.zst" { // the recorder compresses it
 		var rec *history.Recorder
 		if rec, err = history.Create(part, h.Header); err == nil {
-			err = record(rec, h)
+			err = output.Record(rec, h)
 		}
 	} else {
 		err = output.Write(part, func(w io.Writer) error { return writeAs(w, h, format) })
@@ -143,22 +143,5 @@ func writeAs(w io.Writer, h *history.History, format string) error {
 	case "log":
 		return edn.WriteText(w, h)
 	}
-	rec, err := history.NewRecorder(w, h.Header)
-	if err != nil {
-		return err
-	}
-	return record(rec, h)
-}
-
-// record writes the operations of h, and closes rec.
-func record(rec *history.Recorder, h *history.History) (err error) {
-	for op := range h.Ops.All() {
-		if err = rec.Append(op); err != nil {
-			break
-		}
-	}
-	if err != nil || !h.Complete {
-		return errors.Join(err, rec.Abandon())
-	}
-	return rec.Close()
+	return output.WriteHistory(w, h)
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/reproduce"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -43,7 +44,7 @@ func TestCoresOfRuns(t *testing.T) {
 		if err != nil {
 			t.Errorf("%s: %v", e.ID, err)
 		} else if j.Verdict.Validity == check.Invalid {
-			if core, row, err := coreOf(t.Context(), j); err != nil {
+			if core, row, err := reproduce.Core(t.Context(), j); err != nil {
 				t.Logf("%s: no operations prove it: %v", e.ID, err)
 				without++
 			} else {

@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/reproduce"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -35,13 +36,9 @@ type exploreFlags struct {
 	out        string
 }
 
-// exploreLimit is how long the clients of a run work. Short runs find as many bugs per second as
-// long ones, and cover more conditions within the budget.
-const exploreLimit = 5 * time.Second
-
 func exploreCmd() *cobra.Command {
 	flags := exploreFlags{cfg: config.Default()}
-	flags.cfg.TimeLimit, flags.cfg.Faults = exploreLimit, []string{"all"}
+	flags.cfg.TimeLimit, flags.cfg.Faults = explore.TimeLimit, []string{"all"}
 	flags.cfg.OnEvents = explore.OnEvents // so that --event works alone
 	cmd := &cobra.Command{
 		Use:   "explore",
@@ -280,7 +277,7 @@ func (x *explorer) finish(interrupted bool) error {
 		}
 	}
 	// Most other runs were removed.
-	failed := errors.Join(x.full, markLatest(x.flags.cfg.Store, first...), x.files.publish(out, x.sum))
+	failed := errors.Join(x.full, campaign.MarkLatest(x.flags.cfg.Store, first...), x.files.publish(out, x.sum))
 	if interrupted {
 		return exit.With(exit.Interrupted, failed)
 	}
@@ -314,26 +311,10 @@ func (x *explorer) shrink(f *explore.Find) {
 	j, err := run.Judge(x.cmd.Context(), saved,
 		run.How{Catalog: envOf(x.cmd).Catalog, Limit: f.Config.CheckLimit})
 	if err == nil {
-		err = shrink(x.cmd, j, shrinkFlags{faults: true, store: x.flags.cfg.Store, budget: left,
-			jobs: x.flags.jobs, fake: x.flags.cfg.Fake})
+		err = reproduce.Shrink(x.cmd.Context(), envOf(x.cmd), j, reproduce.ShrinkOptions{Faults: true,
+			Store: x.flags.cfg.Store, Budget: left, Jobs: x.flags.jobs, Fake: x.flags.cfg.Fake})
 	}
 	if _, why := exit.CodeOf(err); why != nil {
 		fmt.Fprintf(x.cmd.OutOrStdout(), "  could not shrink its plan: %v\n", why)
 	}
-}
-
-// markLatest makes "latest" point to the first of runs that is in the store. Call it after removing
-// runs: the old target may be gone.
-func markLatest(storeDir string, runs ...string) error {
-	for _, dir := range runs {
-		if dir == "" || filepath.Dir(dir) != filepath.Clean(storeDir) {
-			continue
-		}
-		saved, err := store.Open(storeDir, dir)
-		if err != nil {
-			return err
-		}
-		return errors.Join(saved.MarkLatest(), saved.Close())
-	}
-	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
@@ -167,7 +168,7 @@ starts nodes again lasts until they answer.
 }
 
 // oneLine returns a text as a short line.
-func oneLine(s string) string { return clip(strings.Join(strings.Fields(s), " "), 120) }
+func oneLine(s string) string { return terminal.Clip(strings.Join(strings.Fields(s), " "), 120) }
 
 // short formats a duration with three digits, or zero as "".
 func short(d time.Duration) string {

@@ -209,7 +209,7 @@ func (h *hunter) search(s *searchResult) error {
 	}
 	defer remove()
 	cfg := config.Default()
-	cfg.TimeLimit, cfg.Faults, cfg.Runtime = exploreLimit, []string{"all"}, h.where
+	cfg.TimeLimit, cfg.Faults, cfg.Runtime = explore.TimeLimit, []string{"all"}, h.where
 	cfg.Image, cfg.Seed, cfg.Store = s.Build, s.Seed, filepath.Join(dir, "store")
 	space, err := explore.SpaceOf(catalog.Catalog{}, cfg, h.cmd.Flags().Changed)
 	if err != nil {

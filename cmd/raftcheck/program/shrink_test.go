@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/reproduce"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
@@ -54,11 +55,11 @@ func compareWithCore(t *testing.T, path string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	core, row, err := coreOf(t.Context(), j)
+	core, row, err := reproduce.Core(t.Context(), j)
 	if err != nil {
 		t.Fatalf("%v; the run is %v: %s", err, j.Verdict.Validity, j.Verdict.Reason)
 	}
-	broken := brokenByCause(j.Verdict.Results)
+	broken := reproduce.BrokenByCause(j.Verdict.Results)
 	whole := broken[slices.IndexFunc(broken, func(r check.Result) bool {
 		return r.Checker == row.Checker
 	})]

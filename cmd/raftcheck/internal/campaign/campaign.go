@@ -39,6 +39,9 @@ type Campaign struct {
 	overheads []time.Duration
 }
 
+// MaxRuns is the largest number of repeated runs that a flag or setting may ask for.
+const MaxRuns = 10000
+
 // Carried returns how many clusters with the given number of nodes the machine can run at once: one
 // with five nodes takes 0.4 of a processor. With more, timers fire late, which looks like faults.
 func Carried(nodes int) int { return max(10*runtime.NumCPU()/max(nodes, 1), 1) }

@@ -15,6 +15,10 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
+// TimeLimit is how long the clients of a run work. Short runs find as many bugs per second as
+// long ones, and cover more conditions within the budget.
+const TimeLimit = 5 * time.Second
+
 // Search carries out runs until its time is up, and repeats those that fail in a new way.
 type Search struct {
 	Space Space

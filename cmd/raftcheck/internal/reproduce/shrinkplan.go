@@ -1,4 +1,4 @@
-package program
+package reproduce
 
 import (
 	"context"
@@ -6,8 +6,6 @@ import (
 	"io"
 	"slices"
 	"time"
-
-	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
@@ -33,7 +31,7 @@ const (
 
 // planShrinker runs smaller and smaller plans.
 type planShrinker struct {
-	cmd     *cobra.Command
+	env     run.Env
 	replay  *replay
 	drive   campaign.Campaign
 	all     int          // number of faults in the whole plan
@@ -46,23 +44,25 @@ type planShrinker struct {
 
 // shrinkPlan reduces the plan of a run to the fewest and shortest faults that still break the
 // promise of this checker in the same way.
-func shrinkPlan(cmd *cobra.Command, j *run.Judged, checker string, flags shrinkFlags) error {
+func shrinkPlan(
+	ctx context.Context, env run.Env, j *run.Judged, checker string, opts ShrinkOptions,
+) error {
 	at := slices.IndexFunc(j.Verdict.Results, func(row check.Result) bool {
 		return row.Checker == checker
 	})
 	broken := j.Verdict.Results[at]
-	r, err := openReplay(cmd, j.Run, flags.store, flags.fake, sut.Source{})
+	r, err := openReplay(ctx, env, j.Run, opts.Store, opts.Fake, sut.Source{})
 	if err != nil {
 		return err
 	}
-	r.Jobs = flags.jobs
+	r.Jobs = opts.Jobs
 	planned := len(r.Schedule.Steps)
 	r.Cut(r.Until)
-	z := &planShrinker{cmd: cmd, replay: r, all: len(r.Schedule.Steps), broken: broken,
+	z := &planShrinker{env: env, replay: r, all: len(r.Schedule.Steps), broken: broken,
 		tries: maxFullPlanTries,
-		drive: r.Campaign(time.Now().Add(flags.budget))}
-	defer func() { _ = markLatest(r.Config.Store, z.shown, j.Run.Dir()) }() // only the link is lost
-	out, what := cmd.OutOrStdout(), broken.Checker
+		drive: r.Campaign(time.Now().Add(opts.Budget))}
+	defer func() { _ = campaign.MarkLatest(r.Config.Store, z.shown, j.Run.Dir()) }() // only the link is lost
+	out, what := env.Stdout, broken.Checker
 	if len(broken.Findings) > 0 {
 		what += fmt.Sprintf(" finds %q", mostFrequent(broken.Findings).Class)
 	} else {
@@ -73,8 +73,8 @@ func shrinkPlan(cmd *cobra.Command, j *run.Judged, checker string, flags shrinkF
 			planned-z.all, planned)
 	}
 	fmt.Fprintf(out, "\nshrinking the plan of %d faults for up to %v, %d clusters at once; a plan "+
-		"fails\nif %s again\n", z.all, flags.budget.Round(time.Second), z.drive.AtOnce, what)
-	if !z.fails(r.Schedule.Steps) && !z.findOtherPlan() {
+		"fails\nif %s again\n", z.all, opts.Budget.Round(time.Second), z.drive.AtOnce, what)
+	if !z.fails(ctx, r.Schedule.Steps) && !z.findOtherPlan(ctx) {
 		if z.trouble != nil {
 			return z.trouble
 		}
@@ -83,22 +83,24 @@ func shrinkPlan(cmd *cobra.Command, j *run.Judged, checker string, flags shrinkF
 			"raftcheck replay measures how often it fails"))
 	}
 	z.tries = min(max(2*z.runs, minTries), 2*z.drive.AtOnce) // a rare failure needs more runs
-	steps := check.Fewest(z.replay.Schedule.Steps, z.fails)
-	steps = z.shorter(steps)
+	steps := check.Fewest(z.replay.Schedule.Steps, func(steps []nemesis.Step) bool {
+		return z.fails(ctx, steps)
+	})
+	steps = z.shorter(ctx, steps)
 	if z.trouble != nil {
 		return z.trouble
 	}
-	return z.conclude(steps, flags.plan)
+	return z.conclude(ctx, steps, opts.OutPlan)
 }
 
 // findOtherPlan looks for another plan that fails, and reports whether it found one.
-func (z *planShrinker) findOtherPlan() bool {
+func (z *planShrinker) findOtherPlan(ctx context.Context) bool {
 	if z.trouble != nil || !z.drive.Fits(z.replay.Config.TimeLimit) {
 		return false
 	}
-	fmt.Fprintln(z.cmd.OutOrStdout(), "it does not fail again; looking for another plan that does")
-	s, err := z.replay.reproduce(z.cmd, z.drive.Until, z.failed)
-	if z.trouble = err; z.cmd.Context().Err() != nil {
+	fmt.Fprintln(z.env.Stdout, "it does not fail again; looking for another plan that does")
+	s, err := z.replay.reproduce(ctx, z.drive.Until, z.failed)
+	if z.trouble = err; ctx.Err() != nil {
 		z.trouble = exit.With(exit.Interrupted, nil)
 	}
 	if z.trouble != nil || len(s.Finds) == 0 {
@@ -111,13 +113,13 @@ func (z *planShrinker) findOtherPlan() bool {
 	}
 	defer saved.Close()
 	r := z.replay
-	z.replay, z.trouble = openReplay(z.cmd, saved, r.Config.Store, r.Config.Fake, sut.Source{})
+	z.replay, z.trouble = openReplay(ctx, z.env, saved, r.Config.Store, r.Config.Fake, sut.Source{})
 	if z.trouble != nil {
 		return false
 	}
 	z.replay.Jobs = r.Jobs
 	z.all = len(z.replay.Schedule.Steps)
-	fmt.Fprintf(z.cmd.OutOrStdout(), "shrinking that plan instead, which has %d faults\n", z.all)
+	fmt.Fprintf(z.env.Stdout, "shrinking that plan instead, which has %d faults\n", z.all)
 	return true
 }
 
@@ -127,28 +129,30 @@ func (z *planShrinker) failed(res run.Result) bool {
 }
 
 // fails reports whether a plan of these steps breaks the promise again.
-func (z *planShrinker) fails(steps []nemesis.Step) bool {
+func (z *planShrinker) fails(ctx context.Context, steps []nemesis.Step) bool {
 	if z.trouble != nil || z.runs > 0 && !z.drive.Fits(0) {
 		return false
 	}
-	again, _ := z.try(steps, z.tries, true)
+	again, _ := z.try(ctx, steps, z.tries, true)
 	return again > 0
 }
 
 // try runs the steps up to n times. It returns how many runs broke the promise again, and how many
 // there were. If enough is set it stops after the first of them. It makes one run even if the time
 // is up.
-func (z *planShrinker) try(steps []nemesis.Step, n int, enough bool) (again, ended int) {
+func (z *planShrinker) try(
+	ctx context.Context, steps []nemesis.Step, n int, enough bool,
+) (again, ended int) {
 	cfg, plan := z.planFor(steps)
-	ctx, stop := context.WithCancel(z.cmd.Context())
+	attempts, stop := context.WithCancel(ctx)
 	defer stop()
 	begun := 0
-	err := z.drive.Run(ctx, func() (*campaign.Job, error) {
+	err := z.drive.Run(attempts, func() (*campaign.Job, error) {
 		if begun == n || begun > 0 && !z.drive.Fits(cfg.TimeLimit) {
 			return nil, nil
 		}
 		begun++
-		q, err := envOf(z.cmd).Request(cfg, &plan)
+		q, err := z.env.Request(cfg, &plan)
 		return &campaign.Job{Request: q, Interrupted: remove, Ended: func(res run.Result) {
 			word, where := "passes", ""
 			if z.failed(res) {
@@ -164,12 +168,12 @@ func (z *planShrinker) try(steps []nemesis.Step, n int, enough bool) (again, end
 			}
 			ended++
 			z.runs++
-			fmt.Fprintf(z.cmd.OutOrStdout(), "%3d  %2d of %d faults  %-6s  %-8s %s\n", z.runs, len(steps),
+			fmt.Fprintf(z.env.Stdout, "%3d  %2d of %d faults  %-6s  %-8s %s\n", z.runs, len(steps),
 				z.all, word, res.Outcome(), where)
 		}}, err
 	})
 	switch {
-	case z.cmd.Context().Err() != nil:
+	case ctx.Err() != nil:
 		z.trouble = exit.With(exit.Interrupted, nil)
 	case err != nil:
 		z.trouble = exit.With(exit.Usage, err)
@@ -228,13 +232,13 @@ func (z *planShrinker) planFor(steps []nemesis.Step) (config.Config, nemesis.Sch
 }
 
 // shorter halves the time of each fault as long as the plan fails.
-func (z *planShrinker) shorter(steps []nemesis.Step) []nemesis.Step {
+func (z *planShrinker) shorter(ctx context.Context, steps []nemesis.Step) []nemesis.Step {
 	const least = 500 * time.Millisecond
 	for i := range steps {
 		for steps[i].For/2 >= least {
 			try := slices.Clone(steps)
 			try[i].For = (try[i].For / 2).Round(10 * time.Millisecond)
-			if !z.fails(try) {
+			if !z.fails(ctx, try) {
 				break
 			}
 			steps = try
@@ -244,12 +248,12 @@ func (z *planShrinker) shorter(steps []nemesis.Step) []nemesis.Step {
 }
 
 // conclude measures how often the remaining plan fails, and writes it to a file.
-func (z *planShrinker) conclude(steps []nemesis.Step, path string) error {
-	failed, n := z.try(steps, rateRuns, false)
+func (z *planShrinker) conclude(ctx context.Context, steps []nemesis.Step, path string) error {
+	failed, n := z.try(ctx, steps, rateRuns, false)
 	if z.trouble != nil {
 		return z.trouble
 	}
-	out := z.cmd.OutOrStdout()
+	out := z.env.Stdout
 	cfg, plan := z.planFor(steps)
 	low, high := clopperPearson(failed, n)
 	often := fmt.Sprintf("it broke the promise in %d of %d runs (rate between %.0f and %.0f %%)",

@@ -1,21 +1,20 @@
-package program
+package reproduce
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"slices"
 	"time"
 
-	"github.com/spf13/cobra"
-
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
-	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // freshRuns is how often a plan from the search runs again to measure its rate.
@@ -23,10 +22,10 @@ const freshRuns = 10
 
 // search looks for another plan that breaks a promise of the run, and prints its rate. If it finds
 // none, it returns notFound.
-func (r *replay) search(cmd *cobra.Command, budget time.Duration, notFound error) error {
-	out := cmd.OutOrStdout()
+func (r *replay) search(ctx context.Context, budget time.Duration, notFound error) error {
+	out := r.env.Stdout
 	fmt.Fprintf(out, "\nlooking for another plan that reproduces the failure, for up to %v\n", budget)
-	s, err := r.reproduce(cmd, time.Now().Add(budget), r.FailsAgain)
+	s, err := r.reproduce(ctx, time.Now().Add(budget), r.FailsAgain)
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
@@ -35,13 +34,13 @@ func (r *replay) search(cmd *cobra.Command, budget time.Duration, notFound error
 		fmt.Fprintf(out, "none of %d did\n", s.Drawn)
 	} else {
 		show = s.Finds[0].First.Dir
-		r.printFound(cmd, s.Finds[0])
+		r.printFound(s.Finds[0])
 	}
-	if err := markLatest(r.Config.Store, show); err != nil {
+	if err := campaign.MarkLatest(r.Config.Store, show); err != nil {
 		return err
 	}
 	switch {
-	case cmd.Context().Err() != nil:
+	case ctx.Err() != nil:
 		return exit.With(exit.Interrupted, nil)
 	case len(s.Finds) == 0:
 		return notFound
@@ -57,8 +56,8 @@ func remove(res run.Result) {
 }
 
 // printFound prints the plan that fails most often, and saves its rate.
-func (r *replay) printFound(cmd *cobra.Command, best *explore.Find) {
-	out := cmd.OutOrStdout()
+func (r *replay) printFound(best *explore.Find) {
+	out := r.env.Stdout
 	fmt.Fprintf(out, "plan %d reproduces the failure", best.Number)
 	if best.Tried > 0 {
 		low, high := clopperPearson(best.Again, best.Tried)
@@ -76,30 +75,28 @@ func (r *replay) printFound(cmd *cobra.Command, best *explore.Find) {
 // reproduce tries other plans until one has failed twice or the time is up. The result has those
 // that failed, the one that fails most often first. It removes runs that did not fail.
 func (r *replay) reproduce(
-	cmd *cobra.Command, until time.Time, fails func(run.Result) bool,
+	ctx context.Context, until time.Time, fails func(run.Result) bool,
 ) (*explore.Search, error) {
-	near := explore.Near{Config: r.Config, Plan: r.Schedule, Short: exploreLimit}
+	near := explore.Near{Config: r.Config, Plan: r.Schedule, Short: explore.TimeLimit}
 	if quick, ok := r.System.(sut.Quick); ok {
 		near.Quick = quick.Quick()
 	}
-	out := cmd.OutOrStdout()
+	out := r.env.Stdout
 	s := &explore.Search{Fails: fails, Replays: freshRuns, Drive: r.Campaign(until), Draw: near.Draw,
 		Space: explore.Space{Base: r.Config}, Interrupted: remove,
-		Request: func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
-			return envOf(cmd).Request(cfg, plan)
-		},
+		Request: r.env.Request,
 		Ended: func(res explore.Run) {
 			switch {
 			case res.New:
-				fmt.Fprintf(out, "  found  %s\n         %s\n", res.Dir, clip(res.Report.Why, 90))
+				fmt.Fprintf(out, "  found  %s\n         %s\n", res.Dir, terminal.Clip(res.Report.Why, 90))
 			case res.Failure != nil:
-				fmt.Fprintf(out, "  failed %s\n         %s\n", res.Dir, clip(res.Failure.Error(), 90))
+				fmt.Fprintf(out, "  failed %s\n         %s\n", res.Dir, terminal.Clip(res.Failure.Error(), 90))
 			default:
 				remove(res.Result)
 			}
 		},
 	}
-	err := s.Run(cmd.Context())
+	err := s.Run(ctx)
 	slices.SortStableFunc(s.Finds, func(a, b *explore.Find) int { return b.Again - a.Again })
 	return s, err
 }

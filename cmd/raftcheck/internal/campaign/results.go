@@ -1,0 +1,42 @@
+package campaign
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/harness/store"
+)
+
+// PrintResult prints the result of one of many runs. The argument which identifies the run.
+func PrintResult(out io.Writer, which string, res run.Result) {
+	fmt.Fprintf(out, "%s  %-8s %s\n", which, res.Outcome(), res.Dir)
+	if res.Outcome() == report.RunValid {
+		return
+	}
+	why := fmt.Sprint(res.Failure)
+	if res.Report != nil {
+		why = res.Report.Why
+	}
+	fmt.Fprintf(out, "             %s\n", terminal.Clip(why, 90))
+}
+
+// MarkLatest makes "latest" point to the first of runs that is in the store. Call it after removing
+// runs: the old target may be gone.
+func MarkLatest(storeDir string, runs ...string) error {
+	for _, dir := range runs {
+		if dir == "" || filepath.Dir(dir) != filepath.Clean(storeDir) {
+			continue
+		}
+		saved, err := store.Open(storeDir, dir)
+		if err != nil {
+			return err
+		}
+		return errors.Join(saved.MarkLatest(), saved.Close())
+	}
+	return nil
+}

@@ -1,0 +1,64 @@
+package reproduce
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+// BrokenByCause returns the broken promises, and the findings of each, in the order of a report:
+// the nearest to the cause first. Promises without findings come last.
+func BrokenByCause(rows []check.Result) (broken []check.Result) {
+	for _, row := range rows {
+		if row.Validity == check.Invalid {
+			row.Findings = slices.SortedStableFunc(slices.Values(row.Findings), check.Finding.Compare)
+			broken = append(broken, row)
+		}
+	}
+	slices.SortStableFunc(broken, func(a, b check.Result) int {
+		if len(a.Findings) == 0 || len(b.Findings) == 0 {
+			return len(b.Findings) - len(a.Findings)
+		}
+		return a.Findings[0].Compare(b.Findings[0])
+	})
+	return broken
+}
+
+// Core reduces the history to the operations that prove the headline of the run. If that takes
+// more than operations of clients, it tries the next checker. It returns the checker's result for
+// these operations, with the headline first.
+func Core(ctx context.Context, j *run.Judged) (*history.History, check.Result, error) {
+	checkers, err := j.Checkers()
+	if err != nil {
+		return nil, check.Result{}, err
+	}
+	why := errors.New("no finding names operations")
+	for _, row := range BrokenByCause(j.Verdict.Results) {
+		if len(row.Findings) == 0 || len(row.Findings[0].Ops) == 0 {
+			continue
+		}
+		c := checkers[slices.IndexFunc(checkers, func(c check.Checker) bool {
+			return c.Name() == row.Checker
+		})]
+		core, err := check.Core(ctx, j.History, c, row.Findings[0])
+		if err != nil {
+			why = err
+			continue
+		}
+		if j.Model != "" {
+			core.Header.Workload, core.Header.Model = "", j.Model
+		}
+		again := c.Check(ctx, &check.Input{History: core, Promises: core.Header})
+		if again.Validity != check.Invalid {
+			return nil, check.Result{}, fmt.Errorf("check the remaining operations: %s", again.Reason)
+		}
+		again.Checker = row.Checker
+		return core, BrokenByCause([]check.Result{again})[0], nil
+	}
+	return nil, check.Result{}, why
+}

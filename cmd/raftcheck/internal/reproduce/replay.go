@@ -1,0 +1,204 @@
+// Package reproduce reproduces the failure of a saved run. [Replay] measures how often the plan of
+// the run fails, and [Shrink] reduces the failure to a few operations and faults.
+package reproduce
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+// ReplayOptions are the options of [Replay].
+type ReplayOptions struct {
+	Runs int // maximum number of runs
+	Jobs int // clusters at once; 0 means as many as the CPUs allow
+	// Search is the time limit of the search for another plan, if the saved plan does not fail again.
+	// Zero means no search.
+	Search time.Duration
+	// Image or Binary names a build to use instead of the build of the saved run.
+	Image, Binary string
+	ExactTargets  bool   // faults hit the same nodes as in the saved run
+	All           bool   // do not end early
+	Store         string // directory of the runs
+	Fake          string // bugs to plant in the fake runtime
+}
+
+// Replay runs the plan of the saved run that ref names, and prints its failure rate. The error
+// carries the exit code.
+func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) error {
+	saved, err := store.Open(opts.Store, ref)
+	if err != nil {
+		return exit.With(exit.Usage, err)
+	}
+	defer saved.Close()
+	r, err := openReplay(ctx, env, saved, opts.Store, opts.Fake,
+		sut.Source{Image: opts.Image, Binary: opts.Binary})
+	if err != nil {
+		return err
+	}
+	if opts.ExactTargets {
+		h, err := history.ReadFile(saved.HistoryPath())
+		if err != nil {
+			return exit.With(exit.Usage, err)
+		}
+		r.Schedule = r.Schedule.Exactly(h)
+	}
+	r.all, r.Jobs = opts.All, opts.Jobs
+	if err := saved.ReadJSON(ratesFile, &r.known); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return exit.With(exit.Usage, err)
+	}
+	until := r.Until
+	if r.OtherBuild && r.known.decided() > 0 { // a plan of another length has another rate
+		until = r.known.Until
+	}
+	until = r.Cut(until)
+	sum, err := r.run(ctx, opts.Runs)
+	if !r.OtherBuild && sum.decided() > 0 {
+		// If the run is read-only, its rate is not saved.
+		_ = saved.WriteJSON(ratesFile, rate{Invalid: sum[report.RunInvalid],
+			Valid: sum[report.RunValid], Until: until})
+	}
+	switch {
+	case r.OtherBuild || sum[report.RunInvalid] > 0 || len(r.Broken) == 0 ||
+		ctx.Err() != nil:
+		return err
+	case opts.Search == 0:
+		fmt.Fprintln(env.Stdout, "--search 5m looks for another plan that reproduces the failure")
+		return err
+	}
+	return r.search(ctx, opts.Search, err)
+}
+
+// replay is a saved run whose plan runs again.
+type replay struct {
+	*campaign.Plan
+	env   run.Env
+	last  string // directory of the run that ended last
+	all   bool   // do not end early
+	known rate   // rate of the run's own build in its last replay
+}
+
+// openReplay opens the plan of a saved run to run it on the same build, or on src unless that is
+// empty.
+func openReplay(
+	ctx context.Context, env run.Env, saved *store.Run, storeDir, fake string, src sut.Source,
+) (*replay, error) {
+	plan, err := campaign.OpenPlan(env.Catalog, saved, storeDir)
+	if err != nil {
+		return nil, exit.With(exit.Usage, err)
+	}
+	plan.Config.Fake = fake
+	if src != (sut.Source{}) {
+		plan.UseBuild(src)
+	}
+	err = plan.FindBuild(ctx, func(text string) { fmt.Fprintln(env.Stderr, text) })
+	if err != nil {
+		return nil, exit.With(exit.Usage, err)
+	}
+	return &replay{Plan: plan, env: env}, nil
+}
+
+// run runs the plan up to n times and prints the rate.
+func (r *replay) run(ctx context.Context, n int) (tally, error) {
+	out, sum := r.env.Stdout, tally{}
+	begun, ended, why := 0, 0, ""
+	c := r.Campaign(time.Time{})
+	c.InOrder = true
+	err := c.Run(ctx, func() (*campaign.Job, error) {
+		if begun == n || why != "" {
+			return nil, nil
+		}
+		begun++
+		q, err := r.env.Request(r.Config, &r.Schedule)
+		return &campaign.Job{Request: q, Ended: func(res run.Result) {
+			ended++
+			r.last = cmp.Or(res.Dir, r.last)
+			sum[res.Outcome()]++
+			campaign.PrintResult(out, fmt.Sprintf("%3d of %d", ended, n), res)
+			if why == "" && !r.all {
+				why = r.certain(sum)
+			}
+		}}, err
+	})
+	interrupted := ctx.Err() != nil
+	if interrupted {
+		fmt.Fprintf(out, "interrupted after %d of %d runs\n", ended, n)
+	} else if why != "" && ended < n {
+		fmt.Fprintf(out, "ended early: %s; use --all to continue\n", why)
+	}
+	r.print(out, sum)
+	switch {
+	case interrupted:
+		return sum, exit.With(exit.Interrupted, nil)
+	case len(sum) == 0:
+		return sum, err
+	}
+	return sum, exit.With(exit.CodeFor(sum.worst()), err)
+}
+
+// alwaysRuns is how many runs in a row must break a promise to conclude that more than half of all
+// runs do: with a rate of one half, six in a row have a probability of 1 in 64. This is tested only
+// once, after that many runs: testing after every run would raise the probability of a false
+// conclusion.
+const alwaysRuns = 6
+
+// certain returns why more runs would not change the conclusion, or "".
+func (r *replay) certain(sum tally) string {
+	n := sum.decided()
+	switch {
+	case r.OtherBuild && sum[report.RunInvalid] > 0:
+		return "a run of this build broke a promise, so it is not fixed"
+	case r.OtherBuild && r.known.Invalid > 0 && n >= r.known.enough():
+		return fmt.Sprintf("%d clean runs rule out the previous failure rate", n)
+	case !r.OtherBuild && n == alwaysRuns && sum[report.RunInvalid] == n:
+		return "it breaks a promise more often than not"
+	}
+	return ""
+}
+
+// print prints the rate, and how many runs it takes to call the bug fixed. Undecided runs do not
+// count.
+func (r *replay) print(out io.Writer, t tally) {
+	n, invalid := t.decided(), t[report.RunInvalid]
+	fmt.Fprintf(out, "\n%d of %d runs broke a promise", invalid, n)
+	if t[report.RunUnknown]+t[report.RunFailed] > 0 {
+		fmt.Fprintf(out, " (%d unknown, %d failed, not counted)", t[report.RunUnknown],
+			t[report.RunFailed])
+	}
+	fmt.Fprintln(out)
+	if n == 0 {
+		return
+	}
+	low, high := clopperPearson(invalid, n)
+	fmt.Fprintf(out, "rate %.0f %%; with 95 %% confidence between %.1f and %.1f %%\n",
+		100*float64(invalid)/float64(n), 100*low, 100*high)
+	switch {
+	case !r.OtherBuild && invalid > 0:
+		fmt.Fprintf(out, "to call it fixed with 95 %% confidence: %d runs without a failure\n",
+			rate{Invalid: invalid, Valid: t[report.RunValid]}.enough())
+	case invalid > 0:
+		fmt.Fprintln(out, "not fixed")
+	case r.OtherBuild && r.known.Invalid == 0:
+		fmt.Fprintln(out, "cannot tell whether it is fixed: how often the run's own build fails "+
+			"is not\nknown; replay it without another build first")
+	case r.OtherBuild && n < r.known.enough():
+		fmt.Fprintf(out, "not proven fixed yet: the run's own build failed in %d of %d, so it takes "+
+			"%d clean\nruns, %d more\n", r.known.Invalid, r.known.Invalid+r.known.Valid,
+			r.known.enough(), r.known.enough()-n)
+	case r.OtherBuild:
+		fmt.Fprintf(out, "fixed, with 95 %% confidence: the run's own build failed in %d of %d\n",
+			r.known.Invalid, r.known.Invalid+r.known.Valid)
+	}
+}

@@ -1,0 +1,21 @@
+package terminal
+
+import (
+	"fmt"
+	"io"
+)
+
+// Clip shortens s to n characters, with an ellipsis if it was longer.
+func Clip(s string, n int) string {
+	if r := []rune(s); len(r) > n {
+		return string(r[:n-3]) + "..."
+	}
+	return s
+}
+
+// PrintNotes prints each note on a line of its own.
+func PrintNotes(w io.Writer, notes []string) {
+	for _, n := range notes {
+		fmt.Fprintf(w, "note: %s\n", n)
+	}
+}
