@@ -41,8 +41,8 @@ var layout = []rule{
 	// Packages for commands neither parse flags nor exit.
 	{"cmd/raftcheck/internal", []string{"cmd/raftcheck/internal", "harness", "=internal/suggest",
 		"nemesis", "workloads", "linearizability"}, []string{"golang.org/x/"}},
-	{"cmd/raftcheck/internal/bisection", []string{"=cmd/raftcheck/internal/hint", "=internal/owned"},
-		nil},
+	{"cmd/raftcheck/internal/bisection", []string{"cmd/raftcheck/internal", "=harness/report",
+		"=harness/store", "=internal/owned"}, nil},
 	{"cmd/raftcheck/internal/provision", []string{"cmd/raftcheck/internal", "harness", "nemesis"},
 		[]string{"github.com/raftcheck/raftcheck", "golang.org/x/"}},
 	{"cmd/raftcheck/internal/settings", []string{"=harness/config"},

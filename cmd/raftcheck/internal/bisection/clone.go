@@ -155,6 +155,6 @@ func (c *clone) git(ctx context.Context, input string, args ...string) error {
 	cmd := exec.CommandContext(ctx, "git", append([]string{"--git-dir=" + gitDir,
 		"--work-tree=" + c.tree, "-c", "core.hooksPath=" + os.DevNull}, args...)...)
 	cmd.Dir, cmd.Env, cmd.Stdin = c.tree, c.env, strings.NewReader(input)
-	_, err = output(cmd, args[0])
+	_, err = runGit(cmd, args[0])
 	return err
 }

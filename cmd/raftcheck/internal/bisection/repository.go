@@ -31,7 +31,7 @@ func Find(ctx context.Context, dir string) (*Repository, error) {
 	cmd := exec.CommandContext(ctx, "git", "rev-parse", "--show-toplevel", "--absolute-git-dir",
 		"--local-env-vars")
 	cmd.Dir = dir
-	out, err := output(cmd, "rev-parse")
+	out, err := runGit(cmd, "rev-parse")
 	if err != nil {
 		return nil, hint.Add(err, "call raftcheck in the git repository of the store")
 	}
@@ -132,11 +132,11 @@ func (r *Repository) read(ctx context.Context, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "git", append([]string{"--git-dir=" + r.gitDir,
 		"--work-tree=" + r.gitDir, "--literal-pathspecs"}, args...)...)
 	cmd.Dir, cmd.Env = r.gitDir, r.env // the checkout of a former submodule is gone
-	return output(cmd, args[0])
+	return runGit(cmd, args[0])
 }
 
-// output runs the git command with the given name, and returns its output without the last newline.
-func output(cmd *exec.Cmd, name string) (string, error) {
+// runGit runs the git command with the given name, and returns its output without the last newline.
+func runGit(cmd *exec.Cmd, name string) (string, error) {
 	var out, complaint bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &complaint
 	if err := cmd.Run(); err != nil {

@@ -1,6 +1,3 @@
-// Package bisection finds the commit that introduced a failure which only some runs show. A plain
-// binary search fails then, since one clean run proves little. [Search] keeps a probability for
-// each commit instead, and says which revision to run next.
 package bisection
 
 import "math"

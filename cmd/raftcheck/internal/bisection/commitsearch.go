@@ -1,7 +1,8 @@
-package program
+package bisection
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -13,62 +14,51 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/spf13/cobra"
-
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/bisection"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
 )
 
 // commitSearch is a search for the commit that introduced the failure of a run.
 type commitSearch struct {
 	*campaign.Plan
-	cmd     *cobra.Command
-	out     io.Writer
+	env     run.Env
 	limit   int // maximum number of runs
-	builds  bisection.Builds
+	builds  Builds
 	lock    *os.File // of the directory of the builds
-	commits []bisection.Commit
-	search  bisection.Search // has the results of each commit
+	commits []Commit
+	search  Search // has the results of each commit
 	// known has those results and earlier ones, by commit. It is saved in a file, so that a search can
 	// be resumed.
-	known map[string]*bisection.Revision
-}
-
-// bisectResult is the result of a search.
-type bisectResult struct {
-	text string // human-readable
-	// commits has the first bad commit. It also includes the commits directly before that one that do
-	// not build. It is empty if the search was not decided.
-	commits []bisection.Commit
+	known map[string]*Revision
 }
 
 // open reads the commits and the results of an earlier search. If it succeeds, call close.
-func (b *commitSearch) open(flags bisectFlags, id string) error {
-	ctx := b.cmd.Context()
-	dir, err := filepath.Abs(cmp.Or(flags.out, filepath.Join(flags.store, "bisect", id)))
+func (b *commitSearch) open(ctx context.Context, opts Options, id string) error {
+	dir, err := filepath.Abs(cmp.Or(opts.Out, filepath.Join(opts.Store, "bisect", id)))
 	if err != nil {
 		return err
 	}
-	b.builds = bisection.Builds{Command: flags.build}
-	if b.builds.Repo, err = bisection.Find(ctx, "."); err != nil {
+	b.builds = Builds{Command: opts.Build}
+	if b.builds.Repo, err = Find(ctx, "."); err != nil {
 		return err
 	}
-	if b.builds.Binary, err = programIn(b.builds.Repo, flags.binary, b.Config.Binary); err != nil {
+	if b.builds.Binary, err = b.builds.Repo.BinaryPath(opts.Binary, b.Config.Binary); err != nil {
 		return err
 	}
 	// Another build command may produce different programs, so each command has its own directory.
-	how := crc32.ChecksumIEEE([]byte(flags.build + "\x00" + b.builds.Binary))
+	how := crc32.ChecksumIEEE([]byte(opts.Build + "\x00" + b.builds.Binary))
 	dir = filepath.Join(dir, fmt.Sprintf("%08x", how))
 	b.builds.Dir = dir
-	if b.commits, err = commitsToSearch(b.cmd, b.builds.Repo, flags.good, flags.bad); err != nil {
+	b.commits, err = b.builds.Repo.CommitsToSearch(ctx, b.env.Stderr, opts.Good, opts.Bad)
+	if err != nil {
 		return err
 	}
-	b.lock, err = lockDir(dir, lockExclusive|lockNoWait)
+	b.lock, err = opts.Lock(dir)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
 		return hint.Add(fmt.Errorf("another search is running in %s", dir),
 			"choose another directory with --out")
@@ -76,13 +66,13 @@ func (b *commitSearch) open(flags bisectFlags, id string) error {
 	if err != nil {
 		return err
 	}
-	b.known = map[string]*bisection.Revision{}
+	b.known = map[string]*Revision{}
 	if err := output.ReadState(b.memory(), &b.known); err != nil {
 		return errors.Join(err, b.close())
 	}
 	for _, c := range b.commits {
 		if b.known[c.Hash] == nil {
-			b.known[c.Hash] = &bisection.Revision{}
+			b.known[c.Hash] = &Revision{}
 		}
 		b.search = append(b.search, b.known[c.Hash])
 	}
@@ -94,27 +84,27 @@ func (b *commitSearch) memory() string { return filepath.Join(b.builds.Dir, "run
 // close removes the clone, and lets other searches use the directory.
 func (b *commitSearch) close() error { return errors.Join(b.builds.Close(), b.lock.Close()) }
 
-// commitsToSearch returns the commits after good up to bad. It prints a note if their builds will
+// CommitsToSearch returns the commits after good up to bad. It prints a note if their builds will
 // lack submodules.
-func commitsToSearch(
-	cmd *cobra.Command, repo *bisection.Repository, good, bad string,
-) ([]bisection.Commit, error) {
-	commits, err := repo.Between(cmd.Context(), good, bad)
+func (r *Repository) CommitsToSearch(
+	ctx context.Context, stderr io.Writer, good, bad string,
+) ([]Commit, error) {
+	commits, err := r.Between(ctx, good, bad)
 	if err != nil {
 		return nil, err
 	}
-	empty, err := repo.EmptySubmodules(cmd.Context(), commits[len(commits)-1].Hash)
+	empty, err := r.EmptySubmodules(ctx, commits[len(commits)-1].Hash)
 	if len(empty) > 0 {
-		printNotes(cmd.ErrOrStderr(), []string{"these submodules are not initialized, and are empty " +
+		terminal.PrintNotes(stderr, []string{"these submodules are not initialized, and are empty " +
 			"in the builds: " + strings.Join(empty, ", ") +
 			"; if the build needs them, run git submodule update --init --recursive"})
 	}
 	return commits, err
 }
 
-// programIn returns where the build command leaves the executable, as a path in the repository.
+// BinaryPath returns where the build command leaves the executable, as a path in the repository.
 // given is the value of the flag, if any; ran is the executable of the run.
-func programIn(repo *bisection.Repository, given, ran string) (string, error) {
+func (r *Repository) BinaryPath(given, ran string) (string, error) {
 	if filepath.IsLocal(given) {
 		return given, nil
 	}
@@ -126,7 +116,7 @@ func programIn(repo *bisection.Repository, given, ran string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	rel, err := filepath.Rel(repo.Top, path)
+	rel, err := filepath.Rel(r.Top, path)
 	if given+ran == "" || err != nil || !filepath.IsLocal(rel) {
 		return "", fmt.Errorf("%s is not in this repository: set --binary to the executable that the "+
 			"build command creates", cmp.Or(given, "the run's build"))
@@ -135,26 +125,26 @@ func programIn(repo *bisection.Repository, given, ran string) (string, error) {
 }
 
 // find runs the plan on revisions until one commit is almost certainly the first bad one.
-func (b *commitSearch) find() (found bisectResult, err error) {
-	fmt.Fprintf(b.out, "%d commits, from %s\n%*sto %s\n", len(b.commits), b.commits[0].Short(),
+func (b *commitSearch) find(ctx context.Context) (found Result, err error) {
+	fmt.Fprintf(b.env.Stdout, "%d commits, from %s\n%*sto %s\n", len(b.commits), b.commits[0].Short(),
 		len(fmt.Sprint(len(b.commits)))+10, "", b.commits[len(b.commits)-1].Short())
 	begun := 0
 	var broken error // ends the search
 	c := b.Campaign(time.Time{})
-	err = c.Run(b.cmd.Context(), func() (*campaign.Job, error) {
+	err = c.Run(ctx, func() (*campaign.Job, error) {
 		_, _, p := b.search.Suspects()
-		if begun >= b.limit || broken != nil || p >= bisection.Sure && b.shown() {
+		if begun >= b.limit || broken != nil || p >= Sure && b.shown() {
 			return nil, broken
 		}
 		begun++
-		at, q, err := b.next()
+		at, q, err := b.next(ctx)
 		return &campaign.Job{Request: q, Ended: func(res run.Result) {
 			broken = errors.Join(broken, b.ended(at, res))
 		}}, err
 	})
 	switch {
-	case b.cmd.Context().Err() != nil:
-		fmt.Fprintln(b.out, "interrupted; run the same command to continue")
+	case ctx.Err() != nil:
+		fmt.Fprintln(b.env.Stdout, "interrupted; run the same command to continue")
 		return found, exit.With(exit.Interrupted, nil)
 	case err != nil:
 		return found, err
@@ -180,23 +170,23 @@ func (b *commitSearch) ended(at int, res run.Result) error {
 
 // shown reports whether any revision has failed. Until then the last one may be good, too.
 func (b *commitSearch) shown() bool {
-	return slices.ContainsFunc(b.search, func(r *bisection.Revision) bool { return r.Failed > 0 })
+	return slices.ContainsFunc(b.search, func(r *Revision) bool { return r.Failed > 0 })
 }
 
 // next chooses and builds the next revision, and returns its position with its run.
-func (b *commitSearch) next() (at int, q run.Request, err error) {
+func (b *commitSearch) next(ctx context.Context) (at int, q run.Request, err error) {
 	for {
 		at = len(b.commits) - 1 // first confirm that the bad revision fails
 		if b.shown() {
 			at = b.search.Next()
 		}
 		c := b.commits[at]
-		program, err := b.builds.Build(b.cmd.Context(), c)
-		if not, ok := errors.AsType[*bisection.NotBuilt](err); ok {
+		program, err := b.builds.Build(ctx, c)
+		if not, ok := errors.AsType[*NotBuilt](err); ok {
 			if at == len(b.commits)-1 {
 				return 0, q, exit.With(exit.Usage, fmt.Errorf("the bad revision does not build: %w", not))
 			}
-			fmt.Fprintf(b.out, "%.10s does not build: %v\n", c.Hash, not)
+			fmt.Fprintf(b.env.Stdout, "%.10s does not build: %v\n", c.Hash, not)
 			b.search[at].Skipped = true
 			if err := output.SaveState(b.memory(), b.known); err != nil {
 				return 0, q, err
@@ -216,7 +206,7 @@ func (b *commitSearch) next() (at int, q run.Request, err error) {
 			}
 			cfg.Binary, cfg.Fake = "", strings.TrimSpace(string(mistakes))
 		}
-		q, err = envOf(b.cmd).Request(cfg, &b.Schedule)
+		q, err = b.env.Request(cfg, &b.Schedule)
 		return at, q, err
 	}
 }
@@ -237,33 +227,33 @@ func (b *commitSearch) ran(at int, failed bool) error {
 	if from < to {
 		suspects = fmt.Sprintf("%.10s to %s", b.commits[from].Hash, suspects)
 	}
-	fmt.Fprintf(b.out, "%.10s %s (%d of %d runs failed); with %.0f %% the first bad commit is %s\n",
+	fmt.Fprintf(b.env.Stdout, "%.10s %s (%d of %d runs failed); with %.0f %% the first bad commit is %s\n",
 		c.Hash, word, t.Failed, t.Failed+t.Passed, 100*p, suspects)
 	return output.SaveState(b.memory(), b.known)
 }
 
 // result returns the first bad commit, if the search was decided.
-func (b *commitSearch) result() (found bisectResult, err error) {
+func (b *commitSearch) result() (found Result, err error) {
 	from, to, p := b.search.Suspects()
 	suspects := b.commits[from : to+1]
 	switch {
 	case !b.shown():
-		found.text = fmt.Sprintf("%s did not break the promise in %d runs: there is nothing to bisect",
+		found.Text = fmt.Sprintf("%s did not break the promise in %d runs: there is nothing to bisect",
 			b.commits[len(b.commits)-1].Short(), b.search[len(b.search)-1].Passed)
 		return found, exit.With(exit.Unknown, nil)
-	case p < bisection.Sure:
-		found.text = fmt.Sprintf("undecided after %d runs; run the same command to continue. Most "+
+	case p < Sure:
+		found.Text = fmt.Sprintf("undecided after %d runs; run the same command to continue. Most "+
 			"likely, "+
 			"with %.0f %%:", b.limit, 100*p)
 		err = exit.With(exit.Unknown, nil)
 	case from == to:
-		found = bisectResult{fmt.Sprintf("the first bad commit, with %.0f %%:", 100*p), suspects}
+		found = Result{fmt.Sprintf("the first bad commit, with %.0f %%:", 100*p), suspects}
 	default:
-		found = bisectResult{fmt.Sprintf("one of these is the first bad commit, with %.0f %%; "+
+		found = Result{fmt.Sprintf("one of these is the first bad commit, with %.0f %%; "+
 			"those before the last do not build:", 100*p), suspects}
 	}
 	for _, c := range suspects {
-		found.text += "\n  " + c.Short()
+		found.Text += "\n  " + c.Short()
 	}
 	return found, err
 }
