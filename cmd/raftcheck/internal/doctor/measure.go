@@ -1,20 +1,18 @@
-package program
+package doctor
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"runtime"
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
@@ -27,12 +25,15 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// measurer holds the options of `raftcheck doctor --measure`.
-type measurer struct {
-	times    int           // attempts for each fault
-	budget   time.Duration // time for all attempts of one fault
-	runtimes []string
-	faults   []nemesis.Fault
+// MeasureOptions are the options of [Measure].
+type MeasureOptions struct {
+	Attempts int           // for each fault
+	Budget   time.Duration // time for all attempts of one fault
+	Runtimes []string
+	Faults   []nemesis.Fault
+	Markdown bool // print the whole page nemesis/TIMINGS.md, not only its table
+	// Watch starts to show the progress of a run with the given time limit, until stop is called.
+	Watch func(limit time.Duration) (w run.Watch, stop func())
 }
 
 // measuredFault has the results for a fault on a runtime.
@@ -42,26 +43,26 @@ type measuredFault struct {
 	evidence   string
 }
 
-// measure makes a run on each runtime, and prints how long each fault took.
-func measure(cmd *cobra.Command, m measurer, markdown bool) error {
-	all := make([]map[string]*measuredFault, len(m.runtimes))
-	for i, name := range m.runtimes {
+// Measure makes a run on each runtime, and prints how long each fault took.
+func Measure(ctx context.Context, env run.Env, m MeasureOptions) error {
+	all := make([]map[string]*measuredFault, len(m.Runtimes))
+	for i, name := range m.Runtimes {
 		var err error
-		if all[i], err = m.run(cmd, name); err != nil {
+		if all[i], err = m.run(ctx, env, name); err != nil {
 			return fmt.Errorf("measure on %s: %w", name, err)
 		}
 	}
 	t := report.Table{Head: []string{"fault", "runtime", "outcome", "tries", "seen", "heal",
 		"evidence, of the last"}}
-	for _, f := range m.faults {
-		for i, name := range m.runtimes {
+	for _, f := range m.Faults {
+		for i, name := range m.Runtimes {
 			res := cmp.Or(all[i][f.Name()], &measuredFault{why: "the budget ran out"})
 			t.Rows = append(t.Rows, []string{f.Name(), name, res.outcome(), strconv.Itoa(len(res.seen)),
 				short(stats.Median(res.seen)), short(stats.Median(res.heal)), oneLine(res.evidence)})
 		}
 	}
-	w := cmd.OutOrStdout()
-	if markdown {
+	w := env.Stdout
+	if m.Markdown {
 		if err := m.writeHead(w); err != nil {
 			return err
 		}
@@ -71,7 +72,9 @@ func measure(cmd *cobra.Command, m measurer, markdown bool) error {
 }
 
 // run makes a run in which each fault comes several times, and reads the results from its history.
-func (m measurer) run(cmd *cobra.Command, name string) (map[string]*measuredFault, error) {
+func (m MeasureOptions) run(
+	ctx context.Context, env run.Env, name string,
+) (map[string]*measuredFault, error) {
 	dir, remove, err := scratch.Dir("doctor")
 	if err != nil {
 		return nil, err
@@ -79,20 +82,20 @@ func (m measurer) run(cmd *cobra.Command, name string) (map[string]*measuredFaul
 	defer remove()
 	cfg := config.Default()
 	cfg.Store, cfg.Runtime, cfg.Faults = dir, name, nil
-	for _, f := range m.faults { // by name, so that none is left out
+	for _, f := range m.Faults { // by name, so that none is left out
 		cfg.Faults = append(cfg.Faults, nemesis.Spec(f))
 	}
-	cfg.FaultInterval = m.budget / time.Duration(m.times)
+	cfg.FaultInterval = m.Budget / time.Duration(m.Attempts)
 	cfg.FaultDuration, cfg.Quiet = cfg.FaultInterval/2, 0
-	cfg.TimeLimit = m.budget*time.Duration(len(m.faults))*8/7 + cfg.FaultInterval // see nemesis.Plan
-	q, err := envOf(cmd).Request(cfg, nil)
+	cfg.TimeLimit = m.Budget*time.Duration(len(m.Faults))*8/7 + cfg.FaultInterval // see nemesis.Plan
+	q, err := env.Request(cfg, nil)
 	if err != nil {
 		return nil, err
 	}
-	live := newLive(cmd.ErrOrStderr(), false, cfg.TimeLimit)
-	q.Watch = live.watch(slog.LevelError)
-	res := run.Do(cmd.Context(), q)
-	live.stop()
+	var stop func()
+	q.Watch, stop = m.Watch(cfg.TimeLimit)
+	res := run.Do(ctx, q)
+	stop()
 	if res.Interrupted || res.Failure != nil {
 		return nil, cmp.Or(res.Failure, errors.New("interrupted"))
 	}
@@ -148,7 +151,7 @@ func (f *measuredFault) outcome() string {
 }
 
 // writeHead writes the beginning of nemesis/TIMINGS.md.
-func (m measurer) writeHead(w io.Writer) error {
+func (m MeasureOptions) writeHead(w io.Writer) error {
 	kernel, err := os.ReadFile("/proc/sys/kernel/osrelease")
 	if err != nil {
 		return err
@@ -163,7 +166,7 @@ A fault is *seen* when a node has run into it, as a cut is when a packet was dro
 counts as installed. If its target is the leader, the nodes are first asked who leads. A heal that
 starts nodes again lasts until they answer.
 
-`, m.times, m.times, runtime.NumCPU(), oneLine(string(kernel)), runtime.GOOS, runtime.GOARCH)
+`, m.Attempts, m.Attempts, runtime.NumCPU(), oneLine(string(kernel)), runtime.GOOS, runtime.GOARCH)
 	return err
 }
 
