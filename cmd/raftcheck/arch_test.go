@@ -43,6 +43,8 @@ var layout = []rule{
 		"nemesis", "workloads", "linearizability"}, []string{"golang.org/x/"}},
 	{"cmd/raftcheck/internal/bisection", []string{"cmd/raftcheck/internal", "=harness/report",
 		"=harness/store", "=internal/owned"}, nil},
+	{"cmd/raftcheck/internal/hunt", []string{"cmd/raftcheck/internal", "harness", "=node/mutants"},
+		nil},
 	{"cmd/raftcheck/internal/provision", []string{"cmd/raftcheck/internal", "harness", "nemesis"},
 		[]string{"github.com/raftcheck/raftcheck", "golang.org/x/"}},
 	{"cmd/raftcheck/internal/settings", []string{"=harness/config"},

@@ -1,56 +1,21 @@
 package program
 
 import (
-	"cmp"
-	"context"
 	"fmt"
-	"log/slog"
 	"path/filepath"
-	"slices"
-	"strings"
 	"text/tabwriter"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hunt"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/harness/scratch"
-	"github.com/raftcheck/raftcheck/harness/sut/raftkv"
-	"github.com/raftcheck/raftcheck/node/mutants"
+	"github.com/raftcheck/raftcheck/harness/config"
 )
-
-// findMutants returns the planted bugs with these names or IDs, or all of them without names, and
-// the checkout that has them.
-func findMutants(
-	ctx context.Context, names ...string,
-) (checkout string, chosen []*mutants.Mutant, err error) {
-	var all []*mutants.Mutant
-	if checkout, err = provision.Sources(ctx); err == nil {
-		all, err = mutants.Load(filepath.Join(checkout, "node", "mutants"))
-	}
-	if err != nil || len(names) == 0 {
-		return checkout, all, err
-	}
-	for _, name := range names {
-		i := slices.IndexFunc(all, func(m *mutants.Mutant) bool {
-			return mutantName(m) == name || strings.EqualFold(m.ID, name)
-		})
-		if i < 0 {
-			return "", nil, exit.Usagef("raftcheck mutants list", "unknown mutant %q", name)
-		}
-		chosen = append(chosen, all[i])
-	}
-	return checkout, chosen, nil
-}
-
-// mutantName returns the name of a planted bug: that of its file, without the extension.
-func mutantName(m *mutants.Mutant) string {
-	return strings.TrimSuffix(filepath.Base(m.Path), ".patch")
-}
 
 func mutantsCmd() *cobra.Command {
 	cmd := &cobra.Command{
@@ -67,13 +32,13 @@ func mutantsList() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List the planted bugs", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			_, all, err := findMutants(cmd.Context())
+			_, all, err := hunt.FindMutants(cmd.Context())
 			if err != nil {
 				return err
 			}
 			w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 			for _, m := range all {
-				fmt.Fprintf(w, "%s\t%s\n", mutantName(m), m.Title)
+				fmt.Fprintf(w, "%s\t%s\n", hunt.Name(m), m.Title)
 			}
 			return w.Flush()
 		},
@@ -88,7 +53,7 @@ func mutantsBuild() *cobra.Command {
 			"path of\nits program. Either can be passed to --image.",
 		Args: wantArgs(1, "raftcheck mutants list", "build requires one mutant"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			image, err := buildMutant(cmd, args[0], where)
+			image, err := hunt.Build(cmd.Context(), args[0], where)
 			if err == nil {
 				fmt.Fprintln(cmd.OutOrStdout(), image)
 			}
@@ -103,29 +68,6 @@ func mutantsBuild() *cobra.Command {
 func runtimeFlag(cmd *cobra.Command, where *string) {
 	cmd.Flags().StringVar(where, "runtime", "",
 		"docker or local (default: docker, or local where no engine answers)")
-}
-
-func buildMutant(cmd *cobra.Command, name, where string) (string, error) {
-	if where != "" && where != "docker" && where != "local" {
-		return "", exit.Usagef("--runtime docker, or local", "a node cannot be built for runtime %q", where)
-	}
-	checkout, named, err := findMutants(cmd.Context(), name)
-	if err != nil {
-		return "", err
-	}
-	dir, remove, err := scratch.Dir("mutant")
-	if err != nil {
-		return "", err
-	}
-	defer remove()
-	overlay, err := named[0].Overlay(checkout, dir)
-	if err != nil {
-		return "", err
-	}
-	if where == "" {
-		where, _ = provision.ChooseRuntime(cmd.Context(), slog.New(slog.DiscardHandler))
-	}
-	return provision.Compile(cmd.Context(), where, raftkv.System{}.MainPackage(), overlay)
 }
 
 func mutantsScore() *cobra.Command {
@@ -145,52 +87,17 @@ func mutantsScore() *cobra.Command {
 			if where != "" {
 				flags = append(flags, "--runtime", where)
 			}
-			return scoreMutants(cmd, names, where, flags)
+			return hunt.Score(cmd.Context(), envOf(cmd), names, where,
+				func(image string) (run.Request, error) { return mutantRequest(cmd, image, flags) })
 		},
 	}
 	runtimeFlag(cmd, &where)
 	return cmd
 }
 
-func scoreMutants(cmd *cobra.Command, names []string, where string, flags []string) error {
-	_, all, err := findMutants(cmd.Context(), names...)
-	if err != nil {
-		return err
-	}
-	fmt.Fprint(cmd.OutOrStdout(), "| mutant | the mistake | found by |\n|---|---|---|\n")
-	left, missed := all, 0
-	err = new(campaign.Campaign).Run(cmd.Context(), func() (*campaign.Job, error) {
-		if len(left) == 0 {
-			return nil, nil
-		}
-		m := left[0]
-		left = left[1:]
-		q, err := mutantRequest(cmd, m, where, flags)
-		return &campaign.Job{Request: q, Ended: func(res run.Result) {
-			if !printScore(cmd, m, res) {
-				missed++
-			}
-		}}, err
-	})
-	switch {
-	case cmd.Context().Err() != nil:
-		return exit.With(exit.Interrupted, nil)
-	case err != nil:
-		return err
-	case missed > 0:
-		return exit.With(exit.Invalid, fmt.Errorf("%d of %d mutants were not found", missed, len(all)))
-	}
-	return nil
-}
-
-// mutantRequest returns the run of a mutant, with the flags of raftcheck test.
-func mutantRequest(
-	cmd *cobra.Command, m *mutants.Mutant, where string, args []string,
-) (q run.Request, err error) {
-	image, err := buildMutant(cmd, mutantName(m), where)
-	if err != nil {
-		return q, err
-	}
+// mutantRequest returns the request for a run of a mutant's image. args are flags of
+// raftcheck test.
+func mutantRequest(cmd *cobra.Command, image string, args []string) (q run.Request, err error) {
 	var opts testOptions
 	flags := opts.flags()
 	if err := flags.Parse(append([]string{"--image", image}, args...)); err != nil {
@@ -199,22 +106,38 @@ func mutantRequest(
 	return opts.request(cmd, flags)
 }
 
-// printScore prints which checkers found a mutant, and reports whether any did.
-func printScore(cmd *cobra.Command, m *mutants.Mutant, res run.Result) (found bool) {
-	var by []string
-	if res.Report != nil {
-		for _, row := range res.Report.Properties {
-			if row.Validity == check.Invalid {
-				by = append(by, row.Checker)
+func mutantsHunt() *cobra.Command {
+	var opts hunt.Options
+	cmd := &cobra.Command{
+		Use:   "hunt [NAME...]",
+		Short: "Search for each planted bug, and print how long it took to find",
+		Long: "Search for each planted bug as raftcheck explore does, or only for the named ones,\n" +
+			"and print a table (Markdown): how many searches found it, the median time until\n" +
+			"then, and the checker that did. Exit code 1 if a bug was never found.\n\n" +
+			"Each row is printed as soon as it is known, and each search is saved in the file of\n" +
+			"--results. The same command continues an interrupted hunt. It repeats searches if\n" +
+			"the node or raftcheck has changed.",
+		Example: "  raftcheck mutants hunt E10 F04 --budget 5m --campaigns 3",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if opts.Budget <= 0 || opts.Searches < 1 || opts.Jobs < 1 {
+				return exit.Usagef("raftcheck mutants hunt --help",
+					"--budget %v, --campaigns %d, --jobs %d: all must be positive",
+					opts.Budget, opts.Searches, opts.Jobs)
 			}
-		}
+			opts.NewSearch = func(cfg config.Config) (*explore.Search, error) {
+				space, err := explore.SpaceOf(catalog.Catalog{}, cfg, cmd.Flags().Changed)
+				return &explore.Search{Space: space, Request: searchRequests(cmd)}, err
+			}
+			return hunt.Run(cmd.Context(), envOf(cmd), args, opts)
+		},
 	}
-	how := cmp.Or(strings.Join(by, ", "), "–")
-	if res.Outcome() == report.RunFailed {
-		// A node that does not start proves nothing, and should not stop the others.
-		fmt.Fprintf(cmd.ErrOrStderr(), "mutant %s: %v\n", mutantName(m), res.Failure)
-		how = "– (the run did not start)"
-	}
-	fmt.Fprintf(cmd.OutOrStdout(), "| %s | %s | %s |\n", m.ID, m.Title, how)
-	return len(by) > 0 && res.Outcome() != report.RunFailed
+	f := cmd.Flags()
+	f.DurationVar(&opts.Budget, "budget", 5*time.Minute, "time limit for each search")
+	f.IntVar(&opts.Searches, "campaigns", 3, "number of searches for each bug")
+	f.IntVar(&opts.Jobs, "jobs", campaign.Carried(explore.Nodes), "clusters at once")
+	f.Uint64Var(&opts.Seed, "seed", 1, "seed of the first search")
+	f.StringVar(&opts.Runtime, "runtime", "local", "docker or local")
+	f.StringVar(&opts.Results, "results", filepath.Join(config.Default().Store, "hunt.json"),
+		"file with the finished searches")
+	return cmd
 }

@@ -1,4 +1,4 @@
-package program
+package hunt
 
 import (
 	"os"
@@ -57,7 +57,7 @@ func TestSearcherDistinguishesModifiedBuilds(t *testing.T) {
 }
 
 func TestHuntTable(t *testing.T) {
-	h := hunter{budget: 5 * time.Minute}
+	h := hunter{Options: Options{Budget: 5 * time.Minute}}
 	made := []searchResult{{Found: "set: lost", Took: 10 * time.Second}, {Took: 5 * time.Minute},
 		{Found: "recovery: slow", Took: 90 * time.Second}}
 	if found, middle, by := h.row(made); found != 2 || middle != "90 s" ||

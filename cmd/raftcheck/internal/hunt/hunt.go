@@ -1,4 +1,6 @@
-package program
+// Package hunt tests raftcheck against the bugs that node/mutants plants in raftnode. [Score] makes
+// one run for each bug, and [Run] measures how long a search takes to find each bug.
+package hunt
 
 import (
 	"context"
@@ -11,13 +13,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -25,13 +25,22 @@ import (
 	"github.com/raftcheck/raftcheck/node/mutants"
 )
 
-// hunter is the state of `raftcheck mutants hunt`.
+// Options are the options of [Run].
+type Options struct {
+	Runtime  string
+	Results  string        // file with the finished searches
+	Budget   time.Duration // time limit for each search
+	Searches int           // for each bug
+	Jobs     int           // clusters at once
+	Seed     uint64        // of the first search for a bug
+	// NewSearch returns a search with the Space and the Request for these settings.
+	NewSearch func(config.Config) (*explore.Search, error)
+}
+
+// hunter is the state of a hunt.
 type hunter struct {
-	cmd             *cobra.Command
-	where, results  string
-	budget          time.Duration
-	campaigns, jobs int
-	seed            uint64
+	Options
+	env run.Env
 
 	before []searchResult // in the file of results
 	made   []searchResult // finished searches, also those from earlier hunts
@@ -58,57 +67,28 @@ func (s searchResult) same(o searchResult) bool {
 	return s == o
 }
 
-func mutantsHunt() *cobra.Command {
-	h := hunter{}
-	cmd := &cobra.Command{
-		Use:   "hunt [NAME...]",
-		Short: "Search for each planted bug, and print how long it took to find",
-		Long: "Search for each planted bug as raftcheck explore does, or only for the named ones,\n" +
-			"and print a table (Markdown): how many searches found it, the median time until\n" +
-			"then, and the checker that did. Exit code 1 if a bug was never found.\n\n" +
-			"Each row is printed as soon as it is known, and each search is saved in the file of\n" +
-			"--results. The same command continues an interrupted hunt. It repeats searches if\n" +
-			"the node or raftcheck has changed.",
-		Example: "  raftcheck mutants hunt E10 F04 --budget 5m --campaigns 3",
-		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if h.budget <= 0 || h.campaigns < 1 || h.jobs < 1 {
-				return exit.Usagef("raftcheck mutants hunt --help",
-					"--budget %v, --campaigns %d, --jobs %d: all must be positive",
-					h.budget, h.campaigns, h.jobs)
-			}
-			if err = output.ReadState(h.results, &h.before); err != nil {
-				return exit.With(exit.Usage, err)
-			}
-			h.cmd = cmd
-			return h.all(args)
-		},
+// Run searches for each named bug, or for every bug if there are no names, and prints a table of
+// the results. It skips the searches that opts.Results already has. The error carries the exit
+// code.
+func Run(ctx context.Context, env run.Env, names []string, opts Options) error {
+	h := &hunter{Options: opts, env: env}
+	if err := output.ReadState(h.Results, &h.before); err != nil {
+		return exit.With(exit.Usage, err)
 	}
-	f := cmd.Flags()
-	f.DurationVar(&h.budget, "budget", 5*time.Minute, "time limit for each search")
-	f.IntVar(&h.campaigns, "campaigns", 3, "number of searches for each bug")
-	f.IntVar(&h.jobs, "jobs", campaign.Carried(explore.Nodes), "clusters at once")
-	f.Uint64Var(&h.seed, "seed", 1, "seed of the first search")
-	f.StringVar(&h.where, "runtime", "local", "docker or local")
-	f.StringVar(&h.results, "results", filepath.Join(config.Default().Store, "hunt.json"),
-		"file with the finished searches")
-	return cmd
-}
-
-func (h *hunter) all(names []string) error {
-	_, all, err := findMutants(h.cmd.Context(), names...)
+	_, all, err := FindMutants(ctx, names...)
 	if err != nil {
 		return err
 	}
-	out, missed := h.cmd.OutOrStdout(), 0
+	out, missed := h.env.Stdout, 0
 	fmt.Fprint(out, "| mutant | the mistake | found | median | by |\n|---|---|---|--:|---|\n")
 	for _, m := range all {
 		if strings.HasPrefix(m.Note, "equivalent") { // no test can detect it
 			fmt.Fprintf(out, "| %s | %s | – | | %s |\n", m.ID, m.Title, m.Note)
 			continue
 		}
-		made, err := h.hunt(m)
+		made, err := h.hunt(ctx, m)
 		h.made = append(h.made, made...)
-		if h.cmd.Context().Err() != nil {
+		if ctx.Err() != nil {
 			h.sum(out)
 			return exit.With(exit.Interrupted, nil)
 		}
@@ -130,24 +110,24 @@ func (h *hunter) all(names []string) error {
 }
 
 // hunt makes the searches for a bug that were not made before.
-func (h *hunter) hunt(m *mutants.Mutant) (made []searchResult, err error) {
-	name := mutantName(m)
-	image, err := buildMutant(h.cmd, name, h.where)
+func (h *hunter) hunt(ctx context.Context, m *mutants.Mutant) (made []searchResult, err error) {
+	name := Name(m)
+	image, err := Build(ctx, name, h.Runtime)
 	if err != nil {
 		return nil, err
 	}
 	self := searcherVersion(version.String())
-	for i := range h.campaigns {
-		s := searchResult{Mutant: name, Build: image, Raftcheck: self, Seed: h.seed + uint64(i),
-			Budget: h.budget, Jobs: h.jobs}
+	for i := range h.Searches {
+		s := searchResult{Mutant: name, Build: image, Raftcheck: self, Seed: h.Seed + uint64(i),
+			Budget: h.Budget, Jobs: h.Jobs}
 		if i := slices.IndexFunc(h.before, s.same); i >= 0 {
 			s = h.before[i]
 		} else {
-			if err := h.search(&s); err != nil || h.cmd.Context().Err() != nil {
+			if err := h.search(ctx, &s); err != nil || ctx.Err() != nil {
 				return made, err
 			}
 			h.before = append(h.before, s)
-			if err := output.SaveState(h.results, h.before); err != nil {
+			if err := output.SaveState(h.Results, h.before); err != nil {
 				return made, err
 			}
 		}
@@ -156,7 +136,7 @@ func (h *hunter) hunt(m *mutants.Mutant) (made []searchResult, err error) {
 		if s.Found != "" {
 			how = "found by " + s.Found
 		}
-		fmt.Fprintf(h.cmd.ErrOrStderr(), "%s, search %d of %d: %s after %v\n", name, i+1, h.campaigns,
+		fmt.Fprintf(h.env.Stderr, "%s, search %d of %d: %s after %v\n", name, i+1, h.Searches,
 			how, s.Took.Round(time.Second))
 	}
 	return made, nil
@@ -189,7 +169,8 @@ func (h *hunter) row(made []searchResult) (found int, middle, by string) {
 	}
 	middle, by = "–", "–"
 	if 2*found > len(made) {
-		middle = fmt.Sprintf("%.0f s", median(took))
+		slices.Sort(took)
+		middle = fmt.Sprintf("%.0f s", (took[len(took)/2]+took[(len(took)-1)/2])/2)
 	}
 	if found > 0 {
 		slices.Sort(shown)
@@ -202,23 +183,23 @@ func (h *hunter) row(made []searchResult) (found int, middle, by string) {
 const neverUp = "no cluster comes up"
 
 // search looks for a bug until it is found or the budget is spent.
-func (h *hunter) search(s *searchResult) error {
+func (h *hunter) search(ctx context.Context, s *searchResult) error {
 	dir, remove, err := scratch.Dir("hunt")
 	if err != nil {
 		return err
 	}
 	defer remove()
 	cfg := config.Default()
-	cfg.TimeLimit, cfg.Faults, cfg.Runtime = explore.TimeLimit, []string{"all"}, h.where
+	cfg.TimeLimit, cfg.Faults, cfg.Runtime = explore.TimeLimit, []string{"all"}, h.Runtime
 	cfg.Image, cfg.Seed, cfg.Store = s.Build, s.Seed, filepath.Join(dir, "store")
-	space, err := explore.SpaceOf(catalog.Catalog{}, cfg, h.cmd.Flags().Changed)
+	search, err := h.NewSearch(cfg)
 	if err != nil {
 		return err
 	}
-	ctx, found := context.WithCancel(h.cmd.Context())
+	ctx, found := context.WithCancel(ctx)
 	defer found()
 	began := time.Now()
-	s.Took = h.budget
+	s.Took = h.Budget
 	show := func(what string) {
 		if s.Found == "" {
 			s.Took, s.Found = time.Since(began), what
@@ -226,22 +207,19 @@ func (h *hunter) search(s *searchResult) error {
 		}
 	}
 	up, down := 0, 0
-	search := explore.Search{Space: space,
-		Drive:   campaign.Campaign{AtOnce: h.jobs, Until: began.Add(h.budget)},
-		Request: searchRequests(h.cmd),
-		Ended: func(r explore.Run) {
-			if _, boot := errors.AsType[*harness.BootError](r.Failure); boot {
-				down++
-			} else {
-				up++
-			}
-			if r.New {
-				show(r.Find.Problem.Failure())
-			} else if up == 0 && down == 2*h.jobs {
-				show(neverUp)
-			}
-			_ = os.RemoveAll(r.Dir) // otherwise the scratch directory is removed with it
-		},
+	search.Drive = campaign.Campaign{AtOnce: h.Jobs, Until: began.Add(h.Budget)}
+	search.Ended = func(r explore.Run) {
+		if _, boot := errors.AsType[*harness.BootError](r.Failure); boot {
+			down++
+		} else {
+			up++
+		}
+		if r.New {
+			show(r.Find.Problem.Failure())
+		} else if up == 0 && down == 2*h.Jobs {
+			show(neverUp)
+		}
+		_ = os.RemoveAll(r.Dir) // otherwise the scratch directory is removed with it
 	}
 	return search.Run(ctx)
 }
@@ -257,7 +235,7 @@ func (h *hunter) sum(out io.Writer) {
 			}
 		}
 		fmt.Fprintf(out, "- within %v: %d of %d searches\n", within, n, len(h.made))
-		if within >= h.budget {
+		if within >= h.Budget {
 			return
 		}
 	}
