@@ -277,7 +277,8 @@ func (x *explorer) finish(interrupted bool) error {
 		}
 	}
 	// Most other runs were removed.
-	failed := errors.Join(x.full, campaign.MarkLatest(x.flags.cfg.Store, first...), x.files.publish(out, x.sum))
+	failed := errors.Join(x.full, campaign.MarkLatest(x.flags.cfg.Store, first...),
+		x.files.publish(out, x.sum))
 	if interrupted {
 		return exit.With(exit.Interrupted, failed)
 	}

@@ -42,7 +42,8 @@ func shrinkCmd() *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&opts.Out, "out", "", "file for the operations (default: core.jsonl in the run)")
 	f.BoolVar(&opts.Faults, "faults", false, "also shrink the plan, which takes many runs")
-	f.StringVar(&opts.OutPlan, "out-plan", "", "file for the plan (default: core-plan.yaml in the run)")
+	f.StringVar(&opts.OutPlan, "out-plan", "",
+		"file for the plan (default: core-plan.yaml in the run)")
 	f.DurationVar(&opts.Budget, "budget", 10*time.Minute, "time limit for shrinking the plan")
 	f.IntVar(&opts.Jobs, "jobs", 0, "clusters at once (default: as many as the CPUs allow)")
 	storeFlag(f, &opts.Store)

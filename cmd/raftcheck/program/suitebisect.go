@@ -38,8 +38,8 @@ func checkNightBisect(cmd *cobra.Command, flags bisectFlags) error {
 	repo, err := bisection.Find(cmd.Context(), ".")
 	if err == nil && flags.binary != "" {
 		if _, err := repo.BinaryPath(flags.binary, ""); err != nil {
-			return exit.Usagef("--bisect-binary bin/store", "--bisect-binary: %s is outside of the repository",
-				flags.binary)
+			return exit.Usagef("--bisect-binary bin/store",
+				"--bisect-binary: %s is outside of the repository", flags.binary)
 		}
 	}
 	if err == nil {

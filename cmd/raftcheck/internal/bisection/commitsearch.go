@@ -227,7 +227,8 @@ func (b *commitSearch) ran(at int, failed bool) error {
 	if from < to {
 		suspects = fmt.Sprintf("%.10s to %s", b.commits[from].Hash, suspects)
 	}
-	fmt.Fprintf(b.env.Stdout, "%.10s %s (%d of %d runs failed); with %.0f %% the first bad commit is %s\n",
+	fmt.Fprintf(b.env.Stdout,
+		"%.10s %s (%d of %d runs failed); with %.0f %% the first bad commit is %s\n",
 		c.Hash, word, t.Failed, t.Failed+t.Passed, 100*p, suspects)
 	return output.SaveState(b.memory(), b.known)
 }

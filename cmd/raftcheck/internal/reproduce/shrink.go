@@ -37,8 +37,9 @@ func Shrink(ctx context.Context, env run.Env, j *run.Judged, opts ShrinkOptions)
 	out := env.Stdout
 	terminal.PrintNotes(env.Stderr, j.Notes)
 	if j.Verdict.Validity != check.Invalid {
-		return exit.Usagef("name a run that is INVALID", "run %s is %s: it broke no promise that could be "+
-			"reduced", j.Run.ID(), report.Word(j.Verdict.Validity))
+		return exit.Usagef("name a run that is INVALID",
+			"run %s is %s: it broke no promise that could be reduced", j.Run.ID(),
+			report.Word(j.Verdict.Validity))
 	}
 	path := derivedPath(j.Run, opts.Out, "core.jsonl")
 	if err := checkReplaceable(path, coreSign, "--out"); err != nil {

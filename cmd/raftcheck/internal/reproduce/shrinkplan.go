@@ -61,7 +61,9 @@ func shrinkPlan(
 	z := &planShrinker{env: env, replay: r, all: len(r.Schedule.Steps), broken: broken,
 		tries: maxFullPlanTries,
 		drive: r.Campaign(time.Now().Add(opts.Budget))}
-	defer func() { _ = campaign.MarkLatest(r.Config.Store, z.shown, j.Run.Dir()) }() // only the link is lost
+	defer func() {
+		_ = campaign.MarkLatest(r.Config.Store, z.shown, j.Run.Dir()) // only the link is lost
+	}()
 	out, what := env.Stdout, broken.Checker
 	if len(broken.Findings) > 0 {
 		what += fmt.Sprintf(" finds %q", mostFrequent(broken.Findings).Class)
