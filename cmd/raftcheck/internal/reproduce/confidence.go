@@ -18,16 +18,16 @@ func clopperPearson(k, n int) (low, high float64) {
 	const tail = 0.025
 	low, high = 0, 1
 	if k > 0 {
-		low = bisect(func(p float64) bool { return 1-binomialCDF(k-1, n, p) < tail })
+		low = boundary(func(p float64) bool { return 1-binomialCDF(k-1, n, p) < tail })
 	}
 	if k < n {
-		high = bisect(func(p float64) bool { return binomialCDF(k, n, p) > tail })
+		high = boundary(func(p float64) bool { return binomialCDF(k, n, p) > tail })
 	}
 	return low, high
 }
 
-// bisect returns the point between 0 and 1 at which below turns from true to false.
-func bisect(below func(float64) bool) float64 {
+// boundary returns the point between 0 and 1 at which below turns from true to false.
+func boundary(below func(float64) bool) float64 {
 	low, high := 0.0, 1.0
 	for range 60 {
 		if mid := (low + high) / 2; below(mid) {

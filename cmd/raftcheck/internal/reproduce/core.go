@@ -11,8 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// BrokenByCause returns the broken promises, and the findings of each, in the order of a report:
-// the nearest to the cause first. Promises without findings come last.
+// BrokenByCause returns the invalid results, and the findings of each, in the order of a report:
+// the finding that is nearest to the cause comes first. Results without findings come last.
 func BrokenByCause(rows []check.Result) (broken []check.Result) {
 	for _, row := range rows {
 		if row.Validity == check.Invalid {
@@ -29,15 +29,15 @@ func BrokenByCause(rows []check.Result) (broken []check.Result) {
 	return broken
 }
 
-// Core reduces the history to the operations that prove the headline of the run. If that takes
-// more than operations of clients, it tries the next checker. It returns the checker's result for
-// these operations, with the headline first.
+// Core reduces the history to its core: the operations that prove the headline finding of the run.
+// If the operations of clients alone do not prove that finding, Core tries the first finding of the
+// next checker. It also returns the checker's result for the core, with the headline finding first.
 func Core(ctx context.Context, j *run.Judged) (*history.History, check.Result, error) {
 	checkers, err := j.Checkers()
 	if err != nil {
 		return nil, check.Result{}, err
 	}
-	why := errors.New("no finding names operations")
+	lastErr := errors.New("no finding names operations")
 	for _, row := range BrokenByCause(j.Verdict.Results) {
 		if len(row.Findings) == 0 || len(row.Findings[0].Ops) == 0 {
 			continue
@@ -47,18 +47,18 @@ func Core(ctx context.Context, j *run.Judged) (*history.History, check.Result, e
 		})]
 		core, err := check.Core(ctx, j.History, c, row.Findings[0])
 		if err != nil {
-			why = err
+			lastErr = err
 			continue
 		}
 		if j.Model != "" {
 			core.Header.Workload, core.Header.Model = "", j.Model
 		}
-		again := c.Check(ctx, &check.Input{History: core, Promises: core.Header})
-		if again.Validity != check.Invalid {
-			return nil, check.Result{}, fmt.Errorf("check the remaining operations: %s", again.Reason)
+		rechecked := c.Check(ctx, &check.Input{History: core, Promises: core.Header})
+		if rechecked.Validity != check.Invalid {
+			return nil, check.Result{}, fmt.Errorf("check the remaining operations: %s", rechecked.Reason)
 		}
-		again.Checker = row.Checker
-		return core, BrokenByCause([]check.Result{again})[0], nil
+		rechecked.Checker = row.Checker
+		return core, BrokenByCause([]check.Result{rechecked})[0], nil
 	}
-	return nil, check.Result{}, why
+	return nil, check.Result{}, lastErr
 }

@@ -17,26 +17,27 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// freshRuns is how often a plan from the search runs again to measure its rate.
-const freshRuns = 10
+// foundPlanRuns is the number of runs that measure the failure rate of a plan that the search
+// found.
+const foundPlanRuns = 10
 
-// search looks for another plan that breaks a promise of the run, and prints its rate. If it finds
-// none, it returns notFound.
+// search looks for another plan that breaks a promise that the saved run broke, and prints the
+// failure rate of that plan. If it finds no such plan, it returns notFound.
 func (r *replay) search(ctx context.Context, budget time.Duration, notFound error) error {
 	out := r.env.Stdout
 	fmt.Fprintf(out, "\nlooking for another plan that reproduces the failure, for up to %v\n", budget)
-	s, err := r.reproduce(ctx, time.Now().Add(budget), r.FailsAgain)
+	s, err := r.searchPlans(ctx, time.Now().Add(budget), r.FailsAgain)
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
-	show := r.last
+	latest := r.lastDir
 	if len(s.Finds) == 0 {
 		fmt.Fprintf(out, "none of %d did\n", s.Drawn)
 	} else {
-		show = s.Finds[0].First.Dir
+		latest = s.Finds[0].First.Dir
 		r.printFound(s.Finds[0])
 	}
-	if err := campaign.MarkLatest(r.Config.Store, show); err != nil {
+	if err := campaign.MarkLatest(r.Config.Store, latest); err != nil {
 		return err
 	}
 	switch {
@@ -48,8 +49,8 @@ func (r *replay) search(ctx context.Context, budget time.Duration, notFound erro
 	return exit.With(exit.Invalid, nil)
 }
 
-// remove deletes the directory of a run that did not reproduce the failure.
-func remove(res run.Result) {
+// removeRun deletes the directory of a run that did not reproduce the failure.
+func removeRun(res run.Result) {
 	if res.Dir != "" {
 		_ = os.RemoveAll(res.Dir)
 	}
@@ -72,9 +73,9 @@ func (r *replay) printFound(best *explore.Find) {
 	}
 }
 
-// reproduce tries other plans until one has failed twice or the time is up. The result has those
-// that failed, the one that fails most often first. It removes runs that did not fail.
-func (r *replay) reproduce(
+// searchPlans tries other plans until a plan has failed twice or the time is up. The result lists
+// the plans that failed, the plan with the most failures first. Runs that did not fail are removed.
+func (r *replay) searchPlans(
 	ctx context.Context, until time.Time, fails func(run.Result) bool,
 ) (*explore.Search, error) {
 	near := explore.Near{Config: r.Config, Plan: r.Schedule, Short: explore.TimeLimit}
@@ -82,8 +83,8 @@ func (r *replay) reproduce(
 		near.Quick = quick.Quick()
 	}
 	out := r.env.Stdout
-	s := &explore.Search{Fails: fails, Replays: freshRuns, Drive: r.Campaign(until), Draw: near.Draw,
-		Space: explore.Space{Base: r.Config}, Interrupted: remove,
+	s := &explore.Search{Fails: fails, Replays: foundPlanRuns, Drive: r.Campaign(until), Draw: near.Draw,
+		Space: explore.Space{Base: r.Config}, Interrupted: removeRun,
 		Request: r.env.Request,
 		Ended: func(res explore.Run) {
 			switch {
@@ -92,7 +93,7 @@ func (r *replay) reproduce(
 			case res.Failure != nil:
 				fmt.Fprintf(out, "  failed %s\n         %s\n", res.Dir, terminal.Clip(res.Failure.Error(), 90))
 			default:
-				remove(res.Result)
+				removeRun(res.Result)
 			}
 		},
 	}

@@ -6,18 +6,18 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 )
 
-// ratesFile is the file of a saved run with the results of its replays.
+// ratesFile is the file in a saved run that holds the failure rate from its last replay.
 const ratesFile = "replays.json"
 
 // rate counts the runs of a plan that were valid or invalid.
 type rate struct {
 	Invalid int `json:"invalid"`
 	Valid   int `json:"valid"`
-	// Until is how much of the plan was run; zero means all.
+	// Until is the time at which the plan was cut; zero means that the whole plan was run.
 	Until time.Duration `json:"until_ns,omitempty"`
 }
 
-func (k rate) decided() int { return k.Invalid + k.Valid }
+func (r rate) decided() int { return r.Invalid + r.Valid }
 
 // tally counts runs by outcome.
 type tally map[report.Outcome]int
@@ -28,8 +28,8 @@ func (t tally) worst() report.Outcome { return (&report.NightGroup{Runs: t}).Wor
 // decided returns the number of valid and invalid runs.
 func (t tally) decided() int { return t[report.RunInvalid] + t[report.RunValid] }
 
-// enough returns how many clean runs it takes to call the bug fixed.
-func (k rate) enough() int {
-	low, _ := clopperPearson(k.Invalid, k.Invalid+k.Valid)
+// cleanRunsNeeded returns how many clean runs of another build show that the bug is fixed.
+func (r rate) cleanRunsNeeded() int {
+	low, _ := clopperPearson(r.Invalid, r.Invalid+r.Valid)
 	return cleanRuns(low)
 }

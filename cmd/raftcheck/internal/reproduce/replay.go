@@ -56,22 +56,22 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 		r.Schedule = r.Schedule.Exactly(h)
 	}
 	r.all, r.Jobs = opts.All, opts.Jobs
-	if err := saved.ReadJSON(ratesFile, &r.known); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := saved.ReadJSON(ratesFile, &r.baseline); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return exit.With(exit.Usage, err)
 	}
 	until := r.Until
-	if r.OtherBuild && r.known.decided() > 0 { // a plan of another length has another rate
-		until = r.known.Until
+	if r.OtherBuild && r.baseline.decided() > 0 { // the rate depends on the length of the plan
+		until = r.baseline.Until
 	}
 	until = r.Cut(until)
-	sum, err := r.run(ctx, opts.Runs)
-	if !r.OtherBuild && sum.decided() > 0 {
+	counts, err := r.run(ctx, opts.Runs)
+	if !r.OtherBuild && counts.decided() > 0 {
 		// If the run is read-only, its rate is not saved.
-		_ = saved.WriteJSON(ratesFile, rate{Invalid: sum[report.RunInvalid],
-			Valid: sum[report.RunValid], Until: until})
+		_ = saved.WriteJSON(ratesFile, rate{Invalid: counts[report.RunInvalid],
+			Valid: counts[report.RunValid], Until: until})
 	}
 	switch {
-	case r.OtherBuild || sum[report.RunInvalid] > 0 || len(r.Broken) == 0 ||
+	case r.OtherBuild || counts[report.RunInvalid] > 0 || len(r.Broken) == 0 ||
 		ctx.Err() != nil:
 		return err
 	case opts.Search == 0:
@@ -84,14 +84,14 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 // replay is a saved run whose plan runs again.
 type replay struct {
 	*campaign.Plan
-	env   run.Env
-	last  string // directory of the run that ended last
-	all   bool   // do not end early
-	known rate   // rate of the run's own build in its last replay
+	env      run.Env
+	lastDir  string // directory of the run that ended last
+	all      bool   // do not end early
+	baseline rate   // failure rate of the saved run's build, from the last replay
 }
 
-// openReplay opens the plan of a saved run to run it on the same build, or on src unless that is
-// empty.
+// openReplay opens the plan of a saved run. The plan runs on the build src or, if src is empty, on
+// the build of the saved run.
 func openReplay(
 	ctx context.Context, env run.Env, saved *store.Run, storeDir, fake string, src sut.Source,
 ) (*replay, error) {
@@ -112,65 +112,65 @@ func openReplay(
 
 // run runs the plan up to n times and prints the rate.
 func (r *replay) run(ctx context.Context, n int) (tally, error) {
-	out, sum := r.env.Stdout, tally{}
-	begun, ended, why := 0, 0, ""
+	out, counts := r.env.Stdout, tally{}
+	begun, ended, stopReason := 0, 0, ""
 	c := r.Campaign(time.Time{})
 	c.InOrder = true
 	err := c.Run(ctx, func() (*campaign.Job, error) {
-		if begun == n || why != "" {
+		if begun == n || stopReason != "" {
 			return nil, nil
 		}
 		begun++
 		q, err := r.env.Request(r.Config, &r.Schedule)
 		return &campaign.Job{Request: q, Ended: func(res run.Result) {
 			ended++
-			r.last = cmp.Or(res.Dir, r.last)
-			sum[res.Outcome()]++
+			r.lastDir = cmp.Or(res.Dir, r.lastDir)
+			counts[res.Outcome()]++
 			campaign.PrintResult(out, fmt.Sprintf("%3d of %d", ended, n), res)
-			if why == "" && !r.all {
-				why = r.certain(sum)
+			if stopReason == "" && !r.all {
+				stopReason = r.reasonToStop(counts)
 			}
 		}}, err
 	})
 	interrupted := ctx.Err() != nil
 	if interrupted {
 		fmt.Fprintf(out, "interrupted after %d of %d runs\n", ended, n)
-	} else if why != "" && ended < n {
-		fmt.Fprintf(out, "ended early: %s; use --all to continue\n", why)
+	} else if stopReason != "" && ended < n {
+		fmt.Fprintf(out, "ended early: %s; use --all to continue\n", stopReason)
 	}
-	r.print(out, sum)
+	r.printRate(out, counts)
 	switch {
 	case interrupted:
-		return sum, exit.With(exit.Interrupted, nil)
-	case len(sum) == 0:
-		return sum, err
+		return counts, exit.With(exit.Interrupted, nil)
+	case len(counts) == 0:
+		return counts, err
 	}
-	return sum, exit.With(exit.CodeFor(sum.worst()), err)
+	return counts, exit.With(exit.CodeFor(counts.worst()), err)
 }
 
-// alwaysRuns is how many runs in a row must break a promise to conclude that more than half of all
-// runs do: with a rate of one half, six in a row have a probability of 1 in 64. This is tested only
-// once, after that many runs: testing after every run would raise the probability of a false
-// conclusion.
-const alwaysRuns = 6
+// decisiveRuns is how many runs in a row must break a promise to conclude that more than half of
+// all runs fail: with a rate of one half, six failures in a row have a probability of 1 in 64. The
+// condition is tested only once, after exactly that many runs: testing after every run would raise
+// the probability of a false conclusion.
+const decisiveRuns = 6
 
-// certain returns why more runs would not change the conclusion, or "".
-func (r *replay) certain(sum tally) string {
-	n := sum.decided()
+// reasonToStop returns why more runs would not change the conclusion, or "" if they might.
+func (r *replay) reasonToStop(counts tally) string {
+	n := counts.decided()
 	switch {
-	case r.OtherBuild && sum[report.RunInvalid] > 0:
+	case r.OtherBuild && counts[report.RunInvalid] > 0:
 		return "a run of this build broke a promise, so it is not fixed"
-	case r.OtherBuild && r.known.Invalid > 0 && n >= r.known.enough():
+	case r.OtherBuild && r.baseline.Invalid > 0 && n >= r.baseline.cleanRunsNeeded():
 		return fmt.Sprintf("%d clean runs rule out the previous failure rate", n)
-	case !r.OtherBuild && n == alwaysRuns && sum[report.RunInvalid] == n:
+	case !r.OtherBuild && n == decisiveRuns && counts[report.RunInvalid] == n:
 		return "it breaks a promise more often than not"
 	}
 	return ""
 }
 
-// print prints the rate, and how many runs it takes to call the bug fixed. Undecided runs do not
-// count.
-func (r *replay) print(out io.Writer, t tally) {
+// printRate prints the failure rate, and how many clean runs would show that the bug is fixed. Runs
+// without a verdict do not count.
+func (r *replay) printRate(out io.Writer, t tally) {
 	n, invalid := t.decided(), t[report.RunInvalid]
 	fmt.Fprintf(out, "\n%d of %d runs broke a promise", invalid, n)
 	if t[report.RunUnknown]+t[report.RunFailed] > 0 {
@@ -187,18 +187,18 @@ func (r *replay) print(out io.Writer, t tally) {
 	switch {
 	case !r.OtherBuild && invalid > 0:
 		fmt.Fprintf(out, "to call it fixed with 95 %% confidence: %d runs without a failure\n",
-			rate{Invalid: invalid, Valid: t[report.RunValid]}.enough())
+			rate{Invalid: invalid, Valid: t[report.RunValid]}.cleanRunsNeeded())
 	case invalid > 0:
 		fmt.Fprintln(out, "not fixed")
-	case r.OtherBuild && r.known.Invalid == 0:
+	case r.OtherBuild && r.baseline.Invalid == 0:
 		fmt.Fprintln(out, "cannot tell whether it is fixed: how often the run's own build fails "+
 			"is not\nknown; replay it without another build first")
-	case r.OtherBuild && n < r.known.enough():
+	case r.OtherBuild && n < r.baseline.cleanRunsNeeded():
 		fmt.Fprintf(out, "not proven fixed yet: the run's own build failed in %d of %d, so it takes "+
-			"%d clean\nruns, %d more\n", r.known.Invalid, r.known.Invalid+r.known.Valid,
-			r.known.enough(), r.known.enough()-n)
+			"%d clean\nruns, %d more\n", r.baseline.Invalid, r.baseline.Invalid+r.baseline.Valid,
+			r.baseline.cleanRunsNeeded(), r.baseline.cleanRunsNeeded()-n)
 	case r.OtherBuild:
 		fmt.Fprintf(out, "fixed, with 95 %% confidence: the run's own build failed in %d of %d\n",
-			r.known.Invalid, r.known.Invalid+r.known.Valid)
+			r.baseline.Invalid, r.baseline.Invalid+r.baseline.Valid)
 	}
 }

@@ -34,16 +34,16 @@ func TestCleanRuns(t *testing.T) {
 }
 
 func TestAReplayEndsWhenMoreRunsWouldNotChangeTheAnswer(t *testing.T) {
-	other := func(known rate) replay {
-		return replay{Plan: &campaign.Plan{OtherBuild: true}, known: known}
+	other := func(baseline rate) replay {
+		return replay{Plan: &campaign.Plan{OtherBuild: true}, baseline: baseline}
 	}
 	same := replay{Plan: &campaign.Plan{}}
 	always := rate{Invalid: 6} // between 54 and 100 %: four clean runs rule it out
 	for _, c := range []struct {
-		why   string
-		r     replay
-		sum   tally
-		early bool
+		why    string
+		r      replay
+		counts tally
+		early  bool
 	}{
 		{"five in a row may be chance", same, tally{report.RunInvalid: 5}, false},
 		{"six in a row are not", same, tally{report.RunInvalid: 6}, true},
@@ -57,7 +57,7 @@ func TestAReplayEndsWhenMoreRunsWouldNotChangeTheAnswer(t *testing.T) {
 			tally{report.RunValid: 3, report.RunUnknown: 9}, false},
 		{"the previous rate is unknown", other(rate{}), tally{report.RunValid: 99}, false},
 	} {
-		if got := c.r.certain(c.sum); (got != "") != c.early {
+		if got := c.r.reasonToStop(c.counts); (got != "") != c.early {
 			t.Errorf("%s: got %q, want an early end: %v", c.why, got, c.early)
 		}
 	}

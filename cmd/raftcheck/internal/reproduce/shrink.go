@@ -42,12 +42,12 @@ func Shrink(ctx context.Context, env run.Env, j *run.Judged, opts ShrinkOptions)
 			report.Word(j.Verdict.Validity))
 	}
 	path := derivedPath(j.Run, opts.Out, "core.jsonl")
-	if err := checkReplaceable(path, coreSign, "--out"); err != nil {
+	if err := checkReplaceable(path, coreSignature, "--out"); err != nil {
 		return err
 	}
 	if opts.Faults {
 		opts.OutPlan = derivedPath(j.Run, opts.OutPlan, "core-plan.yaml")
-		if err := checkReplaceable(opts.OutPlan, corePlanSign, "--out-plan"); err != nil {
+		if err := checkReplaceable(opts.OutPlan, corePlanSignature, "--out-plan"); err != nil {
 			return err
 		}
 	}
@@ -82,8 +82,9 @@ func Shrink(ctx context.Context, env run.Env, j *run.Judged, opts ShrinkOptions)
 	return shrinkPlan(ctx, env, j, row.Checker, opts)
 }
 
-// derivedPath returns the path of a file that is derived from a run: in the run directory, if there
-// is one that is kept.
+// derivedPath returns the path of a file that is derived from a run: the given path, if any, or
+// else name in the directory of the run. For a single history file or an archive, name is in the
+// current directory.
 func derivedPath(saved *store.Run, given, name string) string {
 	switch {
 	case given != "":
@@ -94,16 +95,16 @@ func derivedPath(saved *store.Run, given, name string) string {
 	return saved.Path(name)
 }
 
-// coreSign and corePlanSign match the beginnings of the files that shrink writes.
+// coreSignature and corePlanSignature match the beginnings of the files that [Shrink] writes.
 var (
-	coreSign     = regexp.MustCompile(`^\{"format":[^\n]*"checker":"`)
-	corePlanSign = regexp.MustCompile(`^# raftcheck test [^\n]*\n# it broke the promise in `)
+	coreSignature     = regexp.MustCompile(`^\{"format":[^\n]*"checker":"`)
+	corePlanSignature = regexp.MustCompile(`^# raftcheck test [^\n]*\n# it broke the promise in `)
 )
 
-// checkReplaceable returns an error if path names a file that is not empty, and that shrink did not
-// write. flag is the flag that names another path.
-func checkReplaceable(path string, sign *regexp.Regexp, flag string) error {
-	if info, err := os.Lstat(path); err != nil || info.Size() == 0 || output.BeginsWith(path, sign) {
+// checkReplaceable returns an error if path names a file that is not empty, and that [Shrink] did
+// not write. flag is the flag with which the user can choose another path.
+func checkReplaceable(path string, signature *regexp.Regexp, flag string) error {
+	if info, err := os.Lstat(path); err != nil || info.Size() == 0 || output.BeginsWith(path, signature) {
 		return nil //nolint:nilerr // writing the file reports what is wrong with the path
 	}
 	return exit.Usagef("name another file with "+flag+"; nothing is overwritten",

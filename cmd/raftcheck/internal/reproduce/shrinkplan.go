@@ -21,25 +21,25 @@ import (
 )
 
 const (
-	// maxFullPlanTries is the maximum number of attempts to reproduce the failure with the whole plan.
+	// maxFullPlanTries is the maximum number of runs of the whole plan before shrinking begins.
 	maxFullPlanTries = 20
-	// minTries is the minimum number of runs of a smaller plan.
+	// minTries is the lower bound for the number of runs that a smaller plan gets to fail.
 	minTries = 2
-	// rateRuns is the number of runs of the final plan that measure its rate.
+	// rateRuns is the number of runs that measure the failure rate of the final plan.
 	rateRuns = 5
 )
 
 // planShrinker runs smaller and smaller plans.
 type planShrinker struct {
-	env     run.Env
-	replay  *replay
-	drive   campaign.Campaign
-	all     int          // number of faults in the whole plan
-	broken  check.Result // the broken promise and its findings
-	tries   int          // maximum number of runs for a plan
-	shown   string       // latest run that broke the promise
-	runs    int
-	trouble error // the error that ends the search
+	env         run.Env
+	replay      *replay
+	campaign    campaign.Campaign
+	total       int          // number of faults in the whole plan
+	broken      check.Result // the broken promise and its findings
+	tries       int          // maximum number of runs for a plan
+	lastFailure string       // directory of the latest run that broke the promise
+	runs        int          // number of runs so far
+	err         error        // the error that ends the search
 }
 
 // shrinkPlan reduces the plan of a run to the fewest and shortest faults that still break the
@@ -58,129 +58,130 @@ func shrinkPlan(
 	r.Jobs = opts.Jobs
 	planned := len(r.Schedule.Steps)
 	r.Cut(r.Until)
-	z := &planShrinker{env: env, replay: r, all: len(r.Schedule.Steps), broken: broken,
-		tries: maxFullPlanTries,
-		drive: r.Campaign(time.Now().Add(opts.Budget))}
+	s := &planShrinker{env: env, replay: r, total: len(r.Schedule.Steps), broken: broken,
+		tries:    maxFullPlanTries,
+		campaign: r.Campaign(time.Now().Add(opts.Budget))}
 	defer func() {
-		_ = campaign.MarkLatest(r.Config.Store, z.shown, j.Run.Dir()) // only the link is lost
+		_ = campaign.MarkLatest(r.Config.Store, s.lastFailure, j.Run.Dir()) // an error only loses "latest"
 	}()
 	out, what := env.Stdout, broken.Checker
 	if len(broken.Findings) > 0 {
-		what += fmt.Sprintf(" finds %q", mostFrequent(broken.Findings).Class)
+		what += fmt.Sprintf(" finds %q", mostFrequentFinding(broken.Findings).Class)
 	} else {
 		what += " is INVALID"
 	}
-	if z.all < planned {
+	if s.total < planned {
 		fmt.Fprintf(out, "\n%d of the run's %d faults began after the failure, and are left out",
-			planned-z.all, planned)
+			planned-s.total, planned)
 	}
 	fmt.Fprintf(out, "\nshrinking the plan of %d faults for up to %v, %d clusters at once; a plan "+
-		"fails\nif %s again\n", z.all, opts.Budget.Round(time.Second), z.drive.AtOnce, what)
-	if !z.fails(ctx, r.Schedule.Steps) && !z.findOtherPlan(ctx) {
-		if z.trouble != nil {
-			return z.trouble
+		"fails\nif %s again\n", s.total, opts.Budget.Round(time.Second), s.campaign.AtOnce, what)
+	if !s.fails(ctx, r.Schedule.Steps) && !s.findOtherPlan(ctx) {
+		if s.err != nil {
+			return s.err
 		}
 		return exit.With(exit.Unknown, hint.Add(
-			fmt.Errorf("the whole plan did not fail again in %d runs", z.runs),
+			fmt.Errorf("the whole plan did not fail again in %d runs", s.runs),
 			"raftcheck replay measures how often it fails"))
 	}
-	z.tries = min(max(2*z.runs, minTries), 2*z.drive.AtOnce) // a rare failure needs more runs
-	steps := check.Fewest(z.replay.Schedule.Steps, func(steps []nemesis.Step) bool {
-		return z.fails(ctx, steps)
+	s.tries = min(max(2*s.runs, minTries), 2*s.campaign.AtOnce) // a rare failure needs more runs
+	steps := check.Fewest(s.replay.Schedule.Steps, func(steps []nemesis.Step) bool {
+		return s.fails(ctx, steps)
 	})
-	steps = z.shorter(ctx, steps)
-	if z.trouble != nil {
-		return z.trouble
+	steps = s.shortenFaults(ctx, steps)
+	if s.err != nil {
+		return s.err
 	}
-	return z.conclude(ctx, steps, opts.OutPlan)
+	return s.writeResult(ctx, steps, opts.OutPlan)
 }
 
-// findOtherPlan looks for another plan that fails, and reports whether it found one.
-func (z *planShrinker) findOtherPlan(ctx context.Context) bool {
-	if z.trouble != nil || !z.drive.Fits(z.replay.Config.TimeLimit) {
+// findOtherPlan searches for another plan that reproduces the failure, and makes that the plan to
+// shrink. It reports whether it found such a plan.
+func (s *planShrinker) findOtherPlan(ctx context.Context) bool {
+	if s.err != nil || !s.campaign.Fits(s.replay.Config.TimeLimit) {
 		return false
 	}
-	fmt.Fprintln(z.env.Stdout, "it does not fail again; looking for another plan that does")
-	s, err := z.replay.reproduce(ctx, z.drive.Until, z.failed)
-	if z.trouble = err; ctx.Err() != nil {
-		z.trouble = exit.With(exit.Interrupted, nil)
+	fmt.Fprintln(s.env.Stdout, "it does not fail again; looking for another plan that does")
+	search, err := s.replay.searchPlans(ctx, s.campaign.Until, s.reproduced)
+	if s.err = err; ctx.Err() != nil {
+		s.err = exit.With(exit.Interrupted, nil)
 	}
-	if z.trouble != nil || len(s.Finds) == 0 {
+	if s.err != nil || len(search.Finds) == 0 {
 		return false
 	}
-	saved, err := store.Open(z.replay.Config.Store, s.Finds[0].First.Dir)
+	saved, err := store.Open(s.replay.Config.Store, search.Finds[0].First.Dir)
 	if err != nil {
-		z.trouble = err
+		s.err = err
 		return false
 	}
 	defer saved.Close()
-	r := z.replay
-	z.replay, z.trouble = openReplay(ctx, z.env, saved, r.Config.Store, r.Config.Fake, sut.Source{})
-	if z.trouble != nil {
+	r := s.replay
+	s.replay, s.err = openReplay(ctx, s.env, saved, r.Config.Store, r.Config.Fake, sut.Source{})
+	if s.err != nil {
 		return false
 	}
-	z.replay.Jobs = r.Jobs
-	z.all = len(z.replay.Schedule.Steps)
-	fmt.Fprintf(z.env.Stdout, "shrinking that plan instead, which has %d faults\n", z.all)
+	s.replay.Jobs = r.Jobs
+	s.total = len(s.replay.Schedule.Steps)
+	fmt.Fprintf(s.env.Stdout, "shrinking that plan instead, which has %d faults\n", s.total)
 	return true
 }
 
-// failed reports whether a run broke the promise again.
-func (z *planShrinker) failed(res run.Result) bool {
-	return res.Report != nil && brokenAgain(res.Report.Properties, &z.broken)
+// reproduced reports whether a run broke the promise again.
+func (s *planShrinker) reproduced(res run.Result) bool {
+	return res.Report != nil && brokenAgain(res.Report.Properties, &s.broken)
 }
 
 // fails reports whether a plan of these steps breaks the promise again.
-func (z *planShrinker) fails(ctx context.Context, steps []nemesis.Step) bool {
-	if z.trouble != nil || z.runs > 0 && !z.drive.Fits(0) {
+func (s *planShrinker) fails(ctx context.Context, steps []nemesis.Step) bool {
+	if s.err != nil || s.runs > 0 && !s.campaign.Fits(0) {
 		return false
 	}
-	again, _ := z.try(ctx, steps, z.tries, true)
-	return again > 0
+	failures, _ := s.runPlan(ctx, steps, s.tries, true)
+	return failures > 0
 }
 
-// try runs the steps up to n times. It returns how many runs broke the promise again, and how many
-// there were. If enough is set it stops after the first of them. It makes one run even if the time
-// is up.
-func (z *planShrinker) try(
-	ctx context.Context, steps []nemesis.Step, n int, enough bool,
-) (again, ended int) {
-	cfg, plan := z.planFor(steps)
+// runPlan runs a plan of the steps up to n times. It returns how many runs broke the promise again,
+// and how many runs ended. With stopAtFailure it stops after the first run that breaks the promise.
+// It makes at least one run, even if the time is up.
+func (s *planShrinker) runPlan(
+	ctx context.Context, steps []nemesis.Step, n int, stopAtFailure bool,
+) (failures, ended int) {
+	cfg, plan := s.planFor(steps)
 	attempts, stop := context.WithCancel(ctx)
 	defer stop()
 	begun := 0
-	err := z.drive.Run(attempts, func() (*campaign.Job, error) {
-		if begun == n || begun > 0 && !z.drive.Fits(cfg.TimeLimit) {
+	err := s.campaign.Run(attempts, func() (*campaign.Job, error) {
+		if begun == n || begun > 0 && !s.campaign.Fits(cfg.TimeLimit) {
 			return nil, nil
 		}
 		begun++
-		q, err := z.env.Request(cfg, &plan)
-		return &campaign.Job{Request: q, Interrupted: remove, Ended: func(res run.Result) {
+		q, err := s.env.Request(cfg, &plan)
+		return &campaign.Job{Request: q, Interrupted: removeRun, Ended: func(res run.Result) {
 			word, where := "passes", ""
-			if z.failed(res) {
-				word, where, z.shown = "fails", res.Dir, res.Dir
-				again++
-				if enough {
+			if s.reproduced(res) {
+				word, where, s.lastFailure = "fails", res.Dir, res.Dir
+				failures++
+				if stopAtFailure {
 					stop()
 				}
 			} else if res.Failure == nil {
-				remove(res)
+				removeRun(res)
 			} else {
 				word = "error"
 			}
 			ended++
-			z.runs++
-			fmt.Fprintf(z.env.Stdout, "%3d  %2d of %d faults  %-6s  %-8s %s\n", z.runs, len(steps),
-				z.all, word, res.Outcome(), where)
+			s.runs++
+			fmt.Fprintf(s.env.Stdout, "%3d  %2d of %d faults  %-6s  %-8s %s\n", s.runs, len(steps),
+				s.total, word, res.Outcome(), where)
 		}}, err
 	})
 	switch {
 	case ctx.Err() != nil:
-		z.trouble = exit.With(exit.Interrupted, nil)
+		s.err = exit.With(exit.Interrupted, nil)
 	case err != nil:
-		z.trouble = exit.With(exit.Usage, err)
+		s.err = exit.With(exit.Usage, err)
 	}
-	return again, ended
+	return failures, ended
 }
 
 // brokenAgain reports whether a run broke the same promise with a finding of the same class.
@@ -191,14 +192,15 @@ func brokenAgain(rows []check.Result, broken *check.Result) bool {
 			return false
 		}
 		return len(broken.Findings) == 0 ||
-			slices.ContainsFunc(row.Findings, mostFrequent(broken.Findings).Like)
+			slices.ContainsFunc(row.Findings, mostFrequentFinding(broken.Findings).Like)
 	})
 }
 
-// mostFrequent returns the first finding of the most frequent kind. A rare kind may not show in the
-// next run: a stale read looks like a lost write if only nodes that were behind were read.
-func mostFrequent(all []check.Finding) check.Finding {
-	like := func(f check.Finding) (n int) {
+// mostFrequentFinding returns the first finding of the most frequent kind. A rare kind may not
+// occur in the next run: a stale read looks like a lost write if only nodes that were behind were
+// read.
+func mostFrequentFinding(all []check.Finding) check.Finding {
+	count := func(f check.Finding) (n int) {
 		for _, o := range all {
 			if f.Like(o) {
 				n++
@@ -206,13 +208,13 @@ func mostFrequent(all []check.Finding) check.Finding {
 		}
 		return n
 	}
-	return slices.MaxFunc(all, func(a, b check.Finding) int { return like(a) - like(b) })
+	return slices.MaxFunc(all, func(a, b check.Finding) int { return count(a) - count(b) })
 }
 
-// planFor returns a plan of the steps, moved to the beginning of the run, and settings for a run
-// that ends soon after them.
-func (z *planShrinker) planFor(steps []nemesis.Step) (config.Config, nemesis.Schedule) {
-	cfg := z.replay.Config
+// planFor returns a plan of the steps, moved to the beginning of the run, and the settings for a
+// run that ends soon after the last step.
+func (s *planShrinker) planFor(steps []nemesis.Step) (config.Config, nemesis.Schedule) {
+	cfg := s.replay.Config
 	steps = slices.Clone(steps)
 	idle, end := cfg.TimeLimit, 3*campaign.AfterFaults
 	for _, step := range steps {
@@ -233,47 +235,47 @@ func (z *planShrinker) planFor(steps []nemesis.Step) (config.Config, nemesis.Sch
 	return cfg, plan
 }
 
-// shorter halves the time of each fault as long as the plan fails.
-func (z *planShrinker) shorter(ctx context.Context, steps []nemesis.Step) []nemesis.Step {
-	const least = 500 * time.Millisecond
+// shortenFaults halves the duration of each fault as long as the plan still fails.
+func (s *planShrinker) shortenFaults(ctx context.Context, steps []nemesis.Step) []nemesis.Step {
+	const minDuration = 500 * time.Millisecond
 	for i := range steps {
-		for steps[i].For/2 >= least {
-			try := slices.Clone(steps)
-			try[i].For = (try[i].For / 2).Round(10 * time.Millisecond)
-			if !z.fails(ctx, try) {
+		for steps[i].For/2 >= minDuration {
+			shorter := slices.Clone(steps)
+			shorter[i].For = (shorter[i].For / 2).Round(10 * time.Millisecond)
+			if !s.fails(ctx, shorter) {
 				break
 			}
-			steps = try
+			steps = shorter
 		}
 	}
 	return steps
 }
 
-// conclude measures how often the remaining plan fails, and writes it to a file.
-func (z *planShrinker) conclude(ctx context.Context, steps []nemesis.Step, path string) error {
-	failed, n := z.try(ctx, steps, rateRuns, false)
-	if z.trouble != nil {
-		return z.trouble
+// writeResult measures how often the remaining plan fails, and writes the plan to a file.
+func (s *planShrinker) writeResult(ctx context.Context, steps []nemesis.Step, path string) error {
+	failed, n := s.runPlan(ctx, steps, rateRuns, false)
+	if s.err != nil {
+		return s.err
 	}
-	out := z.env.Stdout
-	cfg, plan := z.planFor(steps)
+	out := s.env.Stdout
+	cfg, plan := s.planFor(steps)
 	low, high := clopperPearson(failed, n)
-	often := fmt.Sprintf("it broke the promise in %d of %d runs (rate between %.0f and %.0f %%)",
+	rateText := fmt.Sprintf("it broke the promise in %d of %d runs (rate between %.0f and %.0f %%)",
 		failed, n, 100*low, 100*high)
 	if len(steps) == 0 {
 		cfg.Faults = []string{"none"}
 		fmt.Fprintf(out, "\nthe failure occurs without faults, after %d runs; %s:\n  %s\n",
-			z.runs, often, settings.Command(cfg))
+			s.runs, rateText, settings.Command(cfg))
 		return nil
 	}
 	cfg.Plan = path
 	command := settings.Command(cfg)
 	if err := output.Write(path, func(w io.Writer) error {
-		return plan.WritePlan(w, command, often)
+		return plan.WritePlan(w, command, rateText)
 	}); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "\n%d of %d faults are left after %d runs; %s:\n  %s\n", len(steps), z.all,
-		z.runs, often, command)
+	fmt.Fprintf(out, "\n%d of %d faults are left after %d runs; %s:\n  %s\n", len(steps), s.total,
+		s.runs, rateText, command)
 	return nil
 }

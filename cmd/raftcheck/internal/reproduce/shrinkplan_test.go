@@ -50,18 +50,18 @@ func TestBrokenAgainNeedsTheSamePromiseAndClass(t *testing.T) {
 func TestASmallerPlanNeedsNoBuildThatItDoesNotUse(t *testing.T) {
 	cfg := config.Default()
 	cfg.UpgradeTo = "next"
-	z := planShrinker{replay: &replay{Plan: &campaign.Plan{Config: cfg}}}
+	s := planShrinker{replay: &replay{Plan: &campaign.Plan{Config: cfg}}}
 	for fault, want := range map[string]string{"kill": "", "upgrade": "next"} {
-		if got, _ := z.planFor([]nemesis.Step{{ID: 1, Fault: fault}}); got.UpgradeTo != want {
+		if got, _ := s.planFor([]nemesis.Step{{ID: 1, Fault: fault}}); got.UpgradeTo != want {
 			t.Errorf("a plan of %s is driven with an upgrade to %q, want %q", fault, got.UpgradeTo, want)
 		}
 	}
 }
 
 func TestAShrunkPlanEndsWithinItsTimeLimit(t *testing.T) {
-	z := planShrinker{replay: &replay{Plan: &campaign.Plan{}}}
-	z.replay.Config.TimeLimit = 3 * time.Second // cut soon after the failure
-	got, _ := z.planFor([]nemesis.Step{{ID: 1, For: 4 * time.Second}})
+	s := planShrinker{replay: &replay{Plan: &campaign.Plan{}}}
+	s.replay.Config.TimeLimit = 3 * time.Second // cut soon after the failure
+	got, _ := s.planFor([]nemesis.Step{{ID: 1, For: 4 * time.Second}})
 	if got.TimeLimit < 4*time.Second {
 		t.Errorf("the time limit for a fault of 4 s is %v", got.TimeLimit)
 	}
