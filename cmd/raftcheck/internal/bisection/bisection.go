@@ -1,6 +1,7 @@
 // Package bisection finds the commit that introduced a failure which only some runs show. A plain
-// binary search fails then, since one clean run proves little. [Search] keeps a probability for
-// each commit instead, and says which revision to run next.
+// binary search does not work then, since one clean run proves little. [Search] keeps a probability
+// for each commit instead, and says which revision to run next. [Run] builds and runs the
+// revisions.
 package bisection
 
 import (
@@ -31,12 +32,13 @@ type Options struct {
 // Result is the result of a search.
 type Result struct {
 	Text string // human-readable
-	// Commits has the first bad commit. It also includes the commits directly before that one that do
-	// not build. It is empty if the search was not decided.
+	// Commits has the first bad commit, preceded by the commits directly before it that do not build.
+	// It is empty if the search was not decided.
 	Commits []Commit
 }
 
-// Run searches for the commit that introduced the failure of a run.
+// Run searches for the commit that introduced the failure of the saved run that ref names. It uses
+// the git repository of the current directory. The error carries the exit code.
 func Run(ctx context.Context, env run.Env, ref string, opts Options) (found Result, err error) {
 	saved, err := store.Open(opts.Store, ref)
 	if err != nil {

@@ -17,17 +17,18 @@ import (
 	"github.com/raftcheck/raftcheck/internal/owned"
 )
 
-// Builds builds revisions of a git repository, each once, in a clone. It changes neither the user's
-// checkout nor the repository. The caller keeps other searches out of Dir, and calls Close.
+// Builds builds revisions of a git repository in a clone, each revision once. It changes neither
+// the user's checkout nor the repository. The caller keeps other searches out of Dir, and calls
+// Close.
 type Builds struct {
 	Repo *Repository
 	Dir  string // where the programs and the clone are kept
-	// Command is what the shell runs in the clone. It leaves the program at Binary, a local path (see
-	// [filepath.IsLocal]) in the clone.
+	// Command is the shell command that builds a revision in the clone. It leaves the program at
+	// Binary, a local path (see [filepath.IsLocal]) in the clone.
 	Command, Binary string
 
-	clone *clone
-	made  []string // the directories that were created for clones
+	clone     *clone
+	cloneDirs []string // the directories that were created for clones
 }
 
 // NotBuilt says that a revision cannot be built. Log is the file with the command's output.
@@ -39,7 +40,8 @@ type NotBuilt struct {
 func (e *NotBuilt) Error() string { return fmt.Sprintf("%v; see %s", e.Why, e.Log) }
 func (e *NotBuilt) Unwrap() error { return e.Why }
 
-// Build returns the program of a commit. The error is a [NotBuilt] if the commit is to blame.
+// Build returns the path of the program of a commit. The error is a [NotBuilt] if the commit itself
+// does not build.
 func (b *Builds) Build(ctx context.Context, c Commit) (program string, err error) {
 	program = filepath.Join(b.Dir, c.Hash)
 	if _, err := os.Stat(program); err == nil {
@@ -60,11 +62,11 @@ func (b *Builds) Build(ctx context.Context, c Commit) (program string, err error
 	case err != nil:
 		return "", err
 	case failed != nil:
-		return "", blame(c, failed, log)
+		return "", buildError(c, failed, log)
 	}
 	content, err := os.ReadFile(filepath.Join(b.clone.tree, b.Binary))
 	if err != nil {
-		return "", blame(c, fmt.Errorf("the build command left no program: %w", err), log)
+		return "", buildError(c, fmt.Errorf("the build command left no program: %w", err), log)
 	}
 	if err := os.WriteFile(program+".part", content, 0o755); err != nil {
 		return "", errors.Join(err, os.Remove(program+".part"))
@@ -72,17 +74,17 @@ func (b *Builds) Build(ctx context.Context, c Commit) (program string, err error
 	return program, os.Rename(program+".part", program)
 }
 
-// blame returns the error for a build that failed: a [NotBuilt], unless a disk is full. That shows
-// at the end of the log, or by a log that cannot grow.
-func blame(c Commit, why error, log *os.File) error {
-	end := make([]byte, 64<<10)
+// buildError returns the error for a build that failed: a [NotBuilt], unless a disk is full. A disk
+// counts as full if the end of the log says so, or if the log cannot grow.
+func buildError(c Commit, why error, log *os.File) error {
+	tail := make([]byte, 64<<10)
 	size, err := log.Seek(0, io.SeekEnd)
 	if err == nil {
-		_, err = log.Write(end)
+		_, err = log.Write(tail)
 		err = errors.Join(err, log.Truncate(size))
 	}
-	n, _ := log.ReadAt(end, max(size-int64(len(end)), 0)) // a short log ends early
-	if err == nil && bytes.Contains(bytes.ToLower(end[:n]), []byte(syscall.ENOSPC.Error())) {
+	n, _ := log.ReadAt(tail, max(size-int64(len(tail)), 0)) // a short log ends early
+	if err == nil && bytes.Contains(bytes.ToLower(tail[:n]), []byte(syscall.ENOSPC.Error())) {
 		err = syscall.ENOSPC
 	}
 	if err != nil {
@@ -112,8 +114,9 @@ func (b *Builds) checkOut(ctx context.Context, c Commit) error {
 	return err
 }
 
-// removeProgram removes the program of the last build, which must not be mistaken for that of the
-// next. If its path has a link, which may lead out of the clone, it removes that link instead.
+// removeProgram removes the program of the last build, so that it is not mistaken for the program
+// of the next build. If its path contains a symbolic link, which may lead out of the clone,
+// removeProgram removes that link instead.
 func (b *Builds) removeProgram() error {
 	tree := b.clone.tree
 	parts := strings.Split(filepath.Clean(b.Binary), string(filepath.Separator))
@@ -131,8 +134,8 @@ func (b *Builds) removeProgram() error {
 	return os.Remove(path)
 }
 
-// makeTree returns an empty directory for a clone. It has the same path each time, which caches of
-// compilers prefer, unless something that cannot or must not be removed is there.
+// makeTree returns an empty directory for a clone. The path is the same each time, so that the
+// caches of compilers stay valid, unless it holds something that cannot or must not be removed.
 func (b *Builds) makeTree() (string, error) {
 	base, err := filepath.Abs(b.Dir)
 	if err == nil {
@@ -152,8 +155,8 @@ func (b *Builds) makeTree() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if !slices.Contains(b.made, dir) {
-		b.made = append(b.made, dir)
+	if !slices.Contains(b.cloneDirs, dir) {
+		b.cloneDirs = append(b.cloneDirs, dir)
 	}
 	// The store is usually inside the user's checkout. If a build loses the clone's .git, its git
 	// commands search upwards; an invalid .git ends that search with an error.
@@ -166,11 +169,11 @@ func (b *Builds) makeTree() (string, error) {
 // Close removes the clone. The programs stay, for the next search.
 func (b *Builds) Close() error {
 	var errs []error
-	for _, dir := range b.made {
+	for _, dir := range b.cloneDirs {
 		if err := owned.Remove(dir); err != nil {
 			errs = append(errs, hint.Add(err, "remove "+dir+" yourself; later searches do not need it"))
 		}
 	}
-	b.clone, b.made = nil, nil
+	b.clone, b.cloneDirs = nil, nil
 	return errors.Join(errs...)
 }

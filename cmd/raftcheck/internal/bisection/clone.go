@@ -14,8 +14,8 @@ import (
 	"strings"
 )
 
-// clone is a repository of our own that reads the objects of the user's repository. That repository
-// does not know of the clone, and is not a remote of it.
+// clone is a repository of our own that reads the objects of the user's repository. The user's
+// repository does not know of the clone, and is not a remote of the clone.
 type clone struct {
 	from *Repository
 	tree string // absolute, without links
@@ -33,7 +33,7 @@ func newClone(ctx context.Context, from *Repository, tree string) (*clone, error
 	if err := c.git(ctx, "", args...); err != nil {
 		return nil, err
 	}
-	if err := c.borrow(ctx); err != nil {
+	if err := c.shareObjects(ctx); err != nil {
 		return nil, err
 	}
 	if err := c.configure(ctx); err != nil {
@@ -48,17 +48,18 @@ func newClone(ctx context.Context, from *Repository, tree string) (*clone, error
 	return c, c.git(ctx, refs+"\n", "update-ref", "--stdin")
 }
 
-// borrow lets the clone read the user's objects, and tells it where a shallow history ends.
-func (c *clone) borrow(ctx context.Context) error {
-	objects, noObjects := c.from.path(ctx, "objects")
-	shallow, noShallow := c.from.path(ctx, "shallow")
-	if err := errors.Join(noObjects, noShallow); err != nil {
+// shareObjects lets the clone read the user's objects, and copies the boundary of a shallow
+// history.
+func (c *clone) shareObjects(ctx context.Context) error {
+	objects, objectsErr := c.from.path(ctx, "objects")
+	shallow, shallowErr := c.from.path(ctx, "shallow")
+	if err := errors.Join(objectsErr, shallowErr); err != nil {
 		return err
 	}
 	gitDir := filepath.Join(c.tree, ".git")
-	ends, err := os.ReadFile(shallow)
+	boundary, err := os.ReadFile(shallow)
 	if err == nil {
-		err = os.WriteFile(filepath.Join(gitDir, "shallow"), ends, 0o644)
+		err = os.WriteFile(filepath.Join(gitDir, "shallow"), boundary, 0o644)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -72,8 +73,9 @@ func (c *clone) borrow(ctx context.Context) error {
 const fetchSettings = `^(remote\..*\.(promisor|partialclonefilter)$|core\.sshcommand$|` +
 	`(http|credential|url|filter\.lfs)\.|lfs\.url$)`
 
-// configure turns off hooks and background work, and copies the settings for fetching. Since those
-// may hold secrets, and the store may be published, they stay in the environment.
+// configure turns off hooks and background work, and copies the settings for fetching. These
+// settings may hold secrets, and the store may be published, so they are passed in the environment
+// and not written to a file.
 func (c *clone) configure(ctx context.Context) error {
 	config, err := os.OpenFile(filepath.Join(c.tree, ".git", "config"), os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
@@ -106,8 +108,8 @@ func (c *clone) configure(ctx context.Context) error {
 	return nil
 }
 
-// checkOut checks out a commit with its submodules. It removes files of earlier builds, except for
-// those that git ignores, which may make the next build faster.
+// checkOut checks out a commit with its submodules. It removes the files of earlier builds, except
+// for ignored files, which may make the next build faster.
 func (c *clone) checkOut(ctx context.Context, commit string) error {
 	subs, err := c.from.submodules(ctx, commit)
 	if err != nil {
@@ -141,8 +143,9 @@ func (c *clone) checkOut(ctx context.Context, commit string) error {
 	return nil
 }
 
-// git runs a git command in the clone, with input. It names the repository, so that git never
-// searches for one, and fails if a build has put a link to another place there.
+// git runs a git command in the clone, with input on its standard input. It passes the path of the
+// repository, so that git never searches for a repository, and fails if a build has put a symbolic
+// link in that path.
 func (c *clone) git(ctx context.Context, input string, args ...string) error {
 	gitDir := filepath.Join(c.tree, ".git")
 	resolved, err := filepath.EvalSymlinks(c.tree)

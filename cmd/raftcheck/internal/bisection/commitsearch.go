@@ -29,15 +29,16 @@ type commitSearch struct {
 	env     run.Env
 	limit   int // maximum number of runs
 	builds  Builds
-	lock    *os.File // of the directory of the builds
+	lock    *os.File // locks the directory of the builds
 	commits []Commit
-	search  Search // has the results of each commit
-	// known has those results and earlier ones, by commit. It is saved in a file, so that a search can
-	// be resumed.
-	known map[string]*Revision
+	search  Search // the results of each commit, in the same order
+	// results has the results of this search and of earlier searches, by commit hash. It is saved in a
+	// file, so that a search can be resumed.
+	results map[string]*Revision
 }
 
-// open reads the commits and the results of an earlier search. If it succeeds, call close.
+// open reads the commits and the results of an earlier search. If open succeeds, the caller must
+// call close.
 func (b *commitSearch) open(ctx context.Context, opts Options, id string) error {
 	dir, err := filepath.Abs(cmp.Or(opts.Out, filepath.Join(opts.Store, "bisect", id)))
 	if err != nil {
@@ -51,8 +52,8 @@ func (b *commitSearch) open(ctx context.Context, opts Options, id string) error 
 		return err
 	}
 	// Another build command may produce different programs, so each command has its own directory.
-	how := crc32.ChecksumIEEE([]byte(opts.Build + "\x00" + b.builds.Binary))
-	dir = filepath.Join(dir, fmt.Sprintf("%08x", how))
+	checksum := crc32.ChecksumIEEE([]byte(opts.Build + "\x00" + b.builds.Binary))
+	dir = filepath.Join(dir, fmt.Sprintf("%08x", checksum))
 	b.builds.Dir = dir
 	b.commits, err = b.builds.Repo.CommitsToSearch(ctx, b.env.Stderr, opts.Good, opts.Bad)
 	if err != nil {
@@ -66,20 +67,20 @@ func (b *commitSearch) open(ctx context.Context, opts Options, id string) error 
 	if err != nil {
 		return err
 	}
-	b.known = map[string]*Revision{}
-	if err := output.ReadState(b.memory(), &b.known); err != nil {
+	b.results = map[string]*Revision{}
+	if err := output.ReadState(b.stateFile(), &b.results); err != nil {
 		return errors.Join(err, b.close())
 	}
 	for _, c := range b.commits {
-		if b.known[c.Hash] == nil {
-			b.known[c.Hash] = &Revision{}
+		if b.results[c.Hash] == nil {
+			b.results[c.Hash] = &Revision{}
 		}
-		b.search = append(b.search, b.known[c.Hash])
+		b.search = append(b.search, b.results[c.Hash])
 	}
 	return nil
 }
 
-func (b *commitSearch) memory() string { return filepath.Join(b.builds.Dir, "runs.json") }
+func (b *commitSearch) stateFile() string { return filepath.Join(b.builds.Dir, "runs.json") }
 
 // close removes the clone, and lets other searches use the directory.
 func (b *commitSearch) close() error { return errors.Join(b.builds.Close(), b.lock.Close()) }
@@ -103,8 +104,8 @@ func (r *Repository) CommitsToSearch(
 }
 
 // BinaryPath returns where the build command leaves the executable, as a path in the repository.
-// given is the value of the flag, if any; ran is the executable of the run.
-func (r *Repository) BinaryPath(given, ran string) (string, error) {
+// given is the value of the flag, if any; saved is the executable of the saved run.
+func (r *Repository) BinaryPath(given, saved string) (string, error) {
 	if filepath.IsLocal(given) {
 		return given, nil
 	}
@@ -112,34 +113,34 @@ func (r *Repository) BinaryPath(given, ran string) (string, error) {
 		return "", fmt.Errorf("%s is outside of the repository: name the executable that the build "+
 			"command creates by its path from the top folder", given)
 	}
-	path, err := filepath.Abs(cmp.Or(given, ran))
+	path, err := filepath.Abs(cmp.Or(given, saved))
 	if err != nil {
 		return "", err
 	}
 	rel, err := filepath.Rel(r.Top, path)
-	if given+ran == "" || err != nil || !filepath.IsLocal(rel) {
+	if given+saved == "" || err != nil || !filepath.IsLocal(rel) {
 		return "", fmt.Errorf("%s is not in this repository: set --binary to the executable that the "+
 			"build command creates", cmp.Or(given, "the run's build"))
 	}
 	return rel, nil
 }
 
-// find runs the plan on revisions until one commit is almost certainly the first bad one.
+// find runs the plan on revisions until a commit is almost certainly the first bad commit.
 func (b *commitSearch) find(ctx context.Context) (found Result, err error) {
 	fmt.Fprintf(b.env.Stdout, "%d commits, from %s\n%*sto %s\n", len(b.commits), b.commits[0].Short(),
 		len(fmt.Sprint(len(b.commits)))+10, "", b.commits[len(b.commits)-1].Short())
 	begun := 0
-	var broken error // ends the search
+	var fatal error // ends the search
 	c := b.Campaign(time.Time{})
 	err = c.Run(ctx, func() (*campaign.Job, error) {
 		_, _, p := b.search.Suspects()
-		if begun >= b.limit || broken != nil || p >= Sure && b.shown() {
-			return nil, broken
+		if begun >= b.limit || fatal != nil || p >= confidence && b.anyFailed() {
+			return nil, fatal
 		}
 		begun++
 		at, q, err := b.next(ctx)
 		return &campaign.Job{Request: q, Ended: func(res run.Result) {
-			broken = errors.Join(broken, b.ended(at, res))
+			fatal = errors.Join(fatal, b.runEnded(at, res))
 		}}, err
 	})
 	switch {
@@ -152,9 +153,9 @@ func (b *commitSearch) find(ctx context.Context) (found Result, err error) {
 	return b.result()
 }
 
-// ended records a run of a revision. It removes runs that broke no promise, since there may be
-// hundreds.
-func (b *commitSearch) ended(at int, res run.Result) error {
+// runEnded records a run of the revision at a position. It removes runs that broke no promise,
+// since there may be hundreds of them.
+func (b *commitSearch) runEnded(at int, res run.Result) error {
 	switch res.Outcome() {
 	case report.RunFailed:
 		return nil
@@ -165,30 +166,31 @@ func (b *commitSearch) ended(at int, res run.Result) error {
 			return err
 		}
 	}
-	return b.ran(at, b.FailsAgain(res))
+	return b.record(at, b.FailsAgain(res))
 }
 
-// shown reports whether any revision has failed. Until then the last one may be good, too.
-func (b *commitSearch) shown() bool {
+// anyFailed reports whether a run of any revision has failed. Until then even the last revision may
+// be good.
+func (b *commitSearch) anyFailed() bool {
 	return slices.ContainsFunc(b.search, func(r *Revision) bool { return r.Failed > 0 })
 }
 
-// next chooses and builds the next revision, and returns its position with its run.
+// next chooses and builds the next revision, and returns its position and the request for its run.
 func (b *commitSearch) next(ctx context.Context) (at int, q run.Request, err error) {
 	for {
 		at = len(b.commits) - 1 // first confirm that the bad revision fails
-		if b.shown() {
+		if b.anyFailed() {
 			at = b.search.Next()
 		}
 		c := b.commits[at]
 		program, err := b.builds.Build(ctx, c)
-		if not, ok := errors.AsType[*NotBuilt](err); ok {
+		if notBuilt, ok := errors.AsType[*NotBuilt](err); ok {
 			if at == len(b.commits)-1 {
-				return 0, q, exit.With(exit.Usage, fmt.Errorf("the bad revision does not build: %w", not))
+				return 0, q, exit.With(exit.Usage, fmt.Errorf("the bad revision does not build: %w", notBuilt))
 			}
-			fmt.Fprintf(b.env.Stdout, "%.10s does not build: %v\n", c.Hash, not)
+			fmt.Fprintf(b.env.Stdout, "%.10s does not build: %v\n", c.Hash, notBuilt)
 			b.search[at].Skipped = true
-			if err := output.SaveState(b.memory(), b.known); err != nil {
+			if err := output.SaveState(b.stateFile(), b.results); err != nil {
 				return 0, q, err
 			}
 			continue
@@ -200,19 +202,19 @@ func (b *commitSearch) next(ctx context.Context) (at int, q run.Request, err err
 		cfg.Store = b.builds.Dir // keeps "latest" pointing to the run under investigation
 		cfg.Image, cfg.Binary, cfg.Dockerfile = "", program, ""
 		if cfg.Runtime == "fake" { // its programs are lists of planted bugs
-			mistakes, err := os.ReadFile(program)
+			bugs, err := os.ReadFile(program)
 			if err != nil {
 				return 0, q, err
 			}
-			cfg.Binary, cfg.Fake = "", strings.TrimSpace(string(mistakes))
+			cfg.Binary, cfg.Fake = "", strings.TrimSpace(string(bugs))
 		}
 		q, err = b.env.Request(cfg, &b.Schedule)
 		return at, q, err
 	}
 }
 
-// ran records and prints the result of a run.
-func (b *commitSearch) ran(at int, failed bool) error {
+// record saves and prints the result of a run.
+func (b *commitSearch) record(at int, failed bool) error {
 	c := b.commits[at]
 	t := b.search[at]
 	word := "passed"
@@ -230,7 +232,7 @@ func (b *commitSearch) ran(at int, failed bool) error {
 	fmt.Fprintf(b.env.Stdout,
 		"%.10s %s (%d of %d runs failed); with %.0f %% the first bad commit is %s\n",
 		c.Hash, word, t.Failed, t.Failed+t.Passed, 100*p, suspects)
-	return output.SaveState(b.memory(), b.known)
+	return output.SaveState(b.stateFile(), b.results)
 }
 
 // result returns the first bad commit, if the search was decided.
@@ -238,11 +240,11 @@ func (b *commitSearch) result() (found Result, err error) {
 	from, to, p := b.search.Suspects()
 	suspects := b.commits[from : to+1]
 	switch {
-	case !b.shown():
+	case !b.anyFailed():
 		found.Text = fmt.Sprintf("%s did not break the promise in %d runs: there is nothing to bisect",
 			b.commits[len(b.commits)-1].Short(), b.search[len(b.search)-1].Passed)
 		return found, exit.With(exit.Unknown, nil)
-	case p < Sure:
+	case p < confidence:
 		found.Text = fmt.Sprintf("undecided after %d runs; run the same command to continue. Most "+
 			"likely, "+
 			"with %.0f %%:", b.limit, 100*p)

@@ -15,10 +15,10 @@ import (
 // Commit is one revision of a repository.
 type Commit struct{ Hash, Subject string }
 
-// Short is a human-readable description of the commit.
+// Short returns the abbreviated hash and the subject of the commit.
 func (c Commit) Short() string { return fmt.Sprintf("%.10s %s", c.Hash, c.Subject) }
 
-// Repository is a repository of the user. It is only read.
+// Repository is a git repository of the user. This package never changes it.
 type Repository struct {
 	// Top is the top folder of its checkout.
 	Top    string
@@ -31,11 +31,11 @@ func Find(ctx context.Context, dir string) (*Repository, error) {
 	cmd := exec.CommandContext(ctx, "git", "rev-parse", "--show-toplevel", "--absolute-git-dir",
 		"--local-env-vars")
 	cmd.Dir = dir
-	out, err := runGit(cmd, "rev-parse")
+	stdout, err := runGit(cmd, "rev-parse")
 	if err != nil {
 		return nil, hint.Add(err, "call raftcheck in the git repository of the store")
 	}
-	lines := strings.Split(out, "\n")
+	lines := strings.Split(stdout, "\n")
 	// Hooks and scripts set variables such as GIT_DIR and GIT_INDEX_FILE. They would lead every git
 	// command, including those of a build, to the user's checkout.
 	local := map[string]bool{"GIT_NAMESPACE": true, "GIT_QUARANTINE_PATH": true}
@@ -55,19 +55,20 @@ func Find(ctx context.Context, dir string) (*Repository, error) {
 var ErrNoCommits = errors.New("there is no commit")
 
 // Between returns the commits after good up to bad, the oldest first. A merge counts as one commit.
-// It fails if the repository lacks a part of that history, or of its submodules.
+// Between fails if the repository lacks any of these commits, or a commit that their submodules
+// need.
 func (r *Repository) Between(ctx context.Context, good, bad string) ([]Commit, error) {
 	var hashes [2]string
 	for i, rev := range []string{good, bad} {
 		var err error
 		if hashes[i], err = r.resolve(ctx, rev); err != nil {
-			return nil, r.blameDepth(ctx,
+			return nil, r.explainShallow(ctx,
 				fmt.Errorf("%q is not a commit of the repository in %s", rev, r.Top))
 		}
 	}
 	if _, err := r.read(ctx, "merge-base", "--is-ancestor", hashes[0], hashes[1]); err != nil {
 		if r.isShallow(ctx) {
-			return nil, r.blameDepth(ctx, fmt.Errorf("no history leads from %s to %s", good, bad))
+			return nil, r.explainShallow(ctx, fmt.Errorf("no history leads from %s to %s", good, bad))
 		}
 		return nil, fmt.Errorf("%s is not an ancestor of %s", good, bad)
 	}
@@ -78,9 +79,10 @@ func (r *Repository) Between(ctx context.Context, good, bad string) ([]Commit, e
 	if len(all) == 0 {
 		return nil, fmt.Errorf("%w between %s and %s", ErrNoCommits, good, bad)
 	}
-	// A merge may lead to good although the line of first parents is cut off.
+	// In a shallow clone, good may be reachable through a merge although the chain of first parents is
+	// cut off.
 	if _, err := r.resolve(ctx, all[0].Hash+"^"); err != nil && r.isShallow(ctx) {
-		return nil, r.blameDepth(ctx, fmt.Errorf("the history of %s ends at %.10s", bad, all[0].Hash))
+		return nil, r.explainShallow(ctx, fmt.Errorf("the history of %s ends at %.10s", bad, all[0].Hash))
 	}
 	return all, r.checkSubmodules(ctx, all)
 }
@@ -93,10 +95,10 @@ func (r *Repository) resolve(ctx context.Context, rev string) (string, error) {
 // log returns the first parents in a range, the oldest first; if there are paths, only the commits
 // that change them.
 func (r *Repository) log(ctx context.Context, span string, paths ...string) ([]Commit, error) {
-	out, err := r.read(ctx, append([]string{"log", "--first-parent", "--reverse", "--no-follow",
+	stdout, err := r.read(ctx, append([]string{"log", "--first-parent", "--reverse", "--no-follow",
 		"--no-show-signature", "--format=%H %s", span, "--"}, paths...)...)
 	var all []Commit
-	for line := range strings.Lines(out) {
+	for line := range strings.Lines(stdout) {
 		hash, subject, _ := strings.Cut(strings.TrimSpace(line), " ")
 		all = append(all, Commit{hash, subject})
 	}
@@ -104,13 +106,13 @@ func (r *Repository) log(ctx context.Context, span string, paths ...string) ([]C
 }
 
 func (r *Repository) isShallow(ctx context.Context) bool {
-	out, _ := r.read(ctx, "rev-parse", "--is-shallow-repository") // in doubt it is not
-	return out == "true"
+	stdout, _ := r.read(ctx, "rev-parse", "--is-shallow-repository") // an error counts as false
+	return stdout == "true"
 }
 
-// blameDepth adds the reason and the remedy to an error about missing history, if the repository is
-// a shallow clone.
-func (r *Repository) blameDepth(ctx context.Context, err error) error {
+// explainShallow adds the reason and the remedy to an error about missing history, if the
+// repository is a shallow clone.
+func (r *Repository) explainShallow(ctx context.Context, err error) error {
 	if !r.isShallow(ctx) {
 		return err
 	}
@@ -118,7 +120,8 @@ func (r *Repository) blameDepth(ctx context.Context, err error) error {
 		"on GitHub set fetch-depth: 0 for actions/checkout, on GitLab GIT_DEPTH: 0")
 }
 
-// path returns the path of a file of git, such as "objects". Work trees share some of these.
+// path returns the path of a file in the git directory, such as "objects". Work trees share some of
+// these files with the main repository.
 func (r *Repository) path(ctx context.Context, name string) (string, error) {
 	path, err := r.read(ctx, "rev-parse", "--git-path", name)
 	if !filepath.IsAbs(path) {
@@ -131,16 +134,16 @@ func (r *Repository) path(ctx context.Context, name string) (string, error) {
 func (r *Repository) read(ctx context.Context, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "git", append([]string{"--git-dir=" + r.gitDir,
 		"--work-tree=" + r.gitDir, "--literal-pathspecs"}, args...)...)
-	cmd.Dir, cmd.Env = r.gitDir, r.env // the checkout of a former submodule is gone
+	cmd.Dir, cmd.Env = r.gitDir, r.env // not Top, which a removed submodule no longer has
 	return runGit(cmd, args[0])
 }
 
 // runGit runs the git command with the given name, and returns its output without the last newline.
 func runGit(cmd *exec.Cmd, name string) (string, error) {
-	var out, complaint bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &complaint
+	var stdout, stderr bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	if err := cmd.Run(); err != nil {
-		return "", fmt.Errorf("git %s: %w: %s", name, err, bytes.TrimSpace(complaint.Bytes()))
+		return "", fmt.Errorf("git %s: %w: %s", name, err, bytes.TrimSpace(stderr.Bytes()))
 	}
-	return strings.TrimSuffix(out.String(), "\n"), nil
+	return strings.TrimSuffix(stdout.String(), "\n"), nil
 }

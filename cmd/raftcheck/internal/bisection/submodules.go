@@ -32,7 +32,7 @@ func (r *Repository) submodules(ctx context.Context, commit string) (all []submo
 		s.hash, s.path, _ = strings.Cut(rest, "\t")
 		if s.repo = r.findSubmodule(ctx, commit, s.path); s.repo != nil {
 			if _, err := s.repo.resolve(ctx, s.hash); err != nil {
-				return nil, s.incomplete(ctx, commit)
+				return nil, s.missingCommitError(ctx, commit)
 			}
 		}
 		all = append(all, s)
@@ -40,8 +40,8 @@ func (r *Repository) submodules(ctx context.Context, commit string) (all []submo
 	return all, nil
 }
 
-// incomplete returns the error for a submodule that lacks its commit.
-func (s submodule) incomplete(ctx context.Context, parent string) error {
+// missingCommitError returns the error for a submodule that lacks the commit that parent needs.
+func (s submodule) missingCommitError(ctx context.Context, parent string) error {
 	advice := "run git fetch origin " + s.hash + " in " + s.repo.Top
 	if s.repo.isShallow(ctx) {
 		advice = "run git fetch --unshallow in " + s.repo.Top +
@@ -52,7 +52,7 @@ func (s submodule) incomplete(ctx context.Context, parent string) error {
 }
 
 // findSubmodule returns the user's repository for the submodule at a path of a commit, or nil. It
-// looks for the name first, since the submodule may have been moved or removed since.
+// looks the submodule up by name first, since a later commit may have moved or removed it.
 func (r *Repository) findSubmodule(ctx context.Context, commit, path string) *Repository {
 	top := filepath.Join(r.Top, path)
 	var places []string
@@ -75,8 +75,8 @@ func (r *Repository) findSubmodule(ctx context.Context, commit, path string) *Re
 	return nil
 }
 
-// checkSubmodules fails if an initialized submodule of the last commit lacks what any of the
-// commits needs.
+// checkSubmodules fails if an initialized submodule of the last commit lacks a revision that any of
+// the commits needs.
 func (r *Repository) checkSubmodules(ctx context.Context, commits []Commit) error {
 	first, last := commits[0], commits[len(commits)-1]
 	subs, err := r.submodules(ctx, last.Hash)
