@@ -14,9 +14,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/scratch"
 )
 
-// Cleanup removes what interrupted runs left on the engine, and writes to w what it removed,
-// what it kept, and why. It never touches a running run. With all set it also removes images and
-// clusters that were kept on purpose.
+// Cleanup removes what interrupted runs left on this machine and on the Docker engine, and writes
+// to w what it removed, what it kept, and why. It never touches a running run. With all set it also
+// removes images, cached programs, and clusters that were kept on purpose.
 func Cleanup(ctx context.Context, w io.Writer, all bool, log *slog.Logger) error {
 	reaped, err := local.ReapDead("", log)
 	for _, run := range reaped {
@@ -45,7 +45,7 @@ func Cleanup(ctx context.Context, w io.Writer, all bool, log *slog.Logger) error
 	alive := false
 	for _, r := range runs {
 		alive = alive || r.Alive
-		if why := mustStay(r, all); why != "" {
+		if why := reasonToKeep(r, all); why != "" {
 			fmt.Fprintf(w, "left run %s of %s: %s\n", r.ID, r.Owner, why)
 			continue
 		}
@@ -53,7 +53,7 @@ func Cleanup(ctx context.Context, w io.Writer, all bool, log *slog.Logger) error
 		errs = append(errs, err)
 		fmt.Fprintf(w, "removed run %s: %s\n", r.ID, listItems(removed))
 	}
-	if all && !alive { // a running run may need them
+	if all && !alive { // a running run may need the images
 		removed, err := e.RemoveImages(ctx)
 		errs = append(errs, err)
 		if len(removed) > 0 {
@@ -66,8 +66,8 @@ func Cleanup(ctx context.Context, w io.Writer, all bool, log *slog.Logger) error
 	return errors.Join(errs...)
 }
 
-// mustStay returns why a run must not be removed, or "".
-func mustStay(r docker.Run, all bool) string {
+// reasonToKeep returns why a run must not be removed, or "" if it may be removed.
+func reasonToKeep(r docker.Run, all bool) string {
 	switch {
 	case r.Alive && r.Keep:
 		return "it is still running, and will be kept on purpose"

@@ -20,10 +20,10 @@ func TestCleanupKeepsRunningRuns(t *testing.T) {
 		{"dead", docker.Run{Dead: true}, true, true},
 		{"dead, and kept", docker.Run{Dead: true, Keep: true}, false, true},
 	} {
-		if got := mustStay(c.run, false) == ""; got != c.removed {
+		if got := reasonToKeep(c.run, false) == ""; got != c.removed {
 			t.Errorf("%s: cleanup removes it: %v", c.name, got)
 		}
-		if got := mustStay(c.run, true) == ""; got != c.byAll {
+		if got := reasonToKeep(c.run, true) == ""; got != c.byAll {
 			t.Errorf("%s: cleanup --all removes it: %v", c.name, got)
 		}
 	}

@@ -1,5 +1,6 @@
-// Package doctor looks after the machine on which raftcheck runs. [Examine] shows what the machine
-// supports, [Measure] how long faults take on it, and [Cleanup] removes what interrupted runs left.
+// Package doctor examines and cleans the machine on which raftcheck runs. [Examine] shows what the
+// machine supports, [Measure] shows how long faults take on it, and [Cleanup] removes what
+// interrupted runs left behind.
 package doctor
 
 import (
@@ -93,8 +94,8 @@ func printFindings(w io.Writer, findings []docker.Finding) (possible bool) {
 // findingLine has columns for the result, the subject and the reason.
 const findingLine = "%-3s %-28s %s\n"
 
-// printFaults writes to w which faults the findings allow: a line for each family, and one for each
-// unsupported fault.
+// printFaults writes to w which faults the findings allow: a line for each family of faults, and a
+// line for each unsupported fault.
 func printFaults(w io.Writer, findings []docker.Finding) {
 	fmt.Fprintln(w, "faults")
 	for all := nemesis.Faults(); len(all) > 0; {

@@ -36,34 +36,34 @@ type MeasureOptions struct {
 	Watch func(limit time.Duration) (w run.Watch, stop func())
 }
 
-// measuredFault has the results for a fault on a runtime.
-type measuredFault struct {
-	seen, heal []time.Duration // of each attempt that was installed
-	why        string          // why it was not installed or healed the last time
-	evidence   string
+// faultTimings has the measurements of a fault on a runtime.
+type faultTimings struct {
+	seen, heal []time.Duration // time to install and to heal, for each installed attempt
+	failure    string          // why the latest failed attempt was not installed or healed
+	evidence   string          // of the latest installed attempt
 }
 
 // Measure makes a run on each runtime, and prints how long each fault took.
-func Measure(ctx context.Context, env run.Env, m MeasureOptions) error {
-	all := make([]map[string]*measuredFault, len(m.Runtimes))
-	for i, name := range m.Runtimes {
+func Measure(ctx context.Context, env run.Env, opts MeasureOptions) error {
+	all := make([]map[string]*faultTimings, len(opts.Runtimes))
+	for i, name := range opts.Runtimes {
 		var err error
-		if all[i], err = m.run(ctx, env, name); err != nil {
+		if all[i], err = opts.run(ctx, env, name); err != nil {
 			return fmt.Errorf("measure on %s: %w", name, err)
 		}
 	}
 	t := report.Table{Head: []string{"fault", "runtime", "outcome", "tries", "seen", "heal",
 		"evidence, of the last"}}
-	for _, f := range m.Faults {
-		for i, name := range m.Runtimes {
-			res := cmp.Or(all[i][f.Name()], &measuredFault{why: "the budget ran out"})
+	for _, f := range opts.Faults {
+		for i, name := range opts.Runtimes {
+			res := cmp.Or(all[i][f.Name()], &faultTimings{failure: "the budget ran out"})
 			t.Rows = append(t.Rows, []string{f.Name(), name, res.outcome(), strconv.Itoa(len(res.seen)),
-				short(stats.Median(res.seen)), short(stats.Median(res.heal)), oneLine(res.evidence)})
+				formatDuration(stats.Median(res.seen)), formatDuration(stats.Median(res.heal)), oneLine(res.evidence)})
 		}
 	}
 	w := env.Stdout
-	if m.Markdown {
-		if err := m.writeHead(w); err != nil {
+	if opts.Markdown {
+		if err := opts.writeHeader(w); err != nil {
 			return err
 		}
 	}
@@ -71,10 +71,11 @@ func Measure(ctx context.Context, env run.Env, m MeasureOptions) error {
 	return err
 }
 
-// run makes a run in which each fault comes several times, and reads the results from its history.
-func (m MeasureOptions) run(
+// run makes a run on the named runtime in which each fault is injected several times, and reads the
+// timings from its history.
+func (opts MeasureOptions) run(
 	ctx context.Context, env run.Env, name string,
-) (map[string]*measuredFault, error) {
+) (map[string]*faultTimings, error) {
 	dir, remove, err := scratch.Dir("doctor")
 	if err != nil {
 		return nil, err
@@ -82,18 +83,18 @@ func (m MeasureOptions) run(
 	defer remove()
 	cfg := config.Default()
 	cfg.Store, cfg.Runtime, cfg.Faults = dir, name, nil
-	for _, f := range m.Faults { // by name, so that none is left out
+	for _, f := range opts.Faults { // faults that are named are never left out
 		cfg.Faults = append(cfg.Faults, nemesis.Spec(f))
 	}
-	cfg.FaultInterval = m.Budget / time.Duration(m.Attempts)
+	cfg.FaultInterval = opts.Budget / time.Duration(opts.Attempts)
 	cfg.FaultDuration, cfg.Quiet = cfg.FaultInterval/2, 0
-	cfg.TimeLimit = m.Budget*time.Duration(len(m.Faults))*8/7 + cfg.FaultInterval // see nemesis.Plan
+	cfg.TimeLimit = opts.Budget*time.Duration(len(opts.Faults))*8/7 + cfg.FaultInterval // see nemesis.Plan
 	q, err := env.Request(cfg, nil)
 	if err != nil {
 		return nil, err
 	}
 	var stop func()
-	q.Watch, stop = m.Watch(cfg.TimeLimit)
+	q.Watch, stop = opts.Watch(cfg.TimeLimit)
 	res := run.Do(ctx, q)
 	stop()
 	if res.Interrupted || res.Failure != nil {
@@ -103,12 +104,12 @@ func (m MeasureOptions) run(
 	if err != nil {
 		return nil, err
 	}
-	return measuredFaults(h), nil
+	return timingsOf(h), nil
 }
 
-// measuredFaults returns how long the faults of a run took, by name.
-func measuredFaults(h *history.History) map[string]*measuredFault {
-	all := map[string]*measuredFault{}
+// timingsOf returns how long the faults of a run took, by the name of the fault.
+func timingsOf(h *history.History) map[string]*faultTimings {
+	all := map[string]*faultTimings{}
 	began, installed := map[int]time.Duration{}, map[int]bool{} // by step
 	for op := range h.Ops.Others() {
 		var v nemesis.Value
@@ -121,7 +122,7 @@ func measuredFaults(h *history.History) map[string]*measuredFault {
 		}
 		f := all[op.F]
 		if f == nil {
-			f = &measuredFault{}
+			f = &faultTimings{}
 			all[op.F] = f
 		}
 		took := op.Time - began[v.Step]
@@ -131,7 +132,7 @@ func measuredFaults(h *history.History) map[string]*measuredFault {
 			evidence, _ := json.Marshal(v.Evidence) // it was read from JSON
 			f.evidence = string(evidence)
 		case v.Outcome != nemesis.Healed:
-			f.why = v.Reason
+			f.failure = v.Reason
 		case installed[v.Step]:
 			f.heal = append(f.heal, took)
 		}
@@ -139,19 +140,19 @@ func measuredFaults(h *history.History) map[string]*measuredFault {
 	return all
 }
 
-// outcome returns the text for a cell of the table.
-func (f *measuredFault) outcome() string {
+// outcome returns the text for the column "outcome" of the table.
+func (f *faultTimings) outcome() string {
 	switch {
-	case len(f.seen) > 0 && f.why == "":
+	case len(f.seen) > 0 && f.failure == "":
 		return "installed"
 	case len(f.seen) > 0:
-		return "installed; last other: " + oneLine(f.why)
+		return "installed; last other: " + oneLine(f.failure)
 	}
-	return "not installed: " + oneLine(f.why)
+	return "not installed: " + oneLine(f.failure)
 }
 
-// writeHead writes the beginning of nemesis/TIMINGS.md.
-func (m MeasureOptions) writeHead(w io.Writer) error {
+// writeHeader writes the beginning of nemesis/TIMINGS.md.
+func (opts MeasureOptions) writeHeader(w io.Writer) error {
 	kernel, err := os.ReadFile("/proc/sys/kernel/osrelease")
 	if err != nil {
 		return err
@@ -166,15 +167,15 @@ A fault is *seen* when a node has run into it, as a cut is when a packet was dro
 counts as installed. If its target is the leader, the nodes are first asked who leads. A heal that
 starts nodes again lasts until they answer.
 
-`, m.Attempts, m.Attempts, runtime.NumCPU(), oneLine(string(kernel)), runtime.GOOS, runtime.GOARCH)
+`, opts.Attempts, opts.Attempts, runtime.NumCPU(), oneLine(string(kernel)), runtime.GOOS, runtime.GOARCH)
 	return err
 }
 
-// oneLine returns a text as a short line.
+// oneLine joins the lines of a text, and shortens the result to fit a cell of the table.
 func oneLine(s string) string { return terminal.Clip(strings.Join(strings.Fields(s), " "), 120) }
 
-// short formats a duration with three digits, or zero as "".
-func short(d time.Duration) string {
+// formatDuration formats a duration with about three digits, or zero as "".
+func formatDuration(d time.Duration) string {
 	switch {
 	case d == 0:
 		return ""
