@@ -42,27 +42,28 @@ type hunter struct {
 	Options
 	env run.Env
 
-	before []searchResult // in the file of results
-	made   []searchResult // finished searches, also those from earlier hunts
+	saved    []searchResult // the searches in the file of results
+	finished []searchResult // the searches of this hunt, including reused searches
 }
 
 // searchResult is a search for a planted bug, with its result.
 type searchResult struct {
 	Mutant string `json:"mutant"`
-	// Build is the version of the node, Raftcheck that of the searcher. Another version may have
-	// another result.
+	// Build identifies the build of the node, and Raftcheck the version of raftcheck that searched.
+	// Another build or version may have another result.
 	Build     string        `json:"build"`
 	Raftcheck string        `json:"raftcheck"`
 	Seed      uint64        `json:"seed"`
 	Budget    time.Duration `json:"budget_ns"`
 	Jobs      int           `json:"jobs"`
-	// Found says what showed the bug after Took; empty if the search did not find it.
+	// Found names the failure that revealed the bug, and Took is the time until then. If the search
+	// did not find the bug, Found is empty and Took is the budget.
 	Found string        `json:"found,omitempty"`
 	Took  time.Duration `json:"took_ns"`
 }
 
-// same reports whether two searches have the same parameters.
-func (s searchResult) same(o searchResult) bool {
+// sameParameters reports whether two searches have the same parameters, whatever their results.
+func (s searchResult) sameParameters(o searchResult) bool {
 	s.Found, s.Took, o.Found, o.Took = "", 0, "", 0
 	return s == o
 }
@@ -72,7 +73,7 @@ func (s searchResult) same(o searchResult) bool {
 // code.
 func Run(ctx context.Context, env run.Env, names []string, opts Options) error {
 	h := &hunter{Options: opts, env: env}
-	if err := output.ReadState(h.Results, &h.before); err != nil {
+	if err := output.ReadState(h.Results, &h.saved); err != nil {
 		return exit.With(exit.Usage, err)
 	}
 	_, all, err := FindMutants(ctx, names...)
@@ -86,31 +87,31 @@ func Run(ctx context.Context, env run.Env, names []string, opts Options) error {
 			fmt.Fprintf(out, "| %s | %s | – | | %s |\n", m.ID, m.Title, m.Note)
 			continue
 		}
-		made, err := h.hunt(ctx, m)
-		h.made = append(h.made, made...)
+		finished, err := h.hunt(ctx, m)
+		h.finished = append(h.finished, finished...)
 		if ctx.Err() != nil {
-			h.sum(out)
+			h.printTotals(out)
 			return exit.With(exit.Interrupted, nil)
 		}
 		if err != nil {
 			return err
 		}
-		found, middle, by := h.row(made)
+		found, median, foundBy := h.summarize(finished)
 		if found == 0 {
 			missed++
 		}
-		fmt.Fprintf(out, "| %s | %s | %d of %d | %s | %s |\n", m.ID, m.Title, found, len(made),
-			middle, by)
+		fmt.Fprintf(out, "| %s | %s | %d of %d | %s | %s |\n", m.ID, m.Title, found, len(finished),
+			median, foundBy)
 	}
-	h.sum(out)
+	h.printTotals(out)
 	if missed > 0 {
 		return exit.With(exit.Invalid, fmt.Errorf("%d of %d bugs were not found", missed, len(all)))
 	}
 	return nil
 }
 
-// hunt makes the searches for a bug that were not made before.
-func (h *hunter) hunt(ctx context.Context, m *mutants.Mutant) (made []searchResult, err error) {
+// hunt returns the searches for a bug. It reuses saved searches, and makes and saves the others.
+func (h *hunter) hunt(ctx context.Context, m *mutants.Mutant) (finished []searchResult, err error) {
 	name := Name(m)
 	image, err := Build(ctx, name, h.Runtime)
 	if err != nil {
@@ -120,18 +121,18 @@ func (h *hunter) hunt(ctx context.Context, m *mutants.Mutant) (made []searchResu
 	for i := range h.Searches {
 		s := searchResult{Mutant: name, Build: image, Raftcheck: self, Seed: h.Seed + uint64(i),
 			Budget: h.Budget, Jobs: h.Jobs}
-		if i := slices.IndexFunc(h.before, s.same); i >= 0 {
-			s = h.before[i]
+		if i := slices.IndexFunc(h.saved, s.sameParameters); i >= 0 {
+			s = h.saved[i]
 		} else {
 			if err := h.search(ctx, &s); err != nil || ctx.Err() != nil {
-				return made, err
+				return finished, err
 			}
-			h.before = append(h.before, s)
-			if err := output.SaveState(h.Results, h.before); err != nil {
-				return made, err
+			h.saved = append(h.saved, s)
+			if err := output.SaveState(h.Results, h.saved); err != nil {
+				return finished, err
 			}
 		}
-		made = append(made, s)
+		finished = append(finished, s)
 		how := "not found"
 		if s.Found != "" {
 			how = "found by " + s.Found
@@ -139,7 +140,7 @@ func (h *hunter) hunt(ctx context.Context, m *mutants.Mutant) (made []searchResu
 		fmt.Fprintf(h.env.Stderr, "%s, search %d of %d: %s after %v\n", name, i+1, h.Searches,
 			how, s.Took.Round(time.Second))
 	}
-	return made, nil
+	return finished, nil
 }
 
 // searcherVersion returns the version of raftcheck. For a build with uncommitted changes it adds
@@ -157,30 +158,31 @@ func searcherVersion(version string) string {
 	return version + " of " + built
 }
 
-// row summarizes the searches for a bug: how many found it, the median time, and what showed it.
-func (h *hunter) row(made []searchResult) (found int, middle, by string) {
+// summarize returns how many of the searches for a bug found it, their median time, and the
+// failures that revealed the bug.
+func (h *hunter) summarize(finished []searchResult) (found int, median, foundBy string) {
 	var took []float64
-	var shown []string
-	for _, s := range made {
+	var failures []string
+	for _, s := range finished {
 		if took = append(took, s.Took.Seconds()); s.Found != "" {
 			found++
-			shown = append(shown, s.Found)
+			failures = append(failures, s.Found)
 		}
 	}
-	middle, by = "–", "–"
-	if 2*found > len(made) {
+	median, foundBy = "–", "–"
+	if 2*found > len(finished) {
 		slices.Sort(took)
-		middle = fmt.Sprintf("%.0f s", (took[len(took)/2]+took[(len(took)-1)/2])/2)
+		median = fmt.Sprintf("%.0f s", (took[len(took)/2]+took[(len(took)-1)/2])/2)
 	}
 	if found > 0 {
-		slices.Sort(shown)
-		by = strings.Join(slices.Compact(shown), "; ")
+		slices.Sort(failures)
+		foundBy = strings.Join(slices.Compact(failures), "; ")
 	}
-	return found, middle, by
+	return found, median, foundBy
 }
 
-// neverUp is the result for a bug with which no cluster starts to serve. It needs no search.
-const neverUp = "no cluster comes up"
+// noClusterStarts is the result for a bug that keeps every cluster from starting to serve.
+const noClusterStarts = "no cluster comes up"
 
 // search looks for a bug until it is found or the budget is spent.
 func (h *hunter) search(ctx context.Context, s *searchResult) error {
@@ -196,45 +198,46 @@ func (h *hunter) search(ctx context.Context, s *searchResult) error {
 	if err != nil {
 		return err
 	}
-	ctx, found := context.WithCancel(ctx)
-	defer found()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
 	began := time.Now()
 	s.Took = h.Budget
-	show := func(what string) {
+	recordFind := func(what string) {
 		if s.Found == "" {
 			s.Took, s.Found = time.Since(began), what
-			found()
+			stop()
 		}
 	}
-	up, down := 0, 0
+	started, notStarted := 0, 0
 	search.Drive = campaign.Campaign{AtOnce: h.Jobs, Until: began.Add(h.Budget)}
 	search.Ended = func(r explore.Run) {
 		if _, boot := errors.AsType[*harness.BootError](r.Failure); boot {
-			down++
+			notStarted++
 		} else {
-			up++
+			started++
 		}
 		if r.New {
-			show(r.Find.Problem.Failure())
-		} else if up == 0 && down == 2*h.Jobs {
-			show(neverUp)
+			recordFind(r.Find.Problem.Failure())
+		} else if started == 0 && notStarted == 2*h.Jobs {
+			recordFind(noClusterStarts)
 		}
-		_ = os.RemoveAll(r.Dir) // otherwise the scratch directory is removed with it
+		_ = os.RemoveAll(r.Dir) // what stays is removed with the scratch directory
 	}
 	return search.Run(ctx)
 }
 
-// sum prints how many searches found their bug within certain times.
-func (h *hunter) sum(out io.Writer) {
+// printTotals prints how many searches found their bug within 1, 5 and 15 minutes, as far as the
+// budget reaches.
+func (h *hunter) printTotals(out io.Writer) {
 	fmt.Fprintln(out)
 	for _, within := range []time.Duration{time.Minute, 5 * time.Minute, 15 * time.Minute} {
 		n := 0
-		for _, s := range h.made {
+		for _, s := range h.finished {
 			if s.Found != "" && s.Took <= within {
 				n++
 			}
 		}
-		fmt.Fprintf(out, "- within %v: %d of %d searches\n", within, n, len(h.made))
+		fmt.Fprintf(out, "- within %v: %d of %d searches\n", within, n, len(h.finished))
 		if within >= h.Budget {
 			return
 		}

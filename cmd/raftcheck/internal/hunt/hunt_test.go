@@ -25,7 +25,7 @@ func TestHuntResumes(t *testing.T) {
 		t.Fatal(err)
 	}
 	same := searchResult{Mutant: "E10", Build: "a", Seed: 1, Budget: time.Minute}
-	if len(saved) != 1 || saved[0] != done || !same.same(saved[0]) {
+	if len(saved) != 1 || saved[0] != done || !same.sameParameters(saved[0]) {
 		t.Errorf("the saved search was not recognized: %+v", saved)
 	}
 	for why, other := range map[string]searchResult{
@@ -33,7 +33,7 @@ func TestHuntResumes(t *testing.T) {
 		"another node":   {Mutant: "E10", Build: "b", Seed: 1, Budget: time.Minute},
 		"another budget": {Mutant: "E10", Build: "a", Seed: 1, Budget: time.Hour},
 	} {
-		if other.same(saved[0]) {
+		if other.sameParameters(saved[0]) {
 			t.Errorf("%s: the saved result was reused", why)
 		}
 	}
@@ -58,18 +58,18 @@ func TestSearcherDistinguishesModifiedBuilds(t *testing.T) {
 
 func TestHuntTable(t *testing.T) {
 	h := hunter{Options: Options{Budget: 5 * time.Minute}}
-	made := []searchResult{{Found: "set: lost", Took: 10 * time.Second}, {Took: 5 * time.Minute},
+	finished := []searchResult{{Found: "set: lost", Took: 10 * time.Second}, {Took: 5 * time.Minute},
 		{Found: "recovery: slow", Took: 90 * time.Second}}
-	if found, middle, by := h.row(made); found != 2 || middle != "90 s" ||
-		by != "recovery: slow; set: lost" {
-		t.Errorf("%d, %s, %s", found, middle, by)
+	if found, median, foundBy := h.summarize(finished); found != 2 || median != "90 s" ||
+		foundBy != "recovery: slow; set: lost" {
+		t.Errorf("%d, %s, %s", found, median, foundBy)
 	}
-	if found, middle, by := h.row(made[1:2]); found != 0 || middle != "–" || by != "–" {
-		t.Errorf("%d, %s, %s", found, middle, by)
+	if found, median, foundBy := h.summarize(finished[1:2]); found != 0 || median != "–" || foundBy != "–" {
+		t.Errorf("%d, %s, %s", found, median, foundBy)
 	}
 	var out strings.Builder
-	h.made = made
-	h.sum(&out)
+	h.finished = finished
+	h.printTotals(&out)
 	want := "\n- within 1m0s: 1 of 3 searches\n- within 5m0s: 2 of 3 searches\n"
 	if out.String() != want {
 		t.Errorf("got %q, want %q", out.String(), want)

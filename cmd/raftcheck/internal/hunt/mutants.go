@@ -14,8 +14,8 @@ import (
 	"github.com/raftcheck/raftcheck/node/mutants"
 )
 
-// FindMutants returns the planted bugs with these names or IDs, or all of them without names, and
-// the checkout that has them.
+// FindMutants returns the planted bugs with these names or IDs, or all planted bugs if there are no
+// names. It also returns the checkout that has their patches.
 func FindMutants(
 	ctx context.Context, names ...string,
 ) (checkout string, chosen []*mutants.Mutant, err error) {
@@ -38,17 +38,17 @@ func FindMutants(
 	return checkout, chosen, nil
 }
 
-// Name returns the name of a planted bug: that of its file, without the extension.
+// Name returns the name of a planted bug: the name of its patch file, without the extension.
 func Name(m *mutants.Mutant) string {
 	return strings.TrimSuffix(filepath.Base(m.Path), ".patch")
 }
 
-// Build builds the node with the named bug for a runtime, or for the default runtime if where is
+// Build builds the node with the named bug for a runtime, or for the default runtime if runtime is
 // empty. It returns the name of the image or the path of the executable.
-func Build(ctx context.Context, name, where string) (string, error) {
-	if where != "" && where != "docker" && where != "local" {
+func Build(ctx context.Context, name, runtime string) (string, error) {
+	if runtime != "" && runtime != "docker" && runtime != "local" {
 		return "", exit.Usagef("--runtime docker, or local", "a node cannot be built for runtime %q",
-			where)
+			runtime)
 	}
 	checkout, named, err := FindMutants(ctx, name)
 	if err != nil {
@@ -63,8 +63,8 @@ func Build(ctx context.Context, name, where string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if where == "" {
-		where, _ = provision.ChooseRuntime(ctx, slog.New(slog.DiscardHandler))
+	if runtime == "" {
+		runtime, _ = provision.ChooseRuntime(ctx, slog.New(slog.DiscardHandler))
 	}
-	return provision.Compile(ctx, where, raftkv.System{}.MainPackage(), overlay)
+	return provision.Compile(ctx, runtime, raftkv.System{}.MainPackage(), overlay)
 }

@@ -18,7 +18,7 @@ import (
 // the checkers that found it. request returns the run for the result of [Build]. The error carries
 // the exit code.
 func Score(
-	ctx context.Context, env run.Env, names []string, where string,
+	ctx context.Context, env run.Env, names []string, runtime string,
 	request func(image string) (run.Request, error),
 ) error {
 	_, all, err := FindMutants(ctx, names...)
@@ -33,7 +33,7 @@ func Score(
 		}
 		m := left[0]
 		left = left[1:]
-		image, err := Build(ctx, Name(m), where)
+		image, err := Build(ctx, Name(m), runtime)
 		if err != nil {
 			return nil, err
 		}
@@ -55,22 +55,22 @@ func Score(
 	return nil
 }
 
-// printScore prints which checkers found a mutant, and reports whether any did.
+// printScore prints which checkers found a mutant, and reports whether any checker did.
 func printScore(env run.Env, m *mutants.Mutant, res run.Result) (found bool) {
-	var by []string
+	var foundBy []string
 	if res.Report != nil {
 		for _, row := range res.Report.Properties {
 			if row.Validity == check.Invalid {
-				by = append(by, row.Checker)
+				foundBy = append(foundBy, row.Checker)
 			}
 		}
 	}
-	how := cmp.Or(strings.Join(by, ", "), "–")
+	how := cmp.Or(strings.Join(foundBy, ", "), "–")
 	if res.Outcome() == report.RunFailed {
-		// A node that does not start proves nothing, and should not stop the others.
+		// A node that does not start proves nothing, and should not stop the other mutants.
 		fmt.Fprintf(env.Stderr, "mutant %s: %v\n", Name(m), res.Failure)
 		how = "– (the run did not start)"
 	}
 	fmt.Fprintf(env.Stdout, "| %s | %s | %s |\n", m.ID, m.Title, how)
-	return len(by) > 0 && res.Outcome() != report.RunFailed
+	return len(foundBy) > 0 && res.Outcome() != report.RunFailed
 }
