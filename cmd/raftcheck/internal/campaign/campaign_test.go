@@ -88,7 +88,7 @@ func TestRunsInMemoryIgnoreTheLoad(t *testing.T) {
 }
 
 func TestTheGaugeSeesABusyMachine(t *testing.T) {
-	if now := newGauge(); now.busy == 0 || now.idle == 0 {
+	if now := readLoad(); now.busy == 0 || now.idle == 0 {
 		t.Fatalf("got %+v", now)
 	}
 	for _, c := range []struct {
@@ -98,7 +98,7 @@ func TestTheGaugeSeesABusyMachine(t *testing.T) {
 		{0, 0, 0, 1}, {0, 0, 3, 4}, {1, 99, 1, 2}, {100, 0, 1, 1}, {60, 40, 1, 1}, {60, 40, 3, 4},
 		{80, 20, 3, 4}, {95, 5, 3, 3}, {100, 0, 3, 2},
 	} {
-		if got := fitting(c.runs, c.busy, c.idle); got != c.want {
+		if got := capacityFor(c.runs, c.busy, c.idle); got != c.want {
 			t.Errorf("%d runs, busy %v, idle %v: got %d, want %d", c.runs, c.busy, c.idle, got, c.want)
 		}
 	}
@@ -113,8 +113,8 @@ func TestAtOnceLimitsConcurrentRuns(t *testing.T) {
 				return nil, nil
 			}
 			asked++
-			if underWay := asked - ended; underWay > 3 {
-				t.Errorf("%d runs are under way", underWay)
+			if running := asked - ended; running > 3 {
+				t.Errorf("%d runs are under way", running)
 			}
 			return job(time.Second, func(run.Result) { ended++ }), nil
 		})

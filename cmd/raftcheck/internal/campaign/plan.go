@@ -20,22 +20,22 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// Plan is the plan of a saved run, to run it again.
+// Plan is the plan of a saved run, with what is needed to run the plan again.
 type Plan struct {
 	Config   config.Config
 	Schedule nemesis.Schedule
 	System   sut.System
 	// Jobs is how many clusters run at once; 0 means as many as the processors can run.
 	Jobs int
-	// Broken are the names of the checkers whose promises the saved run broke, and Until is when its
-	// clients had observed the first violation; zero if they did not.
+	// Broken has the names of the checkers whose promises the saved run broke. Until is the time by
+	// which its clients had observed the first violation; zero if they observed no violation.
 	Broken []string
 	Until  time.Duration
 	// OtherBuild reports that the plan does not run on the build of the saved run, see
 	// [Plan.FindBuild].
 	OtherBuild bool
 
-	ran []history.Build // by the saved run
+	ran []history.Build // the builds of the saved run
 }
 
 // OpenPlan reads the plan and the settings of a saved run. Settings that are missing in runs of an
@@ -90,7 +90,7 @@ func (p *Plan) readBroken(saved *store.Run) error {
 		}
 		p.Broken = append(p.Broken, row.Checker)
 		for _, found := range row.Findings {
-			// Findings without operations are about a period without any, or have no time at all.
+			// A finding without operations describes a period without operations, or has no time at all.
 			if len(found.Ops) > 0 && found.Time > 0 && (p.Until == 0 || found.Time < p.Until) {
 				p.Until = found.Time
 			}
@@ -99,7 +99,8 @@ func (p *Plan) readBroken(saved *store.Run) error {
 	return nil
 }
 
-// FailsAgain reports whether a run broke one of the promises. One bug may break any of them.
+// FailsAgain reports whether a run broke any promise that the saved run broke. The same bug may
+// break different promises in different runs.
 func (p *Plan) FailsAgain(res run.Result) bool {
 	if res.Report == nil {
 		return false
@@ -128,7 +129,7 @@ func (p *Plan) Cut(until time.Duration) time.Duration {
 // patience is the number of successive runs of a plan that may fail because of raftcheck itself.
 const patience = 3
 
-// Campaign returns a campaign for runs of the plan until a time; the zero time is no limit.
+// Campaign returns a campaign for runs of the plan that ends at until; the zero time is no limit.
 func (p *Plan) Campaign(until time.Time) Campaign {
 	return Campaign{AtOnce: cmp.Or(p.Jobs, Carried(p.Config.Nodes)), Until: until, Patience: patience}
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 )
 
-// PrintResult prints the result of one of many runs. The argument which identifies the run.
-func PrintResult(out io.Writer, which string, res run.Result) {
-	fmt.Fprintf(out, "%s  %-8s %s\n", which, res.Outcome(), res.Dir)
+// PrintResult prints the result of one of many runs. label identifies the run.
+func PrintResult(out io.Writer, label string, res run.Result) {
+	fmt.Fprintf(out, "%s  %-8s %s\n", label, res.Outcome(), res.Dir)
 	if res.Outcome() == report.RunValid {
 		return
 	}
@@ -26,7 +26,7 @@ func PrintResult(out io.Writer, which string, res run.Result) {
 }
 
 // MarkLatest makes "latest" point to the first of runs that is in the store. Call it after removing
-// runs: the old target may be gone.
+// runs, since "latest" may point to a removed run.
 func MarkLatest(storeDir string, runs ...string) error {
 	for _, dir := range runs {
 		if dir == "" || filepath.Dir(dir) != filepath.Clean(storeDir) {
