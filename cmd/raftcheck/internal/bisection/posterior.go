@@ -93,7 +93,8 @@ func (s Search) Next() int {
 		if s[i].Skipped {
 			continue
 		}
-		information := entropy(fails+(1-isBad)*falseAlarmRate) - conditionalEntropy - (1-isBad)*entropy(falseAlarmRate)
+		information := entropy(fails+(1-isBad)*falseAlarmRate) - conditionalEntropy -
+			(1-isBad)*entropy(falseAlarmRate)
 		if information > highest {
 			next, highest = i, information
 		}

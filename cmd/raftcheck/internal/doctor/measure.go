@@ -58,7 +58,8 @@ func Measure(ctx context.Context, env run.Env, opts MeasureOptions) error {
 		for i, name := range opts.Runtimes {
 			res := cmp.Or(all[i][f.Name()], &faultTimings{failure: "the budget ran out"})
 			t.Rows = append(t.Rows, []string{f.Name(), name, res.outcome(), strconv.Itoa(len(res.seen)),
-				formatDuration(stats.Median(res.seen)), formatDuration(stats.Median(res.heal)), oneLine(res.evidence)})
+				formatDuration(stats.Median(res.seen)), formatDuration(stats.Median(res.heal)),
+				oneLine(res.evidence)})
 		}
 	}
 	w := env.Stdout
@@ -88,7 +89,8 @@ func (opts MeasureOptions) run(
 	}
 	cfg.FaultInterval = opts.Budget / time.Duration(opts.Attempts)
 	cfg.FaultDuration, cfg.Quiet = cfg.FaultInterval/2, 0
-	cfg.TimeLimit = opts.Budget*time.Duration(len(opts.Faults))*8/7 + cfg.FaultInterval // see nemesis.Plan
+	// See nemesis.Plan for the time that the faults need.
+	cfg.TimeLimit = opts.Budget*time.Duration(len(opts.Faults))*8/7 + cfg.FaultInterval
 	q, err := env.Request(cfg, nil)
 	if err != nil {
 		return nil, err
@@ -167,7 +169,8 @@ A fault is *seen* when a node has run into it, as a cut is when a packet was dro
 counts as installed. If its target is the leader, the nodes are first asked who leads. A heal that
 starts nodes again lasts until they answer.
 
-`, opts.Attempts, opts.Attempts, runtime.NumCPU(), oneLine(string(kernel)), runtime.GOOS, runtime.GOARCH)
+`, opts.Attempts, opts.Attempts, runtime.NumCPU(), oneLine(string(kernel)),
+		runtime.GOOS, runtime.GOARCH)
 	return err
 }
 

@@ -64,7 +64,8 @@ func TestHuntTable(t *testing.T) {
 		foundBy != "recovery: slow; set: lost" {
 		t.Errorf("%d, %s, %s", found, median, foundBy)
 	}
-	if found, median, foundBy := h.summarize(finished[1:2]); found != 0 || median != "–" || foundBy != "–" {
+	if found, median, foundBy := h.summarize(finished[1:2]); found != 0 || median != "–" ||
+		foundBy != "–" {
 		t.Errorf("%d, %s, %s", found, median, foundBy)
 	}
 	var out strings.Builder

@@ -83,8 +83,8 @@ func (r *replay) searchPlans(
 		near.Quick = quick.Quick()
 	}
 	out := r.env.Stdout
-	s := &explore.Search{Fails: fails, Replays: foundPlanRuns, Drive: r.Campaign(until), Draw: near.Draw,
-		Space: explore.Space{Base: r.Config}, Interrupted: removeRun,
+	s := &explore.Search{Fails: fails, Replays: foundPlanRuns, Drive: r.Campaign(until),
+		Draw: near.Draw, Space: explore.Space{Base: r.Config}, Interrupted: removeRun,
 		Request: r.env.Request,
 		Ended: func(res explore.Run) {
 			switch {

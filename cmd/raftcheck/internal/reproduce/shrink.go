@@ -104,7 +104,8 @@ var (
 // checkReplaceable returns an error if path names a file that is not empty, and that [Shrink] did
 // not write. flag is the flag with which the user can choose another path.
 func checkReplaceable(path string, signature *regexp.Regexp, flag string) error {
-	if info, err := os.Lstat(path); err != nil || info.Size() == 0 || output.BeginsWith(path, signature) {
+	info, err := os.Lstat(path)
+	if err != nil || info.Size() == 0 || output.BeginsWith(path, signature) {
 		return nil //nolint:nilerr // writing the file reports what is wrong with the path
 	}
 	return exit.Usagef("name another file with "+flag+"; nothing is overwritten",

@@ -62,7 +62,8 @@ func shrinkPlan(
 		tries:    maxFullPlanTries,
 		campaign: r.Campaign(time.Now().Add(opts.Budget))}
 	defer func() {
-		_ = campaign.MarkLatest(r.Config.Store, s.lastFailure, j.Run.Dir()) // an error only loses "latest"
+		// An error affects only the link "latest".
+		_ = campaign.MarkLatest(r.Config.Store, s.lastFailure, j.Run.Dir())
 	}()
 	out, what := env.Stdout, broken.Checker
 	if len(broken.Findings) > 0 {
