@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/bisection"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/dirlock"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 )
 
@@ -58,4 +59,6 @@ func runBisect(cmd *cobra.Command, ref string, opts bisection.Options) error {
 }
 
 // lockBuilds keeps other searches out of the directory of the builds.
-func lockBuilds(dir string) (*os.File, error) { return lockDir(dir, lockExclusive|lockNoWait) }
+func lockBuilds(dir string) (*os.File, error) {
+	return dirlock.Lock(dir, dirlock.Exclusive|dirlock.NoWait)
+}

@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -95,8 +96,7 @@ const comparisonDir = "compare"
 // names.
 func retractComparison(storeDir string) error {
 	dir := filepath.Join(storeDir, comparisonDir)
-	names := []string{comparisonFile, junitFile, summaryFile}
-	return cmp.Or(removeResults(dir, names...), checkResults(dir, names...))
+	return results.Retract(dir, results.ComparisonFile, results.JUnitFile, results.SummaryFile)
 }
 
 // percent is a ratio that is written as 10%.
@@ -197,9 +197,9 @@ func runCompare(cmd *cobra.Command, args []string, cfg config.Config, flags comp
 		r.writeText(cmd.OutOrStdout())
 	}
 	dir := filepath.Join(cfg.Store, comparisonDir)
-	err = errors.Join(err, output.SaveState(filepath.Join(dir, comparisonFile), r),
-		output.Write(filepath.Join(dir, junitFile), r.writeJUnit),
-		output.Write(filepath.Join(dir, summaryFile), r.writeMarkdown), summarise(r.writeMarkdown))
+	err = errors.Join(err, output.SaveState(filepath.Join(dir, results.ComparisonFile), r),
+		output.Write(filepath.Join(dir, results.JUnitFile), r.writeJUnit),
+		output.Write(filepath.Join(dir, results.SummaryFile), r.writeMarkdown), results.AppendJobSummary(r.writeMarkdown))
 	switch {
 	case cmd.Context().Err() != nil:
 		return exit.With(exit.Interrupted, nil)

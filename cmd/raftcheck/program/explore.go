@@ -14,10 +14,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/dirlock"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/reproduce"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -79,15 +81,15 @@ func runExplore(cmd *cobra.Command, flags exploreFlags) error {
 	if _, err := os.Stat(flags.out); wrong != nil && err != nil {
 		return wrong // there are no results to retract
 	}
-	files := &suiteFiles{out: flags.out}
-	if err := files.hold(flags.out, lockExclusive); err != nil {
+	lock, err := results.Lock(flags.out, dirlock.Exclusive)
+	if err != nil {
 		return cmp.Or(wrong, err)
 	}
-	defer files.close()
-	if err := cmp.Or(wrong, retractSuite(flags.out)); err != nil {
+	defer lock.Close()
+	if err := cmp.Or(wrong, results.RetractSuite(flags.out)); err != nil {
 		return err
 	}
-	return newExplorer(cmd, flags, space, files).run()
+	return newExplorer(cmd, flags, space).run()
 }
 
 // space reads the settings, and returns what the search varies. Every error is about the arguments.
@@ -116,7 +118,6 @@ func (f *exploreFlags) space(cmd *cobra.Command) (space explore.Space, err error
 type explorer struct {
 	cmd      *cobra.Command
 	flags    exploreFlags
-	files    *suiteFiles
 	search   *explore.Search
 	sum      *report.Suite
 	reported time.Time // time of the latest progress line
@@ -125,10 +126,8 @@ type explorer struct {
 	full    error // of the full disk that ended the search, if any
 }
 
-func newExplorer(
-	cmd *cobra.Command, flags exploreFlags, space explore.Space, files *suiteFiles,
-) *explorer {
-	x := &explorer{cmd: cmd, flags: flags, files: files, reported: time.Now()}
+func newExplorer(cmd *cobra.Command, flags exploreFlags, space explore.Space) *explorer {
+	x := &explorer{cmd: cmd, flags: flags, reported: time.Now()}
 	x.sum = &report.Suite{Schema: report.Schema, File: "explore", Seed: flags.cfg.Seed,
 		Began: x.reported}
 	x.search = &explore.Search{Space: space, Replays: flags.replays, Reserve: flags.budget / 5,
@@ -225,7 +224,7 @@ func (x *explorer) row(r explore.Run) report.SuiteRun {
 		of := r.Report.Run
 		row.System, row.Workload, row.Seed = of.System, of.Workload, of.Seed
 	}
-	fillRow(&row, r.Result, x.flags.out)
+	results.FillRow(&row, r.Result, x.flags.out)
 	return row
 }
 
@@ -276,13 +275,14 @@ func (x *explorer) finish(interrupted bool) error {
 			x.shrink(f)
 		}
 	}
+	save := func() error { return results.WriteSuite(x.flags.out, x.sum) }
 	// Most other runs were removed.
 	failed := errors.Join(x.full, campaign.MarkLatest(x.flags.cfg.Store, first...),
-		x.files.publish(out, x.sum))
+		results.Publish(out, x.flags.out, x.sum, save))
 	if interrupted {
 		return exit.With(exit.Interrupted, failed)
 	}
-	return endOfSuite(x.sum, failed)
+	return results.ExitError(x.sum, failed)
 }
 
 // printUndecided prints why runs had no verdict, the most frequent reason first.

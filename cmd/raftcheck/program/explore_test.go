@@ -21,7 +21,7 @@ func TestExploreSummaryCountsRuns(t *testing.T) {
 	var out strings.Builder
 	cmd := &cobra.Command{}
 	cmd.SetOut(&out)
-	x := newExplorer(cmd, exploreFlags{}, explore.Space{}, &suiteFiles{out: t.TempDir()})
+	x := newExplorer(cmd, exploreFlags{out: t.TempDir()}, explore.Space{})
 	x.search.Outcomes = map[report.Outcome]int{
 		report.RunValid: 120, report.RunInvalid: 7, report.RunUnknown: 2,
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 )
 
 func TestAFullStoreIsAFailureOfRaftcheck(t *testing.T) {
@@ -51,8 +52,8 @@ func TestAFullStoreIsAFailureOfRaftcheck(t *testing.T) {
 			t.Errorf("%q is missing in:\n%s", want, out)
 		}
 	}
-	for name, green := range map[string]string{summaryFile: "night.yaml: valid",
-		junitFile: `errors="0"`, pageFile: "<title>valid", suiteState: `"verdict": "valid"`} {
+	for name, green := range map[string]string{results.SummaryFile: "night.yaml: valid",
+		results.JUnitFile: `errors="0"`, results.PageFile: "<title>valid", results.SuiteFile: `"verdict": "valid"`} {
 		if text, _ := os.ReadFile(filepath.Join(store, "suite", name)); strings.Contains(string(text),
 			green) {
 			t.Errorf("%s still has %q", name, green)

@@ -1,11 +1,9 @@
 package program
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,71 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/dirlock"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
 )
-
-// writeSuite writes all files of a suite. It is called before the first run and after each run, so
-// that they show the progress. A page that cannot be written is removed, since it is out of date.
-func writeSuite(dir string, s *report.Suite) error {
-	s.Dir = dir
-	if err := checkResults(dir, suiteState, pageFile, junitFile, summaryFile); err != nil {
-		return err
-	}
-	first := output.Write(filepath.Join(dir, suiteState), s.WriteJSON)
-	if first == nil {
-		first = removeResults(dir, earlierState)
-	}
-	for _, f := range []struct {
-		name  string
-		write func(io.Writer) error
-	}{{junitFile, s.WriteJUnit}, {summaryFile, s.WriteMarkdown}, {pageFile, s.WriteHTML}} {
-		if err := output.Write(filepath.Join(dir, f.name), f.write); err != nil {
-			first = cmp.Or(first, err, removeResults(dir, f.name))
-		}
-	}
-	return first
-}
-
-// maxSummary is the maximum size of a summary in bytes. GitHub drops a longer one as a whole.
-const maxSummary = 1 << 20
-
-// summarise appends to the summary of the job, if this is a GitHub workflow.
-func summarise(write func(io.Writer) error) error {
-	path := os.Getenv("GITHUB_STEP_SUMMARY")
-	if path == "" || os.Getenv("GITHUB_ACTIONS") != "true" {
-		return nil
-	}
-	var text bytes.Buffer
-	if err := write(&text); err != nil {
-		return err
-	}
-	f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
-	if err != nil {
-		return err
-	}
-	there, err := f.Seek(0, io.SeekEnd)
-	if err == nil {
-		_, err = f.Write(firstLines(text.Bytes(), maxSummary-int(there)))
-	}
-	return errors.Join(err, f.Close())
-}
-
-// firstLines returns the first lines of a text that fit into room bytes. If it leaves lines out,
-// the last line says so.
-func firstLines(text []byte, room int) []byte {
-	if len(text) <= room {
-		return text
-	}
-	const more = "\nThe rest is too long for this page; summary.md among the artifacts has it.\n"
-	end := bytes.LastIndexByte(text[:max(room-len(more), 0)], '\n') + 1
-	if end == 0 {
-		return nil
-	}
-	return append(text[:end:end], more...)
-}
 
 // thin compresses the valid runs of a store, except the last ones. All other runs are evidence, and
 // stay as they are. So do runs that the user has copied or renamed.
@@ -105,17 +44,6 @@ func thin(storeDir string, keep int) error {
 		errs = append(errs, run.Close())
 	}
 	return errors.Join(errs...)
-}
-
-// relative returns the link to path from a page in dir, or "" if there can be none.
-func relative(dir, path string) string {
-	from, noDir := filepath.Abs(dir)
-	to, noPath := filepath.Abs(path)
-	link, err := filepath.Rel(from, to)
-	if errors.Join(noDir, noPath, err) != nil {
-		return "" // a page works without it
-	}
-	return filepath.ToSlash(link)
 }
 
 func mergeCmd() *cobra.Command {
@@ -150,12 +78,12 @@ func mergeCmd() *cobra.Command {
 // mergeSuite is `raftcheck suite merge` with parsed arguments.
 func mergeSuite(cmd *cobra.Command, dirs []string, out string) error {
 	parts, unreadable := partsInAll(dirs, out) // first, since out may be among them
-	files := &suiteFiles{out: out}
-	if err := files.hold(out, lockExclusive); err != nil {
+	lock, err := results.Lock(out, dirlock.Exclusive)
+	if err != nil {
 		return err
 	}
-	defer files.close()
-	if err := cmp.Or(unreadable, retractSuite(out)); err != nil {
+	defer lock.Close()
+	if err := cmp.Or(unreadable, results.RetractSuite(out)); err != nil {
 		return err
 	}
 	parts, notes := tonightsParts(parts)
@@ -173,7 +101,8 @@ func mergeSuite(cmd *cobra.Command, dirs []string, out string) error {
 		}
 	}
 	whole.Notes = append(whole.Notes, notes...)
-	return endOfSuite(whole, files.publish(cmd.OutOrStdout(), whole))
+	save := func() error { return results.WriteSuite(out, whole) }
+	return results.ExitError(whole, results.Publish(cmd.OutOrStdout(), out, whole, save))
 }
 
 // tonightsParts leaves out the parts of earlier nights, and returns a note for each. Such a part
@@ -222,7 +151,7 @@ func partsIn(dir, out string) (all []*report.Suite, err error) {
 			}
 		}
 	}
-	return nil, fmt.Errorf("there is no %s in %s", suiteState, dir)
+	return nil, fmt.Errorf("there is no %s in %s", results.SuiteFile, dir)
 }
 
 // follow changes links that are relative to one directory so that they are relative to another. It
@@ -254,7 +183,7 @@ func relink(link, from, to string) string {
 	if _, err := os.Stat(path); err != nil || file == "" {
 		return ""
 	}
-	if link = relative(to, path); found && link != "" {
+	if link = results.RelativeLink(to, path); found && link != "" {
 		link += "#" + anchor
 	}
 	return link

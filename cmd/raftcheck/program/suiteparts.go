@@ -3,18 +3,17 @@ package program
 import (
 	"cmp"
 	"errors"
-	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/dirlock"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/harness/report"
 )
 
@@ -38,7 +37,7 @@ type suiteFiles struct {
 // that ran.
 func openSuite(out, file string, part *shard, resume bool) (*suiteFiles, error) {
 	f := &suiteFiles{out: out}
-	last, err := readSuiteState(out)
+	last, err := results.ReadLastSuite(out)
 	if resume && err == nil && part.of == 0 && last.Shard != "" {
 		err = part.Set(last.Shard)
 	}
@@ -51,9 +50,9 @@ func openSuite(out, file string, part *shard, resume bool) (*suiteFiles, error) 
 	if f.last = last; !errors.Is(err, fs.ErrNotExist) {
 		f.lastErr = err
 	}
-	how := lockExclusive
+	how := dirlock.Exclusive
 	if part.of > 0 {
-		how = lockShared
+		how = dirlock.Shared
 		f.part = filepath.Join(out, suiteParts, strings.ReplaceAll(part.String(), "/", "-of-"))
 	}
 	if err := f.hold(out, how); err != nil {
@@ -74,13 +73,13 @@ func openSuite(out, file string, part *shard, resume bool) (*suiteFiles, error) 
 // takeOver removes the parts of an earlier suite and, unless it is resumed, retracts its results.
 func (f *suiteFiles) takeOver(resume bool) error {
 	if !resume {
-		if err := retractSuite(f.out); err != nil {
+		if err := results.RetractSuite(f.out); err != nil {
 			return err
 		}
 	}
 	dirs := partDirs(f.out)
 	for _, dir := range dirs {
-		if err := removeResults(dir, suiteState); err != nil {
+		if err := results.Remove(dir, results.SuiteFile); err != nil {
 			return err
 		}
 		_ = os.Remove(dir) // it stays if it has other files
@@ -92,32 +91,12 @@ func (f *suiteFiles) takeOver(resume bool) error {
 }
 
 // hold creates a directory and locks it until the suite ends.
-func (f *suiteFiles) hold(dir string, how int) error {
-	held, err := lockDir(dir, how|lockNoWait)
-	if errors.Is(err, syscall.EWOULDBLOCK) {
-		err = fmt.Errorf("another suite is running in %s", dir)
+func (f *suiteFiles) hold(dir string, how dirlock.Mode) error {
+	held, err := results.Lock(dir, how)
+	if err == nil {
+		f.held = append(f.held, held)
 	}
-	if err != nil {
-		return exit.Usagef("choose another directory with --out", "%w", err)
-	}
-	f.held = append(f.held, held)
-	return nil
-}
-
-// lockDir creates a directory and locks it.
-func lockDir(dir string, how int) (*os.File, error) {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, err
-	}
-	f, err := os.Open(dir)
-	if err != nil {
-		return nil, err
-	}
-	if err := flock(f, how); err != nil {
-		_ = f.Close() // it was only read
-		return nil, fmt.Errorf("lock %s: %w", dir, err)
-	}
-	return f, nil
+	return err
 }
 
 // close unlocks the directories.
@@ -130,16 +109,16 @@ func (f *suiteFiles) close() {
 // join adds this part to the existing parts. It starts a new night instead if the part has already
 // run, or if the suite is a different one.
 func (f *suiteFiles) join(file string, part *shard, resume bool) error {
-	all, err := lockDir(filepath.Join(f.out, suiteParts), lockExclusive)
+	all, err := dirlock.Lock(filepath.Join(f.out, suiteParts), dirlock.Exclusive)
 	if err != nil {
 		return err
 	}
 	defer all.Close()
-	if err := f.hold(f.part, lockExclusive); err != nil {
+	if err := f.hold(f.part, dirlock.Exclusive); err != nil {
 		return err
 	}
 	if resume {
-		if f.last, err = readSuiteState(f.part); err != nil {
+		if f.last, err = results.ReadLastSuite(f.part); err != nil {
 			return exit.Usagef("omit --resume to start over",
 				"there is no part %s to resume: %w", part, err)
 		}
@@ -147,7 +126,7 @@ func (f *suiteFiles) join(file string, part *shard, resume bool) error {
 	}
 	parts, err := readParts(partDirs(f.out))
 	if err != nil {
-		return cmp.Or(err, retractSuite(f.out))
+		return cmp.Or(err, results.RetractSuite(f.out))
 	}
 	earlier := slices.ContainsFunc(parts, func(p *report.Suite) bool {
 		var other shard
@@ -155,7 +134,7 @@ func (f *suiteFiles) join(file string, part *shard, resume bool) error {
 		return other == *part || other.of != part.of || p.File != file
 	})
 	if earlier || len(parts) == 0 {
-		return cmp.Or(retractSuite(f.out), f.sweep())
+		return cmp.Or(results.RetractSuite(f.out), f.sweep())
 	}
 	f.last = &report.Suite{Nights: parts[0].Nights} // tonight's other parts hold the earlier results
 	return nil
@@ -165,43 +144,31 @@ func (f *suiteFiles) join(file string, part *shard, resume bool) error {
 func (f *suiteFiles) sweep() error {
 	for _, dir := range partDirs(f.out) {
 		if dir != f.part {
-			held, err := lockDir(dir, lockExclusive|lockNoWait)
+			held, err := dirlock.Lock(dir, dirlock.Exclusive|dirlock.NoWait)
 			if err != nil {
 				continue // it is running
 			}
 			_ = held.Close() // all parts are locked, so that no other process can start one
 		}
-		if err := removeResults(dir, suiteState); err != nil {
+		if err := results.Remove(dir, results.SuiteFile); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// publish prints the results of a suite and writes its files.
-func (f *suiteFiles) publish(out io.Writer, s *report.Suite) error {
-	err := errors.Join(s.WriteText(out), f.write(s))
-	if os.Getenv("GITHUB_ACTIONS") == "true" {
-		err = errors.Join(err, s.WriteAnnotations(out), summarise(s.WriteMarkdown))
-	}
-	if isResult(f.out, pageFile) {
-		fmt.Fprintf(out, "page: %s\n", filepath.Join(f.out, pageFile))
-	}
-	return err
-}
-
 // write saves the progress of the suite, and the report on all parts.
 func (f *suiteFiles) write(s *report.Suite) error {
 	if f.part == "" {
-		return writeSuite(f.out, s)
+		return results.WriteSuite(f.out, s)
 	}
-	all, err := lockDir(filepath.Join(f.out, suiteParts), lockExclusive)
+	all, err := dirlock.Lock(filepath.Join(f.out, suiteParts), dirlock.Exclusive)
 	if err != nil {
 		return err
 	}
 	defer all.Close()
-	if err := output.Write(filepath.Join(f.part, suiteState), s.WriteJSON); err != nil {
-		return cmp.Or(err, removeResults(f.out, pageFile, junitFile, summaryFile))
+	if err := output.Write(filepath.Join(f.part, results.SuiteFile), s.WriteJSON); err != nil {
+		return cmp.Or(err, results.Remove(f.out, results.PageFile, results.JUnitFile, results.SummaryFile))
 	}
 	parts, err := readParts(partDirs(f.out))
 	if err != nil {
@@ -211,7 +178,7 @@ func (f *suiteFiles) write(s *report.Suite) error {
 	if err != nil {
 		return err
 	}
-	return writeSuite(f.out, whole)
+	return results.WriteSuite(f.out, whole)
 }
 
 // partName matches the name of a part's folder.
@@ -231,7 +198,7 @@ func partDirs(out string) (dirs []string) {
 // readParts reads the suites in those of the directories that have one.
 func readParts(dirs []string) (all []*report.Suite, err error) {
 	for _, dir := range dirs {
-		s, err := readSuiteFile(filepath.Join(dir, suiteState))
+		s, err := results.ReadSuite(filepath.Join(dir, results.SuiteFile))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -241,26 +208,4 @@ func readParts(dirs []string) (all []*report.Suite, err error) {
 		all = append(all, s)
 	}
 	return all, nil
-}
-
-// readSuiteState reads the last suite in dir, even if it has been retracted.
-func readSuiteState(dir string) (*report.Suite, error) {
-	s, err := readSuiteFile(filepath.Join(dir, suiteState))
-	if errors.Is(err, fs.ErrNotExist) && isResult(dir, earlierState) {
-		return readSuiteFile(filepath.Join(dir, earlierState))
-	}
-	return s, err
-}
-
-// readSuiteFile reads the state of a suite.
-func readSuiteFile(path string) (s *report.Suite, err error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	if s, err = report.ReadSuite(f); err != nil {
-		err = fmt.Errorf("%s: %w", f.Name(), err)
-	}
-	return s, err
 }

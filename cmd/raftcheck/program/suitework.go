@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
 )
@@ -164,7 +165,7 @@ func (s *suite) result(name string) *report.SuiteRun {
 func (s *suite) ended(r *suiteRun, res run.Result, first bool) {
 	got := r.SuiteRun
 	got.First = first
-	fillRow(&got, res, s.flags.out)
+	results.FillRow(&got, res, s.flags.out)
 	if res.Report != nil {
 		s.known.apply(&got, res.Report)
 	}
@@ -181,25 +182,6 @@ func (s *suite) ended(r *suiteRun, res run.Result, first bool) {
 	}
 }
 
-// fillRow writes the result of a run into its row of a page in the directory out.
-func fillRow(row *report.SuiteRun, res run.Result, out string) {
-	row.Took, row.Dir, row.Outcome = res.Took, res.Dir, res.Outcome()
-	if res.Report != nil {
-		row.Tell(res.Report)
-		row.Link = relative(out, res.Dir)
-	}
-	// A report does not know that it could not be saved.
-	if res.Failure != nil && (res.Report == nil || res.Report.Failure == "" &&
-		row.Outcome == report.RunFailed) {
-		row.Link = ""
-		why := []string{res.Failure.Error()}
-		if advice := hint.Of(res.Failure); advice != "" {
-			why = append(why, "hint: "+advice)
-		}
-		row.Fail(why...)
-	}
-}
-
 // finish prints and saves the results, and returns the exit code. full is the error of runAll.
 func (s *suite) finish(full error, storeDir string) error {
 	interrupted := s.cmd.Context().Err() != nil
@@ -210,7 +192,8 @@ func (s *suite) finish(full error, storeDir string) error {
 	if full == nil {
 		s.bisectNew()
 	}
-	failed := errors.Join(full, s.files.publish(s.cmd.OutOrStdout(), s.sum))
+	failed := errors.Join(full, results.Publish(s.cmd.OutOrStdout(), s.flags.out, s.sum,
+		func() error { return s.files.write(s.sum) }))
 	if s.flags.keepLast > 0 && !interrupted {
 		failed = errors.Join(failed, thin(storeDir, s.flags.keepLast))
 	}
@@ -218,22 +201,5 @@ func (s *suite) finish(full error, storeDir string) error {
 		return exit.With(exit.Interrupted, hint.Add(errors.Join(errors.New("interrupted"), failed),
 			"add --resume to the same command to continue"))
 	}
-	return endOfSuite(s.sum, failed)
-}
-
-// endOfSuite returns the exit code of a suite. failed is an error with its files; a broken promise
-// takes precedence over it.
-func endOfSuite(s *report.Suite, failed error) error {
-	verdict := s.Judge()
-	switch {
-	case verdict == report.RunInvalid:
-		return exit.With(exit.Invalid, failed)
-	case failed != nil:
-		return failed
-	case verdict == report.CutShort && s.BudgetOK:
-		return exit.With(exit.Valid, nil)
-	case verdict == report.CutShort:
-		return exit.With(exit.Unknown, nil)
-	}
-	return exit.With(exit.CodeFor(verdict), nil)
+	return results.ExitError(s.sum, failed)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -142,7 +143,7 @@ func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
 	res := run.Do(cmd.Context(), q)
 	live.stop()
 	if res.Outcome() == report.RunFailed {
-		retractLatest(q.Config.Store, res.Dir)
+		results.RetractLatest(q.Config.Store, res.Dir)
 	}
 	if res.Report != nil {
 		how := report.Options{Brief: !opts.verbose, Timeline: true,

@@ -15,6 +15,7 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
@@ -87,7 +88,7 @@ func testWeek(t *testing.T, work string, week []morning) {
 		}
 		said := night(t, dir, append([]string{file, "--jobs", "4", "--fake", morning.mistakes, "--seed",
 			fmt.Sprint(i + 1)}, morning.args...))
-		s, err := readSuiteState(filepath.Join(dir, "store", "suite"))
+		s, err := results.ReadLastSuite(filepath.Join(dir, "store", "suite"))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,0 +1,46 @@
+package results
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"os"
+)
+
+// maxSummary is the maximum size of a summary in bytes. GitHub drops a longer one as a whole.
+const maxSummary = 1 << 20
+
+// AppendJobSummary appends to the summary of the job, if this is a GitHub workflow.
+func AppendJobSummary(write func(io.Writer) error) error {
+	path := os.Getenv("GITHUB_STEP_SUMMARY")
+	if path == "" || os.Getenv("GITHUB_ACTIONS") != "true" {
+		return nil
+	}
+	var text bytes.Buffer
+	if err := write(&text); err != nil {
+		return err
+	}
+	f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
+	if err != nil {
+		return err
+	}
+	there, err := f.Seek(0, io.SeekEnd)
+	if err == nil {
+		_, err = f.Write(firstLines(text.Bytes(), maxSummary-int(there)))
+	}
+	return errors.Join(err, f.Close())
+}
+
+// firstLines returns the first lines of a text that fit into room bytes. If it leaves lines out,
+// the last line says so.
+func firstLines(text []byte, room int) []byte {
+	if len(text) <= room {
+		return text
+	}
+	const more = "\nThe rest is too long for this page; summary.md among the artifacts has it.\n"
+	end := bytes.LastIndexByte(text[:max(room-len(more), 0)], '\n') + 1
+	if end == 0 {
+		return nil
+	}
+	return append(text[:end:end], more...)
+}
