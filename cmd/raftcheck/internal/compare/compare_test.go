@@ -1,4 +1,4 @@
-package program
+package compare
 
 import (
 	"bytes"
@@ -10,8 +10,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -55,7 +53,7 @@ func TestComparisonText(t *testing.T) {
 		{"it breaks far more often", 8, 1, 8, ms, ms, exit.Invalid, "in 8 of 8 runs (OLD: 1 of 8)"},
 	} {
 		rng := rand.New(rand.NewPCG(5, 6))
-		r := (&comparer{flags: compareFlags{tolerance: 0.1}, runs: [2][]run.Result{
+		r := (&comparer{opts: Options{Tolerance: 0.1}, runs: [2][]run.Result{
 			runsOf(rng, c.n, c.oldBroke, c.old), runsOf(rng, c.n, c.newBroke, c.new),
 		}}).result()
 		var text bytes.Buffer
@@ -80,7 +78,7 @@ func TestComparisonIgnoresRunsWithoutVerdict(t *testing.T) {
 // TestComparisonFiguresAreConsistent has pairs whose medians differ from the medians of their
 // changes.
 func TestComparisonFiguresAreConsistent(t *testing.T) {
-	c := &comparer{flags: compareFlags{tolerance: 0.1}}
+	c := &comparer{opts: Options{Tolerance: 0.1}}
 	for _, p := range [][2]time.Duration{{100, 95}, {200, 214}, {835, 890}, {840, 831}, {900, 963},
 		{910, 900}, {50, 53}} {
 		for i, ms := range p {
@@ -113,7 +111,7 @@ func TestComparisonEndsWhenTheAnswerIsClear(t *testing.T) {
 		{"both break a promise, and one of them may do so more often", 1, ms, ms, false},
 	} {
 		rng := rand.New(rand.NewPCG(3, 4))
-		all := comparer{flags: compareFlags{tolerance: 0.1, pairs: 8}, runs: [2][]run.Result{
+		all := comparer{opts: Options{Tolerance: 0.1, Pairs: 8}, runs: [2][]run.Result{
 			runsOf(rng, enoughPairs, c.broken, c.old), runsOf(rng, enoughPairs, c.broken, c.new)}}
 		if got := all.isSettled(); got != c.want {
 			t.Errorf("%s: settled is %v", c.why, got)
@@ -125,7 +123,7 @@ func TestComparisonEndsWhenTheAnswerIsClear(t *testing.T) {
 func TestFailureOfBothBuildsIsNotBlamedOnNew(t *testing.T) {
 	rng := rand.New(rand.NewPCG(9, 9))
 	for _, broken := range []int{0, 1} {
-		c := &comparer{flags: compareFlags{pairs: 8},
+		c := &comparer{opts: Options{Pairs: 8},
 			runs: [2][]run.Result{runsOf(rng, 1, 0, 1), runsOf(rng, 1, 1, 1)}}
 		if c.isProven() {
 			t.Error("one run of OLD is proof")
@@ -150,9 +148,7 @@ func TestComparisonMakesTheRunsItNeeds(t *testing.T) {
 	} {
 		cfg := config.Default()
 		cfg.Runtime, cfg.Faults = "fake", []string{"none"}
-		cmd := new(cobra.Command)
-		cmd.SetErr(io.Discard)
-		x := &comparer{cmd: cmd, flags: compareFlags{tolerance: 0.1, pairs: 8},
+		x := &comparer{env: run.Env{Stderr: io.Discard}, opts: Options{Tolerance: 0.1, Pairs: 8},
 			sides: [2]build{{cfg: cfg}, {cfg: cfg}}}
 		rng := rand.New(rand.NewPCG(1, 2))
 		got, ran := "", [2]int{}
