@@ -49,6 +49,8 @@ var layout = []rule{
 		[]string{"github.com/raftcheck/raftcheck", "golang.org/x/"}},
 	{"cmd/raftcheck/internal/settings", []string{"=harness/config"},
 		[]string{"github.com/spf13/pflag"}},
+	{"cmd/raftcheck/internal/suite", []string{"cmd/raftcheck/internal", "harness"},
+		[]string{"github.com/spf13/pflag"}},
 	{"cmd/raftnode", []string{"cmd/raftnode", "node"}, nil},
 	{strings.TrimSuffix(module, "/"), nil, nil}, // the package at the top
 	{"internal", nil, nil},                      // what the agent and the harness share

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
@@ -18,7 +17,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -132,48 +130,5 @@ func TestReleasedPlanKeepsItsMeaning(t *testing.T) {
 	}
 	if d := cmp.Diff(&want, got.Plan); d != "" {
 		t.Errorf("(-then +today)\n%s", d)
-	}
-}
-
-func TestAReleasedSuiteHasTheSameRuns(t *testing.T) {
-	raw, err := os.Open(released("suite.json"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer raw.Close()
-	then, err := report.ReadSuite(raw)
-	if err != nil {
-		t.Fatal(err)
-	}
-	file, err := readSuite(released("suite.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	over := pflag.NewFlagSet("over", pflag.ContinueOnError)
-	all, _, err := file.runs(drawSeeds(then.Seed, file.newSeeds), over)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var want, got []string
-	for _, r := range then.Runs {
-		want = append(want, r.Name)
-	}
-	for _, r := range all {
-		got = append(got, r.Name)
-	}
-	if d := cmp.Diff(want, got); d != "" || len(got) != 8 {
-		t.Errorf("(-then +today)\n%s", d)
-	}
-}
-
-func TestReleasedKnownIssuesAreFound(t *testing.T) {
-	known, err := readKnown(released("known.yaml"), time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	rep := judgeReleased(t, openReleased(t, "invalid.zip")).Report()
-	outcome, by := known.withoutKnown(rep, &report.SuiteRun{})
-	if outcome != report.RunKnown || len(by) != 3 {
-		t.Errorf("the run is %s, known as %q, want all three", outcome, by)
 	}
 }

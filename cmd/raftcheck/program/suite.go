@@ -1,38 +1,26 @@
 package program
 
 import (
-	"errors"
 	"fmt"
 	"path/filepath"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/suite"
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
-type suiteFlags struct {
-	out, known, fake       string
-	seed                   uint64
-	budget                 time.Duration
-	exhausted              string // outcome of a suite whose budget ran out: ok or unknown
-	jobs, keepLast         int
-	shard                  shard
-	init, failFast, resume bool
-	bisect                 bisectFlags
-	over                   *pflag.FlagSet // settings that override the file
-}
-
 func suiteCmd() *cobra.Command {
-	var flags suiteFlags
+	var opts suite.Options
+	var printExample bool
 	over := config.Default()
 	all := settings.Flags(&over)
-	flags.over = pflag.NewFlagSet("over", pflag.ContinueOnError)
+	opts.Overrides = pflag.NewFlagSet("over", pflag.ContinueOnError)
 	for _, name := range []string{"store", "runtime", "time-limit"} {
-		flags.over.AddFlag(all.Lookup(name))
+		opts.Overrides.AddFlag(all.Lookup(name))
 	}
 	cmd := &cobra.Command{
 		Use:   "suite FILE",
@@ -49,85 +37,85 @@ func suiteCmd() *cobra.Command {
 			"  raftcheck suite nightly.yaml --shard 1/4 --known known.yaml\n" +
 			"  raftcheck suite merge part-*/",
 		Args: func(_ *cobra.Command, args []string) error {
-			if flags.init == (len(args) == 0) && len(args) <= 1 {
+			if printExample == (len(args) == 0) && len(args) <= 1 {
 				return nil
 			}
 			return exit.Usagef("raftcheck suite --init > nightly.yaml", "suite requires one file, or --init")
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if flags.init {
-				_, err := fmt.Fprint(cmd.OutOrStdout(), suiteExample)
+			if printExample {
+				_, err := fmt.Fprint(cmd.OutOrStdout(), suite.Example)
 				return err
 			}
-			flags.bisect.store = over.Store
-			if flags.out == "" {
-				flags.out = filepath.Join(over.Store, "suite")
+			opts.Store = over.Store
+			if opts.Out == "" {
+				opts.Out = filepath.Join(over.Store, "suite")
 			}
 			if !cmd.Flags().Changed("seed") {
-				flags.seed = newSeed()
+				opts.Seed = newSeed()
 			}
-			return runSuite(cmd, args[0], over.Store, flags)
+			return suite.Run(cmd.Context(), envOf(cmd), args[0], opts)
 		},
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
-	f.BoolVar(&flags.init, "init", false, "print an example file")
-	f.DurationVar(&flags.budget, "budget", 0, "start no run that would end later (default: no limit)")
-	f.StringVar(&flags.exhausted, "budget-exhausted", "unknown", "what it means if the budget left "+
+	f.BoolVar(&printExample, "init", false, "print an example file")
+	f.DurationVar(&opts.Budget, "budget", 0, "start no run that would end later (default: no limit)")
+	f.StringVar(&opts.BudgetExhausted, "budget-exhausted", "unknown", "what it means if the budget left "+
 		"no time for some runs and\nall others were valid: ok (exit code 0) or unknown (2)")
-	f.IntVar(&flags.jobs, "jobs", 1, "maximum number of runs at once; each needs two "+
+	f.IntVar(&opts.Jobs, "jobs", 1, "maximum number of runs at once; each needs two "+
 		"processors,\nor speed cannot be compared")
-	f.BoolVar(&flags.failFast, "fail-fast", false, "start no run after an invalid one")
-	f.Var(&flags.shard, "shard", "run only part I of N, such as 1/4")
-	f.BoolVar(&flags.resume, "resume", false, "continue the interrupted suite in --out")
-	f.Uint64Var(&flags.seed, "seed", 0, "seed for the new seeds (default: random)")
-	f.StringVar(&flags.known, "known", "", "a file of known issues (YAML), which do not make it "+
+	f.BoolVar(&opts.FailFast, "fail-fast", false, "start no run after an invalid one")
+	f.Var(&opts.Shard, "shard", "run only part I of N, such as 1/4")
+	f.BoolVar(&opts.Resume, "resume", false, "continue the interrupted suite in --out")
+	f.Uint64Var(&opts.Seed, "seed", 0, "seed for the new seeds (default: random)")
+	f.StringVar(&opts.Known, "known", "", "a file of known issues (YAML), which do not make it "+
 		"fail; see docs/CI.md")
-	f.IntVar(&flags.keepLast, "keep-last", 0, "at the end, compress the valid runs of the store "+
+	f.IntVar(&opts.KeepLast, "keep-last", 0, "at the end, compress the valid runs of the store "+
 		"except the last N;\nthey can still be checked and shown (default: none)")
-	f.StringVar(&flags.out, "out", "", "directory of the suite's files (default: suite in the store)")
-	addNightBisectFlags(f, &flags.bisect)
-	f.AddFlagSet(flags.over)
-	fakeFlag(f, &flags.fake)
+	f.StringVar(&opts.Out, "out", "", "directory of the suite's files (default: suite in the store)")
+	addNightBisectFlags(f, &opts.Bisect)
+	f.AddFlagSet(opts.Overrides)
+	fakeFlag(f, &opts.Fake)
 	cmd.AddCommand(mergeCmd())
 	return cmd
 }
 
-// check returns an error for flags that are invalid or contradict each other.
-func (f *suiteFlags) check() error {
-	b := f.bisect
-	switch {
-	case f.jobs < 1 || f.keepLast < 0:
-		return exit.Usagef("", "--jobs %d, --keep-last %d: want 1 or more, and 0 or more", f.jobs, f.keepLast)
-	case f.exhausted != "ok" && f.exhausted != "unknown":
-		return exit.Usagef("", "--budget-exhausted %q: want ok or unknown", f.exhausted)
-	case (b.good == "") != (b.build == "") || b.good != "" && f.budget == 0:
-		return exit.Usagef("--budget 2h --bisect-from v1.4 --bisect-build 'make store'",
-			"--bisect-from and --bisect-build go together, and need a --budget")
+func mergeCmd() *cobra.Command {
+	var storeDir, out string
+	cmd := &cobra.Command{
+		Use:   "merge DIR...",
+		Short: "Merge the parts of a suite that ran with --shard",
+		Long: "Merge the parts of a suite that ran on several machines into one page, one\n" +
+			"junit.xml, one summary and one exit code. DIR is the --out directory of a part, or\n" +
+			"the store that contains it. If a part is missing, the suite is unknown. Keep the\n" +
+			"merged suite.json for the next night: all parts need it.\n\n" + exit.Help,
+		Example: "  raftcheck suite merge part-1 part-2 part-3 part-4 --out night",
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return exit.Usagef("raftcheck suite merge part-*/", "merge requires the directories of the parts")
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if out == "" {
+				out = filepath.Join(storeDir, "suite")
+			}
+			return suite.Merge(cmd.OutOrStdout(), args, out)
+		},
 	}
-	return nil
+	storeFlag(cmd.Flags(), &storeDir)
+	cmd.Flags().StringVar(&out, "out", "",
+		"directory of the suite's files (default: suite in the store)")
+	return cmd
 }
 
-// shard is a part of a suite, such as 1/4. The zero value is the whole suite.
-type shard struct{ part, of int }
-
-// String implements pflag.Value.
-func (s *shard) String() string {
-	if s.of == 0 {
-		return ""
-	}
-	return fmt.Sprintf("%d/%d", s.part, s.of)
-}
-
-// Type implements pflag.Value.
-func (s *shard) Type() string { return "I/N" }
-
-// Set implements pflag.Value.
-func (s *shard) Set(text string) error {
-	var rest string
-	n, _ := fmt.Sscanf(text, "%d/%d%s", &s.part, &s.of, &rest)
-	if n != 2 || s.part < 1 || s.part > s.of {
-		return errors.New("want a part and the number of parts, such as 1/4")
-	}
-	return nil
+// addNightBisectFlags adds the flags with which a suite looks for the commits that introduced its
+// new failures.
+func addNightBisectFlags(f *pflag.FlagSet, bisect *suite.Bisect) {
+	f.StringVar(&bisect.Good, "bisect-from", "", "a revision without failures: the rest of the "+
+		"budget is spent\non finding the commits since then that introduced new ones")
+	f.StringVar(&bisect.Build, "bisect-build", "", "the shell command that builds a revision")
+	f.StringVar(&bisect.Binary, "bisect-binary", "",
+		"the executable that the command creates, in the repository (default: that of the run)")
 }

@@ -1,4 +1,4 @@
-package program
+package suite
 
 import (
 	"cmp"
@@ -31,30 +31,17 @@ func drawSeeds(seed uint64, n int) []uint64 {
 	return all
 }
 
-// pick returns the runs of a part: every N-th, so that each part gets valuable ones.
-func (s shard) pick(all []*suiteRun) (mine []*suiteRun) {
-	if s.of == 0 {
-		return all
-	}
-	for i, r := range all {
-		if i%s.of == s.part-1 {
-			mine = append(mine, r)
-		}
-	}
-	return mine
-}
-
 // plan sets the list of runs: the most informative first, or the remaining ones of last if the
 // suite is resumed.
 func (s *suite) plan(path string, all []*suiteRun, last *report.Suite) error {
-	s.sum = &report.Suite{Schema: report.Schema, File: path, Shard: s.flags.shard.String(),
-		Seed: s.flags.seed, Began: s.began, BudgetOK: s.flags.exhausted == "ok"}
-	if s.flags.resume {
+	s.sum = &report.Suite{Schema: report.Schema, File: path, Shard: s.opts.Shard.String(),
+		Seed: s.opts.Seed, Began: s.began, BudgetOK: s.opts.BudgetExhausted == "ok"}
+	if s.opts.Resume {
 		return s.planRest(path, all, last)
 	}
 	if last != nil {
 		s.sum.Remember(last)
-		follow(s.sum, s.flags.out, s.flags.out) // runs may have been removed since
+		follow(s.sum, s.opts.Out, s.opts.Out) // runs may have been removed since
 	}
 	s.arrange(all)
 	s.todo = all
@@ -84,8 +71,8 @@ func (s *suite) planRest(path string, all []*suiteRun, last *report.Suite) error
 		}
 		s.sum.Runs = append(s.sum.Runs, old)
 	}
-	if len(s.todo) == 0 && s.flags.known == "" {
-		return exit.Usagef("omit --resume to start over", "the suite in %s is complete", s.flags.out)
+	if len(s.todo) == 0 && s.opts.Known == "" {
+		return exit.Usagef("omit --resume to start over", "the suite in %s is complete", s.opts.Out)
 	}
 	return nil
 }
@@ -96,7 +83,7 @@ func (s *suite) reapplyKnown(old *report.SuiteRun) error {
 		return nil
 	}
 	var rep report.Report
-	path := filepath.Join(s.flags.out, filepath.FromSlash(old.Link), store.ReportJSON)
+	path := filepath.Join(s.opts.Out, filepath.FromSlash(old.Link), store.ReportJSON)
 	if err := output.ReadState(path, &rep); err != nil || rep.Schema == 0 {
 		return err
 	}

@@ -1,4 +1,4 @@
-package program
+package suite
 
 import "testing"
 
@@ -28,7 +28,7 @@ func TestEachRunFallsIntoOnePart(t *testing.T) {
 	}
 	times := map[*suiteRun]int{}
 	for part := 1; part <= 3; part++ {
-		for _, r := range (shard{part, 3}).pick(all) {
+		for _, r := range (Shard{part, 3}).pick(all) {
 			times[r]++
 		}
 	}

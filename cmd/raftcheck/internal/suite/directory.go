@@ -1,4 +1,4 @@
-package program
+package suite
 
 import (
 	"cmp"
@@ -35,7 +35,7 @@ type suiteFiles struct {
 // the same time. The locks are released when the process ends, and leave no file. The results of an
 // earlier night are retracted. If a suite is resumed without naming a part, part is set to the one
 // that ran.
-func openSuite(out, file string, part *shard, resume bool) (*suiteFiles, error) {
+func openSuite(out, file string, part *Shard, resume bool) (*suiteFiles, error) {
 	f := &suiteFiles{out: out}
 	last, err := results.ReadLastSuite(out)
 	if resume && err == nil && part.of == 0 && last.Shard != "" {
@@ -108,7 +108,7 @@ func (f *suiteFiles) close() {
 
 // join adds this part to the existing parts. It starts a new night instead if the part has already
 // run, or if the suite is a different one.
-func (f *suiteFiles) join(file string, part *shard, resume bool) error {
+func (f *suiteFiles) join(file string, part *Shard, resume bool) error {
 	all, err := dirlock.Lock(filepath.Join(f.out, suiteParts), dirlock.Exclusive)
 	if err != nil {
 		return err
@@ -129,7 +129,7 @@ func (f *suiteFiles) join(file string, part *shard, resume bool) error {
 		return cmp.Or(err, results.RetractSuite(f.out))
 	}
 	earlier := slices.ContainsFunc(parts, func(p *report.Suite) bool {
-		var other shard
+		var other Shard
 		_ = other.Set(p.Shard) // we wrote it
 		return other == *part || other.of != part.of || p.File != file
 	})

@@ -1,14 +1,18 @@
-package program
+// Package suite runs every combination of the systems, workloads, faults and seeds in a suite file.
+//
+// A suite usually runs once a night. It reads the results of earlier nights to decide which runs
+// come first, and to tell new failures from old failures. A suite can be resumed, and can be split
+// into parts that run on one machine or on several; [Merge] combines the results of the parts.
+package suite
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
 	"time"
-
-	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
@@ -20,8 +24,8 @@ import (
 
 // suite is a suite in progress.
 type suite struct {
-	cmd   *cobra.Command
-	flags suiteFlags
+	env   run.Env
+	opts  Options
 	files *suiteFiles
 	known knownIssues
 	began time.Time
@@ -30,34 +34,35 @@ type suite struct {
 	sum *report.Suite
 }
 
-// runSuite is `raftcheck suite` with parsed arguments.
-func runSuite(cmd *cobra.Command, path, storeDir string, flags suiteFlags) error {
-	s := &suite{cmd: cmd, began: time.Now()}
-	file, wrong := s.read(path, flags)
-	if _, err := os.Stat(flags.out); wrong != nil && err != nil {
+// Run runs the suite in the file at path, prints its results, and writes them to opts.Out. Its
+// error has the exit code.
+func Run(ctx context.Context, env run.Env, path string, opts Options) error {
+	s := &suite{env: env, began: time.Now()}
+	file, wrong := s.read(path, opts)
+	if _, err := os.Stat(opts.Out); wrong != nil && err != nil {
 		return wrong // there are no results to retract
 	}
 	var err error
-	if s.files, err = openSuite(flags.out, path, &flags.shard, flags.resume); err != nil {
+	if s.files, err = openSuite(opts.Out, path, &opts.Shard, opts.Resume); err != nil {
 		return cmp.Or(wrong, err)
 	}
 	defer s.files.close()
-	if err := cmp.Or(wrong, checkNightBisect(cmd, flags.bisect)); err != nil {
+	if err := cmp.Or(wrong, opts.Bisect.check(ctx, env.Stderr)); err != nil {
 		return err
 	}
 	last := s.files.last
-	if flags.resume {
-		flags.seed = last.Seed
+	if opts.Resume {
+		opts.Seed = last.Seed
 	}
-	s.flags = flags
-	file.catalog, file.fake = envOf(cmd).Catalog, flags.fake
-	all, skipped, err := file.runs(drawSeeds(flags.seed, file.newSeeds), flags.over)
+	s.opts = opts
+	file.catalog, file.fake = env.Catalog, opts.Fake
+	all, skipped, err := file.runs(drawSeeds(opts.Seed, file.newSeeds), opts.Overrides)
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
-	all = flags.shard.pick(all)
+	all = opts.Shard.pick(all)
 	if len(all) == 0 {
-		return exit.Usagef("use fewer parts", "no run falls into part %v", flags.shard.String())
+		return exit.Usagef("use fewer parts", "no run falls into part %v", opts.Shard.String())
 	}
 	if err := s.plan(path, all, last); err != nil {
 		return err
@@ -73,30 +78,30 @@ func runSuite(cmd *cobra.Command, path, storeDir string, flags suiteFlags) error
 	if err := s.files.write(s.sum); err != nil {
 		return err
 	}
-	return s.finish(s.runAll(), storeDir)
+	return s.finish(ctx, s.runAll(ctx))
 }
 
 // read checks the flags, and reads the file of the suite and its known issues.
-func (s *suite) read(path string, flags suiteFlags) (*suiteFile, error) {
-	if err := flags.check(); err != nil {
+func (s *suite) read(path string, opts Options) (*suiteFile, error) {
+	if err := opts.check(); err != nil {
 		return nil, err
 	}
 	file, err := readSuite(path)
 	if err != nil {
 		return nil, exit.Usagef("raftcheck suite --init prints a valid file", "%w", err)
 	}
-	if s.known, err = readKnown(flags.known, s.began); err != nil {
+	if s.known, err = readKnown(opts.Known, s.began); err != nil {
 		return nil, exit.Usagef("docs/CI.md shows such a file", "%w", err)
 	}
 	return file, nil
 }
 
 // runAll makes the runs for which there is time. It returns an error if a full disk ended them.
-func (s *suite) runAll() error {
+func (s *suite) runAll(ctx context.Context) error {
 	s.announce()
-	c := campaign.Campaign{AtOnce: s.flags.jobs}
+	c := campaign.Campaign{AtOnce: s.opts.Jobs}
 	left := s.todo
-	full := c.Run(s.cmd.Context(), func() (*campaign.Job, error) {
+	full := c.Run(ctx, func() (*campaign.Job, error) {
 		for len(left) > 0 {
 			r := left[0]
 			left = left[1:]
@@ -107,7 +112,7 @@ func (s *suite) runAll() error {
 				return o.System == r.System && o.Outcome != report.NotRun
 			})
 			ended := func(res run.Result) { s.ended(r, res, first) }
-			return &campaign.Job{Request: envOf(s.cmd).RequestFor(r.spec), Ended: ended,
+			return &campaign.Job{Request: s.env.RequestFor(r.spec), Ended: ended,
 				Interrupted: ended}, nil
 		}
 		return nil, nil
@@ -128,10 +133,10 @@ func (s *suite) announce() {
 	for _, r := range s.todo {
 		work += r.TimeLimit
 	}
-	out := s.cmd.ErrOrStderr()
+	out := s.env.Stderr
 	fmt.Fprintf(out, "%d runs, seed %d: %v of work, %d at once, plus the time to start and check "+
-		"each run\n", len(s.todo), s.flags.seed,
-		(work / time.Duration(s.flags.jobs)).Round(time.Second), s.flags.jobs)
+		"each run\n", len(s.todo), s.opts.Seed,
+		(work / time.Duration(s.opts.Jobs)).Round(time.Second), s.opts.Jobs)
 	const most = 10
 	for _, r := range s.todo[:min(len(s.todo), most)] {
 		fmt.Fprintf(out, "  %s: %s\n", report.Printable(r.Name), report.Printable(r.Place))
@@ -145,10 +150,10 @@ func (s *suite) announce() {
 func (s *suite) skips(r *suiteRun) bool {
 	got := s.result(r.Name)
 	switch {
-	case s.flags.failFast && s.sum.Count(report.RunInvalid) > 0:
+	case s.opts.FailFast && s.sum.Count(report.RunInvalid) > 0:
 		got.Why = []string{"an earlier run was invalid, and --fail-fast was given"}
-	case s.flags.budget > 0 && time.Since(s.began)+s.expected(r) > s.flags.budget:
-		got.Why = []string{fmt.Sprintf("the budget of %v left no time for it", s.flags.budget)}
+	case s.opts.Budget > 0 && time.Since(s.began)+s.expected(r) > s.opts.Budget:
+		got.Why = []string{fmt.Sprintf("the budget of %v left no time for it", s.opts.Budget)}
 		got.OutOfBudget = true
 	}
 	return got.Why != nil
@@ -165,7 +170,7 @@ func (s *suite) result(name string) *report.SuiteRun {
 func (s *suite) ended(r *suiteRun, res run.Result, first bool) {
 	got := r.SuiteRun
 	got.First = first
-	results.FillRow(&got, res, s.flags.out)
+	results.FillRow(&got, res, s.opts.Out)
 	if res.Report != nil {
 		s.known.apply(&got, res.Report)
 	}
@@ -174,28 +179,28 @@ func (s *suite) ended(r *suiteRun, res run.Result, first bool) {
 	}
 	*s.result(r.Name) = got
 	s.sum.Took = time.Since(s.sum.Began)
-	fmt.Fprintf(s.cmd.ErrOrStderr(), "%3d of %d  %-8s %s  %v\n", len(s.sum.Runs)-s.sum.Count(
+	fmt.Fprintf(s.env.Stderr, "%3d of %d  %-8s %s  %v\n", len(s.sum.Runs)-s.sum.Count(
 		report.NotRun), len(s.sum.Runs), got.Outcome, report.Printable(r.Name),
 		got.Took.Round(time.Second/10))
 	if err := s.files.write(s.sum); err != nil {
-		fmt.Fprintf(s.cmd.ErrOrStderr(), "could not save the progress of the suite: %v\n", err)
+		fmt.Fprintf(s.env.Stderr, "could not save the progress of the suite: %v\n", err)
 	}
 }
 
 // finish prints and saves the results, and returns the exit code. full is the error of runAll.
-func (s *suite) finish(full error, storeDir string) error {
-	interrupted := s.cmd.Context().Err() != nil
+func (s *suite) finish(ctx context.Context, full error) error {
+	interrupted := ctx.Err() != nil
 	s.sum.Interrupted = interrupted
 	for _, issue := range s.known {
 		s.sum.Known = append(s.sum.Known, issue.seen)
 	}
 	if full == nil {
-		s.bisectNew()
+		s.bisectNew(ctx)
 	}
-	failed := errors.Join(full, results.Publish(s.cmd.OutOrStdout(), s.flags.out, s.sum,
+	failed := errors.Join(full, results.Publish(s.env.Stdout, s.opts.Out, s.sum,
 		func() error { return s.files.write(s.sum) }))
-	if s.flags.keepLast > 0 && !interrupted {
-		failed = errors.Join(failed, thin(storeDir, s.flags.keepLast))
+	if s.opts.KeepLast > 0 && !interrupted {
+		failed = errors.Join(failed, thin(s.opts.Store, s.opts.KeepLast))
 	}
 	if interrupted {
 		return exit.With(exit.Interrupted, hint.Add(errors.Join(errors.New("interrupted"), failed),

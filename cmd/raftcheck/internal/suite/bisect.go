@@ -1,54 +1,49 @@
-package program
+package suite
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"os"
 	"strings"
-
-	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/bisection"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/dirlock"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/report"
 )
 
-// bisectFlags are the flags of a suite for its bisections.
-type bisectFlags struct{ good, build, binary, store string }
-
-// addNightBisectFlags adds the flags with which a suite looks for the commits that introduced its
-// new failures.
-func addNightBisectFlags(f *pflag.FlagSet, flags *bisectFlags) {
-	f.StringVar(&flags.good, "bisect-from", "", "a revision without failures: the rest of the "+
-		"budget is spent\non finding the commits since then that introduced new ones")
-	f.StringVar(&flags.build, "bisect-build", "", "the shell command that builds a revision")
-	f.StringVar(&flags.binary, "bisect-binary", "",
-		"the executable that the command creates, in the repository (default: that of the run)")
+// Bisect says how a suite searches for the commits that introduced its new failures.
+type Bisect struct {
+	// Good is a revision without failures. If it is empty, the suite does not search.
+	Good string
+	// Build and Binary are as in [bisection.Options].
+	Build, Binary string
 }
 
-// checkNightBisect returns an error if the repository does not allow the search that the flags of a
+// check returns an error if the repository does not allow the search that the flags of a
 // suite ask for. Otherwise that would show only after the runs of a night with a new failure.
-func checkNightBisect(cmd *cobra.Command, flags bisectFlags) error {
-	if flags.good == "" {
+func (b Bisect) check(ctx context.Context, stderr io.Writer) error {
+	if b.Good == "" {
 		return nil
 	}
-	repo, err := bisection.Find(cmd.Context(), ".")
-	if err == nil && flags.binary != "" {
-		if _, err := repo.BinaryPath(flags.binary, ""); err != nil {
+	repo, err := bisection.Find(ctx, ".")
+	if err == nil && b.Binary != "" {
+		if _, err := repo.BinaryPath(b.Binary, ""); err != nil {
 			return exit.Usagef("--bisect-binary bin/store",
-				"--bisect-binary: %s is outside of the repository", flags.binary)
+				"--bisect-binary: %s is outside of the repository", b.Binary)
 		}
 	}
 	if err == nil {
-		_, err = repo.CommitsToSearch(cmd.Context(), cmd.ErrOrStderr(), flags.good, "HEAD")
+		_, err = repo.CommitsToSearch(ctx, stderr, b.Good, "HEAD")
 	}
 	if err == nil || errors.Is(err, bisection.ErrNoCommits) { // as on the night after a release
 		return nil
 	}
-	if cmd.Context().Err() != nil {
+	if ctx.Err() != nil {
 		return exit.With(exit.Interrupted, nil)
 	}
 	return exit.With(exit.Usage, fmt.Errorf("--bisect-from: %w", err))
@@ -56,16 +51,18 @@ func checkNightBisect(cmd *cobra.Command, flags bisectFlags) error {
 
 // bisectNew searches for the commits that introduced the new failures until the budget ends. If it
 // does not find one, a note of the suite says why.
-func (s *suite) bisectNew() {
-	flags := s.flags.bisect
-	if flags.good == "" || s.sum.Interrupted {
+func (s *suite) bisectNew(ctx context.Context) {
+	b := s.opts.Bisect
+	if b.Good == "" || s.sum.Interrupted {
 		return
 	}
-	opts := bisection.Options{Good: flags.good, Bad: "HEAD", Build: flags.build, Binary: flags.binary,
-		Runs: campaign.MaxRuns, Store: flags.store, Lock: lockBuilds}
-	ctx, cancel := context.WithDeadline(s.cmd.Context(), s.began.Add(s.flags.budget))
+	opts := bisection.Options{Good: b.Good, Bad: "HEAD", Build: b.Build, Binary: b.Binary,
+		Runs: campaign.MaxRuns, Store: s.opts.Store, Lock: func(dir string) (*os.File, error) {
+			return dirlock.Lock(dir, dirlock.Exclusive|dirlock.NoWait)
+		}}
+	ctx, cancel := context.WithDeadline(ctx, s.began.Add(s.opts.Budget))
 	defer cancel()
-	env := envOf(s.cmd)
+	env := s.env
 	env.Stdout = env.Stderr
 	for _, f := range s.sum.Sum() {
 		isNew := f.State == report.New || len(s.sum.Nights) == 0 && f.Known == ""
@@ -93,9 +90,9 @@ func (s *suite) bisectNew() {
 			why = err.Error()
 		case ctx.Err() != nil:
 			why = fmt.Sprintf("the budget ended; raftcheck bisect %s --good %s --build %s",
-				settings.Quote(f.Dir), settings.Quote(flags.good), settings.Quote(flags.build))
-			if flags.binary != "" {
-				why += " --binary " + settings.Quote(flags.binary)
+				settings.Quote(f.Dir), settings.Quote(b.Good), settings.Quote(b.Build))
+			if b.Binary != "" {
+				why += " --binary " + settings.Quote(b.Binary)
 			}
 			why += " continues the search"
 		}

@@ -1,0 +1,36 @@
+package suite
+
+import (
+	"errors"
+	"path/filepath"
+
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/harness/store"
+)
+
+// thin compresses the valid runs of a store, except the last ones. All other runs are evidence, and
+// stay as they are. So do runs that the user has copied or renamed.
+func thin(storeDir string, keep int) error {
+	entries, err := store.List(storeDir)
+	if err != nil {
+		return err
+	}
+	var errs []error
+	for _, e := range entries {
+		run, err := store.Open(storeDir, filepath.Join(storeDir, e.ID))
+		if err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		var rep report.Report
+		err = run.ReadJSON(store.ReportJSON, &rep)
+		valid := rep.Verdict.String() == "valid" && rep.Failure == "" && !rep.Interrupted
+		if err == nil && valid && rep.Run.ID == e.ID {
+			if keep--; keep < 0 {
+				errs = append(errs, run.Thin())
+			}
+		}
+		errs = append(errs, run.Close())
+	}
+	return errors.Join(errs...)
+}

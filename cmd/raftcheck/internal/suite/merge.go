@@ -1,0 +1,95 @@
+package suite
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/dirlock"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+// Merge combines the parts of a suite in dirs, prints the results, and writes them to the directory
+// out. Its error has the exit code.
+func Merge(stdout io.Writer, dirs []string, out string) error {
+	parts, unreadable := partsInAll(dirs, out) // first, since out may be among them
+	lock, err := results.Lock(out, dirlock.Exclusive)
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	if err := cmp.Or(unreadable, results.RetractSuite(out)); err != nil {
+		return err
+	}
+	parts, notes := tonightsParts(parts)
+	whole, err := report.Merge(parts)
+	if err != nil {
+		return exit.Usagef("raftcheck suite --shard 1/4 makes a part", "%w", err)
+	}
+	var only Shard
+	if only.Set(whole.Shard) == nil && only.of > 1 { // Merge returns a single part as it is
+		whole.Shard = ""
+		for i := 1; i <= only.of; i++ {
+			if i != only.part {
+				whole.Missing = append(whole.Missing, (&Shard{i, only.of}).String())
+			}
+		}
+	}
+	whole.Notes = append(whole.Notes, notes...)
+	save := func() error { return results.WriteSuite(out, whole) }
+	return results.ExitError(whole, results.Publish(stdout, out, whole, save))
+}
+
+// tonightsParts leaves out the parts of earlier nights, and returns a note for each. Such a part
+// remains in the store of a machine that did not start tonight. It has another seed than a later
+// part, and began nearer to the night that this part remembers than to the part itself.
+func tonightsParts(all []*report.Suite) (parts []*report.Suite, notes []string) {
+	for _, p := range all {
+		earlier := slices.ContainsFunc(all, func(later *report.Suite) bool {
+			return later.Seed != p.Seed && len(later.Nights) > 0 &&
+				p.Began.Add(p.Took).Before(later.Began) &&
+				p.Began.Sub(later.Nights[0].Began) < later.Began.Sub(p.Began)
+		})
+		if !earlier {
+			parts = append(parts, p)
+			continue
+		}
+		notes = append(notes, fmt.Sprintf("left out: part %s of %s UTC, which is from an earlier night",
+			p.Shard, p.Began.UTC().Format(time.DateTime)))
+	}
+	return parts, notes
+}
+
+// partsInAll reads the parts in several directories, see [partsIn].
+func partsInAll(dirs []string, out string) (parts []*report.Suite, err error) {
+	for _, dir := range dirs {
+		of, err := partsIn(dir, out)
+		if err != nil {
+			return nil, exit.Usagef("name the --out directory of the part, or the store", "%w", err)
+		}
+		parts = append(parts, of...)
+	}
+	return parts, nil
+}
+
+// partsIn reads the parts in a directory, or in its folder suite. It changes their links to start
+// from out.
+func partsIn(dir, out string) (all []*report.Suite, err error) {
+	for _, at := range []string{dir, filepath.Join(dir, "suite")} {
+		matches, _ := filepath.Glob(at) // for shells that do not expand patterns
+		for _, dirs := range [][]string{partDirs(at), {at}, matches} {
+			if all, err = readParts(dirs); err != nil || len(all) > 0 {
+				for _, s := range all {
+					follow(s, at, out)
+				}
+				return all, err
+			}
+		}
+	}
+	return nil, fmt.Errorf("there is no %s in %s", results.SuiteFile, dir)
+}
