@@ -126,7 +126,7 @@ func mutantsHunt() *cobra.Command {
 			}
 			opts.NewSearch = func(cfg config.Config) (*explore.Search, error) {
 				space, err := explore.SpaceOf(catalog.Catalog{}, cfg, cmd.Flags().Changed)
-				return &explore.Search{Space: space, Request: searchRequests(cmd)}, err
+				return &explore.Search{Space: space, Request: explore.Requests(envOf(cmd))}, err
 			}
 			return hunt.Run(cmd.Context(), envOf(cmd), args, opts)
 		},

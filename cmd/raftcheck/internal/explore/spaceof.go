@@ -12,8 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// AmpleTimeLimit is a time limit that is long enough for every kind of fault.
-const AmpleTimeLimit = time.Hour
+// ampleTimeLimit is a time limit that is long enough for every kind of fault.
+const ampleTimeLimit = time.Hour
 
 // SpaceOf returns what can be varied for the system in cfg. changed reports whether the user has
 // set a flag.
@@ -21,7 +21,7 @@ func SpaceOf(
 	c catalog.Catalog, cfg config.Config, changed func(flag string) bool,
 ) (Space, error) {
 	all := cfg
-	all.TimeLimit = AmpleTimeLimit
+	all.TimeLimit = ampleTimeLimit
 	spec, err := run.Resolve(c, all, nil)
 	if b, ok := spec.System.(sut.Bounded); ok && b.MaxNodes() > 0 && !changed("nodes") {
 		cfg.Nodes = min(cfg.Nodes, b.MaxNodes()) // larger clusters are refused, and drawn again

@@ -1,0 +1,19 @@
+package explore
+
+import (
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// Requests returns a function for [Search.Request]. The requests that the function returns share
+// the preparation of the system.
+func Requests(env run.Env) func(config.Config, *nemesis.Schedule) (run.Request, error) {
+	common := &provision.Common{}
+	return func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
+		q, err := env.Request(cfg, plan)
+		q.Hurry, q.Common = true, common
+		return q, err
+	}
+}
