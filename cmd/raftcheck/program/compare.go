@@ -41,14 +41,15 @@ func compareCmd() *cobra.Command {
 			"  raftcheck compare etcd-3.5.yaml etcd-3.6.yaml --config nightly.yaml",
 		Args: wantArgs(2, "raftcheck compare bin/old bin/new", "compare requires two builds"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			_, wrong := readSettings(&cfg, configFile, cmd.Flags()) // they may name the store
-			if err := cmp.Or(wrong, compare.Retract(cfg.Store)); err != nil {
+			// The settings are read before the results are retracted, since they may name the store.
+			_, usageErr := readSettings(&cfg, configFile, cmd.Flags())
+			if err := cmp.Or(usageErr, compare.Retract(cfg.Store)); err != nil {
 				return err
 			}
 			if opts.Pairs < 1 || opts.Pairs > maxPairs {
 				return exit.Usagef("--pairs 8", "--pairs %d: want 1 to %d", opts.Pairs, maxPairs)
 			}
-			cfg.Paced = false // both builds get the same times
+			cfg.Paced = false // a slow build must not get more time than the other build
 			opts.AllPairs = cmd.Flags().Changed("pairs")
 			return compare.Run(cmd.Context(), envOf(cmd), args, cfg, opts)
 		},
@@ -70,9 +71,10 @@ func compareCmd() *cobra.Command {
 	return cmd
 }
 
+// maxPairs is the largest value of --pairs.
 const maxPairs = 200
 
-// percent is a ratio that is written as 10%.
+// percent is a flag for a ratio that users write as a percentage, such as 10%.
 type percent float64
 
 // String implements pflag.Value.

@@ -21,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
+// exploreFlags are the flags of `raftcheck explore`.
 type exploreFlags struct {
 	explore.Options
 	cfg        config.Config
@@ -30,7 +31,7 @@ type exploreFlags struct {
 func exploreCmd() *cobra.Command {
 	flags := exploreFlags{cfg: config.Default()}
 	flags.cfg.TimeLimit, flags.cfg.Faults = explore.TimeLimit, []string{"all"}
-	flags.cfg.OnEvents = explore.OnEvents // so that --event works alone
+	flags.cfg.OnEvents = explore.OnEvents // so that --event works without --on-events
 	cmd := &cobra.Command{
 		Use:   "explore",
 		Short: "Search for bugs with many short, varied runs",
@@ -63,19 +64,19 @@ func exploreCmd() *cobra.Command {
 
 // runExplore is `raftcheck explore`, with its arguments parsed.
 func runExplore(cmd *cobra.Command, flags exploreFlags) error {
-	space, wrong := flags.space(cmd)
+	space, usageErr := flags.space(cmd)
 	if flags.Out == "" {
 		flags.Out = filepath.Join(flags.cfg.Store, "explore")
 	}
-	if _, err := os.Stat(flags.Out); wrong != nil && err != nil {
-		return wrong // there are no results to retract
+	if _, err := os.Stat(flags.Out); usageErr != nil && err != nil {
+		return usageErr // there are no results to retract
 	}
 	lock, err := results.Lock(flags.Out, dirlock.Exclusive)
 	if err != nil {
-		return cmp.Or(wrong, err)
+		return cmp.Or(usageErr, err)
 	}
 	defer lock.Close()
-	if err := cmp.Or(wrong, results.RetractSuite(flags.Out)); err != nil {
+	if err := cmp.Or(usageErr, results.RetractSuite(flags.Out)); err != nil {
 		return err
 	}
 	env := envOf(cmd)
@@ -91,8 +92,9 @@ func (f *exploreFlags) space(cmd *cobra.Command) (space explore.Space, err error
 	from, err := readSettings(&f.cfg, f.configFile, cmd.Flags())
 	switch {
 	case f.Budget <= 0 || f.Jobs < 1 || f.Replays < 0:
-		return space, exit.Usagef("raftcheck explore --help", "--budget %v, --jobs %d, --replays %d: want a "+
-			"positive budget, 1 or more jobs, and 0 or more replays", f.Budget, f.Jobs, f.Replays)
+		return space, exit.Usagef("raftcheck explore --help",
+			"--budget %v, --jobs %d, --replays %d: want a positive budget, 1 or more jobs, and 0 or "+
+				"more replays", f.Budget, f.Jobs, f.Replays)
 	case err != nil:
 		return space, err
 	case f.cfg.Plan != "":

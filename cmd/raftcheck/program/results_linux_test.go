@@ -53,7 +53,8 @@ func TestAFullStoreIsAFailureOfRaftcheck(t *testing.T) {
 		}
 	}
 	for name, green := range map[string]string{results.SummaryFile: "night.yaml: valid",
-		results.JUnitFile: `errors="0"`, results.PageFile: "<title>valid", results.SuiteFile: `"verdict": "valid"`} {
+		results.JUnitFile: `errors="0"`, results.PageFile: "<title>valid",
+		results.SuiteFile: `"verdict": "valid"`} {
 		if text, _ := os.ReadFile(filepath.Join(store, "suite", name)); strings.Contains(string(text),
 			green) {
 			t.Errorf("%s still has %q", name, green)

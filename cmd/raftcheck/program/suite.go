@@ -16,8 +16,8 @@ import (
 func suiteCmd() *cobra.Command {
 	var opts suite.Options
 	var printExample bool
-	over := config.Default()
-	all := settings.Flags(&over)
+	overrides := config.Default()
+	all := settings.Flags(&overrides)
 	opts.Overrides = pflag.NewFlagSet("over", pflag.ContinueOnError)
 	for _, name := range []string{"store", "runtime", "time-limit"} {
 		opts.Overrides.AddFlag(all.Lookup(name))
@@ -47,9 +47,9 @@ func suiteCmd() *cobra.Command {
 				_, err := fmt.Fprint(cmd.OutOrStdout(), suite.Example)
 				return err
 			}
-			opts.Store = over.Store
+			opts.Store = overrides.Store
 			if opts.Out == "" {
-				opts.Out = filepath.Join(over.Store, "suite")
+				opts.Out = filepath.Join(overrides.Store, "suite")
 			}
 			if !cmd.Flags().Changed("seed") {
 				opts.Seed = newSeed()
@@ -61,8 +61,9 @@ func suiteCmd() *cobra.Command {
 	f.SortFlags = false
 	f.BoolVar(&printExample, "init", false, "print an example file")
 	f.DurationVar(&opts.Budget, "budget", 0, "start no run that would end later (default: no limit)")
-	f.StringVar(&opts.BudgetExhausted, "budget-exhausted", "unknown", "what it means if the budget left "+
-		"no time for some runs and\nall others were valid: ok (exit code 0) or unknown (2)")
+	f.StringVar(&opts.BudgetExhausted, "budget-exhausted", "unknown",
+		"what it means if the budget left no time for some runs and\n"+
+			"all others were valid: ok (exit code 0) or unknown (2)")
 	f.IntVar(&opts.Jobs, "jobs", 1, "maximum number of runs at once; each needs two "+
 		"processors,\nor speed cannot be compared")
 	f.BoolVar(&opts.FailFast, "fail-fast", false, "start no run after an invalid one")
@@ -74,14 +75,14 @@ func suiteCmd() *cobra.Command {
 	f.IntVar(&opts.KeepLast, "keep-last", 0, "at the end, compress the valid runs of the store "+
 		"except the last N;\nthey can still be checked and shown (default: none)")
 	f.StringVar(&opts.Out, "out", "", "directory of the suite's files (default: suite in the store)")
-	addNightBisectFlags(f, &opts.Bisect)
+	addSuiteBisectFlags(f, &opts.Bisect)
 	f.AddFlagSet(opts.Overrides)
 	fakeFlag(f, &opts.Fake)
-	cmd.AddCommand(mergeCmd())
+	cmd.AddCommand(suiteMergeCmd())
 	return cmd
 }
 
-func mergeCmd() *cobra.Command {
+func suiteMergeCmd() *cobra.Command {
 	var storeDir, out string
 	cmd := &cobra.Command{
 		Use:   "merge DIR...",
@@ -93,7 +94,8 @@ func mergeCmd() *cobra.Command {
 		Example: "  raftcheck suite merge part-1 part-2 part-3 part-4 --out night",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return exit.Usagef("raftcheck suite merge part-*/", "merge requires the directories of the parts")
+				return exit.Usagef("raftcheck suite merge part-*/",
+					"merge requires the directories of the parts")
 			}
 			return nil
 		},
@@ -110,9 +112,9 @@ func mergeCmd() *cobra.Command {
 	return cmd
 }
 
-// addNightBisectFlags adds the flags with which a suite looks for the commits that introduced its
-// new failures.
-func addNightBisectFlags(f *pflag.FlagSet, bisect *suite.Bisect) {
+// addSuiteBisectFlags adds the flags with which a suite searches for the commits that introduced
+// its new failures.
+func addSuiteBisectFlags(f *pflag.FlagSet, bisect *suite.Bisect) {
 	f.StringVar(&bisect.Good, "bisect-from", "", "a revision without failures: the rest of the "+
 		"budget is spent\non finding the commits since then that introduced new ones")
 	f.StringVar(&bisect.Build, "bisect-build", "", "the shell command that builds a revision")

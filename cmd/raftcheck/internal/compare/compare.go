@@ -36,24 +36,25 @@ type Options struct {
 	Fake string
 }
 
-// comparisonDir is the folder of the store that has the results of the last comparison.
-const comparisonDir = "compare"
+// resultsDir is the folder of the store that has the results of the last comparison.
+const resultsDir = "compare"
 
-// Retract removes the results of the last comparison. It fails if other files have their
-// names.
+// Retract removes the results of the last comparison from the store. It fails if a file that
+// raftcheck did not write has the name of a result.
 func Retract(storeDir string) error {
-	dir := filepath.Join(storeDir, comparisonDir)
+	dir := filepath.Join(storeDir, resultsDir)
 	return results.Retract(dir, results.ComparisonFile, results.JUnitFile, results.SummaryFile)
 }
 
-// build is one of the two builds, with the configuration of its runs.
+// build is OLD or NEW, with the configuration of its runs.
 type build struct {
 	name string
 	cfg  config.Config
 }
 
-// readSide parses the argument for one build: an executable, an image, or a settings file.
-func readSide(c catalog.Catalog, name string, common config.Config) (build, error) {
+// readBuild parses the argument that names a build: an executable, an image, or a settings file.
+// common has the settings that both builds share.
+func readBuild(c catalog.Catalog, name string, common config.Config) (build, error) {
 	s := build{name: name, cfg: common}
 	var from settings.Places
 	if ext := filepath.Ext(name); ext == ".yaml" || ext == ".yml" {
@@ -80,21 +81,22 @@ type comparer struct {
 	env   run.Env
 	opts  Options
 	sides [2]build
-	seed  uint64          // of the first pair
-	runs  [2][]run.Result // OLD and NEW, pair by pair
-	// again holds the extra runs of OLD on a plan with which only NEW broke a promise; asked counts
-	// those that were requested.
-	again []run.Result
-	asked int
-	// begun counts the started runs of pairs, inProgress all runs that are in progress.
+	seed  uint64          // the seed of the first pair; each further pair adds 1
+	runs  [2][]run.Result // the runs of OLD and of NEW, in the order of the pairs
+	// extraRuns are further runs of OLD on a plan with which only NEW broke a promise. extraRequested
+	// counts the extra runs that have started.
+	extraRuns      []run.Result
+	extraRequested int
+	// begun counts the runs of pairs that have started. inProgress counts the runs that have not
+	// ended, including extra runs.
 	begun, inProgress int
-	noStart           error // why a build did not start its first run
+	startErr          error // why a build did not start its first run
 	// early reports that the answer was clear before all pairs ran.
 	early bool
 }
 
-// isDecided reports whether a run was valid or invalid.
-func isDecided(r run.Result) bool {
+// hasVerdict reports whether a run was valid or invalid.
+func hasVerdict(r run.Result) bool {
 	return r.Outcome() == report.RunValid || r.Outcome() == report.RunInvalid
 }
 
@@ -107,15 +109,15 @@ func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, o
 		if i == 1 {
 			cfg.Fake = opts.Fake
 		}
-		if c.sides[i], err = readSide(env.Catalog, name, cfg); err != nil {
+		if c.sides[i], err = readBuild(env.Catalog, name, cfg); err != nil {
 			return exit.With(exit.Usage, err)
 		}
 	}
 	fmt.Fprintf(env.Stderr, "up to %d pairs of runs, from seed %d on; clients work for %v in "+
 		"each run\n", opts.Pairs, cfg.Seed, cfg.TimeLimit)
-	// The two runs of a pair run in parallel if there is enough CPU for both, which also gives them
-	// the same conditions.
-	all := campaign.Campaign{AtOnce: atOnce(), InOrder: true}
+	// The two runs of a pair run in parallel if there is enough CPU for both. That also gives both
+	// runs the same conditions.
+	all := campaign.Campaign{AtOnce: maxAtOnce(), InOrder: true}
 	if err := all.Run(ctx, c.next); err != nil {
 		return err
 	}
@@ -125,10 +127,11 @@ func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, o
 	} else {
 		r.writeText(env.Stdout)
 	}
-	dir := filepath.Join(cfg.Store, comparisonDir)
+	dir := filepath.Join(cfg.Store, resultsDir)
 	err = errors.Join(err, output.SaveState(filepath.Join(dir, results.ComparisonFile), r),
 		output.Write(filepath.Join(dir, results.JUnitFile), r.writeJUnit),
-		output.Write(filepath.Join(dir, results.SummaryFile), r.writeMarkdown), results.AppendJobSummary(r.writeMarkdown))
+		output.Write(filepath.Join(dir, results.SummaryFile), r.writeMarkdown),
+		results.AppendJobSummary(r.writeMarkdown))
 	switch {
 	case ctx.Err() != nil:
 		return exit.With(exit.Interrupted, nil)
@@ -137,7 +140,7 @@ func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, o
 	case r.Verdict == tooFew && c.failed():
 		return exit.With(exit.Failure, nil)
 	}
-	return exit.With(r.code(), nil)
+	return exit.With(r.exitCode(), nil)
 }
 
 // failed reports whether raftcheck itself failed in a run.

@@ -58,8 +58,8 @@ func TestComparisonText(t *testing.T) {
 		}}).result()
 		var text bytes.Buffer
 		r.writeText(&text)
-		if r.code() != c.want || !strings.Contains(text.String(), c.says) {
-			t.Errorf("%s: exit code %d, want %d and %q in\n%s", c.why, r.code(), c.want, c.says, &text)
+		if r.exitCode() != c.want || !strings.Contains(text.String(), c.says) {
+			t.Errorf("%s: exit code %d, want %d and %q in\n%s", c.why, r.exitCode(), c.want, c.says, &text)
 		}
 	}
 }
@@ -70,7 +70,8 @@ func TestComparisonIgnoresRunsWithoutVerdict(t *testing.T) {
 	for i := range c.runs[1] {
 		c.runs[1][i] = run.Result{Failure: errors.New("no luck")}
 	}
-	if r := c.result(); r.Pairs != 0 || r.Undecided != 8 || r.code() != exit.Unknown || !c.failed() {
+	if r := c.result(); r.Pairs != 0 || r.Undecided != 8 || r.exitCode() != exit.Unknown ||
+		!c.failed() {
 		t.Errorf("got %+v, want no pair and no answer", r)
 	}
 }
@@ -128,7 +129,7 @@ func TestFailureOfBothBuildsIsNotBlamedOnNew(t *testing.T) {
 		if c.isProven() {
 			t.Error("one run of OLD is proof")
 		}
-		c.again = runsOf(rng, proofRuns, broken, 1)
+		c.extraRuns = runsOf(rng, proofRuns, broken, 1)
 		if got := c.isProven(); got != (broken == 0) {
 			t.Errorf("OLD broke it %d times in further runs: proven is %v", broken, got)
 		}

@@ -15,16 +15,16 @@ import (
 // tooFew is the verdict if there are too few runs for a conclusion.
 const tooFew = "too few runs"
 
-// level is the probability of a false alarm, for all figures together.
-const level = 0.05
+// significanceLevel is the accepted probability of a false alarm, for all figures together.
+const significanceLevel = 0.05
 
 // comparison is the result of comparing two builds. docs/CI.md describes its JSON.
 type comparison struct {
 	Schema int    `json:"schema"`
 	Old    string `json:"old"`
 	New    string `json:"new"`
-	// Pairs counts the plans for which both runs had a verdict. Needed is the number of pairs required
-	// before any difference can be distinguished from chance.
+	// Pairs counts the plans for which both runs had a verdict, and Undecided the other plans. Needed
+	// is the number of pairs required before any difference can be distinguished from chance.
 	Pairs     int `json:"pairs"`
 	Needed    int `json:"needed"`
 	Undecided int `json:"undecided"`
@@ -39,20 +39,22 @@ type comparison struct {
 	Figures  []figureChange  `json:"figures"`
 }
 
-// failureChange says in how many runs a failure occurred, which may break several promises.
+// failureChange says in how many runs of each build a failure occurred. One failure may break
+// several promises.
 type failureChange struct {
 	Name     string `json:"failure"`
 	OldShown int    `json:"old_shown"`
 	OldRuns  int    `json:"old_runs"`
 	NewShown int    `json:"new_shown"`
 	NewRuns  int    `json:"new_runs"`
-	// Worse reports that it breaks a promise that OLD keeps, or keeps more often.
+	// Worse reports that the failure breaks a promise that OLD keeps, or keeps more often.
 	Worse bool `json:"worse"`
-	// Page is the report of a run that shows it, if possible of NEW.
+	// Page is the report of a run that shows the failure, if possible a run of NEW.
 	Page string `json:"page,omitempty"`
 }
 
-// promiseChange says in how many runs a promise was broken, and in how many it was checked.
+// promiseChange says in how many runs of each build a promise was broken, and in how many runs the
+// promise was judged. Chance is the p-value of Fisher's exact test.
 type promiseChange struct {
 	Property  string  `json:"property"`
 	OldBroken int     `json:"old_broken"`
@@ -61,7 +63,7 @@ type promiseChange struct {
 	NewJudged int     `json:"new_judged"`
 	Chance    float64 `json:"chance"`
 	Worse     bool    `json:"worse"`
-	// Runs are the directories of a run that shows it: one that broke the promise, if possible of NEW.
+	// Runs has the directory of a run that broke the promise, if possible a run of NEW.
 	Runs []string `json:"runs,omitempty"`
 }
 
@@ -84,23 +86,23 @@ func (c *comparer) result() *comparison {
 	}
 	var pairs [][2]*report.Report
 	for i := range c.runs[1] { // OLD may have one run more
-		if a, b := c.runs[0][i], c.runs[1][i]; isDecided(a) && isDecided(b) {
+		if a, b := c.runs[0][i], c.runs[1][i]; hasVerdict(a) && hasVerdict(b) {
 			pairs = append(pairs, [2]*report.Report{a.Report, b.Report})
 		} else {
 			r.Undecided++
 		}
 	}
 	r.Pairs = len(pairs)
-	seen := figures()
-	seen = slices.DeleteFunc(seen, func(f figure) bool {
+	measured := figures()
+	measured = slices.DeleteFunc(measured, func(f figure) bool {
 		return !slices.ContainsFunc(pairs, func(p [2]*report.Report) bool {
-			return f.of(p[0]) > 0 && f.of(p[1]) > 0
+			return f.measure(p[0]) > 0 && f.measure(p[1]) > 0
 		})
 	})
-	each := level / float64(max(len(seen), 1))
-	r.Needed = stats.PairsFor(each)
-	for _, f := range seen {
-		change := f.compare(pairs, max(c.opts.Pairs-len(pairs), 0), r.Tolerance, each)
+	levelPerFigure := significanceLevel / float64(max(len(measured), 1))
+	r.Needed = stats.PairsFor(levelPerFigure)
+	for _, f := range measured {
+		change := f.compare(pairs, max(c.opts.Pairs-len(pairs), 0), r.Tolerance, levelPerFigure)
 		r.Figures = append(r.Figures, change)
 		if change.Worse {
 			r.Worse = append(r.Worse, fmt.Sprintf("%s is worse by more than %g %%", f.name, 100*r.Tolerance))
@@ -120,9 +122,9 @@ func (c *comparer) result() *comparison {
 // failures compares how often each failure occurred. It names failures as a suite does.
 func (c *comparer) failures(promises []promiseChange) (all []failureChange) {
 	s := &report.Suite{}
-	sides := [][]run.Result{slices.Concat(c.runs[0], c.again), c.runs[1]}
+	sides := [][]run.Result{slices.Concat(c.runs[0], c.extraRuns), c.runs[1]}
 	decided := [2]int{}
-	worse := map[string]bool{} // runs that show what NEW does worse
+	worse := map[string]bool{} // the directories of runs that show what NEW does worse
 	for _, p := range promises {
 		for _, dir := range p.Runs {
 			worse[dir] = worse[dir] || p.Worse
@@ -130,7 +132,7 @@ func (c *comparer) failures(promises []promiseChange) (all []failureChange) {
 	}
 	for i, runs := range sides {
 		for _, r := range runs {
-			if !isDecided(r) {
+			if !hasVerdict(r) {
 				continue
 			}
 			decided[i]++
@@ -158,11 +160,11 @@ func (c *comparer) failures(promises []promiseChange) (all []failureChange) {
 	return all
 }
 
-// promises compares how often each promise was broken. If only NEW breaks one, NEW is worse
-// regardless of chance: the run proves that it can happen.
+// promises compares how often each promise was broken. If only NEW breaks a promise, NEW is worse
+// regardless of chance: the run proves that NEW can break it.
 func (c *comparer) promises() []promiseChange {
 	all := []promiseChange{}
-	for i, runs := range [][]run.Result{slices.Concat(c.runs[0], c.again), c.runs[1]} {
+	for i, runs := range [][]run.Result{slices.Concat(c.runs[0], c.extraRuns), c.runs[1]} {
 		for _, r := range runs {
 			if r.Report == nil {
 				continue
@@ -191,12 +193,13 @@ func (c *comparer) promises() []promiseChange {
 	for i := range all {
 		p := &all[i]
 		p.Chance = stats.Fisher(p.OldBroken, p.OldJudged, p.NewBroken, p.NewJudged)
-		p.Worse = p.NewBroken > 0 && (p.OldBroken == 0 || p.Chance < level)
+		p.Worse = p.NewBroken > 0 && (p.OldBroken == 0 || p.Chance < significanceLevel)
 	}
 	return all
 }
 
-func (r *comparison) code() int {
+// exitCode returns the exit code for the verdict.
+func (r *comparison) exitCode() int {
 	switch r.Verdict {
 	case "worse":
 		return exit.Invalid

@@ -12,17 +12,18 @@ import (
 	"github.com/raftcheck/raftcheck/harness/stats"
 )
 
-// figure is a measurement of each run.
+// figure is a measure of performance that each run has, such as throughput.
 type figure struct {
-	name string
-	more bool                         // larger values are better
-	of   func(*report.Report) float64 // 0 if it was not observed
-	show func(float64) string
+	name           string
+	higherIsBetter bool
+	measure        func(*report.Report) float64 // returns 0 if the run has no such figure
+	format         func(float64) string
 }
 
+// figures returns the figures that are compared.
 func figures() []figure {
-	length := func(of func(*report.Report) time.Duration) func(*report.Report) float64 {
-		return func(r *report.Report) float64 { return of(r).Seconds() }
+	inSeconds := func(measure func(*report.Report) time.Duration) func(*report.Report) float64 {
+		return func(r *report.Report) float64 { return measure(r).Seconds() }
 	}
 	perSecond := func(x float64) string { return fmt.Sprintf("%.0f/s", x) }
 	seconds := func(x float64) string {
@@ -30,22 +31,22 @@ func figures() []figure {
 	}
 	return []figure{
 		{"throughput", true, func(r *report.Report) float64 { return r.Figures.Rate }, perSecond},
-		{"latency, median", false, length(func(r *report.Report) time.Duration {
+		{"latency, median", false, inSeconds(func(r *report.Report) time.Duration {
 			return r.Figures.Total.P50
 		}), seconds},
-		{"latency, p99", false, length(func(r *report.Report) time.Duration {
+		{"latency, p99", false, inSeconds(func(r *report.Report) time.Duration {
 			return r.Figures.Total.P99
 		}), seconds},
-		{"longest time without a success", false, length(func(r *report.Report) time.Duration {
+		{"longest time without a success", false, inSeconds(func(r *report.Report) time.Duration {
 			return r.Figures.Unavailable.Length()
 		}), seconds},
-		{"back to work after the last heal", false, length(recovered), seconds},
+		{"back to work after the last heal", false, inSeconds(recoveryTime), seconds},
 	}
 }
 
-// recovered returns how long the slowest key or node took after the last heal; 0 if there were no
-// faults.
-func recovered(r *report.Report) time.Duration {
+// recoveryTime returns how long the slowest key or node took to work again after the last heal; 0
+// if there were no faults.
+func recoveryTime(r *report.Report) time.Duration {
 	for _, row := range r.Properties {
 		var details struct {
 			Slowest time.Duration `json:"slowest_ns"`
@@ -64,41 +65,42 @@ type figureChange struct {
 	New    float64 `json:"new_median"`
 	Change float64 `json:"change"`
 	// Paired is the median of OLD with the change of the pairs applied. The median of NEW may differ
-	// from it, since it can belong to another plan.
+	// from Paired, since the two medians can come from different plans.
 	Paired float64 `json:"new_paired"`
 	// Low and High are the 95 % confidence interval of the change; nil if there are too few pairs.
 	Low  *float64 `json:"low,omitempty"`
 	High *float64 `json:"high,omitempty"`
-	// Chance is the probability of pairs like these if NEW is slower by no more than the tolerance.
+	// Chance is the p-value: the probability of such pairs if NEW is slower by no more than the
+	// tolerance.
 	Chance float64 `json:"chance"`
 	Worse  bool    `json:"worse"`
-	// ToTell estimates how many pairs would be conclusive, if NEW seems too slow but that may be
-	// chance.
+	// ToTell estimates how many pairs would be conclusive, if NEW seems too slow but the difference
+	// may be chance.
 	ToTell int `json:"pairs_to_tell,omitempty"`
-	// Runs are the directories of the pair in which NEW did worst, that of OLD first.
+	// Runs are the directories of the pair in which NEW did worst, with the run of OLD first.
 	Runs []string `json:"runs,omitempty"`
 
 	figure
-	open bool // if all other pairs were much slower, NEW would be worse
+	canTurnWorse bool // NEW would be worse if it were much slower in all remaining pairs
 }
 
 // compare tests whether a figure got worse by more than the tolerance. It compares the ratios of
-// the pairs, so that slow and fast plans have equal weight. left is how many pairs are still to
-// run.
+// the pairs, so that slow and fast plans have equal weight. pairsLeft is the number of pairs that
+// have not run yet, and levelPerFigure is the significance level of this test.
 func (f figure) compare(
-	pairs [][2]*report.Report, left int, tolerance, each float64,
+	pairs [][2]*report.Report, pairsLeft int, tolerance, levelPerFigure float64,
 ) figureChange {
-	var was, is, changes, slower []float64
+	var olds, news, changes, slower []float64
 	var worst []string
 	for _, p := range pairs {
-		a, b := f.of(p[0]), f.of(p[1])
+		a, b := f.measure(p[0]), f.measure(p[1])
 		if a <= 0 || b <= 0 {
 			continue
 		}
-		was, is = append(was, a), append(is, b)
+		olds, news = append(olds, a), append(news, b)
 		change := math.Log(b / a)
 		changes = append(changes, change)
-		if f.more {
+		if f.higherIsBetter {
 			change = -change
 		}
 		if len(slower) == 0 || change-math.Log1p(tolerance) > slices.Max(slower) {
@@ -106,18 +108,18 @@ func (f figure) compare(
 		}
 		slower = append(slower, change-math.Log1p(tolerance))
 	}
-	middle, low, high := stats.Shift(changes, 0.95)
-	c := figureChange{Name: f.name, Old: median(was), New: median(is), Change: math.Expm1(middle),
+	shift, low, high := stats.Shift(changes, 0.95)
+	c := figureChange{Name: f.name, Old: median(olds), New: median(news), Change: math.Expm1(shift),
 		Chance: stats.SignedRank(slower), Runs: worst, figure: f}
-	rest := slices.Repeat([]float64{math.Inf(1)}, left)
-	c.open = stats.SignedRank(slices.Concat(slower, rest)) < each
+	rest := slices.Repeat([]float64{math.Inf(1)}, pairsLeft)
+	c.canTurnWorse = stats.SignedRank(slices.Concat(slower, rest)) < levelPerFigure
 	c.Paired = c.Old * (1 + c.Change)
 	if !math.IsInf(low, 0) {
 		c.Low, c.High = new(math.Expm1(low)), new(math.Expm1(high))
 	}
-	c.Worse = c.Chance < each
+	c.Worse = c.Chance < levelPerFigure
 	if !c.Worse {
-		c.ToTell = stats.PairsToTell(slower, each)
+		c.ToTell = stats.PairsToTell(slower, levelPerFigure)
 	}
 	return c
 }

@@ -10,27 +10,28 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 )
 
-// atOnce returns the maximum number of runs at once: one for each processor, and at least a pair.
-func atOnce() int { return max(2, runtime.NumCPU()) }
+// maxAtOnce returns the maximum number of runs at once: a run for each processor, and at least a
+// pair.
+func maxAtOnce() int { return max(2, runtime.NumCPU()) }
 
-// next returns the next run. It waits for the runs in progress if their results may make another
-// pair unnecessary.
+// next returns the next run, or nil if no run is needed now. It waits for the runs in progress if
+// their results may make another pair unnecessary.
 func (c *comparer) next() (*campaign.Job, error) {
 	pair, side := c.begun/2, c.begun%2
-	if c.noStart != nil {
-		return nil, c.noStart
+	if c.startErr != nil {
+		return nil, c.startErr
 	}
 	if side == 1 {
 		return c.job(pair, side)
 	}
-	suspect := c.onlyNewBreaks()
-	few := 2*(c.opts.Pairs-pair) <= proofRuns // more informative than extra runs of OLD
+	suspect := c.pairWhereOnlyNewBreaks()
+	fewLeft := 2*(c.opts.Pairs-pair) <= proofRuns // then pairs tell more than extra runs
 	switch {
-	case suspect >= 0 && !few && c.asked < proofRuns:
-		c.asked++
-		return c.job(suspect, again)
+	case suspect >= 0 && !fewLeft && c.extraRequested < proofRuns:
+		c.extraRequested++
+		return c.job(suspect, extraRun)
 	case c.inProgress > 0 && (suspect >= 0 || pair == 1 || pair == enoughPairs ||
-		c.inProgress+2 > atOnce()):
+		c.inProgress+2 > maxAtOnce()):
 		return nil, nil
 	}
 	c.early = c.isProven() || !c.opts.AllPairs && pair == enoughPairs && c.isSettled()
@@ -40,18 +41,18 @@ func (c *comparer) next() (*campaign.Job, error) {
 	return c.job(pair, side)
 }
 
-// again is an extra run of OLD, in place of the side of a pair.
-const again = -1
+// extraRun is passed as the side of a pair to request an extra run of OLD.
+const extraRun = -1
 
-// job returns a run of the plan of a pair.
+// job returns a run of the plan of a pair. side is 0 for OLD, 1 for NEW, or extraRun.
 func (c *comparer) job(pair, side int) (*campaign.Job, error) {
 	s := c.sides[max(side, 0)]
 	s.cfg.Seed = c.seed + uint64(pair)
-	q, err := c.env.Request(s.cfg, nil) // a runtime in memory can only be used once
+	q, err := c.env.Request(s.cfg, nil) // a new request: a fake runtime serves one run
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.name, err)
 	}
-	if side != again {
+	if side != extraRun {
 		c.begun++
 	}
 	c.inProgress++
@@ -59,10 +60,10 @@ func (c *comparer) job(pair, side int) (*campaign.Job, error) {
 		c.inProgress--
 		switch {
 		case res.Report == nil && pair == 0:
-			c.noStart = cmp.Or(c.noStart, fmt.Errorf("%s: %w", s.name, res.Failure))
+			c.startErr = cmp.Or(c.startErr, fmt.Errorf("%s: %w", s.name, res.Failure))
 			return
-		case side == again:
-			c.again = append(c.again, res)
+		case side == extraRun:
+			c.extraRuns = append(c.extraRuns, res)
 		default:
 			c.runs[side] = append(c.runs[side], res)
 		}
@@ -71,8 +72,8 @@ func (c *comparer) job(pair, side int) (*campaign.Job, error) {
 	}}, nil
 }
 
-// enoughPairs is how many pairs have to be clean before the others may be skipped. A promise that
-// NEW breaks in every second run is broken in one of them, with a probability of 97 %.
+// enoughPairs is the number of pairs that must be valid before the remaining pairs may be skipped.
+// If NEW breaks a promise in every second run, these pairs show it with a probability of 97 %.
 const enoughPairs = 5
 
 // isSettled reports whether both builds kept all promises, and no figure can turn out worse,
@@ -81,16 +82,17 @@ func (c *comparer) isSettled() bool {
 	r := c.result()
 	broken := func(p promiseChange) bool { return p.OldBroken+p.NewBroken > 0 }
 	return r.Pairs == enoughPairs && !slices.ContainsFunc(r.Promises, broken) &&
-		!slices.ContainsFunc(r.Figures, func(f figureChange) bool { return f.open })
+		!slices.ContainsFunc(r.Figures, func(f figureChange) bool { return f.canTurnWorse })
 }
 
-// proofRuns is how often OLD has to keep a promise on the plan with which only NEW broke it, before
-// that counts as proof without the remaining pairs. Otherwise NEW could be blamed for a failure
-// that both builds have now and then.
+// proofRuns is the number of extra runs in which OLD must keep a promise, on the plan with which
+// only NEW broke that promise, before the remaining pairs are skipped. Without the extra runs, NEW
+// could be blamed for a failure that both builds have now and then.
 const proofRuns = 2
 
-// onlyNewBreaks returns a pair in which NEW broke a promise that OLD has kept in all runs, or -1.
-func (c *comparer) onlyNewBreaks() (pair int) {
+// pairWhereOnlyNewBreaks returns a pair in which NEW broke a promise that OLD has kept in all runs,
+// or -1.
+func (c *comparer) pairWhereOnlyNewBreaks() (pair int) {
 	for _, p := range c.promises() {
 		if p.OldJudged > 0 && p.OldBroken == 0 && p.NewBroken > 0 {
 			return slices.IndexFunc(c.runs[1], func(r run.Result) bool {
@@ -103,6 +105,6 @@ func (c *comparer) onlyNewBreaks() (pair int) {
 
 // isProven reports whether OLD kept, in all extra runs, the promise that only NEW broke.
 func (c *comparer) isProven() bool {
-	return c.onlyNewBreaks() >= 0 && len(c.again) == proofRuns &&
-		!slices.ContainsFunc(c.again, func(r run.Result) bool { return !isDecided(r) })
+	return c.pairWhereOnlyNewBreaks() >= 0 && len(c.extraRuns) == proofRuns &&
+		!slices.ContainsFunc(c.extraRuns, func(r run.Result) bool { return !hasVerdict(r) })
 }

@@ -15,7 +15,7 @@ func (r *comparison) writeText(out io.Writer) {
 		Rows: [][]string{{"build", r.Old, r.New, "", "", ""}}}
 	for _, f := range r.Failures {
 		t.Rows = append(t.Rows, []string{f.Name, fmt.Sprintf("in %d of %d", f.OldShown, f.OldRuns),
-			fmt.Sprintf("in %d of %d", f.NewShown, f.NewRuns), "", mark(f.Worse), f.Page})
+			fmt.Sprintf("in %d of %d", f.NewShown, f.NewRuns), "", worseMark(f.Worse), f.Page})
 	}
 	for _, f := range r.Figures {
 		runs := ""
@@ -24,8 +24,8 @@ func (r *comparison) writeText(out io.Writer) {
 				runs += " " + filepath.Join(dir, "report.html")
 			}
 		}
-		t.Rows = append(t.Rows, []string{f.Name, f.show(f.Old), f.show(f.Paired),
-			fmt.Sprintf("%+.1f %%", 100*f.Change), f.word(r.Tolerance), runs})
+		t.Rows = append(t.Rows, []string{f.Name, f.format(f.Old), f.format(f.Paired),
+			fmt.Sprintf("%+.1f %%", 100*f.Change), f.remark(r.Tolerance), runs})
 	}
 	kept := 0
 	for _, p := range r.Promises {
@@ -44,19 +44,19 @@ func (r *comparison) writeText(out io.Writer) {
 	}
 }
 
-// word says what a change means; "" if it is within the tolerance.
-func (f *figureChange) word(tolerance float64) string {
+// remark returns the note beside a change in the table; "" if the change is within the tolerance.
+func (f *figureChange) remark(tolerance float64) string {
 	slower := f.Change
-	if f.more {
+	if f.higherIsBetter {
 		slower = -slower
 	}
 	if !f.Worse && slower > tolerance {
 		return "may be chance"
 	}
-	return mark(f.Worse)
+	return worseMark(f.Worse)
 }
 
-// conclusion is the answer in one sentence.
+// conclusion returns the answer in one sentence.
 func (r *comparison) conclusion() string {
 	switch r.Verdict {
 	case "worse":
@@ -81,14 +81,15 @@ func (r *comparison) whatIsWorse() string {
 	}
 	for _, f := range r.Figures {
 		if f.Worse {
-			all = append(all, fmt.Sprintf("%s from %s to %s (%+.0f %%)", f.Name, f.show(f.Old),
-				f.show(f.Paired), 100*f.Change))
+			all = append(all, fmt.Sprintf("%s from %s to %s (%+.0f %%)", f.Name, f.format(f.Old),
+				f.format(f.Paired), 100*f.Change))
 		}
 	}
 	return strings.Join(all, "; ")
 }
 
-func mark(worse bool) string {
+// worseMark returns the word that marks a row of the table in which NEW is worse.
+func worseMark(worse bool) string {
 	if worse {
 		return "WORSE"
 	}
@@ -120,7 +121,7 @@ func (r *comparison) writeJUnit(w io.Writer) error {
 			p.OldBroken, p.OldJudged, p.NewBroken, p.NewJudged))
 	}
 	for _, f := range r.Figures {
-		add(f.Name, f.Worse, fmt.Sprintf("%s, then %s: %+.1f %%", f.show(f.Old), f.show(f.Paired),
+		add(f.Name, f.Worse, fmt.Sprintf("%s, then %s: %+.1f %%", f.format(f.Old), f.format(f.Paired),
 			100*f.Change))
 	}
 	add("NEW is no worse than OLD", r.Verdict == "worse", r.conclusion())

@@ -8,17 +8,19 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 )
 
-// pair is a kind of fault that begins at an event.
+// pair is an event and a kind of fault that begins at the event.
 type pair struct{ event, fault string }
 
-// Aims counts the pairs of event and fault that a search has covered. The zero value has none.
+// Aims counts how often a search has covered each pair of event and fault. The zero value is ready
+// for use.
 type Aims struct{ hits map[pair]int }
 
 // Covered returns the number of pairs whose fault was injected at its event.
 func (a *Aims) Covered() int { return len(a.hits) }
 
-// choose returns the events at which the faults of a run have begun least often: at least half of
-// all, since most events never come in a given run. They are joined by "+", the rarest first.
+// choose returns the events at which the faults in c have begun least often, joined by "+", the
+// rarest first. It returns at least half of the events, since most events never occur in a given
+// run.
 func (a *Aims) choose(c config.Config, events []string) string {
 	hits := map[string]int{}
 	for _, spec := range c.Faults {

@@ -39,32 +39,33 @@ func Explore(ctx context.Context, env run.Env, space Space, opts Options) error 
 	return newExplorer(env, space, opts).run(ctx)
 }
 
-// explorer is a search in progress, and prints its results.
+// explorer is a search in progress. It prints the results, and collects the rows of the page.
 type explorer struct {
-	env      run.Env
-	base     config.Config // the settings that all runs share
-	opts     Options
-	search   *Search
-	sum      *report.Suite
-	reported time.Time // time of the latest progress line
-	// refused are options that are no longer used.
-	refused []string
-	full    error // of the full disk that ended the search, if any
+	env        run.Env
+	base       config.Config // the settings that all runs share
+	opts       Options
+	search     *Search
+	summary    *report.Suite
+	lastStatus time.Time // time of the latest progress line
+	// refused are the options of the system with which nodes did not start, and which were reported.
+	refused  []string
+	diskFull error // set if a full disk ended the search
 }
 
 func newExplorer(env run.Env, space Space, opts Options) *explorer {
-	x := &explorer{env: env, base: space.Base, opts: opts, reported: time.Now()}
-	x.sum = &report.Suite{Schema: report.Schema, File: "explore", Seed: space.Base.Seed,
-		Began: x.reported}
+	x := &explorer{env: env, base: space.Base, opts: opts, lastStatus: time.Now()}
+	x.summary = &report.Suite{Schema: report.Schema, File: "explore", Seed: space.Base.Seed,
+		Began: x.lastStatus}
 	x.search = &Search{Space: space, Replays: opts.Replays, Reserve: opts.Budget / 5,
 		FailFast: opts.FailFast,
-		Drive:    campaign.Campaign{AtOnce: opts.Jobs, Until: x.reported.Add(opts.Budget)},
+		Drive:    campaign.Campaign{AtOnce: opts.Jobs, Until: x.lastStatus.Add(opts.Budget)},
 		Request:  Requests(env),
 		Ended:    x.ended,
 	}
 	return x
 }
 
+// run makes the search, and returns the error with the exit code.
 func (x *explorer) run(ctx context.Context) error {
 	fmt.Fprintf(x.env.Stderr, "searching for %v, up to %d clusters at once, seed %d\n",
 		x.opts.Budget, x.opts.Jobs, x.base.Seed)
@@ -75,13 +76,14 @@ func (x *explorer) run(ctx context.Context) error {
 	if err != nil && !campaign.DiskFull(err) {
 		return exit.With(exit.Usage, err)
 	}
-	x.full = err
-	x.status()
+	x.diskFull = err
+	x.printStatus()
 	return x.finish(ctx)
 }
 
-// dropUnsupported removes the faults from the search that this machine cannot do to these nodes.
-// Each run names its faults, so it would keep them and end without a verdict.
+// dropUnsupported removes the faults from the search that this machine cannot inject into these
+// nodes. Each run lists its faults by name, so a run would keep such a fault and end without a
+// verdict.
 func (x *explorer) dropUnsupported(ctx context.Context) error {
 	all := x.search.Space.Base
 	all.TimeLimit = ampleTimeLimit
@@ -97,35 +99,35 @@ func (x *explorer) dropUnsupported(ctx context.Context) error {
 	return nil
 }
 
-// examples is the number of runs that are kept for each kind of failure.
-const examples = 3
+// maxExamples is the number of runs that are kept for each kind of failure.
+const maxExamples = 3
 
 // ended prints the result of a run, and removes the run if it shows nothing new.
 func (x *explorer) ended(r Run) {
-	errs := x.env.Stderr
+	stderr := x.env.Stderr
 	switch {
 	case r.Refused != nil:
-		r.Failure = nil // the drawn options caused it
+		r.Failure = nil // the drawn options caused the failure
 		if text := settings.Options(r.Refused); !slices.Contains(x.refused, text) {
 			x.refused = append(x.refused, text)
-			fmt.Fprintf(errs, "dropping options with which nodes do not start: %s\n", text)
+			fmt.Fprintf(stderr, "dropping options with which nodes do not start: %s\n", text)
 		}
 	case r.New:
-		fmt.Fprintf(errs, "found   %s  %s\n", r.Find.Name(), r.Dir)
+		fmt.Fprintf(stderr, "found   %s  %s\n", r.Find.Name(), r.Dir)
 	case r.Failure != nil:
-		fmt.Fprintf(errs, "failed  %v\n", r.Failure)
+		fmt.Fprintf(stderr, "failed  %v\n", r.Failure)
 	}
-	keep := r.Failure != nil || r.Find != nil && !r.Replay && r.Find.Seen <= examples
+	keep := r.Failure != nil || r.Find != nil && !r.Replay && r.Find.Seen <= maxExamples
 	if keep {
-		x.sum.Runs = append(x.sum.Runs, x.row(r))
+		x.summary.Runs = append(x.summary.Runs, x.row(r))
 	} else if r.Dir != "" {
 		if err := os.RemoveAll(r.Dir); err != nil {
-			fmt.Fprintf(errs, "could not remove a run without new results: %v\n", err)
+			fmt.Fprintf(stderr, "could not remove a run without new results: %v\n", err)
 		}
 	}
-	if time.Since(x.reported) > 30*time.Second {
-		x.reported = time.Now()
-		x.status()
+	if time.Since(x.lastStatus) > 30*time.Second {
+		x.lastStatus = time.Now()
+		x.printStatus()
 	}
 }
 
@@ -141,21 +143,21 @@ func (x *explorer) row(r Run) report.SuiteRun {
 	return row
 }
 
-// drawn returns the number of runs that have ended, without repetitions.
-func (x *explorer) drawn() (runs int) {
+// drawnRuns returns the number of runs that have ended, without repetitions.
+func (x *explorer) drawnRuns() (runs int) {
 	for _, n := range x.search.Outcomes {
 		runs += n
 	}
 	return runs
 }
 
-// status prints the progress of the search.
-func (x *explorer) status() {
-	runs := x.drawn()
+// printStatus prints the progress of the search.
+func (x *explorer) printStatus() {
+	runs := x.drawnRuns()
 	for _, f := range x.search.Finds {
 		runs += f.Tried
 	}
 	fmt.Fprintf(x.env.Stderr, "%d runs, %.1f a minute; %d situations, %d pairs of event and "+
-		"fault; %d kinds of failure\n", runs, float64(runs)/time.Since(x.sum.Began).Minutes(),
+		"fault; %d kinds of failure\n", runs, float64(runs)/time.Since(x.summary.Began).Minutes(),
 		len(x.search.Situations), x.search.Aims.Covered(), len(x.search.Finds))
 }

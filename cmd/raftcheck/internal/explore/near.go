@@ -12,20 +12,20 @@ import (
 
 // Near draws plans similar to that of a run, with settings that make failures more likely.
 type Near struct {
-	// Config and Plan are those of the run.
+	// Config and Plan are the settings and the plan of the original run.
 	Config config.Config
 	Plan   nemesis.Schedule
-	// Short is the time limit of a run with other faults.
+	// Short is the time limit of the runs that draw other faults.
 	Short time.Duration
 	// Quick is as in [Space].
 	Quick map[string]string
 }
 
-// Draw returns the settings of the nth run, and its plan. Every other time this is the original
-// plan with another seed and more frequent faults. Otherwise it is nil: the settings then draw
-// other faults of the same kinds.
+// Draw returns the settings of the nth run, and its plan. For an odd n, the plan is the original
+// plan with other seeds, and may have more frequent faults. For an even n, the plan is nil, and the
+// settings draw other faults of the same kinds.
 func (s Near) Draw(n int) (config.Config, *nemesis.Schedule) {
-	if len(s.Quick) > 0 { // keep the other options of the run: one may be a password
+	if len(s.Quick) > 0 { // keep the other options of the run, which may include a password
 		quick := map[string]string{}
 		maps.Copy(quick, s.Config.SystemOptions)
 		maps.Copy(quick, s.Quick)
@@ -46,15 +46,15 @@ func (s Near) Draw(n int) (config.Config, *nemesis.Schedule) {
 	if rng.IntN(2) == 0 && len(s.Quick) > 0 {
 		c.SystemOptions = s.Quick
 	}
-	by := []float64{1, 0.7, 0.5}[rng.IntN(3)]
-	squeeze := func(d time.Duration) time.Duration {
-		return time.Duration(by * float64(d)).Round(time.Millisecond)
+	factor := []float64{1, 0.7, 0.5}[rng.IntN(3)]
+	shorten := func(d time.Duration) time.Duration {
+		return time.Duration(factor * float64(d)).Round(time.Millisecond)
 	}
 	plan := &nemesis.Schedule{Steps: slices.Clone(s.Plan.Steps)}
 	for i := range plan.Steps {
 		step := &plan.Steps[i]
-		step.At, step.For, step.Seed = squeeze(step.At), squeeze(step.For), rng.Uint64()
+		step.At, step.For, step.Seed = shorten(step.At), shorten(step.For), rng.Uint64()
 	}
-	c.TimeLimit = squeeze(c.TimeLimit)
+	c.TimeLimit = shorten(c.TimeLimit)
 	return c, plan
 }

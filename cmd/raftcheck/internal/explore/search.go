@@ -19,20 +19,22 @@ import (
 // long ones, and cover more conditions within the budget.
 const TimeLimit = 5 * time.Second
 
-// Search carries out runs until its time is up, and repeats those that fail in a new way.
+// Search makes runs until its time is up, and repeats each run that fails in a new way.
 type Search struct {
 	Space Space
-	// Draw returns the settings of the nth run, and its plan unless the settings draw that; nil draws
-	// from Space.
+	// Draw returns the settings of the nth run and its plan. The plan is nil if the settings draw it.
+	// If Draw is nil, the settings are drawn from Space.
 	Draw func(n int) (config.Config, *nemesis.Schedule)
-	// Fails reports whether a run shows the only failure that is looked for; nil looks for any. Then
-	// each plan that fails is repeated, and the search ends when one has failed again: a plan that
-	// fails once may never do so again, which does not help to find the cause.
+	// Fails reports whether a run shows the only failure that is looked for. If Fails is nil, every
+	// failure counts. If Fails is set, each plan that fails is repeated, and the search ends when a
+	// plan has failed again: a plan that fails once may never fail again, and then does not help to
+	// find the cause.
 	Fails func(run.Result) bool
-	// Drive carries out the runs, within the time of the whole search.
+	// Drive makes the runs, and has the time limit of the whole search.
 	Drive campaign.Campaign
-	// Request returns the run for some settings and a plan or nil, always the same. After an error the
-	// next settings are drawn instead: these may not fit the fixed ones, or need more time.
+	// Request returns the run for some settings and a plan or nil; the same arguments give the same
+	// run. After an error the search draws other settings, since drawn settings may conflict with the
+	// fixed settings, or need more time.
 	Request func(config.Config, *nemesis.Schedule) (run.Request, error)
 	// Replays is how often the first run of each failure is repeated.
 	Replays int
@@ -50,36 +52,39 @@ type Search struct {
 	Drawn int
 	// Finds lists the failures in the order in which they were found.
 	Finds []*Find
-	// Outcomes counts the drawn runs by outcome, and Unsure those without a verdict by the reason.
-	Outcomes map[report.Outcome]int
-	Unsure   map[string]int
+	// Outcomes counts the drawn runs by outcome. Undecided counts the runs without a verdict by
+	// reason.
+	Outcomes  map[report.Outcome]int
+	Undecided map[string]int
 	// Ops and Faults count the operations and the installed faults of the valid runs.
 	Ops, Faults int
-	// Situations counts what the runs went through: a fault on a role while others were in force.
+	// Situations counts how often each situation occurred. A situation is a fault, its target, and the
+	// other faults that were in force when the fault began.
 	Situations map[string]int
 	// Aims counts the faults that began at an event.
 	Aims Aims
 
-	again []*Find // the failures whose run is to be repeated, each as often as needed
-	stop  func()  // interrupts all runs
+	toReplay []*Find // each failure as often as its first run is still to be repeated
+	stop     func()  // interrupts all runs
 }
 
 // Find is a failure that the search has found.
 type Find struct {
-	// Sign is its first sign.
-	Sign
-	// First is the run that showed it first. Its settings were drawn as the ones with this Number.
+	// Symptom is the first symptom of the failure.
+	Symptom
+	// First is the first run that showed the failure. Number is the position of that run among the
+	// drawn runs, and Config and Plan are its settings and its plan.
 	First  run.Result
 	Number int
 	Config config.Config
 	Plan   *nemesis.Schedule // nil if the settings draw it
-	// Seen counts the drawn runs that showed it. First was repeated Tried times, and showed it again
-	// Again times.
+	// Seen counts the drawn runs that showed the failure. Tried counts the repetitions of First, and
+	// Again the repetitions that showed the failure.
 	Seen, Tried, Again int
 }
 
-// doubt returns why a run has no verdict, and names what was not tested.
-func doubt(rep *report.Report, p report.Problem) string {
+// whyUndecided returns why a run has no verdict, and names what was not tested.
+func whyUndecided(rep *report.Report, p report.Problem) string {
 	for _, row := range rep.Properties {
 		for _, f := range row.Findings {
 			if row.Checker == p.Checker && f.Class == p.Class && strings.HasSuffix(f.Class, " not tested") {
@@ -93,32 +98,32 @@ func doubt(rep *report.Report, p report.Problem) string {
 // Run is a run that has ended.
 type Run struct {
 	run.Result
-	// Find is the failure that it showed, or nil. New says that it was the first to show it. Replay
-	// says that it repeated the run of Find, whatever it showed.
+	// Find is the failure that the run showed, or nil. New reports that the run was the first to show
+	// the failure. Replay reports that the run repeated Find.First, whatever the run showed.
 	Find        *Find
 	New, Replay bool
-	// Refused holds drawn options of the system with which its nodes do not start. They are not drawn
-	// again, and the run does not count.
+	// Refused holds drawn options of the system with which its nodes do not start. These options are
+	// not drawn again, and the run does not count.
 	Refused map[string]string
 }
 
 // Run searches. It returns an error if the settings are invalid.
 func (s *Search) Run(ctx context.Context) error {
 	s.Outcomes, s.Situations = map[report.Outcome]int{}, map[string]int{}
-	s.Unsure = map[string]int{}
+	s.Undecided = map[string]int{}
 	ctx, s.stop = context.WithCancel(ctx)
 	defer s.stop()
 	return s.Drive.Run(ctx, s.next)
 }
 
-// next returns the next run: a repeated one, or a new one.
+// next returns the next run: a repetition of a failed run, or else a newly drawn run.
 func (s *Search) next() (*campaign.Job, error) {
-	if !s.time() {
+	if !s.hasTime() {
 		return nil, nil
 	}
-	if len(s.again) > 0 {
-		f := s.again[0]
-		s.again = s.again[1:]
+	if len(s.toReplay) > 0 {
+		f := s.toReplay[0]
+		s.toReplay = s.toReplay[1:]
 		q, err := s.Request(f.Config, f.Plan)
 		return &campaign.Job{Request: q, Interrupted: s.Interrupted,
 			Ended: func(res run.Result) { s.replayed(f, res) }}, err
@@ -127,13 +132,13 @@ func (s *Search) next() (*campaign.Job, error) {
 		return nil, nil
 	}
 	q, err := s.draw()
-	f := Find{Number: s.Drawn, Config: q.Config, Plan: q.Plan} // if it shows a failure
+	f := Find{Number: s.Drawn, Config: q.Config, Plan: q.Plan} // used if the run shows a new failure
 	return &campaign.Job{Request: q, Interrupted: s.Interrupted,
 		Ended: func(res run.Result) { s.ended(f, res) }}, err
 }
 
-// time reports whether there is time for another run. The first one is always made.
-func (s *Search) time() bool {
+// hasTime reports whether there is time for another run. The first run is always made.
+func (s *Search) hasTime() bool {
 	limit := s.Space.Base.TimeLimit
 	if len(s.Finds) > 0 {
 		limit += s.Reserve
@@ -141,11 +146,12 @@ func (s *Search) time() bool {
 	return s.Drawn == 0 || s.Drive.Fits(limit)
 }
 
-// redraws bounds how many settings in a row may be unusable.
-const redraws = 100
+// maxRedraws bounds how many drawn settings in a row may be unusable.
+const maxRedraws = 100
 
+// draw returns the request for a new run. It draws again if the settings are unusable.
 func (s *Search) draw() (q run.Request, err error) {
-	for range redraws {
+	for range maxRedraws {
 		s.Drawn++
 		var cfg config.Config
 		var plan *nemesis.Schedule
@@ -155,7 +161,7 @@ func (s *Search) draw() (q run.Request, err error) {
 			cfg = s.Space.Draw(s.Drawn)
 		}
 		if cfg.TimeLimit > s.Space.Base.TimeLimit && !s.Drive.Fits(cfg.TimeLimit) {
-			continue // a longer one
+			continue // the run was made longer, and would end too late
 		}
 		if events := s.Space.events(); cfg.OnEvents > 0 && cfg.Event == "" && len(events) > 0 {
 			cfg.Event = s.Aims.choose(cfg, events)
@@ -167,7 +173,7 @@ func (s *Search) draw() (q run.Request, err error) {
 	return q, err
 }
 
-// ended records the result of a drawn run. If it shows a new failure, that is f.
+// ended records the result of a drawn run. If the run shows a new failure, f is added to the finds.
 func (s *Search) ended(f Find, res run.Result) {
 	r := Run{Result: res}
 	if boot, ok := errors.AsType[*harness.BootError](res.Failure); ok && boot.Ended &&
@@ -181,17 +187,17 @@ func (s *Search) ended(f Find, res run.Result) {
 		row := rowOf(res)
 		s.Ops, s.Faults = s.Ops+row.Ops, s.Faults+row.Faults
 	}
-	s.situations(res.Report)
-	switch sign, ok := s.signOf(res); {
+	s.countSituations(res.Report)
+	switch symptom, ok := s.symptomOf(res); {
 	case !ok || s.Fails != nil && !s.Fails(res):
-	case sign.Problem.Outcome == report.RunUnknown:
-		s.Unsure[doubt(res.Report, sign.Problem)]++
+	case symptom.Problem.Outcome == report.RunUnknown:
+		s.Undecided[whyUndecided(res.Report, symptom.Problem)]++
 	default:
-		if r.Find = s.find(sign); r.Find == nil || s.Fails != nil {
-			f.Sign, f.First = sign, res
+		if r.Find = s.find(symptom); r.Find == nil || s.Fails != nil {
+			f.Symptom, f.First = symptom, res
 			r.Find, r.New = &f, true
 			s.Finds = append(s.Finds, r.Find)
-			s.again = append(s.again, slices.Repeat([]*Find{r.Find}, s.Replays)...)
+			s.toReplay = append(s.toReplay, slices.Repeat([]*Find{r.Find}, s.Replays)...)
 			if s.FailFast && s.Replays == 0 {
 				s.stop()
 			}
@@ -204,7 +210,7 @@ func (s *Search) ended(f Find, res run.Result) {
 // replayed records the result of a repeated run.
 func (s *Search) replayed(f *Find, res run.Result) {
 	f.Tried++
-	if s.Fails != nil && s.Fails(res) || s.Fails == nil && shows(res, f.Sign) {
+	if s.Fails != nil && s.Fails(res) || s.Fails == nil && shows(res, f.Symptom) {
 		f.Again++
 	}
 	s.Ended(Run{Result: res, Find: f, Replay: true})
@@ -213,28 +219,29 @@ func (s *Search) replayed(f *Find, res run.Result) {
 	}
 }
 
-func (s *Search) find(sign Sign) *Find {
+// find returns the known failure that has this symptom, or nil.
+func (s *Search) find(symptom Symptom) *Find {
 	for _, f := range s.Finds {
-		if f.same(sign) {
+		if f.same(symptom) {
 			return f
 		}
 	}
 	return nil
 }
 
-// signOf returns the first sign of a new failure in a run, or else of the failure that is nearest
-// to the cause; ok is false if the run shows none.
-func (s *Search) signOf(res run.Result) (sign Sign, ok bool) {
-	signs := causesOf(res)
-	if len(signs) == 0 {
-		return sign, false
+// symptomOf returns the first symptom of a new failure in a run, or else the symptom that is
+// nearest to the cause; ok is false if the run shows no failure.
+func (s *Search) symptomOf(res run.Result) (symptom Symptom, ok bool) {
+	symptoms := causesOf(res)
+	if len(symptoms) == 0 {
+		return symptom, false
 	}
-	isNew := func(sign Sign) bool { return s.find(sign) == nil }
-	return signs[max(slices.IndexFunc(signs, isNew), 0)], true
+	isNew := func(symptom Symptom) bool { return s.find(symptom) == nil }
+	return symptoms[max(slices.IndexFunc(symptoms, isNew), 0)], true
 }
 
-// situations counts the situations of a run.
-func (s *Search) situations(rep *report.Report) {
+// countSituations counts the situations of a run, and the faults that began at an event.
+func (s *Search) countSituations(rep *report.Report) {
 	if rep == nil {
 		return
 	}
@@ -243,13 +250,13 @@ func (s *Search) situations(rep *report.Report) {
 		if f.Outcome != report.Installed {
 			continue
 		}
-		var beside []string
+		var concurrent []string
 		for j, other := range rep.Faults {
 			if i != j && other.Outcome == report.Installed && other.From <= f.From && f.From < other.To {
-				beside = append(beside, other.Name)
+				concurrent = append(concurrent, other.Name)
 			}
 		}
-		slices.Sort(beside)
-		s.Situations[f.Name+" on "+f.Target+" during "+strings.Join(slices.Compact(beside), ", ")]++
+		slices.Sort(concurrent)
+		s.Situations[f.Name+" on "+f.Target+" during "+strings.Join(slices.Compact(concurrent), ", ")]++
 	}
 }

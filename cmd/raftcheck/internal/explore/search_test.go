@@ -37,8 +37,8 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 	if diff := cmp.Diff([]string{"stale read", "lost update"}, fresh); diff != "" {
 		t.Error(diff)
 	}
-	if s.Finds[0].Seen != 2 || len(s.again) != 4 || s.Outcomes[report.RunInvalid] != 3 {
-		t.Errorf("seen %d times, %d replays queued, outcomes %v", s.Finds[0].Seen, len(s.again),
+	if s.Finds[0].Seen != 2 || len(s.toReplay) != 4 || s.Outcomes[report.RunInvalid] != 3 {
+		t.Errorf("seen %d times, %d replays queued, outcomes %v", s.Finds[0].Seen, len(s.toReplay),
 			s.Outcomes)
 	}
 	for _, res := range []run.Result{invalidRun("set", "version went back"),
@@ -122,7 +122,7 @@ func TestSituationsListOverlappingFaults(t *testing.T) {
 	kill := report.Fault{Name: "kill", Target: "leader", Outcome: report.Installed, From: 2, To: 4}
 	cut := report.Fault{Name: "cut", Target: "all", Outcome: report.Installed, From: 1, To: 3}
 	late := report.Fault{Name: "pause", Target: "all", Outcome: "skipped", From: 2, To: 3}
-	s.situations(&report.Report{Faults: []report.Fault{kill, cut, late}})
+	s.countSituations(&report.Report{Faults: []report.Fault{kill, cut, late}})
 	want := map[string]int{"kill on leader during cut": 1, "cut on all during ": 1}
 	if diff := cmp.Diff(want, s.Situations); diff != "" {
 		t.Error(diff)
@@ -138,7 +138,7 @@ func TestDoubtNamesWhatWasNotTested(t *testing.T) {
 		"coverage: No kill.": {Checker: "coverage", Class: "fault not tested"},
 		"recovery: stuck":    {Checker: "recovery", Class: "stuck"},
 	} {
-		if got := doubt(rep, p); got != want {
+		if got := whyUndecided(rep, p); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -1,5 +1,6 @@
 // Package explore searches for bugs with many short runs. [Space] draws different settings for each
-// run, and [Search] sorts the failures that the runs find.
+// run, and [Search] groups the failures that the runs find. [Explore] is the command: it prints the
+// results of a search, and writes its page.
 //
 // Earlier runs decide only which events the faults of a run wait for, see [Aims]. Frequent faults,
 // short timeouts of the store and varied work find more in the same time than whole plans that are
@@ -23,12 +24,12 @@ import (
 
 // Space is the set of settings from which runs are drawn.
 type Space struct {
-	// Base holds the settings that all runs share. Fixed reports whether a setting, by the name of its
-	// flag, is one of them. All others are drawn.
+	// Base holds the settings that all runs share. Fixed reports whether a setting, given by the name
+	// of its flag, keeps its value from Base. All other settings are drawn.
 	Base  config.Config
 	Fixed func(setting string) bool
-	// Faults, Workloads and Events are those that the system supports. A workload that is listed twice
-	// is drawn twice as often.
+	// Faults, Workloads and Events list what the system supports. A workload that is listed twice is
+	// drawn twice as often.
 	Faults            []nemesis.Fault
 	Workloads, Events []string
 	// Catalog has the Workloads.
@@ -41,7 +42,8 @@ type Space struct {
 
 // Variant is another way to run the system.
 type Variant struct {
-	// Options are its options with their values; Quick adds those for short timeouts.
+	// Options are the options of the system in this variant. Quick has the same options, and also the
+	// options for short timeouts.
 	Options, Quick map[string]string
 	// Faults are those that the system supports with these options.
 	Faults []nemesis.Fault
@@ -53,12 +55,12 @@ type Variant struct {
 const Nodes = 3
 
 // OnEvents is the share of the faults that wait for an event, in the runs that have such faults. If
-// all did, the cluster would never be stable for long enough.
+// all faults waited for events, the cluster would never be stable for long enough.
 const OnEvents = 0.3
 
-// intervals are the times between two faults. Most bugs need frequent faults; some need time in
-// which a node falls behind. The first one is for stores that elect quickly, since a fault should
-// last longer than an election.
+// intervals are the times between two faults. Most bugs need frequent faults; some bugs need time
+// in which a node falls behind. The first interval is only for stores that elect quickly, since a
+// fault should last longer than an election.
 var intervals = []time.Duration{300 * time.Millisecond, 600 * time.Millisecond, time.Second,
 	2 * time.Second}
 
@@ -70,8 +72,8 @@ func (s Space) Draw(n int) config.Config {
 	rng := rand.New(rand.NewPCG(s.Base.Seed, uint64(n)))
 	c := s.Base
 	c.Seed = uint64(rng.Uint32()) // short enough to type
-	dense, common := intervals, s.Faults
-	long := n%2 == 0 && rng.IntN(5) == 0 && !slices.ContainsFunc(outlasting, s.fixed)
+	choices, common := intervals, s.Faults
+	long := n%2 == 0 && rng.IntN(5) == 0 && !slices.ContainsFunc(longRunSettings, s.fixed)
 	for _, d := range []struct {
 		setting string
 		draw    func()
@@ -96,13 +98,13 @@ func (s Space) Draw(n int) config.Config {
 			if rng.IntN(2) == 0 && len(v.Quick) > 0 {
 				c.SystemOptions = v.Quick
 			} else {
-				dense = intervals[1:]
+				choices = intervals[1:]
 			}
 		}},
 		{"faults", func() { c.Faults = s.faults(n, c.Nodes, common, rng) }},
 		{"fault-interval", func() {
-			c.FaultInterval = dense[rng.IntN(len(dense))]
-			if s.fixed("fault-duration") { // which must be shorter
+			c.FaultInterval = choices[rng.IntN(len(choices))]
+			if s.fixed("fault-duration") { // the duration must be shorter than the interval
 				c.FaultInterval += c.FaultDuration
 			}
 		}},
@@ -112,7 +114,7 @@ func (s Space) Draw(n int) config.Config {
 				share = math.Pow(100, -rng.Float64()) // down to less than a heartbeat
 			}
 			c.FaultDuration = max(time.Duration(share*float64(c.FaultInterval)).Round(time.Millisecond),
-				shortest)
+				minFaultDuration)
 		}},
 		{"max-concurrent-faults", func() { c.Overlap = 1 + rng.IntN(3) }},
 		{"on-events", func() {
@@ -140,15 +142,16 @@ func (s Space) Draw(n int) config.Config {
 // and removes settings that have no effect.
 func (s Space) shape(c config.Config, n int, long bool, rng *rand.Rand) config.Config {
 	switch {
-	case n%outages == outages/5 && !slices.ContainsFunc(outlasting, s.fixed) && s.has(cutAll, c):
+	case n%outagePeriod == outagePeriod/5 && !slices.ContainsFunc(longRunSettings, s.fixed) &&
+		s.has(cutAll, c):
 		c.Faults = []string{cutAll}
-		outlast(&c, 11)
+		makeLong(&c, 11)
 	case long:
-		outlast(&c, 3)
+		makeLong(&c, 3)
 		if rng.IntN(2) == 0 && !s.fixed("op-timeout") {
 			c.OpTimeout = c.FaultDuration - time.Second // stores return an error after some seconds
 		}
-	case n%meanwhile == meanwhile/2 && !slices.ContainsFunc(outlasting, s.fixed):
+	case n%longFaultPeriod == longFaultPeriod/2 && !slices.ContainsFunc(longRunSettings, s.fixed):
 		c.TimeLimit *= 3
 		c.LongFault, c.Overlap, c.OnEvents = c.TimeLimit*2/3, 1, 0
 	}
@@ -159,8 +162,8 @@ func (s Space) shape(c config.Config, n int, long bool, rng *rand.Rand) config.C
 	}
 	// Many bugs leave data from which a node cannot start.
 	extra(2, "kill-all", "for=20ms:when=last")
-	// Others need a fault during a compaction or a snapshot. Busy nodes do not count towards a
-	// majority, which longer runs need to show an outage.
+	// Other bugs need a fault during a compaction or a snapshot. Long runs get no maintenance: they
+	// need a working majority to show an outage, and busy nodes do not count towards it.
 	if c.TimeLimit == s.Base.TimeLimit && !c.KeepMajority {
 		extra(4, "maintenance", "when=throughout")
 	}
@@ -195,8 +198,8 @@ func (s Space) events() []string {
 	})
 }
 
-// refuse removes options with which nodes do not start, since another build may not know them. It
-// returns false for the options that all runs share.
+// refuse removes from the space options with which nodes do not start: the build under test may not
+// know these options. It returns false for the options that all runs share, and keeps them.
 func (s *Space) refuse(options map[string]string) bool {
 	if maps.Equal(options, s.Base.SystemOptions) {
 		return false
@@ -216,30 +219,30 @@ func (s *Space) refuse(options map[string]string) bool {
 	return true
 }
 
-// shortest is the shortest duration of a fault.
-const shortest = 5 * time.Millisecond
+// minFaultDuration is the shortest duration of a fault.
+const minFaultDuration = 5 * time.Millisecond
 
-// outlasting lists the settings that [outlast] changes.
-var outlasting = []string{"time-limit", "fault-interval", "fault-duration", "max-concurrent-faults",
-	"on-events", "long-fault"}
+// longRunSettings lists the settings that [makeLong] changes.
+var longRunSettings = []string{"time-limit", "fault-interval", "fault-duration",
+	"max-concurrent-faults", "on-events", "long-fault"}
 
-// outlast makes a run several times as long, with one fault for most of the time. Bugs that show
-// after all timeouts of a store, or when a node has missed a lot, need that.
-func outlast(c *config.Config, times time.Duration) {
+// makeLong makes a run several times as long, with one fault for most of the time. Some bugs show
+// only after all timeouts of a store have expired, or after a node has missed many entries.
+func makeLong(c *config.Config, times time.Duration) {
 	c.TimeLimit *= times
 	c.Faults = c.Faults[:min(1, len(c.Faults))]
 	c.FaultInterval, c.FaultDuration = c.TimeLimit, c.TimeLimit*2/3
 	c.Overlap, c.OnEvents = 1, 0
 }
 
-// meanwhile: in one run in so many, short faults come and go during a long one. Nodes then restart
-// into a cluster that stays broken for longer than their timeouts.
-const meanwhile = 9
+// In one of every longFaultPeriod runs, short faults come and go during a long fault. Nodes then
+// restart into a cluster that stays broken for longer than their timeouts.
+const longFaultPeriod = 9
 
-// outages: one run in so many starts with half a minute in which no node can talk to another. A
-// node that waits longer after each failed attempt to connect, or to be elected, still waits
-// afterwards.
-const outages = 80
+// One of every outagePeriod runs starts with half a minute in which no node can reach another node.
+// This finds nodes whose backoff for connections or elections grows so far that they still wait
+// after the outage.
+const outagePeriod = 80
 
 // cutAll is the fault that cuts all links.
 const cutAll = "partition-all"
@@ -261,9 +264,10 @@ func (s Space) changesMembers(c config.Config) bool {
 }
 
 // faults draws faults for the nth run that fit a cluster of the given size. Half of the runs prefer
-// the usual faults, which find most bugs. The other half goes through all faults before any is
-// repeated, since some bugs show only with one of them. Before these comes a fault that is not one
-// of common, if a variant has any: no other run can test it.
+// the usual faults, which find most bugs. The other half goes through all faults before any fault
+// is repeated, since some bugs show only with one particular fault. If the variant of the system
+// supports faults that are not in common, the list starts with such a fault, since no other run can
+// test it.
 func (s Space) faults(n, nodes int, common []nemesis.Fault, rng *rand.Rand) (names []string) {
 	kinds := 2 + rng.IntN(4)
 	order := rng.Perm(len(s.Faults))
@@ -272,15 +276,15 @@ func (s Space) faults(n, nodes int, common []nemesis.Fault, rng *rand.Rand) (nam
 			return cmp.Compare(rank(s.Faults[i]), rank(s.Faults[j]))
 		})
 	} else if len(s.Faults) > 0 {
-		kinds = max(kinds, dealt)
+		kinds = max(kinds, faultsPerDeal)
 		order = s.deal(n / 2)
 	}
-	own := slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
+	variantOnly := slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
 		return !nemesis.Fits(f, nodes) ||
 			slices.ContainsFunc(common, func(g nemesis.Fault) bool { return g.Name() == f.Name() })
 	})
-	if len(own) > 0 {
-		names, kinds = []string{nemesis.Spec(own[rng.IntN(len(own))])}, kinds+1
+	if len(variantOnly) > 0 {
+		names, kinds = []string{nemesis.Spec(variantOnly[rng.IntN(len(variantOnly))])}, kinds+1
 	}
 	for _, i := range order {
 		f := s.Faults[i]
@@ -294,12 +298,13 @@ func (s Space) faults(n, nodes int, common []nemesis.Fault, rng *rand.Rand) (nam
 	return names
 }
 
-// dealt is the number of faults that a run gets and no other run of the same round.
-const dealt = 3
+// faultsPerDeal is the number of faults that a run gets and that no other run of the same round
+// gets. A round goes through all faults once.
+const faultsPerDeal = 3
 
 // deal returns the indexes of all faults in an order that starts with the nth group of its round.
 func (s Space) deal(n int) []int {
-	round, at := n*dealt/len(s.Faults), n*dealt%len(s.Faults)
+	round, at := n*faultsPerDeal/len(s.Faults), n*faultsPerDeal%len(s.Faults)
 	order := rand.New(rand.NewPCG(s.Base.Seed, ^uint64(round))).Perm(len(s.Faults))
 	return slices.Concat(order[at:], order[:at])
 }

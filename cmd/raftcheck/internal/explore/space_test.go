@@ -117,7 +117,7 @@ func TestEveryFaultIsDrawnSoon(t *testing.T) {
 	for _, f := range s.Faults {
 		missing[f.Name()] = nemesis.Fits(f, 5)
 	}
-	for n := range 4 * (len(s.Faults)/dealt + 1) {
+	for n := range 4 * (len(s.Faults)/faultsPerDeal + 1) {
 		for _, name := range s.Draw(n).Faults {
 			delete(missing, name)
 		}
@@ -206,7 +206,7 @@ func TestDroppedFaultsAreNotDrawn(t *testing.T) {
 
 // Otherwise raftcheck test refuses the command that repeats a run.
 func TestDrawnSettingsFitEachFixedOne(t *testing.T) {
-	for _, fixed := range append([]string{"event", "nodes", "op-timeout"}, outlasting...) {
+	for _, fixed := range append([]string{"event", "nodes", "op-timeout"}, longRunSettings...) {
 		s := testSpace()
 		s.Base.OnEvents, s.Base.Event = OnEvents, "leader_changed"
 		s.Fixed = func(setting string) bool { return setting == fixed }

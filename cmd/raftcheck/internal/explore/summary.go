@@ -18,61 +18,63 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 )
 
-// finish shrinks the plans of the finds, and prints the results.
+// finish shrinks the plans of the failures, prints and saves the results, and returns the error
+// with the exit code.
 func (x *explorer) finish(ctx context.Context) error {
 	interrupted := ctx.Err() != nil
 	out := x.env.Stdout
-	x.sum.Interrupted, x.sum.Took = interrupted, time.Since(x.sum.Began)
-	x.sum.Totals = x.search.Outcomes
-	quiet := x.search.Outcomes[report.RunValid]
-	if quiet > 0 {
-		x.sum.Runs = append(x.sum.Runs, report.SuiteRun{Outcome: report.RunValid,
-			Name: fmt.Sprintf("%d runs that broke no promise", quiet), Group: "runs that broke no promise",
+	x.summary.Interrupted, x.summary.Took = interrupted, time.Since(x.summary.Began)
+	x.summary.Totals = x.search.Outcomes
+	valid := x.search.Outcomes[report.RunValid]
+	if valid > 0 {
+		x.summary.Runs = append(x.summary.Runs, report.SuiteRun{Outcome: report.RunValid,
+			Name: fmt.Sprintf("%d runs that broke no promise", valid), Group: "runs that broke no promise",
 			Number: 1, Ops: x.search.Ops, Faults: x.search.Faults})
 	}
 	x.printUndecided()
-	if len(x.sum.Runs) == 0 {
+	if len(x.summary.Runs) == 0 {
 		return exit.With(exit.Unknown, errors.New("no run reached a verdict"))
 	}
-	var first []string
+	var firstRuns []string
 	for _, f := range x.search.Finds {
-		first = append(first, f.First.Dir)
-		again := "its plan was not repeated"
+		firstRuns = append(firstRuns, f.First.Dir)
+		repeated := "its plan was not repeated"
 		if f.Tried > 0 {
-			again = fmt.Sprintf("its plan failed again in %d of %d", f.Again, f.Tried)
+			repeated = fmt.Sprintf("its plan failed again in %d of %d", f.Again, f.Tried)
 		}
 		fmt.Fprintf(out, "%s\n  seen in %d of %d runs; %s\n  raftcheck replay %s\n", f.Name(), f.Seen,
-			x.drawn(), again, f.First.Dir)
-		if enough := x.opts.FailFast && x.opts.Replays == 0; !interrupted && !enough && x.full == nil {
+			x.drawnRuns(), repeated, f.First.Dir)
+		stopAtOnce := x.opts.FailFast && x.opts.Replays == 0
+		if !interrupted && !stopAtOnce && x.diskFull == nil {
 			x.shrink(ctx, f)
 		}
 	}
-	save := func() error { return results.WriteSuite(x.opts.Out, x.sum) }
-	// Most other runs were removed.
-	failed := errors.Join(x.full, campaign.MarkLatest(x.base.Store, first...),
-		results.Publish(out, x.opts.Out, x.sum, save))
+	save := func() error { return results.WriteSuite(x.opts.Out, x.summary) }
+	// Most runs were removed, so "latest" must be made to point to a run that was kept.
+	failed := errors.Join(x.diskFull, campaign.MarkLatest(x.base.Store, firstRuns...),
+		results.Publish(out, x.opts.Out, x.summary, save))
 	if interrupted {
 		return exit.With(exit.Interrupted, failed)
 	}
-	return results.ExitError(x.sum, failed)
+	return results.ExitError(x.summary, failed)
 }
 
 // printUndecided prints why runs had no verdict, the most frequent reason first.
 func (x *explorer) printUndecided() {
-	out, unsure := x.env.Stdout, x.search.Unsure
+	out, undecided := x.env.Stdout, x.search.Undecided
 	if n := x.search.Outcomes[report.RunUnknown]; n > 0 {
 		fmt.Fprintf(out, "runs without a verdict: %d\n", n)
 	}
-	for _, why := range slices.SortedFunc(maps.Keys(unsure), func(a, b string) int {
-		return cmp.Or(unsure[b]-unsure[a], strings.Compare(a, b))
+	for _, why := range slices.SortedFunc(maps.Keys(undecided), func(a, b string) int {
+		return cmp.Or(undecided[b]-undecided[a], strings.Compare(a, b))
 	}) {
-		fmt.Fprintf(out, "  %4d  %s\n", unsure[why], why)
+		fmt.Fprintf(out, "  %4d  %s\n", undecided[why], why)
 	}
 }
 
-// shrink shrinks the history and the plan of a find, if there is time left.
+// shrink shrinks the history and the plan of a failure, if there is time left.
 func (x *explorer) shrink(ctx context.Context, f *Find) {
-	left := time.Until(x.sum.Began.Add(x.opts.Budget)) / time.Duration(len(x.search.Finds))
+	left := time.Until(x.summary.Began.Add(x.opts.Budget)) / time.Duration(len(x.search.Finds))
 	if left < f.First.Took || len(f.Config.Faults) == 0 {
 		return
 	}

@@ -17,7 +17,7 @@ func TestExploreSummaryCountsRuns(t *testing.T) {
 	x.search.Outcomes = map[report.Outcome]int{
 		report.RunValid: 120, report.RunInvalid: 7, report.RunUnknown: 2,
 	}
-	x.sum.Runs = []report.SuiteRun{{Name: "example", Outcome: report.RunInvalid}}
+	x.summary.Runs = []report.SuiteRun{{Name: "example", Outcome: report.RunInvalid}}
 	if code, err := exit.CodeOf(x.finish(t.Context())); code != exit.Invalid || err != nil {
 		t.Errorf("got exit code %d, %v; want %d", code, err, exit.Invalid)
 	}

@@ -7,10 +7,12 @@ import (
 	"os"
 )
 
-// maxSummary is the maximum size of a summary in bytes. GitHub drops a longer one as a whole.
+// maxSummary is the maximum size of a job summary in bytes. GitHub drops a longer summary as a
+// whole.
 const maxSummary = 1 << 20
 
-// AppendJobSummary appends to the summary of the job, if this is a GitHub workflow.
+// AppendJobSummary appends the output of write to the summary of the job, if raftcheck runs in a
+// GitHub workflow.
 func AppendJobSummary(write func(io.Writer) error) error {
 	path := os.Getenv("GITHUB_STEP_SUMMARY")
 	if path == "" || os.Getenv("GITHUB_ACTIONS") != "true" {
@@ -24,21 +26,21 @@ func AppendJobSummary(write func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	there, err := f.Seek(0, io.SeekEnd)
+	size, err := f.Seek(0, io.SeekEnd)
 	if err == nil {
-		_, err = f.Write(firstLines(text.Bytes(), maxSummary-int(there)))
+		_, err = f.Write(firstLines(text.Bytes(), maxSummary-int(size)))
 	}
 	return errors.Join(err, f.Close())
 }
 
-// firstLines returns the first lines of a text that fit into room bytes. If it leaves lines out,
-// the last line says so.
-func firstLines(text []byte, room int) []byte {
-	if len(text) <= room {
+// firstLines returns the first lines of text that fit into maxBytes. If it leaves lines out, the
+// last line says so.
+func firstLines(text []byte, maxBytes int) []byte {
+	if len(text) <= maxBytes {
 		return text
 	}
 	const more = "\nThe rest is too long for this page; summary.md among the artifacts has it.\n"
-	end := bytes.LastIndexByte(text[:max(room-len(more), 0)], '\n') + 1
+	end := bytes.LastIndexByte(text[:max(maxBytes-len(more), 0)], '\n') + 1
 	if end == 0 {
 		return nil
 	}

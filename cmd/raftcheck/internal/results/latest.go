@@ -7,8 +7,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 )
 
-// RetractLatest removes the link to the latest run unless it leads to failed, the directory (if
-// any) of a run in which raftcheck failed. The link would present an earlier run as its result.
+// RetractLatest removes the link "latest" from the store after raftcheck has failed in a run, since
+// the link would present an earlier run as the result. The link stays if it leads to failed, which
+// is the directory of the failed run, or empty.
 func RetractLatest(storeDir, failed string) {
 	link := filepath.Join(storeDir, store.Latest)
 	if target, err := os.Readlink(link); err == nil && target != filepath.Base(failed) {

@@ -4,8 +4,9 @@
 // of the user. Two rules apply:
 //
 //  1. A file is replaced or removed only if its content shows that raftcheck wrote it.
-//  2. A command retracts the earlier results before it does anything that may fail. That needs no
-//     free space, so however the command ends, old results never pass for new ones.
+//  2. A command retracts the earlier results, by removing or renaming them, before it does anything
+//     that may fail. Retracting needs no free space, so however the command ends, old results are
+//     never mistaken for new results.
 package results
 
 import (
@@ -27,40 +28,43 @@ const (
 	JUnitFile      = "junit.xml"
 	SummaryFile    = "summary.md"
 	ComparisonFile = "compare.json"
-	// SuiteFile is the file from which --resume continues, and which scripts read.
+	// SuiteFile has the state of a suite. --resume continues from it, and scripts read it.
 	SuiteFile = "suite.json"
-	// earlierState is a retracted SuiteFile. It keeps the earlier nights until there is a new one.
-	earlierState = "suite.earlier.json"
+	// retractedSuiteFile is the name of a SuiteFile after it has been retracted. The file keeps the
+	// results of earlier nights until a new SuiteFile is written.
+	retractedSuiteFile = "suite.earlier.json"
 )
 
-// stateSign matches the beginning of a suite's state.
-var stateSign = regexp.MustCompile(`^\{\s*"schema":\s*\d+,\s*"(verdict|file)":`)
+// suiteSignature matches the beginning of a [SuiteFile].
+var suiteSignature = regexp.MustCompile(`^\{\s*"schema":\s*\d+,\s*"(verdict|file)":`)
 
-// resultSigns has a pattern for the beginning of each result file, as any release has written it.
-var resultSigns = map[string]*regexp.Regexp{
-	PageFile:       regexp.MustCompile(`<title>[^<]*: raftcheck suite `),
-	JUnitFile:      regexp.MustCompile(`<testsuite name="raftcheck (suite|compare)"`),
-	SummaryFile:    regexp.MustCompile(`^### (suite |raftcheck (suite|compare))`),
-	ComparisonFile: regexp.MustCompile(`^\{\s*"schema":\s*\d+,\s*"old":`),
-	SuiteFile:      stateSign,
-	earlierState:   stateSign,
+// signatures has a pattern for the beginning of each result file. The patterns match the files of
+// every release.
+var signatures = map[string]*regexp.Regexp{
+	PageFile:           regexp.MustCompile(`<title>[^<]*: raftcheck suite `),
+	JUnitFile:          regexp.MustCompile(`<testsuite name="raftcheck (suite|compare)"`),
+	SummaryFile:        regexp.MustCompile(`^### (suite |raftcheck (suite|compare))`),
+	ComparisonFile:     regexp.MustCompile(`^\{\s*"schema":\s*\d+,\s*"old":`),
+	SuiteFile:          suiteSignature,
+	retractedSuiteFile: suiteSignature,
 }
 
-// isResult reports whether the file with that name in dir is a result of raftcheck.
+// isResult reports whether raftcheck wrote the file with that name in dir.
 func isResult(dir, name string) bool {
 	path := filepath.Join(dir, name)
-	if output.BeginsWith(path, resultSigns[name]) {
+	if output.BeginsWith(path, signatures[name]) {
 		return true
 	}
-	if name != SuiteFile && name != earlierState || !output.IsRegular(path) {
+	if name != SuiteFile && name != retractedSuiteFile || !output.IsRegular(path) {
 		return false
 	}
-	_, err := ReadSuite(path) // a script may have formatted it
+	_, err := ReadSuite(path) // a script may have reformatted the JSON
 	return err == nil
 }
 
-// checkResults returns an error if writing results with these names would overwrite another file.
-func checkResults(dir string, names ...string) error {
+// checkReplaceable returns an error if writing results with these names would overwrite a file that
+// raftcheck did not write.
+func checkReplaceable(dir string, names ...string) error {
 	for _, name := range names {
 		path := filepath.Join(dir, name)
 		info, err := os.Lstat(path)
@@ -73,7 +77,7 @@ func checkResults(dir string, names ...string) error {
 	return nil
 }
 
-// Remove removes the results with these names. Other files stay.
+// Remove removes the files with these names from dir, if raftcheck wrote them.
 func Remove(dir string, names ...string) error {
 	var errs []error
 	for _, name := range names {
@@ -90,7 +94,8 @@ func Remove(dir string, names ...string) error {
 	return nil
 }
 
-// Retract removes the results with these names. It fails if other files have these names.
+// Retract removes the results with these names from dir. It fails if a file that raftcheck did not
+// write has such a name.
 func Retract(dir string, names ...string) error {
-	return cmp.Or(Remove(dir, names...), checkResults(dir, names...))
+	return cmp.Or(Remove(dir, names...), checkReplaceable(dir, names...))
 }

@@ -9,14 +9,15 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 )
 
-// FillRow writes the result of a run into its row of a page in the directory out.
+// FillRow writes the result of a run into the row of that run. out is the directory of the page
+// that shows the row.
 func FillRow(row *report.SuiteRun, res run.Result, out string) {
 	row.Took, row.Dir, row.Outcome = res.Took, res.Dir, res.Outcome()
 	if res.Report != nil {
 		row.Tell(res.Report)
 		row.Link = RelativeLink(out, res.Dir)
 	}
-	// A report does not know that it could not be saved.
+	// If the report could not be saved, only res has the failure.
 	if res.Failure != nil && (res.Report == nil || res.Report.Failure == "" &&
 		row.Outcome == report.RunFailed) {
 		row.Link = ""
@@ -28,13 +29,13 @@ func FillRow(row *report.SuiteRun, res run.Result, out string) {
 	}
 }
 
-// RelativeLink returns the link to path from a page in dir, or "" if there can be none.
+// RelativeLink returns the link to path from a page in dir, or "" if there is no relative path.
 func RelativeLink(dir, path string) string {
-	from, noDir := filepath.Abs(dir)
-	to, noPath := filepath.Abs(path)
+	from, dirErr := filepath.Abs(dir)
+	to, pathErr := filepath.Abs(path)
 	link, err := filepath.Rel(from, to)
-	if errors.Join(noDir, noPath, err) != nil {
-		return "" // a page works without it
+	if errors.Join(dirErr, pathErr, err) != nil {
+		return "" // the page works without the link
 	}
 	return filepath.ToSlash(link)
 }

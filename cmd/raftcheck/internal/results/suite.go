@@ -19,54 +19,55 @@ import (
 // Lock creates the directory of a suite or search, and locks it until the file is closed. It fails
 // if another process holds a lock that conflicts with mode.
 func Lock(dir string, mode dirlock.Mode) (*os.File, error) {
-	held, err := dirlock.Lock(dir, mode|dirlock.NoWait)
+	lock, err := dirlock.Lock(dir, mode|dirlock.NoWait)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
 		err = fmt.Errorf("another suite is running in %s", dir)
 	}
 	if err != nil {
 		return nil, exit.Usagef("choose another directory with --out", "%w", err)
 	}
-	return held, nil
+	return lock, nil
 }
 
-// RetractSuite retracts the results of the last suite or search in dir. It fails if other files
-// have their names.
+// RetractSuite retracts the results of the last suite or search in dir. It fails if a file that
+// raftcheck did not write has the name of a result.
 func RetractSuite(dir string) error {
 	var err error
 	state := filepath.Join(dir, SuiteFile)
-	switch _, unreadable := ReadSuite(state); {
-	case errors.Is(unreadable, fs.ErrNotExist):
-	case unreadable == nil:
-		if err = checkResults(dir, earlierState); err == nil {
-			err = os.Rename(state, filepath.Join(dir, earlierState))
+	switch _, readErr := ReadSuite(state); {
+	case errors.Is(readErr, fs.ErrNotExist):
+	case readErr == nil:
+		if err = checkReplaceable(dir, retractedSuiteFile); err == nil {
+			err = os.Rename(state, filepath.Join(dir, retractedSuiteFile))
 		}
-	case isResult(dir, SuiteFile), isResult(dir, PageFile): // it is ours, but damaged
+	case isResult(dir, SuiteFile), isResult(dir, PageFile): // raftcheck wrote it, but it is damaged
 		err = os.Remove(state)
 	}
 	return cmp.Or(err, Remove(dir, PageFile, JUnitFile, SummaryFile),
-		checkResults(dir, PageFile, JUnitFile, SummaryFile, SuiteFile))
+		checkReplaceable(dir, PageFile, JUnitFile, SummaryFile, SuiteFile))
 }
 
-// WriteSuite writes all files of a suite. It is called before the first run and after each run, so
-// that they show the progress. A page that cannot be written is removed, since it is out of date.
+// WriteSuite writes all result files of a suite into dir. A suite calls it before the first run and
+// after each run, so that the files show the progress. If a page or a summary cannot be written,
+// its old version is removed, since that version is out of date.
 func WriteSuite(dir string, s *report.Suite) error {
 	s.Dir = dir
-	if err := checkResults(dir, SuiteFile, PageFile, JUnitFile, SummaryFile); err != nil {
+	if err := checkReplaceable(dir, SuiteFile, PageFile, JUnitFile, SummaryFile); err != nil {
 		return err
 	}
-	first := output.Write(filepath.Join(dir, SuiteFile), s.WriteJSON)
-	if first == nil {
-		first = Remove(dir, earlierState)
+	firstErr := output.Write(filepath.Join(dir, SuiteFile), s.WriteJSON)
+	if firstErr == nil {
+		firstErr = Remove(dir, retractedSuiteFile)
 	}
 	for _, f := range []struct {
 		name  string
 		write func(io.Writer) error
 	}{{JUnitFile, s.WriteJUnit}, {SummaryFile, s.WriteMarkdown}, {PageFile, s.WriteHTML}} {
 		if err := output.Write(filepath.Join(dir, f.name), f.write); err != nil {
-			first = cmp.Or(first, err, Remove(dir, f.name))
+			firstErr = cmp.Or(firstErr, err, Remove(dir, f.name))
 		}
 	}
-	return first
+	return firstErr
 }
 
 // Publish prints the results of a suite, and calls save to write its files into dir.
@@ -84,13 +85,13 @@ func Publish(out io.Writer, dir string, s *report.Suite, save func() error) erro
 // ReadLastSuite reads the last suite in dir, even if it has been retracted.
 func ReadLastSuite(dir string) (*report.Suite, error) {
 	s, err := ReadSuite(filepath.Join(dir, SuiteFile))
-	if errors.Is(err, fs.ErrNotExist) && isResult(dir, earlierState) {
-		return ReadSuite(filepath.Join(dir, earlierState))
+	if errors.Is(err, fs.ErrNotExist) && isResult(dir, retractedSuiteFile) {
+		return ReadSuite(filepath.Join(dir, retractedSuiteFile))
 	}
 	return s, err
 }
 
-// ReadSuite reads the state of a suite.
+// ReadSuite reads a [SuiteFile].
 func ReadSuite(path string) (s *report.Suite, err error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -103,8 +104,9 @@ func ReadSuite(path string) (s *report.Suite, err error) {
 	return s, err
 }
 
-// ExitError returns the exit code of a suite. failed is an error with its files; a broken promise
-// takes precedence over it.
+// ExitError returns the error with the exit code of a suite or search. failed is a failure of
+// raftcheck, such as an error from writing the files, or nil. A broken promise takes precedence
+// over that failure.
 func ExitError(s *report.Suite, failed error) error {
 	verdict := s.Judge()
 	switch {

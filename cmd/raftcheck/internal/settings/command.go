@@ -14,12 +14,13 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
-// seedSettings lists the settings that affect what the seed draws. A command names them even if
-// they are defaults, so that it still draws the same when the defaults change.
+// seedSettings lists the settings that affect what the seed draws. [Command] names these settings
+// even if they have their default values, so that the command still draws the same operations and
+// faults after the defaults change.
 var seedSettings = []string{"nodes", "system", "workload", "faults", "time-limit", "rate", "load",
 	"concurrency"}
 
-// planSettings lists more of them, which only matter if a plan is drawn.
+// planSettings is like seedSettings, but these settings matter only if the seed draws a plan.
 var planSettings = []string{"fault-interval", "fault-duration", "max-concurrent-faults",
 	"on-events", "quiet-time"}
 
@@ -32,10 +33,10 @@ func Command(cfg config.Config) string {
 	}
 	words := []string{"raftcheck", "test", "--seed", strconv.FormatUint(cfg.Seed, 10)}
 	def := config.Default()
-	usual, flags := Flags(&def), Flags(&cfg)
+	defaults, flags := Flags(&def), Flags(&cfg)
 	flags.VisitAll(func(f *pflag.Flag) {
 		texts := textsOf(f.Value)
-		same := slices.Equal(texts, textsOf(usual.Lookup(f.Name).Value))
+		same := slices.Equal(texts, textsOf(defaults.Lookup(f.Name).Value))
 		switch {
 		case f.Name == "seed", f.Name == "faults" && cfg.Plan != "",
 			same && !slices.Contains(named, f.Name):
@@ -66,11 +67,11 @@ func textsOf(v pflag.Value) []string {
 	return []string{v.String()}
 }
 
-// joinCSV writes a list for a flag, with commas.
+// joinCSV formats a list as the argument of a flag: a line of CSV.
 func joinCSV(all []string) string {
 	var b strings.Builder
 	w := csv.NewWriter(&b)
-	_ = w.Write(all) // into memory
+	_ = w.Write(all) // writing to memory cannot fail
 	w.Flush()
 	return strings.TrimSuffix(b.String(), "\n")
 }
@@ -80,11 +81,11 @@ func Quote(s string) string {
 	special := func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("_@%+=:,./-", r)
 	}
-	odd := func(r rune) bool { return !unicode.IsPrint(r) || r == utf8.RuneError }
+	unprintable := func(r rune) bool { return !unicode.IsPrint(r) || r == utf8.RuneError }
 	switch {
 	case s != "" && s[0] != '=' && strings.IndexFunc(s, special) < 0:
 		return s
-	case strings.IndexFunc(s, odd) < 0:
+	case strings.IndexFunc(s, unprintable) < 0:
 		return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 	}
 	var b strings.Builder
@@ -94,7 +95,7 @@ func Quote(s string) string {
 		switch {
 		case r == '\'' || r == '\\':
 			b.WriteString(`\` + s[:n])
-		case !odd(r):
+		case !unprintable(r):
 			b.WriteString(s[:n])
 		default:
 			for _, c := range []byte(s[:n]) {

@@ -24,8 +24,8 @@ type Bisect struct {
 	Build, Binary string
 }
 
-// check returns an error if the repository does not allow the search that the flags of a
-// suite ask for. Otherwise that would show only after the runs of a night with a new failure.
+// check returns an error if the repository does not allow the search. Without this check, the
+// mistake would show only after the runs of a night with a new failure.
 func (b Bisect) check(ctx context.Context, stderr io.Writer) error {
 	if b.Good == "" {
 		return nil
@@ -49,11 +49,11 @@ func (b Bisect) check(ctx context.Context, stderr io.Writer) error {
 	return exit.With(exit.Usage, fmt.Errorf("--bisect-from: %w", err))
 }
 
-// bisectNew searches for the commits that introduced the new failures until the budget ends. If it
-// does not find one, a note of the suite says why.
-func (s *suite) bisectNew(ctx context.Context) {
+// bisectNewFailures searches for the commits that introduced the new failures, until the budget
+// ends. If it does not find the commit of a failure, a note of the suite says why.
+func (s *suite) bisectNewFailures(ctx context.Context) {
 	b := s.opts.Bisect
-	if b.Good == "" || s.sum.Interrupted {
+	if b.Good == "" || s.summary.Interrupted {
 		return
 	}
 	opts := bisection.Options{Good: b.Good, Bad: "HEAD", Build: b.Build, Binary: b.Binary,
@@ -64,8 +64,8 @@ func (s *suite) bisectNew(ctx context.Context) {
 	defer cancel()
 	env := s.env
 	env.Stdout = env.Stderr
-	for _, f := range s.sum.Sum() {
-		isNew := f.State == report.New || len(s.sum.Nights) == 0 && f.Known == ""
+	for _, f := range s.summary.Sum() {
+		isNew := f.State == report.New || len(s.summary.Nights) == 0 && f.Known == ""
 		if !isNew || f.Outcome != report.RunInvalid || f.Dir == "" {
 			continue
 		}
@@ -80,10 +80,10 @@ func (s *suite) bisectNew(ctx context.Context) {
 		why := found.Text
 		switch {
 		case len(commits) > 0:
-			s.sum.Commits = append(s.sum.Commits, report.Commit{System: f.System, Failure: f.Title,
+			s.summary.Commits = append(s.summary.Commits, report.Commit{System: f.System, Failure: f.Title,
 				Commit: strings.Join(commits, " or ")})
 			if err != nil {
-				s.sum.Notes = append(s.sum.Notes, err.Error())
+				s.summary.Notes = append(s.summary.Notes, err.Error())
 			}
 			continue
 		case err != nil:
@@ -96,7 +96,7 @@ func (s *suite) bisectNew(ctx context.Context) {
 			}
 			why += " continues the search"
 		}
-		s.sum.Notes = append(s.sum.Notes, fmt.Sprintf("the commit that introduced %s was not found: %s",
-			f.Name(), why))
+		s.summary.Notes = append(s.summary.Notes,
+			fmt.Sprintf("the commit that introduced %s was not found: %s", f.Name(), why))
 	}
 }

@@ -8,9 +8,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 )
 
-// thin compresses the valid runs of a store, except the last ones. All other runs are evidence, and
-// stay as they are. So do runs that the user has copied or renamed.
-func thin(storeDir string, keep int) error {
+// compressValidRuns compresses the valid runs of a store, except for the last keep valid runs. Runs
+// that are not valid are evidence, and stay as they are. So do runs that the user has copied or
+// renamed.
+func compressValidRuns(storeDir string, keep int) error {
 	entries, err := store.List(storeDir)
 	if err != nil {
 		return err

@@ -17,138 +17,141 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 )
 
-// suiteParts is the folder for parts of a suite that share a directory. Each part has a folder of
-// its own in it; the files above it combine all parts.
-const suiteParts = "parts"
+// partsFolder is the folder for the parts of a suite that share an output directory. Each part has
+// its own folder in partsFolder. The files in the output directory combine all parts.
+const partsFolder = "parts"
 
-// suiteFiles are the files of a running suite: its own, and those that it shares with other parts.
-type suiteFiles struct {
+// directory is the locked output directory of a running suite. The parts of a suite may share it.
+type directory struct {
 	out  string
-	part string        // folder of this part; empty for a whole suite
-	last *report.Suite // the suite to resume or to remember; may be nil
-	// lastErr is the error from reading the last suite, if there is one.
+	part string        // the folder of this part; empty for a whole suite
+	last *report.Suite // the suite to resume, or the suite of the last night; may be nil
+	// lastErr says why the last suite could not be read; nil if it was read or does not exist.
 	lastErr error
-	held    []*os.File // locks
+	locks   []*os.File
 }
 
-// openSuite creates and locks the directory of a suite. Other parts of the same suite may use it at
-// the same time. The locks are released when the process ends, and leave no file. The results of an
-// earlier night are retracted. If a suite is resumed without naming a part, part is set to the one
-// that ran.
-func openSuite(out, file string, part *Shard, resume bool) (*suiteFiles, error) {
-	f := &suiteFiles{out: out}
+// openDirectory creates and locks the output directory of a suite, and retracts the results of an
+// earlier night. Other parts of the same suite may use the directory at the same time. The locks
+// are released when the process ends, and leave no file. If a suite is resumed without --shard,
+// openDirectory sets *part to the part that ran before.
+func openDirectory(out, file string, part *Shard, resume bool) (*directory, error) {
+	d := &directory{out: out}
 	last, err := results.ReadLastSuite(out)
-	if resume && err == nil && part.of == 0 && last.Shard != "" {
+	if resume && err == nil && part.total == 0 && last.Shard != "" {
 		err = part.Set(last.Shard)
 	}
-	if resume && err == nil && part.of == 0 && len(last.Missing) > 0 {
-		return nil, exit.Usagef("name the part with --shard", "there are several parts of a suite in %s", out)
+	if resume && err == nil && part.total == 0 && len(last.Missing) > 0 {
+		return nil, exit.Usagef("name the part with --shard",
+			"there are several parts of a suite in %s", out)
 	}
 	if resume && err != nil {
 		return nil, exit.Usagef("omit --resume to start over", "there is no suite to resume: %w", err)
 	}
-	if f.last = last; !errors.Is(err, fs.ErrNotExist) {
-		f.lastErr = err
+	if d.last = last; !errors.Is(err, fs.ErrNotExist) {
+		d.lastErr = err
 	}
-	how := dirlock.Exclusive
-	if part.of > 0 {
-		how = dirlock.Shared
-		f.part = filepath.Join(out, suiteParts, strings.ReplaceAll(part.String(), "/", "-of-"))
+	mode := dirlock.Exclusive
+	if part.total > 0 {
+		mode = dirlock.Shared
+		d.part = filepath.Join(out, partsFolder, strings.ReplaceAll(part.String(), "/", "-of-"))
 	}
-	if err := f.hold(out, how); err != nil {
+	if err := d.lock(out, mode); err != nil {
 		return nil, err
 	}
-	if part.of == 0 {
-		err = f.takeOver(resume)
+	if part.total == 0 {
+		err = d.takeOver(resume)
 	} else {
-		err = f.join(file, part, resume)
+		err = d.join(file, part, resume)
 	}
 	if err != nil {
-		f.close()
+		d.close()
 		return nil, err
 	}
-	return f, nil
+	return d, nil
 }
 
-// takeOver removes the parts of an earlier suite and, unless it is resumed, retracts its results.
-func (f *suiteFiles) takeOver(resume bool) error {
+// takeOver prepares the directory for a whole suite. It removes the parts of an earlier suite, and
+// retracts the results of that suite unless the suite is resumed.
+func (d *directory) takeOver(resume bool) error {
 	if !resume {
-		if err := results.RetractSuite(f.out); err != nil {
+		if err := results.RetractSuite(d.out); err != nil {
 			return err
 		}
 	}
-	dirs := partDirs(f.out)
+	dirs := partDirs(d.out)
 	for _, dir := range dirs {
 		if err := results.Remove(dir, results.SuiteFile); err != nil {
 			return err
 		}
-		_ = os.Remove(dir) // it stays if it has other files
+		_ = os.Remove(dir) // the folder stays if it has other files
 	}
 	if len(dirs) > 0 {
-		_ = os.Remove(filepath.Join(f.out, suiteParts)) // likewise
+		_ = os.Remove(filepath.Join(d.out, partsFolder)) // so does this folder
 	}
 	return nil
 }
 
-// hold creates a directory and locks it until the suite ends.
-func (f *suiteFiles) hold(dir string, how dirlock.Mode) error {
-	held, err := results.Lock(dir, how)
+// lock creates a directory and locks it until the suite ends.
+func (d *directory) lock(dir string, mode dirlock.Mode) error {
+	lock, err := results.Lock(dir, mode)
 	if err == nil {
-		f.held = append(f.held, held)
+		d.locks = append(d.locks, lock)
 	}
 	return err
 }
 
 // close unlocks the directories.
-func (f *suiteFiles) close() {
-	for _, held := range f.held {
-		_ = held.Close() // it was only read
+func (d *directory) close() {
+	for _, lock := range d.locks {
+		_ = lock.Close() // nothing was written to the file
 	}
 }
 
-// join adds this part to the existing parts. It starts a new night instead if the part has already
-// run, or if the suite is a different one.
-func (f *suiteFiles) join(file string, part *Shard, resume bool) error {
-	all, err := dirlock.Lock(filepath.Join(f.out, suiteParts), dirlock.Exclusive)
+// join adds this part to the existing parts. It starts a new night instead if this part has already
+// run, or if the existing parts belong to a different suite.
+func (d *directory) join(file string, part *Shard, resume bool) error {
+	partsLock, err := dirlock.Lock(filepath.Join(d.out, partsFolder), dirlock.Exclusive)
 	if err != nil {
 		return err
 	}
-	defer all.Close()
-	if err := f.hold(f.part, dirlock.Exclusive); err != nil {
+	defer partsLock.Close()
+	if err := d.lock(d.part, dirlock.Exclusive); err != nil {
 		return err
 	}
 	if resume {
-		if f.last, err = results.ReadLastSuite(f.part); err != nil {
+		if d.last, err = results.ReadLastSuite(d.part); err != nil {
 			return exit.Usagef("omit --resume to start over",
 				"there is no part %s to resume: %w", part, err)
 		}
 		return nil
 	}
-	parts, err := readParts(partDirs(f.out))
+	parts, err := readParts(partDirs(d.out))
 	if err != nil {
-		return cmp.Or(err, results.RetractSuite(f.out))
+		return cmp.Or(err, results.RetractSuite(d.out))
 	}
 	earlier := slices.ContainsFunc(parts, func(p *report.Suite) bool {
 		var other Shard
-		_ = other.Set(p.Shard) // we wrote it
-		return other == *part || other.of != part.of || p.File != file
+		_ = other.Set(p.Shard) // raftcheck wrote the value, so it is valid
+		return other == *part || other.total != part.total || p.File != file
 	})
 	if earlier || len(parts) == 0 {
-		return cmp.Or(results.RetractSuite(f.out), f.sweep())
+		return cmp.Or(results.RetractSuite(d.out), d.removeEarlierParts())
 	}
-	f.last = &report.Suite{Nights: parts[0].Nights} // tonight's other parts hold the earlier results
+	d.last = &report.Suite{Nights: parts[0].Nights} // tonight's other parts have the earlier nights
 	return nil
 }
 
-// sweep removes the parts of the last night, except for running ones.
-func (f *suiteFiles) sweep() error {
-	for _, dir := range partDirs(f.out) {
-		if dir != f.part {
-			held, err := dirlock.Lock(dir, dirlock.Exclusive|dirlock.NoWait)
+// removeEarlierParts removes the results of the parts of the last night. It skips parts that are
+// running.
+func (d *directory) removeEarlierParts() error {
+	for _, dir := range partDirs(d.out) {
+		if dir != d.part {
+			lock, err := dirlock.Lock(dir, dirlock.Exclusive|dirlock.NoWait)
 			if err != nil {
-				continue // it is running
+				continue // the part is running
 			}
-			_ = held.Close() // all parts are locked, so that no other process can start one
+			_ = lock.Close() // no part can start now, since the caller has locked the folder of all parts
 		}
 		if err := results.Remove(dir, results.SuiteFile); err != nil {
 			return err
@@ -157,20 +160,22 @@ func (f *suiteFiles) sweep() error {
 	return nil
 }
 
-// write saves the progress of the suite, and the report on all parts.
-func (f *suiteFiles) write(s *report.Suite) error {
-	if f.part == "" {
-		return results.WriteSuite(f.out, s)
+// write saves the progress of the suite. For a part, it also writes the files that combine all
+// parts.
+func (d *directory) write(s *report.Suite) error {
+	if d.part == "" {
+		return results.WriteSuite(d.out, s)
 	}
-	all, err := dirlock.Lock(filepath.Join(f.out, suiteParts), dirlock.Exclusive)
+	partsLock, err := dirlock.Lock(filepath.Join(d.out, partsFolder), dirlock.Exclusive)
 	if err != nil {
 		return err
 	}
-	defer all.Close()
-	if err := output.Write(filepath.Join(f.part, results.SuiteFile), s.WriteJSON); err != nil {
-		return cmp.Or(err, results.Remove(f.out, results.PageFile, results.JUnitFile, results.SummaryFile))
+	defer partsLock.Close()
+	if err := output.Write(filepath.Join(d.part, results.SuiteFile), s.WriteJSON); err != nil {
+		return cmp.Or(err,
+			results.Remove(d.out, results.PageFile, results.JUnitFile, results.SummaryFile))
 	}
-	parts, err := readParts(partDirs(f.out))
+	parts, err := readParts(partDirs(d.out))
 	if err != nil {
 		return err
 	}
@@ -178,7 +183,7 @@ func (f *suiteFiles) write(s *report.Suite) error {
 	if err != nil {
 		return err
 	}
-	return results.WriteSuite(f.out, whole)
+	return results.WriteSuite(d.out, whole)
 }
 
 // partName matches the name of a part's folder.
@@ -186,16 +191,16 @@ var partName = regexp.MustCompile(`^\d+-of-\d+$`)
 
 // partDirs returns the folders of the parts that share the directory out.
 func partDirs(out string) (dirs []string) {
-	entries, _ := os.ReadDir(filepath.Join(out, suiteParts)) // without that folder there are none
+	entries, _ := os.ReadDir(filepath.Join(out, partsFolder)) // without that folder there are no parts
 	for _, e := range entries {
 		if e.IsDir() && partName.MatchString(e.Name()) {
-			dirs = append(dirs, filepath.Join(out, suiteParts, e.Name()))
+			dirs = append(dirs, filepath.Join(out, partsFolder, e.Name()))
 		}
 	}
 	return dirs
 }
 
-// readParts reads the suites in those of the directories that have one.
+// readParts reads the suite in each directory. It skips directories without a suite.
 func readParts(dirs []string) (all []*report.Suite, err error) {
 	for _, dir := range dirs {
 		s, err := results.ReadSuite(filepath.Join(dir, results.SuiteFile))

@@ -20,33 +20,35 @@ import (
 //go:embed example.yaml
 var Example string
 
-// suiteFile is a parsed suite file: lists of systems, workloads, sets of faults and seeds, of which
-// every combination is run, and settings for all of them.
+// suiteFile is a parsed suite file. It has lists of systems, workloads, sets of faults and seeds,
+// of which every combination is run, and settings that all runs share.
 type suiteFile struct {
-	catalog  catalog.Catalog // has what the file names
+	catalog  catalog.Catalog // has the systems, workloads and faults that the file names
 	path     string
 	common   []config.Setting
-	axes     [3][]variant // in the order of axisKeys
+	axes     [3][]entry // in the order of axisKeys
 	seeds    []uint64
 	newSeeds int
 	fake     string // see [config.Config]
 	owners   []report.Owner
 }
 
-// axisKeys are the keys of the combined lists, axisSettings the settings that plain entries set.
+// axisKeys are the keys of the lists whose entries are combined. primarySettings has for each list
+// the setting that an entry sets if the entry is a single word.
 var (
-	axisKeys     = []string{"systems", "workloads", "faults"}
-	axisSettings = []string{"system", "workload", "faults"}
+	axisKeys        = []string{"systems", "workloads", "faults"}
+	primarySettings = []string{"system", "workload", "faults"}
 )
 
-// variant is an entry of a list: a name, or named settings.
-type variant struct {
+// entry is an entry of the list of systems, workloads or faults: a name, and the settings that the
+// name stands for.
+type entry struct {
 	name     string
 	settings []config.Setting
 }
 
-// readSuite reads a suite file. Every error names the line and the key.
-func readSuite(path string) (*suiteFile, error) {
+// readSuiteFile reads a suite file. Every error names the line and the key.
+func readSuiteFile(path string) (*suiteFile, error) {
 	all, err := config.ReadFile(path)
 	if err != nil {
 		return nil, err
@@ -81,7 +83,7 @@ func readSuite(path string) (*suiteFile, error) {
 	}
 	for i, def := range []string{d.System, d.Workload, strings.Join(d.Faults, ",")} {
 		if s.axes[i] == nil {
-			s.axes[i] = []variant{{name: def}}
+			s.axes[i] = []entry{{name: def}}
 		}
 	}
 	if s.seeds == nil && s.newSeeds == 0 {
@@ -90,8 +92,8 @@ func readSuite(path string) (*suiteFile, error) {
 	return s, errors.Join(errs...)
 }
 
-// readOwners reads the owners of failures: a map from patterns, which match a failure or a system,
-// to names.
+// readOwners reads the owners of failures: a map from a pattern to the name of an owner. A pattern
+// matches the name of a failure or of a system.
 func (s *suiteFile) readOwners(setting config.Setting) error {
 	all, err := setting.Map()
 	errs := []error{err}
@@ -106,14 +108,14 @@ func (s *suiteFile) readOwners(setting config.Setting) error {
 	return errors.Join(errs...)
 }
 
-// readAxis reads a list. An entry is a word, or a map of settings with a name.
+// readAxis reads the list of systems, workloads or faults.
 func (s *suiteFile) readAxis(axis int, setting config.Setting) error {
 	for _, e := range setting.List() {
-		v, err := readVariant(e, axisSettings[axis])
+		v, err := readEntry(e, primarySettings[axis])
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(s.axes[axis], func(o variant) bool { return o.name == v.name }) {
+		if slices.ContainsFunc(s.axes[axis], func(o entry) bool { return o.name == v.name }) {
 			return e.Wrong(fmt.Errorf("%q is listed twice; give one of them a different name", v.name))
 		}
 		s.axes[axis] = append(s.axes[axis], v)
@@ -124,10 +126,10 @@ func (s *suiteFile) readAxis(axis int, setting config.Setting) error {
 	return nil
 }
 
-// readVariant reads an entry: a single word, which is the value of the setting primaryKey, or
-// a map of settings, which also needs a name unless it has that setting.
-func readVariant(e config.Setting, primaryKey string) (v variant, err error) {
-	fields, _ := e.Map() // none if it is a word
+// readEntry reads an entry of a list. An entry is either a single word, which is the value of the
+// setting primaryKey, or a map of settings. A map needs the key "name" unless it has primaryKey.
+func readEntry(e config.Setting, primaryKey string) (v entry, err error) {
+	fields, _ := e.Map() // nil if the entry is a word
 	isFault := func(f config.Setting) bool { return f.Key == "fault" }
 	if fields == nil || slices.ContainsFunc(fields, isFault) {
 		e.Key = primaryKey

@@ -14,25 +14,26 @@ import (
 // knownIssue is a known failure, and how to recognize it.
 type knownIssue struct {
 	Name string `json:"name"`
-	// Empty fields match everything. A property is matched by its term, its description or its
-	// checker.
+	// Property, Workload and System restrict the issue; an empty field matches everything. Property
+	// matches the term, the description or the checker of a promise.
 	Property string `json:"property"`
 	Workload string `json:"workload"`
 	System   string `json:"system"`
-	// Failure is the name that a suite gives to the failure, Evidence a pattern for findings.
+	// Failure is the name that a suite gives to the failure. Evidence is a regular expression for the
+	// text of findings.
 	Failure  string         `json:"failure"`
 	Evidence string         `json:"evidence"`
 	Until    string         `json:"until"` // the last day on which the issue excuses anything
-	In       config.Setting // the issue in its file
+	In       config.Setting // the position of the issue in its file
 
 	evidence *regexp.Regexp
-	seen     report.KnownIssue // in this suite
+	tally    report.KnownIssue // how often the issue occurred in this suite
 }
 
 // knownIssues are the issues of a file.
 type knownIssues []*knownIssue
 
-// readKnown reads a file of known issues; an empty path is none:
+// readKnown reads a file of known issues; an empty path means no issues:
 //
 //	known:
 //	  - name: "#123: a paused leader answers reads"
@@ -65,7 +66,7 @@ func readKnown(path string, now time.Time) (k knownIssues, err error) {
 	return k, nil
 }
 
-// parse parses the pattern and the day.
+// parse checks the issue, and parses Evidence and Until.
 func (i *knownIssue) parse(now time.Time) (err error) {
 	if i.Name == "" || i.Failure == "" && i.Evidence == "" || i.Until == "" {
 		return i.In.Errorf("want at least name, failure or evidence (a pattern), and until (a day): " +
@@ -78,23 +79,23 @@ func (i *knownIssue) parse(now time.Time) (err error) {
 	if err != nil {
 		return i.In.At("until").Errorf("%q: want a day such as 2027-01-31", i.Until)
 	}
-	if i.seen.Name = i.Name; !now.Before(day.AddDate(0, 0, 1)) {
-		i.seen.Ended = day
+	if i.tally.Name = i.Name; !now.Before(day.AddDate(0, 0, 1)) {
+		i.tally.Ended = day
 	}
 	return nil
 }
 
-// withoutKnown returns the outcome of a run without its known issues, and the names of those
-// issues. An issue excuses a promise only if it explains every finding: one new finding makes the
-// promise count as broken.
-func (k knownIssues) withoutKnown(
-	r *report.Report, got *report.SuiteRun,
+// outcomeWithout returns the outcome that a run has without its known issues, and the names of
+// those issues. The issues excuse a broken promise only if they explain every finding: one new
+// finding makes the promise count as broken.
+func (k knownIssues) outcomeWithout(
+	r *report.Report, runRow *report.SuiteRun,
 ) (report.Outcome, []string) {
 	var used []*knownIssue
 	rest := []check.Validity{}
 	explained := map[string]string{}
 	for _, row := range r.Properties {
-		by := k.explain(r, got, row)
+		by := k.explain(r, runRow, row)
 		if by == nil {
 			rest = append(rest, row.Validity)
 		} else {
@@ -102,11 +103,11 @@ func (k knownIssues) withoutKnown(
 		}
 		used = append(used, by...)
 	}
-	got.Explain(func(checker string) string { return explained[checker] })
+	runRow.Explain(func(checker string) string { return explained[checker] })
 	var names []string
 	for _, issue := range k {
 		if slices.Contains(used, issue) {
-			issue.seen.Seen++
+			issue.tally.Seen++
 			names = append(names, issue.Name)
 		}
 	}
@@ -121,7 +122,7 @@ func (k knownIssues) withoutKnown(
 
 // explain returns the issues that explain all findings of a broken promise, or nil.
 func (k knownIssues) explain(
-	r *report.Report, got *report.SuiteRun, row check.Result,
+	r *report.Report, runRow *report.SuiteRun, row check.Result,
 ) []*knownIssue {
 	if row.Validity != check.Invalid {
 		return nil
@@ -133,8 +134,8 @@ func (k knownIssues) explain(
 	var by []*knownIssue
 	for _, f := range all {
 		i := slices.IndexFunc(k, func(issue *knownIssue) bool {
-			return issue.seen.Ended.IsZero() && issue.fits(r, got) && issue.about(row) &&
-				(issue.Failure == "" || r.SignOf(f, issue.Failure)) && issue.describes(f)
+			return issue.tally.Ended.IsZero() && issue.appliesTo(r, runRow) && issue.isAbout(row) &&
+				(issue.Failure == "" || r.SignOf(f, issue.Failure)) && issue.matchesEvidence(f)
 		})
 		if i < 0 {
 			return nil
@@ -144,36 +145,37 @@ func (k knownIssues) explain(
 	return by
 }
 
-// fits reports whether the issue could occur in the run. System and workload may also be the names
-// in the suite file, which distinguish two builds of one system.
-func (i *knownIssue) fits(r *report.Report, got *report.SuiteRun) bool {
-	return (i.Workload == "" || i.Workload == r.Run.Workload || i.Workload == got.Workload) &&
-		(i.System == "" || i.System == r.Run.System || i.System == got.System)
+// appliesTo reports whether the issue could occur in the run. System and Workload may also be the
+// names of entries in the suite file, which distinguish two builds of one system.
+func (i *knownIssue) appliesTo(r *report.Report, runRow *report.SuiteRun) bool {
+	return (i.Workload == "" || i.Workload == r.Run.Workload || i.Workload == runRow.Workload) &&
+		(i.System == "" || i.System == r.Run.System || i.System == runRow.System)
 }
 
-// describes reports whether the pattern matches the finding in the wording of this or an earlier
-// version.
-func (i *knownIssue) describes(f check.Finding) bool {
+// matchesEvidence reports whether Evidence matches the finding, in the wording of this or an
+// earlier version of raftcheck.
+func (i *knownIssue) matchesEvidence(f check.Finding) bool {
 	return i.evidence == nil || slices.ContainsFunc(f.Headlines(), func(headline string) bool {
 		return i.evidence.MatchString(headline + ": " + f.Text)
 	})
 }
 
-// about reports whether the issue is about the promise of a row, which has three names.
-func (i *knownIssue) about(row check.Result) bool {
+// isAbout reports whether the issue is about the promise of a row. Property may be any of the three
+// names of the promise.
+func (i *knownIssue) isAbout(row check.Result) bool {
 	return i.Property == "" ||
 		slices.Contains([]string{row.Property, row.Term, row.Checker}, i.Property)
 }
 
-// apply counts the issues that a run could show, and marks its failures that are known. A broken
-// promise counts even if the run was interrupted.
-func (k knownIssues) apply(got *report.SuiteRun, rep *report.Report) {
+// apply counts the run for each issue that could occur in it, and marks the failures of the run
+// that are known. A broken promise counts even if the run was interrupted.
+func (k knownIssues) apply(runRow *report.SuiteRun, rep *report.Report) {
 	for _, issue := range k {
-		if issue.fits(rep, got) {
-			issue.seen.Possible++
+		if issue.appliesTo(rep, runRow) {
+			issue.tally.Possible++
 		}
 	}
 	if rep.Verdict == check.Invalid {
-		got.Outcome, got.Known = k.withoutKnown(rep, got)
+		runRow.Outcome, runRow.Known = k.outcomeWithout(rep, runRow)
 	}
 }

@@ -17,13 +17,13 @@ import (
 // Merge combines the parts of a suite in dirs, prints the results, and writes them to the directory
 // out. Its error has the exit code.
 func Merge(stdout io.Writer, dirs []string, out string) error {
-	parts, unreadable := partsInAll(dirs, out) // first, since out may be among them
+	parts, readErr := findAllParts(dirs, out) // before retracting, since out may be among dirs
 	lock, err := results.Lock(out, dirlock.Exclusive)
 	if err != nil {
 		return err
 	}
 	defer lock.Close()
-	if err := cmp.Or(unreadable, results.RetractSuite(out)); err != nil {
+	if err := cmp.Or(readErr, results.RetractSuite(out)); err != nil {
 		return err
 	}
 	parts, notes := tonightsParts(parts)
@@ -32,11 +32,11 @@ func Merge(stdout io.Writer, dirs []string, out string) error {
 		return exit.Usagef("raftcheck suite --shard 1/4 makes a part", "%w", err)
 	}
 	var only Shard
-	if only.Set(whole.Shard) == nil && only.of > 1 { // Merge returns a single part as it is
+	if only.Set(whole.Shard) == nil && only.total > 1 { // report.Merge returns a single part as it is
 		whole.Shard = ""
-		for i := 1; i <= only.of; i++ {
+		for i := 1; i <= only.total; i++ {
 			if i != only.part {
-				whole.Missing = append(whole.Missing, (&Shard{i, only.of}).String())
+				whole.Missing = append(whole.Missing, (&Shard{i, only.total}).String())
 			}
 		}
 	}
@@ -45,9 +45,10 @@ func Merge(stdout io.Writer, dirs []string, out string) error {
 	return results.ExitError(whole, results.Publish(stdout, out, whole, save))
 }
 
-// tonightsParts leaves out the parts of earlier nights, and returns a note for each. Such a part
-// remains in the store of a machine that did not start tonight. It has another seed than a later
-// part, and began nearer to the night that this part remembers than to the part itself.
+// tonightsParts leaves out the parts of earlier nights, and returns a note for each such part. An
+// old part remains in the store of a machine that did not start tonight. A part counts as old if it
+// ended before a later part with another seed began, and if its start is nearer to the last night
+// that the later part remembers than to the start of the later part.
 func tonightsParts(all []*report.Suite) (parts []*report.Suite, notes []string) {
 	for _, p := range all {
 		earlier := slices.ContainsFunc(all, func(later *report.Suite) bool {
@@ -65,27 +66,27 @@ func tonightsParts(all []*report.Suite) (parts []*report.Suite, notes []string) 
 	return parts, notes
 }
 
-// partsInAll reads the parts in several directories, see [partsIn].
-func partsInAll(dirs []string, out string) (parts []*report.Suite, err error) {
+// findAllParts reads the parts in several directories, see [findParts].
+func findAllParts(dirs []string, out string) (parts []*report.Suite, err error) {
 	for _, dir := range dirs {
-		of, err := partsIn(dir, out)
+		found, err := findParts(dir, out)
 		if err != nil {
 			return nil, exit.Usagef("name the --out directory of the part, or the store", "%w", err)
 		}
-		parts = append(parts, of...)
+		parts = append(parts, found...)
 	}
 	return parts, nil
 }
 
-// partsIn reads the parts in a directory, or in its folder suite. It changes their links to start
-// from out.
-func partsIn(dir, out string) (all []*report.Suite, err error) {
+// findParts reads the parts in dir, or in the subdirectory "suite" of dir. It makes the links of
+// the parts relative to out.
+func findParts(dir, out string) (all []*report.Suite, err error) {
 	for _, at := range []string{dir, filepath.Join(dir, "suite")} {
 		matches, _ := filepath.Glob(at) // for shells that do not expand patterns
 		for _, dirs := range [][]string{partDirs(at), {at}, matches} {
 			if all, err = readParts(dirs); err != nil || len(all) > 0 {
 				for _, s := range all {
-					follow(s, at, out)
+					rebaseLinks(s, at, out)
 				}
 				return all, err
 			}

@@ -43,7 +43,8 @@ func (opts *Options) check() error {
 	b := opts.Bisect
 	switch {
 	case opts.Jobs < 1 || opts.KeepLast < 0:
-		return exit.Usagef("", "--jobs %d, --keep-last %d: want 1 or more, and 0 or more", opts.Jobs, opts.KeepLast)
+		return exit.Usagef("", "--jobs %d, --keep-last %d: want 1 or more, and 0 or more",
+			opts.Jobs, opts.KeepLast)
 	case opts.BudgetExhausted != "ok" && opts.BudgetExhausted != "unknown":
 		return exit.Usagef("", "--budget-exhausted %q: want ok or unknown", opts.BudgetExhausted)
 	case (b.Good == "") != (b.Build == "") || b.Good != "" && opts.Budget == 0:

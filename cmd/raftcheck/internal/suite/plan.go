@@ -31,30 +31,31 @@ func drawSeeds(seed uint64, n int) []uint64 {
 	return all
 }
 
-// plan sets the list of runs: the most informative first, or the remaining ones of last if the
-// suite is resumed.
+// plan sets the runs to make, the most informative first. last is the previous suite in the output
+// directory, or nil. If the suite is resumed, only the runs that last has not completed are made.
 func (s *suite) plan(path string, all []*suiteRun, last *report.Suite) error {
-	s.sum = &report.Suite{Schema: report.Schema, File: path, Shard: s.opts.Shard.String(),
+	s.summary = &report.Suite{Schema: report.Schema, File: path, Shard: s.opts.Shard.String(),
 		Seed: s.opts.Seed, Began: s.began, BudgetOK: s.opts.BudgetExhausted == "ok"}
 	if s.opts.Resume {
-		return s.planRest(path, all, last)
+		return s.planResume(path, all, last)
 	}
 	if last != nil {
-		s.sum.Remember(last)
-		follow(s.sum, s.opts.Out, s.opts.Out) // runs may have been removed since
+		s.summary.Remember(last)
+		rebaseLinks(s.summary, s.opts.Out, s.opts.Out) // runs may have been removed since
 	}
-	s.arrange(all)
+	s.prioritize(all)
 	s.todo = all
 	for _, r := range all {
-		s.sum.Runs = append(s.sum.Runs, r.SuiteRun)
+		s.summary.Runs = append(s.summary.Runs, r.SuiteRun)
 	}
 	return nil
 }
 
-// planRest continues an interrupted suite, and repeats the runs in which raftcheck failed. It
-// applies the known issues to the saved runs again, since their file may have changed.
-func (s *suite) planRest(path string, all []*suiteRun, last *report.Suite) error {
-	s.sum.Began, s.sum.Nights = last.Began, last.Nights
+// planResume plans the rest of an interrupted suite, and repeats the runs in which raftcheck
+// failed. It applies the known issues to the saved runs again, since the file of known issues may
+// have changed.
+func (s *suite) planResume(path string, all []*suiteRun, last *report.Suite) error {
+	s.summary.Began, s.summary.Nights = last.Began, last.Nights
 	for _, r := range all {
 		i := slices.IndexFunc(last.Runs, func(old report.SuiteRun) bool { return old.Name == r.Name })
 		if i < 0 {
@@ -69,7 +70,7 @@ func (s *suite) planRest(path string, all []*suiteRun, last *report.Suite) error
 		} else if err := s.reapplyKnown(&old); err != nil {
 			return err
 		}
-		s.sum.Runs = append(s.sum.Runs, old)
+		s.summary.Runs = append(s.summary.Runs, old)
 	}
 	if len(s.todo) == 0 && s.opts.Known == "" {
 		return exit.Usagef("omit --resume to start over", "the suite in %s is complete", s.opts.Out)
@@ -77,7 +78,8 @@ func (s *suite) planRest(path string, all []*suiteRun, last *report.Suite) error
 	return nil
 }
 
-// reapplyKnown applies the known issues to a saved run. Without its report the row does not change.
+// reapplyKnown applies the known issues to a saved run. If the report of the run is gone, the row
+// does not change.
 func (s *suite) reapplyKnown(old *report.SuiteRun) error {
 	if old.Link == "" {
 		return nil
@@ -92,19 +94,20 @@ func (s *suite) reapplyKnown(old *report.SuiteRun) error {
 	return nil
 }
 
-// arrange sorts the runs: those that failed the last time, then those for which there was no time
-// last night, then the others in the order of the file.
-func (s *suite) arrange(all []*suiteRun) {
+// prioritize sorts the runs. First come the combinations that failed when they last ran, then the
+// combinations for which there was no time last night, and then the other combinations in the order
+// of [suiteFile.order].
+func (s *suite) prioritize(all []*suiteRun) {
 	rank := map[string]int{}
 	for _, r := range all {
-		last, day := s.sum.LastRun(r.Group)
+		last, day := s.summary.LastRun(r.Group)
 		switch worst := last.Worst(); {
 		case worst == report.RunInvalid, worst == report.RunFailed:
-			// Only the combination is remembered. Its seeds may have been others.
+			// Only the combination is remembered. The run that failed may have had another seed.
 			r.Place = fmt.Sprintf("a run of this combination %s on %s",
 				map[report.Outcome]string{report.RunInvalid: "was invalid",
 					report.RunFailed: "could not be completed"}[worst], day.UTC().Format(time.DateOnly))
-		case s.sum.LeftOut(r.Group):
+		case s.summary.LeftOut(r.Group):
 			rank[r.Group] = 1
 			r.Place = "this combination was not run last night"
 		default:
@@ -116,17 +119,18 @@ func (s *suite) arrange(all []*suiteRun) {
 	})
 }
 
-// maxOverhead bounds the estimate of the time that a run takes in addition to its clients' work, if
-// it is based on runs of other groups: these may have had to build a system.
+// maxOverhead bounds the estimated overhead of a run, which is the time that the run takes in
+// addition to its clients' work. The bound applies if the estimate comes from runs of other
+// combinations, since those runs may have had to build a system.
 const maxOverhead = 30 * time.Second
 
-// expected estimates how long a run takes.
-func (s *suite) expected(r *suiteRun) time.Duration {
-	beside := s.sum.Beside(r.Group)
-	if beside == 0 {
-		for i := range s.sum.Runs {
-			beside = max(beside, min(s.sum.Runs[i].Beside(), maxOverhead))
+// expectedDuration estimates how long a run takes.
+func (s *suite) expectedDuration(r *suiteRun) time.Duration {
+	overhead := s.summary.Beside(r.Group)
+	if overhead == 0 {
+		for i := range s.summary.Runs {
+			overhead = max(overhead, min(s.summary.Runs[i].Beside(), maxOverhead))
 		}
 	}
-	return r.TimeLimit + beside
+	return r.TimeLimit + overhead
 }

@@ -29,12 +29,12 @@ func TestAReleasedSuiteHasTheSameRuns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	file, err := readSuite(released("suite.yaml"))
+	file, err := readSuiteFile(released("suite.yaml"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	over := pflag.NewFlagSet("over", pflag.ContinueOnError)
-	all, _, err := file.runs(drawSeeds(then.Seed, file.newSeeds), over)
+	overrides := pflag.NewFlagSet("over", pflag.ContinueOnError)
+	all, _, err := file.runs(drawSeeds(then.Seed, file.newSeeds), overrides)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +64,7 @@ func TestReleasedKnownIssuesAreFound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	outcome, by := known.withoutKnown(judged.Report(), &report.SuiteRun{})
+	outcome, by := known.outcomeWithout(judged.Report(), &report.SuiteRun{})
 	if outcome != report.RunKnown || len(by) != 3 {
 		t.Errorf("the run is %s, known as %q, want all three", outcome, by)
 	}

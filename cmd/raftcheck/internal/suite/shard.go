@@ -6,14 +6,14 @@ import (
 )
 
 // Shard is a part of a suite, such as 1/4. The zero value is the whole suite.
-type Shard struct{ part, of int }
+type Shard struct{ part, total int }
 
 // String implements pflag.Value.
 func (s *Shard) String() string {
-	if s.of == 0 {
+	if s.total == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%d/%d", s.part, s.of)
+	return fmt.Sprintf("%d/%d", s.part, s.total)
 }
 
 // Type implements pflag.Value.
@@ -22,22 +22,23 @@ func (s *Shard) Type() string { return "I/N" }
 // Set implements pflag.Value.
 func (s *Shard) Set(text string) error {
 	var rest string
-	n, _ := fmt.Sscanf(text, "%d/%d%s", &s.part, &s.of, &rest)
-	if n != 2 || s.part < 1 || s.part > s.of {
+	n, _ := fmt.Sscanf(text, "%d/%d%s", &s.part, &s.total, &rest)
+	if n != 2 || s.part < 1 || s.part > s.total {
 		return errors.New("want a part and the number of parts, such as 1/4")
 	}
 	return nil
 }
 
-// pick returns the runs of a part: every N-th, so that each part gets valuable ones.
-func (s Shard) pick(all []*suiteRun) (mine []*suiteRun) {
-	if s.of == 0 {
+// pick returns the runs of this part. It takes every Nth run, so that each part gets some of the
+// most informative runs.
+func (s Shard) pick(all []*suiteRun) (picked []*suiteRun) {
+	if s.total == 0 {
 		return all
 	}
 	for i, r := range all {
-		if i%s.of == s.part-1 {
-			mine = append(mine, r)
+		if i%s.total == s.part-1 {
+			picked = append(picked, r)
 		}
 	}
-	return mine
+	return picked
 }

@@ -26,31 +26,33 @@ import (
 type suite struct {
 	env   run.Env
 	opts  Options
-	files *suiteFiles
+	dir   *directory
 	known knownIssues
 	began time.Time
-	todo  []*suiteRun
+	// todo are the runs to make, in order.
+	todo []*suiteRun
 
-	sum *report.Suite
+	// summary has a row for each run, and the results of earlier nights.
+	summary *report.Suite
 }
 
 // Run runs the suite in the file at path, prints its results, and writes them to opts.Out. Its
 // error has the exit code.
 func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	s := &suite{env: env, began: time.Now()}
-	file, wrong := s.read(path, opts)
-	if _, err := os.Stat(opts.Out); wrong != nil && err != nil {
-		return wrong // there are no results to retract
+	file, usageErr := s.read(path, opts)
+	if _, err := os.Stat(opts.Out); usageErr != nil && err != nil {
+		return usageErr // there are no results to retract
 	}
 	var err error
-	if s.files, err = openSuite(opts.Out, path, &opts.Shard, opts.Resume); err != nil {
-		return cmp.Or(wrong, err)
+	if s.dir, err = openDirectory(opts.Out, path, &opts.Shard, opts.Resume); err != nil {
+		return cmp.Or(usageErr, err)
 	}
-	defer s.files.close()
-	if err := cmp.Or(wrong, opts.Bisect.check(ctx, env.Stderr)); err != nil {
+	defer s.dir.close()
+	if err := cmp.Or(usageErr, opts.Bisect.check(ctx, env.Stderr)); err != nil {
 		return err
 	}
-	last := s.files.last
+	last := s.dir.last
 	if opts.Resume {
 		opts.Seed = last.Seed
 	}
@@ -67,26 +69,26 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	if err := s.plan(path, all, last); err != nil {
 		return err
 	}
-	s.sum.Owners = file.owners
-	if s.files.lastErr != nil {
-		s.sum.Notes = append(s.sum.Notes,
-			fmt.Sprintf("could not read the results of earlier nights: %v", s.files.lastErr))
+	s.summary.Owners = file.owners
+	if s.dir.lastErr != nil {
+		s.summary.Notes = append(s.summary.Notes,
+			fmt.Sprintf("could not read the results of earlier nights: %v", s.dir.lastErr))
 	}
 	for _, text := range skipped {
-		s.sum.Notes = append(s.sum.Notes, "left out: "+text)
+		s.summary.Notes = append(s.summary.Notes, "left out: "+text)
 	}
-	if err := s.files.write(s.sum); err != nil {
+	if err := s.dir.write(s.summary); err != nil {
 		return err
 	}
 	return s.finish(ctx, s.runAll(ctx))
 }
 
-// read checks the flags, and reads the file of the suite and its known issues.
+// read checks the options, and reads the suite file and the known issues.
 func (s *suite) read(path string, opts Options) (*suiteFile, error) {
 	if err := opts.check(); err != nil {
 		return nil, err
 	}
-	file, err := readSuite(path)
+	file, err := readSuiteFile(path)
 	if err != nil {
 		return nil, exit.Usagef("raftcheck suite --init prints a valid file", "%w", err)
 	}
@@ -96,19 +98,20 @@ func (s *suite) read(path string, opts Options) (*suiteFile, error) {
 	return file, nil
 }
 
-// runAll makes the runs for which there is time. It returns an error if a full disk ended them.
+// runAll makes the runs for which there is time. It returns an error only if a full disk ended the
+// suite.
 func (s *suite) runAll(ctx context.Context) error {
 	s.announce()
 	c := campaign.Campaign{AtOnce: s.opts.Jobs}
 	left := s.todo
-	full := c.Run(ctx, func() (*campaign.Job, error) {
+	diskFull := c.Run(ctx, func() (*campaign.Job, error) {
 		for len(left) > 0 {
 			r := left[0]
 			left = left[1:]
-			if s.skips(r) {
+			if s.skip(r) {
 				continue
 			}
-			first := !slices.ContainsFunc(s.sum.Runs, func(o report.SuiteRun) bool {
+			first := !slices.ContainsFunc(s.summary.Runs, func(o report.SuiteRun) bool {
 				return o.System == r.System && o.Outcome != report.NotRun
 			})
 			ended := func(res run.Result) { s.ended(r, res, first) }
@@ -118,16 +121,16 @@ func (s *suite) runAll(ctx context.Context) error {
 		return nil, nil
 	})
 	why := "the suite was interrupted before this run"
-	if full != nil {
+	if diskFull != nil {
 		why = "the suite ended before this run, since a disk was full"
 	}
 	for _, r := range left {
-		s.result(r.Name).Why = []string{why}
+		s.rowOf(r.Name).Why = []string{why}
 	}
-	return full
+	return diskFull
 }
 
-// announce prints the number of runs, and why the first ones come first.
+// announce prints the number of runs, and for the first runs the reason for their position.
 func (s *suite) announce() {
 	work := time.Duration(0)
 	for _, r := range s.todo {
@@ -137,74 +140,75 @@ func (s *suite) announce() {
 	fmt.Fprintf(out, "%d runs, seed %d: %v of work, %d at once, plus the time to start and check "+
 		"each run\n", len(s.todo), s.opts.Seed,
 		(work / time.Duration(s.opts.Jobs)).Round(time.Second), s.opts.Jobs)
-	const most = 10
-	for _, r := range s.todo[:min(len(s.todo), most)] {
+	const maxListed = 10
+	for _, r := range s.todo[:min(len(s.todo), maxListed)] {
 		fmt.Fprintf(out, "  %s: %s\n", report.Printable(r.Name), report.Printable(r.Place))
 	}
-	if more := len(s.todo) - most; more > 0 {
+	if more := len(s.todo) - maxListed; more > 0 {
 		fmt.Fprintf(out, "  and %d more; suite.json has the reason for the position of each\n", more)
 	}
 }
 
-// skips reports whether a run is left out, and records the reason.
-func (s *suite) skips(r *suiteRun) bool {
-	got := s.result(r.Name)
+// skip reports whether a run must be left out, and records the reason in its row.
+func (s *suite) skip(r *suiteRun) bool {
+	row := s.rowOf(r.Name)
 	switch {
-	case s.opts.FailFast && s.sum.Count(report.RunInvalid) > 0:
-		got.Why = []string{"an earlier run was invalid, and --fail-fast was given"}
-	case s.opts.Budget > 0 && time.Since(s.began)+s.expected(r) > s.opts.Budget:
-		got.Why = []string{fmt.Sprintf("the budget of %v left no time for it", s.opts.Budget)}
-		got.OutOfBudget = true
+	case s.opts.FailFast && s.summary.Count(report.RunInvalid) > 0:
+		row.Why = []string{"an earlier run was invalid, and --fail-fast was given"}
+	case s.opts.Budget > 0 && time.Since(s.began)+s.expectedDuration(r) > s.opts.Budget:
+		row.Why = []string{fmt.Sprintf("the budget of %v left no time for it", s.opts.Budget)}
+		row.OutOfBudget = true
 	}
-	return got.Why != nil
+	return row.Why != nil
 }
 
-// result returns the row of a run.
-func (s *suite) result(name string) *report.SuiteRun {
-	i := slices.IndexFunc(s.sum.Runs, func(r report.SuiteRun) bool { return r.Name == name })
-	return &s.sum.Runs[i]
+// rowOf returns the row of the run with that name.
+func (s *suite) rowOf(name string) *report.SuiteRun {
+	i := slices.IndexFunc(s.summary.Runs, func(r report.SuiteRun) bool { return r.Name == name })
+	return &s.summary.Runs[i]
 }
 
 // ended saves the result of a run, so that even a killed suite can be resumed. first reports that
-// the run had to wait until its system was built.
+// the run was the first of its system, and so had to wait until the system was built.
 func (s *suite) ended(r *suiteRun, res run.Result, first bool) {
-	got := r.SuiteRun
-	got.First = first
-	results.FillRow(&got, res, s.opts.Out)
+	row := r.SuiteRun
+	row.First = first
+	results.FillRow(&row, res, s.opts.Out)
 	if res.Report != nil {
-		s.known.apply(&got, res.Report)
+		s.known.apply(&row, res.Report)
 	}
-	if got.Outcome == report.NotRun { // partial results say nothing about the whole run
-		got.Why, got.Problems = []string{"it was interrupted, and must be repeated"}, nil
+	if row.Outcome == report.NotRun { // partial results say nothing about the whole run
+		row.Why, row.Problems = []string{"it was interrupted, and must be repeated"}, nil
 	}
-	*s.result(r.Name) = got
-	s.sum.Took = time.Since(s.sum.Began)
-	fmt.Fprintf(s.env.Stderr, "%3d of %d  %-8s %s  %v\n", len(s.sum.Runs)-s.sum.Count(
-		report.NotRun), len(s.sum.Runs), got.Outcome, report.Printable(r.Name),
-		got.Took.Round(time.Second/10))
-	if err := s.files.write(s.sum); err != nil {
+	*s.rowOf(r.Name) = row
+	s.summary.Took = time.Since(s.summary.Began)
+	total := len(s.summary.Runs)
+	fmt.Fprintf(s.env.Stderr, "%3d of %d  %-8s %s  %v\n", total-s.summary.Count(report.NotRun),
+		total, row.Outcome, report.Printable(r.Name), row.Took.Round(time.Second/10))
+	if err := s.dir.write(s.summary); err != nil {
 		fmt.Fprintf(s.env.Stderr, "could not save the progress of the suite: %v\n", err)
 	}
 }
 
-// finish prints and saves the results, and returns the exit code. full is the error of runAll.
-func (s *suite) finish(ctx context.Context, full error) error {
+// finish prints and saves the results, and returns the error with the exit code. diskFull is the
+// error of runAll.
+func (s *suite) finish(ctx context.Context, diskFull error) error {
 	interrupted := ctx.Err() != nil
-	s.sum.Interrupted = interrupted
+	s.summary.Interrupted = interrupted
 	for _, issue := range s.known {
-		s.sum.Known = append(s.sum.Known, issue.seen)
+		s.summary.Known = append(s.summary.Known, issue.tally)
 	}
-	if full == nil {
-		s.bisectNew(ctx)
+	if diskFull == nil {
+		s.bisectNewFailures(ctx)
 	}
-	failed := errors.Join(full, results.Publish(s.env.Stdout, s.opts.Out, s.sum,
-		func() error { return s.files.write(s.sum) }))
+	failed := errors.Join(diskFull, results.Publish(s.env.Stdout, s.opts.Out, s.summary,
+		func() error { return s.dir.write(s.summary) }))
 	if s.opts.KeepLast > 0 && !interrupted {
-		failed = errors.Join(failed, thin(s.opts.Store, s.opts.KeepLast))
+		failed = errors.Join(failed, compressValidRuns(s.opts.Store, s.opts.KeepLast))
 	}
 	if interrupted {
 		return exit.With(exit.Interrupted, hint.Add(errors.Join(errors.New("interrupted"), failed),
 			"add --resume to the same command to continue"))
 	}
-	return results.ExitError(s.sum, failed)
+	return results.ExitError(s.summary, failed)
 }

@@ -3,7 +3,7 @@ package suite
 import "testing"
 
 func TestSuiteOrder(t *testing.T) {
-	s := &suiteFile{axes: [3][]variant{make([]variant, 2), make([]variant, 3), make([]variant, 3)}}
+	s := &suiteFile{axes: [3][]entry{make([]entry, 2), make([]entry, 3), make([]entry, 3)}}
 	order, _ := s.order()
 	if len(order) != 2*3*3 {
 		t.Fatalf("%d combinations, want 18", len(order))

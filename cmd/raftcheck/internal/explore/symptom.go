@@ -9,16 +9,16 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 )
 
-// Sign is how a failure shows in a run.
-type Sign struct {
+// Symptom is how a failure shows in a run.
+type Symptom struct {
 	Problem report.Problem
-	// Panic is the message with which a node crashed, or "". It tells crashes apart: a store that has
-	// a frequent one may have a rare one, too.
+	// Panic is the message with which a node crashed, or "". The message tells crashes apart: a store
+	// that has a frequent crash may have a rare crash, too.
 	Panic string
 }
 
 // Name returns the name of the failure. It does not depend on the checker that found it.
-func (s Sign) Name() string {
+func (s Symptom) Name() string {
 	if s.Panic == "" {
 		return s.Problem.Failure()
 	}
@@ -28,14 +28,14 @@ func (s Sign) Name() string {
 // varying matches the words of a message that differ from run to run: indexes, names of nodes, IDs.
 var varying = regexp.MustCompile(`\w*\d\w*`)
 
-// same reports whether s and o are signs of the same failure.
-func (s Sign) same(o Sign) bool {
+// same reports whether s and o are symptoms of the same failure.
+func (s Symptom) same(o Symptom) bool {
 	return s.Problem.Outcome == o.Problem.Outcome && s.Problem.Failure() == o.Problem.Failure() &&
 		varying.ReplaceAllString(s.Panic, "0") == varying.ReplaceAllString(o.Panic, "0")
 }
 
-// signsOf returns the signs for problems of a run. A crash has one for each panic.
-func signsOf(res run.Result, problems []report.Problem) (signs []Sign) {
+// symptomsOf returns the symptoms for the problems of a run. A crash has a symptom for each panic.
+func symptomsOf(res run.Result, problems []report.Problem) (symptoms []Symptom) {
 	const panicked = "node panicked"
 	var panics []string
 	for _, row := range res.Report.Properties {
@@ -48,34 +48,34 @@ func signsOf(res run.Result, problems []report.Problem) (signs []Sign) {
 	crash := report.Problem{Outcome: report.RunInvalid, Class: panicked}
 	for _, p := range problems {
 		if p.Failure() != crash.Failure() || len(panics) == 0 {
-			signs = append(signs, Sign{Problem: p})
+			symptoms = append(symptoms, Symptom{Problem: p})
 			continue
 		}
 		for _, message := range panics {
-			signs = append(signs, Sign{p, message})
+			symptoms = append(symptoms, Symptom{p, message})
 		}
 	}
-	return signs
+	return symptoms
 }
 
-// causesOf returns the signs of the failures that gave a run its outcome, the nearest to the cause
-// first.
-func causesOf(res run.Result) []Sign {
+// causesOf returns the symptoms of the failures that gave a run its outcome. The symptom that is
+// nearest to the cause comes first.
+func causesOf(res run.Result) []Symptom {
 	if res.Report == nil {
 		return nil
 	}
 	row := rowOf(res)
-	return signsOf(res, slices.DeleteFunc(row.Causes(), func(p report.Problem) bool {
+	return symptomsOf(res, slices.DeleteFunc(row.Causes(), func(p report.Problem) bool {
 		return p.Outcome != res.Outcome()
 	}))
 }
 
-// shows reports whether a run has s, as a cause or as an effect.
-func shows(res run.Result, s Sign) bool {
-	return res.Report != nil && slices.ContainsFunc(signsOf(res, rowOf(res).Problems), s.same)
+// shows reports whether a run has the symptom, as a cause or as an effect.
+func shows(res run.Result, s Symptom) bool {
+	return res.Report != nil && slices.ContainsFunc(symptomsOf(res, rowOf(res).Problems), s.same)
 }
 
-// rowOf returns the row in a suite of a run with a report.
+// rowOf returns the row that a suite would show for a run. The run must have a report.
 func rowOf(res run.Result) (row report.SuiteRun) {
 	row.Outcome = res.Outcome()
 	row.Tell(res.Report)

@@ -1,0 +1,167 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/raftcheck/raftcheck/harness/config"
+)
+
+// Lookup returns the flag for the key of a setting in a file, or nil.
+func Lookup(flags *pflag.FlagSet, key string) *pflag.Flag {
+	if key == "system_options" {
+		key = "system_option" // the name of the flag is singular
+	}
+	if strings.Contains(key, "-") {
+		return nil
+	}
+	return flags.Lookup(strings.ReplaceAll(key, "_", "-"))
+}
+
+// Places maps the name of a flag to its setting in a file, which knows its line.
+type Places map[string]config.Setting
+
+// Locate adds the file and the line to each error in err that is about a setting from the file.
+func (p Places) Locate(err error) error {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		var errs []error
+		for _, e := range joined.Unwrap() {
+			errs = append(errs, p.Locate(e))
+		}
+		return errors.Join(errs...)
+	}
+	if m, ok := errors.AsType[*config.Mistake](err); ok {
+		if s, ok := p[strings.ReplaceAll(m.Setting, "_", "-")]; ok {
+			return s.Wrong(err)
+		}
+	}
+	return err
+}
+
+// alternatives lists groups of settings that exclude each other. If a setting of a group is on the
+// command line, the whole group is ignored in a file.
+var alternatives = [][]string{{"plan", "faults"}, {"image", "binary", "dockerfile"}}
+
+// Read reads a file of settings, or the config.json of a run, into flags. Flags on the command line
+// take precedence. An empty path means no file.
+func Read(path string, flags *pflag.FlagSet) (Places, error) {
+	if path == "" {
+		return nil, nil
+	}
+	all, err := config.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	given := map[string]bool{}
+	flags.Visit(func(f *pflag.Flag) { given[f.Name] = true })
+	for _, group := range alternatives {
+		for _, name := range group {
+			if flags.Changed(name) {
+				for _, other := range group {
+					given[other] = true
+				}
+			}
+		}
+	}
+	if slices.ContainsFunc(all, func(s config.Setting) bool { return s.Key == "time_limit_ns" }) {
+		return nil, readSaved(path, flags, given)
+	}
+	from := Places{}
+	var errs []error
+	known := Flags(new(config.Default()))
+	for _, s := range all {
+		switch {
+		case s.Key == "seeds" || s.Key == "systems" || s.Key == "workloads":
+			errs = append(errs, s.Wrong(errors.New("it is only valid in a file for raftcheck suite")))
+		case Lookup(known, s.Key) == nil:
+			errs = append(errs, Unknown(s, known))
+		case !given[Lookup(known, s.Key).Name]:
+			flag := Lookup(flags, s.Key)
+			if _, twice := from[flag.Name]; twice {
+				errs = append(errs, s.Wrong(errors.New("it is set twice, under different names")))
+			}
+			from[flag.Name] = s
+			errs = append(errs, Set(flag, s))
+		}
+	}
+	return from, errors.Join(errs...)
+}
+
+// readSaved sets the flags to their values in the config.json of a run. It skips the flags in
+// given.
+func readSaved(path string, flags *pflag.FlagSet, given map[string]bool) error {
+	cfg, err := config.ReadSaved(path)
+	if err != nil {
+		return err
+	}
+	given["faults"] = given["faults"] || cfg.Plan != ""
+	var errs []error
+	Flags(&cfg).VisitAll(func(f *pflag.Flag) {
+		if given[f.Name] {
+			return
+		}
+		flag := flags.Lookup(f.Name)
+		for _, text := range textsOf(f.Value) {
+			errs = append(errs, flag.Value.Set(text))
+		}
+		flag.Changed = true
+	})
+	return errors.Join(errs...)
+}
+
+// Unknown returns the error for a setting that does not exist. The error suggests a similar key
+// from the flags in known and from the keys in others.
+func Unknown(s config.Setting, known *pflag.FlagSet, others ...string) error {
+	known.VisitAll(func(f *pflag.Flag) {
+		others = append(others, strings.ReplaceAll(f.Name, "-", "_"))
+	})
+	return s.Unknown("there is no such setting", s.Key, others)
+}
+
+// Set sets a flag to a value from a file.
+func Set(flag *pflag.Flag, s config.Setting) error {
+	items := []config.Setting{s}
+	named := flag.Name == "load" || flag.Name == "system-option"
+	if named && s.IsMap() {
+		var err error
+		if items, err = s.Map(); err != nil {
+			return err
+		}
+	}
+	for _, item := range items {
+		text, err := item.Text()
+		if err != nil {
+			return err
+		}
+		if named && s.IsMap() {
+			text = item.Key + "=" + text
+			if flag.Name == "load" {
+				text = strings.ReplaceAll(item.Key, "_", "-") + text[len(item.Key):]
+			} else {
+				text = joinCSV([]string{text}) // otherwise a comma would start another option
+			}
+		}
+		if err := flag.Value.Set(text); err != nil {
+			return item.Wrong(explainType(flag, text, err))
+		}
+	}
+	flag.Changed = true
+	return nil
+}
+
+// explainType replaces the error from parsing the argument of a flag with an error that says which
+// type of value the flag takes.
+func explainType(flag *pflag.Flag, text string, err error) error {
+	what := map[string]string{
+		"int": "a whole number", "uint64": "a non-negative whole number", "float64": "a number",
+		"duration": "a duration such as 30s or 2m", "bool": "true or false",
+	}[flag.Value.Type()]
+	if what == "" {
+		return err
+	}
+	return fmt.Errorf("%q: want %s", text, what)
+}
