@@ -2,17 +2,15 @@ package program
 
 import (
 	"fmt"
-	"os"
 
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/bisection"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/dirlock"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 )
 
 func bisectCmd() *cobra.Command {
-	opts := bisection.Options{Lock: lockBuilds}
+	var opts bisection.Options
 	cmd := &cobra.Command{
 		Use:   "bisect RUN|latest --good REV --build COMMAND",
 		Short: "Find the commit that introduced a failure",
@@ -56,9 +54,4 @@ func runBisect(cmd *cobra.Command, ref string, opts bisection.Options) error {
 		fmt.Fprintf(cmd.OutOrStdout(), "\n%s\n", found.Text)
 	}
 	return err
-}
-
-// lockBuilds keeps other searches out of the directory of the builds.
-func lockBuilds(dir string) (*os.File, error) {
-	return dirlock.Lock(dir, dirlock.Exclusive|dirlock.NoWait)
 }

@@ -7,7 +7,6 @@ package bisection
 import (
 	"context"
 	"errors"
-	"os"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
@@ -24,9 +23,6 @@ type Options struct {
 	Runs      int    // maximum number of runs
 	Store     string // directory of the runs
 	Out       string // directory of the builds; by default bisect/RUN in Store
-	// Lock creates a directory, and locks it until the file is closed. The error wraps
-	// [syscall.EWOULDBLOCK] if another process holds the lock.
-	Lock func(dir string) (*os.File, error)
 }
 
 // Result is the result of a search.

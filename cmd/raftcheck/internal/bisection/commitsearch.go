@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/dirlock"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
@@ -59,7 +60,7 @@ func (b *commitSearch) open(ctx context.Context, opts Options, id string) error 
 	if err != nil {
 		return err
 	}
-	b.lock, err = opts.Lock(dir)
+	b.lock, err = dirlock.Lock(dir, dirlock.Exclusive|dirlock.NoWait)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
 		return hint.Add(fmt.Errorf("another search is running in %s", dir),
 			"choose another directory with --out")

@@ -5,12 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/bisection"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/dirlock"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/report"
@@ -57,9 +55,7 @@ func (s *suite) bisectNewFailures(ctx context.Context) {
 		return
 	}
 	opts := bisection.Options{Good: b.Good, Bad: "HEAD", Build: b.Build, Binary: b.Binary,
-		Runs: campaign.MaxRuns, Store: s.opts.Store, Lock: func(dir string) (*os.File, error) {
-			return dirlock.Lock(dir, dirlock.Exclusive|dirlock.NoWait)
-		}}
+		Runs: campaign.MaxRuns, Store: s.opts.Store}
 	ctx, cancel := context.WithDeadline(ctx, s.began.Add(s.opts.Budget))
 	defer cancel()
 	env := s.env
