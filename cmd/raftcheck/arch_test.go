@@ -108,9 +108,17 @@ var layout = []rule{
 	{"harness/store", []string{"=harness/config", "=harness/history", "=harness/check",
 		"=harness/scratch"},
 		[]string{"github.com/klauspost/compress"}},
-	{"harness/report", []string{"=harness/config", "=harness/history", "=harness/check",
-		"=harness/internal/cause",
-		"=harness/internal/timeline", "=harness/internal/usage", "=harness/stats"}, nil},
+	// The site builds on suites, and suites build on the report of one run.
+	{"harness/report", []string{"=harness/check", "=harness/internal/timeline",
+		"harness/report/internal"}, nil},
+	{"harness/report/internal/render", []string{"=harness/check"}, nil},
+	{"harness/report/internal/runreport", []string{"=harness/history", "=harness/check",
+		"=harness/internal/cause", "=harness/internal/timeline", "=harness/internal/usage",
+		"=harness/report/internal/render", "=harness/stats"}, nil},
+	{"harness/report/internal/suite", []string{"=harness/history", "=harness/check",
+		"=harness/report/internal/render", "=harness/report/internal/runreport", "=harness/stats"}, nil},
+	{"harness/report/internal/site", []string{"=harness/history", "=harness/check",
+		"=harness/internal/timeline", "harness/report/internal"}, nil},
 
 	// Faults name their requirements as the agents do.
 	{"nemesis", []string{"=harness/history", "=harness/generator", "=harness/cluster",

@@ -1,0 +1,96 @@
+package render
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+)
+
+// Human formats a duration with three digits and a suitable unit.
+func Human(d time.Duration) string {
+	switch abs := max(d, -d); {
+	case abs == 0:
+		return "0"
+	case abs < time.Millisecond:
+		return strconv.FormatFloat(float64(d)/1e3, 'f', 0, 64) + " us"
+	case abs < 100*time.Millisecond:
+		return strconv.FormatFloat(float64(d)/1e6, 'f', 1, 64) + " ms"
+	case abs < time.Second:
+		return strconv.FormatFloat(float64(d)/1e6, 'f', 0, 64) + " ms"
+	case abs < 100*time.Second:
+		return strconv.FormatFloat(d.Seconds(), 'f', 2, 64) + " s"
+	}
+	return d.Round(time.Second).String()
+}
+
+// Size formats a size in bytes with two or three digits.
+func Size(n int64) string {
+	v, unit := float64(n), "B"
+	for _, next := range []string{"kB", "MB", "GB", "TB"} {
+		if math.Abs(v) < 1000 {
+			break
+		}
+		v, unit = v/1000, next
+	}
+	if math.Abs(v) < 10 && unit != "B" {
+		return fmt.Sprintf("%.1f %s", v, unit)
+	}
+	return fmt.Sprintf("%.0f %s", v, unit)
+}
+
+// Clock formats a time of the run in seconds.
+func Clock(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', 3, 64) }
+
+// Word returns a verdict as the property table shows it, in capitals if it needs attention.
+func Word(v check.Validity) string {
+	switch v {
+	case check.Invalid, check.Unknown:
+		return strings.ToUpper(v.String())
+	}
+	return v.String()
+}
+
+func Plural(n int, one string) string {
+	if n == 1 {
+		return one
+	}
+	return one + "s"
+}
+
+func Count(n int, format string) string {
+	if n == 0 {
+		return ""
+	}
+	return fmt.Sprintf(format, n)
+}
+
+// Prefixed returns text after prefix, or "" if text is empty.
+func Prefixed(prefix, text string) string {
+	if text == "" {
+		return ""
+	}
+	return prefix + text
+}
+
+func List(names []string) string { return strings.Join(names, ", ") }
+
+// Few lists the first names, and the number of the others.
+func Few(names []string, most int) string {
+	if more := len(names) - most; more > 0 {
+		return fmt.Sprintf("%s and %d more", List(names[:most]), more)
+	}
+	return List(names)
+}
+
+// Cut shortens a text to at most so many bytes.
+func Cut(s string, most int) string {
+	runes := []rune(s)
+	if len(runes) <= most {
+		return s
+	}
+	return string(runes[:most-1]) + "…"
+}

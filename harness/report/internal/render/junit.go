@@ -1,0 +1,130 @@
+package render
+
+import (
+	"cmp"
+	"encoding/xml"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+)
+
+// Elements of JUnit XML. There is no standard; these are the parts that all build servers
+// understand.
+type (
+	JUnitSuites struct {
+		XMLName xml.Name   `xml:"testsuites"`
+		Suite   JUnitSuite `xml:"testsuite"`
+	}
+	JUnitSuite struct {
+		Name       string      `xml:"name,attr"`
+		Tests      int         `xml:"tests,attr"`
+		Failures   int         `xml:"failures,attr"`
+		Errors     int         `xml:"errors,attr"`
+		Skipped    int         `xml:"skipped,attr"`
+		Time       string      `xml:"time,attr"`
+		Timestamp  string      `xml:"timestamp,attr,omitempty"`
+		Properties []Fact      `xml:"properties>property,omitempty"`
+		Cases      []JUnitCase `xml:"testcase"`
+	}
+	JUnitCase struct {
+		Class      string           `xml:"classname,attr"`
+		Name       string           `xml:"name,attr"`
+		Time       string           `xml:"time,attr"`
+		Properties *JUnitProperties `xml:"properties"`
+		Failure    *junitOutcome    `xml:"failure"`
+		Error      *junitOutcome    `xml:"error"`
+		Skipped    *junitOutcome    `xml:"skipped"`
+		Out        string           `xml:"system-out,omitempty"`
+	}
+	JUnitProperties struct {
+		All []Fact `xml:"property"`
+	}
+	junitOutcome struct {
+		Message string `xml:"message,attr"`
+		Type    string `xml:"type,attr,omitempty"`
+		Text    string `xml:",chardata"`
+	}
+)
+
+func WriteJUnit(w io.Writer, s JUnitSuite) error {
+	if _, err := io.WriteString(w, xml.Header); err != nil {
+		return err
+	}
+	enc := xml.NewEncoder(w)
+	enc.Indent("", "  ")
+	if err := enc.Encode(JUnitSuites{Suite: s}); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, "\n")
+	return err
+}
+
+// Add adds a case. Some servers show only one of several cases with the same class and name, so the
+// others get a number.
+func (s *JUnitSuite) Add(c JUnitCase) {
+	c.Time = cmp.Or(c.Time, "0.000")
+	name, same := c.Name, 1
+	for slices.ContainsFunc(s.Cases, func(o JUnitCase) bool {
+		return o.Class == c.Class && o.Name == c.Name
+	}) {
+		same++
+		c.Name = fmt.Sprintf("%s, %d", name, same)
+	}
+	s.Tests++
+	switch {
+	case c.Failure != nil:
+		s.Failures++
+	case c.Error != nil:
+		s.Errors++
+	case c.Skipped != nil:
+		s.Skipped++
+	}
+	s.Cases = append(s.Cases, c)
+}
+
+// NewCase returns a case with its outcome. Only invalid is a failure, and only known issues and
+// what cannot be told are skipped; everything else is an error, never a pass. Some servers show
+// only the text, others only the message, so both contain it; more is only in the text.
+func NewCase(class, name string, o Outcome, kind, message, more string) JUnitCase {
+	c, message := JUnitCase{Class: class, Name: name}, cmp.Or(message, kind)
+	out := &junitOutcome{Message: message, Type: kind, Text: message + more}
+	switch o {
+	case RunValid:
+	case RunInvalid:
+		c.Failure = out
+	case RunKnown:
+		c.Skipped = out
+	default:
+		c.Error = out
+	}
+	return c
+}
+
+// TextCase returns a case whose text is shown even if it is valid.
+func TextCase(class, name string, o Outcome, kind, text string) JUnitCase {
+	c := NewCase(class, name, o, kind, text, "")
+	if o == RunValid {
+		c.Out = text
+	}
+	return c
+}
+
+// Case is a result for [WriteCases].
+type Case struct {
+	Name    string
+	Outcome Outcome
+	// Text describes the result.
+	Text string
+}
+
+// WriteCases writes results other than runs and suites as JUnit XML. Outcomes other than valid and
+// invalid are errors.
+func WriteCases(w io.Writer, name string, cases []Case) error {
+	s := JUnitSuite{Name: name, Time: Clock(0)}
+	for _, c := range cases {
+		s.Add(TextCase(strings.ReplaceAll(name, " ", "."), c.Name, c.Outcome, c.Outcome.String(),
+			c.Text))
+	}
+	return WriteJUnit(w, s)
+}

@@ -1,0 +1,113 @@
+package render
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+)
+
+// Table is a table for terminals, pages and Markdown. The first cell of a row is its name; columns
+// of numbers are aligned to the right.
+type Table struct {
+	Head []string
+	Rows [][]string
+	// Below writes the last column of a text below the rows, without its heading. It is for remarks,
+	// which may be long or empty. Successive rows with the same remark share it.
+	Below bool
+}
+
+// AddRow adds a row. Durations get a suitable unit.
+func AddRow(t *Table, cells ...any) {
+	var row []string
+	for _, c := range cells {
+		if d, ok := c.(time.Duration); ok {
+			c = Human(d)
+		}
+		row = append(row, fmt.Sprint(c))
+	}
+	t.Rows = append(t.Rows, row)
+}
+
+// withoutEmpty returns the table without columns that have no content.
+func (t *Table) withoutEmpty() *Table {
+	kept := &Table{Below: t.Below, Rows: make([][]string, len(t.Rows))}
+	for column, name := range t.Head {
+		if !slices.ContainsFunc(t.Rows, func(row []string) bool { return row[column] != "" }) {
+			kept.Below = kept.Below && column < len(t.Head)-1
+			continue
+		}
+		kept.Head = append(kept.Head, name)
+		for i, row := range t.Rows {
+			kept.Rows[i] = append(kept.Rows[i], row[column])
+		}
+	}
+	return kept
+}
+
+// numeric reports whether all cells of a column are numbers, with or without a unit.
+func (t *Table) numeric(column int) bool {
+	return column > 0 && !slices.ContainsFunc(t.Rows, func(row []string) bool {
+		first, _ := utf8.DecodeRuneInString(row[column])
+		return row[column] != "" && !strings.ContainsRune("0123456789+-–", first)
+	})
+}
+
+// Text returns the table as lines of plain ASCII.
+func (t *Table) Text() string {
+	t = t.withoutEmpty()
+	lines := append([][]string{t.Head}, t.Rows...)
+	remark := len(t.Head) // the column of remarks, if there is one
+	if t.Below {
+		remark--
+	}
+	var b strings.Builder
+	wide := make([]int, remark)
+	for i := range wide {
+		for _, cells := range lines {
+			wide[i] = max(wide[i], len(Printable(cells[i])))
+		}
+		if !t.numeric(i) {
+			wide[i] = -wide[i] // fmt aligns these to the left
+		}
+	}
+	for at, cells := range lines {
+		var line []string
+		for i, w := range wide {
+			line = append(line, fmt.Sprintf("%*s", w, Printable(cells[i])))
+		}
+		b.WriteString(strings.TrimRight(strings.Join(line, "  "), " ") + "\n")
+		if !t.Below || at == 0 || cells[remark] == "" {
+			continue
+		}
+		if at+1 == len(lines) || lines[at+1][remark] != cells[remark] {
+			b.WriteString(strings.Repeat(" ", RemarkIndent) + Printable(cells[remark]) + "\n")
+		}
+	}
+	return b.String()
+}
+
+// RemarkIndent is the indentation of remarks below a row, in columns.
+const RemarkIndent = 9
+
+// Markdown returns the table in Markdown.
+func (t *Table) Markdown() string {
+	t = t.withoutEmpty()
+	var b strings.Builder
+	line := func(cells []string) {
+		for _, c := range cells {
+			b.WriteString("| " + Cell(c) + " ")
+		}
+		b.WriteString("|\n")
+	}
+	line(t.Head)
+	for i := range t.Head {
+		b.WriteString(map[bool]string{true: "|--:", false: "|---"}[t.numeric(i)])
+	}
+	b.WriteString("|\n")
+	for _, row := range t.Rows {
+		line(row)
+	}
+	return b.String()
+}

@@ -1,0 +1,184 @@
+package runreport
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+)
+
+// tick is a mark on a time axis.
+type tick struct {
+	At    int64
+	Label string
+}
+
+// ticks returns about six round times between from and to.
+func ticks(from, to time.Duration) []tick {
+	if to <= from {
+		return nil
+	}
+	step := roundUp((to - from) / 7)
+	first := (from + step - 1) / step * step
+	var ts []tick
+	// A tick at the very end has no room for its label. The limit of eight ticks only matters for
+	// times near the largest duration.
+	for at := first; at >= from && at <= to-(to-from)/30 && len(ts) < 8; at += step {
+		label := fmt.Sprintf("%.*f s", decimals(step), at.Seconds())
+		ts = append(ts, tick{micros(at), label})
+	}
+	return ts
+}
+
+// roundUp returns the next of 1, 2, 5, 10, 20 … units.
+func roundUp(d time.Duration) time.Duration {
+	for unit := time.Microsecond; unit <= math.MaxInt64/10; unit *= 10 {
+		for _, n := range []time.Duration{1, 2, 5} {
+			if d <= n*unit {
+				return n * unit
+			}
+		}
+	}
+	return math.MaxInt64
+}
+
+// decimals returns the number of decimals that distinguish multiples of step, in seconds.
+func decimals(step time.Duration) int {
+	n := 0
+	for unit := time.Second; unit > step && n < 6; unit /= 10 {
+		n++
+	}
+	return n
+}
+
+// FaultText describes a fault in a few words.
+func FaultText(f Fault) string {
+	s := f.Name
+	if len(f.Nodes) > 0 {
+		s += " " + strings.Join(f.Nodes, " ")
+	}
+	if f.Outcome != Installed {
+		s += " (" + f.Outcome + ")"
+	}
+	return s
+}
+
+// bar is a period of time, drawn on a time axis.
+type bar struct {
+	A, B       int64
+	Text, Hint string
+	Class      string
+
+	from, to int64 // from A to B and beyond, if it has its text beside it; see labelled
+}
+
+// newBar returns a bar whose hint says what happened in a period.
+func newBar(class, text, what string, from, to time.Duration) bar {
+	a, b := micros(from), micros(to)
+	return bar{A: a, B: b, Text: text, Class: class, from: a, to: b,
+		Hint: fmt.Sprintf("%s from %s s to %s s", what, render.Clock(from), render.Clock(to))}
+}
+
+// letterShare is the width of a letter beside a bar, as a share of the width of a page's time axis.
+const letterShare = 0.0072
+
+// labelled makes room for the text of a bar beside it, to the left if the time axis, which is span
+// wide, ends before the text would.
+func (b bar) labelled(span time.Duration) bar {
+	wide := int64(float64(len(b.Text)+1) * letterShare * float64(micros(span)))
+	b.from, b.to = b.A, max(b.B, b.A+wide)
+	if b.to > micros(span) {
+		b.from, b.to = min(b.A, b.B-wide), b.B
+		b.Class += " late"
+	}
+	return b
+}
+
+func faultBar(f Fault) bar {
+	b := newBar("fault", FaultText(f), FaultText(f)+",", f.From, f.To)
+	if f.Outcome == Indeterminate {
+		b.Class += " vague"
+	}
+	if f.Target != "" {
+		b.Hint += ", aimed at: " + f.Target
+	}
+	if !f.Healed {
+		b.Hint += ", not healed"
+	}
+	if f.Reason != "" {
+		b.Hint += "; " + f.Reason
+	}
+	return b
+}
+
+// pack distributes bars over as few rows as possible, without overlaps.
+func pack(bars []bar) (rows [][]bar) {
+	for _, b := range bars {
+		i := slices.IndexFunc(rows, func(row []bar) bool { return row[len(row)-1].to <= b.from })
+		if i < 0 {
+			i = len(rows)
+			rows = append(rows, nil)
+		}
+		rows[i] = append(rows[i], b)
+	}
+	return rows
+}
+
+// nodeLane shows the states of one node over the whole run: when it was leader, and when and why it
+// could not serve.
+type nodeLane struct {
+	Node   string
+	Leads  []bar
+	States []bar
+}
+
+func nodeLanes(r *Report, t *timeline.Timeline) (lanes []nodeLane) {
+	for _, n := range t.Nodes {
+		l := nodeLane{Node: n}
+		for _, x := range r.Leaders {
+			if x.Node == n {
+				l.Leads = append(l.Leads, leaderBar(x, fmt.Sprint("t", x.Term)))
+			}
+		}
+		for _, s := range t.States(n) {
+			if s.State != timeline.Serving && len(l.States) < pageFaults {
+				l.States = append(l.States, stateBar(t, n, s))
+			}
+		}
+		lanes = append(lanes, l)
+	}
+	return lanes
+}
+
+func leaderBar(l Leader, text string) bar {
+	return newBar("leads", text, l.Node+" leads"+InTerm(l.Term)+",", l.From, l.To)
+}
+
+// InTerm returns " in term 3", or nothing for a store that does not report its term.
+func InTerm(term uint64) string {
+	if term == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" in term %d", term)
+}
+
+// stateBar draws a period in which a node was in one state. Its class names the cause.
+func stateBar(t *timeline.Timeline, node string, s timeline.Span) bar {
+	state := s.State.String()
+	b := newBar("itself", state, node+": "+state, s.From, s.To)
+	if len(s.Peers) > 0 {
+		b.Hint += ", unreachable from " + strings.Join(s.Peers, " ")
+	}
+	switch {
+	case s.Cause >= 0:
+		b.Class = "fault"
+		b.Hint += ", caused by " + t.Faults[s.Cause].Name
+	case s.Cause == timeline.Raftcheck:
+		b.Class = "raftcheck"
+	}
+	return b
+}

@@ -1,0 +1,213 @@
+package runreport
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+// Size of a chart's drawing. It is stretched to the width of the page, so only the ratio of the
+// coordinates matters.
+const (
+	chartWide = 1000.0
+	chartHigh = 200.0
+)
+
+// charts shows latency, throughput and errors over the time of the run.
+type charts struct {
+	// P50 to Max, and Ok to Info, are SVG paths.
+	P50, P95, P99, Max string
+	Ok, Fail, Info     string
+	Latency, Rate      []yTick
+	Bands              []band
+	Use                []useChart // what the nodes used of the machine
+	// Data contains the values that are shown for the position of the pointer.
+	Data chartData
+}
+
+// yTick is a mark on a vertical axis; At is its distance from the top, in percent.
+type yTick struct {
+	At    float64
+	Label string
+}
+
+// band is a fault in the background of a chart.
+type band struct {
+	bar
+	X, Wide float64
+}
+
+// chartData is the series as the script of the page reads it: the width of a bucket in
+// microseconds, and for each bucket ok, fail, info, p50, p95, p99 and max, the last four in
+// microseconds.
+type chartData struct {
+	Width   int64      `json:"width"`
+	Buckets [][7]int64 `json:"buckets"`
+	Use     *useData   `json:"use,omitempty"`
+}
+
+// newCharts draws the charts. It returns nil if there is no data.
+func newCharts(r *Report) *charts {
+	s, end := r.series, r.Figures.Duration
+	if len(s.buckets) == 0 || r.Figures.Total.All() == 0 {
+		return nil
+	}
+	c := &charts{Data: chartData{Width: micros(s.width), Buckets: [][7]int64{}}}
+	for _, b := range s.buckets {
+		c.Data.Buckets = append(c.Data.Buckets, [7]int64{int64(b.Ok), int64(b.Fail), int64(b.Info),
+			micros(b.P50), micros(b.P95), micros(b.P99), micros(b.Max)})
+	}
+	x := func(d time.Duration) float64 { return chartWide * float64(d) / float64(end) }
+	for _, f := range r.Faults[:min(len(r.Faults), pageFaults)] {
+		if f.Outcome != Skipped {
+			c.Bands = append(c.Bands, band{faultBar(f), x(f.From), max(x(f.To)-x(f.From), 1)})
+		}
+	}
+	c.latency(s, x)
+	c.rate(s, x, end)
+	if len(r.Usage) > 0 {
+		var use useData
+		c.Use, use = newUseCharts(r.Usage, end, x)
+		c.Data.Use = &use
+	}
+	return c
+}
+
+// latency draws the quantiles on a logarithmic axis, since a fault can multiply them by a thousand.
+func (c *charts) latency(s series, x func(time.Duration) float64) {
+	lo, hi := time.Duration(math.MaxInt64), time.Duration(0)
+	for _, b := range s.buckets {
+		if b.Max > 0 {
+			lo, hi = min(lo, max(b.P50, time.Microsecond)), max(hi, b.Max)
+		}
+	}
+	if hi == 0 {
+		return
+	}
+	from, to := math.Floor(log10(lo)), math.Ceil(log10(hi))
+	to = max(to, from+1)
+	y := func(d time.Duration) float64 {
+		return chartHigh * (1 - (log10(max(d, 1))-from)/(to-from))
+	}
+	for e := from; e <= to; e++ {
+		d := time.Duration(math.Round(math.Pow(10, e)))
+		c.Latency = append(c.Latency, yTick{percent(y(d)), short(d)})
+	}
+	draw := func(get func(Count) time.Duration) string {
+		var p strings.Builder
+		pen := false
+		for i, b := range s.buckets {
+			if b.Ok == 0 {
+				pen = false
+				continue
+			}
+			mid := x(time.Duration(i)*s.width + s.width/2)
+			if !pen {
+				// A single point would be invisible, so every line starts with a short stroke.
+				fmt.Fprintf(&p, "M%.1f %.1f", mid-1, y(get(b)))
+				pen = true
+			}
+			fmt.Fprintf(&p, "L%.1f %.1f", mid, y(get(b)))
+		}
+		return p.String()
+	}
+	c.P50 = draw(func(b Count) time.Duration { return b.P50 })
+	c.P95 = draw(func(b Count) time.Duration { return b.P95 })
+	c.P99 = draw(func(b Count) time.Duration { return b.P99 })
+	c.Max = draw(func(b Count) time.Duration { return b.Max })
+}
+
+func log10(d time.Duration) float64 { return math.Log10(float64(d)) }
+
+// short formats a power of ten of a nanosecond.
+func short(d time.Duration) string {
+	switch {
+	case d >= time.Second:
+		return fmt.Sprintf("%g s", d.Seconds())
+	case d >= time.Millisecond:
+		return fmt.Sprintf("%g ms", float64(d)/1e6)
+	}
+	return fmt.Sprintf("%g us", float64(d)/1e3)
+}
+
+// rate draws how many operations a second ended, with ok, fail and info stacked.
+func (c *charts) rate(s series, x func(time.Duration) float64, end time.Duration) {
+	most := 0
+	for _, b := range s.buckets {
+		most = max(most, b.All())
+	}
+	perSecond := func(n int) float64 { return float64(n) / s.width.Seconds() }
+	top := niceTop(perSecond(most))
+	y := func(n int) float64 { return chartHigh * (1 - perSecond(n)/top) }
+	for i := range 5 {
+		v := top * float64(i) / 4
+		c.Rate = append(c.Rate, yTick{percent(chartHigh * (1 - v/top)), fmt.Sprintf("%.0f/s", v)})
+	}
+	var ok, fail, info strings.Builder
+	for i, b := range s.buckets {
+		a := x(time.Duration(i) * s.width)
+		z := x(min(time.Duration(i+1)*s.width, end))
+		box(&ok, a, z, chartHigh, y(b.Ok))
+		box(&info, a, z, y(b.Ok), y(b.Ok+b.Info))
+		box(&fail, a, z, y(b.Ok+b.Info), y(b.Ok+b.Info+b.Fail))
+	}
+	c.Ok, c.Fail, c.Info = ok.String(), fail.String(), info.String()
+}
+
+// box adds a rectangle to a path, unless its height is zero.
+func box(p *strings.Builder, a, z, base, top float64) {
+	if base-top < 0.05 {
+		return
+	}
+	fmt.Fprintf(p, "M%.1f %.1fV%.1fH%.1fV%.1fZ", a, base, top, z, base)
+}
+
+// niceTop returns the next round number that can be divided by four, for the marks of an axis.
+func niceTop(v float64) float64 {
+	for unit := 1.0; ; unit *= 10 {
+		for _, n := range []float64{4, 8, 12, 20, 32} {
+			if v <= n*unit {
+				return n * unit
+			}
+		}
+	}
+}
+
+func percent(y float64) float64 { return math.Round(y/chartHigh*1000) / 10 }
+
+// buckets is the maximum number of buckets in a chart. It bounds the size of the page for runs of
+// any length.
+const buckets = 160
+
+// series has the operations of a run, in buckets of equal time: those that ended in each.
+type series struct {
+	width   time.Duration
+	buckets []Count
+}
+
+// newSeries covers the time from 0 to the end of the history.
+func newSeries(h *history.History, calls []history.Call) series {
+	end := h.Ops.End()
+	s := series{width: bucketWidth(end)}
+	if end == 0 {
+		return s
+	}
+	ended := make([]tally, int((end-1)/s.width)+1)
+	for _, c := range calls {
+		if c.Done >= 0 {
+			ended[min(int(max(h.Ended(&c), 0)/s.width), len(ended)-1)].add(&c)
+		}
+	}
+	for i := range ended {
+		s.buckets = append(s.buckets, ended[i].count(""))
+	}
+	return s
+}
+
+// bucketWidth returns the smallest round width that needs at most the number of buckets.
+func bucketWidth(end time.Duration) time.Duration {
+	return roundUp(max(end/buckets+1, 10*time.Millisecond))
+}

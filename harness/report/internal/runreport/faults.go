@@ -1,0 +1,159 @@
+package runreport
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+)
+
+// Outcomes of a fault.
+const (
+	Installed     = "installed"
+	Skipped       = "skipped"
+	Indeterminate = "indeterminate"
+)
+
+// Fault is a fault of the run, with its nodes and its time.
+type Fault struct {
+	// Name is the name of the fault, Target the role that it was aimed at, Nodes the nodes that it
+	// hit.
+	Name   string   `json:"fault"`
+	Target string   `json:"target,omitempty"`
+	Nodes  []string `json:"nodes"`
+	// Event is the event at which it began, if it waited for one.
+	Event string `json:"event,omitempty"`
+	// Outcome is installed, skipped or indeterminate. Reason explains the latter two.
+	Outcome string `json:"outcome"`
+	Reason  string `json:"reason,omitempty"`
+	// From is the start of the injection, To the time at which the heal was confirmed, or the end of
+	// the history if Healed is false.
+	From   time.Duration `json:"from_ns"`
+	To     time.Duration `json:"to_ns"`
+	Healed bool          `json:"healed"`
+	// HealFailed says why it could not be healed, or not at the first attempt.
+	HealFailed string `json:"heal_failed,omitempty"`
+	// Op is the index in the history of the line that reports the outcome.
+	Op int64 `json:"op"`
+}
+
+// overtime returns how long a run went on after its time limit because faults began only then.
+func overtime(h *history.History, faults []Fault, limit time.Duration) time.Duration {
+	began, ended := timeline.Phase(h, "work"), timeline.Phase(h, "heal")
+	late := func(f Fault) bool { return f.From-began > limit }
+	if limit == 0 || ended == history.Never || !slices.ContainsFunc(faults, late) {
+		return 0
+	}
+	return ended - began - limit
+}
+
+// FaultCount counts the outcomes of the faults with one name.
+type FaultCount struct {
+	Name          string `json:"fault"`
+	Installed     int    `json:"installed"`
+	Skipped       int    `json:"skipped"`
+	Indeterminate int    `json:"indeterminate"`
+	// Total is how long faults with this name were in force; overlaps count twice.
+	Total time.Duration `json:"total_ns"`
+}
+
+func countFaults(fs []Fault) []FaultCount {
+	counts := []FaultCount{}
+	for _, f := range fs {
+		c := render.Entry(&counts, FaultCount{Name: f.Name}, func(c FaultCount) bool {
+			return c.Name == f.Name
+		})
+		switch f.Outcome {
+		case Installed:
+			c.Installed++
+			c.Total += f.To - f.From
+		case Skipped:
+			c.Skipped++
+		default:
+			c.Indeterminate++
+			c.Total += f.To - f.From
+		}
+	}
+	slices.SortFunc(counts, func(a, b FaultCount) int { return strings.Compare(a.Name, b.Name) })
+	return counts
+}
+
+// faultValue is the value that the nemesis records in the history; see its Value.
+type faultValue struct {
+	Step    int      `json:"step"`
+	Action  string   `json:"action"`
+	Target  string   `json:"target"`
+	Outcome string   `json:"outcome"`
+	Reason  string   `json:"reason"`
+	Nodes   []string `json:"nodes"`
+	// Evidence has another form for each fault.
+	Evidence json.RawMessage `json:"evidence"`
+}
+
+// event returns the event at which the fault began, or "".
+func (v faultValue) event() string {
+	var e struct{ Event string }
+	_ = json.Unmarshal(v.Evidence, &e) // evidence of another form names none
+	return e.Event
+}
+
+// healAll is the name of the operation with which the nemesis heals all faults.
+const healAll = "heal"
+
+// Faults pairs injections with their heals, in order of injection. An injection without an outcome
+// is indeterminate, and a fault that was never healed lasts until the end of the history.
+func Faults(h *history.History) []Fault {
+	var fs []Fault
+	steps := map[int]int{} // position in fs of each step
+	for op := range h.Ops.Others() {
+		var v faultValue
+		if op.Process != history.Nemesis || len(op.Value) > 0 && json.Unmarshal(op.Value, &v) != nil {
+			continue
+		}
+		if h.Header.Imported && v.Action == "" {
+			continue // the nemesis of another tool does not say whether a fault begins or ends
+		}
+		at, known := steps[v.Step]
+		ends := op.Type != history.Invoke
+		if op.F == healAll || v.Action == "heal" {
+			for i := range fs {
+				if ends && (op.F == healAll || known && i == at) {
+					fs[i].heal(v, op.Time)
+				}
+			}
+			continue
+		}
+		if !ends || !known { // a part of a history may have only the outcome
+			at = len(fs)
+			steps[v.Step] = at
+			fs = append(fs, Fault{
+				Name: op.F, Target: v.Target, Nodes: []string{}, Outcome: Indeterminate,
+				Reason: "the history does not tell", From: op.Time, To: h.Ops.End(), Op: op.Index,
+			})
+		}
+		if f := &fs[at]; ends {
+			f.Outcome, f.Reason = cmp.Or(v.Outcome, Indeterminate), cmp.Or(v.Reason, op.Error)
+			f.Nodes, f.Event, f.Op = nonNil(v.Nodes), v.event(), op.Index
+			if f.Outcome == Skipped {
+				f.To = op.Time
+			}
+		}
+	}
+	return fs
+}
+
+// heal records that f was healed, or why not.
+func (f *Fault) heal(v faultValue, at time.Duration) {
+	switch {
+	case f.Healed || f.Outcome == Skipped:
+	case v.Outcome == "healed":
+		f.Healed, f.To = true, at
+	case v.Reason != "":
+		f.HealFailed = v.Reason
+	}
+}

@@ -1,0 +1,164 @@
+package runreport
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/harness/stats"
+)
+
+// Figures are the statistics of a history.
+type Figures struct {
+	// Times is not empty if the times of the history show only the order of operations; see
+	// [history.Header]. Then there are no latencies, no rate and no time without a success.
+	Times string `json:"times,omitempty"`
+	// Duration is the time from the start of the run to the last entry of the history.
+	Duration time.Duration `json:"duration_ns"`
+	// Total counts all client operations, Functions those of each function, sorted by name.
+	Total     Count   `json:"total"`
+	Functions []Count `json:"functions"`
+	// Errors counts the most frequent errors of client operations.
+	Errors []ErrorCount `json:"errors,omitempty"`
+	// Rate is the number of operations a second that ended in ok, from the first invocation to the
+	// last completion.
+	Rate float64 `json:"ok_per_s"`
+	// Unavailable is the longest time in which operations were pending and none succeeded.
+	Unavailable Span `json:"unavailable"`
+	// Faults counts the faults by name. Terms and LeaderChanges count the elections that were
+	// observed.
+	Faults        []FaultCount `json:"faults"`
+	Terms         int          `json:"terms"`
+	LeaderChanges int          `json:"leader_changes"`
+}
+
+// Count counts the outcomes of a function's operations, and has the latency of the successful ones.
+type Count struct {
+	Function string `json:"function,omitempty"`
+	Ok       int    `json:"ok"`
+	Fail     int    `json:"fail"`
+	Info     int    `json:"info"`
+	// The quantiles are of the latency of successful operations; zero if there are none.
+	P50 time.Duration `json:"p50_ns"`
+	P95 time.Duration `json:"p95_ns"`
+	P99 time.Duration `json:"p99_ns"`
+	Max time.Duration `json:"max_ns"`
+}
+
+// All returns the number of operations.
+func (c Count) All() int { return c.Ok + c.Fail + c.Info }
+
+// Span is a period of the run.
+type Span = timeline.Stretch
+
+// Leader is a period in which a node was leader.
+type Leader = timeline.Reign
+
+// OverallFacts returns the figures of the whole run as people read them.
+func OverallFacts(f *Figures) []render.Fact {
+	if f.Times != "" {
+		return nil
+	}
+	outage := render.Human(f.Unavailable.Length())
+	if f.Unavailable.Length() > 0 {
+		outage += ", from " + render.Clock(f.Unavailable.From) + " s"
+	}
+	return []render.Fact{{"throughput", fmt.Sprint(f.Rate) + " ok a second"},
+		{"longest time without a success", outage}, {"terms with a leader seen", fmt.Sprint(f.Terms)},
+		{"whole run", render.Human(f.Duration)}}
+}
+
+func figures(h *history.History, calls []history.Call, fs []Fault) Figures {
+	f := Figures{Duration: h.Ops.End(), Functions: []Count{}, Faults: countFaults(fs),
+		Times: h.Header.Times}
+	var total tally
+	functions := map[string]*tally{}
+	for _, c := range calls {
+		name := h.Invocation(&c).F
+		if functions[name] == nil {
+			functions[name] = &tally{}
+		}
+		functions[name].add(&c)
+		total.add(&c)
+	}
+	for _, name := range render.SortedKeys(functions) {
+		if f.Times != "" {
+			functions[name].took, total.took = nil, nil
+		}
+		f.Functions = append(f.Functions, functions[name].count(name))
+	}
+	f.Total = total.count("")
+	if f.Times == "" {
+		f.Rate = okRate(h, calls, f.Total.Ok)
+		f.Unavailable = unavailable(h, calls)
+	}
+	return f
+}
+
+// CountOutcome adds an operation with that outcome to c.
+func CountOutcome(c *Count, outcome history.Type) {
+	switch outcome {
+	case history.Ok:
+		c.Ok++
+	case history.Fail:
+		c.Fail++
+	default:
+		c.Info++
+	}
+}
+
+// tally counts operations, and has the latencies of the successful ones.
+type tally struct {
+	Count
+	took []time.Duration
+}
+
+func (t *tally) add(c *history.Call) {
+	CountOutcome(&t.Count, c.Outcome)
+	if c.Outcome == history.Ok {
+		t.took = append(t.took, c.To-c.From)
+	}
+}
+
+// count returns the result for a function.
+func (t *tally) count(function string) Count {
+	slices.Sort(t.took)
+	q := func(share float64) time.Duration { return stats.Quantile(t.took, share) }
+	return Count{function, t.Ok, t.Fail, t.Info, q(0.50), q(0.95), q(0.99), q(1)}
+}
+
+func okRate(h *history.History, calls []history.Call, ok int) float64 {
+	if len(calls) == 0 {
+		return 0
+	}
+	from, to := calls[0].From, time.Duration(0)
+	for _, c := range calls {
+		from = min(from, c.From)
+		if c.Done >= 0 {
+			to = max(to, h.Ended(&c))
+		}
+	}
+	if to <= from {
+		return 0
+	}
+	return math.Round(float64(ok)/(to-from).Seconds()*100) / 100
+}
+
+// unavailable returns the longest period without a success while there was demand. It starts with
+// the last success or, if no operation was pending then, with the next invocation. It ends with the
+// next success, or with the end of the last operation.
+func unavailable(h *history.History, calls []history.Call) (longest Span) {
+	of := func(c *history.Call) (Span, bool) {
+		return Span{From: c.From, To: until(h, c)}, c.Outcome == history.Ok
+	}
+	for _, s := range timeline.Outages(calls, of, []Span{{To: history.Never}}, history.Never) {
+		if s.Length() > longest.Length() {
+			longest = s
+		}
+	}
+	return longest
+}

@@ -1,0 +1,48 @@
+package runreport
+
+import (
+	"crypto/sha256"
+	_ "embed"
+	"encoding/base64"
+	"html/template"
+	"io"
+	"path"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+)
+
+// The parts of the page. Only they are inserted without escaping.
+var (
+	//go:embed page.html
+	pageHTML string
+	//go:embed page.js
+	pageJS string
+)
+
+// WriteHTML writes the report as one self-contained page: it loads no other file, from disk or
+// network. Everything that comes from the run is escaped, and the policy of the page forbids all
+// scripts but its own.
+func (r *Report) WriteHTML(w io.Writer) error {
+	return render.RenderPage(w, template.FuncMap{
+		"sentences": sentences, "name": name, "details": details, "explained": Explained,
+		"facts": Facts, "headline": VerdictWord, "outcome": OutcomeOf, "about": (*Report).about,
+		"timesNote": (*Figures).timesNote, "overall": OverallFacts, "operations": OperationTable,
+		"used": usageTable, "injected": faultTable, "plan": planText, "hash": scriptHash,
+		"js":  func() template.JS { return template.JS(pageJS) },
+		"pct": func(at float64) float64 { return at * chartHigh / 100 },
+	}, newPage(r), pageHTML)
+}
+
+// scriptHash returns the hash by which the content security policy allows the script of the page.
+func scriptHash() string {
+	sum := sha256.Sum256([]byte(pageJS))
+	return "sha256-" + base64.StdEncoding.EncodeToString(sum[:])
+}
+
+// PageOf returns the link to the page of a run, given the link to its directory.
+func PageOf(link string) string {
+	if link == "" {
+		return ""
+	}
+	return path.Join(link, "report.html")
+}

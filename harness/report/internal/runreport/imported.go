@@ -1,0 +1,36 @@
+package runreport
+
+import "time"
+
+// The history of another tool may lack times, and does not say which faults were in force. The
+// sentences below take the place of what a report would otherwise claim about them.
+
+// timesNote returns a sentence that says what the times in the report mean, or "" if they were
+// measured.
+func (f *Figures) timesNote() string {
+	switch f.Times {
+	case "":
+		return ""
+	case "order":
+		return "The history lacks some or all times, so the seconds in this report show only " +
+			"the order of operations."
+	}
+	return "The unit of the history's times is not known. The seconds in this report show only the " +
+		"order of operations."
+}
+
+// withoutFaults returns the sentence for a report that lists no faults.
+func (r *Report) withoutFaults() string {
+	if r.Imported {
+		return "faults are not known: another tool recorded the history"
+	}
+	return "no faults were injected"
+}
+
+// measuredDuration returns the duration of the history, or 0 if its times show only an order.
+func (f *Figures) measuredDuration() time.Duration {
+	if f.Times != "" {
+		return 0
+	}
+	return f.Duration
+}

@@ -1,0 +1,52 @@
+package runreport
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+)
+
+// WriteJUnit writes the property table for a build server, with one test case for each promise.
+// Unknown results and failures of the harness are errors, never passes. The last case is the
+// overall verdict, so that a run without any row cannot look successful either.
+//
+// The class of the cases is the same each night, and another one for other settings: one job may
+// make several runs.
+func (r *Report) WriteJUnit(w io.Writer) error {
+	s := render.JUnitSuite{
+		Name: "raftcheck." + cmp.Or(r.Run.Workload, "run") + render.Prefixed(".", r.Run.System) +
+			render.Prefixed(".", r.Run.Test), Time: render.Clock(r.Figures.measuredDuration()),
+		Properties: render.WithValues([]render.Fact{
+			{"seed", fmt.Sprint(r.Run.Seed)}, {"run", r.Run.ID}, {"system", r.Run.System},
+			{"faults", strings.Join(r.Run.Faults, ",")}, {"image", r.Run.Image}, {"repeat", r.Run.Repeat},
+		}),
+	}
+	if !r.Run.Started.IsZero() {
+		s.Timestamp = r.Run.Started.UTC().Format("2006-01-02T15:04:05")
+	}
+	for _, res := range r.Properties {
+		outcome, kind := render.Outcome(res.Validity.String()), res.Validity.String()
+		if res.Validity == check.NotObservable {
+			outcome = render.RunKnown
+		}
+		found := "\n"
+		for _, f := range res.Findings {
+			found += f.Headline() + ": " + f.Text + "\n"
+		}
+		c := render.NewCase(s.Name, cmp.Or(res.Property, res.Checker), outcome, kind, res.Reason, found)
+		c.Out = res.Summary
+		s.Add(c)
+	}
+	o := OutcomeOf(r)
+	c := render.NewCase(s.Name, "verdict", o, string(o), r.Why, "")
+	if o == render.RunFailed {
+		c = render.NewCase(s.Name, "verdict", o, "harness", r.Failure, "")
+	}
+	c.Out = r.Run.Repeat
+	s.Add(c)
+	return render.WriteJUnit(w, s)
+}

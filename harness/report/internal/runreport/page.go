@@ -1,0 +1,156 @@
+package runreport
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+)
+
+// Limits of the page, so that it stays small for long runs. It says what it leaves out, and
+// report.json has everything.
+const (
+	pageFindings = 40
+	pageRefs     = 12
+	pageFaults   = 300
+	pagePlan     = 128 << 10
+)
+
+// page is the data of the template. Times are whole microseconds, so that the style sheet can
+// calculate with them.
+type page struct {
+	*Report
+	Because []string
+
+	Violated []pageRow // broken promises, the nearest to the cause first, each name once
+	Groups   []pageGroup
+	Findings []pageFinding
+	More     int // number of findings that are left out
+	Charts   *charts
+	Nodes    []nodeLane
+	Broken   [][]bar // all faults of the run
+	Marks    []int64 // times of the violations
+	Span     int64   // length of the run in microseconds
+	Ticks    []tick
+	FaultCut int
+	Logs     []nodeLog
+	Pictures []picture
+}
+
+type pageFinding struct {
+	finding
+	ID       string // of the first of its class
+	Refs     []ref
+	MoreRefs int
+	Moment   *pageMoment
+}
+
+// ref is a link to an operation; Href is empty if the page does not show it.
+type ref struct {
+	Index int64
+	Href  string
+}
+
+func newPage(r *Report) *page {
+	p := &page{
+		Report: r, Because: VerdictReasons(r), Span: max(micros(r.Figures.Duration), 1),
+		Ticks: ticks(0, r.Figures.Duration), Charts: newCharts(r), Nodes: r.nodes, Logs: r.logs,
+		Pictures: r.pictures, FaultCut: max(len(r.Faults)-pageFaults, 0),
+	}
+	p.findings(r)
+	p.Groups = p.groups()
+	if OutcomeOf(r) == render.RunInvalid {
+		p.Because = p.Because[:min(len(p.Because), 1)] // the groups have the others
+		for _, row := range p.rows(byCause(r.Properties), check.Invalid) {
+			render.Entry(&p.Violated, row, func(o pageRow) bool {
+				return name(o.Result) == name(row.Result)
+			})
+		}
+	}
+	for i := range r.Moments {
+		from, to := r.Moments[i].Evidence()
+		p.Marks = append(p.Marks, micros((from+to)/2))
+	}
+	var bars []bar
+	for _, f := range p.ShownFaults() {
+		if f.Outcome != Skipped {
+			bars = append(bars, faultBar(f).labelled(r.Figures.Duration))
+		}
+	}
+	p.Broken = pack(bars)
+	return p
+}
+
+// ShownFaults returns the faults that the page lists.
+func (p *page) ShownFaults() []Fault { return p.Faults[:min(len(p.Faults), pageFaults)] }
+
+func (p *page) findings(r *Report) {
+	fs := r.findings()
+	p.More = max(len(fs)-pageFindings, 0)
+	for i, f := range fs[:min(len(fs), pageFindings)] {
+		pf := pageFinding{finding: f, MoreRefs: max(len(f.Ops)-pageRefs, 0)}
+		if f.nth == 0 {
+			pf.ID = anchor(f.checker, f.Class)
+		}
+		if m := r.momentOf(f); m != nil {
+			pf.Moment = newPageMoment(r, m, fmt.Sprintf("m%d", i))
+		}
+		for _, op := range f.Ops[:min(len(f.Ops), pageRefs)] {
+			pf.Refs = append(pf.Refs, ref{op, pf.Moment.href(op)})
+		}
+		p.Findings = append(p.Findings, pf)
+	}
+}
+
+// href returns the link to the bar of the operation that starts or ends at index, or "".
+func (p *pageMoment) href(index int64) string {
+	if p == nil {
+		return ""
+	}
+	for _, c := range p.Calls {
+		if c.Index == index || c.Done == index {
+			return fmt.Sprintf("#%s-op-%d", p.ID, c.Index)
+		}
+	}
+	return ""
+}
+
+func planText(plan json.RawMessage) string {
+	if len(plan) == 0 || len(plan) > pagePlan {
+		return ""
+	}
+	var b bytes.Buffer
+	if json.Indent(&b, plan, "", "  ") != nil {
+		return string(plan)
+	}
+	return b.String()
+}
+
+func Facts(r *Report) []render.Fact {
+	started, limit := "", ""
+	if !r.Run.Started.IsZero() {
+		started = r.Run.Started.UTC().Format("2006-01-02 15:04:05 UTC")
+	}
+	if r.Run.TimeLimit > 0 {
+		limit = render.Human(r.Run.TimeLimit)
+	}
+	all := []render.Fact{
+		{"run", r.Run.ID}, {"started", started}, {"system", r.Run.System},
+		{"build", BuildsOf(r.Run.Builds)}, {"image", r.Run.Image}, {"runtime", r.Run.Runtime},
+		{"workload", r.Run.Workload},
+		{"faults", strings.Join(r.Run.Faults, ", ")}, {"nodes", strings.Join(r.Run.Nodes, ", ")},
+		{"seed", fmt.Sprint(r.Run.Seed)}, {"time limit", limit},
+		{"rate", render.Count(int(r.Run.Rate), "%d operations a second")},
+		{"concurrency", render.Count(r.Run.Concurrency, "%d clients")}, {"directory", r.Run.Dir},
+	}
+	for _, name := range render.SortedKeys(r.Run.Versions) {
+		all = append(all, render.Fact{name, r.Run.Versions[name]})
+	}
+	return render.WithValues(all)
+}
+
+func micros(d time.Duration) int64 { return d.Microseconds() }

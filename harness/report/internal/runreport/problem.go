@@ -1,0 +1,176 @@
+package runreport
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/internal/cause"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+)
+
+// Problem is one way in which a run failed. Two runs of a system have the same problem if checker,
+// class and outcome are equal.
+type Problem struct {
+	// Checker is the checker that reported the promise in Property. Both are empty if the harness
+	// failed.
+	Checker  string `json:"checker,omitempty"`
+	Property string `json:"property,omitempty"`
+	// Class is the class of the findings, or the reason without the parts that differ from run to
+	// run.
+	Class string `json:"class,omitempty"`
+	// Outcome is invalid, unknown or failed.
+	Outcome render.Outcome `json:"outcome"`
+	// Text is the first finding or reason, Time the moment of the run to look at.
+	Text string        `json:"text,omitempty"`
+	Time time.Duration `json:"time_ns,omitempty"`
+	// Evidence is the number of operations that prove it.
+	Evidence int `json:"evidence,omitempty"`
+	// Known names the known issue that explains it.
+	Known string `json:"known,omitempty"`
+
+	together string // the failure that it shows together with other problems of the run, if any
+}
+
+// Failure returns the name of the failure that the problem is a sign of. It depends on neither the
+// checker nor the workload.
+func (p *Problem) Failure() string {
+	switch {
+	case p.together != "":
+		return p.together
+	case p.Outcome != render.RunInvalid || p.Class == "":
+		return ProblemTitle(p)
+	}
+	name, _ := cause.Of(p.Class)
+	return name
+}
+
+// CompareCauses compares two problems by how near they are to the cause. Only findings tell that.
+func CompareCauses(a, b *Problem) int {
+	if a.Outcome != render.RunInvalid || b.Outcome != render.RunInvalid {
+		return 0
+	}
+	return cmp.Compare(Distance(a.Class), Distance(b.Class))
+}
+
+// ProblemLink returns the link to the finding in the page of a run, given the link to its
+// directory.
+func ProblemLink(p *Problem, dir string) string {
+	page := PageOf(dir)
+	if page == "" || p.Outcome != render.RunInvalid {
+		return page
+	}
+	return page + "#" + anchor(p.Checker, p.Class)
+}
+
+// ProblemTitle returns a short name for the problem.
+func ProblemTitle(p *Problem) string {
+	if p.Outcome == render.RunFailed {
+		return "raftcheck failed: " + p.Class
+	}
+	row := check.Result{Checker: p.Checker, Property: p.Property}
+	row.Term = promises[row.Checker].term
+	promise := name(row)
+	if p.Class == "" {
+		return promise
+	}
+	return promise + ": " + p.Class
+}
+
+// ProblemsOf lists everything that led to a verdict other than valid, what is nearest to the cause
+// first.
+func ProblemsOf(r *Report) (all []Problem) {
+	outcome := OutcomeOf(r)
+	switch outcome {
+	case render.RunFailed:
+		return []Problem{FailedBy(r.Failure)}
+	case render.RunValid:
+		return nil
+	}
+	for _, row := range r.Properties {
+		if row.Validity == r.Verdict {
+			all = append(all, rowProblems(row, outcome)...)
+		}
+	}
+	return InOrder(all)
+}
+
+// InOrder sorts the problems of a run: first those that no known issue explains, and the nearest to
+// the cause before others. It names the failure that several show only together.
+func InOrder(all []Problem) []Problem {
+	slices.SortStableFunc(all, func(a, b Problem) int {
+		return cmp.Or(min(len(a.Known), 1)-min(len(b.Known), 1), CompareCauses(&a, &b))
+	})
+	var classes []string
+	for _, p := range all {
+		classes = append(classes, p.Class)
+	}
+	failure, signs := cause.Together(classes)
+	for i := range all {
+		if slices.Contains(signs, all[i].Class) {
+			all[i].together = failure
+		}
+	}
+	return all
+}
+
+// ExplainedBy returns the failure that problem i of a run is an effect of, as far as the others
+// tell: the one that is nearest to the cause.
+func ExplainedBy(all []Problem, i int) string {
+	name := all[i].Failure()
+	for _, p := range all[:i] {
+		if cause.Explains(p.Failure(), name) {
+			return p.Failure()
+		}
+	}
+	return name
+}
+
+// rowProblems returns the problems of one promise: one for each class of findings.
+func rowProblems(row check.Result, outcome render.Outcome) (all []Problem) {
+	for _, f := range row.Findings {
+		class := f.Class
+		if slices.ContainsFunc(all, func(p Problem) bool { return p.Class == class }) {
+			continue
+		}
+		all = append(all, Problem{Checker: row.Checker, Property: row.Property, Class: class,
+			Outcome: outcome, Text: HeadlineOf(f), Time: f.Time, Evidence: len(f.Ops)})
+	}
+	if len(all) == 0 {
+		reason := cmp.Or(row.Reason, row.Summary)
+		all = []Problem{{Checker: row.Checker, Property: row.Property, Class: shape(reason),
+			Outcome: outcome, Text: reason}}
+	}
+	return all
+}
+
+// FailedBy returns the problem of a run in which the harness failed.
+func FailedBy(text string) Problem {
+	return Problem{Class: shape(text), Outcome: render.RunFailed, Text: text}
+}
+
+// shape removes words with digits from a text, since they differ from run to run. The same failure
+// then has the same text on the next night.
+func shape(text string) string {
+	text, _, _ = strings.Cut(strings.TrimSpace(text), "\n")
+	words := strings.Fields(text)
+	for i, w := range words {
+		if strings.ContainsAny(w, "0123456789") {
+			words[i] = "#"
+			if end := w[len(w)-1]; strings.IndexByte(":;,.", end) >= 0 {
+				words[i] += string(end)
+			}
+		}
+	}
+	return render.Cut(strings.Join(words, " "), 120)
+}
+
+// CompareExamples compares two examples of a problem. Examples with fewer operations as proof, and
+// early in the run, are the easiest to understand.
+func CompareExamples(p *Problem, o *Problem) int {
+	const unproven = 1 << 30
+	return cmp.Or(cmp.Compare(cmp.Or(p.Evidence, unproven), cmp.Or(o.Evidence, unproven)),
+		cmp.Compare(p.Time, o.Time))
+}

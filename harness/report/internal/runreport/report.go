@@ -1,0 +1,254 @@
+package runreport
+
+import (
+	"cmp"
+	"encoding/json"
+	"io"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+)
+
+// Schema is the version of report.json. New fields do not change it; it changes when a field is
+// removed or gets another meaning. See docs/REPORT_JSON.md.
+const Schema = 1
+
+// Run describes how a run was made. Empty fields are filled from the header of the history; what is
+// unknown there too is not shown.
+type Run struct {
+	// ID is the name of the run in the store.
+	ID string `json:"id"`
+	// Started is the time at which it started.
+	Started time.Time `json:"started,omitzero"`
+	// System, Workload, Runtime and Faults are the values of the flags with these names.
+	System   string   `json:"system,omitempty"`
+	Workload string   `json:"workload,omitempty"`
+	Runtime  string   `json:"runtime,omitempty"`
+	Faults   []string `json:"faults,omitempty"`
+	// Image is the node image, with its ID if known.
+	Image string `json:"image,omitempty"`
+	// Build names the tested build as the user did: an image, or the file of an executable.
+	Build string `json:"build,omitempty"`
+	// Builds identifies the build that nodes began with, and the one that they were upgraded to.
+	Builds []history.Build `json:"builds,omitempty"`
+	// Nodes are the names of the members.
+	Nodes []string `json:"nodes,omitempty"`
+	// Seed draws the workload's choices and the plan.
+	Seed uint64 `json:"seed"`
+	// Test tells runs with different settings apart, and is the same for the same settings each night.
+	Test string `json:"-"`
+	// TimeLimit is how long clients worked under faults.
+	TimeLimit time.Duration `json:"time_limit_ns,omitempty"`
+	// Rate is the requested number of operations a second; zero if there was no limit.
+	Rate float64 `json:"rate_hz,omitempty"`
+	// Concurrency is the number of clients.
+	Concurrency int `json:"concurrency,omitempty"`
+	// Versions has the versions of "raftcheck", "go", "engine" and "kernel".
+	Versions map[string]string `json:"versions,omitempty"`
+	// Repeat is the command that runs the same plan again; Recheck checks the history again.
+	Repeat  string `json:"repeat,omitempty"`
+	Recheck string `json:"recheck,omitempty"`
+	// Dir is the run directory.
+	Dir string `json:"dir,omitempty"`
+	// Plan is the fault plan that the seed drew, as it was saved.
+	Plan json.RawMessage `json:"plan,omitempty"`
+}
+
+// Input has everything that a report is made from.
+type Input struct {
+	Run     Run
+	History *history.History
+	// Verdict and Why are the overall verdict and its reason; Results are the results of the checkers.
+	Verdict check.Validity
+	Why     string
+	Results []check.Result
+	// Notes say how the history of another tool was read.
+	Notes []string
+	// Interrupted reports that the user ended the run early.
+	Interrupted bool
+	// Failure describes a failure of the harness itself, if there was one. It is neither a pass nor
+	// proof of a fault in the system.
+	Failure string
+	// Dir is the run directory, with the nodes' logs under nodes/; it may be nil.
+	Dir fs.FS
+}
+
+// Report is the content of a report. Its exported fields are report.json.
+type Report struct {
+	Schema int `json:"schema"`
+	// Verdict is the overall verdict, and Why explains it.
+	Verdict check.Validity `json:"verdict"`
+	Why     string         `json:"why,omitempty"`
+	// Failure describes a failure of the harness itself.
+	Failure string `json:"failure,omitempty"`
+	// Interrupted reports that the user ended the run early, Complete that the history has its final
+	// line.
+	Interrupted bool `json:"interrupted"`
+	Complete    bool `json:"complete"`
+	Run         Run  `json:"run"`
+	// Imported reports that another tool recorded the history, so that its faults are not known. Notes
+	// say how it was read, and what of it was not judged.
+	Imported bool     `json:"imported,omitempty"`
+	Notes    []string `json:"notes,omitempty"`
+	// Properties is the property table: one row for each promise.
+	Properties []check.Result `json:"properties"`
+	// Missing lists what the run should have tested and did not.
+	Missing []string `json:"missing,omitempty"`
+	Figures Figures  `json:"figures"`
+	// Faults lists the faults of the run in order of time.
+	Faults []Fault `json:"faults"`
+	// Leaders lists the observed leader of each term.
+	Leaders []Leader `json:"leaders,omitempty"`
+	// Usage is what each node used of the machine, if that was measured.
+	Usage []NodeUsage `json:"usage,omitempty"`
+	// Moments are excerpts of the history around the first violations.
+	Moments []Moment `json:"moments,omitempty"`
+
+	nodes    []nodeLane
+	series   series
+	logs     []nodeLog
+	overtime time.Duration
+	crashes  ErrorCount // of client programs
+
+	pictures []picture
+}
+
+// coverage is the name of the checker whose findings say what was not tested.
+const coverage = "coverage"
+
+// Build makes a report from a run. It does not keep the history.
+func Build(in Input) *Report {
+	h := in.History
+	if h == nil {
+		h = &history.History{}
+	}
+	r := &Report{
+		Schema: Schema, Verdict: in.Verdict, Why: in.Why, Failure: in.Failure,
+		Interrupted: in.Interrupted, Complete: h.Complete, Run: in.Run.fill(h.Header),
+		Properties: []check.Result{}, Imported: h.Header.Imported, Notes: in.Notes,
+	}
+	for _, res := range in.Results {
+		res.Term = cmp.Or(res.Term, promises[res.Checker].term)
+		r.Properties = append(r.Properties, res)
+		for _, f := range res.Findings {
+			if res.Checker == coverage && res.Validity != check.Valid {
+				r.Missing = append(r.Missing, f.Text)
+			}
+		}
+	}
+	r.Run.Builds = withVersions(r.Run.Builds, h)
+	calls, _ := h.Calls() // none if the history is malformed; checkers say what is wrong
+	for len(calls) > 0 && h.Invocation(&calls[0]).Process == history.Initial {
+		calls = calls[1:] // it never happened
+	}
+	r.Faults = nonNil(Faults(h))
+	r.overtime = overtime(h, r.Faults, r.Run.TimeLimit)
+	nodes := timeline.New(h)
+	r.Leaders = nodes.Reigns
+	r.nodes = nodeLanes(r, nodes)
+	r.Figures = figures(h, calls, r.Faults)
+	r.Figures.Errors, r.crashes = countErrors(h, calls)
+	terms := map[uint64]bool{}
+	for _, l := range r.Leaders {
+		terms[l.Term] = true
+	}
+	r.Figures.Terms, r.Figures.LeaderChanges = len(terms), max(len(terms)-1, 0)
+	for _, f := range r.findings() {
+		if f.broken && len(r.Moments) < momentCount && (len(f.Ops) > 0 || f.Time > 0) {
+			r.Moments = append(r.Moments, moment(h, calls, f))
+		}
+	}
+	if r.Figures.Times == "" {
+		r.series = newSeries(h, calls)
+	}
+	r.logs = readLogs(in.Dir, r.Run.Nodes)
+	addLogs(in.Dir, r.Run, r.Moments)
+	r.pictures = pictures(in.Dir)
+	r.Usage = readUsage(in.Dir)
+	return r
+}
+
+// fill sets empty fields from the header of the history, so that a history without its run
+// directory is described as well as possible.
+func (run Run) fill(h history.Header) Run {
+	run.ID = cmp.Or(run.ID, h.Run)
+	run.System = cmp.Or(run.System, h.System)
+	run.Workload = cmp.Or(run.Workload, h.Workload)
+	run.Seed = cmp.Or(run.Seed, h.Seed)
+	if run.Started.IsZero() {
+		run.Started = h.Started
+	}
+	if len(run.Nodes) == 0 {
+		run.Nodes = h.Nodes
+	}
+	if len(run.Faults) == 0 {
+		run.Faults = h.Faults
+	}
+	if len(run.Builds) == 0 {
+		run.Builds = h.Builds
+	}
+	if run.Image == "" && len(h.Images) > 0 {
+		images := slices.Sorted(maps.Values(h.Images))
+		run.Image = strings.Join(slices.Compact(images), ", ")
+	}
+	if len(run.Versions) == 0 && h.Raftcheck != "" {
+		run.Versions = map[string]string{"raftcheck": h.Raftcheck}
+	}
+	return run
+}
+
+// withVersions returns the builds with the versions that nodes reported, if they did: the first one
+// is that of the build that they began with, the last one that of the build that they ended with.
+func withVersions(builds []history.Build, h *history.History) []history.Build {
+	var versions []string
+	for _, o := range timeline.Observed(h, "status", "final_status") {
+		if o.Version != "" {
+			versions = render.AddNew(versions, o.Version)
+		}
+	}
+	if len(versions) == 0 {
+		return builds
+	}
+	builds = slices.Clone(builds)
+	if len(builds) == 0 {
+		builds = make([]history.Build, 1)
+	}
+	builds[0].Version = versions[0]
+	if last := len(builds) - 1; len(versions) > 1 {
+		builds[last].Version = versions[len(versions)-1]
+	}
+	return builds
+}
+
+// BuildsOf describes the tested builds in one line; "" if nothing is known of them.
+func BuildsOf(builds []history.Build) string {
+	var all []string
+	for _, b := range builds {
+		if s := b.String(); s != "" {
+			all = append(all, s)
+		}
+	}
+	return strings.Join(all, "; upgraded to ")
+}
+
+// WriteJSON writes report.json.
+func (r *Report) WriteJSON(w io.Writer) error {
+	enc := json.NewEncoder(w)
+	enc.SetEscapeHTML(false)
+	enc.SetIndent("", "  ")
+	return enc.Encode(r)
+}
+
+func nonNil[T any](s []T) []T {
+	if s == nil {
+		return []T{}
+	}
+	return s
+}

@@ -1,0 +1,281 @@
+package runreport
+
+import (
+	"bufio"
+	"cmp"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+)
+
+// Options control the text format.
+type Options struct {
+	// Color marks verdicts with ANSI colours. The text has the same information without them.
+	Color bool
+	// Brief writes a summary of about ten lines, and the first finding if a promise was broken.
+	Brief bool
+	// Details is the command that shows the whole report, for the end of a summary; it may be empty.
+	Details string
+	// Timeline adds the operations around a violation.
+	Timeline bool
+	// All shows all findings instead of the first few.
+	All bool
+	// Width is the maximum length of a line; 0 means 96. Long values and paths may exceed it.
+	Width int
+}
+
+// textFindings is the number of findings that are shown without [Options.All].
+const textFindings = 3
+
+// Lines use the width of the terminal, within limits. Prose is never wider than defaultWidth, which
+// is easier to read; timelines use the full width.
+const (
+	defaultWidth = 96
+	leastWidth   = 72
+	mostWidth    = 220
+)
+
+// text writes lines. Its writer keeps the first error.
+type text struct {
+	w     *bufio.Writer
+	color bool
+	width int // of a timeline
+	prose int // of prose
+}
+
+// WriteText writes the report for a terminal, as plain ASCII. Control characters in values of the
+// run are escaped.
+func (r *Report) WriteText(w io.Writer, opt Options) error {
+	wide := min(max(cmp.Or(opt.Width, defaultWidth), leastWidth), mostWidth)
+	t := &text{bufio.NewWriter(w), opt.Color, wide, min(wide, defaultWidth)}
+	if opt.Brief {
+		t.summary(r, opt)
+		return t.w.Flush()
+	}
+	t.line(t.paint(OutcomeOf(r), VerdictWord(r)) + "  " + render.Plain(r.about()))
+	t.line("")
+	t.table(r.Properties)
+	if note := r.Figures.timesNote(); note != "" && len(r.findings()) > 0 {
+		t.line("")
+		t.para("  ", note)
+	}
+	t.findings(r, opt)
+	if len(r.Missing) > 0 {
+		t.line("")
+		t.line("  What was not tested")
+	}
+	for _, m := range r.Missing {
+		t.para("    ", "- "+m)
+	}
+	t.figures(r)
+	t.faultReasons(r.Faults)
+	t.section(usageTable(r.Usage))
+	for _, u := range r.Usage {
+		for _, n := range u.Notes {
+			t.para("  ", "! "+u.Node+" "+n)
+		}
+	}
+	t.leaders(r.Leaders)
+	t.end(r)
+	return t.w.Flush()
+}
+
+// line writes one line, which must be plain already. Flush returns the error, if any.
+func (t *text) line(s string) { _, _ = t.w.WriteString(strings.TrimRight(s, " ") + "\n") }
+
+func (t *text) linef(format string, args ...any) { t.line(fmt.Sprintf(format, args...)) }
+
+// para writes s as an indented, wrapped paragraph.
+func (t *text) para(indent, s string) {
+	for _, l := range wrap(render.Plain(s), t.prose-len(indent)) {
+		t.line(indent + l)
+	}
+}
+
+// paint colours s according to a verdict.
+func (t *text) paint(verdict fmt.Stringer, s string) string {
+	if !t.color {
+		return s
+	}
+	class, _ := render.Tone(verdict)
+	colour := map[string]string{"valid": "32", "invalid": "1;31", "unknown": "1;33", "unseen": "2"}
+	return "\x1b[" + colour[class] + "m" + s + "\x1b[0m"
+}
+
+// promiseWidth is the maximum width of the second column, in percent of the line, so that the third
+// one has room.
+const promiseWidth = 46
+
+func (t *text) table(rows []check.Result) {
+	if len(rows) == 0 {
+		t.line("  No promise was judged.")
+		return
+	}
+	rows, unseen := splitNotObservable(rows)
+	wide := len("promise")
+	for _, row := range rows {
+		wide = max(wide, min(len(render.Plain(Explained(row))), t.prose*promiseWidth/100))
+	}
+	t.linef("  %-8s  %-*s  %s", "verdict", wide, "promise", "details")
+	for _, row := range rows {
+		verdict := t.paint(row.Validity, fmt.Sprintf("%-8s", render.Word(row.Validity)))
+		promise := wrap(render.Plain(Explained(row)), wide)
+		text := withoutQuote(details(row))
+		if row.Checker != "" {
+			text += " [" + row.Checker + "]"
+		}
+		judged := wrap(render.Plain(text), t.prose-14-wide)
+		n := max(len(promise), len(judged), 1)
+		promise, judged = append(promise, make([]string, n)...), append(judged, make([]string, n)...)
+		for i := range n {
+			t.linef("  %s  %-*s  %s", verdict, wide, promise[i], judged[i])
+			verdict = strings.Repeat(" ", 8)
+		}
+	}
+	for _, u := range unseen {
+		t.para("  ", "not observable, "+u.Why+": "+render.List(u.Names))
+	}
+}
+
+func (t *text) findings(r *Report, opt Options) {
+	fs := r.findings()
+	shown := min(textFindings, len(fs))
+	if opt.All {
+		shown = len(fs)
+	}
+	for _, f := range fs[:shown] {
+		t.finding(f.Finding)
+		if m := r.momentOf(f); m != nil && opt.Timeline {
+			t.moment(m, r, lineRows)
+		}
+	}
+	if more := len(fs) - shown; more > 0 {
+		t.line("")
+		t.linef("  and %d more", more)
+	}
+}
+
+func (t *text) finding(f check.Finding) {
+	t.line("")
+	t.line("  " + render.Plain(HeadlineOf(f)))
+	for _, s := range sentences(f.Text) {
+		t.para("    ", s)
+	}
+	if len(f.Ops) > 0 && len(f.Source) == 0 { // the file of another tool has lines, not indices
+		var ops []string
+		for _, op := range f.Ops {
+			ops = append(ops, fmt.Sprint(op))
+		}
+		t.para("    ", "operations "+render.Few(ops, 12))
+	}
+	for _, s := range f.Source {
+		t.line("    " + render.Plain(s)) // not wrapped, so that it can be searched for
+	}
+}
+
+// section writes a table of figures, unless it has no rows.
+func (t *text) section(tab render.Table) {
+	if len(tab.Rows) == 0 {
+		return
+	}
+	t.line("")
+	for line := range strings.Lines(tab.Text()) {
+		t.line("  " + strings.TrimSuffix(line, "\n"))
+	}
+}
+
+func (t *text) figures(r *Report) {
+	f := &r.Figures
+	t.section(OperationTable(f))
+	if f.Times == "" {
+		t.linef("  %.1f ok a second; %s in all", f.Rate, render.Human(f.Duration))
+	}
+	if u := f.Unavailable; u.Length() > 0 {
+		t.linef("  longest time without a success: %s, from %s s", render.Human(u.Length()),
+			render.Clock(u.From))
+	}
+	t.section(errorTable(f))
+	if len(f.Faults) == 0 {
+		t.line("  " + r.withoutFaults())
+		return
+	}
+	t.section(faultTable(f))
+}
+
+func (t *text) leaders(ls []Leader) {
+	if len(ls) == 0 {
+		return
+	}
+	var all []string
+	for _, l := range ls {
+		all = append(all, fmt.Sprintf("%s%s from %s s", l.Node, InTerm(l.Term), render.Clock(l.From)))
+	}
+	t.line("")
+	t.para("  ", fmt.Sprintf("leaders seen: %d; %s", len(ls), render.Few(all, 12)))
+}
+
+// faultReasons says why faults did not take effect, and why some could not be healed.
+func (t *text) faultReasons(fs []Fault) {
+	var all []render.Reason
+	for _, f := range fs {
+		not := "not healed"
+		if f.Healed {
+			not += " at first"
+		}
+		for _, why := range []render.Fact{{f.Outcome, f.Reason}, {not, f.HealFailed}} {
+			if why.Value != "" {
+				all = render.ByReason(all, f.Name+" "+why.Name+": "+why.Value, f.Name)
+			}
+		}
+	}
+	const most = 20
+	for _, r := range all[:min(most, len(all))] {
+		if n := len(r.Names); n > 1 {
+			r.Why += fmt.Sprintf(" (%d times)", n)
+		}
+		t.para("  ", r.Why)
+	}
+	if more := len(all) - most; more > 0 {
+		t.linef("  and %d more", more)
+	}
+}
+
+// end writes the verdict and what to do next. They come last, where a user at a terminal looks
+// first.
+func (t *text) end(r *Report) {
+	t.line("")
+	t.fact("build", render.Plain(BuildsOf(r.Run.Builds)))
+	t.fact("rerun", render.Copyable(r.Run.Repeat))
+	t.fact("recheck", render.Copyable(r.Run.Recheck))
+	if r.Run.Dir != "" {
+		t.fact("report", render.Copyable(filepath.Join(r.Run.Dir, "report.html")))
+		for _, p := range r.pictures {
+			t.fact(p.Name, render.Copyable(filepath.Join(r.Run.Dir, p.File)))
+		}
+	}
+	t.limits(r)
+	indent := "  " + t.paint(OutcomeOf(r), VerdictWord(r)) + "  "
+	for _, why := range VerdictReasons(r) {
+		for _, l := range wrap(render.Plain(why), t.prose-len(VerdictWord(r))-4) {
+			t.line(indent + l)
+			indent = strings.Repeat(" ", len(VerdictWord(r))+4)
+		}
+	}
+	if len(VerdictReasons(r)) == 0 {
+		t.line(indent)
+	}
+}
+
+// limits says if the verdict is based on an incomplete run.
+func (t *text) limits(r *Report) {
+	if r.Interrupted {
+		t.line("  The run was interrupted; the verdict is about what was recorded.")
+	}
+	if !r.Complete {
+		t.line("  The history is cut short; operations open at its end may or may not have happened.")
+	}
+}

@@ -1,0 +1,192 @@
+package runreport
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/internal/cause"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+)
+
+// summaryReasons is the number of lines that say why a run is not valid, summaryRows that of
+// operations around the first finding.
+const (
+	summaryReasons = 3
+	summaryRows    = 8
+)
+
+// summary writes the most important results in about a dozen lines. If the run is not valid, it
+// adds the reasons and the first finding.
+func (t *text) summary(r *Report, opt Options) {
+	t.line(t.paint(OutcomeOf(r), VerdictWord(r)) + "  " + render.Plain(r.about()))
+	if VerdictWord(r) != "VALID" {
+		t.reasons(r)
+	}
+	if fs := r.findings(); r.Verdict == check.Invalid && len(fs) > 0 {
+		t.finding(fs[0].Finding)
+		if m := r.momentOf(fs[0]); m != nil {
+			t.moment(m, r, summaryRows)
+		}
+	}
+	t.line("")
+	t.fact("promises", countPromises(r.Properties))
+	t.fact("faults", t.countFaults(r.Figures.Faults)+noTime(r))
+	if r.overtime >= time.Second {
+		t.fact("time", fmt.Sprintf("%d s more than planned, since faults began late",
+			r.overtime/time.Second))
+	}
+	f := &r.Figures
+	t.fact("clients", fmt.Sprintf("%d %s, %.0f ok a second; p50 %s, p99 %s", f.Total.All(),
+		render.Plural(f.Total.All(), "operation"), f.Rate, render.Human(f.Total.P50),
+		render.Human(f.Total.P99)))
+	if c := r.crashes; c.Count > 0 {
+		t.fact("crashes", fmt.Sprintf("the client program ended %d %s: %s", c.Count,
+			render.Plural(c.Count, "time"), render.Plain(c.Example)))
+	}
+	t.fact("outage", r.outage())
+	if VerdictWord(r) != "VALID" {
+		t.fact("build", render.Plain(BuildsOf(r.Run.Builds)))
+		t.fact("rerun", render.Copyable(r.Run.Repeat))
+	}
+	if r.Run.Dir != "" {
+		t.fact("report", render.Copyable(filepath.Join(r.Run.Dir, "report.html")))
+	}
+	t.fact("details", render.Copyable(opt.Details))
+	t.limits(r)
+}
+
+// outage describes the longest time without any success. It returns "" if a checker found an
+// outage, since one function or one node may have been out for much longer while others worked.
+func (r *Report) outage() string {
+	u := r.Figures.Unavailable
+	if u.Length() == 0 || slices.ContainsFunc(r.findings(), func(f finding) bool {
+		failure, _ := cause.Of(f.Class)
+		return failure == "unavailable"
+	}) {
+		return ""
+	}
+	return fmt.Sprintf("%s without a success at the longest, from %s s", render.Human(u.Length()),
+		render.Clock(u.From))
+}
+
+// factIndent is the width of a fact's label, in columns.
+const factIndent = 12
+
+// fact writes a labelled line, unless s is empty.
+func (t *text) fact(label, s string) {
+	if s != "" {
+		t.linef("  %-*s%s", factIndent-2, label, s)
+	}
+}
+
+// reasons says why a run is not valid. Each broken promise gets one line, since the first finding
+// follows.
+func (t *text) reasons(r *Report) {
+	why := VerdictReasons(r)
+	if len(why) > 0 {
+		t.line("")
+	}
+	for _, reason := range why[:min(summaryReasons, len(why))] {
+		lines := wrap(render.Plain(reason), t.prose-len("   ..."))
+		if r.Verdict == check.Invalid && len(lines) > 1 {
+			lines = []string{lines[0] + " ..."}
+		}
+		for _, l := range lines {
+			t.line("  " + l)
+		}
+	}
+	if more := len(why) - summaryReasons; more > 0 {
+		t.linef("  and %d more", more)
+	}
+}
+
+// countPromises counts the promises by verdict, the worst first.
+func countPromises(rows []check.Result) string {
+	words := []struct {
+		validity check.Validity
+		word     string
+	}{
+		{check.Invalid, "BROKEN"}, {check.Unknown, "undecided"}, {check.Valid, "kept"},
+		{check.NotObservable, "not observable"},
+	}
+	var parts []string
+	for _, w := range words {
+		n := 0
+		for _, row := range rows {
+			if row.Validity == w.validity {
+				n++
+			}
+		}
+		if n > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", n, w.word))
+		}
+	}
+	return cmp.Or(strings.Join(parts, ", "), "none was judged")
+}
+
+// countFaults summarizes the faults in one line, the most frequent first. If there are too many
+// kinds for a line, it counts those of a family together.
+func (t *text) countFaults(counts []FaultCount) string {
+	skipped := 0
+	for _, c := range counts {
+		skipped += c.Skipped
+	}
+	end := ""
+	if skipped > 0 {
+		end = fmt.Sprintf("; %d skipped", skipped)
+	}
+	whole := func(name string) string { return name }
+	line := cmp.Or(countInstalled(counts, whole), "none") + end
+	if len(line) <= t.prose-factIndent {
+		return line
+	}
+	families := map[string]int{}
+	for _, c := range counts {
+		family, _, _ := strings.Cut(c.Name, "-")
+		families[family]++
+	}
+	return countInstalled(counts, func(name string) string {
+		if family, _, _ := strings.Cut(name, "-"); families[family] > 1 {
+			return family + "-*"
+		}
+		return name
+	}) + end
+}
+
+// noTime says how many kinds of fault the run should have had and never tried.
+func noTime(r *Report) string {
+	missing := slices.DeleteFunc(slices.Clone(r.Run.Faults), func(name string) bool {
+		return slices.ContainsFunc(r.Figures.Faults, func(c FaultCount) bool { return c.Name == name })
+	})
+	switch len(missing) {
+	case 0:
+		return ""
+	case 1:
+		return "; no time for " + render.Plain(missing[0])
+	}
+	return fmt.Sprintf("; no time for %d kinds", len(missing))
+}
+
+// countInstalled counts the faults that took effect, grouped by the result of name.
+func countInstalled(counts []FaultCount, name func(string) string) string {
+	times := map[string]int{}
+	for _, c := range counts {
+		if n := c.Installed + c.Indeterminate; n > 0 {
+			times[name(c.Name)] += n
+		}
+	}
+	names := render.SortedKeys(times)
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(times[b], times[a]) })
+	for i, name := range names {
+		names[i] = render.Plain(name)
+		if times[name] > 1 {
+			names[i] += fmt.Sprintf(" x%d", times[name])
+		}
+	}
+	return render.List(names)
+}

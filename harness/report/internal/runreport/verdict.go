@@ -1,0 +1,72 @@
+package runreport
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+)
+
+// OutcomeOf returns the outcome of the run. A broken promise counts even if the harness failed.
+func OutcomeOf(r *Report) render.Outcome {
+	switch {
+	case r.Verdict == check.Invalid:
+		return render.RunInvalid
+	case r.Failure != "":
+		return render.RunFailed
+	case r.Verdict == check.Valid:
+		return render.RunValid
+	}
+	return render.RunUnknown
+}
+
+// VerdictWord returns the outcome as the first word of a report.
+func VerdictWord(r *Report) string {
+	if OutcomeOf(r) == render.RunFailed {
+		return "HARNESS FAILURE"
+	}
+	return strings.ToUpper(string(OutcomeOf(r)))
+}
+
+// VerdictReasons returns the reasons of the verdict: a line for each promise that decided it, the
+// nearest to the cause first, or else the overall reason.
+func VerdictReasons(r *Report) []string {
+	switch OutcomeOf(r) {
+	case render.RunFailed:
+		return []string{r.Failure}
+	case render.RunValid:
+		return []string{cmp.Or(r.Why,
+			"Every promise that could be observed was put to the test and kept.")}
+	}
+	var all []string
+	for _, res := range byCause(r.Properties) {
+		if res.Validity == r.Verdict {
+			all = append(all, name(res)+": "+cmp.Or(res.Reason, res.Summary))
+		}
+	}
+	if len(all) == 0 && r.Why != "" {
+		all = append(all, r.Why)
+	}
+	return all
+}
+
+// about describes the run in one line.
+func (r *Report) about() string {
+	if r.Run.Workload == "" && r.Run.System == "" && r.Run.ID != "" {
+		return r.Run.ID // a history of another tool
+	}
+	work := "%d s of work"
+	if len(r.Faults) > 0 {
+		work += " under faults"
+	}
+	parts := []string{
+		strings.TrimSpace(r.Run.Workload + render.Prefixed(" on ", r.Run.System)),
+		render.Count(len(r.Run.Nodes), "%d "+render.Plural(len(r.Run.Nodes), "node")),
+		render.Count(int(r.Run.TimeLimit/time.Second), work), fmt.Sprintf("seed %d", r.Run.Seed),
+	}
+	return render.List(slices.DeleteFunc(parts, func(s string) bool { return s == "" }))
+}

@@ -1,0 +1,52 @@
+package runreport
+
+import "strings"
+
+// wrap breaks s between words into lines of at most width characters. Longer words get a line of
+// their own.
+func wrap(s string, width int) []string {
+	var lines []string
+	line := ""
+	for word := range strings.FieldsSeq(s) {
+		if line != "" && len(line)+1+len(word) > width {
+			lines = append(lines, line)
+			line = ""
+		}
+		if line != "" {
+			line += " "
+		}
+		line += word
+	}
+	if line != "" {
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// sentences splits s into sentences, which are shown on separate lines: a sequence of events is
+// easier to read that way.
+func sentences(s string) (all []string) {
+	for line := range strings.Lines(s) {
+		line = strings.TrimSpace(line)
+		for at := 0; at+2 < len(line); at++ {
+			if strings.HasPrefix(line[at:], ". ") && (line[at+2] < 'a' || line[at+2] > 'z') {
+				all = append(all, line[:at+1])
+				line, at = line[at+2:], 0
+			}
+		}
+		if line != "" {
+			all = append(all, line)
+		}
+	}
+	return all
+}
+
+// withoutQuote removes the lines that a text quotes at its end, and the sentence that introduces
+// them. A narrow column has no room for a log or a stack trace.
+func withoutQuote(s string) string {
+	before, _, quotes := strings.Cut(s, ":\n")
+	if end := strings.LastIndex(before, ". "); quotes && end >= 0 {
+		return before[:end+1]
+	}
+	return s
+}

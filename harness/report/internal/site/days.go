@@ -1,0 +1,48 @@
+package site
+
+import (
+	"path"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/harness/report/internal/suite"
+)
+
+// daysOf returns the runs of a store as if those of each day (UTC) were a suite: the latest day,
+// which remembers the days before it. It returns nil if all runs are of one day.
+func daysOf(runs []siteRun) *suite.Suite {
+	of := map[time.Time][]suite.SuiteRun{}
+	for _, r := range runs {
+		if r.Run.Started.IsZero() {
+			continue
+		}
+		day := r.Run.Started.UTC().Truncate(24 * time.Hour)
+		of[day] = append(of[day], r.row())
+	}
+	if len(of) < 2 {
+		return nil
+	}
+	s := &suite.Suite{}
+	for day, rows := range of {
+		s.Nights = append(s.Nights, suite.NightOf(day, rows))
+	}
+	slices.SortFunc(s.Nights, func(a, b suite.Night) int { return b.Began.Compare(a.Began) })
+	s.Began, s.Nights = s.Nights[0].Began, s.Nights[1:min(len(s.Nights), suite.NightsKept)]
+	s.Runs = of[s.Began]
+	return s
+}
+
+// row returns the run as the row of a suite.
+func (r *siteRun) row() suite.SuiteRun {
+	row := suite.SuiteRun{Name: r.ID, System: r.Run.System, Workload: r.Run.Workload,
+		FaultSet: render.List(r.Run.Faults), Link: path.Join("/run", r.ID)}
+	row.Group = row.System + " " + row.Workload + " " + row.FaultSet
+	row.Outcome = map[string]render.Outcome{"VALID": render.RunValid, "INVALID": render.RunInvalid,
+		"UNKNOWN":         render.RunUnknown,
+		"HARNESS FAILURE": render.RunFailed}[r.Headline]
+	if row.Outcome != render.NotRun {
+		row.Tell(r.Report)
+	}
+	return row
+}

@@ -1,0 +1,74 @@
+package site
+
+import (
+	"errors"
+	"io/fs"
+	"net/http"
+	"path"
+	"strings"
+)
+
+// siteFiles are the files of a run or a suite that the site serves, with their types. The browser
+// runs no scripts in them except in the pages of [sitePolicies].
+var siteFiles = map[string]string{
+	"report.html": "text/html; charset=utf-8",
+	"report.json": "application/json", "verdict.json": "application/json",
+	"config.json": "application/json", "schedule.json": "application/json",
+	"report.txt": "text/plain; charset=utf-8", "junit.xml": "text/plain; charset=utf-8",
+	"raftcheck.log": "text/plain; charset=utf-8", "history.jsonl": "text/plain; charset=utf-8",
+	"violation.svg": "image/svg+xml", "porcupine.html": "text/html; charset=utf-8",
+	"index.html": "text/html; charset=utf-8", "summary.md": "text/plain; charset=utf-8",
+	suiteFile: "application/json",
+}
+
+// suiteFile is the file by which the folder of a suite is known.
+const suiteFile = "suite.json"
+
+// sitePolicies are the policies of pages with scripts. A run, and its report, may come from
+// another person: each page gets an origin of its own, without access to the network or to other
+// pages of the site.
+var sitePolicies = map[string]string{
+	"report.html": "sandbox allow-scripts allow-popups; default-src 'none'; " +
+		"script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; " +
+		"form-action 'none'; frame-ancestors 'none'",
+	"violation.svg": "sandbox; default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'",
+	"porcupine.html": "sandbox allow-scripts; default-src 'none'; script-src 'unsafe-inline'; " +
+		"style-src 'unsafe-inline'; frame-ancestors 'none'",
+}
+
+// file serves a file of a run or a suite, or without a name its page.
+func (s Site) file(w http.ResponseWriter, req *http.Request) {
+	name := req.PathValue("file")
+	if name == "" {
+		name = "report.html"
+		if _, err := fs.Stat(s.Store, path.Join(req.PathValue("id"), suiteFile)); err == nil {
+			name = "index.html"
+		}
+	}
+	kind, ok := siteFiles[name]
+	if dir, base := path.Split(name); dir == "nodes/" && strings.HasSuffix(base, ".log") {
+		kind, ok = "text/plain; charset=utf-8", true
+	}
+	full := path.Join(req.PathValue("id"), name)
+	if !ok || !fs.ValidPath(full) || strings.HasPrefix(full, ".") {
+		http.NotFound(w, req)
+		return
+	}
+	info, err := fs.Stat(s.Store, full)
+	switch {
+	case errors.Is(err, fs.ErrNotExist) && name == "report.html":
+		s.live(w, req, req.PathValue("id"))
+		return
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		s.fail(w, req, err)
+		return
+	case err != nil || !info.Mode().IsRegular():
+		http.NotFound(w, req)
+		return
+	}
+	w.Header().Set("Content-Type", kind)
+	if policy, ok := sitePolicies[name]; ok {
+		w.Header().Set("Content-Security-Policy", policy)
+	}
+	http.ServeFileFS(w, req, s.Store, full)
+}

@@ -1,0 +1,64 @@
+package suite
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+)
+
+// WriteAnnotations writes annotations for a GitHub workflow: a line for each failure, the worst
+// first, since GitHub shows only ten of a kind.
+func (s *Suite) WriteAnnotations(w io.Writer) error {
+	var b strings.Builder
+	for _, f := range s.failing() {
+		level := "error"
+		switch {
+		case f.Known != "":
+			level = "notice"
+		case f.Outcome == render.RunUnknown:
+			level = "warning"
+		}
+		title := f.Label()
+		if f.State == New {
+			title += ", new"
+		}
+		annotate(&b, level, title+": "+f.Name(), fmt.Sprintf("%s: %s (%s)\n%s", f.Runs[0], f.Text,
+			f.Facts(), f.Repeat))
+	}
+	var leftOut []render.Reason
+	for i := range s.Runs {
+		if r := &s.Runs[i]; r.Outcome == render.NotRun {
+			leftOut = render.ByReason(leftOut, strings.Join(r.reasons(), "; "), r.Name)
+		}
+	}
+	for _, r := range leftOut {
+		annotate(&b, "warning", fmt.Sprintf("NOT RUN: %d %s", len(r.Names),
+			render.Plural(len(r.Names), "run")),
+			r.Why+": "+render.Cut(render.List(r.Names), 600))
+	}
+	for _, part := range s.Missing {
+		annotate(&b, "warning", "raftcheck suite", "part "+part+" is missing")
+	}
+	for _, note := range s.AllNotes() {
+		annotate(&b, "warning", "raftcheck suite", note)
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+// annotate writes one workflow command. The texts are escaped, so that they cannot end it or start
+// another one.
+func annotate(b *strings.Builder, level, title, text string) {
+	data := []string{"%", "%25", "\r", "%0D", "\n", "%0A"}
+	property := append(data[:len(data):len(data)], ":", "%3A", ",", "%2C")
+	fmt.Fprintf(b, "::%s title=%s::%s\n", level,
+		strings.NewReplacer(property...).Replace(render.Visible(title)),
+		strings.NewReplacer(data...).Replace(strings.Map(func(r rune) rune {
+			if r != '\n' && render.Visible(string(r)) != string(r) {
+				return -1
+			}
+			return r
+		}, strings.TrimSpace(text))))
+}

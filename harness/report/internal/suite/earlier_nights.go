@@ -1,0 +1,307 @@
+package suite
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/harness/stats"
+)
+
+// NightsKept is the number of earlier nights that a suite remembers.
+const NightsKept = 14
+
+// Night is the summary of an earlier night: enough to decide which failures are new, how long runs
+// usually take, and what to run first.
+type Night struct {
+	Began time.Time `json:"began"`
+	// Groups are the combinations of system, workload and faults that were planned.
+	Groups []NightGroup `json:"groups"`
+}
+
+// NightGroup summarizes the runs of one combination.
+type NightGroup struct {
+	Group  string `json:"group"`
+	System string `json:"system,omitempty"`
+	// Builds identifies the builds that were tested, as [Run] does.
+	Builds []history.Build `json:"builds,omitempty"`
+	// Runs counts the runs by outcome.
+	Runs map[render.Outcome]int `json:"runs"`
+	// Beside is the median time that a run took in addition to its clients' work, to start a cluster
+	// and to check the history. Runs that had to build the system first are left out; 0 if there was
+	// no other.
+	Beside time.Duration `json:"beside_ns,omitempty"`
+	// Rate is the median number of successful operations a second, P99 that of their latency. Only
+	// valid and invalid runs count.
+	Rate float64       `json:"rate_hz,omitempty"`
+	P99  time.Duration `json:"p99_ns,omitempty"`
+	// Problems are the problems of its runs, by the failures that they are a sign of.
+	Problems []NightProblem `json:"problems,omitempty"`
+}
+
+// NightProblem is a sign of a failure, and the number of runs that had it.
+type NightProblem struct {
+	// Failure is the name of the failure. It is missing in suites of earlier versions.
+	Failure string `json:"failure,omitempty"`
+	// Checker, Property and Class are those of an example.
+	Checker  string         `json:"checker,omitempty"`
+	Property string         `json:"property,omitempty"`
+	Class    string         `json:"class,omitempty"`
+	Outcome  render.Outcome `json:"outcome"`
+	Runs     int            `json:"runs"`
+	// Under counts the runs that also had a sign nearer to the cause, by the nearest one. It is a
+	// pointer so that problems can be compared with ==.
+	Under *map[string]int `json:"under,omitempty"`
+	// Link leads from the page of the suite to a run that had it.
+	Link string `json:"link,omitempty"`
+}
+
+// Remember adds the last suite and the nights that it remembered. Commits are forgotten once their
+// failure is fixed.
+func (s *Suite) Remember(last *Suite) {
+	for _, f := range last.Sum() {
+		if f.Commit != "" && f.State != Fixed {
+			s.Commits = append(s.Commits, Commit{f.System, f.Title, f.Commit})
+		}
+	}
+	s.Nights = last.Nights
+	if last.Count(render.NotRun) < len(last.Runs) {
+		s.Nights = slices.Concat([]Night{last.night()}, last.Nights)
+	}
+	s.Nights = s.Nights[:min(len(s.Nights), NightsKept)]
+}
+
+// LastRun returns the results of a combination in the last night in which it was run, and when that
+// was; zero values if there was none.
+func (s *Suite) LastRun(group string) (NightGroup, time.Time) {
+	for i := range s.Nights {
+		if g := s.Nights[i].group(group); g != nil && g.Worst() != render.NotRun {
+			return *g, s.Nights[i].Began
+		}
+	}
+	return NightGroup{}, time.Time{}
+}
+
+// LeftOut reports whether a combination was planned last night but not run.
+func (s *Suite) LeftOut(group string) bool {
+	if len(s.Nights) == 0 {
+		return false
+	}
+	g := s.Nights[0].group(group)
+	return g != nil && g.Worst() == render.NotRun
+}
+
+// Beside returns how long a run of a combination usually takes in addition to its clients' work:
+// the median of earlier runs, or of other combinations if there are none; 0 if nothing is known.
+func (s *Suite) Beside(group string) time.Duration {
+	var same, others []time.Duration
+	tonight := s.night()
+	for _, n := range append([]Night{tonight}, s.Nights...) {
+		for _, g := range n.Groups {
+			switch {
+			case g.Beside == 0:
+			case g.Group == group:
+				same = append(same, g.Beside)
+			default:
+				others = append(others, g.Beside)
+			}
+		}
+	}
+	if len(same) > 0 {
+		return stats.Median(same)
+	}
+	return stats.Median(others)
+}
+
+// night returns the summary of this suite for later ones.
+func (s *Suite) night() Night { return NightOf(s.Began, s.Runs) }
+
+func NightOf(began time.Time, runs []SuiteRun) Night {
+	n := Night{Began: began}
+	of := map[string][]*SuiteRun{}
+	for i := range runs {
+		r := &runs[i]
+		if of[r.Group] == nil {
+			n.Groups = append(n.Groups, NightGroup{Group: r.Group, System: r.System})
+		}
+		of[r.Group] = append(of[r.Group], r)
+	}
+	for i := range n.Groups {
+		n.Groups[i].sum(of[n.Groups[i].Group])
+	}
+	return n
+}
+
+// sum summarizes the runs of the combination.
+func (g *NightGroup) sum(runs []*SuiteRun) {
+	g.Runs = map[render.Outcome]int{}
+	var beside, p99 []time.Duration
+	var rate []float64
+	for _, r := range runs {
+		g.Runs[r.Outcome]++
+		if d := r.Beside(); d > 0 && !r.First {
+			beside = append(beside, d)
+		}
+		if r.Rate > 0 && (r.Outcome == render.RunValid || r.Outcome == render.RunInvalid ||
+			r.Outcome == render.RunKnown) {
+			rate, p99 = append(rate, r.Rate), append(p99, r.P99)
+		}
+		if len(r.Builds) > 0 {
+			g.Builds = r.Builds
+		}
+		all := r.problems()
+		told := map[string]bool{}
+		for i := range all {
+			if name := all[i].Failure(); !told[name] {
+				told[name] = true
+				g.note(&all[i], runreport.ExplainedBy(all, i), r.Link)
+			}
+		}
+	}
+	g.Beside, g.Rate, g.P99 = stats.Median(beside), stats.Median(rate), stats.Median(p99)
+}
+
+// note counts a run with a problem. nearest is the failure that it is an effect of, or its own.
+func (g *NightGroup) note(p *runreport.Problem, nearest, link string) {
+	name := p.Failure()
+	n := render.Entry(&g.Problems, NightProblem{Failure: name, Checker: p.Checker,
+		Property: p.Property,
+		Class:    p.Class, Outcome: p.Outcome}, func(o NightProblem) bool {
+		return o.Failure == name && o.Outcome == p.Outcome
+	})
+	n.Runs++
+	n.Link = cmp.Or(n.Link, runreport.ProblemLink(p, link))
+	if name != nearest {
+		if n.Under == nil {
+			n.Under = &map[string]int{}
+		}
+		(*n.Under)[nearest]++
+	}
+}
+
+// upgrade names the failures of a suite of an earlier version, which counted each class of findings
+// by itself.
+func (g *NightGroup) upgrade() {
+	if slices.ContainsFunc(g.Problems, func(p NightProblem) bool { return p.Failure != "" }) {
+		return
+	}
+	old := g.Problems
+	slices.SortStableFunc(old, func(a, b NightProblem) int {
+		return runreport.CompareCauses(a.problem(), b.problem())
+	})
+	g.Problems = nil
+	for _, p := range old {
+		if p.Class != "" {
+			p.Failure = p.problem().Failure()
+		}
+		i := slices.IndexFunc(g.Problems, func(o NightProblem) bool {
+			return o.Failure == p.Failure && o.Outcome == p.Outcome
+		})
+		if i >= 0 {
+			g.Problems[i].Runs = max(g.Problems[i].Runs, p.Runs)
+			continue
+		}
+		if len(g.Problems) > 0 && g.Problems[0].Outcome == p.Outcome && p.Failure != "" {
+			p.Under = &map[string]int{g.Problems[0].Failure: min(p.Runs, g.Problems[0].Runs)}
+		}
+		g.Problems = append(g.Problems, p)
+	}
+}
+
+// alone counts the runs without a sign that is nearer to the cause.
+func (n *NightProblem) alone() int {
+	runs := n.Runs
+	for _, under := range n.under() {
+		runs -= under
+	}
+	return runs
+}
+
+func (n *NightProblem) under() map[string]int {
+	if n.Under == nil {
+		return nil
+	}
+	return *n.Under
+}
+
+func (n *NightProblem) problem() *runreport.Problem {
+	return &runreport.Problem{Checker: n.Checker, Property: n.Property, Class: n.Class,
+		Outcome: n.Outcome}
+}
+
+// problems returns the problems of the run, see [InOrder]. Those of a run of the first version are
+// made from its reasons.
+func (r *SuiteRun) problems() []runreport.Problem {
+	all := slices.Clone(r.Problems)
+	if r.Problems != nil || r.Outcome == render.RunValid || r.Outcome == render.NotRun {
+		return runreport.InOrder(all)
+	}
+	if r.Outcome == render.RunFailed {
+		return []runreport.Problem{runreport.FailedBy(strings.Join(r.Why, "\n"))}
+	}
+	outcome := r.Outcome
+	if outcome == render.RunKnown {
+		outcome = render.RunInvalid
+	}
+	for _, why := range r.Why {
+		promise, text, _ := strings.Cut(why, ": ")
+		all = append(all, runreport.Problem{Property: promise, Outcome: outcome, Text: text,
+			Known: strings.Join(r.Known, ", ")})
+	}
+	return all
+}
+
+// Causes returns the problems that no other problem of the run explains, one for each failure.
+func (r *SuiteRun) Causes() (causes []runreport.Problem) {
+	all := r.problems()
+	for i, p := range all {
+		name := p.Failure()
+		if runreport.ExplainedBy(all, i) == name &&
+			!slices.ContainsFunc(causes, func(o runreport.Problem) bool {
+				return o.Failure() == name
+			}) {
+			causes = append(causes, p)
+		}
+	}
+	return causes
+}
+
+// Beside returns how long the run took in addition to its clients' work; 0 if that is not known.
+func (r *SuiteRun) Beside() time.Duration {
+	if r.Outcome == render.NotRun || r.TimeLimit == 0 {
+		return 0
+	}
+	return max(r.Took-r.TimeLimit, 0)
+}
+
+// group returns the combination of that name, or nil.
+func (n *Night) group(name string) *NightGroup {
+	i := slices.IndexFunc(n.Groups, func(g NightGroup) bool { return g.Group == name })
+	if i < 0 {
+		return nil
+	}
+	return &n.Groups[i]
+}
+
+// Worst returns the worst outcome of the runs, and [NotRun] only if no run was made.
+func (g *NightGroup) Worst() render.Outcome {
+	for _, o := range render.Worst {
+		if o != render.NotRun && g.Runs[o] > 0 {
+			return o
+		}
+	}
+	return render.NotRun
+}
+
+// decided counts the runs in which a problem with that outcome could have shown.
+func (g *NightGroup) decided(o render.Outcome) int {
+	n := g.Runs[render.RunValid] + g.Runs[render.RunInvalid] + g.Runs[render.RunKnown]
+	if o != render.RunInvalid {
+		n += g.Runs[render.RunUnknown] + g.Runs[render.RunFailed]
+	}
+	return n
+}

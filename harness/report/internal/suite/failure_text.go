@@ -1,0 +1,145 @@
+package suite
+
+import (
+	"fmt"
+	"hash/fnv"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+)
+
+// chapter is a section of the summary: failures with the same state.
+type chapter struct {
+	Title    string
+	Failures []Failure
+}
+
+// news sorts the failures into the sections of the summary.
+func (s *Suite) news() []chapter {
+	last := ""
+	if len(s.Nights) > 0 {
+		last = " (" + s.Nights[0].Began.UTC().Format("2006-01-02 15:04") + " UTC)"
+	}
+	all := []chapter{{Title: "Failing; no earlier night is known"},
+		{Title: "New since last night" + last}, {Title: "Still failing"},
+		{Title: "Fixed"}, {Title: "Not seen tonight, which may be chance"},
+		{Title: "Runs that raftcheck could not complete"}}
+	for _, f := range s.Sum() {
+		at := map[State]int{"": 0, New: 1, Still: 2, Fixed: 3, Unseen: 4}[f.State]
+		if f.Outcome == render.RunFailed {
+			at = 5
+		}
+		all[at].Failures = append(all[at].Failures, f)
+	}
+	return slices.DeleteFunc(all, func(c chapter) bool { return len(c.Failures) == 0 })
+}
+
+// failing returns the failures that occurred tonight, the worst first.
+func (s *Suite) failing() []Failure {
+	return slices.DeleteFunc(s.Sum(), func(f Failure) bool { return len(f.Runs) == 0 })
+}
+
+// ID returns the anchor of the failure on the page of the suite.
+func (f *Failure) ID() string {
+	h := fnv.New32a()
+	_, _ = io.WriteString(h, f.System+"\n"+f.Title+"\n"+string(f.Outcome)) // it never fails
+	return fmt.Sprintf("f%08x", h.Sum32())
+}
+
+// Name returns the system and the title.
+func (f *Failure) Name() string {
+	if f.System == "" {
+		return f.Title
+	}
+	return f.System + ": " + f.Title
+}
+
+// Page returns the link to the finding in the run that is the easiest to understand.
+func (f *Failure) Page() string { return runreport.ProblemLink(&f.Problem, f.Link) }
+
+// NewsLine counts the new, remaining and fixed failures in one line.
+func (s *Suite) NewsLine() string {
+	if len(s.Nights) == 0 {
+		return ""
+	}
+	count := map[State]int{}
+	for _, f := range s.Sum() {
+		count[f.State]++
+	}
+	text := fmt.Sprintf("%d new since last night, %d still failing, %d fixed", count[New],
+		count[Still], count[Fixed])
+	if n := count[Unseen]; n > 0 {
+		text += fmt.Sprintf(", %d not seen", n)
+	}
+	return text
+}
+
+// Facts says how often the failure occurred, since when, which build and which commit, and who
+// looks after it.
+func (f *Failure) Facts() string {
+	return f.course() + render.Prefixed("; first bad commit ", f.Commit) +
+		render.Prefixed("; for ", f.Owner)
+}
+
+func (f *Failure) course() string {
+	day := func(t time.Time) string { return t.UTC().Format(time.DateOnly) }
+	in := func(build string) string { return render.Prefixed(" in build ", build) }
+	switch {
+	case f.State == Unseen && f.Ran == 0:
+		return "none of its runs was made; it last showed on " + day(f.Last)
+	case f.State == Fixed:
+		return fmt.Sprintf("%d %s without it%s; it last showed on %s%s", f.Ran,
+			render.Plural(f.Ran, "run"),
+			in(f.Build), day(f.Last), in(f.LastBuild))
+	case f.State == Unseen && f.Chance < chanceLimit:
+		return fmt.Sprintf("%d %s without it, though the build is the same; it last showed on %s", f.Ran,
+			render.Plural(f.Ran, "run"), day(f.Last))
+	case f.State == Unseen:
+		return fmt.Sprintf("%d %s without it, which happens by chance in %.0f %% of such nights; "+
+			"it last showed on %s", f.Ran, render.Plural(f.Ran, "run"), 100*f.Chance, day(f.Last))
+	}
+	text := fmt.Sprintf("%d of %d %s", f.Shown, f.Ran, render.Plural(f.Ran, "run"))
+	var since []string
+	switch {
+	case f.State == New && !f.Last.IsZero():
+		text += ", back again: it last showed on " + day(f.Last)
+	case f.State != New && !f.First.IsZero():
+		since = append(since, day(f.First))
+	}
+	if f.SinceBuild != "" && !f.SameBuild {
+		since = append(since, "build "+f.SinceBuild)
+	}
+	text += render.Prefixed(", since ", strings.Join(since, " and "))
+	if f.SameBuild {
+		text += "; build " + f.SinceBuild + " did not show it before"
+	}
+	return text + render.Prefixed("; last good build ", f.GoodBuild)
+}
+
+// Label returns the outcome of the failure as tables show it.
+func (f *Failure) Label() string {
+	switch {
+	case f.State == Fixed || f.State == Unseen:
+		return string(f.State)
+	case f.Known != "":
+		return render.RunKnown.String()
+	}
+	return f.Outcome.String()
+}
+
+// Examples returns the other runs in which the failure occurred, up to a limit.
+func (f *Failure) Examples() []string {
+	if len(f.Runs) < 2 {
+		return nil
+	}
+	rest := f.Runs[1:]
+	const most = 5
+	if len(rest) <= most {
+		return rest
+	}
+	return append(rest[:most:most], fmt.Sprintf("and %d more", len(rest)-most))
+}

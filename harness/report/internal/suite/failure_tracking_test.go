@@ -1,0 +1,166 @@
+package suite
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+)
+
+// nightsOf returns the last of several nights, the earliest first. Each night has a run for each
+// word: the classes of its findings, separated by commas, or "ok".
+func nightsOf(t *testing.T, builds []string, nights ...string) *Suite {
+	t.Helper()
+	var last *Suite
+	for i, night := range nights {
+		s := &Suite{Schema: runreport.Schema, Began: time.Date(2026, 12, 1+i, 1, 0, 0, 0, time.UTC)}
+		for j, word := range strings.Fields(night) {
+			r := SuiteRun{Name: fmt.Sprint("run ", j), Group: "store mixed", System: "store",
+				Outcome: render.RunValid, Link: fmt.Sprintf("../%d-%d", i+1, j)}
+			if i < len(builds) {
+				r.Builds = []history.Build{{Version: builds[i]}}
+			}
+			if word != "ok" {
+				r.Outcome = render.RunInvalid
+				for class := range strings.SplitSeq(word, ",") {
+					class = strings.ReplaceAll(class, "_", " ")
+					r.Problems = append(r.Problems, runreport.Problem{Checker: "checker of " + class, Class: class,
+						Outcome: render.RunInvalid, Text: class})
+				}
+			}
+			s.Runs = append(s.Runs, r)
+		}
+		if last != nil {
+			read, err := ReadSuite(strings.NewReader(written(t, last.WriteJSON)))
+			if err != nil {
+				t.Fatal(err)
+			}
+			s.Remember(read)
+		}
+		last = s
+	}
+	return last
+}
+
+// TestNightsTellOfEachFailureOnce has several signs of one failure, and several failures.
+func TestNightsTellOfEachFailureOnce(t *testing.T) {
+	ok16, stale16 := strings.Repeat("ok ", 16), strings.Repeat("stale_read ", 16)
+	for _, c := range []struct {
+		why    string
+		builds string
+		nights []string
+		want   []string
+	}{
+		{"other words for the same", "", []string{"stale_read ok", "version_went_back ok"},
+			[]string{"still failing stale read (1 of 2 runs, since 2026-12-01)"}},
+		{"an effect without its cause, once",
+			"", []string{"committed_without_a_majority,stale_read committed_without_a_majority,stale_read " +
+				"committed_without_a_majority,stale_read committed_without_a_majority,stale_read",
+				"committed_without_a_majority stale_read"},
+			[]string{"still failing committed without a majority (2 of 2 runs, since 2026-12-01)"}},
+		{"an effect that another failure has, too", "",
+			[]string{strings.Repeat("lost_update,stale_read lost_update ", 8),
+				"lost_update,stale_read " + stale16},
+			[]string{"new stale read (17 of 17 runs)",
+				"still failing lost update (1 of 17 runs, since 2026-12-01)"}},
+		{"fixed, by the runs since it began", "v1 v1 v1 v2 v3",
+			[]string{ok16, ok16, ok16, stale16, "ok ok ok ok"},
+			[]string{"fixed stale read (4 runs without it in build v3; it last showed on 2026-12-04 in " +
+				"build v2)"}},
+		{"absent from an unchanged build", "v2 v2", []string{stale16, "ok ok ok ok"},
+			[]string{"not seen stale read (4 runs without it, though the build is the same; it last " +
+				"showed on 2026-12-01)"}},
+		{"the builds", "v1 v2 v2", []string{ok16, stale16, stale16},
+			[]string{"still failing stale read (16 of 16 runs, since 2026-12-02 and build v2; last " +
+				"good build v1)"}},
+		{"too few runs to call a build good", "v1 v2", []string{"ok ok", "stale_read ok ok ok"},
+			[]string{"new stale read (1 of 4 runs, since build v2)"}},
+		{"new in an unchanged build", "v1 v1", []string{ok16, "stale_read ok"},
+			[]string{"new stale read (1 of 2 runs; build v1 did not show it before)"}},
+		{"fixed, and back again", "v1 v2 v3", []string{stale16, ok16, stale16},
+			[]string{"new stale read (16 of 16 runs, back again: it last showed on 2026-12-01, since " +
+				"build v3; last good build v2)"}},
+		{"absent for a night from a build that has it", "v1 v2 v2 v2", []string{ok16, stale16, ok16,
+			stale16}, []string{"still failing stale read (16 of 16 runs, since 2026-12-02 and build v2; " +
+			"last good build v1)"}},
+		{"fixed long ago", "v1 v2 v2", []string{stale16, ok16, ok16}, nil},
+	} {
+		var got []string
+		for _, f := range nightsOf(t, strings.Fields(c.builds), c.nights...).Sum() {
+			got = append(got, fmt.Sprintf("%s %s (%s)", f.State, f.Title, f.Facts()))
+		}
+		if d := cmp.Diff(c.want, got); d != "" {
+			t.Errorf("%s (-want +got)\n%s", c.why, d)
+		}
+	}
+}
+
+// TestNightsOfTheReleaseBeforeAreRemembered reads problems that were counted by class.
+func TestNightsOfTheReleaseBeforeAreRemembered(t *testing.T) {
+	s := nightsOf(t, nil, "stale_read ok")
+	old := Night{Began: s.Began.AddDate(0, 0, -1), Groups: []NightGroup{{Group: "store mixed",
+		System: "store", Runs: map[render.Outcome]int{render.RunInvalid: 4}, Problems: []NightProblem{
+			{Checker: "versions", Class: "version went back", Outcome: render.RunInvalid, Runs: 3},
+			{Checker: "linearizability", Class: "stale read", Outcome: render.RunInvalid, Runs: 4},
+			{Checker: "linearizability", Class: "lost write", Outcome: render.RunInvalid, Runs: 2}}}}}
+	first := Night{Began: old.Began.AddDate(0, 0, -1), Groups: []NightGroup{{Group: "store mixed",
+		System: "store", Runs: map[render.Outcome]int{render.RunInvalid: 1, render.RunValid: 1},
+		Problems: []NightProblem{
+			{Property: "linearizable reads and writes", Outcome: render.RunInvalid, Runs: 1}}}}}
+	s.Nights = []Night{old, first}
+	read, err := ReadSuite(strings.NewReader(written(t, s.WriteJSON)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := read.Sum()
+	if len(all) != 1 || all[0].Facts() != "1 of 2 runs, since 2026-11-29" || all[0].State != Still {
+		t.Errorf("got %+v, want one failure since the first night", all)
+	}
+}
+
+// TestEachNightLinksToARun looks at the table at the top of the page.
+func TestEachNightLinksToARun(t *testing.T) {
+	s := nightsOf(t, nil, "ok ok", "ok stale_read", "version_went_back ok")
+	s.Owners = []Owner{{"^etcd$", "others"}, {"stale", "the readers' team"}}
+	var got []string
+	for _, c := range NewNightTable(s).Failures[0].Cells {
+		got = append(got, c.Sign+" "+c.Link)
+	}
+	want := []string{"✓ ", "1/2 ../2-1/report.html#checker-of-stale-read-stale-read",
+		"1/2 ../3-0/report.html#checker-of-version-went-back-version-went-back"}
+	if d := cmp.Diff(want, got); d != "" {
+		t.Errorf("(-want +got)\n%s", d)
+	}
+	for name, text := range map[string]string{"page": written(t, s.WriteHTML),
+		"text": written(t, s.WriteText), "summary": written(t, s.WriteMarkdown),
+		"annotations": written(t, s.WriteAnnotations), "junit.xml": written(t, s.WriteJUnit)} {
+		if !strings.Contains(strings.ReplaceAll(strings.ReplaceAll(text, "&#39;", "'"), "&#39", "'"),
+			"the readers' team") {
+			t.Errorf("%s does not name the owner:\n%s", name, text)
+		}
+	}
+}
+
+// TestFiguresCompareLikeWithLike has a slow combination on the last night only.
+func TestFiguresCompareLikeWithLike(t *testing.T) {
+	night := func(day int, rates map[string]float64) Night {
+		n := Night{Began: time.Date(2026, 12, day, 0, 0, 0, 0, time.UTC)}
+		for _, group := range render.SortedKeys(rates) {
+			n.Groups = append(n.Groups, NightGroup{Group: group, System: "store", Rate: rates[group],
+				P99: time.Millisecond})
+		}
+		return n
+	}
+	got := trendsOf("store", []Night{night(1, map[string]float64{"fast": 100}),
+		night(2, map[string]float64{"fast": 200, "slow": 1})})
+	if len(got) != 2 || got[0].Last != "200.0" || got[0].Step != "+100 % on 2026-12-02" ||
+		got[1].Last != "1.0 ms" || got[1].Step != "" {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -1,0 +1,93 @@
+package suite
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+)
+
+// WriteJUnit writes one test case for each run and each failure. Outcomes other than valid and
+// invalid are errors, never passes. A known failure is a skipped case with a message, and so is a
+// run for which there was no time, if BudgetOK is set, and a failure that may be absent by chance.
+//
+// A case has the same name each night, so that a build server can see what is new: the seed is a
+// property. One job may run several suites, which have different classes.
+func (s *Suite) WriteJUnit(w io.Writer) error {
+	x := render.JUnitSuite{
+		Name: "raftcheck suite", Time: render.Clock(s.Took),
+		Timestamp:  s.Began.UTC().Format("2006-01-02T15:04:05"),
+		Properties: []render.Fact{{"file", s.File}, {"seed", fmt.Sprint(s.Seed)}},
+	}
+	class := s.junitClass()
+	for i := range s.Runs {
+		x.Add(s.junitCase(class, &s.Runs[i]))
+	}
+	for _, f := range s.Sum() {
+		x.Add(f.junitCase(class + ".failures"))
+	}
+	for _, part := range s.Missing {
+		x.Add(render.NewCase(class, "part "+part, render.NotRun, "MISSING", "part "+part+
+			" of the suite is missing: the results of its runs are not known", ""))
+	}
+	return render.WriteJUnit(w, x)
+}
+
+// junitClass returns the class of the cases. It names the file of the suite, and the directory of
+// its results unless that has its usual name.
+func (s *Suite) junitClass() string {
+	file := strings.TrimSuffix(s.File, path.Ext(s.File))
+	names := append([]string{"raftcheck"}, cmp.Or(junitName(file), "suite"))
+	for name := range strings.SplitSeq(junitName(s.Dir), ".") {
+		if !slices.Contains([]string{"", "store", "suite", "explore"}, name) {
+			names = append(names, name)
+		}
+	}
+	return strings.Join(names, ".")
+}
+
+// junitName returns a path as a part of a class. Of an absolute path only the last element counts:
+// the folder of a job may have another name each night.
+func junitName(file string) string {
+	file = filepath.ToSlash(filepath.Clean(file))
+	if path.IsAbs(file) {
+		file = path.Base(file)
+	}
+	return strings.ReplaceAll(strings.Trim(file, "./"), "/", ".")
+}
+
+func (f *Failure) junitCase(class string) render.JUnitCase {
+	outcome := f.Outcome
+	switch {
+	case f.State == Fixed:
+		outcome = render.RunValid
+	case f.State == Unseen, f.Known != "":
+		outcome = render.RunKnown
+	}
+	return render.TextCase(class, f.Name(), outcome, f.Label(),
+		f.Facts()+render.Prefixed("\n", f.Text)+
+			render.Prefixed("\nknown: ", f.Known)+render.Prefixed("\nrepeat: ", f.Repeat))
+}
+
+func (s *Suite) junitCase(class string, r *SuiteRun) render.JUnitCase {
+	outcome := r.Outcome
+	if r.OutOfBudget && s.BudgetOK {
+		outcome = render.RunKnown
+	}
+	c := render.NewCase(class, r.Title(), outcome, r.Outcome.String(), strings.Join(r.reasons(), "; "),
+		render.Prefixed("\nfirst anomaly: ", r.Anomaly)+render.Prefixed("\nrepeat: ", r.Repeat)+
+			render.Prefixed("\ndirectory: ", r.Dir))
+	c.Time = render.Clock(r.Took)
+	if r.Seed != 0 {
+		c.Properties = &render.JUnitProperties{All: []render.Fact{{"seed", fmt.Sprint(r.Seed)}}}
+	}
+	if r.Dir != "" {
+		c.Out = r.Dir + "\n" + r.Repeat
+	}
+	return c
+}

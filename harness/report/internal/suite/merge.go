@@ -1,0 +1,98 @@
+package suite
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+)
+
+// Merge combines the parts of a suite that ran on several machines, or in parallel. If a part ran
+// twice, the last run counts. If a part is missing, the result is unknown. A single part is
+// returned as it is.
+func Merge(parts []*Suite) (*Suite, error) {
+	if len(parts) == 0 {
+		return nil, errors.New("no parts were given")
+	}
+	var latest []*Suite // of each part; nil if it is missing
+	for _, p := range parts {
+		var i, n int
+		if _, err := fmt.Sscanf(p.Shard, "%d/%d", &i, &n); err != nil || i < 1 || i > n {
+			return nil, fmt.Errorf("suite %s of %s is no part of one", p.File,
+				p.Began.UTC().Format(time.DateTime))
+		}
+		if latest == nil {
+			latest = make([]*Suite, n)
+		}
+		if n != len(latest) {
+			return nil, fmt.Errorf("there are parts of %d and of %d", len(latest), n)
+		}
+		if old := latest[i-1]; old == nil || old.Began.Before(p.Began) {
+			latest[i-1] = p
+		}
+	}
+	s := &Suite{Schema: runreport.Schema, BudgetOK: true}
+	for i, p := range latest {
+		if p == nil {
+			s.Missing = append(s.Missing, fmt.Sprintf("%d/%d", i+1, len(latest)))
+		}
+	}
+	parts = slices.DeleteFunc(latest, func(p *Suite) bool { return p == nil })
+	if len(parts) == 1 {
+		return parts[0], nil
+	}
+	s.join(parts)
+	return s, nil
+}
+
+// join adds the results of different parts.
+func (s *Suite) join(parts []*Suite) {
+	first := parts[0]
+	s.File, s.Seed, s.Began, s.Owners = first.File, first.Seed, first.Began, first.Owners
+	most := 0
+	for _, p := range parts {
+		most = max(most, len(p.Runs))
+		s.Interrupted = s.Interrupted || p.Interrupted
+		s.BudgetOK = s.BudgetOK && p.BudgetOK
+		if p.Began.Before(s.Began) {
+			s.Began = p.Began
+		}
+		if len(p.Nights) > len(s.Nights) {
+			s.Nights = p.Nights
+		}
+		s.take(p)
+	}
+	for _, p := range parts {
+		s.Took = max(s.Took, p.Began.Add(p.Took).Sub(s.Began))
+	}
+	for j := range most { // part i has every N-th run, the most valuable first
+		for _, p := range parts {
+			if j < len(p.Runs) {
+				s.Runs = append(s.Runs, p.Runs[j])
+			}
+		}
+	}
+}
+
+// take adds the notes, commits and known issues of a part. An issue that did not occur in one part
+// may have occurred in another.
+func (s *Suite) take(p *Suite) {
+	told := (&Suite{Known: p.Known}).AllNotes()
+	for _, note := range p.Notes {
+		if !slices.Contains(told, note) {
+			s.Notes = render.AddNew(s.Notes, note)
+		}
+	}
+	for _, c := range p.Commits {
+		s.Commits = render.AddNew(s.Commits, c)
+	}
+	for _, k := range p.Known {
+		all := render.Entry(&s.Known, KnownIssue{Name: k.Name, Ended: k.Ended}, func(o KnownIssue) bool {
+			return o.Name == k.Name
+		})
+		all.Possible, all.Seen = all.Possible+k.Possible, all.Seen+k.Seen
+	}
+}

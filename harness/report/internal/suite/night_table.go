@@ -1,0 +1,118 @@
+package suite
+
+import (
+	"cmp"
+	_ "embed"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+)
+
+// NightsHTML is the template "nights" with its style sheet "nightsCSS", which the page of a suite
+// and the site share.
+//
+//go:embed night_table.html
+var NightsHTML string
+
+// NightTable shows what failed on which night, and how fast each system was. The earliest night is
+// on the left.
+type NightTable struct {
+	Days     []string
+	Failures []failureRow
+	Systems  []systemRow
+}
+
+// failureRow is a failure with a cell for each night.
+type failureRow struct {
+	Failure
+	Chip  string
+	Cells []nightCell
+}
+
+// nightCell tells of a failure, or of a combination of system, workload and faults, on one night.
+// Link leads to a run.
+type nightCell struct{ Tone, Sign, Hint, Link string }
+
+// systemRow has the figures of a system on each night.
+type systemRow struct {
+	System string
+	Trends []trend
+}
+
+// nightsShown is the number of nights in tables, including tonight.
+const nightsShown = 8
+
+// latest returns the latest nights, tonight last.
+func (s *Suite) latest() []Night {
+	nights := append([]Night{s.night()}, s.Nights...)
+	nights = nights[:min(len(nights), nightsShown)]
+	slices.Reverse(nights)
+	return nights
+}
+
+// NewNightTable returns the table of the latest nights.
+func NewNightTable(s *Suite) *NightTable {
+	nights := s.latest()
+	t := &NightTable{}
+	var systems []string
+	for _, n := range nights {
+		t.Days = append(t.Days, n.Began.UTC().Format("Jan 2"))
+		for _, g := range n.Groups {
+			systems = append(systems, g.System)
+		}
+	}
+	for _, f := range s.Sum() {
+		row := failureRow{Failure: f, Chip: cmp.Or(string(f.State), f.Label())}
+		if f.Known != "" {
+			row.Chip = f.Label()
+		}
+		for i, n := range nights {
+			row.Cells = append(row.Cells, f.cell(&f.nights[len(nights)-1-i], n.Began))
+		}
+		t.Failures = append(t.Failures, row)
+	}
+	for _, system := range render.Distinct(systems) {
+		if trends := trendsOf(system, nights); trends != nil {
+			t.Systems = append(t.Systems, systemRow{system, trends})
+		}
+	}
+	return t
+}
+
+func (f *Failure) cell(n *sighting, began time.Time) nightCell {
+	day := began.UTC().Format(time.DateOnly)
+	switch {
+	case n.shown > 0:
+		class, _ := render.Tone(f.Outcome)
+		return nightCell{class, fmt.Sprintf("%d/%d", n.shown, n.ran),
+			fmt.Sprintf("%s: in %d of %d runs", day, n.shown, n.ran), n.link}
+	case n.there():
+		return nightCell{"unknown", "?", day + ": its signs occurred with those of another failure",
+			n.link}
+	case n.ran > 0:
+		return nightCell{"valid", "✓", fmt.Sprintf("%s: in none of %d runs", day, n.ran), ""}
+	}
+	return nightCell{"none", "·", day + ": no run could show it", ""}
+}
+
+// cellsOf returns the worst outcome of a combination on each night.
+func cellsOf(nights []Night, group string) (all []nightCell) {
+	for i := range nights {
+		day := nights[i].Began.UTC().Format(time.DateOnly)
+		g := nights[i].group(group)
+		if g == nil {
+			all = append(all, nightCell{"none", "–", day + ": not part of the suite", ""})
+			continue
+		}
+		runs := 0
+		for _, n := range g.Runs {
+			runs += n
+		}
+		class, sign := render.Tone(g.Worst())
+		all = append(all, nightCell{class, sign, fmt.Sprintf("%s: %s, %d %s", day, g.Worst(), runs,
+			render.Plural(runs, "run")), ""})
+	}
+	return all
+}

@@ -1,0 +1,287 @@
+package suite
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+)
+
+// Suite is the result of a suite of runs. As JSON it is suite.json.
+type Suite struct {
+	Schema int `json:"schema"`
+	// Verdict is the overall outcome. It is updated whenever the suite is written.
+	Verdict render.Outcome `json:"verdict"`
+	// File is the suite file, Shard the part of the suite that was run, such as "1/3".
+	File  string `json:"file"`
+	Shard string `json:"shard,omitempty"`
+	// Dir is the directory of the suite's files.
+	Dir string `json:"-"`
+	// Missing names the missing parts of a merged suite.
+	Missing []string `json:"missing,omitempty"`
+	// Seed is the seed from which the new seeds were drawn.
+	Seed  uint64        `json:"seed"`
+	Began time.Time     `json:"began"`
+	Took  time.Duration `json:"took_ns"`
+	// Interrupted reports that the user ended the suite early.
+	Interrupted bool `json:"interrupted,omitempty"`
+	// BudgetOK reports that runs for which the budget left no time do not make the suite unknown.
+	BudgetOK bool `json:"budget_ok,omitempty"`
+	// Failures summarizes what failed and what was fixed. It is updated whenever the suite is
+	// written.
+	Failures []Failure `json:"failures,omitempty"`
+	// Runs are in the order in which they were planned.
+	Runs []SuiteRun `json:"runs"`
+	// Totals counts the runs by outcome if Runs does not have a row for each, as in a search.
+	Totals map[render.Outcome]int `json:"-"`
+	// Notes are for the maintainer of the suite, for example about known issues that are out of date.
+	Notes []string `json:"notes,omitempty"`
+	// Owners say who looks after which failures; the first that matches counts.
+	Owners []Owner `json:"owners,omitempty"`
+	// Commits are the commits that introduced failures, as far as they are known.
+	Commits []Commit `json:"commits,omitempty"`
+	// Known says how often each known issue of the suite occurred.
+	Known []KnownIssue `json:"known_issues,omitempty"`
+	// Nights are the remembered earlier nights, the latest first.
+	Nights []Night `json:"nights,omitempty"`
+}
+
+// SuiteRun is one run of a suite.
+type SuiteRun struct {
+	// Name is unique in the suite.
+	Name string `json:"name"`
+	// Group is the name without the seed. System, Workload and FaultSet are its parts, as the suite
+	// file names them. Number distinguishes the runs of a group, starting with 1, and is the same
+	// each night.
+	Group    string `json:"group"`
+	System   string `json:"system,omitempty"`
+	Workload string `json:"workload,omitempty"`
+	FaultSet string `json:"fault_set,omitempty"`
+	Seed     uint64 `json:"seed,omitempty"`
+	Number   int    `json:"number,omitempty"`
+	// Place says why the run has its position in the order.
+	Place   string         `json:"place,omitempty"`
+	Outcome render.Outcome `json:"outcome"`
+	// OutOfBudget reports that the budget left no time for the run.
+	OutOfBudget bool `json:"out_of_budget,omitempty"`
+	// Why explains the outcome, with a line for each promise. Known names the known issues that
+	// occurred.
+	Why      []string            `json:"why,omitempty"`
+	Known    []string            `json:"known,omitempty"`
+	Problems []runreport.Problem `json:"problems,omitempty"`
+	// Builds identifies the builds that were tested, as [Run] does.
+	Builds []history.Build `json:"builds,omitempty"`
+	// Ops is the number of operations, Faults that of installed faults.
+	Ops    int `json:"ops,omitempty"`
+	Faults int `json:"faults,omitempty"`
+	// Rate is the number of successful operations a second, P99 that of their latency.
+	Rate float64       `json:"rate_hz,omitempty"`
+	P99  time.Duration `json:"p99_ns,omitempty"`
+	// Anomaly is the first violation of a promise in the run.
+	Anomaly string `json:"anomaly,omitempty"`
+	// Dir is the run directory, Link the link to it from the page of the suite.
+	Dir    string        `json:"dir,omitempty"`
+	Link   string        `json:"link,omitempty"`
+	Repeat string        `json:"repeat,omitempty"`
+	Took   time.Duration `json:"took_ns,omitempty"`
+	// TimeLimit is how long its clients were to work. First reports that it was the first run on its
+	// system, which builds what later runs reuse.
+	TimeLimit time.Duration `json:"time_limit_ns,omitempty"`
+	First     bool          `json:"first,omitempty"`
+}
+
+// Tell fills the row from the report of the run.
+func (r *SuiteRun) Tell(rep *runreport.Report) {
+	r.Why, r.Ops, r.Repeat = runreport.VerdictReasons(rep), rep.Figures.Total.All(), rep.Run.Repeat
+	r.Rate, r.P99 = rep.Figures.Rate, rep.Figures.Total.P99
+	r.Problems, r.Faults, r.Builds = runreport.ProblemsOf(rep), 0, rep.Run.Builds
+	for _, f := range rep.Figures.Faults {
+		r.Faults += f.Installed
+	}
+	var found []check.Finding
+	for _, row := range rep.Properties {
+		if row.Validity == check.Invalid {
+			found = append(found, row.Findings...)
+		}
+	}
+	if len(found) > 0 { // those without a time come last
+		r.Anomaly = runreport.HeadlineOf(slices.MinFunc(found, func(a, b check.Finding) int {
+			return cmp.Compare(cmp.Or(a.Time, history.Never), cmp.Or(b.Time, history.Never))
+		}))
+	}
+}
+
+// Fail marks the run as failed for these reasons.
+func (r *SuiteRun) Fail(why ...string) {
+	r.Why, r.Problems = why, []runreport.Problem{runreport.FailedBy(strings.Join(why, "\n"))}
+}
+
+// Explain marks problems as known issues. by returns the name of the issue that explains the
+// findings of a checker, or "".
+func (r *SuiteRun) Explain(by func(checker string) string) {
+	for i := range r.Problems {
+		if p := &r.Problems[i]; p.Outcome == render.RunInvalid {
+			p.Known = by(p.Checker)
+		}
+	}
+}
+
+// Count returns the number of runs with this outcome.
+func (s *Suite) Count(o render.Outcome) (n int) {
+	for _, r := range s.Runs {
+		if r.Outcome == o {
+			n++
+		}
+	}
+	return n
+}
+
+// Judge returns the outcome of the suite: the worst of its runs, except for known issues. Runs that
+// were not made leave it unknown, or [CutShort] if only the budget was the reason.
+func (s *Suite) Judge() render.Outcome {
+	cut := 0
+	for _, r := range s.Runs {
+		if r.Outcome == render.NotRun && r.OutOfBudget {
+			cut++
+		}
+	}
+	switch {
+	case s.Count(render.RunInvalid) > 0:
+		return render.RunInvalid
+	case s.Count(render.RunFailed) > 0:
+		return render.RunFailed
+	case s.Count(render.RunUnknown) > 0, s.Count(render.NotRun) > cut, len(s.Missing) > 0,
+		cut == len(s.Runs):
+		return render.RunUnknown
+	case cut > 0:
+		return render.CutShort
+	}
+	return render.RunValid
+}
+
+// Summary returns the number of runs with each outcome, in one line.
+func (s *Suite) Summary() string {
+	var all []string
+	for _, o := range []render.Outcome{render.RunValid, render.RunKnown, render.RunInvalid,
+		render.RunUnknown, render.RunFailed, render.NotRun} {
+		if n := max(s.Count(o), s.Totals[o]); n > 0 {
+			all = append(all, fmt.Sprintf("%d %s", n, strings.ToLower(o.String())))
+		}
+	}
+	return strings.Join(all, ", ")
+}
+
+// worstFirst returns the runs in the order of the report, those that need attention first.
+func (s *Suite) worstFirst() []SuiteRun {
+	runs := slices.Clone(s.Runs)
+	slices.SortStableFunc(runs, func(a, b SuiteRun) int {
+		return render.Rank(a.Outcome) - render.Rank(b.Outcome)
+	})
+	return runs
+}
+
+// brief describes the result of a run in one line. It returns "" for a valid run.
+func (r *SuiteRun) brief() string {
+	switch {
+	case r.Outcome == render.RunValid:
+		return ""
+	case r.Outcome == render.RunKnown:
+		return "known: " + strings.Join(r.Known, ", ")
+	case r.Anomaly != "":
+		return "first anomaly: " + r.Anomaly
+	}
+	return render.Cut(strings.Join(r.reasons(), "; "), 200)
+}
+
+// reasons explains the outcome of the run. If it was not run, there is always a reason, even if the
+// suite ended before one was recorded.
+func (r *SuiteRun) reasons() []string {
+	if r.Outcome == render.NotRun && len(r.Why) == 0 {
+		return []string{"it was not run yet, or the suite ended before it"}
+	}
+	return slices.Concat(r.Known, r.Why)
+}
+
+// WriteJSON writes suite.json.
+func (s *Suite) WriteJSON(w io.Writer) error {
+	whole := *s
+	whole.Verdict, whole.Failures, whole.Notes = s.Judge(), s.Sum(), s.AllNotes()
+	enc := json.NewEncoder(w)
+	enc.SetEscapeHTML(false)
+	enc.SetIndent("", " ")
+	return enc.Encode(&whole)
+}
+
+// ReadSuite reads suite.json.
+func ReadSuite(r io.Reader) (*Suite, error) {
+	var s Suite
+	if err := json.NewDecoder(r).Decode(&s); err != nil {
+		return nil, err
+	}
+	if s.Schema != runreport.Schema {
+		return nil, fmt.Errorf("its schema is %d; this raftcheck reads %d", s.Schema, runreport.Schema)
+	}
+	if len(s.Runs) == 0 {
+		return nil, errors.New("there is no run in it")
+	}
+	for i := range s.Nights {
+		for j := range s.Nights[i].Groups {
+			s.Nights[i].Groups[j].upgrade()
+		}
+	}
+	return &s, nil
+}
+
+// KnownIssue summarizes how often a known issue occurred in a suite.
+type KnownIssue struct {
+	Name string `json:"name"`
+	// Ended is the last day on which it excused failures, if it has expired.
+	Ended time.Time `json:"ended,omitzero"`
+	// Possible counts the runs in which it could have occurred, Seen those in which it did.
+	Possible int `json:"possible"`
+	Seen     int `json:"seen"`
+}
+
+// AllNotes returns the notes of the suite, and a note for each known issue that is out of date.
+func (s *Suite) AllNotes() []string {
+	all := slices.Clone(s.Notes)
+	for _, k := range s.Known {
+		var note string
+		switch {
+		case !k.Ended.IsZero():
+			note = fmt.Sprintf("known issue %q expired on %s: it no longer excuses failures", k.Name,
+				k.Ended.Format(time.DateOnly))
+		case k.Seen == 0 && k.Possible > 0:
+			note = fmt.Sprintf("known issue %q did not show in %d %s: is it fixed?", k.Name, k.Possible,
+				render.Plural(k.Possible, "run"))
+		case k.Seen == 0:
+			note = fmt.Sprintf("known issue %q matches no run of this suite", k.Name)
+		default:
+			continue
+		}
+		all = render.AddNew(all, note)
+	}
+	return all
+}
+
+// Title returns the name of the run without the seed, which is the same each night.
+func (r *SuiteRun) Title() string {
+	switch {
+	case r.Number > 1:
+		return fmt.Sprintf("%s, run %d", r.Group, r.Number)
+	case r.Number == 1:
+		return r.Group
+	case r.System != "": // a search has no groups
+		return strings.TrimSpace(r.System + " " + r.Workload)
+	}
+	return r.Name // a suite of the first version
+}

@@ -1,0 +1,155 @@
+package suite
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+)
+
+// WriteText writes the suite for a terminal and for the log of a job: the failures that are new,
+// remaining and fixed, each with an example, and a line for each run.
+func (s *Suite) WriteText(w io.Writer) error { return s.writeSummary(w, &summary{}) }
+
+// WriteMarkdown writes what [Suite.WriteText] does, for the summary of a build server.
+func (s *Suite) WriteMarkdown(w io.Writer) error {
+	return s.writeSummary(w, &summary{markdown: true})
+}
+
+func (s *Suite) writeSummary(w io.Writer, b *summary) error {
+	b.mark("### ")
+	b.line(s.about() + ": " + s.Judge().String())
+	if news := s.NewsLine(); news != "" {
+		b.mark("\n") // a paragraph, which a terminal shows on the next line
+		b.line(news)
+	}
+	b.line("")
+	for _, c := range s.news() {
+		b.mark("#### ")
+		b.line(c.Title)
+		b.mark("\n")
+		for i := range c.Failures {
+			b.failure(&c.Failures[i])
+		}
+	}
+	b.runs(s)
+	b.line("")
+	b.line(s.Summary())
+	for _, note := range s.AllNotes() {
+		b.line("")
+		b.line("note: " + note)
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+// about says what was run.
+func (s *Suite) about() string {
+	text := "suite " + s.File
+	if s.Shard != "" {
+		text += ", part " + s.Shard
+	}
+	for _, part := range s.Missing {
+		text += "; part " + part + " is missing"
+	}
+	if s.Interrupted {
+		text += "; interrupted"
+	}
+	return text
+}
+
+// summary writes a text for a terminal or in Markdown. Both have the same content.
+type summary struct {
+	strings.Builder
+	markdown bool
+}
+
+// line writes a line of text, which may come from the tested system.
+func (b *summary) line(text string) {
+	if b.markdown {
+		text = render.Cell(text)
+	} else {
+		text = render.Printable(text)
+	}
+	b.WriteString(text + "\n")
+}
+
+// mark writes a part of Markdown that has no text.
+func (b *summary) mark(text string) {
+	if b.markdown {
+		b.WriteString(text)
+	}
+}
+
+// failure writes how often a failure occurred, the example that is the easiest to understand, and
+// what to do next.
+func (b *summary) failure(f *Failure) {
+	indent := strings.Repeat(" ", render.RemarkIndent+2)
+	if b.markdown {
+		indent = "  - "
+		b.WriteString("- **" + f.Label() + "** ")
+	} else {
+		fmt.Fprintf(b, "  %-*s", render.RemarkIndent, f.Label())
+	}
+	b.line(f.Name())
+	b.WriteString(indent)
+	b.line(f.Facts())
+	for _, l := range f.details() {
+		switch {
+		case !b.markdown:
+			fmt.Fprintf(b, "%s%-*s", indent, render.RemarkIndent, l.Name)
+			b.line(l.Value)
+		case l.Name == "repeat":
+			b.WriteString("\n" + render.Fenced(l.Value, "    ") + "\n")
+		default:
+			b.WriteString(indent)
+			b.line(l.Name + ": " + l.Value)
+		}
+	}
+	b.WriteString("\n")
+}
+
+// details describes an example of the failure.
+func (f *Failure) details() []render.Fact {
+	if len(f.Runs) == 0 {
+		return nil
+	}
+	return render.WithValues([]render.Fact{
+		{"known", f.Known}, {"example", f.Runs[0] + render.Prefixed(": ", render.Cut(f.Text, 200))},
+		{"repeat", f.Repeat}, {"look", render.Prefixed("raftcheck show ", f.Dir)},
+		{"others", render.List(f.Examples())},
+		{"also", render.Cut(strings.Join(f.Also, "; "), 400)},
+	})
+}
+
+// runs writes a row for each run, the worst first.
+func (b *summary) runs(s *Suite) {
+	t := render.Table{Head: []string{"verdict", "run", "nights", "ops", "faults", "path", "why"},
+		Below: true}
+	nights := s.latest()
+	for _, r := range s.worstFirst() {
+		signs := ""
+		for _, c := range cellsOf(nights, r.Group) {
+			signs += c.Sign
+		}
+		if len(nights) == 1 {
+			signs = "" // the verdict says the same
+		}
+		why := r.brief()
+		if b.markdown && r.Anomaly != "" { // there is room for all reasons
+			why += "; " + render.Cut(strings.Join(r.Why, "; "), 300)
+		}
+		render.AddRow(&t, r.Outcome, r.Name, signs, r.Ops, r.Faults, r.Dir, why)
+	}
+	if len(nights) > 1 {
+		b.line("Nights, tonight at the right: ✓ valid, ✗ invalid, ? unknown, ! failed, = known, " +
+			"– not run")
+		b.mark("\n")
+	}
+	if b.markdown {
+		b.WriteString("<details><summary>All runs</summary>\n\n" + t.Markdown() + "\n</details>\n")
+		return
+	}
+	b.WriteString(t.Text())
+}

@@ -1,0 +1,27 @@
+package suite
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+func TestAStepHasTheColourOfItsDirection(t *testing.T) {
+	var nights []Night
+	for _, x := range []int{100, 50, 100, 105} {
+		nights = append(nights, Night{Groups: []NightGroup{{Rate: float64(x), P99: time.Duration(x)}}})
+	}
+	want := map[string][]string{"ok/s": {"", "worse", "better", ""},
+		"p99": {"", "better", "worse", ""}}
+	got := map[string][]string{}
+	for _, trend := range trendsOf("", nights) {
+		for _, b := range trend.Bars {
+			got[trend.Name] = append(got[trend.Name], b.Class)
+		}
+	}
+	for name := range want {
+		if !slices.Equal(got[name], want[name]) {
+			t.Errorf("%s: got %q, want %q", name, got[name], want[name])
+		}
+	}
+}
