@@ -1,7 +1,6 @@
 package importer
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -119,20 +118,6 @@ func (r *reader) unknownFunction(f *fact, line int) {
 	})
 }
 
-// withoutHost returns the path of a URL, which identifies the object rather than the server. It
-// returns other values unchanged.
-func withoutHost(value []byte) []byte {
-	text := textOf(value)
-	if _, rest, isURL := strings.Cut(text, "://"); isURL {
-		_, path, _ := strings.Cut(rest, "/")
-		text = "/" + path
-	} else if !strings.HasPrefix(text, "/") {
-		return value
-	}
-	path, _, _ := strings.Cut(text, "?")
-	return quoted([]byte(path))
-}
-
 // maxValues limits how many distinct values of a field are counted.
 const maxValues = 1 << 12
 
@@ -182,87 +167,6 @@ func (opts Options) with(rule string, instead ...string) Options {
 	return opts
 }
 
-// isPath reports whether the field's name suggests a URL path, which can identify the object.
-func (f *field) isPath() bool {
-	return slices.Contains([]string{"path", "url", "uri"}, lastWord(f.path))
-}
-
-// keysFromPaths uses URL paths as keys if reads return what was written to the same path. If the
-// map marks such a field as unused, it asks a question instead.
-func (p *callParser) keysFromPaths(all []*call) {
-	for _, f := range p.unrecognised {
-		unused := slices.Contains(p.unused, f.source)
-		if p.hasKeyField || p.opts.Keyed == No || p.sources["key"] != "" || !f.isPath() ||
-			p.uses(f) && !unused || len(f.values) < 2 {
-			continue
-		}
-		same, others := f.countReads(all)
-		switch {
-		case same == 0 || others > 0:
-		case unused:
-			rest, rule := slices.Clone(p.unused), ""
-			rest = slices.DeleteFunc(rest, func(source string) bool { return source == f.source })
-			if len(rest) > 0 {
-				rule = "unused=" + strings.Join(rest, ",")
-			}
-			p.out.ask(Question{Invalid: true, Weaker: true, Else: p.opts.with(rule, "unused"),
-				Text: fmt.Sprintf("reads found only what was written with the same %s, which seems to be "+
-					"the key", f.source),
-				Hint: fmt.Sprintf("leave %s out of unused if it is, or say --keyed no", f.source)})
-		default:
-			p.hasKeyField, f.known = true, true
-			for _, c := range all {
-				c.key = p.keyTexts.of(f.of(c))
-			}
-		}
-	}
-}
-
-// askKey asks whether an unrecognised field is the key. It skips fields that are constant, that
-// have only one value on success, or that the user's map mentions. A field that differs almost
-// every time, or that many requests lack, is a candidate only if all reads are consistent with it.
-func (d *formatDetector) askKey(all []*call) {
-	if d.sources["key"] != "" {
-		return
-	}
-	var fields []*field
-	for _, f := range d.unrecognised {
-		if f.known || d.uses(f) || len(f.values) < 2 {
-			continue
-		}
-		same, others := f.countReads(all)
-		many := 2*len(f.values) > f.uses
-		if (many || 4*f.uses < 3*len(all)) && (same < 2 || others > 0) {
-			continue
-		}
-		proven := 0
-		for value := range f.values {
-			if d.evidence.isProven(f, []byte(value)) {
-				proven++
-			}
-		}
-		if others <= same && (many || proven > 1) {
-			fields = append(fields, f)
-		}
-	}
-	slices.SortStableFunc(fields, func(x, y *field) int {
-		return cmp.Or(cmp.Compare(x.line, y.line), strings.Compare(x.path, y.path))
-	})
-	const most = 3
-	for _, f := range fields[:min(most, len(fields))] {
-		key := d.source(f)
-		if known := all[0].facts.fact(partKey); known != nil {
-			key = "[" + d.source(known.field) + "," + key + "]"
-		}
-		d.out.ask(Question{
-			Text: fmt.Sprintf("%s: it is not known whether %s is the key of an operation: the name "+
-				"of its register, lock or queue", d.out.where(f.line), d.source(f)),
-			Hint: fmt.Sprintf("--map 'key=%s' if it is, --map 'unused=%s' if not", key, d.source(f)),
-			Else: d.opts.with("key=" + key), Weaker: true, Invalid: d.hasKeyField,
-		})
-	}
-}
-
 // of returns the value of f in c, without the host of a URL, or nil if c lacks the field.
 func (f *field) of(c *call) []byte {
 	i := slices.IndexFunc(c.facts, func(said fact) bool { return said.field == f })
@@ -270,26 +174,4 @@ func (f *field) of(c *call) []byte {
 		return nil
 	}
 	return withoutHost(c.facts[i].value)
-}
-
-// countReads counts the reads that returned a value written with the same value of f, and the reads
-// that returned a value written only with other values of f.
-func (f *field) countReads(all []*call) (same, others int) {
-	written := map[string]bool{} // values, alone and prefixed with the value of f
-	under := func(c *call, value []byte) string { return plainText(f.of(c)) + "\n" + plainText(value) }
-	for _, c := range all {
-		if value := c.written(); roleOf(c.f) != roleNoArg && !isNull(value) {
-			written[plainText(value)], written[under(c, value)] = true, true
-		}
-	}
-	for _, c := range all {
-		switch {
-		case !reads(c.f) || !written[plainText(c.answer)]:
-		case written[under(c, c.answer)]:
-			same++
-		default:
-			others++
-		}
-	}
-	return same, others
 }

@@ -9,8 +9,8 @@ import (
 
 // Every field that varies either ends up in an operation or is named in a note. The stages do not
 // report what they use. Instead the facts of each call are compared with the finished operation, so
-// that a fact cannot get lost unnoticed in any stage. leftovers.go decides which of the remaining
-// facts could change a verdict.
+// that a fact cannot get lost unnoticed in any stage. unused_values.go decides which of the
+// remaining facts could change a verdict.
 
 // variation records whether a series of values varies. Null counts as no value.
 type variation struct {

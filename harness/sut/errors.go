@@ -58,3 +58,43 @@ func IsOwn(err error) bool {
 	_, badText := errors.AsType[*json.MarshalerError](err)
 	return badType || badValue || badText
 }
+
+// unreadable marks an error about an answer that cannot be parsed.
+type unreadable struct{ error }
+
+func (u unreadable) Unwrap() error { return u.error }
+
+// Unreadable marks err as caused by a complete and successful answer that cannot be parsed. Either
+// the system or its adapter has a bug, so it must be reported.
+func Unreadable(err error) error {
+	if err == nil {
+		return nil
+	}
+	return unreadable{err}
+}
+
+// IsUnreadable reports whether err was marked by [Unreadable].
+func IsUnreadable(err error) bool {
+	_, ok := errors.AsType[unreadable](err)
+	return ok
+}
+
+// definite marks an error which proves that the operation has not happened and never will.
+type definite struct{ error }
+
+func (d definite) Unwrap() error { return d.error }
+
+// Failed marks err as definite: the operation has not happened and never will. Adapters must call
+// it only if the system proves that, or the network layer failed before a byte was sent.
+func Failed(err error) error {
+	if err == nil {
+		return nil
+	}
+	return definite{err}
+}
+
+// Definite reports whether err proves that the operation did not happen.
+func Definite(err error) bool {
+	_, ok := errors.AsType[definite](err)
+	return ok
+}

@@ -1,0 +1,32 @@
+package importer
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+)
+
+// newPictureReader reads porcupine's HTML visualization of a history. There, each operation has the
+// description that the test program gave it, such as get('x') -> 'y'.
+func newPictureReader(in *bufio.Reader) (records, error) {
+	for lines := 0; ; lines++ {
+		line, err := in.ReadString('\n')
+		if _, data, found := strings.Cut(line, "const data = "); found {
+			var all json.RawMessage
+			if err := json.NewDecoder(io.MultiReader(strings.NewReader(data), in)).Decode(&all); err != nil {
+				return nil, fmt.Errorf("the data of the picture: %w", err)
+			}
+			all = append(bytes.Repeat([]byte{'\n'}, lines), all...) // so that lines keep their numbers
+			return forms.NewJSONReader(bytes.NewReader(all), "Partitions", "History"), nil
+		}
+		if err != nil {
+			return nil, errors.New("the picture has no data")
+		}
+	}
+}

@@ -1,0 +1,205 @@
+package importer
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/csv"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+)
+
+// delimiters lists the cell separators that programs use. Hand-written tables may instead align
+// their columns with two or more spaces.
+const delimiters = ",;\t|"
+
+// delimiterOf returns the most frequent delimiter in a line, and its count.
+func delimiterOf(line []byte) (delimiter string, n int) {
+	for _, c := range delimiters {
+		if k := bytes.Count(line, []byte(string(c))); k > n {
+			delimiter, n = string(c), k
+		}
+	}
+	if n == 0 {
+		return "  ", bytes.Count(bytes.TrimSpace(line), []byte("  "))
+	}
+	return delimiter, n
+}
+
+// headerOf returns the line with the column names, or nil. Since spreadsheets put titles above it,
+// this is the first line with two recognised names, or else the first line with several cells that
+// is followed by a line with as many.
+func headerOf(head []byte) (header []byte, above int) {
+	const most = 20
+	n, at := 0, 0
+	for line := range bytes.Lines(head) {
+		delimiter, cells := delimiterOf(line)
+		known := 0
+		for cell := range strings.SplitSeq(string(line), delimiter) {
+			if partOf(strings.Trim(cell, "\" \r\n")) != partUnknown {
+				known++
+			}
+		}
+		if cells >= 2 &&
+			(known >= 2 || header == nil && looksLikeHeader(line, head[at+len(line):], delimiter)) {
+			header, above = line, n
+		}
+		at += len(line)
+		if n++; known >= 2 && cells >= 2 || n == most {
+			break
+		}
+	}
+	return header, above
+}
+
+// isTable reports whether a file begins with the names of columns.
+func isTable(head []byte) bool {
+	header, _ := headerOf(head)
+	return header != nil && !bytes.ContainsAny(header, "<>{}")
+}
+
+// tableReader reads CSV and the variants that spreadsheets write.
+type tableReader struct {
+	in      *csv.Reader
+	row     *rowText
+	above   int // lines above the names
+	names   []string
+	entries []forms.Entry
+	columns []extent // positions of the names in a space-aligned table
+	// ruled is set if a line is drawn below the names, as in database output and Markdown. Such a
+	// table can end with a row count.
+	ruled bool
+	skip  func(line int) // counts a line that is not a row
+}
+
+// Text implements records.
+func (r *tableReader) Text() string { return string(r.row.text) }
+
+func newTableReader(in *bufio.Reader, head []byte, skip func(line int)) (*tableReader, error) {
+	header, above := headerOf(head)
+	for i := range above {
+		title, err := in.ReadString('\n')
+		if err != nil {
+			return nil, err
+		}
+		if strings.Trim(title, delimiters+" \r\n") != "" {
+			skip(i + 1)
+		}
+	}
+	row := &rowText{in: in}
+	delimiter, _ := delimiterOf(header)
+	if delimiter == "  " {
+		delimiter, row.aligned = "\t", true
+	}
+	r := csv.NewReader(row)
+	r.Comma = rune(delimiter[0])
+	r.FieldsPerRecord = -1
+	return &tableReader{in: r, row: row, above: above, skip: skip}, nil
+}
+
+// rowText reads one line at a time and keeps the text of the current row. It rejects a row that is
+// too long, so that a broken file cannot exhaust memory.
+type rowText struct {
+	in         *bufio.Reader
+	rest, text []byte
+	aligned    bool // cells have spaces between them
+}
+
+func (r *rowText) Read(b []byte) (int, error) {
+	if len(r.rest) == 0 {
+		line, err := r.in.ReadSlice('\n')
+		if len(line) == 0 {
+			return 0, err
+		}
+		r.text = append(r.text, line...)
+		if r.aligned {
+			line = gaps.ReplaceAll(bytes.TrimRight(line, " \r\n"), []byte{'\t'})
+			line = append(line, '\n')
+		}
+		r.rest = line
+		if len(r.text) > forms.MaxForm {
+			return 0, fmt.Errorf("a row is longer than %d MiB", forms.MaxForm>>20)
+		}
+	}
+	n := copy(b, r.rest)
+	r.rest = r.rest[n:]
+	return n, nil
+}
+
+// decimal matches a number with a decimal comma, as in semicolon-separated spreadsheets.
+var decimal = regexp.MustCompile(`^\s*-?\d+,\d+\s*$`)
+
+// Next implements records.
+func (r *tableReader) Next() ([]forms.Entry, int, error) {
+	for {
+		r.row.text = r.row.text[:0]
+		cells, err := r.in.Read()
+		if e, ok := errors.AsType[*csv.ParseError](err); ok {
+			return nil, 0, &Error{Line: r.above + e.Line, Text: e.Err.Error()}
+		}
+		if err != nil {
+			return nil, 0, err
+		}
+		line, _ := r.in.FieldPos(0)
+		line += r.above
+		switch {
+		case !slices.ContainsFunc(cells, func(c string) bool { return strings.TrimSpace(c) != "" }):
+		case r.names == nil:
+			r.names, r.columns = slices.Clone(cells), alignedCells(r.row.text)
+		case strings.Trim(strings.Join(cells, ""), " -+:=") == "":
+			r.ruled = true
+		case (r.ruled || r.row.aligned) && len(cells) == 1: // such as how many rows there are
+			r.skip(line)
+		case len(cells) != len(r.names) && (!r.row.aligned || !r.place(&cells)):
+			return nil, line, &Error{Line: line, Text: fmt.Sprintf("the row has %d cells, and there are "+
+				"names for %d", len(cells), len(r.names))}
+		default:
+			r.entries = r.entries[:0]
+			for i, cell := range cells {
+				if (r.in.Comma == ';' || r.row.aligned) && decimal.MatchString(cell) {
+					cell = strings.Replace(cell, ",", ".", 1)
+				}
+				name, value := strings.TrimSpace(r.names[i]), cellValue(cell)
+				if name == "" && isNull(value) {
+					continue
+				}
+				if name == "" {
+					name = namelessColumn(i)
+				}
+				r.entries = append(r.entries, forms.Entry{Key: []byte(name), Value: value})
+			}
+			return r.entries, line, nil
+		}
+	}
+}
+
+// namelessColumn returns the name for the column at index i if the table gives it none.
+func namelessColumn(i int) string { return fmt.Sprintf("column%d", i+1) }
+
+// nullWords lists how people, databases and languages spell null.
+var nullWords = []string{"", "-", "NULL", `\N`, "(nil)", "nil", "<nil>", "None", "(none)", "NaN",
+	"N/A", "undefined", "()"}
+
+// cellValue converts a cell to JSON: a number, a list, a string, or null if it is empty.
+func cellValue(cell string) []byte {
+	cell = strings.TrimSpace(cell)
+	if n := len(cell); n > 1 && cell[0] == '\'' && cell[n-1] == '\'' {
+		return quoted([]byte(cell[1 : n-1]))
+	}
+	if slices.Contains(nullWords, cell) {
+		return []byte("null")
+	}
+	if word := strings.ToLower(cell); word == "true" || word == "false" { // Python has True
+		return []byte(word)
+	}
+	var b bytes.Buffer
+	if json.Compact(&b, []byte(cell)) == nil {
+		return b.Bytes()
+	}
+	return quoted([]byte(cell))
+}
