@@ -7,9 +7,9 @@ import (
 	"unicode/utf8"
 )
 
-// Plain makes s safe for a terminal: on one line, without typographic signs, and with everything
-// escaped that cannot be printed. Letters of all languages stay. Values come from the tested system
-// and cannot be trusted.
+// Plain makes s safe for a terminal: on one line, without typographic symbols, and with unprintable
+// characters escaped. Letters of all languages stay. Values come from the tested system and cannot
+// be trusted.
 func Plain(s string) string {
 	s = strings.NewReplacer("→", "->", "…", "...", "–", "-", "×", "x", "’", "'", "≥", ">=",
 		"≤", "<=", "·", "-", "✓", ".", "✗", "X", "\n", " ", "\t", " ").Replace(s)
@@ -21,7 +21,8 @@ func Plain(s string) string {
 	return s
 }
 
-// Copyable returns a command or a path for copying. It keeps letters of all languages.
+// Copyable returns a command or a path unchanged, so that users can copy it, unless it has
+// unprintable characters.
 func Copyable(command string) string {
 	if strings.ContainsFunc(command, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return Plain(command)
@@ -29,8 +30,8 @@ func Copyable(command string) string {
 	return command
 }
 
-// Cell escapes a text for a cell of a Markdown table.
-func Cell(s string) string {
+// MarkdownCell escapes a text for a cell of a Markdown table.
+func MarkdownCell(s string) string {
 	return strings.NewReplacer(`\`, `\\`, "|", `\|`, "&", "&amp;", "<", "&lt;", "`", "'", "*", `\*`,
 		"[", `\[`, "_", `\_`, "~", `\~`).Replace(Visible(s))
 }

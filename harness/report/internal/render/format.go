@@ -10,8 +10,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 )
 
-// Human formats a duration with three digits and a suitable unit.
-func Human(d time.Duration) string {
+// Duration formats a duration with three digits and a suitable unit.
+func Duration(d time.Duration) string {
 	switch abs := max(d, -d); {
 	case abs == 0:
 		return "0"
@@ -42,8 +42,8 @@ func Size(n int64) string {
 	return fmt.Sprintf("%.0f %s", v, unit)
 }
 
-// Clock formats a time of the run in seconds.
-func Clock(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', 3, 64) }
+// Seconds formats a time of the run in seconds.
+func Seconds(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', 3, 64) }
 
 // Word returns a verdict as the property table shows it, in capitals if it needs attention.
 func Word(v check.Validity) string {
@@ -78,16 +78,16 @@ func Prefixed(prefix, text string) string {
 
 func List(names []string) string { return strings.Join(names, ", ") }
 
-// Few lists the first names, and the number of the others.
-func Few(names []string, most int) string {
+// ListFirst lists the first names, up to a limit, and counts the other names.
+func ListFirst(names []string, most int) string {
 	if more := len(names) - most; more > 0 {
 		return fmt.Sprintf("%s and %d more", List(names[:most]), more)
 	}
 	return List(names)
 }
 
-// Cut shortens a text to at most so many bytes.
-func Cut(s string, most int) string {
+// Truncate shortens a text to at most most characters.
+func Truncate(s string, most int) string {
 	runes := []rune(s)
 	if len(runes) <= most {
 		return s

@@ -17,7 +17,7 @@ var pageCSS string
 // call funcs, and the functions that all pages share.
 func RenderPage(w io.Writer, funcs template.FuncMap, data any, templates ...string) error {
 	t := template.New("page").Funcs(funcs).Funcs(template.FuncMap{
-		"clock": Clock, "human": Human, "list": List, "word": Word,
+		"clock": Seconds, "human": Duration, "list": List, "word": Word,
 		"css":     func() template.CSS { return template.CSS(pageCSS) },
 		"tone":    func(of fmt.Stringer) string { class, _ := Tone(of); return class },
 		"mark":    func(of fmt.Stringer) string { _, mark := Tone(of); return mark },

@@ -60,8 +60,8 @@ func WriteJUnit(w io.Writer, s JUnitSuite) error {
 	return err
 }
 
-// Add adds a case. Some servers show only one of several cases with the same class and name, so the
-// others get a number.
+// Add adds a case. Some servers show only one of several cases with the same class and name, so
+// duplicates get a number.
 func (s *JUnitSuite) Add(c JUnitCase) {
 	c.Time = cmp.Or(c.Time, "0.000")
 	name, same := c.Name, 1
@@ -83,9 +83,9 @@ func (s *JUnitSuite) Add(c JUnitCase) {
 	s.Cases = append(s.Cases, c)
 }
 
-// NewCase returns a case with its outcome. Only invalid is a failure, and only known issues and
-// what cannot be told are skipped; everything else is an error, never a pass. Some servers show
-// only the text, others only the message, so both contain it; more is only in the text.
+// NewCase returns a test case for an outcome. RunInvalid is a failure, RunKnown is skipped, and
+// every other outcome but RunValid is an error, never a pass. Some servers show only the text and
+// others only the message, so both contain message; more is appended only to the text.
 func NewCase(class, name string, o Outcome, kind, message, more string) JUnitCase {
 	c, message := JUnitCase{Class: class, Name: name}, cmp.Or(message, kind)
 	out := &junitOutcome{Message: message, Type: kind, Text: message + more}
@@ -121,7 +121,7 @@ type Case struct {
 // WriteCases writes results other than runs and suites as JUnit XML. Outcomes other than valid and
 // invalid are errors.
 func WriteCases(w io.Writer, name string, cases []Case) error {
-	s := JUnitSuite{Name: name, Time: Clock(0)}
+	s := JUnitSuite{Name: name, Time: Seconds(0)}
 	for _, c := range cases {
 		s.Add(TextCase(strings.ReplaceAll(name, " ", "."), c.Name, c.Outcome, c.Outcome.String(),
 			c.Text))

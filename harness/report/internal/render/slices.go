@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// Entry returns the element of all that is has, after adding fresh if there is none.
-func Entry[T any](all *[]T, fresh T, is func(T) bool) *T {
+// FindOrAdd returns a pointer to the first element of all for which is returns true. If there is no
+// such element, it appends fresh and returns a pointer to that.
+func FindOrAdd[T any](all *[]T, fresh T, is func(T) bool) *T {
 	i := slices.IndexFunc(*all, is)
 	if i < 0 {
 		i = len(*all)
@@ -15,8 +16,8 @@ func Entry[T any](all *[]T, fresh T, is func(T) bool) *T {
 	return &(*all)[i]
 }
 
-// AddNew appends x to all, unless it is there already.
-func AddNew[T comparable](all []T, x T) []T {
+// AppendUnique appends x to all, unless it is there already.
+func AppendUnique[T comparable](all []T, x T) []T {
 	if slices.Contains(all, x) {
 		return all
 	}

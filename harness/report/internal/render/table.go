@@ -13,8 +13,9 @@ import (
 type Table struct {
 	Head []string
 	Rows [][]string
-	// Below writes the last column of a text below the rows, without its heading. It is for remarks,
-	// which may be long or empty. Successive rows with the same remark share it.
+	// Below makes [Table.Text] write the cell of the last column on a line below its row, without a
+	// heading. That suits remarks, which may be long or empty. Successive rows with the same remark
+	// share one line.
 	Below bool
 }
 
@@ -23,7 +24,7 @@ func AddRow(t *Table, cells ...any) {
 	var row []string
 	for _, c := range cells {
 		if d, ok := c.(time.Duration); ok {
-			c = Human(d)
+			c = Duration(d)
 		}
 		row = append(row, fmt.Sprint(c))
 	}
@@ -58,7 +59,7 @@ func (t *Table) numeric(column int) bool {
 func (t *Table) Text() string {
 	t = t.withoutEmpty()
 	lines := append([][]string{t.Head}, t.Rows...)
-	remark := len(t.Head) // the column of remarks, if there is one
+	remark := len(t.Head) // the column of remarks, if the table has remarks
 	if t.Below {
 		remark--
 	}
@@ -69,7 +70,7 @@ func (t *Table) Text() string {
 			wide[i] = max(wide[i], len(Printable(cells[i])))
 		}
 		if !t.numeric(i) {
-			wide[i] = -wide[i] // fmt aligns these to the left
+			wide[i] = -wide[i] // fmt aligns a negative width to the left
 		}
 	}
 	for at, cells := range lines {
@@ -97,7 +98,7 @@ func (t *Table) Markdown() string {
 	var b strings.Builder
 	line := func(cells []string) {
 		for _, c := range cells {
-			b.WriteString("| " + Cell(c) + " ")
+			b.WriteString("| " + MarkdownCell(c) + " ")
 		}
 		b.WriteString("|\n")
 	}

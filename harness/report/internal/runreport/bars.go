@@ -26,7 +26,7 @@ func ticks(from, to time.Duration) []tick {
 	first := (from + step - 1) / step * step
 	var ts []tick
 	// A tick at the very end has no room for its label. The limit of eight ticks only matters for
-	// times near the largest duration.
+	// times near the largest time.Duration.
 	for at := first; at >= from && at <= to-(to-from)/30 && len(ts) < 8; at += step {
 		label := fmt.Sprintf("%.*f s", decimals(step), at.Seconds())
 		ts = append(ts, tick{micros(at), label})
@@ -34,7 +34,7 @@ func ticks(from, to time.Duration) []tick {
 	return ts
 }
 
-// roundUp returns the next of 1, 2, 5, 10, 20 … units.
+// roundUp returns the smallest duration of 1, 2, 5, 10, 20 … microseconds that is at least d.
 func roundUp(d time.Duration) time.Duration {
 	for unit := time.Microsecond; unit <= math.MaxInt64/10; unit *= 10 {
 		for _, n := range []time.Duration{1, 2, 5} {
@@ -73,22 +73,23 @@ type bar struct {
 	Text, Hint string
 	Class      string
 
-	from, to int64 // from A to B and beyond, if it has its text beside it; see labelled
+	from, to int64 // the space that the bar and its text take; see withLabelSpace
 }
 
 // newBar returns a bar whose hint says what happened in a period.
 func newBar(class, text, what string, from, to time.Duration) bar {
 	a, b := micros(from), micros(to)
 	return bar{A: a, B: b, Text: text, Class: class, from: a, to: b,
-		Hint: fmt.Sprintf("%s from %s s to %s s", what, render.Clock(from), render.Clock(to))}
+		Hint: fmt.Sprintf("%s from %s s to %s s", what, render.Seconds(from), render.Seconds(to))}
 }
 
 // letterShare is the width of a letter beside a bar, as a share of the width of a page's time axis.
 const letterShare = 0.0072
 
-// labelled makes room for the text of a bar beside it, to the left if the time axis, which is span
-// wide, ends before the text would.
-func (b bar) labelled(span time.Duration) bar {
+// withLabelSpace reserves space for the text of a bar, which begins at the start of the bar. If the
+// text would run past the end of the time axis, which is span long, the text ends at the end of the
+// bar instead.
+func (b bar) withLabelSpace(span time.Duration) bar {
 	wide := int64(float64(len(b.Text)+1) * letterShare * float64(micros(span)))
 	b.from, b.to = b.A, max(b.B, b.A+wide)
 	if b.to > micros(span) {
@@ -158,7 +159,7 @@ func leaderBar(l Leader, text string) bar {
 	return newBar("leads", text, l.Node+" leads"+InTerm(l.Term)+",", l.From, l.To)
 }
 
-// InTerm returns " in term 3", or nothing for a store that does not report its term.
+// InTerm returns " in term 3", or "" for a store that does not report its term.
 func InTerm(term uint64) string {
 	if term == 0 {
 		return ""

@@ -23,7 +23,7 @@ type charts struct {
 	Ok, Fail, Info     string
 	Latency, Rate      []yTick
 	Bands              []band
-	Use                []useChart // what the nodes used of the machine
+	Use                []usageChart // the resource usage of the nodes
 	// Data contains the values that are shown for the position of the pointer.
 	Data chartData
 }
@@ -46,7 +46,7 @@ type band struct {
 type chartData struct {
 	Width   int64      `json:"width"`
 	Buckets [][7]int64 `json:"buckets"`
-	Use     *useData   `json:"use,omitempty"`
+	Use     *usageData `json:"use,omitempty"`
 }
 
 // newCharts draws the charts. It returns nil if there is no data.
@@ -69,8 +69,8 @@ func newCharts(r *Report) *charts {
 	c.latency(s, x)
 	c.rate(s, x, end)
 	if len(r.Usage) > 0 {
-		var use useData
-		c.Use, use = newUseCharts(r.Usage, end, x)
+		var use usageData
+		c.Use, use = newUsageCharts(r.Usage, end, x)
 		c.Data.Use = &use
 	}
 	return c
@@ -94,7 +94,7 @@ func (c *charts) latency(s series, x func(time.Duration) float64) {
 	}
 	for e := from; e <= to; e++ {
 		d := time.Duration(math.Round(math.Pow(10, e)))
-		c.Latency = append(c.Latency, yTick{percent(y(d)), short(d)})
+		c.Latency = append(c.Latency, yTick{percent(y(d)), powerOfTenLabel(d)})
 	}
 	draw := func(get func(Count) time.Duration) string {
 		var p strings.Builder
@@ -122,8 +122,8 @@ func (c *charts) latency(s series, x func(time.Duration) float64) {
 
 func log10(d time.Duration) float64 { return math.Log10(float64(d)) }
 
-// short formats a power of ten of a nanosecond.
-func short(d time.Duration) string {
+// powerOfTenLabel formats a power of ten of a nanosecond.
+func powerOfTenLabel(d time.Duration) string {
 	switch {
 	case d >= time.Second:
 		return fmt.Sprintf("%g s", d.Seconds())
@@ -165,7 +165,7 @@ func box(p *strings.Builder, a, z, base, top float64) {
 	fmt.Fprintf(p, "M%.1f %.1fV%.1fH%.1fV%.1fZ", a, base, top, z, base)
 }
 
-// niceTop returns the next round number that can be divided by four, for the marks of an axis.
+// niceTop returns the smallest round multiple of four that is at least v, as the top of an axis.
 func niceTop(v float64) float64 {
 	for unit := 1.0; ; unit *= 10 {
 		for _, n := range []float64{4, 8, 12, 20, 32} {
@@ -178,11 +178,11 @@ func niceTop(v float64) float64 {
 
 func percent(y float64) float64 { return math.Round(y/chartHigh*1000) / 10 }
 
-// buckets is the maximum number of buckets in a chart. It bounds the size of the page for runs of
-// any length.
-const buckets = 160
+// maxBuckets is the maximum number of buckets in a chart. It bounds the size of the page for runs
+// of any length.
+const maxBuckets = 160
 
-// series has the operations of a run, in buckets of equal time: those that ended in each.
+// series counts the operations of a run in buckets of equal width, by the time at which they ended.
 type series struct {
 	width   time.Duration
 	buckets []Count
@@ -207,7 +207,8 @@ func newSeries(h *history.History, calls []history.Call) series {
 	return s
 }
 
-// bucketWidth returns the smallest round width that needs at most the number of buckets.
+// bucketWidth returns the smallest round width with which the time up to end fits into the buckets
+// of a chart.
 func bucketWidth(end time.Duration) time.Duration {
-	return roundUp(max(end/buckets+1, 10*time.Millisecond))
+	return roundUp(max(end/maxBuckets+1, 10*time.Millisecond))
 }

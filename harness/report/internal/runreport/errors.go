@@ -19,7 +19,8 @@ type ErrorCount struct {
 }
 
 const (
-	// errorKinds is the number of kinds that a report shows, mostErrorKinds of those that are counted.
+	// errorKinds is the number of kinds of error that a report shows, and mostErrorKinds is the number
+	// of kinds that are counted.
 	errorKinds, mostErrorKinds = 8, 1000
 	// errorLimit is the length of an error in a report, in characters.
 	errorLimit = 160
@@ -30,7 +31,8 @@ const (
 
 var digits = regexp.MustCompile(`\d+`)
 
-// countErrors returns the most frequent errors of clients, and those of client programs that ended.
+// countErrors returns the most frequent errors of clients. It also counts the operations that
+// failed because a client program exited.
 func countErrors(h *history.History, calls []history.Call) (most []ErrorCount, ended ErrorCount) {
 	kinds := map[string]*ErrorCount{}
 	for i := range calls {
@@ -56,17 +58,18 @@ func countErrors(h *history.History, calls []history.Call) (most []ErrorCount, e
 	return most[:min(len(most), errorKinds)], ended
 }
 
-// shortError returns the first and the last line of an error: a stack trace has the cause there.
+// shortError returns the first and the last line of an error, since a stack trace has the cause in
+// either line.
 func shortError(text string) string {
 	if first, _, long := strings.Cut(text, "\n"); long {
-		text = render.Cut(first, errorLimit/2) + " " + lastLine(text)
+		text = render.Truncate(first, errorLimit/2) + " " + lastLine(text)
 	}
-	return render.Cut(text, errorLimit)
+	return render.Truncate(text, errorLimit)
 }
 
 func lastLine(text string) string {
 	text = strings.TrimSpace(text)
-	return render.Cut(strings.TrimSpace(text[strings.LastIndexByte(text, '\n')+1:]), errorLimit)
+	return render.Truncate(strings.TrimSpace(text[strings.LastIndexByte(text, '\n')+1:]), errorLimit)
 }
 
 // errorTable shows the most frequent errors.

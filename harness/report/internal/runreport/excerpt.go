@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	// momentCount is the number of findings that are shown with the operations around them.
-	momentCount = 5
+	// maxMoments is the number of findings that are shown with the operations around them.
+	maxMoments = 5
 	// momentCalls is the maximum number of operations in a moment.
 	momentCalls = 150
 	// momentPad is the minimum time that is shown before and after the evidence.
 	momentPad = 250 * time.Millisecond
-	// focusPad is the same for the initial view.
+	// focusPad is the minimum time before and after the evidence in the initial view.
 	focusPad = 15 * time.Millisecond
 	// textLimit is the maximum length of an operation's values, in characters.
 	textLimit = 60
@@ -36,17 +36,17 @@ type Moment struct {
 	From time.Duration `json:"from_ns"`
 	To   time.Duration `json:"to_ns"`
 	// Calls are the operations that overlap with this time, in order of invocation. If there are too
-	// many, operations on other keys are left out first; Cut is their number.
+	// many, some are left out, first the operations on other keys; Cut is the number left out.
 	Calls []Call `json:"calls"`
 	Cut   int    `json:"cut,omitempty"`
 
-	said []nodeLog // at that time
+	logs []nodeLog // what the nodes logged at that time
 }
 
 // Call is an operation of a client: its invocation and its completion.
 type Call struct {
-	// Index is the index of the invocation in the history, Done that of the completion, or -1 if the
-	// operation never completed.
+	// Index is the index of the invocation in the history. Done is the index of the completion, or -1
+	// if the operation never completed.
 	Index   int64           `json:"index"`
 	Done    int64           `json:"done"`
 	Process history.Process `json:"process"`
@@ -62,8 +62,8 @@ type Call struct {
 	Evidence bool `json:"evidence,omitempty"`
 }
 
-// Evidence returns the time of the first and the last invocation that prove the finding; From and
-// To if there is none.
+// Evidence returns the time of the first and the last invocation that prove the finding; it returns
+// From and To if no operation does.
 func (m *Moment) Evidence() (from, to time.Duration) {
 	proof := m.proof()
 	if len(proof) == 0 {
@@ -88,8 +88,8 @@ func (m *Moment) focus() (from, to time.Duration) {
 	return max(from-before, m.From), min(to+after, m.To)
 }
 
-// spanOf returns the time from the first invocation to the last completion. Of operations whose
-// outcome is not known only the invocation counts.
+// spanOf returns the time from the first invocation to the last completion. If the outcome of an
+// operation is not known, only the invocation counts.
 func spanOf(calls []Call) (from, to time.Duration) {
 	for i, c := range calls {
 		if i == 0 {
@@ -116,7 +116,7 @@ func moment(h *history.History, calls []history.Call, f finding) Moment {
 	var proof []Call
 	for _, c := range calls {
 		if isEvidence(c) {
-			proof = append(proof, show(h, c, true))
+			proof = append(proof, newCall(h, c, true))
 		}
 	}
 	if m.From, m.To = spanOf(proof); len(proof) == 0 {
@@ -126,7 +126,7 @@ func moment(h *history.History, calls []history.Call, f finding) Moment {
 	m.From, m.To = max(m.From-pad, 0), min(m.To+pad, max(h.Ops.End(), m.To))
 	var near []history.Call
 	for _, c := range calls {
-		if until(h, &c) >= m.From && c.From <= m.To || isEvidence(c) {
+		if endOf(h, &c) >= m.From && c.From <= m.To || isEvidence(c) {
 			near = append(near, c)
 		}
 	}
@@ -142,13 +142,13 @@ func moment(h *history.History, calls []history.Call, f finding) Moment {
 	})
 	m.Cut = len(near) - len(shown)
 	for _, c := range shown {
-		m.Calls = append(m.Calls, show(h, c, isEvidence(c)))
+		m.Calls = append(m.Calls, newCall(h, c, isEvidence(c)))
 	}
 	return m
 }
 
-// closest returns the most relevant calls, up to a limit, in their original order: those of the
-// lowest rank and, among equals, those that are least far away.
+// closest returns the most relevant calls, up to a limit, in their original order. A lower rank is
+// more relevant, and within a rank, a smaller distance.
 func closest[T any](calls []T, most int, of func(T) (rank int, far time.Duration)) []T {
 	if len(calls) <= most {
 		return calls
@@ -171,16 +171,16 @@ func closest[T any](calls []T, most int, of func(T) (rank int, far time.Duration
 	return kept
 }
 
-func show(h *history.History, c history.Call, evidence bool) Call {
+func newCall(h *history.History, c history.Call, evidence bool) Call {
 	op := h.Invocation(&c)
 	s := Call{
 		Index: op.Index, Done: -1, Process: op.Process, Node: op.Node, Key: op.Key,
-		Outcome: c.Outcome, From: c.From, To: until(h, &c), Evidence: evidence,
+		Outcome: c.Outcome, From: c.From, To: endOf(h, &c), Evidence: evidence,
 	}
 	var answer json.RawMessage
 	if c.Done >= 0 {
 		done := h.Completion(&c)
-		s.Done, s.Error = done.Index, render.Cut(done.Error, textLimit)
+		s.Done, s.Error = done.Index, render.Truncate(done.Error, textLimit)
 		s.Node = cmp.Or(s.Node, done.Node)
 		if done.Type == history.Ok {
 			answer = done.Value
@@ -191,7 +191,8 @@ func show(h *history.History, c history.Call, evidence bool) Call {
 }
 
 // callText returns a short form of an operation. An answer that only repeats the argument is left
-// out, and so is null, except without an argument: then it means that nothing was found.
+// out. A null answer is shown only for an operation without an argument, where it means that
+// nothing was found.
 func callText(f string, arg, answer json.RawMessage) string {
 	given := len(arg) > 0 && string(arg) != "null"
 	if given {
@@ -203,7 +204,7 @@ func callText(f string, arg, answer json.RawMessage) string {
 	default:
 		f += " = " + valueText(answer)
 	}
-	return render.Cut(f, textLimit)
+	return render.Truncate(f, textLimit)
 }
 
 // valueText formats a JSON value for people: without quotes around a word, or braces around a
@@ -220,7 +221,7 @@ func valueText(raw json.RawMessage) string {
 	return strings.NewReplacer(`"`, "", `{`, "", `}`, "", `,`, ", ", `:`, ": ").Replace(s)
 }
 
-// until returns the end of c, or the end of the history if c never completed.
-func until(h *history.History, c *history.Call) time.Duration {
+// endOf returns the end of c, or the end of the history if c never completed.
+func endOf(h *history.History, c *history.Call) time.Duration {
 	return min(h.Ended(c), h.Ops.End())
 }

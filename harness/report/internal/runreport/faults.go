@@ -26,9 +26,10 @@ type Fault struct {
 	Name   string   `json:"fault"`
 	Target string   `json:"target,omitempty"`
 	Nodes  []string `json:"nodes"`
-	// Event is the event at which it began, if it waited for one.
+	// Event is the event that triggered the fault, if the fault waited for an event.
 	Event string `json:"event,omitempty"`
-	// Outcome is installed, skipped or indeterminate. Reason explains the latter two.
+	// Outcome is installed, skipped or indeterminate. Reason says why a fault was skipped or is
+	// indeterminate.
 	Outcome string `json:"outcome"`
 	Reason  string `json:"reason,omitempty"`
 	// From is the start of the injection, To the time at which the heal was confirmed, or the end of
@@ -36,13 +37,13 @@ type Fault struct {
 	From   time.Duration `json:"from_ns"`
 	To     time.Duration `json:"to_ns"`
 	Healed bool          `json:"healed"`
-	// HealFailed says why it could not be healed, or not at the first attempt.
+	// HealFailed says why an attempt to heal the fault failed, even if a later attempt succeeded.
 	HealFailed string `json:"heal_failed,omitempty"`
 	// Op is the index in the history of the line that reports the outcome.
 	Op int64 `json:"op"`
 }
 
-// overtime returns how long a run went on after its time limit because faults began only then.
+// overtime returns how long a run went on after its time limit because faults began late.
 func overtime(h *history.History, faults []Fault, limit time.Duration) time.Duration {
 	began, ended := timeline.Phase(h, "work"), timeline.Phase(h, "heal")
 	late := func(f Fault) bool { return f.From-began > limit }
@@ -65,7 +66,7 @@ type FaultCount struct {
 func countFaults(fs []Fault) []FaultCount {
 	counts := []FaultCount{}
 	for _, f := range fs {
-		c := render.Entry(&counts, FaultCount{Name: f.Name}, func(c FaultCount) bool {
+		c := render.FindOrAdd(&counts, FaultCount{Name: f.Name}, func(c FaultCount) bool {
 			return c.Name == f.Name
 		})
 		switch f.Outcome {
@@ -83,7 +84,7 @@ func countFaults(fs []Fault) []FaultCount {
 	return counts
 }
 
-// faultValue is the value that the nemesis records in the history; see its Value.
+// faultValue is the value that the nemesis records in the history; see nemesis.Value.
 type faultValue struct {
 	Step    int      `json:"step"`
 	Action  string   `json:"action"`
@@ -98,7 +99,7 @@ type faultValue struct {
 // event returns the event at which the fault began, or "".
 func (v faultValue) event() string {
 	var e struct{ Event string }
-	_ = json.Unmarshal(v.Evidence, &e) // evidence of another form names none
+	_ = json.Unmarshal(v.Evidence, &e) // evidence of another form names no event
 	return e.Event
 }
 

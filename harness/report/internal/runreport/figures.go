@@ -19,7 +19,8 @@ type Figures struct {
 	Times string `json:"times,omitempty"`
 	// Duration is the time from the start of the run to the last entry of the history.
 	Duration time.Duration `json:"duration_ns"`
-	// Total counts all client operations, Functions those of each function, sorted by name.
+	// Total counts all client operations, and Functions counts the operations of each function, sorted
+	// by name.
 	Total     Count   `json:"total"`
 	Functions []Count `json:"functions"`
 	// Errors counts the most frequent errors of client operations.
@@ -36,7 +37,8 @@ type Figures struct {
 	LeaderChanges int          `json:"leader_changes"`
 }
 
-// Count counts the outcomes of a function's operations, and has the latency of the successful ones.
+// Count counts the outcomes of a function's operations, and has the latency of the successful
+// operations.
 type Count struct {
 	Function string `json:"function,omitempty"`
 	Ok       int    `json:"ok"`
@@ -58,18 +60,18 @@ type Span = timeline.Stretch
 // Leader is a period in which a node was leader.
 type Leader = timeline.Reign
 
-// OverallFacts returns the figures of the whole run as people read them.
+// OverallFacts returns the figures of the whole run, formatted for people.
 func OverallFacts(f *Figures) []render.Fact {
 	if f.Times != "" {
 		return nil
 	}
-	outage := render.Human(f.Unavailable.Length())
+	outage := render.Duration(f.Unavailable.Length())
 	if f.Unavailable.Length() > 0 {
-		outage += ", from " + render.Clock(f.Unavailable.From) + " s"
+		outage += ", from " + render.Seconds(f.Unavailable.From) + " s"
 	}
 	return []render.Fact{{"throughput", fmt.Sprint(f.Rate) + " ok a second"},
 		{"longest time without a success", outage}, {"terms with a leader seen", fmt.Sprint(f.Terms)},
-		{"whole run", render.Human(f.Duration)}}
+		{"whole run", render.Duration(f.Duration)}}
 }
 
 func figures(h *history.History, calls []history.Call, fs []Fault) Figures {
@@ -111,7 +113,7 @@ func CountOutcome(c *Count, outcome history.Type) {
 	}
 }
 
-// tally counts operations, and has the latencies of the successful ones.
+// tally counts operations, and has the latencies of the successful operations.
 type tally struct {
 	Count
 	took []time.Duration
@@ -148,12 +150,12 @@ func okRate(h *history.History, calls []history.Call, ok int) float64 {
 	return math.Round(float64(ok)/(to-from).Seconds()*100) / 100
 }
 
-// unavailable returns the longest period without a success while there was demand. It starts with
-// the last success or, if no operation was pending then, with the next invocation. It ends with the
-// next success, or with the end of the last operation.
+// unavailable returns the longest period without a success while operations were pending. The
+// period starts with the last success or, if no operation was pending then, with the next
+// invocation. It ends with the next success, or with the end of the last operation.
 func unavailable(h *history.History, calls []history.Call) (longest Span) {
 	of := func(c *history.Call) (Span, bool) {
-		return Span{From: c.From, To: until(h, c)}, c.Outcome == history.Ok
+		return Span{From: c.From, To: endOf(h, c)}, c.Outcome == history.Ok
 	}
 	for _, s := range timeline.Outages(calls, of, []Span{{To: history.Never}}, history.Never) {
 		if s.Length() > longest.Length() {

@@ -16,22 +16,22 @@ func HeadlineOf(f check.Finding) string {
 	if f.Time == 0 {
 		return f.Headline()
 	}
-	return f.Headline() + " at " + render.Clock(f.Time) + " s"
+	return f.Headline() + " at " + render.Seconds(f.Time) + " s"
 }
 
 // finding is a finding with its checker and its position among the findings of that checker.
 type finding struct {
 	check.Finding
 	checker string
-	broken  bool // the promise, rather than undecided
+	broken  bool // the promise is broken, not undecided
 	index   int
-	nth     int // its position among those of its class
+	nth     int // its position among the findings of its class
 }
 
-// findings returns the findings in the order of the report: those of broken promises before those
-// of undecided ones, then the first of each class before the second of any, and those nearer to the
-// cause before others. Findings of the coverage checker are left out; the report has a section of
-// its own for them.
+// findings returns the findings in the order of the report. Findings of broken promises come before
+// findings of undecided promises. Within each verdict, the first finding of every class comes
+// before the second finding of any class, and then findings nearer to the root cause come first.
+// Findings of the coverage checker are left out, since they have a section of their own.
 func (r *Report) findings() (all []finding) {
 	for _, v := range []check.Validity{check.Invalid, check.Unknown, check.Valid} {
 		start := len(all)
@@ -52,13 +52,13 @@ func (r *Report) findings() (all []finding) {
 	return all
 }
 
-// Distance returns how far the findings of a class are from the cause.
+// Distance returns how far the findings of a class are from the root cause.
 func Distance(class string) int {
 	_, d := cause.Of(class)
 	return d
 }
 
-// byCause returns the rows, those with the findings nearest to the cause first.
+// byCause returns the rows sorted by the distance of their nearest finding from the root cause.
 func byCause(rows []check.Result) []check.Result {
 	nearest := func(row check.Result) int {
 		least := Distance("")
@@ -74,8 +74,8 @@ func byCause(rows []check.Result) []check.Result {
 	return rows
 }
 
-// SignOf reports whether a finding of this run is a sign of the failure with that name, which may
-// also be a class of findings, or an effect of it.
+// SignOf reports whether a finding of this run is a symptom of the named failure, directly or as a
+// secondary effect. A class of findings may be given in place of the name of a failure.
 func (r *Report) SignOf(f check.Finding, failure string) bool {
 	failure, _ = cause.Of(failure)
 	if name, _ := cause.Of(f.Class); name == failure {
@@ -103,7 +103,7 @@ func (r *Report) momentOf(f finding) *Moment {
 	return nil
 }
 
-// promise is the name of what a checker checks, as the literature has it.
+// promise is the name that the literature has for the property that a checker checks.
 type promise struct {
 	// term is the standard name, from the Raft paper if possible.
 	term string
@@ -171,8 +171,8 @@ func details(row check.Result) string {
 	return row.Summary
 }
 
-// splitNotObservable separates the checked rows from those that are not observable. The latter are
-// grouped by reason.
+// splitNotObservable separates the rows that were judged from the rows that are not observable,
+// which it groups by reason.
 func splitNotObservable(rows []check.Result) (judged []check.Result, not []render.Reason) {
 	for _, row := range rows {
 		if row.Validity != check.NotObservable {

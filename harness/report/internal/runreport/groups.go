@@ -35,10 +35,11 @@ func groupOf(checker string) group {
 
 // pageGroup is a group with its promises. The page folds it unless it has Problems.
 type pageGroup struct {
-	Name     group
-	Validity check.Validity // the worst of its promises; NotObservable only if all are
-	Count    string         // its promises by verdict, in one line
-	Problems []pageRow      // broken promises, then undecided promises
+	Name group
+	// Validity is the worst verdict of the promises. It is NotObservable only if all are.
+	Validity check.Validity
+	Count    string    // its promises by verdict, in one line
+	Problems []pageRow // broken promises, then undecided promises
 	Kept     []pageRow
 	Unseen   []render.Reason // why some promises were not observable
 	Others   string          // Kept and Unseen by verdict; empty if there are none

@@ -3,7 +3,7 @@ package runreport
 import "time"
 
 // The history of another tool may lack times, and does not say which faults were in force. The
-// sentences below take the place of what a report would otherwise claim about them.
+// sentences below replace the claims that a report would otherwise make about times and faults.
 
 // timesNote returns a sentence that says what the times in the report mean, or "" if they were
 // measured.

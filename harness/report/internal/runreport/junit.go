@@ -14,12 +14,12 @@ import (
 // Unknown results and failures of the harness are errors, never passes. The last case is the
 // overall verdict, so that a run without any row cannot look successful either.
 //
-// The class of the cases is the same each night, and another one for other settings: one job may
-// make several runs.
+// The class of the cases is the same each night for the same settings, and differs for other
+// settings, because one job may make several runs.
 func (r *Report) WriteJUnit(w io.Writer) error {
 	s := render.JUnitSuite{
 		Name: "raftcheck." + cmp.Or(r.Run.Workload, "run") + render.Prefixed(".", r.Run.System) +
-			render.Prefixed(".", r.Run.Test), Time: render.Clock(r.Figures.measuredDuration()),
+			render.Prefixed(".", r.Run.Test), Time: render.Seconds(r.Figures.measuredDuration()),
 		Properties: render.WithValues([]render.Fact{
 			{"seed", fmt.Sprint(r.Run.Seed)}, {"run", r.Run.ID}, {"system", r.Run.System},
 			{"faults", strings.Join(r.Run.Faults, ",")}, {"image", r.Run.Image}, {"repeat", r.Run.Repeat},

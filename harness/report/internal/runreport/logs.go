@@ -21,7 +21,8 @@ const LogTail = 16 << 10
 // nodeLog is an excerpt of one node's log.
 type nodeLog struct {
 	Node, Text string
-	// Cut is how much was left out before the text: bytes of a whole log, lines of a moment.
+	// Cut is how much was left out before Text: bytes for the end of a log, lines for the excerpt
+	// around a violation.
 	Cut int64
 }
 
@@ -44,16 +45,17 @@ func readLogs(dir fs.FS, nodes []string) (logs []nodeLog) {
 const (
 	// logAround is how much time before and after the evidence the excerpts of the logs cover.
 	logAround = 20 * time.Millisecond
-	// logLines is the maximum number of lines of one node in an excerpt; the last ones are shown.
+	// logLines is the maximum number of lines of one node in an excerpt; the last lines are shown.
 	logLines = 40
-	// logScan bounds how much of a log is searched, logWide the length of a line.
-	logScan, logWide = 256 << 20, 300
-	// logMoments is the number of moments with excerpts of the logs.
+	// maxLogScan bounds how much of a log is searched, and maxLogLine bounds the length of a line.
+	// Both are in bytes.
+	maxLogScan, maxLogLine = 256 << 20, 300
+	// logMoments is the number of violations that are shown with excerpts of the logs.
 	logMoments = 2
 )
 
-// addLogs adds what the nodes logged around the first moments. Nodes whose lines have no timestamps
-// are left out.
+// addLogs adds what the nodes logged around the first violations. Nodes whose lines have no
+// timestamps are left out.
 func addLogs(dir fs.FS, run Run, ms []Moment) {
 	if dir == nil || run.Started.IsZero() || len(ms) == 0 {
 		return
@@ -62,21 +64,21 @@ func addLogs(dir fs.FS, run Run, ms []Moment) {
 	for _, node := range run.Nodes {
 		f, err := dir.Open(path.Join("nodes", node+".log"))
 		if err != nil {
-			continue // the ends of the logs show the error
+			continue // readLogs reports the error
 		}
-		said := make([][]string, len(ms))
+		logged := make([][]string, len(ms))
 		eachLine(f, run.Started, func(at time.Duration, line string) {
 			for i := range ms {
 				from, to := ms[i].Evidence()
 				if at >= from-logAround && at <= to+logAround {
-					said[i] = append(said[i], render.Clock(at)+"  "+line)
+					logged[i] = append(logged[i], render.Seconds(at)+"  "+line)
 				}
 			}
 		})
 		_ = f.Close() // it was only read
-		for i, lines := range said {
+		for i, lines := range logged {
 			if cut := max(len(lines)-logLines, 0); len(lines) > 0 {
-				ms[i].said = append(ms[i].said, nodeLog{node, strings.Join(lines[cut:], "\n"), int64(cut)})
+				ms[i].logs = append(ms[i].logs, nodeLog{node, strings.Join(lines[cut:], "\n"), int64(cut)})
 			}
 		}
 	}
@@ -86,15 +88,15 @@ func addLogs(dir fs.FS, run Run, ms []Moment) {
 var stamp = regexp.MustCompile(
 	`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:?\d\d)`)
 
-// eachLine calls do for each line of a log with its time in the run. Events of a trace have times
-// since the start of their process, which is taken to be the time of the line before the first
-// event.
+// eachLine calls do for each line of a log with its time in the run. The times of trace events
+// count from the start of their process; the timestamp before the "start" event relates them to the
+// run.
 func eachLine(f fs.File, began time.Time, do func(time.Duration, string)) {
 	in := bufio.NewScanner(f)
-	in.Buffer(nil, logScan)
+	in.Buffer(nil, maxLogScan)
 	var last time.Time    // the latest timestamp
 	var process time.Time // when the process began
-	for read := 0; in.Scan() && read < logScan; read += len(in.Bytes()) {
+	for read := 0; in.Scan() && read < maxLogScan; read += len(in.Bytes()) {
 		line := in.Bytes()
 		at := last
 		if bytes.HasPrefix(line, []byte(`{"seq":`)) {
@@ -115,7 +117,7 @@ func eachLine(f fs.File, began time.Time, do func(time.Duration, string)) {
 			}
 		}
 		if !at.IsZero() {
-			do(at.Sub(began), strings.ToValidUTF8(string(line[:min(len(line), logWide)]), "?"))
+			do(at.Sub(began), strings.ToValidUTF8(string(line[:min(len(line), maxLogLine)]), "?"))
 		}
 	}
 }

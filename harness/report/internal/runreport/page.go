@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 )
 
-// Limits of the page, so that it stays small for long runs. It says what it leaves out, and
+// Limits of the page, so that it stays small for long runs. The page says what it leaves out, and
 // report.json has everything.
 const (
 	pageFindings = 40
@@ -26,7 +26,8 @@ type page struct {
 	*Report
 	Because []string
 
-	Violated []pageRow // broken promises, the nearest to the cause first, each name once
+	// Violated lists the broken promises, the nearest to the root cause first, each name once.
+	Violated []pageRow
 	Groups   []pageGroup
 	Findings []pageFinding
 	More     int // number of findings that are left out
@@ -43,7 +44,7 @@ type page struct {
 
 type pageFinding struct {
 	finding
-	ID       string // of the first of its class
+	ID       string // the anchor; set only for the first finding of a class
 	Refs     []ref
 	MoreRefs int
 	Moment   *pageMoment
@@ -61,12 +62,12 @@ func newPage(r *Report) *page {
 		Ticks: ticks(0, r.Figures.Duration), Charts: newCharts(r), Nodes: r.nodes, Logs: r.logs,
 		Pictures: r.pictures, FaultCut: max(len(r.Faults)-pageFaults, 0),
 	}
-	p.findings(r)
+	p.addFindings(r)
 	p.Groups = p.groups()
 	if OutcomeOf(r) == render.RunInvalid {
-		p.Because = p.Because[:min(len(p.Because), 1)] // the groups have the others
+		p.Because = p.Because[:min(len(p.Because), 1)] // the groups show the other reasons
 		for _, row := range p.rows(byCause(r.Properties), check.Invalid) {
-			render.Entry(&p.Violated, row, func(o pageRow) bool {
+			render.FindOrAdd(&p.Violated, row, func(o pageRow) bool {
 				return name(o.Result) == name(row.Result)
 			})
 		}
@@ -78,7 +79,7 @@ func newPage(r *Report) *page {
 	var bars []bar
 	for _, f := range p.ShownFaults() {
 		if f.Outcome != Skipped {
-			bars = append(bars, faultBar(f).labelled(r.Figures.Duration))
+			bars = append(bars, faultBar(f).withLabelSpace(r.Figures.Duration))
 		}
 	}
 	p.Broken = pack(bars)
@@ -88,7 +89,7 @@ func newPage(r *Report) *page {
 // ShownFaults returns the faults that the page lists.
 func (p *page) ShownFaults() []Fault { return p.Faults[:min(len(p.Faults), pageFaults)] }
 
-func (p *page) findings(r *Report) {
+func (p *page) addFindings(r *Report) {
 	fs := r.findings()
 	p.More = max(len(fs)-pageFindings, 0)
 	for i, f := range fs[:min(len(fs), pageFindings)] {
@@ -136,7 +137,7 @@ func Facts(r *Report) []render.Fact {
 		started = r.Run.Started.UTC().Format("2006-01-02 15:04:05 UTC")
 	}
 	if r.Run.TimeLimit > 0 {
-		limit = render.Human(r.Run.TimeLimit)
+		limit = render.Duration(r.Run.TimeLimit)
 	}
 	all := []render.Fact{
 		{"run", r.Run.ID}, {"started", started}, {"system", r.Run.System},

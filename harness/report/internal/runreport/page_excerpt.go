@@ -13,7 +13,8 @@ import (
 type pageMoment struct {
 	*Moment
 	ID string // unique in the page
-	// Whole and WholeSpan are the full time range, A and Span the initial view.
+	// Whole and WholeSpan are the start and the length of the full time range. A and Span are the
+	// start and the length of the initial view.
 	Whole, WholeSpan int64
 	A, Span          int64
 
@@ -30,7 +31,7 @@ type pageMoment struct {
 type processLane struct {
 	Process string
 	Ops     []opBar
-	// Other reports that none of them is on the key of the violation.
+	// Other reports that none of the operations is on the key of the violation.
 	Other bool
 }
 
@@ -49,10 +50,10 @@ type opBar struct {
 func newPageMoment(r *Report, m *Moment, id string) *pageMoment {
 	from, to := m.focus()
 	p := &pageMoment{
-		Moment: m, ID: id, Said: m.said,
+		Moment: m, ID: id, Said: m.logs,
 		Whole: micros(m.From), WholeSpan: max(micros(m.To-m.From), 1),
 		A: micros(from), Span: max(micros(to-from), 1), Ticks: ticks(from, to),
-		Window: fmt.Sprintf("%s s to %s s", render.Clock(from), render.Clock(to)),
+		Window: fmt.Sprintf("%s s to %s s", render.Seconds(from), render.Seconds(to)),
 	}
 	var bars, leads []bar
 	for _, f := range r.Faults {
@@ -66,11 +67,11 @@ func newPageMoment(r *Report, m *Moment, id string) *pageMoment {
 		}
 	}
 	p.Faults, p.Leads = pack(bars), pack(leads)
-	p.lanes(m)
+	p.addLanes(m)
 	return p
 }
 
-func (p *pageMoment) lanes(m *Moment) {
+func (p *pageMoment) addLanes(m *Moment) {
 	at := map[history.Process]int{}
 	for _, c := range m.Calls {
 		i, ok := at[c.Process]
@@ -94,7 +95,7 @@ func (p *pageMoment) lanes(m *Moment) {
 }
 
 // finish names the lane after its process and the node that it used, and sets how far the labels in
-// the initial view may extend. An operation on another node has its own label for it.
+// the initial view may extend. An operation on another node is withLabelSpace with that node.
 func (l *processLane) finish(end int64) {
 	first := slices.IndexFunc(l.Ops, func(o opBar) bool { return !o.Other })
 	node := l.Ops[max(first, 0)].Node
@@ -125,10 +126,10 @@ func newOpBar(c Call, key string) opBar {
 	o.Hint = fmt.Sprintf("process %s on %s: %s %s, %s", c.Process, cmp.Or(c.Node, "some node"),
 		c.Key, c.Text, c.Outcome)
 	if c.Done < 0 {
-		o.Hint += fmt.Sprintf(", from %s s, never ended (operation %d)", render.Clock(c.From), c.Index)
+		o.Hint += fmt.Sprintf(", from %s s, never ended (operation %d)", render.Seconds(c.From), c.Index)
 	} else {
-		o.Hint += fmt.Sprintf(", from %s s to %s s, %s (operations %d, %d)", render.Clock(c.From),
-			render.Clock(c.To), render.Human(c.To-c.From), c.Index, c.Done)
+		o.Hint += fmt.Sprintf(", from %s s to %s s, %s (operations %d, %d)", render.Seconds(c.From),
+			render.Seconds(c.To), render.Duration(c.To-c.From), c.Index, c.Done)
 	}
 	if c.Error != "" {
 		o.Hint += ": " + c.Error

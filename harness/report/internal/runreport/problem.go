@@ -26,16 +26,18 @@ type Problem struct {
 	// Text is the first finding or reason, Time the moment of the run to look at.
 	Text string        `json:"text,omitempty"`
 	Time time.Duration `json:"time_ns,omitempty"`
-	// Evidence is the number of operations that prove it.
+	// Evidence is the number of operations that prove the problem.
 	Evidence int `json:"evidence,omitempty"`
-	// Known names the known issue that explains it.
+	// Known names the known issue that explains the problem.
 	Known string `json:"known,omitempty"`
 
-	together string // the failure that it shows together with other problems of the run, if any
+	// together names the failure that this problem indicates only in combination with other problems
+	// of the run, or is empty.
+	together string
 }
 
-// Failure returns the name of the failure that the problem is a sign of. It depends on neither the
-// checker nor the workload.
+// Failure returns the name of the failure that the problem is a symptom of. The name depends on
+// neither the checker nor the workload.
 func (p *Problem) Failure() string {
 	switch {
 	case p.together != "":
@@ -47,7 +49,8 @@ func (p *Problem) Failure() string {
 	return name
 }
 
-// CompareCauses compares two problems by how near they are to the cause. Only findings tell that.
+// CompareCauses compares two problems by their distance from the root cause. Only problems of
+// invalid runs have such a distance; all other problems compare as equal.
 func CompareCauses(a, b *Problem) int {
 	if a.Outcome != render.RunInvalid || b.Outcome != render.RunInvalid {
 		return 0
@@ -79,8 +82,8 @@ func ProblemTitle(p *Problem) string {
 	return promise + ": " + p.Class
 }
 
-// ProblemsOf lists everything that led to a verdict other than valid, what is nearest to the cause
-// first.
+// ProblemsOf lists the problems that led to a verdict other than valid, the nearest to the root
+// cause first.
 func ProblemsOf(r *Report) (all []Problem) {
 	outcome := OutcomeOf(r)
 	switch outcome {
@@ -97,8 +100,9 @@ func ProblemsOf(r *Report) (all []Problem) {
 	return InOrder(all)
 }
 
-// InOrder sorts the problems of a run: first those that no known issue explains, and the nearest to
-// the cause before others. It names the failure that several show only together.
+// InOrder sorts the problems of a run: problems that no known issue explains come first, and then
+// the nearest to the root cause. If several problems indicate a failure only in combination, it
+// gives them the name of that failure.
 func InOrder(all []Problem) []Problem {
 	slices.SortStableFunc(all, func(a, b Problem) int {
 		return cmp.Or(min(len(a.Known), 1)-min(len(b.Known), 1), CompareCauses(&a, &b))
@@ -116,8 +120,9 @@ func InOrder(all []Problem) []Problem {
 	return all
 }
 
-// ExplainedBy returns the failure that problem i of a run is an effect of, as far as the others
-// tell: the one that is nearest to the cause.
+// ExplainedBy returns the name of the failure that explains problem i of a run. That is the first
+// earlier problem that can cause problem i, or else the failure of problem i itself. all must be
+// sorted by [InOrder].
 func ExplainedBy(all []Problem, i int) string {
 	name := all[i].Failure()
 	for _, p := range all[:i] {
@@ -140,7 +145,7 @@ func rowProblems(row check.Result, outcome render.Outcome) (all []Problem) {
 	}
 	if len(all) == 0 {
 		reason := cmp.Or(row.Reason, row.Summary)
-		all = []Problem{{Checker: row.Checker, Property: row.Property, Class: shape(reason),
+		all = []Problem{{Checker: row.Checker, Property: row.Property, Class: withoutNumbers(reason),
 			Outcome: outcome, Text: reason}}
 	}
 	return all
@@ -148,12 +153,13 @@ func rowProblems(row check.Result, outcome render.Outcome) (all []Problem) {
 
 // FailedBy returns the problem of a run in which the harness failed.
 func FailedBy(text string) Problem {
-	return Problem{Class: shape(text), Outcome: render.RunFailed, Text: text}
+	return Problem{Class: withoutNumbers(text), Outcome: render.RunFailed, Text: text}
 }
 
-// shape removes words with digits from a text, since they differ from run to run. The same failure
-// then has the same text on the next night.
-func shape(text string) string {
+// withoutNumbers returns the first line of a text with # in place of each word that has digits,
+// since such words differ from run to run. The same failure then has the same text on the next
+// night.
+func withoutNumbers(text string) string {
 	text, _, _ = strings.Cut(strings.TrimSpace(text), "\n")
 	words := strings.Fields(text)
 	for i, w := range words {
@@ -164,7 +170,7 @@ func shape(text string) string {
 			}
 		}
 	}
-	return render.Cut(strings.Join(words, " "), 120)
+	return render.Truncate(strings.Join(words, " "), 120)
 }
 
 // CompareExamples compares two examples of a problem. Examples with fewer operations as proof, and

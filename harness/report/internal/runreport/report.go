@@ -20,12 +20,12 @@ import (
 // removed or gets another meaning. See docs/REPORT_JSON.md.
 const Schema = 1
 
-// Run describes how a run was made. Empty fields are filled from the header of the history; what is
-// unknown there too is not shown.
+// Run describes how a run was made. Empty fields are filled from the header of the history; fields
+// that are still empty are not shown.
 type Run struct {
 	// ID is the name of the run in the store.
 	ID string `json:"id"`
-	// Started is the time at which it started.
+	// Started is the time at which the run started.
 	Started time.Time `json:"started,omitzero"`
 	// System, Workload, Runtime and Faults are the values of the flags with these names.
 	System   string   `json:"system,omitempty"`
@@ -36,11 +36,11 @@ type Run struct {
 	Image string `json:"image,omitempty"`
 	// Build names the tested build as the user did: an image, or the file of an executable.
 	Build string `json:"build,omitempty"`
-	// Builds identifies the build that nodes began with, and the one that they were upgraded to.
+	// Builds identifies the build that nodes began with, and the build that they were upgraded to.
 	Builds []history.Build `json:"builds,omitempty"`
 	// Nodes are the names of the members.
 	Nodes []string `json:"nodes,omitempty"`
-	// Seed draws the workload's choices and the plan.
+	// Seed determines the workload's choices and the plan.
 	Seed uint64 `json:"seed"`
 	// Test tells runs with different settings apart, and is the same for the same settings each night.
 	Test string `json:"-"`
@@ -73,8 +73,8 @@ type Input struct {
 	Notes []string
 	// Interrupted reports that the user ended the run early.
 	Interrupted bool
-	// Failure describes a failure of the harness itself, if there was one. It is neither a pass nor
-	// proof of a fault in the system.
+	// Failure describes a failure of the harness itself, or is empty. Such a failure is neither a pass
+	// nor proof of a bug in the system.
 	Failure string
 	// Dir is the run directory, with the nodes' logs under nodes/; it may be nil.
 	Dir fs.FS
@@ -94,7 +94,7 @@ type Report struct {
 	Complete    bool `json:"complete"`
 	Run         Run  `json:"run"`
 	// Imported reports that another tool recorded the history, so that its faults are not known. Notes
-	// say how it was read, and what of it was not judged.
+	// say how the history was read, and which parts were not judged.
 	Imported bool     `json:"imported,omitempty"`
 	Notes    []string `json:"notes,omitempty"`
 	// Properties is the property table: one row for each promise.
@@ -106,7 +106,7 @@ type Report struct {
 	Faults []Fault `json:"faults"`
 	// Leaders lists the observed leader of each term.
 	Leaders []Leader `json:"leaders,omitempty"`
-	// Usage is what each node used of the machine, if that was measured.
+	// Usage is the resource usage of each node, if that was measured.
 	Usage []NodeUsage `json:"usage,omitempty"`
 	// Moments are excerpts of the history around the first violations.
 	Moments []Moment `json:"moments,omitempty"`
@@ -115,7 +115,7 @@ type Report struct {
 	series   series
 	logs     []nodeLog
 	overtime time.Duration
-	crashes  ErrorCount // of client programs
+	crashes  ErrorCount // how often a client program exited
 
 	pictures []picture
 }
@@ -144,9 +144,9 @@ func Build(in Input) *Report {
 		}
 	}
 	r.Run.Builds = withVersions(r.Run.Builds, h)
-	calls, _ := h.Calls() // none if the history is malformed; checkers say what is wrong
+	calls, _ := h.Calls() // empty if the history is malformed; checkers say why
 	for len(calls) > 0 && h.Invocation(&calls[0]).Process == history.Initial {
-		calls = calls[1:] // it never happened
+		calls = calls[1:] // the writes of the initial state never happened
 	}
 	r.Faults = nonNil(Faults(h))
 	r.overtime = overtime(h, r.Faults, r.Run.TimeLimit)
@@ -161,7 +161,7 @@ func Build(in Input) *Report {
 	}
 	r.Figures.Terms, r.Figures.LeaderChanges = len(terms), max(len(terms)-1, 0)
 	for _, f := range r.findings() {
-		if f.broken && len(r.Moments) < momentCount && (len(f.Ops) > 0 || f.Time > 0) {
+		if f.broken && len(r.Moments) < maxMoments && (len(f.Ops) > 0 || f.Time > 0) {
 			r.Moments = append(r.Moments, moment(h, calls, f))
 		}
 	}
@@ -204,13 +204,13 @@ func (run Run) fill(h history.Header) Run {
 	return run
 }
 
-// withVersions returns the builds with the versions that nodes reported, if they did: the first one
-// is that of the build that they began with, the last one that of the build that they ended with.
+// withVersions returns the builds with the versions that nodes reported, if they reported any. The
+// first build gets the first version that was seen, and the last build gets the last version.
 func withVersions(builds []history.Build, h *history.History) []history.Build {
 	var versions []string
 	for _, o := range timeline.Observed(h, "status", "final_status") {
 		if o.Version != "" {
-			versions = render.AddNew(versions, o.Version)
+			versions = render.AppendUnique(versions, o.Version)
 		}
 	}
 	if len(versions) == 0 {

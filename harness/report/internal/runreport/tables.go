@@ -33,7 +33,7 @@ func faultTable(f *Figures) render.Table {
 	return t
 }
 
-// usageTable shows what each node used of the machine.
+// usageTable shows the resource usage of each node.
 func usageTable(all []NodeUsage) render.Table {
 	t := render.Table{Head: []string{"used", "processor", "at most", "memory, first", "last", "most",
 		"written", "syncs", "received", "sent"}}

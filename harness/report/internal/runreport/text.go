@@ -39,19 +39,19 @@ const (
 	mostWidth    = 220
 )
 
-// text writes lines. Its writer keeps the first error.
-type text struct {
+// textWriter writes lines. Its writer keeps the first error.
+type textWriter struct {
 	w     *bufio.Writer
 	color bool
-	width int // of a timeline
-	prose int // of prose
+	width int // the width of a timeline
+	prose int // the width of a paragraph
 }
 
 // WriteText writes the report for a terminal, as plain ASCII. Control characters in values of the
 // run are escaped.
 func (r *Report) WriteText(w io.Writer, opt Options) error {
 	wide := min(max(cmp.Or(opt.Width, defaultWidth), leastWidth), mostWidth)
-	t := &text{bufio.NewWriter(w), opt.Color, wide, min(wide, defaultWidth)}
+	t := &textWriter{bufio.NewWriter(w), opt.Color, wide, min(wide, defaultWidth)}
 	if opt.Brief {
 		t.summary(r, opt)
 		return t.w.Flush()
@@ -84,20 +84,20 @@ func (r *Report) WriteText(w io.Writer, opt Options) error {
 	return t.w.Flush()
 }
 
-// line writes one line, which must be plain already. Flush returns the error, if any.
-func (t *text) line(s string) { _, _ = t.w.WriteString(strings.TrimRight(s, " ") + "\n") }
+// line writes one line, which must already be safe for a terminal. Flush returns the error, if any.
+func (t *textWriter) line(s string) { _, _ = t.w.WriteString(strings.TrimRight(s, " ") + "\n") }
 
-func (t *text) linef(format string, args ...any) { t.line(fmt.Sprintf(format, args...)) }
+func (t *textWriter) linef(format string, args ...any) { t.line(fmt.Sprintf(format, args...)) }
 
 // para writes s as an indented, wrapped paragraph.
-func (t *text) para(indent, s string) {
+func (t *textWriter) para(indent, s string) {
 	for _, l := range wrap(render.Plain(s), t.prose-len(indent)) {
 		t.line(indent + l)
 	}
 }
 
 // paint colours s according to a verdict.
-func (t *text) paint(verdict fmt.Stringer, s string) string {
+func (t *textWriter) paint(verdict fmt.Stringer, s string) string {
 	if !t.color {
 		return s
 	}
@@ -107,10 +107,10 @@ func (t *text) paint(verdict fmt.Stringer, s string) string {
 }
 
 // promiseWidth is the maximum width of the second column, in percent of the line, so that the third
-// one has room.
+// column has room.
 const promiseWidth = 46
 
-func (t *text) table(rows []check.Result) {
+func (t *textWriter) table(rows []check.Result) {
 	if len(rows) == 0 {
 		t.line("  No promise was judged.")
 		return
@@ -141,7 +141,7 @@ func (t *text) table(rows []check.Result) {
 	}
 }
 
-func (t *text) findings(r *Report, opt Options) {
+func (t *textWriter) findings(r *Report, opt Options) {
 	fs := r.findings()
 	shown := min(textFindings, len(fs))
 	if opt.All {
@@ -150,7 +150,7 @@ func (t *text) findings(r *Report, opt Options) {
 	for _, f := range fs[:shown] {
 		t.finding(f.Finding)
 		if m := r.momentOf(f); m != nil && opt.Timeline {
-			t.moment(m, r, lineRows)
+			t.moment(m, r, timelineRows)
 		}
 	}
 	if more := len(fs) - shown; more > 0 {
@@ -159,7 +159,7 @@ func (t *text) findings(r *Report, opt Options) {
 	}
 }
 
-func (t *text) finding(f check.Finding) {
+func (t *textWriter) finding(f check.Finding) {
 	t.line("")
 	t.line("  " + render.Plain(HeadlineOf(f)))
 	for _, s := range sentences(f.Text) {
@@ -170,7 +170,7 @@ func (t *text) finding(f check.Finding) {
 		for _, op := range f.Ops {
 			ops = append(ops, fmt.Sprint(op))
 		}
-		t.para("    ", "operations "+render.Few(ops, 12))
+		t.para("    ", "operations "+render.ListFirst(ops, 12))
 	}
 	for _, s := range f.Source {
 		t.line("    " + render.Plain(s)) // not wrapped, so that it can be searched for
@@ -178,7 +178,7 @@ func (t *text) finding(f check.Finding) {
 }
 
 // section writes a table of figures, unless it has no rows.
-func (t *text) section(tab render.Table) {
+func (t *textWriter) section(tab render.Table) {
 	if len(tab.Rows) == 0 {
 		return
 	}
@@ -188,15 +188,15 @@ func (t *text) section(tab render.Table) {
 	}
 }
 
-func (t *text) figures(r *Report) {
+func (t *textWriter) figures(r *Report) {
 	f := &r.Figures
 	t.section(OperationTable(f))
 	if f.Times == "" {
-		t.linef("  %.1f ok a second; %s in all", f.Rate, render.Human(f.Duration))
+		t.linef("  %.1f ok a second; %s in all", f.Rate, render.Duration(f.Duration))
 	}
 	if u := f.Unavailable; u.Length() > 0 {
-		t.linef("  longest time without a success: %s, from %s s", render.Human(u.Length()),
-			render.Clock(u.From))
+		t.linef("  longest time without a success: %s, from %s s", render.Duration(u.Length()),
+			render.Seconds(u.From))
 	}
 	t.section(errorTable(f))
 	if len(f.Faults) == 0 {
@@ -206,20 +206,20 @@ func (t *text) figures(r *Report) {
 	t.section(faultTable(f))
 }
 
-func (t *text) leaders(ls []Leader) {
+func (t *textWriter) leaders(ls []Leader) {
 	if len(ls) == 0 {
 		return
 	}
 	var all []string
 	for _, l := range ls {
-		all = append(all, fmt.Sprintf("%s%s from %s s", l.Node, InTerm(l.Term), render.Clock(l.From)))
+		all = append(all, fmt.Sprintf("%s%s from %s s", l.Node, InTerm(l.Term), render.Seconds(l.From)))
 	}
 	t.line("")
-	t.para("  ", fmt.Sprintf("leaders seen: %d; %s", len(ls), render.Few(all, 12)))
+	t.para("  ", fmt.Sprintf("leaders seen: %d; %s", len(ls), render.ListFirst(all, 12)))
 }
 
 // faultReasons says why faults did not take effect, and why some could not be healed.
-func (t *text) faultReasons(fs []Fault) {
+func (t *textWriter) faultReasons(fs []Fault) {
 	var all []render.Reason
 	for _, f := range fs {
 		not := "not healed"
@@ -246,7 +246,7 @@ func (t *text) faultReasons(fs []Fault) {
 
 // end writes the verdict and what to do next. They come last, where a user at a terminal looks
 // first.
-func (t *text) end(r *Report) {
+func (t *textWriter) end(r *Report) {
 	t.line("")
 	t.fact("build", render.Plain(BuildsOf(r.Run.Builds)))
 	t.fact("rerun", render.Copyable(r.Run.Repeat))
@@ -270,8 +270,8 @@ func (t *text) end(r *Report) {
 	}
 }
 
-// limits says if the verdict is based on an incomplete run.
-func (t *text) limits(r *Report) {
+// limits writes a warning if the verdict is based on an incomplete run.
+func (t *textWriter) limits(r *Report) {
 	if r.Interrupted {
 		t.line("  The run was interrupted; the verdict is about what was recorded.")
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 )
 
-// summaryReasons is the number of lines that say why a run is not valid, summaryRows that of
-// operations around the first finding.
+// summaryReasons is the number of lines that say why a run is not valid, and summaryRows is the
+// number of operations shown around the first finding.
 const (
 	summaryReasons = 3
 	summaryRows    = 8
@@ -22,7 +22,7 @@ const (
 
 // summary writes the most important results in about a dozen lines. If the run is not valid, it
 // adds the reasons and the first finding.
-func (t *text) summary(r *Report, opt Options) {
+func (t *textWriter) summary(r *Report, opt Options) {
 	t.line(t.paint(OutcomeOf(r), VerdictWord(r)) + "  " + render.Plain(r.about()))
 	if VerdictWord(r) != "VALID" {
 		t.reasons(r)
@@ -35,15 +35,15 @@ func (t *text) summary(r *Report, opt Options) {
 	}
 	t.line("")
 	t.fact("promises", countPromises(r.Properties))
-	t.fact("faults", t.countFaults(r.Figures.Faults)+noTime(r))
+	t.fact("faults", t.countFaults(r.Figures.Faults)+untriedFaults(r))
 	if r.overtime >= time.Second {
 		t.fact("time", fmt.Sprintf("%d s more than planned, since faults began late",
 			r.overtime/time.Second))
 	}
 	f := &r.Figures
 	t.fact("clients", fmt.Sprintf("%d %s, %.0f ok a second; p50 %s, p99 %s", f.Total.All(),
-		render.Plural(f.Total.All(), "operation"), f.Rate, render.Human(f.Total.P50),
-		render.Human(f.Total.P99)))
+		render.Plural(f.Total.All(), "operation"), f.Rate, render.Duration(f.Total.P50),
+		render.Duration(f.Total.P99)))
 	if c := r.crashes; c.Count > 0 {
 		t.fact("crashes", fmt.Sprintf("the client program ended %d %s: %s", c.Count,
 			render.Plural(c.Count, "time"), render.Plain(c.Example)))
@@ -70,15 +70,15 @@ func (r *Report) outage() string {
 	}) {
 		return ""
 	}
-	return fmt.Sprintf("%s without a success at the longest, from %s s", render.Human(u.Length()),
-		render.Clock(u.From))
+	return fmt.Sprintf("%s without a success at the longest, from %s s", render.Duration(u.Length()),
+		render.Seconds(u.From))
 }
 
 // factIndent is the width of a fact's label, in columns.
 const factIndent = 12
 
 // fact writes a labelled line, unless s is empty.
-func (t *text) fact(label, s string) {
+func (t *textWriter) fact(label, s string) {
 	if s != "" {
 		t.linef("  %-*s%s", factIndent-2, label, s)
 	}
@@ -86,7 +86,7 @@ func (t *text) fact(label, s string) {
 
 // reasons says why a run is not valid. Each broken promise gets one line, since the first finding
 // follows.
-func (t *text) reasons(r *Report) {
+func (t *textWriter) reasons(r *Report) {
 	why := VerdictReasons(r)
 	if len(why) > 0 {
 		t.line("")
@@ -130,8 +130,8 @@ func countPromises(rows []check.Result) string {
 }
 
 // countFaults summarizes the faults in one line, the most frequent first. If there are too many
-// kinds for a line, it counts those of a family together.
-func (t *text) countFaults(counts []FaultCount) string {
+// kinds for a line, it counts the faults of a family together.
+func (t *textWriter) countFaults(counts []FaultCount) string {
 	skipped := 0
 	for _, c := range counts {
 		skipped += c.Skipped
@@ -158,8 +158,9 @@ func (t *text) countFaults(counts []FaultCount) string {
 	}) + end
 }
 
-// noTime says how many kinds of fault the run should have had and never tried.
-func noTime(r *Report) string {
+// untriedFaults says how many kinds of fault the run was meant to inject but never tried. It
+// returns "" if the run tried every kind.
+func untriedFaults(r *Report) string {
 	missing := slices.DeleteFunc(slices.Clone(r.Run.Faults), func(name string) bool {
 		return slices.ContainsFunc(r.Figures.Faults, func(c FaultCount) bool { return c.Name == name })
 	})

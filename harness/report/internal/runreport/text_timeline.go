@@ -10,22 +10,22 @@ import (
 )
 
 const (
-	// lineRows is the number of operations on a terminal's timeline, so that the report fits on a
+	// timelineRows is the number of operations on a terminal's timeline, so that the report fits on a
 	// screen.
-	lineRows = 24
-	// whatWide is the maximum width of an operation's name next to its bar.
-	whatWide = 30
+	timelineRows = 24
+	// maxOperationWidth is the maximum width of an operation's name next to its bar.
+	maxOperationWidth = 30
 )
 
-// moment draws the timeline around a violation: up to most operations as bars, in the order in
-// which they started, and below them the leaders and the faults.
-func (t *text) moment(m *Moment, r *Report, most int) {
+// moment draws the timeline around a violation. Operations are bars, in the order in which they
+// started, and most limits their number. The leaders and the faults are drawn below them.
+func (t *textWriter) moment(m *Moment, r *Report, most int) {
 	from, to := m.focus()
 	rows, others := m.rows(from, to, most)
 	a := &axis{from: from, to: max(to, from+1)}
 	wide := len("operation")
 	for _, c := range rows {
-		wide = max(wide, min(len(render.Plain(c.Text)), whatWide))
+		wide = max(wide, min(len(render.Plain(c.Text)), maxOperationWidth))
 	}
 	names := fmt.Sprintf("  %-4s %-5s %-*s ", "proc", "node", wide, "operation")
 	a.wide = max(t.width-len(names)-1, 12)
@@ -34,7 +34,7 @@ func (t *text) moment(m *Moment, r *Report, most int) {
 	if m.Key != "" {
 		what = "key " + render.Plain(m.Key)
 	}
-	t.linef("  What happened on %s, %s s to %s s", what, render.Clock(from), render.Clock(to))
+	t.linef("  What happened on %s, %s s to %s s", what, render.Seconds(from), render.Seconds(to))
 	t.line("  > evidence   | [==] ok   x [xx] fail: did not happen   " +
 		"[??? info: may have happened")
 	t.line(names + a.ticks())
@@ -72,7 +72,7 @@ func (t *text) moment(m *Moment, r *Report, most int) {
 }
 
 // rows returns the operations to draw, in the order in which they started: all evidence, then the
-// nearest ones on the same key. others is the number of those left out.
+// nearest operations on the same key. others is the number of operations left out.
 func (m *Moment) rows(from, to time.Duration, most int) (rows []Call, others int) {
 	others = m.Cut
 	for _, c := range m.Calls {

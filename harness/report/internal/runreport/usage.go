@@ -12,19 +12,20 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 )
 
-// NodeUsage is what a node used of the machine during the run, restarts included.
+// NodeUsage is the resource usage of a node during the run, across restarts.
 type NodeUsage struct {
 	Node string `json:"node"`
 	// CPU is the processor time. Processors is the maximum number of processors in use, averaged over
 	// about a second.
 	CPU        time.Duration `json:"cpu_ns"`
 	Processors float64       `json:"most_processors"`
-	// FirstMemory, LastMemory and MostMemory are its first, last and largest memory usage, without
-	// mapped files.
+	// FirstMemory, LastMemory and MostMemory are the node's first, last and largest memory usage,
+	// without mapped files.
 	FirstMemory int64 `json:"first_memory_bytes"`
 	LastMemory  int64 `json:"last_memory_bytes"`
 	MostMemory  int64 `json:"most_memory_bytes"`
-	// Written is what it wrote to disk, Syncs how often it synced; nil if unknown.
+	// Written is how many bytes the node wrote to disk, and Syncs is how often it synced. They are nil
+	// if unknown.
 	Written *int64 `json:"written_bytes,omitempty"`
 	Syncs   *int64 `json:"syncs,omitempty"`
 	// Received and Sent are its network traffic.
@@ -50,12 +51,12 @@ func readUsage(dir fs.FS) (all []NodeUsage) {
 	if err != nil {
 		return nil
 	}
-	of := map[string][]usage.Sample{}
+	byNode := map[string][]usage.Sample{}
 	for _, s := range samples {
-		of[s.Node] = append(of[s.Node], s)
+		byNode[s.Node] = append(byNode[s.Node], s)
 	}
-	for _, node := range render.SortedKeys(of) {
-		if u := sumUsage(node, of[node]); u.MostMemory > 0 { // otherwise it is a spare that never ran
+	for _, node := range render.SortedKeys(byNode) {
+		if u := sumUsage(node, byNode[node]); u.MostMemory > 0 { // otherwise it is a spare that never ran
 			all = append(all, u)
 		}
 	}
@@ -66,7 +67,7 @@ func sumUsage(node string, samples []usage.Sample) NodeUsage {
 	first, last := samples[0], samples[len(samples)-1]
 	u := NodeUsage{
 		Node: node, CPU: last.CPU - first.CPU, FirstMemory: first.Memory, LastMemory: last.Memory,
-		Written: less(last.Written, first.Written), Syncs: less(last.Syncs, first.Syncs),
+		Written: difference(last.Written, first.Written), Syncs: difference(last.Syncs, first.Syncs),
 		Received: last.Received - first.Received, Sent: last.Sent - first.Sent,
 		Notes: usage.Notes(samples), samples: samples,
 	}
@@ -80,40 +81,40 @@ func sumUsage(node string, samples []usage.Sample) NodeUsage {
 	return u
 }
 
-// less returns a-b if both are known, or nil.
-func less(a, b *int64) *int64 {
+// difference returns a-b if both are known, or nil.
+func difference(a, b *int64) *int64 {
 	if a == nil || b == nil {
 		return nil
 	}
 	return new(*a - *b)
 }
 
-// useChart shows one resource over the time of the run, with a line for each node.
-type useChart struct {
+// usageChart shows one resource over the time of the run, with a line for each node.
+type usageChart struct {
 	Name  string
-	Lines []useLine
+	Lines []usageLine
 	Ticks []yTick
 }
 
-// useLine is an SVG path. Class selects its colour.
-type useLine struct{ Node, Class, Path string }
+// usageLine is an SVG path. Class selects its colour.
+type usageLine struct{ Node, Class, Path string }
 
-// useColours is the number of different colours for nodes.
-const useColours = 7
+// usageColours is the number of different colours for nodes.
+const usageColours = 7
 
-// newUseCharts draws the usage of the machine, and returns the texts for the pointer. Samples after
-// the end of the history are left out.
-func newUseCharts(
+// newUsageCharts draws the resource usage of the nodes, and returns the texts that are shown under
+// the mouse pointer. Samples after the end of the history are left out.
+func newUsageCharts(
 	nodes []NodeUsage, end time.Duration, x func(time.Duration) float64,
-) (all []useChart, data useData) {
+) (all []usageChart, data usageData) {
 	width := max(bucketWidth(end), time.Second)
 	data.Width = micros(width)
 	for _, m := range []struct {
-		name  string
-		least float64 // the axis is at least this long
-		of    func(a, b usage.Sample) float64
-		show  func(float64) string
-		disk  bool // only known for disks that can be broken
+		name    string
+		least   float64 // the axis is at least this long
+		valueOf func(a, b usage.Sample) float64
+		show    func(float64) string
+		disk    bool // only measured where disk faults can be injected
 	}{
 		{"Processors", 0.1, usage.Processors, func(v float64) string { return fmt.Sprintf("%.2g", v) },
 			false},
@@ -123,20 +124,20 @@ func newUseCharts(
 			if a.Written == nil || b.Written == nil {
 				return 0
 			}
-			return perTime(*b.Written-*a.Written, b.Time-a.Time)
+			return perSecond(*b.Written-*a.Written, b.Time-a.Time)
 		}, func(v float64) string { return render.Size(int64(v)) + "/s" }, true},
 		{"Sent and received a second", 1e3, func(a, b usage.Sample) float64 {
-			return perTime(b.Received+b.Sent-a.Received-a.Sent, b.Time-a.Time)
+			return perSecond(b.Received+b.Sent-a.Received-a.Sent, b.Time-a.Time)
 		}, func(v float64) string { return render.Size(int64(v)) + "/s" }, false},
 	} {
 		if m.disk && !slices.ContainsFunc(nodes, func(n NodeUsage) bool { return n.Written != nil }) {
 			continue
 		}
 		most := m.least
-		points := make([][]usePoint, len(nodes))
+		points := make([][]usagePoint, len(nodes))
 		texts := make([]string, (end+width-1)/width)
 		for i, n := range nodes {
-			points[i] = paced(n.samples, width, end, m.of)
+			points[i] = resample(n.samples, width, end, m.valueOf)
 			for _, p := range points[i] {
 				most = max(most, p.value)
 				if at := int(p.from / width); at < len(texts) {
@@ -145,7 +146,7 @@ func newUseCharts(
 			}
 		}
 		top := niceTop(most*1000) / 1000
-		c := useChart{Name: m.name}
+		c := usageChart{Name: m.name}
 		for i := range 3 {
 			v := top * float64(i) / 2
 			c.Ticks = append(c.Ticks, yTick{percent(chartHigh * (1 - v/top)),
@@ -160,7 +161,7 @@ func newUseCharts(
 				}
 				fmt.Fprintf(&p, "%s%.1f %.1f", pen, x(at.to), chartHigh*(1-at.value/top))
 			}
-			c.Lines = append(c.Lines, useLine{n.Node, fmt.Sprint("u", i%useColours), p.String()})
+			c.Lines = append(c.Lines, usageLine{n.Node, fmt.Sprint("u", i%usageColours), p.String()})
 		}
 		for i, text := range texts {
 			texts[i] = strings.TrimPrefix(text, ", ")
@@ -171,36 +172,37 @@ func newUseCharts(
 	return all, data
 }
 
-// usePoint is the value of a node between two samples.
-type usePoint struct {
+// usagePoint is the value of a node between two samples.
+type usagePoint struct {
 	from, to time.Duration
 	value    float64
 }
 
-// useData is what the script of the page reads: the width of a bucket in microseconds, and for each
-// chart a text for each bucket.
-type useData struct {
+// usageData is what the script of the page reads: the width of a bucket in microseconds, and for
+// each chart a text for each bucket.
+type usageData struct {
 	Width int64      `json:"width"`
 	Texts [][]string `json:"texts"`
 }
 
-// paced returns the values between samples that are about width apart, until end.
-func paced(
-	samples []usage.Sample, width, end time.Duration, of func(a, b usage.Sample) float64,
-) (all []usePoint) {
+// resample returns the values of a resource up to end, computed between samples that are about
+// width apart.
+func resample(
+	samples []usage.Sample, width, end time.Duration, valueOf func(a, b usage.Sample) float64,
+) (all []usagePoint) {
 	a := samples[0]
 	for _, b := range samples {
 		if b.Time <= end && b.Time-a.Time >= width*9/10 {
-			all = append(all, usePoint{a.Time, b.Time, of(a, b)})
+			all = append(all, usagePoint{a.Time, b.Time, valueOf(a, b)})
 			a = b
 		}
 	}
 	return all
 }
 
-// perTime returns the rate of n per second. A negative count is a measuring error, which the next
+// perSecond returns the rate of n per second. A negative count is a measuring error, which the next
 // sample corrects.
-func perTime(n int64, in time.Duration) float64 {
+func perSecond(n int64, in time.Duration) float64 {
 	if in <= 0 {
 		return 0
 	}

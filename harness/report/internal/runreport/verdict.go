@@ -33,7 +33,7 @@ func VerdictWord(r *Report) string {
 }
 
 // VerdictReasons returns the reasons of the verdict: a line for each promise that decided it, the
-// nearest to the cause first, or else the overall reason.
+// nearest to the root cause first, or else the overall reason.
 func VerdictReasons(r *Report) []string {
 	switch OutcomeOf(r) {
 	case render.RunFailed:

@@ -10,7 +10,7 @@ import (
 )
 
 //go:embed compare.html
-var besideHTML string
+var compareHTML string
 
 // comparison is a comparison of two runs.
 type comparison struct {
@@ -18,17 +18,17 @@ type comparison struct {
 	Facts, Promises, Figures []comparedFact
 }
 
-// comparedFact is a fact about both runs; a value is empty if it is not known of that run.
+// comparedFact is a fact about both runs; a value is empty if the fact is not known for that run.
 type comparedFact struct {
 	Name   string
 	Values [2]string
 }
 
-// Differs reports whether the runs differ in it.
+// Differs reports whether the two runs have different values.
 func (f comparedFact) Differs() bool { return f.Values[0] != f.Values[1] }
 
-// beside shows the two requested runs side by side, with a row for each property.
-func (s Site) beside(w http.ResponseWriter, req *http.Request) {
+// compare shows the two requested runs side by side, with a row for each property.
+func (s Site) compare(w http.ResponseWriter, req *http.Request) {
 	ids := req.URL.Query()["run"]
 	if len(ids) != 2 {
 		http.Error(w, "mark two runs in the list to compare them", http.StatusBadRequest)
@@ -45,7 +45,7 @@ func (s Site) beside(w http.ResponseWriter, req *http.Request) {
 	sides := func(of func(*runreport.Report) []render.Fact) (rows []comparedFact) {
 		for side, run := range p.Runs {
 			for _, f := range of(run.Report) {
-				row := render.Entry(&rows, comparedFact{Name: f.Name}, func(row comparedFact) bool {
+				row := render.FindOrAdd(&rows, comparedFact{Name: f.Name}, func(row comparedFact) bool {
 					return row.Name == f.Name
 				})
 				row.Values[side] = f.Value
@@ -54,7 +54,7 @@ func (s Site) beside(w http.ResponseWriter, req *http.Request) {
 		return rows
 	}
 	p.Facts, p.Promises, p.Figures = sides(runreport.Facts), sides(promiseFacts), sides(figureFacts)
-	s.page(w, req, besideHTML, p)
+	s.page(w, req, compareHTML, p)
 }
 
 // promiseFacts returns the verdict on each promise.

@@ -9,27 +9,27 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/suite"
 )
 
-// daysOf returns the runs of a store as if those of each day (UTC) were a suite: the latest day,
-// which remembers the days before it. It returns nil if all runs are of one day.
+// daysOf treats the runs of each day (UTC) in a store as one night of a suite. It returns the suite
+// of the latest day, with the earlier days as its Nights, or nil if all runs are from the same day.
 func daysOf(runs []siteRun) *suite.Suite {
-	of := map[time.Time][]suite.SuiteRun{}
+	byDay := map[time.Time][]suite.SuiteRun{}
 	for _, r := range runs {
 		if r.Run.Started.IsZero() {
 			continue
 		}
 		day := r.Run.Started.UTC().Truncate(24 * time.Hour)
-		of[day] = append(of[day], r.row())
+		byDay[day] = append(byDay[day], r.row())
 	}
-	if len(of) < 2 {
+	if len(byDay) < 2 {
 		return nil
 	}
 	s := &suite.Suite{}
-	for day, rows := range of {
+	for day, rows := range byDay {
 		s.Nights = append(s.Nights, suite.NightOf(day, rows))
 	}
 	slices.SortFunc(s.Nights, func(a, b suite.Night) int { return b.Began.Compare(a.Began) })
 	s.Began, s.Nights = s.Nights[0].Began, s.Nights[1:min(len(s.Nights), suite.NightsKept)]
-	s.Runs = of[s.Began]
+	s.Runs = byDay[s.Began]
 	return s
 }
 

@@ -21,12 +21,12 @@ var siteFiles = map[string]string{
 	suiteFile: "application/json",
 }
 
-// suiteFile is the file by which the folder of a suite is known.
+// suiteFile is the file that marks the folder of a suite.
 const suiteFile = "suite.json"
 
-// sitePolicies are the policies of pages with scripts. A run, and its report, may come from
-// another person: each page gets an origin of its own, without access to the network or to other
-// pages of the site.
+// sitePolicies are the content security policies of pages with scripts. A run, and its report, may
+// come from another person: each page gets an origin of its own, without access to the network or
+// to other pages of the site.
 var sitePolicies = map[string]string{
 	"report.html": "sandbox allow-scripts allow-popups; default-src 'none'; " +
 		"script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; " +
@@ -36,7 +36,7 @@ var sitePolicies = map[string]string{
 		"style-src 'unsafe-inline'; frame-ancestors 'none'",
 }
 
-// file serves a file of a run or a suite, or without a name its page.
+// file serves a file of a run or a suite. If the request names no file, it serves the HTML report.
 func (s Site) file(w http.ResponseWriter, req *http.Request) {
 	name := req.PathValue("file")
 	if name == "" {

@@ -17,11 +17,11 @@ import (
 // siteIndex caches the reports of the runs in the list until they change. A store of many failed
 // runs has gigabytes of evidence, and the list needs a few lines of each run.
 type siteIndex struct {
-	runs sync.Map // of [indexed], by the name of the file
+	runs sync.Map // values of type [cachedReport], by the name of the file
 }
 
-// indexed is the beginning of a report, with the size and time of the file when it was read.
-type indexed struct {
+// cachedReport is the beginning of a report, with the size and time of the file when it was read.
+type cachedReport struct {
 	at   time.Time
 	size int64
 	rep  *runreport.Report
@@ -35,7 +35,7 @@ func (x *siteIndex) read(dir fs.FS, name string) (*runreport.Report, error) {
 		return nil, err
 	}
 	last, _ := x.runs.Load(name)
-	if old, ok := last.(indexed); ok && old.at.Equal(info.ModTime()) && old.size == info.Size() {
+	if old, ok := last.(cachedReport); ok && old.at.Equal(info.ModTime()) && old.size == info.Size() {
 		return old.rep, nil
 	}
 	f, err := dir.Open(name)
@@ -47,7 +47,7 @@ func (x *siteIndex) read(dir fs.FS, name string) (*runreport.Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	x.runs.Store(name, indexed{info.ModTime(), info.Size(), rep})
+	x.runs.Store(name, cachedReport{info.ModTime(), info.Size(), rep})
 	return rep, nil
 }
 
@@ -86,7 +86,7 @@ func readHead(r io.Reader) (*runreport.Report, error) {
 		row := &rep.Properties[i]
 		var classes []string
 		for _, f := range row.Findings {
-			classes = render.AddNew(classes, f.Class)
+			classes = render.AppendUnique(classes, f.Class)
 		}
 		row.Findings, row.Details = nil, nil
 		for _, class := range classes {

@@ -34,8 +34,8 @@ type liveRun struct {
 	Ended bool // the run will not change any more
 
 	At              string
-	Lines           int64 // of the history
-	runreport.Count       // of the operations that ended in the last Window
+	Lines           int64 // the number of lines in the history
+	runreport.Count       // the operations that ended in the last Window
 	Window          string
 	Leaders         []string
 	Broken          []string
@@ -45,8 +45,8 @@ type liveRun struct {
 // liveTail is how much of the end of a growing history is read, in bytes.
 const liveTail = 512 << 10
 
-// state distinguishes a run in progress from one whose history is being checked, and from one whose
-// process is gone. complete reports that the history has ended.
+// state distinguishes a run in progress from a run whose history is being checked, and from a run
+// whose process is gone. complete reports that the history has ended.
 func (s Site) state(id string, complete bool) string {
 	switch {
 	case s.Running == nil:
@@ -98,10 +98,10 @@ func (l *liveRun) read(text string) (complete bool) {
 		return complete
 	}
 	last := ops[len(ops)-1]
-	l.Lines, l.At = last.Index+1, render.Clock(last.Time)
+	l.Lines, l.At = last.Index+1, render.Seconds(last.Time)
 	const window = 2 * time.Second
 	since := max(last.Time-window, ops[0].Time)
-	l.Window = render.Human(last.Time - since)
+	l.Window = render.Duration(last.Time - since)
 	leads := map[string]string{}
 	for _, op := range ops {
 		switch {

@@ -27,12 +27,12 @@ import (
 //go:embed site.html
 var siteHTML string
 
-// siteRuns is the number of runs on a page. Older ones can be found with the search.
+// siteRuns is the number of runs on a page. Older runs can be found with the search.
 const siteRuns = 200
 
 // Site shows all runs of a store in a browser: a list with search and filters, and the page and
 // files of each run. It reads the store at every request, so that new runs appear, and writes
-// nothing. It caches what it has read of a run until the report changes.
+// nothing. It caches the report of each run until the file changes.
 type Site struct {
 	// Store is the store directory. The FS of an [os.Root] prevents links from leading out of it.
 	Store fs.FS
@@ -51,11 +51,11 @@ func (s Site) Handler() http.Handler {
 	s.index = &siteIndex{}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", s.list)
-	mux.HandleFunc("GET /beside", s.beside)
+	mux.HandleFunc("GET /beside", s.compare)
 	mux.HandleFunc("GET /run/{id}/{file...}", s.file)
 	mux.HandleFunc("GET /{id}/{file...}", s.file) // as the pages of suites link to runs
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		if !s.Public && !local(req.Host) {
+		if !s.Public && !isLocalHost(req.Host) {
 			http.Error(w, "only this machine may open this page; raftcheck serve --listen allows others",
 				http.StatusForbidden)
 			return
@@ -69,8 +69,8 @@ func (s Site) Handler() http.Handler {
 	})
 }
 
-// local reports whether the host of a request is this machine.
-func local(host string) bool {
+// isLocalHost reports whether the host of a request is this machine.
+func isLocalHost(host string) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
 	}
@@ -97,10 +97,11 @@ type sitePage struct {
 	All, Cut int
 	Query    string
 	Filters  []siteFilter
-	// Trend has a bar for each run, the earliest on the left; Most is the height of the highest.
+	// Trend has a bar for each run, the earliest on the left; Most is the highest throughput.
 	Trend []rateBar
 	Most  float64
-	// Suites are the suites in the store; Nights shows the runs of each day like the nights of one.
+	// Suites are the suites in the store; Nights shows the runs of each day like the nights of a
+	// suite.
 	Suites []siteSuite
 	Nights *suite.NightTable
 }
@@ -147,7 +148,7 @@ func (s Site) list(w http.ResponseWriter, req *http.Request) {
 		}
 		f.Values = render.Distinct(f.Values)
 	}
-	runs = slices.DeleteFunc(runs, func(r siteRun) bool { return !p.wants(r) })
+	runs = slices.DeleteFunc(runs, func(r siteRun) bool { return !p.matches(r) })
 	p.trend(runs)
 	if days := daysOf(runs); days != nil {
 		p.Nights = suite.NewNightTable(days)
@@ -171,9 +172,9 @@ func (s Site) page(w http.ResponseWriter, req *http.Request, html string, data a
 	}
 }
 
-// wants reports whether r matches the filters. Every word of the query must occur in the
+// matches reports whether r matches the filters. Every word of the query must occur in the
 // description of the run.
-func (p *sitePage) wants(r siteRun) bool {
+func (p *sitePage) matches(r siteRun) bool {
 	for _, f := range p.Filters {
 		if f.Chosen != "" && !slices.Contains(f.of(&r), f.Chosen) {
 			return false
@@ -205,7 +206,7 @@ func (p *sitePage) trend(runs []siteRun) {
 		p.Trend = append(p.Trend, rateBar{
 			Percent: int64(r.Figures.Rate / p.Most * 100), Class: r.Tone,
 			Hint: fmt.Sprintf("%s: %s, %.1f ok a second, p99 %s", r.ID, r.Headline,
-				r.Figures.Rate, render.Human(r.Figures.Total.P99)),
+				r.Figures.Rate, render.Duration(r.Figures.Total.P99)),
 		})
 	}
 }
@@ -245,7 +246,7 @@ func (s Site) runs() ([]siteRun, error) {
 	return runs, nil
 }
 
-// read returns a run. Its ID is empty if there is none.
+// read returns the row of the run with that name. The row's ID is empty if there is no such run.
 func (s Site) read(id string) siteRun {
 	has := func(name string) bool {
 		_, err := fs.Stat(s.Store, path.Join(id, name))
@@ -258,7 +259,7 @@ func (s Site) read(id string) siteRun {
 	rep, err := s.index.read(s.Store, path.Join(id, "report.json"))
 	if err != nil {
 		r.Headline, r.Because = noVerdict, "report.json: "+err.Error()
-		if errors.Is(err, fs.ErrNotExist) { // there is none yet
+		if errors.Is(err, fs.ErrNotExist) { // the run has no report yet
 			text, _, err := runreport.ReadTail(s.Store, path.Join(id, "history.jsonl"), 256)
 			r.Headline = s.state(id, err == nil && strings.Contains(text, `{"complete"`))
 			r.Because = map[string]string{
@@ -269,7 +270,7 @@ func (s Site) read(id string) siteRun {
 		}
 		r.Tone, r.Mark = render.Tone(check.NotObservable)
 		stamp, _, _ := strings.Cut(id, "-")
-		r.Run.Started, _ = time.Parse("20060102T150405Z", stamp) // otherwise it is not known
+		r.Run.Started, _ = time.Parse("20060102T150405Z", stamp) // zero if the name has no time
 		return r
 	}
 	why := runreport.VerdictReasons(rep)
@@ -283,11 +284,11 @@ func (s Site) read(id string) siteRun {
 
 // suites returns the suites in the store, the latest first.
 func (s Site) suites() (all []siteSuite) {
-	paths, _ := fs.Glob(s.Store, "*/"+suiteFile) // the pattern is right
+	paths, _ := fs.Glob(s.Store, "*/"+suiteFile) // the pattern is valid
 	for _, name := range paths {
 		f, err := s.Store.Open(name)
 		if err != nil {
-			continue // it was removed
+			continue // the file was removed
 		}
 		result, err := suite.ReadSuite(f)
 		_ = f.Close() // it was only read

@@ -36,7 +36,7 @@ func (s *Suite) WriteAnnotations(w io.Writer) error {
 	for _, r := range leftOut {
 		annotate(&b, "warning", fmt.Sprintf("NOT RUN: %d %s", len(r.Names),
 			render.Plural(len(r.Names), "run")),
-			r.Why+": "+render.Cut(render.List(r.Names), 600))
+			r.Why+": "+render.Truncate(render.List(r.Names), 600))
 	}
 	for _, part := range s.Missing {
 		annotate(&b, "warning", "raftcheck suite", "part "+part+" is missing")
@@ -48,8 +48,8 @@ func (s *Suite) WriteAnnotations(w io.Writer) error {
 	return err
 }
 
-// annotate writes one workflow command. The texts are escaped, so that they cannot end it or start
-// another one.
+// annotate writes one workflow command. The texts are escaped, so that they cannot end the command
+// or start another command.
 func annotate(b *strings.Builder, level, title, text string) {
 	data := []string{"%", "%25", "\r", "%0D", "\n", "%0A"}
 	property := append(data[:len(data):len(data)], ":", "%3A", ",", "%2C")

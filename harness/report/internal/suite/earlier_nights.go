@@ -15,8 +15,8 @@ import (
 // NightsKept is the number of earlier nights that a suite remembers.
 const NightsKept = 14
 
-// Night is the summary of an earlier night: enough to decide which failures are new, how long runs
-// usually take, and what to run first.
+// Night is the summary of one execution of a suite. It has enough to decide which failures are new,
+// how long runs usually take, and what to run first.
 type Night struct {
 	Began time.Time `json:"began"`
 	// Groups are the combinations of system, workload and faults that were planned.
@@ -27,41 +27,43 @@ type Night struct {
 type NightGroup struct {
 	Group  string `json:"group"`
 	System string `json:"system,omitempty"`
-	// Builds identifies the builds that were tested, as [Run] does.
+	// Builds identifies the builds that were tested, as [runreport.Run] does.
 	Builds []history.Build `json:"builds,omitempty"`
 	// Runs counts the runs by outcome.
 	Runs map[render.Outcome]int `json:"runs"`
-	// Beside is the median time that a run took in addition to its clients' work, to start a cluster
-	// and to check the history. Runs that had to build the system first are left out; 0 if there was
-	// no other.
+	// Beside is the median overhead of a run: the time in addition to its clients' work, to start a
+	// cluster and to check the history. Runs that had to build the system first are left out. It is 0
+	// if no run is left.
 	Beside time.Duration `json:"beside_ns,omitempty"`
-	// Rate is the median number of successful operations a second, P99 that of their latency. Only
-	// valid and invalid runs count.
+	// Rate is the median number of successful operations a second, and P99 is the median of the runs'
+	// 99th percentiles of latency. Only valid and invalid runs count.
 	Rate float64       `json:"rate_hz,omitempty"`
 	P99  time.Duration `json:"p99_ns,omitempty"`
-	// Problems are the problems of its runs, by the failures that they are a sign of.
+	// Problems counts the problems of the runs, with an entry for each failure that they are symptoms
+	// of.
 	Problems []NightProblem `json:"problems,omitempty"`
 }
 
-// NightProblem is a sign of a failure, and the number of runs that had it.
+// NightProblem is a symptom of a failure, and the number of runs that had the symptom.
 type NightProblem struct {
 	// Failure is the name of the failure. It is missing in suites of earlier versions.
 	Failure string `json:"failure,omitempty"`
-	// Checker, Property and Class are those of an example.
+	// Checker, Property and Class come from one of these runs.
 	Checker  string         `json:"checker,omitempty"`
 	Property string         `json:"property,omitempty"`
 	Class    string         `json:"class,omitempty"`
 	Outcome  render.Outcome `json:"outcome"`
 	Runs     int            `json:"runs"`
-	// Under counts the runs that also had a sign nearer to the cause, by the nearest one. It is a
-	// pointer so that problems can be compared with ==.
+	// Under counts the runs in which another failure, nearer to the root cause, explains the symptom.
+	// The key is the name of that failure. Under is a pointer so that problems can be compared with
+	// ==.
 	Under *map[string]int `json:"under,omitempty"`
-	// Link leads from the page of the suite to a run that had it.
+	// Link leads from the page of the suite to a run that had the symptom.
 	Link string `json:"link,omitempty"`
 }
 
-// Remember adds the last suite and the nights that it remembered. Commits are forgotten once their
-// failure is fixed.
+// Remember takes over the history of the previous execution of the suite: its own results, the
+// nights that it remembered, and the commits of failures that are not fixed yet.
 func (s *Suite) Remember(last *Suite) {
 	for _, f := range last.Sum() {
 		if f.Commit != "" && f.State != Fixed {
@@ -75,8 +77,8 @@ func (s *Suite) Remember(last *Suite) {
 	s.Nights = s.Nights[:min(len(s.Nights), NightsKept)]
 }
 
-// LastRun returns the results of a combination in the last night in which it was run, and when that
-// was; zero values if there was none.
+// LastRun returns the results of a combination on the latest night on which it ran, and the start
+// of that night. It returns zero values if the combination never ran.
 func (s *Suite) LastRun(group string) (NightGroup, time.Time) {
 	for i := range s.Nights {
 		if g := s.Nights[i].group(group); g != nil && g.Worst() != render.NotRun {
@@ -95,8 +97,9 @@ func (s *Suite) LeftOut(group string) bool {
 	return g != nil && g.Worst() == render.NotRun
 }
 
-// Beside returns how long a run of a combination usually takes in addition to its clients' work:
-// the median of earlier runs, or of other combinations if there are none; 0 if nothing is known.
+// Beside returns the usual overhead of a run of a combination, which is its time in addition to the
+// clients' work. That is the median of the combination's earlier runs, or else of the other
+// combinations, or 0 if nothing is known.
 func (s *Suite) Beside(group string) time.Duration {
 	var same, others []time.Duration
 	tonight := s.night()
@@ -117,27 +120,27 @@ func (s *Suite) Beside(group string) time.Duration {
 	return stats.Median(others)
 }
 
-// night returns the summary of this suite for later ones.
+// night returns the summary that later executions keep of this execution.
 func (s *Suite) night() Night { return NightOf(s.Began, s.Runs) }
 
 func NightOf(began time.Time, runs []SuiteRun) Night {
 	n := Night{Began: began}
-	of := map[string][]*SuiteRun{}
+	byGroup := map[string][]*SuiteRun{}
 	for i := range runs {
 		r := &runs[i]
-		if of[r.Group] == nil {
+		if byGroup[r.Group] == nil {
 			n.Groups = append(n.Groups, NightGroup{Group: r.Group, System: r.System})
 		}
-		of[r.Group] = append(of[r.Group], r)
+		byGroup[r.Group] = append(byGroup[r.Group], r)
 	}
 	for i := range n.Groups {
-		n.Groups[i].sum(of[n.Groups[i].Group])
+		n.Groups[i].summarize(byGroup[n.Groups[i].Group])
 	}
 	return n
 }
 
-// sum summarizes the runs of the combination.
-func (g *NightGroup) sum(runs []*SuiteRun) {
+// summarize summarizes the runs of the combination.
+func (g *NightGroup) summarize(runs []*SuiteRun) {
 	g.Runs = map[render.Outcome]int{}
 	var beside, p99 []time.Duration
 	var rate []float64
@@ -154,21 +157,22 @@ func (g *NightGroup) sum(runs []*SuiteRun) {
 			g.Builds = r.Builds
 		}
 		all := r.problems()
-		told := map[string]bool{}
+		counted := map[string]bool{}
 		for i := range all {
-			if name := all[i].Failure(); !told[name] {
-				told[name] = true
-				g.note(&all[i], runreport.ExplainedBy(all, i), r.Link)
+			if name := all[i].Failure(); !counted[name] {
+				counted[name] = true
+				g.addProblem(&all[i], runreport.ExplainedBy(all, i), r.Link)
 			}
 		}
 	}
 	g.Beside, g.Rate, g.P99 = stats.Median(beside), stats.Median(rate), stats.Median(p99)
 }
 
-// note counts a run with a problem. nearest is the failure that it is an effect of, or its own.
-func (g *NightGroup) note(p *runreport.Problem, nearest, link string) {
+// addProblem counts a run with the problem p. nearest names the failure that explains p, which may
+// be p's own failure.
+func (g *NightGroup) addProblem(p *runreport.Problem, nearest, link string) {
 	name := p.Failure()
-	n := render.Entry(&g.Problems, NightProblem{Failure: name, Checker: p.Checker,
+	n := render.FindOrAdd(&g.Problems, NightProblem{Failure: name, Checker: p.Checker,
 		Property: p.Property,
 		Class:    p.Class, Outcome: p.Outcome}, func(o NightProblem) bool {
 		return o.Failure == name && o.Outcome == p.Outcome
@@ -183,8 +187,8 @@ func (g *NightGroup) note(p *runreport.Problem, nearest, link string) {
 	}
 }
 
-// upgrade names the failures of a suite of an earlier version, which counted each class of findings
-// by itself.
+// upgrade converts the problems that an earlier release wrote, which counted each class of findings
+// separately, to named failures.
 func (g *NightGroup) upgrade() {
 	if slices.ContainsFunc(g.Problems, func(p NightProblem) bool { return p.Failure != "" }) {
 		return
@@ -212,8 +216,8 @@ func (g *NightGroup) upgrade() {
 	}
 }
 
-// alone counts the runs without a sign that is nearer to the cause.
-func (n *NightProblem) alone() int {
+// unexplainedRuns counts the runs in which no other failure explains the symptom.
+func (n *NightProblem) unexplainedRuns() int {
 	runs := n.Runs
 	for _, under := range n.under() {
 		runs -= under
@@ -233,8 +237,8 @@ func (n *NightProblem) problem() *runreport.Problem {
 		Outcome: n.Outcome}
 }
 
-// problems returns the problems of the run, see [InOrder]. Those of a run of the first version are
-// made from its reasons.
+// problems returns the problems of the run, sorted by [runreport.InOrder]. The first release
+// recorded no problems, so for its runs they are derived from the reasons.
 func (r *SuiteRun) problems() []runreport.Problem {
 	all := slices.Clone(r.Problems)
 	if r.Problems != nil || r.Outcome == render.RunValid || r.Outcome == render.NotRun {
@@ -270,7 +274,8 @@ func (r *SuiteRun) Causes() (causes []runreport.Problem) {
 	return causes
 }
 
-// Beside returns how long the run took in addition to its clients' work; 0 if that is not known.
+// Beside returns the overhead of the run, which is its time in addition to the clients' work, or 0
+// if that is not known.
 func (r *SuiteRun) Beside() time.Duration {
 	if r.Outcome == render.NotRun || r.TimeLimit == 0 {
 		return 0
@@ -297,8 +302,8 @@ func (g *NightGroup) Worst() render.Outcome {
 	return render.NotRun
 }
 
-// decided counts the runs in which a problem with that outcome could have shown.
-func (g *NightGroup) decided(o render.Outcome) int {
+// runsThatCouldShow counts the runs in which a problem with that outcome could have been seen.
+func (g *NightGroup) runsThatCouldShow(o render.Outcome) int {
 	n := g.Runs[render.RunValid] + g.Runs[render.RunInvalid] + g.Runs[render.RunKnown]
 	if o != render.RunInvalid {
 		n += g.Runs[render.RunUnknown] + g.Runs[render.RunFailed]

@@ -13,60 +13,65 @@ import (
 )
 
 // State compares a failure with earlier nights. The zero value means that there are no earlier
-// nights, or that it is a failure of raftcheck.
+// nights, or that raftcheck itself failed.
 type State string
 
 const (
 	// New failures did not occur on any earlier night, or were fixed since.
 	New State = "new"
-	// Still is a failure that also occurred on an earlier night, though maybe not on every one.
+	// Still is a failure that also occurred on an earlier night, though maybe not on every night.
 	Still State = "still failing"
-	// Fixed failures did not occur in so many runs of another build that this is unlikely to be
-	// chance.
+	// Fixed failures have been absent from so many runs of another build that chance is an unlikely
+	// explanation.
 	Fixed State = "fixed"
-	// Unseen failures did not occur, which may be chance.
+	// Unseen failures did not occur tonight, which may be chance.
 	Unseen State = "not seen"
 )
 
-// chanceLimit is the probability of not occurring by chance below which a failure counts as fixed.
+// chanceLimit is the significance level: a failure counts as fixed if the probability that it was
+// absent by chance is lower.
 const chanceLimit = 0.05
 
-// Failure groups runs of a system that failed for the same reason, as far as findings can tell:
-// those in which the finding nearest to the cause is of the same kind.
+// Failure groups the runs of a system that failed for the same reason, as far as findings can tell:
+// in all of these runs, the finding nearest to the root cause is of the same kind.
 type Failure struct {
 	State   State          `json:"state,omitempty"`
 	Outcome render.Outcome `json:"outcome"`
 	System  string         `json:"system,omitempty"`
-	// Title names it. Also lists what else was found in the same runs.
+	// Title names the failure. Also lists the other problems of the same runs.
 	Title string   `json:"title"`
 	Also  []string `json:"also,omitempty"`
-	// Owner is the person or team that looks after it.
+	// Owner is the person or team that is responsible for the failure.
 	Owner string `json:"owner,omitempty"`
-	// Known names the known issue, if one explains every run.
+	// Known names the known issue that explains every run with the failure, or is empty.
 	Known string `json:"known,omitempty"`
-	// Shown counts the runs tonight in which it occurred, Ran those in which it could have.
+	// Shown counts tonight's runs in which the failure occurred. Ran counts tonight's runs in which it
+	// could have occurred.
 	Shown int `json:"shown"`
 	Ran   int `json:"ran"`
-	// Last is the last earlier night in which it occurred, First the one in which it began; zero if
-	// there is none.
+	// First is the night on which the failure began, and Last is the latest earlier night on which it
+	// occurred. Both are zero if it occurred on no earlier night.
 	First time.Time `json:"first,omitzero"`
 	Last  time.Time `json:"last,omitzero"`
-	// SinceBuild is the first build in which it occurred, LastBuild that of the night in Last, Build
-	// that of tonight. GoodBuild is the last one before SinceBuild in which it did not occur, in so
-	// many runs that this is unlikely to be chance. They are empty if that is not known.
+	// SinceBuild is the first build in which the failure occurred, LastBuild is the build of the night
+	// in Last, and Build is tonight's build. GoodBuild is the last build before SinceBuild, if the
+	// failure was absent from so many of its runs that chance is an unlikely explanation. A build that
+	// is not known is empty.
 	SinceBuild string `json:"since_build,omitempty"`
 	LastBuild  string `json:"last_build,omitempty"`
 	GoodBuild  string `json:"good_build,omitempty"`
 	Build      string `json:"build,omitempty"`
-	// Commit is the commit that introduced it, if that was searched for and found.
+	// Commit is the commit that introduced the failure, if a bisection found it.
 	Commit string `json:"commit,omitempty"`
-	// SameBuild reports that SinceBuild did not show it on the night before.
+	// SameBuild reports that SinceBuild was also tested on the night before the failure began, without
+	// the failure.
 	SameBuild bool `json:"same_build,omitempty"`
 	// Chance is the probability that a failure which did not occur tonight has only been absent by
 	// chance.
 	Chance float64 `json:"chance,omitempty"`
-	// Runs names the runs in which it occurred, the easiest to understand first. Text describes it in
-	// that run, Repeat is the command that draws the plan of that run again, Dir is its directory.
+	// Runs names the runs in which the failure occurred, the easiest to understand first. Text
+	// describes the failure in that first run, Repeat is the command that draws the run's plan again,
+	// and Dir is the run's directory.
 	Runs   []string `json:"runs,omitempty"`
 	Text   string   `json:"text,omitempty"`
 	Repeat string   `json:"repeat,omitempty"`
@@ -74,15 +79,16 @@ type Failure struct {
 	Link   string   `json:"link,omitempty"`
 
 	runreport.Problem `json:"-"`
-	// names has Title, and the names of later effects, which sometimes are all that a run shows.
+	// names holds Title and the names of the failure's secondary symptoms, which sometimes are all
+	// that a run shows.
 	names  []string
-	groups map[string]bool // combinations in which it ever occurred
-	// planned reports that a combination in which it ever occurred is part of tonight's suite.
+	groups map[string]bool // the combinations in which the failure ever occurred
+	// planned reports that tonight's suite has at least one of the groups.
 	planned bool
-	nights  []sighting // tonight first
+	nights  []nightCount // tonight first
 }
 
-// Owner says who looks after the failures that match a pattern.
+// Owner says who is responsible for the failures that match a pattern.
 type Owner struct {
 	Pattern string `json:"pattern"`
 	Name    string `json:"name"`
@@ -96,16 +102,16 @@ type Commit struct {
 	Commit string `json:"commit"`
 }
 
-// Sum returns the failures of tonight and of earlier nights, the worst first, and new ones before
-// others of the same severity.
+// Sum returns the failures of tonight and of earlier nights, the worst first, and new failures
+// before older failures of the same severity.
 func (s *Suite) Sum() []Failure {
 	nights := append([]Night{s.night()}, s.Nights...)
 	var all []Failure
-	for _, f := range failures(nights) {
+	for _, f := range distinctFailures(nights) {
 		for i := range s.Runs {
-			f.collect(&s.Runs[i])
+			f.addRun(&s.Runs[i])
 		}
-		if f.compare(nights) {
+		if f.setState(nights) {
 			f.Owner = s.owner(f)
 			for _, c := range s.Commits {
 				if c.System == f.System && slices.Contains(f.names, c.Failure) {
@@ -115,7 +121,7 @@ func (s *Suite) Sum() []Failure {
 			all = append(all, *f)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b Failure) int { return a.before(&b) })
+	slices.SortStableFunc(all, func(a, b Failure) int { return a.compareForReport(&b) })
 	return all
 }
 
@@ -130,25 +136,25 @@ func (s *Suite) owner(f *Failure) string {
 	return ""
 }
 
-// collect adds a run if it has a sign of the failure.
-func (f *Failure) collect(r *SuiteRun) {
+// addRun adds a run to f.Runs if the run has a symptom of the failure.
+func (f *Failure) addRun(r *SuiteRun) {
 	all := r.problems()
 	at := slices.IndexFunc(all, func(p runreport.Problem) bool {
-		return f.isSign(p.Outcome, p.Failure())
+		return f.isSymptom(p.Outcome, p.Failure())
 	})
 	if r.System != f.System || !f.groups[r.Group] || at < 0 {
 		return
 	}
 	for i, p := range all {
 		if i != at {
-			f.Also = render.AddNew(f.Also, runreport.ProblemTitle(&p))
+			f.Also = render.AppendUnique(f.Also, runreport.ProblemTitle(&p))
 		}
 	}
 	p := &all[at]
 	if len(f.Runs) == 0 || p.Known == "" {
 		f.Known = p.Known
 	}
-	// An example of what is nearest to the cause is better than one of a later effect.
+	// The best example shows the symptom that is nearest to the root cause.
 	if len(f.Runs) > 0 && cmp.Or(runreport.CompareCauses(&f.Problem, p),
 		runreport.CompareExamples(&f.Problem, p)) <= 0 {
 		f.Runs = append(f.Runs, r.Name)
@@ -159,26 +165,28 @@ func (f *Failure) collect(r *SuiteRun) {
 	f.Repeat, f.Dir, f.Link = r.Repeat, r.Dir, r.Link
 }
 
-// compare sets the state of the failure from all nights, tonight first, and reports whether the
+// setState sets the state of the failure from all nights, tonight first, and reports whether the
 // failure should be shown.
-func (f *Failure) compare(nights []Night) bool {
+func (f *Failure) setState(nights []Night) bool {
 	all := f.nights
 	f.Shown, f.Ran, f.Build = all[0].shown, all[0].ran, runreport.BuildsOf(all[0].builds)
-	if f.Outcome == render.RunFailed { // it says nothing about a build, so it is neither new nor fixed
+	if f.Outcome == render.RunFailed { // a failure of raftcheck is neither new nor fixed in a build
 		return f.Shown > 0
 	}
-	// rate counts the runs from night a to night b in which it occurred, and in which it could have.
+	// rate counts the runs from night a to night b in which the failure occurred, and the runs in
+	// which it could have occurred.
 	rate := func(a, b int) (shown, ran int) {
 		for _, n := range all[a : b+1] {
 			shown, ran = shown+n.shown, ran+n.ran
 		}
 		return shown, ran
 	}
-	// without counts the runs from night a to night b that did not show it. Builds that showed it on
-	// another night do not count: they have the mistake, and it only did not occur.
+	// without counts the runs from night a to night b that did not show the failure. Runs of a build
+	// that showed the failure on any night do not count: that build has the bug, and the runs only
+	// missed it.
 	without := func(a, b int) (ran int) {
 		for i := a; i <= b; i++ {
-			if !slices.ContainsFunc(all, func(n sighting) bool {
+			if !slices.ContainsFunc(all, func(n nightCount) bool {
 				return n.shown > 0 && sameBuilds(n.builds, all[i].builds)
 			}) {
 				ran += all[i].ran
@@ -187,13 +195,14 @@ func (f *Failure) compare(nights []Night) bool {
 		return ran
 	}
 	last := 1
-	for last < len(all) && !all[last].there() {
+	for last < len(all) && !all[last].mayHaveOccurred() {
 		last++
 	}
-	// first is the night in which it began: it has not been absent since for longer than by chance.
+	// first is the night on which the failure began: since then, chance explains every gap between its
+	// occurrences.
 	first := last
 	for i := last + 1; i < len(all); i++ {
-		if !all[i].there() {
+		if !all[i].mayHaveOccurred() {
 			continue
 		}
 		shown, ran := rate(last, first)
@@ -202,8 +211,8 @@ func (f *Failure) compare(nights []Night) bool {
 		}
 		first = i
 	}
-	// chance returns the probability that so many runs after the last night in which it occurred do
-	// not show it, although it is still there.
+	// chance returns the probability that this number of runs all miss the failure although the bug is
+	// still there, given how often the failure occurred from its first night to its last.
 	chance := func(runs int) float64 {
 		shown, ran := rate(last, first)
 		return stats.Fisher(0, runs, shown, ran)
@@ -221,7 +230,7 @@ func (f *Failure) compare(nights []Night) bool {
 	case f.Shown > 0:
 		f.State = Still
 	case !seen || !f.planned || wasFixed:
-		return false // it could not occur, or was reported as fixed before
+		return false // the failure could not occur, or was reported as fixed before
 	case sameBuilds(all[0].builds, all[last].builds):
 		f.State, f.Chance = Unseen, chance(f.Ran)
 	default:
@@ -231,21 +240,22 @@ func (f *Failure) compare(nights []Night) bool {
 		}
 	}
 	if f.Known != "" && f.State == New {
-		f.State = Still // it is a known issue
+		f.State = Still // a known issue is not news
 	}
-	f.since(first, rate)
+	f.setFirstBuild(first, rate)
 	return true
 }
 
-// since sets the build in which the failure began on night first, and the last good one.
-func (f *Failure) since(first int, rate func(a, b int) (shown, ran int)) {
+// setFirstBuild sets SinceBuild to the build of night first, on which the failure began, and sets
+// GoodBuild or SameBuild from the nights before.
+func (f *Failure) setFirstBuild(first int, rate func(a, b int) (shown, ran int)) {
 	all := f.nights
 	if first >= len(all) {
 		return
 	}
 	f.SinceBuild = runreport.BuildsOf(all[first].builds)
 	before := first + 1
-	for before < len(all) && (all[before].ran == 0 || all[before].there()) {
+	for before < len(all) && (all[before].ran == 0 || all[before].mayHaveOccurred()) {
 		before++
 	}
 	if before == len(all) || runreport.BuildsOf(all[before].builds) == "" {
@@ -255,7 +265,8 @@ func (f *Failure) since(first int, rate func(a, b int) (shown, ran int)) {
 		return
 	}
 	end := before // the earliest of the nights with the last good build
-	for end+1 < len(all) && !all[end+1].there() && sameBuilds(all[end+1].builds, all[before].builds) {
+	for end+1 < len(all) && !all[end+1].mayHaveOccurred() &&
+		sameBuilds(all[end+1].builds, all[before].builds) {
 		end++
 	}
 	_, without := rate(before, end)
@@ -273,8 +284,8 @@ func sameBuilds(a, b []history.Build) bool {
 	return runreport.BuildsOf(a) != "" && slices.EqualFunc(a, b, history.Build.Same)
 }
 
-// before compares two failures by their position in reports.
-func (f *Failure) before(o *Failure) int {
+// compareForReport compares two failures by their position in reports.
+func (f *Failure) compareForReport(o *Failure) int {
 	states := []State{New, "", Still, Fixed, Unseen}
 	gone := func(f *Failure) int { return slices.Index(states, f.State) / 3 }
 	worse := func(f *Failure) int {

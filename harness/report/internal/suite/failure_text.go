@@ -12,19 +12,19 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 )
 
-// chapter is a section of the summary: failures with the same state.
-type chapter struct {
+// section is a section of the summary: failures with the same state.
+type section struct {
 	Title    string
 	Failures []Failure
 }
 
-// news sorts the failures into the sections of the summary.
-func (s *Suite) news() []chapter {
+// sections sorts the failures into the sections of the summary.
+func (s *Suite) sections() []section {
 	last := ""
 	if len(s.Nights) > 0 {
 		last = " (" + s.Nights[0].Began.UTC().Format("2006-01-02 15:04") + " UTC)"
 	}
-	all := []chapter{{Title: "Failing; no earlier night is known"},
+	all := []section{{Title: "Failing; no earlier night is known"},
 		{Title: "New since last night" + last}, {Title: "Still failing"},
 		{Title: "Fixed"}, {Title: "Not seen tonight, which may be chance"},
 		{Title: "Runs that raftcheck could not complete"}}
@@ -35,7 +35,7 @@ func (s *Suite) news() []chapter {
 		}
 		all[at].Failures = append(all[at].Failures, f)
 	}
-	return slices.DeleteFunc(all, func(c chapter) bool { return len(c.Failures) == 0 })
+	return slices.DeleteFunc(all, func(c section) bool { return len(c.Failures) == 0 })
 }
 
 // failing returns the failures that occurred tonight, the worst first.
@@ -78,14 +78,14 @@ func (s *Suite) NewsLine() string {
 	return text
 }
 
-// Facts says how often the failure occurred, since when, which build and which commit, and who
-// looks after it.
+// Facts says how often the failure occurred, since which night, build and commit, and who is
+// responsible for it.
 func (f *Failure) Facts() string {
-	return f.course() + render.Prefixed("; first bad commit ", f.Commit) +
+	return f.describeOccurrences() + render.Prefixed("; first bad commit ", f.Commit) +
 		render.Prefixed("; for ", f.Owner)
 }
 
-func (f *Failure) course() string {
+func (f *Failure) describeOccurrences() string {
 	day := func(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 	in := func(build string) string { return render.Prefixed(" in build ", build) }
 	switch {

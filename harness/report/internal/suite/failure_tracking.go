@@ -10,85 +10,91 @@ import (
 	"github.com/raftcheck/raftcheck/harness/stats"
 )
 
-// sighting is what one night tells of a failure.
-type sighting struct {
-	// shown counts the runs in which the failure occurred, ran those that can tell. Those in which
-	// its signs may be effects of another failure cannot, unless it had begun by then. with is the
-	// number of these, hidden counts them by the other failure.
-	shown, ran, with int
-	hidden           map[string]int
-	link             string
-	builds           []history.Build
+// nightCount counts the occurrences of a failure on one night.
+type nightCount struct {
+	// shown counts the runs in which the failure occurred, and ran counts the runs that could have
+	// shown it. A run in which another failure may have caused the symptoms is ambiguous: it counts in
+	// ambiguous instead, and in hidden under the name of the other failure. From the first night on
+	// which the failure occurred by itself, ambiguous runs count as occurrences.
+	shown, ran, ambiguous int
+	hidden                map[string]int
+	link                  string
+	builds                []history.Build
 }
 
-// there reports whether the failure occurred, or may have occurred in each run.
-func (n *sighting) there() bool { return n.shown > 0 || n.with > 0 && n.ran == 0 }
+// mayHaveOccurred reports whether the failure occurred, or may have occurred because every run was
+// ambiguous.
+func (n *nightCount) mayHaveOccurred() bool { return n.shown > 0 || n.ambiguous > 0 && n.ran == 0 }
 
-// isSign reports whether a problem, by the failure that it names, is a sign of this one.
-func (f *Failure) isSign(o render.Outcome, name string) bool {
+// isSymptom reports whether a problem with this outcome and this name of a failure is a symptom of
+// f.
+func (f *Failure) isSymptom(o render.Outcome, name string) bool {
 	return o == f.Outcome && slices.Contains(f.names, name)
 }
 
-// failures returns the failures of all nights, tonight first.
-func failures(nights []Night) (kept []*Failure) {
+// distinctFailures returns the distinct failures of all nights, which are given tonight first. A
+// failure that is only a secondary effect of another failure is merged into that failure.
+func distinctFailures(nights []Night) (kept []*Failure) {
 	var all []*Failure
 	for i := range nights {
 		for _, g := range nights[i].Groups {
 			for _, p := range g.Problems {
-				if p.Failure == "" || p.alone() == 0 || slices.ContainsFunc(all, func(f *Failure) bool {
-					return f.System == g.System && f.Outcome == p.Outcome && f.Title == p.Failure
-				}) {
+				if p.Failure == "" || p.unexplainedRuns() == 0 ||
+					slices.ContainsFunc(all, func(f *Failure) bool {
+						return f.System == g.System && f.Outcome == p.Outcome && f.Title == p.Failure
+					}) {
 					continue
 				}
 				f := &Failure{System: g.System, Outcome: p.Outcome, Title: p.Failure,
 					names: []string{p.Failure}}
-				f.look(nights, false)
+				f.countNights(nights, false)
 				all = append(all, f)
 			}
 		}
 	}
 	slices.SortStableFunc(all, func(a, b *Failure) int {
-		return cmp.Or(cmp.Compare(b.count(), a.count()),
+		return cmp.Or(cmp.Compare(b.totalShown(), a.totalShown()),
 			cmp.Compare(runreport.Distance(a.Title), runreport.Distance(b.Title)))
 	})
 	for _, f := range all {
 		if of := f.effectOf(kept); of != nil {
 			of.names = append(of.names, f.names...)
-			of.look(nights, false)
+			of.countNights(nights, false)
 		} else {
 			kept = append(kept, f)
 		}
 	}
 	for _, f := range kept {
-		f.look(nights, true)
+		f.countNights(nights, true)
 		began := len(f.nights) - 1
 		for began >= 0 && f.nights[began].shown == 0 {
 			began--
 		}
 		for i := range f.nights[:began+1] {
 			n := &f.nights[i]
-			n.shown, n.ran, n.with = n.shown+n.with, n.ran+n.with, 0
+			n.shown, n.ran, n.ambiguous = n.shown+n.ambiguous, n.ran+n.ambiguous, 0
 		}
 	}
 	return kept
 }
 
-// count returns the number of runs of all nights in which the failure occurred.
-func (f *Failure) count() (n int) {
+// totalShown returns the number of runs of all nights in which the failure occurred.
+func (f *Failure) totalShown() (n int) {
 	for i := range f.nights {
 		n += f.nights[i].shown
 	}
 	return n
 }
 
-// look sets what each night tells of the failure. Only combinations count in which it ever showed a
-// sign, or if alone is set, one that was no effect of another failure.
-func (f *Failure) look(nights []Night, alone bool) {
-	f.nights, f.planned, f.groups = make([]sighting, len(nights)), false, map[string]bool{}
+// countNights counts the occurrences of the failure on each night. It counts only combinations that
+// had a symptom of the failure on some night. If alone is set, that must have been a symptom that
+// no other failure explains.
+func (f *Failure) countNights(nights []Night, alone bool) {
+	f.nights, f.planned, f.groups = make([]nightCount, len(nights)), false, map[string]bool{}
 	for i := range nights {
 		for _, g := range nights[i].Groups {
 			if g.System == f.System && slices.ContainsFunc(g.Problems, func(p NightProblem) bool {
-				return f.isSign(p.Outcome, p.Failure) && (!alone || p.alone() > 0)
+				return f.isSymptom(p.Outcome, p.Failure) && (!alone || p.unexplainedRuns() > 0)
 			}) {
 				f.groups[g.Group] = true
 			}
@@ -105,14 +111,15 @@ func (f *Failure) look(nights []Night, alone bool) {
 }
 
 // add counts the runs of a combination.
-func (n *sighting) add(f *Failure, g *NightGroup) {
+func (n *nightCount) add(f *Failure, g *NightGroup) {
 	shown, hidden := 0, 0
 	for _, p := range g.Problems {
-		// Suites of the first version do not say what failed: it may have been this.
-		if !f.isSign(p.Outcome, p.Failure) && (p.Failure != "" || p.Outcome != f.Outcome) {
+		// The first release did not record what failed, so any problem of its suites with the same
+		// outcome may have been this failure.
+		if !f.isSymptom(p.Outcome, p.Failure) && (p.Failure != "" || p.Outcome != f.Outcome) {
 			continue
 		}
-		alone, others := p.alone(), 0
+		alone, others := p.unexplainedRuns(), 0
 		for by, runs := range p.under() {
 			if !slices.Contains(f.names, by) {
 				others += runs
@@ -127,20 +134,21 @@ func (n *sighting) add(f *Failure, g *NightGroup) {
 			n.link = p.Link
 		}
 	}
-	decided := max(g.decided(f.Outcome), shown)
+	decided := max(g.runsThatCouldShow(f.Outcome), shown)
 	hidden = min(hidden, decided-shown)
-	n.shown, n.with, n.ran = n.shown+shown, n.with+hidden, n.ran+decided-hidden
+	n.shown, n.ambiguous, n.ran = n.shown+shown, n.ambiguous+hidden, n.ran+decided-hidden
 	if len(g.Builds) > 0 {
 		n.builds = g.Builds
 	}
 }
 
-// missedLimit is the least number of runs with both an effect and its cause for each run in which
-// only the effect was found.
-const missedLimit = 4
+// effectRatio is the least ratio at which a symptom counts as the effect of another failure: the
+// number of runs with both the symptom and that failure, for each run with the symptom alone.
+const effectRatio = 4
 
-// effectOf returns the failure of which this one is only a later effect, or nil: it nearly always
-// occurs in the same runs, and no night had more of the others than chance allows.
+// effectOf returns the failure among causes of which f is only a secondary effect, or nil. That
+// requires that f nearly always occurs in the same runs as the cause, and that on no night f
+// occurred alone more often than chance explains.
 func (f *Failure) effectOf(causes []*Failure) (of *Failure) {
 	most := 0
 	for _, c := range causes {
@@ -160,8 +168,8 @@ func (f *Failure) effectOf(causes []*Failure) (of *Failure) {
 	if of == nil {
 		return nil
 	}
-	alone, all := f.count(), f.count()+of.count()
-	if alone*missedLimit > most {
+	alone, all := f.totalShown(), f.totalShown()+of.totalShown()
+	if alone*effectRatio > most {
 		return nil
 	}
 	for i := range f.nights {

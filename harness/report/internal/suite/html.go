@@ -23,9 +23,9 @@ type suitePage struct {
 // WriteHTML writes a page about all runs of the suite, with links to their own pages.
 func (s *Suite) WriteHTML(w io.Writer) error {
 	return render.RenderPage(w, template.FuncMap{
-		"about": (*Suite).about, "failing": (*Suite).failing, "brief": (*SuiteRun).brief,
+		"about": (*Suite).describe, "failing": (*Suite).failing, "brief": (*SuiteRun).brief,
 		"pageOf": runreport.PageOf, "cells": cellsOf,
-	}, &suitePage{s, NewNightTable(s), s.latest(), s.worstFirst()}, NightsHTML, suiteHTML)
+	}, &suitePage{s, NewNightTable(s), s.latestNights(), s.worstFirst()}, NightsHTML, suiteHTML)
 }
 
 // PageOf returns the link to the page of a run, by its name.

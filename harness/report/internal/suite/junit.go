@@ -13,14 +13,14 @@ import (
 )
 
 // WriteJUnit writes one test case for each run and each failure. Outcomes other than valid and
-// invalid are errors, never passes. A known failure is a skipped case with a message, and so is a
-// run for which there was no time, if BudgetOK is set, and a failure that may be absent by chance.
+// invalid are errors, never passes. These are skipped cases with a message: a known failure, a
+// failure that may be absent by chance, and, if BudgetOK is set, a run for which there was no time.
 //
 // A case has the same name each night, so that a build server can see what is new: the seed is a
 // property. One job may run several suites, which have different classes.
 func (s *Suite) WriteJUnit(w io.Writer) error {
 	x := render.JUnitSuite{
-		Name: "raftcheck suite", Time: render.Clock(s.Took),
+		Name: "raftcheck suite", Time: render.Seconds(s.Took),
 		Timestamp:  s.Began.UTC().Format("2006-01-02T15:04:05"),
 		Properties: []render.Fact{{"file", s.File}, {"seed", fmt.Sprint(s.Seed)}},
 	}
@@ -39,7 +39,7 @@ func (s *Suite) WriteJUnit(w io.Writer) error {
 }
 
 // junitClass returns the class of the cases. It names the file of the suite, and the directory of
-// its results unless that has its usual name.
+// its results unless the directory has its default name.
 func (s *Suite) junitClass() string {
 	file := strings.TrimSuffix(s.File, path.Ext(s.File))
 	names := append([]string{"raftcheck"}, cmp.Or(junitName(file), "suite"))
@@ -82,7 +82,7 @@ func (s *Suite) junitCase(class string, r *SuiteRun) render.JUnitCase {
 	c := render.NewCase(class, r.Title(), outcome, r.Outcome.String(), strings.Join(r.reasons(), "; "),
 		render.Prefixed("\nfirst anomaly: ", r.Anomaly)+render.Prefixed("\nrepeat: ", r.Repeat)+
 			render.Prefixed("\ndirectory: ", r.Dir))
-	c.Time = render.Clock(r.Took)
+	c.Time = render.Seconds(r.Took)
 	if r.Seed != 0 {
 		c.Properties = &render.JUnitProperties{All: []render.Fact{{"seed", fmt.Sprint(r.Seed)}}}
 	}

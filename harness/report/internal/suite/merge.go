@@ -17,7 +17,7 @@ func Merge(parts []*Suite) (*Suite, error) {
 	if len(parts) == 0 {
 		return nil, errors.New("no parts were given")
 	}
-	var latest []*Suite // of each part; nil if it is missing
+	var latest []*Suite // the latest result of each part; nil if the part is missing
 	for _, p := range parts {
 		var i, n int
 		if _, err := fmt.Sscanf(p.Shard, "%d/%d", &i, &n); err != nil || i < 1 || i > n {
@@ -63,7 +63,7 @@ func (s *Suite) join(parts []*Suite) {
 		if len(p.Nights) > len(s.Nights) {
 			s.Nights = p.Nights
 		}
-		s.take(p)
+		s.mergeNotes(p)
 	}
 	for _, p := range parts {
 		s.Took = max(s.Took, p.Began.Add(p.Took).Sub(s.Began))
@@ -77,22 +77,23 @@ func (s *Suite) join(parts []*Suite) {
 	}
 }
 
-// take adds the notes, commits and known issues of a part. An issue that did not occur in one part
-// may have occurred in another.
-func (s *Suite) take(p *Suite) {
-	told := (&Suite{Known: p.Known}).AllNotes()
+// mergeNotes adds the notes, commits and known issues of a part. An issue that did not occur in one
+// part may have occurred in another.
+func (s *Suite) mergeNotes(p *Suite) {
+	aboutKnown := (&Suite{Known: p.Known}).AllNotes()
 	for _, note := range p.Notes {
-		if !slices.Contains(told, note) {
-			s.Notes = render.AddNew(s.Notes, note)
+		if !slices.Contains(aboutKnown, note) {
+			s.Notes = render.AppendUnique(s.Notes, note)
 		}
 	}
 	for _, c := range p.Commits {
-		s.Commits = render.AddNew(s.Commits, c)
+		s.Commits = render.AppendUnique(s.Commits, c)
 	}
 	for _, k := range p.Known {
-		all := render.Entry(&s.Known, KnownIssue{Name: k.Name, Ended: k.Ended}, func(o KnownIssue) bool {
-			return o.Name == k.Name
-		})
+		all := render.FindOrAdd(&s.Known, KnownIssue{Name: k.Name, Ended: k.Ended},
+			func(o KnownIssue) bool {
+				return o.Name == k.Name
+			})
 		all.Possible, all.Seen = all.Possible+k.Possible, all.Seen+k.Seen
 	}
 }

@@ -31,8 +31,8 @@ type failureRow struct {
 	Cells []nightCell
 }
 
-// nightCell tells of a failure, or of a combination of system, workload and faults, on one night.
-// Link leads to a run.
+// nightCell is the result of a failure, or of a combination of system, workload and faults, on one
+// night. Link leads to a run.
 type nightCell struct{ Tone, Sign, Hint, Link string }
 
 // systemRow has the figures of a system on each night.
@@ -44,8 +44,8 @@ type systemRow struct {
 // nightsShown is the number of nights in tables, including tonight.
 const nightsShown = 8
 
-// latest returns the latest nights, tonight last.
-func (s *Suite) latest() []Night {
+// latestNights returns the latest nights, tonight last.
+func (s *Suite) latestNights() []Night {
 	nights := append([]Night{s.night()}, s.Nights...)
 	nights = nights[:min(len(nights), nightsShown)]
 	slices.Reverse(nights)
@@ -54,7 +54,7 @@ func (s *Suite) latest() []Night {
 
 // NewNightTable returns the table of the latest nights.
 func NewNightTable(s *Suite) *NightTable {
-	nights := s.latest()
+	nights := s.latestNights()
 	t := &NightTable{}
 	var systems []string
 	for _, n := range nights {
@@ -81,14 +81,14 @@ func NewNightTable(s *Suite) *NightTable {
 	return t
 }
 
-func (f *Failure) cell(n *sighting, began time.Time) nightCell {
+func (f *Failure) cell(n *nightCount, began time.Time) nightCell {
 	day := began.UTC().Format(time.DateOnly)
 	switch {
 	case n.shown > 0:
 		class, _ := render.Tone(f.Outcome)
 		return nightCell{class, fmt.Sprintf("%d/%d", n.shown, n.ran),
 			fmt.Sprintf("%s: in %d of %d runs", day, n.shown, n.ran), n.link}
-	case n.there():
+	case n.mayHaveOccurred():
 		return nightCell{"unknown", "?", day + ": its signs occurred with those of another failure",
 			n.link}
 	case n.ran > 0:

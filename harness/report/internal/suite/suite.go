@@ -19,7 +19,7 @@ import (
 // Suite is the result of a suite of runs. As JSON it is suite.json.
 type Suite struct {
 	Schema int `json:"schema"`
-	// Verdict is the overall outcome. It is updated whenever the suite is written.
+	// Verdict is the overall outcome. Verdict is updated whenever the suite is written.
 	Verdict render.Outcome `json:"verdict"`
 	// File is the suite file, Shard the part of the suite that was run, such as "1/3".
 	File  string `json:"file"`
@@ -45,7 +45,7 @@ type Suite struct {
 	Totals map[render.Outcome]int `json:"-"`
 	// Notes are for the maintainer of the suite, for example about known issues that are out of date.
 	Notes []string `json:"notes,omitempty"`
-	// Owners say who looks after which failures; the first that matches counts.
+	// Owners say who is responsible for which failures; the first match counts.
 	Owners []Owner `json:"owners,omitempty"`
 	// Commits are the commits that introduced failures, as far as they are known.
 	Commits []Commit `json:"commits,omitempty"`
@@ -78,12 +78,13 @@ type SuiteRun struct {
 	Why      []string            `json:"why,omitempty"`
 	Known    []string            `json:"known,omitempty"`
 	Problems []runreport.Problem `json:"problems,omitempty"`
-	// Builds identifies the builds that were tested, as [Run] does.
+	// Builds identifies the builds that were tested, as [runreport.Run] does.
 	Builds []history.Build `json:"builds,omitempty"`
-	// Ops is the number of operations, Faults that of installed faults.
+	// Ops is the number of operations, and Faults is the number of installed faults.
 	Ops    int `json:"ops,omitempty"`
 	Faults int `json:"faults,omitempty"`
-	// Rate is the number of successful operations a second, P99 that of their latency.
+	// Rate is the number of successful operations a second, and P99 is the 99th percentile of their
+	// latency.
 	Rate float64       `json:"rate_hz,omitempty"`
 	P99  time.Duration `json:"p99_ns,omitempty"`
 	// Anomaly is the first violation of a promise in the run.
@@ -93,8 +94,8 @@ type SuiteRun struct {
 	Link   string        `json:"link,omitempty"`
 	Repeat string        `json:"repeat,omitempty"`
 	Took   time.Duration `json:"took_ns,omitempty"`
-	// TimeLimit is how long its clients were to work. First reports that it was the first run on its
-	// system, which builds what later runs reuse.
+	// TimeLimit is how long the clients were meant to work. First reports that this was the first run
+	// of its system, which builds the programs and images that later runs reuse.
 	TimeLimit time.Duration `json:"time_limit_ns,omitempty"`
 	First     bool          `json:"first,omitempty"`
 }
@@ -113,7 +114,7 @@ func (r *SuiteRun) Tell(rep *runreport.Report) {
 			found = append(found, row.Findings...)
 		}
 	}
-	if len(found) > 0 { // those without a time come last
+	if len(found) > 0 { // findings without a time come last
 		r.Anomaly = runreport.HeadlineOf(slices.MinFunc(found, func(a, b check.Finding) int {
 			return cmp.Compare(cmp.Or(a.Time, history.Never), cmp.Or(b.Time, history.Never))
 		}))
@@ -145,8 +146,8 @@ func (s *Suite) Count(o render.Outcome) (n int) {
 	return n
 }
 
-// Judge returns the outcome of the suite: the worst of its runs, except for known issues. Runs that
-// were not made leave it unknown, or [CutShort] if only the budget was the reason.
+// Judge returns the outcome of the suite: the worst outcome of its runs, ignoring known issues.
+// Runs that were not made leave the suite unknown, or [CutShort] if only the budget was the reason.
 func (s *Suite) Judge() render.Outcome {
 	cut := 0
 	for _, r := range s.Runs {
@@ -180,7 +181,7 @@ func (s *Suite) Summary() string {
 	return strings.Join(all, ", ")
 }
 
-// worstFirst returns the runs in the order of the report, those that need attention first.
+// worstFirst returns the runs in the order of the report, the runs that need attention first.
 func (s *Suite) worstFirst() []SuiteRun {
 	runs := slices.Clone(s.Runs)
 	slices.SortStableFunc(runs, func(a, b SuiteRun) int {
@@ -199,11 +200,11 @@ func (r *SuiteRun) brief() string {
 	case r.Anomaly != "":
 		return "first anomaly: " + r.Anomaly
 	}
-	return render.Cut(strings.Join(r.reasons(), "; "), 200)
+	return render.Truncate(strings.Join(r.reasons(), "; "), 200)
 }
 
-// reasons explains the outcome of the run. If it was not run, there is always a reason, even if the
-// suite ended before one was recorded.
+// reasons explains the outcome of the run. A run that was not made always has a reason, even if the
+// suite ended before a reason was recorded.
 func (r *SuiteRun) reasons() []string {
 	if r.Outcome == render.NotRun && len(r.Why) == 0 {
 		return []string{"it was not run yet, or the suite ended before it"}
@@ -244,9 +245,11 @@ func ReadSuite(r io.Reader) (*Suite, error) {
 // KnownIssue summarizes how often a known issue occurred in a suite.
 type KnownIssue struct {
 	Name string `json:"name"`
-	// Ended is the last day on which it excused failures, if it has expired.
+	// Ended is the last day on which the issue excused failures. It is zero unless the issue has
+	// expired.
 	Ended time.Time `json:"ended,omitzero"`
-	// Possible counts the runs in which it could have occurred, Seen those in which it did.
+	// Possible counts the runs in which the issue could have occurred, and Seen counts the runs in
+	// which it did occur.
 	Possible int `json:"possible"`
 	Seen     int `json:"seen"`
 }
@@ -268,7 +271,7 @@ func (s *Suite) AllNotes() []string {
 		default:
 			continue
 		}
-		all = render.AddNew(all, note)
+		all = render.AppendUnique(all, note)
 	}
 	return all
 }
@@ -283,5 +286,5 @@ func (r *SuiteRun) Title() string {
 	case r.System != "": // a search has no groups
 		return strings.TrimSpace(r.System + " " + r.Workload)
 	}
-	return r.Name // a suite of the first version
+	return r.Name // a suite that the first release wrote
 }

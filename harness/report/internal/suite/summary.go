@@ -12,23 +12,24 @@ import (
 // remaining and fixed, each with an example, and a line for each run.
 func (s *Suite) WriteText(w io.Writer) error { return s.writeSummary(w, &summary{}) }
 
-// WriteMarkdown writes what [Suite.WriteText] does, for the summary of a build server.
+// WriteMarkdown writes the same content as [Suite.WriteText] in Markdown, for the job summary of a
+// build server.
 func (s *Suite) WriteMarkdown(w io.Writer) error {
 	return s.writeSummary(w, &summary{markdown: true})
 }
 
 func (s *Suite) writeSummary(w io.Writer, b *summary) error {
-	b.mark("### ")
-	b.line(s.about() + ": " + s.Judge().String())
+	b.markup("### ")
+	b.line(s.describe() + ": " + s.Judge().String())
 	if news := s.NewsLine(); news != "" {
-		b.mark("\n") // a paragraph, which a terminal shows on the next line
+		b.markup("\n") // a paragraph, which a terminal shows on the next line
 		b.line(news)
 	}
 	b.line("")
-	for _, c := range s.news() {
-		b.mark("#### ")
+	for _, c := range s.sections() {
+		b.markup("#### ")
 		b.line(c.Title)
-		b.mark("\n")
+		b.markup("\n")
 		for i := range c.Failures {
 			b.failure(&c.Failures[i])
 		}
@@ -44,8 +45,8 @@ func (s *Suite) writeSummary(w io.Writer, b *summary) error {
 	return err
 }
 
-// about says what was run.
-func (s *Suite) about() string {
+// describe says what was run.
+func (s *Suite) describe() string {
 	text := "suite " + s.File
 	if s.Shard != "" {
 		text += ", part " + s.Shard
@@ -68,15 +69,15 @@ type summary struct {
 // line writes a line of text, which may come from the tested system.
 func (b *summary) line(text string) {
 	if b.markdown {
-		text = render.Cell(text)
+		text = render.MarkdownCell(text)
 	} else {
 		text = render.Printable(text)
 	}
 	b.WriteString(text + "\n")
 }
 
-// mark writes a part of Markdown that has no text.
-func (b *summary) mark(text string) {
+// markup writes Markdown markup. It writes nothing for a terminal.
+func (b *summary) markup(text string) {
 	if b.markdown {
 		b.WriteString(text)
 	}
@@ -116,10 +117,10 @@ func (f *Failure) details() []render.Fact {
 		return nil
 	}
 	return render.WithValues([]render.Fact{
-		{"known", f.Known}, {"example", f.Runs[0] + render.Prefixed(": ", render.Cut(f.Text, 200))},
+		{"known", f.Known}, {"example", f.Runs[0] + render.Prefixed(": ", render.Truncate(f.Text, 200))},
 		{"repeat", f.Repeat}, {"look", render.Prefixed("raftcheck show ", f.Dir)},
 		{"others", render.List(f.Examples())},
-		{"also", render.Cut(strings.Join(f.Also, "; "), 400)},
+		{"also", render.Truncate(strings.Join(f.Also, "; "), 400)},
 	})
 }
 
@@ -127,7 +128,7 @@ func (f *Failure) details() []render.Fact {
 func (b *summary) runs(s *Suite) {
 	t := render.Table{Head: []string{"verdict", "run", "nights", "ops", "faults", "path", "why"},
 		Below: true}
-	nights := s.latest()
+	nights := s.latestNights()
 	for _, r := range s.worstFirst() {
 		signs := ""
 		for _, c := range cellsOf(nights, r.Group) {
@@ -138,14 +139,14 @@ func (b *summary) runs(s *Suite) {
 		}
 		why := r.brief()
 		if b.markdown && r.Anomaly != "" { // there is room for all reasons
-			why += "; " + render.Cut(strings.Join(r.Why, "; "), 300)
+			why += "; " + render.Truncate(strings.Join(r.Why, "; "), 300)
 		}
 		render.AddRow(&t, r.Outcome, r.Name, signs, r.Ops, r.Faults, r.Dir, why)
 	}
 	if len(nights) > 1 {
 		b.line("Nights, tonight at the right: ✓ valid, ✗ invalid, ? unknown, ! failed, = known, " +
 			"– not run")
-		b.mark("\n")
+		b.markup("\n")
 	}
 	if b.markdown {
 		b.WriteString("<details><summary>All runs</summary>\n\n" + t.Markdown() + "\n</details>\n")

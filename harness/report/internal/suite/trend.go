@@ -13,7 +13,7 @@ import (
 type trend struct {
 	Name string
 	Bars []trendBar
-	Last string // the figure of the last night
+	Last string // the value on the latest night
 	Step string // the largest change from one night to the next; empty if there was none
 }
 
@@ -33,14 +33,14 @@ func trendsOf(system string, nights []Night) []trend {
 	ran := map[string]int{}
 	var tested []Night
 	for _, n := range nights {
-		any := false
+		hasRate := false
 		for _, g := range n.Groups {
 			if g.System == system && g.Rate > 0 {
 				ran[g.Group]++
-				any = true
+				hasRate = true
 			}
 		}
-		if any {
+		if hasRate {
 			tested = append(tested, n)
 		}
 	}
@@ -62,12 +62,12 @@ func trendsOf(system string, nights []Night) []trend {
 	return []trend{
 		drawTrend("ok/s", +1, days, rates, func(x float64) string { return fmt.Sprintf("%.1f", x) }),
 		drawTrend("p99", -1, days, p99s, func(x float64) string {
-			return render.Human(time.Duration(x * float64(time.Second)))
+			return render.Duration(time.Duration(x * float64(time.Second)))
 		}),
 	}
 }
 
-// drawTrend returns the bars of a figure. better is the sign of a change for the better.
+// drawTrend returns the bars of a figure. better is +1 if higher values are better, else -1.
 func drawTrend(
 	name string, better float64, days []string, values []float64, show func(float64) string,
 ) trend {
