@@ -15,8 +15,8 @@ import (
 //
 //	{"ClientId":0,"Input":{"Op":"put","Key":"x","Value":"1"},"Call":10,"Output":null,"Return":20}
 //
-// Others have one record for the start and one for the end. The two are joined once the order of
-// the records is known:
+// Other files have one record for the start and another for the end. The two records are joined
+// once the order of the records is known:
 //
 //	{:process 3, :type :invoke, :f :read, :value nil, :time 17}
 //	{:process 3, :type :ok, :f :read, :value 5, :time 19}
@@ -26,11 +26,11 @@ const missing = math.MinInt64
 
 // A call is an operation, or the record of its start or its end.
 type call struct {
-	place          // where it begins
-	until    place // where it ends
+	place          // the record of the operation's start
+	until    place // the record of the operation's end
 	ends     bool  // the record has only the end
-	from, to int64 // when it begins and ends, or missing
-	index    int64 // of the record, or missing
+	from, to int64 // the times of the start and the end, or missing
+	index    int64 // the index of the record, or missing
 	facts    facts
 	// outsider is the nemesis or the observer, or 0 for a client.
 	outsider history.Process
@@ -52,14 +52,15 @@ func (all facts) isWhole() bool {
 			all.has(partMoment) && !slices.ContainsFunc(all, fact.begins))
 }
 
-// isOther reports whether a record is not about an operation, like many log lines: it has no part
-// of an operation, and it neither ends one nor names a client.
-func (r *reader) isOther(said facts) bool {
-	phase := slices.IndexFunc(said, func(f fact) bool { return f.field == r.phase })
-	return !slices.ContainsFunc(said, func(f fact) bool {
+// isUnrelated reports whether a record is unrelated to operations, like many log lines: it has no
+// function, key or value, and it neither ends an operation nor names a client.
+func (r *reader) isUnrelated(record facts) bool {
+	phase := slices.IndexFunc(record, func(f fact) bool { return f.field == r.phase })
+	return !slices.ContainsFunc(record, func(f fact) bool {
 		return f.part >= partFunction && f.part <= partAnswer && !isNull(f.value)
-	}) && (phase < 0 || phaseOf(said[phase].value) == partState && !isOutcome(said[phase].value)) &&
-		(phase < 0 && !said.isWhole() || said.client() == nil && !said.has(partID))
+	}) && (phase < 0 || phaseOf(record[phase].value) == partState &&
+		!isOutcome(record[phase].value)) &&
+		(phase < 0 && !record.isWhole() || record.client() == nil && !record.has(partID))
 }
 
 // begins reports whether f marks the start of an operation.
@@ -75,7 +76,7 @@ func phaseOf(value []byte) part {
 	if outcomes[word] == begins {
 		return partStart
 	}
-	if p := moments[word]; p != partUnknown && outcomes[word] == notUnderstood {
+	if p := momentWords[word]; p != partUnknown && outcomes[word] == notUnderstood {
 		return p
 	}
 	return partState
@@ -85,7 +86,7 @@ func phaseOf(value []byte) part {
 func phaseWord(value []byte) string {
 	name := nameOf(value)
 	word := plainWord(name)
-	if outcomes[word] == notUnderstood && moments[word] == partUnknown {
+	if outcomes[word] == notUnderstood && momentWords[word] == partUnknown {
 		if words := nameWords.FindAllString(name, -1); len(words) == 2 {
 			return plainWord(words[1])
 		}
@@ -144,33 +145,34 @@ func (r *reader) add(entries []forms.Entry, at place) error {
 	if isWatch(entries) {
 		return r.watch(entries, at)
 	}
-	said := r.mergeWithMap(r.names.factsOf(r.scratch[:0], entries))
-	r.scratch = said
-	r.spans(said)
-	if r.phase == nil && !r.whole {
-		if r.whole = said.isWhole(); r.whole {
+	record := r.mergeWithMap(r.names.factsOf(r.scratch[:0], entries))
+	r.scratch = record
+	r.recordSpans(record)
+	if r.phase == nil && !r.wholeRecords {
+		if r.wholeRecords = record.isWhole(); r.wholeRecords {
 			r.out.Form += ", with both ends of each"
 		} else {
-			r.phase = said.phaseField()
-			if said := said.reply(partOutcome); r.phase == nil && r.sources["invoke"] != "" && said != nil {
-				r.phase = said.field // it ends something that began before the file
+			r.phase = record.phaseField()
+			outcome := record.reply(partOutcome)
+			if r.phase == nil && r.sources["invoke"] != "" && outcome != nil {
+				r.phase = outcome.field // the record ends an operation that began before the file
 			}
 		}
 	}
 	c := &call{place: at, from: missing, to: missing, index: missing}
-	phase := slices.IndexFunc(said, func(f fact) bool { return f.field == r.phase })
+	phase := slices.IndexFunc(record, func(f fact) bool { return f.field == r.phase })
 	switch {
-	case r.isOther(said):
-		if r.count.skip(skipNoOperation, at.line); r.refused == nil {
-			r.refused = r.incomplete(said, at)
+	case r.isUnrelated(record):
+		if r.count.skip(skipNoOperation, at.line); r.firstSkipped == nil {
+			r.firstSkipped = r.incomplete(record, at)
 		}
 		return nil
-	case r.whole:
-		r.both = r.both || said.has(partStart, partEnd)
+	case r.wholeRecords:
+		r.hasBothTimes = r.hasBothTimes || record.has(partStart, partEnd)
 	case phase < 0:
-		return r.incomplete(said, at)
+		return r.incomplete(record, at)
 	default:
-		f := &said[phase]
+		f := &record[phase]
 		c.ends = phaseOf(f.value) != partStart
 		switch {
 		case phaseOf(f.value) != partState:
@@ -182,10 +184,10 @@ func (r *reader) add(entries []forms.Entry, at place) error {
 		}
 		f.isReply = true
 	}
-	if err := r.keep(c, said); err != nil {
+	if err := r.storeFacts(c, record); err != nil {
 		return err
 	}
-	if r.whole && c.from != missing && c.to != missing && c.to < c.from {
+	if r.wholeRecords && c.from != missing && c.to != missing && c.to < c.from {
 		return c.fail("the operation ends before it begins")
 	}
 	r.all = append(r.all, c)
@@ -194,17 +196,17 @@ func (r *reader) add(entries []forms.Entry, at place) error {
 
 // incomplete returns an error that lists the parts of an operation for which a record has no
 // recognised field.
-func (r *reader) incomplete(said facts, at place) error {
+func (r *reader) incomplete(record facts, at place) error {
 	var missing, rules, fields []string
-	if !said.has(partFunction) {
+	if !record.has(partFunction) {
 		missing, rules = append(missing, "what an operation did"), append(rules, "f=.NAME")
 	}
 	both := strings.Join(append(slices.Clone(rules), "time=.NAME invoke=.NAME==VALUE"), " ")
-	if !said.isWhole() && r.phase == nil {
+	if !record.isWhole() && r.phase == nil {
 		missing = append(missing, "when an operation began and when it ended")
 		rules = append(rules, "start=.NAME end=.NAME")
 	}
-	for _, f := range said {
+	for _, f := range record {
 		if f.part != partRequest && f.part != partReply && !f.field.given {
 			fields = append(fields, f.field.source)
 		}
@@ -216,17 +218,17 @@ func (r *reader) incomplete(said facts, at place) error {
 		err.hint = "--map 'ignore=.NAME==VALUE' leaves such records out"
 		err.Text = "this is not understood as an operation; the fields are " + strings.Join(fields, " ")
 	}
-	if !said.isWhole() {
+	if !record.isWhole() {
 		err.hint += "; duration=.NAME can take the place of start or end; if each begin and each end " +
 			"has a record of its own: --map '" + both + "' for the begins"
 	}
 	return err
 }
 
-// keep stores the relevant facts in c and parses its times.
-func (r *reader) keep(c *call, said facts) error {
+// storeFacts stores the relevant facts in c and parses its times.
+func (r *reader) storeFacts(c *call, record facts) error {
 	contents := 0
-	for _, f := range said {
+	for _, f := range record {
 		if f.part == partContent && !f.isReply {
 			contents++
 		}
@@ -234,7 +236,7 @@ func (r *reader) keep(c *call, said facts) error {
 	n, size := 0, 0
 	written := int64(missing)
 	var start, end fact
-	for _, f := range said {
+	for _, f := range record {
 		if !f.isContainer() {
 			f.field.variation.add(f.value)
 		}
@@ -242,19 +244,19 @@ func (r *reader) keep(c *call, said facts) error {
 			if !f.field.isPath() {
 				continue
 			}
-			f.part = partUnknown // it may name the object all the same
+			f.part = partUnknown // the field may still be the key
 		}
-		if f.part == partContent && (contents > 1 || said.inRequest(partValue) != nil) {
-			f.part = partUnknown // it may name the object
+		if f.part == partContent && (contents > 1 || record.inRequest(partValue) != nil) {
+			f.part = partUnknown // the field may be the key
 		}
-		if isTime(f.part) && !r.whole {
+		if isTime(f.part) && !r.wholeRecords {
 			f.field.used = f.field.used || f.part != partDuration
 		}
 		var err error
 		switch f.part {
 		case partIndex:
 			if i, ok := integer(f.value); ok {
-				c.index, f.field.used = i, !r.whole
+				c.index, f.field.used = i, !r.wholeRecords
 			}
 			continue
 		case partStart:
@@ -268,7 +270,7 @@ func (r *reader) keep(c *call, said facts) error {
 				c.to, err = r.time(c, f)
 			}
 		case partMoment:
-			if !r.whole {
+			if !r.wholeRecords {
 				written, err = r.time(c, f)
 			}
 		case partUnknown:
@@ -277,19 +279,19 @@ func (r *reader) keep(c *call, said facts) error {
 		if err != nil {
 			return inLine(c.line, fmt.Errorf("the field %.40q: %w", f.field.path, err))
 		}
-		if f.matters(r, c) {
-			said[n], size = f, size+len(f.value)
+		if f.isNeeded(r, c) {
+			record[n], size = f, size+len(f.value)
 			n++
 		}
 	}
-	if !r.whole {
+	if !r.wholeRecords {
 		c.from, c.to = max(c.from, c.to), missing
 		if c.from == missing {
 			c.from = written
 		}
 	}
-	values := make([]byte, 0, size) // said is valid only until the next record
-	c.facts = slices.Clone(said[:n])
+	values := make([]byte, 0, size) // record is valid only until the next record
+	c.facts = slices.Clone(record[:n])
 	for i := range c.facts {
 		from := len(values)
 		values = append(values, c.facts[i].value...)
@@ -298,27 +300,28 @@ func (r *reader) keep(c *call, said facts) error {
 	return nil
 }
 
-// matters reports whether f is still needed after all records have been read. An outcome in the
+// isNeeded reports whether f is still needed after all records have been read. An outcome in the
 // record of an invocation is dropped, since it cannot be known at that point.
-func (f fact) matters(r *reader, c *call) bool {
+func (f fact) isNeeded(r *reader, c *call) bool {
 	switch f.part {
 	case partLevel:
-		r.logged = true
+		r.isLog = true
 		return false
 	case irrelevant:
 		return false
-	case partUnknown: // it may name the object, or say how the operation ended
+	case partUnknown: // the field may be the key, or give the outcome
 		return !isNull(f.value) && !isObject(f.value) && (!c.ends || !r.isJepsens())
 	case partRequest, partReply:
 		r.etcd = r.etcd || isEtcd(f.value)
 		return r.etcd
 	case partStart, partEnd, partMoment, partDuration:
-		return r.whole
+		return r.wholeRecords
 	}
-	return r.whole || c.ends || !f.isReply
+	return r.wholeRecords || c.ends || !f.isReply
 }
 
-// time parses a time that will be assigned to c.
+// time parses the time in f. If that changes the unit of the file's times, it rescales c and all
+// earlier calls.
 func (r *reader) time(c *call, f fact) (int64, error) {
 	if f.field.unit == 0 {
 		f.field.unit = cmp.Or(unitOf(r.source(f.field)), -1)
@@ -355,10 +358,10 @@ func (r *reader) source(f *field) string {
 // identity lists the parts that match the end of an operation to its start.
 var identity = []part{partID, partProcess, partWorker, partFunction, partKey, partValue}
 
-// fit scores how well an end record matches a start record. The score is negative if they belong to
-// different operations. A differing ID may be a line number and a differing value may be the
-// answer, so these need not rule out a match.
-func (r *reader) fit(begin, end *call) (score int) {
+// matchScore scores how well an end record matches a start record. The score is negative if they
+// belong to different operations. A differing ID may be a line number and a differing value may be
+// the answer, so neither has to rule out a match.
+func (r *reader) matchScore(begin, end *call) (score int) {
 	for _, p := range identity {
 		score *= 2
 		value, was := end.facts.inRequest(p), begin.facts.inRequest(p)
@@ -368,7 +371,7 @@ func (r *reader) fit(begin, end *call) (score int) {
 			score++
 		case p == partFunction && (functionOf(value) == "" || functionOf(was) == ""):
 			// A reply can have a different name than its request.
-		case !isNull(was) && p != partValue && (p != partID || r.numbered):
+		case !isNull(was) && p != partValue && (p != partID || r.hasRequestIDs):
 			return -1
 		}
 	}
@@ -377,7 +380,7 @@ func (r *reader) fit(begin, end *call) (score int) {
 
 // join pairs the start and end records of each operation and returns their moments.
 func (r *reader) join(times []int64) (all []moment, err error) {
-	fromZero(times)
+	shiftToZero(times)
 	var open []*call
 	for i, c := range r.all {
 		m := moment{call: c, time: times[i]}
@@ -402,7 +405,7 @@ func (r *reader) matchStart(open []*call, end *call) (*call, error) {
 	var begin *call
 	best, same := -1, 0
 	for _, c := range open {
-		switch score := r.fit(c, end); {
+		switch score := r.matchScore(c, end); {
 		case score > best:
 			begin, best, same = c, score, 1
 		case score == best && best >= 0:
@@ -431,7 +434,7 @@ func (r *reader) matchStart(open []*call, end *call) (*call, error) {
 		return nil, end.fail("by its time, the operation ends before it begins (%s)",
 			r.out.where(begin.line))
 	}
-	r.numbered = r.numbered || !isNull(end.facts.inRequest(partID)) &&
+	r.hasRequestIDs = r.hasRequestIDs || !isNull(end.facts.inRequest(partID)) &&
 		string(end.facts.inRequest(partID)) == string(begin.facts.inRequest(partID))
 	for i := range end.facts {
 		end.facts[i].isReply = true

@@ -14,11 +14,11 @@ import (
 // or they are large enough to be milliseconds or microseconds since 1970. If any time has a
 // fraction, all times are seconds, or milliseconds since 1970.
 type clock struct {
-	// unit is the unit of numeric times in nanoseconds, or 0 while there is no evidence for one.
+	// unit is the unit of numeric times in nanoseconds, or 0 while there is no evidence for a unit.
 	unit int64
 	// resolution is the value of the last digit of dates and fractions, or 0 if there are none.
 	resolution time.Duration
-	// layout is the layout of the previous date. The next date almost always has the same one.
+	// layout is the layout of the previous date. The next date almost always has the same layout.
 	layout string
 	last   time.Time // the previous time that had no date
 	// hasOwnUnits is set if a time has its unit in its text, as in 1.5s.
@@ -104,9 +104,10 @@ func (r *reader) secondsSince1970() {
 	}
 }
 
-// duration parses how long an operation took: "12ms", or 12 in a field such as elapsed_ms. It adds
-// one to the last digit of both the duration and the dates, since both may be rounded down, and an
-// operation that seems to end too early could cause a false violation.
+// duration parses how long an operation took: "12ms", or 12 in a field such as elapsed_ms. It
+// rounds the result up by the resolution of the duration and the resolution of the times, since
+// both may have been rounded down, and an operation that seems to end too early could cause a false
+// violation.
 func (c *clock) duration(name string, value []byte, unit time.Duration) (time.Duration, error) {
 	text := textOf(value)
 	if n, err := strconv.ParseFloat(text, 64); err == nil && n >= 0 && unit > 0 {
@@ -141,7 +142,7 @@ func (c *clock) noteResolution(fraction string, unit time.Duration) {
 }
 
 // read parses a time. unit is the unit that the field name implies for numbers, or 0. If the unit
-// turns out to differ from the one assumed so far, read calls scale to multiply all earlier times.
+// turns out to differ from the unit assumed so far, read calls scale to multiply all earlier times.
 func (c *clock) read(unit time.Duration, value []byte, scale func(by int64)) (int64, error) {
 	if isNull(value) {
 		return 0, &Error{Text: "there is no time", hint: "--map 'start=.NAME end=.NAME' names its field"}
@@ -199,8 +200,8 @@ func (c *clock) read(unit time.Duration, value []byte, scale func(by int64)) (in
 		hint: `convert it, as in --map 'start=(.begin | strptime("%d/%m/%Y %H:%M:%S") | mktime)'`}
 }
 
-// unitFor returns the unit of a number in a field whose name implies the unit named, or none.
-// Fields such as start_ms and end_us each keep their own.
+// unitFor returns the unit of a number in a field. named is the unit that the field's name implies,
+// or 0. Fields such as start_ms and end_us each keep their own unit.
 func (c *clock) unitFor(named time.Duration) int64 {
 	if c.hasNamedUnit && named > 0 {
 		return int64(named)

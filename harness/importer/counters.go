@@ -14,7 +14,9 @@ import (
 func isSum(answer []byte) bool { return bytes.HasPrefix(answer, []byte(`{"sum":`)) }
 
 // changesCounter reports whether the function f adds to a counter.
-func (v valueFormat) changesCounter(f string) bool { return isStep(f) || f == "add" && !v.lists }
+func (v valueFormat) changesCounter(f string) bool {
+	return isCounterStep(f) || f == "add" && !v.lists
+}
 
 // change returns the amount by which c changes a counter.
 func (c *call) change() int64 {
@@ -28,7 +30,7 @@ func (c *call) change() int64 {
 	return by
 }
 
-// returned returns the fact with what c returned, or nil. A rule of the map comes first.
+// returned returns the fact that holds the answer of c, or nil. A rule of the map takes precedence.
 func (c *call) returned() *fact {
 	i := slices.IndexFunc(c.facts, func(f fact) bool {
 		return f.isReply && (f.part == partAnswer || f.part == partValue) && !isNull(f.value)
@@ -46,10 +48,11 @@ func (r *reader) mapNamesSums(all []*call) bool {
 		!slices.ContainsFunc(all, readsList)
 }
 
-// markSums takes the numbers that changes of a counter returned for the new sums, unless they are
-// constant or repeat the amounts. They could also be old sums or revisions, so an INVALID verdict
-// must hold without them, unless the map names them as the answers. If answers that the map names
-// always equal the amounts, either they are repeats or every update was lost, so it asks as well.
+// markSums marks the numbers that operations on a counter returned as new sums, unless the numbers
+// are constant or repeat the amounts. The numbers could also be old sums or revisions, so an
+// INVALID verdict must hold without them, unless the map names them as the answers. If the answers
+// that the map names always equal the amounts, either the store repeats the amounts or every update
+// was lost, so markSums asks a question then too.
 func (n *normalizer) markSums(all []*call) {
 	var changes []sample
 	var sums variation

@@ -8,7 +8,8 @@ import (
 
 // A Doubt is something in a file that was not understood and could change a verdict.
 type Doubt struct {
-	// Line is where it first appears, Text describes it, and Hint names the flag that resolves it.
+	// Line is where the doubt first arises, Text describes the doubt, and Hint names the flag that
+	// resolves it.
 	Line int
 	Text string
 	Hint string
@@ -27,8 +28,8 @@ func (d Doubt) String() string {
 	return s
 }
 
-// Unclear describes everything that puts a verdict in doubt, and how to resolve it all at once. The
-// verdict is valid, invalid or neither. Unclear returns "" if there are no such doubts.
+// Unclear describes all doubts about a verdict, and how to resolve them at once. The arguments say
+// whether the verdict is valid, invalid or neither. Unclear returns "" if there are no such doubts.
 func (r *Reading) Unclear(valid, invalid bool) string {
 	var texts, rules, hints []string
 	for _, d := range r.Doubts {
@@ -57,7 +58,7 @@ func (r *Reading) Unclear(valid, invalid bool) string {
 		}
 		hints = append([]string{hint}, hints...)
 	}
-	for _, q := range r.Questions { // they may matter once the doubts are resolved
+	for _, q := range r.Questions { // the questions may matter once the doubts are resolved
 		if !q.Valid && !slices.Contains(hints, q.Hint) {
 			hints = append(hints, q.Text, q.Hint)
 		}
@@ -65,14 +66,14 @@ func (r *Reading) Unclear(valid, invalid bool) string {
 	return strings.Join(append(texts, hints...), "; ")
 }
 
-// A Question describes something that can be read in two ways. A verdict stands if reading the file
-// with Else gives the same verdict.
+// A Question describes something in a file that can be read in two ways. A verdict stands if
+// reading the file with the options in Else gives the same verdict.
 type Question struct {
 	// Text is a sentence without final punctuation. Hint names the flag that answers the question.
 	Text, Hint string
 	Else       Options
-	// Invalid is set if only an INVALID verdict depends on the answer: a VALID one already explains
-	// more than it would with Else.
+	// Invalid is set if only an INVALID verdict depends on the answer, because a history that is VALID
+	// as it was read is also acceptable with Else.
 	Invalid bool
 	// Valid is set if only a VALID verdict depends on the answer, because Else checks more.
 	Valid bool
@@ -121,7 +122,7 @@ func (r *reader) unknownFunction(f *fact, line int) {
 // maxValues limits how many distinct values of a field are counted.
 const maxValues = 1 << 12
 
-// countValue records a value of an unrecognised field.
+// countValue counts a value of an unrecognised field.
 func (r *reader) countValue(f *field, value []byte, line int) {
 	if isNull(value) || isObject(value) {
 		return
@@ -167,9 +168,9 @@ func (opts Options) with(rule string, instead ...string) Options {
 	return opts
 }
 
-// of returns the value of f in c, without the host of a URL, or nil if c lacks the field.
-func (f *field) of(c *call) []byte {
-	i := slices.IndexFunc(c.facts, func(said fact) bool { return said.field == f })
+// valueIn returns the value of f in c, without the host of a URL, or nil if c lacks the field.
+func (f *field) valueIn(c *call) []byte {
+	i := slices.IndexFunc(c.facts, func(item fact) bool { return item.field == f })
 	if i < 0 {
 		return nil
 	}

@@ -12,18 +12,18 @@ import (
 //
 //	{"time":"2026-05-01T10:00:00.12Z","level":"INFO","op":"get","key":"x","value":5,"took":"12ms"}
 
-// complete computes the start and end of each operation from one time and a duration. If any record
-// has both a start and an end, a record without an end is an unfinished operation.
-func (r *reader) complete() error {
+// applyDurations computes the start and end of each operation from one time and a duration. If any
+// record has both a start and an end, a record without an end is an unfinished operation.
+func (r *reader) applyDurations() error {
 	for _, c := range r.all {
 		if f := c.facts.fact(partMoment); c.from == missing && c.to == missing &&
-			(r.both || f == nil || isNull(f.value)) {
+			(r.hasBothTimes || f == nil || isNull(f.value)) {
 			err := c.fail("there is no time")
 			err.hint = "--map 'start=.NAME end=.NAME' names its field"
 			return err
 		}
 	}
-	if r.both || r.watches == len(r.all) {
+	if r.hasBothTimes || r.watches == len(r.all) {
 		return nil
 	}
 	var all []*call
@@ -65,11 +65,11 @@ func (r *reader) complete() error {
 		}
 		ends[i] += int64(took)
 	}
-	atEnd := r.areEnds(all, ends)
+	atEnd := r.areEndTimes(all, ends)
 	for i, c := range all {
 		switch took := ends[i] - c.from; {
 		case atEnd && isNull(c.facts.fact(partDuration).value):
-			c.from, c.to = first, c.from // it may have begun at any time
+			c.from, c.to = first, c.from // the operation may have begun at any time
 			r.lacksTimes = true
 		case atEnd:
 			c.from, c.to = c.from-took, c.from
@@ -93,10 +93,10 @@ func (all facts) moment() *fact {
 	return cmp.Or(all.fact(partStart), all.fact(partEnd), all.fact(partMoment))
 }
 
-// areEnds reports whether the times of the calls are end times rather than start times. A line is
-// written when its operation ends, so end times increase from line to line. ends holds what the end
-// times would be if the times were start times.
-func (r *reader) areEnds(all []*call, ends []int64) bool {
+// areEndTimes reports whether the times of the calls are end times rather than start times. A line
+// is written when its operation ends, so end times increase from line to line. ends holds what the
+// end times would be if the times were start times.
+func (r *reader) areEndTimes(all []*call, ends []int64) bool {
 	time := all[0].facts.moment()
 	falls, endsFall := 0, 0
 	for i := 1; i < len(all); i++ {
@@ -109,30 +109,30 @@ func (r *reader) areEnds(all []*call, ends []int64) bool {
 	}
 	const often = 4 // loggers sometimes swap adjacent lines
 	begins, finishes := falls > often*endsFall, endsFall > often*falls
-	said, source := time.part != partMoment, r.source(time.field)
+	explicit, source := time.part != partMoment, r.source(time.field)
 	atEnd := time.part == partEnd
 	switch {
-	case said && (!time.field.given || begins == finishes || finishes == atEnd):
+	case explicit && (!time.field.given || begins == finishes || finishes == atEnd):
 		return atEnd
-	case !said && begins:
+	case !explicit && begins:
 		return false
-	case !said && finishes && r.logged:
+	case !explicit && finishes && r.isLog:
 		return true
 	}
 	rule := "end=" + source
 	if atEnd {
 		rule = "start=" + source
 	}
-	r.out.ask(Question{Else: r.opts.with(rule, "start", "end", "time"), Invalid: said,
+	r.out.ask(Question{Else: r.opts.with(rule, "start", "end", "time"), Invalid: explicit,
 		Text: fmt.Sprintf("%s: whether %s is when an operation began or when it ended is "+
 			"not certain", r.out.where(all[0].line), source),
 		Hint: "--map 'start=…' and 'end=…' set both times explicitly"})
 	return atEnd
 }
 
-// durationUnit returns the unit of durations that have none, or 0 if they have their own. It picks
-// the longest plausible unit and asks about the shorter ones, because an operation that seems to
-// end too early could cause a false violation.
+// durationUnit returns the unit of durations that are plain numbers, or 0 if their text has a unit.
+// It picks the longest plausible unit and asks about the shorter units, because an operation that
+// seems to end too early could cause a false violation.
 func (r *reader) durationUnit(all []*call) (time.Duration, error) {
 	source := r.source(all[0].facts.fact(partDuration).field)
 	if r.clock.resolution == 0 && r.clock.unit == 0 {

@@ -86,7 +86,7 @@ func (e *emitter) end(c *call, op *history.Op) {
 		op.Value = fmt.Appendf(nil, `{"swapped":%t}`, c.ended == happened)
 	case c.ended == failed && c.f == "cas" && e.opts.Refused && c.errorText() == "":
 		op.Type, op.Value = history.Ok, []byte(`{"swapped":false}`)
-	case isStep(c.f) && c.arg == nil && op.Type == history.Ok && !isSum(c.answer):
+	case isCounterStep(c.f) && c.arg == nil && op.Type == history.Ok && !isSum(c.answer):
 		op.Value = e.newSum(c)
 	case op.Type == history.Ok:
 		op.Value = orNull(c.answer)
@@ -107,7 +107,8 @@ func (c *call) errorText() string {
 }
 
 // drain expands an operation that empties a queue into concurrent dequeues: one per element, plus
-// one that finds the queue empty. If the drain has no answer, the elements it took are unknown.
+// one that finds the queue empty. If the drain has no answer, the elements that it took are
+// unknown.
 func (e *emitter) drain(m *moment, op history.Op) {
 	c := m.call
 	var taken []json.RawMessage

@@ -18,8 +18,9 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// plain decompresses in and undoes Windows text encodings: a byte order mark and UTF-16.
-func plain(in io.Reader) (*bufio.Reader, error) {
+// decodedText returns the text of in as UTF-8 with line feeds. It decompresses gzip, zstd and zip,
+// removes a byte order mark, and converts UTF-16, Windows-1252 and lone carriage returns.
+func decodedText(in io.Reader) (*bufio.Reader, error) {
 	buf := bufio.NewReaderSize(in, headSize)
 	head, err := buf.Peek(4)
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -31,18 +32,18 @@ func plain(in io.Reader) (*bufio.Reader, error) {
 		if err != nil {
 			return nil, fmt.Errorf("decompress: %w", err)
 		}
-		return plain(z)
+		return decodedText(z)
 	case bytes.HasPrefix(head, []byte{0x28, 0xb5, 0x2f, 0xfd}):
 		z, err := zstd.NewReader(buf, zstd.WithDecoderConcurrency(1))
 		if err != nil {
 			return nil, fmt.Errorf("decompress: %w", err)
 		}
-		return plain(z)
+		return decodedText(z)
 	}
 	if bytes.HasPrefix(head, []byte("PK\x03\x04")) {
 		return unzipped(buf)
 	}
-	if order, wide := wideText(head); wide {
+	if order, wide := utf16Order(head); wide {
 		utf16 := unicode.UTF16(order, unicode.UseBOM)
 		return bufio.NewReaderSize(transform.NewReader(buf, utf16.NewDecoder()), headSize), nil
 	}
@@ -53,7 +54,7 @@ func plain(in io.Reader) (*bufio.Reader, error) {
 	}
 	head, _ = buf.Peek(headSize)
 	if bytes.IndexByte(head, '\r') >= 0 && bytes.IndexByte(head, '\n') < 0 {
-		return bufio.NewReaderSize(oldMac{buf}, headSize), nil
+		return bufio.NewReaderSize(crToLF{buf}, headSize), nil
 	}
 	if whole := head[:max(0, len(head)-utf8.UTFMax)]; !utf8.Valid(head) && !isUTF8Prefix(whole) {
 		return bufio.NewReaderSize(charmap.Windows1252.NewDecoder().Reader(buf), headSize), nil
@@ -93,14 +94,14 @@ func unzipped(in io.Reader) (*bufio.Reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("unpack %s: %w", files[0].Name, err)
 	}
-	return plain(file)
+	return decodedText(file)
 }
 
-// oldMac converts carriage returns to newlines.
-type oldMac struct{ io.Reader }
+// crToLF converts carriage returns to newlines.
+type crToLF struct{ io.Reader }
 
 // Read implements [io.Reader].
-func (r oldMac) Read(b []byte) (int, error) {
+func (r crToLF) Read(b []byte) (int, error) {
 	n, err := r.Reader.Read(b)
 	for i, c := range b[:n] {
 		if c == '\r' {
@@ -110,8 +111,8 @@ func (r oldMac) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// wideText reports whether head looks like UTF-16, and returns its byte order.
-func wideText(head []byte) (order unicode.Endianness, wide bool) {
+// utf16Order reports whether head looks like UTF-16, and returns its byte order.
+func utf16Order(head []byte) (order unicode.Endianness, wide bool) {
 	switch {
 	case len(head) < 4:
 		return order, false

@@ -77,7 +77,7 @@ func (n *normalizer) canonicalize(all []*call) {
 type spelling struct {
 	texts   bool            // values are appended to, so all are strings
 	numbers bool            // values are added up, so all are numbers
-	bare    map[string]bool // values that appear unquoted; their quoted forms are equal
+	bare    map[string]bool // values that appear unquoted, to which their quoted forms are equal
 	changed bool            // a string was converted to another type
 }
 
@@ -87,7 +87,7 @@ func (n *normalizer) spelling(all []*call) *spelling {
 	adds, sums, several := false, false, false
 	for _, c := range all {
 		s.texts = s.texts || c.f == "append" && !n.lists
-		s.numbers = s.numbers || isStep(c.f) || c.f == "transfer"
+		s.numbers = s.numbers || isCounterStep(c.f) || c.f == "transfer"
 		adds, sums = adds || c.f == "add" && !n.lists, sums || reads(c.f) && isScalar(c.answer)
 		for scalar := range c.scalars() {
 			several = several || scalar[0] == '"' && isPrinted(scalar) ||

@@ -28,9 +28,9 @@ var etcdFields = strings.Fields("Type LeaseGrant LeaseRevoke LeaseID Range Start
 	"PartialResponse Error member-id Watch WithPrefix WithProgressNotify WithPrevKV Events IsCreate " +
 	"PrevValue IsProgressNotify Time")
 
-// trimmed appends value, without its empty members, to b. It also returns the first unrecognised
-// field, such as one from a newer etcd, or "" if there is none.
-func trimmed(b, value []byte) (out []byte, unknown string) {
+// withoutEmptyMembers appends value, without its empty members, to b. It also returns the first
+// unrecognised field, which a newer etcd may have added, or "" if there is none.
+func withoutEmptyMembers(b, value []byte) (out []byte, unknown string) {
 	if len(value) == 0 || value[0] != '{' && value[0] != '[' {
 		return append(b, value...), ""
 	}
@@ -50,7 +50,7 @@ func trimmed(b, value []byte) (out []byte, unknown string) {
 			b = append(append(append(b, '"'), name...), '"', ':')
 		}
 		var inner string
-		if b, inner = trimmed(b, member); unknown == "" {
+		if b, inner = withoutEmptyMembers(b, member); unknown == "" {
 			unknown = inner
 		}
 	}
@@ -60,8 +60,8 @@ func trimmed(b, value []byte) (out []byte, unknown string) {
 // etcdRequest interprets a request to etcd. A request that cannot affect the verdict gets no
 // function.
 func (r *reader) etcdRequest(c *call) error {
-	request, strange := trimmed(nil, c.facts.inRequest(partRequest))
-	response, also := trimmed(nil, orNull(c.facts.inReply(partReply)))
+	request, strange := withoutEmptyMembers(nil, c.facts.inRequest(partRequest))
+	response, also := withoutEmptyMembers(nil, orNull(c.facts.inReply(partReply)))
 	if strange += also; strange != "" {
 		r.out.doubt(Doubt{Line: c.line, Valid: true, Invalid: true,
 			Text: fmt.Sprintf("the field %.40q of a request of etcd is not known", strange)})

@@ -24,7 +24,7 @@ type fact struct {
 }
 
 // facts holds everything known about an operation. If several facts give the same part, the first
-// one wins.
+// fact wins.
 type facts []fact
 
 // inRequest returns the value of part p in the request, or nil.
@@ -33,9 +33,9 @@ func (all facts) inRequest(p part) []byte { return all.find(p, false) }
 // inReply returns the value of part p in the reply, or nil.
 func (all facts) inReply(p part) []byte { return all.find(p, true) }
 
-func (all facts) find(p part, told bool) []byte {
+func (all facts) find(p part, isReply bool) []byte {
 	for i := range all {
-		if all[i].part == p && all[i].isReply == told {
+		if all[i].part == p && all[i].isReply == isReply {
 			return all[i].value
 		}
 	}
@@ -57,14 +57,15 @@ func (all facts) has(parts ...part) bool {
 	})
 }
 
-// A field is a name that a file uses.
+// A field is a name that the records of a file use, with what the importer has learned about its
+// values.
 type field struct {
 	path   string // with the names of the objects around it: Input.Key
 	source string // the expression that selects it: .Input.Key
 	part   part
 	given  bool              // defined by the map; path is the name of its rule
 	use    use               // how the map uses it
-	within map[string]*field // the members of its values
+	within map[string]*field // the fields nested in its values
 	// functions counts the values that name a function. unit is the time unit that the name implies:
 	// -1 for none, and 0 until it is first needed.
 	functions int
@@ -76,7 +77,7 @@ type field struct {
 	spans      map[string]span
 	seen       int  // how many records spans covers
 	numbers    bool // some values are integers
-	proofs     int  // operations with it that succeeded
+	proofs     int  // how many operations with the field are known to have succeeded
 	known      bool // its meaning was inferred from the operations
 	// varies holds the functions whose operations ended with differing values in this field.
 	varies map[string]bool
@@ -121,8 +122,8 @@ func (f *field) member(name []byte) *field {
 }
 
 // factsOf appends the facts of a record to all. It descends into objects with unrecognised names,
-// because some logging libraries nest all fields in one object and others nest the times. If the
-// record is complete without these objects, they do not supply its time or its source.
+// because some logging libraries nest all fields in one object and other libraries nest the times.
+// If the record is complete without these objects, their times, indexes and log levels are ignored.
 func (f *field) factsOf(all facts, entries []forms.Entry) facts {
 	for _, e := range plainEvent(entries) {
 		all = f.member(e.Key).open(all, e.Value, false)
@@ -161,10 +162,10 @@ func (all facts) isComplete() bool {
 }
 
 // open appends the facts of a field. It descends into requests and replies, whatever their names.
-func (f *field) open(all facts, value []byte, told bool) facts {
-	value, listed := attributes(bare(value))
+func (f *field) open(all facts, value []byte, isReply bool) facts {
+	value, listed := attributes(withoutTypeWrapper(value))
 	if listed {
-		return f.openAll(all, value, told)
+		return f.openAll(all, value, isReply)
 	}
 	p, object := f.partFor(value), isObject(value)
 	if p == partUnknown && isTruth(value) {
@@ -174,14 +175,14 @@ func (f *field) open(all facts, value []byte, told bool) facts {
 	case p == partRequest && isScalar(value) && !isDescribed(value) &&
 		!strings.EqualFold(lastWord(f.path), "input"):
 		if p = partUnknown; isInteger(value) {
-			p = partID // {"req":17} names a request, and {"req":"a7"} may
+			p = partID // {"req":17} identifies a request; {"req":"a7"} may do so
 		}
 	case p == partRequest, p == partFunction && object:
 		return f.openAll(append(all, fact{f, partRequest, false, value}), value, false)
 	case p == partReply, (p == partAnswer || p == partState) && object && hasKnown(value):
 		return f.openAll(append(all, fact{f, partReply, true, value}), value, true)
 	case isTime(p) && object && hasKnown(value):
-		return f.openAll(all, value, told)
+		return f.openAll(all, value, isReply)
 	case p == partFunction:
 		if request, reply := parseDescription(textOf(value)); request != nil {
 			return f.openAll(f.openAll(all, request, false), reply, true)
@@ -192,33 +193,33 @@ func (f *field) open(all facts, value []byte, told bool) facts {
 	case p == partAnswer:
 		p, value = unwrapped(p, value)
 	}
-	told = told || p == partAnswer || p >= partOutcome && p <= partSuccess
-	return append(all, fact{f, p, told, value})
+	isReply = isReply || p == partAnswer || p >= partOutcome && p <= partSuccess
+	return append(all, fact{f, p, isReply, value})
 }
 
 // openAll appends the facts of an object's members, or of a value given in place of the object.
-func (f *field) openAll(all facts, value []byte, told bool) facts {
+func (f *field) openAll(all facts, value []byte, isReply bool) facts {
 	if !isObject(value) {
-		if request, reply := parseDescription(textOf(value)); request != nil && !told {
+		if request, reply := parseDescription(textOf(value)); request != nil && !isReply {
 			return f.openAll(f.openAll(all, request, false), reply, true)
 		}
 		p := partValue
-		if told {
+		if isReply {
 			p, value = unwrapped(p, value)
 		}
-		return append(all, fact{f, p, told, value})
+		return append(all, fact{f, p, isReply, value})
 	}
-	if told && !hasKnown(value) && len(value) > len("{}") {
-		return append(all, fact{f, partValue, true, value}) // as a whole: the balances of accounts
+	if isReply && !hasKnown(value) && len(value) > len("{}") {
+		return append(all, fact{f, partValue, true, value}) // one value, such as all balances
 	}
 	for name, inner := range members(value) {
 		m := f.member(name)
 		alone := len(value) == len(`{"":}`)+len(name)+len(inner)
 		if alone && functions[plainWord(string(name))] != "" { // {"put":{…}}, as Rust has it
 			m.functions++
-			return m.openAll(append(all, fact{m, partFunction, false, quoted(name)}), inner, told)
+			return m.openAll(append(all, fact{m, partFunction, false, quoted(name)}), inner, isReply)
 		}
-		all = m.open(all, inner, told)
+		all = m.open(all, inner, isReply)
 	}
 	return all
 }
@@ -232,7 +233,7 @@ func (f *field) partFor(value []byte) part {
 	case isTruth(value) && (f.part == partKey || isTime(f.part)):
 		return partUnknown // lock=true names no lock
 	case isTransaction(value):
-		return partValue // whatever it is called
+		return partValue // whatever the field is called
 	case f.part == partUnknown && kindOf(orNull(value)) == words &&
 		functions[plainWord(nameOf(value))] != "":
 		return partFunction
@@ -266,7 +267,7 @@ func (f *field) flag(value []byte) (part, []byte) {
 
 func isTruth(value []byte) bool { return string(value) == "true" || string(value) == "false" }
 
-// hasKnown reports whether an object has a field that is in the tables.
+// hasKnown reports whether an object has a field that is in the tables of vocabulary.go.
 func hasKnown(object []byte) bool {
 	for name := range members(object) {
 		if partOf(string(name)) != partUnknown || functions[plainWord(string(name))] != "" {
@@ -310,8 +311,9 @@ func attributes(value []byte) (object []byte, listed bool) {
 // an outcome.
 var typed = regexp.MustCompile(`^\{"(?:(?:\$\w+|(?:string|int|double|bool)Value)":|Ok":[^tf])`)
 
-// bare returns value without its type wrapper. It converts the steps of a transaction to lists.
-func bare(value []byte) []byte {
+// withoutTypeWrapper returns value without its type wrapper. It converts the steps of a transaction
+// to lists.
+func withoutTypeWrapper(value []byte) []byte {
 	if !isObject(value) || !typed.Match(value) {
 		return stepsAsLists(value)
 	}
@@ -370,7 +372,7 @@ func parseDescription(text string) (request, reply []byte) {
 		}
 		return objectOf(names, values), []byte("{}")
 	}
-	asked, told := valuesIn(parts[2]), valuesIn(strings.Trim(parts[3], "()"))
+	arguments, returned := valuesIn(parts[2]), valuesIn(strings.Trim(parts[3], "()"))
 	answers := []string{"Value", "Version", "Err"}
 	role := roleOf(functions[plainWord(parts[1])])
 	if role == roleWrite {
@@ -379,16 +381,16 @@ func parseDescription(text string) (request, reply []byte) {
 	switch {
 	case role == roleNoArg:
 		names = append(names, "Key")
-	case role == roleSwap && len(asked) == 2:
+	case role == roleSwap && len(arguments) == 2:
 		names = append(names, "Old", "New")
 	case role == roleSwap:
 		names = append(names, "Key", "Old", "New")
-	case len(asked) == 1:
+	case len(arguments) == 1:
 		names = append(names, "Value")
 	default:
 		names = append(names, "Key", "Value", "Version")
 	}
-	return objectOf(names, append(values, asked...)), objectOf(answers, told)
+	return objectOf(names, append(values, arguments...)), objectOf(answers, returned)
 }
 
 // isDescribed reports whether a value describes an operation.

@@ -29,8 +29,11 @@ func (v *variation) add(value []byte) {
 	v.differs = v.differs || v.first != string(value)
 }
 
-// among reports whether the values differ, or only some of a number of operations have a value.
-func (v *variation) among(operations int) bool { return v.differs || v.n > 0 && v.n < operations }
+// variesAmong reports whether the values differ, or fewer than the given number of operations have
+// a value.
+func (v *variation) variesAmong(operations int) bool {
+	return v.differs || v.n > 0 && v.n < operations
+}
 
 // isContainer reports whether f only holds other facts.
 func (f fact) isContainer() bool {
@@ -70,11 +73,11 @@ type fieldAudit struct {
 	valueFormat
 	calls     []*call
 	answered  map[string]int // how many calls of each function the store answered
-	leftovers []*leftover    // those that vary
+	leftovers []*leftover    // the unused values that vary
 }
 
-// auditFields marks the fields that the operations use, and doubts the verdicts that the other
-// facts could change. It returns the unused values that vary.
+// auditFields marks the fields that the operations use, and records a doubt if an unused fact could
+// change a verdict. It returns the unused values that vary.
 func (r *reader) auditFields(all []*call, raw []rawValues, format valueFormat) []*leftover {
 	a := &fieldAudit{reader: r, valueFormat: format, calls: all, answered: map[string]int{}}
 	type place struct {
@@ -111,7 +114,7 @@ func (r *reader) auditFields(all []*call, raw []rawValues, format valueFormat) [
 	}
 	a.askSecondKey()
 	a.leftovers = slices.DeleteFunc(a.leftovers, func(l *leftover) bool {
-		return !l.among(a.answered[l.function])
+		return !l.variesAmong(a.answered[l.function])
 	})
 	a.doubtLeftovers()
 	return a.leftovers
@@ -132,9 +135,9 @@ func (a *fieldAudit) isUsed(c *call, raw rawValues, f fact) bool {
 	case partProcess, partWorker:
 		return bytes.Equal(f.value, c.facts.client())
 	case partMoment, partDuration:
-		return !a.both
+		return !a.hasBothTimes
 	case partID:
-		return !a.whole
+		return !a.wholeRecords
 	case partVersion:
 		return c.version != 0
 	}
@@ -165,17 +168,18 @@ func (a *fieldAudit) isAnswer(c *call, raw rawValues, f fact) bool {
 		return f.isReply
 	case reads(c.f) && (c.ended != happened || slices.Contains(nullWords, textOf(f.value))):
 		return true
-	case reads(c.f), roleOf(c.f) == roleOther && c.f != "transfer", isStep(c.f) && c.arg == nil:
+	case reads(c.f), roleOf(c.f) == roleOther && c.f != "transfer", isCounterStep(c.f) && c.arg == nil:
 		return bytes.Equal(f.value, raw.answer) || same(printedList(f.value), raw.answer) ||
 			string(f.value) == "{}"
 	}
 	return f.isReply && (isWord || isTruth(f.value))
 }
 
-// plainValue returns a value of c without the key and the version, if values have them.
+// plainValue returns a value of c without the key and the version, if the file's values include
+// these.
 func (a *fieldAudit) plainValue(c *call, value []byte) []byte {
 	if a.pairs {
-		if p, _ := split(value); p.n == 2 && a.keyTexts.of(p.all[0]) == c.key {
+		if p, _ := splitList(value); p.n == 2 && a.keyTexts.of(p.all[0]) == c.key {
 			value = p.all[1]
 		}
 	}
@@ -192,7 +196,7 @@ func (r *reader) reportFields(operations int, leftovers []*leftover) {
 	var names []string
 	var visit func(f *field)
 	visit = func(f *field) {
-		if !f.used && f != r.phase && !f.given && f.variation.among(operations) && !r.isInMap(f) {
+		if !f.used && f != r.phase && !f.given && f.variation.variesAmong(operations) && !r.isInMap(f) {
 			names = append(names, f.source)
 		}
 		for _, inner := range f.within {

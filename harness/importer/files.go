@@ -12,7 +12,8 @@ import (
 )
 
 // Several files can be one history, usually with a file for each client. Inside the importer their
-// lines are numbered as if the files were joined; [Reading.where] gives the file and its own line.
+// lines are numbered as if the files were joined; [Reading.where] converts such a number to a file
+// and a line in that file.
 
 // sourceFile is a file of a history.
 type sourceFile struct {
@@ -65,7 +66,7 @@ func (r *reader) inCurrentFile(err error) error {
 // ReadFile reads the history file at path. For a run of etcd's robustness tests it reads the files
 // of all clients, because one file alone has reads of values that other clients wrote.
 func ReadFile(path string, opts Options) (*Reading, error) {
-	return ReadFiles(clients(path), opts)
+	return ReadFiles(etcdClientFiles(path), opts)
 }
 
 // ReadFiles reads files as one history, such as the files of the clients of one test. The times of
@@ -93,7 +94,7 @@ func ReadFiles(paths []string, opts Options) (*Reading, error) {
 		}
 	}
 	if len(paths) > 1 {
-		r.whole, r.both, r.phase = first.whole, first.both, first.phase
+		r.wholeRecords, r.hasBothTimes, r.phase = first.wholeRecords, first.hasBothTimes, first.phase
 		r.note("read %d files as one history; their times must come from the same clock", len(paths))
 	}
 	if len(paths) > 1 && !r.etcd && r.watches == 0 {
@@ -113,8 +114,8 @@ func ReadFiles(paths []string, opts Options) (*Reading, error) {
 	return nil, fmt.Errorf("read %s: %w", path, err)
 }
 
-// clients returns the files of all clients in the run that path belongs to, or just path.
-func clients(path string) []string {
+// etcdClientFiles returns the files of all clients in the run that path belongs to, or just path.
+func etcdClientFiles(path string) []string {
 	abs, err := filepath.Abs(path)
 	dir := filepath.Dir(abs)
 	if err != nil || !strings.HasPrefix(filepath.Base(dir), "client-") {
@@ -171,13 +172,13 @@ func shortNames(paths []string) []string {
 	return names
 }
 
-// recordShape says how the records of a file give the start and the end of operations. Its fields
-// are those of [reader].
+// recordShape says how the records of a file give the start and the end of operations.
+// wholeRecords, hasBothTimes and phase have the same meaning as in [reader].
 type recordShape struct {
-	file        string // "" if there are no operations
-	whole, both bool
-	durations   bool // they have durations, and no record has both times
-	phase       *field
+	file                       string // "" if there are no operations
+	wholeRecords, hasBothTimes bool
+	durations                  bool // the records have durations, and no record has both times
+	phase                      *field
 }
 
 // merge adds the shape of another file to s. It returns an error if the shapes differ.
@@ -186,12 +187,13 @@ func (s *recordShape) merge(other recordShape) error {
 	case other.file == "":
 	case s.file == "":
 		*s = other
-	case s.whole != other.whole || s.phase != other.phase || s.both && other.durations ||
-		s.durations && other.both:
+	case s.wholeRecords != other.wholeRecords || s.phase != other.phase || s.hasBothTimes &&
+		other.durations ||
+		s.durations && other.hasBothTimes:
 		return &Error{Text: "its records give the start and the end of operations in another way than " +
 			"those of " + s.file, hint: "the files of one history must have the same fields"}
 	default:
-		s.both, s.durations = s.both || other.both, s.durations || other.durations
+		s.hasBothTimes, s.durations = s.hasBothTimes || other.hasBothTimes, s.durations || other.durations
 	}
 	return nil
 }
@@ -203,7 +205,7 @@ func (r *reader) readFile(file sourceFile) (recordShape, error) {
 		return recordShape{}, err
 	}
 	file.linesBefore, r.linesBefore = r.lastLine, r.lastLine
-	r.whole, r.both, r.phase, r.refused = false, false, nil, nil
+	r.wholeRecords, r.hasBothTimes, r.phase, r.firstSkipped = false, false, nil, nil
 	r.out.files = append(r.out.files, file)
 	before, wasComplete := len(r.all), r.out.complete
 	r.out.complete = true
@@ -228,12 +230,13 @@ func (r *reader) readFile(file sourceFile) (recordShape, error) {
 			hint: "check each history by itself"}
 	case len(calls) == 0:
 		r.note("%s has no operations", file.name)
-		return recordShape{}, r.inCurrentFile(r.refused)
-	case !r.whole && r.phase == nil: // it has only watches of etcd
+		return recordShape{}, r.inCurrentFile(r.firstSkipped)
+	case !r.wholeRecords && r.phase == nil: // the file has only watches of etcd
 		return recordShape{}, nil
 	}
 	hasDuration := func(c *call) bool { return c.facts.has(partDuration) }
-	return recordShape{file.name, r.whole, r.both, !r.both && slices.ContainsFunc(calls, hasDuration),
+	return recordShape{file.name, r.wholeRecords, r.hasBothTimes, !r.hasBothTimes &&
+		slices.ContainsFunc(calls, hasDuration),
 		r.phase}, nil
 }
 
@@ -249,8 +252,8 @@ func (r *reader) byFile() (files [][]*call) {
 	return files
 }
 
-// doubtSharedClients doubts every verdict if two files have the same client. They may be the
-// histories of separate tests.
+// doubtSharedClients puts every verdict in doubt if two files have the same client, since the files
+// may be the histories of separate tests.
 func (r *reader) doubtSharedClients() {
 	firstLine := map[string]int{} // by client
 	for _, calls := range r.byFile() {
@@ -271,8 +274,8 @@ func (r *reader) doubtSharedClients() {
 	}
 }
 
-// doubtSeparateClocks doubts every verdict if two files begin at the time zero. Each client may
-// have counted from its own start.
+// doubtSeparateClocks puts every verdict in doubt if two files begin at time zero, since each
+// client may have counted from its own start.
 func (r *reader) doubtSeparateClocks() {
 	var zero []int // lines
 	for _, calls := range r.byFile() {
@@ -319,5 +322,5 @@ func (r *reader) joinFiles() ([]moment, error) {
 		}
 	}
 	r.all = calls
-	return r.bothEnds(), nil
+	return r.momentsOfWholeRecords(), nil
 }

@@ -33,9 +33,9 @@ func Find(dir string) (string, error) {
 	return all[0], nil
 }
 
-// FindFiles returns the files of a directory that has no subdirectories, such as one with a file
-// for each client, for [ReadFiles]. Hidden files do not count. The error is [ErrUnknown] if there
-// are no files.
+// FindFiles returns the files of a directory that has no subdirectories, such as a directory with a
+// file for each client, for [ReadFiles]. Hidden files do not count. The error is [ErrUnknown] if
+// there are no files.
 func FindFiles(dir string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

@@ -18,7 +18,7 @@ const headSize = 1 << 16
 // open detects the format of a file. It reads a raftcheck history directly and returns no records
 // for it.
 func (r *reader) open(in io.Reader) (records, error) {
-	text, err := plain(in)
+	text, err := decodedText(in)
 	if err != nil {
 		return nil, err
 	}
@@ -29,7 +29,7 @@ func (r *reader) open(in io.Reader) (records, error) {
 	if r.out.fields == "" && hasColumns(head) {
 		r.out.fields = columns
 	}
-	rest := significant(head)
+	rest := skipComments(head)
 	maps, json := hasMaps(rest)
 	var from records
 	switch {
@@ -48,7 +48,7 @@ func (r *reader) open(in io.Reader) (records, error) {
 			path = pathTo(head)
 		}
 		objects := forms.NewJSONReader(text, path...)
-		objects.OnSkip = r.doubtUnread
+		objects.OnSkip = r.doubtUnreadMember
 		r.out.Form, from = "operations as JSON", objects
 	case maps:
 		r.out.Form, from = "operations as EDN", forms.NewReader(text)
@@ -91,9 +91,9 @@ func hintForms() string {
 		`'end=.time fields=(.line | capture("^(?<time>\\S+) (?<op>GET|PUT) (?<took>\\w+)"))'`
 }
 
-// significant skips leading white space, commas and comments. A comment begins with a semicolon or,
-// as above some tables, with #. A # line with brackets or quotes may be an EDN tag instead.
-func significant(b []byte) []byte {
+// skipComments skips leading white space, commas and comments. A comment begins with a semicolon
+// or, as above some tables, with #. A # line with brackets or quotes may be an EDN tag instead.
+func skipComments(b []byte) []byte {
 	for {
 		b = bytes.TrimLeft(b, " \t\r\n\f\v,")
 		line, rest, _ := bytes.Cut(b, []byte{'\n'})
@@ -108,13 +108,14 @@ func significant(b []byte) []byte {
 // hasMaps reports whether a file consists of maps, possibly in a list, and whether they are JSON or
 // Python literals.
 func hasMaps(file []byte) (maps, json bool) {
-	if inner := significant(bytes.TrimPrefix(file, []byte{'['})); bytes.HasPrefix(inner, []byte{'{'}) {
+	if inner := skipComments(bytes.TrimPrefix(file, []byte{'['})); bytes.HasPrefix(inner,
+		[]byte{'{'}) {
 		file = inner
 	}
 	if !bytes.HasPrefix(file, []byte{'{'}) {
 		return len(file) > 0 && strings.IndexByte("([#^", file[0]) >= 0, false
 	}
-	first := significant(file[1:])
+	first := skipComments(file[1:])
 	if len(first) == 0 || first[0] != '"' {
 		return true, len(first) > 0 && first[0] == '\''
 	}

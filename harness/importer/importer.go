@@ -1,8 +1,12 @@
 // Package importer reads histories written by any tool. It detects the format from the content.
 //
 // Histories from Jepsen, elle-cli, Maelstrom and porcupine are less explicit than raftcheck's own:
-// nothing in the file says that [1 5] is the value 5 of key 1. The importer infers this from all
-// operations together. It reports anything uncertain in [Reading.Notes], or rejects the file.
+// nothing in the file says that [1 5] is the value 5 of key 1. The importer infers the meaning from
+// all operations together. It reports anything uncertain in [Reading.Notes], or rejects the file.
+// stages.go lists the stages of the import, and vocabulary.go has the words that it recognises.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package importer
 
 import (
@@ -45,10 +49,10 @@ type Options struct {
 	// increments return. They select the alternative readings of a [Question].
 	unknownOutcomes outcomePolicy
 	incrementAnswer incrementAnswer
-	// otherOrder selects the second order if the file gives two conflicting ones.
+	// otherOrder selects the second order of operations if the file gives two conflicting orders.
 	otherOrder bool
-	// withoutSums drops what changes of a counter returned. emptyDeletesRead takes a delete that found
-	// nothing for a read.
+	// withoutSums drops the answers of operations that change a counter. emptyDeletesRead treats a
+	// delete that found nothing as a read.
 	withoutSums, emptyDeletesRead bool
 }
 
@@ -68,8 +72,8 @@ type Reading struct {
 	Form string
 	// Notes describe what was guessed, in full sentences for the user.
 	Notes []string
-	// Conflict says where two orders given by the file disagree. One of the Questions asks which is
-	// right.
+	// Conflict says where two orders given by the file disagree. One of the Questions asks which order
+	// is right.
 	Conflict string
 	// Other is always nil.
 	//
@@ -83,11 +87,11 @@ type Reading struct {
 	Doubts    []Doubt
 	Questions []Question
 	// Remarks lists what was decided in favour of the store. A VALID verdict stands with either
-	// answer, but mentions it if the other answer changes the result.
+	// answer, but the report mentions the remark if the other answer changes the result.
 	Remarks []Question
 
 	complete bool
-	places   []place // of the operations of History
+	places   []place // where each operation of History is in the file
 	files    []sourceFile
 	fields   string // the map rule that finds the fields of operations in the current file
 	// unknownFields names the unrecognised fields.

@@ -40,7 +40,7 @@ type jepsenLogReader struct {
 	lines *bufio.Scanner
 	line  int
 	held  bool   // the current line has been scanned, but not used
-	text  []byte // of the last operation
+	text  []byte // the text of the last operation
 	skip  func(line int)
 }
 

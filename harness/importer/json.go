@@ -9,15 +9,15 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/scan"
 )
 
-// parts holds the elements of a compact JSON list, or none if the value is not a list. Elements
-// after the third are counted but not stored.
-type parts struct {
+// listElements holds the elements of a compact JSON list, or none if the value is not a list.
+// Elements after the third are counted but not stored.
+type listElements struct {
 	all [3][]byte
 	n   int
 }
 
-// split splits a JSON list into its elements.
-func split(value []byte) (p parts, isList bool) {
+// splitList splits a JSON list into its elements.
+func splitList(value []byte) (p listElements, isList bool) {
 	if len(value) < 2 || value[0] != '[' {
 		return p, false
 	}

@@ -32,7 +32,7 @@ func (p *callParser) keysFromPaths(all []*call) {
 	for _, f := range p.unrecognised {
 		unused := slices.Contains(p.unused, f.source)
 		if p.hasKeyField || p.opts.Keyed == No || p.sources["key"] != "" || !f.isPath() ||
-			p.uses(f) && !unused || len(f.values) < 2 {
+			p.mapUses(f) && !unused || len(f.values) < 2 {
 			continue
 		}
 		same, others := f.countReads(all)
@@ -51,7 +51,7 @@ func (p *callParser) keysFromPaths(all []*call) {
 		default:
 			p.hasKeyField, f.known = true, true
 			for _, c := range all {
-				c.key = p.keyTexts.of(f.of(c))
+				c.key = p.keyTexts.of(f.valueIn(c))
 			}
 		}
 	}
@@ -59,14 +59,15 @@ func (p *callParser) keysFromPaths(all []*call) {
 
 // askKey asks whether an unrecognised field is the key. It skips fields that are constant, that
 // have only one value on success, or that the user's map mentions. A field that differs almost
-// every time, or that many requests lack, is a candidate only if all reads are consistent with it.
+// every time, or that many requests lack, is a candidate only if every read returned a value that
+// was written with the same value of the field.
 func (d *formatDetector) askKey(all []*call) {
 	if d.sources["key"] != "" {
 		return
 	}
 	var fields []*field
 	for _, f := range d.unrecognised {
-		if f.known || d.uses(f) || len(f.values) < 2 {
+		if f.known || d.mapUses(f) || len(f.values) < 2 {
 			continue
 		}
 		same, others := f.countReads(all)
@@ -106,7 +107,9 @@ func (d *formatDetector) askKey(all []*call) {
 // that returned a value written only with other values of f.
 func (f *field) countReads(all []*call) (same, others int) {
 	written := map[string]bool{} // values, alone and prefixed with the value of f
-	under := func(c *call, value []byte) string { return plainText(f.of(c)) + "\n" + plainText(value) }
+	under := func(c *call, value []byte) string {
+		return plainText(f.valueIn(c)) + "\n" + plainText(value)
+	}
 	for _, c := range all {
 		if value := c.written(); roleOf(c.f) != roleNoArg && !isNull(value) {
 			written[plainText(value)], written[under(c, value)] = true, true

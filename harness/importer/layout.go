@@ -38,7 +38,7 @@ type callParser struct {
 func (r *reader) parseCalls(all []*call) (layout, error) {
 	p := &callParser{reader: r, layout: layout{byFunction: map[string]given{}}}
 	for _, c := range all {
-		if !c.facts.has(partRequest) { // kept only for etcd
+		if !c.facts.has(partRequest) { // only requests to etcd are kept whole
 			p.name(c)
 		} else if err := r.etcdRequest(c); err != nil {
 			return layout{}, err
@@ -51,7 +51,7 @@ func (r *reader) parseCalls(all []*call) (layout, error) {
 	for _, c := range all {
 		p.value(c)
 	}
-	p.hasPrintedLists = !r.isJepsens() && openLists(all)
+	p.hasPrintedLists = !r.isJepsens() && parsePrintedLists(all)
 	for _, c := range all {
 		has := p.byFunction[c.f]
 		has.argument = has.argument || !isNull(c.arg)
@@ -84,13 +84,13 @@ func (p *callParser) name(c *call) {
 	if key := c.facts.inEither(partKey); !isNull(key) {
 		c.key, p.hasKeyField = p.keyTexts.of(key), true
 	}
-	p.answersInValueField = p.answersInValueField || p.whole && reads(c.f) &&
+	p.answersInValueField = p.answersInValueField || p.wholeRecords && reads(c.f) &&
 		c.facts.inReply(partValue) == nil && !isEmpty(orNull(c.facts.inRequest(partValue)))
 }
 
-// function returns the models' name for the function of an operation, or else its own name, or ""
-// if it has none. If several fields could be the function, the one that most often names a known
-// function wins.
+// function returns the models' name for the function of an operation, or else the name in the file,
+// or "" if the operation has no function. If several fields could be the function, the field that
+// most often names a known function wins.
 func (p *callParser) function(c *call) string {
 	var best *fact
 	better := func(f *field) bool {
@@ -111,7 +111,7 @@ func (p *callParser) function(c *call) string {
 	}
 	switch {
 	case isTransaction(c.facts.inEither(partValue)):
-		return "txn" // whatever it is called
+		return "txn" // whatever the file calls it
 	case best == nil || isNull(best.value):
 		p.hasUnknownFunctions = true
 		p.doubtMissing(c, "an operation has no function", "f", `, --map 'f="read"' that all are reads`)
@@ -131,14 +131,14 @@ func (p *callParser) function(c *call) string {
 }
 
 // hasNumberedFunctions reports whether the functions 0, 1 and 2 mean get, put and append, as in
-// porcupine's example: a get has no argument, and the others return nothing.
+// porcupine's example: a get has no argument, and the other functions return nothing.
 func (p *callParser) hasNumberedFunctions() bool {
 	if p.numberedFunctions == Auto {
 		p.numberedFunctions = Yes
 		for _, c := range p.all {
-			said := c.facts
-			code, value := string(said.inRequest(partFunction)), orNull(said.inRequest(partValue))
-			answer := orNull(said.inReply(partValue))
+			record := c.facts
+			code, value := string(record.inRequest(partFunction)), orNull(record.inRequest(partValue))
+			answer := orNull(record.inReply(partValue))
 			if code == "0" && !isEmpty(value) || code != "0" && (!isEmpty(answer) || isNull(value)) ||
 				code > "2" {
 				p.numberedFunctions = No
@@ -162,16 +162,16 @@ func (p *callParser) value(c *call) {
 		value = c.facts.inRequest(partContent)
 	}
 	if isNull(answer) && !isNull(result) && !p.answersInValueField &&
-		(reads(c.f) || isStep(c.f) || role == roleOther) {
+		(reads(c.f) || isCounterStep(c.f) || role == roleOther) {
 		answer = result
 	}
 	switch {
-	case reads(c.f) && p.whole:
+	case reads(c.f) && p.wholeRecords:
 		if answer == nil && !given {
 			answer = value
 		}
 		value = nil
-	case role == roleNoArg && p.whole:
+	case role == roleNoArg && p.wholeRecords:
 		value = nil
 	case role == roleWrite && value == nil:
 		value = c.facts.inRequest(partNew)
@@ -185,7 +185,7 @@ func (p *callParser) value(c *call) {
 		}
 		value = fmt.Appendf(nil, "[%s,%s]", orNull(c.facts.inRequest(partOld)), orNull(to))
 	}
-	if role == roleOther && answer == nil && p.whole {
+	if role == roleOther && answer == nil && p.wholeRecords {
 		answer = value
 	}
 	c.arg, c.answer = value, answer
@@ -208,8 +208,8 @@ func (all facts) object() []byte {
 }
 
 // drop removes part p from the request or the reply.
-func (all *facts) drop(p part, told bool) {
-	*all = slices.DeleteFunc(*all, func(f fact) bool { return f.part == p && f.isReply == told })
+func (all *facts) drop(p part, isReply bool) {
+	*all = slices.DeleteFunc(*all, func(f fact) bool { return f.part == p && f.isReply == isReply })
 }
 
 // doubtMissing records a doubt about an operation that lacks a part that a map rule could supply.
@@ -223,7 +223,7 @@ func (r *reader) doubtMissing(c *call, text, rule, more string) {
 func (r *reader) unknownFields() string {
 	var names []string
 	for _, f := range r.unrecognised {
-		if (len(f.values) != 1 || f.uses < len(r.all)) && !f.known && !r.explains(f) {
+		if (len(f.values) != 1 || f.uses < len(r.all)) && !f.known && !r.mapExplains(f) {
 			names = append(names, r.source(f))
 		}
 	}

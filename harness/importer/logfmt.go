@@ -14,7 +14,7 @@ import (
 
 // parsePairs returns the fields of such a line.
 func parsePairs(line []byte) []forms.Entry {
-	entries := append([]forms.Entry{}, entriesIn(line)...) // not nil: the line counts
+	entries := append([]forms.Entry{}, entriesIn(line)...) // not nil: the line is a record
 	if date := lineDate.FindSubmatch(line); date != nil {
 		text := bytes.Join(bytes.Fields(date[1]), []byte(" "))
 		entries = append(entries, forms.Entry{Key: []byte("level"), Value: []byte(`"log"`)},

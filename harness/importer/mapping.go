@@ -18,12 +18,12 @@ import (
 //	f=.op key=.k value=.val start=.t0 end=.t1 ok=.status=="done" unknown=.status=="timeout"
 //
 // Anything that the map omits is read as usual. A rule is named after a field, an outcome or a
-// function; the last two take conditions.
+// function. The rule of an outcome or a function is a condition.
 
 // mapFields lists the fields that a map can define.
 //
-// The rule "fields" is not among them: it produces whole records, for example by matching a pattern
-// against text or by selecting nested objects.
+// The rule "fields" is not in the list: it produces whole records, for example by matching a
+// pattern against text or by selecting nested objects.
 var mapFields = []string{"f", "key", "value", "answer", "old", "new", "process", "type", "time",
 	"start", "end", "duration", "index", "id", "error", "version", "node"}
 
@@ -37,9 +37,9 @@ type mapping struct {
 	rules map[string]*gojq.Code
 	// functions lists the functions that have a condition, in the order in which they are tried.
 	functions []string
-	// unseen holds the fields that rules name but that no record has had so far.
-	unseen map[string][]string
-	ended  bool // the map gave the outcome of some operation
+	// unseenFields holds the fields that rules name but that no record has had so far.
+	unseenFields map[string][]string
+	ended        bool // the map gave the outcome of some operation
 	// phases is set if the conditions "invoke" and "ok" test the same field, in which case they only
 	// distinguish the start of an operation from its end.
 	phases bool
@@ -48,8 +48,8 @@ type mapping struct {
 // fromMap prefixes the names of fields that a map defines, since the file can use the same names.
 const fromMap = "="
 
-// step matches the first name in .request.key or ."Start (s)".
-var step = regexp.MustCompile(`^\.(?:(\w+)|"([^"\\]+)")`)
+// pathStep matches the first name in .request.key or ."Start (s)".
+var pathStep = regexp.MustCompile(`^\.(?:(\w+)|"([^"\\]+)")`)
 
 // nonASCIIName matches a name that jq accepts only in quotes.
 var nonASCIIName = regexp.MustCompile(`\.([\pL\w]*[^\x00-\x7f][\pL\w]*)`)
@@ -58,7 +58,7 @@ var nonASCIIName = regexp.MustCompile(`\.([\pL\w]*[^\x00-\x7f][\pL\w]*)`)
 // expression.
 func pathOf(expression string) (names []string) {
 	for rest := plainPaths(expression); rest != ""; {
-		m := step.FindStringSubmatch(rest)
+		m := pathStep.FindStringSubmatch(rest)
 		if m == nil {
 			return nil
 		}
@@ -67,12 +67,14 @@ func pathOf(expression string) (names []string) {
 	return names
 }
 
-// needed lists the rules without which operations would be confused with each other.
-var needed = []string{"f", "key", "value", "answer", "process", "time", "start", "end", "duration"}
+// requiredRules lists the rules whose fields must occur in the file, because operations would be
+// confused with each other without these fields.
+var requiredRules = []string{"f", "key", "value", "answer", "process", "time", "start", "end",
+	"duration"}
 
 // markSeen removes the fields that object has from m.unseen.
 func (m *mapping) markSeen(object map[string]any) {
-	for name, path := range m.unseen {
+	for name, path := range m.unseenFields {
 		at, found := any(object), true
 		for _, field := range path {
 			inner, _ := at.(map[string]any)
@@ -81,16 +83,16 @@ func (m *mapping) markSeen(object map[string]any) {
 			}
 		}
 		if found {
-			delete(m.unseen, name)
+			delete(m.unseenFields, name)
 		}
 	}
 }
 
 // misspelled returns an error if a rule names a field that no record has.
 func (m *mapping) misspelled() error {
-	for _, name := range slices.Sorted(maps.Keys(m.unseen)) {
+	for _, name := range slices.Sorted(maps.Keys(m.unseenFields)) {
 		return &Error{Text: fmt.Sprintf("--map: nothing in the file has the field .%s, which the rule "+
-			"%s uses", strings.Join(m.unseen[name], "."), name)}
+			"%s uses", strings.Join(m.unseenFields[name], "."), name)}
 	}
 	if m.rules["ok"] != nil && !m.ended {
 		return &Error{Text: "--map: no record matches the ok rule",
@@ -101,7 +103,7 @@ func (m *mapping) misspelled() error {
 
 // newMapping compiles a map.
 func newMapping(text string) (*mapping, error) {
-	m := &mapping{rules: map[string]*gojq.Code{}, unseen: map[string][]string{}}
+	m := &mapping{rules: map[string]*gojq.Code{}, unseenFields: map[string][]string{}}
 	all, names := rules(text)
 	for _, name := range names {
 		expression := all[name]
@@ -130,8 +132,8 @@ func newMapping(text string) (*mapping, error) {
 		if function {
 			m.functions = append(m.functions, name)
 		}
-		if path := pathOf(expression); slices.Contains(needed, name) && path != nil {
-			m.unseen[name] = path
+		if path := pathOf(expression); slices.Contains(requiredRules, name) && path != nil {
+			m.unseenFields[name] = path
 		}
 	}
 	for _, path := range pathsIn(all["invoke"]) {
@@ -141,7 +143,7 @@ func newMapping(text string) (*mapping, error) {
 }
 
 // rules returns the expressions of a map by name, and the names in order. Repeated conditions are
-// joined with "or". For a repeated field, the first one that is present wins.
+// joined with "or". For a repeated field, the first expression whose value is present wins.
 func rules(text string) (all map[string]string, names []string) {
 	all = map[string]string{}
 	for _, r := range splitRules(text) {
@@ -199,12 +201,12 @@ func beginsRule(text string) bool {
 		strings.Trim(name, "abcdefghijklmnopqrstuvwxyz-") == ""
 }
 
-// mapped applies a map to records.
-type mapped struct {
+// mappedRecords applies a map to records.
+type mappedRecords struct {
 	records
 	*mapping
-	// rest holds the remaining operations of the last record. again is set if one of them was just
-	// returned.
+	// rest holds the remaining operations of the last record. again is set if the operation that was
+	// just returned came from rest.
 	rest  []any
 	again bool
 	line  int
@@ -215,16 +217,16 @@ type mapped struct {
 
 // repeats reports whether the last operation came from the same record of the file as the operation
 // before it. m may be nil.
-func (m *mapped) repeats() bool {
+func (m *mappedRecords) repeats() bool {
 	if m == nil {
 		return false
 	}
-	inner, _ := m.records.(*mapped)
+	inner, _ := m.records.(*mappedRecords)
 	return m.again || inner.repeats()
 }
 
 // Next implements records. It returns no entries for an ignored record.
-func (m *mapped) Next() ([]forms.Entry, int, error) {
+func (m *mappedRecords) Next() ([]forms.Entry, int, error) {
 	m.ignored = nil
 	if m.again = len(m.rest) > 0; !m.again {
 		entries, line, err := m.records.Next()
@@ -262,7 +264,7 @@ func (m *mapped) Next() ([]forms.Entry, int, error) {
 
 // fromFields converts an operation produced by the rule "fields". Strings can become numbers, as in
 // the cells of a table.
-func (m *mapped) fromFields(fields any) ([]forms.Entry, int, error) {
+func (m *mappedRecords) fromFields(fields any) ([]forms.Entry, int, error) {
 	object, isObject := fields.(map[string]any)
 	if !isObject {
 		return nil, m.line, nil
@@ -285,7 +287,8 @@ func (m *mapped) fromFields(fields any) ([]forms.Entry, int, error) {
 }
 
 // named applies the map to the fields of an operation.
-func (m *mapped) named(object map[string]any, entries []forms.Entry) ([]forms.Entry, int, error) {
+func (m *mappedRecords) named(object map[string]any, entries []forms.Entry) ([]forms.Entry, int,
+	error) {
 	m.markSeen(object)
 	m.ignored = entries
 	out, err := m.apply(object, entries)

@@ -8,7 +8,7 @@ import (
 
 // A map defines the meaning of some fields of a file. The other fields still count: each is
 // recognised by its name or treated as unrecognised. No field is dropped just because the map names
-// a neighbouring one.
+// a neighbouring field.
 
 // use says how a map uses a field.
 type use uint8
@@ -78,24 +78,24 @@ func (r *reader) useOf(f *field) use {
 	return f.use
 }
 
-// equivalentPart links parts of which an operation has only one. If a map defines one of them, no
-// field supplies the others.
+// equivalentPart maps a part to another part that it can stand in for. If a map defines that other
+// part, no field of the file supplies either part.
 var equivalentPart = [numParts]part{partArgument: partValue, partContent: partValue,
 	partWorker: partProcess}
 
 // mergeWithMap merges a record's own facts with those from the map. A field that the map uses is
 // not interpreted again by its name. A field whose part the map takes from elsewhere becomes
 // unrecognised.
-func (r *reader) mergeWithMap(said facts) facts {
+func (r *reader) mergeWithMap(record facts) facts {
 	if r.rules == nil {
-		return said
+		return record
 	}
 	var mapped [numParts]bool
-	for _, f := range said {
+	for _, f := range record {
 		mapped[f.part] = mapped[f.part] || f.field.given
 	}
 	n := 0
-	for _, f := range said {
+	for _, f := range record {
 		use := unused
 		if !f.field.given {
 			use = r.useOf(f.field)
@@ -117,15 +117,15 @@ func (r *reader) mergeWithMap(said facts) facts {
 		case (use == partly || taken) && f.part != partUnknown:
 			f.part = irrelevant
 		}
-		said[n] = f
+		record[n] = f
 		n++
 	}
-	return said[:n]
+	return record[:n]
 }
 
-// uses reports whether the map defines the meaning of a field. A field from which the map only
+// mapUses reports whether the map defines the meaning of a field. A field from which the map only
 // extracts a value, such as a URL, can still be the key, and so can a field used to ignore records.
-func (r *reader) uses(f *field) bool {
+func (r *reader) mapUses(f *field) bool {
 	for name, expression := range r.sources {
 		if name != "fields" && name != "ignore" && mentions(expression, f.source) &&
 			(pathOf(expression) != nil || name != "value" && name != "answer") {
@@ -135,8 +135,8 @@ func (r *reader) uses(f *field) bool {
 	return false
 }
 
-// explains reports whether the map says enough about a field to rule out that it is an outcome.
-func (r *reader) explains(f *field) bool {
+// mapExplains reports whether the map says enough about a field to rule out that it is an outcome.
+func (r *reader) mapExplains(f *field) bool {
 	for name, expression := range r.sources {
 		ofOutcome := func(o [2]string) bool { return o[0] == name }
 		inner := func(path string) bool { return strings.HasPrefix(path, f.source+".") }

@@ -21,10 +21,10 @@ func pathTo(head []byte) []string {
 	}
 	entries := entriesOf(file)
 	top, alone := factsIn(entries), len(bytes.TrimSpace(rest)) == 0
-	if isWatch(entries) || top.isWhole() || top.phaseField() != nil || top.names() && !alone {
+	if isWatch(entries) || top.isWhole() || top.phaseField() != nil || top.namesFunction() && !alone {
 		return nil
 	}
-	if path := search([][]byte{file}, nil); path != nil || top.names() {
+	if path := searchOperations([][]byte{file}, nil); path != nil || top.namesFunction() {
 		return path
 	}
 	for name, value := range members(file) {
@@ -42,9 +42,9 @@ func pathTo(head []byte) []string {
 const columns = "(. as $all | [.[] | keys?] | max_by(length) | sort_by(tonumber? // .)[] " +
 	"as $row | $all | map_values(.[$row]?))"
 
-// hasColumns reports whether a file that begins with head is such an object.
+// hasColumns reports whether a file that begins with head is an object of columns; see [columns].
 func hasColumns(head []byte) bool {
-	if !bytes.HasPrefix(significant(head), []byte{'{'}) {
+	if !bytes.HasPrefix(skipComments(head), []byte{'{'}) {
 		return false
 	}
 	file, _ := forms.Begin(head)
@@ -60,8 +60,8 @@ func hasColumns(head []byte) bool {
 	return listed > 2 && factsIn(entriesOf(file)).isWhole()
 }
 
-// search looks for a list of operations, first in the members of objects and then deeper.
-func search(objects [][]byte, path []string) []string {
+// searchOperations looks for a list of operations, first in the members of objects and then deeper.
+func searchOperations(objects [][]byte, path []string) []string {
 	inner := map[string][][]byte{}
 	var names []string
 	for _, object := range objects {
@@ -83,7 +83,7 @@ func search(objects [][]byte, path []string) []string {
 		}
 	}
 	for _, name := range names {
-		if at := search(inner[name], append(slices.Clone(path), name)); at != nil {
+		if at := searchOperations(inner[name], append(slices.Clone(path), name)); at != nil {
 			return at
 		}
 	}
@@ -95,15 +95,15 @@ func looksLikeOperation(object []byte) bool { return isOperation(entriesOf(objec
 
 // isOperation reports whether entries look like an operation.
 func isOperation(entries []forms.Entry) bool {
-	said := factsIn(entries)
-	return said.isWhole() || said.phaseField() != nil || said.names()
+	record := factsIn(entries)
+	return record.isWhole() || record.phaseField() != nil || record.namesFunction()
 }
 
 // factsIn returns the facts of a record from a file whose format is not yet known.
 func factsIn(entries []forms.Entry) facts { return new(field).factsOf(nil, entries) }
 
-// names reports whether a record names a known function.
-func (all facts) names() bool {
+// namesFunction reports whether a record names a known function.
+func (all facts) namesFunction() bool {
 	return slices.ContainsFunc(all, func(f fact) bool {
 		return f.part == partFunction && f.field.functions > 0
 	})

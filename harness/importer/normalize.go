@@ -21,7 +21,7 @@ func (r *reader) normalizeCalls(all []*call, format valueFormat) error {
 	}
 	n.markSums(all)
 	n.canonicalize(all)
-	n.reconcile(all)
+	n.checkValueTypes(all)
 	return nil
 }
 
@@ -31,7 +31,7 @@ func (n *normalizer) normalize(c *call) error {
 	if role != roleNoArg && isNull(c.arg) && !n.answersSum(c) {
 		c.arg = c.answer
 	}
-	if role == roleWrite && !isStep(c.f) && !n.isJepsens() {
+	if role == roleWrite && !isCounterStep(c.f) && !n.isJepsens() {
 		c.answer = nil // Jepsen's answer repeats the argument
 	}
 	if n.pairs {
@@ -58,7 +58,7 @@ func (n *normalizer) normalize(c *call) error {
 		c.arg, c.answer = plainSteps(c.key, c.arg), plainSteps(c.key, c.answer)
 	}
 	if isNull(c.arg) && role == roleWrite && n.late {
-		// It may have written anything, so give it a unique value that no read returned.
+		// The operation may have written anything, so it gets a unique value that no read returned.
 		c.arg = quoted([]byte("(not known: " + n.out.where(c.line) + ")"))
 		n.out.Unsure = fmt.Sprintf("what the %s of %s wrote was never known", c.f, n.out.where(c.line))
 		n.out.doubt(Doubt{Line: c.line, Text: "what this wrote was never known", Invalid: true})
@@ -71,17 +71,17 @@ func (n *normalizer) normalize(c *call) error {
 	return nil
 }
 
-// answersSum reports whether the answer to an increment without an amount is the sum. It could also
-// be the amount, unless the answer has its own field.
+// answersSum reports whether the answer to an increment without an amount is the sum. The answer
+// could also be the amount, unless the answer has its own field.
 func (n *normalizer) answersSum(c *call) bool {
-	if !isStep(c.f) || !isInteger(c.answer) {
-		return isStep(c.f)
+	if !isCounterStep(c.f) || !isInteger(c.answer) {
+		return isCounterStep(c.f)
 	}
 	if n.sources["answer"] != "" {
 		return true
 	}
 	others := []incrementAnswer{oldSum}
-	if !n.whole {
+	if !n.wholeRecords {
 		others = append(others, amount)
 	}
 	for _, meaning := range others {
@@ -96,8 +96,8 @@ func (n *normalizer) answersSum(c *call) bool {
 
 // takeKey removes the key from the argument and the answer of an operation.
 func (n *normalizer) takeKey(c *call) error {
-	asked := c.arg
-	p, _ := split(c.arg)
+	request := c.arg
+	p, _ := splitList(c.arg)
 	role := roleOf(c.f)
 	switch {
 	case role == roleNoArg && isScalar(c.arg):
@@ -110,11 +110,11 @@ func (n *normalizer) takeKey(c *call) error {
 		return c.fail("a %s has no key: its value is %.60s, but [key value] was expected", c.f,
 			orNull(c.arg))
 	}
-	if len(c.answer) > 0 && string(c.answer) == string(asked) && role != roleNoArg {
+	if len(c.answer) > 0 && string(c.answer) == string(request) && role != roleNoArg {
 		c.answer = c.arg // the answer only repeats the request
 		return nil
 	}
-	p, _ = split(c.answer)
+	p, _ = splitList(c.answer)
 	switch {
 	case p.n == 3 && role == roleSwap && n.keyTexts.of(p.all[0]) == c.key:
 		c.answer = withoutFirst(c.answer, p)
@@ -129,21 +129,21 @@ func (n *normalizer) takeKey(c *call) error {
 }
 
 // withoutFirst returns a list without its first element.
-func withoutFirst(list []byte, p parts) []byte {
+func withoutFirst(list []byte, p listElements) []byte {
 	return append([]byte{'['}, list[1+len(p.all[0])+1:]...)
 }
 
 // canFollowKey reports whether value can be what follows the key in an answer, rather than the
 // second half of an answer that has no key.
 func (n *normalizer) canFollowKey(value []byte, f string) bool {
-	p, isList := split(value)
+	p, isList := splitList(value)
 	switch {
 	case isNull(value):
 		return true
 	case n.lists && f == "read":
 		return isList
 	case n.versioned && roleOf(f) == roleSwap:
-		_, pair := split(p.all[1])
+		_, pair := splitList(p.all[1])
 		return p.n == 2 && pair
 	case n.versioned && IsRegister(f):
 		return p.n == 2

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// moment is the start or the end of an operation.
+// moment is the start or the end of an operation, as an event in time.
 type moment struct {
 	*call
 	ends bool
@@ -36,9 +36,9 @@ func (c *call) end() place {
 	return c.place
 }
 
-// bothEnds returns the moments of operations that have one record each. An operation that begins at
-// the instant when another ends overlaps it.
-func (r *reader) bothEnds() []moment {
+// momentsOfWholeRecords returns the moments of operations that have one record each. An operation
+// that begins at the instant when another ends overlaps it.
+func (r *reader) momentsOfWholeRecords() []moment {
 	first := int64(math.MaxInt64)
 	for _, c := range r.all {
 		if c.from != missing {
@@ -47,7 +47,7 @@ func (r *reader) bothEnds() []moment {
 	}
 	var all []moment
 	for _, c := range r.all {
-		if c.from == missing { // it may have begun at any time
+		if c.from == missing { // the operation may have begun at any time
 			c.from, r.lacksTimes = min(first, c.to), true
 		}
 		all = append(all, moment{call: c, time: c.from})
@@ -66,17 +66,17 @@ func (r *reader) bothEnds() []moment {
 		times[i] = all[i].time
 	}
 	times = increasing(times)
-	fromZero(times)
+	shiftToZero(times)
 	for i := range all {
 		all[i].time = times[i]
 	}
 	return all
 }
 
-// arrange sorts start and end records. It returns strictly increasing times that are as close as
-// possible to those in the file. If every record has an index, the indexes give the order.
+// sortRecords sorts start and end records. It returns strictly increasing times that are as close
+// as possible to the times in the file. If every record has an index, the indexes give the order.
 // Otherwise the lines do, unless the times contradict them.
-func (r *reader) arrange() (times []int64, err error) {
+func (r *reader) sortRecords() (times []int64, err error) {
 	n, timed, indexed := len(r.all), 0, 0
 	for _, c := range r.all {
 		if c.index != missing {
@@ -87,7 +87,7 @@ func (r *reader) arrange() (times []int64, err error) {
 		}
 	}
 	r.lacksTimes = timed < n
-	known := timed < n // the order
+	known := timed < n // the lines or the indexes give the order
 	if indexed == n {
 		sorted, twice := r.sortedBy(r.all, func(c *call) int64 { return c.index })
 		switch {
@@ -112,7 +112,7 @@ func (r *reader) arrange() (times []int64, err error) {
 		}
 		times[i] = last
 	}
-	a, b, gap := r.crossing(times)
+	a, b, gap := r.largestContradiction(times)
 	if gap == 0 || gap <= r.clockTolerance(times) {
 		return increasing(times), nil
 	}
@@ -133,7 +133,7 @@ func (r *reader) arrange() (times []int64, err error) {
 	return increasing(times), nil
 }
 
-// checkIndexOrder returns an error if a record has a lower index than an earlier one.
+// checkIndexOrder returns an error if a record has a lower index than an earlier record.
 func (r *reader) checkIndexOrder() error {
 	var last *call
 	for _, c := range r.all {
@@ -161,7 +161,8 @@ func (r *reader) sortedBy(all []*call, value func(*call) int64) (sorted []*call,
 	return sorted, ""
 }
 
-// conflict asks which of two conflicting orders in the file is the real one.
+// conflict records that the file gives two conflicting orders of operations, and asks which order
+// is real.
 func (r *reader) conflict(text string) {
 	r.out.Conflict = text
 	other := r.opts
@@ -170,9 +171,9 @@ func (r *reader) conflict(text string) {
 		Hint: "remove the field with the wrong order from the file"})
 }
 
-// crossing finds a start and an end whose record order contradicts their times. gap is the largest
-// such difference, or 0 if there is none. Only such pairs can change a verdict.
-func (r *reader) crossing(times []int64) (a, b *call, gap int64) {
+// largestContradiction finds a start and an end whose record order contradicts their times. gap is
+// the largest such difference, or 0 if there is none. Only such pairs can change a verdict.
+func (r *reader) largestContradiction(times []int64) (a, b *call, gap int64) {
 	latest := map[bool]int{true: -1, false: -1} // the latest end and start so far, by time
 	for i, c := range r.all {
 		if !c.isClient() {
@@ -205,10 +206,10 @@ func (r *reader) clockTolerance(times []int64) int64 {
 }
 
 // increasing makes times strictly increasing with little change. It either raises each time to the
-// maximum of those before it, or lowers each to the minimum of those after it.
+// maximum of the times before it, or lowers each time to the minimum of the times after it.
 func increasing(times []int64) []int64 {
 	if !slices.IsSorted(times) {
-		times = nearest(times)
+		times = nearestSorted(times)
 	}
 	for i := 1; i < len(times); i++ {
 		times[i] = max(times[i], times[i-1]+1)
@@ -216,7 +217,7 @@ func increasing(times []int64) []int64 {
 	return times
 }
 
-func nearest(times []int64) []int64 {
+func nearestSorted(times []int64) []int64 {
 	late, early := slices.Clone(times), slices.Clone(times)
 	var raised, lowered float64
 	for i := 1; i < len(late); i++ {
@@ -233,8 +234,8 @@ func nearest(times []int64) []int64 {
 	return late
 }
 
-// fromZero shifts times to start at zero if any is negative or if they are wall-clock times.
-func fromZero(times []int64) {
+// shiftToZero shifts times to start at zero if any is negative or if they are wall-clock times.
+func shiftToZero(times []int64) {
 	const never = int64(11 * 24 * time.Hour)
 	if first := slices.Min(times); first < 0 || first >= never {
 		for i := range times {
@@ -249,8 +250,9 @@ const (
 	timesHaveNoUnit = "no unit"
 )
 
-// timesOf says what the times of the moments are; "" means that they were measured, in a known
-// unit. Jepsen and porcupine count nanoseconds, unless their times are too close together for that.
+// timesOf returns the value of [history.Header].Times for these events; "" means that their times
+// were measured, in a known unit. Jepsen and porcupine count nanoseconds, unless their times are
+// too close together for that.
 func (r *reader) timesOf(all []moment) string {
 	n := len(all)
 	switch {
@@ -265,16 +267,16 @@ func (r *reader) timesOf(all []moment) string {
 }
 
 // countsNanos reports whether the file is from a tool whose times are nanoseconds, or the map
-// multiplies the times to make them so.
+// multiplies the times to convert them to nanoseconds.
 func (r *reader) countsNanos() bool {
 	multiplied := strings.Contains(r.sources["start"]+r.sources["end"]+r.sources["time"], "*")
 	return multiplied || r.isJepsens() || r.names.within["Input"] != nil || r.etcd ||
 		r.watches > 0
 }
 
-// spread converts times to seconds if they show only an order, and are too close together to tell
-// them apart in a report.
-func (r *reader) spread(all []moment) {
+// spreadTimes converts times to seconds if they show only an order, and are too close together to
+// tell them apart in a report.
+func (r *reader) spreadTimes(all []moment) {
 	n, times := len(all), r.out.History.Header.Times
 	switch {
 	case times == "":

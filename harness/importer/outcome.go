@@ -18,12 +18,14 @@ type outcomePolicy uint8
 const (
 	// assumeByField treats the outcome as unknown if the word is in an outcome field, and as success
 	// if it is in an unrecognised field.
-	assumeByField       outcomePolicy = iota
-	assumeOK                          // it happened
-	assumeUnknown                     // it may or may not have happened
-	assumeFailed                      // it did not happen
-	distrustSparseReads               // a read counts only if it has no field that others lack
-	assumeErrorsFailed                // like assumeByField, but an error means that it did not happen
+	assumeByField outcomePolicy = iota
+	assumeOK                    // the operation happened
+	assumeUnknown               // the operation may or may not have happened
+	assumeFailed                // the operation did not happen
+	// distrustSparseReads counts a read only if it has no field that other operations lack.
+	distrustSparseReads
+	// assumeErrorsFailed is like assumeByField, but an error means that the operation did not happen.
+	assumeErrorsFailed
 )
 
 // A word is a value of a field.
@@ -43,8 +45,8 @@ type outcomeDecider struct {
 	*reader
 	layout
 	outcomeEvidence
-	// unknownWords may say how an operation ended. They appear in a field for outcomes, in other
-	// fields, or in both.
+	// unknownWords may say how an operation ended. The two flags say whether such words appear in a
+	// field for outcomes, and in other fields.
 	unknownWords                               []unknownWord
 	unknownInOutcomeField, unknownInOtherField bool
 	// readsUnidentified is set if the reads or their answers were not identified, so that no word can
@@ -59,7 +61,7 @@ func (r *reader) decideOutcomes(all []*call, l layout) *outcomeEvidence {
 	d := &outcomeDecider{reader: r, layout: l, readsUnidentified: l.hasUnknownFunctions,
 		outcomeEvidence: outcomeEvidence{successWords: map[word]int{}, written: map[string]bool{},
 			unwrittenAnswers: map[string]int{}}}
-	d.learn(all)
+	d.collectEvidence(all)
 	for _, c := range all {
 		if c.ended = d.outcome(c); reads(c.f) && c.ended != happened {
 			c.answer = nil
@@ -71,8 +73,8 @@ func (r *reader) decideOutcomes(all []*call, l layout) *outcomeEvidence {
 }
 
 // outcome returns the outcome of an operation from its whole reply. One word that indicates failure
-// outweighs any that indicate success. An outcome given by Jepsen or by the map is final, except
-// for a compare-and-set that is ok but returns false.
+// outweighs any words that indicate success. An outcome given by Jepsen or by the map is final,
+// except for a compare-and-set that is ok but returns false.
 func (d *outcomeDecider) outcome(c *call) outcome {
 	if !c.hasEnded() {
 		return unsure
@@ -167,12 +169,12 @@ func (d *outcomeDecider) isState(c *call, answer []byte) bool {
 	case reads(c.f):
 		return d.answersInValueField && string(answer) != string(c.answer)
 	}
-	return roleOf(c.f) != roleOther && !isStep(c.f) && (answer[0] == '"' || isTruth(answer))
+	return roleOf(c.f) != roleOther && !isCounterStep(c.f) && (answer[0] == '"' || isTruth(answer))
 }
 
 // written returns the value that an operation tried to write, or nil for a read.
 func (c *call) written() []byte {
-	if p, _ := split(c.arg); c.f == "cas" && p.n == 2 {
+	if p, _ := splitList(c.arg); c.f == "cas" && p.n == 2 {
 		return p.all[1]
 	}
 	return c.arg
@@ -197,10 +199,10 @@ func (all facts) reply(p part) *fact {
 }
 
 // hasSparseField reports whether a read has an unrecognised field that other operations lack, and
-// records the field. It may mean that the answer comes from a snapshot or is a repeat.
+// records the field. Such a field may mean that the answer comes from a snapshot or is a repeat.
 func (d *outcomeDecider) hasSparseField(c *call) (is bool) {
 	for _, f := range d.unrecognised {
-		if !f.sparse || isNull(f.of(c)) {
+		if !f.sparse || isNull(f.valueIn(c)) {
 			continue
 		}
 		if is = true; !slices.Contains(d.sparseFields, f) {
@@ -214,15 +216,15 @@ func (d *outcomeDecider) hasSparseField(c *call) (is bool) {
 // and could mean failure. It records such words.
 func (d *outcomeDecider) hasUnknownWord(c *call) (is bool) {
 	for _, f := range d.possibleOutcomeFields {
-		known := func(said fact) bool { return said.field == f && said.part == partState }
-		if value := d.last(c, f); f.varies[c.f] && value != nil && !d.isProven(f, value) &&
+		known := func(item fact) bool { return item.field == f && item.part == partState }
+		if value := d.finalValue(c, f); f.varies[c.f] && value != nil && !d.isProven(f, value) &&
 			!slices.ContainsFunc(c.facts, known) {
 			d.addUnknownWord(f, value, c)
 			is = true
 		}
 	}
-	if d.isStray(c) && !slices.ContainsFunc(c.facts, func(f fact) bool {
-		return f.tellsOutcome() && !isNull(f.value) // and it is a word for success
+	if d.isUnwrittenAnswer(c) && !slices.ContainsFunc(c.facts, func(f fact) bool {
+		return f.tellsOutcome() && !isNull(f.value) // that field has a word for success
 	}) {
 		d.addUnknownWord(d.answerField(c), c.answer, c)
 		is = true
@@ -260,8 +262,8 @@ func (d *outcomeDecider) addUnknownWord(f *field, value []byte, c *call) {
 	}
 }
 
-// askOutcome asks what the unknown words mean. An INVALID verdict must hold without their
-// operations, and a VALID verdict must hold if those operations did not happen.
+// askOutcome asks what the unknown words mean. An INVALID verdict must hold without the operations
+// that have these words, and a VALID verdict must hold if those operations did not happen.
 func (d *outcomeDecider) askOutcome() {
 	const most = 4
 	if d.firstError != nil {
@@ -328,13 +330,13 @@ func (d *outcomeDecider) askOutcome() {
 }
 
 // checkMissing records a doubt if the answer or the value of an operation seems to be in an
-// unrecognised field, because no call of its function has one.
+// unrecognised field, because no call of its function has an answer or a value.
 func (d *outcomeDecider) checkMissing(c *call) {
 	has := d.byFunction[c.f]
 	hidden := len(d.unrecognised) > 0 && d.sources["answer"] == ""
 	switch role := roleOf(c.f); {
 	case d.isJepsens():
-	case role == roleWrite && !isStep(c.f) && (c.arg == nil || !has.argument):
+	case role == roleWrite && !isCounterStep(c.f) && (c.arg == nil || !has.argument):
 		d.doubtMissing(c, fmt.Sprintf("the %s has no value", c.f), "value", "")
 	case !c.hasEnded() || has.answer:
 	case role == roleSwap, reads(c.f) && (c.answer == nil || hidden) && c.ended != absent:
@@ -347,7 +349,7 @@ func (d *outcomeDecider) checkMissing(c *call) {
 			Text: "the lock may be reentrant, and no field names the client",
 			Hint: "--map 'process=.NAME' names it; use --model mutex if the lock is not reentrant"})
 	}
-	if isStep(c.f) && c.arg == nil && d.sources["value"] == "" &&
+	if isCounterStep(c.f) && c.arg == nil && d.sources["value"] == "" &&
 		slices.ContainsFunc(d.unrecognised, func(f *field) bool { return f.numbers }) {
 		d.out.doubt(Doubt{Line: c.line, Text: "the amount of this counter change is not known",
 			Invalid: true, Hint: "--map 'value=.NAME' or 'value=1' sets the amount"})

@@ -11,11 +11,11 @@ type outcomeEvidence struct {
 	// successWords counts how often a word accompanied the answer of a read, or a lock that was later
 	// released. Either shows success.
 	successWords map[word]int
-	// provenWithoutAnswer is set if such a word also accompanies a read without an answer, which then
-	// means that the read found nothing.
+	// provenWithoutAnswer is set if a success word also accompanies a read without an answer. Such a
+	// read then found nothing.
 	provenWithoutAnswer bool
 	// written holds the written values as strings. readsReturnWritten is set if every read should
-	// return one of them, and unwrittenAnswers counts the other answers of reads.
+	// return a written value, and unwrittenAnswers counts the other answers of reads.
 	written            map[string]bool
 	readsReturnWritten bool
 	unwrittenAnswers   map[string]int
@@ -23,13 +23,13 @@ type outcomeEvidence struct {
 	possibleOutcomeFields []*field
 }
 
-// learn collects what the operations themselves prove: which values were written, which words mean
-// success, and which unrecognised fields differ between calls of the same function.
-func (d *outcomeDecider) learn(all []*call) {
+// collectEvidence collects what the operations themselves prove: which values were written, which
+// words mean success, and which unrecognised fields differ between calls of the same function.
+func (d *outcomeDecider) collectEvidence(all []*call) {
 	d.readsReturnWritten = !d.isJepsens() // Jepsen's outcomes are certain
 	for _, c := range all {
 		switch value := c.written(); {
-		case c.f == "append" || c.f == "add" || isStep(c.f) || roleOf(c.f) == roleOther:
+		case c.f == "append" || c.f == "add" || isCounterStep(c.f) || roleOf(c.f) == roleOther:
 			d.readsReturnWritten = false
 		case d.readsReturnWritten && !reads(c.f) && isScalar(value):
 			d.written[plainText(value)] = true
@@ -46,12 +46,12 @@ func (d *outcomeDecider) learn(all []*call) {
 	}
 	last := map[string]*call{} // by client
 	var held []*call
-	releasesOnlyHeld := false // clients release only what they acquired
+	releasesOnlyHeld := false // clients release only locks that they acquired
 	for _, c := range all {
 		client := string(c.facts.client())
 		switch before := last[client]; {
 		case d.isAnswered(c):
-			d.prove(c)
+			d.noteSuccess(c)
 		case client == "" || before == nil || !isLock(c.f) || !acquires(before.f):
 		case acquires(c.f):
 			releasesOnlyHeld = true
@@ -62,7 +62,7 @@ func (d *outcomeDecider) learn(all []*call) {
 	}
 	for _, c := range held {
 		if releasesOnlyHeld || !d.hasKeyField {
-			d.prove(c)
+			d.noteSuccess(c)
 		}
 	}
 	for _, c := range all {
@@ -73,23 +73,23 @@ func (d *outcomeDecider) learn(all []*call) {
 	}
 	d.findCodes(all)
 	for _, f := range d.unrecognised {
-		if !f.known && !d.explains(f) {
+		if !f.known && !d.mapExplains(f) {
 			f.varies = d.variesIn(f, all)
 			f.sparse = slices.ContainsFunc(all, func(c *call) bool {
-				return c.hasEnded() && !slices.ContainsFunc(c.facts, fact.isFailure) && isNull(f.of(c))
+				return c.hasEnded() && !slices.ContainsFunc(c.facts, fact.isFailure) && isNull(f.valueIn(c))
 			})
 		}
 	}
 }
 
 // findCodes finds the fields in which writes return numbers. Differing numbers may be status codes,
-// unless all are distinct, in which case they are lengths or revisions.
+// unless all numbers are distinct, in which case they are lengths or revisions.
 func (d *outcomeDecider) findCodes(all []*call) {
 	var writes []*call
 	var codes []*field
 	sums := d.mapNamesSums(all)
 	for _, c := range all {
-		if roleOf(c.f) != roleWrite || isStep(c.f) || sums && c.f == "add" {
+		if roleOf(c.f) != roleWrite || isCounterStep(c.f) || sums && c.f == "add" {
 			continue
 		}
 		writes = append(writes, c)
@@ -113,8 +113,9 @@ func (f *fact) tellsOutcome() bool {
 	return f.isReply && f.part >= partOutcome && f.part <= partSuccess
 }
 
-// prove records the words of an operation that succeeded.
-func (d *outcomeDecider) prove(c *call) {
+// noteSuccess counts the words of an operation that is known to have succeeded as evidence that
+// they mean success.
+func (d *outcomeDecider) noteSuccess(c *call) {
 	for i := range c.facts {
 		f := &c.facts[i]
 		if (f.tellsOutcome() || f.part == partUnknown || f.part == partAnswer) &&
@@ -134,8 +135,8 @@ func (e *outcomeEvidence) isProven(f *field, value []byte) bool {
 	return n > 0 && maxRatio*n >= f.proofs
 }
 
-// variesIn returns the functions whose operations have differing values in f, which may then be an
-// outcome. It returns nil for operation numbers and times, which differ every time.
+// variesIn returns the functions whose operations have differing values in f, so that f may give
+// the outcome. It returns nil for operation numbers and times, which differ every time.
 func (d *outcomeDecider) variesIn(f *field, all []*call) map[string]bool {
 	const few = 8
 	first, varies := map[string]string{}, map[string]bool{}
@@ -145,7 +146,7 @@ func (d *outcomeDecider) variesIn(f *field, all []*call) map[string]bool {
 		if !c.hasEnded() || slices.ContainsFunc(c.facts, fact.isFailure) {
 			continue // the reply to a failed operation can lack the field
 		}
-		value := string(d.last(c, f))
+		value := string(d.finalValue(c, f))
 		if was, known := first[c.f]; !known {
 			first[c.f] = value
 		} else if was != value {
@@ -175,12 +176,13 @@ func (f fact) isFailure() bool {
 // isDate matches dates, which are never outcomes.
 var isDate = regexp.MustCompile(`^"\d{4}-\d\d-\d\d[T ]`)
 
-// last returns the value of an unrecognised field at the end of an operation, or nil.
-func (d *outcomeDecider) last(c *call, f *field) (value []byte) {
-	for _, said := range c.facts {
-		if said.field == f && (said.isReply || d.whole) && !isNull(said.value) && !isObject(said.value) &&
-			!isDate.Match(said.value) {
-			value = withoutHost(said.value)
+// finalValue returns the value of an unrecognised field at the end of an operation, or nil.
+func (d *outcomeDecider) finalValue(c *call, f *field) (value []byte) {
+	for _, item := range c.facts {
+		if item.field == f && (item.isReply || d.wholeRecords) && !isNull(item.value) &&
+			!isObject(item.value) &&
+			!isDate.Match(item.value) {
+			value = withoutHost(item.value)
 		}
 	}
 	return value
@@ -192,9 +194,10 @@ func (d *outcomeDecider) isAnswered(c *call) bool {
 		(!d.readsReturnWritten || !isScalar(c.answer) || d.written[plainText(c.answer)])
 }
 
-// isStray reports whether a read returned a string that was never written, or such a number that
-// other reads also returned. The value may stand for an error or for null.
-func (d *outcomeDecider) isStray(c *call) bool {
+// isUnwrittenAnswer reports whether a read returned a string that was never written, or a number
+// that was never written and that other reads also returned. Such a value may stand for an error or
+// for null.
+func (d *outcomeDecider) isUnwrittenAnswer(c *call) bool {
 	n := d.unwrittenAnswers[plainText(c.answer)]
 	return d.readsReturnWritten && reads(c.f) && isScalar(c.answer) && n > 0 &&
 		(c.answer[0] == '"' || n > 1)

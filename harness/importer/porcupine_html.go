@@ -22,7 +22,7 @@ func newPictureReader(in *bufio.Reader) (records, error) {
 			if err := json.NewDecoder(io.MultiReader(strings.NewReader(data), in)).Decode(&all); err != nil {
 				return nil, fmt.Errorf("the data of the picture: %w", err)
 			}
-			all = append(bytes.Repeat([]byte{'\n'}, lines), all...) // so that lines keep their numbers
+			all = append(bytes.Repeat([]byte{'\n'}, lines), all...) // keep the line numbers
 			return forms.NewJSONReader(bytes.NewReader(all), "Partitions", "History"), nil
 		}
 		if err != nil {

@@ -25,7 +25,7 @@ func (all facts) client() []byte {
 	return all.inRequest(partWorker)
 }
 
-// clientField returns the field that names the client. There must be one.
+// clientField returns the field that names the client. The record must have such a field.
 func (all facts) clientField() *field {
 	if !isNull(all.inRequest(partProcess)) {
 		return all.fact(partProcess).field

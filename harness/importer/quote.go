@@ -22,7 +22,7 @@ func (r *Reading) Quote(indices []int64) (quotes []string, err error) {
 	if err != nil || len(r.places) == 0 {
 		return nil, err
 	}
-	var wanted []int // records
+	var wanted []int // the numbers of the records
 	for i := range calls {
 		if c := &calls[i]; c.IsAmong(indices) {
 			for _, index := range []int32{c.Invoke, c.Done} {
@@ -44,7 +44,7 @@ func (r *Reading) Quote(indices []int64) (quotes []string, err error) {
 	return quotes, nil
 }
 
-// before counts the operations that were inserted before those of the file.
+// before counts the operations that were inserted before the operations of the file.
 func (r *Reading) before() int { return r.History.Ops.Len() - len(r.places) }
 
 // Line returns the line number of an operation in its file, or 0 if it has none.
@@ -79,7 +79,7 @@ func (file sourceFile) quote(wanted []int, number *int, quotes []string) ([]stri
 	}
 	for len(quotes) < len(wanted) {
 		_, line, err := from.Next()
-		if err != nil { // the end, or the same error as on the first read
+		if err != nil { // the end of the file, or the same error as on the first read
 			return quotes, nil
 		}
 		if *number++; *number != wanted[len(quotes)] {

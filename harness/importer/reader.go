@@ -21,35 +21,36 @@ func Read(in io.Reader, opts Options) (*Reading, error) {
 
 // reader reads the files of one history.
 type reader struct {
-	opts    Options
-	out     *Reading
-	rules   *mapping          // nil if there are none
-	sources map[string]string // the expressions of the map, by name
-	unused  []string          // fields that the map marks as unused
-	names   field             // the root of all fields in the files
-	clock   clock
-	number  int     // of records
-	all     []*call // the calls in the records
-	refused error   // why the first record that was skipped is not an operation
-	count   recordCount
+	opts         Options
+	out          *Reading
+	rules        *mapping          // nil if there are none
+	sources      map[string]string // the expressions of the map, by name
+	unused       []string          // fields that the map marks as unused
+	names        field             // the root of all fields in the files
+	clock        clock
+	recordNumber int     // the number of records read
+	all          []*call // the calls in the records
+	firstSkipped error   // why the first skipped record is not an operation
+	count        recordCount
 	// linesBefore counts the lines of the files before the current file, and lastLine is the last line
 	// that was read, counted through all files.
 	linesBefore, lastLine int
 	// unmatched holds the functions named in lines that the pattern of the map skipped.
 	unmatched []unmatchedWord
-	// whole is set if each record has both the start and the end of an operation, and both is set if
-	// fields give both times. Otherwise phase is the field that says which of the two a record is.
-	whole, both  bool
-	phase        *field
-	lacksTimes   bool // the time of some start or end had to be made up
-	byTime       bool // only the times give the order
-	numbered     bool // both records have the number of the request
-	scratch      facts
-	logged       bool // a logging library wrote the lines
-	etcd         bool // the requests are etcd requests
-	watches      int
-	unrecognised []*field // fields of unknown meaning
-	keyTexts     keys
+	// wholeRecords is set if each record has both the start and the end of an operation, and
+	// hasBothTimes is set if fields give both times. Otherwise phase is the field that says whether a
+	// record is a start or an end.
+	wholeRecords, hasBothTimes bool
+	phase                      *field
+	lacksTimes                 bool // the time of some start or end had to be made up
+	byTime                     bool // only the times give the order
+	hasRequestIDs              bool // start and end records have the ID of the request
+	scratch                    facts
+	isLog                      bool // a logging library wrote the lines
+	etcd                       bool // the requests are etcd requests
+	watches                    int
+	unrecognised               []*field // fields of unknown meaning
+	keyTexts                   keys
 }
 
 func newReader(opts Options) (*reader, error) {
@@ -76,10 +77,10 @@ func (r *reader) read(in io.Reader) error {
 		if err != nil {
 			return err
 		}
-		from = &mapped{records: from, mapping: rows}
+		from = &mappedRecords{records: from, mapping: rows}
 	}
 	if r.rules != nil {
-		from = &mapped{records: from, mapping: r.rules}
+		from = &mappedRecords{records: from, mapping: r.rules}
 	}
 	return r.readRecords(from)
 }
@@ -89,7 +90,7 @@ func (r *reader) finish() (*Reading, error) {
 	if r.out.History != nil { // a raftcheck history
 		return r.out, nil
 	}
-	if r.rules != nil && r.number > 0 {
+	if r.rules != nil && r.recordNumber > 0 {
 		if err := r.rules.misspelled(); err != nil {
 			return nil, err
 		}
@@ -98,7 +99,7 @@ func (r *reader) finish() (*Reading, error) {
 		r.out.History = &history.History{Header: history.Header{Imported: true},
 			Complete: r.out.complete}
 		r.reportRecords()
-		return r.out, r.refused
+		return r.out, r.firstSkipped
 	}
 	r.markOutsiders()
 	r.doubtUnmatched()
@@ -113,11 +114,11 @@ func (r *reader) finish() (*Reading, error) {
 // moments returns the starts and ends of all operations, in order.
 func (r *reader) moments() ([]moment, error) {
 	switch {
-	case r.whole || r.etcd || r.watches > 0:
-		if err := r.complete(); err != nil {
+	case r.wholeRecords || r.etcd || r.watches > 0:
+		if err := r.applyDurations(); err != nil {
 			return nil, err
 		}
-		return r.bothEnds(), nil
+		return r.momentsOfWholeRecords(), nil
 	case len(r.out.files) > 1:
 		return r.joinFiles()
 	}
@@ -127,7 +128,7 @@ func (r *reader) moments() ([]moment, error) {
 // joinRecords orders the start and end records in r.all, and pairs them.
 func (r *reader) joinRecords() ([]moment, error) {
 	r.findIDs()
-	times, err := r.arrange()
+	times, err := r.sortRecords()
 	if err != nil {
 		return nil, err
 	}

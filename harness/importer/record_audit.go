@@ -9,7 +9,8 @@ import (
 )
 
 // Every record that is read either becomes part of an operation or is skipped for a reason that a
-// note gives. The importer counts both, and doubts every verdict if the counts do not add up.
+// note gives. The importer counts both, and puts every verdict in doubt if the counts do not add
+// up.
 
 // skipReason says why a record is not judged.
 type skipReason uint8
@@ -94,8 +95,8 @@ func (r *reader) reportRecords() {
 	}
 }
 
-// markOutsiders finds the records that belong to no client: those of the nemesis, and those of an
-// observer that, like raftcheck's own, only writes records of the type info.
+// markOutsiders finds the records that belong to no client: the records of the nemesis, and the
+// records of an observer that, like raftcheck's observer, only writes records of the type info.
 func (r *reader) markOutsiders() {
 	isInfo := func(c *call) bool {
 		return r.isJepsens() && nameOf(c.facts.inReply(partOutcome)) == "info"
@@ -119,7 +120,7 @@ func (r *reader) markOutsiders() {
 	}
 }
 
-// doubtNemesis doubts every verdict if a record of the nemesis has the function of a client.
+// doubtNemesis puts every verdict in doubt if a record of the nemesis has the function of a client.
 func (r *reader) doubtNemesis(c *call) {
 	f := functionOf(c.facts.inEither(partFunction))
 	if f == "" {
@@ -132,9 +133,9 @@ func (r *reader) doubtNemesis(c *call) {
 			r.source(c.facts.clientField()))})
 }
 
-// doubtUnread doubts every verdict if a member of a JSON file holds operations, but is not on the
-// path to the operations that are read.
-func (r *reader) doubtUnread(name string, value []byte, line int) {
+// doubtUnreadMember puts every verdict in doubt if a member of a JSON file holds operations, but is
+// not on the path to the operations that are read.
+func (r *reader) doubtUnreadMember(name string, value []byte, line int) {
 	if !holdsOperations(value) {
 		return
 	}
@@ -146,8 +147,8 @@ func (r *reader) doubtUnread(name string, value []byte, line int) {
 // holdsOperations reports whether a JSON value has an operation in it, at any depth.
 func holdsOperations(value []byte) bool {
 	if isObject(value) {
-		said := factsIn(entriesOf(value))
-		if said.names() && (said.isWhole() || said.phaseField() != nil) {
+		record := factsIn(entriesOf(value))
+		if record.namesFunction() && (record.isWhole() || record.phaseField() != nil) {
 			return true
 		}
 	}
@@ -179,8 +180,8 @@ type unmatchedWord struct {
 	line int
 }
 
-// doubtUnmatched doubts every verdict if a line that the pattern skipped names a function just as
-// the operations do. Such a line may be an operation that ended in another way.
+// doubtUnmatched puts every verdict in doubt if a line that the pattern skipped names a function
+// that an operation also has. Such a line may be an operation that ended in another way.
 func (r *reader) doubtUnmatched() {
 	for _, u := range r.unmatched {
 		if slices.ContainsFunc(r.all, func(c *call) bool {

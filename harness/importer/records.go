@@ -29,9 +29,9 @@ func (r *reader) readRecords(from records) error {
 		case err != nil:
 			return r.withFormatHint(err)
 		}
-		m, _ := from.(*mapped)
+		m, _ := from.(*mappedRecords)
 		if !m.repeats() {
-			r.number++
+			r.recordNumber++
 		}
 		r.count.read++
 		line = r.historyLine(line)
@@ -39,20 +39,20 @@ func (r *reader) readRecords(from records) error {
 			r.skipUnmapped(m, line)
 			continue
 		}
-		if err := r.add(entries, place{line, r.number}); err != nil {
+		if err := r.add(entries, place{line, r.recordNumber}); err != nil {
 			return r.withFormatHint(r.inCurrentFile(err))
 		}
 	}
 }
 
 // skipUnmapped counts a record without fields. m is the map that left it out, or nil.
-func (r *reader) skipUnmapped(m *mapped, line int) {
+func (r *reader) skipUnmapped(m *mappedRecords, line int) {
 	switch {
 	case m == nil:
 		r.count.skip(skipNoOperation, line)
 	case m.ignored != nil:
 		r.count.skip(skipIgnored, line)
-		r.spans(r.names.factsOf(nil, m.ignored))
+		r.recordSpans(r.names.factsOf(nil, m.ignored))
 	default:
 		r.count.skip(skipNoFields, line)
 		if _, isText := m.records.(*lineReader); isText {

@@ -5,15 +5,15 @@ import "slices"
 // If the start and the end of an operation have separate records, a field can link them: a number
 // or a word that appears in exactly one start and one end. Such a field has no other meaning.
 
-// findIDs finds such fields. It also drops end records that name neither a client nor an ID when
-// other records do, since these end no operation.
+// findIDs finds the fields that link start and end records. If other records name a client or an
+// ID, it also drops the end records that name neither, since they end no operation.
 func (r *reader) findIDs() {
 	if r.isJepsens() {
 		return
 	}
 	for _, f := range r.unrecognised {
-		if f.joins(r.all) {
-			r.numbered, f.known = true, true
+		if f.linksRecords(r.all) {
+			r.hasRequestIDs, f.known = true, true
 			for _, c := range r.all {
 				for i := range c.facts {
 					if c.facts[i].field == f {
@@ -41,19 +41,19 @@ func (r *reader) findIDs() {
 // operation loses its answer, so a VALID verdict is in doubt.
 func (r *reader) skipEnd(c *call) {
 	r.count.skip(skipNoOperation, c.line)
-	if c.facts.names() {
+	if c.facts.namesFunction() {
 		r.out.doubt(Doubt{Line: c.line, Valid: true,
 			Text: "an operation ends here, but the record names neither its client nor its request",
 			Hint: "--map 'process=.NAME' or 'id=.NAME' names the field, 'ignore=…' leaves it out"})
 	}
 }
 
-// joins reports whether f has a distinct value in each start record, and each of its values in an
-// end record matches a start.
-func (f *field) joins(all []*call) bool {
+// linksRecords reports whether f has a distinct value in each start record, and each of its values
+// in an end record matches a start.
+func (f *field) linksRecords(all []*call) bool {
 	begun, ended := map[string]bool{}, map[string]bool{}
 	for _, c := range all {
-		value := string(f.of(c))
+		value := string(f.valueIn(c))
 		seen := begun
 		if c.ends {
 			seen = ended

@@ -33,7 +33,7 @@ func (r *reader) build(moments []moment) error {
 		return err
 	}
 	if r.opts.Paced && r.out.Conflict == "" {
-		r.spread(moments)
+		r.spreadTimes(moments)
 	}
 	r.emitHistory(all, moments)
 	r.reportRecords()
@@ -51,7 +51,7 @@ func (r *reader) interpret(all []*call) error {
 		r.doubtGroups()
 	}
 	evidence := r.decideOutcomes(all, l)
-	r.onlyFinal(all)
+	r.keepFinalReads(all)
 	format, err := r.detectFormat(all, l, evidence)
 	if err != nil {
 		return err
@@ -67,7 +67,7 @@ func (r *reader) interpret(all []*call) error {
 		r.out.History.Header.Model = "list-append"
 		r.note("judged as list-append, since reads answer lists; --model names another")
 	}
-	if g := newGuard(all); g != nil {
+	if g := newVersionedValues(all); g != nil {
 		for _, c := range all {
 			g.apply(c)
 		}
@@ -77,9 +77,9 @@ func (r *reader) interpret(all []*call) error {
 	return nil
 }
 
-// onlyFinal discards non-final reads if any read is marked final. Maelstrom checks only the final
-// reads of an eventually consistent store.
-func (r *reader) onlyFinal(all []*call) {
+// keepFinalReads discards non-final reads if any read is marked final. Maelstrom checks only the
+// final reads of an eventually consistent store.
+func (r *reader) keepFinalReads(all []*call) {
 	isFinal := func(c *call) bool { return string(c.facts.inEither(partFinal)) == "true" }
 	if !slices.ContainsFunc(all, isFinal) {
 		return

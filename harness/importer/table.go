@@ -33,7 +33,7 @@ func delimiterOf(line []byte) (delimiter string, n int) {
 
 // headerOf returns the line with the column names, or nil. Since spreadsheets put titles above it,
 // this is the first line with two recognised names, or else the first line with several cells that
-// is followed by a line with as many.
+// is followed by a line with as many cells.
 func headerOf(head []byte) (header []byte, above int) {
 	const most = 20
 	n, at := 0, 0
@@ -153,7 +153,7 @@ func (r *tableReader) Next() ([]forms.Entry, int, error) {
 			r.names, r.columns = slices.Clone(cells), alignedCells(r.row.text)
 		case strings.Trim(strings.Join(cells, ""), " -+:=") == "":
 			r.ruled = true
-		case (r.ruled || r.row.aligned) && len(cells) == 1: // such as how many rows there are
+		case (r.ruled || r.row.aligned) && len(cells) == 1: // a footer, such as the number of rows
 			r.skip(line)
 		case len(cells) != len(r.names) && (!r.row.aligned || !r.place(&cells)):
 			return nil, line, &Error{Line: line, Text: fmt.Sprintf("the row has %d cells, and there are "+

@@ -28,8 +28,8 @@ func alignedCells(line []byte) (cells []extent) {
 	return cells
 }
 
-// place assigns the cells of a row with empty cells to the column names above them. It returns
-// false if a cell is not below exactly one name.
+// place assigns each cell of a row to the column whose name stands above it, for a row in which
+// some cells are empty. It returns false if a cell is not below exactly one name.
 func (r *tableReader) place(cells *[]string) bool {
 	at := alignedCells(r.row.text)
 	placed := make([]string, len(r.names))

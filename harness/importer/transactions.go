@@ -13,7 +13,7 @@ import (
 // steps maps functions to the names that models use for the steps of a transaction.
 var steps = map[string]string{"read": "r", "get": "r", "write": "w", "put": "w", "append": "append"}
 
-// stepOf returns the models' name for a step, or "" if they have none.
+// stepOf returns the models' name for a step, or "" if no model has such a step.
 func stepOf(name string) string { return steps[functions[plainWord(name)]] }
 
 // stepAlias matches a step that models know by another name.
@@ -30,18 +30,18 @@ var stepAlias = func() *regexp.Regexp {
 
 // isTransaction reports whether a value is a list of steps such as ["r",1,null].
 func isTransaction(value []byte) bool {
-	p, _ := split(value)
+	p, _ := splitList(value)
 	if p.n == 0 {
 		return false
 	}
-	step, isList := split(p.all[0])
+	step, isList := splitList(p.all[0])
 	return isList && (step.n == 2 || step.n == 3) && step.all[0][0] == '"' &&
 		stepOf(nameOf(step.all[0])) != ""
 }
 
 // stepsAsLists converts steps that are objects, such as {"op":"read","key":"x","value":5}, to
-// lists. It returns any other value unchanged, including one with a step that is not understood,
-// for which [normalizer.normalize] records a doubt.
+// lists. It returns any other value unchanged, including a transaction with a step that is not
+// understood, for which [normalizer.normalize] records a doubt.
 func stepsAsLists(value []byte) []byte {
 	if !bytes.HasPrefix(value, []byte(`[{"`)) {
 		return value
@@ -64,7 +64,7 @@ func stepsAsLists(value []byte) []byte {
 				answer = part
 			case p == partUnknown, p == partOld, p == partNew, p == partError && !isEmpty(part),
 				(p == partOutcome || p == partState || p == partSuccess) && outcomeOf(part) != happened:
-				return value // it may be part of the key or a condition, or the step failed
+				return value // the member may be a condition or in the key, or the step failed
 			}
 		}
 		if isNull(key) {

@@ -9,7 +9,7 @@ import (
 // state of an object: a value that was written, or the sum of a counter. Other values, such as
 // latencies and the numbers of requests, only get a note.
 
-// doubtLeftovers doubts the verdicts that the unused values could change.
+// doubtLeftovers records a doubt for each unused value that could change a verdict.
 func (a *fieldAudit) doubtLeftovers() {
 	for _, l := range a.leftovers {
 		// A field that reads have too, and that is not an answer, describes requests.
@@ -32,7 +32,7 @@ func (a *fieldAudit) doubtLeftovers() {
 			d.Text = fmt.Sprintf("%s seems to be the sum after each %s", source, l.function)
 			d.Hint = fmt.Sprintf("--map 'answer=%s' if it is, --map 'unchecked=%[1]s' if not", source)
 		case a.holdsWrittenValues(l):
-			// It may be the real answer of a read, or show that a cas was refused.
+			// The value may be the real answer of a read, or show that a cas was refused.
 			d.Invalid = reads(l.function) || l.function == "cas" && l.samples[0].ended == happened
 			d.Text = fmt.Sprintf("%s of a %s has values that were written before, and no model checks "+
 				"them", source, l.function)
@@ -45,7 +45,9 @@ func (a *fieldAudit) doubtLeftovers() {
 
 // isInReads reports whether a read has the field f.
 func (a *fieldAudit) isInReads(f *field) bool {
-	return slices.ContainsFunc(a.calls, func(c *call) bool { return reads(c.f) && f.of(c) != nil })
+	return slices.ContainsFunc(a.calls, func(c *call) bool {
+		return reads(c.f) && f.valueIn(c) != nil
+	})
 }
 
 // mayBeKey reports whether l holds the arguments of a function that takes only a key, in a file
@@ -60,8 +62,8 @@ func (a *fieldAudit) mayBeKey(l *leftover) bool {
 	})
 }
 
-// contradictsArgument reports whether l holds the exceptions in a history of Jepsen in which the
-// end of a change usually repeats the argument.
+// contradictsArgument reports whether l holds answers that differ from their arguments, in a
+// history of Jepsen in which the completion of a write usually repeats the argument.
 func (a *fieldAudit) contradictsArgument(l *leftover) bool {
 	first := l.samples[0]
 	if !a.isJepsens() || !l.isReply || l.part != partValue || roleOf(l.function) == roleNoArg ||
@@ -77,8 +79,8 @@ func (a *fieldAudit) contradictsArgument(l *leftover) bool {
 	return repeats >= l.n
 }
 
-// holdsSums reports whether most values of l are the amount of their call plus either zero or
-// another value of l, as the sums of a counter are.
+// holdsSums reports whether the values of l look like the sums of a counter: most values equal the
+// amount of their call plus either zero or another value of l.
 func (a *fieldAudit) holdsSums(l *leftover) bool {
 	if !a.changesCounter(l.function) || !l.differs {
 		return false
@@ -97,8 +99,8 @@ func (a *fieldAudit) holdsSums(l *leftover) bool {
 type keyedValue struct{ key, value string }
 
 // holdsWrittenValues reports whether most values of l were written to the key of their call by a
-// call that began before that call ended. In a field of unknown meaning, where small numbers could
-// match by chance, they must be the value of the preceding write.
+// write that began before the call ended. In a field of unknown meaning, where small numbers could
+// match by chance, a value must be the value of the preceding write.
 func (a *fieldAudit) holdsWrittenValues(l *leftover) bool {
 	if !IsRegister(l.function) || reads(l.function) && !l.isReply {
 		return false
@@ -136,8 +138,8 @@ func (l *leftover) mostly(has func(sample) bool) bool {
 	return 2*n >= len(l.samples)
 }
 
-// askSecondKey asks whether a field that has the name of a key, beside the field that gave the key,
-// is a part of the key. It need not ask if the key determines the value of that field.
+// askSecondKey asks whether a second field that is named like a key is a part of the key. It does
+// not ask if the key determines the value of the second field.
 func (a *fieldAudit) askSecondKey() {
 	byKey := map[*field]map[string]string{}
 	for _, l := range a.leftovers {
@@ -164,8 +166,8 @@ func (a *fieldAudit) askSecondKey() {
 	}
 }
 
-// askEmptyDeletes asks whether deletes that found nothing are right. The models accept every
-// delete, so the other reading takes such a delete for a read that found nothing.
+// askEmptyDeletes asks whether deletes that found nothing are correct. The models accept every
+// delete, so the alternative reading treats such a delete as a read that found nothing.
 func (r *reader) askEmptyDeletes(all []*call) {
 	for _, c := range all {
 		at := slices.IndexFunc(c.facts, func(f fact) bool {
@@ -189,8 +191,8 @@ func (r *reader) askEmptyDeletes(all []*call) {
 	}
 }
 
-// askSecondTime asks which of two fields gives the start, or the end, of operations. other is
-// the zero fact if the record has only one.
+// askSecondTime asks which of two fields gives the start, or the end, of operations. other is the
+// zero fact if the record has only one such field.
 func (r *reader) askSecondTime(c *call, other, taken fact) {
 	if other.field == nil || other.field == taken.field || other.field.known ||
 		same(other.value, taken.value) {

@@ -3,16 +3,17 @@ package importer
 import "slices"
 
 // findValues identifies the fields for written and read values when no recognised field has them.
-// It looks for a pair of fields where reads return in one what was written in the other, as in
-// {"op":"add","elem":7} and {"op":"read","elems":[7]}. It does nothing if several pairs match.
+// It looks for a pair of fields such that reads return in the second field the values that were
+// written in the first, as in {"op":"add","elem":7} and {"op":"read","elems":[7]}. It does nothing
+// if several pairs match.
 func (r *reader) findValues(all []*call) {
 	var writes, finds []*call
-	replaced := map[string]bool{} // what a cas wrote
+	replaced := map[string]bool{} // the new values of compare-and-set operations
 	for _, c := range all {
 		switch {
 		case c.f == "cas" && len(replaced) < maxValues:
 			replaced[plainText(orNull(c.facts.inRequest(partNew)))] = true
-		case roleOf(c.f) == roleWrite && !isStep(c.f) && len(writes) < maxValues:
+		case roleOf(c.f) == roleWrite && !isCounterStep(c.f) && len(writes) < maxValues:
 			writes = append(writes, c)
 		case reads(c.f) && c.hasEnded() && len(finds) < maxValues:
 			finds = append(finds, c)
@@ -23,7 +24,7 @@ func (r *reader) findValues(all []*call) {
 	if written && read {
 		return
 	}
-	var pair [2]*field       // written and read
+	var pair [2]*field       // the fields of written and of read values
 	var possible [][2]*field // pairs that match for half of the reads
 	for _, w := range from {
 		written := map[string]bool{}
@@ -62,7 +63,7 @@ func (r *reader) findValues(all []*call) {
 		}
 	}
 	if pair[0] == nil || slices.ContainsFunc(possible, func(other [2]*field) bool {
-		return other[0] != pair[0] && other[1] != pair[1] // one of them may be the key
+		return other[0] != pair[0] && other[1] != pair[1] // one of the fields may be the key
 	}) {
 		return
 	}
@@ -83,8 +84,8 @@ func (r *reader) findValues(all []*call) {
 	pair[0].known, pair[1].known = true, true
 }
 
-// valueFields returns the fields that could hold the values of operations: the one that is
-// recognised as one of parts, or else all unrecognised fields.
+// valueFields returns the fields that could hold the values of operations: the field that is
+// recognised as one of the parts, or else all unrecognised fields.
 func (r *reader) valueFields(all []*call, parts ...part) (fields []*field, known bool) {
 	for _, c := range all {
 		for _, f := range c.facts {
@@ -93,18 +94,18 @@ func (r *reader) valueFields(all []*call, parts ...part) (fields []*field, known
 			}
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(r.unrecognised), r.explains), false
+	return slices.DeleteFunc(slices.Clone(r.unrecognised), r.mapExplains), false
 }
 
 // valuesOf returns the values of f in c: the elements of a list, or a single value.
 func (f *field) valuesOf(c *call) (values []string) {
-	for _, said := range slices.Backward(c.facts) {
-		if said.field != f || isNull(said.value) || string(said.value) == `""` {
+	for _, item := range slices.Backward(c.facts) {
+		if item.field != f || isNull(item.value) || string(item.value) == `""` {
 			continue
 		}
-		list := printedList(said.value)
-		if _, isList := split(list); !isList {
-			return []string{plainText(said.value)}
+		list := printedList(item.value)
+		if _, isList := splitList(list); !isList {
+			return []string{plainText(item.value)}
 		}
 		for _, element := range members(list) {
 			values = append(values, plainText(element))

@@ -17,12 +17,12 @@ type valueFormat struct {
 	late bool
 }
 
-// evidence holds the first operation that supports a format, the first that contradicts it, and the
-// first that fits either way.
+// evidence holds the first operation that supports a format, the first operation that contradicts
+// the format, and the first operation that fits either way.
 type evidence struct{ yes, no, maybe *call }
 
 // keyEvidence is the evidence for and against keys. The value of a function without an argument may
-// be a bare key. first is the first such call, and second the first with a different value.
+// be a bare key. first is the first such call, and second is the first call with a different value.
 type keyEvidence struct {
 	evidence
 	first, second *call
@@ -47,13 +47,13 @@ func (r *reader) detectFormat(all []*call, l layout, e *outcomeEvidence) (valueF
 	d := &formatDetector{reader: r, layout: l, evidence: e}
 	readsLists := l.hasPrintedLists
 	var keys keyEvidence
-	var versions [2]versionEvidence // with keys: the second
+	var versions [2]versionEvidence // for values without keys, and for values with keys
 	adds, nothing, written := false, false, false
 	for _, c := range all {
 		adds = adds || c.f == "add" || c.f == "append"
 		d.empty = d.empty || c.f == "append" && isText(c.arg)
-		if answer, isList := split(c.answer); c.f == "read" && isList && !isTransaction(c.answer) {
-			_, inner := split(answer.all[1])
+		if answer, isList := splitList(c.answer); c.f == "read" && isList && !isTransaction(c.answer) {
+			_, inner := splitList(answer.all[1])
 			readsLists = readsLists || answer.n != 2 || inner
 		}
 		if reads(c.f) && (c.ended == happened || c.ended == absent) {
@@ -61,7 +61,7 @@ func (r *reader) detectFormat(all []*call, l layout, e *outcomeEvidence) (valueF
 			written = written || string(c.answer) == `""`
 		}
 		value := c.arg
-		if isNull(value) && !isNull(c.answer) && roleOf(c.f) != roleNoArg && !isStep(c.f) {
+		if isNull(value) && !isNull(c.answer) && roleOf(c.f) != roleNoArg && !isCounterStep(c.f) {
 			value, d.late = c.answer, true
 		}
 		keys.add(c, value)
@@ -69,9 +69,9 @@ func (r *reader) detectFormat(all []*call, l layout, e *outcomeEvidence) (valueF
 			continue
 		}
 		versions[0].add(c, value, c.answer)
-		if p, _ := split(value); p.n == 2 {
+		if p, _ := splitList(value); p.n == 2 {
 			answer := c.answer
-			if e, _ := split(answer); e.n == 2 && string(e.all[0]) == string(p.all[0]) {
+			if e, _ := splitList(answer); e.n == 2 && string(e.all[0]) == string(p.all[0]) {
 				answer = e.all[1]
 			}
 			versions[1].add(c, p.all[1], answer)
@@ -94,7 +94,7 @@ func (r *reader) detectFormat(all []*call, l layout, e *outcomeEvidence) (valueF
 
 // add examines the argument of an operation.
 func (e *keyEvidence) add(c *call, value []byte) {
-	p, isList := split(value)
+	p, isList := splitList(value)
 	role := roleOf(c.f)
 	switch {
 	case isNull(value):
@@ -130,7 +130,7 @@ func (e *keyEvidence) add(c *call, value []byte) {
 
 // isText reports whether value is a string or [key string].
 func isText(value []byte) bool {
-	if p, _ := split(value); p.n == 2 {
+	if p, _ := splitList(value); p.n == 2 {
 		value = p.all[1]
 	}
 	return len(value) > 0 && value[0] == '"'
@@ -170,20 +170,20 @@ func (d *formatDetector) decideKeys(e keyEvidence, all []*call) error {
 // versionEvidence is the evidence for and against [version value].
 type versionEvidence struct {
 	evidence
-	// pairs is a read that returned [number value], and plainReads one that returned something else.
-	// listWrites is a write of a list, and plainWrites a write of anything else.
+	// pairs is a read that returned [number value], and plainReads is a read that returned something
+	// else. listWrites is a write of a list, and plainWrites is a write of anything else.
 	pairs, plainReads, plainWrites, listWrites *call
 }
 
 // add examines the argument and the answer of a register operation, both without the key.
 func (e *versionEvidence) add(c *call, value, answer []byte) {
-	p, isList := split(value)
+	p, isList := splitList(value)
 	versioned := p.n == 2 && isNull(p.all[0])
-	told, _ := split(answer)
-	numbered := told.n == 2 && isInteger(told.all[0])
+	returned, _ := splitList(answer)
+	numbered := returned.n == 2 && isInteger(returned.all[0])
 	switch role := roleOf(c.f); {
 	case role == roleSwap:
-		if _, pair := split(p.all[1]); versioned && pair {
+		if _, pair := splitList(p.all[1]); versioned && pair {
 			setIfNil(&e.yes, c)
 		}
 	case versioned && (role == roleWrite || isNull(p.all[1])):
@@ -195,7 +195,7 @@ func (e *versionEvidence) add(c *call, value, answer []byte) {
 		setIfNil(&e.plainReads, c)
 	case isList:
 		setIfNil(&e.listWrites, c)
-	case numbered && string(told.all[1]) == string(value):
+	case numbered && string(returned.all[1]) == string(value):
 		setIfNil(&e.yes, c)
 	default:
 		setIfNil(&e.plainWrites, c)
@@ -215,11 +215,11 @@ func (e *versionEvidence) hasVersions(r *reader) bool {
 
 // withoutVersion splits [version value].
 func withoutVersion(value []byte, role role) (rest []byte, version uint64) {
-	p, _ := split(value)
+	p, _ := splitList(value)
 	if p.n != 2 || !isNull(p.all[0]) && !isInteger(p.all[0]) {
 		return value, 0
 	}
-	if _, inner := split(p.all[1]); role == roleSwap && !inner {
+	if _, inner := splitList(p.all[1]); role == roleSwap && !inner {
 		return value, 0 // [old new]
 	}
 	n, _ := integer(p.all[0])

@@ -62,43 +62,43 @@ func (e *valueSet) add(c *call, value []byte) {
 // example returns the first value in lexical order.
 func (e *valueSet) example() string { return slices.Min(slices.Collect(maps.Keys(e.values))) }
 
-// reconcile checks that written and read values are comparable. If no read value has the type of a
-// written one and the reason is unknown, a seemingly impossible operation may be legal, so
-// reconcile records a doubt.
-func (n *normalizer) reconcile(all []*call) {
-	var gave, got valueSet
-	common := false // values were read that had been written, or their sum
+// checkValueTypes checks that written and read values are comparable. If no read value has the type
+// of a written value and the reason is unknown, a seemingly impossible operation may be legal, so
+// checkValueTypes records a doubt.
+func (n *normalizer) checkValueTypes(all []*call) {
+	var written, read valueSet
+	common := false // a read returned a written value, or a sum of written values
 	for _, c := range all {
 		answer, value := c.answer, c.written()
-		if p, isList := split(answer); isList && (n.lists || c.f == "drain") {
+		if p, isList := splitList(answer); isList && (n.lists || c.f == "drain") {
 			answer = p.all[0] // nil if there is none
 		}
-		if isStep(c.f) && isNull(value) {
+		if isCounterStep(c.f) && isNull(value) {
 			value = []byte("1")
 		}
 		switch {
 		case reads(c.f):
-			got.add(c, answer)
+			read.add(c, answer)
 		case roleOf(c.f) == roleWrite || c.f == "cas":
-			gave.add(c, value)
-			common = common || c.f == "append" || isStep(c.f) || c.f == "add" && !n.lists
+			written.add(c, value)
+			common = common || c.f == "append" || isCounterStep(c.f) || c.f == "add" && !n.lists
 		}
 	}
-	for value := range got.values {
-		common = common || gave.values[value]
+	for value := range read.values {
+		common = common || written.values[value]
 	}
 	const scalars = numbers | words
-	mixed := got.kinds&lists != 0 && got.kinds != lists && gave.kinds&lists == 0
-	switch both := gave.kinds | got.kinds; {
-	case gave.first == nil || got.first == nil:
-	case !common && (gave.kinds&got.kinds != 0 || both&^scalars == 0) &&
-		(len(got.values) > 1 || len(n.unrecognised) > 0):
-		n.out.doubt(Doubt{Line: got.first.end().line, Invalid: true,
+	mixed := read.kinds&lists != 0 && read.kinds != lists && written.kinds&lists == 0
+	switch both := written.kinds | read.kinds; {
+	case written.first == nil || read.first == nil:
+	case !common && (written.kinds&read.kinds != 0 || both&^scalars == 0) &&
+		(len(read.values) > 1 || len(n.unrecognised) > 0):
+		n.out.doubt(Doubt{Line: read.first.end().line, Invalid: true,
 			Hint: "--map 'value=… answer=…' can convert them to the same form",
 			Text: fmt.Sprintf("what was read, such as %.40q, was never written, and what was written, "+
-				"such as %.40q, was never read", got.example(), gave.example())})
-	case !mixed && gave.kinds&got.kinds != 0, both&^scalars == 0:
-	case got.kinds == lists && gave.kinds&^scalars == 0 &&
+				"such as %.40q, was never read", read.example(), written.example())})
+	case !mixed && written.kinds&read.kinds != 0, both&^scalars == 0:
+	case read.kinds == lists && written.kinds&^scalars == 0 &&
 		(n.opts.Model == "" || strings.Contains(n.opts.Model, "set")):
 		n.note("reads answer lists of what was written: a write is taken for an add to a set")
 		for _, c := range all {
@@ -106,11 +106,11 @@ func (n *normalizer) reconcile(all []*call) {
 				c.f = "add"
 			}
 		}
-	default: // they cannot be compared
+	default: // the types cannot be compared
 		n.out.doubt(Doubt{Line: 1, Invalid: true,
 			Hint: "--map 'value=…' or 'answer=…' can convert them to the same form",
-			Text: fmt.Sprintf("the written values are %v, but the read values are %v", gave.kinds,
-				got.kinds)})
+			Text: fmt.Sprintf("the written values are %v, but the read values are %v", written.kinds,
+				read.kinds)})
 	}
 }
 
@@ -130,9 +130,9 @@ func printedList(value []byte) []byte {
 	return slices.Concat([]byte{'['}, bytes.Join(valuesIn(text), []byte{','}), []byte{']'})
 }
 
-// openLists converts answers that are printed lists to lists, unless such strings were also
+// parsePrintedLists converts answers that are printed lists to lists, unless such strings were also
 // written. If it converts any, it treats {} as an empty list too.
-func openLists(all []*call) (opened bool) {
+func parsePrintedLists(all []*call) (opened bool) {
 	if slices.ContainsFunc(all, func(c *call) bool { return textList.Match(c.arg) }) {
 		return false
 	}

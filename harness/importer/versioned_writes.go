@@ -5,48 +5,48 @@ import (
 	"strconv"
 )
 
-// guard converts writes that name the version they replace to compare-and-set operations. A key has
-// one value in each version. The value is paired with its version, because the same value can be
-// written again.
-type guard map[[2]string]guarded // by key and version
+// versionedValues holds the value of each version of each key, to convert writes that name the
+// version they replace to compare-and-set operations. The value is paired with its version, because
+// the same value can be written again.
+type versionedValues map[[2]string]versionedValue // by key and version
 
-type guarded struct {
+type versionedValue struct {
 	value []byte
 	seen  bool
 	from  int64
 }
 
-// newGuard returns nil if writes name no versions or reads return none.
-func newGuard(all []*call) guard {
-	g := guard{}
-	named, told := false, false
+// newVersionedValues returns nil if writes name no versions or reads return none.
+func newVersionedValues(all []*call) versionedValues {
+	g := versionedValues{}
+	named, returned := false, false
 	for _, c := range all {
 		version := c.facts.inRequest(partVersion)
 		switch {
 		case version == nil:
 		case reads(c.f):
-			told = told || c.facts.inReply(partVersion) != nil
-			g.setValue(c.key, c.facts.inReply(partVersion), guarded{c.answer, true, c.from})
+			returned = returned || c.facts.inReply(partVersion) != nil
+			g.setValue(c.key, c.facts.inReply(partVersion), versionedValue{c.answer, true, c.from})
 		case c.ended == happened || c.ended == unsure:
 			named = named || string(version) != "0"
-			g.setValue(c.key, next(version), guarded{c.arg, c.ended == happened, c.from})
+			g.setValue(c.key, nextVersion(version), versionedValue{c.arg, c.ended == happened, c.from})
 		}
 	}
-	if !named || !told {
+	if !named || !returned {
 		return nil
 	}
 	return g
 }
 
-// next returns the following version.
-func next(version []byte) []byte {
+// nextVersion returns the following version.
+func nextVersion(version []byte) []byte {
 	n, _ := integer(version)
 	return strconv.AppendInt(nil, n+1, 10)
 }
 
-// setValue records the value of a version. Among values that were never observed, it keeps the
-// earliest, since any of them will do.
-func (g guard) setValue(key string, version []byte, v guarded) {
+// setValue records the value of a version. It prefers a value that is known to have been stored,
+// and otherwise keeps the earliest value.
+func (g versionedValues) setValue(key string, version []byte, v versionedValue) {
 	at := [2]string{key, string(version)}
 	old, known := g[at]
 	if !known || v.seen && !old.seen || v.seen == old.seen && v.from < old.from {
@@ -63,7 +63,7 @@ func withVersion(value, version []byte) []byte {
 }
 
 // apply rewrites c to operate on versioned values.
-func (g guard) apply(c *call) {
+func (g versionedValues) apply(c *call) {
 	for _, f := range c.facts {
 		f.field.used = f.field.used || f.part == partVersion
 	}
@@ -74,6 +74,6 @@ func (g guard) apply(c *call) {
 	case roleWrite:
 		old := g[[2]string{c.key, string(version)}].value
 		c.f, c.arg = "cas", fmt.Appendf(nil, "[%s,%s]", withVersion(old, version),
-			withVersion(c.arg, next(version)))
+			withVersion(c.arg, nextVersion(version)))
 	}
 }

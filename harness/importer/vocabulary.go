@@ -11,7 +11,7 @@ import (
 
 // The tables below list every word that the importer recognises in another tool's file. Words are
 // compared in lower case, using only letters and digits: "Compare-And-Set" is "compareandset". The
-// importer never guesses at other words; they become a [Doubt] or a [Question].
+// importer never guesses at other words; such a word becomes a [Doubt] or a [Question].
 
 // byWord inverts a table, so that it maps each word to its meaning.
 func byWord[T comparable](table map[T]string) map[string]T {
@@ -41,7 +41,7 @@ var functions = byWord(map[string]string{
 	"drain":     "drain",
 	"acquire":   "acquire tryacquire",
 	"release":   "release",
-	"lock":      "lock trylock", // never a semaphore's
+	"lock":      "lock trylock", // never the lock of a semaphore
 	"unlock":    "unlock",
 	"txn":       "txn transaction",
 	"transfer":  "transfer",
@@ -88,7 +88,8 @@ func reads(f string) bool { return roleOf(f) == roleNoArg && !isLock(f) && f != 
 
 // answers reports whether a function returns more than its outcome.
 func answers(f string) bool {
-	return reads(f) || roleOf(f) == roleOther && f != "transfer" || roleOf(f) == roleSwap || isStep(f)
+	return reads(f) || roleOf(f) == roleOther && f != "transfer" || roleOf(f) == roleSwap ||
+		isCounterStep(f)
 }
 
 // isLock reports whether f is a lock function, for which the caller's identity matters.
@@ -99,8 +100,8 @@ func isLock(f string) bool {
 // acquires reports whether a function acquires a lock.
 func acquires(f string) bool { return f == "acquire" || f == "lock" }
 
-// isStep reports whether a function changes a counter by one if it has no argument.
-func isStep(f string) bool { return f == "increment" || f == "decrement" }
+// isCounterStep reports whether f changes a counter, by one if the operation has no argument.
+func isCounterStep(f string) bool { return f == "increment" || f == "decrement" }
 
 // IsRegister reports whether f is a register function.
 func IsRegister(f string) bool {
@@ -116,10 +117,10 @@ type outcome uint8
 
 const (
 	notUnderstood outcome = iota
-	begins                // it has not ended
+	begins                // the operation has not ended
 	happened
-	failed  // it certainly did not happen
-	unsure  // it may or may not have happened
+	failed  // the operation certainly did not happen
+	unsure  // the operation may or may not have happened
 	refused // the store compared, and did nothing
 	absent  // there was nothing to read, to delete or to compare with
 )
@@ -176,20 +177,20 @@ const (
 	partIndex  // the number of a record
 	partStart
 	partEnd
-	partDuration // how long it took, instead of the start or the end
+	partDuration // how long the operation took, instead of its start or end
 	partMoment   // when the record was written
-	partOutcome  // how it ended, as a map or the file says it
+	partOutcome  // the outcome, as a map or the file states it
 	partState    // a word that may be an outcome
 	partError    // empty if all went well, else the reason
-	partFound    // whether there was something
-	partSuccess  // whether it did what it was asked to
+	partFound    // whether the key existed
+	partSuccess  // whether the operation succeeded
 	partVersion  // the store's number of a change
-	partLevel    // how important a line of a log is
+	partLevel    // the log level of a line
 	partID       // the ID that matches a reply to its request
-	partFinal    // whether a read is one of the last
+	partFinal    // whether a read is a final read
 	partNode     // which node was asked
-	partRequest  // an object with fields of its own
-	partReply    // likewise, for the reply
+	partRequest  // the request, as an object with fields of its own
+	partReply    // the reply, as an object with fields of its own
 	numParts
 )
 
@@ -227,9 +228,9 @@ var fieldParts = byWord(map[part]string{
 		"metadata caller",
 })
 
-// moments maps the words for the start and end of an operation. They appear in names such as
+// momentWords maps the words for the start and end of an operation. They appear in names such as
 // startedAt and responseTime, and as values in logs with a record for each.
-var moments = byWord(map[part]string{
+var momentWords = byWord(map[part]string{
 	partStart: "start started begin began call called invoke invoked request requested sent",
 	partEnd: "end ended finish finished complete completed ret return returned response responded " +
 		"received commit committed",
@@ -240,7 +241,7 @@ func isTime(p part) bool { return p >= partStart && p <= partMoment }
 // timeName matches the name of a time or a duration, with optional time words and a unit: t_start,
 // finishedAt, responseTime, elapsed_ms.
 var timeName = func() *regexp.Regexp {
-	names := slices.Collect(maps.Keys(moments))
+	names := slices.Collect(maps.Keys(momentWords))
 	for name, p := range fieldParts {
 		if isTime(p) {
 			names = append(names, name)
@@ -277,7 +278,7 @@ func partOf(name string) part {
 		if p := fieldParts[m[1]]; isTime(p) {
 			return p
 		}
-		return moments[m[1]]
+		return momentWords[m[1]]
 	}
 	words := nameWords.FindAllString(name, -1)
 	if len(words) < 2 {

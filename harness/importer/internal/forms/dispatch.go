@@ -69,8 +69,8 @@ func (s *scanner) pattern() error {
 	return s.end()
 }
 
-// unreadable appends something like #<Object java.lang.Object@1f2a> as a text. It ends with the
-// angle that closes the first.
+// unreadable appends something like #<Object java.lang.Object@1f2a> as a string. The form ends with
+// the bracket that closes the first angle bracket.
 func (s *scanner) unreadable() error {
 	depth := 0
 	for i := s.i + 1; i < len(s.b); i++ {

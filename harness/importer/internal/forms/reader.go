@@ -2,8 +2,8 @@
 //
 // JSON has fewer types than EDN. A keyword becomes a string that keeps its leading colon. Symbols
 // and characters become strings. Lists, vectors and sets become arrays. Tags are dropped. A map key
-// loses its colon, so {:from 1} becomes {"from":1}. Sets and maps are sorted, so equal ones produce
-// equal JSON however they were printed.
+// loses its colon, so {:from 1} becomes {"from":1}. Sets and maps are sorted, so equal sets and
+// maps produce equal JSON however they were printed.
 package forms
 
 import (
@@ -54,7 +54,7 @@ type Reader struct {
 	in   io.Reader
 	buf  []byte // buffered input; buf[pos:] has not been returned yet
 	pos  int
-	line int // of buf[pos]
+	line int // the line of buf[pos]
 	eof  bool
 	path []string // the members that lead to the maps
 	open []byte   // the closing brackets that enclose the next map
@@ -98,7 +98,7 @@ func (r *Reader) Next() ([]Entry, int, error) {
 		r.line = line + bytes.Count(r.buf[r.from:r.i], []byte{'\n'})
 		r.pos = r.i
 		if r.spans == nil {
-			continue // a bracket around all maps
+			continue // a bracket that encloses the maps
 		}
 		return r.lastEntries(), line, nil
 	}
