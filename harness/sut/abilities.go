@@ -7,8 +7,9 @@ import (
 	"slices"
 )
 
-// Ability is something that the clients of a system can do in addition to the methods of [Conn].
-// Its text is shown to users.
+// Ability is a capability of a system's clients, beyond the methods of [Conn]. Each workload needs
+// some abilities, and runs only on a system that has them. The text of an Ability is shown to
+// users.
 type Ability string
 
 // The abilities, each with the interface that the Conn of such a system implements.
@@ -43,7 +44,8 @@ const (
 // Conn is a [Doer].
 func AbleAll(workload string) Ability { return Ability("workload " + workload) }
 
-// Able is a System that lists the abilities of its clients. Without it, they are only [KV].
+// Able is a System that lists the abilities of its clients, which decide the workloads that can
+// run. Without Able, the system has only [AbleKV], whatever methods its Conn has.
 type Able interface {
 	Abilities() []Ability
 }
@@ -138,7 +140,8 @@ type Ranger interface {
 	Range(ctx context.Context, prefix string) ([]Item, error)
 }
 
-// AtomicRanger is a System whose [Ranger] can give a stronger guarantee.
+// AtomicRanger is a System whose range reads are snapshots, so that checkers can demand more of
+// them. Without AtomicRanger, a range read may see its keys at different moments.
 type AtomicRanger interface {
 	// AtomicRanges reports whether a range read sees all its keys at one moment.
 	AtomicRanges() bool
@@ -146,9 +149,9 @@ type AtomicRanger interface {
 
 // Pager reads many keys, a page at a time.
 type Pager interface {
-	// Pages is like [Ranger.Range], but each request returns at most the given number of keys, at
-	// least one, and the next page begins after the last key of the one before. Each page is as recent
-	// as any other read.
+	// Pages is like [Ranger.Range], but each request returns at most the given number of keys, which
+	// is at least 1, and each page begins after the last key of the previous page. Each page is as
+	// recent as any other read.
 	Pages(ctx context.Context, prefix string, keys int) ([]Item, error)
 }
 
@@ -165,9 +168,9 @@ type Transactor interface {
 	Txn(ctx context.Context, t Txn) (TxnResult, error)
 }
 
-// Txn is a transaction. Its steps run in order and see the effects of earlier steps. A system that
-// does not support this must reject, with a definite error, two steps on the same key of which one
-// writes.
+// Txn is a transaction. Its steps run in order and see the effects of earlier steps. A system whose
+// steps do not see earlier steps must reject, with a definite error, two steps on the same key if
+// either step writes.
 type Txn struct {
 	If         []Condition
 	Then, Else []Step
@@ -211,23 +214,24 @@ const (
 // TxnResult is the answer to a transaction.
 type TxnResult struct {
 	Succeeded bool
-	// Values has an entry for each step that ran: the value found by a get, and possibly an empty one
-	// for other steps.
+	// Values has an entry for each step that ran: the value found by a get, and possibly an empty
+	// Value for other steps.
 	Values []Value
 	// Version is the version of everything that the transaction changed; zero if the system does not
 	// return it.
 	Version uint64
 }
 
-// Guarder writes with a condition on many keys: an ordinary request that takes the system long to
-// apply, which reveals some bugs.
+// Guarder writes with a condition on many keys. That is an ordinary request, but the system takes
+// long to apply it, which reveals some bugs.
 type Guarder interface {
-	// PutGuarded writes if key is absent and all keys that begin with prefix pass a test, which the
-	// adapter chooses so that they do. applied reports whether it wrote.
+	// PutGuarded writes if key is absent and all keys that begin with prefix meet a condition. The
+	// adapter chooses a condition that always holds. applied reports whether the value was written.
 	PutGuarded(ctx context.Context, prefix, key, value string) (applied bool, err error)
 }
 
-// Retrier makes retries safe.
+// Retrier sends requests that the store deduplicates, for example in a client session, so that they
+// are safe to retry.
 type Retrier interface {
 	// Once returns a view of this connection, with the same abilities, whose first request has an
 	// identity: it may be sent any number of times, even after an error, but takes effect once, and
@@ -237,16 +241,17 @@ type Retrier interface {
 }
 
 // Repeater is a [Retrier] whose requests may also be sent again much later, after the client has
-// sent other requests, and through any node.
+// sent other requests, and through any node. Without Repeater, a request is only repeated at once.
 type Repeater interface {
-	// Lasting returns a view like that of [Retrier.Once], and the name of its request.
+	// Lasting returns a view as [Retrier.Once] does, and a name for the view's request.
 	Lasting(ctx context.Context) (view Conn, request string, err error)
-	// Repeat returns a view whose first request is the one with that name, whichever connection sent
-	// it before. If the store has forgotten it, the view returns an error, and nothing happens.
+	// Repeat returns a view whose first request repeats the request with that name, whichever
+	// connection sent it before. If the store has forgotten the request, the view returns an error,
+	// and nothing happens.
 	Repeat(request string) (Conn, error)
 }
 
-// StaleReader reads the value that a node has, even if it is not the newest.
+// StaleReader reads the value that a node has locally, even if a newer value has been committed.
 type StaleReader interface {
 	GetStale(ctx context.Context, key string) (Value, error)
 }

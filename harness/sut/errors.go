@@ -16,7 +16,7 @@ type own struct {
 func (o own) Unwrap() error { return o.error }
 
 // Own marks err as a problem of raftcheck, or of a program that it uses to talk to the system: no
-// node is to blame. It says nothing about whether the operation happened; see [Failed].
+// node is to blame. The mark says nothing about whether the operation happened; see [Failed].
 func Own(err error) error {
 	if err == nil {
 		return nil
@@ -65,7 +65,7 @@ type unreadable struct{ error }
 func (u unreadable) Unwrap() error { return u.error }
 
 // Unreadable marks err as caused by a complete and successful answer that cannot be parsed. Either
-// the system or its adapter has a bug, so it must be reported.
+// the system or its adapter has a bug, so the error must be reported.
 func Unreadable(err error) error {
 	if err == nil {
 		return nil
@@ -84,8 +84,9 @@ type definite struct{ error }
 
 func (d definite) Unwrap() error { return d.error }
 
-// Failed marks err as definite: the operation has not happened and never will. Adapters must call
-// it only if the system proves that, or the network layer failed before a byte was sent.
+// Failed marks err as definite: the operation has not happened and never will. An adapter must call
+// Failed only if the answer of the system proves that, or if the network layer failed before a byte
+// was sent.
 func Failed(err error) error {
 	if err == nil {
 		return nil

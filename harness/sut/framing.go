@@ -1,15 +1,15 @@
 package sut
 
 // Framed is a System whose nodes exchange messages that can be told apart on the network: over TCP,
-// unencrypted, each after its length. Then faults can duplicate, delay and drop single messages,
-// which faults of packets cannot do.
+// unencrypted, each with its length in a header. Then faults can duplicate, delay and drop single
+// messages, which packet faults cannot do. Without Framed, these message faults are not available.
 type Framed interface {
 	// Framing returns the format of the messages on a connection.
 	Framing() Framing
 }
 
-// Framing describes how to find the messages on a connection between two nodes. They all go from
-// the node that dialed to the one that listens; the other direction is ignored.
+// Framing describes how to find the messages on a connection between two nodes. All messages go
+// from the node that dialed to the node that listens; the other direction is ignored.
 type Framing struct {
 	// Port is the port on which nodes listen for each other.
 	Port uint16

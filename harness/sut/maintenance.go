@@ -3,7 +3,8 @@ package sut
 import "context"
 
 // Maintained is a System whose nodes can do maintenance on request: compaction, defragmentation, a
-// snapshot. Clients must not notice it.
+// snapshot. Clients must not notice the maintenance. Without Maintained, the faults that run
+// maintenance tasks are not available.
 type Maintained interface {
 	// Maintenance returns the names of the maintenance tasks.
 	Maintenance() []string
@@ -12,7 +13,9 @@ type Maintained interface {
 	Maintain(ctx context.Context, n Node, work string) error
 }
 
-// Transferring is a System whose leader can transfer leadership. Every [Membership] is one.
+// Transferring is a System whose leader can transfer leadership. Every [Membership] implements it.
+// Without Transferring, or if [Limited] says that "transfer" is lacking, the faults that transfer
+// leadership are not available.
 type Transferring interface {
 	// Transfer is described at [Membership].
 	Transfer(ctx context.Context, n, to Node) error

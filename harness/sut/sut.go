@@ -1,5 +1,3 @@
-// Package sut defines a system under test: how its nodes are started, how a client talks to a node,
-// and which errors are definite. Each adapter has its own folder below.
 package sut
 
 import (
@@ -25,8 +23,8 @@ type Command struct {
 	Entrypoint []string
 	// DataDir is the mount point of a volume that survives kill and restart.
 	DataDir string
-	// WorkDir is the working directory of the process; empty means that of the image. If a system
-	// writes its data to its working directory, WorkDir must be inside DataDir.
+	// WorkDir is the working directory of the process; empty means the directory that the image sets.
+	// If a system writes its data to its working directory, WorkDir must be inside DataDir.
 	WorkDir string
 }
 
@@ -36,10 +34,10 @@ type System interface {
 	Name() string
 	// Command returns how to start self as a member of the cluster all, which includes self.
 	Command(self Node, all []Node) Command
-	// Dial returns a client that talks only to n: it never follows redirects and never retries. It may
-	// connect later.
+	// Dial returns a client that talks only to n: it never follows redirects and never retries. The
+	// client may put off connecting until its first request.
 	Dial(ctx context.Context, n Node) (Conn, error)
-	// Status asks n for its status. An error only means that it did not answer.
+	// Status asks n for its status. An error means only that the node did not answer.
 	Status(ctx context.Context, n Node) (Status, error)
 }
 
@@ -70,15 +68,15 @@ type Status struct {
 	Version string `json:"version,omitempty"`
 }
 
-// Conn is a client of one node, for one request at a time. Further abilities are found by type
-// assertion, for example to [KV].
+// Conn is a client of one node, for one request at a time. Its operations are methods of further
+// interfaces, such as [KV]; the System lists them with [Able].
 type Conn interface {
 	Close() error
 }
 
 // KV is a client of a key-value store.
 //
-// The error of every method tells whether the operation can have happened, see [Definite].
+// The error of every method tells whether the operation may have happened, see [Definite].
 type KV interface {
 	Conn
 	// Get returns the value of key. An absent key is not an error: its Value is not Present.

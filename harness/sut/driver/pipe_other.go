@@ -4,5 +4,6 @@ package driver
 
 import "os"
 
-// isDrained cannot tell here. In a run, client programs are always started on Linux.
+// isDrained always returns false on this platform. In a run, client programs are always started on
+// Linux.
 func isDrained(*os.File) bool { return false }

@@ -22,10 +22,12 @@ type process struct {
 	results  chan result // its replies; closed when it has ended
 	errs     outputTail
 	since    time.Time
-	answered bool      // it has sent a reply
-	stuck    bool      // it has read its first request, and two operations have waited for the reply
+	answered bool // it has sent a reply
+	// stuck is set if the program has read its first request, and two operations have waited for the
+	// reply in vain.
+	stuck    bool
 	busy     bool      // it has not replied to its latest request
-	asked    time.Time // when that was sent
+	asked    time.Time // when the latest request was sent
 	requests uint64
 }
 
@@ -51,24 +53,24 @@ func startProcess(argv []string) (*process, error) {
 		since: time.Now()}
 	p.cmd.Stderr = &p.errs
 	p.cmd.WaitDelay = exitTimeout // its children may keep its streams open
-	theirs, ours, err := os.Pipe()
+	readEnd, writeEnd, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
-	defer theirs.Close()
-	p.cmd.Stdin, p.in = theirs, ours
+	defer readEnd.Close()
+	p.cmd.Stdin, p.in = readEnd, writeEnd
 	out, err := p.cmd.StdoutPipe()
 	if err == nil {
 		err = p.cmd.Start()
 	}
 	if err != nil {
-		return nil, errors.Join(err, ours.Close())
+		return nil, errors.Join(err, writeEnd.Close())
 	}
 	go p.listen(bufio.NewReaderSize(out, 1<<16))
 	return p, nil
 }
 
-// listen reads replies until one cannot be read, and then waits for the process to end.
+// listen reads replies until a reply cannot be read, and then waits for the process to end.
 func (p *process) listen(out *bufio.Reader) {
 	defer close(p.results)
 	for {
@@ -131,8 +133,8 @@ func (p *process) end() {
 	}
 }
 
-// outputTail keeps the end of what a program writes to its standard error, and also forwards it to
-// ours, where the harness looks for the last messages of a driver.
+// outputTail keeps the end of what a program writes to its standard error, and also forwards the
+// output to our standard error, where the harness looks for the last messages of a driver.
 type outputTail struct{ tail.Buffer }
 
 // Write implements [io.Writer].

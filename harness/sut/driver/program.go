@@ -17,8 +17,8 @@ import (
 const ProgramPath = "/raftcheck-client"
 
 // programConn is a client of one node that uses a separate program, with one request at a time. If
-// the program does not answer in time, the next operation waits for it or replaces it; see
-// [System.mayReplace].
+// the program does not answer in time, the next operation waits for the program or replaces the
+// program; see [System.mayReplace].
 type programConn struct {
 	system  *System
 	spec    *programSpec
@@ -83,28 +83,28 @@ var definiteCodes = map[int]string{
 	21: "key already exists", preconditions: "precondition failed", 30: "transaction conflict",
 }
 
-// Close implements [sut.Conn]. It kills the program, unless that is still busy with a request: then
-// the next client of the node gets it. Otherwise clients on a busy machine, or of a node that does
-// not answer, would do nothing but start programs.
+// Close implements [sut.Conn]. It kills the program, unless the program is still busy with a
+// request: then the next client of the node takes it over. Otherwise clients on a busy machine, or
+// of a node that does not answer, would do nothing but start programs.
 func (c *programConn) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.proc != nil && c.proc.isBusy() {
-		c.system.keep(c.at.Node.ID, c.proc)
+		c.system.keepBusy(c.at.Node.ID, c.proc)
 		c.proc = nil
 	}
 	c.end()
 	return nil
 }
 
-// keep stores a program that is busy. The next call of kept returns it.
-func (s *System) keep(node string, p *process) {
+// keepBusy stores a busy program for the next client of its node; see [System.takeBusy].
+func (s *System) keepBusy(node string, p *process) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.busy[node] = append(s.busy[node], p)
 }
 
-func (s *System) kept(node string) (p *process) {
+func (s *System) takeBusy(node string) (p *process) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if all := s.busy[node]; len(all) > 0 {
@@ -117,9 +117,9 @@ func (s *System) kept(node string) (p *process) {
 const replaceShare = 0.5
 
 // mayReplace reports whether a program that does not answer may be replaced now. If its node has
-// answered others since, the program itself is stuck. Otherwise it depends on the time: a program
-// can take a second of processor time to start, and dozens of them would keep a node that is down
-// from coming back.
+// answered other programs since, the program itself is stuck. Otherwise replacements are
+// rate-limited: a program can take a second of processor time to start, and dozens of starts would
+// keep a node that is down from coming back.
 func (s *System) mayReplace(node string, p *process) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -133,8 +133,9 @@ func (s *System) mayReplace(node string, p *process) bool {
 	return true
 }
 
-// sawAnswer notes an answer, whether the node served the request, and how long a new program took
-// to start and to answer. The shortest time counts, since the node may have been slow.
+// sawAnswer records that a program answered, whether the node served the request, and how long a
+// new program took to start and to answer. The shortest such time counts, since the node may have
+// been slow.
 func (s *System) sawAnswer(node string, p *process, served bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -157,7 +158,7 @@ func (c *programConn) end() {
 // start starts the program unless it is running. The caller holds mu.
 func (c *programConn) start() error {
 	if c.proc == nil {
-		c.proc = c.system.kept(c.at.Node.ID)
+		c.proc = c.system.takeBusy(c.at.Node.ID)
 	}
 	if c.proc != nil && c.proc.busy && (c.proc.answered || c.proc.stuck) &&
 		c.system.mayReplace(c.at.Node.ID, c.proc) {
@@ -187,8 +188,9 @@ func (c *programConn) do(ctx context.Context, a request) (reply, error) {
 	}
 	if late := c.proc; late.busy {
 		if _, err := c.await(ctx); err != nil {
-			// A new program may be slow to start, or never flush. If it is neither, its first request
-			// hangs like any other, and must not keep all later ones from the node.
+			// A new program may be slow to start, or may never flush its output. If neither is the case, its
+			// first request hangs like any other request, and must not keep all later requests from the
+			// node.
 			late.stuck = c.system.answered.Load() && isDrained(late.in)
 			return reply{}, sut.Failed(fmt.Errorf("the client program still has an earlier request: %w",
 				err))

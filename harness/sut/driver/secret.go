@@ -8,7 +8,7 @@ import (
 )
 
 // Secrets returns the options whose values must not be shown, with their current values. The file
-// lists them; if it does not, they are the options used in headers with credentials.
+// lists these options; if it does not, they are the options used in headers with credentials.
 func (s *System) Secrets() map[string]string {
 	names := s.spec.Secret
 	if names == nil {

@@ -16,7 +16,7 @@ type spec struct {
 	From document.Value
 
 	Name string `json:"name"`
-	// At most one of these defines the nodes.
+	// At most one of these fields names the program of the nodes.
 	Image      string `json:"image"`
 	Binary     string `json:"binary"`
 	Dockerfile string `json:"dockerfile"`
@@ -33,7 +33,7 @@ type spec struct {
 
 	// Clients use either HTTP or a program.
 	Port    uint16      `json:"port"`
-	Headers headers     `json:"headers"` // of all requests
+	Headers headers     `json:"headers"` // the headers of all requests
 	Init    *opSpec     `json:"init"`    // sent once, to the first node
 	Get     *opSpec     `json:"get"`
 	Put     *opSpec     `json:"put"`
@@ -85,7 +85,8 @@ type programSpec struct {
 	Image   string `json:"image"`
 	Binary  string `json:"binary"`
 	Command []text `json:"command"`
-	// Workloads are those whose operations the program carries out; registers if it is empty.
+	// Workloads lists the workloads whose operations the program carries out. If it is empty, the
+	// program serves only the register workload.
 	Workloads []string `json:"workloads"`
 	// Lacks lists functions that the program does not have: "cas", "status", or "leader" if its status
 	// does not name the leader.
@@ -101,8 +102,9 @@ func (p *programSpec) serves(workload string) bool {
 		len(p.Workloads) == 0 && workload == registerWorkload
 }
 
-// rule gives the meaning of some answers: those with one of the statuses, if there are any, for
-// which the template prints "true", if there is one. The first rule that matches applies.
+// rule gives the meaning of some answers. A rule matches an answer if the answer has one of the
+// statuses and the template When prints "true"; a condition that is not set always holds. The first
+// rule that matches applies.
 type rule struct {
 	From   document.Value
 	Status []int   `json:"status"`
@@ -156,10 +158,10 @@ func parse(name, raw string) (*spec, error) {
 	return &s, s.validate()
 }
 
-// onlyLeader is the value of serves if only the leader serves clients.
+// onlyLeader is the value of the key "serves" if only the leader serves clients.
 const onlyLeader = "leader"
 
-// anyText is the value of values if the system keeps any text as written.
+// anyText is the value of the key "values" if the system keeps any text as written.
 const anyText = "text"
 
 // followersReportOnlyRole reports whether followers may report nothing but their role.

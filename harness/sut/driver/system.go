@@ -1,6 +1,9 @@
 // Package driver is the adapter for systems that are described by a file: how to start them, and
 // how to talk to them with HTTP requests from templates, or through a program that speaks JSON
 // lines. docs/SYSTEMS.md describes the format.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package driver
 
 import (
@@ -32,13 +35,13 @@ type System struct {
 	nodes         []sut.Node                  // all nodes, after a call of Acquaint
 	ready         map[sut.NodeID]bool         // nodes that returned the value of the probe
 	statusClients map[sut.NodeID]*programConn // programs that report the status
-	// busy has programs without a client that still have a request, by node.
+	// busy holds, by node, the programs whose client has closed while they were working on a request.
 	busy         map[string][]*process
 	lastAnswer   map[string]time.Time // when each node last answered a client program
 	startTime    time.Duration        // how long a client program takes to start
 	nextReplaced time.Time            // when the next program may be replaced
 	begun        bool                 // the cluster was initialised
-	leads        sut.Status           // the status of the last node that reported to lead
+	leads        sut.Status           // the status of the last node that reported being the leader
 }
 
 // New returns the system of ref, whose Spec is the text of the file and whose Name is its path:
@@ -92,7 +95,7 @@ func (s *System) Source() sut.Source {
 }
 
 // Program returns the image or the static executable that the client driver needs for its clients;
-// it is empty if they use HTTP.
+// the result is empty if the clients use HTTP.
 func (s *System) Program() sut.Source {
 	if s.spec.Program == nil {
 		return sut.Source{}
@@ -112,7 +115,7 @@ func (s *System) ElectionTimeout() time.Duration {
 	return cmp.Or(s.spec.ElectionTimeout, defaultElection)
 }
 
-// defaultElection is the slowest election in the Raft paper and in most systems.
+// defaultElection is an upper bound for the election timeout in the Raft paper and in most systems.
 const defaultElection = time.Second
 
 // Leaderless implements [sut.Leaderless].
@@ -269,8 +272,8 @@ func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 	return s.complete(st), nil
 }
 
-// complete fills in fields of a status that follow from others. A node that only reports that it
-// does not lead follows the node that last reported to lead.
+// complete fills in fields of a status that follow from other fields. A node that only reports that
+// it does not lead follows the node that last reported being the leader.
 func (s *System) complete(st sut.Status) sut.Status {
 	switch {
 	case st.Role != "" || st.Leader == "":
@@ -359,7 +362,8 @@ func (s *System) allowRefusal(err error) error {
 	return nil
 }
 
-// statusClient returns the program that reports the status of n. It keeps running.
+// statusClient returns the program that reports the status of n. The program keeps running between
+// calls.
 func (s *System) statusClient(n sut.Node) *programConn {
 	fresh := s.program(n)
 	s.mu.Lock()

@@ -10,27 +10,27 @@ import (
 )
 
 // checkNames returns an error if the template names a value that data of this type never has, such
-// as {{.Kee}}, or if it prints an option that is not among options, unless these are nil. Go's
-// templates only detect that when they execute the action.
+// as {{.Kee}}, or if it prints an option that is not among options, unless options is nil. Go's
+// templates detect such a name only when they execute the action.
 func (t text) checkNames(data any, options map[string]string) error {
 	if t.Template == nil || t.Tree == nil {
 		return nil
 	}
-	n := names{data: reflect.TypeOf(data), options: options}
+	n := nameChecker{data: reflect.TypeOf(data), options: options}
 	n.walk(t.Root, true)
 	return n.err
 }
 
-// names looks for names in a template.
-type names struct {
+// nameChecker checks the names that a template uses.
+type nameChecker struct {
 	data    reflect.Type
 	options map[string]string
-	err     error // about the first unknown name
+	err     error // the error about the first unknown name
 }
 
-// walk checks a part of the template. Top says whether the dot is the data; within range and with
-// it is something else.
-func (n *names) walk(part syntax.Node, top bool) {
+// walk checks a part of the template. top says whether the dot is the template's data, which it is
+// not inside the actions range and with.
+func (n *nameChecker) walk(part syntax.Node, top bool) {
 	switch p := part.(type) {
 	case *syntax.ListNode:
 		if p != nil {
@@ -41,7 +41,7 @@ func (n *names) walk(part syntax.Node, top bool) {
 	case *syntax.ActionNode:
 		n.walk(p.Pipe, top)
 		if top {
-			n.lookPrinted(p.Pipe)
+			n.checkPrinted(p.Pipe)
 		}
 	case *syntax.TemplateNode:
 		n.walk(p.Pipe, top)
@@ -63,17 +63,17 @@ func (n *names) walk(part syntax.Node, top bool) {
 		n.walk(p.Node, top)
 	case *syntax.FieldNode:
 		if top {
-			n.look(p.Ident)
+			n.checkPath(p.Ident)
 		}
 	case *syntax.VariableNode:
 		if p.Ident[0] == "$" {
-			n.look(p.Ident[1:])
+			n.checkPath(p.Ident[1:])
 		}
 	}
 }
 
 // branch checks a condition and what follows it.
-func (n *names) branch(b *syntax.BranchNode, top, inside bool) {
+func (n *nameChecker) branch(b *syntax.BranchNode, top, inside bool) {
 	n.walk(b.Pipe, top)
 	options := n.options
 	n.options = nil // the branch may be for an option that the file no longer has
@@ -82,9 +82,9 @@ func (n *names) branch(b *syntax.BranchNode, top, inside bool) {
 	n.options = options
 }
 
-// look follows a path such as Node.Addr through the data, up to maps and decoded JSON, which may
-// have anything.
-func (n *names) look(path []string) {
+// checkPath follows a path such as Node.Addr through the data, up to maps and decoded JSON, which
+// may have any name.
+func (n *nameChecker) checkPath(path []string) {
 	at := n.data
 	for i, name := range path {
 		if at.Kind() != reflect.Struct || n.err != nil {
@@ -100,8 +100,8 @@ func (n *names) look(path []string) {
 	}
 }
 
-// lookPrinted checks {{.Options.name}}. Where an option is only compared, it may be missing.
-func (n *names) lookPrinted(p *syntax.PipeNode) {
+// checkPrinted checks {{.Options.name}}. Where an option is only compared, it may be missing.
+func (n *nameChecker) checkPrinted(p *syntax.PipeNode) {
 	if n.options == nil || n.err != nil || len(p.Decl) > 0 || len(p.Cmds) != 1 ||
 		len(p.Cmds[0].Args) != 1 {
 		return
@@ -135,7 +135,7 @@ func (s *spec) checkNames() (errs []error) {
 	check := func(data any, all ...text) {
 		printed := options
 		if _, answered := data.(answer); answered {
-			printed = nil // there it gives an empty text
+			printed = nil // a missing option is an empty text in the template of an answer
 		}
 		for _, t := range all {
 			if err := t.checkNames(data, printed); err != nil {

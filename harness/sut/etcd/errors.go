@@ -30,7 +30,7 @@ type refusal struct {
 
 // neverProposed lists the errors with which etcd rejects a request before it proposes it to Raft,
 // or reports that it did not apply the whole request (server/etcdserver: errors and apply;
-// server/etcdserver/api/v3rpc: util and interceptor). "database space exceeded" is not one of them:
+// server/etcdserver/api/v3rpc: util and interceptor). "database space exceeded" is not in the list:
 // the write that exceeds the quota is applied, and gets this error nevertheless.
 var neverProposed = []string{
 	"etcdserver: too many requests",
@@ -40,9 +40,9 @@ var neverProposed = []string{
 	"etcdserver: unhealthy cluster",
 }
 
-// refused returns the error for an answer with another status than 200. It is definite if the
-// request was invalid, or was rejected before it was proposed. After a timeout, a lost leader, a
-// server that stops, and any unknown error, the request may have been applied.
+// refused returns the error for an answer with a status other than 200. The error is definite if
+// the request was invalid, or was rejected before it was proposed. After a timeout, a lost leader,
+// a server that stops, and any unknown error, the request may have been applied.
 func refused(status int, body []byte) error {
 	var r refusal
 	if json.Unmarshal(body, &r) != nil || (r.Code == 0 && r.Message == "" && r.Error == "") {

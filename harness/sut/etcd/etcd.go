@@ -1,6 +1,9 @@
 // Package etcd is the adapter for etcd, 3.4 and later, over the JSON gateway that every etcd serves
 // in addition to gRPC. It talks to one node and never retries, which etcd's own client does not
 // guarantee.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package etcd
 
 import (
@@ -132,11 +135,12 @@ func (s *System) Quick() map[string]string {
 func (s *System) Variants() []sut.Variant {
 	single := s.variant(nil)
 	single.Nodes = 1
-	// Without a snapshot, a member that starts carries out all changes of members again.
+	// Without a snapshot, a member that starts replays all membership changes.
 	replays := s.variant(map[string]string{"members": "change"}, "--snapshot-count=100000")
 	all := []sut.Variant{replays, s.variant(map[string]string{"txns": "fail"}), single}
-	// The setting has the first name from 3.6 on, and the second from 3.5.14 to 3.6, which refuses to
-	// get both. A build ignores a variable that it does not know, but not a flag.
+	// The setting has the first name from etcd 3.6 on, and the second name from 3.5.14 to 3.6; 3.6
+	// refuses to get both. etcd ignores an environment variable that it does not know, but rejects an
+	// unknown flag.
 	for _, env := range []string{"ETCD_SNAPSHOT_CATCHUP_ENTRIES=10",
 		"ETCD_EXPERIMENTAL_SNAPSHOT_CATCHUP_ENTRIES=10"} {
 		options := map[string]string{"members": "change", "env": env}
@@ -145,7 +149,7 @@ func (s *System) Variants() []sut.Variant {
 	return all
 }
 
-// variant returns s with further options, and with flags before those of the user.
+// variant returns s with further options, and with flags before the user's flags.
 func (s *System) variant(options map[string]string, flags ...string) sut.Variant {
 	with := &System{args: slices.Concat(flags, s.args)}
 	v := sut.Variant{Options: map[string]string{"args": strings.Join(with.args, " ")},
@@ -227,7 +231,7 @@ func (c *Conn) call(ctx context.Context, path string, body, answer any) error {
 			break
 		}
 		if err = c.once(ctx, path, raw, answer); sut.Definite(err) {
-			err = fmt.Errorf("tried again: %w", errors.New(err.Error())) // the first may have happened
+			err = fmt.Errorf("tried again: %w", errors.New(err.Error())) // attempt 1 may have happened
 		}
 	}
 	return err

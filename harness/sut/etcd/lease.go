@@ -9,7 +9,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// Grant implements [sut.Leaser] with two requests. If the first one fails, the key does not exist.
+// Grant implements [sut.Leaser] with two requests. If the first request fails, the key does not
+// exist.
 func (c *Conn) Grant(
 	ctx context.Context, key string, ttl time.Duration,
 ) (id string, granted time.Duration, err error) {

@@ -16,8 +16,8 @@ var (
 func (*System) Maintenance() []string { return []string{"compact", "defragment", "alarms"} }
 
 // Maintain implements [sut.Maintained]. A compaction removes all history before the newest revision
-// that the node knows, and returns when that is gone from its disk. Every health check of etcd's
-// own tool asks for the alarms, which adds an entry to the log.
+// that the node knows, and returns when that history is gone from the node's disk. Every health
+// check of etcd's own tool asks for the alarms, which adds an entry to the log.
 func (s *System) Maintain(ctx context.Context, n sut.Node, work string) error {
 	c := s.conn(n)
 	defer c.Close()

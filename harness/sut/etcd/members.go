@@ -147,7 +147,7 @@ func (s *System) changeMembers(
 }
 
 // addMember adds a member, and waits until the other members know it, if they can. A new node asks
-// one of them for its own identity, and exits if that member does not know it yet.
+// a member for its own identity, and exits if that member does not know it yet.
 func (s *System) addMember(
 	ctx context.Context, c *Conn, fresh sut.Node, learns bool, all []sut.Node,
 ) error {
@@ -185,7 +185,8 @@ func (s *System) awaitMember(ctx context.Context, n sut.Node, id number) {
 }
 
 const (
-	// knownLimit bounds the wait until all members know a new one, since some may be unreachable.
+	// knownLimit bounds the wait until all members know a new member, since some members may be
+	// unreachable.
 	knownLimit = time.Second
 	// memberPollInterval is the time between two requests for the members.
 	memberPollInterval = 5 * time.Millisecond

@@ -74,8 +74,9 @@ func role(a statusAnswer) string {
 
 // leads reports whether the node that answered a, and claims to be the leader, leads in the term
 // that it named. etcd reports the term of the last entry that it has applied, so a new leader may
-// name an earlier term. So the node must complete a linearizable read, for which a leader needs an
-// applied entry of its own term, and report the same status again. Once in each term is enough.
+// name an earlier term. To rule that out, the node must complete a linearizable read, for which a
+// leader needs an applied entry of its own term, and report the same status again. One such check
+// in each term is enough.
 func (s *System) leads(ctx context.Context, n sut.NodeID, c *Conn, a statusAnswer) bool {
 	s.mu.Lock()
 	known := s.led[n] == a.RaftTerm
@@ -117,7 +118,7 @@ func (s *System) appliedNothing(n sut.NodeID, applied uint64) bool {
 }
 
 // digest returns the hash of the node's keys with the state that it belongs to: a revision, and the
-// revision up to which older ones were compacted. It returns "" if there is no answer.
+// revision up to which older revisions were compacted. It returns "" if there is no answer.
 func digest(ctx context.Context, n sut.Node, c *Conn) string {
 	hash, err := hashKV(ctx, n, c)
 	if err != nil || hash.Header.Revision == 0 {
@@ -136,8 +137,8 @@ type hashAnswer struct {
 	Compacted json.Number  `json:"compact_revision"`
 }
 
-// hashKV requests the hash. The gateway supports it since 3.6; before that, it is only available at
-// the port for other members.
+// hashKV requests the hash. The gateway supports it since 3.6; before that, the hash is available
+// only at the peer port.
 func hashKV(ctx context.Context, n sut.Node, c *Conn) (hash hashAnswer, err error) {
 	if c.call(ctx, "maintenance/hashkv", object{}, &hash) == nil {
 		return hash, nil

@@ -29,7 +29,7 @@ func (c *Conn) Watch(
 ) error {
 	body, err := json.Marshal(object{"create_request": object{
 		"key": text(prefix), "range_end": text(prefixEnd(prefix)),
-		"start_revision": fmt.Sprint(int64(after + 1)), // etcd's revisions have a sign
+		"start_revision": fmt.Sprint(int64(after + 1)), // etcd's revisions are signed
 	}})
 	if err != nil {
 		return sut.Failed(err)

@@ -20,14 +20,14 @@ type absences struct {
 	byNode map[string]absence
 }
 
-// absence is a series of such answers.
+// absence is a series of answers that the bucket does not exist.
 type absence struct {
 	since   time.Time
 	answers int
 }
 
 // isGone records how a read on a node ended, and reports whether the bucket was already gone when
-// the read was asked.
+// the read was sent.
 func (a *absences) isGone(node string, asked time.Time, err error) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

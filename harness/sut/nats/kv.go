@@ -33,7 +33,7 @@ const (
 	noMessage         = 10037
 	noStream          = 10059
 	wrongLastSequence = 10071
-	// wrongInFlight is the same for a message that has not been stored yet.
+	// wrongInFlight is like wrongLastSequence, for a previous message that has not been stored yet.
 	wrongInFlight = 10164
 )
 
@@ -129,7 +129,7 @@ func (c *Conn) PutVersioned(ctx context.Context, key, value string) (uint64, err
 }
 
 // publish appends a message to the bucket, and returns its sequence number. The error is definite
-// if the last message of the key was not the expected one; for other errors JetStream does not
+// if the last message of the key was not the expected message; for other errors JetStream does not
 // document whether the message was stored.
 func (c *Conn) publish(ctx context.Context, m *nats.Msg) (uint64, error) {
 	var ack struct {
@@ -152,8 +152,8 @@ func (c *Conn) CAS(ctx context.Context, key, old, new string) (sut.CASResult, er
 }
 
 // CASVersioned implements [sut.VersionedWriter]. NATS compares versions, not values. So it reads
-// the key, and then writes on the condition that the version is still the same. If it is not, the
-// value has changed in between, and nothing was written.
+// the key, and then writes on the condition that the version is still the same. If the version
+// differs, the value has changed in between, and nothing was written.
 func (c *Conn) CASVersioned(
 	ctx context.Context, key, old, new string,
 ) (sut.CASResult, uint64, error) {

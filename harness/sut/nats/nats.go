@@ -1,6 +1,9 @@
 // Package nats is the adapter for NATS JetStream as a key-value store: a bucket that is replicated
 // by NATS's own Raft. It sends plain requests without retries, since the key-value store of the
 // client library retries.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package nats
 
 import (

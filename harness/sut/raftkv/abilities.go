@@ -93,7 +93,7 @@ func (c *Conn) Range(ctx context.Context, prefix string) ([]sut.Item, error) {
 	return c.list(ctx, prefix, "", maxListed)
 }
 
-// Pages implements [sut.Pager]. The first page has an explicit start, like the others.
+// Pages implements [sut.Pager]. The first page has an explicit start, like the other pages.
 func (c *Conn) Pages(ctx context.Context, prefix string, keys int) ([]sut.Item, error) {
 	return c.list(ctx, prefix, prefix, keys)
 }

@@ -1,5 +1,8 @@
 // Package raftkv is the adapter for our own store, raftnode: HTTP and JSON, without retries and
 // redirects.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package raftkv
 
 import (
@@ -36,15 +39,15 @@ const dialTimeout = 500 * time.Millisecond
 const maxIdleConns = 1000
 
 // Nodes take a snapshot every snapshotEntries entries, and keep the last keepTail of these entries.
-// So a node that misses a second of a run needs a snapshot; with the defaults of raftnode it never
-// would.
+// So a node that misses a second of a run needs a snapshot; with the defaults of raftnode it would
+// never need one.
 const (
 	snapshotEntries = "100"
 	keepTail        = "10"
 )
 
 // segmentBytes is the size of a log file, so small that a second of work fills several. It is set
-// in the environment, since older nodes do not know it and would reject a flag.
+// in the environment, since older nodes do not know the setting and would reject a flag.
 const segmentBytes = "4096"
 
 // Options describes the options of [New] for users.
@@ -54,7 +57,7 @@ const Options = "args=FLAGS (further flags of raftnode)"
 type System struct {
 	args string
 	// client sends all requests, so that clients that go from node to node find open connections. If
-	// it is nil, each [Conn] has its own.
+	// client is nil, each [Conn] has its own client.
 	client *http.Client
 }
 
@@ -148,7 +151,7 @@ func (s System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 type Conn struct {
 	base   string
 	client *http.Client
-	shared bool        // with other nodes and clients
+	shared bool        // client is shared with other connections
 	leader *sut.NodeID // shared with views
 
 	session, seq uint64    // the open session, if it is not 0, and the last number used in it
@@ -277,7 +280,7 @@ func (c *Conn) post(ctx context.Context, op string, body, answer any) error {
 	return c.send(req, answer)
 }
 
-// refusal is the body of an answer with another status than 200.
+// refusal is the body of an answer with a status other than 200.
 type refusal struct {
 	Error    string     `json:"error"`
 	Code     string     `json:"code"`

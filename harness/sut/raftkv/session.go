@@ -56,8 +56,8 @@ func (c *Conn) closeSession(ctx context.Context, session uint64) {
 	}
 }
 
-// keptAnswers is the number of answers that a node keeps for a session, and fewRequests the number
-// of requests in a short one.
+// keptAnswers is the number of answers that a node keeps for a session, and fewRequests is the
+// number of requests in a short session.
 const keptAnswers, fewRequests = 64, 2
 
 // Lasting implements [sut.Repeater]. Such requests have sessions of their own, in which no request
@@ -92,11 +92,11 @@ func (c *Conn) Repeat(request string) (sut.Conn, error) {
 	return &view, nil
 }
 
-// One in every companionEvery requests is sent together with another one of the same session.
+// One in every companionEvery requests is sent together with another request of the same session.
 const companionEvery = 3
 
 // sendCompanion sends a request without effect at the same time as the request of a view. Both
-// belong to the same session, and the node may get either first.
+// belong to the same session, and the node may get either request first.
 func (c *Conn) sendCompanion(ctx context.Context) {
 	if c.companion == nil {
 		return
@@ -109,7 +109,8 @@ func (c *Conn) sendCompanion(ctx context.Context) {
 	}()
 }
 
-// identity identifies a request that may be sent again. Ack says that no earlier request will be.
+// identity identifies a request that may be sent again. Ack promises that no request with a lower
+// number will be sent again.
 type identity struct {
 	Session uint64 `json:"session"`
 	Seq     uint64 `json:"seq"`

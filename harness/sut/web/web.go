@@ -1,5 +1,6 @@
-// Package web is the HTTP client of adapters: it talks to one node only, does not follow redirects,
-// and never sends a write twice.
+// Package web is an HTTP client for the authors of adapters. It keeps the rules of
+// [sut.System.Dial]: it talks to one node only, does not follow redirects, and never sends a write
+// twice.
 package web
 
 import (
@@ -48,7 +49,7 @@ func New(addr netip.AddrPort) *Client {
 }
 
 // Request is a request. Path begins with a slash; Type is the content type of Body. Writes must not
-// use GET or HEAD: net/http sends these again if an idle connection turns out to be dead.
+// use GET or HEAD: net/http sends such requests again if an idle connection turns out to be dead.
 type Request struct {
 	Method, Path, Type string
 	Headers            map[string]string // by name; nil for none
