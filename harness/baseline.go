@@ -9,45 +9,49 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
 
-// served is what the nodes did for clients before the first fault, and what they have done since
-// the last one came or went. It shows when a run has seen enough: when everything works again.
-type served struct {
-	before, now timeline.Work
-	broken      bool          // there was a fault
-	changed     time.Duration // when one last came or went
+// serviceTracker compares the service of the cluster with a baseline: the functions that succeeded
+// on each node before the first fault. The cluster has recovered when everything in the baseline
+// has succeeded again since the latest fault was injected or healed.
+type serviceTracker struct {
+	baseline, sinceFault timeline.Work
+	faultSeen            bool          // a fault has ended the baseline
+	lastFaultChange      time.Duration // when a fault was last injected or healed
 }
 
-// change notes that a fault comes or goes. Where there was no time before the first one, what is
-// served between the first ones has to do.
-func (s *served) change(now time.Duration) {
-	if s.before.IsEmpty() {
+// noteFaultChange records that a fault is injected or healed, which ends the baseline. If the first
+// fault came before a baseline was measured, the service between the first faults becomes the
+// baseline.
+func (s *serviceTracker) noteFaultChange(now time.Duration) {
+	if s.baseline.IsEmpty() {
 		return
 	}
-	s.broken, s.changed, s.now = true, now, timeline.Work{}
+	s.faultSeen, s.lastFaultChange, s.sinceFault = true, now, timeline.Work{}
 }
 
-// add notes how an operation ended that a worker began at a time.
-func (s *served) add(op *history.Op, began time.Duration) {
+// add records the outcome of an operation that began at the time began. An operation that began
+// before the latest injection or heal does not count as recovery.
+func (s *serviceTracker) add(op *history.Op, began time.Duration) {
 	switch {
-	case !s.broken:
-		s.before.Add(op.F, op.Node, op.Type)
-	case began >= s.changed:
-		s.now.Add(op.F, op.Node, op.Type)
+	case !s.faultSeen:
+		s.baseline.Add(op.F, op.Node, op.Type)
+	case began >= s.lastFaultChange:
+		s.sinceFault.Add(op.F, op.Node, op.Type)
 	}
 }
 
-// works reports whether the cluster does again what it did before the first fault. If that was
-// nothing, it works once it does something.
+// works reports whether every function of the baseline has succeeded again, on any node. While the
+// baseline is still being measured, it reports whether any operation has succeeded.
 func (in *interpreter) works() bool {
-	if !in.served.broken {
-		return !in.served.before.IsEmpty()
+	if !in.service.faultSeen {
+		return !in.service.baseline.IsEmpty()
 	}
-	return in.served.now.Includes(&in.served.before, nil)
+	return in.service.sinceFault.Includes(&in.service.baseline, nil)
 }
 
-// worksEverywhere reports whether each survivor does, too, as far as each node did.
-func (in *interpreter) worksEverywhere() bool {
-	return in.served.now.Includes(&in.served.before, in.survivors())
+// worksOnEveryNode is like [interpreter.works], but a function that succeeded on every node in the
+// baseline must have succeeded again on every surviving node.
+func (in *interpreter) worksOnEveryNode() bool {
+	return in.service.sinceFault.Includes(&in.service.baseline, in.survivors())
 }
 
 func (in *interpreter) memberNames() (names []string) {
@@ -57,13 +61,13 @@ func (in *interpreter) memberNames() (names []string) {
 	return names
 }
 
-// again lets clients work on once all faults are healed, until everything works that worked before
-// the first one, or for long enough to show that it does not.
-func (r *run) again(ctx context.Context, in *interpreter) error {
+// awaitRecovery lets clients go on after all faults are healed, until the cluster is back at its
+// baseline on every node, or for long enough to show that the cluster does not recover.
+func (r *run) awaitRecovery(ctx context.Context, in *interpreter) error {
 	if in.nemesis == nil {
 		return nil
 	}
 	end := r.now() + r.retryLimit()
-	enough := func() bool { return in.worksEverywhere() || in.nobodyLeft() || r.now() >= end }
+	enough := func() bool { return in.worksOnEveryNode() || in.tooManyCrashed() || r.now() >= end }
 	return in.run(ctx, generator.Unless(enough, r.Operations), true)
 }

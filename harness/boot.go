@@ -16,8 +16,8 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 	ctx, cancel := context.WithTimeout(ctx, r.BootLimit)
 	defer cancel()
 	var failed error
-	own := ownTroubles{run: r, began: r.now(), told: map[string]bool{}}
-	late := r.now() + bootPatience
+	own := bootErrorWatch{run: r, began: r.now(), logged: map[string]bool{}}
+	late := r.now() + bootWarningAfter
 	all, ok := w.await(ctx, func(all map[sut.NodeID]sut.Status) bool {
 		select {
 		case e, open := <-r.cluster.Exits():
@@ -27,28 +27,28 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 			}
 		default:
 		}
-		if err := own.judge(w.silent()); err != nil && failed == nil {
+		if err := own.check(w.statusErrors()); err != nil && failed == nil {
 			failed = err
 			cancel()
 		}
-		agree, _ := settled(all, len(w.members()), r.leaderless())
+		agree, _ := agreement(all, len(w.members()), r.leaderless())
 		if !agree && r.now() > late {
 			late = history.Never
-			why := r.notReady(all, w.silent(), bootPatience)
+			why := r.notReady(all, w.statusErrors(), bootWarningAfter)
 			r.Log.Warn("the nodes do not serve yet", "reason", why.Text, "limit", r.BootLimit)
 		}
 		return agree
 	})
 	lost := lostHelper(ctx)
 	switch {
-	case lost != nil: // its node may have exited with it
+	case lost != nil: // the helper may have taken its node down with it
 		return lost
 	case failed != nil:
 		return failed
 	case ok:
 		return nil
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return r.notReady(all, w.silent(), r.BootLimit)
+		return r.notReady(all, w.statusErrors(), r.BootLimit)
 	}
 	return context.Cause(ctx)
 }
@@ -80,26 +80,25 @@ func (r *run) diedAtBoot(e cluster.Exit) error {
 	if e.OOM {
 		why += " (out of memory)"
 	}
-	return &BootError{Node: e.Node, Text: why, Tail: r.tail(e.Node), Ended: true}
+	return &BootError{Node: e.Node, Text: why, Tail: r.logExcerpt(e.Node), Ended: true}
 }
 
-// notReady returns an error that names a node that was not ready within limit, and why it did not
-// answer.
+// notReady returns an error that names a node that was not ready within limit, and the reason.
 func (r *run) notReady(
-	all map[sut.NodeID]sut.Status, mute map[sut.NodeID]error, limit time.Duration,
+	all map[sut.NodeID]sut.Status, errs map[sut.NodeID]error, limit time.Duration,
 ) *BootError {
 	for _, n := range r.cluster.Nodes() {
 		st, answered := all[n.ID]
 		switch {
 		case !answered:
 			return &BootError{
-				Node: n.ID, Tail: r.tail(n.ID),
+				Node: n.ID, Tail: r.logExcerpt(n.ID),
 				Text: fmt.Sprintf("node %s did not answer within %v: %v", n.ID, limit,
-					mute[n.ID]),
+					errs[n.ID]),
 			}
 		case st.Leader == "" && !r.leaderless():
 			return &BootError{
-				Node: n.ID, Tail: r.tail(n.ID),
+				Node: n.ID, Tail: r.logExcerpt(n.ID),
 				Text: fmt.Sprintf("node %s knew no leader after %v", n.ID, limit),
 			}
 		}

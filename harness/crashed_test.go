@@ -24,7 +24,7 @@ func TestWorkEndsWhenAllNodesHaveCrashed(t *testing.T) {
 		{"exit", "n1", exit(false), true},
 	} {
 		op := observation(0, o.f, o.node, o.value)
-		if in.noteCrash(&op); in.nobodyLeft() != o.want {
+		if in.noteCrash(&op); in.tooManyCrashed() != o.want {
 			t.Errorf("after observation %d, %s of %s: nobodyLeft() = %v", i, o.f, o.node, !o.want)
 		}
 	}
@@ -33,13 +33,13 @@ func TestWorkEndsWhenAllNodesHaveCrashed(t *testing.T) {
 func TestARunEndsWhenNoMajorityIsLeftAfterTheHeal(t *testing.T) {
 	in := &interpreter{crashed: map[string]bool{"n1": true, "n2": true}}
 	in.counts.Nodes = []sut.Node{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}
-	if in.nobodyLeft() {
+	if in.tooManyCrashed() {
 		t.Error("the work ended although a fault may start the nodes again")
 	}
-	if in.healed = true; !in.nobodyLeft() {
+	if in.healed = true; !in.tooManyCrashed() {
 		t.Error("the run waits for a cluster of which only one node of three is left")
 	}
-	if delete(in.crashed, "n1"); in.nobodyLeft() {
+	if delete(in.crashed, "n1"); in.tooManyCrashed() {
 		t.Error("the run ended although a majority is left")
 	}
 }

@@ -17,22 +17,23 @@ func (r *run) onlyLeader() bool {
 	return ok && s.Serves() == "leader"
 }
 
-// retryLimit returns for how long final operations are retried. That is longer than recovery may
-// take, so that a cluster that never serves is judged as such and not as undecided.
+// retryLimit returns for how long final operations are retried. The limit is longer than recovery
+// may take, so that a cluster that never serves is judged as unavailable and not as undecided.
 func (r *run) retryLimit() time.Duration { return r.RecoverLimit * 3 / 2 }
 
-// patience returns how long the end of a run waits for the cluster: up to limit, but only shortly
-// if clients had no success since all faults were healed. That is proof enough.
-func (in *interpreter) patience(limit time.Duration) time.Duration {
-	if in.healed && in.served.now.IsEmpty() {
-		return quietLimit
+// finalWaitLimit returns how long the end of a run waits for the cluster. That is limit, unless no
+// operation has succeeded since all faults were healed: the history already proves that outage, so
+// a short wait is enough.
+func (in *interpreter) finalWaitLimit(limit time.Duration) time.Duration {
+	if in.healed && in.service.sinceFault.IsEmpty() {
+		return quiescenceLimit
 	}
 	return limit
 }
 
 // finalReads returns a generator that carries out reads on every member that serves.
 func (r *run) finalReads(in *interpreter, reads []history.Op) generator.Generator {
-	end := r.now() + in.patience(r.retryLimit())
+	end := r.now() + in.finalWaitLimit(r.retryLimit())
 	if r.onlyLeader() {
 		return &toLeader{Generator: generator.EachUntilOk(reads, end, retryPause), in: in}
 	}
@@ -45,7 +46,8 @@ func (r *run) finalReads(in *interpreter, reads []history.Op) generator.Generato
 	return generator.EachUntilOk(ops, end, retryPause)
 }
 
-// toLeader sends operations to the leader, or to each node in turn while that does not succeed.
+// toLeader sends operations to the leader. While no leader is known or operations fail, it tries
+// each node in turn.
 type toLeader struct {
 	generator.Generator
 	in     *interpreter
@@ -57,7 +59,7 @@ type toLeader struct {
 func (l *toLeader) Next(now time.Duration, worker int) (history.Op, generator.State) {
 	op, state := l.Generator.Next(now, worker)
 	if state == generator.Ready {
-		leader, _ := l.in.seen()
+		leader, _ := l.in.latestLeader()
 		if leader == "" || l.failed {
 			leader = l.in.counts.Nodes[l.turn%len(l.in.counts.Nodes)].ID
 			l.turn++
@@ -70,27 +72,28 @@ func (l *toLeader) Next(now time.Duration, worker int) (history.Op, generator.St
 // Update implements [generator.Generator].
 func (l *toLeader) Update(done history.Op) {
 	l.failed = done.Type != history.Ok
-	done.Node = "" // as the generator offered it
+	done.Node = "" // the generator offered the operation without a node
 	l.Generator.Update(done)
 }
 
-// finalStatus records the status of every node once all have applied the same entries, or when
-// quietLimit is over. Then it stops the watcher, and records what that has seen until then.
+// finalStatus waits for quiescence, when all nodes have applied the same entries, or for its time
+// limit, and records the status of every node. Then it stops the watcher and records the watcher's
+// remaining observations.
 func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) error {
-	limit := in.patience(max(quietLimit, r.RecoverLimit))
+	limit := in.finalWaitLimit(max(quiescenceLimit, r.RecoverLimit))
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	calm := 0 // quiescent answers in a row: some nodes only have a digest when idle
+	quiescentRounds := 0 // quiescent rounds in a row; some nodes report a digest only when idle
 	var failed error
 	all, quiescent := w.await(limited, func(all map[sut.NodeID]sut.Status) bool {
 		if failed = in.takeObserved(); failed != nil {
 			return true
 		}
-		calm++
-		if _, quiescent := settled(all, len(in.survivors()), r.leaderless()); !quiescent {
-			calm = 0
+		quiescentRounds++
+		if _, quiescent := agreement(all, len(in.survivors()), r.leaderless()); !quiescent {
+			quiescentRounds = 0
 		}
-		return calm == 2
+		return quiescentRounds == 2
 	})
 	if failed != nil {
 		return failed
@@ -124,8 +127,8 @@ func (in *interpreter) takeObserved() error {
 	return nil
 }
 
-// finalMembers records the voters that each member names, once these are the members or when limit
-// is over. It records nothing for a node that does not answer.
+// finalMembers records the list of voters that each member reports. It waits up to limit for each
+// list to match the actual members, and records nothing for a node that does not answer.
 func finalMembers(ctx context.Context, in *interpreter, limit time.Duration) error {
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -137,7 +140,7 @@ func finalMembers(ctx context.Context, in *interpreter, limit time.Duration) err
 			have, err = voters(ctx, in.clients, node)
 			return err != nil || slices.Equal(have, want)
 		})
-		if err != nil || ctx.Err() != nil { // after an interrupt it has not had its time
+		if err != nil || ctx.Err() != nil { // an interrupt has cut the wait short
 			continue
 		}
 		value := map[string][]string{"members": have}
@@ -150,7 +153,7 @@ func finalMembers(ctx context.Context, in *interpreter, limit time.Duration) err
 
 // voters asks a node for the voting members, and returns them in sorted order.
 func voters(ctx context.Context, clients Clients, node string) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	ids, err := clients.Members(ctx, sut.NodeID(node))
 	var names []string

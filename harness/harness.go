@@ -6,6 +6,9 @@
 // faults are healed, and the harness waits for the cluster to recover. It then reads every key on
 // every node, and asks the nodes for the digests of their states. Everything is written to the
 // history as it happens. Checkers need nothing but that history; they are not part of this package.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package harness
 
 import (
@@ -29,7 +32,7 @@ type Clients interface {
 	// Status asks a node for its status.
 	Status(ctx context.Context, id sut.NodeID) (sut.Status, error)
 	// Members, SetMembers and Transfer read and change the members of the cluster; see
-	// [sut.Membership]. A system without them returns [errors.ErrUnsupported].
+	// [sut.Membership]. A system without membership changes returns [errors.ErrUnsupported].
 	Members(ctx context.Context, via sut.NodeID) ([]sut.NodeID, error)
 	SetMembers(ctx context.Context, via sut.NodeID, want []sut.NodeID) error
 	Transfer(ctx context.Context, via, to sut.NodeID) error
@@ -58,8 +61,8 @@ type Recorder interface {
 	Flush() error
 }
 
-// Test describes a run. The caller still owns what it passes in, except where a field says
-// otherwise.
+// Test describes a run. The caller still owns the values that it passes in, except where a field
+// says otherwise.
 type Test struct {
 	Runtime cluster.Runtime
 	Spec    cluster.Spec
@@ -72,11 +75,11 @@ type Test struct {
 	// Begin opens the recorder once the nodes are known. The caller closes it after Run.
 	Begin func(nodes []sut.Node) (Recorder, error)
 
-	// Operations are those of the clients. They do not end before the time limit.
+	// Operations generates the operations of the clients. It must not end before the time limit.
 	Operations generator.Generator
 	// Unpaced has no effect.
 	//
-	// Deprecated: clients go on with Operations until everything works again.
+	// Deprecated: clients go on with Operations until the cluster has recovered.
 	Unpaced generator.Generator
 	// Final returns the reads for every node once all faults are healed.
 	Final func() []history.Op
@@ -86,25 +89,27 @@ type Test struct {
 	// Concurrency is how many clients work at once.
 	TimeLimit, Overtime time.Duration
 	Concurrency         int
-	// FinalConcurrency is how many clients work once all faults are healed, if that is more.
+	// FinalConcurrency is how many clients work once all faults are healed. It has no effect unless it
+	// is larger than Concurrency.
 	FinalConcurrency int
 	// Roaming says which clients may change their node.
 	Roaming Roaming
 	// Readers configures additional clients that only read.
 	Readers Readers
-	// BootLimit bounds the time until every node knows a leader. RecoverLimit bounds the same after
-	// the last heal, and the time for the final reads.
+	// BootLimit bounds the time until every node knows a leader. RecoverLimit is how long the cluster
+	// may take to recover after the last heal; the limits of the final reads and the final status
+	// follow from it.
 	BootLimit, RecoverLimit time.Duration
 
-	// Usage receives a line of JSON about once a second for each node, with what it uses of the
-	// machine. It may be nil.
+	// Usage receives a line of JSON about once a second for each node, with the node's resource usage.
+	// Usage may be nil.
 	Usage io.Writer
 	// Progress is called several times a second. It must not block, and may be nil.
 	Progress func(Progress)
 	Log      *slog.Logger
 }
 
-// Site is what a nemesis works on.
+// Site is the running cluster as a nemesis sees it.
 type Site struct {
 	Cluster cluster.Cluster
 	Clients Clients
@@ -112,8 +117,9 @@ type Site struct {
 	Note func(f string, node sut.NodeID, value any)
 	// Start is when clients start, on the clock of the run.
 	Start time.Duration
-	// Works reports whether the cluster does everything that it did before the first fault, since the
-	// last one came or went. Recovered reports whether each node does. [Nemesis.Next] may call them.
+	// Works reports whether every function that succeeded before the first fault has succeeded again
+	// since a fault was last injected or healed. Recovered reports whether that holds on each node
+	// too. [Nemesis.Next] may call both.
 	Works, Recovered func() bool
 }
 
@@ -134,12 +140,13 @@ type Progress struct {
 type Outcome struct {
 	// Interrupted reports that ctx ended the run early.
 	Interrupted bool
-	// TornDown receives one value: nil once the cluster is removed, or why it cannot be.
+	// TornDown receives one value: nil once the cluster is removed, or the error that prevented its
+	// removal.
 	TornDown <-chan error
 }
 
-// Roaming says which clients go on to another node (the leader, if their node names it) when an
-// operation does not succeed. The others never leave their node.
+// Roaming says which clients switch to another node when an operation does not succeed. They switch
+// to the leader if their node names it. The other clients never leave their node.
 type Roaming string
 
 // Which clients roam. The zero value means half.

@@ -12,8 +12,8 @@ import (
 )
 
 // HelperError reports that one of raftcheck's own processes ended during a run: the client driver,
-// or the agent beside a node, which may have taken the node with it. It says nothing about the
-// system.
+// or the agent beside a node, which may have taken the node with it. The error says nothing about
+// the system.
 type HelperError struct {
 	// Helper is "client driver" or "agent"; Node is the agent's node.
 	Helper string
@@ -45,10 +45,10 @@ type exiter interface {
 	Err() error
 }
 
-// watchHelpers cancels the run with a [HelperError] when one of the processes that it needs exits.
-// The function that it returns ends the watch and waits for its goroutines.
+// watchHelpers cancels the run with a [HelperError] when the client driver or an agent exits. The
+// function that it returns ends the watch and waits for its goroutines.
 func (r *run) watchHelpers(
-	ctx context.Context, clients Clients, lose context.CancelCauseFunc,
+	ctx context.Context, clients Clients, abort context.CancelCauseFunc,
 ) func() {
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var all sync.WaitGroup
@@ -57,7 +57,7 @@ func (r *run) watchHelpers(
 			select {
 			case <-gone:
 				e.Err = why()
-				lose(e)
+				abort(e)
 			case <-ctx.Done():
 			}
 		})
@@ -80,14 +80,14 @@ func (r *run) watchHelpers(
 	}
 }
 
-// lostHelper returns the helper whose end cancelled the run, or nil.
+// lostHelper returns the error of the helper process whose exit cancelled the run, or nil.
 func lostHelper(ctx context.Context) *HelperError {
 	e, _ := errors.AsType[*HelperError](context.Cause(ctx))
 	return e
 }
 
-// recordHelperLoss writes to the history that a helper has ended: what was observed of its node, or
-// of all nodes, from then on proves nothing.
+// recordHelperLoss writes to the history that a helper process has exited. From then on,
+// observations of its node, or of all nodes for the client driver, prove nothing.
 func (in *interpreter) recordHelperLoss(e *HelperError) error {
 	return in.observe(history.HelperLost, string(e.Node), struct {
 		Helper string `json:"helper"`

@@ -35,38 +35,40 @@ type interpreter struct {
 	progress func(Progress)
 
 	workers      []*worker
-	free         idle
+	free         workerQueue
 	finalWorkers []int // workers that start when all faults are healed
 	busy         int   // how many workers have an operation
 	readers      readers
 	next         history.Process
-	ended        chan ended
+	ended        chan workerResult
 	startWorker  func(i int) // nil until the workers run
 
-	served      served
-	calm        calm
+	service     serviceTracker
+	readOnly    readOnlyPeriod
 	nemesis     Nemesis // nil for none
 	nemesisMax  int     // how many faults may run at once
 	nemesisBusy int     // how many run now
 	nemesisDone chan faultResult
 	faultsOver  bool // the nemesis has nothing left to do
-	healed      bool // all faults are healed, and none follows
+	healed      bool // all faults are healed, and no fault follows
 
-	crashed        map[string]bool // nodes that exited by themselves and have not answered since
-	named          func([]sut.NodeID) []sut.Node
-	onMembers      func([]sut.Node) // called when the members change
-	observed       <-chan history.Op
-	seen           func() (leader sut.NodeID, term uint64)
-	counts         Progress
-	ownErrorsSince time.Duration // start of a time with errors of our own and no success; 0 for none
-	giveUp         func(error)   // ends the run; may be nil
+	crashed      map[string]bool // nodes that exited by themselves and have not answered since
+	named        func([]sut.NodeID) []sut.Node
+	onMembers    func([]sut.Node) // called when the members change
+	observed     <-chan history.Op
+	latestLeader func() (leader sut.NodeID, term uint64)
+	counts       Progress
+	// ownErrorsSince is when raftcheck's own errors began, if no operation has succeeded since;
+	// otherwise it is 0.
+	ownErrorsSince time.Duration
+	abort          func(error) // ends the run; may be nil
 	flushed        time.Duration
 	followed       time.Duration // when the members were last checked
 	reported       time.Duration
 }
 
-// ended reports that a worker's operation is over.
-type ended struct {
+// workerResult is the result of a worker's operation.
+type workerResult struct {
 	worker int
 	driver.Done
 }
@@ -79,15 +81,17 @@ type faultResult struct {
 
 // worker carries out one operation at a time, for one process after the other. Half of the workers
 // stay with their node, unless the test says otherwise, so that every node always gets requests;
-// the others follow the leader.
+// the other workers follow the leader.
 type worker struct {
 	queue   chan history.Op // room for one
 	process history.Process
-	began   time.Duration // its latest operation
+	began   time.Duration // when its latest operation began
 	reads   bool          // it only reads
-	seat    int           // its number among the workers of its kind, which share the nodes
-	at      int           // index of its current node
-	roams   bool
+	// seat is the worker's number among the pinned, the roaming or the read-only workers. It spreads
+	// the workers of each kind over the nodes.
+	seat  int
+	at    int // index of its current node
+	roams bool
 }
 
 func newInterpreter(
@@ -96,15 +100,15 @@ func newInterpreter(
 	all := max(t.Concurrency, t.FinalConcurrency)
 	in := &interpreter{
 		log: t.Log, rec: rec, now: now, clients: clients, progress: t.Progress,
-		free:        idle{all: t.Concurrency},
+		free:        workerQueue{all: t.Concurrency},
 		crashed:     map[string]bool{},
-		ended:       make(chan ended, all+len(nodes)),
+		ended:       make(chan workerResult, all+len(nodes)),
 		nemesisMax:  max(t.FaultsAtOnce, 1),
 		nemesisDone: make(chan faultResult, max(t.FaultsAtOnce, 1)),
-		calm:        calm{limit: t.RecoverLimit * 5 / 4},
+		readOnly:    readOnlyPeriod{limit: t.RecoverLimit * 5 / 4},
 	}
 	in.counts.Nodes = nodes
-	seats := map[bool]int{} // by whether they roam
+	seats := map[bool]int{} // the next seat of roaming and of pinned workers
 	for i := range all {
 		roams := t.Roaming.roams(i, len(nodes))
 		in.addWorker(&worker{seat: seats[roams], roams: roams})
@@ -148,7 +152,7 @@ func (in *interpreter) start(ctx context.Context) (stop func()) {
 		queue := in.workers[i].queue
 		running.Go(func() {
 			for op := range queue {
-				in.ended <- ended{i, in.clients.Do(ctx, op)}
+				in.ended <- workerResult{i, in.clients.Do(ctx, op)}
 			}
 		})
 	}
@@ -163,9 +167,9 @@ func (in *interpreter) start(ctx context.Context) (stop func()) {
 	}
 }
 
-// run carries out operations from gen until gen or ctx is done, and with faults also the steps of
-// the nemesis. It returns when nothing is pending. An error comes from the recorder: a run whose
-// history cannot be written must not go on.
+// run carries out operations from gen until gen or ctx is done, and also the steps of the nemesis
+// if faults is true. It returns when nothing is pending. An error comes from the recorder: a run
+// whose history cannot be written must not go on.
 func (in *interpreter) run(ctx context.Context, gen generator.Generator, faults bool) error {
 	err := in.loop(ctx, gen, faults)
 	if err != nil {
@@ -200,7 +204,7 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, faults
 			genDone, in.faultsOver = true, true
 		}
 		wake := in.now() + time.Second
-		if !genDone && !in.isCalm(in.now()) {
+		if !genDone && !in.isReadOnly(in.now()) {
 			state, at, err := in.offer(gen)
 			if err != nil {
 				return err
@@ -209,7 +213,7 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, faults
 				continue
 			}
 			genDone = state == generator.Done
-			in.faultsOver = in.faultsOver || genDone // no client is left to notice them
+			in.faultsOver = in.faultsOver || genDone // no client is left to notice a fault
 			wake = min(wake, at)
 		}
 		if !genDone && faults { // the final phase reads everything anyway
@@ -287,8 +291,8 @@ func (in *interpreter) takeAll(gen generator.Generator) error {
 	}
 }
 
-// tick reports progress, and flushes the history every second, so that a killed harness leaves one
-// behind.
+// tick reports progress, and flushes the history every second, so that a killed harness leaves a
+// history behind.
 func (in *interpreter) tick() error {
 	now := in.now()
 	if in.nemesis != nil && now-in.followed >= 50*time.Millisecond {
@@ -298,7 +302,7 @@ func (in *interpreter) tick() error {
 	if in.progress != nil && now-in.reported >= 250*time.Millisecond {
 		in.reported = now
 		in.counts.At = now
-		in.counts.Leader, in.counts.Term = in.seen()
+		in.counts.Leader, in.counts.Term = in.latestLeader()
 		in.progress(in.counts)
 	}
 	if now-in.flushed < time.Second {
@@ -347,7 +351,7 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 	return nil
 }
 
-// release puts a worker back into the queue of free ones.
+// release puts a worker back into the queue of free workers.
 func (in *interpreter) release(i int, refused bool) {
 	in.busy--
 	if in.workers[i].reads {
@@ -357,11 +361,11 @@ func (in *interpreter) release(i int, refused bool) {
 	in.free.add(i, refused)
 }
 
-// completed records how an operation ended. After an indeterminate one the worker goes on as a new
-// process.
-func (in *interpreter) completed(e ended, gen generator.Generator) error {
+// completed records how an operation ended. After an indeterminate operation the worker goes on as
+// a new process.
+func (in *interpreter) completed(e workerResult, gen generator.Generator) error {
 	w := in.workers[e.worker]
-	in.release(e.worker, e.Leader != "" && !w.roams) // one that roams goes to the leader instead
+	in.release(e.worker, e.Leader != "" && !w.roams) // a roaming worker goes to the leader instead
 	if !w.reads {
 		gen.Update(e.Op)
 	}
@@ -369,7 +373,7 @@ func (in *interpreter) completed(e ended, gen generator.Generator) error {
 		w.process = in.next
 		in.next++
 	}
-	in.served.add(&e.Op, w.began)
+	in.service.add(&e.Op, w.began)
 	in.move(w, e.Done)
 	in.watchOwnErrors(&e.Op)
 	switch e.Op.Type {
@@ -417,9 +421,9 @@ func (in *interpreter) startFault(ctx context.Context) (generator.State, time.Du
 		return state, 0, err
 	}
 	in.nemesisBusy++
-	in.served.change(now)
+	in.service.noteFaultChange(now)
 	in.counts.Broken = in.nemesis.Active()
-	in.calm.faultBegins(&op)
+	in.readOnly.faultBegins(&op)
 	go func() {
 		done := in.callNemesis(func() history.Op { return in.nemesis.Do(ctx, op) })
 		done.op.Process, done.op.Type, done.op.Time = history.Nemesis, history.Info, in.now()
@@ -443,14 +447,14 @@ func (in *interpreter) recordFault(s faultResult) error {
 		return s.err
 	}
 	in.nemesis.Update(s.op)
-	in.served.change(s.op.Time)
-	in.calm.faultEnds(s.op.Time)
+	in.service.noteFaultChange(s.op.Time)
+	in.readOnly.faultEnds(s.op.Time)
 	in.counts.Broken = in.nemesis.Active()
 	return in.record(s.op)
 }
 
-// follow spreads the clients over the current members. Those that roam keep their node, unless it
-// has left.
+// follow spreads the clients over the current members. A roaming client keeps its node, unless that
+// node has left.
 func (in *interpreter) follow(members []sut.NodeID) {
 	if len(members) == 0 {
 		return
@@ -489,7 +493,8 @@ func (in *interpreter) healAndRecord(heal func() history.Op) (history.Op, error)
 	}
 }
 
-// noteCrash takes note of what an observation says of a node that exited by itself.
+// noteCrash updates in.crashed from an observation: an exit that raftcheck did not ask for marks
+// the node as crashed, and a status clears the mark.
 func (in *interpreter) noteCrash(op *history.Op) {
 	switch op.F {
 	case "status":
@@ -500,15 +505,15 @@ func (in *interpreter) noteCrash(op *history.Op) {
 	}
 }
 
-// survivors returns the members that have not exited by themselves. Nothing starts the others after
-// the heal, so the end of a run does not wait for them.
+// survivors returns the members that have not crashed. Nothing restarts a crashed node after the
+// final heal, so the end of a run does not wait for it.
 func (in *interpreter) survivors() []string {
 	return slices.DeleteFunc(in.memberNames(), func(n string) bool { return in.crashed[n] })
 }
 
-// nobodyLeft reports whether all nodes have exited by themselves, or, after the heal, so many that
-// no majority is left. There is nothing left to test.
-func (in *interpreter) nobodyLeft() bool {
+// tooManyCrashed reports whether all nodes have crashed, or, after the final heal, so many that no
+// majority is left. Then there is nothing left to test.
+func (in *interpreter) tooManyCrashed() bool {
 	left := len(in.survivors())
 	return left == 0 || in.healed && left <= len(in.counts.Nodes)/2
 }

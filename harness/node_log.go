@@ -18,28 +18,28 @@ import (
 )
 
 const (
-	// firstLines and lastLines are how much of a node's log an error shows. A wrong flag is reported
-	// before pages of usage, a crash at the end.
+	// firstLines and lastLines are how many lines of a node's log an error shows. Both ends matter: a
+	// node reports a wrong flag before pages of usage text, and a crash at the end.
 	firstLines, lastLines = 5, 10
-	// mostOfLine is how much of each line is shown, in bytes.
-	mostOfLine = 300
-	// readOfLog is how much of each end of a log is read, in bytes.
-	readOfLog = 1 << 16
+	// maxLineBytes is how much of each line is shown, in bytes.
+	maxLineBytes = 300
+	// logEndBytes is how much of each end of a log is read, in bytes.
+	logEndBytes = 1 << 16
 )
 
-// lastWords returns the last lines of a node's log, as far as it has been written.
-func (r *run) lastWords(id sut.NodeID) []string {
-	_, last := r.ends(id)
-	return lastOf(last)
+// lastLogLines returns the last lines of a node's log, as far as it has been written.
+func (r *run) lastLogLines(id sut.NodeID) []string {
+	_, last := r.logEnds(id)
+	return lastLinesOf(last)
 }
 
 // firstFrames is how many lines of a stack trace are shown.
 const firstFrames = 2
 
-// lastOf returns the last lines of a log, without empty ones. It shortens stack traces, so that the
-// reason for a crash is among these lines. A frame is an indented line, or as in Go a line with one
-// indented line after it.
-func lastOf(lines []string) (last []string) {
+// lastLinesOf returns the last lines of a log, without empty lines. It shortens stack traces, so
+// that the reason for a crash is among these lines. A frame is an indented line, or, as Go prints
+// it, a line followed by exactly one indented line.
+func lastLinesOf(lines []string) (last []string) {
 	indented := func(i int) bool {
 		return i < len(lines) && (strings.HasPrefix(lines[i], "\t") || strings.HasPrefix(lines[i], "  "))
 	}
@@ -58,12 +58,12 @@ func lastOf(lines []string) (last []string) {
 	return last[max(0, len(last)-lastLines):]
 }
 
-// tail returns the beginning and the end of a node's log, for an error message.
-func (r *run) tail(id sut.NodeID) string {
-	first, lines := r.ends(id)
+// logExcerpt returns the beginning and the end of a node's log, for an error message.
+func (r *run) logExcerpt(id sut.NodeID) string {
+	first, lines := r.logEnds(id)
 	if len(lines) > firstLines+lastLines {
 		lines = slices.Concat(first[:min(firstLines, len(first))], []string{"…"},
-			lastOf(lines[firstLines:]))
+			lastLinesOf(lines[firstLines:]))
 	}
 	if len(lines) == 0 {
 		return ""
@@ -71,18 +71,18 @@ func (r *run) tail(id sut.NodeID) string {
 	return "  " + strings.Join(lines, "\n  ")
 }
 
-// ends returns the first and the last lines of a node's log. In a short log they overlap.
-func (r *run) ends(id sut.NodeID) (first, last []string) {
+// logEnds returns the first and the last lines of a node's log. In a short log they overlap.
+func (r *run) logEnds(id sut.NodeID) (first, last []string) {
 	f, err := os.Open(filepath.Join(r.Spec.LogDir, string(id)+".log"))
 	if err != nil {
 		return nil, nil
 	}
 	defer f.Close()
-	buf := make([]byte, readOfLog)
+	buf := make([]byte, logEndBytes)
 	n, _ := f.ReadAt(buf, 0) // an unreadable log is shown as empty
 	first = linesOf(buf[:n])
-	if info, err := f.Stat(); err == nil && info.Size() > readOfLog {
-		n, err = f.ReadAt(buf, info.Size()-readOfLog)
+	if info, err := f.Stat(); err == nil && info.Size() > logEndBytes {
+		n, err = f.ReadAt(buf, info.Size()-logEndBytes)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return first, first
 		}
@@ -107,8 +107,8 @@ func linesOf(raw []byte) []string {
 // printable escapes control characters and invalid text of another program's output, so that a
 // terminal can show it.
 func printable(line string) string {
-	if len(line) > mostOfLine {
-		line = strings.ToValidUTF8(line[:mostOfLine], "") + "…"
+	if len(line) > maxLineBytes {
+		line = strings.ToValidUTF8(line[:maxLineBytes], "") + "…"
 	}
 	var b strings.Builder
 	for _, c := range line {
@@ -122,18 +122,18 @@ func printable(line string) string {
 }
 
 const (
-	// calmLog is how long a log has to stay unchanged to count as complete, and lateLog how long to
-	// wait for that: the last output of a process may arrive after the news of its exit.
-	calmLog, lateLog = 50 * time.Millisecond, time.Second
+	// logStableFor is how long a log has to stay unchanged to count as complete, and logWaitLimit
+	// bounds the wait for that. The last output of a process may arrive after its exit was reported.
+	logStableFor, logWaitLimit = 50 * time.Millisecond, time.Second
 )
 
-// noteLastWords records what a node wrote before it exited, once its log is complete. It
-// waits for that even if ctx ends, since the exit of a node is often what ends the run.
-func (w *watcher) noteLastWords(ctx context.Context, id sut.NodeID) {
-	before := w.words(id)
-	for waited := time.Duration(0); waited < lateLog; waited += calmLog {
-		time.Sleep(calmLog)
-		now := w.words(id)
+// recordLastLogLines records the last lines that a node logged before it exited, once its log is
+// complete. It waits even if ctx ends, since the exit of a node is often what ends the run.
+func (w *watcher) recordLastLogLines(ctx context.Context, id sut.NodeID) {
+	before := w.lastLogLines(id)
+	for waited := time.Duration(0); waited < logWaitLimit; waited += logStableFor {
+		time.Sleep(logStableFor)
+		now := w.lastLogLines(id)
 		if len(now) > 0 && strings.Join(now, "\n") == strings.Join(before, "\n") {
 			break
 		}

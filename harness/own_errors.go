@@ -11,7 +11,7 @@ import (
 )
 
 // OwnError reports that raftcheck itself, or the client program that it was given, could not work.
-// It says nothing about the system.
+// The error says nothing about the system.
 type OwnError struct{ Text string }
 
 func (e *OwnError) Error() string { return e.Text }
@@ -22,23 +22,25 @@ func (e *OwnError) Hint() string {
 		"open enough files (ulimit -n) and has enough memory"
 }
 
-// ownTroubles finds nodes that do not answer during boot because of an error of our own.
-type ownTroubles struct {
-	run   *run
-	began time.Duration
-	told  map[string]bool
+// bootErrorWatch finds nodes that cannot be asked for their status during boot because of an error
+// of raftcheck itself or of a client program.
+type bootErrorWatch struct {
+	run    *run
+	began  time.Duration
+	logged map[string]bool
 }
 
-// judge logs each new error once. It returns an error if the trouble is permanent or lasts for more
-// than a third of the boot limit; before that a client program may only be waiting for its node.
-func (o *ownTroubles) judge(silent map[sut.NodeID]error) error {
-	for _, id := range slices.Sorted(maps.Keys(silent)) {
-		err := silent[id]
+// check examines why nodes did not answer, and logs each new error of our own once. It returns an
+// error if the cause is permanent or a third of the boot limit has passed; before that, a client
+// program may only be waiting for its node.
+func (o *bootErrorWatch) check(statusErrs map[sut.NodeID]error) error {
+	for _, id := range slices.Sorted(maps.Keys(statusErrs)) {
+		err := statusErrs[id]
 		if !sut.IsOwn(err) {
 			continue
 		}
-		if text := err.Error(); !o.told[text] {
-			o.told[text] = true
+		if text := err.Error(); !o.logged[text] {
+			o.logged[text] = true
 			o.run.Log.Warn("raftcheck cannot ask a node", "node", id, "error", err)
 		}
 		after := o.run.now() - o.began
@@ -49,11 +51,12 @@ func (o *ownTroubles) judge(silent map[sut.NodeID]error) error {
 	return nil
 }
 
-// ownPatience is how long a run goes on while only our own errors keep operations from succeeding.
-const ownPatience = 5 * time.Second
+// ownErrorLimit is how long a run goes on while only our own errors keep operations from
+// succeeding.
+const ownErrorLimit = 5 * time.Second
 
-// watchOwnErrors gives up the run when no operation has succeeded for ownPatience because of errors
-// of our own.
+// watchOwnErrors gives up the run when no operation has succeeded for ownErrorLimit because of
+// errors of our own.
 func (in *interpreter) watchOwnErrors(op *history.Op) {
 	switch {
 	case op.Type == history.Ok:
@@ -61,8 +64,8 @@ func (in *interpreter) watchOwnErrors(op *history.Op) {
 	case !op.IsOwnTrouble():
 	case in.ownErrorsSince == 0:
 		in.ownErrorsSince = op.Time
-	case op.Time-in.ownErrorsSince >= ownPatience && in.giveUp != nil:
-		in.giveUp(&OwnError{fmt.Sprintf("for %v no operation succeeded, because of %s",
+	case op.Time-in.ownErrorsSince >= ownErrorLimit && in.abort != nil:
+		in.abort(&OwnError{fmt.Sprintf("for %v no operation succeeded, because of %s",
 			(op.Time - in.ownErrorsSince).Round(time.Second), op.Error)})
 	}
 }

@@ -7,46 +7,50 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// calm is a time around a heal in which only the readers work. Some nodes that were away catch up
-// only when somebody writes, which other clients would do at once.
-type calm struct {
-	limit time.Duration // after the heal
+// readOnlyPeriod is a period around a heal in which only the read-only clients work. It reveals a
+// node that catches up only when a client writes; with the usual clients, a write would come at
+// once.
+type readOnlyPeriod struct {
+	limit time.Duration // the longest duration of the period after the heal
 	heals int
-	until time.Duration // 0 if there is none
+	until time.Duration // the end of the period; 0 outside of a period
 }
 
-// calmHeals: one heal in so many is calm, beginning with the first.
-const calmHeals = 3
+// healsPerReadOnlyPeriod says that one in this many heals has a read-only period, beginning with
+// the first heal.
+const healsPerReadOnlyPeriod = 3
 
-// faultBegins notes that the nemesis begins to inject or heal a fault.
-func (c *calm) faultBegins(op *history.Op) {
+// faultBegins records that the nemesis begins to inject or heal a fault. That ends a read-only
+// period, and a heal may begin a new period.
+func (c *readOnlyPeriod) faultBegins(op *history.Op) {
 	c.until = 0
 	var does struct{ Action string }
 	if json.Unmarshal(op.Value, &does) != nil || does.Action != "heal" {
 		return
 	}
-	if c.heals%calmHeals == 0 {
+	if c.heals%healsPerReadOnlyPeriod == 0 {
 		c.until = history.Never
 	}
 	c.heals++
 }
 
-// faultEnds notes that it has done so.
-func (c *calm) faultEnds(now time.Duration) {
+// faultEnds records that the nemesis has finished the injection or the heal, and sets the deadline
+// of a read-only period.
+func (c *readOnlyPeriod) faultEnds(now time.Duration) {
 	if c.until > 0 {
 		c.until = now + c.limit
 	}
 }
 
-// isCalm reports whether only the readers may work: until all nodes answer them that did so before
-// the first fault, or for long enough to show that one does not.
-func (in *interpreter) isCalm(now time.Duration) bool {
-	if in.calm.until == 0 || in.readers.Rate == 0 {
+// isReadOnly reports whether only the read-only clients may work now. The period ends when reads
+// succeed again on the nodes as they did in the baseline, or at its deadline.
+func (in *interpreter) isReadOnly(now time.Duration) bool {
+	if in.readOnly.until == 0 || in.readers.Rate == 0 {
 		return false
 	}
-	answered := in.served.now.Reads().Includes(in.served.before.Reads(), in.memberNames())
-	if in.nemesisBusy == 0 && answered || now >= in.calm.until {
-		in.calm.until = 0
+	answered := in.service.sinceFault.Reads().Includes(in.service.baseline.Reads(), in.memberNames())
+	if in.nemesisBusy == 0 && answered || now >= in.readOnly.until {
+		in.readOnly.until = 0
 	}
-	return in.calm.until > 0
+	return in.readOnly.until > 0
 }

@@ -11,28 +11,28 @@ import (
 
 func TestOnlyReadersRunUntilEveryNodeAnswers(t *testing.T) {
 	const limit = time.Minute
-	in := &interpreter{calm: calm{limit: limit}}
+	in := &interpreter{readOnly: readOnlyPeriod{limit: limit}}
 	in.readers.Rate = 1
 	in.counts.Nodes = []sut.Node{{ID: "n1"}, {ID: "n2"}}
 	now := time.Duration(0)
 	read := func(node string) {
 		now += time.Second
-		in.served.add(&history.Op{F: "read", Node: node, Type: history.Ok}, now)
+		in.service.add(&history.Op{F: "read", Node: node, Type: history.Ok}, now)
 	}
 	fault := func(action string, begins bool) {
 		now += time.Second
-		in.served.change(now)
+		in.service.noteFaultChange(now)
 		if op := (history.Op{Value: json.RawMessage(`{"action":"` + action + `"}`)}); begins {
-			in.calm.faultBegins(&op)
+			in.readOnly.faultBegins(&op)
 			in.nemesisBusy++
 			return
 		}
-		in.calm.faultEnds(now)
+		in.readOnly.faultEnds(now)
 		in.nemesisBusy--
 	}
 	want := func(calm bool, when string) {
 		t.Helper()
-		if in.isCalm(now) != calm {
+		if in.isReadOnly(now) != calm {
 			t.Errorf("%s: calm is %v, want %v", when, !calm, calm)
 		}
 	}
@@ -50,10 +50,10 @@ func TestOnlyReadersRunUntilEveryNodeAnswers(t *testing.T) {
 	want(true, "as long as one node does not answer")
 	read("n2")
 	want(false, "when both answer")
-	for i := range calmHeals {
+	for i := range healsPerReadOnlyPeriod {
 		fault("heal", true)
 		fault("heal", false)
-		want(i == calmHeals-1, "after another heal")
+		want(i == healsPerReadOnlyPeriod-1, "after another heal")
 	}
 	now += limit
 	want(false, "after the limit")

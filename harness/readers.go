@@ -9,13 +9,13 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// Readers configures clients that only read, one for each node, which they never leave. When a node
-// is cut off, all other clients soon wait for a write; these show what the node answers from its
-// own state.
+// Readers configures read-only clients. Each node has one such client, which never leaves it. When
+// a node is cut off, all other clients soon block in a write; the read-only clients still show what
+// the node answers from its own state.
 type Readers struct {
 	// Rate is the average number of reads a second of each client; 0 for no such clients.
 	Rate float64
-	// Rand draws what is read, and when.
+	// Rand chooses the keys and the times of the reads.
 	Rand *rand.Rand
 }
 
@@ -24,21 +24,21 @@ type readers struct {
 	Readers
 	final       func() []history.Op
 	count       int
-	idle        []int // workers
+	idle        []int // indexes of the idle workers
 	next        time.Duration
 	ops         []history.Op
-	looked      time.Duration // when ops was last updated
+	listedAt    time.Duration // when ops was last updated
 	lastWritten string        // the key of the latest successful write
 }
 
-// addReaders adds readers until each member has one.
+// addReaders adds read-only workers until each member has one.
 func (in *interpreter) addReaders() {
 	for r := &in.readers; r.Rate > 0 && r.count < len(in.counts.Nodes); r.count++ {
 		r.idle = append(r.idle, in.addWorker(&worker{seat: r.count, reads: true}))
 	}
 }
 
-// done takes note of a successful operation of another client.
+// done remembers the key of another client's successful operation, if that was a write.
 func (r *readers) done(op *history.Op) {
 	reads := func(read history.Op) bool { return read.F == op.F }
 	if op.Key != "" && !slices.ContainsFunc(r.ops, reads) {
@@ -46,14 +46,14 @@ func (r *readers) done(op *history.Op) {
 	}
 }
 
-// lookPause is how long the list of available reads is reused.
-const lookPause = time.Second
+// relistInterval is how long the list of available reads is reused.
+const relistInterval = time.Second
 
-// choose draws one of the final reads that take no argument. Half of the time it is the key that
-// was changed last, which shows even a node that is only milliseconds behind.
+// choose draws one of the final reads that take no argument. Half of the time it reads the key that
+// was written last, which reveals even a node that is only milliseconds behind.
 func (r *readers) choose(now time.Duration) (history.Op, bool) {
-	if r.ops == nil || now-r.looked >= lookPause {
-		r.ops, r.looked = nil, now
+	if r.ops == nil || now-r.listedAt >= relistInterval {
+		r.ops, r.listedAt = nil, now
 		for _, op := range r.final() {
 			if op.Value == nil && op.OnlyReads() {
 				r.ops = append(r.ops, op)

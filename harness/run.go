@@ -17,13 +17,15 @@ import (
 )
 
 const (
-	// cleanLimit bounds each step of the clean-up, which also runs after an interrupt. Healing a slow
-	// cluster may take longer, as long as its recovery.
-	cleanLimit = 30 * time.Second
-	// bootPatience is the time after which a run says why it still waits for the nodes.
-	bootPatience = 30 * time.Second
-	// quietLimit bounds the wait until all nodes have applied the same entries, likewise.
-	quietLimit = 10 * time.Second
+	// cleanupLimit bounds each step of the clean-up, which also runs after an interrupt. The final
+	// heal may take up to the recovery limit, if that is longer.
+	cleanupLimit = 30 * time.Second
+	// bootWarningAfter is the time after which a run logs why it is still waiting for the nodes to
+	// boot.
+	bootWarningAfter = 30 * time.Second
+	// quiescenceLimit bounds the wait until all nodes have applied the same entries. The wait may take
+	// up to the recovery limit, if that is longer.
+	quiescenceLimit = 10 * time.Second
 	// retryPause is the time between two attempts of a final read or write.
 	retryPause = 100 * time.Millisecond
 )
@@ -84,7 +86,7 @@ func (r *run) leaderless() bool {
 func (r *run) tearDown(ctx context.Context) <-chan error {
 	done := make(chan error, 1)
 	go func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*cleanLimit)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*cleanupLimit)
 		defer cancel()
 		done <- r.cluster.Down(ctx)
 		close(done)
@@ -104,11 +106,11 @@ func (r *run) drive(ctx context.Context) error {
 			r.Log.Debug("close the clients", "error", err)
 		}
 	}()
-	ctx, lose := context.WithCancelCause(ctx)
-	defer lose(nil)
-	defer r.watchHelpers(ctx, clients, lose)()
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
+	defer r.watchHelpers(ctx, clients, abort)()
 	w := newWatcher(clients, nodes, r.now)
-	w.words = r.lastWords
+	w.lastLogLines = r.lastLogLines
 	if err := r.boot(ctx, w); err != nil {
 		if incomplete := r.collect(ctx); incomplete != nil {
 			r.Log.Warn("keep the logs of a failed boot", "error", incomplete)
@@ -120,25 +122,26 @@ func (r *run) drive(ctx context.Context) error {
 		return fmt.Errorf("begin the history: %w", err)
 	}
 	in := newInterpreter(r.Test, rec, clients, nodes, r.now)
-	in.observed, in.seen = w.out, w.seen
-	in.named, in.onMembers, in.giveUp = r.named, w.follow, lose
+	in.observed, in.latestLeader = w.out, w.latestLeader
+	in.named, in.onMembers, in.abort = r.named, w.follow, abort
 	w.start(ctx, r.cluster.Exits(), r.began)
 	defer w.stop()
 	stop := in.start(context.WithoutCancel(ctx))
 	defer stop()
-	g := r.newGauge()
+	g := r.newUsageMeter()
 	g.starved = func(ctx context.Context, id sut.NodeID, a, b usage.Sample) {
 		w.send(ctx, observation(b.Time, history.Starved, string(id), usage.WaitBetween(a, b)))
 	}
-	stopGauge := g.start(ctx)
+	stopMeter := g.start(ctx)
 	err = r.phases(ctx, in, w)
-	if stopGauge(); err == nil && ctx.Err() == nil {
+	if stopMeter(); err == nil && ctx.Err() == nil {
 		g.watchIdle(ctx)
 	}
 	return errors.Join(err, r.collect(ctx))
 }
 
-// phases carries out the phases of a run: quiet time and faults, heal, final reads, final status.
+// phases carries out the phases of a run: work with and without faults, heal, recovery, final
+// reads, final status.
 func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
 	if err := in.phase("work"); err != nil {
 		return err
@@ -147,7 +150,7 @@ func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
 	if r.Nemesis != nil {
 		nemesis, err := r.Nemesis(Site{
 			Cluster: r.cluster, Clients: in.clients, Start: start, Works: in.works,
-			Recovered: func() bool { return !in.served.broken || in.worksEverywhere() },
+			Recovered: func() bool { return !in.service.faultSeen || in.worksOnEveryNode() },
 			Note: func(f string, node sut.NodeID, value any) {
 				w.send(ctx, observation(r.now(), f, string(node), value))
 			},
@@ -160,28 +163,29 @@ func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
 	end := start + r.TimeLimit
 	in.counts.TimeLimit, in.counts.Leaderless = r.TimeLimit, r.leaderless()
 	err := in.run(ctx, generator.Unless(
-		func() bool { return in.nobodyLeft() || in.faultsOver && r.now() >= end },
+		func() bool { return in.tooManyCrashed() || in.faultsOver && r.now() >= end },
 		generator.Until(end+r.Overtime, r.Operations)), true)
-	err = errors.Join(err, r.loss(ctx, in), r.heal(ctx, in))
+	err = errors.Join(err, r.ownFailure(ctx, in), r.heal(ctx, in))
 	if err != nil || ctx.Err() != nil {
 		return err
 	}
-	if err := r.again(ctx, in); err != nil || ctx.Err() != nil {
-		return errors.Join(err, r.loss(ctx, in))
+	if err := r.awaitRecovery(ctx, in); err != nil || ctx.Err() != nil {
+		return errors.Join(err, r.ownFailure(ctx, in))
 	}
 	if err := in.phase("final"); err != nil {
 		return err
 	}
 	in.addFinalWorkers()
-	reads := generator.Unless(in.nobodyLeft, r.finalReads(in, r.Final()))
+	reads := generator.Unless(in.tooManyCrashed, r.finalReads(in, r.Final()))
 	if err := in.run(ctx, reads, false); err != nil || ctx.Err() != nil {
-		return errors.Join(err, r.loss(ctx, in))
+		return errors.Join(err, r.ownFailure(ctx, in))
 	}
-	return errors.Join(r.finalStatus(ctx, in, w), r.loss(ctx, in))
+	return errors.Join(r.finalStatus(ctx, in, w), r.ownFailure(ctx, in))
 }
 
-// loss returns the error of our own that ended the work early, or nil.
-func (r *run) loss(ctx context.Context, in *interpreter) error {
+// ownFailure returns the error of raftcheck itself that ended the work early, or nil. It records
+// the exit of a helper process in the history.
+func (r *run) ownFailure(ctx context.Context, in *interpreter) error {
 	if lost := lostHelper(ctx); lost != nil {
 		return errors.Join(lost, in.recordHelperLoss(lost))
 	}
@@ -208,23 +212,23 @@ func (r *run) heal(ctx context.Context, in *interpreter) error {
 	if err := in.phase("heal"); err != nil {
 		r.Log.Error("note the beginning of the heal", "error", err)
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(cleanLimit, r.RecoverLimit))
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(cleanupLimit, r.RecoverLimit))
 	defer cancel()
 	invoke := history.Op{
 		Process: history.Nemesis, Type: history.Invoke, F: "heal", Time: r.now(),
 	}
-	clear(in.crashed) // they are started again
+	clear(in.crashed) // the heal restarts crashed nodes
 	err := in.record(invoke)
 	done, failed := in.healAndRecord(func() history.Op { return in.nemesis.Heal(ctx) })
 	in.follow(in.nemesis.Members())
-	in.served.change(r.now())
+	in.service.noteFaultChange(r.now())
 	in.healed = true
 	done.Process, done.Type, done.Time = history.Nemesis, history.Info, r.now()
 	return errors.Join(err, failed, in.record(done), in.rec.Flush())
 }
 
 func (r *run) collect(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanLimit)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupLimit)
 	defer cancel()
 	if err := r.cluster.Collect(ctx, r.Spec.LogDir); err != nil {
 		return fmt.Errorf("collect the logs: %w", err)

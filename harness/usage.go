@@ -14,31 +14,31 @@ import (
 const (
 	// usageInterval is the time between two measurements of a node.
 	usageInterval = time.Second
-	// wakeInterval is the time between two moments at which raftcheck checks whether it runs in time.
-	// On a machine that is merely busy it is late by less than this.
+	// wakeInterval is how often raftcheck checks whether it is scheduled on time. On a machine that is
+	// merely busy, it wakes up less than wakeInterval late.
 	wakeInterval = 250 * time.Millisecond
-	// firstIdleWait is how long nodes are watched once no client works any more. If a node is still
-	// busy after that, it is measured again and again, usageInterval apart, for at least leastIdle and
-	// for longer than it may take to recover.
+	// firstIdleWait is how long nodes are measured after the last operation. If a node is still busy
+	// then, the measurements go on every usageInterval, for leastIdle or for slightly longer than the
+	// recovery limit, whichever is longer.
 	firstIdleWait, leastIdle = 100 * time.Millisecond, 5 * time.Second
 )
 
-// gauge measures what the nodes use of the machine, and writes the samples to [Test.Usage].
-type gauge struct {
+// usageMeter measures the resource usage of the nodes, and writes the samples to [Test.Usage].
+type usageMeter struct {
 	run   *run
 	hosts map[sut.NodeID]cluster.Metered
 
-	// starved is called when a node had to wait for a processor or for raftcheck's disk, or
-	// raftcheck itself, without an ID.
+	// starved is called when a node had to wait for a processor or for the file system that injects
+	// disk faults. If raftcheck itself had to wait, id is empty.
 	starved func(ctx context.Context, id sut.NodeID, from, to usage.Sample)
 
 	mu  sync.Mutex // guards enc
 	enc *json.Encoder
 }
 
-// newGauge finds the nodes that can be measured, spares included. There may be none.
-func (r *run) newGauge() *gauge {
-	g := &gauge{run: r, hosts: map[sut.NodeID]cluster.Metered{}}
+// newUsageMeter finds the nodes that can be measured, spares included. There may be none.
+func (r *run) newUsageMeter() *usageMeter {
+	g := &usageMeter{run: r, hosts: map[sut.NodeID]cluster.Metered{}}
 	if r.Usage == nil {
 		return g
 	}
@@ -56,8 +56,8 @@ func (r *run) newGauge() *gauge {
 }
 
 // start measures each node once in usageInterval, independently of the others. The function that it
-// returns stops that.
-func (g *gauge) start(ctx context.Context) (stop func()) {
+// returns stops the measurements.
+func (g *usageMeter) start(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var all sync.WaitGroup
 	all.Go(func() { g.watchSelf(ctx) })
@@ -86,7 +86,7 @@ func (g *gauge) start(ctx context.Context) (stop func()) {
 
 // watchSelf notes when raftcheck itself wakes up late: then the machine is too busy to say how fast
 // the nodes answer.
-func (g *gauge) watchSelf(ctx context.Context) {
+func (g *usageMeter) watchSelf(ctx context.Context) {
 	last := delays{usage.Sample{Time: g.run.now()}}
 	for now := last; ctx.Err() == nil; {
 		select {
@@ -103,7 +103,7 @@ func (g *gauge) watchSelf(ctx context.Context) {
 	}
 }
 
-// delays adds up how late a goroutine wakes up that sleeps for wakeInterval each time.
+// delays sums the scheduling delays of a goroutine that sleeps for wakeInterval at a time.
 type delays struct{ usage.Sample }
 
 func (d *delays) woke(now time.Duration) {
@@ -112,7 +112,8 @@ func (d *delays) woke(now time.Duration) {
 }
 
 // measure takes one sample of a node. It reports false if the node does not answer.
-func (g *gauge) measure(ctx context.Context, id sut.NodeID, idle bool) (s usage.Sample, ok bool) {
+func (g *usageMeter) measure(ctx context.Context, id sut.NodeID, idle bool) (s usage.Sample,
+	ok bool) {
 	ctx, cancel := context.WithTimeout(ctx, usageInterval)
 	defer cancel()
 	u, err := g.hosts[id].Usage(ctx)
@@ -141,10 +142,10 @@ func signed(n *uint64) *int64 {
 	return new(int64(*n))
 }
 
-// watchIdle measures the nodes after the last operation, for as long as one of them still uses
+// watchIdle measures the nodes after the last operation, for as long as any node still uses
 // processor time or takes more memory.
-func (g *gauge) watchIdle(ctx context.Context) {
-	before, _ := g.all(ctx, nil)
+func (g *usageMeter) watchIdle(ctx context.Context) {
+	before, _ := g.measureAll(ctx, nil)
 	end := g.run.now() + firstIdleWait + max(leastIdle, g.run.RecoverLimit+usageInterval)
 	for wait := firstIdleWait; g.run.now() < end && len(g.hosts) > 0; wait = usageInterval {
 		select {
@@ -152,7 +153,7 @@ func (g *gauge) watchIdle(ctx context.Context) {
 			return
 		case <-time.After(wait):
 		}
-		now, busy := g.all(ctx, before)
+		now, busy := g.measureAll(ctx, before)
 		if !busy {
 			return
 		}
@@ -160,9 +161,9 @@ func (g *gauge) watchIdle(ctx context.Context) {
 	}
 }
 
-// all measures all nodes at once, and reports whether any was busy since the samples in before,
-// which is nil the first time.
-func (g *gauge) all(
+// measureAll measures all nodes at once, and reports whether any node was busy since the samples in
+// before, which is nil the first time.
+func (g *usageMeter) measureAll(
 	ctx context.Context, before map[sut.NodeID]usage.Sample,
 ) (now map[sut.NodeID]usage.Sample, busy bool) {
 	now = map[sut.NodeID]usage.Sample{}

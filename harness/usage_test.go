@@ -49,7 +49,7 @@ func TestBusyNodeIsMeasuredForLonger(t *testing.T) {
 			// n1 becomes busy after two seconds.
 			hosts := map[sut.NodeID]cluster.Metered{"n1": burner{began: time.Now().Add(2 * time.Second),
 				enough: c.enough}}
-			g := &gauge{run: r, hosts: hosts, enc: json.NewEncoder(&out)}
+			g := &usageMeter{run: r, hosts: hosts, enc: json.NewEncoder(&out)}
 			stop := g.start(t.Context())
 			time.Sleep(3 * time.Second)
 			stop()
@@ -63,7 +63,7 @@ func TestBusyNodeIsMeasuredForLonger(t *testing.T) {
 				t.Errorf("%s: got the notes %q of %d samples, %v", c.what, usage.Notes(all), len(all), err)
 			}
 			hosts["n2"] = burner{hangs: true}
-			now, _ := g.all(t.Context(), nil)
+			now, _ := g.measureAll(t.Context(), nil)
 			if len(now) != 1 {
 				t.Errorf("%s: with one node hanging, %d were measured", c.what, len(now))
 			}
@@ -86,7 +86,7 @@ func TestStarvedNodeIsRecorded(t *testing.T) {
 		hosts := map[sut.NodeID]cluster.Metered{
 			"n1": waiter{time.Now()}, "n2": burner{began: time.Now(), enough: time.Hour},
 		}
-		g := &gauge{run: r, enc: json.NewEncoder(io.Discard), hosts: hosts,
+		g := &usageMeter{run: r, enc: json.NewEncoder(io.Discard), hosts: hosts,
 			starved: func(_ context.Context, id sut.NodeID, _, _ usage.Sample) { noted[id]++ }}
 		stop := g.start(t.Context())
 		time.Sleep(3500 * time.Millisecond)

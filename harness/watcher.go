@@ -17,30 +17,30 @@ import (
 const (
 	// watchInterval is the time between two status requests to a node.
 	watchInterval = 200 * time.Millisecond
-	// askLimit bounds each request; a paused node does not answer. A busy node, or a client program
-	// that has just started, may need a second.
-	askLimit = 2 * time.Second
+	// statusTimeout bounds each request; a paused node does not answer. A busy node, or a client
+	// program that has just started, may need a second.
+	statusTimeout = 2 * time.Second
 )
 
-// watcher asks the nodes for their status again and again, and records what changed.
+// watcher polls the status of the nodes, and records changes and exits.
 type watcher struct {
-	clients Clients
-	now     func() time.Duration
-	out     chan history.Op
-	words   func(sut.NodeID) []string // the last lines of a node's log; may be nil
-	stop    func()                    // ends what start began, and waits for its last observations
+	clients      Clients
+	now          func() time.Duration
+	out          chan history.Op
+	lastLogLines func(sut.NodeID) []string // the last lines of a node's log; may be nil
+	stop         func()                    // stops the goroutine of start, and waits for it
 
-	mu    sync.Mutex // guards the fields below
-	nodes []sut.Node // the members
-	last  map[sut.NodeID]sut.Status
-	mute  map[sut.NodeID]error // why a node did not answer the latest request
+	mu         sync.Mutex // guards the fields below
+	nodes      []sut.Node // the members
+	last       map[sut.NodeID]sut.Status
+	statusErrs map[sut.NodeID]error // why a node did not answer the latest request
 }
 
 func newWatcher(clients Clients, nodes []sut.Node, now func() time.Duration) *watcher {
 	return &watcher{
 		clients: clients, nodes: nodes, now: now,
 		out:  make(chan history.Op, 256),
-		last: map[sut.NodeID]sut.Status{}, mute: map[sut.NodeID]error{},
+		last: map[sut.NodeID]sut.Status{}, statusErrs: map[sut.NodeID]error{},
 	}
 }
 
@@ -71,16 +71,16 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 			}
 			w.send(ctx, observation(e.At.Sub(began), "exit", string(e.Node), exitValue(e)))
 			w.forget(e.Node)
-			if _, owes := asked[e.Node]; owes {
+			if _, pending := asked[e.Node]; pending {
 				asked[e.Node] = false
 			}
-			if !e.Asked && w.words != nil {
-				others.Go(func() { w.noteLastWords(ctx, e.Node) })
+			if !e.Asked && w.lastLogLines != nil {
+				others.Go(func() { w.recordLastLogLines(ctx, e.Node) })
 			}
 		case <-ticker.C:
 			for _, n := range w.members() {
-				if _, owes := asked[n.ID]; owes {
-					continue // the others do not wait for it
+				if _, pending := asked[n.ID]; pending {
+					continue // requests to other nodes do not wait for this node
 				}
 				asked[n.ID] = true
 				others.Go(func() {
@@ -92,9 +92,9 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 				})
 			}
 		case a := <-answers:
-			news := asked[a.from] && a.err == nil && w.changed(a.from, a.status)
+			changed := asked[a.from] && a.err == nil && w.changed(a.from, a.status)
 			delete(asked, a.from)
-			if news {
+			if changed {
 				w.send(ctx, observation(w.now(), "status", string(a.from), a.status))
 			}
 		}
@@ -115,18 +115,20 @@ func (w *watcher) members() []sut.Node {
 	return w.nodes
 }
 
-// forget makes the next answer of a node count as news, since the node was restarted.
+// forget drops the last status of a node that exited, so that its next status is recorded as a
+// change.
 func (w *watcher) forget(id sut.NodeID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.last, id)
 }
 
-// silent returns why nodes did not answer the latest request.
-func (w *watcher) silent() map[sut.NodeID]error {
+// statusErrors returns for each node the error of its latest status request, which is nil if the
+// node answered.
+func (w *watcher) statusErrors() map[sut.NodeID]error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return maps.Clone(w.mute)
+	return maps.Clone(w.statusErrs)
 }
 
 // follow replaces the nodes that the watcher asks.
@@ -153,7 +155,8 @@ func exitValue(e cluster.Exit) any {
 	}{e.Code, e.Asked, e.OOM, e.BadDisk, e.Terminated, e.Actions}
 }
 
-// send passes on an observation. It drops it only if ctx ends while there is no room for it.
+// send passes on an observation. It drops the observation only if ctx ends while the channel is
+// full.
 func (w *watcher) send(ctx context.Context, op history.Op) {
 	select {
 	case w.out <- op:
@@ -202,19 +205,19 @@ func (w *watcher) ask(ctx context.Context) map[sut.NodeID]sut.Status {
 
 // askOne asks a node for its status, and remembers why it did not answer.
 func (w *watcher) askOne(ctx context.Context, id sut.NodeID) (sut.Status, error) {
-	asking, cancel := context.WithTimeout(ctx, askLimit)
+	asking, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	st, err := w.clients.Status(asking, id)
 	if ctx.Err() == nil { // otherwise the request was cancelled by us
 		w.mu.Lock()
-		w.mute[id] = err
+		w.statusErrs[id] = err
 		w.mu.Unlock()
 	}
 	return st, err
 }
 
-// seen returns the latest known leader, without asking the nodes.
-func (w *watcher) seen() (sut.NodeID, uint64) {
+// latestLeader returns the latest known leader, without asking the nodes.
+func (w *watcher) latestLeader() (sut.NodeID, uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var id sut.NodeID
@@ -227,9 +230,10 @@ func (w *watcher) seen() (sut.NodeID, uint64) {
 	return id, term
 }
 
-// settled reports whether every node serves and all agree on the leader, if the system names one;
-// quiescent, whether all have also applied every committed entry.
-func settled(
+// agreement examines the statuses of a cluster of n nodes. agree reports whether every node
+// answered and all agree on the leader, if the system names a leader. quiescent reports whether, in
+// addition, all nodes have applied every committed entry.
+func agreement(
 	all map[sut.NodeID]sut.Status, n int, leaderless bool,
 ) (agree, quiescent bool) {
 	if len(all) < n {
@@ -252,8 +256,8 @@ func settled(
 	return agree, agree && quiescent
 }
 
-// await asks the nodes until done returns true. It returns the latest answers, and false when ctx
-// was done first; then they are those of the last complete round.
+// await asks the nodes until done returns true. It returns the answers of the last complete round,
+// and false if ctx was done first.
 func (w *watcher) await(
 	ctx context.Context, done func(map[sut.NodeID]sut.Status) bool,
 ) (map[sut.NodeID]sut.Status, bool) {

@@ -33,7 +33,7 @@ func TestSettled(t *testing.T) {
 		{"the system reports no leader, and one is silent", statuses{"n1": {}}, true, false, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			agree, quiescent := settled(c.all, 2, c.leaderless)
+			agree, quiescent := agreement(c.all, 2, c.leaderless)
 			if agree != c.agree || quiescent != c.quiescent {
 				t.Errorf("got %v %v, want %v %v", agree, quiescent, c.agree, c.quiescent)
 			}
@@ -53,20 +53,20 @@ func (refusing) Status(context.Context, sut.NodeID) (sut.Status, error) {
 func TestWatcherKeepsErrorsOfSilentNodes(t *testing.T) {
 	w := newWatcher(refusing{}, []sut.Node{{ID: "n1"}}, nil)
 	ctx, cancel := context.WithCancel(t.Context())
-	if all := w.ask(ctx); len(all) > 0 || !errors.Is(w.mute["n1"], errRefused) {
-		t.Errorf("got %v, because of %v", all, w.mute)
+	if all := w.ask(ctx); len(all) > 0 || !errors.Is(w.statusErrs["n1"], errRefused) {
+		t.Errorf("got %v, because of %v", all, w.statusErrs)
 	}
 	cancel()
-	delete(w.mute, "n1")
-	if w.ask(ctx); w.mute["n1"] != nil {
-		t.Errorf("after the end: %v", w.mute)
+	delete(w.statusErrs, "n1")
+	if w.ask(ctx); w.statusErrs["n1"] != nil {
+		t.Errorf("after the end: %v", w.statusErrs)
 	}
 }
 
 func TestLastWordsOutlastTheWatcher(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWatcher(refusing{}, nil, func() time.Duration { return 0 })
-		w.words = func(sut.NodeID) []string { return []string{"the log is damaged"} }
+		w.lastLogLines = func(sut.NodeID) []string { return []string{"the log is damaged"} }
 		exits := make(chan cluster.Exit)
 		w.start(t.Context(), exits, time.Now())
 		exits <- cluster.Exit{Node: "n1", Code: 1}

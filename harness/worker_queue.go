@@ -7,16 +7,17 @@ import "time"
 // would get most of the operations.
 const refusedPause = 20 * time.Millisecond
 
-// idle holds the workers without an operation, in two queues.
-type idle struct {
-	all     int // all workers, busy ones too
-	served  []int
-	refused []int         // their node refused them, and they stay with it
-	again   time.Duration // when one of them may get the next operation
+// workerQueue holds the workers that have no operation. Workers whose node refused them wait in a
+// queue of their own, so that they can be throttled.
+type workerQueue struct {
+	all         int // the number of workers, including busy workers
+	served      []int
+	refused     []int         // workers that stay with a node that refused them
+	nextRefused time.Duration // when the next refused worker may get an operation
 }
 
 // add puts a worker at the end of a queue.
-func (q *idle) add(i int, refused bool) {
+func (q *workerQueue) add(i int, refused bool) {
 	if refused {
 		q.refused = append(q.refused, i)
 	} else {
@@ -24,23 +25,24 @@ func (q *idle) add(i int, refused bool) {
 	}
 }
 
-// first returns the worker that gets the next operation, or -1 and the time when there may be one.
-func (q *idle) first(now time.Duration) (worker int, at time.Duration) {
+// first returns the worker that gets the next operation. If no worker is available, it returns -1
+// and the time at which to ask again.
+func (q *workerQueue) first(now time.Duration) (worker int, at time.Duration) {
 	switch {
-	case len(q.refused) > 0 && (now >= q.again || len(q.refused) == q.all):
+	case len(q.refused) > 0 && (now >= q.nextRefused || len(q.refused) == q.all):
 		return q.refused[0], now
 	case len(q.served) > 0:
 		return q.served[0], now
 	case len(q.refused) > 0:
-		return -1, q.again
+		return -1, q.nextRefused
 	}
 	return -1, 1<<63 - 1
 }
 
-// take removes a worker that [idle.first] returned from its queue.
-func (q *idle) take(i int, now time.Duration) {
+// take removes a worker that [workerQueue.first] returned from its queue.
+func (q *workerQueue) take(i int, now time.Duration) {
 	if len(q.refused) > 0 && q.refused[0] == i {
-		q.refused, q.again = q.refused[1:], now+refusedPause
+		q.refused, q.nextRefused = q.refused[1:], now+refusedPause
 		return
 	}
 	q.served = q.served[1:]

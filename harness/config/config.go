@@ -1,5 +1,8 @@
 // Package config holds the configuration of a run: one [Config], its defaults, and the validation
 // of its values.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package config
 
 import (
@@ -27,9 +30,9 @@ type Config struct {
 	// Secrets are the values of secret options. The key is the reference in SystemOptions, "env:NAME"
 	// or "file:PATH". They are not saved.
 	Secrets map[string]Secret `json:"-"`
-	// Image is the node image. Binary is the path of a static executable and Dockerfile that of a
-	// Dockerfile, to build an image from. At most one of them is set. Without any, the system names
-	// its image, or it is built from the checkout.
+	// Image is the node image. Binary is the path of a static executable, and Dockerfile is the path
+	// of a Dockerfile; an image is built from either. At most one of the three is set. If none is set,
+	// the system names its image, or the node is built from the checkout.
 	Image      string `json:"image,omitempty"`
 	Binary     string `json:"binary,omitempty"`
 	Dockerfile string `json:"dockerfile,omitempty"`
@@ -38,7 +41,8 @@ type Config struct {
 	UpgradeTo string `json:"upgrade_to,omitempty"`
 	// Faults are names and families of faults, or "default", "standard", "usual", "all" or "none".
 	Faults []string `json:"faults"`
-	// Plan is a file with a fault plan, which replaces Faults; empty to draw a plan.
+	// Plan is a file with a fault plan, which replaces Faults; if Plan is empty, a plan is drawn from
+	// the seed.
 	Plan string `json:"plan,omitempty"`
 	// TimeLimit is how long clients work.
 	TimeLimit time.Duration `json:"time_limit_ns"`
@@ -49,19 +53,20 @@ type Config struct {
 	// Concurrency is the number of clients: a number, or a number followed by "n" for that many
 	// clients for each node.
 	Concurrency string `json:"concurrency"`
-	// Seed draws the workload's choices and the fault plan.
+	// Seed determines the workload's choices and the fault plan.
 	Seed uint64 `json:"seed"`
 	// SeedDrawn reports that the seed is random, not set by the user: the next run has a different
-	// one.
+	// seed.
 	SeedDrawn bool `json:"seed_drawn,omitempty"`
-	// Quiet is how long no fault is in force at the beginning and at the end of TimeLimit, at most an
-	// eighth of it.
+	// Quiet is how long no fault is in force at the beginning and at the end of TimeLimit, but at most
+	// an eighth of TimeLimit.
 	Quiet time.Duration `json:"quiet_ns"`
 	// FaultInterval is the time between the starts of two faults, FaultDuration how long each lasts.
 	// Both are shortened if there would not be enough time for every fault.
 	FaultInterval time.Duration `json:"fault_interval_ns"`
 	FaultDuration time.Duration `json:"fault_duration_ns"`
-	// LongFault is how long the first fault lasts, while the others come and go; 0 for FaultDuration.
+	// LongFault is how long the first fault lasts, while the other faults are injected and healed; 0
+	// for FaultDuration.
 	LongFault time.Duration `json:"long_fault_ns,omitempty"`
 	// Overlap is how many faults may be in force at once (--max-concurrent-faults); 0 means 1.
 	// KeepMajority skips faults that would leave no majority of healthy nodes.
@@ -70,17 +75,17 @@ type Config struct {
 	// Paced says that the times above may be multiplied for a slow cluster, see [Config.Stretch].
 	Paced bool `json:"-"`
 	// OnEvents is the share of the faults, from 0 to 1, that wait for an event and hit the node where
-	// it happened. Event is its name, or several joined by "+" of which the first to happen counts; if
-	// it is empty, each fault draws one.
+	// it happened. Event is the name of the event, or several names joined by "+", of which the first
+	// event to happen counts. If Event is empty, each fault draws an event.
 	OnEvents float64 `json:"on_events,omitempty"`
 	Event    string  `json:"event,omitempty"`
 	// OpTimeout is how long a client waits for the answer to an operation.
 	OpTimeout time.Duration `json:"op_timeout_ns"`
 	// BootLimit bounds the time until every node knows a leader.
 	BootLimit time.Duration `json:"boot_limit_ns"`
-	// RecoveryLimit bounds the time without success on each node and key while nothing is broken,
-	// AvailabilityLimit the time without any success while a majority of the nodes was connected. The
-	// defaults are reduced for a fast store. Zero turns the check off.
+	// RecoveryLimit bounds the time without success on each node and key while no fault is in force.
+	// AvailabilityLimit bounds the time without any success while a majority of the nodes was
+	// connected. The defaults are reduced for a fast store. Zero turns the check off.
 	RecoveryLimit     time.Duration `json:"recovery_limit_ns"`
 	AvailabilityLimit time.Duration `json:"availability_limit_ns"`
 	// CheckLimit bounds the time for checking the history. Checkers that do not finish return Unknown.

@@ -31,7 +31,7 @@ type Load struct {
 	// Clients says which clients switch to another node when an operation does not succeed: half of
 	// them ("half" or empty), all ("roaming") or none ("pinned").
 	Clients string `json:"clients,omitempty"`
-	// Readers are additional clients that only read: one for each node ("each"), or none ("none" or
+	// Readers configures additional read-only clients: one for each node ("each"), or none ("none" or
 	// empty).
 	Readers string `json:"readers,omitempty"`
 }
@@ -42,7 +42,7 @@ const (
 	ReadNone = "none"
 )
 
-// property is a field of a [Load] with its name in texts.
+// property is a field of a [Load] with the name that [Load.Set] accepts for it.
 type property struct {
 	name  string
 	field any // a pointer

@@ -6,6 +6,9 @@
 //
 // The driver records the start and the end of each operation with one monotonic clock, so that
 // delays of the stream do not widen any interval.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package driver
 
 import (
@@ -96,11 +99,11 @@ func (l *Local) Do(ctx context.Context, op history.Op) Done {
 }
 
 // LeaderHint is a connection that remembers the leader that its node named in the last answer, or
-// "" if it named none.
+// "" if the node named no leader.
 type LeaderHint interface{ Leader() sut.NodeID }
 
-// conn returns the connection of op's process to op's node, and opens one if necessary. An error
-// proves that the operation did not happen.
+// conn returns the connection of op's process to op's node, and opens a connection if necessary. An
+// error proves that the operation did not happen.
 func (l *Local) conn(ctx context.Context, op history.Op) (*boundConn, error) {
 	node, ok := l.nodes[sut.NodeID(op.Node)]
 	if !ok {

@@ -11,7 +11,7 @@ import (
 )
 
 // change is a request about the membership, or for maintenance. At most one of Members, Transfer
-// and Maintain is set; if none is, it asks for the members.
+// and Maintain is set; if none is set, the request asks for the members.
 type change struct {
 	// Node is the node that gets the request.
 	Node sut.NodeID `json:"node"`
@@ -33,7 +33,7 @@ const changeLimit = 10 * time.Second
 type changes func(context.Context, change) ([]sut.NodeID, error)
 
 // Members asks via for the voting members. The error wraps [errors.ErrUnsupported] if the system
-// does not support membership changes; so do those of SetMembers and Transfer.
+// does not support membership changes; so do the errors of SetMembers and Transfer.
 func (f changes) Members(ctx context.Context, via sut.NodeID) ([]sut.NodeID, error) {
 	return f(ctx, change{Node: via})
 }

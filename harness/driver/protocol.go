@@ -21,7 +21,7 @@ type hello struct {
 }
 
 // request is any further line to the driver. At most one of Op, Status and Change is set; if none
-// is, it is a ping.
+// is set, the request is a ping.
 type request struct {
 	ID     uint64      `json:"id"`
 	Op     *history.Op `json:"op,omitempty"`
@@ -38,7 +38,7 @@ type reply struct {
 	Leader sut.NodeID    `json:"leader,omitempty"`
 	Status *sut.Status   `json:"status,omitempty"`
 	Error  string        `json:"error,omitempty"`
-	// Own marks the error as a problem of raftcheck, Hopeless as a permanent one.
+	// Own marks the error as a problem of raftcheck, and Hopeless marks it as a permanent problem.
 	Own      bool `json:"own,omitempty"`
 	Hopeless bool `json:"hopeless,omitempty"`
 

@@ -26,10 +26,10 @@ type Remote struct {
 	now    func() time.Duration
 	limit  time.Duration // the time limit for an answer
 
-	// offset converts times of the driver's clock to the clock of the run. It is the same for all
-	// operations, so their order is exactly that of the driver's clock. It is too large by less than a
-	// round trip through the stream. An operation without an answer has only the harness's time of its
-	// invocation, which can then be early in comparison with the others, but never late.
+	// offset converts times of the driver's clock to the clock of the run. The offset is the same for
+	// all operations, so their order is exactly that of the driver's clock. It is too large by less
+	// than a round trip through the stream. An operation without an answer has only the harness's time
+	// of its invocation, which can then be early in comparison with other operations, but never late.
 	offset time.Duration
 
 	mu      sync.Mutex
@@ -86,7 +86,8 @@ func NewRemote(ctx context.Context, stream io.ReadWriteCloser, cfg Config) (*Rem
 }
 
 // compareClocks sets offset. The driver answers a ping at some moment between its sending and the
-// arrival of the answer, so the shortest round trip gives the best bounds. offset is the upper one.
+// arrival of the answer, so the shortest round trip gives the best bounds. offset is the upper
+// bound.
 func (r *Remote) compareClocks(ctx context.Context) error {
 	best := time.Duration(1<<63 - 1)
 	for range pings {

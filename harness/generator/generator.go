@@ -1,8 +1,8 @@
 // Package generator decides which operation comes next. A generator is a deterministic function of
 // its seed and of the completions that it receives, and is used by one goroutine, the interpreter.
 //
-// Generators can be combined, for example a workload's own generator inside [Stagger] for the rate,
-// inside [Until] for the time limit.
+// The package is for the authors of workloads. A workload's [Generator] only chooses operations,
+// and other generators wrap it: [Stagger] sets the rate, and [Until] sets the time limit.
 package generator
 
 import (
@@ -114,7 +114,7 @@ type without struct {
 }
 
 // Without returns a Generator without the operations for which skip returns true; g must also offer
-// others.
+// other operations.
 func Without(skip func(history.Op) bool, g Generator) Generator { return &without{g, skip} }
 
 func (w *without) Next(now time.Duration, worker int) (history.Op, State) {
@@ -129,7 +129,7 @@ func (w *without) Next(now time.Duration, worker int) (history.Op, State) {
 type stagger struct {
 	Generator
 	rng      *rand.Rand
-	interval float64 // mean, in ns
+	interval float64 // the mean interval, in nanoseconds
 	next     time.Duration
 
 	burst float64 // the factor of the rate in a burst; 0 for no bursts

@@ -20,7 +20,7 @@ type Build struct {
 	Revision string `json:"revision,omitempty"`
 	Modified bool   `json:"modified,omitempty"`
 	// Digest is "sha256:" with the digest of the executable, or the ID of an image that raftcheck did
-	// not build. Two builds with the same digest are the same.
+	// not build. Two builds with the same digest are the same program.
 	Digest string `json:"digest,omitempty"`
 	// Kept is where raftcheck kept the build on the machine of the run: the path of a copy, or an
 	// image. That location is never reused for another build.

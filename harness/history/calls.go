@@ -10,20 +10,20 @@ import (
 // Never is the end of an operation that may take effect at any later time, or never.
 const Never = time.Duration(math.MaxInt64)
 
-// Call is a client's operation with its two ends. It is small, since there may be millions of them;
-// the two operations have the details.
+// Call is a client's operation, from its invocation to its completion. It is small, since there may
+// be millions of calls; [History.Invocation] and [History.Completion] have the details.
 type Call struct {
 	// Invoke and Done are positions in [History.Ops]. Done is -1 for an operation that had not ended
 	// at the end of the history.
 	Invoke, Done int32
-	// From and To bound the time in which it took effect, if it did: both are included. To is
-	// [Never] for an Info.
+	// From and To bound the time in which the operation took effect, if it did; both bounds are
+	// inclusive. To is [Never] for an Info.
 	From, To time.Duration
 	// Outcome is Ok, Fail or Info, and never Invoke.
 	Outcome Type
 }
 
-// IsAmong reports whether one of its ends has one of these indices.
+// IsAmong reports whether the invocation or the completion of c has one of these indices.
 func (c *Call) IsAmong(indices []int64) bool {
 	return slices.Contains(indices, int64(c.Invoke)) ||
 		c.Done >= 0 && slices.Contains(indices, int64(c.Done))
@@ -55,14 +55,14 @@ type callsOnce struct {
 	err  error
 }
 
-// Calls returns the client operations in order of invocation. One that had not ended at the end of
-// the history is an Info. All callers share the list and must not change it.
+// Calls returns the client operations in order of invocation. An operation that had not ended at
+// the end of the history is an Info. All callers share the list and must not change it.
 //
-// The Start of a completion says more exactly than the invocation when the operation began. It is
-// ignored if it is not between the two ends.
+// The Start of a completion says more exactly than the invocation when the operation began. Start
+// is ignored if it is not between the invocation and the completion.
 //
-// The error is a [*FormatError] with the line: a process began two operations at once, ended one
-// that it had not begun, or ended one before it began.
+// The error is a [*FormatError] with the line: a process began two operations at once, ended an
+// operation that it had not begun, or ended an operation before its start.
 func (h *History) Calls() ([]Call, error) {
 	h.calls.once.Do(func() { h.calls.all, h.calls.err = h.pair() })
 	return h.calls.all, h.calls.err

@@ -6,7 +6,7 @@ type Effect struct {
 	// Process is "stopped" if the fault ended the node's process, "paused" if it suspended it, and
 	// otherwise empty.
 	Process string `json:"process,omitempty"`
-	// CutFrom lists the nodes whose packets do not reach this one. DegradedFrom lists those whose
+	// CutFrom lists the nodes whose packets do not reach this node. DegradedFrom lists the nodes whose
 	// packets or messages arrive late, twice, out of order or only in part.
 	CutFrom      []string `json:"cut_from,omitempty"`
 	DegradedFrom []string `json:"degraded_from,omitempty"`

@@ -9,7 +9,7 @@ import (
 type History struct {
 	Header Header
 	Ops    Ops
-	// Complete says that the file has its end. A file that was cut short can still be judged:
+	// Complete says that the file has its end mark. A file that was cut short can still be judged:
 	// operations that had not ended are [Info].
 	Complete bool
 
@@ -38,7 +38,7 @@ type Header struct {
 	Raftcheck string `json:"raftcheck,omitempty"`
 	// Started is the time of day at which the run's clock was zero.
 	Started time.Time `json:"started,omitzero"`
-	// Workload is the name of the workload, and Model that of its model.
+	// Workload is the name of the workload, and Model is the name of its model.
 	Workload string `json:"workload,omitempty"`
 	Model    string `json:"model,omitempty"`
 	// System is the name of the system under test.
@@ -48,18 +48,19 @@ type Header struct {
 	// Nodes are the members at the start, by name. Images are the IDs of their images, by node.
 	Nodes  []string          `json:"nodes,omitempty"`
 	Images map[string]string `json:"images,omitempty"`
-	// Builds are the builds of the nodes: the first one, and the one to which they were upgraded, if
-	// any. Older histories have none.
+	// Builds are the builds of the nodes: the first build, and the build to which the nodes were
+	// upgraded, if any. Older histories have no builds.
 	Builds []Build `json:"builds,omitempty"`
 	// Members are the members at the end, as far as checkers know them. The file does not contain
 	// them. nil means all Nodes.
 	Members []string `json:"-"`
 	// Each of the Functions must have succeeded, and each of the Faults must have been in force while
-	// clients worked. Restart and LeaderChange say that the plan must cause them.
+	// clients worked. Restart and LeaderChange say that the plan must cause a restart and a change of
+	// the leader.
 	Functions []string `json:"functions,omitempty"`
 	Faults    []string `json:"faults,omitempty"`
-	// Drawn are those of the Faults that no setting names: they belong to a group, from which the run
-	// takes as many as it has time for.
+	// Drawn lists the Faults that no setting names: they belong to a group, from which the run takes
+	// as many faults as it has time for.
 	Drawn        []string `json:"drawn_faults,omitempty"`
 	Restart      bool     `json:"restart,omitempty"`
 	LeaderChange bool     `json:"leader_change,omitempty"`
@@ -77,8 +78,9 @@ type Header struct {
 	// FinalReads says that every successful read is final: it happened when all nodes should agree.
 	// Other reads do not count, and are not in the history.
 	FinalReads bool `json:"final_reads,omitempty"`
-	// Checker names the only checker that judges the history, if that is not a whole run but the few
-	// operations that show a finding of this checker; empty for all checkers.
+	// Checker names the only checker that judges the history, or is empty for all checkers. It is set
+	// if the history is not a whole run, but only the few operations that show a finding of this
+	// checker.
 	Checker string `json:"checker,omitempty"`
 	// Imported says that another tool recorded the history, so its faults are not known.
 	Imported bool `json:"imported,omitempty"`

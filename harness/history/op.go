@@ -1,9 +1,12 @@
 // Package history records what happened in a run: operations, who did them, and when.
 //
 // A history is a list of [Op]s in the order in which the harness saw them. It has each client
-// operation twice: as an [Invoke], and as it ended. It also has the faults that the nemesis
-// injected and what the harness observed of the nodes, so one file describes the whole run.
-// FORMAT.md has the file format.
+// operation twice: as an [Invoke], and as a completion with its outcome. It also has the faults
+// that the nemesis injected and what the harness observed of the nodes, so one file describes the
+// whole run. FORMAT.md has the file format.
+//
+// The package is for the authors of workloads and checkers, and for programs that read saved runs.
+// [ReadFile] reads a history, and [History.Calls] pairs each invocation with its completion.
 package history
 
 import (
@@ -44,7 +47,7 @@ func (p Process) String() string {
 	return strconv.FormatInt(int64(p), 10)
 }
 
-// MarshalJSON writes a number for a client, and a word for the others.
+// MarshalJSON writes a number for a client, and a word for the nemesis and the observer.
 func (p Process) MarshalJSON() ([]byte, error) {
 	if p.IsClient() {
 		return strconv.AppendInt(nil, int64(p), 10), nil
@@ -118,7 +121,7 @@ type Op struct {
 	Index int64 `json:"index"`
 	// Process did the operation.
 	Process Process `json:"process"`
-	// Type says whether it begins, or how it ended.
+	// Type says whether the operation begins, or how it ended.
 	Type Type `json:"type"`
 	// F is the function: "read", "write", "cas"; for the nemesis, the name of a fault.
 	F string `json:"f"`
@@ -130,15 +133,15 @@ type Op struct {
 	// Version, on an Ok, is the store's number of the change that was made or read. It grows with each
 	// change of the key. Zero means unknown.
 	Version uint64 `json:"version,omitempty"`
-	// Time is when it happened, on the monotonic clock of the run, which starts at 0.
+	// Time is when the operation began or ended, on the monotonic clock of the run, which starts at 0.
 	Time time.Duration `json:"time_ns"`
 	// Start, on a completion, is when the client really began, on the same clock. It is never before
 	// the Time of the invocation, and narrows the interval in which the operation took effect. Zero
 	// means unknown.
 	Start time.Duration `json:"start_ns,omitempty"`
-	// Node is the node that was asked, broken or observed.
+	// Node is the node that received the request, was hit by the fault, or was observed.
 	Node string `json:"node,omitempty"`
-	// Error says why it ended in Fail or Info.
+	// Error says why the operation ended in Fail or Info.
 	Error string `json:"error,omitempty"`
 	// Extra has the fields that this version does not know. They are written as they were read.
 	Extra map[string]json.RawMessage `json:"-"`

@@ -20,15 +20,16 @@ type Ops struct {
 	end    time.Duration
 }
 
-// blockOps is the number of operations in a block. Each takes at most [MaxLine] bytes, so 32 bits
-// suffice for an offset in a block.
+// blockOps is the number of operations in a block. Each operation takes at most [MaxLine] bytes, so
+// 32 bits suffice for an offset in a block.
 const blockOps = 256
 
 // block has operations one after the other:
 //
 //	flags, time in 8 bytes, process, function, key, node, [start], [version], [error], value
 //
-// All but the first two and the value are varints; texts are numbered.
+// All fields but the flags, the time and the value are varints. A string is stored as its number in
+// [texts].
 type block struct {
 	data []byte
 	at   []uint32 // where each operation begins
@@ -67,7 +68,7 @@ func (o *Ops) Append(ops ...Op) {
 func (o *Ops) add(op *Op) {
 	if o.n%blockOps == 0 {
 		var b block
-		if k := len(o.blocks); k > 0 { // the next is about as large
+		if k := len(o.blocks); k > 0 { // the new block will be about as large as the last
 			b.at = make([]uint32, 0, blockOps)
 			b.data = make([]byte, 0, len(o.blocks[k-1].data)*17/16)
 		} else {
@@ -210,7 +211,7 @@ func (p *packed) signed() int64 {
 	return int64(v>>1) ^ -int64(v&1)
 }
 
-// texts assigns numbers to strings, and caches the numbers of frequent ones.
+// texts assigns numbers to strings, and caches the numbers of frequent strings.
 type texts struct {
 	all     []string
 	numbers map[string]uint64
@@ -220,7 +221,7 @@ type texts struct {
 // recentTexts is the number of texts that are found without a map.
 const recentTexts = 256
 
-// slot returns the position of a text, which is not empty, among recent ones.
+// slot returns the position of a non-empty string in the cache of recent strings.
 func slot[T string | []byte](s T) int {
 	return (int(s[0])*5 + int(s[len(s)/2])*17 + int(s[len(s)-1])) % recentTexts
 }

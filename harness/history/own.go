@@ -20,8 +20,8 @@ const Starved = "starved"
 // answer raftcheck lost.
 const ownTrouble = "raftcheck itself: "
 
-// OwnTrouble returns the error of an operation that raftcheck itself could not carry out. It says
-// nothing about the node.
+// OwnTrouble returns the error of an operation that raftcheck itself could not carry out. The error
+// says nothing about the node.
 func OwnTrouble(text string) string {
 	if strings.HasPrefix(text, ownTrouble) {
 		return text

@@ -8,7 +8,7 @@ import (
 )
 
 // quick decodes a line whose fields are in the order in which [Recorder] writes them and have
-// simple values. It returns false for any other line, which op then decodes or rejects.
+// simple values. It returns false for any other line, which [decoder.any] then decodes or rejects.
 func (d *decoder) quick(line []byte) (op Op, ok bool) {
 	l := &plainLine{b: line}
 	l.want(`{"index":`)

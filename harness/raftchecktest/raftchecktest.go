@@ -1,4 +1,4 @@
-// Package raftchecktest tests a Raft store from `go test`:
+// Package raftchecktest is for the maintainers of a Raft store. It tests the store from `go test`:
 //
 //	func TestStore(t *testing.T) {
 //		raftchecktest.Run(t, raftchecktest.Config{System: "store.yaml", Binary: "bin/store"})
@@ -45,7 +45,7 @@ type Config struct {
 	Seed uint64
 	// Flags are further flags of `raftcheck test`.
 	Flags []string
-	// Command starts raftcheck. By default it is the module's tool, or else the one on the PATH.
+	// Command starts raftcheck. By default it is the module's tool, or else the raftcheck on the PATH.
 	Command []string
 }
 

@@ -42,8 +42,8 @@ type Made struct {
 	Faults   []string `json:"faults"`
 	Nodes    []string `json:"nodes"`
 	Seed     uint64   `json:"seed"`
-	// Repeat is the command that draws the same plan again, Recheck the one that checks the same
-	// history again.
+	// Repeat is the command that draws the same plan again, and Recheck is the command that checks the
+	// same history again.
 	Repeat  string `json:"repeat"`
 	Recheck string `json:"recheck"`
 	// Dir is the run directory, with the HTML report, the history and the logs of the nodes.
@@ -80,7 +80,7 @@ type Figures struct {
 	LeaderChanges int     `json:"leader_changes"`
 }
 
-// Count has the number of operations by outcome, and the latencies of the successful ones.
+// Count has the number of operations by outcome, and the latencies of the successful operations.
 type Count struct {
 	Ok   int           `json:"ok"`
 	Fail int           `json:"fail"`

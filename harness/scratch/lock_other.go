@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/owned"
 )
 
-// lock holds a file open within, since an open file cannot be removed here.
+// lock keeps a file in dir open, since an open file cannot be removed on this platform.
 func lock(dir string) (unlock func(), err error) {
 	f, err := os.Create(filepath.Join(dir, ".lock"))
 	if err != nil {

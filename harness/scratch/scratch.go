@@ -1,5 +1,8 @@
 // Package scratch creates temporary directories. If a program is killed before it removes them, the
-// next program does.
+// next program removes them.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package scratch
 
 import (
@@ -14,13 +17,13 @@ import (
 // prefix is the beginning of all names.
 const prefix = "raftcheck-tmp-"
 
-// young is the age at which other programs may remove a directory without a lock: it is created
-// before it is locked.
-const young = time.Minute
+// minAge is the age from which other programs may remove a directory that has no lock. A younger
+// directory may have just been created, and not be locked yet.
+const minAge = time.Minute
 
-// Dir creates a temporary directory; kind becomes a part of its name. remove removes it. If this
-// program ends before that, the next one that calls Dir does, as long as the hidden file in the
-// directory is there.
+// Dir creates a temporary directory; kind becomes a part of its name. The function remove removes
+// the directory. If this program ends without calling remove, the next program that calls Dir
+// removes the directory, provided that its hidden marker file is still there.
 func Dir(kind string) (dir string, remove func(), err error) {
 	Sweep()
 	dir, err = os.MkdirTemp("", prefix+kind+"-")
@@ -42,17 +45,17 @@ func Dir(kind string) (dir string, remove func(), err error) {
 	}, nil
 }
 
-// Sweep removes the directories whose programs have ended, and returns their names. It keeps those
-// of other users, and those that [Dir] did not create.
+// Sweep removes the directories whose programs have ended, and returns their names. It keeps the
+// directories of other users, and directories that [Dir] did not create.
 func Sweep() []string {
-	entries, _ := os.ReadDir(os.TempDir()) // what cannot be listed stays
+	entries, _ := os.ReadDir(os.TempDir()) // directories that cannot be listed stay
 	var removed []string
 	for _, e := range entries {
 		dir := filepath.Join(os.TempDir(), e.Name())
 		if !strings.HasPrefix(e.Name(), prefix) || !owned.Is(dir) {
 			continue
 		}
-		if info, err := e.Info(); err != nil || time.Since(info.ModTime()) < young {
+		if info, err := e.Info(); err != nil || time.Since(info.ModTime()) < minAge {
 			continue
 		}
 		unlock, err := lock(dir)

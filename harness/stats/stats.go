@@ -1,5 +1,8 @@
 // Package stats distinguishes differences between runs from chance. Its tests are exact and assume
 // no distribution of the values: there are few runs, and their measurements have long tails.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package stats
 
 import (
@@ -9,8 +12,8 @@ import (
 )
 
 // Fisher returns the probability that at least k2 of the k1+k2 broken runs fall to the second build
-// by chance: Fisher's exact test, one-sided. Of n1 runs of the first build k1 were broken, of n2
-// runs of the second k2.
+// by chance: Fisher's exact test, one-sided. The first build had k1 broken runs out of n1, and the
+// second build had k2 out of n2.
 func Fisher(k1, n1, k2, n2 int) float64 {
 	broken, all := k1+k2, n1+n2
 	p := 0.0
@@ -31,8 +34,9 @@ func choose(n, k int) float64 {
 	return a - b - c
 }
 
-// SignedRank returns the probability that pairs differ upwards by chance at least as much as these:
-// Wilcoxon's signed-rank test, one-sided and exact, ties included. Differences of zero are ignored.
+// SignedRank returns the probability that paired differences are, by chance, at least as far above
+// zero as diffs: Wilcoxon's signed-rank test, one-sided and exact, ties included. Differences of
+// zero are ignored.
 func SignedRank(diffs []float64) float64 {
 	ds := slices.DeleteFunc(slices.Clone(diffs), func(d float64) bool { return d == 0 })
 	slices.SortFunc(ds, func(a, b float64) int { return cmp.Compare(math.Abs(a), math.Abs(b)) })
@@ -75,8 +79,8 @@ func rankSums(ranks []int) []float64 {
 }
 
 // Shift estimates the difference of pairs: the median of the means of any two differences (Hodges
-// and Lehmann), and an interval with at least the given confidence. With too few pairs for that its
-// bounds are infinite.
+// and Lehmann), and an interval with at least the given confidence. With too few pairs for that
+// confidence, the bounds are infinite.
 func Shift(diffs []float64, confidence float64) (middle, low, high float64) {
 	var means []float64
 	ranks := make([]int, len(diffs))
@@ -113,7 +117,8 @@ func Quantile[T any](sorted []T, q float64) (v T) {
 	return sorted[min(max(rank, 1), len(sorted))-1]
 }
 
-// Median returns the value in the middle, the lower one of two; the zero value if there are none.
+// Median returns the value in the middle, or the lower of the two middle values; the zero value if
+// there are none.
 func Median[T cmp.Ordered](all []T) T {
 	return Quantile(slices.Sorted(slices.Values(all)), 0.5)
 }
@@ -123,8 +128,8 @@ func Median[T cmp.Ordered](all []T) T {
 func PairsFor(p float64) int { return int(math.Ceil(-math.Log2(p))) }
 
 // PairsToTell estimates how many pairs it takes to distinguish a difference like that of diffs from
-// chance, at the level p and with a power of 80 % (Noether, JASA 1987). It returns 0 if they do not
-// differ upwards.
+// chance, at the level p and with a power of 80 % (Noether, JASA 1987). It returns 0 if the
+// differences do not tend to be positive.
 func PairsToTell(diffs []float64, p float64) int {
 	up, all := 0.0, 0.0
 	for i, a := range diffs {

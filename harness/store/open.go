@@ -66,7 +66,7 @@ func isPacked(path string) (bool, error) {
 }
 
 func openDir(path string) (*Run, error) {
-	// Resolve the link: its name is not that of the run, and it may soon point to another one.
+	// Resolve the link: its name is not that of the run, and the link may soon point to another run.
 	if target, err := os.Readlink(path); err == nil && filepath.Base(path) == Latest {
 		path = filepath.Join(filepath.Dir(path), target)
 	}
@@ -159,7 +159,7 @@ func List(store string) ([]Entry, error) {
 		if !e.IsDir() || historyIn(filepath.Join(store, e.Name())) == "" {
 			continue
 		}
-		runs = append(runs, Entry{ID: e.Name(), Began: began(e.Name())})
+		runs = append(runs, Entry{ID: e.Name(), Began: startTimeOf(e.Name())})
 	}
 	slices.SortFunc(runs, func(a, b Entry) int {
 		if c := b.Began.Compare(a.Began); c != 0 {

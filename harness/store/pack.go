@@ -125,7 +125,8 @@ func unpack(z *zip.Reader, dir string) (id string, err error) {
 	return entries[0].Name(), os.CopyFS(dir, z)
 }
 
-// Packed reports whether the run was opened from an archive. What is written to it is lost.
+// Packed reports whether the run was opened from an archive. Files written to such a run are lost
+// when it is closed.
 func (r *Run) Packed() bool { return r.bundle != nil }
 
 // packed is the extension of compressed files.
@@ -154,9 +155,9 @@ func (r *Run) Thin() error {
 	return nil
 }
 
-// compress replaces the file name by a compressed one. At any time one of the two exists and is
-// complete. It leaves links alone, and files of which there is a compressed one: the user may have
-// unpacked and edited these.
+// compress replaces the file name by a compressed file. At any time, one of the two files exists
+// and is complete. It leaves links alone, and files that already have a compressed copy: the user
+// may have unpacked and edited such a file.
 func (r *Run) compress(name string) error {
 	if info, err := r.root.Lstat(name); err != nil || !info.Mode().IsRegular() {
 		return err

@@ -65,7 +65,7 @@ func (r *Run) Close() error {
 		return nil
 	}
 	if r.held != nil {
-		_ = r.root.Remove(runningFile) // if it stays, it is at least no longer locked
+		_ = r.root.Remove(runningFile) // if the file stays, it is at least no longer locked
 		_ = r.held.Close()
 	}
 	err := r.root.Close()
@@ -115,7 +115,7 @@ func (r *Run) Write(name string, write func(io.Writer) error) error {
 
 // writeError explains why name could not be written, without the name of the temporary file.
 func (r *Run) writeError(name string, err error) error {
-	if full(err) {
+	if isDiskFull(err) {
 		return storeWriteError(r.path, err)
 	}
 	if p, ok := errors.AsType[*fs.PathError](err); ok {
@@ -198,8 +198,8 @@ func (r *Run) Discard() error {
 	return nil
 }
 
-// began returns the time in a name that [NewID] created; zero if there is none.
-func began(id string) time.Time {
+// startTimeOf returns the time in a name that [NewID] created; zero if the name has no time.
+func startTimeOf(id string) time.Time {
 	stamp, _, _ := strings.Cut(id, "-")
 	t, _ := time.Parse("20060102T150405Z", stamp)
 	return t

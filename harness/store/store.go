@@ -13,8 +13,11 @@
 //	    report.json     the report, also as report.txt, report.html and junit.xml
 //
 // Files that grow (the history, the logs) are written in place, so that a crash loses at most what
-// was not flushed. All others are written under a temporary name, synced, and renamed: a file with
-// its final name is complete.
+// was not flushed. All other files are written under a temporary name, synced, and renamed: a file
+// with its final name is complete.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package store
 
 import (
@@ -64,11 +67,12 @@ func (e *Error) Hint() string { return e.Advice }
 // NewID returns the name of a run that started at t. Names sort by time and contain workload and
 // seed. Two runs of one seed in one second get the same name; [Create] makes it unique.
 func NewID(t time.Time, workload string, seed uint64) string {
-	return fmt.Sprintf("%s-%s-%016x", t.UTC().Format("20060102T150405Z"), clean(workload), seed)
+	return fmt.Sprintf("%s-%s-%016x", t.UTC().Format("20060102T150405Z"), sanitizeName(workload), seed)
 }
 
-// clean keeps the characters of s that file names on any system and labels of containers allow.
-func clean(s string) string {
+// sanitizeName keeps the characters of s that file names on any system and labels of containers
+// allow.
+func sanitizeName(s string) string {
 	s = strings.Map(func(r rune) rune {
 		switch {
 		case r >= 'a' && r <= 'z', r >= '0' && r <= '9', r == '-':
@@ -84,9 +88,9 @@ func clean(s string) string {
 	return s
 }
 
-// Create creates the directory of a new run, and the store directory if needed. It writes a file
-// there, so that a run that could not be saved never starts. The name is id, with a number appended
-// if that is taken. The caller closes the run.
+// Create creates the directory of a new run, and the store directory if needed. It also creates the
+// folder for the nodes' logs, so that a run that could not be saved never starts. The name is id,
+// with a number appended if that name is taken. The caller closes the run.
 func Create(store, id string) (*Run, error) {
 	if id != filepath.Base(id) || id == Latest || strings.HasPrefix(id, ".") {
 		return nil, fmt.Errorf("create run %q: invalid name", id)
@@ -133,7 +137,7 @@ func storeWriteError(dir string, err error) error {
 	switch {
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
 		advice = "make it writable, or name another directory with --store"
-	case full(err):
+	case isDiskFull(err):
 		advice = "free some space (old runs can simply be deleted), " +
 			"or name another directory with --store"
 	}
@@ -143,7 +147,7 @@ func storeWriteError(dir string, err error) error {
 	return &Error{Err: fmt.Errorf("write to the store directory %s: %w", dir, err), Advice: advice}
 }
 
-// full reports whether err means that the disk is full.
-func full(err error) bool {
+// isDiskFull reports whether err means that the disk is full.
+func isDiskFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }

@@ -14,7 +14,7 @@ import (
 // Decoder is a type that decodes itself. Its errors have positions, see [Value.Wrong].
 type Decoder interface{ FromDocument(v Value) error }
 
-// Decode stores the value in what into points to, by these rules:
+// Decode stores the value in the variable that into points to, by these rules:
 //
 //   - The fields of a struct have the names of their json tags. Unknown keys are mistakes. A field
 //     of type Value without a tag gets the value of the whole struct, for later errors.
@@ -203,6 +203,6 @@ func (w *jsonWriter) parts(brackets string, all []Value) {
 }
 
 func (w *jsonWriter) text(text string) {
-	quoted, _ := json.Marshal(text) // which never fails for a text
+	quoted, _ := json.Marshal(text) // encoding a string never fails
 	w.Write(quoted)
 }

@@ -25,7 +25,8 @@ func Read(path string) (Value, error) {
 }
 
 // Parse parses a text from a file. Aliases and merge keys (<<) are replaced by what they stand for,
-// and keys at the top that begin with "x-", which hold it, are left out. No key may appear twice.
+// and top-level keys that begin with "x-", which exist to hold anchors, are left out. No key may
+// appear twice.
 func Parse(file, text string) (Value, error) {
 	all, err := ParseAll(file, text)
 	switch {
@@ -87,7 +88,7 @@ func explain(file, text string, err error) error {
 type parsing struct {
 	file    string
 	anchors map[string]anchor
-	size    int // of the values so far, with everything that aliases repeat
+	size    int // the number of values so far, including those that aliases repeat
 	errs    []error
 }
 
@@ -96,7 +97,7 @@ type anchor struct {
 	size int
 }
 
-// value returns the value of a node. at is the position of its key, or nil if it has none.
+// value returns the value of a node. at is the position of its key, or nil if the node has no key.
 func (p *parsing) value(key string, at *token.Position, node ast.Node) Value {
 	if at == nil {
 		at = start(node)
@@ -148,8 +149,8 @@ func start(node ast.Node) *token.Position {
 	return node.GetToken().Position
 }
 
-// repeat returns v with the content of an anchor. A file may stand for no more values than a file
-// without aliases can have.
+// repeat returns v with the content of an anchor. Aliases may not expand a file to more values than
+// a file of the maximum size can have without aliases.
 func (p *parsing) repeat(v Value, name string) Value {
 	old, ok := p.anchors[name]
 	p.size += old.size
@@ -164,7 +165,7 @@ func (p *parsing) repeat(v Value, name string) Value {
 	return v
 }
 
-// fields returns the values of a map. Its own keys take precedence over merged ones.
+// fields returns the values of a map. Its own keys take precedence over merged keys.
 func (p *parsing) fields(nodes []*ast.MappingValueNode) (all []Value) {
 	var merged []Value
 	lines := map[string]int{} // by key

@@ -25,7 +25,7 @@ const (
 // UTF-8, and UTF-16 with a byte order mark, as some editors save it, and returns UTF-8 without a
 // mark. It refuses files that would keep a parser busy for minutes. Errors start with the path.
 func ReadText(path string) (string, error) {
-	// Opened without blocking, a pipe without a writer is at its end at once.
+	// Without O_NONBLOCK, opening a pipe that has no writer would block forever.
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return "", err
@@ -51,7 +51,7 @@ func ReadText(path string) (string, error) {
 		return "", fmt.Errorf("%s: %w", path, err)
 	}
 	line := 0
-	open := 0 // open brackets; those within strings are in pairs, or few
+	open := 0 // open brackets; brackets inside strings are paired, or few
 	for text := range strings.Lines(string(raw)) {
 		line++
 		if !utf8.ValidString(text) || strings.ContainsRune(text, 0) {

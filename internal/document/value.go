@@ -54,7 +54,7 @@ func (v Value) Errorf(format string, args ...any) error {
 	return v.Wrong(fmt.Errorf(format, args...))
 }
 
-// Unknown returns an error for a name that is none of the valid ones, with the one that was
+// Unknown returns an error for a name that is not among the valid names, with the name that was
 // probably meant.
 func (v Value) Unknown(what, name string, valid []string) error {
 	return v.Errorf("%s%s", what, suggest.Name(name, valid))
@@ -71,7 +71,8 @@ func (v Value) Map() ([]Value, error) {
 	return v.parts, nil
 }
 
-// At returns the value of a key in a map. If there is none, it has the position of the map.
+// At returns the value of a key in a map. For a missing key, it returns an empty value with the
+// position of the map.
 func (v Value) At(key string) Value {
 	if v.kind == isMap {
 		for _, part := range v.parts {
@@ -84,7 +85,7 @@ func (v Value) At(key string) Value {
 }
 
 // List returns the elements of a list. Any other value is a list of one element; a key without a
-// value has none.
+// value has no elements.
 func (v Value) List() []Value {
 	switch v.kind {
 	case isList:
@@ -120,7 +121,7 @@ func (v Value) Join(separator string) (string, error) {
 	return v.text, nil
 }
 
-// fault is the one word for a fault that is written as
+// fault returns the form name:key=value of a fault that is written as
 //
 //	{fault: network-slow, target: leader, params: {delay: 200ms}}
 func (v Value) fault() (string, error) {

@@ -1,7 +1,7 @@
 // Package owned creates directories that raftcheck may remove later, even in another process.
 //
-// A name or a place does not show who made a directory: a user may have chosen the same. So [Mkdir]
-// leaves a mark, and [Remove] removes nothing without it.
+// A name or a place does not show who made a directory: a user may have chosen the same name. So
+// [Mkdir] leaves a mark, and [Remove] removes nothing without it.
 package owned
 
 import (
@@ -61,8 +61,8 @@ func Remove(dir string) error {
 	return err
 }
 
-// remove removes an entry of parent. If it is a directory, its entry last is removed only after all
-// others are gone. The error is that of the first entry that remains.
+// remove removes the entry name of parent. If that is a directory, the file named last in it is
+// removed only after all other entries are gone. The error is about the first entry that remains.
 func remove(parent *os.Root, name, last string) error {
 	err := parent.Remove(name)
 	// Only "not empty" leads into a directory. For a mount point the error is "busy".
@@ -78,7 +78,7 @@ func remove(parent *os.Root, name, last string) error {
 // empty removes the content of a directory for [remove].
 func empty(parent *os.Root, name, last string) (first error) {
 	if info, err := parent.Lstat(name); err == nil && info.Mode().Perm()&0o700 != 0o700 {
-		_ = parent.Chmod(name, 0o700) // if it fails, so does what follows
+		_ = parent.Chmod(name, 0o700) // if Chmod fails, the removal below reports the problem
 	}
 	dir, err := parent.OpenRoot(name)
 	if err != nil {

@@ -37,9 +37,10 @@ func Name(name string, valid []string) string {
 func plain(name string) string { return strings.ReplaceAll(strings.ToLower(name), "_", "-") }
 
 // distance returns how many bytes have to be inserted, deleted, replaced or swapped with the next
-// one to turn a into b (the optimal string alignment distance).
+// byte to turn a into b (the optimal string alignment distance).
 func distance(a, b string) int {
-	var last, row []int // distances of the prefixes of a, the last two of them, to those of b
+	// last and row hold the distances from the two previous prefixes of a to each prefix of b.
+	var last, row []int
 	for i := range len(a) + 1 {
 		next := make([]int, len(b)+1)
 		for j := range next {

@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-// Usual is the pause between two calls in a wait of up to a second.
+// Usual is the longest pause between two polls during the first second of a wait.
 const Usual = 20 * time.Millisecond
 
 // Until calls done until it returns true, and returns an error if ctx ends first. The pause between
 // two calls doubles from first up to [Usual], or up to a fiftieth of the wait so far: requests to a
-// node that boots for a minute take processor time from it.
+// node that boots for a minute take processor time from that node.
 func Until(ctx context.Context, first time.Duration, done func() bool) error {
 	began := time.Now()
 	for pause := first; !done(); pause = min(2*pause, max(Usual, time.Since(began)/50)) {
