@@ -16,8 +16,9 @@ const (
 // absences tracks the nodes that say that the bucket does not exist. The zero value is ready to
 // use, and its methods may be called concurrently.
 type absences struct {
-	mu     sync.Mutex
-	byNode map[string]absence
+	mu sync.Mutex
+	// byNode is a pointer so that [System] stays comparable, as it was released.
+	byNode *map[string]absence
 }
 
 // absence is a series of answers that the bucket does not exist.
@@ -31,18 +32,19 @@ type absence struct {
 func (a *absences) isGone(node string, asked time.Time, err error) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if a.byNode == nil {
+		a.byNode = &map[string]absence{}
+	}
+	byNode := *a.byNode
 	if !hasCode(err, noStream) {
-		delete(a.byNode, node)
+		delete(byNode, node)
 		return false
 	}
-	if a.byNode == nil {
-		a.byNode = map[string]absence{}
-	}
-	series, ok := a.byNode[node]
+	series, ok := byNode[node]
 	if !ok {
 		series.since = time.Now()
 	}
 	series.answers++
-	a.byNode[node] = series
+	byNode[node] = series
 	return series.answers >= goneAnswers && asked.Sub(series.since) >= goneAfter
 }
