@@ -54,6 +54,7 @@ func Word(v check.Validity) string {
 	return v.String()
 }
 
+// Plural returns the noun one, with an "s" unless n is 1.
 func Plural(n int, one string) string {
 	if n == 1 {
 		return one
@@ -61,6 +62,7 @@ func Plural(n int, one string) string {
 	return one + "s"
 }
 
+// Count formats n, or returns "" if n is 0.
 func Count(n int, format string) string {
 	if n == 0 {
 		return ""
@@ -76,6 +78,7 @@ func Prefixed(prefix, text string) string {
 	return prefix + text
 }
 
+// List joins names with commas.
 func List(names []string) string { return strings.Join(names, ", ") }
 
 // ListFirst lists the first names, up to a limit, and counts the other names.

@@ -47,6 +47,7 @@ type (
 	}
 )
 
+// WriteJUnit writes a document of JUnit XML with the single suite s.
 func WriteJUnit(w io.Writer, s JUnitSuite) error {
 	if _, err := io.WriteString(w, xml.Header); err != nil {
 		return err

@@ -24,8 +24,10 @@ func AppendUnique[T comparable](all []T, x T) []T {
 	return append(all, x)
 }
 
+// SortedKeys returns the keys of m in sorted order.
 func SortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
+// Distinct sorts names in place, and removes duplicates and empty names.
 func Distinct(names []string) []string {
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), func(s string) bool { return s == "" })

@@ -131,6 +131,7 @@ func planText(plan json.RawMessage) string {
 	return b.String()
 }
 
+// Facts returns the settings and versions of a run, formatted for people.
 func Facts(r *Report) []render.Fact {
 	started, limit := "", ""
 	if !r.Run.Started.IsZero() {

@@ -123,6 +123,7 @@ func (s *Suite) Beside(group string) time.Duration {
 // night returns the summary that later executions keep of this execution.
 func (s *Suite) night() Night { return NightOf(s.Began, s.Runs) }
 
+// NightOf summarizes the runs of one night by combination.
 func NightOf(began time.Time, runs []SuiteRun) Night {
 	n := Night{Began: began}
 	byGroup := map[string][]*SuiteRun{}
