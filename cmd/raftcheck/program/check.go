@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
@@ -18,16 +17,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
 )
-
-// show writes a report to w.
-func show(w io.Writer, rep *report.Report, asJSON bool, how report.Options) error {
-	if asJSON {
-		return rep.WriteJSON(w)
-	}
-	how.Color = terminal.Is(w) && os.Getenv("NO_COLOR") == ""
-	how.Width = terminal.Width(w)
-	return rep.WriteText(w, how)
-}
 
 func checkCmd() *cobra.Command {
 	var asJSON, explain bool
@@ -73,7 +62,7 @@ func checkCmd() *cobra.Command {
 
 // recheck prints today's verdict, and notes if it differs from the saved one.
 func recheck(cmd *cobra.Command, j *run.Judged, asJSON bool) error {
-	printNotes(cmd.ErrOrStderr(), j.Notes)
+	terminal.PrintNotes(cmd.ErrOrStderr(), j.Notes)
 	var doc bytes.Buffer
 	err := j.Verdict.WriteJSON(&doc)
 	if err == nil && asJSON {
@@ -91,47 +80,6 @@ func recheck(cmd *cobra.Command, j *run.Judged, asJSON bool) error {
 		}
 	}
 	return ended(run.Result{Verdict: j.Verdict.Validity})
-}
-
-func showCmd() *cobra.Command {
-	var asJSON, all bool
-	as, storeDir := "text", ""
-	var how run.How
-	cmd := &cobra.Command{
-		Use: "show RUN|FILE...|latest", Short: "Show the report of a run in the terminal",
-		Long: "Check a run again and show its report: the promises, the findings, and the\n" +
-			"operations around them on a timeline as wide as the terminal.",
-		Example: "  raftcheck show latest\n  raftcheck show history.edn --format html > report.html",
-		Args:    historyArgs("raftcheck show latest", "show requires one run, file or \"latest\""),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if asJSON {
-				as = "json"
-			}
-			write, known := map[string]func(*report.Report, io.Writer) error{
-				"json": (*report.Report).WriteJSON, "html": (*report.Report).WriteHTML,
-				"junit": (*report.Report).WriteJUnit,
-				"text": func(r *report.Report, w io.Writer) error {
-					return show(w, r, false, report.Options{Timeline: true, All: all})
-				},
-			}[as]
-			if !known {
-				return exit.Usagef("--format html", "--format %s: want text, html, json or junit", as)
-			}
-			j, err := judged(cmd, storeDir, args, how)
-			if err != nil {
-				return err
-			}
-			defer j.Run.Close()
-			printNotes(cmd.ErrOrStderr(), j.Notes)
-			return write(j.Report(), cmd.OutOrStdout())
-		},
-	}
-	readingFlags(cmd, &how)
-	cmd.Flags().BoolVar(&all, "all", false, "show all findings instead of the first few")
-	cmd.Flags().StringVar(&as, "format", as, "text, html, json or junit, on stdout")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "the same as --format json")
-	storeFlag(cmd.Flags(), &storeDir)
-	return cmd
 }
 
 // differences compares today's verdict with the saved one. It returns a line for each promise with

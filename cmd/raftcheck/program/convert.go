@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/importer"
 	"github.com/raftcheck/raftcheck/linearizability/edn"
@@ -68,15 +69,15 @@ func convertCmd() *cobra.Command {
 			if err != nil {
 				return exit.With(exit.Usage, err)
 			}
-			printNotes(cmd.ErrOrStderr(), reading.Notes)
+			terminal.PrintNotes(cmd.ErrOrStderr(), reading.Notes)
 			for _, q := range reading.Questions {
 				if !q.Valid { // the new file could record only one answer
 					return exit.Usagef(q.Hint, "%s", q.Text)
 				}
-				printNotes(cmd.ErrOrStderr(), []string{q.Text})
+				terminal.PrintNotes(cmd.ErrOrStderr(), []string{q.Text})
 			}
 			for _, d := range reading.Doubts {
-				printNotes(cmd.ErrOrStderr(), []string{d.String()})
+				terminal.PrintNotes(cmd.ErrOrStderr(), []string{d.String()})
 			}
 			h := reading.History
 			h.Header.Model = cmp.Or(how.Model, h.Header.Model)

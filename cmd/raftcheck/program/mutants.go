@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hunt"
@@ -123,10 +122,6 @@ func mutantsHunt() *cobra.Command {
 				return exit.Usagef("raftcheck mutants hunt --help",
 					"--budget %v, --campaigns %d, --jobs %d: all must be positive",
 					opts.Budget, opts.Searches, opts.Jobs)
-			}
-			opts.NewSearch = func(cfg config.Config) (*explore.Search, error) {
-				space, err := explore.SpaceOf(catalog.Catalog{}, cfg, cmd.Flags().Changed)
-				return &explore.Search{Space: space, Request: explore.Requests(envOf(cmd))}, err
 			}
 			return hunt.Run(cmd.Context(), envOf(cmd), args, opts)
 		},

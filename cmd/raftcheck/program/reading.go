@@ -179,13 +179,6 @@ func printLaterRuns(w io.Writer, storeDir, ref string, latest *store.Run) {
 	}
 }
 
-// printNotes prints how ambiguous parts of a history were read.
-func printNotes(w io.Writer, notes []string) {
-	for _, n := range notes {
-		fmt.Fprintf(w, "note: %s\n", n)
-	}
-}
-
 // modelNames lists all models, for the help text.
 func modelNames() string {
 	const inLine = 7

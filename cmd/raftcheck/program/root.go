@@ -184,7 +184,8 @@ func wantArgs(n int, example, wants string) cobra.PositionalArgs {
 
 func noArgs(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return exit.Usagef(cmd.CommandPath()+" --help", "%s takes no argument, but got %q", cmd.Name(), args[0])
+		return exit.Usagef(cmd.CommandPath()+" --help", "%s takes no argument, but got %q",
+			cmd.Name(), args[0])
 	}
 	return nil
 }

@@ -59,7 +59,8 @@ func TestSecretOptionsAreNotInTheSettings(t *testing.T) {
 				t.Errorf("%s: the settings print as %s: %v", given, printed, err)
 			}
 			again := *cfg // in the same process, the value is known
-			if ref, _, err := (Catalog{}).ChooseSystem(&again); err != nil || ref.Options["token"] != "s3cret" {
+			ref, _, err := (Catalog{}).ChooseSystem(&again)
+			if err != nil || ref.Options["token"] != "s3cret" {
 				t.Errorf("%s: chosen again: %v, %v", given, ref.Options, err)
 			}
 		}

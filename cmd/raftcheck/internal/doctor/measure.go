@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -14,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -99,8 +99,11 @@ func (opts MeasureOptions) run(
 	q.Watch, stop = opts.Watch(cfg.TimeLimit)
 	res := run.Do(ctx, q)
 	stop()
-	if res.Interrupted || res.Failure != nil {
-		return nil, cmp.Or(res.Failure, errors.New("interrupted"))
+	if res.Interrupted {
+		return nil, exit.With(exit.Interrupted, res.Failure)
+	}
+	if res.Failure != nil {
+		return nil, res.Failure
 	}
 	h, err := history.ReadFile(filepath.Join(res.Dir, store.HistoryFile))
 	if err != nil {

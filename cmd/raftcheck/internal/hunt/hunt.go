@@ -33,8 +33,6 @@ type Options struct {
 	Searches int           // for each bug
 	Jobs     int           // clusters at once
 	Seed     uint64        // of the first search for a bug
-	// NewSearch returns a search with the Space and the Request for these settings.
-	NewSearch func(config.Config) (*explore.Search, error)
 }
 
 // hunter is the state of a hunt.
@@ -194,10 +192,11 @@ func (h *hunter) search(ctx context.Context, s *searchResult) error {
 	cfg := config.Default()
 	cfg.TimeLimit, cfg.Faults, cfg.Runtime = explore.TimeLimit, []string{"all"}, h.Runtime
 	cfg.Image, cfg.Seed, cfg.Store = s.Build, s.Seed, filepath.Join(dir, "store")
-	search, err := h.NewSearch(cfg)
+	space, err := explore.SpaceOf(h.env.Catalog, cfg, func(string) bool { return false })
 	if err != nil {
 		return err
 	}
+	search := &explore.Search{Space: space, Request: explore.Requests(h.env)}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	began := time.Now()

@@ -1,0 +1,64 @@
+package program
+
+import (
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+func showCmd() *cobra.Command {
+	var asJSON, all bool
+	as, storeDir := "text", ""
+	var how run.How
+	cmd := &cobra.Command{
+		Use: "show RUN|FILE...|latest", Short: "Show the report of a run in the terminal",
+		Long: "Check a run again and show its report: the promises, the findings, and the\n" +
+			"operations around them on a timeline as wide as the terminal.",
+		Example: "  raftcheck show latest\n  raftcheck show history.edn --format html > report.html",
+		Args:    historyArgs("raftcheck show latest", "show requires one run, file or \"latest\""),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if asJSON {
+				as = "json"
+			}
+			write, known := map[string]func(*report.Report, io.Writer) error{
+				"json": (*report.Report).WriteJSON, "html": (*report.Report).WriteHTML,
+				"junit": (*report.Report).WriteJUnit,
+				"text": func(r *report.Report, w io.Writer) error {
+					return show(w, r, false, report.Options{Timeline: true, All: all})
+				},
+			}[as]
+			if !known {
+				return exit.Usagef("--format html", "--format %s: want text, html, json or junit", as)
+			}
+			j, err := judged(cmd, storeDir, args, how)
+			if err != nil {
+				return err
+			}
+			defer j.Run.Close()
+			terminal.PrintNotes(cmd.ErrOrStderr(), j.Notes)
+			return write(j.Report(), cmd.OutOrStdout())
+		},
+	}
+	readingFlags(cmd, &how)
+	cmd.Flags().BoolVar(&all, "all", false, "show all findings instead of the first few")
+	cmd.Flags().StringVar(&as, "format", as, "text, html, json or junit, on stdout")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "the same as --format json")
+	storeFlag(cmd.Flags(), &storeDir)
+	return cmd
+}
+
+// show writes a report to w.
+func show(w io.Writer, rep *report.Report, asJSON bool, how report.Options) error {
+	if asJSON {
+		return rep.WriteJSON(w)
+	}
+	how.Color = terminal.Is(w) && os.Getenv("NO_COLOR") == ""
+	how.Width = terminal.Width(w)
+	return rep.WriteText(w, how)
+}
