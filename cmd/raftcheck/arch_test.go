@@ -102,7 +102,7 @@ var layout = []rule{
 		"=internal/document"},
 		[]string{"github.com/itchyny/gojq", "github.com/klauspost/compress", "golang.org/x/text"}},
 	{"harness/check", []string{"=harness/history", "=harness/internal/cause", "=harness/internal/scan",
-		"=harness/internal/alarm", "=harness/stats", "=internal/limit",
+		"=harness/internal/alarm", "=harness/stats", "=internal/limit", "harness/check/internal",
 		"=harness/internal/timeline", "=harness/internal/usage"}, nil},
 	{"harness/scratch", []string{"=internal/owned"}, []string{"golang.org/x/"}},
 	{"harness/store", []string{"=harness/config", "=harness/history", "=harness/check",

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
@@ -42,7 +43,7 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 	res := Result{
 		Property: property, Validity: Valid,
 		Summary: fmt.Sprintf("the longest time without success was %.3f s, at %s",
-			worst.Length().Seconds(), at(worst.From)),
+			worst.Length().Seconds(), phrase.Time(worst.From)),
 		Details: details(map[string]int64{
 			"longest_ns": int64(worst.Length()), "from_ns": int64(worst.From)}),
 	}
@@ -54,7 +55,7 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		if worst.explained(limit) {
 			return unknown(property, "for %.3f s from %s no %s succeeded although a majority could "+
 				"communicate; %s",
-				worst.Length().Seconds(), at(worst.From), what, worst.busy())
+				worst.Length().Seconds(), phrase.Time(worst.From), what, worst.busy())
 		}
 		res.Validity = Invalid
 		res.Reason = fmt.Sprintf("for %.3f s no %s succeeded although a majority could communicate; "+
@@ -62,7 +63,8 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		res.Findings = []Finding{{
 			Class: "unavailable", Time: worst.From,
 			Text: fmt.Sprintf("From %s to %s no %s succeeded, although clients kept trying, and a "+
-				"majority of the nodes was up and could communicate.", at(worst.From), at(worst.To), what) +
+				"majority of the nodes was up and could communicate.", phrase.Time(worst.From),
+				phrase.Time(worst.To), what) +
 				silentNodes(in, worst.To) + endedThreads(ctx, in, in.Promises.Nodes...),
 		}}
 	}
@@ -74,7 +76,8 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 func silentNodes(in *Input, end time.Duration) (text string) {
 	for _, node := range in.timeline().Nodes {
 		if s := in.timeline().At(node, end-1); s.State == timeline.Booting {
-			text += fmt.Sprintf(" %s had been started at %s, and had not answered since.", node, at(s.From))
+			text += fmt.Sprintf(" %s had been started at %s, and had not answered since.", node,
+				phrase.Time(s.From))
 		}
 	}
 	return text

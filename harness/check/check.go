@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
@@ -134,7 +135,7 @@ type Input struct {
 	}
 	traces struct {
 		once sync.Once
-		all  *traceSet
+		all  *trace.Set
 		err  error
 	}
 }
@@ -168,4 +169,12 @@ type Checker interface {
 	Name() string
 	// Check judges the input. If the input has errors, the Result is Unknown with a reason.
 	Check(ctx context.Context, in *Input) Result
+}
+
+// Stock returns the checkers for every run, whatever its workload, in the order of reports.
+func Stock() []Checker {
+	return []Checker{
+		Coverage{}, OneLeader{}, ReplicasAgree{}, NodeHealth{}, Availability{}, Recovery{},
+		Changes{}, Rest{}, SlowMinority{}, RoundTrips{},
+	}
 }

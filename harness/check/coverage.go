@@ -4,11 +4,12 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
-	"path"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/check/internal/nodelog"
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
@@ -51,7 +52,7 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	}
 	if total < max(in.Promises.MinOps, 1) {
 		missing.add("", "too few operations", "%s succeeded; there should have been at least %d.",
-			count(total, "operation"), max(in.Promises.MinOps, 1))
+			phrase.Count(total, "operation"), max(in.Promises.MinOps, 1))
 	}
 	if atEnd > 0 && !answered {
 		missing.add("", "last state not read", "No operation succeeded at the end, so it is not known "+
@@ -67,14 +68,14 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	}
 	res := Result{
 		Property: property, Validity: Valid, Findings: missing,
-		Summary: fmt.Sprintf("%s succeeded, %s were in force", count(total, "operation"),
-			count(len(in.timeline().Faults), "fault")),
+		Summary: fmt.Sprintf("%s succeeded, %s were in force", phrase.Count(total, "operation"),
+			phrase.Count(len(in.timeline().Faults), "fault")),
 	}
 	if len(missing) > 0 {
 		res.Validity = Unknown
 		res.Reason = missing[0].Text
 		if n := len(missing) - 1; n > 0 {
-			res.Reason += fmt.Sprintf(" And %s more.", count(n, "thing"))
+			res.Reason += fmt.Sprintf(" And %s more.", phrase.Count(n, "thing"))
 		}
 	}
 	return res
@@ -154,7 +155,8 @@ func (Coverage) answers(in *Input, calls []history.Call, missing *findings) {
 	}
 	if n > 0 {
 		missing.add(first.Node, "unreadable answer", "%s could not be read, the first of them to the %s "+
-			"at %s: %s.", count(n, "answer"), subject(&first), at(first.Time), first.Error)
+			"at %s: %s.", phrase.Count(n, "answer"), phrase.Operation(&first), phrase.Time(first.Time),
+			first.Error)
 	}
 }
 
@@ -176,11 +178,8 @@ func (Coverage) logs(in *Input, missing *findings) {
 		return
 	}
 	for _, node := range in.Promises.Nodes {
-		if _, err := fs.Stat(in.Dir, logOf(node)); err != nil {
+		if _, err := fs.Stat(in.Dir, nodelog.Path(node)); err != nil {
 			missing.add(node, "log missing", "There is no log of %s.", node)
 		}
 	}
 }
-
-// logOf returns the path of a node's log in a run directory.
-func logOf(node string) string { return path.Join("nodes", node+".log") }

@@ -1,81 +1,56 @@
 package check
 
 import (
-	"fmt"
-	"strings"
-
+	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
+// The types in this file describe operations to [Reexecution]. Only a workload that wants its
+// answers compared with the log in the traces of nodes needs them.
+
 // Effect is what a client's operation did to the store at one moment, or saw there. An operation
 // consists of one or more effects, in order. In comparisons an absent key equals an empty text.
-type Effect struct {
-	// Saw has the texts of some keys, before the changes of the same effect.
-	Saw []Text
-	// All is a prefix: Saw has all keys that begin with it. Each was read at a moment of its own.
-	All string
-	// Made are the changes. Outcome says whether they happened; Fail means certainly not.
-	Made    []Change
-	Outcome history.Type
-}
+//
+// Its fields are:
+//
+//	Saw     []Text       // the texts of some keys, before the changes of the same effect
+//	All     string       // a prefix: Saw has all keys that begin with it
+//	Made    []Change     // the changes
+//	Outcome history.Type // whether the changes happened; Fail means certainly not
+type Effect = trace.Effect
+
+// Text is a Key and its Text.
+type Text = trace.Text
+
+// Change is a [Text] with a field How that says what the change does with it. No two operations of
+// a run may make the same change. An empty text means that the text is not known.
+type Change = trace.Change
+
+// How says what a [Change] does with its text.
+type How = trace.How
+
+const (
+	// Wrote replaces the text of the key.
+	Wrote = trace.Wrote
+	// Counted is like Wrote, for a key that is changed only in this way and only by operations with
+	// known effects.
+	Counted = trace.Counted
+	// Added appends the text.
+	Added = trace.Added
+	// Took removes the text from the beginning.
+	Took = trace.Took
+	// Removed removes the key. It is not known which entry of the log did so.
+	Removed = trace.Removed
+)
+
+// Effects returns the effects of an operation with this outcome; end is nil if it has not ended. It
+// returns false for an operation that it does not know.
+type Effects func(begin, end *history.Op, outcome history.Type) (effects []Effect, known bool)
 
 // Deed is the former name of Effect.
 //
 // Deprecated: use [Effect].
 type Deed = Effect
-
-// Text is a key and its text.
-type Text struct{ Key, Text string }
-
-func (t Text) String() string {
-	if t.Text == "" {
-		return "no value in " + t.Key
-	}
-	return fmt.Sprintf("%s in %s", shown(t.Text), t.Key)
-}
-
-// Change is a change of a key. The operations of a run are made so that no two make the same
-// change. An empty text is not known.
-type Change struct {
-	Text
-	How How
-}
-
-// How says what a [Change] does with its text.
-type How uint8
-
-const (
-	// Wrote replaces what the key had.
-	Wrote How = iota
-	// Counted is like Wrote, for a key that is changed only in this way and only by operations with
-	// known effects.
-	Counted
-	// Added appends the text.
-	Added
-	// Took removes the text from the beginning.
-	Took
-	// Removed removes the key. It is not known which entry of the log did so.
-	Removed
-)
-
-func (c Change) String() string {
-	switch c.How {
-	case Added:
-		return fmt.Sprintf("adding %s to %s", shown(c.Text.Text), c.Key)
-	case Removed:
-		return "removing " + c.Key
-	case Took:
-		return fmt.Sprintf("taking %s from %s", shown(c.Text.Text), c.Key)
-	}
-	return fmt.Sprintf("writing %s to %s", shown(c.Text.Text), c.Key)
-}
-
-// shown quotes a text without the blanks that make a value large.
-func shown(text string) string { return fmt.Sprintf("%.60q", strings.TrimRight(text, " ")) }
-
-// Effects returns the effects of an operation with this outcome; end is nil if it has not ended. It
-// returns false for an operation that it does not know.
-type Effects func(begin, end *history.Op, outcome history.Type) (effects []Effect, known bool)
 
 // Deeds is the former name of Effects.
 //

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/limit"
@@ -52,7 +53,8 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 			read++
 		}
 	}
-	res.Summary = fmt.Sprintf("%s, %s read", count(len(exits), "exit"), count(read, "log"))
+	res.Summary = fmt.Sprintf("%s, %s read", phrase.Count(len(exits), "exit"),
+		phrase.Count(read, "log"))
 	switch {
 	case len(res.Findings) > 0:
 		res.Validity, res.Reason = Invalid, res.Findings[0].Text
@@ -98,7 +100,7 @@ func unexcused(in *Input, node string, alarms []logAlarm) (found []Finding, doub
 // lines of the log.
 func died(in *Input, x timeline.Exit) Finding {
 	text := fmt.Sprintf("The process of %s ended at %s with exit code %d, and no injected fault "+
-		"explains it.", x.Op.Node, at(x.Op.Time), x.Code)
+		"explains it.", x.Op.Node, phrase.Time(x.Op.Time), x.Code)
 	if x.OOM {
 		text += " It had run out of memory."
 	}
@@ -118,7 +120,7 @@ func died(in *Input, x timeline.Exit) Finding {
 func inForce(in *Input, t time.Duration) string {
 	var names []string
 	for _, f := range in.timeline().During(gap{From: t, To: t}) {
-		names = append(names, fmt.Sprintf("%s on %s", f.Name, list(f.Nodes)))
+		names = append(names, fmt.Sprintf("%s on %s", f.Name, phrase.List(f.Nodes)))
 	}
 	if len(names) == 0 {
 		return "No fault was in force."
@@ -139,9 +141,9 @@ func damage(in *Input, node string, t time.Duration, booting bool) string {
 	if f.FileSystem != "" {
 		lost = " It lost what " + f.FileSystem + " loses when the power fails."
 	}
-	when := "was healed at " + at(f.To)
+	when := "was healed at " + phrase.Time(f.To)
 	if f.To >= t {
-		when = "had been in force since " + at(f.From)
+		when = "had been in force since " + phrase.Time(f.From)
 	}
 	return fmt.Sprintf(" The last fault %s, %s, %s.", what, f.Name, when) + lost
 }

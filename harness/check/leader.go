@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
 
@@ -36,14 +37,15 @@ func (OneLeader) Check(_ context.Context, in *Input) Result {
 		}
 		if f.Op.Node != s.Op.Node {
 			found.addPair(f, s, "two leaders", "%s said at %s that it was the leader of term %d, and %s "+
-				"said the same at %s.%s", f.Op.Node, at(f.Op.Time), s.Term, s.Op.Node, at(s.Op.Time),
+				"said the same at %s.%s", f.Op.Node, phrase.Time(f.Op.Time), s.Term, s.Op.Node,
+				phrase.Time(s.Op.Time),
 				forgotten(wentBack, f))
 		}
 	}
 	if len(first) == 0 {
 		return notObservable(property, "no leader reported its term")
 	}
-	return judged(property, count(len(first), "term")+" with a leader seen", found)
+	return judged(property, phrase.Count(len(first), "term")+" with a leader seen", found)
 }
 
 // forgotten names the nodes whose term went back after an observation. That alone is not a finding:
@@ -60,5 +62,5 @@ func forgotten(wentBack []observation, after observation) string {
 	}
 	slices.Sort(nodes)
 	return fmt.Sprintf(" In between, the term of %s went back; a node has to keep its term when "+
-		"it restarts.", list(slices.Compact(nodes)))
+		"it restarts.", phrase.List(slices.Compact(nodes)))
 }

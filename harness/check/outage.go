@@ -112,3 +112,11 @@ func longestWithout(
 	}
 	return worst
 }
+
+// busyMachine ends a sentence about a store that was too slow.
+const busyMachine = "but for %.3f s of them a node or its clients had no processor, since the " +
+	"machine was busy"
+
+// busyDisk is busyMachine for a run in which raftcheck's own disk was slow, too.
+const busyDisk = "but for %.3f s of them a node waited for a processor or for the file system " +
+	"with which raftcheck injects disk faults"

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
@@ -33,7 +34,7 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 	if lost := in.timeline().Lost; lost != nil {
 		return unknown(property, "raftcheck lost its own %s at %s, and could not observe the nodes "+
 			"from then on",
-			lost.Helper, at(lost.Op.Time))
+			lost.Helper, phrase.Time(lost.Op.Time))
 	}
 	healed := in.timeline().Healed()
 	switch healed {
@@ -53,14 +54,14 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 	}
 	res.Details = details(map[string]int64{"slowest_ns": int64(slow)})
 	res.Summary = fmt.Sprintf("%s and %s; the last answered %.3f s after the heal",
-		count(r.keys, "key"), count(r.nodes, "node"), slow.Seconds())
+		phrase.Count(r.keys, "key"), phrase.Count(r.nodes, "node"), slow.Seconds())
 	switch {
 	case len(res.Findings) == 0:
 		res.Validity = Valid
 		return res
 	case r.hindered:
 		return unknown(property, "raftcheck itself failed after the heal at %s, so it is not known "+
-			"when everything answered again", at(healed))
+			"when everything answered again", phrase.Time(healed))
 	case slices.ContainsFunc(res.Findings, func(f Finding) bool {
 		return f.Class == "slow" || f.Class == "stuck"
 	}):
@@ -158,8 +159,8 @@ func newRecovered(in *Input, calls []history.Call, healed time.Duration) *recove
 	return r
 }
 
-// statusService returns the service of a node that does not have to serve clients. raftcheck asks it
-// for its status all the time, and records the first answer of each process and the last answer.
+// statusService returns the service of a node that does not have to serve clients. raftcheck asks
+// it for its status all the time, and records the first answer of each process and the last answer.
 func statusService(in *Input, node string, healed time.Duration) *service {
 	s := &service{what: "request for the status of node " + node, node: node}
 	back := healed
@@ -202,7 +203,7 @@ func (r *recovered) judge(ctx context.Context, res *Result, s *service) (took ti
 		return 0 // there may have been no tries
 	case first == history.Never:
 		f.Class = "never"
-		f.Text = fmt.Sprintf("No %s succeeded after the heal at %s.", s.what, at(r.healed))
+		f.Text = fmt.Sprintf("No %s succeeded after the heal at %s.", s.what, phrase.Time(r.healed))
 		if s.node != "" {
 			f.Text += damage(r.in, s.node, r.healed+1, nodes.At(s.node, r.healed).State == timeline.Booting)
 			if last := r.lastError(s); last != "" {
@@ -215,7 +216,8 @@ func (r *recovered) judge(ctx context.Context, res *Result, s *service) (took ti
 	case limit > 0 && worst.Length() > limit:
 		f.Class, f.Time = "slow", worst.From
 		f.Text = fmt.Sprintf("From %s to %s no %s succeeded, although nothing was broken; it should "+
-			"have worked within %.3f s", at(worst.From), at(worst.To), s.what, limit.Seconds())
+			"have worked within %.3f s", phrase.Time(worst.From), phrase.Time(worst.To), s.what,
+			limit.Seconds())
 		if worst.explained(limit) {
 			f.Class = "busy machine"
 			f.Text += "; " + worst.busy()

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/check/internal/digest"
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
 
@@ -74,15 +76,15 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 			a, b := d.unsteady[0], d.unsteady[1]
 			unsteady.addPair(a, b, "digest not steady", "%s reported two digests of its state at %s: %s at "+
 				"%s, and %s at %s. That is not a difference between replicas; more likely the digest belongs "+
-				"to another state than assumed.", b.Op.Node, d.of, a.Digest, at(a.Op.Time), b.Digest,
-				at(b.Op.Time))
+				"to another state than assumed.", b.Op.Node, d.of, a.Digest, phrase.Time(a.Op.Time), b.Digest,
+				phrase.Time(b.Op.Time))
 			continue
 		}
 		compared += d.compared
 		res.Findings = append(res.Findings, in.deviations(d)...)
 	}
 	res.Summary = fmt.Sprintf("%s of digests, %s at the end",
-		count(compared, "comparison"), count(len(final), "node"))
+		phrase.Count(compared, "comparison"), phrase.Count(len(final), "node"))
 	switch {
 	case len(res.Findings) > 0:
 		res.Validity, res.Reason = Invalid, res.Findings[0].Text
@@ -96,24 +98,21 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 	return res
 }
 
-// replicasDiffer is the class of findings about nodes that should be in the same state.
-const replicasDiffer = "replicas differ"
-
 // deviations returns a finding for each node that deviates from the majority. Without a majority,
 // the nodes that differ from the first one deviate.
 func (in *Input) deviations(d *digests) (all findings) {
-	var groups []group
+	var groups []digest.Group
 	for _, s := range d.nodes {
-		groups = addToGroup(groups, s.Digest, s.Op.Node)
+		groups = digest.Add(groups, s.Digest, s.Op.Node)
 	}
 	if len(groups) < 2 {
 		return nil
 	}
-	most := majorityGroup(groups)
+	most := digest.Majority(groups)
 	right := d.nodes[0]
 	if most != nil {
 		right = d.nodes[slices.IndexFunc(d.nodes, func(s observation) bool {
-			return s.Digest == most.digest
+			return s.Digest == most.Digest
 		})]
 	}
 	both := "were both at " + d.of
@@ -124,11 +123,11 @@ func (in *Input) deviations(d *digests) (all findings) {
 		if s.Digest == right.Digest {
 			continue
 		}
-		f := all.addPair(right, s, replicasDiffer, "%s and %s %s, but their states differ: %s had "+
+		f := all.addPair(right, s, digest.Differ, "%s and %s %s, but their states differ: %s had "+
 			"digest %s at %s, %s had %s at %s.", right.Op.Node, s.Op.Node, both, right.Op.Node, right.Digest,
-			at(right.Op.Time), s.Op.Node, s.Digest, at(s.Op.Time))
-		if most != nil && len(most.nodes) > 1 {
-			f.Text += fmt.Sprintf(" %s agree.%s", list(most.nodes), in.lastDisturbance(&s))
+			phrase.Time(right.Op.Time), s.Op.Node, s.Digest, phrase.Time(s.Op.Time))
+		if most != nil && len(most.Nodes) > 1 {
+			f.Text += fmt.Sprintf(" %s agree.%s", phrase.List(most.Nodes), in.lastDisturbance(&s))
 		}
 	}
 	return all
@@ -152,9 +151,20 @@ func (ReplicasAgree) incomplete(nodes []string, final map[string]string) string 
 	}
 	switch {
 	case len(missing) > 0:
-		return list(missing) + " reported no digest at the end"
+		return phrase.List(missing) + " reported no digest at the end"
 	case len(states) > 1:
-		return "not all nodes had caught up at the end: " + list(positions)
+		return "not all nodes had caught up at the end: " + phrase.List(positions)
 	}
 	return ""
+}
+
+// lastDisturbance returns [trace.Set.LastRestart] for the time of an observation. Without a trace
+// it names the last fault on the node.
+func (in *Input) lastDisturbance(s *observation) string {
+	if all, err := in.traceSet(); err == nil {
+		if sentence, traced := all.LastRestart(s.Op.Node, s.Applied); traced {
+			return sentence
+		}
+	}
+	return damage(in, s.Op.Node, s.Op.Time, false)
 }

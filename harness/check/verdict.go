@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 )
 
 // Schema is the version of the format of verdict.json. New fields do not change it.
@@ -149,7 +151,7 @@ func (v *Verdict) summarise() {
 	for _, reason := range reasons {
 		who := checkers[reason][0]
 		if more := len(checkers[reason]) - 1; more > 0 {
-			who += " and " + count(more, "other checker")
+			who += " and " + phrase.Count(more, "other checker")
 		}
 		why = append(why, who+": "+reason)
 	}

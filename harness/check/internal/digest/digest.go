@@ -1,0 +1,37 @@
+// Package digest groups nodes by the digest of their state, to find the nodes that deviate.
+package digest
+
+import "slices"
+
+// Group is a set of nodes that reported the same state digest.
+type Group struct {
+	Digest string
+	Nodes  []string
+}
+
+// Add adds a node to the group with its digest.
+func Add(groups []Group, digest string, nodes ...string) []Group {
+	at := slices.IndexFunc(groups, func(c Group) bool { return c.Digest == digest })
+	if at < 0 {
+		at = len(groups)
+		groups = append(groups, Group{Digest: digest})
+	}
+	groups[at].Nodes = append(groups[at].Nodes, nodes...)
+	return groups
+}
+
+// Majority returns the group of more than half of the nodes, or nil.
+func Majority(groups []Group) *Group {
+	all := 0
+	for _, c := range groups {
+		all += len(c.Nodes)
+	}
+	at := slices.IndexFunc(groups, func(c Group) bool { return 2*len(c.Nodes) > all })
+	if at < 0 {
+		return nil
+	}
+	return &groups[at]
+}
+
+// Differ is the class of findings about nodes that should be in the same state.
+const Differ = "replicas differ"

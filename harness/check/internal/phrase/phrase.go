@@ -1,0 +1,43 @@
+// Package phrase formats times, counts and lists for the sentences of findings.
+package phrase
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+// Time formats a time of the run.
+func Time(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }
+
+// Count formats a number of things: "1 node", "3 nodes", "12345 entries". Digits are not
+// grouped, like those of the indices and values in the same sentences.
+func Count(n int, one string) string {
+	s := fmt.Sprint(n)
+	if n == 1 {
+		return s + " " + one
+	}
+	if stem, entry := strings.CutSuffix(one, "entry"); entry {
+		return s + " " + stem + "entries"
+	}
+	return s + " " + one + "s"
+}
+
+// List joins names: "a, b and c".
+func List(names []string) string {
+	if len(names) < 2 {
+		return strings.Join(names, "")
+	}
+	last := len(names) - 1
+	return strings.Join(names[:last], ", ") + " and " + names[last]
+}
+
+// Operation describes an operation by its function and key.
+func Operation(op *history.Op) string {
+	if op.Key == "" {
+		return op.F
+	}
+	return op.F + " of key " + op.Key
+}

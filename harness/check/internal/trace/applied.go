@@ -1,0 +1,185 @@
+package trace
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/check/internal/digest"
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/limit"
+)
+
+// applied is an entry, as printed by the first node that applied it.
+type applied struct {
+	line
+	at int // the number of the event in the node's trace
+	// same has a bit for each node with the same state after the entry, by position in
+	// [appliedLog.nodes].
+	same uint64
+}
+
+// disagreement says that nodes had different states after the same entry.
+type disagreement struct {
+	others []digest.Group // without the nodes that agree with the first one
+	pair   string         // about the first node and the first that differs from it
+}
+
+// appliedLog has the entries that the nodes applied, by index.
+type appliedLog struct {
+	entries  map[uint64]*applied
+	findings findings
+	nodes    []string                 // whose traces were read, including the current one
+	differ   map[uint64]*disagreement // by index
+	last     uint64                   // the last index that the current node applied
+	compared bool                     // two nodes applied the same entry
+}
+
+// begin starts the trace of a node.
+func (l *appliedLog) begin(node string) {
+	l.last, l.nodes = 0, append(l.nodes, node)
+}
+
+// restart notes that a new process starts: it applies entries after its snapshot again.
+func (l *appliedLog) restart() { l.last = 0 }
+
+// take adds an entry that a node applied, and compares it with the same entry on other nodes.
+func (l *appliedLog) take(node string, at int, e *line) {
+	if len(l.findings)+len(l.differ) >= limit.TraceFindings.Value() && l.differ[e.Index] == nil {
+		return // further differences are consequences
+	}
+	if e.Index <= l.last {
+		l.findings.add(node, "entry applied twice",
+			"Node %s applied index %d (event %d of its trace) after it had applied index %d.",
+			node, e.Index, at, l.last)
+		return
+	}
+	l.last = e.Index
+	first, same := l.entries[e.Index], uint64(1)<<(len(l.nodes)-1)
+	if first != nil {
+		l.compared = l.compared || first.Node != node
+		if l.differs(first, e, at) {
+			return
+		}
+		first.same |= same
+		same = first.same
+	}
+	if first == nil || e.hasDetails() && !first.hasDetails() {
+		a := &applied{*e, at, same}
+		a.Node, a.Ev, a.Op, a.Key = intern(a.Node), intern(a.Ev), intern(a.Op), intern(a.Key)
+		l.entries[e.Index] = a
+	}
+}
+
+// indices returns the indices of all entries, in order.
+func (l *appliedLog) indices() []uint64 { return slices.Sorted(maps.Keys(l.entries)) }
+
+// differs compares an entry with the one that another node applied at its index, and records a
+// difference.
+func (l *appliedLog) differs(a *applied, b *line, at int) bool {
+	same := a.sameEntry(b)
+	if same && (a.Digest == "" || b.Digest == "" || a.Digest == b.Digest) {
+		return false
+	}
+	where := fmt.Sprintf("At index %d %s applied %s (event %d of its trace), and %s %s (event %d)",
+		b.Index, a.Node, a.words(), a.at, b.Node, b.words(), at)
+	if !same {
+		l.findings.add(strings.Clone(b.Node), "two entries applied", "%s.", where)
+		return true
+	}
+	d := l.differ[b.Index]
+	if d == nil {
+		d = &disagreement{pair: fmt.Sprintf("%s, but their states differ after it: %s and %s.", where,
+			a.Digest, b.Digest)}
+		if l.differ == nil {
+			l.differ = map[uint64]*disagreement{}
+		}
+		l.differ[b.Index] = d
+	}
+	d.others = digest.Add(d.others, strings.Clone(b.Digest), l.nodes[len(l.nodes)-1])
+	return true
+}
+
+// finish adds a finding for each index at which states differ. It names the nodes that deviate from
+// the majority, or the first two that differ if there is none.
+func (l *appliedLog) finish(traces []nodeTrace) {
+	for _, index := range slices.Sorted(maps.Keys(l.differ)) {
+		d, first := l.differ[index], l.entries[index]
+		var same []string
+		for i, node := range l.nodes {
+			if first.same&(1<<i) != 0 {
+				same = append(same, node)
+			}
+		}
+		groups := digest.Add(d.others, first.Digest, same...)
+		most := digest.Majority(groups)
+		if most == nil {
+			l.findings.add(d.others[0].Nodes[0], digest.Differ, "%s", d.pair)
+			continue
+		}
+		for _, c := range groups {
+			if c.Digest == most.Digest {
+				continue
+			}
+			for _, node := range c.Nodes {
+				restart := ""
+				if at := slices.IndexFunc(traces, func(t nodeTrace) bool { return t.node == node }); at >= 0 {
+					restart = traces[at].lastRestart(index)
+				}
+				l.findings.add(node, digest.Differ, "After index %d %s had another state than %s: digest %s, "+
+					"not %s.%s", index, node, phrase.List(most.Nodes), c.Digest, most.Digest, restart)
+			}
+		}
+	}
+}
+
+// hasDetails reports whether a line says what the entry does, not only that it was applied.
+func (l *line) hasDetails() bool {
+	switch l.Op {
+	case "none", "get", "put", "append", "delete", "cas", "increment", "txn",
+		"open_session", "close_session", "keep_session":
+		return true
+	}
+	return false
+}
+
+// sameEntry reports whether two lines describe the same entry. An older build may print less.
+func (l *line) sameEntry(o *line) bool {
+	if l.hasDetails() != o.hasDetails() {
+		return l.Term == o.Term
+	}
+	return l.Term == o.Term && l.Op == o.Op && l.Key == o.Key && l.Value == o.Value &&
+		l.Session == o.Session && l.Request == o.Request &&
+		(l.Old == nil) == (o.Old == nil) && (l.Old == nil || *l.Old == *o.Old) &&
+		(l.Delta == o.Delta || l.Delta == 0 || o.Delta == 0) &&
+		(l.Txn == nil || o.Txn == nil || bytes.Equal(l.Txn, o.Txn))
+}
+
+// words describes an entry.
+func (l *line) words() string {
+	s := fmt.Sprintf("%s of term %d", l.Op, l.Term)
+	if l.Key != "" {
+		s += fmt.Sprintf(", key %.200q value %.200q", l.Key, l.Value)
+	}
+	if l.Delta != 0 {
+		s += fmt.Sprintf(" by %d", l.Delta)
+	}
+	if l.Txn != nil {
+		s += fmt.Sprintf(" %.200s", l.Txn)
+	}
+	if l.Old != nil {
+		s += fmt.Sprintf(" old %.200q", *l.Old)
+	}
+	if l.Session > 0 {
+		s += fmt.Sprintf(", request %d of session %d", l.Request, l.Session)
+	}
+	return s
+}
+
+// judgeApplied checks that replicas apply the same entries, each once and in the same order, and
+// have the same state after each (state machine safety, paper §5.4.3).
+func judgeApplied(all *Set) (string, []Finding) {
+	return phrase.Count(len(all.applied.entries), "applied entry"), all.applied.findings
+}

@@ -1,0 +1,175 @@
+package trace
+
+import (
+	"bytes"
+	"encoding/json"
+	"hash/maphash"
+	"strconv"
+
+	"github.com/raftcheck/raftcheck/harness/internal/scan"
+)
+
+// line is an event as a node prints it.
+type line struct {
+	Seq    uint64 `json:"seq"`
+	Node   string `json:"node"`
+	Ev     string `json:"ev"`
+	Term   uint64 `json:"term"`
+	Index  uint64 `json:"index"`
+	First  uint64 `json:"first"`
+	Peer   string `json:"peer"`
+	Detail string `json:"detail"`
+	T      number `json:"t"`
+	Mid    ident  `json:"mid"`
+
+	// Of start events.
+	Patience number `json:"patience"`
+	Lease    number `json:"lease"`
+
+	// Of apply events. Session and Request are zero for a command without a session.
+	Digest  string  `json:"digest"`
+	Op      string  `json:"op"`
+	Key     string  `json:"key"`
+	Value   string  `json:"value"`
+	Old     *string `json:"old"` // nil if a cas expects the key to be absent
+	Session uint64  `json:"session"`
+	Request uint64  `json:"request"`
+	// Version is the index of the entry that last changed what the answer shows.
+	Version uint64 `json:"version"`
+	// The client does not repeat requests below Ack. Delta is what an increment adds. Txn is a
+	// transaction, without white space between its parts.
+	Ack   uint64          `json:"ack"`
+	Delta int64           `json:"delta"`
+	Txn   json.RawMessage `json:"txn"`
+}
+
+// number is a whole number, or 0 for anything else: other stores may write a date.
+type number uint64
+
+// UnmarshalJSON implements [json.Unmarshaler].
+func (n *number) UnmarshalJSON(text []byte) error {
+	v, err := strconv.ParseUint(string(text), 10, 64)
+	if *n = number(v); err != nil {
+		*n = 0
+	}
+	return nil
+}
+
+// ident is the hash of an identifier of any type; 0 for none.
+type ident uint64
+
+var identSeed = maphash.MakeSeed()
+
+// UnmarshalJSON implements [json.Unmarshaler].
+func (i *ident) UnmarshalJSON(text []byte) error {
+	var s string
+	if json.Unmarshal(text, &s) == nil {
+		text = []byte(s)
+	}
+	*i = ident(maphash.Bytes(identSeed, text))
+	return nil
+}
+
+// parse reads an event. There are millions of them, so lines in the usual form are scanned, and all
+// others are left to encoding/json, with the same result.
+func (l *line) parse(text []byte) bool {
+	if !l.scan(bytes.TrimRight(text, "\r\n")) {
+		if *l = (line{}); json.Unmarshal(text, l) != nil {
+			return false
+		}
+	}
+	return l.compactTxn() && l.Ev != "" && l.Seq > 0
+}
+
+// compactTxn removes the white space from the transaction. It returns false if that is not JSON.
+func (l *line) compactTxn() bool {
+	if l.Txn == nil {
+		return true
+	}
+	var dense bytes.Buffer
+	err := json.Compact(&dense, l.Txn)
+	l.Txn = dense.Bytes()
+	return err == nil
+}
+
+// scan reads a flat object of plain strings and whole numbers, without white space. It returns
+// false for anything else.
+func (l *line) scan(b []byte) bool {
+	if len(b) < 2 || b[0] != '{' || b[len(b)-1] != '}' {
+		return false
+	}
+	for b[0] != '}' {
+		name, rest, ok := scan.Text(b[1:])
+		if !ok || len(rest) < 2 || rest[0] != ':' {
+			return false
+		}
+		b = rest[1:]
+		switch b[0] {
+		case '"':
+			var value []byte
+			if value, b, ok = scan.Text(b); !ok || !l.setString(string(name), value) {
+				return false
+			}
+		case '{':
+			n := scan.Extent(b)
+			if l.Txn, b = b[:n], b[n:]; string(name) != "txn" {
+				return false
+			}
+		default:
+			var value uint64
+			if value, b, ok = scan.Number(b); !ok || !l.setNumber(string(name), value) {
+				return false
+			}
+		}
+		if len(b) == 0 || b[0] != ',' && b[0] != '}' {
+			return false
+		}
+	}
+	return len(b) == 1
+}
+
+// setString sets a field. Names that encoding/json might match in another case are left to it.
+func (l *line) setString(name string, value []byte) bool {
+	switch name {
+	case "old":
+		l.Old = new(string(value))
+		return true
+	case "mid":
+		l.Mid = ident(maphash.Bytes(identSeed, value))
+		return true
+	}
+	for _, f := range [...]struct {
+		name string
+		into *string
+	}{
+		{"node", &l.Node}, {"ev", &l.Ev}, {"peer", &l.Peer}, {"detail", &l.Detail},
+		{"digest", &l.Digest}, {"op", &l.Op}, {"key", &l.Key}, {"value", &l.Value},
+	} {
+		if f.name == name {
+			*f.into = string(value)
+			return true
+		}
+	}
+	return false
+}
+
+func (l *line) setNumber(name string, n uint64) bool {
+	for _, f := range [...]struct {
+		name string
+		into *uint64
+	}{
+		{"seq", &l.Seq}, {"t", (*uint64)(&l.T)}, {"term", &l.Term}, {"index", &l.Index},
+		{"first", &l.First}, {"session", &l.Session}, {"request", &l.Request},
+		{"version", &l.Version}, {"ack", &l.Ack}, {"patience", (*uint64)(&l.Patience)},
+		{"lease", (*uint64)(&l.Lease)},
+	} {
+		if f.name == name {
+			*f.into = n
+			return true
+		}
+	}
+	if name == "delta" {
+		l.Delta = int64(n)
+	}
+	return name == "delta" && l.Delta >= 0
+}

@@ -1,0 +1,333 @@
+package trace
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/limit"
+)
+
+// Replay executes the log that the nodes applied on a model of the store. The model must give each
+// client's answer, at a position in the log that respects real time. Apart from sorting, this takes
+// linear time. An error means that the result is unknown.
+func (all *Set) Replay(h *history.History, effects Effects) (Result, error) {
+	if len(all.applied.entries) == 0 {
+		return Result{NotObservable: "the nodes do not print what they apply"}, nil
+	}
+	log, err := execute(&all.applied)
+	switch {
+	case errors.Is(err, errBeyondModel):
+		return Result{}, err
+	case err != nil:
+		return Result{NotObservable: err.Error()}, nil
+	}
+	calls, err := h.Calls()
+	if err != nil {
+		return Result{}, err
+	}
+	j := newComparison(log, h, calls, effects)
+	j.judge()
+	res := Result{Findings: j.findings, Summary: fmt.Sprintf("%s against %s",
+		phrase.Count(j.judged, "operation"), phrase.Count(len(all.applied.entries), "applied entry"))}
+	if len(res.Findings) == 0 && (j.skipped > 0 || j.judged == 0) {
+		res.NotObservable = fmt.Sprintf("%s are of a kind that is not re-executed; %s",
+			phrase.Count(j.skipped, "operation"), res.Summary)
+	}
+	return res, nil
+}
+
+// comparison compares a history with the log.
+type comparison struct {
+	*replay
+	h       *history.History
+	calls   []history.Call
+	effects Effects
+
+	// latest is when the last operation in the log began. If the run was cut short, the trace may lack
+	// later ones.
+	latest time.Duration
+	// missing are the keys with a change that is not in the log. taken are those from which such a
+	// change may have removed something.
+	missing, taken map[string]bool
+	counted        map[string]*tally // by key, the outcomes of operations with [Counted] changes
+
+	floor uint64       // the latest position in the log that a client saw before the operation began
+	by    history.Call // the operation that had seen it
+	keys  []string     // all keys in the log, in order
+
+	judged, skipped int
+	findings        findings
+}
+
+// newComparison counts the operations that made each change.
+func newComparison(
+	log *replay, h *history.History, calls []history.Call, effects Effects,
+) *comparison {
+	j := &comparison{
+		replay: log, h: h, calls: calls, effects: effects, keys: slices.Sorted(maps.Keys(log.now)),
+		missing: map[string]bool{}, taken: map[string]bool{}, counted: map[string]*tally{},
+	}
+	for _, c := range calls {
+		all, known := j.of(c)
+		if !known {
+			j.skipped++
+			continue
+		}
+		j.judged++
+		for i := range all {
+			for _, m := range all[i].Made {
+				j.expect(c, m, all[i].Outcome)
+			}
+		}
+	}
+	return j
+}
+
+// expect notes that an operation made a change, with this outcome.
+func (j *comparison) expect(c history.Call, m Change, outcome history.Type) {
+	if m.How == Removed {
+		j.taken[m.Key] = j.taken[m.Key] || outcome != history.Fail
+		return
+	}
+	if m.How == Counted {
+		if j.counted[m.Key] == nil {
+			j.counted[m.Key] = &tally{}
+		}
+		j.counted[m.Key].add(outcome)
+	}
+	if s, times := j.change(m); times > 0 {
+		s.add(outcome)
+		j.latest = max(j.latest, c.From)
+	} else if outcome != history.Fail {
+		j.missing[m.Key] = true
+		j.taken[m.Key] = j.taken[m.Key] || m.How == Took
+	}
+}
+
+func (t *tally) add(outcome history.Type) {
+	switch outcome {
+	case history.Ok:
+		t.made++
+	case history.Fail:
+		t.denied++
+	default:
+		t.maybe++
+	}
+}
+
+// of returns the effects of a call.
+func (j *comparison) of(c history.Call) ([]Effect, bool) {
+	begin, end := j.h.Invocation(&c), j.h.Completion(&c)
+	if c.Done < 0 {
+		return j.effects(&begin, nil, c.Outcome)
+	}
+	return j.effects(&begin, &end, c.Outcome)
+}
+
+// judge processes the operations in time order. Each gets the first position in the log that
+// explains it, after those of operations that ended before it began. If this search finds no
+// position, none exists.
+func (j *comparison) judge() {
+	begun, ended := slices.Clone(j.calls), slices.Clone(j.calls)
+	slices.SortStableFunc(begun, func(a, b history.Call) int { return cmp.Compare(a.From, b.From) })
+	slices.SortStableFunc(ended, func(a, b history.Call) int { return cmp.Compare(a.To, b.To) })
+	reached := map[int32]uint64{} // by invocation, the position of a successful operation
+	for _, c := range begun {
+		for ; ended[0].To < c.From; ended = ended[1:] {
+			if place := reached[ended[0].Invoke]; place > j.floor {
+				j.floor, j.by = place, ended[0]
+			}
+			delete(reached, ended[0].Invoke)
+		}
+		all, _ := j.of(c)
+		place, known := j.floor, true
+		for i := 0; i < len(all) && known; i++ {
+			place, known = j.place(c, &all[i], place)
+		}
+		if c.Outcome == history.Ok && place > j.floor {
+			reached[c.Invoke] = place
+		}
+		if len(j.findings) >= limit.TraceFindings.Value() {
+			return
+		}
+	}
+	j.account()
+}
+
+// place finds the position of an effect in the log, at or after from, which the operation had
+// reached. It returns false if there is none or it is not known; then the following effects cannot
+// be judged.
+func (j *comparison) place(c history.Call, d *Effect, from uint64) (uint64, bool) {
+	switch {
+	case len(d.Made) > 0:
+		return j.made(c, d, from)
+	case d.All != "":
+		return j.listed(c, d, from)
+	}
+	return j.saw(c, d, from)
+}
+
+// made judges an effect with changes, whatever their outcome.
+func (j *comparison) made(c history.Call, d *Effect, from uint64) (uint64, bool) {
+	m := d.Made[0]
+	if m.How == Removed {
+		return from, true
+	}
+	s, times := j.change(m)
+	did := d.Outcome == history.Ok
+	switch {
+	case times == 0:
+		if did && c.To < j.latest {
+			j.found("acknowledged but not in the log", c, "%v was acknowledged, but is not in the log.", m)
+		}
+		return from, !did
+	case d.Outcome == history.Fail:
+		if times > s.made+s.maybe {
+			j.found("failed but in the log", c, "%v was refused, but is in the log at index %d.", m, s.from)
+		}
+		return from, true
+	case times > s.made+s.maybe && s.denied == 0:
+		j.found("executed twice", c, "%v is in the log %d times, at index %d first.", m, times, s.from)
+		return from, false
+	case did && s.made > times:
+		j.found("answered twice", c, "%v was acknowledged to %d operations, but is in the log once, "+
+			"at index %d.", m, s.made, s.from)
+		return from, false
+	case s.made+s.maybe > 1 || times > 1: // it is not known which entry belongs to which operation
+		return from, !did
+	case s.from <= from:
+		j.found("against real time", c, "%v is in the log at index %d, although %s had already seen "+
+			"index %d.", m, s.from, j.who(from), from)
+		return from, false
+	case !did:
+		return from, true
+	}
+	j.compareRest(c, d, s.from)
+	return s.from, true
+}
+
+// compareRest compares the rest of an effect with the entry at index, its position.
+func (j *comparison) compareRest(c history.Call, d *Effect, index uint64) {
+	for _, m := range d.Made[1:] {
+		if s, _ := j.change(m); s.from != index {
+			j.found("done in part", c, "%v is in the log at index %d, and %v is not.", d.Made[0], index, m)
+			return
+		}
+	}
+	for _, t := range d.Saw {
+		if s, known := j.findState(t, index-1); !known || s.from >= index || s.ended(index-1) {
+			j.found("another answer than the log's", c, "%v is in the log at index %d, but it also saw "+
+				"%v, which was not there then.", d.Made[0], index, t)
+			return
+		}
+	}
+}
+
+// saw judges an effect that only read: at some position all texts must have been there.
+func (j *comparison) saw(c history.Call, d *Effect, from uint64) (uint64, bool) {
+	place := from
+	for moved := true; moved; {
+		moved = false
+		for _, t := range d.Saw {
+			s, ok := j.look(c, t, from, place)
+			if !ok {
+				return from, false
+			}
+			if s.from > place {
+				place, moved = s.from, true
+			}
+		}
+	}
+	return place, true
+}
+
+// listed judges an effect that read all keys with a prefix.
+func (j *comparison) listed(c history.Call, d *Effect, from uint64) (uint64, bool) {
+	place := from
+	seen := make(map[string]bool, len(d.Saw))
+	for _, t := range d.Saw {
+		s, ok := j.look(c, t, from, from)
+		if !ok {
+			return from, false
+		}
+		seen[t.Key] = true
+		place = max(place, s.from)
+	}
+	i, _ := slices.BinarySearch(j.keys, d.All)
+	for ; i < len(j.keys) && strings.HasPrefix(j.keys[i], d.All); i++ {
+		if seen[j.keys[i]] {
+			continue
+		}
+		if _, ok := j.look(c, Text{Key: j.keys[i]}, from, from); !ok {
+			return from, false
+		}
+	}
+	return place, true
+}
+
+// look finds the first state with a text at or after place. The operation had already reached from.
+func (j *comparison) look(c history.Call, t Text, from, place uint64) (*state, bool) {
+	s, known := j.findState(t, place)
+	late := c.To >= j.latest // it may have seen changes that the trace lacks
+	switch {
+	case known && !s.ended(place):
+		return s, true
+	case late && !known && j.missing[t.Key], late && t.Text == "" && j.taken[t.Key]:
+	case !known:
+		j.found("phantom value", c, "it saw %v, which is never there by the log.", t)
+	case s.ended(from):
+		j.found("stale read", c, "it saw %v, which was there from index %d to index %d, although %s "+
+			"had already seen index %d.", t, s.from, s.to-1, j.who(from), from)
+	default:
+		j.found("torn read", c, "it saw %v, which was there up to index %d, together with the change "+
+			"at index %d.", t, s.to-1, place)
+	}
+	return s, false
+}
+
+// account finds changes of counted keys without an operation that made them.
+func (j *comparison) account() {
+	open := map[string]int32{}
+	for i := range j.states {
+		s := &j.states[i]
+		t := j.counted[s.Key]
+		if t == nil || s.from == 0 || s.made > 0 {
+			continue
+		}
+		if open[s.Key]++; open[s.Key] != t.maybe+1 {
+			continue
+		}
+		class := "executed twice"
+		if t.denied > 0 {
+			class = "failed but in the log"
+		}
+		j.findings.add("", class, "Up to index %d the log has %s of key %s without an acknowledged "+
+			"operation, but only %d operations had an unknown outcome.", s.from,
+			phrase.Count(int(open[s.Key]), "change"), s.Key, t.maybe).Key = s.Key
+	}
+}
+
+// found adds a finding about an operation.
+func (j *comparison) found(class string, c history.Call, format string, args ...any) {
+	op := j.h.Invocation(&c)
+	f := j.findings.add(op.Node, class, "The %s that began at %s on node %s: %s",
+		phrase.Operation(&op),
+		phrase.Time(c.From), op.Node, fmt.Sprintf(format, args...))
+	f.Key, f.Time, f.Ops = op.Key, c.From, []int64{op.Index}
+}
+
+// who names the operation that had seen the log up to place.
+func (j *comparison) who(place uint64) string {
+	if place > j.floor {
+		return "it"
+	}
+	op := j.h.Invocation(&j.by)
+	return fmt.Sprintf("the %s that ended at %s", phrase.Operation(&op), phrase.Time(j.by.To))
+}

@@ -1,0 +1,208 @@
+package trace
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+)
+
+// judgeQuorums checks that a leader commits an entry only after a majority, of both memberships
+// during a change, has reported that the entry is on disk (paper, §5.3; thesis, §4.3 and §10.2.1).
+func judgeQuorums(all *Set) (string, []Finding) {
+	var found findings
+	commits := 0
+	all.each(func(node string) visitor {
+		var saved uint64
+		has := map[string]uint64{} // the last index that each node acknowledged
+		return func(_, n *nodeState, e *event) {
+			switch e.Ev {
+			case "become_leader":
+				clear(has)
+			case "start", "saved":
+				saved = e.Index
+			case "recv append_resp", "recv snapshot_resp":
+				if e.Detail == "" && e.Term == n.leads {
+					has[e.Peer] = max(has[e.Peer], e.Index)
+				}
+			case "commit":
+				if n.leads == 0 {
+					return
+				}
+				commits++
+				has[node] = saved
+				half := n.now.minority(func(id string) bool { return has[id] >= e.Index })
+				if half != nil {
+					found.add(node, "committed without a majority", "Node %s, leader of term %d, committed "+
+						"index %d before a majority of %s had it on disk: %s.", node, n.leads, e.Index,
+						phrase.List(half), reached(half, has))
+				}
+			}
+		}
+	})
+	return fmt.Sprintf("%d commits of leaders", commits), found
+}
+
+// reached describes which index each node had reached.
+func reached(nodes []string, has map[string]uint64) string {
+	var far []string
+	for _, id := range nodes {
+		far = append(far, fmt.Sprintf("%s up to %d", id, has[id]))
+	}
+	return phrase.List(far)
+}
+
+// judgeDurability checks that a node acknowledges entries and votes only once they are on disk, and
+// does not participate without them after a restart (paper, figure 2; thesis, §3.8).
+func judgeDurability(all *Set) (string, []Finding) {
+	var found findings
+	said := 0
+	for _, t := range all.traces {
+		p := promises{node: t.node, found: &found}
+		for i := range t.events {
+			p.take(&t.events[i])
+		}
+		if t.short != nil {
+			found = append(found, *t.short)
+		}
+		said += p.said
+	}
+	return fmt.Sprintf("%d acknowledgements and votes", said), found
+}
+
+// promises tracks what a node told others, and what was on its disk at that time.
+type promises struct {
+	node  string
+	found *findings
+	said  int
+
+	saved end  // the last entry on the disk
+	known bool // saved is known
+	acked end  // the last entry that it acknowledged, and in which term
+	lost  end  // the last acknowledged entry that a restart lost; zero if none was lost
+
+	term   uint64   // the latest term in which it acknowledged entries or voted
+	kept   uint64   // the value of term at the last start, which must have been on disk
+	vote   ballot   // the vote on disk; zero if this process has not reported one
+	before []ballot // votes sent before anything was known of the disk
+}
+
+// take processes an event and adds a finding if it breaks a promise.
+func (p *promises) take(e *event) {
+	p.checkTerm(e)
+	switch e.Ev {
+	case "start":
+		p.restart(end{e.Index, e.Term})
+	case evGap:
+		*p = promises{node: p.node, found: p.found, said: p.said, term: p.term, kept: p.kept}
+	case "saved":
+		p.saved, p.known = end{e.Index, e.Term}, true
+	case "saved_vote":
+		p.vote = ballot{p.node, e.Term, e.Peer}
+		if slices.Contains(p.before, p.vote) {
+			p.unsavedVote(p.vote)
+		}
+	case "truncate":
+		p.acked.index = min(p.acked.index, max(e.Index, 1)-1)
+	case "snapshot":
+		if e.Detail == "installed" { // it replaced the whole log
+			p.acked.index = min(p.acked.index, e.Index)
+		}
+	case "send vote", "send vote_resp":
+		if e.Detail == "" {
+			p.votes(e)
+		}
+	case "send append_resp":
+		if e.Detail == "" {
+			p.acks(e)
+		}
+	}
+}
+
+// checkTerm adds a finding if the node is in an earlier term than one in which it participated
+// before its restart.
+func (p *promises) checkTerm(e *event) {
+	switch e.Ev {
+	case "start":
+		p.kept = p.term
+		return
+	case "send vote_resp", "send append_resp":
+		if e.Detail != "" {
+			return
+		}
+		p.term = max(p.term, e.Term)
+	case "become_follower", "become_precandidate", "become_candidate":
+	default:
+		return
+	}
+	if e.Term >= p.kept {
+		return
+	}
+	p.found.add(p.node, "term forgotten", "Node %s was in term %d after a restart, although it "+
+		"had taken part in term %d before.", p.node, e.Term, p.kept)
+	p.kept = 0
+}
+
+// restart notes that a new process started with the given log.
+func (p *promises) restart(log end) {
+	if p.acked.index > p.lost.index {
+		p.lost = p.acked
+	}
+	p.acked = end{}
+	switch {
+	case log.index >= p.lost.index:
+		p.acked, p.lost = p.lost, end{}
+	case log.term > p.lost.term: // a later leader replaced it; the kill removed that from the trace
+		p.lost = end{}
+	}
+	p.saved, p.known = log, true
+	p.vote, p.before = ballot{}, nil
+}
+
+func (p *promises) acks(e *event) {
+	p.said++
+	if e.Term < p.saved.term {
+		return // it was on disk before the next term began
+	}
+	if p.known && e.Index > p.saved.index {
+		p.found.add(p.node, "acknowledged before it was saved", "Node %s acknowledged its log up to "+
+			"index %d when it was on disk only up to index %d.", p.node, e.Index, p.saved.index)
+		return
+	}
+	if e.Index >= p.acked.index {
+		p.acked = end{e.Index, e.Term}
+	}
+	p.checkLost()
+}
+
+// checkLost adds a finding if the node participates although it lost entries that it had
+// acknowledged.
+func (p *promises) checkLost() {
+	if p.lost.index == 0 {
+		return
+	}
+	p.found.add(p.node, "acknowledged entries lost", "Node %s had acknowledged its log up to "+
+		"index %d, lost the end of it in a restart, and still took part.", p.node, p.lost.index)
+	p.lost = end{}
+}
+
+func (p *promises) votes(e *event) {
+	p.said++
+	v := ballot{p.node, e.Term, e.Peer}
+	if e.Ev == "send vote" {
+		v.to = p.node // a candidate has voted for itself
+	}
+	switch {
+	case p.vote == ballot{}:
+		p.before = append(p.before, v)
+	case p.vote != v && p.vote.term <= v.term:
+		p.unsavedVote(v)
+	}
+	p.checkLost()
+}
+
+func (p *promises) unsavedVote(v ballot) {
+	p.found.add(p.node, "voted before it was saved",
+		"Node %s told others of its vote for %s in term %d before the vote was on disk.",
+		p.node, v.to, v.term)
+}

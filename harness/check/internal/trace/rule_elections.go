@@ -1,0 +1,205 @@
+package trace
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+)
+
+// ballot is a vote of a node in a term.
+type ballot struct {
+	by   string
+	term uint64
+	to   string
+}
+
+// judgeElections checks that a term has at most one leader, and each node votes at most once in it,
+// even across restarts (paper, §5.2 and figure 2).
+func judgeElections(all *Set) (string, []Finding) {
+	var found findings
+	leaders := map[uint64]string{}
+	heard := all.heardVotes()
+	votes := 0
+	all.each(func(node string) visitor {
+		voted := map[uint64]vote{}
+		return func(_, n *nodeState, e *event) {
+			switch e.Ev {
+			case "become_leader":
+				if other, ok := leaders[e.Term]; ok && other != node {
+					found.add(node, "two leaders in a term",
+						"In term %d both %s and %s became leader.", e.Term, other, node)
+				}
+				leaders[e.Term] = node
+			case "vote_granted":
+				votes++
+				v, ok := voted[e.Term]
+				// A vote in the trace may not have reached the disk before a crash. Then it does not count,
+				// unless another node heard of it.
+				if ok && v.to != e.Peer && (v.process == n.process || heard[ballot{node, e.Term, v.to}]) {
+					found.add(node, "two votes in a term",
+						"In term %d node %s voted for %s and for %s.", e.Term, node, v.to, e.Peer)
+				}
+				voted[e.Term] = vote{e.Peer, n.process}
+			}
+		}
+	})
+	return fmt.Sprintf("%d terms with a leader, %d votes", len(leaders), votes), found
+}
+
+type vote struct {
+	to      string
+	process int // which process of the node gave it
+}
+
+// heardVotes returns the votes that another node knows of. The nodes that a candidate asks know of
+// its vote for itself.
+func (all *Set) heardVotes() map[ballot]bool {
+	heard := map[ballot]bool{}
+	for _, t := range all.traces {
+		for i := range t.events {
+			switch e := &t.events[i]; {
+			case e.Ev == "recv vote_resp" && e.Detail == "":
+				heard[ballot{e.Peer, e.Term, t.node}] = true
+			case e.Ev == "recv vote":
+				heard[ballot{e.Peer, e.Term, e.Peer}] = true
+			case e.Ev == "become_leader":
+				heard[ballot{t.node, e.Term, t.node}] = true
+			}
+		}
+	}
+	return heard
+}
+
+// judgeVotes checks that a leader has the votes of a majority, of both memberships during a change,
+// and a node votes only for candidates whose log is at least as up to date as its own (paper,
+// §5.4.1).
+func judgeVotes(all *Set) (string, []Finding) {
+	var found findings
+	logs := all.candidates()
+	elected := 0
+	all.each(func(node string) visitor {
+		given := map[ballot]bool{}
+		campaigning := false // it became a candidate, and no event is missing since
+		incomplete := false  // a gap or a kill may have removed a vote from the trace
+		first := true
+		return func(_, n *nodeState, e *event) {
+			switch e.Ev {
+			case "vote_granted":
+				given[ballot{node, e.Term, e.Peer}] = true
+				if c, ok := logs[ballot{by: e.Peer, term: e.Term}]; ok && n.log.known && n.log.newer(c) {
+					found.add(node, "vote for a shorter log", "Node %s, whose log ended at index %d of term %d, "+
+						"voted in term %d for %s, whose log ended at index %d of term %d.", node, n.log.index,
+						n.log.end.term, e.Term, e.Peer, c.index, c.term)
+				}
+			case "send vote_resp":
+				if !incomplete && e.Detail == "" && !given[ballot{node, e.Term, e.Peer}] {
+					found.add(node, "vote that was not cast", "Node %s told %s that it voted for it in term "+
+						"%d, but had not.", node, e.Peer, e.Term)
+				}
+			case "recv vote_resp":
+				if e.Detail == "" {
+					given[ballot{e.Peer, e.Term, node}] = true
+				}
+			case "become_candidate":
+				campaigning = true
+			case "start", evGap:
+				campaigning, incomplete = false, !first || e.Ev == evGap
+			case "become_leader":
+				elected++
+				half := n.now.minority(func(id string) bool {
+					return given[ballot{id, e.Term, node}]
+				})
+				if campaigning && half != nil {
+					found.add(node, "elected without a majority", "Node %s became leader of term %d without a "+
+						"majority of %s.", node, e.Term, phrase.List(half))
+				}
+			}
+			first = false
+		}
+	})
+	return fmt.Sprintf("%d elections", elected), append(found, judgeRefusals(all, logs)...)
+}
+
+// candidates returns the log that each candidate of a term had. A node that was killed before the
+// term was on disk may be a candidate in it again, with another log: then it is left out.
+func (all *Set) candidates() map[ballot]end {
+	logs := map[ballot]end{}
+	all.each(func(node string) visitor {
+		campaigned := map[uint64]bool{}
+		return func(_, n *nodeState, e *event) {
+			if e.Ev != "become_candidate" {
+				return
+			}
+			if b := (ballot{by: node, term: e.Term}); n.log.known && !campaigned[e.Term] {
+				logs[b] = n.log.end
+			} else {
+				delete(logs, b)
+			}
+			campaigned[e.Term] = true
+		}
+	})
+	return logs
+}
+
+// newer reports whether a log that ends with a is more up to date than one that ends with b.
+func (a end) newer(b end) bool {
+	return a.term > b.term || a.term == b.term && a.index > b.index
+}
+
+// members is the membership that a node uses.
+type members struct {
+	voters, old, learners []string
+	index                 uint64 // its index in the log; 0 if that is not known
+	known                 bool
+}
+
+// take updates m with an event.
+func (m *members) take(e *event) {
+	switch e.Ev {
+	case "config":
+		*m = parseMembers(e.Detail)
+		m.index = e.Index
+	case "start":
+		*m = parseMembers(e.Detail)
+	case evGap:
+		m.known = false
+	}
+}
+
+// minority returns the voters of a membership in which no majority satisfies has, or nil. During a
+// change it checks both the old and the new membership.
+func (m *members) minority(has func(string) bool) []string {
+	switch {
+	case !m.known:
+		return nil
+	case !majority(m.voters, has):
+		return m.voters
+	case len(m.old) > 0 && !majority(m.old, has):
+		return m.old
+	}
+	return nil
+}
+
+func majority(voters []string, has func(string) bool) bool {
+	n := 0
+	for _, id := range voters {
+		if has(id) {
+			n++
+		}
+	}
+	return n > len(voters)/2
+}
+
+// votes reports whether a node is a voter, of the old membership or the new one.
+func (m *members) votes(id string) bool {
+	return slices.Contains(m.voters, id) || slices.Contains(m.old, id)
+}
+
+// has reports whether a node is a member.
+func (m *members) has(id string) bool { return m.votes(id) || slices.Contains(m.learners, id) }
+
+// same reports whether o has the same voters.
+func (m *members) same(o *members) bool {
+	return slices.Equal(m.voters, o.voters) && slices.Equal(m.old, o.old)
+}

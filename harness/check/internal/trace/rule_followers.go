@@ -1,0 +1,81 @@
+package trace
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+)
+
+// judgeFollowers checks that a follower commits only entries that its leader has, and only after a
+// leader committed them (paper, figure 2: up to the lower of the leader's commit index and the last
+// entry that matches the leader's).
+func judgeFollowers(all *Set) (string, []Finding) {
+	var found findings
+	limits := all.limits()
+	commits := 0
+	all.each(func(node string) visitor {
+		return func(_, n *nodeState, e *event) {
+			if e.Ev != "commit" || n.follows == 0 {
+				return
+			}
+			commits++
+			leaders := end{math.MaxUint64, n.follows} // however long its log is
+			if theirs, known := all.blocks.term(leaders, e.Index); known && theirs != e.Term {
+				found.add(node, "committed what its leader does not have", "Node %s committed the entry of "+
+					"term %d at index %d, where the leader of term %d has one of term %d.", node, e.Term,
+					e.Index, n.follows, theirs)
+			} else if limit, known := limits[n.follows]; known && e.Index > limit {
+				found.add(node, "committed before its leader", "Node %s committed index %d in term %d, "+
+					"when no leader had committed more than index %d.", node, e.Index, n.follows, limit)
+			}
+		}
+	})
+	return fmt.Sprintf("%d commits of followers", commits), found
+}
+
+// reportTerms reports whether followers print each new term: none appends entries of a later term
+// before that.
+func (all *Set) reportTerms() bool {
+	for _, t := range all.traces {
+		var term uint64
+		for i := range t.events {
+			switch e := &t.events[i]; e.Ev {
+			case "become_follower", "become_leader":
+				term = e.Term
+			case "start", evGap:
+				term = 0
+			case "append":
+				if term > 0 && e.Term > term {
+					return false
+				}
+			}
+		}
+	}
+	return true
+}
+
+// limits returns the highest index that leaders committed up to each term. If a trace does not show
+// the end of a leader, there is no limit from its term on.
+func (all *Set) limits() map[uint64]uint64 {
+	limits := map[uint64]uint64{}
+	last := uint64(0) // entries from before the trace may have been committed
+	all.each(func(string) visitor {
+		return func(before, n *nodeState, e *event) {
+			if _, known := limits[e.Term]; !known && (e.Ev == "append" || e.Ev == "commit") {
+				limits[e.Term] = math.MaxUint64 // until its leader's trace shows it
+			}
+			switch {
+			case e.Ev == "start" && n.process == 1:
+				last = max(last, e.Index)
+			case e.Ev == "become_follower" && before.leads > 0:
+				limits[before.leads] = before.committed
+			}
+		}
+	})
+	for _, term := range slices.Sorted(maps.Keys(limits)) {
+		last = max(last, limits[term])
+		limits[term] = last
+	}
+	return limits
+}

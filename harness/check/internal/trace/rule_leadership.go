@@ -1,0 +1,124 @@
+package trace
+
+import (
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+)
+
+// judgeLeadership checks that a leader steps down if no majority answers it (thesis, §6.2), and not
+// otherwise, until the others know that it no longer votes (§4.2.2). From then on it accepts no
+// writes, nor during a transfer of leadership, and it gives up a transfer that takes too long
+// (§3.10).
+func judgeLeadership(all *Set) (string, []Finding) {
+	var found findings
+	leaders := 0
+	all.each(func(string) visitor {
+		r := leaderState{}
+		return func(before, n *nodeState, e *event) {
+			if e.Ev == "become_leader" {
+				leaders++
+			}
+			if before.promised.patience == 0 || before.leads == 0 || !r.judge(&found, before, e) {
+				r.take(before, n, e)
+			}
+		}
+	})
+	found = append(found, judgeStaleLeaders(all)...)
+	if leaders == 0 {
+		return "", found
+	}
+	return phrase.Count(leaders, "leader"), found
+}
+
+// maxOverdue is the number of moments at which a leader may send heartbeats after it should have
+// given up a transfer. After a pause it may answer many messages before it checks its clock.
+const maxOverdue = 10
+
+// leaderState is what a leader knows of the other nodes.
+type leaderState struct {
+	since      time.Duration            // when it became leader, or the last gap in the trace
+	heard      map[string]time.Duration // when others last answered it
+	changed    time.Duration            // when its members last changed
+	transferee string                   // the target of a leadership transfer
+	transferAt time.Duration            // when the transfer began
+	late       time.Duration            // its last heartbeat after it should have given up
+	overdue    int                      // the number of moments with such heartbeats
+}
+
+func (r *leaderState) take(before, n *nodeState, e *event) {
+	if n.leads != before.leads || e.Ev == evGap {
+		*r = leaderState{since: e.Time, heard: map[string]time.Duration{}}
+	}
+	switch e.Ev {
+	case "config":
+		r.changed = e.Time
+		for _, id := range slices.Concat(n.now.voters, n.now.learners) {
+			if n.leads > 0 && !before.now.has(id) {
+				r.heard[id] = e.Time // it had no time to answer yet
+			}
+		}
+	case "transfer":
+		if r.transferee, r.transferAt, r.late, r.overdue = e.Peer, e.Time, 0, 0; e.Detail != "" {
+			r.transferee = ""
+		}
+	case "recv append_resp", "recv heartbeat_resp", "recv snapshot_resp":
+		if e.Term == n.leads && n.leads > 0 {
+			r.heard[e.Peer] = e.Time
+		}
+	}
+}
+
+// judge judges an event of a leader and reports whether it added a finding.
+func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
+	switch patience := n.promised.patience; e.Ev {
+	case "send heartbeat":
+		if r.transferee != "" && e.Time-r.transferAt > 2*patience && e.Time > r.late {
+			r.late = e.Time
+			r.overdue++
+		}
+		if r.overdue == maxOverdue {
+			r.overdue++ // report it once
+			found.add(n.node, "transfer never given up", "Node %s was still handing leadership to %s "+
+				"after %v, and accepted no writes. An election takes about %v.", n.node, r.transferee,
+				(e.Time - r.transferAt).Round(time.Millisecond), patience)
+			return true
+		}
+		half := r.silent(n, e.Time-2*patience)
+		if half == nil || e.Time-r.changed < 2*patience {
+			return false
+		}
+		found.add(n.node, "leads without a majority", "Node %s still led in term %d although no "+
+			"majority of %s had answered it for %v. It should step down after %v.", n.node, n.leads,
+			phrase.List(half), 2*patience, patience)
+		r.since = e.Time // report it once
+	case "append":
+		switch {
+		case r.transferee != "":
+			found.add(n.node, "writes taken during a transfer", "Node %s accepted entries up to index %d "+
+				"while it was handing leadership to %s.", n.node, e.Index, r.transferee)
+		case n.isRemoved() && n.now.index > 0:
+			found.add(n.node, "leads without a vote", "Node %s accepted entries up to index %d as leader "+
+				"of term %d, although it knew that the voters were %s.", n.node, e.Index, n.leads, &n.now)
+		default:
+			return false
+		}
+	case "become_follower":
+		if e.Term != n.leads || n.isRemoved() || !n.now.known || r.silent(n, e.Time-patience/2) != nil {
+			return false
+		}
+		found.add(n.node, "working leader stepped down", "Node %s stopped leading in term %d although a "+
+			"majority answered it.", n.node, n.leads)
+	default:
+		return false
+	}
+	return true
+}
+
+// silent returns a set of voters of which no majority has answered since moment, or nil.
+func (r *leaderState) silent(n *nodeState, moment time.Duration) []string {
+	return n.now.minority(func(id string) bool {
+		return id == n.node || max(r.heard[id], r.since) >= moment
+	})
+}

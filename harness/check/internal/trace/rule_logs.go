@@ -1,0 +1,221 @@
+package trace
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// judgeLogs checks that two logs with the same entry are equal up to that entry, and logs have no
+// holes (paper, §5.3).
+func judgeLogs(all *Set) (string, []Finding) {
+	var found findings
+	appends := 0
+	all.each(func(node string) visitor {
+		return func(before, _ *nodeState, e *event) {
+			if e.Ev == "append" && e.First > 0 {
+				appends++
+				all.judgeAppend(&found, before, e)
+			}
+		}
+	})
+	return fmt.Sprintf("%d appends of %d terms", appends, len(all.blocks)),
+		append(found, judgeProgress(all)...)
+}
+
+// judgeAppend judges an append to the log of a node.
+func (all *Set) judgeAppend(found *findings, n *nodeState, e *event) {
+	l := all.blocks
+	old, known := n.log.end, n.log.known
+	if !known {
+		old, known = n.log.cut, n.log.cut.index > 0
+	}
+	b, led := l[e.Term]
+	mine, theirs, shown := l.terms(old, end{e.Index, e.Term}, e.First-1)
+	switch {
+	case led && e.Index < b.first:
+		found.add(n.node, "entry that no leader made", "Node %s appended an entry of term %d at "+
+			"index %d, but the first entry of that term's leader is at index %d.", n.node, e.Term, e.Index,
+			b.first)
+	case known && e.First > n.log.index+1 && all.kinds["snapshot"]: // or a snapshot might explain it
+		found.add(n.node, "hole in a log", "Node %s, whose log ended at index %d, appended entries "+
+			"from index %d on.", n.node, n.log.index, e.First)
+	case known && shown && mine != theirs:
+		found.add(n.node, "logs differ before the same entry", "Node %s appended the entry of term "+
+			"%d at index %d. At index %d its own log has an entry of term %d, and the leader's log "+
+			"has one of term %d.", n.node, e.Term, e.Index, e.First-1, mine, theirs)
+	}
+}
+
+// judgeProgress checks that after each refusal a leader tries an earlier entry, until it finds one
+// that both logs have (paper, §5.3).
+func judgeProgress(all *Set) []Finding {
+	type refusal struct {
+		index uint64 // up to which the logs may be equal, as the follower said
+		times int
+	}
+	var found findings
+	all.each(func(node string) visitor {
+		refused := map[string]refusal{}
+		return func(before, n *nodeState, e *event) {
+			if before.leads != n.leads {
+				clear(refused)
+			}
+			if e.Ev != "recv append_resp" || e.Term != n.leads {
+				return
+			}
+			r := refused[e.Peer]
+			if e.Detail == "" || r.index != e.Index {
+				r = refusal{index: e.Index}
+			}
+			if e.Detail != "" {
+				r.times++
+			}
+			if refused[e.Peer] = r; r.times == maxRefusals {
+				found.add(node, "no progress", "Node %s, leader of term %d, was told %d times in a row by "+
+					"%s that its log does not match at index %d, and sent the same again.", node, n.leads,
+					r.times, e.Peer, e.Index)
+			}
+		}
+	})
+	return found
+}
+
+// maxRefusals is the number of equal refusals in a row that prove that a leader makes no progress.
+// It is larger than the number of messages under way.
+const maxRefusals = 1000
+
+// decided is an entry that some node considers committed.
+type decided struct {
+	end
+	node string
+}
+
+// judgeCommits checks that once a node considers an entry committed, no node commits another one at
+// its index, and no node discards it (log matching and state machine safety, paper §5.3 and
+// §5.4.3).
+func judgeCommits(all *Set) (string, []Finding) {
+	var found findings
+	first := map[uint64]decided{}
+	all.each(func(node string) visitor {
+		// Before a kill it may have known of more commits than its disk had.
+		var ever end
+		return func(before, _ *nodeState, e *event) {
+			switch e.Ev {
+			case "truncate":
+				mine, its, shown := all.blocks.terms(before.log.end, ever, e.Index)
+				if e.Index <= before.committed ||
+					e.Index <= ever.index && before.log.known && shown && mine == its {
+					found.add(node, "committed entry discarded", "Node %s discarded its log from index %d on, "+
+						"after it had committed everything up to %d.", node, e.Index, ever.index)
+				}
+			case "commit":
+				if e.Index > ever.index {
+					ever = end{e.Index, e.Term}
+				}
+				if d, known := first[e.Index]; known && d.term != e.Term {
+					found.twoCommitted(d, node, e.Term)
+				} else if !known {
+					first[e.Index] = decided{end{e.Index, e.Term}, node}
+				}
+			}
+		}
+	})
+	// Committed entries must also be in the same log.
+	var last decided
+	for _, index := range slices.Sorted(maps.Keys(first)) {
+		d := first[index]
+		if term, known := all.blocks.term(d.end, last.index); known && term != last.term {
+			found.twoCommitted(last, d.node, term)
+		}
+		last = d
+	}
+	return fmt.Sprintf("%d commits", len(first)), found
+}
+
+func (f *findings) twoCommitted(d decided, other string, term uint64) {
+	f.add(other, "two entries committed", "At index %d node %s committed an entry of term %d, and %s "+
+		"committed one of term %d.", d.index, d.node, d.term, other, term)
+}
+
+// judgeLeaders checks that a new leader has every entry that leaders of earlier terms committed
+// (paper, §5.4.3).
+func judgeLeaders(all *Set) (string, []Finding) {
+	var found findings
+	reached := all.milestones()
+	leaders := 0
+	all.each(func(node string) visitor {
+		return func(_, n *nodeState, e *event) {
+			if e.Ev != "become_leader" {
+				return
+			}
+			leaders++
+			for _, m := range reached {
+				if m.term >= e.Term {
+					break
+				}
+				term, known := all.blocks.term(n.log.end, m.index)
+				if e.Index >= m.index && (!n.log.known || !known || term == m.term) {
+					continue
+				}
+				found.add(node, "committed entry missing", "Node %s became leader of term %d with a log up to "+
+					"index %d, without the entry of term %d at index %d, which %s had committed as leader of "+
+					"term %d.", node, e.Term, e.Index, m.term, m.index, m.node, m.term)
+			}
+		}
+	})
+	return fmt.Sprintf("%d elections", leaders), found
+}
+
+// milestones returns the last entry that each leader committed, in order of terms. A leader only
+// counts acknowledgements of entries of its own term, so that entry has the leader's term (paper,
+// §5.4.2).
+func (all *Set) milestones() []decided {
+	far := map[decided]uint64{} // without the index
+	all.each(func(node string) visitor {
+		return func(_, n *nodeState, e *event) {
+			if e.Ev == "commit" && n.leads > 0 && e.Term == n.leads {
+				d := decided{end{term: n.leads}, node}
+				far[d] = max(far[d], e.Index)
+			}
+		}
+	})
+	var reached []decided
+	for d, index := range far {
+		d.index = index
+		reached = append(reached, d)
+	}
+	slices.SortFunc(reached, func(a, b decided) int {
+		return cmp.Or(cmp.Compare(a.term, b.term), cmp.Compare(a.node, b.node))
+	})
+	return reached
+}
+
+// judgeAppends checks that a leader never discards entries of its own log, and advances its commit
+// index only to an entry of its own term (paper, §5.3 and §5.4.2).
+func judgeAppends(all *Set) (string, []Finding) {
+	var found findings
+	leaders := 0
+	all.each(func(node string) visitor {
+		var led uint64 // the highest term in which the node led
+		return func(_, n *nodeState, e *event) {
+			switch {
+			case e.Ev == "become_leader":
+				if e.Term < led {
+					found.add(node, "term went back", "Node %s became leader of term %d, after it had led in "+
+						"term %d.", node, e.Term, led)
+				}
+				leaders++
+				led = max(led, e.Term)
+			case e.Ev == "truncate" && n.leads > 0:
+				found.add(node, "leader discarded entries", "Node %s discarded its log from index %d on "+
+					"while it led in term %d.", node, e.Index, n.leads)
+			case e.Ev == "commit" && n.leads > 0 && e.Term != n.leads:
+				found.add(node, "old term committed", "Node %s, leader of term %d, advanced its commit "+
+					"index to %d, an entry of term %d.", node, n.leads, e.Index, e.Term)
+			}
+		}
+	})
+	return fmt.Sprintf("%d elections", leaders), found
+}

@@ -1,0 +1,171 @@
+package trace
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+)
+
+// parseMembers reads a membership as traces have it: "n1 n2 n3", during a change "n4 n5 (old n1 n2
+// n3)", with learners "n1 n2 (learning n3)". It sorts the voters.
+func parseMembers(text string) members {
+	var m members
+	into := &m.voters
+	for word := range strings.FieldsSeq(text) {
+		switch word {
+		case "(old":
+			into = &m.old
+			continue
+		case "(learning":
+			into = &m.learners
+			continue
+		}
+		*into = append(*into, strings.TrimRight(word, ")"))
+	}
+	m.known = len(m.voters) > 0
+	slices.Sort(m.voters)
+	slices.Sort(m.old)
+	return m
+}
+
+// judgeMemberships checks that a leader begins a change only when the previous one is committed,
+// majorities of successive memberships overlap, and a membership that is discarded with the log is
+// no longer used (thesis, §4.1 and §4.3). A learner has a part of the log before it votes, or
+// commits would wait for it (§4.2.1). See [judgeKeptMembers] for restarts and snapshots, and
+// [judgeJointEnds] for a change that stops halfway.
+func judgeMemberships(all *Set) (string, []Finding) {
+	found := findings(append(judgeKeptMembers(all), judgeJointEnds(all)...))
+	changes := 0
+	all.each(func(node string) visitor {
+		var stale uint64         // the index of a membership that was discarded and is still used
+		has := map[string]bool{} // nodes that have acknowledged something to this leader
+		return func(before, n *nodeState, e *event) {
+			was, now := &before.now, &n.now
+			switch e.Ev {
+			case "start", evGap:
+				stale = 0
+			case "become_leader":
+				clear(has)
+			case "recv append_resp", "recv snapshot_resp":
+				has[e.Peer] = has[e.Peer] || e.Detail == ""
+			case "truncate":
+				if now.known && now.index >= e.Index {
+					stale = now.index
+				}
+			case "append":
+				if stale > 0 {
+					found.add(node, "discarded membership in force", "Node %s discarded the membership at "+
+						"index %d and still used it.", node, stale)
+				}
+				stale = 0
+			case "config":
+				stale = 0
+				if n.leads == 0 || !was.known || !now.known || was.same(now) {
+					return
+				}
+				changes++
+				for _, id := range was.learners {
+					if all.kinds["recv append_resp"] && now.votes(id) && !has[id] {
+						found.add(node, "voter that has nothing", "Node %s, leader of term %d, made %s a voter "+
+							"at index %d before that node had acknowledged any entry.", node, n.leads, id, e.Index)
+					}
+				}
+				if was.index > n.committed {
+					found.add(node, "change before the last was committed", "Node %s, leader of term %d, "+
+						"changed the members at index %d before the change at index %d was committed.", node, n.leads,
+						e.Index, was.index)
+				}
+				if !overlap(was, now) {
+					found.add(node, "majorities without a common node", "Node %s, leader of term %d, replaced "+
+						"the members %s by %s at index %d: a majority of one need not overlap with a majority of "+
+						"the other.", node,
+						n.leads, was.String(), now.String(), e.Index)
+				}
+			}
+		}
+	})
+	if changes == 0 {
+		return "", found
+	}
+	return fmt.Sprintf("%d changes of voters", changes), found
+}
+
+// A leader that commits jointCommits times or more, for at least jointTime, will never complete the
+// change: completing it takes only one message to each node.
+const (
+	jointTime    = 2 * time.Second
+	jointCommits = 20
+)
+
+// judgeJointEnds checks that once the joint membership is committed, the leader proceeds to the new
+// one (thesis, §4.3).
+func judgeJointEnds(all *Set) []Finding {
+	var found findings
+	all.each(func(node string) visitor {
+		var since time.Duration // when it first committed an entry after the current membership
+		commits := 0            // since then
+		return func(before, n *nodeState, e *event) {
+			switch {
+			case n.leads != before.leads, e.Ev == evGap, e.Ev == "config", e.Ev == "transfer":
+				commits = 0
+			case e.Ev != "commit", n.leads == 0, len(n.now.old) == 0, e.Index < n.now.index:
+			case commits == 0:
+				since, commits = e.Time, 1
+			default:
+				commits++
+			}
+			if commits >= jointCommits && e.Time-since >= jointTime {
+				found.add(node, "change of members never ends", "Node %s, leader of term %d, committed "+
+					"entries for %v under the joint membership %s, and did not proceed to the new one.", node,
+					n.leads,
+					(e.Time - since).Round(time.Millisecond), n.now.String())
+				n.now.old = nil // report it once
+				commits = 0
+			}
+		}
+	})
+	return found
+}
+
+// overlap reports whether every majority of a has a node in common with every majority of b. It
+// tries to divide the nodes between two such majorities. Nodes that are in the same sets of voters
+// are interchangeable, so only their number on each side matters.
+func overlap(a, b *members) bool {
+	sets := [...][]string{a.voters, a.old, b.voters, b.old}
+	all := slices.Concat(sets[:]...)
+	slices.Sort(all)
+	alike := map[[len(sets)]bool][]string{}
+	for _, id := range slices.Compact(all) {
+		var in [len(sets)]bool
+		for i, set := range sets {
+			in[i] = slices.Contains(set, id)
+		}
+		alike[in] = append(alike[in], id)
+	}
+	var divisible func(groups [][]string, forA []string) bool
+	divisible = func(groups [][]string, forA []string) bool {
+		if len(groups) == 0 {
+			in := func(id string) bool { return slices.Contains(forA, id) }
+			return a.minority(in) == nil && b.minority(func(id string) bool { return !in(id) }) == nil
+		}
+		for n := range len(groups[0]) + 1 {
+			if divisible(groups[1:], slices.Concat(forA, groups[0][:n])) {
+				return true
+			}
+		}
+		return false
+	}
+	return !divisible(slices.Collect(maps.Values(alike)), nil)
+}
+
+func (m *members) String() string {
+	s := phrase.List(m.voters)
+	if len(m.old) > 0 {
+		s += " (with " + phrase.List(m.old) + ")"
+	}
+	return s
+}

@@ -1,0 +1,163 @@
+package trace
+
+import (
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+)
+
+// judgeReads checks that before it answers a read, a leader has heard from a majority since the
+// read arrived, or has a lease, and has committed an entry of its own term (thesis, §6.4).
+func judgeReads(all *Set) (string, []Finding) {
+	j := readJudge{all: all, causality: newCausality(len(all.traces)), index: map[string]int{}}
+	j.forwarded = !slices.ContainsFunc([]string{"send read_index", "recv read_index",
+		"send read_index_resp", "recv read_index_resp"}, func(ev string) bool { return !all.kinds[ev] })
+	for i := range all.traces {
+		t := &all.traces[i]
+		j.index[t.node] = i
+		j.nodes = append(j.nodes, reader{asked: map[uint64]question{}})
+		for k := range t.events {
+			var m members
+			if m.take(&t.events[k]); m.known && !slices.ContainsFunc(j.ever,
+				func(o members) bool { return m.same(&o) }) {
+				j.ever = append(j.ever, m)
+			}
+		}
+	}
+	all.inOrder(j.take)
+	if j.reads == 0 {
+		return "", nil
+	}
+	return phrase.Count(j.reads, "read"), j.findings
+}
+
+// readJudge processes the events of all nodes, causes before effects.
+type readJudge struct {
+	all       *Set
+	forwarded bool // the traces show how followers ask their leader
+	causality *causality
+	index     map[string]int // of nodes, by name
+	nodes     []reader
+	ever      []members // all memberships in the traces
+	reads     int
+	findings  findings
+}
+
+// reader is what a node that answers reads knows besides its state.
+type reader struct {
+	times   []time.Duration // of its events
+	before  members         // the membership before the current one
+	since   uint32          // the event with which its role began
+	ordered time.Duration   // when it told another node to campaign, in this role; 0 for never
+	asked   map[uint64]question
+}
+
+// question is a read without an answer yet.
+type question struct {
+	at  uint32 // the event with which it arrived
+	now members
+}
+
+func (j *readJudge) take(before, n *nodeState, e *event) {
+	i := j.index[n.node]
+	from, known := j.index[e.Peer]
+	if !known {
+		from = -1
+	}
+	j.causality.take(i, e, from)
+	r := &j.nodes[i]
+	r.times = append(r.times, e.Time)
+	switch e.Ev {
+	case "start":
+		*r = reader{times: r.times, asked: map[uint64]question{}}
+	case evGap:
+		clear(r.asked)
+	case "become_leader", "become_follower", "become_candidate", "become_precandidate":
+		r.since, r.ordered = j.causality.at[i], 0
+	case "config":
+		r.before = before.now
+	case "send timeout_now":
+		r.ordered = e.Time
+	case "ask_read":
+		r.asked[e.ID] = question{j.causality.at[i], n.now}
+	case "read":
+		if q, ok := r.asked[e.ID]; ok {
+			delete(r.asked, e.ID)
+			j.judge(i, n, e, &q)
+		}
+	}
+}
+
+// judge judges the answer to a read. Events of one step have the same time and may be in any order,
+// so only earlier ones count.
+func (j *readJudge) judge(i int, n *nodeState, e *event, q *question) {
+	r, leads := &j.nodes[i], n.leads > 0
+	if !leads && (n.follows == 0 || !j.forwarded) || r.times[r.since-1] >= e.Time {
+		return
+	}
+	j.reads++
+	if b, led := j.all.blocks[n.term]; led && e.Index < b.first {
+		j.findings.add(n.node, "read before an entry of the term", "Node %s answered a read in term "+
+			"%d from the state at index %d. The first entry of that term is at index %d; until it is "+
+			"committed, a leader does not know what is committed.", n.node, n.term, e.Index, b.first)
+		return
+	}
+	if n.promised.lease > 0 && !leads {
+		return // the leader may have had a lease
+	}
+	if j.causality.gap {
+		return // missing events may explain it
+	}
+	sets := []members{q.now, n.now}
+	if r.before.known {
+		sets = append(sets, r.before)
+	}
+	if !leads {
+		sets = j.ever
+	}
+	var half []string
+	for k := range sets {
+		half = sets[k].minority(func(id string) bool { return j.heard(i, id) >= q.at })
+		if half == nil {
+			return
+		}
+	}
+	switch {
+	case !leads || n.promised.lease == 0:
+		j.findings.add(n.node, "read without a majority", "Node %s answered a read in term %d when no "+
+			"majority of %s had answered it since the read arrived.", n.node, n.term, phrase.List(half))
+	case r.ordered > 0 && r.ordered < e.Time:
+		j.findings.add(n.node, "lease kept during a transfer", "Node %s, leader of term %d, answered a "+
+			"read by its lease after it had told another node to campaign.", n.node, n.term)
+	default:
+		j.leased(i, n, e, sets)
+	}
+}
+
+// leased judges a read that was answered by a lease.
+func (j *readJudge) leased(i int, n *nodeState, e *event, sets []members) {
+	r := &j.nodes[i]
+	var half []string
+	for k := range sets {
+		half = sets[k].minority(func(id string) bool {
+			at := j.heard(i, id)
+			return at >= r.since && e.Time-r.times[at-1] < n.promised.lease
+		})
+		if half == nil {
+			return
+		}
+	}
+	j.findings.add(n.node, "read after its lease", "Node %s, leader of term %d, answered a read by "+
+		"its lease although no majority of %s had answered it for %v.", n.node, n.term, phrase.List(half),
+		n.promised.lease)
+}
+
+// heard returns the last event of node i that it knows to have reached node id; 0 for none.
+func (j *readJudge) heard(i int, id string) uint32 {
+	other, known := j.index[id]
+	if !known {
+		return j.causality.at[i] // it has no trace
+	}
+	return j.causality.back(i, other)
+}

@@ -1,0 +1,109 @@
+package trace
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+)
+
+// judgeSnapshots checks that a snapshot contains only committed entries, and never replaces a newer
+// one (paper, §7).
+func judgeSnapshots(all *Set) (string, []Finding) {
+	var found findings
+	decided := all.committed()
+	snapshots := 0
+	all.each(func(node string) visitor {
+		var committed uint64 // as far as this node knows
+		var last uint64      // its latest snapshot since its start
+		blind := false       // a commit may be among missing events
+		return func(before, _ *nodeState, e *event) {
+			switch e.Ev {
+			case "start", evGap:
+				last, blind = 0, blind || e.Ev == evGap
+			case "commit":
+				committed = max(committed, e.Index)
+			}
+			if e.Ev != "snapshot" {
+				return
+			}
+			snapshots++
+			if e.Detail == "" && e.Index > committed && !blind {
+				found.add(node, "snapshot of uncommitted entries", "Node %s made a snapshot up to index %d "+
+					"when it had committed only up to index %d.", node, e.Index, committed)
+			}
+			log := &before.log
+			if term, known := all.blocks.term(log.end, e.Index); e.Detail == "installed" && log.known &&
+				known && term == e.Term && log.index > e.Index {
+				found.add(node, "entries behind a snapshot lost", "Node %s replaced its log up to index "+
+					"%d by a snapshot up to index %d, although both have the same entry there.", node,
+					log.index, e.Index)
+			}
+			if e.Index < last {
+				found.add(node, "snapshot went back", "Node %s replaced a snapshot up to index %d by "+
+					"one up to index %d.", node, last, e.Index)
+			}
+			last, committed = max(last, e.Index), max(committed, e.Index)
+			i, _ := slices.BinarySearchFunc(decided, end{index: e.Index}, byIndex)
+			if i == len(decided) {
+				return
+			}
+			if term, known := all.blocks.term(decided[i], e.Index); known && term != e.Term {
+				found.add(node, "snapshot of another log", "Node %s has a snapshot up to the entry of term %d "+
+					"at index %d, where an entry of term %d was committed.", node, e.Term, e.Index, term)
+			}
+		}
+	})
+	return phrase.Count(snapshots, "snapshot"), found
+}
+
+// committed returns all commits in the traces, by index.
+func (all *Set) committed() []end {
+	var ends []end
+	for _, t := range all.traces {
+		for i := range t.events {
+			if e := &t.events[i]; e.Ev == "commit" {
+				ends = append(ends, end{e.Index, e.Term})
+			}
+		}
+	}
+	slices.SortFunc(ends, byIndex)
+	return slices.Compact(ends)
+}
+
+func byIndex(a, b end) int { return cmp.Compare(a.index, b.index) }
+
+// judgeSessions checks that a request of a session changes the state once, even if it is in the log
+// several times; repetitions get the first answer (thesis, §6.3).
+func judgeSessions(all *Set) (string, []Finding) {
+	type request struct{ session, number uint64 }
+	var found findings
+	first := map[request]*applied{}
+	again := 0
+	for _, index := range all.applied.indices() {
+		a := all.applied.entries[index]
+		if a.Session == 0 || a.Request == 0 {
+			continue
+		}
+		r := request{a.Session, a.Request}
+		f := first[r]
+		if f == nil {
+			first[r] = a
+			continue
+		}
+		again++
+		if f.changed() && a.changed() {
+			found.add(a.Node, "request carried out twice",
+				"Request %d of session %d is in the log at index %d and at index %d, and changed the "+
+					"state both times.", a.Request, a.Session, f.Index, a.Index)
+		}
+	}
+	return fmt.Sprintf("%s of sessions, %d of them sent again", phrase.Count(len(first), "request"),
+			again),
+		found
+}
+
+// changed reports whether an entry is known to have changed the state: then the resulting version
+// is its index.
+func (a *applied) changed() bool { return a.Version == a.Index }

@@ -1,0 +1,110 @@
+package trace
+
+import (
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+)
+
+// judgeStickiness checks that nodes do not disturb a leader that they hear. A node that just heard
+// from it grants no pre-vote, no node becomes a candidate without a pre-vote, and an order to
+// campaign is only valid in its own term (thesis, §3.10, §4.2.3 and §9.6).
+func judgeStickiness(all *Set) (string, []Finding) {
+	asked := 0
+	var found findings
+	all.each(func(string) visitor {
+		f := follower{found: &found, orders: all.kinds["recv timeout_now"]}
+		return func(before, n *nodeState, e *event) {
+			if e.Ev == "send prevote_resp" {
+				asked++
+			}
+			f.take(before, n, e)
+		}
+	})
+	if asked == 0 {
+		return "", found
+	}
+	return phrase.Count(asked, "answer") + " to pre-votes", found
+}
+
+// follower tracks when a node heard from a leader.
+type follower struct {
+	found  *findings
+	orders bool // the traces show orders to campaign
+
+	term uint64 // the newest that it knows of
+	// heard is when it last heard from a leader, and before is the time before that. Events of one
+	// step have the same time and may be in any order.
+	heard, before time.Duration
+	ordered       uint64 // the term in which a leader last told it to campaign
+	blind         bool   // an order may be among missing events
+}
+
+// longAgo is a time that means never.
+const longAgo = -time.Hour
+
+func (f *follower) take(before, n *nodeState, e *event) {
+	term := f.term
+	if !e.proposes() {
+		f.term = max(f.term, e.Term)
+	}
+	switch e.Ev {
+	case "start":
+		*f = follower{found: f.found, orders: f.orders, term: e.Term}
+		if e.Told.lease == 0 { // or the process before it may have granted a lease
+			f.heard, f.before = longAgo, longAgo
+		}
+	case evGap:
+		f.heard, f.before, f.blind = longAgo, longAgo, true
+	case "recv heartbeat":
+		if n.role != "" && e.Term == f.term { // the first role after a start shows the term on its disk
+			if e.Time != f.heard {
+				f.before = f.heard
+			}
+			f.heard = e.Time
+		}
+	case "recv timeout_now":
+		f.ordered = e.Term
+	case "send prevote_resp":
+		f.judgePreVote(n, e)
+	case "become_leader", "become_follower", "become_precandidate", "become_candidate":
+		if e.Term > term && f.heard == e.Time {
+			f.heard = f.before // the leader may have been heard after the term had ended
+		}
+		if e.Ev == "become_candidate" {
+			f.judgeCandidacy(before, e)
+		}
+	}
+}
+
+// judgePreVote checks the answer to a pre-vote request.
+func (f *follower) judgePreVote(n *nodeState, e *event) {
+	heard := f.heard
+	if heard == e.Time {
+		heard = f.before
+	}
+	if e.Detail == "" && e.Time-heard < n.promised.patience {
+		f.found.add(n.node, "vote against a leader that is heard", "Node %s granted %s a pre-vote "+
+			"for term %d, %v after it had heard from a leader. It should wait %v.", n.node,
+			e.Peer, e.Term, e.Time-heard, n.promised.patience)
+	}
+}
+
+// judgeCandidacy checks a node that becomes a candidate.
+func (f *follower) judgeCandidacy(n *nodeState, e *event) {
+	switch {
+	case n.promised.patience == 0 || f.blind || e.Detail == "transfer" && !f.orders:
+	case e.Detail == "transfer" && f.ordered+1 != e.Term:
+		f.found.add(n.node, "order of another term obeyed", "Node %s became a candidate in term %d "+
+			"because the leader of term %d had told it to campaign.", n.node, e.Term, f.ordered)
+	case e.Detail != "transfer" && n.role != "become_precandidate":
+		f.found.add(n.node, "stood without asking", "Node %s became a candidate in term %d without a "+
+			"pre-vote.", n.node, e.Term)
+	}
+}
+
+// proposes reports whether an event names a term that no node may have entered yet.
+func (e *event) proposes() bool {
+	return e.Ev == "send prevote" || e.Ev == "recv prevote" ||
+		(e.Ev == "recv prevote_resp" || e.Ev == "send prevote_resp") && e.Detail == ""
+}

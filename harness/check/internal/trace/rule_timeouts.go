@@ -1,0 +1,88 @@
+package trace
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+)
+
+// judgeTimeouts checks that election timeouts are random, or candidates would keep interrupting
+// each other (paper, §5.2). If a node hears from no other, the time between two of its pre-votes is
+// one timeout.
+//
+// Timeouts use a monotonic clock. A node that counts more time than the run took uses the wall
+// clock: it steps down, or campaigns, when that is set forward, and does nothing while it catches
+// up after being set back.
+func judgeTimeouts(all *Set) (string, []Finding) {
+	var drawn []time.Duration
+	var patience time.Duration
+	var findings findings
+	all.each(func(node string) visitor {
+		last := time.Duration(-1) // when its timeout began; -1 if it heard from another node since
+		var began time.Duration
+		reported := false
+		return func(_, _ *nodeState, e *event) {
+			switch {
+			case e.Ev == "start":
+				last, began = -1, e.Time
+				patience = max(patience, e.Told.patience)
+			case e.Ev == "become_precandidate":
+				if last >= 0 && e.Time > last {
+					drawn = append(drawn, e.Time-last)
+				}
+				last = e.Time
+			case !e.sends() && e.Ev != "ask_read":
+				last = -1
+			}
+			if ran := e.Time - began; !reported && all.lasted > 0 && ran > all.lasted+leeway {
+				reported = true
+				findings.add(node, "timeouts go by the wall clock", "Node %s counted %v since its start, in "+
+					"a run of %v in which wall clocks were set.", node,
+					ran.Round(time.Millisecond), all.lasted.Round(time.Millisecond))
+			}
+		}
+	})
+	if len(drawn) == 0 {
+		return "", findings
+	}
+	summary := phrase.Count(len(drawn), "election timeout")
+	slices.Sort(drawn)
+	most, from := 0, time.Duration(0) // the most timeouts that are close together
+	for i, d := range drawn {
+		n, _ := slices.BinarySearch(drawn, d+patience/closeness)
+		if n-i > most {
+			most, from = n-i, d
+		}
+	}
+	if chance(most, len(drawn)) > accident {
+		return summary, findings
+	}
+	findings.add("", "equal election timeouts", "%d of %d election timeouts are between %v and %v. "+
+		"Random timeouts from a range of %v would do so once in 10^%.0f runs.", most, len(drawn), from,
+		from+patience/closeness, patience, -math.Log10(chance(most, len(drawn))))
+	return summary, findings
+}
+
+// leeway allows for the time before the run's clock starts and after the last operation.
+const leeway = 20 * time.Second
+
+const (
+	// Timeouts are close together if they differ by at most 1/closeness of the range that they are
+	// drawn from. Stores that count in ticks draw from about ten values.
+	closeness = 10
+	// accident is the highest probability of a coincidence that is reported as a mistake.
+	accident = 1e-9
+)
+
+// chance returns an upper bound for the probability that so many random timeouts are that close
+// together.
+func chance(most, of int) float64 {
+	choose, _ := math.Lgamma(float64(of + 1))
+	for _, n := range []int{most, of - most} {
+		part, _ := math.Lgamma(float64(n + 1))
+		choose -= part
+	}
+	return math.Exp(choose + math.Log(float64(most)) - float64(most-1)*math.Log(closeness))
+}

@@ -1,0 +1,95 @@
+package trace
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/internal/limit"
+)
+
+// Rules returns the rules of Raft that traces can show, in the order of reports.
+func Rules() []Rule {
+	return []Rule{
+		{"trace-elections", "one leader and one vote of each node in a term",
+			judgeElections, []string{ofTwo, "become_leader", "vote_granted"}, true},
+		{"trace-votes", "a leader is elected by a majority, of nodes whose logs are no longer",
+			judgeVotes, []string{withMembers, "become_candidate", "become_leader", "vote_granted",
+				"recv vote_resp", "append"}, false},
+		{"trace-logs", "the same entry has the same past in all logs",
+			judgeLogs, []string{ofTwo, "become_leader", "append"}, true},
+		{"trace-quorums", "a leader commits what a majority has on its disk",
+			judgeQuorums, []string{withMembers, "become_leader", "become_follower", "commit", "saved",
+				"recv append_resp"}, false},
+		{"trace-commits", "a committed entry stays, and is the same on every node",
+			judgeCommits, []string{ofTwo, "append", "commit"}, true},
+		{"trace-followers", "a follower commits what its leader has, and not before",
+			judgeFollowers, []string{ofTwo, "become_leader", eachTerm, "append", "commit"}, false},
+		{"trace-leaders", "a new leader has all that was committed",
+			judgeLeaders, []string{ofTwo, "become_leader", "append", "commit"}, true},
+		{"trace-leader-appends", "a leader only appends, and commits by entries of its own term",
+			judgeAppends, []string{"become_leader", "become_follower", "append", "commit"}, false},
+		{"trace-durability", "what a node acknowledges is on its disk, and stays there",
+			judgeDurability, []string{"saved", "saved_vote", "send append_resp", "send vote_resp"}, false},
+		{"trace-memberships", "members change step by step, and majorities overlap",
+			judgeMemberships, []string{withMembers, "become_leader", "become_follower", "config", "commit"},
+			false},
+		{"trace-snapshots", "a snapshot stands for committed entries",
+			judgeSnapshots, []string{"snapshot", "commit"}, false},
+		{"trace-applied", "replicas apply the same entries, to the same states",
+			judgeApplied, []string{"apply", appliedByTwo}, true},
+		{"trace-reads", "a read asks a majority, or rests on a lease",
+			judgeReads, []string{withMembers, "become_leader", "ask_read", "read", "send heartbeat",
+				"recv heartbeat", withReply}, false},
+		{"trace-stickiness", "a leader that is heard is left alone",
+			judgeStickiness, []string{withPatience, "recv heartbeat", "become_precandidate",
+				"send prevote_resp"}, false},
+		{"trace-timeouts", "election timeouts are drawn at random",
+			judgeTimeouts, []string{withPatience, "become_precandidate"}, false},
+		{"trace-leadership", "a leader steps down when no majority answers, and not before",
+			judgeLeadership, []string{withPatience, withMembers, "become_leader", "recv append_resp",
+				"recv heartbeat_resp"}, false},
+		{"trace-sessions", "a request of a session is carried out once",
+			judgeSessions, []string{inSession}, true},
+	}
+}
+
+// Rule judges one promise by the events in the traces.
+type Rule struct {
+	// Name is the name of its checker. Property is the promise in words.
+	Name, Property string
+	// judge returns a summary of what it judged, or "" if the promise applied to nothing.
+	judge func(*Set) (summary string, found []Finding)
+	// needed are the events without which the promise cannot be judged.
+	needed []string
+	// sure says that a violation is certain even if some needed events are missing. Other
+	// violations are inferred from the absence of an earlier event in the traces.
+	sure bool
+}
+
+// Check judges the traces by the rule.
+func (r Rule) Check(all *Set) Result {
+	summary, found := r.judge(all)
+	events, gaps := 0, 0
+	for _, t := range all.traces {
+		events += t.lines
+		gaps += t.gaps
+	}
+	res := Result{
+		Summary:  fmt.Sprintf("%s, in %d events of %d traces", summary, events, len(all.traces)),
+		Findings: found[:min(len(found), limit.TraceFindings.Value())],
+	}
+	if gaps > 0 {
+		res.Summary += fmt.Sprintf("; %d gaps", gaps)
+	}
+	i := slices.IndexFunc(r.needed, func(ev string) bool { return !all.kinds[ev] })
+	switch {
+	case i >= 0 && (len(found) == 0 || !r.sure):
+		res.Findings, res.NotObservable = nil, "no node prints the event "+r.needed[i]
+		if all.upgraded {
+			res.NotObservable = "one of the two builds does not print the event " + r.needed[i]
+		}
+	case summary == "" && len(found) == 0:
+		return Result{NotObservable: "nothing happened to which it applies"}
+	}
+	return res
+}

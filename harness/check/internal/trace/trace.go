@@ -1,0 +1,44 @@
+// Package trace checks Raft's own promises, which no client can see, by the events that nodes print
+// to their logs. docs/TRACE.md describes the events.
+//
+// [Read] parses the traces of a run into a [Set] (events.go, eventline.go, applied.go). Each of the
+// [Rules] walks through the events while it tracks the state of each node (rule_*.go,
+// nodestate.go). [Set.Replay] executes the applied log on a model of the store, and compares the
+// answers of clients with it (replay_*.go).
+//
+// In comments, "paper" is Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm
+// (extended version, 2014), and "thesis" is Ongaro, Consensus: Bridging Theory and Practice (2014).
+package trace
+
+import (
+	"fmt"
+	"time"
+)
+
+// Result is what the traces show about one promise. The promise was kept if there are no findings
+// and it is observable.
+type Result struct {
+	// Summary says what was judged.
+	Summary  string
+	Findings []Finding
+	// NotObservable says why the traces cannot show whether the promise was kept, or is empty. If it
+	// is set, there are no findings.
+	NotObservable string
+}
+
+// Finding is a violation of a promise. Its fields mean the same as those of a finding of package
+// check, which imports this package.
+type Finding struct {
+	Class, Key, Node, Text string
+	Ops                    []int64
+	Time                   time.Duration
+}
+
+// findings collects findings about nodes.
+type findings []Finding
+
+// add adds a finding. The caller may set its other fields until it adds the next finding.
+func (f *findings) add(node, class, format string, args ...any) *Finding {
+	*f = append(*f, Finding{Class: class, Node: node, Text: fmt.Sprintf(format, args...)})
+	return &(*f)[len(*f)-1]
+}

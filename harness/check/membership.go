@@ -1,0 +1,128 @@
+package check
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+)
+
+// Changes judges whether changes of members were in force when they were reported done: the same
+// node was asked for the members right afterwards. An operator who relies on the report may
+// otherwise stop nodes that are still needed. If nothing else is broken, each change must also
+// succeed. At the end, every node must name the members that were asked for.
+type Changes struct{}
+
+// Name implements [Checker].
+func (Changes) Name() string { return "membership-changes" }
+
+// Check implements [Checker].
+func (Changes) Check(_ context.Context, in *Input) Result {
+	const property = "members change as requested, and only then"
+	found, answered := judgeFinalMembers(in)
+	asked := 0
+	var before observation
+	for _, s := range timeline.Observed(in.History, "membership") {
+		if s.Change == "members" && before.Change == "set-members" && before.Type == "ok" &&
+			before.Op.Node == s.Op.Node {
+			asked++
+			want := slices.Sorted(slices.Values(before.Members))
+			have := slices.Sorted(slices.Values(s.Members))
+			if !slices.Equal(want, have) {
+				found.add(s.Op.Node, "change not in force", "Node %s reported at %s that the members are "+
+					"now %s; asked immediately, it answered %s.", s.Op.Node, phrase.Time(before.Op.Time),
+					phrase.List(want),
+					phrase.List(have)).Time = s.Op.Time
+			}
+		}
+		before = s
+	}
+	limit := in.Promises.AvailabilityLimit
+	if c := longestStalledChange(in); limit > 0 && c.Length() > limit {
+		asked++
+		found.add("", "change never done", "From %s to %s the members did not change to %s, although "+
+			"clients were served and nothing else was broken.", phrase.Time(c.From), phrase.Time(c.To),
+			phrase.List(c.want)).Time = c.From
+	}
+	if asked+answered == 0 {
+		return notObservable(property, "no change of members was reported done")
+	}
+	summary := phrase.Count(asked, "change")
+	if answered > 0 {
+		summary += ", the voters of " + phrase.Count(answered, "node") + " at the end"
+	}
+	return judged(property, summary, found)
+}
+
+// stalledChange is a time in which a node was asked to change the members, without success.
+type stalledChange struct {
+	gap
+	want []string
+}
+
+const (
+	// changePause is the longest time between two requests for the same change: the leader must be
+	// found in between.
+	changePause = 5 * time.Second
+	// A change takes a few messages between nodes. changeLimit bounds the time with repeated requests,
+	// requestLimit the time of a single request without an answer.
+	changeLimit, requestLimit = 15 * time.Second, 8 * time.Second
+	// servedPause is the longest time without a success in which the cluster still counts as serving.
+	servedPause = time.Second
+)
+
+// longestStalledChange finds the change that was requested for the longest time without success,
+// while clients were served and nothing else was broken.
+func longestStalledChange(in *Input) (worst stalledChange) {
+	var now stalledChange
+	var request *history.Op // the last request, if it is for the same change
+	for _, s := range timeline.Observed(in.History, "membership") {
+		if s.Change != "set-members" {
+			continue
+		}
+		if s.Type == "invoke" {
+			want := slices.Sorted(slices.Values(s.Members))
+			if request == nil || !slices.Equal(want, now.want) || request.Node != s.Op.Node ||
+				s.Op.Time-now.To > changePause {
+				now = stalledChange{gap{From: s.Op.Time, To: s.Op.Time}, want}
+			}
+			request = s.Op
+			continue
+		}
+		now.To = s.Op.Time
+		if s.Type == "ok" || s.Deposed || request == nil {
+			now = stalledChange{}
+			continue
+		}
+		long := now
+		if long.Length() <= changeLimit {
+			long.From = request.Time
+		}
+		if long.Length() > max(worst.Length(), requestLimit) &&
+			in.timeline().MustChangeMembers(long.gap) && servedThroughout(in, long.gap) {
+			worst = long
+		}
+	}
+	return worst
+}
+
+// servedThroughout reports whether clients were served throughout g.
+func servedThroughout(in *Input, g gap) bool {
+	served := []time.Duration{g.From, g.To}
+	calls, _ := in.Calls() // without calls no client was served
+	for i := range calls {
+		if c := &calls[i]; c.Outcome == history.Ok && c.To > g.From && c.To < g.To {
+			served = append(served, c.To)
+		}
+	}
+	slices.Sort(served)
+	for i, at := range served[1:] {
+		if at-served[i] > servedPause {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,61 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+)
+
+// wrongMembers is the class of findings about a node that names other voters than it should.
+const wrongMembers = "wrong members"
+
+// judgeFinalMembers checks the voters that the nodes name at the end of a run, and returns how many
+// nodes named them. The voters must be the members that were asked for. A request without an answer
+// may take effect at any time: if it would add or remove a node, the nodes only have to agree on
+// that one.
+func judgeFinalMembers(in *Input) (found findings, answered int) {
+	answers := timeline.Observed(in.History, history.FinalMembers)
+	if len(answers) == 0 || in.timeline().Healed() == history.Never {
+		return nil, 0
+	}
+	want, first := in.membersAtTheEnd(), answers[0]
+	var open []string
+	for _, s := range timeline.Observed(in.History, "membership") {
+		if s.Change == "set-members" && s.Type == "info" {
+			open = append(open, inOnlyOne(s.Members, want)...)
+		}
+	}
+	for _, s := range answers {
+		certain := slices.DeleteFunc(inOnlyOne(s.Members, want), func(node string) bool {
+			return slices.Contains(open, node)
+		})
+		switch {
+		case len(certain) > 0:
+			f := found.add(s.Op.Node, wrongMembers, "At the end, when all faults were healed and all "+
+				"nodes had caught up, %s named %s as the voters. They should have been %s.", s.Op.Node,
+				votersOf(s), phrase.List(want))
+			f.Time, f.Ops = s.Op.Time, []int64{s.Op.Index}
+		case len(found) == 0 && len(inOnlyOne(s.Members, first.Members)) > 0:
+			found.addPair(first, s, wrongMembers, "At the end, when all faults were healed and all nodes "+
+				"had caught up, %s named %s as the voters, but %s named %s.", first.Op.Node,
+				votersOf(first), s.Op.Node, votersOf(s))
+		}
+	}
+	return found, len(answers)
+}
+
+func votersOf(s observation) string {
+	if len(s.Members) == 0 {
+		return "no node"
+	}
+	return phrase.List(s.Members)
+}
+
+// inOnlyOne returns the nodes that are in a or in b, but not in both.
+func inOnlyOne(a, b []string) []string {
+	return slices.DeleteFunc(slices.Concat(a, b), func(node string) bool {
+		return slices.Contains(a, node) && slices.Contains(b, node)
+	})
+}

@@ -1,0 +1,52 @@
+package check
+
+import (
+	"context"
+
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+	"github.com/raftcheck/raftcheck/harness/internal/usage"
+)
+
+// Rest judges whether every node becomes idle once all faults are healed and clients have stopped.
+// What counts as idle is measured before the first fault, while clients work.
+type Rest struct{}
+
+// Name implements [Checker].
+func (Rest) Name() string { return "rest" }
+
+// Check implements [Checker].
+func (Rest) Check(_ context.Context, in *Input) Result {
+	const property = "nodes stop working when clients do"
+	limit := in.Promises.RecoveryLimit
+	if in.Dir == nil || limit == 0 {
+		return notObservable(property, "there are no measurements of the nodes, or there is no limit")
+	}
+	f, err := in.Dir.Open(usage.File)
+	if err != nil {
+		return notObservable(property, "there are no measurements of the nodes")
+	}
+	defer f.Close()
+	samples, err := usage.Read(f)
+	if err != nil {
+		return unknown(property, "%v", err)
+	}
+	of := map[string][]usage.Sample{}
+	idle := 0
+	for _, s := range samples {
+		of[s.Node] = append(of[s.Node], s)
+		if s.Idle {
+			idle++
+		}
+	}
+	var found findings
+	for _, node := range in.membersAtTheEnd() {
+		for _, what := range usage.Restless(of[node], limit) {
+			found.add(node, "never rests", "Node %s %s. Before the first fault, while clients worked, "+
+				"it did less than half of that.", node, what)
+		}
+	}
+	if idle == 0 && len(found) == 0 {
+		return notObservable(property, "no node was measured while no client worked")
+	}
+	return judged(property, phrase.Count(idle, "measurement")+" of idle nodes", found)
+}

@@ -1,0 +1,55 @@
+package check
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+)
+
+// unknown returns a result without a decision.
+func unknown(property, format string, args ...any) Result {
+	return Result{Property: property, Reason: fmt.Sprintf(format, args...)}
+}
+
+// notObservable returns a result about something that the run does not show.
+func notObservable(property, reason string) Result {
+	return Result{Property: property, Validity: NotObservable, Reason: reason}
+}
+
+// judged returns the result for a promise that was tested, with what was found against it.
+func judged(property, summary string, found []Finding) Result {
+	r := Result{Property: property, Validity: Valid, Summary: summary, Findings: found}
+	if len(found) > 0 {
+		r.Validity, r.Reason = Invalid, found[0].Text
+	}
+	return r
+}
+
+// details encodes figures as JSON.
+func details(v any) json.RawMessage {
+	raw, err := json.Marshal(v)
+	if err != nil {
+		panic("check: encode details as JSON: " + err.Error())
+	}
+	return raw
+}
+
+// findings collects findings about nodes.
+type findings []Finding
+
+// add adds a finding. The caller may set its other fields before it adds the next one.
+func (f *findings) add(node, class, format string, args ...any) *Finding {
+	*f = append(*f, Finding{Class: class, Node: node, Text: fmt.Sprintf(format, args...)})
+	return &(*f)[len(*f)-1]
+}
+
+// addPair adds a finding about two observations. The second one shows it.
+func (f *findings) addPair(a, b observation, class, format string, args ...any) *Finding {
+	pair := f.add(b.Op.Node, class, format, args...)
+	pair.Time, pair.Ops = b.Op.Time, []int64{a.Op.Index, b.Op.Index}
+	return pair
+}
+
+// observation is something that raftcheck observed itself, not through a client.
+type observation = timeline.Observation

@@ -1,0 +1,79 @@
+package check
+
+import (
+	"context"
+	"errors"
+
+	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
+)
+
+// Traces returns the checkers of Raft's own promises, which no client can see. They read the events
+// that nodes print to their logs; docs/TRACE.md describes them. For a system that prints none,
+// these promises are not observable.
+//
+// A trace consists of JSON objects, one a line, among whatever else a node prints:
+//
+//	{"seq":17,"node":"n1","ev":"become_leader","term":3,"index":120}
+//
+// seq counts from 1 in each process, which shows restarts and gaps.
+func Traces() (all []Checker) {
+	for _, rule := range trace.Rules() {
+		all = append(all, traceChecker{rule.Name, rule.Property,
+			func(_ *Input, traces *trace.Set) (trace.Result, error) { return rule.Check(traces), nil }})
+	}
+	return all
+}
+
+// Reexecution judges the answers of clients by the log in the nodes' traces. Effects says what
+// operations do.
+func Reexecution(effects Effects) Checker {
+	return traceChecker{"re-execution", "the log, executed again, gives every client's answer",
+		func(in *Input, traces *trace.Set) (trace.Result, error) {
+			return traces.Replay(in.History, trace.Effects(effects))
+		}}
+}
+
+// traceChecker is a [Checker] that judges the traces of the nodes.
+type traceChecker struct {
+	name, property string
+	judge          func(*Input, *trace.Set) (trace.Result, error)
+}
+
+func (c traceChecker) Name() string { return c.name }
+
+// Check implements [Checker]. If raftcheck cut a part out of a trace, a violation may have been in
+// that part, so any result but Invalid becomes Unknown.
+func (c traceChecker) Check(_ context.Context, in *Input) Result {
+	traces, err := in.traceSet()
+	switch {
+	case errors.Is(err, trace.ErrNoLogs), errors.Is(err, trace.ErrNoTrace):
+		return notObservable(c.property, err.Error())
+	case err != nil:
+		return unknown(c.property, "%v", err)
+	}
+	shown, err := c.judge(in, traces)
+	switch {
+	case len(traces.Cut) > 0 && len(shown.Findings) == 0:
+		return unknown(c.property, "%s", logsWereCut(traces.Cut))
+	case err != nil:
+		return unknown(c.property, "%v", err)
+	}
+	var found []Finding
+	for _, f := range shown.Findings {
+		found = append(found,
+			Finding{Class: f.Class, Key: f.Key, Node: f.Node, Text: f.Text, Ops: f.Ops, Time: f.Time})
+	}
+	res := judged(c.property, shown.Summary, found)
+	if shown.NotObservable != "" {
+		res.Validity, res.Reason = NotObservable, shown.NotObservable
+	}
+	return res
+}
+
+// traceSet returns the traces of the nodes. Checkers share them and must not change them.
+func (in *Input) traceSet() (*trace.Set, error) {
+	in.traces.once.Do(func() {
+		in.traces.all, in.traces.err = trace.Read(in.Dir, in.Promises.Nodes, in.History)
+	})
+	return in.traces.all, in.traces.err
+}
