@@ -3,17 +3,16 @@ package workloads
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/workloads/internal/models"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 const (
@@ -54,7 +53,7 @@ func (Append) Functions() []string { return []string{"append", "read", "txn"} }
 func (Append) Needs() []sut.Ability { return []sut.Ability{sut.AbleKV, sut.AbleTxn} }
 
 // Checkers implements [Workload].
-func (Append) Checkers() []check.Checker { return []check.Checker{txnChecker{}} }
+func (Append) Checkers() []check.Checker { return []check.Checker{models.Transactions{}} }
 
 // Operations implements [Workload].
 func (Append) Operations(rng *rand.Rand, load Load) Operations {
@@ -73,7 +72,7 @@ func (Append) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, b
 		if how != history.Ok {
 			return nil, true
 		}
-		return txnEffect([]step{{"r", begin.Key, end.Value}}, how), true
+		return txnEffect([]payload.Step{{F: "r", Key: begin.Key, Value: end.Value}}, how), true
 	case "append":
 		return writeEffect(begin.Key, string(begin.Value)+" ", check.Added, how), true
 	case "txn":
@@ -81,7 +80,7 @@ func (Append) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, b
 		if how == history.Ok {
 			raw = end.Value
 		}
-		var steps []step
+		var steps []payload.Step
 		if json.Unmarshal(raw, &steps) != nil {
 			return nil, false
 		}
@@ -97,56 +96,6 @@ type appendOps struct {
 	failing   bool // some transactions end with a step that must fail
 }
 
-// count is a step that increments the number under a key. It is used only on lists, where it must
-// fail.
-const count = "count"
-
-// remove is a step that deletes a list. It is used only in transactions that must fail.
-const remove = "delete"
-
-// mustFail reports whether the steps must fail on every store.
-func mustFail(steps []step) bool {
-	return slices.ContainsFunc(steps, func(s step) bool { return s.f == count })
-}
-
-// step is a step of a transaction. In JSON it is a three-element list.
-type step struct {
-	f, key string
-	value  json.RawMessage // null for a read without an answer
-}
-
-// MarshalJSON implements [json.Marshaler].
-func (s step) MarshalJSON() ([]byte, error) {
-	if s.value == nil {
-		s.value = json.RawMessage("null")
-	}
-	return json.Marshal([3]any{s.f, s.key, s.value})
-}
-
-// UnmarshalJSON implements [json.Unmarshaler].
-func (s *step) UnmarshalJSON(raw []byte) error {
-	var parts []json.RawMessage
-	err := json.Unmarshal(raw, &parts)
-	if err == nil && len(parts) == 2 { // a read without an answer
-		parts = append(parts, json.RawMessage("null"))
-	}
-	if err == nil && len(parts) != 3 {
-		err = fmt.Errorf("want [function,key,value]")
-	}
-	if err == nil {
-		err = json.Unmarshal(parts[0], &s.f)
-	}
-	if err != nil {
-		return fmt.Errorf("step %.60s: %w", raw, err)
-	}
-	s.f = strings.TrimPrefix(s.f, ":") // Jepsen writes keywords this way
-	if json.Unmarshal(parts[1], &s.key) != nil {
-		s.key = string(parts[1])
-	}
-	s.value = parts[2]
-	return nil
-}
-
 // Next implements [generator.Generator].
 func (g *appendOps) Next(time.Duration, int) (history.Op, generator.State) {
 	switch draw := g.rng.IntN(4); {
@@ -156,31 +105,32 @@ func (g *appendOps) Next(time.Duration, int) (history.Op, generator.State) {
 		key, v := g.element()
 		return history.Op{F: "append", Key: key, Value: v}, generator.Ready
 	}
-	var steps []step
+	var steps []payload.Step
 	for range 1 + g.rng.IntN(4) {
 		read := g.rng.Float64() < g.reads
 		switch register := g.rng.IntN(4) == 0; {
 		case register:
 			key := registerKey(g.rng.IntN(g.registers))
-			steps = append(steps, step{f: "r", key: key})
+			steps = append(steps, payload.Step{F: "r", Key: key})
 			if !read {
-				steps = append(steps, step{"w", key, g.next()})
+				steps = append(steps, payload.Step{F: "w", Key: key, Value: g.next()})
 			}
 		case read:
-			steps = append(steps, step{f: "r", key: g.list()})
+			steps = append(steps, payload.Step{F: "r", Key: g.list()})
 		default:
 			key, v := g.element()
-			steps = append(steps, step{"append", key, v})
+			steps = append(steps, payload.Step{F: "append", Key: key, Value: v})
 		}
 	}
 	if g.failing && g.rng.IntN(8) == 0 {
 		key, v := g.element()
 		if g.rng.IntN(2) == 0 {
-			steps = append(steps, step{f: remove, key: key})
+			steps = append(steps, payload.Step{F: payload.StepDelete, Key: key})
 		}
-		steps = append(steps, step{"append", key, v}, step{f: count, key: key})
+		steps = append(steps, payload.Step{F: "append", Key: key, Value: v},
+			payload.Step{F: payload.StepIncrement, Key: key})
 	}
-	return history.Op{F: "txn", Value: toJSON(steps)}, generator.Ready
+	return history.Op{F: "txn", Value: payload.JSON(steps)}, generator.Ready
 }
 
 func registerKey(i int) string { return "r" + strconv.Itoa(i) }
@@ -203,11 +153,11 @@ func (Append) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	switch op.F {
 	case "read":
 		if whole {
-			answer, err := byClient(ctx, conn, []step{{f: "r", key: op.Key}})
+			answer, err := byClient(ctx, conn, []payload.Step{{F: "r", Key: op.Key}})
 			if err != nil {
 				return Complete(op, true, nil, err)
 			}
-			return Complete(op, true, answer[0].value, nil)
+			return Complete(op, true, answer[0].Value, nil)
 		}
 		v, err := conn.(sut.KV).Get(ctx, op.Key)
 		return Complete(op, true, stored(op.Key, v), err)
@@ -219,7 +169,7 @@ func (Append) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		if whole {
 			do = byClient
 		}
-		_, err := do(ctx, conn, []step{{"append", op.Key, op.Value}})
+		_, err := do(ctx, conn, []payload.Step{{F: "append", Key: op.Key, Value: op.Value}})
 		return Complete(op, false, nil, err)
 	case "txn":
 		return transact(ctx, conn, op)
@@ -230,15 +180,15 @@ func (Append) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 // transact executes a transaction in one of the ways that conn supports. The written values select
 // the way.
 func transact(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
-	var steps []step
+	var steps []payload.Step
 	if err := json.Unmarshal(op.Value, &steps); err != nil {
 		return Complete(op, false, nil, sut.Failed(err))
 	}
 	readOnly := true
 	var sum int64
 	for _, s := range steps {
-		readOnly = readOnly && s.f == "r"
-		n, _ := strconv.ParseInt(string(s.value), 10, 64) // null counts as 0
+		readOnly = readOnly && s.F == "r"
+		n, _ := strconv.ParseInt(string(s.Value), 10, 64) // null counts as 0
 		sum += n
 	}
 	do := sendAsTxn
@@ -252,7 +202,7 @@ func transact(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	switch {
 	case whole:
 		do = byClient
-	case !appends || sum%4 == 1 && !mustFail(steps):
+	case !appends || sum%4 == 1 && !payload.MustFail(steps):
 		do = compareAndWrite
 	case retries && sum%4 == 2:
 		return twice(ctx, conn, op, send)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // A list is stored as its elements, each followed by a space. A register is stored as its value.
@@ -32,22 +33,22 @@ func stored(key string, v sut.Value) json.RawMessage {
 	} else if v.Data != "" {
 		elements = append(elements, json.RawMessage(jsonText(v.Data)))
 	}
-	return toJSON(elements)
+	return payload.JSON(elements)
 }
 
 // sendAsTxn sends the steps to the store as one transaction.
-func sendAsTxn(ctx context.Context, conn sut.Conn, steps []step) ([]step, error) {
+func sendAsTxn(ctx context.Context, conn sut.Conn, steps []payload.Step) ([]payload.Step, error) {
 	var t sut.Txn
 	for _, s := range steps {
-		st := sut.Step{Do: sut.StepGet, Key: s.key}
-		switch s.f {
+		st := sut.Step{Do: sut.StepGet, Key: s.Key}
+		switch s.F {
 		case "append":
-			st.Do, st.Value = sut.StepAppend, string(s.value)+" "
+			st.Do, st.Value = sut.StepAppend, string(s.Value)+" "
 		case "w":
-			st.Do, st.Value = sut.StepPut, string(s.value)
-		case count:
+			st.Do, st.Value = sut.StepPut, string(s.Value)
+		case payload.StepIncrement:
 			st.Do = sut.StepFail
-		case remove:
+		case payload.StepDelete:
 			st.Do = sut.StepDelete
 		}
 		t.Then = append(t.Then, st)
@@ -59,11 +60,11 @@ func sendAsTxn(ctx context.Context, conn sut.Conn, steps []step) ([]step, error)
 	if !res.Succeeded || len(res.Values) != len(steps) {
 		return nil, errors.New("the answer does not fit the transaction")
 	}
-	answer := make([]step, len(steps))
+	answer := make([]payload.Step, len(steps))
 	for i, s := range steps {
 		answer[i] = s
-		if s.f == "r" {
-			answer[i].value = stored(s.key, res.Values[i])
+		if s.F == "r" {
+			answer[i].Value = stored(s.Key, res.Values[i])
 		}
 	}
 	return answer, nil
@@ -71,12 +72,14 @@ func sendAsTxn(ctx context.Context, conn sut.Conn, steps []step) ([]step, error)
 
 // compareAndWrite reads the keys of the steps, applies the steps locally, and writes the results if
 // nothing has changed in the meantime. An error before the write is definite: nothing was written.
-func compareAndWrite(ctx context.Context, conn sut.Conn, steps []step) ([]step, error) {
+func compareAndWrite(
+	ctx context.Context, conn sut.Conn, steps []payload.Step,
+) ([]payload.Step, error) {
 	at, t := map[string]int{}, sut.Txn{}
 	for _, s := range steps {
-		if _, known := at[s.key]; !known {
-			at[s.key] = len(t.Then)
-			t.Then = append(t.Then, sut.Step{Do: sut.StepGet, Key: s.key})
+		if _, known := at[s.Key]; !known {
+			at[s.Key] = len(t.Then)
+			t.Then = append(t.Then, sut.Step{Do: sut.StepGet, Key: s.Key})
 		}
 	}
 	found, err := conn.(sut.Transactor).Txn(ctx, t)
@@ -91,20 +94,20 @@ func compareAndWrite(ctx context.Context, conn sut.Conn, steps []step) ([]step, 
 	for key, i := range at {
 		now[key] = found.Values[i]
 	}
-	answer := make([]step, len(steps))
+	answer := make([]payload.Step, len(steps))
 	changed := map[string]bool{}
 	for i, s := range steps {
 		answer[i] = s
-		v := now[s.key]
-		switch s.f {
+		v := now[s.Key]
+		switch s.F {
 		case "r":
-			answer[i].value = stored(s.key, v)
+			answer[i].Value = stored(s.Key, v)
 		case "append":
-			v.Data, v.Present, changed[s.key] = v.Data+string(s.value)+" ", true, true
+			v.Data, v.Present, changed[s.Key] = v.Data+string(s.Value)+" ", true, true
 		case "w":
-			v.Data, v.Present, changed[s.key] = string(s.value), true, true
+			v.Data, v.Present, changed[s.Key] = string(s.Value), true, true
 		}
-		now[s.key] = v
+		now[s.Key] = v
 	}
 	for i, get := range t.Then {
 		write.If = append(write.If, unchanged(get.Key, found.Values[i]))
@@ -117,8 +120,8 @@ func compareAndWrite(ctx context.Context, conn sut.Conn, steps []step) ([]step, 
 		return answer, nil
 	}
 	for _, s := range steps {
-		if s.f == count {
-			write.Then = append(write.Then, sut.Step{Do: sut.StepFail, Key: s.key})
+		if s.F == payload.StepIncrement {
+			write.Then = append(write.Then, sut.Step{Do: sut.StepFail, Key: s.Key})
 		}
 	}
 	return answer, commit(ctx, conn, write)

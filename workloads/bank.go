@@ -6,21 +6,18 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/workloads/internal/models"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
-const (
-	// accounts is the number of accounts, balance the initial balance of each.
-	accounts = 8
-	balance  = 100
-)
+// accounts is the number of accounts.
+const accounts = 8
 
 // Bank makes transfers between accounts, and reads all accounts at once. Every read must find the
 // initial sum, and no negative balance.
@@ -51,7 +48,7 @@ func (Bank) Needs() []sut.Ability { return []sut.Ability{sut.AbleKV, sut.AbleTxn
 
 // Checkers implements [Workload].
 func (Bank) Checkers() []check.Checker {
-	return []check.Checker{constantSum(false), bankOrder}
+	return []check.Checker{models.ConstantSum(false), bankOrder}
 }
 
 // Operations implements [Workload].
@@ -66,7 +63,7 @@ func (Bank) Operations(rng *rand.Rand, load Load) Operations {
 func (Bank) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool) {
 	switch {
 	case begin.F == "transfer":
-		var steps []step
+		var steps []payload.Step
 		if end == nil || json.Unmarshal(end.Value, &steps) != nil {
 			return nil, how != history.Ok // it may have stopped before it knew what to write
 		}
@@ -76,7 +73,7 @@ func (Bank) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, boo
 	case begin.F == "balance":
 		return readEffect(begin.Key, storedText(end.Value)), true
 	}
-	var steps []step
+	var steps []payload.Step
 	if begin.F != "read" || json.Unmarshal(end.Value, &steps) != nil {
 		return nil, false
 	}
@@ -101,16 +98,16 @@ func (g *bankOps) Next(time.Duration, int) (history.Op, generator.State) {
 	from := g.pick()
 	to := (from + 1 + g.rng.IntN(g.n-1)) % g.n
 	t := transfer{int(g.number()), g.key(from), g.key(to), 1 + g.rng.IntN(20)}
-	return history.Op{F: "transfer", Value: toJSON(t)}, generator.Ready
+	return history.Op{F: "transfer", Value: payload.JSON(t)}, generator.Ready
 }
 
 // read returns an operation that reads all accounts.
 func (g *bankOps) read() history.Op {
-	steps := make([]step, g.n)
+	steps := make([]payload.Step, g.n)
 	for i := range steps {
-		steps[i] = step{f: "r", key: g.key(i)}
+		steps[i] = payload.Step{F: "r", Key: g.key(i)}
 	}
-	return history.Op{F: "read", Value: toJSON(steps)}
+	return history.Op{F: "read", Value: payload.JSON(steps)}
 }
 
 // Final implements [Operations]. It reads each account separately, since not every node can run a
@@ -124,7 +121,7 @@ func (Bank) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		v, err := conn.(sut.KV).Get(ctx, op.Key)
 		return Complete(op, true, balanceText(v), err)
 	case "read":
-		var steps []step
+		var steps []payload.Step
 		if err := json.Unmarshal(op.Value, &steps); err != nil {
 			return Complete(op, true, nil, sut.Failed(err))
 		}
@@ -137,7 +134,7 @@ func (Bank) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		}
 		steps, err := t.transact(ctx, conn)
 		if steps != nil {
-			op.Value = toJSON(steps) // the writes, also if the outcome is unknown
+			op.Value = payload.JSON(steps) // the writes, also if the outcome is unknown
 		}
 		return Complete(op, false, nil, err)
 	}
@@ -145,10 +142,10 @@ func (Bank) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 }
 
 // readAll reads the keys of the steps in one transaction.
-func readAll(ctx context.Context, conn sut.Conn, steps []step) ([]step, error) {
+func readAll(ctx context.Context, conn sut.Conn, steps []payload.Step) ([]payload.Step, error) {
 	t := sut.Txn{}
 	for _, s := range steps {
-		t.Then = append(t.Then, sut.Step{Do: sut.StepGet, Key: s.key})
+		t.Then = append(t.Then, sut.Step{Do: sut.StepGet, Key: s.Key})
 	}
 	res, err := conn.(sut.Transactor).Txn(ctx, t)
 	if err == nil && len(res.Values) != len(steps) {
@@ -157,9 +154,9 @@ func readAll(ctx context.Context, conn sut.Conn, steps []step) ([]step, error) {
 	if err != nil {
 		return nil, err
 	}
-	answer := make([]step, len(steps))
+	answer := make([]payload.Step, len(steps))
 	for i, s := range steps {
-		answer[i] = step{"r", s.key, balanceText(res.Values[i])}
+		answer[i] = payload.Step{F: "r", Key: s.Key, Value: balanceText(res.Values[i])}
 	}
 	return answer, nil
 }
@@ -172,18 +169,8 @@ func balanceText(v sut.Value) json.RawMessage {
 	return json.RawMessage(jsonText(v.Data))
 }
 
-// amount returns the balance in the value of an account.
-func amount(value json.RawMessage) (int, error) {
-	var held *string
-	if err := json.Unmarshal(value, &held); err != nil || held == nil {
-		return balance, err
-	}
-	text, _, _ := strings.Cut(*held, ":")
-	return strconv.Atoi(text)
-}
-
 // transact makes the transfer. It returns nil steps if nothing can have been written.
-func (t transfer) transact(ctx context.Context, conn sut.Conn) ([]step, error) {
+func (t transfer) transact(ctx context.Context, conn sut.Conn) ([]payload.Step, error) {
 	gets := []sut.Step{{Do: sut.StepGet, Key: t.From}, {Do: sut.StepGet, Key: t.To}}
 	res, err := conn.(sut.Transactor).Txn(ctx, sut.Txn{Then: gets})
 	if err == nil && len(res.Values) != len(gets) {
@@ -192,8 +179,8 @@ func (t transfer) transact(ctx context.Context, conn sut.Conn) ([]step, error) {
 	if err != nil {
 		return nil, sut.Failed(err)
 	}
-	from, err1 := amount(balanceText(res.Values[0]))
-	to, err2 := amount(balanceText(res.Values[1]))
+	from, err1 := payload.Balance(balanceText(res.Values[0]))
+	to, err2 := payload.Balance(balanceText(res.Values[1]))
 	if err := errors.Join(err1, err2); err != nil {
 		return nil, sut.Failed(err)
 	}
@@ -203,9 +190,10 @@ func (t transfer) transact(ctx context.Context, conn sut.Conn) ([]step, error) {
 	text := func(n int) string { return fmt.Sprintf("%d:%d", n, t.ID) }
 	puts := []sut.Step{{Do: sut.StepPut, Key: t.From, Value: text(from - t.Amount)},
 		{Do: sut.StepPut, Key: t.To, Value: text(to + t.Amount)}}
-	steps := []step{{"r", t.From, balanceText(res.Values[0])}, {"r", t.To, balanceText(res.Values[1])}}
+	steps := []payload.Step{{F: "r", Key: t.From, Value: balanceText(res.Values[0])},
+		{F: "r", Key: t.To, Value: balanceText(res.Values[1])}}
 	for _, p := range puts {
-		steps = append(steps, step{"w", p.Key, json.RawMessage(jsonText(p.Value))})
+		steps = append(steps, payload.Step{F: "w", Key: p.Key, Value: json.RawMessage(jsonText(p.Value))})
 	}
 	return steps, commit(ctx, conn, sut.Txn{Then: puts, If: []sut.Condition{
 		unchanged(t.From, res.Values[0]), unchanged(t.To, res.Values[1])}})

@@ -7,46 +7,49 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/linearizability/txn"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/models"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // bankOrder checks whether transfers and reads have a sequential order. Each version of an account
 // names the transfer that wrote it, and each transfer reads what it overwrites, so the check is
 // exact. The completion of an unanswered transfer says what it would have written. If the run was
 // cut short and there is no completion, the writes are inferred from the reads that returned them.
-var bankOrder = callChecker{"snapshots",
-	"transfers and snapshots of all accounts are linearizable", judgeTransfers}
+var bankOrder = judge.Checker{ID: "snapshots",
+	Property: "transfers and snapshots of all accounts are linearizable", Judge: judgeTransfers}
 
-func judgeTransfers(_ context.Context, j *judgement) (untested string, err error) {
-	txns := make([]txn.Txn, 0, len(j.calls))
+func judgeTransfers(_ context.Context, j *judge.Judgement) (untested string, err error) {
+	txns := make([]txn.Txn, 0, len(j.Calls))
 	byID := map[string]int{} // transfers whose writes are not in the history
-	for c := range j.all() {
-		t := during(&c.Call)
-		value := c.begin.Value
+	for c := range j.All() {
+		t := models.TxnDuring(&c.Call)
+		value := c.Begin.Value
 		if c.Done >= 0 {
-			value = c.answer
+			value = c.Answer
 		}
-		var steps []step
-		if c.begin.F == "balance" {
+		var steps []payload.Step
+		if c.Begin.F == "balance" {
 			if t.Fate == txn.Committed {
-				steps = []step{{"r", c.begin.Key, value}}
+				steps = []payload.Step{{F: "r", Key: c.Begin.Key, Value: value}}
 			}
-			value = toJSON(steps)
+			value = payload.JSON(steps)
 		}
 		if json.Unmarshal(value, &steps) == nil {
-			if t.Steps, err = txnSteps(steps); err != nil {
-				return "", c.errorf("%w", err)
+			if t.Steps, err = models.TxnSteps(steps); err != nil {
+				return "", c.Errorf("%w", err)
 			}
 		} else {
 			var tr transfer
 			if err := json.Unmarshal(value, &tr); err != nil || t.Fate == txn.Committed {
-				return "", c.errorf("a bank has no %s of %.60s", c.begin.F, value)
+				return "", c.Errorf("a bank has no %s of %.60s", c.Begin.F, value)
 			}
 			byID[strconv.Itoa(tr.ID)] = len(txns)
 		}
 		txns = append(txns, t)
 	}
 	inferWrites(txns, byID)
-	return j.transactions(txn.StrictSerializable, j.calls, txns), nil
+	return models.CheckDependencies(j, txn.StrictSerializable, j.Calls, txns), nil
 }
 
 // inferWrites adds the writes of transfers that left no record of them, taken from the reads that

@@ -5,6 +5,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/models"
 )
 
 // transferOp is a transfer of 10 from b0 to b1 with the balances that it read and wrote.
@@ -20,7 +21,7 @@ func balances(b0, b1 string, from, to int) testOp {
 }
 
 func TestBankSum(t *testing.T) {
-	runCheckerTests(t, constantSum(false), []checkerTest{
+	runCheckerTests(t, models.ConstantSum(false), []checkerTest{
 		{name: "nothing has moved", want: check.Valid, ops: []testOp{balances("null", "null", 1, 2)}},
 		{name: "something has moved", want: check.Valid,
 			ops: []testOp{balances(`"90:1"`, `"110:1"`, 1, 2)}},

@@ -11,6 +11,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // counterChecker checks counters that are incremented by one. Every answered operation returns a
@@ -27,12 +29,12 @@ import (
 //
 // An increment without an answer may take effect at any later moment, so there is no other
 // constraint on it. The check is exact; the tests compare it with trying every order.
-var counterChecker = callChecker{"counter",
-	"every increment is applied once, and counters never lie", judgeCounters}
+var counterChecker = judge.Checker{ID: "counter",
+	Property: "every increment is applied once, and counters never lie", Judge: judgeCounters}
 
 // observation is an operation and the value that it returned.
 type observation struct {
-	*call
+	*judge.Operation
 	value       int64
 	isIncrement bool // true for an increment, false for a read
 }
@@ -40,7 +42,7 @@ type observation struct {
 // counter holds the operations on one counter.
 type counter struct {
 	observed []observation
-	open     []*call // increments without an answer
+	open     []*judge.Operation // increments without an answer
 }
 
 // counterStats are the details of the result.
@@ -55,25 +57,25 @@ type counterStats struct {
 	Classes       map[string]int `json:"violations,omitempty"`
 }
 
-func judgeCounters(_ context.Context, j *judgement) (untested string, err error) {
-	f := counterStats{Classes: j.classes}
-	var counters byKey[counter]
-	for c := range j.all() {
-		if err := counters.of(c.begin.Key).add(j, c, &f); err != nil {
-			return "", c.errorf("%w", err)
+func judgeCounters(_ context.Context, j *judge.Judgement) (untested string, err error) {
+	f := counterStats{Classes: j.Classes}
+	var counters judge.ByKey[counter]
+	for c := range j.All() {
+		if err := counters.Of(c.Begin.Key).add(j, c, &f); err != nil {
+			return "", c.Errorf("%w", err)
 		}
 	}
-	for _, k := range counters.all {
+	for _, k := range counters.All {
 		k.judge(j, &f)
 	}
-	slices.SortStableFunc(j.res.Findings, func(a, b check.Finding) int {
+	slices.SortStableFunc(j.Result.Findings, func(a, b check.Finding) int {
 		return cmp.Compare(a.Time, b.Time)
 	})
-	f.Operations, f.Counters = len(j.calls), len(counters.all)
-	j.res.Summary = fmt.Sprintf("%d operations on %d counters; %d increments, %d sent again, "+
+	f.Operations, f.Counters = len(j.Calls), len(counters.All)
+	j.Result.Summary = fmt.Sprintf("%d operations on %d counters; %d increments, %d sent again, "+
 		"%d without an answer of which %d were seen", f.Operations, f.Counters, f.Increments,
 		f.Retries, f.Indeterminate, f.Applied)
-	j.res.Details = toJSON(f)
+	j.Result.Details = payload.JSON(f)
 	if f.Increments == 0 {
 		untested = "nothing was counted"
 	}
@@ -81,17 +83,17 @@ func judgeCounters(_ context.Context, j *judgement) (untested string, err error)
 }
 
 // add adds an operation and checks its answer in isolation.
-func (k *counter) add(j *judgement, c *call, f *counterStats) error {
-	s := observation{call: c, isIncrement: c.begin.F != "read"}
+func (k *counter) add(j *judge.Judgement, c *judge.Operation, f *counterStats) error {
+	s := observation{Operation: c, isIncrement: c.Begin.F != "read"}
 	switch {
-	case c.begin.F == "add-again":
+	case c.Begin.F == "add-again":
 		if c.Outcome != history.Ok {
 			return nil
 		}
 		f.Late++
 		return checkAgain(j, c)
-	case c.begin.F != "read" && c.begin.F != "add" && c.begin.F != "add-once":
-		return fmt.Errorf("a counter has no function %q", c.begin.F)
+	case c.Begin.F != "read" && c.Begin.F != "add" && c.Begin.F != "add-once":
+		return fmt.Errorf("a counter has no function %q", c.Begin.F)
 	case c.Outcome == history.Fail, c.Outcome == history.Info && !s.isIncrement:
 		return nil
 	case c.Outcome == history.Info:
@@ -101,20 +103,20 @@ func (k *counter) add(j *judgement, c *call, f *counterStats) error {
 	}
 	var answer onceAnswer
 	into := any(&answer.Value)
-	if c.begin.F == "add-once" {
+	if c.Begin.F == "add-once" {
 		into = &answer
 		f.Retries++
 	}
-	if json.Unmarshal(c.answer, into) != nil {
-		j.found("garbage", c, nil, "The counter was not a number any more: %.60s.", c.answer)
+	if json.Unmarshal(c.Answer, into) != nil {
+		j.Found("garbage", c, nil, "The counter was not a number any more: %.60s.", c.Answer)
 		return nil //nolint:nilerr // it is a finding
 	}
 	if answer.Again != nil {
-		j.found("applied twice", c, nil, "An increment returned %d, and a retry of the same "+
+		j.Found("applied twice", c, nil, "An increment returned %d, and a retry of the same "+
 			"request returned %d: it was executed twice.", answer.Value, *answer.Again)
 	}
 	if answer.Garbage != "" {
-		j.found("garbage", c, nil, "An increment answered %d, and the answer to the repeated request "+
+		j.Found("garbage", c, nil, "An increment answered %d, and the answer to the repeated request "+
 			"could not be parsed: %.100s.", answer.Value, answer.Garbage)
 	}
 	if s.isIncrement {
@@ -126,21 +128,21 @@ func (k *counter) add(j *judgement, c *call, f *counterStats) error {
 }
 
 // checkAgain checks that an increment that was sent again much later got its first answer.
-func checkAgain(j *judgement, c *call) error {
+func checkAgain(j *judge.Judgement, c *judge.Operation) error {
 	var first onceAnswer
-	if err := json.Unmarshal(c.begin.Value, &first); err != nil {
+	if err := json.Unmarshal(c.Begin.Value, &first); err != nil {
 		return err
 	}
-	if got := string(c.answer); got != strconv.FormatInt(first.Value, 10) {
-		j.found("applied twice", c, nil, "An increment returned %d, and a much later retry of the "+
+	if got := string(c.Answer); got != strconv.FormatInt(first.Value, 10) {
+		j.Found("applied twice", c, nil, "An increment returned %d, and a much later retry of the "+
 			"same request through %s returned %.60s: it was executed twice.", first.Value,
-			c.begin.Node, got)
+			c.Begin.Node, got)
 	}
 	return nil
 }
 
 // judge checks one counter, see [counterChecker].
-func (k *counter) judge(j *judgement, f *counterStats) {
+func (k *counter) judge(j *judge.Judgement, f *counterStats) {
 	// This is the only possible order; at equal values the increment comes first.
 	slices.SortStableFunc(k.observed, func(a, b observation) int {
 		return cmp.Or(cmp.Compare(a.value, b.value), cmp.Compare(order(a), order(b)),
@@ -151,16 +153,18 @@ func (k *counter) judge(j *judgement, f *counterStats) {
 	for i := range k.observed {
 		s := &k.observed[i]
 		if s.value < 0 || s.isIncrement && s.value < 1 {
-			j.found("phantom value", s.call, nil, "The counter was %d, which it never can be.", s.value)
+			j.Found("phantom value", s.Operation, nil, "The counter was %d, which it never can be.", s.value)
 			continue
 		}
 		if s.isIncrement && made[s.value] {
-			j.found("applied over", s.call, nil, "Two increments made %d: one of them was lost.", s.value)
+			j.Found("applied over", s.Operation, nil, "Two increments made %d: one of them was lost.",
+				s.value)
 		}
 		made[s.value] = made[s.value] || s.isIncrement
 		if latest != nil && s.To < latest.From {
-			j.found("out of order", latest.call, nil, "%s %s before %s %s.", capitalized(describe(s)),
-				span(s.Call), describe(latest), span(latest.Call))
+			j.Found("out of order", latest.Operation, nil, "%s %s before %s %s.",
+				judge.Capitalized(describe(s)),
+				judge.Span(s.Call), describe(latest), judge.Span(latest.Call))
 		}
 		if latest == nil || s.From > latest.From {
 			latest = s
@@ -183,13 +187,13 @@ func describe(s *observation) string {
 	if s.isIncrement {
 		did = "incremented it to"
 	}
-	return fmt.Sprintf("process %v on %s %s %d", s.begin.Process, s.begin.Node, did, s.value)
+	return fmt.Sprintf("process %v on %s %s %d", s.Begin.Process, s.Begin.Node, did, s.value)
 }
 
 // gaps assigns the values that no answered increment returned to increments without an answer: the
 // smallest value, which must come first, to the increment that began first.
-func (k *counter) gaps(made map[int64]bool, j *judgement, f *counterStats) {
-	slices.SortFunc(k.open, func(a, b *call) int { return cmp.Compare(a.From, b.From) })
+func (k *counter) gaps(made map[int64]bool, j *judge.Judgement, f *counterStats) {
+	slices.SortFunc(k.open, func(a, b *judge.Operation) int { return cmp.Compare(a.From, b.From) })
 	used := 0
 	// A sighting is the first moment at which a value or a larger one was seen, and the operation that
 	// saw it.
@@ -213,9 +217,10 @@ func (k *counter) gaps(made map[int64]bool, j *judgement, f *counterStats) {
 			s := first[i]
 			if used == len(k.open) || k.open[used].From > s.at {
 				missing := k.observed[i].value - value
-				j.found("applied twice or from nowhere", s.by.call, nil, "%s by %s, and no increment that "+
-					"was under way can have made %d: %d more were counted than were asked for.",
-					capitalized(describe(s.by)), at(s.at), value+1, missing)
+				j.Found("applied twice or from nowhere", s.by.Operation, nil,
+					"%s by %s, and no increment that "+
+						"was under way can have made %d: %d more were counted than were asked for.",
+					judge.Capitalized(describe(s.by)), judge.Time(s.at), value+1, missing)
 				return
 			}
 			used++
@@ -223,5 +228,3 @@ func (k *counter) gaps(made map[int64]bool, j *judgement, f *counterStats) {
 	}
 	f.Applied += used
 }
-
-func capitalized(s string) string { return string(s[0]-'a'+'A') + s[1:] }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // These functions return effects for [Workload.Deeds].
@@ -23,29 +24,29 @@ func writeEffect(key, text string, how check.How, outcome history.Type) []check.
 
 // txnEffect returns the effect of a transaction. What it read of its own writes says nothing about
 // the store, and is left out.
-func txnEffect(steps []step, outcome history.Type) []check.Effect {
-	if mustFail(steps) {
+func txnEffect(steps []payload.Step, outcome history.Type) []check.Effect {
+	if payload.MustFail(steps) {
 		outcome = history.Fail
 	}
 	d := check.Effect{Outcome: outcome}
 	at := map[string]int{} // the index of the change in d.Made, by key
 	for _, s := range steps {
-		i, mine := at[s.key]
+		i, mine := at[s.Key]
 		switch {
-		case s.f == "r" && !mine && outcome == history.Ok:
-			d.Saw = append(d.Saw, check.Text{Key: s.key, Text: storedAs(s.key, s.value)})
-		case s.f == "r", s.f == count, s.f == remove:
-		case mine && s.f == "w":
-			d.Made[i].Text.Text = storedText(s.value)
+		case s.F == "r" && !mine && outcome == history.Ok:
+			d.Saw = append(d.Saw, check.Text{Key: s.Key, Text: storedAs(s.Key, s.Value)})
+		case s.F == "r", s.F == payload.StepIncrement, s.F == payload.StepDelete:
+		case mine && s.F == "w":
+			d.Made[i].Text.Text = storedText(s.Value)
 		case mine:
-			d.Made[i].Text.Text += string(s.value) + " "
-		case s.f == "w":
-			at[s.key] = len(d.Made)
-			d.Made = append(d.Made, writeEffect(s.key, storedText(s.value), check.Wrote, outcome)[0].Made...)
+			d.Made[i].Text.Text += string(s.Value) + " "
+		case s.F == "w":
+			at[s.Key] = len(d.Made)
+			d.Made = append(d.Made, writeEffect(s.Key, storedText(s.Value), check.Wrote, outcome)[0].Made...)
 		default:
-			at[s.key] = len(d.Made)
+			at[s.Key] = len(d.Made)
 			d.Made = append(d.Made,
-				writeEffect(s.key, string(s.value)+" ", check.Added, outcome)[0].Made...)
+				writeEffect(s.Key, string(s.Value)+" ", check.Added, outcome)[0].Made...)
 		}
 	}
 	return []check.Effect{d}

@@ -72,7 +72,8 @@ func ExampleNew() {
 		Checkers: []check.Checker{uniqueTickets{}},
 	})
 
-	// raftcheck does the rest, with many clients and under faults. Here, one client takes four tickets.
+	// raftcheck does the rest, with many clients and under faults. Here, one client takes four
+	// tickets.
 	ctx, conn, h := context.Background(), &wrapsAround{}, &history.History{Complete: true}
 	ops := tickets.Operations(rand.New(rand.NewPCG(1, 2)), workloads.Load{})
 	for i := range int64(4) {

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 const (
@@ -97,7 +98,7 @@ func (g *leaseOps) Next(now time.Duration, _ int) (history.Op, generator.State) 
 	if len(g.held) < g.n && now >= g.nextGrant {
 		g.nextGrant = now + grantPause
 		request := grant{Millis: 1000 * (1 + g.rng.Int64N(longestTTL))}
-		return history.Op{F: "grant", Key: g.key(int(g.number() - 1)), Value: toJSON(request)},
+		return history.Op{F: "grant", Key: g.key(int(g.number() - 1)), Value: payload.JSON(request)},
 			generator.Ready
 	}
 	if len(g.held) > 0 && g.rng.Float64() >= g.reads {
@@ -112,7 +113,7 @@ func (g *leaseOps) Next(now time.Duration, _ int) (history.Op, generator.State) 
 
 // dueOp returns the next operation on a lease, if one is due.
 func (g *leaseOps) dueOp(l *heldLease, now time.Duration) (history.Op, bool) {
-	op := history.Op{F: "renew", Key: l.key, Value: toJSON(l.ID)}
+	op := history.Op{F: "renew", Key: l.key, Value: payload.JSON(l.ID)}
 	if now < l.until {
 		return op, now >= l.from
 	}

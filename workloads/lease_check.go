@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // leaseChecker checks that each lease has one moment at which it ends. That moment is
@@ -19,32 +21,33 @@ import (
 //
 // The check is sound. A store may let a lease last longer, and many do after an election, so one
 // that does not expire makes the result Unknown.
-var leaseChecker = callChecker{"lease", "a lease lasts as long as promised, and ends for good",
-	judgeLeases}
+var leaseChecker = judge.Checker{ID: "lease",
+	Property: "a lease lasts as long as promised, and ends for good",
+	Judge:    judgeLeases}
 
 // leaseLife holds the operations on one lease.
 type leaseLife struct {
-	grant *call
+	grant *judge.Operation
 	ttl   time.Duration // 0 if the grant got no answer
 	// found are the operations that found it or its key, and missed those that did not, or ended it.
-	found, missed []*call
+	found, missed []*judge.Operation
 	// renewals and revokes are those that may have happened.
-	renewals, revokes []*call
+	renewals, revokes []*judge.Operation
 }
 
-func judgeLeases(_ context.Context, j *judgement) (untested string, err error) {
-	var leases byKey[leaseLife]
-	for c := range j.all() {
+func judgeLeases(_ context.Context, j *judge.Judgement) (untested string, err error) {
+	var leases judge.ByKey[leaseLife]
+	for c := range j.All() {
 		if c.Outcome == history.Fail {
 			continue
 		}
-		if err := leases.of(c.begin.Key).add(c); err != nil {
-			return "", c.errorf("%w", err)
+		if err := leases.Of(c.Begin.Key).add(c); err != nil {
+			return "", c.Errorf("%w", err)
 		}
 	}
 	var granted, renewed, expired int
 	faults := j.History.Faults()
-	for _, l := range leases.all {
+	for _, l := range leases.All {
 		end := l.end()
 		l.judge(j, end)
 		if l.ttl > 0 {
@@ -58,9 +61,10 @@ func judgeLeases(_ context.Context, j *judgement) (untested string, err error) {
 			untested = l.overdue(faults, j.Promises.RecoveryLimit)
 		}
 	}
-	j.res.Summary = fmt.Sprintf("%d leases with %d renewals; %d expired", granted, renewed, expired)
-	j.res.Details = toJSON(map[string]any{"leases": granted, "renewals": renewed, "expired": expired,
-		"violations": j.classes})
+	j.Result.Summary = fmt.Sprintf("%d leases with %d renewals; %d expired", granted, renewed, expired)
+	j.Result.Details = payload.JSON(map[string]any{"leases": granted, "renewals": renewed,
+		"expired":    expired,
+		"violations": j.Classes})
 	if granted == 0 {
 		untested = "no lease was granted"
 	}
@@ -68,18 +72,18 @@ func judgeLeases(_ context.Context, j *judgement) (untested string, err error) {
 }
 
 // add adds an operation that may have happened.
-func (l *leaseLife) add(c *call) error {
-	switch c.begin.F {
+func (l *leaseLife) add(c *judge.Operation) error {
+	switch c.Begin.F {
 	case "grant":
 		if l.grant != nil {
-			return fmt.Errorf("%s gets a second lease", c.begin.Key)
+			return fmt.Errorf("%s gets a second lease", c.Begin.Key)
 		}
 		if l.grant = c; c.Outcome != history.Ok {
 			return nil
 		}
 		var g grant
-		if json.Unmarshal(c.answer, &g) != nil || g.Millis <= 0 {
-			return fmt.Errorf("the answer %.60s has no time to live", c.answer)
+		if json.Unmarshal(c.Answer, &g) != nil || g.Millis <= 0 {
+			return fmt.Errorf("the answer %.60s has no time to live", c.Answer)
 		}
 		l.ttl, l.found = g.ttl(), append(l.found, c)
 		return nil
@@ -89,26 +93,26 @@ func (l *leaseLife) add(c *call) error {
 		l.revokes = append(l.revokes, c)
 	case "read":
 	default:
-		return fmt.Errorf("a lease has no function %q", c.begin.F)
+		return fmt.Errorf("a lease has no function %q", c.Begin.F)
 	}
 	if c.Outcome != history.Ok {
 		return nil
 	}
 	var existed bool
-	if err := json.Unmarshal(c.answer, &existed); err != nil {
-		return fmt.Errorf("the answer %.60s: %w", c.answer, err)
+	if err := json.Unmarshal(c.Answer, &existed); err != nil {
+		return fmt.Errorf("the answer %.60s: %w", c.Answer, err)
 	}
 	if existed {
 		l.found = append(l.found, c)
 	}
-	if !existed || c.begin.F == "revoke" {
+	if !existed || c.Begin.F == "revoke" {
 		l.missed = append(l.missed, c)
 	}
 	return nil
 }
 
 // end returns the first operation to complete that proves that the lease had ended, or nil.
-func (l *leaseLife) end() (first *call) {
+func (l *leaseLife) end() (first *judge.Operation) {
 	exists := history.Never
 	for _, c := range l.found {
 		exists = min(exists, c.To)
@@ -122,14 +126,14 @@ func (l *leaseLife) end() (first *call) {
 }
 
 // judge reports the violation of a lease, if there is one. end is the result of [leaseLife.end].
-func (l *leaseLife) judge(j *judgement, end *call) {
+func (l *leaseLife) judge(j *judge.Judgement, end *judge.Operation) {
 	for _, c := range l.found {
 		switch {
 		case l.grant == nil || c.To < l.grant.From:
-			j.found("phantom", c, nil, "%s, although no lease had been granted for it.", leaseAnswer(c))
+			j.Found("phantom", c, nil, "%s, although no lease had been granted for it.", leaseAnswer(c))
 			return
 		case end != nil && c.From > end.To:
-			j.found("lease came back", c, []*call{end, c}, "%s. Later: %s.", leaseAnswer(end),
+			j.Found("lease came back", c, []*judge.Operation{end, c}, "%s. Later: %s.", leaseAnswer(end),
 				leaseAnswer(c))
 			return
 		}
@@ -140,14 +144,15 @@ func (l *leaseLife) judge(j *judgement, end *call) {
 	}
 	last := l.grant // of the operations that started the time to live
 	for _, c := range l.found {
-		if c.begin.F == "renew" {
+		if c.Begin.F == "renew" {
 			last = c
 		}
 	}
 	// Stores count time in ticks, so a tenth may be missing.
 	if lasted := end.To - last.From; lasted < l.ttl*9/10 {
-		j.found("lease ended early", end, []*call{last, end}, "%s, with a time to live of %v. %s: at "+
-			"most %.3f s later, and no client had revoked it.", leaseAnswer(last), l.ttl,
+		j.Found("lease ended early", end, []*judge.Operation{last, end},
+			"%s, with a time to live of %v. %s: at "+
+				"most %.3f s later, and no client had revoked it.", leaseAnswer(last), l.ttl,
 			leaseAnswer(end), lasted.Seconds())
 	}
 }
@@ -173,25 +178,25 @@ func (l *leaseLife) overdue(faults []history.Fault, recovery time.Duration) stri
 		return ""
 	}
 	return fmt.Sprintf("the lease of %s, with a time to live of %v, had not expired after %.3f s "+
-		"without a renewal or a fault", last.begin.Key, l.ttl, (last.From - since).Seconds())
+		"without a renewal or a fault", last.Begin.Key, l.ttl, (last.From - since).Seconds())
 }
 
 // beganBy reports whether one of the calls had begun at a time.
-func beganBy(calls []*call, t time.Duration) bool {
-	return slices.ContainsFunc(calls, func(c *call) bool { return c.From <= t })
+func beganBy(calls []*judge.Operation, t time.Duration) bool {
+	return slices.ContainsFunc(calls, func(c *judge.Operation) bool { return c.From <= t })
 }
 
 // leaseAnswer returns a sentence, without its full stop, about an operation that succeeded.
-func leaseAnswer(c *call) string {
+func leaseAnswer(c *judge.Operation) string {
 	did := map[string]string{"grant": "got a lease for %s", "renew": "renewed the lease of %s",
-		"revoke": "revoked the lease of %s", "read": "found the key %s"}[c.begin.F]
+		"revoke": "revoked the lease of %s", "read": "found the key %s"}[c.Begin.F]
 	switch {
-	case string(c.answer) != "false":
-	case c.begin.F == "read":
+	case string(c.Answer) != "false":
+	case c.Begin.F == "read":
 		did = "did not find the key %s"
 	default:
 		did = "was told that the lease of %s does not exist"
 	}
-	return fmt.Sprintf("Process %v on %s "+did+" (%s)", c.begin.Process, c.begin.Node, c.begin.Key,
-		span(c.Call))
+	return fmt.Sprintf("Process %v on %s "+did+" (%s)", c.Begin.Process, c.Begin.Node, c.Begin.Key,
+		judge.Span(c.Call))
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // onLease returns an operation on the lease of l0 that takes 10 ms. Without an answer its outcome
@@ -102,14 +103,14 @@ func TestLeaseGeneratorCoversAllEndings(t *testing.T) {
 		op.Type, op.Time = history.Ok, now
 		switch op.F {
 		case "grant":
-			op.Value, renewed[op.Key] = toJSON(grant{"7", 1000}), now
+			op.Value, renewed[op.Key] = payload.JSON(grant{"7", 1000}), now
 		case "renew":
 			if now-renewed[op.Key] < 900*time.Millisecond {
 				inTime++
 			} else {
 				late++
 			}
-			op.Value, renewed[op.Key] = toJSON(now-renewed[op.Key] < time.Second), now
+			op.Value, renewed[op.Key] = payload.JSON(now-renewed[op.Key] < time.Second), now
 		case "revoke":
 			revoked[op.Key] = true
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/wait"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 const (
@@ -209,7 +210,7 @@ func hold(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	case "refused":
 		return Complete(op, false, nil, sut.Failed(errChanged))
 	case "unknown":
-		op.Value = toJSON(h)
+		op.Value = payload.JSON(h)
 		return Complete(op, false, nil, errors.New("it is unknown whether the lock was taken"))
 	}
 	if id%10 == 0 {

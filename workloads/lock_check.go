@@ -7,6 +7,9 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/models"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // lockChecker checks locks and the keys that they guard. Taking a lock, releasing it and writing to
@@ -17,11 +20,12 @@ import (
 //
 // The store promises nothing about the guarded key that does not check tokens. The result only
 // counts how often a holder whose lease had ended replaced a newer write there.
-var lockChecker = callChecker{"lock", "a token protects what a lock guards", judgeLocks}
+var lockChecker = judge.Checker{ID: "lock", Property: "a token protects what a lock guards",
+	Judge: judgeLocks}
 
 // lockJudge collects the transactions and the violations.
 type lockJudge struct {
-	*judgement
+	*judge.Judgement
 	of     []history.Call // the call of the transaction at the same index
 	txns   []txn.Txn
 	byID   map[string]int         // holds without an answer, by holder
@@ -30,23 +34,23 @@ type lockJudge struct {
 	holds, lapsed, refused, unprotected int
 }
 
-func judgeLocks(_ context.Context, all *judgement) (untested string, err error) {
-	j := &lockJudge{judgement: all, byID: map[string]int{}, tokens: map[[2]string]struct{}{}}
-	for c := range j.all() {
+func judgeLocks(_ context.Context, all *judge.Judgement) (untested string, err error) {
+	j := &lockJudge{Judgement: all, byID: map[string]int{}, tokens: map[[2]string]struct{}{}}
+	for c := range j.All() {
 		if err := j.decode(c); err != nil {
-			return "", c.errorf("%w", err)
+			return "", c.Errorf("%w", err)
 		}
 	}
 	inferWrites(j.txns, j.byID)
-	broken := len(j.res.Findings) > 0
-	untested = j.transactions(txn.StrictSerializable, j.of, j.txns)
+	broken := len(j.Result.Findings) > 0
+	untested = models.CheckDependencies(j.Judgement, txn.StrictSerializable, j.of, j.txns)
 	if broken {
-		j.res.Reason = strings.TrimPrefix(j.res.Findings[0].Class+"; "+j.res.Reason, "; ")
+		j.Result.Reason = strings.TrimPrefix(j.Result.Findings[0].Class+"; "+j.Result.Reason, "; ")
 	}
-	j.res.Summary = fmt.Sprintf("%d holds, %d of which outlived their lease; %d of their writes were "+
-		"refused by token; without tokens %d writes went over a newer one", j.holds, j.lapsed,
-		j.refused, j.unprotected)
-	j.res.Details = toJSON(map[string]int{"holds": j.holds, "lapsed": j.lapsed,
+	j.Result.Summary = fmt.Sprintf("%d holds, %d of which outlived their lease; %d of their "+
+		"writes were refused by token; without tokens %d writes went over a newer one", j.holds,
+		j.lapsed, j.refused, j.unprotected)
+	j.Result.Details = payload.JSON(map[string]int{"holds": j.holds, "lapsed": j.lapsed,
 		"refused_by_token": j.refused, "unprotected_overwrites": j.unprotected})
 	if j.holds == 0 && untested == "" {
 		untested = "no lock was ever taken"
@@ -55,30 +59,30 @@ func judgeLocks(_ context.Context, all *judgement) (untested string, err error) 
 }
 
 // decode converts an operation to transactions.
-func (j *lockJudge) decode(c *call) error {
+func (j *lockJudge) decode(c *judge.Operation) error {
 	switch {
-	case c.begin.F != "read" && c.begin.F != "hold":
-		return fmt.Errorf("a lock has no function %q", c.begin.F)
+	case c.Begin.F != "read" && c.Begin.F != "hold":
+		return fmt.Errorf("a lock has no function %q", c.Begin.F)
 	case c.Outcome == history.Fail:
 		return nil
-	case c.begin.F == "read":
-		if c.Outcome != history.Ok || strings.HasPrefix(c.begin.Key, lockKeys[2]) {
+	case c.Begin.F == "read":
+		if c.Outcome != history.Ok || strings.HasPrefix(c.Begin.Key, lockKeys[2]) {
 			return nil
 		}
-		values, err := readValues(c.answer)
-		j.add(c, history.Ok, txn.Step{Kind: txn.Read, Key: c.begin.Key, Values: values})
+		values, err := models.ReadValues(c.Answer)
+		j.add(c, history.Ok, txn.Step{Kind: txn.Read, Key: c.Begin.Key, Values: values})
 		return err
 	}
-	answer, known := decodeHeld(c.answer)
+	answer, known := decodeHeld(c.Answer)
 	if !known {
 		if c.Outcome == history.Ok {
-			return fmt.Errorf("%.60s is not an answer to a hold", c.answer)
+			return fmt.Errorf("%.60s is not an answer to a hold", c.Answer)
 		}
-		j.byID[string(c.begin.Value)] = len(j.txns)
+		j.byID[string(c.Begin.Value)] = len(j.txns)
 		j.add(c, history.Info)
 		return nil
 	}
-	j.change(c, c.begin.Key, &answer.Lock)
+	j.change(c, c.Begin.Key, &answer.Lock)
 	if c.Outcome == history.Ok {
 		j.hold(c, &answer)
 	}
@@ -86,14 +90,14 @@ func (j *lockJudge) decode(c *call) error {
 }
 
 // add adds a part of a call as a transaction with an outcome of its own.
-func (j *lockJudge) add(c *call, how history.Type, steps ...txn.Step) {
+func (j *lockJudge) add(c *judge.Operation, how history.Type, steps ...txn.Step) {
 	part := c.Call
 	part.Outcome = how
-	j.of, j.txns = append(j.of, c.Call), append(j.txns, during(&part, steps...))
+	j.of, j.txns = append(j.of, c.Call), append(j.txns, models.TxnDuring(&part, steps...))
 }
 
 // change adds a read of the old value and a write of the new one. Refused changes are ignored.
-func (j *lockJudge) change(c *call, key string, ch *change) {
+func (j *lockJudge) change(c *judge.Operation, key string, ch *change) {
 	if ch == nil || ch.Outcome == "refused" {
 		return
 	}
@@ -109,27 +113,29 @@ func (j *lockJudge) change(c *call, key string, ch *change) {
 }
 
 // hold checks a lock that was taken.
-func (j *lockJudge) hold(c *call, a *holding) {
+func (j *lockJudge) hold(c *judge.Operation, a *holding) {
 	j.holds++
-	j.change(c, lockKeys[1]+strings.TrimPrefix(c.begin.Key, lockKeys[0]), a.Fenced)
-	j.change(c, c.begin.Key, a.Released)
+	j.change(c, lockKeys[1]+strings.TrimPrefix(c.Begin.Key, lockKeys[0]), a.Fenced)
+	j.change(c, c.Begin.Key, a.Released)
 	if a.Lapsed {
 		j.lapsed++
 	}
-	token := [2]string{c.begin.Key, fmt.Sprint(a.Token)}
+	token := [2]string{c.Begin.Key, fmt.Sprint(a.Token)}
 	if _, twice := j.tokens[token]; twice {
-		j.res.Findings = append(j.res.Findings, findingOf("one token for two", c, nil, "Process %v on "+
-			"%s took lock %s with token %d (%s), which another holder already had.", c.begin.Process,
-			c.begin.Node, c.begin.Key, a.Token, span(c.Call)))
+		j.Result.Findings = append(j.Result.Findings,
+			judge.FindingOf("one token for two", c, nil, "Process %v on "+
+				"%s took lock %s with token %d (%s), which another holder already had.", c.Begin.Process,
+				c.Begin.Node, c.Begin.Key, a.Token, judge.Span(c.Call)))
 	}
 	j.tokens[token] = struct{}{}
 	if a.Fenced != nil {
 		found, _ := lockParts(a.Fenced.Found)
 		switch {
 		case a.Fenced.Outcome == "written" && found > a.Token:
-			j.res.Findings = append(j.res.Findings, findingOf("old token accepted", c, nil, "Process %v "+
-				"on %s wrote with token %d over %d (%s).", c.begin.Process, c.begin.Node, a.Token, found,
-				span(c.Call)))
+			j.Result.Findings = append(j.Result.Findings,
+				judge.FindingOf("old token accepted", c, nil, "Process %v "+
+					"on %s wrote with token %d over %d (%s).", c.Begin.Process, c.Begin.Node, a.Token, found,
+					judge.Span(c.Call)))
 		case a.Fenced.Outcome == "refused" && found > a.Token:
 			j.refused++
 		}

@@ -12,6 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/stats"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // Membership is the register workload for runs in which members change, one at a time or all at
@@ -43,7 +45,8 @@ func (m Membership) Checkers() []check.Checker {
 // rotation reports what changes of the membership cost. It is Unknown if there was no change, or if
 // no operation succeeded around one, and never Invalid: the availability checker decides how much
 // is too much.
-var rotation = callChecker{"rotation", "work goes on while members change", measureChanges}
+var rotation = judge.Checker{ID: "rotation", Property: "work goes on while members change",
+	Judge: measureChanges}
 
 // cost is what one kind of change costs. Latencies are those of operations that began within a
 // second after the start of a change, or before its end if it took longer.
@@ -58,7 +61,7 @@ type cost struct {
 	P99 time.Duration `json:"p99_ns"`
 }
 
-func measureChanges(_ context.Context, j *judgement) (untested string, err error) {
+func measureChanges(_ context.Context, j *judge.Judgement) (untested string, err error) {
 	windows := map[string][]window{}
 	for _, f := range j.History.Faults() {
 		if strings.HasPrefix(f.Name, "membership-") && f.Installed {
@@ -72,7 +75,7 @@ func measureChanges(_ context.Context, j *judgement) (untested string, err error
 	var all []cost
 	var words []string
 	for _, name := range slices.Sorted(maps.Keys(windows)) {
-		c := costOf(name, windows[name], j.calls)
+		c := costOf(name, windows[name], j.Calls)
 		all = append(all, c)
 		words = append(words, fmt.Sprintf("%s %d times: at most %.3f s without success, p99 %.1f ms",
 			name, c.Times, c.Gap.Seconds(), float64(c.P99)/1e6))
@@ -80,11 +83,12 @@ func measureChanges(_ context.Context, j *judgement) (untested string, err error
 			untested = fmt.Sprintf("no operation succeeded around a %s", name)
 		}
 	}
-	if rest := costOf("at other times", others(windows, j.calls), j.calls); rest.Ok > 0 {
+	if rest := costOf("at other times", others(windows, j.Calls), j.Calls); rest.Ok > 0 {
 		all = append(all, rest)
 		words = append(words, fmt.Sprintf("at other times: p99 %.1f ms", float64(rest.P99)/1e6))
 	}
-	j.res.Summary, j.res.Details = strings.Join(words, "; "), toJSON(map[string]any{"changes": all})
+	j.Result.Summary, j.Result.Details = strings.Join(words, "; "),
+		payload.JSON(map[string]any{"changes": all})
 	return untested, nil
 }
 

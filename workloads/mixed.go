@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/linearizability"
+	"github.com/raftcheck/raftcheck/workloads/internal/models"
 )
 
 // Mixed runs several workloads at once, each on its own keys, which begin with its own letters:
@@ -121,9 +122,9 @@ func (m Mixed) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, 
 func (m Mixed) Checkers() []check.Checker {
 	return []check.Checker{
 		partChecker{linearizability.NewChecker(linearizability.Options{}), "kde"},
-		partChecker{versions, "kw"}, // versions may restart after a delete
-		partChecker{counterChecker, "c"}, partChecker{setChecker("p"), "sp"},
-		partChecker{txnChecker{}, "ar"},
+		partChecker{models.Versions, "kw"}, // versions may restart after a delete
+		partChecker{counterChecker, "c"}, partChecker{models.Sets("p"), "sp"},
+		partChecker{models.Transactions{}, "ar"},
 	}
 }
 

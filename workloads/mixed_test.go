@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // TestMixedUsesSupportedOperations generates the operations of a run. They must include every kind
@@ -44,10 +45,10 @@ func TestMixedUsesSupportedOperations(t *testing.T) {
 				if op.F == "write" {
 					written[op.Key+" "+string(op.Value)] = true
 				}
-				if strings.Contains(string(op.Value), `"`+count+`"`) {
+				if strings.Contains(string(op.Value), `"`+payload.StepIncrement+`"`) {
 					failing++
 				}
-				if strings.Contains(string(op.Value), `"`+remove+`"`) {
+				if strings.Contains(string(op.Value), `"`+payload.StepDelete+`"`) {
 					removed++
 				}
 				op.Type = history.Ok

@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // runOnClient has the client execute op, which belongs to the given workload. It decodes the result
@@ -38,8 +39,10 @@ func decodeAnswer(raw json.RawMessage, answer any) error {
 }
 
 // byClient has the client execute the steps as one transaction.
-func byClient(ctx context.Context, conn sut.Conn, steps []step) (answer []step, err error) {
-	raw, err := conn.(sut.Doer).Do(ctx, Append{}.Name(), "txn", "", toJSON(steps))
+func byClient(
+	ctx context.Context, conn sut.Conn, steps []payload.Step,
+) (answer []payload.Step, err error) {
+	raw, err := conn.(sut.Doer).Do(ctx, Append{}.Name(), "txn", "", payload.JSON(steps))
 	if err == nil {
 		err = decodeAnswer(raw, &answer)
 	}
@@ -50,11 +53,11 @@ func byClient(ctx context.Context, conn sut.Conn, steps []step) (answer []step, 
 		return nil, err
 	}
 	for i, s := range steps {
-		if s.f == "r" {
-			s.value = answer[i].value
+		if s.F == "r" {
+			s.Value = answer[i].Value
 		}
-		if answer[i] = s; isList(s.key) && string(s.value) == "null" {
-			answer[i].value = json.RawMessage("[]")
+		if answer[i] = s; isList(s.Key) && string(s.Value) == "null" {
+			answer[i].Value = json.RawMessage("[]")
 		}
 	}
 	return answer, nil

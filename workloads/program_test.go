@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // objects is the client of a store that has queues, sets, counters and transactions, but no
@@ -38,7 +39,7 @@ func (o *objects) Do(
 			if !o.loses {
 				o.counts[key]++
 			}
-			return toJSON(o.counts[key]), nil
+			return payload.JSON(o.counts[key]), nil
 		}
 		if !o.loses || !bytes.HasSuffix(value, []byte("7")) {
 			o.lists[object] = append(o.lists[object], value)
@@ -53,9 +54,9 @@ func (o *objects) Do(
 		return first, nil
 	case "read":
 		if workload == "counter" {
-			return toJSON(o.counts[key]), nil
+			return payload.JSON(o.counts[key]), nil
 		}
-		return toJSON(o.lists[object]), nil
+		return payload.JSON(o.lists[object]), nil
 	case "txn":
 		return o.txn(value)
 	}
@@ -63,25 +64,25 @@ func (o *objects) Do(
 }
 
 func (o *objects) txn(raw json.RawMessage) (json.RawMessage, error) {
-	var steps []step
+	var steps []payload.Step
 	if err := json.Unmarshal(raw, &steps); err != nil {
 		return nil, sut.Failed(err)
 	}
 	for i, s := range steps {
 		switch {
-		case s.f == "append":
-			if !o.loses || !bytes.HasSuffix(s.value, []byte("7")) {
-				o.lists[s.key] = append(o.lists[s.key], s.value)
+		case s.F == "append":
+			if !o.loses || !bytes.HasSuffix(s.Value, []byte("7")) {
+				o.lists[s.Key] = append(o.lists[s.Key], s.Value)
 			}
-		case s.f == "w":
-			o.values[s.key] = s.value
-		case isList(s.key):
-			steps[i].value = toJSON(o.lists[s.key])
+		case s.F == "w":
+			o.values[s.Key] = s.Value
+		case isList(s.Key):
+			steps[i].Value = payload.JSON(o.lists[s.Key])
 		default:
-			steps[i].value = o.values[s.key]
+			steps[i].Value = o.values[s.Key]
 		}
 	}
-	return toJSON(steps), nil
+	return payload.JSON(steps), nil
 }
 
 // TestClientsRunWholeWorkloads runs workloads on a client without key-value operations and checks

@@ -10,6 +10,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/linearizability/unique"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // queueChecker checks first-in-first-out queues of unique elements. A queue is linearizable if and
@@ -27,15 +29,15 @@ import (
 // A list of the remaining elements is checked for elements that must or must not be in it, and its
 // order is compared with the order of enqueues that did not overlap. This part is sound but not
 // complete.
-var queueChecker = callChecker{"queue",
-	"nothing is lost in a queue, nothing comes twice or out of order", judgeQueues}
+var queueChecker = judge.Checker{ID: "queue",
+	Property: "nothing is lost in a queue, nothing comes twice or out of order", Judge: judgeQueues}
 
 // item is an element with its enqueue and its dequeue.
 type item struct {
 	value string
-	in    *call
-	out   *call // nil if no operation can have dequeued it
-	sure  bool  // an answered dequeue returned it
+	in    *judge.Operation
+	out   *judge.Operation // nil if no operation can have dequeued it
+	sure  bool             // an answered dequeue returned it
 }
 
 // stay returns when the element was in the queue. A dequeue without an answer may have taken it.
@@ -55,19 +57,19 @@ func (it *item) stay() unique.Stay {
 type queueHistory struct {
 	items   []*item
 	byValue map[string]*item
-	empties []*call
+	empties []*judge.Operation
 	lists   []queueList
-	unnamed []*call // dequeues that may have removed an element, and do not say which
+	unnamed []*judge.Operation // dequeues that may have removed an element, and do not say which
 }
 
 // queueList is a list of the remaining elements.
 type queueList struct {
-	*call
+	*judge.Operation
 	values []string
 }
 
-func judgeQueues(_ context.Context, all *judgement) (untested string, err error) {
-	j := &queueJudge{judgement: all}
+func judgeQueues(_ context.Context, all *judge.Judgement) (untested string, err error) {
+	j := &queueJudge{Judgement: all}
 	queues, err := j.decode()
 	if err != nil {
 		return "", err
@@ -76,13 +78,15 @@ func judgeQueues(_ context.Context, all *judgement) (untested string, err error)
 		j.queueHistory = q
 		j.judge()
 	}
-	slices.SortStableFunc(j.res.Findings, func(a, b check.Finding) int {
+	slices.SortStableFunc(j.Result.Findings, func(a, b check.Finding) int {
 		return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.Text, b.Text))
 	})
-	j.res.Summary = fmt.Sprintf("%d enqueued, %d dequeued, %d times empty, on %d queues", j.in, j.out,
+	j.Result.Summary = fmt.Sprintf("%d enqueued, %d dequeued, %d times empty, on %d queues", j.in,
+		j.out,
 		j.empty, len(queues))
-	j.res.Details = toJSON(map[string]any{"enqueued": j.in, "dequeued": j.out, "empty": j.empty,
-		"violations": j.classes})
+	j.Result.Details = payload.JSON(map[string]any{"enqueued": j.in, "dequeued": j.out,
+		"empty":      j.empty,
+		"violations": j.Classes})
 	if j.out == 0 {
 		untested = "nothing was dequeued"
 	}
@@ -91,7 +95,7 @@ func judgeQueues(_ context.Context, all *judgement) (untested string, err error)
 
 // queueJudge judges queues; queueHistory is the current one.
 type queueJudge struct {
-	*judgement
+	*judge.Judgement
 	*queueHistory
 	in, out, empty int
 }
@@ -99,28 +103,28 @@ type queueJudge struct {
 // decode groups the operations by queue. Enqueues come first, because dequeues look up their
 // elements.
 func (j *queueJudge) decode() ([]*queueHistory, error) {
-	var queues byKey[queueHistory]
+	var queues judge.ByKey[queueHistory]
 	for _, adding := range []bool{true, false} {
-		for c := range j.all() {
-			j.queueHistory = queues.of(c.begin.Key)
-			if (c.begin.F == "enqueue") != adding {
+		for c := range j.All() {
+			j.queueHistory = queues.Of(c.Begin.Key)
+			if (c.Begin.F == "enqueue") != adding {
 				continue
 			}
 			if err := j.take(c); err != nil {
-				return nil, c.errorf("%w", err)
+				return nil, c.Errorf("%w", err)
 			}
 		}
 	}
-	return queues.all, nil
+	return queues.All, nil
 }
 
-func (j *queueJudge) take(c *call) error {
-	value := string(c.begin.Value)
-	if c.Done >= 0 && c.begin.F != "enqueue" {
-		value = string(c.answer)
+func (j *queueJudge) take(c *judge.Operation) error {
+	value := string(c.Begin.Value)
+	if c.Done >= 0 && c.Begin.F != "enqueue" {
+		value = string(c.Answer)
 	}
 	switch {
-	case c.begin.F == "enqueue":
+	case c.Begin.F == "enqueue":
 		if j.byValue[value] != nil {
 			return fmt.Errorf("%s is enqueued a second time: elements have to be unique", value)
 		}
@@ -132,31 +136,31 @@ func (j *queueJudge) take(c *call) error {
 		if c.Outcome == history.Ok {
 			j.in++
 		}
-	case c.begin.F == "list" && c.Outcome == history.Ok:
+	case c.Begin.F == "list" && c.Outcome == history.Ok:
 		var raw []json.RawMessage
-		if err := json.Unmarshal(c.answer, &raw); err != nil {
+		if err := json.Unmarshal(c.Answer, &raw); err != nil {
 			return fmt.Errorf("the answer of a list is not a JSON list: %w", err)
 		}
-		r := queueList{call: c}
+		r := queueList{Operation: c}
 		for _, v := range raw {
 			r.values = append(r.values, string(v))
 		}
 		j.lists = append(j.lists, r)
-	case c.begin.F == "dequeue" && c.Outcome == history.Ok && value == "null":
+	case c.Begin.F == "dequeue" && c.Outcome == history.Ok && value == "null":
 		j.empty++
 		j.empties = append(j.empties, c)
-	case c.begin.F == "dequeue" && c.Outcome != history.Fail && value != "" && value != "null":
+	case c.Begin.F == "dequeue" && c.Outcome != history.Fail && value != "" && value != "null":
 		j.dequeued(c, value)
-	case c.begin.F == "dequeue" && c.Outcome != history.Fail:
+	case c.Begin.F == "dequeue" && c.Outcome != history.Fail:
 		j.unnamed = append(j.unnamed, c)
-	case c.begin.F != "list" && c.begin.F != "dequeue":
-		return fmt.Errorf("a queue has no function %q", c.begin.F)
+	case c.Begin.F != "list" && c.Begin.F != "dequeue":
+		return fmt.Errorf("a queue has no function %q", c.Begin.F)
 	}
 	return nil
 }
 
 // dequeued records the operation that removed an element, or may have.
-func (j *queueJudge) dequeued(c *call, value string) {
+func (j *queueJudge) dequeued(c *judge.Operation, value string) {
 	sure := c.Outcome == history.Ok
 	if sure {
 		j.out++
@@ -166,12 +170,13 @@ func (j *queueJudge) dequeued(c *call, value string) {
 	case it == nil && !sure:
 		return
 	case it == nil, it.in.From > c.To, it.in.Outcome == history.Fail && sure:
-		j.found("phantom", c, nil, "Process %v got %s from %s (%s), which nobody had enqueued.",
-			c.begin.Process, value, c.begin.Node, span(c.Call))
+		j.Found("phantom", c, nil, "Process %v got %s from %s (%s), which nobody had enqueued.",
+			c.Begin.Process, value, c.Begin.Node, judge.Span(c.Call))
 		return
 	case sure && it.sure:
-		j.found("dequeued twice", c, []*call{it.out, c}, "%s was dequeued %s and again, by process %v "+
-			"on %s, %s.", value, span(it.out.Call), c.begin.Process, c.begin.Node, span(c.Call))
+		j.Found("dequeued twice", c, []*judge.Operation{it.out, c},
+			"%s was dequeued %s and again, by process %v "+
+				"on %s, %s.", value, judge.Span(it.out.Call), c.Begin.Process, c.Begin.Node, judge.Span(c.Call))
 		return
 	case it.sure, it.out != nil && !sure && it.out.From <= c.From:
 		return // an unanswered dequeue did not take it, or not first

@@ -7,6 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/linearizability/unique"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
 
 // judge checks one queue, see [queueChecker].
@@ -30,8 +31,9 @@ func (j *queueJudge) judge() {
 	neverEmpty := unique.NeverEmpty(stays)
 	for _, e := range j.empties {
 		if neverEmpty(int64(e.From), int64(e.To)) {
-			j.found("empty", e, nil, "Process %v was told by %s that the queue was empty (%s). At each "+
-				"moment then an element was certainly in it.", e.begin.Process, e.begin.Node, span(e.Call))
+			j.Found("empty", e, nil, "Process %v was told by %s that the queue was empty (%s). At each "+
+				"moment then an element was certainly in it.", e.Begin.Process, e.Begin.Node,
+				judge.Span(e.Call))
 		}
 	}
 }
@@ -40,7 +42,8 @@ func (j *queueJudge) judge() {
 // that were enqueued first must have been removed first, so assigning them the earliest of these
 // dequeues leaves no contradiction that another choice would avoid.
 func (j *queueJudge) explain() {
-	slices.SortStableFunc(j.unnamed, func(a, b *call) int { return cmp.Compare(a.From, b.From) })
+	slices.SortStableFunc(j.unnamed,
+		func(a, b *judge.Operation) int { return cmp.Compare(a.From, b.From) })
 	missing := slices.DeleteFunc(slices.Clone(j.items), func(it *item) bool {
 		lists := func(r queueList) bool { return slices.Contains(r.values, it.value) }
 		return it.out != nil || it.in.Outcome != history.Ok || slices.ContainsFunc(j.lists, lists)
@@ -56,20 +59,21 @@ func (j *queueJudge) overtaken(a, b *item) {
 	fate := "is still there, or gone"
 	switch {
 	case a.sure:
-		fate = "was dequeued " + span(a.out.Call)
+		fate = "was dequeued " + judge.Span(a.out.Call)
 	case a.out != nil:
 		fate = "was never returned; no dequeue without an answer can have taken it before " +
-			at(a.out.From)
+			judge.Time(a.out.From)
 	}
-	f := findingOf("out of order", b.out, []*call{a.in, b.in, b.out},
+	f := judge.FindingOf("out of order", b.out, []*judge.Operation{a.in, b.in, b.out},
 		"%s was enqueued (%s) before %s was (%s). But %s was dequeued first (%s), and %s %s.",
-		a.value, span(a.in.Call), b.value, span(b.in.Call), b.value, span(b.out.Call), a.value, fate)
+		a.value, judge.Span(a.in.Call), b.value, judge.Span(b.in.Call), b.value, judge.Span(b.out.Call),
+		a.value, fate)
 	j.addMissing(f, a, b.out)
 }
 
 // addMissing adds a finding about an element that c should have found. If the element never shows
 // up afterwards, not even when the cluster has had time to converge, the class is "lost element".
-func (j *queueJudge) addMissing(f check.Finding, it *item, c *call) {
+func (j *queueJudge) addMissing(f check.Finding, it *item, c *judge.Operation) {
 	latest, showsUp := c.From, it.sure
 	for _, r := range j.lists {
 		if r.To >= c.From {
@@ -79,7 +83,7 @@ func (j *queueJudge) addMissing(f check.Finding, it *item, c *call) {
 	if f.Formerly = []string{"lost element"}; !showsUp && j.HadTimeToConverge(it.in.To, latest) {
 		f.Class, f.Formerly = "lost element", nil
 	}
-	j.add(f)
+	j.Add(f)
 }
 
 // list checks the elements that a list operation returned.
@@ -89,14 +93,16 @@ func (j *queueJudge) list(r queueList) {
 		it := j.byValue[v]
 		switch {
 		case it == nil, it.in.From > r.To, it.in.Outcome == history.Fail:
-			j.found("phantom", r.call, nil, "%s lists %s (%s), which nobody had enqueued.", r.begin.Node,
-				v, span(r.Call))
+			j.Found("phantom", r.Operation, nil, "%s lists %s (%s), which nobody had enqueued.",
+				r.Begin.Node,
+				v, judge.Span(r.Call))
 			continue
 		case at[v]:
-			j.found("duplicated", r.call, nil, "%s lists %s twice (%s).", r.begin.Node, v, span(r.Call))
+			j.Found("duplicated", r.Operation, nil, "%s lists %s twice (%s).", r.Begin.Node, v,
+				judge.Span(r.Call))
 		case it.sure && it.out.To < r.From:
-			j.found("not gone", r.call, nil, "%s lists %s (%s), which had been dequeued (%s).",
-				r.begin.Node, v, span(r.Call), span(it.out.Call))
+			j.Found("not gone", r.Operation, nil, "%s lists %s (%s), which had been dequeued (%s).",
+				r.Begin.Node, v, judge.Span(r.Call), judge.Span(it.out.Call))
 		}
 		at[v] = true
 		it.in.To = min(it.in.To, r.To)
@@ -104,10 +110,12 @@ func (j *queueJudge) list(r queueList) {
 	for _, it := range j.items {
 		if it.in.Outcome == history.Ok && it.in.To < r.From && !at[it.value] &&
 			(it.out == nil || it.out.From > r.To) {
-			f := findingOf("stale read", r.call, []*call{r.call, it.in}, "%s was enqueued (%s) and nobody "+
-				"had dequeued it, but %s does not list it (%s).", it.value, span(it.in.Call), r.begin.Node,
-				span(r.Call))
-			j.addMissing(f, it, r.call)
+			f := judge.FindingOf("stale read", r.Operation, []*judge.Operation{r.Operation, it.in},
+				"%s was enqueued (%s) and nobody "+
+					"had dequeued it, but %s does not list it (%s).", it.value, judge.Span(it.in.Call),
+				r.Begin.Node,
+				judge.Span(r.Call))
+			j.addMissing(f, it, r.Operation)
 		}
 	}
 	j.listOrder(r)
@@ -122,9 +130,10 @@ func (j *queueJudge) listOrder(r queueList) {
 			continue
 		}
 		if first != nil && first.in.To < it.in.From {
-			j.found("out of order", r.call, []*call{r.call, it.in, first.in}, "%s lists %s before %s, "+
-				"which had been enqueued (%s) before it (%s).", r.begin.Node, v, first.value,
-				span(first.in.Call), span(it.in.Call))
+			j.Found("out of order", r.Operation, []*judge.Operation{r.Operation, it.in, first.in},
+				"%s lists %s before %s, "+
+					"which had been enqueued (%s) before it (%s).", r.Begin.Node, v, first.value,
+				judge.Span(first.in.Call), judge.Span(it.in.Call))
 			return
 		}
 		if first == nil || it.in.To < first.in.To {

@@ -14,6 +14,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/linearizability"
+	"github.com/raftcheck/raftcheck/workloads/internal/models"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // registerKeys is the number of registers. There are enough of them that operations on different
@@ -62,7 +64,7 @@ func newRegisterOps(rng *rand.Rand, load Load) *registerOps {
 
 // Checkers implements [Workload].
 func (Register) Checkers() []check.Checker {
-	return []check.Checker{linearizability.NewChecker(linearizability.Options{}), versions}
+	return []check.Checker{linearizability.NewChecker(linearizability.Options{}), models.Versions}
 }
 
 // Deeds implements [Workload].
@@ -85,7 +87,7 @@ func (Register) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect,
 		if how != history.Ok {
 			return effects, true
 		}
-		var answer casAnswer
+		var answer payload.CASAnswer
 		if json.Unmarshal(end.Value, &answer) != nil {
 			return nil, false
 		}
@@ -159,12 +161,6 @@ func (g *registerOps) Update(done history.Op) {
 	}
 }
 
-// casAnswer is the answer to a compare-and-set.
-type casAnswer struct {
-	Swapped bool             `json:"swapped"`
-	Found   *json.RawMessage `json:"found,omitempty"`
-}
-
 // Do implements [Workload].
 func (Register) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	kv, ok := conn.(sut.KV)
@@ -202,7 +198,7 @@ func registerCAS(ctx context.Context, kv sut.KV, op history.Op) history.Op {
 		return Complete(op, false, nil, err)
 	}
 	op.Version = version
-	answer := casAnswer{Swapped: res.Swapped}
+	answer := payload.CASAnswer{Swapped: res.Swapped}
 	if !res.Swapped && res.Found != nil {
 		answer.Found, op.Version = new(registerValue(*res.Found)), res.Found.Version
 	}
@@ -231,5 +227,5 @@ func registerValue(v sut.Value) json.RawMessage {
 			return json.RawMessage(text)
 		}
 	}
-	return toJSON(altered(v.Data))
+	return payload.JSON(altered(v.Data))
 }

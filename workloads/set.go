@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/workloads/internal/models"
 )
 
 const (
@@ -51,7 +52,7 @@ func (Set) Functions() []string { return []string{"add", "read"} }
 func (Set) Needs() []sut.Ability { return []sut.Ability{sut.AbleKV, sut.AbleRange} }
 
 // Checkers implements [Workload].
-func (Set) Checkers() []check.Checker { return []check.Checker{setChecker("")} }
+func (Set) Checkers() []check.Checker { return []check.Checker{models.Sets("")} }
 
 // Operations implements [Workload].
 func (Set) Operations(rng *rand.Rand, load Load) Operations {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/models"
 )
 
 func TestSetChecker(t *testing.T) {
@@ -17,7 +18,7 @@ func TestSetChecker(t *testing.T) {
 	read := func(elements string, from, to int, node string) testOp {
 		return testOp{f: "read", key: "s", answer: "[" + elements + "]", from: from, to: to, node: node}
 	}
-	runCheckerTests(t, setChecker(""), []checkerTest{
+	runCheckerTests(t, models.Sets(""), []checkerTest{
 		{name: "all is seen", want: check.Valid,
 			ops: []testOp{add("1", 1, 2), add("2", 1, 3), read("1", 2, 3, "n1"), read("1,2", 4, 5, "n2")}},
 		{name: "a read concurrent with the add may miss it", want: check.Valid,
@@ -82,7 +83,7 @@ func TestSetReadsAreSnapshots(t *testing.T) {
 	missed := []testOp{add("1", 2, 3), add("2", 4, 5), read("2", 1, 6), read("1,2", 7, 8)}
 	crossed := []testOp{add("1", 1, 9), add("2", 1, 9), read("1", 2, 5), read("2", 2, 5),
 		read("1,2", 10, 11)}
-	runCheckerTests(t, setChecker(""), []checkerTest{
+	runCheckerTests(t, models.Sets(""), []checkerTest{
 		{name: "it has the later one alone", want: check.Invalid, classes: []string{"torn read"},
 			contains: "1 was there by 0.003000 s", ops: missed, promises: atomic},
 		{name: "the adds overlap", want: check.Valid, promises: atomic,

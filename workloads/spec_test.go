@@ -13,13 +13,18 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/workloads/internal/models"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // deleteSpec describes a workload that is not in [All].
 func deleteSpec(needs ...sut.Ability) Spec[sut.Deleter] {
 	return Spec[sut.Deleter]{
-		Name: "outside", Needs: needs, Checkers: []check.Checker{versions},
-		Next: func(_ *rand.Rand, n int) history.Op { return history.Op{F: "delete", Value: toJSON(n)} },
+		Name: "outside", Needs: needs, Checkers: []check.Checker{models.Versions},
+		Next: func(_ *rand.Rand,
+			n int) history.Op {
+			return history.Op{F: "delete", Value: payload.JSON(n)}
+		},
 		Do: func(ctx context.Context, conn sut.Deleter, op history.Op) history.Op {
 			existed, err := conn.Delete(ctx, op.Key)
 			return Complete(op, false, existed, err)

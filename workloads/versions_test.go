@@ -6,6 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/models"
 )
 
 func TestVersionsChecker(t *testing.T) {
@@ -26,7 +27,7 @@ func TestVersionsChecker(t *testing.T) {
 			answer: `{"swapped":false,"found":` + strconv.Itoa(found) + `}`}
 	}
 	open := testOp{f: "write", key: "k", arg: "9", from: 1, to: 2, how: history.Info}
-	runCheckerTests(t, versions, []checkerTest{
+	runCheckerTests(t, models.Versions, []checkerTest{
 		{name: "the store returns no versions", want: check.NotObservable, reason: "no versions",
 			ops: []testOp{write(1, 0, 1, 2), read(1, 0, 3, 4)}},
 		{name: "they count up", want: check.Valid, ops: []testOp{write(1, 3, 1, 2), read(1, 3, 3, 4),

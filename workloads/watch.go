@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 const (
@@ -168,13 +169,14 @@ func (g *watchOps) Next(time.Duration, int) (history.Op, generator.State) {
 		default:
 			w.After = g.version - min(uint64(g.rng.IntN(100)), g.version)
 		}
-		return history.Op{F: "watch", Value: toJSON(w)}, generator.Ready
+		return history.Op{F: "watch", Value: payload.JSON(w)}, generator.Ready
 	}
 	key := g.key(g.pick())
 	if g.version > 0 && g.rng.Float64() < g.reads {
 		// Ages are log-uniform: 1 to 10 changes is as likely as 10 to 100, and so on.
 		age := uint64(math.Pow(float64(g.version), g.rng.Float64())) - 1
-		return history.Op{F: "read", Key: key, Value: toJSON(oldRead{g.version - age})}, generator.Ready
+		return history.Op{F: "read", Key: key, Value: payload.JSON(oldRead{g.version - age})},
+			generator.Ready
 	}
 	if g.rng.IntN(4) == 0 {
 		return history.Op{F: "delete", Key: key}, generator.Ready
@@ -194,7 +196,7 @@ func (g *watchOps) Update(done history.Op) {
 // Final implements [Operations]: every node is asked for all changes since the beginning, and for
 // the value of each key.
 func (g *watchOps) Final() []history.Op {
-	return append([]history.Op{{F: "watch", Value: toJSON(watching{})}}, g.workingSet.Final()...)
+	return append([]history.Op{{F: "watch", Value: payload.JSON(watching{})}}, g.workingSet.Final()...)
 }
 
 // Do implements [Workload].

@@ -8,6 +8,8 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // watchChecker compares the events that watchers received with each other and with the writes. Each
@@ -15,35 +17,36 @@ import (
 // watcher must receive a contiguous part of it that starts after the version it asked for. Delivery
 // time is not checked, but if the newest writes reached no watcher by the end, the result is
 // Unknown.
-var watchChecker = callChecker{"watch", "every watcher sees every change once, in order",
-	judgeWatches}
+var watchChecker = judge.Checker{ID: "watch",
+	Property: "every watcher sees every change once, in order",
+	Judge:    judgeWatches}
 
 // stream is a watch, or a read, with the events it returned.
 type stream struct {
 	watching
 	oldRead // zero for a read of the newest version
-	*call
+	*judge.Operation
 }
 
 // written is a write or a delete, and the version it created.
 type written struct {
-	*call
+	*judge.Operation
 	version uint64 // 0 if unknown
 }
 
-func (w *written) deletes() bool { return w.begin.F == "delete" }
+func (w *written) deletes() bool { return w.Begin.F == "delete" }
 
 // String implements [fmt.Stringer].
 func (w *written) String() string {
 	if w.deletes() {
-		return "delete of " + w.begin.Key
+		return "delete of " + w.Begin.Key
 	}
-	return fmt.Sprintf("write of %s to %s", w.begin.Value, w.begin.Key)
+	return fmt.Sprintf("write of %s to %s", w.Begin.Value, w.Begin.Key)
 }
 
 // watchJudge collects the operations and the violations.
 type watchJudge struct {
-	*judgement
+	*judge.Judgement
 	streams []*stream
 	reads   []*stream             // each has exactly one event
 	byValue map[string]*written   // by key, a line feed and value
@@ -54,19 +57,19 @@ type watchJudge struct {
 }
 
 func (j *watchJudge) found(class string, s *stream, key, format string, args ...any) {
-	f := findingOf(class, s.call, nil, format, args...)
+	f := judge.FindingOf(class, s.Operation, nil, format, args...)
 	f.Key = key
-	j.add(f)
+	j.Add(f)
 }
 
-func judgeWatches(_ context.Context, all *judgement) (untested string, err error) {
-	j := &watchJudge{judgement: all, byValue: map[string]*written{}, at: map[uint64]event{}}
+func judgeWatches(_ context.Context, all *judge.Judgement) (untested string, err error) {
+	j := &watchJudge{Judgement: all, byValue: map[string]*written{}, at: map[uint64]event{}}
 	if err := j.decode(); err != nil {
 		return "", err
 	}
 	j.ofKey = map[string][]*written{}
 	for _, w := range j.writes {
-		j.ofKey[w.begin.Key] = append(j.ofKey[w.begin.Key], w)
+		j.ofKey[w.Begin.Key] = append(j.ofKey[w.Begin.Key], w)
 	}
 	for _, s := range j.streams {
 		j.checkEvents(s)
@@ -94,10 +97,10 @@ func judgeWatches(_ context.Context, all *judgement) (untested string, err error
 			undelivered++
 		}
 	}
-	j.res.Summary = fmt.Sprintf("%d watchers received %d events for %d writes", len(j.streams),
+	j.Result.Summary = fmt.Sprintf("%d watchers received %d events for %d writes", len(j.streams),
 		j.events, len(j.writes))
-	j.res.Details = toJSON(map[string]any{"watchers": len(j.streams), "events": j.events,
-		"writes": len(j.writes), "never_told": undelivered, "violations": j.classes})
+	j.Result.Details = payload.JSON(map[string]any{"watchers": len(j.streams), "events": j.events,
+		"writes": len(j.writes), "never_told": undelivered, "violations": j.Classes})
 	switch {
 	case j.events == 0:
 		untested = "no watcher received any event"
@@ -108,63 +111,63 @@ func judgeWatches(_ context.Context, all *judgement) (untested string, err error
 }
 
 func (j *watchJudge) decode() error {
-	for c := range j.all() {
+	for c := range j.All() {
 		var answer struct{ Version uint64 }
-		w, ok := &written{call: c}, c.Outcome == history.Ok
-		switch c.begin.F {
+		w, ok := &written{Operation: c}, c.Outcome == history.Ok
+		switch c.Begin.F {
 		case "write":
-			name := c.begin.Key + "\n" + string(c.begin.Value)
+			name := c.Begin.Key + "\n" + string(c.Begin.Value)
 			if j.byValue[name] != nil {
-				return c.errorf("%s is written a second time", c.begin.Value)
+				return c.Errorf("%s is written a second time", c.Begin.Value)
 			}
 			j.byValue[name], j.writes = w, append(j.writes, w)
 			if !ok {
 				continue
 			}
-			if err := json.Unmarshal(c.answer, &answer); err != nil || answer.Version == 0 {
-				return c.errorf("the answer of the write has no version")
+			if err := json.Unmarshal(c.Answer, &answer); err != nil || answer.Version == 0 {
+				return c.Errorf("the answer of the write has no version")
 			}
 			w.version = answer.Version
-			j.at[w.version] = event{c.begin.Key, c.begin.Value, w.version}
+			j.at[w.version] = event{c.Begin.Key, c.Begin.Value, w.version}
 		case "delete":
 			if ok {
-				if err := json.Unmarshal(c.answer, &answer); err != nil {
-					return c.errorf("%w", err)
+				if err := json.Unmarshal(c.Answer, &answer); err != nil {
+					return c.Errorf("%w", err)
 				}
 			}
 			if w.version = answer.Version; w.version > 0 {
-				j.at[w.version] = event{c.begin.Key, json.RawMessage("null"), w.version}
+				j.at[w.version] = event{c.Begin.Key, json.RawMessage("null"), w.version}
 			}
 			if w.version > 0 || c.Outcome == history.Info {
 				j.writes = append(j.writes, w)
 			}
 		case "read":
-			s := &stream{call: c, watching: watching{Events: make([]event, 1)}}
-			if !ok || string(c.answer) == jsonText(compacted) {
+			s := &stream{Operation: c, watching: watching{Events: make([]event, 1)}}
+			if !ok || string(c.Answer) == jsonText(compacted) {
 				continue
 			}
-			err := json.Unmarshal(c.answer, &s.Events[0])
-			if err == nil && c.begin.Value != nil {
-				err = json.Unmarshal(c.begin.Value, &s.oldRead)
+			err := json.Unmarshal(c.Answer, &s.Events[0])
+			if err == nil && c.Begin.Value != nil {
+				err = json.Unmarshal(c.Begin.Value, &s.oldRead)
 			}
 			if err != nil {
-				return c.errorf("%w", err)
+				return c.Errorf("%w", err)
 			}
 			j.reads = append(j.reads, s)
 		case "watch":
-			s := &stream{call: c}
+			s := &stream{Operation: c}
 			if !ok {
 				continue
 			}
-			if err := json.Unmarshal(c.answer, &s.watching); err != nil {
-				return c.errorf("%w", err)
+			if err := json.Unmarshal(c.Answer, &s.watching); err != nil {
+				return c.Errorf("%w", err)
 			}
 			if s.After != impossible {
 				j.streams = append(j.streams, s)
 				j.events += len(s.Events)
 			}
 		default:
-			return c.errorf("the watch workload has no function %q", c.begin.F)
+			return c.Errorf("the watch workload has no function %q", c.Begin.F)
 		}
 	}
 	return nil
@@ -177,13 +180,13 @@ func (j *watchJudge) checkEvents(s *stream) {
 		switch {
 		case e.version == last && last != s.After:
 			j.found("told twice", s, e.key, "The watcher of process %v on %s received version %d "+
-				"twice.", s.begin.Process, s.begin.Node, e.version)
+				"twice.", s.Begin.Process, s.Begin.Node, e.version)
 		case e.version <= s.After:
 			j.found("too old", s, e.key, "The watcher of process %v on %s asked for changes after "+
-				"version %d, and received version %d.", s.begin.Process, s.begin.Node, s.After, e.version)
+				"version %d, and received version %d.", s.Begin.Process, s.Begin.Node, s.After, e.version)
 		case e.version < last:
 			j.found("out of order", s, e.key, "The watcher of process %v on %s received version %d "+
-				"after %d.", s.begin.Process, s.begin.Node, e.version, last)
+				"after %d.", s.Begin.Process, s.Begin.Node, e.version, last)
 		}
 		last = max(last, e.version)
 		j.checkChange(s, e)
@@ -219,15 +222,15 @@ func (j *watchJudge) checkRead(s *stream) {
 	switch stale := newest != nil && newest.version > e.version; {
 	case s.At > 0 && e.version > s.At:
 		j.found("wrong old version", s, e.key, "Process %v on %s read %s at version %d, and found "+
-			"version %d (%s).", s.begin.Process, s.begin.Node, e.key, s.At, e.version, span(s.Call))
+			"version %d (%s).", s.Begin.Process, s.Begin.Node, e.key, s.At, e.version, judge.Span(s.Call))
 	case s.At > 0 && stale:
 		j.found("wrong old version", s, e.key, "Process %v on %s read %s at version %d, and found %s "+
-			"(%s), although the %v has version %d.", s.begin.Process, s.begin.Node, e.key, s.At, e.value,
-			span(s.Call), newest, newest.version)
+			"(%s), although the %v has version %d.", s.Begin.Process, s.Begin.Node, e.key, s.At, e.value,
+			judge.Span(s.Call), newest, newest.version)
 	case stale:
 		j.found("stale read", s, e.key, "Process %v on %s read version %d (%s), and version %d had "+
-			"been acknowledged (%s).", s.begin.Process, s.begin.Node, e.version, span(s.Call),
-			newest.version, span(newest.Call))
+			"been acknowledged (%s).", s.Begin.Process, s.Begin.Node, e.version, judge.Span(s.Call),
+			newest.version, judge.Span(newest.Call))
 	}
 }
 
@@ -257,24 +260,24 @@ func (j *watchJudge) checkChange(s *stream, e event) {
 	switch {
 	case w == nil || w.From > s.To:
 		j.found("phantom", s, e.key, "The watcher of process %v on %s saw (%s) that %s became %s, "+
-			"which nobody had written.", s.begin.Process, s.begin.Node, span(s.Call), e.key, e.value)
+			"which nobody had written.", s.Begin.Process, s.Begin.Node, judge.Span(s.Call), e.key, e.value)
 		return
 	case w.Outcome == history.Fail:
 		j.found("phantom", s, e.key, "The watcher of process %v on %s saw that %s became %s, "+
-			"which was refused.", s.begin.Process, s.begin.Node, e.key, e.value)
+			"which was refused.", s.Begin.Process, s.Begin.Node, e.key, e.value)
 		return
 	case w.version == 0 && !w.deletes():
 		w.version = e.version // the write got no answer, but it took effect
 	case w.version != e.version && !w.deletes():
 		j.found("two versions", s, e.key, "The write of %s to %s has version %d, and the watcher of "+
-			"process %v on %s received version %d.", e.value, e.key, w.version, s.begin.Process,
-			s.begin.Node, e.version)
+			"process %v on %s received version %d.", e.value, e.key, w.version, s.Begin.Process,
+			s.Begin.Node, e.version)
 	}
 	old, known := j.at[e.version]
 	if known && (old.key != e.key || string(old.value) != string(e.value)) {
 		j.found("two changes", s, e.key, "In version %d, %s became %s, and the watcher of process "+
-			"%v on %s saw that %s became %s.", e.version, old.key, old.value, s.begin.Process,
-			s.begin.Node, e.key, e.value)
+			"%v on %s saw that %s became %s.", e.version, old.key, old.value, s.Begin.Process,
+			s.Begin.Node, e.key, e.value)
 		return
 	}
 	j.at[e.version] = e
@@ -300,7 +303,7 @@ func (j *watchJudge) checkGaps(s *stream, versions []uint64) {
 		if !received[v] {
 			e := j.at[v]
 			j.found("gap", s, e.key, "The watcher of process %v on %s received the changes after "+
-				"version %d, up to %d, but not version %d: that %s became %s.", s.begin.Process, s.begin.Node,
+				"version %d, up to %d, but not version %d: that %s became %s.", s.Begin.Process, s.Begin.Node,
 				s.After, last, v, e.key, e.value)
 			return
 		}
@@ -317,9 +320,9 @@ func (j *watchJudge) checkVersionOrder() {
 	var latest *written // the last to begin among those with smaller versions
 	for _, w := range known {
 		if latest != nil && w.To < latest.From {
-			j.found("versions out of order", &stream{call: latest.call}, latest.begin.Key,
+			j.found("versions out of order", &stream{Operation: latest.Operation}, latest.Begin.Key,
 				"The %v (%s) has version %d, and the %v, which began after it had ended (%s), has version "+
-					"%d.", w, span(w.Call), w.version, latest, span(latest.Call), latest.version)
+					"%d.", w, judge.Span(w.Call), w.version, latest, judge.Span(latest.Call), latest.version)
 		}
 		if latest == nil || w.From > latest.From {
 			latest = w

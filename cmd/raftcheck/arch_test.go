@@ -131,6 +131,8 @@ var layout = []rule{
 		"=harness/stats", "=internal/limit",
 		"=harness/sut", "=internal/suggest", "=internal/wait", "=linearizability",
 		"=linearizability/txn", "=linearizability/unique", "workloads/internal"}, nil},
+	{"workloads/internal", []string{"=harness/check", "=harness/history", "=internal/limit",
+		"=internal/suggest", "=linearizability", "=linearizability/txn", "workloads/internal"}, nil},
 	{"linearizability", []string{"=harness/check", "=harness/history", "=internal/limit",
 		"linearizability"}, []string{"github.com/anishathalye/porcupine"}},
 	{"linearizability/edn", []string{"=harness/history", "=harness/importer"}, nil},

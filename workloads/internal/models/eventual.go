@@ -1,4 +1,4 @@
-package workloads
+package models
 
 import (
 	"bytes"
@@ -10,22 +10,24 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
 
 // eventualSet checks each read of a set on its own. No read may return an element that was never
 // added, and final reads must return every element whose add was acknowledged.
-var eventualSet = callChecker{"final reads", acknowledgedIsFound, judgeFinalSets}
+var eventualSet = judge.Checker{ID: "final reads", Property: acknowledgedIsFound,
+	Judge: judgeFinalSets}
 
 // acknowledgedIsFound is the promise of models whose reads may be stale until the last one.
 const acknowledgedIsFound = "final reads have all that was acknowledged"
 
-func judgeFinalSets(_ context.Context, j *judgement) (untested string, err error) {
-	finals := finalReads(j.History, j.calls)
+func judgeFinalSets(_ context.Context, j *judge.Judgement) (untested string, err error) {
+	finals := finalReads(j.History, j.Calls)
 	sets, err := decodeSets(j)
 	if err != nil {
 		return "", err
 	}
-	t := setTally{j: j, Classes: j.classes}
+	t := setTally{j: j, Classes: j.Classes}
 	for _, s := range sets {
 		for _, r := range s.reads {
 			s.present(r, &t)
@@ -34,7 +36,7 @@ func judgeFinalSets(_ context.Context, j *judgement) (untested string, err error
 			}
 		}
 	}
-	j.res.Summary, untested = describeFinals(finals)
+	j.Result.Summary, untested = describeFinals(finals)
 	return untested, nil
 }
 
@@ -44,8 +46,9 @@ func (s *setHistory) missing(r *setRead, t *setTally) {
 		if e.add.Outcome != history.Ok || r.elements[e.value] > 0 {
 			continue
 		}
-		t.j.found("missing element", r.call, []*call{e.add, r.call}, "%s, and the final read by "+
-			"process %v (%s) does not have it.", e.acknowledged(), r.begin.Process, span(r.Call))
+		t.j.Found("missing element", r.Operation, []*judge.Operation{e.add, r.Operation},
+			"%s, and the final read by "+
+				"process %v (%s) does not have it.", e.acknowledged(), r.Begin.Process, judge.Span(r.Call))
 	}
 }
 

@@ -1,4 +1,4 @@
-package workloads
+package models
 
 import (
 	"context"
@@ -9,43 +9,45 @@ import (
 	"strconv"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
-// constantSum checks each read of all accounts in isolation: the sum must always be the same, and
+// ConstantSum checks each read of all accounts in isolation: the sum must always be the same, and
 // no balance may be negative unless overdraft is set. Balances alone do not show the order of
 // transfers.
-func constantSum(overdraft bool) callChecker {
-	return callChecker{"bank", "transfers keep the sum of all accounts",
-		func(_ context.Context, j *judgement) (untested string, err error) {
+func ConstantSum(overdraft bool) judge.Checker {
+	return judge.Checker{ID: "bank", Property: "transfers keep the sum of all accounts",
+		Judge: func(_ context.Context, j *judge.Judgement) (untested string, err error) {
 			return judgeSums(j, overdraft)
 		}}
 }
 
-func judgeSums(j *judgement, overdraft bool) (untested string, err error) {
+func judgeSums(j *judge.Judgement, overdraft bool) (untested string, err error) {
 	reads := 0
 	var before ledger
-	var first []*call // the read that found before
-	for c := range j.all() {
-		if c.begin.F != "read" || c.Outcome != history.Ok {
+	var first []*judge.Operation // the read that found before
+	for c := range j.All() {
+		if c.Begin.F != "read" || c.Outcome != history.Ok {
 			continue
 		}
-		held, err := accountsOf(c.answer)
+		held, err := accountsOf(c.Answer)
 		if err != nil {
-			return "", c.errorf("%w", err)
+			return "", c.Errorf("%w", err)
 		}
 		if reads++; reads == 1 {
 			if before = held; held.initial > 0 {
 				before.sum = held.initial
 			} else {
-				first = []*call{c}
+				first = []*judge.Operation{c}
 			}
 		}
 		if class, text := held.judge(before.sum, overdraft); class != "" {
-			j.found(class, c, append(slices.Clone(first), c), "Process %v read all accounts%s (%s): %s",
-				c.begin.Process, onNode(c.begin.Node), span(c.Call), text)
+			j.Found(class, c, append(slices.Clone(first), c), "Process %v read all accounts%s (%s): %s",
+				c.Begin.Process, judge.OnNode(c.Begin.Node), judge.Span(c.Call), text)
 		}
 	}
-	j.res.Summary = fmt.Sprintf("%d reads of all accounts, each by itself", reads)
+	j.Result.Summary = fmt.Sprintf("%d reads of all accounts, each by itself", reads)
 	if reads == 0 {
 		untested = "nobody read the accounts"
 	}
@@ -65,7 +67,7 @@ type ledger struct {
 func accountsOf(raw json.RawMessage) (l ledger, err error) {
 	l.held = map[string]int64{}
 	var list []int64
-	var steps []step
+	var steps []payload.Step
 	switch {
 	case json.Unmarshal(raw, &list) == nil && list != nil:
 		for i, n := range list {
@@ -73,12 +75,12 @@ func accountsOf(raw json.RawMessage) (l ledger, err error) {
 		}
 	case json.Unmarshal(raw, &steps) == nil && steps != nil:
 		for _, s := range steps {
-			n, err := amount(s.value)
+			n, err := payload.Balance(s.Value)
 			if err != nil {
-				l.garbage = fmt.Sprintf("%s holds %.60s, which is not a balance.", s.key, s.value)
+				l.garbage = fmt.Sprintf("%s holds %.60s, which is not a balance.", s.Key, s.Value)
 			}
-			l.held[s.key] = int64(n)
-			l.initial += balance
+			l.held[s.Key] = int64(n)
+			l.initial += payload.InitialBalance
 		}
 	case json.Unmarshal(raw, &l.held) != nil || l.held == nil:
 		return l, fmt.Errorf("%.60s does not give the balance of each account", raw)

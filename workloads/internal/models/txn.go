@@ -1,4 +1,4 @@
-package workloads
+package models
 
 import (
 	"context"
@@ -12,18 +12,20 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
-// txnChecker looks for cycles among the dependencies of transactions over lists and registers; a
+// Transactions looks for cycles among the dependencies of transactions over lists and registers; a
 // single append or read is a transaction of one step. If cycles do not decide, it searches for an
 // order of all transactions.
-type txnChecker struct {
+type Transactions struct {
 	registers   bool // registers may be written without being read
 	consistency txn.Consistency
 }
 
 // Name implements [check.Checker].
-func (c txnChecker) Name() string {
+func (c Transactions) Name() string {
 	if c.consistency.IsStrict() {
 		return "transactions"
 	}
@@ -31,54 +33,55 @@ func (c txnChecker) Name() string {
 }
 
 // Check implements [check.Checker].
-func (c txnChecker) Check(ctx context.Context, in *check.Input) check.Result {
+func (c Transactions) Check(ctx context.Context, in *check.Input) check.Result {
 	property := "transactions are strictly serializable"
 	if !c.consistency.IsStrict() {
 		property = "transactions are " + string(c.consistency)
 	}
-	return callChecker{c.Name(), property, c.judge}.Check(ctx, in)
+	return judge.Checker{ID: c.Name(), Property: property, Judge: c.judge}.Check(ctx, in)
 }
 
-func (c txnChecker) judge(ctx context.Context, j *judgement) (untested string, err error) {
+func (c Transactions) judge(ctx context.Context, j *judge.Judgement) (untested string, err error) {
 	var txns []txn.Txn
 	var impossible []int
-	for at := range j.all() {
+	for at := range j.All() {
 		t, err := transaction(at)
 		if err != nil {
-			return "", at.errorf("%w", err)
+			return "", at.Errorf("%w", err)
 		}
 		if t.Fate == txn.Aborted && at.Outcome == history.Ok {
 			impossible = append(impossible, len(txns))
 		}
 		txns = append(txns, t)
 	}
-	why, proveNothing := c.undetermined(j.calls, txns)
+	why, proveNothing := c.undetermined(j.Calls, txns)
 	if !proveNothing {
-		untested = j.transactions(c.consistency, j.calls, txns)
+		untested = CheckDependencies(j, c.consistency, j.Calls, txns)
 	}
-	if proveNothing || why != "" && untested == "" && len(j.res.Findings) == 0 {
+	if proveNothing || why != "" && untested == "" && len(j.Result.Findings) == 0 {
 		exact := c.tryOrders(ctx, j, txns, why)
 		if !proveNothing {
-			exact.Summary, exact.Details = j.res.Summary, j.res.Details
+			exact.Summary, exact.Details = j.Result.Summary, j.Result.Details
 			if exact.Validity == check.Valid {
 				exact.Summary += "; an order of all was found"
 			}
 		}
-		exact.Property, untested = j.res.Property, exact.Reason
-		j.res = exact
+		exact.Property, untested = j.Result.Property, exact.Reason
+		j.Result = exact
 	}
 	if len(impossible) > 0 {
-		j.res.Reason = "transactions were committed that cannot be carried out"
+		j.Result.Reason = "transactions were committed that cannot be carried out"
 		x := txn.Anomaly{Name: "impossible commit", Txns: impossible[:1],
 			Text: "A transaction was committed although one of its steps cannot be carried out."}
-		j.res.Findings = append(j.res.Findings, j.describeAnomaly(j.calls, txns, x))
+		j.Result.Findings = append(j.Result.Findings, describeAnomaly(j, j.Calls, txns, x))
 	}
 	return untested, nil
 }
 
-// transactions checks the dependencies of transactions; each belongs to the call at the same index.
-func (j *judgement) transactions(
-	promised txn.Consistency, calls []history.Call, txns []txn.Txn,
+// CheckDependencies checks the dependencies of transactions; each belongs to the call at the same
+// index.
+func CheckDependencies(
+	j *judge.Judgement, promised txn.Consistency, calls []history.Call, txns []txn.Txn,
 ) (untested string) {
 	committed, reads := 0, 0
 	for i := range txns {
@@ -95,24 +98,24 @@ func (j *judgement) transactions(
 	classes := map[string]int{}
 	for _, x := range promised.Check(txns) {
 		classes[x.Name]++
-		j.res.Findings = append(j.res.Findings, j.describeAnomaly(calls, txns, x))
+		j.Result.Findings = append(j.Result.Findings, describeAnomaly(j, calls, txns, x))
 	}
-	j.res.Summary = fmt.Sprintf("%d transactions, %d of them committed, with %d reads; by the "+
+	j.Result.Summary = fmt.Sprintf("%d transactions, %d of them committed, with %d reads; by the "+
 		"cycles of their dependencies", len(txns), committed, reads)
-	j.res.Details = toJSON(map[string]any{
+	j.Result.Details = payload.JSON(map[string]any{
 		"transactions": len(txns), "committed": committed, "reads": reads, "anomalies": classes,
 	})
 	switch {
 	case len(classes) > 0:
-		j.res.Reason = "found " + strings.Join(slices.Sorted(maps.Keys(classes)), ", ")
+		j.Result.Reason = "found " + strings.Join(slices.Sorted(maps.Keys(classes)), ", ")
 	case committed == 0:
 		return "no transaction was committed"
 	}
 	return ""
 }
 
-// during returns a transaction that took place during a call.
-func during(c *history.Call, steps ...txn.Step) txn.Txn {
+// TxnDuring returns a transaction that took place during a call.
+func TxnDuring(c *history.Call, steps ...txn.Step) txn.Txn {
 	t := txn.Txn{Fate: txn.Committed, From: int64(c.From), To: int64(c.To), Steps: steps}
 	switch c.Outcome {
 	case history.Fail:
@@ -124,63 +127,63 @@ func during(c *history.Call, steps ...txn.Step) txn.Txn {
 }
 
 // transaction converts a call to a transaction.
-func transaction(c *call) (t txn.Txn, err error) {
-	t = during(&c.Call)
-	value := c.begin.Value
+func transaction(c *judge.Operation) (t txn.Txn, err error) {
+	t = TxnDuring(&c.Call)
+	value := c.Begin.Value
 	if t.Fate == txn.Committed {
-		value = c.answer
+		value = c.Answer
 	}
-	switch c.begin.F {
+	switch c.Begin.F {
 	case "append":
-		t.Steps = []txn.Step{{Kind: txn.Append, Key: c.begin.Key, Value: string(c.begin.Value)}}
+		t.Steps = []txn.Step{{Kind: txn.Append, Key: c.Begin.Key, Value: string(c.Begin.Value)}}
 		return t, nil
 	case "read":
-		s := txn.Step{Kind: txn.Read, Key: c.begin.Key}
+		s := txn.Step{Kind: txn.Read, Key: c.Begin.Key}
 		if t.Fate == txn.Committed {
-			s.Values, err = readValues(value)
+			s.Values, err = ReadValues(value)
 		}
 		t.Steps = []txn.Step{s}
 		return t, err
 	case "txn":
-		var steps []step
+		var steps []payload.Step
 		if err := json.Unmarshal(value, &steps); err != nil {
 			return t, err
 		}
-		if mustFail(steps) { // whatever the answer was
+		if payload.MustFail(steps) { // whatever the answer was
 			t.Fate, t.To = txn.Aborted, int64(c.To)
 		}
-		t.Steps, err = txnSteps(steps)
+		t.Steps, err = TxnSteps(steps)
 		return t, err
 	}
-	return t, fmt.Errorf("there is no function %q of transactions", c.begin.F)
+	return t, fmt.Errorf("there is no function %q of transactions", c.Begin.F)
 }
 
-func txnSteps(steps []step) (all []txn.Step, err error) {
+func TxnSteps(steps []payload.Step) (all []txn.Step, err error) {
 	for _, s := range steps {
-		if s.f == count || s.f == remove {
+		if s.F == payload.StepIncrement || s.F == payload.StepDelete {
 			continue
 		}
-		out := txn.Step{Key: s.key, Value: string(s.value)}
-		switch s.f {
+		out := txn.Step{Key: s.Key, Value: string(s.Value)}
+		switch s.F {
 		case "append":
 			out.Kind = txn.Append
 		case "w":
 			out.Kind = txn.Write
 		case "r":
 			out.Kind, out.Value = txn.Read, ""
-			if out.Values, err = readValues(s.value); err != nil {
+			if out.Values, err = ReadValues(s.Value); err != nil {
 				return nil, err
 			}
 		default:
-			return nil, fmt.Errorf("there is no step %q", s.f)
+			return nil, fmt.Errorf("there is no step %q", s.F)
 		}
 		all = append(all, out)
 	}
 	return all, nil
 }
 
-// readValues returns the elements of a list or the value of a register, and nothing for null.
-func readValues(raw json.RawMessage) ([]string, error) {
+// ReadValues returns the elements of a list or the value of a register, and nothing for null.
+func ReadValues(raw json.RawMessage) ([]string, error) {
 	switch {
 	case len(raw) == 0 || string(raw) == "null":
 		return nil, nil
@@ -200,8 +203,8 @@ func readValues(raw json.RawMessage) ([]string, error) {
 
 // describeAnomaly returns the finding for an anomaly. Its time is that of the transaction that
 // ended last, since only its answer completes the contradiction.
-func (j *judgement) describeAnomaly(
-	calls []history.Call, txns []txn.Txn, x txn.Anomaly,
+func describeAnomaly(
+	j *judge.Judgement, calls []history.Call, txns []txn.Txn, x txn.Anomaly,
 ) check.Finding {
 	f := check.Finding{Class: x.Name, Key: x.Key}
 	switch x.Name {
@@ -226,7 +229,7 @@ func (j *judgement) describeAnomaly(
 		if last < 0 || j.History.Ended(c) >= j.History.Ended(&calls[last]) {
 			last, f.Time, f.Node = i, c.From, op.Node
 		}
-		who := fmt.Sprintf("by process %v%s (%s)", op.Process, onNode(op.Node), span(*c))
+		who := fmt.Sprintf("by process %v%s (%s)", op.Process, judge.OnNode(op.Node), judge.Span(*c))
 		if op.Process == history.Initial {
 			who = "which stands for the initial state"
 		}
@@ -247,14 +250,6 @@ func (j *judgement) describeAnomaly(
 	}
 	f.Text = strings.Join(text, " ")
 	return f
-}
-
-// onNode returns " on " and the node, or "" if the node is unknown.
-func onNode(node string) string {
-	if node == "" {
-		return ""
-	}
-	return " on " + node
 }
 
 // describeSteps says in a few words what a transaction did to some keys; the empty key stands for

@@ -1,4 +1,4 @@
-package workloads
+package models
 
 import (
 	"cmp"
@@ -13,9 +13,10 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
 
-// setChecker follows each element of each set through time. An element is known to be in the set
+// Sets follows each element of each set through time. An element is known to be in the set
 // from the end of its add, or from the end of the first read that returns it, whichever comes
 // first. Every read that begins later must return it. For keys that are written once,
 // linearizability of each key requires nothing more, so the check is sound and complete. Where the
@@ -23,16 +24,17 @@ import (
 //
 // pages is the key prefix of the sets that are read in several requests, so that a read does not
 // see one moment; "" if there are none.
-func setChecker(pages string) callChecker {
-	return callChecker{"set", "no acknowledged element is lost, none appears from nowhere",
-		func(ctx context.Context, j *judgement) (untested string, err error) {
+func Sets(pages string) judge.Checker {
+	return judge.Checker{ID: "set",
+		Property: "no acknowledged element is lost, none appears from nowhere",
+		Judge: func(ctx context.Context, j *judge.Judgement) (untested string, err error) {
 			return judgeSets(ctx, j, pages)
 		}}
 }
 
 // element is an add and what is known of its element.
 type element struct {
-	add   *call
+	add   *judge.Operation
 	known time.Duration // every read after this time must return it; Never if unknown
 	value string
 	seen  bool // by any read
@@ -40,7 +42,7 @@ type element struct {
 
 // setRead is a read that succeeded.
 type setRead struct {
-	*call
+	*judge.Operation
 	elements map[string]int // how often the read returned each element
 }
 
@@ -52,23 +54,23 @@ type setHistory struct {
 	reads    []*setRead // sorted by when they began
 }
 
-func judgeSets(ctx context.Context, j *judgement, pages string) (untested string, err error) {
-	if len(j.calls) == 0 {
+func judgeSets(ctx context.Context, j *judge.Judgement, pages string) (untested string, err error) {
+	if len(j.Calls) == 0 {
 		return "", errors.New("there are no operations to judge")
 	}
 	sets, err := decodeSets(j)
 	if err != nil {
 		return "", err
 	}
-	t := setTally{j: j, Classes: j.classes}
+	t := setTally{j: j, Classes: j.Classes}
 	for _, s := range sets {
 		if ctx.Err() != nil {
 			return "", errors.New(check.OutOfTime(context.Cause(ctx)))
 		}
-		before := len(j.res.Findings)
+		before := len(j.Result.Findings)
 		s.judge(&t)
 		inPages := pages != "" && strings.HasPrefix(s.key, pages)
-		if j.Promises.AtomicRanges && !inPages && len(j.res.Findings) == before {
+		if j.Promises.AtomicRanges && !inPages && len(j.Result.Findings) == before {
 			s.checkSnapshots(&t)
 		}
 	}
@@ -76,24 +78,24 @@ func judgeSets(ctx context.Context, j *judgement, pages string) (untested string
 }
 
 // decodeSets groups the operations by set.
-func decodeSets(j *judgement) ([]*setHistory, error) {
-	var sets byKey[setHistory]
-	for c := range j.all() {
-		if err := sets.of(c.begin.Key).add(c); err != nil {
-			return nil, c.errorf("%w", err)
+func decodeSets(j *judge.Judgement) ([]*setHistory, error) {
+	var sets judge.ByKey[setHistory]
+	for c := range j.All() {
+		if err := sets.Of(c.Begin.Key).add(c); err != nil {
+			return nil, c.Errorf("%w", err)
 		}
 	}
-	for _, s := range sets.all {
+	for _, s := range sets.All {
 		slices.SortStableFunc(s.reads, func(a, b *setRead) int { return cmp.Compare(a.From, b.From) })
 	}
-	return sets.all, nil
+	return sets.All, nil
 }
 
-func (s *setHistory) add(c *call) error {
-	s.key = c.begin.Key
-	switch c.begin.F {
+func (s *setHistory) add(c *judge.Operation) error {
+	s.key = c.Begin.Key
+	switch c.Begin.F {
 	case "add":
-		value := string(c.begin.Value)
+		value := string(c.Begin.Value)
 		if s.byValue[value] != nil {
 			return fmt.Errorf("%s is added to %s a second time: elements have to be unique", value, s.key)
 		}
@@ -110,7 +112,7 @@ func (s *setHistory) add(c *call) error {
 			return nil
 		}
 		var found []json.RawMessage
-		if err := json.Unmarshal(c.answer, &found); err != nil {
+		if err := json.Unmarshal(c.Answer, &found); err != nil {
 			return fmt.Errorf("the answer to a read of %s is not a list: %w", s.key, err)
 		}
 		r := &setRead{c, make(map[string]int, len(found))}
@@ -119,7 +121,7 @@ func (s *setHistory) add(c *call) error {
 		}
 		s.reads = append(s.reads, r)
 	default:
-		return fmt.Errorf("a set has no function %q", c.begin.F)
+		return fmt.Errorf("a set has no function %q", c.Begin.F)
 	}
 	return nil
 }
@@ -146,22 +148,23 @@ func (s *setHistory) judge(t *setTally) {
 func (s *setHistory) present(r *setRead, t *setTally) {
 	for _, value := range slices.Sorted(maps.Keys(r.elements)) {
 		e, times := s.byValue[value], r.elements[value]
-		where := fmt.Sprintf("process %v read it%s (%s)", r.begin.Process, onNode(r.begin.Node),
-			span(r.Call))
+		where := fmt.Sprintf("process %v read it%s (%s)", r.Begin.Process, judge.OnNode(r.Begin.Node),
+			judge.Span(r.Call))
 		switch {
 		case e == nil:
-			t.j.found("phantom", r.call, nil, "Nobody has ever added %s, but %s.", value, where)
+			t.j.Found("phantom", r.Operation, nil, "Nobody has ever added %s, but %s.", value, where)
 		case e.add.From > r.To:
-			t.j.found("phantom", r.call, nil, "%s was read before anybody had begun to add it: %s, the "+
-				"add began at %s.", value, where, at(e.add.From))
+			t.j.Found("phantom", r.Operation, nil,
+				"%s was read before anybody had begun to add it: %s, the "+
+					"add began at %s.", value, where, judge.Time(e.add.From))
 		case e.add.Outcome == history.Fail:
-			t.j.found("refused but done", r.call, nil, "The add of %s was refused for certain at %s, "+
-				"but %s.", value, at(e.add.To), where)
+			t.j.Found("refused but done", r.Operation, nil, "The add of %s was refused for certain at %s, "+
+				"but %s.", value, judge.Time(e.add.To), where)
 		default:
 			e.known, e.seen = min(e.known, r.To), true
 		}
 		if times > 1 {
-			t.j.found("duplicated", r.call, nil, "%s was added once and is there %d times: %s.", value,
+			t.j.Found("duplicated", r.Operation, nil, "%s was added once and is there %d times: %s.", value,
 				times, where)
 		}
 	}
@@ -179,7 +182,7 @@ func (s *setHistory) follow(e *element, t *setTally) {
 	var missing []*setRead
 	last := map[string]*setRead{} // by node
 	for _, r := range after {
-		if last[r.begin.Node] = r; r.elements[e.value] == 0 {
+		if last[r.Begin.Node] = r; r.elements[e.value] == 0 {
 			missing = append(missing, r)
 		}
 	}
@@ -189,7 +192,7 @@ func (s *setHistory) follow(e *element, t *setTally) {
 		t.unread = fmt.Sprintf("%s of %s was acknowledged, and nobody read the set after that",
 			e.value, s.key)
 	case len(missing) > 0:
-		t.j.add(e.missed(t.j.Input, missing, last))
+		t.j.Add(e.missed(t.j.Input, missing, last))
 	default:
 		t.Stable++
 	}
@@ -197,12 +200,12 @@ func (s *setHistory) follow(e *element, t *setTally) {
 
 // acknowledged says since when e has been in the set, in a clause.
 func (e *element) acknowledged() string {
-	op := &e.add.begin
+	op := &e.add.Begin
 	if op.Process == history.Initial {
 		return e.value + " was in the set from the start"
 	}
 	return fmt.Sprintf("The add of %s by process %v%s was acknowledged (%s)", e.value, op.Process,
-		onNode(op.Node), span(e.add.Call))
+		judge.OnNode(op.Node), judge.Span(e.add.Call))
 }
 
 // missed describes the reads that began after e was in the set and did not return it. last has the
@@ -212,13 +215,14 @@ func (e *element) missed(
 	in *check.Input, missing []*setRead, last map[string]*setRead,
 ) check.Finding {
 	text := e.acknowledged() + "."
-	if op := &e.add.begin; e.add.Outcome != history.Ok || e.known < e.add.To {
+	if op := &e.add.Begin; e.add.Outcome != history.Ok || e.known < e.add.To {
 		text = fmt.Sprintf("The add of %s by process %v%s began at %s, and somebody had read it "+
-			"by %s.", e.value, op.Process, onNode(op.Node), at(e.add.From), at(e.known))
+			"by %s.", e.value, op.Process, judge.OnNode(op.Node), judge.Time(e.add.From),
+			judge.Time(e.known))
 	}
 	first := missing[0]
-	text += fmt.Sprintf(" The read by process %v%s (%s) does not have it.", first.begin.Process,
-		onNode(first.begin.Node), span(first.Call))
+	text += fmt.Sprintf(" The read by process %v%s (%s) does not have it.", first.Begin.Process,
+		judge.OnNode(first.Begin.Node), judge.Span(first.Call))
 	var with, lost, behind []string
 	for _, node := range slices.Sorted(maps.Keys(last)) {
 		switch r := last[node]; {
@@ -235,7 +239,7 @@ func (e *element) missed(
 	case len(lost) > 0 && len(with) == 0:
 		class = "lost element"
 		text += fmt.Sprintf(" It was still missing at %s, when the cluster had had time to converge.",
-			at(last[lost[0]].From))
+			judge.Time(last[lost[0]].From))
 	case len(lost) > 0:
 		class = "lost on a node"
 		text += fmt.Sprintf(" The last read has it on %s, and not on %s, which had had time to catch up.",
@@ -246,7 +250,7 @@ func (e *element) missed(
 	default:
 		text += " It was seen again later."
 	}
-	f := findingOf(class, first.call, nil, "%s", text)
+	f := judge.FindingOf(class, first.Operation, nil, "%s", text)
 	f.Formerly = formerly
 	return f
 }

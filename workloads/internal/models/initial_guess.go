@@ -1,4 +1,4 @@
-package workloads
+package models
 
 import (
 	"encoding/json"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/limit"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // Initials returns the possible initial states of the objects in a history: values that were read
@@ -24,7 +25,7 @@ func Initials(h *history.History, model string) (all []string) {
 		}
 	case strings.Contains(base, "set"), strings.HasSuffix(base, "queue"), base == "list-append":
 		for key, found := range unwritten(h, true) {
-			byKey[key] = []json.RawMessage{toJSON(found)}
+			byKey[key] = []json.RawMessage{payload.JSON(found)}
 		}
 	case strings.HasSuffix(base, "counter"):
 		byKey = initialCounts(h)
@@ -44,7 +45,7 @@ func Initials(h *history.History, model string) (all []string) {
 		}
 		value, alone := one[""]
 		if !alone || len(one) > 1 {
-			value = toJSON(one)
+			value = payload.JSON(one)
 		}
 		all = append(all, string(value))
 	}
@@ -73,17 +74,17 @@ func unwritten(h *history.History, lists bool) map[string][]json.RawMessage {
 		}
 		for _, s := range writesAndReads(&op, args[op.Process]) {
 			var values []json.RawMessage
-			if !lists || s.f != "r" || json.Unmarshal(s.value, &values) != nil {
-				values = []json.RawMessage{s.value}
+			if !lists || s.F != "r" || json.Unmarshal(s.Value, &values) != nil {
+				values = []json.RawMessage{s.Value}
 			}
 			for _, v := range values {
-				at := value{s.key, string(v)}
-				if known[at] || s.f == "r" && (op.Type == history.Invoke || len(v) == 0 ||
+				at := value{s.Key, string(v)}
+				if known[at] || s.F == "r" && (op.Type == history.Invoke || len(v) == 0 ||
 					string(v) == "null") {
 					continue
 				}
-				if known[at] = true; s.f == "r" {
-					found[s.key] = append(found[s.key], v)
+				if known[at] = true; s.F == "r" {
+					found[s.Key] = append(found[s.Key], v)
 				}
 			}
 		}
@@ -93,12 +94,12 @@ func unwritten(h *history.History, lists bool) map[string][]json.RawMessage {
 
 // writesAndReads returns what an operation writes and what it found, as steps "w" and "r". For a
 // completion, arg is the argument of its invocation.
-func writesAndReads(op *history.Op, arg json.RawMessage) (steps []step) {
+func writesAndReads(op *history.Op, arg json.RawMessage) (steps []payload.Step) {
 	switch op.F {
 	case "read", "get", "dequeue":
-		return []step{{"r", op.Key, op.Value}}
+		return []payload.Step{{F: "r", Key: op.Key, Value: op.Value}}
 	case "write", "put", "add", "enqueue":
-		return []step{{"w", op.Key, op.Value}}
+		return []payload.Step{{F: "w", Key: op.Key, Value: op.Value}}
 	case "cas":
 		if op.Type == history.Invoke {
 			arg = op.Value
@@ -107,14 +108,15 @@ func writesAndReads(op *history.Op, arg json.RawMessage) (steps []step) {
 		if json.Unmarshal(arg, &pair) != nil || strings.Contains(string(op.Value), "false") {
 			return nil
 		}
-		return []step{{"r", op.Key, pair[0]}, {"w", op.Key, pair[1]}}
+		return []payload.Step{{F: "r", Key: op.Key, Value: pair[0]},
+			{F: "w", Key: op.Key, Value: pair[1]}}
 	}
 	if json.Unmarshal(op.Value, &steps) != nil {
 		return nil
 	}
 	for i := range steps {
-		if steps[i].f == "append" {
-			steps[i].f = "w"
+		if steps[i].F == "append" {
+			steps[i].F = "w"
 		}
 	}
 	return steps
@@ -181,7 +183,7 @@ func initialTexts(h *history.History) map[string][]json.RawMessage {
 			known[op.Key] = true
 			var begins []json.RawMessage
 			for at := 0; text != "" && at >= 0; {
-				begins = append(begins, toJSON(text))
+				begins = append(begins, payload.JSON(text))
 				at = slices.IndexFunc(written[op.Key], func(w string) bool {
 					return strings.HasSuffix(text, w)
 				})

@@ -1,8 +1,10 @@
-package workloads
+package models
 
 import (
 	"cmp"
 	"slices"
+
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
 
 // checkSnapshots checks reads that each return the whole set at one moment. Elements are never
@@ -23,10 +25,11 @@ func (s *setHistory) checkSnapshots(t *setTally) {
 		if mine == "" || theirs == "" {
 			continue
 		}
-		t.j.found("torn read", many.call, nil, "No moment explains both: process %v read %s without "+
-			"%s%s (%s), and process %v read %s without %s%s (%s).", many.begin.Process, theirs, mine,
-			onNode(many.begin.Node), span(many.Call), few.begin.Process, mine, theirs,
-			onNode(few.begin.Node), span(few.Call))
+		t.j.Found("torn read", many.Operation, nil,
+			"No moment explains both: process %v read %s without "+
+				"%s%s (%s), and process %v read %s without %s%s (%s).", many.Begin.Process, theirs, mine,
+			judge.OnNode(many.Begin.Node), judge.Span(many.Call), few.Begin.Process, mine, theirs,
+			judge.OnNode(few.Begin.Node), judge.Span(few.Call))
 	}
 }
 
@@ -44,9 +47,11 @@ func (s *setHistory) checkMissing(r *setRead, t *setTally) {
 	}
 	for _, e := range s.elements {
 		if e.known < last.add.From && r.elements[e.value] == 0 {
-			t.j.found("torn read", r.call, nil, "Process %v read %s%s and not %s (%s). %s was there by %s, "+
-				"before the add of %s began at %s.", r.begin.Process, last.value, onNode(r.begin.Node), e.value,
-				span(r.Call), e.value, at(e.known), last.value, at(last.add.From))
+			t.j.Found("torn read", r.Operation, nil,
+				"Process %v read %s%s and not %s (%s). %s was there by %s, "+
+					"before the add of %s began at %s.", r.Begin.Process, last.value, judge.OnNode(r.Begin.Node),
+				e.value,
+				judge.Span(r.Call), e.value, judge.Time(e.known), last.value, judge.Time(last.add.From))
 			return
 		}
 	}

@@ -1,4 +1,4 @@
-package workloads
+package models
 
 import (
 	"context"
@@ -6,12 +6,14 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
 
 // uniqueIDs checks that no id is generated twice.
-var uniqueIDs = callChecker{"unique ids", "no id is generated twice", judgeIDs}
+var uniqueIDs = judge.Checker{ID: "unique ids", Property: "no id is generated twice",
+	Judge: judgeIDs}
 
-func judgeIDs(_ context.Context, j *judgement) (untested string, err error) {
+func judgeIDs(_ context.Context, j *judge.Judgement) (untested string, err error) {
 	first := map[string]int64{}
 	for op := range j.History.Ops.All() {
 		if !op.Process.IsClient() || op.Type != history.Ok {
@@ -27,11 +29,11 @@ func judgeIDs(_ context.Context, j *judgement) (untested string, err error) {
 			continue
 		}
 		before := j.History.Ops.At(int(earlier))
-		j.add(check.Finding{Class: "duplicate id", Key: op.Key,
+		j.Add(check.Finding{Class: "duplicate id", Key: op.Key,
 			Node: op.Node, Time: op.Time, Ops: []int64{earlier, op.Index},
 			Text: fmt.Sprintf("Process %v got the id %.200s at %s, and process %v got it again at %s.",
-				before.Process, op.Value, at(before.Time), op.Process, at(op.Time))})
+				before.Process, op.Value, judge.Time(before.Time), op.Process, judge.Time(op.Time))})
 	}
-	j.res.Summary = fmt.Sprintf("%d different ids", len(first))
+	j.Result.Summary = fmt.Sprintf("%d different ids", len(first))
 	return "", nil
 }

@@ -1,4 +1,4 @@
-package workloads
+package models
 
 import (
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -38,7 +38,7 @@ func weakerModels() []Model {
 	}
 	return []Model{
 		{"bank-total", "transfers that may overdraw accounts, and reads of all: the sum is constant",
-			constantSum(true)},
+			ConstantSum(true)},
 		{"eventual-counter", "add, and read of the sum: only final reads have to be right",
 			eventualCounter{linearizable("counter")}},
 		{"eventual-set", "add, and read of all elements: only final reads have to be right",

@@ -1,4 +1,4 @@
-package workloads
+package models
 
 import (
 	"encoding/json"
@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // WithInitial returns the history with the initial state of the objects of a model. initial is
@@ -62,10 +63,10 @@ func keysOf(h *history.History) []string {
 		if !op.Process.IsClient() {
 			continue
 		}
-		var steps []step
+		var steps []payload.Step
 		if len(op.Value) > 1 && op.Value[1] == '[' && json.Unmarshal(op.Value, &steps) == nil {
 			for _, s := range steps {
-				keys[s.key] = true
+				keys[s.Key] = true
 			}
 			continue
 		}
@@ -136,11 +137,13 @@ func (m Model) first(key string, value json.RawMessage) ([]history.Op, error) {
 	case "counter", "eventual-counter":
 		return []history.Op{{F: "add", Key: key, Value: value}}, nil
 	case "multi-register", "rw-register":
-		return []history.Op{{F: "txn", Value: toJSON([]step{{"w", key, value}})}}, nil
+		return []history.Op{{F: "txn",
+			Value: payload.JSON([]payload.Step{{F: "w", Key: key, Value: value}})}}, nil
 	case "list-append":
 		ops, err := all("txn")
 		for i := range ops {
-			ops[i].Key, ops[i].Value = "", toJSON([]step{{"append", key, ops[i].Value}})
+			ops[i].Key, ops[i].Value = "",
+				payload.JSON([]payload.Step{{F: "append", Key: key, Value: ops[i].Value}})
 		}
 		return ops, err
 	case "set", "set-full", "eventual-set":

@@ -1,15 +1,13 @@
-package workloads
+package models
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
-	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // setTally counts the elements by what happened to them.
@@ -25,7 +23,7 @@ type setTally struct {
 	Classes       map[string]int `json:"violations,omitempty"`
 
 	unread string
-	j      *judgement
+	j      *judge.Judgement
 }
 
 // severity lists the classes of violations, permanent losses first.
@@ -34,7 +32,7 @@ var severity = []string{"lost element", "lost on a node", "phantom", "refused bu
 
 // result completes the result, and returns the reason if the reads do not show enough.
 func (t *setTally) result(sets int) (untested string) {
-	res := &t.j.res
+	res := &t.j.Result
 	res.Summary = fmt.Sprintf("%d elements in %d sets, %d reads; %d stable, %d indeterminate and "+
 		"never seen", t.Elements, sets, t.Reads, t.Stable, t.Indeterminate)
 	slices.SortStableFunc(res.Findings, func(a, b check.Finding) int {
@@ -42,7 +40,7 @@ func (t *setTally) result(sets int) (untested string) {
 			cmp.Compare(slices.Index(severity, a.Class), slices.Index(severity, b.Class)),
 			cmp.Compare(a.Time, b.Time), cmp.Compare(a.Text, b.Text))
 	})
-	res.Details = toJSON(t)
+	res.Details = payload.JSON(t)
 	switch {
 	case t.NeverRead > 0:
 		return fmt.Sprintf("%d elements cannot be judged: %s", t.NeverRead, t.unread)
@@ -50,34 +48,4 @@ func (t *setTally) result(sets int) (untested string) {
 		return "no element was ever read"
 	}
 	return ""
-}
-
-// classCounts returns text such as "phantom: 1, stale read: 3".
-func classCounts(classes map[string]int) (text string) {
-	for i, class := range slices.Sorted(maps.Keys(classes)) {
-		if i > 0 {
-			text += ", "
-		}
-		text += fmt.Sprintf("%s: %d", class, classes[class])
-	}
-	return text
-}
-
-// toJSON encodes v, which must be encodable.
-func toJSON(v any) json.RawMessage {
-	raw, err := json.Marshal(v)
-	if err != nil {
-		panic("workloads: a value that cannot be encoded as JSON: " + err.Error())
-	}
-	return raw
-}
-
-// at and span format times for use in a sentence.
-func at(d time.Duration) string { return fmt.Sprintf("%.6f s", d.Seconds()) }
-
-func span(c history.Call) string {
-	if c.To == history.Never {
-		return "from " + at(c.From) + " on"
-	}
-	return fmt.Sprintf("from %.6f to %s", c.From.Seconds(), at(c.To))
 }

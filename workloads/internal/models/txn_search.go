@@ -1,4 +1,4 @@
-package workloads
+package models
 
 import (
 	"context"
@@ -8,13 +8,14 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/linearizability"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
 
 // undetermined returns the reason why cycles of dependencies do not decide, or "" if they do. If a
 // value is written twice, a read does not show which write it saw, and cycles prove nothing. If a
 // register is written without being read, the order of its versions is not fully known, and a
 // violation may show in no cycle.
-func (c txnChecker) undetermined(
+func (c Transactions) undetermined(
 	calls []history.Call, txns []txn.Txn,
 ) (why string, proveNothing bool) {
 	if key, value, by, twice := txn.Repeated(txns); twice {
@@ -34,8 +35,8 @@ func (c txnChecker) undetermined(
 // tryOrders searches for an order of all transactions within the budget: first one that respects
 // real time, then any order if the consistency model ignores real time. If there is one, every
 // guarantee holds; if there is none, serializability is violated.
-func (c txnChecker) tryOrders(
-	ctx context.Context, j *judgement, txns []txn.Txn, why string,
+func (c Transactions) tryOrders(
+	ctx context.Context, j *judge.Judgement, txns []txn.Txn, why string,
 ) check.Result {
 	opts := linearizability.Options{Model: "multi-register"}
 	res := linearizability.NewChecker(opts).Check(ctx, j.Input)
@@ -54,8 +55,8 @@ func (c txnChecker) tryOrders(
 
 // withoutOrder returns the result for transactions that have no order, given the result res for the
 // history of [overlapping].
-func (c txnChecker) withoutOrder(
-	j *judgement, txns []txn.Txn, res check.Result,
+func (c Transactions) withoutOrder(
+	j *judge.Judgement, txns []txn.Txn, res check.Result,
 ) check.Result {
 	if !c.consistency.IsSerializable() {
 		return check.Result{Reason: "they are not serializable, but the model does not require that"}
@@ -65,25 +66,25 @@ func (c txnChecker) withoutOrder(
 		for _, op := range f.Ops {
 			x.Txns = append(x.Txns, int(op)) // invocations come first, so this is the index of the call
 		}
-		res.Findings[i] = j.describeAnomaly(j.calls, txns, x)
+		res.Findings[i] = describeAnomaly(j, j.Calls, txns, x)
 	}
 	return res
 }
 
 // overlapping returns a history in which all operations run at the same time. The invocations come
 // first, in the order of [history.History.Calls].
-func overlapping(j *judgement) *history.History {
+func overlapping(j *judge.Judgement) *history.History {
 	out := &history.History{Header: j.History.Header, Complete: j.History.Complete}
-	for i := range j.calls {
-		op := j.History.Invocation(&j.calls[i])
+	for i := range j.Calls {
+		op := j.History.Invocation(&j.Calls[i])
 		op.Process, op.Time = history.Process(i), 0
 		out.Ops.Append(op)
 	}
-	for i := range j.calls {
-		if j.calls[i].Outcome == history.Info {
+	for i := range j.Calls {
+		if j.Calls[i].Outcome == history.Info {
 			continue
 		}
-		op := j.History.Completion(&j.calls[i])
+		op := j.History.Completion(&j.Calls[i])
 		op.Process, op.Time, op.Start = history.Process(i), 1, 0
 		out.Ops.Append(op)
 	}

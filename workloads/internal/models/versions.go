@@ -1,4 +1,4 @@
-package workloads
+package models
 
 import (
 	"cmp"
@@ -9,16 +9,18 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
-// versions checks the version numbers that a store gives to the changes of a key: against the
+// Versions checks the version numbers that a store gives to the changes of a key: against the
 // values, against each other and against time. They are the store's own order of its writes, and
 // can show what values alone hide, for example a write that was applied twice in a row.
 //
 // The check is sound: an operation without an answer may have created any version, or none. It is
 // not complete, since not every version is seen.
-var versions = callChecker{"versions", "versions count up with each write of a key",
-	judgeVersions}
+var Versions = judge.Checker{ID: "versions", Property: "versions count up with each write of a key",
+	Judge: judgeVersions}
 
 // versionSeen is a version from an answer, with the value that was written or read.
 type versionSeen struct {
@@ -26,7 +28,7 @@ type versionSeen struct {
 	value   string
 	wrote   bool
 	old     string // the value that a cas replaced
-	*call
+	*judge.Operation
 }
 
 func (s *versionSeen) describe() string {
@@ -34,48 +36,48 @@ func (s *versionSeen) describe() string {
 	if s.wrote {
 		did = "writes"
 	}
-	return fmt.Sprintf("process %v%s %s %s in version %d (%s)", s.begin.Process,
-		onNode(s.begin.Node), did, s.value, s.version, span(s.Call))
+	return fmt.Sprintf("process %v%s %s %s in version %d (%s)", s.Begin.Process,
+		judge.OnNode(s.Begin.Node), did, s.value, s.version, judge.Span(s.Call))
 }
 
-func judgeVersions(_ context.Context, all *judgement) (untested string, err error) {
+func judgeVersions(_ context.Context, all *judge.Judgement) (untested string, err error) {
 	keys, err := all.History.ByKey()
 	if err != nil {
 		return "", err
 	}
-	j := versionsJudge{judgement: all}
+	j := versionsJudge{Judgement: all}
 	for _, key := range keys {
 		if err := j.judge(key.Calls); err != nil {
 			return "", err
 		}
 	}
-	j.res.Summary = fmt.Sprintf("%d versions returned for %d keys", j.count, len(keys))
-	j.res.Details = toJSON(map[string]any{"told": j.count, "violations": j.classes})
-	slices.SortStableFunc(j.res.Findings, func(a, b check.Finding) int {
+	j.Result.Summary = fmt.Sprintf("%d versions returned for %d keys", j.count, len(keys))
+	j.Result.Details = payload.JSON(map[string]any{"told": j.count, "violations": j.Classes})
+	slices.SortStableFunc(j.Result.Findings, func(a, b check.Finding) int {
 		return cmp.Compare(a.Time, b.Time)
 	})
 	if j.count == 0 {
-		j.res.Validity, untested = check.NotObservable, "the store reports no versions"
+		j.Result.Validity, untested = check.NotObservable, "the store reports no versions"
 	}
 	return untested, nil
 }
 
 type versionsJudge struct {
-	*judgement
+	*judge.Judgement
 	count int
 }
 
 func (j *versionsJudge) found(class string, a, b *versionSeen, but string) {
-	f := findingOf(class, b.call, nil, "Of %s, %s, and %s: %s.", b.begin.Key, a.describe(),
+	f := judge.FindingOf(class, b.Operation, nil, "Of %s, %s, and %s: %s.", b.Begin.Key, a.describe(),
 		b.describe(), but)
 	f.Ops = []int64{int64(a.Done), int64(b.Done)}
-	j.add(f)
+	j.Add(f)
 }
 
 // judge checks one key. of lists the operations on it, in order of invocation.
 func (j *versionsJudge) judge(of []int32) error {
 	hasVersion := func(i int32) bool {
-		return j.History.Completion(&j.calls[i]).Version > 0
+		return j.History.Completion(&j.Calls[i]).Version > 0
 	}
 	if !slices.ContainsFunc(of, hasVersion) {
 		return nil
@@ -83,10 +85,10 @@ func (j *versionsJudge) judge(of []int32) error {
 	var seen []*versionSeen
 	written := map[string]int{} // how many operations write each value
 	for _, i := range of {
-		c := j.call(i)
+		c := j.Operation(i)
 		s, wrote, err := versionOf(c, j.History.Completion(&c.Call).Version)
 		if err != nil {
-			return c.errorf("%w", err)
+			return c.Errorf("%w", err)
 		}
 		written[wrote]++
 		if s.version > 0 {
@@ -166,27 +168,27 @@ func (j *versionsJudge) checkCAS(before []*versionSeen, old, s *versionSeen) {
 
 // versionOf returns the version in the answer to a call, or a version of 0 if it has none. wrote is
 // the value that the call writes, even if it is unknown whether it did.
-func versionOf(c *call, version uint64) (s versionSeen, wrote string, err error) {
-	s.call = c
+func versionOf(c *judge.Operation, version uint64) (s versionSeen, wrote string, err error) {
+	s.Operation = c
 	if c.Outcome == history.Ok {
 		s.version = version
 	}
-	switch c.begin.F {
+	switch c.Begin.F {
 	case "write":
-		wrote = string(c.begin.Value)
+		wrote = string(c.Begin.Value)
 		s.value, s.wrote = wrote, true
 	case "cas":
 		var pair [2]json.RawMessage
-		if err := json.Unmarshal(c.begin.Value, &pair); err != nil {
-			return s, "", fmt.Errorf("cas of %.40s: want [old,new]", c.begin.Value)
+		if err := json.Unmarshal(c.Begin.Value, &pair); err != nil {
+			return s, "", fmt.Errorf("cas of %.40s: want [old,new]", c.Begin.Value)
 		}
 		wrote = string(pair[1])
 		if s.version == 0 {
 			break
 		}
-		var answer casAnswer
-		if err := json.Unmarshal(c.answer, &answer); err != nil {
-			return s, "", fmt.Errorf("cas answers %.40s: %w", c.answer, err)
+		var answer payload.CASAnswer
+		if err := json.Unmarshal(c.Answer, &answer); err != nil {
+			return s, "", fmt.Errorf("cas answers %.40s: %w", c.Answer, err)
 		}
 		switch {
 		case answer.Swapped:
@@ -198,7 +200,7 @@ func versionOf(c *call, version uint64) (s versionSeen, wrote string, err error)
 		}
 	case "read":
 		if s.version > 0 {
-			s.value = string(c.answer)
+			s.value = string(c.Answer)
 		}
 	}
 	return s, wrote, nil

@@ -1,0 +1,129 @@
+// Package judge is the common part of the checkers that read the operations of clients: it pairs
+// invocations with their answers, collects findings, and turns them into a result.
+package judge
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"iter"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/limit"
+)
+
+// Checker is a [check.Checker] for the calls of clients.
+type Checker struct {
+	ID, Property string
+	// Judge adds the violations to j. untested says why the calls show nothing, or is empty. After an
+	// error the result is Unknown.
+	Judge func(ctx context.Context, j *Judgement) (untested string, err error)
+}
+
+// Judgement holds the input of a checker and its findings.
+type Judgement struct {
+	*check.Input
+	Calls   []history.Call
+	Result  check.Result   // its reason may be empty: then the classes are the reason
+	Classes map[string]int // how many violations of each class there are
+}
+
+// Operation is a client operation with its invocation and its answer.
+type Operation struct {
+	history.Call
+	Begin  history.Op
+	Answer json.RawMessage // nil if there is none
+}
+
+func (j *Judgement) Operation(i int32) *Operation {
+	c := &j.Calls[i]
+	return &Operation{*c, j.History.Invocation(c), j.History.Completion(c).Value}
+}
+
+// All returns the calls in order of invocation.
+func (j *Judgement) All() iter.Seq[*Operation] {
+	return func(yield func(*Operation) bool) {
+		for i := range j.Calls {
+			if !yield(j.Operation(int32(i))) {
+				return
+			}
+		}
+	}
+}
+
+// Errorf returns an error about c.
+func (c *Operation) Errorf(format string, args ...any) error {
+	return fmt.Errorf("operation %d: %w", c.Begin.Index, fmt.Errorf(format, args...))
+}
+
+// ByKey holds what a checker knows of each key, in the order in which keys were first used.
+type ByKey[T any] struct {
+	All []*T
+	at  map[string]*T
+}
+
+func (b *ByKey[T]) Of(key string) *T {
+	if b.at == nil {
+		b.at = map[string]*T{}
+	}
+	if b.at[key] == nil {
+		b.at[key] = new(T)
+		b.All = append(b.All, b.at[key])
+	}
+	return b.at[key]
+}
+
+// Add counts a violation, and keeps the first ones of each class.
+func (j *Judgement) Add(f check.Finding) {
+	if j.Classes[f.Class]++; j.Classes[f.Class] <= limit.FindingsOfClass.Value() {
+		j.Result.Findings = append(j.Result.Findings, f)
+	}
+}
+
+// Found adds a violation that c shows, alone or together with the calls in proof.
+func (j *Judgement) Found(
+	class string, c *Operation, proof []*Operation, format string, args ...any,
+) {
+	j.Add(FindingOf(class, c, proof, format, args...))
+}
+
+func FindingOf(
+	class string, c *Operation, proof []*Operation, format string, args ...any,
+) check.Finding {
+	f := check.Finding{Class: class, Key: c.Begin.Key, Node: c.Begin.Node, Time: c.From,
+		Text: fmt.Sprintf(format, args...)}
+	if proof == nil {
+		proof = []*Operation{c}
+	}
+	for _, p := range proof {
+		f.Ops = append(f.Ops, p.Begin.Index)
+	}
+	return f
+}
+
+// Name implements [check.Checker].
+func (c Checker) Name() string { return c.ID }
+
+// Check implements [check.Checker].
+func (c Checker) Check(ctx context.Context, in *check.Input) check.Result {
+	j := &Judgement{Input: in, Result: check.Result{Property: c.Property}, Classes: map[string]int{}}
+	var untested string
+	var err error
+	if j.Calls, err = in.History.Calls(); err == nil {
+		untested, err = c.Judge(ctx, j)
+	}
+	switch {
+	case err != nil:
+		return check.Result{Property: c.Property, Reason: err.Error()}
+	case len(j.Result.Findings) > 0:
+		j.Result.Validity, j.Result.Reason = check.Invalid,
+			cmp.Or(j.Result.Reason, classCounts(j.Classes))
+	case untested != "":
+		j.Result.Reason = untested
+	default:
+		j.Result.Validity = check.Valid
+	}
+	return j.Result
+}

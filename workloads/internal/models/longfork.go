@@ -1,0 +1,105 @@
+package models
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
+)
+
+// forks checks reads of several keys, each of which is written once. Of two reads of the same keys,
+// one must have seen all the writes that the other saw. Otherwise the writes became visible in two
+// orders, which no snapshot allows.
+var forks = judge.Checker{ID: "long fork", Property: "everybody sees writes in one order",
+	Judge: judgeForks}
+
+// keysRead is a read of several keys.
+type keysRead struct {
+	*judge.Operation
+	steps []payload.Step // sorted by key
+	seen  int            // how many of the keys had been written
+}
+
+func (s *keysRead) describe() string {
+	var parts []string
+	for _, st := range s.steps {
+		parts = append(parts, fmt.Sprintf("%s=%s", st.Key, st.Value))
+	}
+	return fmt.Sprintf("process %v read %s (%s)", s.Begin.Process, strings.Join(parts, ", "),
+		judge.Span(s.Call))
+}
+
+func judgeForks(_ context.Context, j *judge.Judgement) (untested string, err error) {
+	var groups judge.ByKey[[]*keysRead] // by the keys that are read
+	reads := 0
+	for c := range j.All() {
+		if c.Outcome != history.Ok {
+			continue
+		}
+		s := &keysRead{Operation: c}
+		if err := json.Unmarshal(c.Answer, &s.steps); err != nil {
+			return "", c.Errorf("%.60s is not a transaction", c.Answer)
+		}
+		if len(s.steps) < 2 || s.steps[0].F != "r" {
+			continue
+		}
+		slices.SortFunc(s.steps, func(a, b payload.Step) int { return cmp.Compare(a.Key, b.Key) })
+		name := ""
+		for _, st := range s.steps {
+			name += st.Key + "\n"
+			if string(st.Value) != "null" {
+				s.seen++
+			}
+		}
+		all := groups.Of(name)
+		*all = append(*all, s)
+		reads++
+	}
+	for _, group := range groups.All {
+		all := *group
+		slices.SortStableFunc(all, func(a, b *keysRead) int { return cmp.Compare(a.seen, b.seen) })
+		for i := 1; i < len(all); i++ {
+			a, b := all[i-1], all[i]
+			key, other := missedBy(a, b)
+			if key == "" {
+				continue
+			}
+			f := judge.FindingOf("long fork", b.Operation, []*judge.Operation{a.Operation, b.Operation},
+				"%s, and %s. The first saw %s "+
+					"without %s, the second %s without %s.", judge.Capitalized(a.describe()), b.describe(), key,
+				other,
+				other, key)
+			f.Key, f.Node = key, ""
+			j.Add(f)
+		}
+	}
+	j.Result.Summary = fmt.Sprintf("%d reads of %d groups of keys", reads, len(groups.All))
+	if reads == 0 {
+		untested = "nobody read several keys at once"
+	}
+	return untested, nil
+}
+
+// missedBy returns a key whose write a saw and b did not, and a key for which it is the other way
+// round. Both are "" unless both exist.
+func missedBy(a, b *keysRead) (key, other string) {
+	for i := range a.steps {
+		saw, sees := string(a.steps[i].Value) != "null", string(b.steps[i].Value) != "null"
+		switch {
+		case saw && !sees:
+			key = a.steps[i].Key
+		case sees && !saw:
+			other = a.steps[i].Key
+		}
+	}
+	if other == "" {
+		return "", ""
+	}
+	return key, other
+}

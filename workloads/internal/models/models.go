@@ -1,0 +1,202 @@
+// Package models has the models that a history can be checked against, whatever program recorded
+// it, and finds the model and the initial state that fit a history of another tool.
+//
+// Workloads share four of its checkers: [Transactions], [Sets], [Versions] and [ConstantSum].
+package models
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/suggest"
+	"github.com/raftcheck/raftcheck/linearizability"
+	"github.com/raftcheck/raftcheck/linearizability/txn"
+	"github.com/raftcheck/raftcheck/workloads/internal/mvcc"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
+)
+
+// Model is a specification that a history can be checked against, whatever program recorded it.
+type Model struct {
+	// Name is the argument of --model. Doc is a one-line description.
+	Name, Doc string
+
+	checker check.Checker
+}
+
+// Models lists all models in order of their names: the linearizable objects, and the models of
+// workloads.
+func Models() []Model {
+	all := []Model{
+		{"bank", "transfers, and reads of all accounts: the sum is constant, none is negative",
+			ConstantSum(false)},
+		{"etcd", "requests to etcd: all on one store, whose revision each change raises by one",
+			mvcc.Checker{}},
+		{"list-append", "transactions of appends to lists and reads: strictly serializable",
+			Transactions{}},
+		{"long-fork", "transactions that write one key or read several: all see writes in one order",
+			forks},
+		{"rw-register", "transactions of writes and reads of registers: strictly serializable",
+			Transactions{registers: true}},
+		{"set-full", "add, and read of all elements, judged per element: none is lost or stale",
+			Sets("")},
+		{"unique-ids", "generate: no id comes twice", uniqueIDs},
+	}
+	all = append(all, weakerModels()...)
+	for _, m := range linearizability.Models() {
+		var c check.Checker = linearizability.NewChecker(linearizability.Options{Model: m.Name})
+		if m.Name == "mutex" {
+			c = mutex{c}
+		}
+		all = append(all, Model{m.Name, m.Doc, c})
+	}
+	slices.SortFunc(all, func(a, b Model) int { return cmp.Compare(a.Name, b.Name) })
+	return all
+}
+
+// ModelNamed returns a model by its name. The error lists the existing models. The name of a model
+// for transactions may be followed by a weaker consistency, see [txn.Consistency]:
+// "rw-register/serializable".
+func ModelNamed(name string) (Model, error) {
+	if base, weaker, found := strings.Cut(name, "/"); found {
+		m, err := ModelNamed(base)
+		if err == nil {
+			m, err = m.with(weaker)
+		}
+		return m, err
+	}
+	var names []string
+	for _, m := range Models() {
+		if m.Name == name {
+			return m, nil
+		}
+		names = append(names, m.Name)
+	}
+	return Model{}, fmt.Errorf("unknown model %q%s", name, suggest.Name(name, names))
+}
+
+// with returns the model with another consistency.
+func (m Model) with(name string) (Model, error) {
+	c, ok := m.checker.(Transactions)
+	if !ok {
+		return m, fmt.Errorf("the model %s is not for transactions, so it cannot be %s", m.Name,
+			name)
+	}
+	var err error
+	c.consistency, err = txn.ConsistencyNamed(name)
+	m.checker = c
+	if !c.consistency.IsStrict() {
+		m.Name += "/" + name
+	}
+	return m, err
+}
+
+// Checkers returns the checkers of the model. If no operation of a history succeeded, the result is
+// Unknown.
+func (m Model) Checkers() []check.Checker {
+	return []check.Checker{needsSuccess{m.checker, m.Name}}
+}
+
+// needsSuccess makes a result Unknown if no operation succeeded.
+type needsSuccess struct {
+	check.Checker
+	model string
+}
+
+// Proves implements [check.Prover].
+func (a needsSuccess) Proves(found check.Finding) bool {
+	p, ok := a.Checker.(check.Prover)
+	return ok && p.Proves(found)
+}
+
+// Check implements [check.Checker].
+func (a needsSuccess) Check(ctx context.Context, in *check.Input) check.Result {
+	ok := false
+	for op := range in.History.Ops.All() {
+		if op.Type == history.Ok && op.Process.IsClient() {
+			if ok = true; !strings.HasSuffix(a.model, "set") {
+				break
+			}
+			if err := checkSetRead(&op); err != nil {
+				return check.Result{Property: "linearizable reads and writes", Reason: err.Error()}
+			}
+		}
+	}
+	res := a.Checker.Check(ctx, in)
+	if res.Validity == check.Valid && strings.HasSuffix(a.model, "register") {
+		// The store's version numbers may show what values do not.
+		if v := Versions.Check(ctx, in); v.Validity == check.Invalid {
+			return v
+		}
+	}
+	if !ok && res.Validity != check.Invalid {
+		return check.Result{Property: res.Property, Reason: "no operation succeeded: there are no " +
+			"answers to check"}
+	}
+	return res
+}
+
+// checkSetRead returns an error if op is a read whose answer cannot come from a set.
+func checkSetRead(op *history.Op) error {
+	if op.F == "read" && len(op.Value) > 0 && op.Value[0] != '[' && string(op.Value) != "null" {
+		return fmt.Errorf("operation %d: the answer %.40s to a read of a set is not a list", op.Index,
+			op.Value)
+	}
+	return nil
+}
+
+// Suggest returns the name of the model that fits the functions of a history, or "".
+func Suggest(h *history.History) string {
+	const enough = 10_000 // transactions to look into; the only reads of a set may be the last ones
+	used, steps := map[string]bool{}, ""
+	lists, accounts := false, false
+	for op := range h.Ops.All() {
+		if !op.Process.IsClient() {
+			continue
+		}
+		used[op.F] = true
+		lists = lists || op.F == "read" && op.Type == history.Ok && len(op.Value) > 0 &&
+			op.Value[0] == '['
+		var balances map[string]float64
+		accounts = accounts || op.F == "read" && op.Type == history.Ok && len(op.Value) > 2 &&
+			op.Value[0] == '{' && json.Unmarshal(op.Value, &balances) == nil
+		var all []payload.Step
+		if op.F == "txn" && op.Index <= enough && json.Unmarshal(op.Value, &all) == nil {
+			for _, s := range all {
+				steps += s.F + " "
+			}
+		}
+	}
+	switch {
+	case used[mvcc.Function]:
+		return "etcd"
+	case strings.Contains(steps, "append "):
+		return "list-append"
+	case steps != "" && !used["transfer"]:
+		return "rw-register"
+	case used["transfer"], accounts && len(used) == 1: // the balances were read but never written
+		return "bank"
+	case used["acquire"], used["lock"]:
+		return "mutex"
+	case used["append"]:
+		return "kv"
+	case used["add"] && lists && h.Header.FinalReads:
+		return "eventual-set"
+	case used["add"] && lists:
+		return "set"
+	case (used["add"] || used["increment"]) && h.Header.FinalReads:
+		return "eventual-counter"
+	case used["add"], used["increment"]:
+		return "counter"
+	case used["generate"]:
+		return "unique-ids"
+	case used["enqueue"], used["dequeue"]:
+		return "fifo-queue"
+	}
+	return ""
+}
