@@ -2,6 +2,9 @@
 // carries out one operation after the other, each at a moment between its invocation and its
 // completion. If not, it returns the few operations that prove it.
 //
+// This package is for users who check histories of their own. [NewChecker] returns a checker for
+// one of the [Models] or for a custom [Model]. [DecideModel] accepts a model written for porcupine.
+//
 // An indeterminate operation may take effect at any later time, or never. Failed reads, and
 // operations that certainly did not happen, constrain nothing. Absent is a value. A compare-and-set
 // that found another value has succeeded with that answer.
@@ -17,11 +20,11 @@
 //     in the step, and not in an operation that was left out.
 //
 // On a register this means that an operation that found a value, or compared with one, comes with
-// the operation that wrote it, and so on. If values are written once, there is only one such
-// operation; otherwise it is the last one that had begun, or all of them if that one cannot be the
-// writer. The operation that replaced the value is in the core as well, since there is no
-// contradiction without it. A value that was never written stands alone, or with a write of it that
-// was reported as failed.
+// the operation that wrote it, and so on. If each value is written once, there is only one such
+// write. Otherwise the core has the last write of the value that had begun, or all writes of the
+// value if the last cannot be the source. The operation that replaced the value is in the core as
+// well, since there is no contradiction without it. A value that was never written stands alone, or
+// with a write of it that was reported as failed.
 //
 // Other objects are similar: an element comes with the operation that added it, a release of a lock
 // with the acquire, and a value in a transaction with the transaction that wrote it.
@@ -182,10 +185,10 @@ type decided struct {
 	err        error
 }
 
-// decideAll decides all subjects in rounds. The first round gives each a small part of the budget,
-// and each later round gives more to those that remain undecided. It stops after the first round
-// that finds a violation: deciding the others would not change the verdict, and could use up the
-// time needed for a proof.
+// decideAll decides all subjects in rounds. The first round gives each subject a small part of the
+// budget, and each later round gives more to the subjects that remain undecided. It stops after the
+// first round that finds a violation: deciding the other subjects would not change the verdict, and
+// could use up the time needed for a proof.
 func decideAll(ctx context.Context, subjects []subject, budget register.Budget) []decided {
 	firstSteps := int64(limit.FirstSearchSteps.Value())
 	decisions := make([]decided, len(subjects))

@@ -31,9 +31,9 @@ const (
 	classNone = "not linearizable"
 )
 
-// verdict is the class of violation that a core shows, and the operations that show it. These are
-// indexes into the history that the core was taken from, or -1.
-type verdict struct {
+// classification is the class of violation that a core shows, and the operations that show the
+// class. The operations are indexes into the history that the core was taken from, or -1.
+type classification struct {
 	class string
 	// by is the operation that had replaced what the step found, or that had found another value.
 	by int32
@@ -67,11 +67,11 @@ func formerNames(class string) []string {
 	return nil
 }
 
-// classify returns the class of a violation. A core is too small to distinguish a lost write from
-// one that a single reader missed, so classify searches all operations on the key for what happened
-// to the value. failed holds the writes that were reported as failed.
-func classify(all, failed []register.Op, p *proven, converged convergence) verdict {
-	v := nameOf(all, failed, p, converged)
+// classify returns the class of a violation. A core is too small to distinguish a lost write from a
+// write that a single reader missed, so classify searches all operations on the key for what
+// happened to the value. failed holds the writes that were reported as failed.
+func classify(all, failed []register.Op, p *provenCore, converged convergence) classification {
+	v := determineClass(all, failed, p, converged)
 	v.formerly = formerNames(v.class)
 	return v
 }
@@ -79,8 +79,10 @@ func classify(all, failed []register.Op, p *proven, converged convergence) verdi
 // convergence reports whether the cluster had time to converge between a change and a read.
 type convergence func(changed, read int64) bool
 
-func nameOf(all, failed []register.Op, p *proven, converged convergence) verdict {
-	v := verdict{class: classNone, by: -1, failed: -1, witness: -1}
+func determineClass(
+	all, failed []register.Op, p *provenCore, converged convergence,
+) classification {
+	v := classification{class: classNone, by: -1, failed: -1, witness: -1}
 	x := &all[p.step]
 	switch x.Kind {
 	case register.Impossible, register.Miss:
@@ -115,9 +117,9 @@ func nameOf(all, failed []register.Op, p *proven, converged convergence) verdict
 // abortedWrite returns the index of a write that was reported as failed and wrote what the step
 // found. Either no other operation had begun to write that value, or the proof no longer holds if
 // the failed write took effect while it was under way.
-func abortedWrite(all, failed []register.Op, p *proven) int32 {
+func abortedWrite(all, failed []register.Op, p *provenCore) int32 {
 	x := &all[p.step]
-	best := int32(-1) // the last one called before the step returned
+	best := int32(-1) // the last failed write called before the step returned
 	for i := range failed {
 		if f := &failed[i]; f.Mutates() && f.B == x.A && f.Call <= x.Ret &&
 			(best < 0 || f.Call > failed[best].Call) {
@@ -153,7 +155,7 @@ func hasWriter(all []register.Op, i int32) bool {
 }
 
 // conflicting returns another cas that replaced the same value as the step.
-func conflicting(all []register.Op, p *proven) int32 {
+func conflicting(all []register.Op, p *provenCore) int32 {
 	x := &all[p.step]
 	for _, i := range p.pivots {
 		o := &all[i]
@@ -165,8 +167,8 @@ func conflicting(all []register.Op, p *proven) int32 {
 }
 
 // supersededBy returns the first operation of the core that had replaced the step's value before
-// the step was called, or else one that had already found another value.
-func supersededBy(all []register.Op, p *proven) int32 {
+// the step was called, or else an operation that had already found another value.
+func supersededBy(all []register.Op, p *provenCore) int32 {
 	x := &all[p.step]
 	shows := func(o *register.Op) bool {
 		v, observes := o.Observes()
@@ -185,8 +187,8 @@ func supersededBy(all []register.Op, p *proven) int32 {
 }
 
 // firstReplacing returns the first of some operations that had replaced what x found, after the
-// time since and before x was called, or else one that had found another value. It returns -1 if
-// there is none.
+// time since and before x was called, or else an operation that had found another value. It returns
+// -1 if there is none.
 func firstReplacing(all []register.Op, x *register.Op, among []int32, since int64) int32 {
 	best := int32(-1)
 	for _, i := range among {
@@ -206,9 +208,9 @@ func firstReplacing(all []register.Op, x *register.Op, among []int32, since int6
 	return best
 }
 
-// classOfStale returns the class of a read or cas, late, that found an old value although newer had
-// been there before it was called. The class depends on what happened to newer; witness is the
-// operation that shows it, or -1.
+// classOfStale returns the class of the operation late, a read or cas that found an old value
+// although the value newer had been there before late was called. The class depends on what
+// happened to newer; witness is the operation that shows what happened, or -1.
 //
 //   - If newer was seen after late was called, only late was behind.
 //   - If late is a cas, it has overwritten newer as if that had never existed.
@@ -316,9 +318,9 @@ func proves(ops []register.Op, core []int32) bool {
 	return proof.NewJudge(ops, decisionSteps()).Proves(core)
 }
 
-// with returns the core together with the witness and the operations that it depends on, so that
-// the core alone is given the same class as the whole history.
-func (v *verdict) with(ops []register.Op, core []int32) []int32 {
+// coreWithWitness returns the core together with the witness and the operations that it depends on,
+// so that the core alone is given the same class as the whole history.
+func (v *classification) coreWithWitness(ops []register.Op, core []int32) []int32 {
 	if v.witness < 0 {
 		return core
 	}

@@ -14,7 +14,7 @@ import (
 // Decision is the result for the operations on one register.
 type Decision struct {
 	register.Decision
-	// Engine is the engine that decided, or the last one that tried.
+	// Engine is the engine that decided, or the last engine that tried.
 	Engine string
 }
 
@@ -53,15 +53,15 @@ func Decide(ctx context.Context, ops []register.Op, budget register.Budget) Deci
 		left, kept = register.Normalize(ops)
 	}
 	steps := d.Steps
-	d = decideLeft(ctx, left, budget)
+	d = decideBySearch(ctx, left, budget)
 	d.restore(kept)
 	d.Steps += steps
 	return d.certified(ops)
 }
 
-// decideLeft runs the engines that make no assumptions about the history. The register search is
-// faster, but does not start if too many operations are concurrent.
-func decideLeft(ctx context.Context, ops []register.Op, budget register.Budget) Decision {
+// decideBySearch runs the engines that make no assumptions about the history. The register search
+// is faster, but does not start if too many operations are concurrent.
+func decideBySearch(ctx context.Context, ops []register.Op, budget register.Budget) Decision {
 	d := Decision{search.Decide(ctx, ops, budget), "search"}
 	if d.Answer != register.Undecided || d.Steps > 0 {
 		return d
@@ -87,7 +87,7 @@ func decideLeft(ctx context.Context, ops []register.Op, budget register.Budget) 
 	}, budget), "search"}
 }
 
-// restore converts indexes into the normalized operations to indexes into the original ones.
+// restore converts indexes into the normalized operations to indexes into the original operations.
 func (d *Decision) restore(kept []int32) {
 	if kept == nil {
 		return

@@ -19,8 +19,8 @@ type keyOps struct {
 	// values holds the JSON text of each value by its number; the first is the text of Absent.
 	values []string
 	number map[string]register.Value
-	// whole holds the numbers of values that are short integers, which most values are.
-	whole map[uint64]register.Value
+	// integers holds the numbers of values that are short integers, which most values are.
+	integers map[uint64]register.Value
 }
 
 // decode decodes the operations on one key. The ID of an operation is its index in calls. Failed
@@ -36,8 +36,8 @@ func decode(h *history.History, calls []history.Call, on history.KeyCalls) (*key
 	n := len(on.Calls)
 	k := &keyOps{
 		key: on.Key, ops: make([]register.Op, 0, n), values: append(make([]string, 0, n/2+1), "null"),
-		number: map[string]register.Value{"null": register.Absent},
-		whole:  make(map[uint64]register.Value, n/2),
+		number:   map[string]register.Value{"null": register.Absent},
+		integers: make(map[uint64]register.Value, n/2),
 	}
 	for _, i := range on.Calls {
 		if err := k.add(h, &calls[i], i); err != nil {
@@ -139,11 +139,11 @@ func (k *keyOps) cas(op *register.Op, arg, answer json.RawMessage) error {
 func (k *keyOps) value(raw json.RawMessage) (register.Value, error) {
 	n, isWhole := integer(raw)
 	if isWhole {
-		if v, ok := k.whole[n]; ok {
+		if v, ok := k.integers[n]; ok {
 			return v, nil
 		}
 		v := k.fresh(string(raw))
-		k.whole[n] = v
+		k.integers[n] = v
 		return v, nil
 	}
 	if v, ok := k.number[string(raw)]; ok {

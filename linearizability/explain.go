@@ -20,10 +20,10 @@ const maxDescribed = 12
 // explanation holds the parts of a finding about one object; [explainer.finding] puts them
 // together.
 type explanation struct {
-	check.Finding         // without time, node and text
-	ops           []int32 // the operations of the finding
-	sentence      func(i int32) string
-	before, point string // the sentences before and after those of the operations
+	check.Finding                 // without time, node and text
+	ops                   []int32 // the operations of the finding
+	sentence              func(i int32) string
+	before, contradiction string // the sentences before and after the operations
 }
 
 // finding describes a violation for a reader who did not see the run: the contradicting operations
@@ -31,7 +31,7 @@ type explanation struct {
 // of the step and names all operations of the core. call returns the index of an operation among
 // all calls.
 func (s *explainer) finding(
-	a explanation, p *proven, highlights []int32, call func(i int32) int,
+	a explanation, p *provenCore, highlights []int32, call func(i int32) int,
 ) check.Finding {
 	step := &s.calls[call(p.step)]
 	f := a.Finding
@@ -63,13 +63,13 @@ func (s *explainer) finding(
 		}
 	}
 	text = append(text, s.faultsDuring(step, changed)...)
-	f.Text = strings.Join(append(text, a.point), " ")
+	f.Text = strings.Join(append(text, a.contradiction), " ")
 	return f
 }
 
 // explain returns the finding for the core of a register.
 func (s *explainer) explain(
-	ctx context.Context, k *keyOps, r *invalidRegister, p proven,
+	ctx context.Context, k *keyOps, r *invalidRegister, p provenCore,
 ) check.Finding {
 	v := classify(k.ops, k.failed, &p, s.converged)
 	if v.by >= 0 {
@@ -79,10 +79,10 @@ func (s *explainer) explain(
 		}
 	}
 	a := explanation{
-		Finding:  check.Finding{Class: v.class, Formerly: v.formerly, Key: k.key},
-		ops:      v.with(k.ops, p.core),
-		sentence: func(i int32) string { return s.sentence(k, &k.ops[i]) },
-		point:    s.point(k, &p, v),
+		Finding:       check.Finding{Class: v.class, Formerly: v.formerly, Key: k.key},
+		ops:           v.coreWithWitness(k.ops, p.core),
+		sentence:      func(i int32) string { return s.sentence(k, &k.ops[i]) },
+		contradiction: s.contradiction(k, &p, v),
 	}
 	if v.failed >= 0 {
 		o := &k.failed[v.failed]
@@ -159,8 +159,8 @@ func (k *keyOps) change(o *register.Op, function string) string {
 	return "write of " + k.text(o.B)
 }
 
-// faultsDuring describes the faults in force during c or shortly before, and names the earlier ones
-// since the object was changed.
+// faultsDuring describes the faults in force during c or shortly before, and names the earlier
+// faults since the object was last changed.
 func (s *explainer) faultsDuring(c *history.Call, changed time.Duration) []string {
 	const before = 2 * time.Second
 	end := s.h.Ended(c)

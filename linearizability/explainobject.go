@@ -11,13 +11,13 @@ import (
 )
 
 // explainObject returns the finding for the core of an object.
-func (s *explainer) explainObject(o *objectOps, r *invalidObject, p proven) check.Finding {
+func (s *explainer) explainObject(o *objectOps, r *invalidObject, p provenCore) check.Finding {
 	a := explanation{
 		Finding:  check.Finding{Key: o.key},
 		ops:      p.core,
 		sentence: func(i int32) string { return s.objectSentence(&o.ops[i]) },
 	}
-	if a.Class, a.point = s.objectPoint(o, &p); a.Class != classNone {
+	if a.Class, a.contradiction = s.objectContradiction(o, &p); a.Class != classNone {
 		a.Formerly = []string{classNone}
 	}
 	if a.Class == classMissing && o.ops[p.step].F == "dequeue" {
@@ -26,9 +26,9 @@ func (s *explainer) explainObject(o *objectOps, r *invalidObject, p proven) chec
 	return s.finding(a, &p, r.highlights(&p), func(i int32) int { return o.ops[i].id })
 }
 
-// objectPoint returns the class of the violation and a sentence that states the contradiction
-// between two operations: the step, and the last operation that contradicts it.
-func (s *explainer) objectPoint(o *objectOps, p *proven) (class, point string) {
+// objectContradiction returns the class of the violation and a sentence that states the
+// contradiction between two operations: the step, and the last operation that contradicts it.
+func (s *explainer) objectContradiction(o *objectOps, p *provenCore) (class, point string) {
 	x := &o.ops[p.step]
 	before := int32(-1)
 	for _, i := range p.pivots {
@@ -37,7 +37,7 @@ func (s *explainer) objectPoint(o *objectOps, p *proven) (class, point string) {
 		}
 	}
 	if before < 0 || o.ops[before].ret == register.Never {
-		class, point = s.nameObject(o.ops, x, x)
+		class, point = s.classifyObject(o.ops, x, x)
 		if class == classElement || class == classLostElement || class == classMissing {
 			return class, point
 		}
@@ -45,7 +45,7 @@ func (s *explainer) objectPoint(o *objectOps, p *proven) (class, point string) {
 			s.objectAction(x, timeFormatter(0, 0)))
 	}
 	b := &o.ops[before]
-	if class, point = s.nameObject(o.ops, x, b); class != classNone {
+	if class, point = s.classifyObject(o.ops, x, b); class != classNone {
 		return class, point
 	}
 	at := timeFormatter(time.Duration(b.ret), time.Duration(x.ret))

@@ -36,8 +36,9 @@ func Minimize(ctx context.Context, ops []register.Op, core []int32) []register.O
 type invalidHistory interface {
 	size() int
 	at(i int32) timing
-	// decide decides the operations of base: those in known as they were recorded, the others as if
-	// they might not have happened. Both are sorted. kept are the operations of base that matter.
+	// decide decides the operations of base: the operations in known as they were recorded, the other
+	// operations as if they might not have happened. Both lists are sorted. kept are the operations of
+	// base that matter.
 	decide(ctx context.Context, base, known []int32, budget register.Budget) (
 		d register.Decision, kept []int32)
 	// quickProof returns operations that prove that there is no order once the operations that
@@ -55,14 +56,15 @@ type invalidHistory interface {
 	// impossible tries every order of a few operations; those in maybe may never have happened.
 	impossible(known, maybe []int32) bool
 	// highlights returns the operations of a core that a finding describes, in order of their calls.
-	highlights(p *proven) []int32
+	highlights(p *provenCore) []int32
 }
 
 // timing is what the search for a proof needs to know of an operation.
 type timing struct {
 	call, ret int64 // ret is [register.Never] if it may not have happened
 	observes  bool  // it does not change the object
-	// blame ranks the operations: the one with the largest value is named as the impossible step.
+	// blame ranks the operations: the operation with the largest value is named as the impossible
+	// step.
 	blame int
 }
 
@@ -90,7 +92,7 @@ func (m *minimizer) returned() []int32 {
 }
 
 // illegal reports whether the history is certainly impossible if only the operations in known are
-// known. After it returned true, it must only be called with fewer of them.
+// known. After it has returned true, it must only be called with subsets of known.
 func (m *minimizer) illegal(known []int32) bool {
 	if m.left <= 0 || m.ctx.Err() != nil || len(known) == 0 {
 		return false

@@ -105,7 +105,7 @@ func (p *picture) row(label, text, colour, more string, from, to time.Duration) 
 	p.y += rowHeight
 }
 
-// call draws an operation. The impossible one gets a red border.
+// call draws an operation. The impossible step gets a red border.
 func (p *picture) call(h *history.History, c *history.Call, wrong bool) {
 	begin, answer := h.Invocation(c), h.Completion(c).Value
 	text := begin.F

@@ -9,11 +9,11 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/certify"
 )
 
-// proven is a core of an impossible history; see the package comment. Operations are indexes into
-// that history.
-type proven struct {
-	// core is sorted and includes pivots: the operations that contradict each other. The others are
-	// those that the pivots depend on.
+// provenCore is a core of an impossible history; see the package comment. Operations are indexes
+// into that history.
+type provenCore struct {
+	// core is sorted and includes pivots: the operations that contradict each other. The rest of core
+	// are the operations that the pivots depend on.
 	core, pivots []int32
 	// step is the impossible operation: until it returned, an order existed.
 	step int32
@@ -22,14 +22,14 @@ type proven struct {
 // prove returns a core of a history that is impossible.
 //
 // It finds the first moment at which no order exists. An operation that returned at that moment is
-// the impossible one; the others that a proof needs are usually among the last to return before it.
-// If ctx is done, the core is larger than necessary; found is false if not even that moment is
-// known.
-func prove(ctx context.Context, s invalidHistory) (p proven, found bool) {
+// the impossible step; the other operations that a proof needs are usually among the last to return
+// before that moment. If ctx is done, the core is larger than necessary; found is false if not even
+// that moment is known.
+func prove(ctx context.Context, s invalidHistory) (p provenCore, found bool) {
 	m := newMinimizer(ctx, s)
 	known := m.shortest(m.returned())
 	if ctx.Err() != nil {
-		return proven{}, false
+		return provenCore{}, false
 	}
 	slices.SortStableFunc(known, func(a, b int32) int { return cmp.Compare(s.at(a).ret, s.at(b).ret) })
 	end := s.at(known[len(known)-1]).ret
@@ -46,7 +46,7 @@ func prove(ctx context.Context, s invalidHistory) (p proven, found bool) {
 		m.left = minimizeSteps()
 		return coreOf(ctx, s, m.fewest(slices.Sorted(slices.Values(known))), m.base, end), true
 	}
-	// Try to drop operations that only observe first, then the latest ones.
+	// Try to drop operations that only observe first, then the latest operations.
 	slices.SortStableFunc(pivots, func(a, b int32) int {
 		x, y := s.at(a), s.at(b)
 		if x.observes != y.observes {
@@ -58,8 +58,8 @@ func prove(ctx context.Context, s invalidHistory) (p proven, found bool) {
 }
 
 // coreOf returns the core for pivots that contradict each other. base are other operations that
-// matter, if they are known; end is when the last of all returned.
-func coreOf(ctx context.Context, s invalidHistory, pivots, base []int32, end int64) proven {
+// matter, if they are known; end is the first moment at which no order exists.
+func coreOf(ctx context.Context, s invalidHistory, pivots, base []int32, end int64) provenCore {
 	slices.Sort(pivots)
 	blame := func(i int32) int {
 		x := s.at(i)
@@ -68,7 +68,7 @@ func coreOf(ctx context.Context, s invalidHistory, pivots, base []int32, end int
 		}
 		return x.blame
 	}
-	p := proven{pivots: pivots, core: s.core(pivots, base)}
+	p := provenCore{pivots: pivots, core: s.core(pivots, base)}
 	p.step = slices.MaxFunc(pivots, func(a, b int32) int {
 		return cmp.Or(cmp.Compare(blame(a), blame(b)), cmp.Compare(s.at(a).call, s.at(b).call))
 	})
@@ -80,7 +80,7 @@ func coreOf(ctx context.Context, s invalidHistory, pivots, base []int32, end int
 }
 
 // ordered reports whether the operations of a core have an order until the step returned.
-func (p *proven) ordered(s invalidHistory, core []int32) bool {
+func (p *provenCore) ordered(s invalidHistory, core []int32) bool {
 	var known, maybe []int32
 	for _, i := range core {
 		switch x := s.at(i); {
@@ -95,7 +95,7 @@ func (p *proven) ordered(s invalidHistory, core []int32) bool {
 
 // confirm reports whether porcupine finds the core illegal as well. For a large core it
 // checks only the highlights. It returns false if ctx is done.
-func (p *proven) confirm(ctx context.Context, s invalidHistory) bool {
+func (p *provenCore) confirm(ctx context.Context, s invalidHistory) bool {
 	if ctx.Err() != nil {
 		return false
 	}

@@ -156,8 +156,8 @@ func (s *invalidObject) impossible(known, maybe []int32) bool {
 	return k.confirm(in)
 }
 
-// highlights returns all operations of a small core, and only the pivots of a larger one.
-func (s *invalidObject) highlights(p *proven) []int32 {
+// highlights returns all operations of a small core, and only the pivots of a larger core.
+func (s *invalidObject) highlights(p *provenCore) []int32 {
 	if len(p.core) > maxDescribed {
 		return p.pivots
 	}
@@ -213,10 +213,10 @@ func (f *objectFrontier) proves(core []int32) bool {
 	return f.object.Proves(core, others, f.reachable(past), &f.steps)
 }
 
-// reachable returns the states that operations of these classes can lead to. If there are too many,
-// it uses up the steps, and nothing is proven this way. It does the same if a state takes many more
-// operations than there are classes: an append leads to ever longer lists, and the time to compute
-// them grows with the square of their number.
+// reachable returns the states that operations of these classes can lead to. If there are too many
+// states, it uses up the steps, and nothing is proven this way. It does the same if a state takes
+// many more operations than there are classes: an append leads to ever longer lists, and the time
+// to compute them grows with the square of their number.
 func (f *objectFrontier) reachable(classes map[int32]bool) []uint32 {
 	deepest := len(classes) + 64
 	depth := map[object.State]int{0: 0} // how many operations lead to each state

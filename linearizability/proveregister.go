@@ -184,7 +184,7 @@ func (s *invalidRegister) byZones(end int64, last []int32) []int32 {
 
 // highlights returns the pivots of a core and the operations that they directly depend on, in order
 // of their calls.
-func (s *invalidRegister) highlights(p *proven) []int32 {
+func (s *invalidRegister) highlights(p *provenCore) []int32 {
 	highlights := slices.Clone(p.pivots)
 	for _, i := range p.pivots {
 		if w := s.judge.Writer(i); w >= 0 {
@@ -202,7 +202,7 @@ func (s *invalidRegister) highlights(p *proven) []int32 {
 // lostUpdate looks for a cas that replaced the value that the step of p found, although operation
 // by had already replaced it, and returns a proof with that cas. A read may merely have been stale,
 // but such a cas loses the newer value. lostUpdate returns p if there is no such cas.
-func (s *invalidRegister) lostUpdate(ctx context.Context, p proven, by int32) proven {
+func (s *invalidRegister) lostUpdate(ctx context.Context, p provenCore, by int32) provenCore {
 	x := &s.ops[p.step]
 	first := int32(-1)
 	for i := range s.ops {

@@ -29,10 +29,10 @@ const (
 // of steps, ["append",key,v], ["r",key,null] and ["w",key,v]; in the answer, the value read
 // replaces the null of an r. A register is always read before it is written.
 //
-// If the system supports appends, transactions are sent as they are. If it does not, and for every
-// fourth transaction if it does, the client reads the keys and then writes on the condition that
-// nothing has changed; if something has changed, the transaction fails. If the system has sessions,
-// another quarter of the transactions is sent in a session, and repeated after the answer.
+// If the system supports appends, transactions are sent as they are. Otherwise, and also for every
+// fourth transaction, the client reads the keys and then writes on the condition that nothing has
+// changed; if something has changed, the transaction fails. If the system has sessions, another
+// quarter of the transactions is sent in a session, and repeated after the answer.
 type Append struct{}
 
 // Name implements [Workload].
@@ -62,7 +62,8 @@ func (Append) Operations(rng *rand.Rand, load Load) Operations {
 
 func newAppendOps(rng *rand.Rand, load Load) *appendOps {
 	w := load.workingSet(rng, "a", listsAtOnce, 0.5)
-	return &appendOps{workingSet: w, growing: newGrowing(w.n, listLength), registers: max(w.n/2, 1)}
+	return &appendOps{workingSet: w, growingObjects: newGrowingObjects(w.n, listLength),
+		registers: max(w.n/2, 1)}
 }
 
 // Deeds implements [Workload].
@@ -91,9 +92,9 @@ func (Append) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, b
 
 type appendOps struct {
 	workingSet
-	growing   // the lists
-	registers int
-	failing   bool // some transactions end with a step that must fail
+	growingObjects // the lists that are growing
+	registers      int
+	failing        bool // some transactions end with a step that must fail
 }
 
 // Next implements [generator.Generator].
@@ -144,7 +145,7 @@ func (g *appendOps) element() (key string, v json.RawMessage) {
 
 // Final implements [Operations].
 func (g *appendOps) Final() []history.Op {
-	return append(each(g.used, "read", g.key), each(g.registers, "read", registerKey)...)
+	return append(opsOnEach(g.used, "read", g.key), opsOnEach(g.registers, "read", registerKey)...)
 }
 
 // Do implements [Workload].
@@ -153,21 +154,21 @@ func (Append) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	switch op.F {
 	case "read":
 		if whole {
-			answer, err := byClient(ctx, conn, []payload.Step{{F: "r", Key: op.Key}})
+			answer, err := txnByClient(ctx, conn, []payload.Step{{F: "r", Key: op.Key}})
 			if err != nil {
 				return Complete(op, true, nil, err)
 			}
 			return Complete(op, true, answer[0].Value, nil)
 		}
 		v, err := conn.(sut.KV).Get(ctx, op.Key)
-		return Complete(op, true, stored(op.Key, v), err)
+		return Complete(op, true, storedJSON(op.Key, v), err)
 	case "append":
 		if a, ok := conn.(sut.Appender); ok {
 			return Complete(op, false, nil, a.Append(ctx, op.Key, string(op.Value)+" "))
 		}
 		do := compareAndWrite
 		if whole {
-			do = byClient
+			do = txnByClient
 		}
 		_, err := do(ctx, conn, []payload.Step{{F: "append", Key: op.Key, Value: op.Value}})
 		return Complete(op, false, nil, err)
@@ -177,8 +178,8 @@ func (Append) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	return Complete(op, false, nil, unknownFunction(op))
 }
 
-// transact executes a transaction in one of the ways that conn supports. The written values select
-// the way.
+// transact executes a transaction in one of the ways that conn supports. The sum of the written
+// values selects the way.
 func transact(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	var steps []payload.Step
 	if err := json.Unmarshal(op.Value, &steps); err != nil {
@@ -201,11 +202,11 @@ func transact(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	_, retries := conn.(sut.Retrier)
 	switch {
 	case whole:
-		do = byClient
+		do = txnByClient
 	case !appends || sum%4 == 1 && !payload.MustFail(steps):
 		do = compareAndWrite
 	case retries && sum%4 == 2:
-		return twice(ctx, conn, op, send)
+		return sendTwice(ctx, conn, op, send)
 	}
 	return send(conn)
 }

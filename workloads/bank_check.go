@@ -79,12 +79,12 @@ func inferWrites(txns []txn.Txn, byID map[string]int) {
 				write := txn.Step{Kind: txn.Write, Key: s.Key, Value: s.Values[0]}
 				txns[blind].Steps = append(txns[blind].Steps, write)
 				writer[[2]string{s.Key, s.Values[0]}] = blind
-			} else if known && txns[at].Fate == txn.Open && reads(&txns[at]) {
+			} else if known && txns[at].Fate == txn.Open && hasKnownReads(&txns[at]) {
 				txns[at].Fate = txn.Committed
 			}
 		}
 	}
 }
 
-// reads reports whether the history says what a transaction read.
-func reads(t *txn.Txn) bool { return len(t.Steps) > 0 && t.Steps[0].Kind == txn.Read }
+// hasKnownReads reports whether the history says what a transaction read.
+func hasKnownReads(t *txn.Txn) bool { return len(t.Steps) > 0 && t.Steps[0].Kind == txn.Read }

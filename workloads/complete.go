@@ -44,3 +44,9 @@ func Complete(op history.Op, readOnly bool, answer any, err error) history.Op {
 	op.Type = history.Ok
 	return op
 }
+
+// unknownFunction returns the error for an operation that a workload does not have. It indicates a
+// bug in the generator.
+func unknownFunction(op history.Op) error {
+	return sut.Failed(fmt.Errorf("unknown function %q", op.F))
+}

@@ -130,8 +130,8 @@ type onceAnswer struct {
 	Request string `json:"request,omitempty"`
 }
 
-// lasting is the argument of an increment that will be sent again later.
-const lasting = `"lasting"`
+// lastingArg is the argument of an increment that will be sent again later.
+const lastingArg = `"lasting"`
 
 // attemptTimeout is the time limit of one attempt of a request that is sent again.
 const attemptTimeout = 500 * time.Millisecond
@@ -142,7 +142,7 @@ func addOnce(ctx context.Context, conn sut.Conn, op history.Op) (any, error) {
 	var view sut.Conn
 	var request string
 	var err error
-	if r, ok := conn.(sut.Repeater); ok && string(op.Value) == lasting {
+	if r, ok := conn.(sut.Repeater); ok && string(op.Value) == lastingArg {
 		view, request, err = r.Lasting(ctx)
 	} else {
 		view, err = conn.(sut.Retrier).Once(ctx)
@@ -244,8 +244,8 @@ const (
 	lastingEvery = 4
 	// The delay is one of delaySteps values that start at minDelay and double with each step.
 	minDelay, delaySteps = 250 * time.Millisecond, 6
-	// A node that is not the leader refuses the repeated request. All but one in giveUpEvery of the
-	// refused requests are sent again.
+	// A node that is not the leader refuses the repeated request. One refused request in giveUpEvery
+	// is given up; the others are sent again.
 	giveUpEvery = 4
 	// otherNodeLimit is how much longer a repeat waits for another node to take over the increments.
 	otherNodeLimit = 10 * time.Second
@@ -256,7 +256,7 @@ func (g *counterOps) Update(done history.Op) {
 	var answer onceAnswer
 	switch {
 	case done.F == "add-again" && done.Type == history.Fail && g.delays.IntN(giveUpEvery) > 0:
-		done.Node = "" // it has waited for another node before
+		done.Node = "" // this repeat need not wait for another node again
 		g.repeats = append(g.repeats, pendingRepeat{done, done.Time + minDelay})
 	case done.F == "add-once" && done.Type == history.Ok && json.Unmarshal(done.Value, &answer) == nil:
 		g.node = done.Node
@@ -291,7 +291,7 @@ func (g *counterOps) Next(now time.Duration, _ int) (history.Op, generator.State
 	case g.rng.Float64() < g.reads:
 		op.F = "read"
 	case g.delays != nil && g.rng.IntN(lastingEvery) == 0:
-		op.Value = json.RawMessage(lasting)
+		op.Value = json.RawMessage(lastingArg)
 	}
 	return op, generator.Ready
 }

@@ -24,8 +24,8 @@ import (
 //  2. no operation that returned a smaller value (or a read of the value that an increment
 //     returned) begins after an operation that returned the larger one has ended; and
 //  3. each value between 1 and the largest one seen that no answered increment returned can be
-//     assigned to an increment without an answer, a different one for each value, that had begun
-//     before that value or a larger one was seen.
+//     assigned to an increment without an answer, a different increment for each value, that had
+//     begun before that value or a larger one was seen.
 //
 // An increment without an answer may take effect at any later moment, so there is no other
 // constraint on it. The check is exact; the tests compare it with trying every order.
@@ -145,11 +145,11 @@ func checkAgain(j *judge.Judgement, c *judge.Operation) error {
 func (k *counter) judge(j *judge.Judgement, f *counterStats) {
 	// This is the only possible order; at equal values the increment comes first.
 	slices.SortStableFunc(k.observed, func(a, b observation) int {
-		return cmp.Or(cmp.Compare(a.value, b.value), cmp.Compare(order(a), order(b)),
+		return cmp.Or(cmp.Compare(a.value, b.value), cmp.Compare(incrementsFirst(a), incrementsFirst(b)),
 			cmp.Compare(a.To, b.To))
 	})
 	made := map[int64]bool{}
-	var latest *observation // the last to begin among the previous ones
+	var latest *observation // of the previous observations, the last to begin
 	for i := range k.observed {
 		s := &k.observed[i]
 		if s.value < 0 || s.isIncrement && s.value < 1 {
@@ -170,11 +170,11 @@ func (k *counter) judge(j *judge.Judgement, f *counterStats) {
 			latest = s
 		}
 	}
-	k.gaps(made, j, f)
+	k.assignGaps(made, j, f)
 }
 
-// order sorts increments before reads.
-func order(s observation) int {
+// incrementsFirst sorts increments before reads.
+func incrementsFirst(s observation) int {
 	if s.isIncrement {
 		return 0
 	}
@@ -190,13 +190,13 @@ func describe(s *observation) string {
 	return fmt.Sprintf("process %v on %s %s %d", s.Begin.Process, s.Begin.Node, did, s.value)
 }
 
-// gaps assigns the values that no answered increment returned to increments without an answer: the
-// smallest value, which must come first, to the increment that began first.
-func (k *counter) gaps(made map[int64]bool, j *judge.Judgement, f *counterStats) {
+// assignGaps assigns the values that no answered increment returned to increments without an
+// answer: the smallest value, which must come first, to the increment that began first.
+func (k *counter) assignGaps(made map[int64]bool, j *judge.Judgement, f *counterStats) {
 	slices.SortFunc(k.open, func(a, b *judge.Operation) int { return cmp.Compare(a.From, b.From) })
 	used := 0
-	// A sighting is the first moment at which a value or a larger one was seen, and the operation that
-	// saw it.
+	// A sighting is the first moment at which a value or a larger value was seen, and the operation
+	// that saw it.
 	type sighting struct {
 		at time.Duration
 		by *observation

@@ -9,7 +9,8 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
-// These functions return effects for [Workload.Deeds].
+// The functions in this file return effects for [Workload.Deeds], and convert between the values of
+// operations and the texts in the store.
 
 // readEffect returns the effect of reading text from a key.
 func readEffect(key, text string) []check.Effect {
@@ -22,8 +23,8 @@ func writeEffect(key, text string, how check.How, outcome history.Type) []check.
 	return []check.Effect{{Made: []check.Change{made}, Outcome: outcome}}
 }
 
-// txnEffect returns the effect of a transaction. What it read of its own writes says nothing about
-// the store, and is left out.
+// txnEffect returns the effect of a transaction. Reads of the transaction's own writes say nothing
+// about the store, and are left out.
 func txnEffect(steps []payload.Step, outcome history.Type) []check.Effect {
 	if payload.MustFail(steps) {
 		outcome = history.Fail
@@ -52,7 +53,7 @@ func txnEffect(steps []payload.Step, outcome history.Type) []check.Effect {
 	return []check.Effect{d}
 }
 
-// storedAs returns the text in the store for a key: the inverse of [stored].
+// storedAs returns the text in the store for a key: the inverse of [storedJSON].
 func storedAs(key string, raw json.RawMessage) string {
 	if isList(key) {
 		return storedList(raw)
@@ -73,7 +74,7 @@ func storedText(raw json.RawMessage) string {
 	return padded(string(raw))
 }
 
-// storedList returns the text that the store holds for a list: the inverse of [stored].
+// storedList returns the text that the store holds for a list: the inverse of [storedJSON].
 func storedList(raw json.RawMessage) string {
 	var elements []json.RawMessage
 	if json.Unmarshal(raw, &elements) != nil {
@@ -84,4 +85,13 @@ func storedList(raw json.RawMessage) string {
 		b.WriteString(storedText(e) + " ")
 	}
 	return b.String()
+}
+
+// jsonText returns text as a JSON string.
+func jsonText(text string) string {
+	raw, err := json.Marshal(text)
+	if err != nil {
+		panic("workloads: a text that cannot be encoded as JSON: " + err.Error())
+	}
+	return string(raw)
 }

@@ -21,8 +21,8 @@ const (
 	longestTTL = 2
 	// leaseLives is the average time for which a lease is renewed, in multiples of its time to live.
 	leaseLives = 4
-	// grantPause is the shortest time between two grants, so that few are sent before one is
-	// answered.
+	// grantPause is the shortest time between two grants, so that few grants are sent before the first
+	// is answered.
 	grantPause = 50 * time.Millisecond
 )
 
@@ -31,8 +31,8 @@ const (
 // expiry.
 //
 // Each key is used for one lease. A grant takes {"ttl_ms":n} and returns the time to live that the
-// store granted and a string "id". "renew" and "revoke" take the ID. They and "read" return whether
-// the lease, or its key, existed.
+// store granted and a string "id". "renew" and "revoke" take the ID. These two functions and "read"
+// return whether the lease, or its key, existed.
 type Lease struct{}
 
 // Name implements [Workload].
@@ -106,7 +106,8 @@ func (g *leaseOps) Next(now time.Duration, _ int) (history.Op, generator.State) 
 			return op, generator.Ready
 		}
 	}
-	// Read one of the newest keys: those of the held leases, and as many whose leases have ended.
+	// Read one of the newest keys: the keys of the held leases, and as many keys whose leases have
+	// ended.
 	back := g.rng.IntN(min(2*g.n, int(g.last)))
 	return history.Op{F: "read", Key: g.key(int(g.last) - 1 - back)}, generator.Ready
 }
@@ -150,7 +151,7 @@ func (g *leaseOps) Update(done history.Op) {
 }
 
 // Final implements [Operations].
-func (g *leaseOps) Final() []history.Op { return each(int(g.last), "read", g.key) }
+func (g *leaseOps) Final() []history.Op { return opsOnEach(int(g.last), "read", g.key) }
 
 // Do implements [Workload].
 func (Lease) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {

@@ -19,24 +19,25 @@ import (
 //   - at least its time to live after the start of each grant or renewal that succeeded, unless a
 //     client had begun to revoke it by then, or a node's clock was wrong.
 //
-// The check is sound. A store may let a lease last longer, and many do after an election, so one
-// that does not expire makes the result Unknown.
+// The check is sound. A store may let a lease last longer, and many do after an election, so a
+// lease that does not expire makes the result Unknown.
 var leaseChecker = judge.Checker{ID: "lease",
 	Property: "a lease lasts as long as promised, and ends for good",
 	Judge:    judgeLeases}
 
-// leaseLife holds the operations on one lease.
-type leaseLife struct {
+// leaseHistory holds the operations on one lease.
+type leaseHistory struct {
 	grant *judge.Operation
 	ttl   time.Duration // 0 if the grant got no answer
-	// found are the operations that found it or its key, and missed those that did not, or ended it.
+	// found are the operations that found the lease or its key. missed are the operations that did not
+	// find it, or that revoked it.
 	found, missed []*judge.Operation
-	// renewals and revokes are those that may have happened.
+	// renewals and revokes are the operations of these kinds that may have happened.
 	renewals, revokes []*judge.Operation
 }
 
 func judgeLeases(_ context.Context, j *judge.Judgement) (untested string, err error) {
-	var leases judge.ByKey[leaseLife]
+	var leases judge.ByKey[leaseHistory]
 	for c := range j.All() {
 		if c.Outcome == history.Fail {
 			continue
@@ -72,7 +73,7 @@ func judgeLeases(_ context.Context, j *judge.Judgement) (untested string, err er
 }
 
 // add adds an operation that may have happened.
-func (l *leaseLife) add(c *judge.Operation) error {
+func (l *leaseHistory) add(c *judge.Operation) error {
 	switch c.Begin.F {
 	case "grant":
 		if l.grant != nil {
@@ -112,7 +113,7 @@ func (l *leaseLife) add(c *judge.Operation) error {
 }
 
 // end returns the first operation to complete that proves that the lease had ended, or nil.
-func (l *leaseLife) end() (first *judge.Operation) {
+func (l *leaseHistory) end() (first *judge.Operation) {
 	exists := history.Never
 	for _, c := range l.found {
 		exists = min(exists, c.To)
@@ -125,8 +126,8 @@ func (l *leaseLife) end() (first *judge.Operation) {
 	return first
 }
 
-// judge reports the violation of a lease, if there is one. end is the result of [leaseLife.end].
-func (l *leaseLife) judge(j *judge.Judgement, end *judge.Operation) {
+// judge reports the violation of a lease, if there is one. end is the result of [leaseHistory.end].
+func (l *leaseHistory) judge(j *judge.Judgement, end *judge.Operation) {
 	for _, c := range l.found {
 		switch {
 		case l.grant == nil || c.To < l.grant.From:
@@ -142,7 +143,7 @@ func (l *leaseLife) judge(j *judge.Judgement, end *judge.Operation) {
 		j.HadWrongClock(l.grant.From, end.To) {
 		return
 	}
-	last := l.grant // of the operations that started the time to live
+	last := l.grant // the last operation that restarted the time to live
 	for _, c := range l.found {
 		if c.Begin.F == "renew" {
 			last = c
@@ -159,7 +160,7 @@ func (l *leaseLife) judge(j *judge.Judgement, end *judge.Operation) {
 
 // overdue says how long the lease outlasted its last renewal and all faults, if that is more than
 // twice its time to live and the time that a recovery may take. Otherwise it returns "".
-func (l *leaseLife) overdue(faults []history.Fault, recovery time.Duration) string {
+func (l *leaseHistory) overdue(faults []history.Fault, recovery time.Duration) string {
 	if l.ttl == 0 || recovery == 0 {
 		return ""
 	}

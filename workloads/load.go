@@ -20,7 +20,8 @@ type Load struct {
 	// Reads is the share of operations that read, above 0 and below 1.
 	Reads float64
 	// ValueBytes is the size of the largest value, for workloads whose values can be padded. Half of
-	// the values have this size; each smaller size is half as large and half as frequent.
+	// the values have this size; the next smaller size is half as large and half as frequent, and so
+	// on.
 	ValueBytes int
 }
 
@@ -37,10 +38,10 @@ func (l Load) picker(rng *rand.Rand, n int) func() int {
 type workingSet struct {
 	rng   *rand.Rand
 	n     int        // how many objects are in use at once
-	pick  func() int // draws one of them
+	pick  func() int // draws the index of an object
 	reads float64    // the share of operations that read
 
-	prefix string // of their keys
+	prefix string // begins the key of each object
 	last   int64  // the last number that was drawn
 }
 
@@ -58,7 +59,7 @@ func (l Load) workingSet(rng *rand.Rand, prefix string, n int, reads float64) wo
 
 func (w *workingSet) key(i int) string { return w.prefix + strconv.Itoa(i) }
 
-// number returns the next number. Each operation gets a unique one.
+// number returns the next number. Each operation gets a unique number.
 func (w *workingSet) number() int64 {
 	w.last++
 	return w.last
@@ -71,24 +72,26 @@ func (w *workingSet) next() json.RawMessage { return strconv.AppendInt(nil, w.nu
 func (workingSet) Update(history.Op) {}
 
 // Final implements [Operations] for workloads whose objects are all read with "read".
-func (w *workingSet) Final() []history.Op { return each(w.n, "read", w.key) }
+func (w *workingSet) Final() []history.Op { return opsOnEach(w.n, "read", w.key) }
 
-// each returns an operation with function f on each of n objects; key returns the key of an object.
-func each(n int, f string, key func(i int) string) (ops []history.Op) {
+// opsOnEach returns an operation with function f on each of n objects; key returns the key of an
+// object.
+func opsOnEach(n int, f string, key func(i int) string) (ops []history.Op) {
 	for i := range n {
 		ops = append(ops, history.Op{F: f, Key: key(i)})
 	}
 	return ops
 }
 
-// growing numbers the objects that grow at the same time. A new one replaces each that is full.
-type growing struct {
+// growingObjects numbers the lists or sets that grow at the same time. A new object replaces each
+// object that is full.
+type growingObjects struct {
 	now, size  []int // the numbers of the objects, and how many elements each has
 	used, full int   // how many objects there are, and how many elements each gets
 }
 
-func newGrowing(n, full int) growing {
-	g := growing{now: make([]int, n), size: make([]int, n), used: n, full: full}
+func newGrowingObjects(n, full int) growingObjects {
+	g := growingObjects{now: make([]int, n), size: make([]int, n), used: n, full: full}
 	for i := range n {
 		g.now[i] = i
 	}
@@ -96,7 +99,7 @@ func newGrowing(n, full int) growing {
 }
 
 // grow adds an element to the i-th growing object and returns the object's number.
-func (g *growing) grow(i int) (number int) {
+func (g *growingObjects) grow(i int) (number int) {
 	number = g.now[i]
 	if g.size[i]++; g.size[i] == g.full {
 		g.now[i], g.size[i] = g.used, 0
@@ -125,7 +128,8 @@ func (l Load) sizes(rng *rand.Rand) func() int {
 }
 
 // The size of a padded value is part of the value itself, so the stored text follows from the value
-// alone. Such values start above all other values, and increase like them.
+// alone. Padded values are larger than all other values, and also increase from one operation to
+// the next.
 const (
 	sizedFrom  = 1 << 50
 	sizedSpan  = 32
@@ -150,9 +154,9 @@ func padded(text string) string {
 	return text + strings.Repeat(" ", max(0, size-len(text)))
 }
 
-// altered describes a stored text that no client wrote. If only its trailing spaces are wrong,
-// altered says so, since they are not visible.
-func altered(data string) string {
+// describeAltered describes a stored text that no client wrote. If only its trailing spaces are
+// wrong, altered says so, since they are not visible.
+func describeAltered(data string) string {
 	text := strings.TrimRight(data, " ")
 	if want := len(padded(text)) - len(text); want > 0 {
 		return fmt.Sprintf("%s with %d blanks at its end instead of %d", text, len(data)-len(text), want)

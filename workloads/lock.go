@@ -21,22 +21,22 @@ import (
 const (
 	// locks is the number of locks.
 	locks = 3
-	// lease is the longest time for which a client may hold a lock, by the client's clock.
-	lease = 300 * time.Millisecond
+	// lockLease is the longest time for which a client may hold a lock, by the client's clock.
+	lockLease = 300 * time.Millisecond
 	// holderPause is how long a client pauses while it holds a lock.
-	holderPause = lease + lease/2
+	holderPause = lockLease + lockLease/2
 )
 
 // Lock tests locks with a lease. Each time a lock is taken, its token increases. The holder writes
-// to two keys that the lock guards: one rejects a token older than the newest one it has seen, the
-// other does not check tokens. One client in ten pauses while it holds the lock, for longer than
-// the lease, and does not notice. Two clients can then believe that they hold the lock. The report
-// counts such cases, but they are not a fault of the store. The token must still protect the first
-// key.
+// to two keys that the lock guards: the first key rejects a token older than the newest token that
+// it has seen, the second key does not check tokens. One client in ten pauses while it holds the
+// lock, for longer than the lease, and does not notice. Two clients can then believe that they hold
+// the lock. The report counts such cases, but they are not a fault of the store. The token must
+// still protect the first key.
 //
 // "hold" takes an integer, unique in the run. A lock holds "token:holder:end", where end is the end
 // of the lease in ns, or 0 after a release; a guarded key holds "token:holder". The answer is a
-// [holding].
+// [holdResult].
 type Lock struct{}
 
 // Name implements [Workload].
@@ -75,7 +75,7 @@ func (Lock) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, boo
 	if begin.F != "hold" {
 		return nil, false
 	}
-	var h holding
+	var h holdResult
 	if end == nil || how == history.Fail || json.Unmarshal(end.Value, &h) != nil || h.Token == 0 {
 		return nil, how != history.Ok // its writes are unknown
 	}
@@ -92,7 +92,7 @@ func (Lock) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, boo
 
 // effects returns the effects of a change. An unguarded change is written whatever the key holds by
 // then.
-func (c *change) effects(key string, guarded bool) []check.Effect {
+func (c *keyChange) effects(key string, guarded bool) []check.Effect {
 	if c == nil {
 		return nil
 	}
@@ -115,7 +115,7 @@ func (c *change) effects(key string, guarded bool) []check.Effect {
 
 type lockOps struct{ workingSet }
 
-// lockKeys are the prefixes of a lock and of the two keys that it guards.
+// lockKeys are the key prefixes of a lock and of the two keys that it guards.
 var lockKeys = [...]string{"lock", "fenced", "open"}
 
 // Next implements [generator.Generator].
@@ -138,21 +138,21 @@ func (g *lockOps) Final() (ops []history.Op) {
 	return ops
 }
 
-// change is a write with the value that it replaced.
-type change struct {
+// keyChange is a write with the value that it replaced.
+type keyChange struct {
 	Found *string `json:"found"`
 	Wrote string  `json:"wrote,omitempty"`
 	// Outcome is "written", "refused" or "unknown".
 	Outcome string `json:"outcome"`
 }
 
-// holding is the answer to a hold.
-type holding struct {
-	Token    int     `json:"token"`
-	Lock     change  `json:"lock"`
-	Fenced   *change `json:"fenced,omitempty"`
-	Open     *change `json:"open,omitempty"`
-	Released *change `json:"released,omitempty"`
+// holdResult is the answer to a hold.
+type holdResult struct {
+	Token    int        `json:"token"`
+	Lock     keyChange  `json:"lock"`
+	Fenced   *keyChange `json:"fenced,omitempty"`
+	Open     *keyChange `json:"open,omitempty"`
+	Released *keyChange `json:"released,omitempty"`
 	// Lapsed reports that the lease ended before the writes did.
 	Lapsed bool `json:"lapsed,omitempty"`
 }
@@ -203,8 +203,8 @@ func hold(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	if time.Now().UnixNano() < end {
 		return Complete(op, false, nil, sut.Failed(errors.New("the lock is held")))
 	}
-	until := time.Now().Add(lease)
-	h := holding{Token: token + 1}
+	until := time.Now().Add(lockLease)
+	h := holdResult{Token: token + 1}
 	h.Lock = replace(ctx, conn, lock, v, fmt.Sprintf("%d:%d:%d", h.Token, id, until.UnixNano()))
 	switch h.Lock.Outcome {
 	case "refused":
@@ -224,19 +224,19 @@ func hold(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	return Complete(op, false, h, nil)
 }
 
-// work writes to the two guarded keys: to the first only if its token is not newer, to the second
-// without a check.
-func (h *holding) work(ctx context.Context, conn sut.Conn, key string, id int) {
+// work writes to the two guarded keys: to the first key only if the token there is older, to the
+// second key without a check.
+func (h *holdResult) work(ctx context.Context, conn sut.Conn, key string, id int) {
 	text := fmt.Sprintf("%d:%d", h.Token, id)
 	if v, err := conn.(sut.KV).Get(ctx, lockKeys[1]+key); err == nil {
-		c := change{Found: textOf(v), Outcome: "refused"}
+		c := keyChange{Found: textOf(v), Outcome: "refused"}
 		if token, _ := lockParts(c.Found); token < h.Token {
 			c = replace(ctx, conn, lockKeys[1]+key, v, text)
 		}
 		h.Fenced = &c
 	}
 	if v, err := conn.(sut.KV).Get(ctx, lockKeys[2]+key); err == nil {
-		c := change{Found: textOf(v), Wrote: text, Outcome: "written"}
+		c := keyChange{Found: textOf(v), Wrote: text, Outcome: "written"}
 		if err := conn.(sut.KV).Put(ctx, lockKeys[2]+key, text); err != nil {
 			c.Outcome = "unknown"
 		}
@@ -245,8 +245,10 @@ func (h *holding) work(ctx context.Context, conn sut.Conn, key string, id int) {
 }
 
 // replace writes text if the key still holds what was found.
-func replace(ctx context.Context, conn sut.Conn, key string, found sut.Value, text string) change {
-	c := change{Found: textOf(found), Wrote: text, Outcome: "written"}
+func replace(
+	ctx context.Context, conn sut.Conn, key string, found sut.Value, text string,
+) keyChange {
+	c := keyChange{Found: textOf(found), Wrote: text, Outcome: "written"}
 	err := commit(ctx, conn, sut.Txn{
 		If:   []sut.Condition{unchanged(key, found)},
 		Then: []sut.Step{{Do: sut.StepPut, Key: key, Value: text}},
@@ -260,7 +262,7 @@ func replace(ctx context.Context, conn sut.Conn, key string, found sut.Value, te
 	return c
 }
 
-// decodeHeld reads the answer to a hold.
-func decodeHeld(raw json.RawMessage) (h holding, ok bool) {
+// decodeHoldResult reads the answer to a hold.
+func decodeHoldResult(raw json.RawMessage) (h holdResult, ok bool) {
 	return h, json.Unmarshal(raw, &h) == nil && h.Token > 0
 }

@@ -16,7 +16,7 @@ import (
 // the key that checks tokens are each a transaction that replaces what was read. So the order of
 // versions is known, and the check is exact except for times: each step of a hold gets the time
 // interval of the whole hold. In addition, no token may be given to two holders, and no write with
-// an older token may replace one with a newer token.
+// an older token may replace a write with a newer token.
 //
 // The store promises nothing about the guarded key that does not check tokens. The result only
 // counts how often a holder whose lease had ended replaced a newer write there.
@@ -26,10 +26,10 @@ var lockChecker = judge.Checker{ID: "lock", Property: "a token protects what a l
 // lockJudge collects the transactions and the violations.
 type lockJudge struct {
 	*judge.Judgement
-	of     []history.Call // the call of the transaction at the same index
-	txns   []txn.Txn
-	byID   map[string]int         // holds without an answer, by holder
-	tokens map[[2]string]struct{} // the tokens given, by lock
+	txnCalls []history.Call // the call of the transaction at the same index
+	txns     []txn.Txn
+	byID     map[string]int         // holds without an answer, by holder
+	tokens   map[[2]string]struct{} // the tokens given, by lock
 
 	holds, lapsed, refused, unprotected int
 }
@@ -43,7 +43,7 @@ func judgeLocks(_ context.Context, all *judge.Judgement) (untested string, err e
 	}
 	inferWrites(j.txns, j.byID)
 	broken := len(j.Result.Findings) > 0
-	untested = models.CheckDependencies(j.Judgement, txn.StrictSerializable, j.of, j.txns)
+	untested = models.CheckDependencies(j.Judgement, txn.StrictSerializable, j.txnCalls, j.txns)
 	if broken {
 		j.Result.Reason = strings.TrimPrefix(j.Result.Findings[0].Class+"; "+j.Result.Reason, "; ")
 	}
@@ -73,7 +73,7 @@ func (j *lockJudge) decode(c *judge.Operation) error {
 		j.add(c, history.Ok, txn.Step{Kind: txn.Read, Key: c.Begin.Key, Values: values})
 		return err
 	}
-	answer, known := decodeHeld(c.Answer)
+	answer, known := decodeHoldResult(c.Answer)
 	if !known {
 		if c.Outcome == history.Ok {
 			return fmt.Errorf("%.60s is not an answer to a hold", c.Answer)
@@ -93,11 +93,11 @@ func (j *lockJudge) decode(c *judge.Operation) error {
 func (j *lockJudge) add(c *judge.Operation, how history.Type, steps ...txn.Step) {
 	part := c.Call
 	part.Outcome = how
-	j.of, j.txns = append(j.of, c.Call), append(j.txns, models.TxnDuring(&part, steps...))
+	j.txnCalls, j.txns = append(j.txnCalls, c.Call), append(j.txns, models.TxnDuring(&part, steps...))
 }
 
 // change adds a read of the old value and a write of the new one. Refused changes are ignored.
-func (j *lockJudge) change(c *judge.Operation, key string, ch *change) {
+func (j *lockJudge) change(c *judge.Operation, key string, ch *keyChange) {
 	if ch == nil || ch.Outcome == "refused" {
 		return
 	}
@@ -113,7 +113,7 @@ func (j *lockJudge) change(c *judge.Operation, key string, ch *change) {
 }
 
 // hold checks a lock that was taken.
-func (j *lockJudge) hold(c *judge.Operation, a *holding) {
+func (j *lockJudge) hold(c *judge.Operation, a *holdResult) {
 	j.holds++
 	j.change(c, lockKeys[1]+strings.TrimPrefix(c.Begin.Key, lockKeys[0]), a.Fenced)
 	j.change(c, c.Begin.Key, a.Released)

@@ -76,11 +76,11 @@ func TestExpiredHolderIsFenced(t *testing.T) {
 		if op := (Lock{}).Do(t.Context(), store, now); op.Type != history.Fail {
 			t.Errorf("a lock that is held was taken: %+v", op)
 		}
-		<-time.After(lease + 1)
+		<-time.After(lockLease + 1)
 		if op := (Lock{}).Do(t.Context(), store, now); op.Type != history.Ok {
 			t.Errorf("a lock that has lapsed was not taken: %+v", op)
 		}
-		h, ok := decodeHeld((<-late).Value)
+		h, ok := decodeHoldResult((<-late).Value)
 		if !ok || !h.Lapsed || h.Fenced.Outcome != "refused" || h.Open.Outcome != "written" {
 			t.Errorf("the late holder: %+v", h)
 		}

@@ -39,18 +39,18 @@ func (m Membership) Traits() Traits {
 
 // Checkers implements [Workload].
 func (m Membership) Checkers() []check.Checker {
-	return append(m.Register.Checkers(), rotation)
+	return append(m.Register.Checkers(), changeCostChecker)
 }
 
-// rotation reports what changes of the membership cost. It is Unknown if there was no change, or if
-// no operation succeeded around one, and never Invalid: the availability checker decides how much
-// is too much.
-var rotation = judge.Checker{ID: "rotation", Property: "work goes on while members change",
+// changeCostChecker reports what changes of the membership cost. It is Unknown if there was no
+// change, or if no operation succeeded around a change. It is never Invalid: the availability
+// checker decides which outage is too long.
+var changeCostChecker = judge.Checker{ID: "rotation", Property: "work goes on while members change",
 	Judge: measureChanges}
 
-// cost is what one kind of change costs. Latencies are those of operations that began within a
-// second after the start of a change, or before its end if it took longer.
-type cost struct {
+// changeCost is what one kind of change costs. Latencies are those of operations that began within
+// a second after the start of a change, or before its end if it took longer.
+type changeCost struct {
 	Change string `json:"change"`
 	Times  int    `json:"times"`
 	Ok     int    `json:"ok"`
@@ -72,7 +72,7 @@ func measureChanges(_ context.Context, j *judge.Judgement) (untested string, err
 	if len(windows) == 0 {
 		untested = "no member was changed: it takes --faults membership"
 	}
-	var all []cost
+	var all []changeCost
 	var words []string
 	for _, name := range slices.Sorted(maps.Keys(windows)) {
 		c := costOf(name, windows[name], j.Calls)
@@ -83,7 +83,7 @@ func measureChanges(_ context.Context, j *judge.Judgement) (untested string, err
 			untested = fmt.Sprintf("no operation succeeded around a %s", name)
 		}
 	}
-	if rest := costOf("at other times", others(windows, j.Calls), j.Calls); rest.Ok > 0 {
+	if rest := costOf("at other times", windowsWithoutChange(windows, j.Calls), j.Calls); rest.Ok > 0 {
 		all = append(all, rest)
 		words = append(words, fmt.Sprintf("at other times: p99 %.1f ms", float64(rest.P99)/1e6))
 	}
@@ -96,8 +96,8 @@ func measureChanges(_ context.Context, j *judge.Judgement) (untested string, err
 type window struct{ from, to time.Duration }
 
 // costOf measures the operations in some windows.
-func costOf(name string, in []window, calls []history.Call) cost {
-	c := cost{Change: name, Times: len(in)}
+func costOf(name string, in []window, calls []history.Call) changeCost {
+	c := changeCost{Change: name, Times: len(in)}
 	inside := func(at time.Duration) bool {
 		return slices.ContainsFunc(in, func(w window) bool { return w.from <= at && at <= w.to })
 	}
@@ -127,8 +127,8 @@ func costOf(name string, in []window, calls []history.Call) cost {
 	return c
 }
 
-// others returns the times in which no member was changed.
-func others(windows map[string][]window, calls []history.Call) (free []window) {
+// windowsWithoutChange returns the intervals in which no member was changed.
+func windowsWithoutChange(windows map[string][]window, calls []history.Call) (free []window) {
 	var all []window
 	for _, w := range windows {
 		all = append(all, w...)

@@ -40,11 +40,11 @@ func TestMembershipChangeCost(t *testing.T) {
 	h := historyOf(all...)
 	changeMembers(h, "membership-add", 3000, 3200)
 	changeMembers(h, "membership-replace", 5000, 5300)
-	res := rotation.Check(t.Context(), &check.Input{History: h})
+	res := changeCostChecker.Check(t.Context(), &check.Input{History: h})
 	if res.Validity != check.Valid {
 		t.Fatalf("got %v: %s", res.Validity, res.Reason)
 	}
-	var got struct{ Changes []cost }
+	var got struct{ Changes []changeCost }
 	if err := json.Unmarshal(res.Details, &got); err != nil || len(got.Changes) != 3 {
 		t.Fatalf("%v: %s", err, res.Details)
 	}
@@ -62,7 +62,7 @@ func TestMembershipChangeCost(t *testing.T) {
 
 func TestNoMembershipChangeIsUnknown(t *testing.T) {
 	h := historyOf(testOp{f: "read", key: "k", from: 1, to: 2})
-	res := rotation.Check(t.Context(), &check.Input{History: h})
+	res := changeCostChecker.Check(t.Context(), &check.Input{History: h})
 	if res.Validity != check.Unknown || !strings.Contains(res.Reason, "--faults membership") {
 		t.Errorf("got %v: %s", res.Validity, res.Reason)
 	}

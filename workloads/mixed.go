@@ -37,8 +37,8 @@ type part struct {
 	share   int    // its weight among all operations
 }
 
-// parts returns the workloads that the system supports. The last one has the operations without a
-// key.
+// parts returns the workloads that the system supports. The operations without a key belong to the
+// last part.
 func (m Mixed) parts() (all []part) {
 	add := func(letters string, share int, first Workload, others ...Workload) {
 		for _, w := range append([]Workload{first}, others...) {
@@ -49,12 +49,12 @@ func (m Mixed) parts() (all []part) {
 		}
 	}
 	add("k", 6, largeRegister{}, Register{})
-	add("d", 2, deletes{})
-	add("e", 2, retried{})
-	add("w", 1, rewritten{})
+	add("d", 2, deletedRegister{})
+	add("e", 2, retriedRegister{})
+	add("w", 1, rewrittenRegister{})
 	add("c", 3, Retry{}, Counter{})
 	add("s", 2, Set{})
-	add("p", 1, paged{})
+	add("p", 1, pagedSet{})
 	add("ar", 4, failingTxns{}, Append{})
 	return all
 }
@@ -169,7 +169,8 @@ func (g *mixedOps) Final() (ops []history.Op) {
 	return ops
 }
 
-// minAttempts is how many operations a part needs before at least one must have succeeded.
+// minAttempts is the number of operations from which a part must have at least one success. A part
+// with fewer operations and no success is not observable.
 const minAttempts = 50
 
 // partChecker checks only the operations on keys that begin with one of its letters. Operations

@@ -20,7 +20,7 @@ const queues = 4
 
 // Queue tests first-in-first-out queues of unique elements. A queue is a text under one key: an
 // enqueue appends to it; a dequeue reads it and removes the first element if nothing has changed.
-// Clients with native queues use those instead; see [sut.Doer].
+// Clients of a store with native queues use these queues instead; see [sut.Doer].
 //
 // An enqueue takes an integer. A dequeue returns an integer, or null if the queue was empty; a
 // dequeue that ends in info says which element it may have removed, if that is known. At the end
@@ -107,7 +107,7 @@ func (g *queueOps) Next(time.Duration, int) (history.Op, generator.State) {
 }
 
 // Final implements [Operations].
-func (g *queueOps) Final() []history.Op { return each(g.n, g.final, g.key) }
+func (g *queueOps) Final() []history.Op { return opsOnEach(g.n, g.final, g.key) }
 
 // Do implements [Workload].
 func (Queue) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
@@ -125,7 +125,7 @@ func (Queue) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		return dequeue(ctx, conn.(sut.KV), op)
 	case "list":
 		v, err := conn.(sut.KV).Get(ctx, op.Key)
-		return Complete(op, true, stored("a", v), err)
+		return Complete(op, true, storedJSON("a", v), err)
 	}
 	return Complete(op, false, nil, unknownFunction(op))
 }

@@ -23,8 +23,8 @@ import (
 //
 // An enqueue without an answer counts if its element was seen; otherwise it is taken as never
 // applied. A dequeue without an answer may name the element that it would have removed. Assuming
-// that it removed the element, at some time, never adds a contradiction. One that names none may
-// have removed any element, see [queueJudge.explain].
+// that it removed the element, at some time, never adds a contradiction. A dequeue that names no
+// element may have removed any element, see [queueJudge.assignUnnamedDequeues].
 //
 // A list of the remaining elements is checked for elements that must or must not be in it, and its
 // order is compared with the order of enqueues that did not overlap. This part is sound but not
@@ -32,31 +32,31 @@ import (
 var queueChecker = judge.Checker{ID: "queue",
 	Property: "nothing is lost in a queue, nothing comes twice or out of order", Judge: judgeQueues}
 
-// item is an element with its enqueue and its dequeue.
-type item struct {
-	value string
-	in    *judge.Operation
-	out   *judge.Operation // nil if no operation can have dequeued it
-	sure  bool             // an answered dequeue returned it
+// queueElement is an element with its enqueue and its dequeue.
+type queueElement struct {
+	value        string
+	enqueue      *judge.Operation
+	dequeue      *judge.Operation // nil if no operation can have dequeued it
+	dequeueAcked bool             // an answered dequeue returned it
 }
 
 // stay returns when the element was in the queue. A dequeue without an answer may have taken it.
-func (it *item) stay() unique.Stay {
-	s := unique.Stay{AddCall: int64(it.in.From), AddRet: int64(it.in.To),
+func (it *queueElement) stay() unique.Stay {
+	s := unique.Stay{AddCall: int64(it.enqueue.From), AddRet: int64(it.enqueue.To),
 		TakeCall: int64(history.Never), TakeRet: int64(history.Never)}
-	if it.out != nil {
-		s.TakeCall = int64(it.out.From)
+	if it.dequeue != nil {
+		s.TakeCall = int64(it.dequeue.From)
 	}
-	if it.sure {
-		s.TakeRet = int64(it.out.To)
+	if it.dequeueAcked {
+		s.TakeRet = int64(it.dequeue.To)
 	}
 	return s
 }
 
 // queueHistory holds the operations on one queue.
 type queueHistory struct {
-	items   []*item
-	byValue map[string]*item
+	items   []*queueElement
+	byValue map[string]*queueElement
 	empties []*judge.Operation
 	lists   []queueList
 	unnamed []*judge.Operation // dequeues that may have removed an element, and do not say which
@@ -93,7 +93,7 @@ func judgeQueues(_ context.Context, all *judge.Judgement) (untested string, err 
 	return untested, nil
 }
 
-// queueJudge judges queues; queueHistory is the current one.
+// queueJudge judges queues; queueHistory is the queue that is being judged.
 type queueJudge struct {
 	*judge.Judgement
 	*queueHistory
@@ -129,9 +129,9 @@ func (j *queueJudge) take(c *judge.Operation) error {
 			return fmt.Errorf("%s is enqueued a second time: elements have to be unique", value)
 		}
 		if j.byValue == nil {
-			j.byValue = map[string]*item{}
+			j.byValue = map[string]*queueElement{}
 		}
-		it := &item{value: value, in: c}
+		it := &queueElement{value: value, enqueue: c}
 		j.items, j.byValue[value] = append(j.items, it), it
 		if c.Outcome == history.Ok {
 			j.in++
@@ -169,22 +169,23 @@ func (j *queueJudge) dequeued(c *judge.Operation, value string) {
 	switch {
 	case it == nil && !sure:
 		return
-	case it == nil, it.in.From > c.To, it.in.Outcome == history.Fail && sure:
+	case it == nil, it.enqueue.From > c.To, it.enqueue.Outcome == history.Fail && sure:
 		j.Found("phantom", c, nil, "Process %v got %s from %s (%s), which nobody had enqueued.",
 			c.Begin.Process, value, c.Begin.Node, judge.Span(c.Call))
 		return
-	case sure && it.sure:
-		j.Found("dequeued twice", c, []*judge.Operation{it.out, c},
+	case sure && it.dequeueAcked:
+		j.Found("dequeued twice", c, []*judge.Operation{it.dequeue, c},
 			"%s was dequeued %s and again, by process %v "+
-				"on %s, %s.", value, judge.Span(it.out.Call), c.Begin.Process, c.Begin.Node, judge.Span(c.Call))
+				"on %s, %s.", value, judge.Span(it.dequeue.Call), c.Begin.Process, c.Begin.Node,
+			judge.Span(c.Call))
 		return
-	case it.sure, it.out != nil && !sure && it.out.From <= c.From:
+	case it.dequeueAcked, it.dequeue != nil && !sure && it.dequeue.From <= c.From:
 		return // an unanswered dequeue did not take it, or not first
 	}
-	it.out, it.sure = c, sure
+	it.dequeue, it.dequeueAcked = c, sure
 }
 
 // wasEnqueued reports whether the element is known to have been enqueued.
-func (it *item) wasEnqueued() bool {
-	return it.in.Outcome == history.Ok || it.in.Outcome == history.Info && it.sure
+func (it *queueElement) wasEnqueued() bool {
+	return it.enqueue.Outcome == history.Ok || it.enqueue.Outcome == history.Info && it.dequeueAcked
 }

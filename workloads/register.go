@@ -104,14 +104,14 @@ func (Register) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect,
 	return nil, false
 }
 
-// registerOps draws operations. By default half of them are reads. The rest are writes and, where a
-// value of the key is known, as many compare-and-sets from the value seen last, most of which then
-// succeed.
+// registerOps draws operations. By default half of them are reads, and the rest are writes. If a
+// value of the key is known, half of these writes become compare-and-sets from the value seen last,
+// so most compare-and-sets succeed.
 type registerOps struct {
 	workingSet
 	sizes   func() int       // returns the size of the next value
 	found   map[string]int64 // by key, the value seen last
-	deletes bool             // makes a third of the writes deletes
+	deletes bool             // turns a third of the writes into deletes
 	// rewrites makes half of the writes repeat the value that was seen last.
 	rewrites bool
 	// eager uses a value for a cas as soon as a write of it is generated. So the cas may come too
@@ -216,7 +216,7 @@ func swapVersioned(
 	return res, 0, err
 }
 
-// registerValue returns what the store holds, as JSON. If that is not JSON, it becomes a JSON
+// registerValue returns what the store holds, as JSON. A text that is not JSON becomes a JSON
 // string, which no client wrote, so that the checker reports it.
 func registerValue(v sut.Value) json.RawMessage {
 	switch {
@@ -227,5 +227,5 @@ func registerValue(v sut.Value) json.RawMessage {
 			return json.RawMessage(text)
 		}
 	}
-	return payload.JSON(altered(v.Data))
+	return payload.JSON(describeAltered(v.Data))
 }

@@ -61,14 +61,15 @@ func (Set) Operations(rng *rand.Rand, load Load) Operations {
 
 func newSetOps(rng *rand.Rand, load Load) *setOps {
 	w := load.workingSet(rng, "s", setsAtOnce, 0.25)
-	return &setOps{workingSet: w, growing: newGrowing(w.n, setSize), sizes: load.sizes(rng)}
+	return &setOps{workingSet: w, growingObjects: newGrowingObjects(w.n, setSize),
+		sizes: load.sizes(rng)}
 }
 
 // setOps draws operations on the sets that are growing.
 type setOps struct {
 	workingSet
-	growing // the sets
-	sizes   func() int
+	growingObjects // the sets
+	sizes          func() int
 }
 
 // Deeds implements [Workload].
@@ -100,14 +101,14 @@ func (g *setOps) Next(time.Duration, int) (history.Op, generator.State) {
 	if g.rng.Float64() < g.reads {
 		return op, generator.Ready
 	}
-	op.F, op.Value = "add", strconv.AppendInt(nil, sized(spread(g.number()), g.sizes()), 10)
+	op.F, op.Value = "add", strconv.AppendInt(nil, sized(scatter(g.number()), g.sizes()), 10)
 	g.grow(i)
 	return op, generator.Ready
 }
 
-// spread returns n with a digit in front. Stores list keys in text order, so consecutive elements
+// scatter returns n with a digit in front. Stores list keys in text order, so consecutive elements
 // end up in different places of a list.
-func spread(n int64) int64 {
+func scatter(n int64) int64 {
 	front := int64(10)
 	for front <= n {
 		front *= 10
@@ -116,7 +117,7 @@ func spread(n int64) int64 {
 }
 
 // Final implements [Operations].
-func (g *setOps) Final() []history.Op { return each(g.used, "read", g.key) }
+func (g *setOps) Final() []history.Op { return opsOnEach(g.used, "read", g.key) }
 
 // Do implements [Workload].
 func (Set) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
@@ -153,24 +154,9 @@ func setElements(prefix string, items []sut.Item) []json.RawMessage {
 	for _, it := range items {
 		name := strings.TrimPrefix(it.Key, prefix)
 		if _, err := strconv.ParseInt(name, 10, 64); err != nil || it.Data != padded(name) {
-			name = jsonText(fmt.Sprintf("%.40s=%.60s", name, altered(it.Data)))
+			name = jsonText(fmt.Sprintf("%.40s=%.60s", name, describeAltered(it.Data)))
 		}
 		all = append(all, json.RawMessage(name))
 	}
 	return all
-}
-
-// unknownFunction returns the error for an operation that a workload does not have. It indicates a
-// bug in the generator.
-func unknownFunction(op history.Op) error {
-	return sut.Failed(fmt.Errorf("unknown function %q", op.F))
-}
-
-// jsonText returns text as a JSON string.
-func jsonText(text string) string {
-	raw, err := json.Marshal(text)
-	if err != nil {
-		panic("workloads: a text that cannot be encoded as JSON: " + err.Error())
-	}
-	return string(raw)
 }

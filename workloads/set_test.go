@@ -106,7 +106,7 @@ func TestSetElementsAreUniqueAndSpread(t *testing.T) {
 	seen := map[int64]bool{}
 	fronts := map[byte]int{}
 	for n := int64(1); n <= 20_000; n++ {
-		value := spread(n)
+		value := scatter(n)
 		if seen[value] {
 			t.Fatalf("%d is given twice, to element %d as well", value, n)
 		}

@@ -20,15 +20,15 @@ import (
 const (
 	// watchedKeys is how many keys are written and watched.
 	watchedKeys = 10
-	// watchPrefix starts the name of each of them.
+	// watchPrefix begins the name of each watched key.
 	watchPrefix = "w"
 	// watchTime is how long most watchers listen.
 	watchTime = time.Second
 )
 
-// impossible is a version that no other version follows. A buggy client may watch from it. The
-// events that it receives are not checked, but other clients must not be affected.
-const impossible = math.MaxUint64 - 1
+// impossibleVersion is a version that no other version follows. A buggy client may watch from it.
+// The events that such a client receives are not checked, but other clients must not be affected.
+const impossibleVersion = math.MaxUint64 - 1
 
 // Watch writes and deletes keys and watches all of them. Every watcher must receive every change
 // after the version it asked for, exactly once and in version order.
@@ -104,8 +104,8 @@ type watchOps struct {
 	version uint64 // the newest version that a write returned
 }
 
-// watching is the argument and the answer of a watch.
-type watching struct {
+// watchPayload is the argument and the answer of a watch.
+type watchPayload struct {
 	After  uint64  `json:"after"`
 	Long   bool    `json:"long,omitempty"`
 	Events []event `json:"events,omitempty"`
@@ -155,15 +155,15 @@ func (e *event) UnmarshalJSON(raw []byte) error {
 }
 
 // Next implements [generator.Generator]. One operation in forty is a watch, because a watch takes
-// long. Most start at an earlier version, so that they receive old changes as well as new ones, and
-// some at a version that does not exist yet, or never will. One in three is long, so that it is
-// still there after a fault.
+// long. Most watches start at an earlier version, so that they receive old changes as well as new
+// changes. Some watches start at a version that does not exist yet, or never will. One watch in
+// three is long, so that it outlasts a fault.
 func (g *watchOps) Next(time.Duration, int) (history.Op, generator.State) {
 	if g.rng.IntN(40) == 0 {
-		w := watching{Long: g.rng.IntN(3) == 0}
+		w := watchPayload{Long: g.rng.IntN(3) == 0}
 		switch g.rng.IntN(8) {
 		case 0:
-			w.After = impossible
+			w.After = impossibleVersion
 		case 1, 2:
 			w.After = g.version + uint64(g.rng.IntN(1000))
 		default:
@@ -196,7 +196,8 @@ func (g *watchOps) Update(done history.Op) {
 // Final implements [Operations]: every node is asked for all changes since the beginning, and for
 // the value of each key.
 func (g *watchOps) Final() []history.Op {
-	return append([]history.Op{{F: "watch", Value: payload.JSON(watching{})}}, g.workingSet.Final()...)
+	return append([]history.Op{{F: "watch", Value: payload.JSON(watchPayload{})}},
+		g.workingSet.Final()...)
 }
 
 // Do implements [Workload].
@@ -215,7 +216,7 @@ func (Watch) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		v, err := conn.(sut.VersionedDeleter).DeleteVersioned(ctx, op.Key)
 		return Complete(op, false, map[string]uint64{"version": v}, err)
 	case "watch":
-		var w watching
+		var w watchPayload
 		if err := json.Unmarshal(op.Value, &w); err != nil {
 			return Complete(op, true, nil, sut.Failed(err))
 		}
@@ -231,7 +232,7 @@ func (Watch) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	return Complete(op, false, nil, unknownFunction(op))
 }
 
-// readAt reads a key at the version that op names, or else at the newest one.
+// readAt reads a key at the version that op names, or else at the newest version.
 func readAt(ctx context.Context, conn sut.Conn, op history.Op) (sut.Value, error) {
 	if op.Value == nil {
 		return conn.(sut.KV).Get(ctx, op.Key)
@@ -244,7 +245,7 @@ func readAt(ctx context.Context, conn sut.Conn, op history.Op) (sut.Value, error
 }
 
 // listen collects events for a while. ready reports whether the system confirmed the watch.
-func (w *watching) listen(ctx context.Context, watcher sut.Watcher) (ready bool, err error) {
+func (w *watchPayload) listen(ctx context.Context, watcher sut.Watcher) (ready bool, err error) {
 	limit := watchTime
 	if end, ok := ctx.Deadline(); ok && w.Long {
 		limit = time.Until(end) * 9 / 10

@@ -14,30 +14,30 @@ import (
 
 // watchChecker compares the events that watchers received with each other and with the writes. Each
 // change has its own version, so all events and all acknowledged writes form one sequence. A
-// watcher must receive a contiguous part of it that starts after the version it asked for. Delivery
-// time is not checked, but if the newest writes reached no watcher by the end, the result is
-// Unknown.
+// watcher must receive a contiguous part of that sequence that starts after the version it asked
+// for. Delivery time is not checked, but if the newest writes reached no watcher by the end, the
+// result is Unknown.
 var watchChecker = judge.Checker{ID: "watch",
 	Property: "every watcher sees every change once, in order",
 	Judge:    judgeWatches}
 
-// stream is a watch, or a read, with the events it returned.
-type stream struct {
-	watching
+// watchResult is a watch, or a read, with the events it returned.
+type watchResult struct {
+	watchPayload
 	oldRead // zero for a read of the newest version
 	*judge.Operation
 }
 
-// written is a write or a delete, and the version it created.
-type written struct {
+// keyWrite is a write or a delete, and the version it created.
+type keyWrite struct {
 	*judge.Operation
 	version uint64 // 0 if unknown
 }
 
-func (w *written) deletes() bool { return w.Begin.F == "delete" }
+func (w *keyWrite) deletes() bool { return w.Begin.F == "delete" }
 
 // String implements [fmt.Stringer].
-func (w *written) String() string {
+func (w *keyWrite) String() string {
 	if w.deletes() {
 		return "delete of " + w.Begin.Key
 	}
@@ -47,27 +47,27 @@ func (w *written) String() string {
 // watchJudge collects the operations and the violations.
 type watchJudge struct {
 	*judge.Judgement
-	streams []*stream
-	reads   []*stream             // each has exactly one event
-	byValue map[string]*written   // by key, a line feed and value
-	writes  []*written            // all writes, and the deletes that may have removed a key
-	ofKey   map[string][]*written // the same by key
-	at      map[uint64]event      // the known changes by version
-	events  int
+	streams   []*watchResult
+	reads     []*watchResult         // each read has exactly one event
+	byValue   map[string]*keyWrite   // by key, a line feed and value
+	writes    []*keyWrite            // all writes, and the deletes that may have removed a key
+	ofKey     map[string][]*keyWrite // writes, by key
+	byVersion map[uint64]event       // the known changes by version
+	events    int
 }
 
-func (j *watchJudge) found(class string, s *stream, key, format string, args ...any) {
+func (j *watchJudge) found(class string, s *watchResult, key, format string, args ...any) {
 	f := judge.FindingOf(class, s.Operation, nil, format, args...)
 	f.Key = key
 	j.Add(f)
 }
 
 func judgeWatches(_ context.Context, all *judge.Judgement) (untested string, err error) {
-	j := &watchJudge{Judgement: all, byValue: map[string]*written{}, at: map[uint64]event{}}
+	j := &watchJudge{Judgement: all, byValue: map[string]*keyWrite{}, byVersion: map[uint64]event{}}
 	if err := j.decode(); err != nil {
 		return "", err
 	}
-	j.ofKey = map[string][]*written{}
+	j.ofKey = map[string][]*keyWrite{}
 	for _, w := range j.writes {
 		j.ofKey[w.Begin.Key] = append(j.ofKey[w.Begin.Key], w)
 	}
@@ -77,8 +77,8 @@ func judgeWatches(_ context.Context, all *judge.Judgement) (untested string, err
 	for _, s := range j.reads {
 		j.checkRead(s)
 	}
-	versions := make([]uint64, 0, len(j.at))
-	for v := range j.at {
+	versions := make([]uint64, 0, len(j.byVersion))
+	for v := range j.byVersion {
 		versions = append(versions, v)
 	}
 	slices.Sort(versions)
@@ -113,7 +113,7 @@ func judgeWatches(_ context.Context, all *judge.Judgement) (untested string, err
 func (j *watchJudge) decode() error {
 	for c := range j.All() {
 		var answer struct{ Version uint64 }
-		w, ok := &written{Operation: c}, c.Outcome == history.Ok
+		w, ok := &keyWrite{Operation: c}, c.Outcome == history.Ok
 		switch c.Begin.F {
 		case "write":
 			name := c.Begin.Key + "\n" + string(c.Begin.Value)
@@ -128,7 +128,7 @@ func (j *watchJudge) decode() error {
 				return c.Errorf("the answer of the write has no version")
 			}
 			w.version = answer.Version
-			j.at[w.version] = event{c.Begin.Key, c.Begin.Value, w.version}
+			j.byVersion[w.version] = event{c.Begin.Key, c.Begin.Value, w.version}
 		case "delete":
 			if ok {
 				if err := json.Unmarshal(c.Answer, &answer); err != nil {
@@ -136,13 +136,13 @@ func (j *watchJudge) decode() error {
 				}
 			}
 			if w.version = answer.Version; w.version > 0 {
-				j.at[w.version] = event{c.Begin.Key, json.RawMessage("null"), w.version}
+				j.byVersion[w.version] = event{c.Begin.Key, json.RawMessage("null"), w.version}
 			}
 			if w.version > 0 || c.Outcome == history.Info {
 				j.writes = append(j.writes, w)
 			}
 		case "read":
-			s := &stream{Operation: c, watching: watching{Events: make([]event, 1)}}
+			s := &watchResult{Operation: c, watchPayload: watchPayload{Events: make([]event, 1)}}
 			if !ok || string(c.Answer) == jsonText(compacted) {
 				continue
 			}
@@ -155,14 +155,14 @@ func (j *watchJudge) decode() error {
 			}
 			j.reads = append(j.reads, s)
 		case "watch":
-			s := &stream{Operation: c}
+			s := &watchResult{Operation: c}
 			if !ok {
 				continue
 			}
-			if err := json.Unmarshal(c.Answer, &s.watching); err != nil {
+			if err := json.Unmarshal(c.Answer, &s.watchPayload); err != nil {
 				return c.Errorf("%w", err)
 			}
-			if s.After != impossible {
+			if s.After != impossibleVersion {
 				j.streams = append(j.streams, s)
 				j.events += len(s.Events)
 			}
@@ -174,7 +174,7 @@ func (j *watchJudge) decode() error {
 }
 
 // checkEvents checks each event of a watcher, and the order of the events.
-func (j *watchJudge) checkEvents(s *stream) {
+func (j *watchJudge) checkEvents(s *watchResult) {
 	last := s.After
 	for _, e := range s.Events {
 		switch {
@@ -194,18 +194,18 @@ func (j *watchJudge) checkEvents(s *stream) {
 }
 
 // includes reports whether the read s must reflect a change.
-func (s *stream) includes(w *written) bool {
+func (s *watchResult) includes(w *keyWrite) bool {
 	if s.At > 0 {
 		return 0 < w.version && w.version <= s.At
 	}
 	return w.To < s.From
 }
 
-// checkRead checks that a read returned a real change, and not one older than a change that it must
-// reflect, or newer than the version that it asked for.
-func (j *watchJudge) checkRead(s *stream) {
+// checkRead checks that a read returned a real change. That change must not be older than a change
+// that the read must reflect, or newer than the version that the read asked for.
+func (j *watchJudge) checkRead(s *watchResult) {
 	e := s.Events[0]
-	var newest *written // of the changes that it must reflect
+	var newest *keyWrite // of the changes that the read must reflect
 	for _, w := range j.ofKey[e.key] {
 		if s.includes(w) && (newest == nil || w.version > newest.version) {
 			newest = w
@@ -213,7 +213,7 @@ func (j *watchJudge) checkRead(s *stream) {
 	}
 	if string(e.value) != "null" {
 		j.checkChange(s, e)
-	} else if newest == nil || slices.ContainsFunc(j.ofKey[e.key], func(w *written) bool {
+	} else if newest == nil || slices.ContainsFunc(j.ofKey[e.key], func(w *keyWrite) bool {
 		return w.deletes() && w.From < s.To && (w.version == 0 ||
 			w.version >= newest.version && (s.At == 0 || w.version <= s.At))
 	}) {
@@ -236,11 +236,11 @@ func (j *watchJudge) checkRead(s *stream) {
 
 // causeOf returns the operation that made a change, or nil. Deletes of a key can be told apart only
 // by version; if none matches, the cause may be any unanswered delete.
-func (j *watchJudge) causeOf(e event) *written {
+func (j *watchJudge) causeOf(e event) *keyWrite {
 	if string(e.value) != "null" {
 		return j.byValue[e.key+"\n"+string(e.value)]
 	}
-	var open *written
+	var open *keyWrite
 	for _, w := range j.ofKey[e.key] {
 		switch {
 		case !w.deletes():
@@ -255,7 +255,7 @@ func (j *watchJudge) causeOf(e event) *written {
 
 // checkChange compares an event with the write that caused it and with the events of other
 // watchers.
-func (j *watchJudge) checkChange(s *stream, e event) {
+func (j *watchJudge) checkChange(s *watchResult, e event) {
 	w := j.causeOf(e)
 	switch {
 	case w == nil || w.From > s.To:
@@ -273,19 +273,19 @@ func (j *watchJudge) checkChange(s *stream, e event) {
 			"process %v on %s received version %d.", e.value, e.key, w.version, s.Begin.Process,
 			s.Begin.Node, e.version)
 	}
-	old, known := j.at[e.version]
+	old, known := j.byVersion[e.version]
 	if known && (old.key != e.key || string(old.value) != string(e.value)) {
 		j.found("two changes", s, e.key, "In version %d, %s became %s, and the watcher of process "+
 			"%v on %s saw that %s became %s.", e.version, old.key, old.value, s.Begin.Process,
 			s.Begin.Node, e.key, e.value)
 		return
 	}
-	j.at[e.version] = e
+	j.byVersion[e.version] = e
 }
 
 // checkGaps reports the first change that a watcher missed between the version it asked for and the
 // last version it received.
-func (j *watchJudge) checkGaps(s *stream, versions []uint64) {
+func (j *watchJudge) checkGaps(s *watchResult, versions []uint64) {
 	if len(s.Events) == 0 {
 		return
 	}
@@ -301,7 +301,7 @@ func (j *watchJudge) checkGaps(s *stream, versions []uint64) {
 			return
 		}
 		if !received[v] {
-			e := j.at[v]
+			e := j.byVersion[v]
 			j.found("gap", s, e.key, "The watcher of process %v on %s received the changes after "+
 				"version %d, up to %d, but not version %d: that %s became %s.", s.Begin.Process, s.Begin.Node,
 				s.After, last, v, e.key, e.value)
@@ -310,17 +310,17 @@ func (j *watchJudge) checkGaps(s *stream, versions []uint64) {
 	}
 }
 
-// checkVersionOrder reports writes that completed before another one began and yet have the larger
-// version.
+// checkVersionOrder reports writes that completed before another write began and yet have the
+// larger version.
 func (j *watchJudge) checkVersionOrder() {
-	known := slices.DeleteFunc(slices.Clone(j.writes), func(w *written) bool {
+	known := slices.DeleteFunc(slices.Clone(j.writes), func(w *keyWrite) bool {
 		return w.version == 0 || w.Outcome == history.Fail
 	})
-	slices.SortFunc(known, func(a, b *written) int { return cmp.Compare(a.version, b.version) })
-	var latest *written // the last to begin among those with smaller versions
+	slices.SortFunc(known, func(a, b *keyWrite) int { return cmp.Compare(a.version, b.version) })
+	var latest *keyWrite // of the writes with smaller versions, the last to begin
 	for _, w := range known {
 		if latest != nil && w.To < latest.From {
-			j.found("versions out of order", &stream{Operation: latest.Operation}, latest.Begin.Key,
+			j.found("versions out of order", &watchResult{Operation: latest.Operation}, latest.Begin.Key,
 				"The %v (%s) has version %d, and the %v, which began after it had ended (%s), has version "+
 					"%d.", w, judge.Span(w.Call), w.version, latest, judge.Span(latest.Call), latest.version)
 		}

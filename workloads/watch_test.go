@@ -137,7 +137,7 @@ func (compactedConn) Watch(
 }
 
 func TestWatchResumesAfterCompaction(t *testing.T) {
-	op := history.Op{F: "watch", Value: payload.JSON(watching{After: 2})}
+	op := history.Op{F: "watch", Value: payload.JSON(watchPayload{After: 2})}
 	got := Watch{}.Do(t.Context(), compactedConn{}, op)
 	if want := `{"after":6,"events":[["w1",3,7]],"compacted":6}`; string(got.Value) != want {
 		t.Errorf("got %s, want %s", got.Value, want)

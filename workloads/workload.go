@@ -29,11 +29,11 @@ type Workload interface {
 	Doc() string
 	// Model returns the name of the model that the history is checked against, for its header.
 	Model() string
-	// Functions lists the functions of its operations. If one of them never succeeded, the run has not
-	// tested what it was meant to test.
+	// Functions lists the functions of its operations. If one of these functions never succeeded, the
+	// run has not tested what it was meant to test.
 	Functions() []string
-	// Needs lists the abilities that clients of the system must have. A system that lacks one is
-	// refused before anything starts.
+	// Needs lists the abilities that clients of the system must have. A system that lacks an ability
+	// is refused before anything starts.
 	Needs() []sut.Ability
 	// Operations returns the operations of a run.
 	Operations(rng *rand.Rand, load Load) Operations
@@ -55,11 +55,12 @@ type Fitted interface {
 	For(s sut.System) Workload
 }
 
-// Operations generates the operations of one run. It never ends; the caller limits it.
+// Operations generates the operations of one run. It never ends; the caller limits the number of
+// operations.
 type Operations interface {
 	generator.Generator
-	// Final lists the reads at the end of a run, each of which must succeed on every node. They differ
-	// in F or Key.
+	// Final lists the reads at the end of a run, each of which must succeed on every node. The reads
+	// differ in F or Key.
 	Final() []history.Op
 }
 

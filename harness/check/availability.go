@@ -15,8 +15,8 @@ import (
 
 // Availability measures how long clients went without a success while the same majority of the
 // nodes was up and connected, and checks that against the limit, for each function separately. The
-// timer restarts when a fault hits the leader, since that costs an election, but not when it hits
-// other nodes.
+// timer restarts when a fault hits the leader, since that costs an election, but not when a fault
+// hits other nodes.
 type Availability struct{}
 
 // Name implements [Checker].
@@ -29,7 +29,7 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 	if err != nil {
 		return unknown(property, "%v", err)
 	}
-	all, stretches := triesOfAll(in, calls), in.timeline().Majorities()
+	all, stretches := clusterAttempts(in, calls), in.timeline().Majorities()
 	if len(all) == 0 || len(stretches) == 0 {
 		return notObservable(property, "there was no operation while a majority could communicate")
 	}
@@ -55,7 +55,7 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		if worst.explained(limit) {
 			return unknown(property, "for %.3f s from %s no %s succeeded although a majority could "+
 				"communicate; %s",
-				worst.Length().Seconds(), phrase.Time(worst.From), what, worst.busy())
+				worst.Length().Seconds(), phrase.Time(worst.From), what, worst.describeWait())
 		}
 		res.Validity = Invalid
 		res.Reason = fmt.Sprintf("for %.3f s no %s succeeded although a majority could communicate; "+
@@ -71,8 +71,8 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 	return res
 }
 
-// silentNodes names the nodes that count as up at the end of an outage, since they have had their
-// time to boot, but have not answered since.
+// silentNodes names the nodes that have not answered since their start, although they count as up
+// at the end of an outage because their time to boot has passed.
 func silentNodes(in *Input, end time.Duration) (text string) {
 	for _, node := range in.timeline().Nodes {
 		if s := in.timeline().At(node, end-1); s.State == timeline.Booting {
@@ -86,7 +86,7 @@ func silentNodes(in *Input, end time.Duration) (text string) {
 // longestOfFunctions returns the longest outage of a function, and the names of all functions with
 // an outage longer than limit: "cas or write".
 func longestOfFunctions(
-	in *Input, calls []history.Call, all []try, stretches []timeline.Stretch, limit time.Duration,
+	in *Input, calls []history.Call, all []attempt, stretches []timeline.Stretch, limit time.Duration,
 ) (worst outage, names string) {
 	of := byFunction(in, calls, all)
 	var out []string
@@ -102,31 +102,33 @@ func longestOfFunctions(
 	return worst, strings.Join(out, " or ")
 }
 
-// byFunction returns the tries of each function. A write that the store may refuse counts as done.
-func byFunction(in *Input, calls []history.Call, all []try) map[string][]try {
-	of := map[string][]try{}
+// byFunction returns the attempts of each function. A write that the store may refuse counts as a
+// success.
+func byFunction(in *Input, calls []history.Call, all []attempt) map[string][]attempt {
+	of := map[string][]attempt{}
 	for _, t := range all {
 		begin := in.History.Invocation(&calls[t.call])
-		t.done = t.done || !begin.OnlyReads() && in.timeline().MayRefuseWrites(t.gap)
+		t.succeeded = t.succeeded || !begin.OnlyReads() && in.timeline().MayRefuseWrites(t.gap)
 		of[begin.F] = append(of[begin.F], t)
 	}
 	return of
 }
 
-// triesOfAll returns the tries that show whether the cluster serves. While a node is down, a try on
-// it says nothing about the others. At the end everything is read on every node; if one node does
-// not answer what others answered, that is not an outage of the cluster.
-func triesOfAll(in *Input, calls []history.Call) []try {
+// clusterAttempts returns the attempts that show whether the cluster serves clients. While a node
+// is down, an attempt on that node says nothing about the other nodes. At the end every key is read
+// on every node; if one node does not answer a read that other nodes answered, that is not an
+// outage of the cluster.
+func clusterAttempts(in *Input, calls []history.Call) []attempt {
 	final := timeline.Phase(in.History, "final")
-	all := tries(in, calls)
+	all := clientAttempts(in, calls)
 	first := map[[2]string]time.Duration{} // when each key was first read at the end
-	about := func(t *try) [2]string {
+	about := func(t *attempt) [2]string {
 		begin := in.History.Invocation(&calls[t.call])
 		return [2]string{begin.F, begin.Key}
 	}
 	for i := range all {
 		t := &all[i]
-		if !t.done {
+		if !t.succeeded {
 			t.To = in.timeline().UpTo(in.History.Invocation(&calls[t.call]).Node, t.gap)
 		} else if t.From >= final {
 			if at, known := first[about(t)]; !known || t.To < at {
@@ -134,8 +136,8 @@ func triesOfAll(in *Input, calls []history.Call) []try {
 			}
 		}
 	}
-	return slices.DeleteFunc(all, func(t try) bool {
-		if t.done {
+	return slices.DeleteFunc(all, func(t attempt) bool {
+		if t.succeeded {
 			return false
 		}
 		at, known := first[about(&t)]

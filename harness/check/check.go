@@ -1,9 +1,14 @@
 // Package check judges runs: it has the checkers, their verdicts, and the rules that combine
-// verdicts. It only needs a history, not a cluster, so any saved history can be judged again.
+// verdicts. It needs only a history, not a cluster, so any saved history can be judged again.
 //
-// There are three verdicts: a run is [Valid] if every promise was tested and kept, [Invalid] if one
-// was broken, and [Unknown] if that is not known. Invalid outranks Unknown, and Unknown outranks
-// Valid.
+// This package is for users who write a checker of their own. They implement [Checker]: it reads
+// an [Input] and returns a [Result], with a [Finding] for each violation. [Judge] runs checkers and
+// combines their results. [Stock] and [Traces] return the checkers that raftcheck adds to every
+// run.
+//
+// There are three verdicts: a run is [Valid] if every promise was tested and kept, [Invalid] if a
+// promise was broken, and [Unknown] if that is not known. Invalid outranks Unknown, and Unknown
+// outranks Valid.
 package check
 
 import (
@@ -62,9 +67,9 @@ func (v *Validity) UnmarshalText(b []byte) error {
 type Finding struct {
 	// Class is a short name such as "stale read" or "node panicked".
 	Class string `json:"class"`
-	// Formerly are the class names that earlier versions used for it.
+	// Formerly lists the class names that earlier versions used for this finding.
 	Formerly []string `json:"formerly,omitempty"`
-	// Key and Node say where; they may be empty.
+	// Key and Node say where it happened; they may be empty.
 	Key  string `json:"key,omitempty"`
 	Node string `json:"node,omitempty"`
 	// Text explains it in full sentences, for a reader who did not see the run.
@@ -148,15 +153,15 @@ func (in *Input) HadWrongClock(from, to time.Duration) bool {
 	return in.timeline().HadWrongClock(timeline.Stretch{From: from, To: to})
 }
 
-// HadTimeToConverge reports whether every replica should have had a change that was acknowledged
-// at one time when a read began at another. Only what such a read misses may be called lost. It is
-// false for a history whose times show only the order of operations.
+// HadTimeToConverge reports whether every replica should have had a change that was acknowledged at
+// the time changed, when a read began at the time read. A change may be called lost only if such a
+// read misses it. It is false for a history whose times show only the order of operations.
 func (in *Input) HadTimeToConverge(changed, read time.Duration) bool {
 	return in.History.Header.Times == "" && in.timeline().HadTimeToConverge(changed, read)
 }
 
 // timeline returns the states of all nodes over the run, and their causes. Checkers report nothing
-// that it explains. They share it and must not change it.
+// that the timeline explains. They share the timeline and must not change it.
 func (in *Input) timeline() *timeline.Timeline {
 	in.nodes.once.Do(func() { in.nodes.all = timeline.New(in.History) })
 	return in.nodes.all
@@ -171,7 +176,8 @@ type Checker interface {
 	Check(ctx context.Context, in *Input) Result
 }
 
-// Stock returns the checkers for every run, whatever its workload, in the order of reports.
+// Stock returns the standard checkers in the order of reports. They judge every run, whatever its
+// workload.
 func Stock() []Checker {
 	return []Checker{
 		Coverage{}, OneLeader{}, ReplicasAgree{}, NodeHealth{}, Availability{}, Recovery{},

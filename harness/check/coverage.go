@@ -30,7 +30,7 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	}
 	ok := map[string]int{}
 	total := 0
-	// Later writes only show that the cluster serves again.
+	// Writes of the final phase only show that the cluster serves again, so they do not count.
 	over := timeline.Phase(in.History, "final")
 	atEnd, answered := 0, false
 	for _, call := range calls {
@@ -81,13 +81,13 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	return res
 }
 
-// A fault that stays for less than momentary, or than its injection took, did its harm while it was
-// injected: it broke connections, or restarted nodes.
+// A fault that lasts less than momentary, or less than its injection took, did its harm during the
+// injection: it broke connections, or restarted nodes.
 const momentary = 10 * time.Millisecond
 
-// faults checks that each intended fault was in force while clients worked. Those that were drawn
-// from a group may be missing if the run had no time to try them, unless no fault was in force.
-// It reports whether there was time for all.
+// faults checks that each intended fault was in force while clients worked. A fault that was drawn
+// from a group may be missing if the run had no time to try it, provided that some other fault was
+// in force. whole reports whether there was time for all faults.
 func (Coverage) faults(in *Input, calls []history.Call, missing *findings) (whole bool) {
 	faults := in.timeline().Faults
 	some := slices.ContainsFunc(faults, func(f history.Fault) bool { return f.Installed })

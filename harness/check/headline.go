@@ -31,8 +31,8 @@ func (f Finding) Headline() string {
 	return f.Key + where + ": " + what // the class is an event, not a thing
 }
 
-// Headlines returns the headline, and those of earlier versions for the same finding, so that their
-// lists of known issues still match.
+// Headlines returns the headline, and the headlines that earlier versions gave to the same finding,
+// so that older lists of known issues still match.
 func (f Finding) Headlines() []string {
 	all := []string{f.Headline()}
 	where := " " + f.Key
@@ -52,7 +52,7 @@ func (f Finding) Headlines() []string {
 	return all
 }
 
-// Like reports whether f and o are signs of the same failure. Which operation first shows a lost
+// Like reports whether f and o are symptoms of the same failure. Which operation first shows a lost
 // write, or a reader that is behind, differs between runs.
 func (f Finding) Like(o Finding) bool {
 	one, _ := cause.Of(f.Class)

@@ -28,11 +28,11 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 		if len(exits) == 0 {
 			return notObservable(res.Property, "there are no logs, and no exit was observed")
 		}
-		res.Property, nodes = "no node died by itself", nil // the rest only shows in logs
+		res.Property, nodes = "no node died by itself", nil // only logs show panics and races
 	}
 	for _, x := range exits {
 		if x.Cause == timeline.Itself {
-			res.Findings = append(res.Findings, died(in, x))
+			res.Findings = append(res.Findings, deathFinding(in, x))
 		}
 	}
 	var doubts, cut []string
@@ -70,8 +70,8 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 	return res
 }
 
-// unexcused returns the alarms of a node that no fault excuses. If that is not known of some alarm,
-// doubt says so.
+// unexcused returns the alarms of a node that no fault excuses. If it is not known whether some
+// alarm is excused, doubt says why.
 func unexcused(in *Input, node string, alarms []logAlarm) (found []Finding, doubt string) {
 	var crashes []string
 	for _, a := range alarms {
@@ -96,9 +96,9 @@ func unexcused(in *Input, node string, alarms []logAlarm) (found []Finding, doub
 	return found, doubt
 }
 
-// died describes an exit that no fault explains: the exit code, the faults in force, and the last
-// lines of the log.
-func died(in *Input, x timeline.Exit) Finding {
+// deathFinding describes an exit that no fault explains: the exit code, the faults in force, and
+// the last lines of the log.
+func deathFinding(in *Input, x timeline.Exit) Finding {
 	text := fmt.Sprintf("The process of %s ended at %s with exit code %d, and no injected fault "+
 		"explains it.", x.Op.Node, phrase.Time(x.Op.Time), x.Code)
 	if x.OOM {
@@ -107,7 +107,8 @@ func died(in *Input, x timeline.Exit) Finding {
 	if x.Booting {
 		text += " It had not answered since its start."
 	}
-	text += " " + inForce(in, x.Op.Time) + damage(in, x.Op.Node, x.Op.Time, x.Booting)
+	text += " " + describeFaultsInForce(in, x.Op.Time) + describeLastFault(in, x.Op.Node, x.Op.Time,
+		x.Booting)
 	if len(x.Lines) > 0 {
 		text += " The last lines of its log then:\n  " + strings.Join(x.Lines, "\n  ")
 	}
@@ -116,8 +117,8 @@ func died(in *Input, x timeline.Exit) Finding {
 	}
 }
 
-// inForce names the faults in force at a time.
-func inForce(in *Input, t time.Duration) string {
+// describeFaultsInForce names the faults in force at a time.
+func describeFaultsInForce(in *Input, t time.Duration) string {
 	var names []string
 	for _, f := range in.timeline().During(gap{From: t, To: t}) {
 		names = append(names, fmt.Sprintf("%s on %s", f.Name, phrase.List(f.Nodes)))
@@ -128,8 +129,8 @@ func inForce(in *Input, t time.Duration) string {
 	return "In force were: " + strings.Join(names, "; ") + "."
 }
 
-// damage names the earlier fault that may have caused a node's trouble.
-func damage(in *Input, node string, t time.Duration, booting bool) string {
+// describeLastFault names the earlier fault that may have caused a node's trouble.
+func describeLastFault(in *Input, node string, t time.Duration, booting bool) string {
 	f, ok := in.timeline().Damage(node, t, booting)
 	if !ok {
 		return ""

@@ -15,13 +15,13 @@ import (
 	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
-// call matches a call in a stack trace of Go.
-var call = regexp.MustCompile(`^([\w./-]+\.\S+)\([^()]*\)\s*$`)
+// stackFrame matches a call in a stack trace of Go.
+var stackFrame = regexp.MustCompile(`^([\w./-]+\.\S+)\([^()]*\)\s*$`)
 
 // logAlarm is a line of a log that reports a crash or a data race.
 type logAlarm struct {
 	Finding
-	line string // its beginning, without a time stamp
+	line string // the beginning of the line, without a time stamp
 }
 
 // scannedLog is what a node's log says about its health.
@@ -31,32 +31,32 @@ type scannedLog struct {
 	incomplete bool
 }
 
-// scanLog finds the crashes and the first data races in the log of a node. To an error of Go's
-// runtime it adds the function in which it happened.
+// scanLog finds the crashes and the first data races in the log of a node. For an error of Go's
+// runtime, the finding also names the function at the top of the stack trace.
 func scanLog(ctx context.Context, dir fs.FS, node string) (log scannedLog, err error) {
 	nameless, inHandler, races := false, false, 0
 	cutNotice := fmt.Appendf(nil, `{"seq":1,"node":%q,"ev":%q`, node, nodelog.CutEvent)
 	err = nodelog.Read(ctx, dir, node, func(n int, line []byte) bool {
 		text, class := alarm.WithoutTime(line), alarm.Class(line)
 		if class == alarm.DataRace {
-			if races++; races > limit.LogAlarms.Value() { // nothing excuses the earlier ones
+			if races++; races > limit.LogAlarms.Value() { // no fault excuses the earlier races
 				return true
 			}
 		}
 		switch {
 		case class != "":
 			log.alarms = append(log.alarms, logAlarm{
-				Finding{Class: class, Node: node, Text: printed(node, n, line)},
+				Finding{Class: class, Node: node, Text: quoteLogLine(node, n, line)},
 				fmt.Sprintf("%.200s", bytes.TrimSpace(text))})
 			nameless = bytes.HasPrefix(text, []byte(alarm.RuntimeError))
 			inHandler = bytes.Contains(text, []byte("[recovered"))
 		case bytes.Contains(line, cutNotice):
 			log.incomplete = log.incomplete || !bytes.Contains(line, []byte(alarm.Kept))
 			nameless, inHandler = false, false
-		case inHandler: // the trace begins with the calls that raised the panic again
+		case inHandler: // the stack trace begins with the calls that raised the panic again
 			inHandler = !bytes.HasPrefix(text, []byte("panic("))
 		case nameless:
-			if m := call.FindSubmatch(text); m != nil && !bytes.HasPrefix(m[1], []byte("runtime.")) {
+			if m := stackFrame.FindSubmatch(text); m != nil && !bytes.HasPrefix(m[1], []byte("runtime.")) {
 				log.alarms[len(log.alarms)-1].Text += fmt.Sprintf(", in %.200s", path.Base(string(m[1])))
 				nameless = false
 			}
@@ -69,12 +69,12 @@ func scanLog(ctx context.Context, dir fs.FS, node string) (log scannedLog, err e
 	return log, err
 }
 
-// printed says what a node printed in a line of its log.
-func printed(node string, n int, line []byte) string {
+// quoteLogLine returns a sentence that quotes line n of the log of a node.
+func quoteLogLine(node string, n int, line []byte) string {
 	return fmt.Sprintf("%s printed in line %d of its log: %.200s", node, n, bytes.TrimSpace(line))
 }
 
-// logsWereCut is the reason for an Unknown if raftcheck cut the middle out of some logs.
+// logsWereCut returns the reason for an Unknown if raftcheck cut the middle out of some logs.
 func logsWereCut(nodes []string) string {
 	return fmt.Sprintf("the middle of the log of %s was cut out, and a violation may have been in "+
 		"it; raise --node-log-limit, or set it to 0", phrase.List(nodes))

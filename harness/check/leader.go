@@ -20,7 +20,7 @@ func (OneLeader) Check(_ context.Context, in *Input) Result {
 	const property = "at most one leader per term"
 	first := map[uint64]observation{}
 	latest := map[string]uint64{} // the term of each node
-	var wentBack []observation    // by nodes that had reported a later term before
+	var wentBack []observation    // of nodes that had reported a later term before
 	var found findings
 	for _, s := range timeline.Observed(in.History, "status", "final_status") {
 		if s.Term < latest[s.Op.Node] {
@@ -39,7 +39,7 @@ func (OneLeader) Check(_ context.Context, in *Input) Result {
 			found.addPair(f, s, "two leaders", "%s said at %s that it was the leader of term %d, and %s "+
 				"said the same at %s.%s", f.Op.Node, phrase.Time(f.Op.Time), s.Term, s.Op.Node,
 				phrase.Time(s.Op.Time),
-				forgotten(wentBack, f))
+				describeTermRegression(wentBack, f))
 		}
 	}
 	if len(first) == 0 {
@@ -48,9 +48,9 @@ func (OneLeader) Check(_ context.Context, in *Input) Result {
 	return judged(property, phrase.Count(len(first), "term")+" with a leader seen", found)
 }
 
-// forgotten names the nodes whose term went back after an observation. That alone is not a finding:
-// a node may report a term that it has not saved yet, and then be killed.
-func forgotten(wentBack []observation, after observation) string {
+// describeTermRegression names the nodes whose term went back after an observation. That alone is
+// not a finding: a node may report a term that it has not saved yet, and then be killed.
+func describeTermRegression(wentBack []observation, after observation) string {
 	var nodes []string
 	for _, s := range wentBack {
 		if s.Op.Index > after.Op.Index {

@@ -10,10 +10,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
 
-// Changes judges whether changes of members were in force when they were reported done: the same
-// node was asked for the members right afterwards. An operator who relies on the report may
-// otherwise stop nodes that are still needed. If nothing else is broken, each change must also
-// succeed. At the end, every node must name the members that were asked for.
+// Changes judges membership changes. A change must be in force when a node reports that it is done;
+// to test that, the same node is asked for the members right afterwards. An operator who relies on
+// the report may otherwise stop nodes that are still needed. If nothing else is broken, each change
+// must also succeed. At the end, every node must name the members that were asked for.
 type Changes struct{}
 
 // Name implements [Checker].
@@ -109,7 +109,7 @@ func longestStalledChange(in *Input) (worst stalledChange) {
 	return worst
 }
 
-// servedThroughout reports whether clients were served throughout g.
+// servedThroughout reports whether no more than servedPause passed without a success during g.
 func servedThroughout(in *Input, g gap) bool {
 	served := []time.Duration{g.From, g.To}
 	calls, _ := in.Calls() // without calls no client was served

@@ -14,7 +14,7 @@ const wrongMembers = "wrong members"
 // judgeFinalMembers checks the voters that the nodes name at the end of a run, and returns how many
 // nodes named them. The voters must be the members that were asked for. A request without an answer
 // may take effect at any time: if it would add or remove a node, the nodes only have to agree on
-// that one.
+// whether that node is a voter.
 func judgeFinalMembers(in *Input) (found findings, answered int) {
 	answers := timeline.Observed(in.History, history.FinalMembers)
 	if len(answers) == 0 || in.timeline().Healed() == history.Never {
@@ -24,11 +24,11 @@ func judgeFinalMembers(in *Input) (found findings, answered int) {
 	var open []string
 	for _, s := range timeline.Observed(in.History, "membership") {
 		if s.Change == "set-members" && s.Type == "info" {
-			open = append(open, inOnlyOne(s.Members, want)...)
+			open = append(open, symmetricDifference(s.Members, want)...)
 		}
 	}
 	for _, s := range answers {
-		certain := slices.DeleteFunc(inOnlyOne(s.Members, want), func(node string) bool {
+		certain := slices.DeleteFunc(symmetricDifference(s.Members, want), func(node string) bool {
 			return slices.Contains(open, node)
 		})
 		switch {
@@ -37,7 +37,7 @@ func judgeFinalMembers(in *Input) (found findings, answered int) {
 				"nodes had caught up, %s named %s as the voters. They should have been %s.", s.Op.Node,
 				votersOf(s), phrase.List(want))
 			f.Time, f.Ops = s.Op.Time, []int64{s.Op.Index}
-		case len(found) == 0 && len(inOnlyOne(s.Members, first.Members)) > 0:
+		case len(found) == 0 && len(symmetricDifference(s.Members, first.Members)) > 0:
 			found.addPair(first, s, wrongMembers, "At the end, when all faults were healed and all nodes "+
 				"had caught up, %s named %s as the voters, but %s named %s.", first.Op.Node,
 				votersOf(first), s.Op.Node, votersOf(s))
@@ -53,8 +53,8 @@ func votersOf(s observation) string {
 	return phrase.List(s.Members)
 }
 
-// inOnlyOne returns the nodes that are in a or in b, but not in both.
-func inOnlyOne(a, b []string) []string {
+// symmetricDifference returns the nodes that are in a or in b, but not in both.
+func symmetricDifference(a, b []string) []string {
 	return slices.DeleteFunc(slices.Concat(a, b), func(node string) bool {
 		return slices.Contains(a, node) && slices.Contains(b, node)
 	})

@@ -15,8 +15,8 @@ import (
 var threadEnded = regexp.MustCompile(
 	`^(Exception in thread .+|thread '.*'( \(\d+\))? panicked at .+)$`)
 
-// endedThreads returns a line for each node whose log reports such a thread, with the first such
-// message.
+// endedThreads returns a line for each node whose log reports that a thread ended, with the first
+// message about that.
 func endedThreads(ctx context.Context, in *Input, nodes ...string) (text string) {
 	if in.Dir == nil {
 		return ""
@@ -34,7 +34,7 @@ func endedThreads(ctx context.Context, in *Input, nodes ...string) (text string)
 				first, at = bytes.Clone(line), n
 				return bytes.HasSuffix(line, []byte(":")) // the message follows
 			}
-			// In Python the stack comes first.
+			// Python prints the stack trace before the message.
 			if len(line) == 0 || line[0] == ' ' || bytes.HasPrefix(line, []byte("Traceback ")) {
 				return true
 			}
@@ -42,7 +42,7 @@ func endedThreads(ctx context.Context, in *Input, nodes ...string) (text string)
 			return false
 		})
 		if first != nil {
-			text += "\n  " + printed(node, at, first)
+			text += "\n  " + quoteLogLine(node, at, first)
 		}
 	}
 	return text

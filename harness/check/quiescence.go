@@ -7,8 +7,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/usage"
 )
 
-// Rest judges whether every node becomes idle once all faults are healed and clients have stopped.
-// What counts as idle is measured before the first fault, while clients work.
+// Rest judges quiescence: whether every node becomes idle once all faults are healed and clients
+// have stopped. The baseline for a node's load is measured before the first fault, while clients
+// work.
 type Rest struct{}
 
 // Name implements [Checker].

@@ -16,9 +16,9 @@ import (
 // Recovery judges whether everything that worked before works again soon enough whenever all faults
 // are healed: every node, every key, and on each node the functions that every node served before
 // the first fault. If a key never answers, the result is Unknown, since its state cannot be
-// checked. The same holds for a node, unless it was running and refused for as long as a recovery
-// may take, while others answered. If only the leader serves clients, the other nodes must answer
-// requests for their status.
+// checked. The result is also Unknown if a node never answers, unless the node was running and
+// refused for as long as a recovery may take, while other nodes answered. If only the leader serves
+// clients, the other nodes must answer requests for their status.
 type Recovery struct{}
 
 // Name implements [Checker].
@@ -43,7 +43,7 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 	case history.Never:
 		return unknown(property, "the faults were never healed")
 	}
-	r := newRecovered(in, calls, healed)
+	r := newRecoveryCheck(in, calls, healed)
 	if len(r.services) == 0 {
 		return unknown(property, "no key and no node is known that would have to work again")
 	}
@@ -59,7 +59,7 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 	case len(res.Findings) == 0:
 		res.Validity = Valid
 		return res
-	case r.hindered:
+	case r.ownTrouble:
 		return unknown(property, "raftcheck itself failed after the heal at %s, so it is not known "+
 			"when everything answered again", phrase.Time(healed))
 	case slices.ContainsFunc(res.Findings, func(f Finding) bool {
@@ -67,7 +67,7 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 	}):
 		res.Validity = Invalid
 		res.Findings = slices.DeleteFunc(res.Findings, func(f Finding) bool {
-			return f.Class == "busy machine" // it would be taken for a kind of failure
+			return f.Class == "busy machine" // a reader would take it for a failure of the store
 		})
 	}
 	slices.SortStableFunc(res.Findings, func(a, b Finding) int {
@@ -77,28 +77,28 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 	return res
 }
 
-// recovered has the services that must work again.
-type recovered struct {
-	in          *Input
-	healed      time.Duration
-	services    []*service
-	keys, nodes int               // that clients used
-	hindered    bool              // raftcheck itself could not ask everything
-	answered    bool              // something succeeded after the heal
-	ended       map[string]string // by node, what its log says of threads that ended
+// recoveryCheck holds the state of [Recovery] for one history: the services that must work again.
+type recoveryCheck struct {
+	in           *Input
+	healed       time.Duration
+	services     []*service
+	keys, nodes  int               // how many of each the clients used
+	ownTrouble   bool              // raftcheck itself failed after the heal
+	answered     bool              // something succeeded after the heal
+	threadErrors map[string]string // by node, what its log says of threads that ended
 }
 
 // service is something that the store does for clients.
 type service struct {
 	what         string // "operation on key k1" or "read on node n2"
 	key, node, f string // node is empty if any node may do it
-	tries        []try
+	attempts     []attempt
 }
 
-func newRecovered(in *Input, calls []history.Call, healed time.Duration) *recovered {
-	r := &recovered{in: in, healed: healed, ended: map[string]string{}}
+func newRecoveryCheck(in *Input, calls []history.Call, healed time.Duration) *recoveryCheck {
+	r := &recoveryCheck{in: in, healed: healed, threadErrors: map[string]string{}}
 	services := map[[3]string]*service{} // by key, node and function
-	add := func(key, node, f string, tries ...try) {
+	add := func(key, node, f string, tries ...attempt) {
 		id := [3]string{key, node, f}
 		if services[id] == nil {
 			what := cmp.Or(f, "operation") + " on node " + node
@@ -107,7 +107,7 @@ func newRecovered(in *Input, calls []history.Call, healed time.Duration) *recove
 			}
 			services[id] = &service{what: what, key: key, node: node, f: f}
 		}
-		services[id].tries = append(services[id].tries, tries...)
+		services[id].attempts = append(services[id].attempts, tries...)
 	}
 	members := in.membersAtTheEnd()
 	each := in.Promises.Serves != OnlyLeader // otherwise no particular node has to serve clients
@@ -121,28 +121,30 @@ func newRecovered(in *Input, calls []history.Call, healed time.Duration) *recove
 	healthy := map[string][]timeline.Stretch{} // by node
 	everywhere := in.timeline().Baseline(in.History, calls).Everywhere()
 	final := timeline.Phase(in.History, "final") // when every node is asked for everything
-	for _, t := range tries(in, calls) {
+	for _, t := range clientAttempts(in, calls) {
 		op := in.History.Invocation(&calls[t.call])
 		if _, known := healthy[op.Node]; !known {
 			healthy[op.Node] = in.timeline().Healthy(op.Node)
 		}
 		began := func(s timeline.Stretch) bool { return s.From <= t.From && t.From < s.To }
-		// A transaction over many keys has no key. What one node refuses may be available on others.
-		if op.Key != "" && (t.done || slices.ContainsFunc(healthy[op.Node], began)) {
+		// A transaction over many keys has no key. A key that one node refuses may be available on other
+		// nodes.
+		if op.Key != "" && (t.succeeded || slices.ContainsFunc(healthy[op.Node], began)) {
 			add(op.Key, "", "", t)
 		}
 		if each && op.Node != "" && (members == nil || slices.Contains(members, op.Node)) {
-			if t.done || everywhere[op.F] || t.From >= final {
+			if t.succeeded || everywhere[op.F] || t.From >= final {
 				add("", op.Node, "", t)
 			}
 			if everywhere[op.F] {
 				add("", op.Node, op.F, t)
 			}
 		}
-		r.answered = r.answered || t.done && t.From >= healed
+		r.answered = r.answered || t.succeeded && t.From >= healed
 	}
 	for i := range calls {
-		r.hindered = r.hindered || calls[i].From >= healed && timeline.OwnTrouble(in.History, &calls[i])
+		r.ownTrouble = r.ownTrouble || calls[i].From >= healed &&
+			timeline.OwnTrouble(in.History, &calls[i])
 	}
 	for _, id := range slices.SortedFunc(maps.Keys(services), func(a, b [3]string) int {
 		return slices.Compare(a[:], b[:])
@@ -173,10 +175,10 @@ func statusService(in *Input, node string, healed time.Duration) *service {
 	case back == history.Never:
 		const askEvery = 200 * time.Millisecond
 		for from := healed; from+askEvery <= in.History.Ops.End(); from += askEvery {
-			s.tries = append(s.tries, try{gap: gap{From: from, To: from + askEvery}})
+			s.attempts = append(s.attempts, attempt{gap: gap{From: from, To: from + askEvery}})
 		}
 	case answered:
-		s.tries = []try{{gap: gap{From: back, To: back}, done: true}}
+		s.attempts = []attempt{{gap: gap{From: back, To: back}, succeeded: true}}
 	default:
 		s.what = "last " + s.what
 	}
@@ -185,27 +187,28 @@ func statusService(in *Input, node string, healed time.Duration) *service {
 
 // judge adds a finding if a service was unavailable for too long or never came back, and returns
 // how long it took to recover after the heal.
-func (r *recovered) judge(ctx context.Context, res *Result, s *service) (took time.Duration) {
+func (r *recoveryCheck) judge(ctx context.Context, res *Result, s *service) (took time.Duration) {
 	limit, nodes := r.in.Promises.RecoveryLimit, r.in.timeline()
 	first := history.Never
-	for i := range s.tries {
-		if t := &s.tries[i]; t.done && t.From >= r.healed {
+	for i := range s.attempts {
+		if t := &s.attempts[i]; t.succeeded && t.From >= r.healed {
 			first = min(first, t.To)
 		}
 	}
 	if s.key != "" { // it only has to be served once
-		s.tries = slices.DeleteFunc(s.tries, func(t try) bool { return t.From > first })
+		s.attempts = slices.DeleteFunc(s.attempts, func(t attempt) bool { return t.From > first })
 	}
-	worst := longestOutage(r.in, s.tries, nodes.Healthy(s.node), limit)
+	worst := longestOutage(r.in, s.attempts, nodes.Healthy(s.node), limit)
 	f := Finding{Time: r.healed, Key: s.key, Node: s.node}
 	switch {
 	case first == history.Never && s.f != "" && !r.stuck(s, &worst):
-		return 0 // there may have been no tries
+		return 0 // there may have been no attempts
 	case first == history.Never:
 		f.Class = "never"
 		f.Text = fmt.Sprintf("No %s succeeded after the heal at %s.", s.what, phrase.Time(r.healed))
 		if s.node != "" {
-			f.Text += damage(r.in, s.node, r.healed+1, nodes.At(s.node, r.healed).State == timeline.Booting)
+			f.Text += describeLastFault(r.in, s.node, r.healed+1,
+				nodes.At(s.node, r.healed).State == timeline.Booting)
 			if last := r.lastError(s); last != "" {
 				f.Text += fmt.Sprintf(" The last operation ended with: %.200s", last)
 			}
@@ -220,7 +223,7 @@ func (r *recovered) judge(ctx context.Context, res *Result, s *service) (took ti
 			limit.Seconds())
 		if worst.explained(limit) {
 			f.Class = "busy machine"
-			f.Text += "; " + worst.busy()
+			f.Text += "; " + worst.describeWait()
 		}
 		f.Text += "."
 		took = first - r.healed
@@ -228,10 +231,10 @@ func (r *recovered) judge(ctx context.Context, res *Result, s *service) (took ti
 		return first - r.healed
 	}
 	if s.node != "" {
-		text, known := r.ended[s.node]
+		text, known := r.threadErrors[s.node]
 		if !known {
 			text = endedThreads(ctx, r.in, s.node)
-			r.ended[s.node] = text
+			r.threadErrors[s.node] = text
 		}
 		f.Text += text
 	}
@@ -240,7 +243,7 @@ func (r *recovered) judge(ctx context.Context, res *Result, s *service) (took ti
 }
 
 // lastError returns the error of the last failed operation on the service's node.
-func (r *recovered) lastError(s *service) (text string) {
+func (r *recoveryCheck) lastError(s *service) (text string) {
 	calls, _ := r.in.Calls()
 	var last time.Duration
 	for i := range calls {
@@ -255,10 +258,10 @@ func (r *recovered) lastError(s *service) (text string) {
 	return text
 }
 
-// stuck reports whether a service did not work for longer than a recovery may take, while others
-// did. The node must have had a processor for a third of that time.
-func (r *recovered) stuck(s *service, o *outage) bool {
+// stuck reports whether a service did not work for longer than a recovery may take, while other
+// services did. The node must have had a processor for a third of that time.
+func (r *recoveryCheck) stuck(s *service, o *outage) bool {
 	limit := r.in.Promises.RecoveryLimit
-	return limit > 0 && r.answered && o.Length() > limit && o.Length()-o.lacked >= limit/3 &&
+	return limit > 0 && r.answered && o.Length() > limit && o.Length()-o.waited >= limit/3 &&
 		!r.in.timeline().EndedSince(s.node, r.healed) // the checker of node health judges that
 }

@@ -11,8 +11,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
 
-// ReplicasAgree judges whether nodes had the same state when they should, by digests of their
-// states: during the run, and for all nodes when the cluster was idle at the end.
+// ReplicasAgree judges whether nodes that had applied the same entries had the same state, by
+// digests of their states. It compares the digests seen during the run, and those of all nodes when
+// the cluster was idle at the end.
 //
 // A digest belongs to the state after a number of applied entries, unless it says otherwise, as in
 // "4f1b at revision 12": then it is compared with other digests at that revision. A node that
@@ -22,15 +23,15 @@ type ReplicasAgree struct{}
 // Name implements [Checker].
 func (ReplicasAgree) Name() string { return "replicas-agree" }
 
-// digests are the digests of one state, with the first observation of each node.
-type digests struct {
-	of       string
+// stateDigests holds the digests of one state, with the first observation of each node.
+type stateDigests struct {
+	state    string
 	nodes    []observation
 	compared int
 	unsteady *[2]observation // one node reported two digests
 }
 
-func (d *digests) add(s observation) {
+func (d *stateDigests) add(s observation) {
 	if len(d.nodes) > 0 && d.nodes[0].Op.Node != s.Op.Node {
 		d.compared++
 	}
@@ -45,8 +46,8 @@ func (d *digests) add(s observation) {
 // Check implements [Checker].
 func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 	const property = "replicas that applied the same have the same state"
-	states := map[string]*digests{}
-	var order []*digests
+	states := map[string]*stateDigests{}
+	var order []*stateDigests
 	final := map[string]string{} // by node, the state at the end
 	for _, s := range timeline.Observed(in.History, "status", "final_status") {
 		if s.Digest == "" {
@@ -60,7 +61,7 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 			final[s.Op.Node] = of
 		}
 		if states[of] == nil {
-			states[of] = &digests{of: of}
+			states[of] = &stateDigests{state: of}
 			order = append(order, states[of])
 		}
 		states[of].add(s)
@@ -76,7 +77,8 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 			a, b := d.unsteady[0], d.unsteady[1]
 			unsteady.addPair(a, b, "digest not steady", "%s reported two digests of its state at %s: %s at "+
 				"%s, and %s at %s. That is not a difference between replicas; more likely the digest belongs "+
-				"to another state than assumed.", b.Op.Node, d.of, a.Digest, phrase.Time(a.Op.Time), b.Digest,
+				"to another state than assumed.", b.Op.Node, d.state, a.Digest, phrase.Time(a.Op.Time),
+				b.Digest,
 				phrase.Time(b.Op.Time))
 			continue
 		}
@@ -99,8 +101,8 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 }
 
 // deviations returns a finding for each node that deviates from the majority. Without a majority,
-// the nodes that differ from the first one deviate.
-func (in *Input) deviations(d *digests) (all findings) {
+// the nodes that differ from the first node deviate.
+func (in *Input) deviations(d *stateDigests) (all findings) {
 	var groups []digest.Group
 	for _, s := range d.nodes {
 		groups = digest.Add(groups, s.Digest, s.Op.Node)
@@ -115,8 +117,8 @@ func (in *Input) deviations(d *digests) (all findings) {
 			return s.Digest == most.Digest
 		})]
 	}
-	both := "were both at " + d.of
-	if n, ok := strings.CutSuffix(d.of, " applied"); ok {
+	both := "were both at " + d.state
+	if n, ok := strings.CutSuffix(d.state, " applied"); ok {
 		both = "had both applied " + n
 	}
 	for _, s := range d.nodes {
@@ -166,5 +168,5 @@ func (in *Input) lastDisturbance(s *observation) string {
 			return sentence
 		}
 	}
-	return damage(in, s.Op.Node, s.Op.Time, false)
+	return describeLastFault(in, s.Op.Node, s.Op.Time, false)
 }

@@ -17,7 +17,7 @@ func notObservable(property, reason string) Result {
 	return Result{Property: property, Validity: NotObservable, Reason: reason}
 }
 
-// judged returns the result for a promise that was tested, with what was found against it.
+// judged returns the result for a promise that was tested, with the violations that were found.
 func judged(property, summary string, found []Finding) Result {
 	r := Result{Property: property, Validity: Valid, Summary: summary, Findings: found}
 	if len(found) > 0 {
@@ -38,13 +38,14 @@ func details(v any) json.RawMessage {
 // findings collects findings about nodes.
 type findings []Finding
 
-// add adds a finding. The caller may set its other fields before it adds the next one.
+// add adds a finding. The caller may set its other fields until it adds the next finding.
 func (f *findings) add(node, class, format string, args ...any) *Finding {
 	*f = append(*f, Finding{Class: class, Node: node, Text: fmt.Sprintf(format, args...)})
 	return &(*f)[len(*f)-1]
 }
 
-// addPair adds a finding about two observations. The second one shows it.
+// addPair adds a finding about two observations. The finding has the node and the time of the
+// second observation.
 func (f *findings) addPair(a, b observation, class, format string, args ...any) *Finding {
 	pair := f.add(b.Op.Node, class, format, args...)
 	pair.Time, pair.Ops = b.Op.Time, []int64{a.Op.Index, b.Op.Index}

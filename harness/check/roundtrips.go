@@ -13,7 +13,7 @@ import (
 )
 
 // RoundTrips measures how many round trips between nodes a write takes, if a plan delays every link
-// by a known time. Raft needs one, from the leader to a majority.
+// by a known time. Raft needs one round trip, from the leader to a majority.
 type RoundTrips struct{}
 
 // Name implements [Checker].
@@ -22,7 +22,8 @@ func (RoundTrips) Name() string { return "round-trips" }
 // minWrites is the number of writes that a median needs.
 const minWrites = 20
 
-// maxTrips still counts as one round trip: the rest is other work of the store.
+// maxTrips is the largest measurement that still counts as one round trip; the excess is other work
+// of the store.
 const maxTrips = 1.5
 
 // Check implements [Checker].
@@ -33,7 +34,7 @@ func (RoundTrips) Check(_ context.Context, in *Input) Result {
 		return unknown(property, "%v", err)
 	}
 	delays := knownDelays(in.Dir)
-	quiet, _ := stretches(in, calls)
+	quiet, _ := periodsToCompare(in, calls)
 	_, nodes := in.History.Members()
 	for _, f := range in.timeline().Faults {
 		delay := delays[f.Step]

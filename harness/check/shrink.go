@@ -10,23 +10,24 @@ import (
 	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
-// Prover is a [Checker] whose findings can name a complete proof: no additional operations make it
-// valid.
+// Prover is a [Checker] whose findings can name a complete proof: a set of operations that stays
+// invalid whichever other operations are added.
 type Prover interface {
 	Checker
 	// Proves reports whether the operations of a finding are such a proof.
 	Proves(found Finding) bool
 }
 
-// Core reduces a history to the few operations that show a finding of c. In the result c finds the
-// same again, and nothing that the whole history does not show. If found is the first finding by
-// [Finding.Compare], it is the first in the result too.
+// Core reduces a history to the few operations that show a finding of c. In the reduced history c
+// makes the same finding again, and no finding that the whole history does not show. If found is
+// the first finding by [Finding.Compare], it is the first in the result too.
 //
 // The result is a proof about the whole history. Core first forgets the outcomes of operations, as
 // if their answers had been lost. A valid history stays valid without some answers, so if few known
-// answers suffice for the finding, it holds with all others too. Then Core removes operations as
-// long as c finds the same and nothing new. It keeps those that the known ones depend on, without
-// their outcome, or there would be a value without a write.
+// answers suffice for the finding, the finding holds with all other answers too. Then Core removes
+// operations as long as c makes the same finding and no new one. It keeps, without their outcomes,
+// the operations that the answered operations depend on; otherwise there would be a value without a
+// write.
 //
 // Core keeps the faults that were in force around the remaining operations.
 func Core(
@@ -36,8 +37,8 @@ func Core(
 	if err != nil {
 		return nil, err
 	}
-	z := &shrinker{ctx: ctx, from: h, checker: c, found: found, faults: h.Faults(),
-		left: limit.CoreOperations.Value()}
+	z := &shrinker{ctx: ctx, original: h, checker: c, found: found, faults: h.Faults(),
+		budget: limit.CoreOperations.Value()}
 	for op := range h.Ops.Others() {
 		if op.Process == history.Nemesis {
 			z.nemesis = append(z.nemesis, op)
@@ -66,31 +67,34 @@ func Core(
 	if !slices.ContainsFunc(z.whole, z.isFound) {
 		return nil, errors.New("what was found does not show in what clients did alone")
 	}
-	if p, ok := c.(Prover); ok && p.Proves(found) && z.alike(z.findings(cited, cited)) {
-		return z.cut(cited, cited), nil
+	if p, ok := c.(Prover); ok && p.Proves(found) && z.resemblesWhole(z.findings(cited, cited)) {
+		return z.historyOf(cited, cited), nil
 	}
 	known := all
-	if z.shows(all, cited, z.alike) {
+	if z.stillShows(all, cited, z.resemblesWhole) {
 		known = cited
 	}
-	known = Fewest(known, func(few []history.Call) bool { return z.shows(all, few, z.alike) })
-	return z.cut(z.supported(all, known), known), nil
+	known = Fewest(known,
+		func(few []history.Call) bool { return z.stillShows(all, few, z.resemblesWhole) })
+	return z.historyOf(z.withDependencies(all, known), known), nil
 }
 
-// supported adds to the calls that prove a violation those that they depend on, and those that
-// determine its class: only other calls distinguish a stale read from a lost write.
-func (z *shrinker) supported(all, known []history.Call) []history.Call {
+// withDependencies returns the calls that prove a violation, with the calls that they depend on and
+// the calls that determine the class of the violation: only other calls distinguish a stale read
+// from a lost write.
+func (z *shrinker) withDependencies(all, known []history.Call) []history.Call {
 	among := make(map[int32]bool, len(known))
 	for _, c := range known {
 		among[c.Invoke] = true
 	}
 	rest := slices.DeleteFunc(slices.Clone(all), func(c history.Call) bool { return among[c.Invoke] })
 	// Forgetting outcomes cannot make up a finding, but removing an operation can: a value without
-	// its write. So each finding must remain word for word one that the known calls lead to.
+	// its write. So each finding must be equal, word for word, to a finding that the known calls lead
+	// to.
 	genuine := slices.Concat(z.whole, z.findings(all, known))
 	shows := func(few []history.Call) bool {
-		return z.shows(slices.Concat(known, few), known, func(found []Finding) bool {
-			return z.alike(found) && !slices.ContainsFunc(found, func(f Finding) bool {
+		return z.stillShows(slices.Concat(known, few), known, func(found []Finding) bool {
+			return z.resemblesWhole(found) && !slices.ContainsFunc(found, func(f Finding) bool {
 				return !slices.ContainsFunc(genuine, func(o Finding) bool { return o.Text == f.Text })
 			})
 		})
@@ -100,23 +104,24 @@ func (z *shrinker) supported(all, known []history.Call) []history.Call {
 
 // shrinker judges smaller and smaller parts of a history.
 type shrinker struct {
-	ctx     context.Context
-	from    *history.History
-	checker Checker
-	found   Finding
-	whole   []Finding // all findings in the operations of clients
-	faults  []history.Fault
-	nemesis []history.Op // the operations of the nemesis
-	final   *history.Op  // the beginning of the final reads, or nil
-	left    int          // the number of operations that may still be judged
+	ctx      context.Context
+	original *history.History
+	checker  Checker
+	found    Finding
+	whole    []Finding // all findings in the operations of clients
+	faults   []history.Fault
+	nemesis  []history.Op // the operations of the nemesis
+	final    *history.Op  // the beginning of the final reads, or nil
+	budget   int          // the number of operations that may still be judged
 }
 
 // isFound reports whether f has the headline of the finding that is being shrunk.
 func (z *shrinker) isFound(f Finding) bool { return f.Headline() == z.found.Headline() }
 
-// alike reports whether the findings in a part of the history resemble those in the whole: each has
-// a class and a key that the whole has, and they lead to the same headline.
-func (z *shrinker) alike(part []Finding) bool {
+// resemblesWhole reports whether the findings in a part of the history resemble the findings in the
+// whole history: each has a class and a key that the whole history has, and they lead to the same
+// headline.
+func (z *shrinker) resemblesWhole(part []Finding) bool {
 	for _, f := range part {
 		if !slices.ContainsFunc(z.whole, func(o Finding) bool {
 			return o.Class == f.Class && o.Key == f.Key
@@ -131,16 +136,17 @@ func (z *shrinker) alike(part []Finding) bool {
 	return leads(part) || !leads(z.whole)
 }
 
-// shows judges the remaining calls; only the outcomes of those in known are known.
-func (z *shrinker) shows(left, known []history.Call, like func([]Finding) bool) bool {
-	if z.left -= len(left); z.left < 0 || z.ctx.Err() != nil {
+// stillShows judges the calls in left, of which only the calls in known keep their outcomes, and
+// reports whether like accepts the findings.
+func (z *shrinker) stillShows(left, known []history.Call, like func([]Finding) bool) bool {
+	if z.budget -= len(left); z.budget < 0 || z.ctx.Err() != nil {
 		return false
 	}
 	return like(z.findings(left, known))
 }
 
 func (z *shrinker) findings(left, known []history.Call) []Finding {
-	h := z.cut(left, known)
+	h := z.historyOf(left, known)
 	res := z.checker.Check(z.ctx, &Input{History: h, Promises: h.Header})
 	if res.Validity != Invalid {
 		return nil
@@ -151,12 +157,13 @@ func (z *shrinker) findings(left, known []history.Call) []Finding {
 // forgottenOutcome is the error of an operation whose outcome a core leaves out.
 const forgottenOutcome = "forgotten by shrink, since the proof does not depend on the outcome"
 
-// around is the time before the first operation from which faults are kept.
-const around = 2 * time.Second
+// faultLeadTime is the time before the first operation from which faults are kept.
+const faultLeadTime = 2 * time.Second
 
-// cut returns a history of the remaining calls.
-func (z *shrinker) cut(left, known []history.Call) *history.History {
-	out := &history.History{Header: z.from.Header, Complete: true}
+// historyOf returns a history of the calls in left, of which only the calls in known keep their
+// outcomes.
+func (z *shrinker) historyOf(left, known []history.Call) *history.History {
+	out := &history.History{Header: z.original.Header, Complete: true}
 	out.Header.Functions, out.Header.Faults, out.Header.Config = nil, nil, nil
 	out.Header.Restart, out.Header.LeaderChange, out.Header.MinOps = false, false, 0
 	out.Header.RecoveryLimit, out.Header.AvailabilityLimit = 0, 0
@@ -170,7 +177,7 @@ func (z *shrinker) cut(left, known []history.Call) *history.History {
 		keep[c.Invoke] = true
 		if c.Done >= 0 {
 			keep[c.Done] = false
-			last = max(last, z.from.Completion(&c).Time)
+			last = max(last, z.original.Completion(&c).Time)
 		}
 		first, last = min(first, c.From), max(last, c.From)
 	}
@@ -180,7 +187,7 @@ func (z *shrinker) cut(left, known []history.Call) *history.History {
 		}
 	}
 	for _, f := range z.faults {
-		if f.From > last || f.To < first-around {
+		if f.From > last || f.To < first-faultLeadTime {
 			continue
 		}
 		for i := range z.nemesis {
@@ -194,7 +201,7 @@ func (z *shrinker) cut(left, known []history.Call) *history.History {
 	}
 	ops := make([]history.Op, 0, len(keep))
 	for at, whole := range keep {
-		op := z.from.Ops.At(int(at))
+		op := z.original.Ops.At(int(at))
 		if !whole {
 			op.Type, op.Value, op.Error, op.Start = history.Info, nil, forgottenOutcome, 0
 		}
@@ -206,8 +213,8 @@ func (z *shrinker) cut(left, known []history.Call) *history.History {
 }
 
 // Fewest removes items as long as fails returns true for the rest, the largest parts first (delta
-// debugging; Zeller and Hildebrandt, TSE 2002). fails must return true for items. It does so for
-// the result, from which no single item can be removed.
+// debugging; Zeller and Hildebrandt, TSE 2002). fails must return true for items. It also returns
+// true for the result, but not after any single item of the result is removed.
 func Fewest[T any](items []T, fails func([]T) bool) []T {
 	if len(items) == 0 || fails(nil) {
 		return nil

@@ -13,25 +13,25 @@ import (
 )
 
 // SlowMinority measures the cost of a slow, paused or missing minority of followers: Raft only
-// needs a majority, so the others should work as before. A busy machine can have the same effect,
-// so a cost beyond the bound is reported, but is neither a pass nor a violation.
+// needs a majority, so the other nodes should work as before. A busy machine can have the same
+// effect, so a cost beyond the bound is reported, but is neither a pass nor a violation.
 type SlowMinority struct{}
 
 // Name implements [Checker].
 func (SlowMinority) Name() string { return "slow-minority" }
 
 const (
-	// minShare and mostTimes are the bound: the share of the throughput in quiet times that must
-	// remain, and the factor by which p99 may grow.
+	// minShare and maxSlowdown are the bound: the share of the baseline throughput that must remain,
+	// and the factor by which p99 may grow.
 	minShare, maxSlowdown = 0.8, 3.0
 	// minOps is the number of successful operations that each side of the comparison needs for a
 	// p99.
 	minOps = 200
-	// settling is the time after the heal of a fault that does not count as quiet.
-	settling = time.Second
+	// settleTime is the time after the heal of a fault that does not count towards the baseline.
+	settleTime = time.Second
 )
 
-// period is a time in a run, and the nodes without a fault in it.
+// period is an interval of a run, with the nodes that have no fault during that interval.
 type period struct {
 	timeline.Stretch
 	healthy []string
@@ -57,7 +57,7 @@ func (SlowMinority) Check(_ context.Context, in *Input) Result {
 	if err != nil {
 		return unknown(property, "%v", err)
 	}
-	quiet, hit := stretches(in, calls)
+	quiet, hit := periodsToCompare(in, calls)
 	all := func(string) bool { return true }
 	before := throughputOf(in.History, calls, quiet, all)
 	during := throughputOf(in.History, calls, hit, all)
@@ -85,9 +85,9 @@ func (SlowMinority) Check(_ context.Context, in *Input) Result {
 
 func milliseconds(d time.Duration) string { return fmt.Sprintf("%.1f ms", d.Seconds()*1000) }
 
-// stretches finds the times without a fault, and those in which only a minority without the leader
-// had one.
-func stretches(in *Input, calls []history.Call) (quiet, hit []period) {
+// periodsToCompare returns the baseline, which is the periods without a fault, and the periods in
+// which only a minority of followers had a fault.
+func periodsToCompare(in *Input, calls []history.Call) (quiet, hit []period) {
 	if len(calls) == 0 {
 		return nil, nil
 	}
@@ -102,12 +102,12 @@ func stretches(in *Input, calls []history.Call) (quiet, hit []period) {
 	}
 	for _, s := range t.Healthy("") {
 		// A cluster is slow right after its start, and after a heal.
-		s = timeline.Stretch{From: max(s.From, first) + settling, To: min(s.To, end)}
+		s = timeline.Stretch{From: max(s.From, first) + settleTime, To: min(s.To, end)}
 		if s.Length() > 0 {
 			quiet = append(quiet, period{s, nodes})
 		}
 	}
-	for _, f := range t.SlowMinorities(len(nodes), settling) {
+	for _, f := range t.SlowMinorities(len(nodes), settleTime) {
 		others := slices.DeleteFunc(slices.Clone(nodes), func(n string) bool {
 			return slices.Contains(f.Nodes, n)
 		})

@@ -94,7 +94,7 @@ func judgeOne(ctx context.Context, in *Input, c Checker) (res Result) {
 			res = Result{
 				Reason: fmt.Sprintf("the checker panicked: %v", p),
 				Findings: []Finding{{
-					Class: "checker panicked", Text: panicPlace(string(debug.Stack())),
+					Class: "checker panicked", Text: panicLocation(string(debug.Stack())),
 				}},
 			}
 		}
@@ -109,9 +109,9 @@ func judgeOne(ctx context.Context, in *Input, c Checker) (res Result) {
 	return c.Check(ctx, in)
 }
 
-// panicPlace finds the position of a panic in a stack trace. The rest of the trace differs between
-// runs, and verdicts must not.
-func panicPlace(stack string) string {
+// panicLocation finds the position of a panic in a stack trace. The rest of the trace differs
+// between runs, and verdicts must not.
+func panicLocation(stack string) string {
 	_, after, _ := strings.Cut(stack, "\npanic(")
 	lines := strings.SplitN(after, "\n", 5)
 	if len(lines) < 4 {
@@ -121,7 +121,7 @@ func panicPlace(stack string) string {
 	return "it panicked at " + path.Base(file) + "."
 }
 
-// OutOfTime returns the end of a context as the reason for an Unknown.
+// OutOfTime returns the reason for an Unknown, given the error of a context that has ended.
 func OutOfTime(err error) string {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return "it ran out of time"

@@ -14,8 +14,8 @@ type Limit struct {
 	lowered        atomic.Bool
 }
 
-// Limits on the search for a verdict. At each of these the verdict is unknown, unless the comment
-// says otherwise.
+// Limits on the search for a verdict. When a checker reaches one of these limits, the verdict is
+// unknown, unless the comment says otherwise.
 var (
 	// SearchSteps and SearchBytes bound the search for a linearization of one key or object.
 	SearchSteps = define(50_000_000, 1)
@@ -30,16 +30,17 @@ var (
 	DominanceClasses = define(64, 0)
 	// RevisionSteps bounds the search for an order of operations that carry revisions.
 	RevisionSteps = define(50_000_000, 0)
-	// Sessions, and Answers in each session, are what raftnode remembers. The model on which its log
-	// is executed again does not know what it forgets beyond them.
+	// Sessions is the number of sessions that raftnode remembers, and Answers the number of answers in
+	// each session. The model that replays the log does not know which of them raftnode forgets beyond
+	// these limits.
 	Sessions = define(4096, 0)
 	Answers  = define(64, 0)
 	// InitialCounts is the number of values that are tried as the initial value of a counter.
 	InitialCounts = define(16, 0)
 )
 
-// Limits on the search for a good proof. At each of these the proof is longer, or has a more
-// general name.
+// Limits on the search for a good proof. When a checker reaches one of these limits, the proof is
+// longer, or has a more general name.
 var (
 	// CycleWork is the number of edges that are visited in search of a shorter cycle of
 	// transactions.
@@ -57,7 +58,7 @@ var (
 	CoreOperations = define(400_000, 0)
 )
 
-// Limits on the evidence. They apply to findings that nothing excuses any more.
+// Limits on the evidence. They apply after the findings that a fault excuses have been removed.
 var (
 	// FindingsOfClass is the number of findings of one class in a workload's result.
 	FindingsOfClass = define(5, 1)

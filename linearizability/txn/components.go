@@ -5,7 +5,7 @@ import "slices"
 // components are the strongly connected components of a graph.
 type components struct {
 	of      []int   // by node, its component, or -1 if it is on no cycle
-	members [][]int // the nodes of each component with more than one
+	members [][]int // the nodes of each component with more than one node
 }
 
 // components returns the components by Tarjan's algorithm, using edges of the given kinds that do
@@ -83,7 +83,8 @@ func (c *components) pop(stack []int, on []bool, v int) []int {
 
 // componentsOfSpots returns, by [spot.id], the components of the graph in which no rw edge follows
 // another. An rw edge is on a cycle without adjacent rw edges only if both of its ends are in the
-// same component. So a history without such a cycle takes linear time, however many others it has.
+// same component. So a history without such a cycle takes linear time, however many other cycles it
+// has.
 func (g *graph) componentsOfSpots(ks kinds, within []int) []int {
 	spots := graph{out: make([][]link, 2*len(g.out))}
 	spotsWithin := make([]int, len(spots.out))

@@ -20,7 +20,7 @@ func of(all ...EdgeKind) (s kinds) {
 func (s kinds) has(k EdgeKind) bool { return s&(1<<k) != 0 }
 
 // stages are the anomalies, the most severe first, each with the kinds of edges in its cycles. With
-// rw edges, the name depends on whether there is one or many.
+// rw edges, the name depends on whether the cycle has one rw edge or several.
 var stages = [...]struct {
 	name, many string
 	kinds      kinds
@@ -87,7 +87,7 @@ func (a *analysis) shown(x *Anomaly) (all []int) {
 	return all
 }
 
-// search looks for a short cycle in a component.
+// search looks for a short cycle in a strongly connected component.
 type search struct {
 	g      *graph
 	kinds  kinds

@@ -73,8 +73,8 @@ func (a *analysis) object(key string) *object {
 	return o
 }
 
-// index records which transaction wrote each value. If an aborted transaction was retried, it is
-// the later one.
+// index records which transaction wrote each value. If an aborted transaction was retried, the
+// retry counts as the writer.
 func (a *analysis) index() {
 	for i := range a.txns {
 		last := map[string]string{}

@@ -3,6 +3,9 @@
 // If an element is added again, or the rules do not apply, the answer is undecided.
 //
 // Callers should replay the order of a Legal instead of trusting this package.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package unique
 
 import (

@@ -1,22 +1,23 @@
 // Package cause groups findings that are symptoms of the same failure, regardless of checker,
 // workload or key, and ranks them by their distance from the root cause.
 //
-// A bug in a store has many effects: a leader that commits too early loses entries, then replicas
-// differ, and clients read old values. The first effect names the failure, since it occurs in every
-// run, while the others depend on chance.
+// A bug in a store has many symptoms: a leader that commits too early loses entries, then replicas
+// differ, and clients read old values. The first symptom names the failure, since it occurs in
+// every run, while the later symptoms depend on chance.
 package cause
 
 import "slices"
 
-// sign is a failure with the classes of findings that show it.
-type sign struct {
+// symptomGroup is a failure with the classes of findings that are its symptoms. If failure is
+// empty, each class is a failure of its own.
+type symptomGroup struct {
 	failure string
 	classes []string
 }
 
-// signs are ordered by their distance from the cause. A class that several failures share comes
-// after the classes that distinguish them.
-var signs = []sign{
+// symptomGroups are ordered by their distance from the cause. A class that several failures share
+// comes after the classes that distinguish them.
+var symptomGroups = []symptomGroup{
 	// A node broke a rule of Raft.
 	{"", []string{"voted before it was saved", "acknowledged before it was saved", "term forgotten",
 		"acknowledged entries lost", "saved entries lost", "entries behind a snapshot lost",
@@ -44,7 +45,7 @@ var signs = []sign{
 	{"", []string{"data race"}},
 	{"node crashed", []string{"node panicked", "node crashed", "node died"}},
 	{"", []string{"vote refused without a reason"}},
-	// Clients saw it.
+	// Clients saw an anomaly.
 	{"refused but done", []string{"refused but done", "failed but in the log"}},
 	{"applied twice", []string{"applied twice", "applied twice or from nowhere", "executed twice",
 		"answered twice", "written twice", "dequeued twice", "duplicate dequeue", "duplicated",
@@ -70,13 +71,15 @@ var signs = []sign{
 }
 
 // unlisted is the rank of a class that is in no list: the same as for anomalies that clients see.
-var unlisted = slices.IndexFunc(signs, func(s sign) bool { return s.failure == "refused but done" })
+var unlisted = slices.IndexFunc(symptomGroups,
+	func(s symptomGroup) bool { return s.failure == "refused but done" })
 
 // Explains reports whether one failure may cause another that is farther from the cause. A node
 // that crashes may make a cluster unavailable, but gives no wrong answers.
 func Explains(failure, effect string) bool {
 	_, far := Of(effect)
-	return failure != "node crashed" || far < unlisted*perSign || far >= (len(signs)-1)*perSign
+	return failure != "node crashed" || far < unlisted*perGroup ||
+		far >= (len(symptomGroups)-1)*perGroup
 }
 
 // wrongMajority is the failure of a store that neither commits nor reads with a majority: it counts
@@ -84,30 +87,31 @@ func Explains(failure, effect string) bool {
 const wrongMajority = "majority counted wrongly"
 
 // Together returns the failure that findings of these classes show in combination, or "" if they
-// show nothing beyond their individual failures. signs are the classes that the failure explains.
-func Together(classes []string) (failure string, signs []string) {
-	signs = []string{"committed without a majority", "read without a majority",
+// show nothing beyond their individual failures. symptoms are the classes that the failure
+// explains.
+func Together(classes []string) (failure string, symptoms []string) {
+	symptoms = []string{"committed without a majority", "read without a majority",
 		"read after its lease", "elected without a majority"}
-	if slices.Contains(classes, signs[0]) &&
-		(slices.Contains(classes, signs[1]) || slices.Contains(classes, signs[2])) {
-		return wrongMajority, signs
+	if slices.Contains(classes, symptoms[0]) &&
+		(slices.Contains(classes, symptoms[1]) || slices.Contains(classes, symptoms[2])) {
+		return wrongMajority, symptoms
 	}
 	return "", nil
 }
 
 // Of returns the name of the failure that a class of findings shows, and its distance from the
-// cause: of two findings in a run, the one with the smaller distance names the failure.
+// cause: of two findings in a run, the finding with the smaller distance names the failure.
 func Of(class string) (failure string, distance int) {
-	for i, s := range signs {
+	for i, s := range symptomGroups {
 		if at := slices.Index(s.classes, class); at >= 0 {
 			if s.failure == "" {
-				return class, i*perSign + at
+				return class, i*perGroup + at
 			}
-			return s.failure, i * perSign
+			return s.failure, i * perGroup
 		}
 	}
-	return class, unlisted * perSign
+	return class, unlisted * perGroup
 }
 
-// perSign is greater than the number of classes of any sign.
-const perSign = 100
+// perGroup is greater than the number of classes of any group.
+const perGroup = 100

@@ -42,7 +42,7 @@ func TestACrashExplainsNoWrongAnswers(t *testing.T) {
 // runs remember failures by name.
 func TestEachClassIsListedOnce(t *testing.T) {
 	seen := map[string]bool{}
-	for _, s := range signs {
+	for _, s := range symptomGroups {
 		for _, class := range s.classes {
 			if seen[class] {
 				t.Errorf("%q is listed twice", class)

@@ -14,7 +14,7 @@ import (
 // time.
 const File = "usage.jsonl"
 
-// Sample is what a node has used so far. The counts include all processes that it has had.
+// Sample is what a node has used so far. The counts include all processes that the node has had.
 type Sample struct {
 	// Time is on the clock of the run.
 	Time time.Duration `json:"time_ns"`
@@ -27,8 +27,8 @@ type Sample struct {
 	Waited time.Duration `json:"waited_ns,omitempty"`
 	// Memory is the current memory of its processes in bytes, without mapped files.
 	Memory int64 `json:"memory_bytes"`
-	// Written is the number of bytes written to its disk, Syncs how often that was synced; nil if that
-	// is not known.
+	// Written is the number of bytes written to its disk, Syncs how often the disk was synced; each is
+	// nil if it is not known.
 	Written *int64 `json:"written_bytes,omitempty"`
 	Syncs   *int64 `json:"syncs,omitempty"`
 	// DiskBusy is how long raftcheck's disk was busy with its calls, see [cluster.Usage].
@@ -56,12 +56,12 @@ func Read(r io.Reader) ([]Sample, error) {
 
 const (
 	// growth is the growth of memory, in bytes a second, that is worth a note, if it is also more than
-	// timesSent times what the node received meanwhile.
-	growth, timesSent = 4 << 20, 4
+	// timesReceived times what the node received meanwhile.
+	growth, timesReceived = 4 << 20, 4
 	// noteAfter is how long an idle node must keep working to get a note.
 	noteAfter = 4 * time.Second
-	// restlessFactor is the multiple of its load under work that an idle node must exceed to count
-	// as restless.
+	// restlessFactor is the multiple of its baseline, its load while clients worked, that an idle node
+	// must exceed to count as restless.
 	restlessFactor = 2
 )
 
@@ -107,8 +107,8 @@ func Starved(a, b Sample) bool {
 	return w.Waited >= w.For/2 && Processors(a, b) < 0.5
 }
 
-// Busy reports whether an idle node went on working, or took more memory, between two samples. It
-// may still have had something to finish, so measure it again.
+// Busy reports whether an idle node went on working, or took more memory, between two samples. The
+// node may only have been finishing earlier work, so the caller should measure it again.
 func Busy(a, b Sample) bool {
 	for _, l := range loads {
 		if l.of(a, b) >= l.least {
@@ -121,7 +121,7 @@ func Busy(a, b Sample) bool {
 func grows(a, b Sample) bool {
 	more := b.Memory - a.Memory
 	return float64(more) >= growth*(b.Time-a.Time).Seconds() &&
-		more > timesSent*(b.Received-a.Received)
+		more > timesReceived*(b.Received-a.Received)
 }
 
 // Processors returns how many processors a node used on average between two samples.
@@ -141,7 +141,7 @@ func Restless(all []Sample, least time.Duration) (what []string) {
 		if len(all) > 1 {
 			begin = l.of(all[0], all[1])
 		}
-		a, b, lasts := lasting(all, func(a, b Sample) bool { return l.of(a, b) >= l.least })
+		a, b, lasts := finalIdlePeriod(all, func(a, b Sample) bool { return l.of(a, b) >= l.least })
 		if lasts && b.Time-a.Time >= least && l.of(a, b) > restlessFactor*begin {
 			what = append(what, fmt.Sprintf(l.text+" for %.0f s when all was healed and nobody worked",
 				l.of(a, b), (b.Time-a.Time).Seconds()))
@@ -154,16 +154,16 @@ func Restless(all []Sample, least time.Duration) (what []string) {
 // was idle. These are facts, not verdicts.
 func Notes(all []Sample) []string {
 	notes := Restless(all, noteAfter)
-	if a, b, ok := lasting(all, grows); ok && b.Time-a.Time >= noteAfter {
+	if a, b, ok := finalIdlePeriod(all, grows); ok && b.Time-a.Time >= noteAfter {
 		notes = append(notes, fmt.Sprintf("took %d MiB more memory within %.0f s when all was healed "+
 			"and nobody worked", (b.Memory-a.Memory)>>20, (b.Time-a.Time).Seconds()))
 	}
 	return notes
 }
 
-// lasting returns the final period in which the node was idle and the predicate held for every pair
-// of consecutive samples.
-func lasting(all []Sample, is func(a, b Sample) bool) (from, to Sample, ok bool) {
+// finalIdlePeriod returns the final period in which the node was idle and the predicate held for
+// every pair of consecutive samples.
+func finalIdlePeriod(all []Sample, is func(a, b Sample) bool) (from, to Sample, ok bool) {
 	if len(all) == 0 {
 		return from, to, false
 	}

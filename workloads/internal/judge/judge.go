@@ -14,11 +14,12 @@ import (
 	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
-// Checker is a [check.Checker] for the calls of clients.
+// Checker is a [check.Checker] for the operations of clients. ID is its name, and Property is the
+// promise in words.
 type Checker struct {
 	ID, Property string
-	// Judge adds the violations to j. untested says why the calls show nothing, or is empty. After an
-	// error the result is Unknown.
+	// Judge adds the violations to j. untested says why the operations do not test the promise, or is
+	// empty. After an error the result is Unknown.
 	Judge func(ctx context.Context, j *Judgement) (untested string, err error)
 }
 
@@ -26,7 +27,7 @@ type Checker struct {
 type Judgement struct {
 	*check.Input
 	Calls   []history.Call
-	Result  check.Result   // its reason may be empty: then the classes are the reason
+	Result  check.Result   // an empty Reason is filled in from Classes
 	Classes map[string]int // how many violations of each class there are
 }
 
@@ -37,6 +38,7 @@ type Operation struct {
 	Answer json.RawMessage // nil if there is none
 }
 
+// Operation returns the operation at index i of Calls.
 func (j *Judgement) Operation(i int32) *Operation {
 	c := &j.Calls[i]
 	return &Operation{*c, j.History.Invocation(c), j.History.Completion(c).Value}
@@ -64,6 +66,7 @@ type ByKey[T any] struct {
 	at  map[string]*T
 }
 
+// Of returns the value of a key, which it creates on first use.
 func (b *ByKey[T]) Of(key string) *T {
 	if b.at == nil {
 		b.at = map[string]*T{}
@@ -75,7 +78,7 @@ func (b *ByKey[T]) Of(key string) *T {
 	return b.at[key]
 }
 
-// Add counts a violation, and keeps the first ones of each class.
+// Add counts a violation, and keeps the first few findings of each class.
 func (j *Judgement) Add(f check.Finding) {
 	if j.Classes[f.Class]++; j.Classes[f.Class] <= limit.FindingsOfClass.Value() {
 		j.Result.Findings = append(j.Result.Findings, f)
@@ -89,6 +92,8 @@ func (j *Judgement) Found(
 	j.Add(FindingOf(class, c, proof, format, args...))
 }
 
+// FindingOf returns a finding with the key, node and time of c. It cites the operations in proof,
+// or c if proof is nil.
 func FindingOf(
 	class string, c *Operation, proof []*Operation, format string, args ...any,
 ) check.Finding {

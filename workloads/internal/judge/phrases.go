@@ -20,9 +20,10 @@ func classCounts(classes map[string]int) (text string) {
 	return text
 }
 
-// Time and span format times for use in a sentence.
+// Time formats a time of the run for use in a sentence.
 func Time(d time.Duration) string { return fmt.Sprintf("%.6f s", d.Seconds()) }
 
+// Span formats the interval of a call for use in a sentence.
 func Span(c history.Call) string {
 	if c.To == history.Never {
 		return "from " + Time(c.From) + " on"
@@ -38,4 +39,5 @@ func OnNode(node string) string {
 	return " on " + node
 }
 
+// Capitalized returns s, which must begin with a lower-case ASCII letter, with a capital.
 func Capitalized(s string) string { return string(s[0]-'a'+'A') + s[1:] }

@@ -25,8 +25,8 @@ func ConstantSum(overdraft bool) judge.Checker {
 
 func judgeSums(j *judge.Judgement, overdraft bool) (untested string, err error) {
 	reads := 0
-	var before ledger
-	var first []*judge.Operation // the read that found before
+	var before balances
+	var first []*judge.Operation // the read that determined the sum
 	for c := range j.All() {
 		if c.Begin.F != "read" || c.Outcome != history.Ok {
 			continue
@@ -54,8 +54,8 @@ func judgeSums(j *judge.Judgement, overdraft bool) (untested string, err error) 
 	return untested, nil
 }
 
-// ledger is the result of a read of all accounts.
-type ledger struct {
+// balances is the result of a read of all accounts.
+type balances struct {
 	held    map[string]int64
 	sum     int64
 	initial int64  // the sum with which accounts of [Bank] begin; 0 for others, where it is unknown
@@ -64,7 +64,7 @@ type ledger struct {
 
 // accountsOf parses {"a":1,"b":2}, [1,2] for accounts that are numbered from 0, and an answer of
 // [Bank].
-func accountsOf(raw json.RawMessage) (l ledger, err error) {
+func accountsOf(raw json.RawMessage) (l balances, err error) {
 	l.held = map[string]int64{}
 	var list []int64
 	var steps []payload.Step
@@ -93,7 +93,7 @@ func accountsOf(raw json.RawMessage) (l ledger, err error) {
 
 // judge reports what is wrong with a read, given the previous sum. class is "" if the read is
 // correct.
-func (l *ledger) judge(before int64, overdraft bool) (class, text string) {
+func (l *balances) judge(before int64, overdraft bool) (class, text string) {
 	if l.garbage != "" {
 		return "garbage", l.garbage
 	}

@@ -18,7 +18,7 @@ import (
 var eventualSet = judge.Checker{ID: "final reads", Property: acknowledgedIsFound,
 	Judge: judgeFinalSets}
 
-// acknowledgedIsFound is the promise of models whose reads may be stale until the last one.
+// acknowledgedIsFound is the promise of models in which only the final reads must be up to date.
 const acknowledgedIsFound = "final reads have all that was acknowledged"
 
 func judgeFinalSets(_ context.Context, j *judge.Judgement) (untested string, err error) {
@@ -30,9 +30,9 @@ func judgeFinalSets(_ context.Context, j *judge.Judgement) (untested string, err
 	t := setTally{j: j, Classes: j.Classes}
 	for _, s := range sets {
 		for _, r := range s.reads {
-			s.present(r, &t)
+			s.checkPresent(r, &t)
 			if slices.Contains(finals[s.key], r.Done) {
-				s.missing(r, &t)
+				s.checkFinalRead(r, &t)
 			}
 		}
 	}
@@ -40,8 +40,8 @@ func judgeFinalSets(_ context.Context, j *judge.Judgement) (untested string, err
 	return untested, nil
 }
 
-// missing reports the elements that a final read lacks.
-func (s *setHistory) missing(r *setRead, t *setTally) {
+// checkFinalRead reports the elements that a final read lacks.
+func (s *setHistory) checkFinalRead(r *setRead, t *setTally) {
 	for _, e := range s.elements {
 		if e.add.Outcome != history.Ok || r.elements[e.value] > 0 {
 			continue
@@ -92,7 +92,7 @@ func (e eventualCounter) Check(ctx context.Context, in *check.Input) check.Resul
 			if isRead(op.F) && op.Type == history.Ok && !now[i] {
 				op.Type, op.Value = history.Info, nil
 			}
-			if bytes.HasPrefix(op.Value, []byte(`{"sum":`)) { // it may be as stale as a read
+			if bytes.HasPrefix(op.Value, []byte(`{"sum":`)) { // the sum may be as stale as a read
 				op.Value = json.RawMessage("null")
 			}
 		})
@@ -133,14 +133,14 @@ func impossibleCount(h *history.History, calls []history.Call) (f check.Finding,
 		case isRead(op.F) || op.Type != history.Invoke || refused[int32(op.Index)]:
 			continue
 		}
-		by := added(&op)
+		by := counterDelta(&op)
 		b.least, b.most = b.least+min(by, 0), b.most+max(by, 0)
 	}
 	return f, false
 }
 
-// added returns the amount by which an operation changes a counter. The default is one.
-func added(op *history.Op) int64 {
+// counterDelta returns the amount by which an operation changes a counter. The default amount is 1.
+func counterDelta(op *history.Op) int64 {
 	by, err := strconv.ParseInt(string(op.Value), 10, 64)
 	if err != nil {
 		by = 1

@@ -26,7 +26,7 @@ func WithInitial(h *history.History, model, initial string) (*history.History, e
 	if err != nil {
 		return nil, err
 	}
-	first, err := m.firstOps(json.RawMessage(initial), keysOf(h))
+	first, err := m.initialOps(json.RawMessage(initial), keysOf(h))
 	if err != nil {
 		return nil, err
 	}
@@ -75,8 +75,8 @@ func keysOf(h *history.History) []string {
 	return slices.Sorted(maps.Keys(keys))
 }
 
-// firstOps returns the operations that write the initial values.
-func (m Model) firstOps(initial json.RawMessage, keys []string) (ops []history.Op, err error) {
+// initialOps returns the operations that write the initial values.
+func (m Model) initialOps(initial json.RawMessage, keys []string) (ops []history.Op, err error) {
 	if strings.HasPrefix(m.Name, "bank") {
 		if initial[0] != '{' {
 			initial = json.RawMessage(fmt.Sprintf(`{"":%s}`, initial)) // the sum of all accounts
@@ -99,7 +99,7 @@ func (m Model) firstOps(initial json.RawMessage, keys []string) (ops []history.O
 		if slices.Contains(keys, key) {
 			known++
 		}
-		more, err := m.first(key, byKey[k])
+		more, err := m.initialOpsOfKey(key, byKey[k])
 		if err != nil {
 			return nil, err
 		}
@@ -111,8 +111,8 @@ func (m Model) firstOps(initial json.RawMessage, keys []string) (ops []history.O
 	return ops, nil
 }
 
-// first returns the operations that write the initial value of one key.
-func (m Model) first(key string, value json.RawMessage) ([]history.Op, error) {
+// initialOpsOfKey returns the operations that write the initial value of one key.
+func (m Model) initialOpsOfKey(key string, value json.RawMessage) ([]history.Op, error) {
 	if string(value) == "null" {
 		return nil, nil
 	}

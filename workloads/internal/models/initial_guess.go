@@ -14,17 +14,17 @@ import (
 
 // Initials returns the possible initial states of the objects in a history: values that were read
 // before any write of them began. Each is in the form that [WithInitial] takes. There are several
-// if the history is ambiguous, as when a counter is read while others add to it, and none if every
-// value that was read had been written.
+// if the history is ambiguous, as when a counter is read while others add to it, and no state if
+// every value that was read had been written.
 func Initials(h *history.History, model string) (all []string) {
 	byKey := map[string][]json.RawMessage{}
 	switch base, _, _ := strings.Cut(model, "/"); {
 	case strings.HasSuffix(base, "register"):
-		for key, found := range unwritten(h, false) {
+		for key, found := range readBeforeWritten(h, false) {
 			byKey[key] = found[:1]
 		}
 	case strings.Contains(base, "set"), strings.HasSuffix(base, "queue"), base == "list-append":
-		for key, found := range unwritten(h, true) {
+		for key, found := range readBeforeWritten(h, true) {
 			byKey[key] = []json.RawMessage{payload.JSON(found)}
 		}
 	case strings.HasSuffix(base, "counter"):
@@ -60,9 +60,9 @@ func Unwritten(h *history.History, model string) string {
 	return ""
 }
 
-// unwritten returns, by key and in order of time, the values that were read before any write of
-// them began. lists is true if reads return lists of values.
-func unwritten(h *history.History, lists bool) map[string][]json.RawMessage {
+// readBeforeWritten returns, by key and in order of time, the values that were read before any
+// write of them began. lists is true if reads return lists of values.
+func readBeforeWritten(h *history.History, lists bool) map[string][]json.RawMessage {
 	type value struct{ key, value string }
 	known, found := map[value]bool{}, map[string][]json.RawMessage{}
 	args := map[history.Process]json.RawMessage{}
@@ -152,7 +152,7 @@ func initialCounts(h *history.History) map[string][]json.RawMessage {
 			c.most = min(c.most, n-c.begun.down-before[op.Process].up)
 		case isRead(op.F):
 		case op.Type == history.Invoke:
-			by := added(&op)
+			by := counterDelta(&op)
 			args[op.Process] = by
 			c.begun = sums{c.begun.up + max(by, 0), c.begun.down + min(by, 0)}
 		case op.Type == history.Ok:

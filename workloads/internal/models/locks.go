@@ -181,9 +181,9 @@ func (s semaphore) Check(ctx context.Context, in *check.Input) check.Result {
 	return res
 }
 
-// refusals lists the errors of an acquire that found the lock taken. Other errors, such as a lost
-// connection, say nothing about the lock.
-var refusals = map[string]bool{"": true, "fail": true, "already-held": true, "held": true,
+// lockHeldErrors lists the errors of an acquire that found the lock taken. Other errors, such as a
+// lost connection, say nothing about the lock.
+var lockHeldErrors = map[string]bool{"": true, "fail": true, "already-held": true, "held": true,
 	"locked": true, "already-locked": true, "busy": true, "taken": true}
 
 // permits returns the maximum number of holders for each key whose history shows it. A key used
@@ -219,7 +219,8 @@ func permits(h *history.History, calls []history.Call) (limits map[string]int, a
 	for i := range calls {
 		c := &calls[i]
 		op, end := h.Invocation(c), h.Completion(c)
-		if op.F != "acquire" || c.Outcome != history.Fail || !refusals[strings.Trim(end.Error, ":")] {
+		if op.F != "acquire" || c.Outcome != history.Fail ||
+			!lockHeldErrors[strings.Trim(end.Error, ":")] {
 			continue
 		}
 		most := 0

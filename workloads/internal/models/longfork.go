@@ -13,10 +13,10 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
-// forks checks reads of several keys, each of which is written once. Of two reads of the same keys,
-// one must have seen all the writes that the other saw. Otherwise the writes became visible in two
-// orders, which no snapshot allows.
-var forks = judge.Checker{ID: "long fork", Property: "everybody sees writes in one order",
+// longForkChecker checks reads of several keys, each of which is written once. Of two reads of the
+// same keys, one read must have seen all the writes that the other read saw. Otherwise the writes
+// became visible in two orders, which no snapshot allows.
+var longForkChecker = judge.Checker{ID: "long fork", Property: "everybody sees writes in one order",
 	Judge: judgeForks}
 
 // keysRead is a read of several keys.

@@ -40,12 +40,12 @@ func Models() []Model {
 		{"list-append", "transactions of appends to lists and reads: strictly serializable",
 			Transactions{}},
 		{"long-fork", "transactions that write one key or read several: all see writes in one order",
-			forks},
+			longForkChecker},
 		{"rw-register", "transactions of writes and reads of registers: strictly serializable",
 			Transactions{registers: true}},
 		{"set-full", "add, and read of all elements, judged per element: none is lost or stale",
 			Sets("")},
-		{"unique-ids", "generate: no id comes twice", uniqueIDs},
+		{"unique-ids", "generate: no id comes twice", uniqueIDChecker},
 	}
 	all = append(all, weakerModels()...)
 	for _, m := range linearizability.Models() {
@@ -66,7 +66,7 @@ func ModelNamed(name string) (Model, error) {
 	if base, weaker, found := strings.Cut(name, "/"); found {
 		m, err := ModelNamed(base)
 		if err == nil {
-			m, err = m.with(weaker)
+			m, err = m.withConsistency(weaker)
 		}
 		return m, err
 	}
@@ -80,8 +80,8 @@ func ModelNamed(name string) (Model, error) {
 	return Model{}, fmt.Errorf("unknown model %q%s", name, suggest.Name(name, names))
 }
 
-// with returns the model with another consistency.
-func (m Model) with(name string) (Model, error) {
+// withConsistency returns the model with another consistency.
+func (m Model) withConsistency(name string) (Model, error) {
 	c, ok := m.checker.(Transactions)
 	if !ok {
 		return m, fmt.Errorf("the model %s is not for transactions, so it cannot be %s", m.Name,

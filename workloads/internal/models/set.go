@@ -18,7 +18,7 @@ import (
 
 // Sets follows each element of each set through time. An element is known to be in the set
 // from the end of its add, or from the end of the first read that returns it, whichever comes
-// first. Every read that begins later must return it. For keys that are written once,
+// first. Every read that begins later must return the element. For keys that are written once,
 // linearizability of each key requires nothing more, so the check is sound and complete. Where the
 // system promises that a range read sees one moment, that is checked as well.
 //
@@ -129,7 +129,7 @@ func (s *setHistory) add(c *judge.Operation) error {
 // judge checks each read and then each element.
 func (s *setHistory) judge(t *setTally) {
 	for _, r := range s.reads {
-		s.present(r, t)
+		s.checkPresent(r, t)
 	}
 	for _, e := range s.elements {
 		t.Elements++
@@ -139,13 +139,13 @@ func (s *setHistory) judge(t *setTally) {
 		if e.known == history.Never {
 			continue
 		}
-		s.follow(e, t)
+		s.checkLaterReads(e, t)
 	}
 	t.Reads += len(s.reads)
 }
 
-// present checks the elements that a read returned.
-func (s *setHistory) present(r *setRead, t *setTally) {
+// checkPresent checks the elements that a read returned.
+func (s *setHistory) checkPresent(r *setRead, t *setTally) {
 	for _, value := range slices.Sorted(maps.Keys(r.elements)) {
 		e, times := s.byValue[value], r.elements[value]
 		where := fmt.Sprintf("process %v read it%s (%s)", r.Begin.Process, judge.OnNode(r.Begin.Node),
@@ -170,8 +170,8 @@ func (s *setHistory) present(r *setRead, t *setTally) {
 	}
 }
 
-// follow checks that the reads which must return e do.
-func (s *setHistory) follow(e *element, t *setTally) {
+// checkLaterReads checks that e is in every read that began after e was known to be in the set.
+func (s *setHistory) checkLaterReads(e *element, t *setTally) {
 	first, _ := slices.BinarySearchFunc(s.reads, e.known, func(r *setRead, d time.Duration) int {
 		if r.From > d {
 			return 1
@@ -192,7 +192,7 @@ func (s *setHistory) follow(e *element, t *setTally) {
 		t.unread = fmt.Sprintf("%s of %s was acknowledged, and nobody read the set after that",
 			e.value, s.key)
 	case len(missing) > 0:
-		t.j.Add(e.missed(t.j.Input, missing, last))
+		t.j.Add(e.missingFinding(t.j.Input, missing, last))
 	default:
 		t.Stable++
 	}
@@ -208,10 +208,10 @@ func (e *element) acknowledged() string {
 		judge.OnNode(op.Node), judge.Span(e.add.Call))
 }
 
-// missed describes the reads that began after e was in the set and did not return it. last has the
-// last of all such reads on each node. e is lost on a node if that read lacks it although the
-// cluster had time to converge.
-func (e *element) missed(
+// missingFinding describes the reads that began after e was in the set and did not return it. last
+// has, for each node, the last read that began after e was in the set. e is lost on a node if that
+// read lacks e although the cluster had time to converge.
+func (e *element) missingFinding(
 	in *check.Input, missing []*setRead, last map[string]*setRead,
 ) check.Finding {
 	text := e.acknowledged() + "."

@@ -9,8 +9,8 @@ import (
 
 // checkSnapshots checks reads that each return the whole set at one moment. Elements are never
 // removed, so a read that has an element also has all elements that were there before it, and of
-// two reads one contains the other. It is called only where [setHistory.judge] found nothing, since
-// those violations would show here too.
+// any two reads, one returns all elements of the other. It is called only where [setHistory.judge]
+// found nothing, since those violations would show here too.
 func (s *setHistory) checkSnapshots(t *setTally) {
 	for _, r := range s.reads {
 		s.checkMissing(r, t)
@@ -57,7 +57,8 @@ func (s *setHistory) checkMissing(r *setRead, t *setTally) {
 	}
 }
 
-// firstNotIn returns an element that r has and other does not: the first one in text order, or "".
+// firstNotIn returns an element that r has and other does not: the first such element in text
+// order, or "".
 func (r *setRead) firstNotIn(other *setRead) (first string) {
 	for value := range r.elements {
 		if other.elements[value] == 0 && (first == "" || value < first) {

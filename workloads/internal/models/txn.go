@@ -78,8 +78,8 @@ func (c Transactions) judge(ctx context.Context, j *judge.Judgement) (untested s
 	return untested, nil
 }
 
-// CheckDependencies checks the dependencies of transactions; each belongs to the call at the same
-// index.
+// CheckDependencies checks the dependencies of transactions; each transaction belongs to the call
+// at the same index. untested is set if none was committed.
 func CheckDependencies(
 	j *judge.Judgement, promised txn.Consistency, calls []history.Call, txns []txn.Txn,
 ) (untested string) {
@@ -114,7 +114,7 @@ func CheckDependencies(
 	return ""
 }
 
-// TxnDuring returns a transaction that took place during a call.
+// TxnDuring returns a transaction with the interval and the outcome of a call.
 func TxnDuring(c *history.Call, steps ...txn.Step) txn.Txn {
 	t := txn.Txn{Fate: txn.Committed, From: int64(c.From), To: int64(c.To), Steps: steps}
 	switch c.Outcome {
@@ -158,6 +158,7 @@ func transaction(c *judge.Operation) (t txn.Txn, err error) {
 	return t, fmt.Errorf("there is no function %q of transactions", c.Begin.F)
 }
 
+// TxnSteps converts the steps of an operation to the steps of package txn.
 func TxnSteps(steps []payload.Step) (all []txn.Step, err error) {
 	for _, s := range steps {
 		if s.F == payload.StepIncrement || s.F == payload.StepDelete {
@@ -283,7 +284,8 @@ func describeSteps(t *txn.Txn, keys map[string]bool) string {
 	return strings.Join(did, ", ") + how
 }
 
-// shorten formats values for a sentence. For a long list it gives only the length and the last one.
+// shorten formats values for a sentence. For a long list it gives only the length and the last
+// value.
 func shorten(values []string) string {
 	const most = 4
 	switch n := len(values); {

@@ -32,9 +32,9 @@ func (c Transactions) undetermined(
 	return "", false
 }
 
-// tryOrders searches for an order of all transactions within the budget: first one that respects
-// real time, then any order if the consistency model ignores real time. If there is one, every
-// guarantee holds; if there is none, serializability is violated.
+// tryOrders searches for an order of all transactions within the budget: first for an order that
+// respects real time, then for any order if the consistency model ignores real time. If an order
+// exists, every guarantee holds; if no order exists, serializability is violated.
 func (c Transactions) tryOrders(
 	ctx context.Context, j *judge.Judgement, txns []txn.Txn, why string,
 ) check.Result {
@@ -42,7 +42,7 @@ func (c Transactions) tryOrders(
 	res := linearizability.NewChecker(opts).Check(ctx, j.Input)
 	if res.Validity == check.Invalid && !c.consistency.IsStrict() {
 		opts.Budget.Steps = 2_000_000 // there are many more orders
-		res = linearizability.NewChecker(opts).Check(ctx, &check.Input{History: overlapping(j)})
+		res = linearizability.NewChecker(opts).Check(ctx, &check.Input{History: allConcurrent(j)})
 		if res.Validity == check.Invalid {
 			res = c.withoutOrder(j, txns, res)
 		}
@@ -54,7 +54,7 @@ func (c Transactions) tryOrders(
 }
 
 // withoutOrder returns the result for transactions that have no order, given the result res for the
-// history of [overlapping].
+// history of [allConcurrent].
 func (c Transactions) withoutOrder(
 	j *judge.Judgement, txns []txn.Txn, res check.Result,
 ) check.Result {
@@ -71,9 +71,9 @@ func (c Transactions) withoutOrder(
 	return res
 }
 
-// overlapping returns a history in which all operations run at the same time. The invocations come
-// first, in the order of [history.History.Calls].
-func overlapping(j *judge.Judgement) *history.History {
+// allConcurrent returns a history in which all operations run at the same time. The invocations
+// come first, in the order of [history.History.Calls].
+func allConcurrent(j *judge.Judgement) *history.History {
 	out := &history.History{Header: j.History.Header, Complete: j.History.Complete}
 	for i := range j.Calls {
 		op := j.History.Invocation(&j.Calls[i])

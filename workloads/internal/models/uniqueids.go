@@ -9,8 +9,8 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
 
-// uniqueIDs checks that no id is generated twice.
-var uniqueIDs = judge.Checker{ID: "unique ids", Property: "no id is generated twice",
+// uniqueIDChecker checks that no id is generated twice.
+var uniqueIDChecker = judge.Checker{ID: "unique ids", Property: "no id is generated twice",
 	Judge: judgeIDs}
 
 func judgeIDs(_ context.Context, j *judge.Judgement) (untested string, err error) {

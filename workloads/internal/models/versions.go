@@ -74,7 +74,7 @@ func (j *versionsJudge) found(class string, a, b *versionSeen, but string) {
 	j.Add(f)
 }
 
-// judge checks one key. of lists the operations on it, in order of invocation.
+// judge checks one key. of lists the operations on the key, in order of invocation.
 func (j *versionsJudge) judge(of []int32) error {
 	hasVersion := func(i int32) bool {
 		return j.History.Completion(&j.Calls[i]).Version > 0
@@ -122,7 +122,7 @@ func (j *versionsJudge) judge(of []int32) error {
 }
 
 // checkTime reports versions that go back in time: an operation that begins after an answer must
-// find at least the version of that answer, and a write must create a later one.
+// find at least the version of that answer, and a write must create a later version.
 func (j *versionsJudge) checkTime(seen []*versionSeen) {
 	ended := slices.Clone(seen)
 	slices.SortStableFunc(ended, func(a, b *versionSeen) int {
@@ -150,8 +150,9 @@ func (j *versionsJudge) checkTime(seen []*versionSeen) {
 	}
 }
 
-// checkCAS checks a cas against the writes between the value that it replaced and its own. before
-// holds the versions seen that are not later than its own.
+// checkCAS checks a cas against the writes between the version that the cas replaced and the
+// version that it created. before holds the versions seen that are not later than the created
+// version.
 func (j *versionsJudge) checkCAS(before []*versionSeen, old, s *versionSeen) {
 	if old.version > s.version {
 		j.found("swapped before it was written", old, s, "it replaced what was written later")

@@ -6,7 +6,7 @@ import (
 )
 
 // A Promise is a guarantee that is weaker than a model's and that some stores give for the same
-// functions. A history does not say which of the two its store gives.
+// functions. A history does not say which of the two guarantees its store gives.
 type Promise struct {
 	// Model is the name of the model for the promise. If is a clause that says what the promise
 	// allows.

@@ -4,7 +4,7 @@ import "fmt"
 
 const classSkipped = "skipped revision"
 
-// report records a problem, unless one at a higher revision is known.
+// report records a problem, unless a problem at a higher revision is known.
 func (s *search) report(revision int64, class string, ops []int32, format string, args ...any) {
 	if revision > s.problem.revision {
 		s.problem = problem{revision, class, fmt.Sprintf(format, args...), ops}

@@ -108,7 +108,8 @@ type compaction struct {
 }
 
 // checkCompactions reports whether all compactions are correct. Each must go further than the
-// previous one but not beyond the last revision, and compacted revisions must not be readable.
+// previous compaction but not beyond the last revision, and compacted revisions must not be
+// readable.
 func (s *search) checkCompactions() bool {
 	wrong := func(c *compaction, other int32, format string, args ...any) bool {
 		s.problem = problem{c.revision, "wrong compaction", fmt.Sprintf(format, args...),

@@ -42,7 +42,7 @@ type level struct {
 	key     [3]uint64
 }
 
-// problem explains why no order gets past a revision. The search keeps the one for the highest
+// problem explains why no order gets past a revision. The search keeps the problem with the highest
 // revision.
 type problem struct {
 	revision int64

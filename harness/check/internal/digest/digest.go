@@ -9,7 +9,7 @@ type Group struct {
 	Nodes  []string
 }
 
-// Add adds a node to the group with its digest.
+// Add adds nodes to the group with their digest.
 func Add(groups []Group, digest string, nodes ...string) []Group {
 	at := slices.IndexFunc(groups, func(c Group) bool { return c.Digest == digest })
 	if at < 0 {

@@ -12,9 +12,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
-// applied is an entry, as printed by the first node that applied it.
-type applied struct {
-	line
+// appliedEntry is an entry, as printed by the first node that applied it.
+type appliedEntry struct {
+	eventLine
 	at int // the number of the event in the node's trace
 	// same has a bit for each node with the same state after the entry, by position in
 	// [appliedLog.nodes].
@@ -23,13 +23,13 @@ type applied struct {
 
 // disagreement says that nodes had different states after the same entry.
 type disagreement struct {
-	others []digest.Group // without the nodes that agree with the first one
-	pair   string         // about the first node and the first that differs from it
+	others []digest.Group // without the nodes that agree with the first node
+	pair   string         // describes the first node and the first that deviates
 }
 
 // appliedLog has the entries that the nodes applied, by index.
 type appliedLog struct {
-	entries  map[uint64]*applied
+	entries  map[uint64]*appliedEntry
 	findings findings
 	nodes    []string                 // whose traces were read, including the current one
 	differ   map[uint64]*disagreement // by index
@@ -45,10 +45,10 @@ func (l *appliedLog) begin(node string) {
 // restart notes that a new process starts: it applies entries after its snapshot again.
 func (l *appliedLog) restart() { l.last = 0 }
 
-// take adds an entry that a node applied, and compares it with the same entry on other nodes.
-func (l *appliedLog) take(node string, at int, e *line) {
+// add adds an entry that a node applied, and compares it with the same entry on other nodes.
+func (l *appliedLog) add(node string, at int, e *eventLine) {
 	if len(l.findings)+len(l.differ) >= limit.TraceFindings.Value() && l.differ[e.Index] == nil {
-		return // further differences are consequences
+		return // further differences are symptoms of the first
 	}
 	if e.Index <= l.last {
 		l.findings.add(node, "entry applied twice",
@@ -67,7 +67,7 @@ func (l *appliedLog) take(node string, at int, e *line) {
 		same = first.same
 	}
 	if first == nil || e.hasDetails() && !first.hasDetails() {
-		a := &applied{*e, at, same}
+		a := &appliedEntry{*e, at, same}
 		a.Node, a.Ev, a.Op, a.Key = intern(a.Node), intern(a.Ev), intern(a.Op), intern(a.Key)
 		l.entries[e.Index] = a
 	}
@@ -76,15 +76,15 @@ func (l *appliedLog) take(node string, at int, e *line) {
 // indices returns the indices of all entries, in order.
 func (l *appliedLog) indices() []uint64 { return slices.Sorted(maps.Keys(l.entries)) }
 
-// differs compares an entry with the one that another node applied at its index, and records a
-// difference.
-func (l *appliedLog) differs(a *applied, b *line, at int) bool {
+// differs compares an entry with the entry that another node applied at the same index, and records
+// a difference.
+func (l *appliedLog) differs(a *appliedEntry, b *eventLine, at int) bool {
 	same := a.sameEntry(b)
 	if same && (a.Digest == "" || b.Digest == "" || a.Digest == b.Digest) {
 		return false
 	}
 	where := fmt.Sprintf("At index %d %s applied %s (event %d of its trace), and %s %s (event %d)",
-		b.Index, a.Node, a.words(), a.at, b.Node, b.words(), at)
+		b.Index, a.Node, a.describe(), a.at, b.Node, b.describe(), at)
 	if !same {
 		l.findings.add(strings.Clone(b.Node), "two entries applied", "%s.", where)
 		return true
@@ -103,7 +103,7 @@ func (l *appliedLog) differs(a *applied, b *line, at int) bool {
 }
 
 // finish adds a finding for each index at which states differ. It names the nodes that deviate from
-// the majority, or the first two that differ if there is none.
+// the majority, or the first two nodes that differ if there is no majority.
 func (l *appliedLog) finish(traces []nodeTrace) {
 	for _, index := range slices.Sorted(maps.Keys(l.differ)) {
 		d, first := l.differ[index], l.entries[index]
@@ -136,7 +136,7 @@ func (l *appliedLog) finish(traces []nodeTrace) {
 }
 
 // hasDetails reports whether a line says what the entry does, not only that it was applied.
-func (l *line) hasDetails() bool {
+func (l *eventLine) hasDetails() bool {
 	switch l.Op {
 	case "none", "get", "put", "append", "delete", "cas", "increment", "txn",
 		"open_session", "close_session", "keep_session":
@@ -146,7 +146,7 @@ func (l *line) hasDetails() bool {
 }
 
 // sameEntry reports whether two lines describe the same entry. An older build may print less.
-func (l *line) sameEntry(o *line) bool {
+func (l *eventLine) sameEntry(o *eventLine) bool {
 	if l.hasDetails() != o.hasDetails() {
 		return l.Term == o.Term
 	}
@@ -157,8 +157,8 @@ func (l *line) sameEntry(o *line) bool {
 		(l.Txn == nil || o.Txn == nil || bytes.Equal(l.Txn, o.Txn))
 }
 
-// words describes an entry.
-func (l *line) words() string {
+// describe describes an entry.
+func (l *eventLine) describe() string {
 	s := fmt.Sprintf("%s of term %d", l.Op, l.Term)
 	if l.Key != "" {
 		s += fmt.Sprintf(", key %.200q value %.200q", l.Key, l.Value)

@@ -2,8 +2,8 @@ package trace
 
 import "slices"
 
-// inOrder visits the events of all nodes in causal order: those of one node in their order, and the
-// receipt of a message after its sending (Lamport 1978).
+// inOrder visits the events of all nodes in causal order: the events of one node in their order,
+// and the receipt of a message after its sending (Lamport 1978).
 func (all *Set) inOrder(visit visitor) {
 	waited := map[uint64]bool{} // messages that were sent, but not visited yet
 	for i := range all.traces {
@@ -48,24 +48,24 @@ func (e *event) receives() bool { return len(e.Ev) > 5 && e.Ev[:5] == "recv " }
 // causality tracks what the nodes know of each other from their messages. The events of each node
 // are numbered from 1.
 type causality struct {
-	nodes int
-	at    []uint32            // the number of events of each node so far
-	gap   bool                // a node lacks events, so its messages may contain more than is known
-	known [][]uint32          // per node, a matrix: the last event of u known to have reached v
-	mail  map[uint64][]uint32 // by message, what its sender knew
+	nodes    int
+	at       []uint32            // the number of events of each node so far
+	gap      bool                // a node lacks events, so its messages may contain more than is known
+	known    [][]uint32          // per node, a matrix: the last event of u known to have reached v
+	inFlight map[uint64][]uint32 // by message, what its sender knew
 }
 
 func newCausality(nodes int) *causality {
-	c := &causality{nodes: nodes, at: make([]uint32, nodes), mail: map[uint64][]uint32{}}
+	c := &causality{nodes: nodes, at: make([]uint32, nodes), inFlight: map[uint64][]uint32{}}
 	for range nodes {
 		c.known = append(c.known, make([]uint32, nodes*nodes))
 	}
 	return c
 }
 
-// take processes an event of a node. From is the other node of a message, or negative if that is
-// not known.
-func (c *causality) take(node int, e *event, from int) {
+// update processes an event of a node. from is the index of the other node of a message, or
+// negative if that node is not known.
+func (c *causality) update(node int, e *event, from int) {
 	c.at[node]++
 	mine := c.known[node]
 	own := mine[node*c.nodes : (node+1)*c.nodes]
@@ -74,9 +74,9 @@ func (c *causality) take(node int, e *event, from int) {
 	case e.Ev == evGap:
 		c.gap = true
 	case e.sends() && e.ID != 0:
-		c.mail[e.ID] = slices.Clone(mine)
+		c.inFlight[e.ID] = slices.Clone(mine)
 	case e.receives():
-		theirs, traced := c.mail[e.ID]
+		theirs, traced := c.inFlight[e.ID]
 		if !traced || from < 0 {
 			// A kill may have removed the sending from the trace. The message may answer anything that was
 			// sent before.
@@ -85,7 +85,7 @@ func (c *causality) take(node int, e *event, from int) {
 			}
 			return
 		}
-		delete(c.mail, e.ID)
+		delete(c.inFlight, e.ID)
 		for i := range mine {
 			mine[i] = max(mine[i], theirs[i])
 		}
@@ -95,5 +95,8 @@ func (c *causality) take(node int, e *event, from int) {
 	}
 }
 
-// back returns the last event of node that it knows, or may know, to have reached other.
-func (c *causality) back(node, other int) uint32 { return c.known[node][other*c.nodes+node] }
+// lastDelivered returns the last event of node of which node knows, or may know, that other has
+// heard of it.
+func (c *causality) lastDelivered(node, other int) uint32 {
+	return c.known[node][other*c.nodes+node]
+}

@@ -10,7 +10,7 @@ import (
 // These events are written by raftcheck.
 const (
 	evDamaged  = "damaged"  // the next processes run on files that a fault has damaged
-	evRepaired = "repaired" // the next processes run on the files from before
+	evRepaired = "repaired" // the next processes run on the restored files
 )
 
 // withoutDamaged drops the events of processes that ran on files which a fault had damaged. Such a
@@ -43,7 +43,7 @@ func withoutDamaged(events []event) []event {
 
 // withoutUnmarkedDamaged drops the same processes from the logs of earlier versions, which have no
 // marks. Such a process lacks a term that the processes before and after it have. A node that
-// forgets a term by itself learns it again from the others.
+// forgets a term by itself learns the term again from the other nodes.
 func withoutUnmarkedDamaged(events []event) []event {
 	var starts []int
 	for i := range events {

@@ -9,8 +9,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/scan"
 )
 
-// line is an event as a node prints it.
-type line struct {
+// eventLine is an event as a node prints it.
+type eventLine struct {
 	Seq    uint64 `json:"seq"`
 	Node   string `json:"node"`
 	Ev     string `json:"ev"`
@@ -22,11 +22,11 @@ type line struct {
 	T      number `json:"t"`
 	Mid    ident  `json:"mid"`
 
-	// Of start events.
+	// Fields of start events.
 	Patience number `json:"patience"`
 	Lease    number `json:"lease"`
 
-	// Of apply events. Session and Request are zero for a command without a session.
+	// Fields of apply events. Session and Request are zero for a command without a session.
 	Digest  string  `json:"digest"`
 	Op      string  `json:"op"`
 	Key     string  `json:"key"`
@@ -71,10 +71,10 @@ func (i *ident) UnmarshalJSON(text []byte) error {
 }
 
 // parse reads an event. There are millions of them, so lines in the usual form are scanned, and all
-// others are left to encoding/json, with the same result.
-func (l *line) parse(text []byte) bool {
+// other lines are left to encoding/json, with the same result.
+func (l *eventLine) parse(text []byte) bool {
 	if !l.scan(bytes.TrimRight(text, "\r\n")) {
-		if *l = (line{}); json.Unmarshal(text, l) != nil {
+		if *l = (eventLine{}); json.Unmarshal(text, l) != nil {
 			return false
 		}
 	}
@@ -82,7 +82,7 @@ func (l *line) parse(text []byte) bool {
 }
 
 // compactTxn removes the white space from the transaction. It returns false if that is not JSON.
-func (l *line) compactTxn() bool {
+func (l *eventLine) compactTxn() bool {
 	if l.Txn == nil {
 		return true
 	}
@@ -94,7 +94,7 @@ func (l *line) compactTxn() bool {
 
 // scan reads a flat object of plain strings and whole numbers, without white space. It returns
 // false for anything else.
-func (l *line) scan(b []byte) bool {
+func (l *eventLine) scan(b []byte) bool {
 	if len(b) < 2 || b[0] != '{' || b[len(b)-1] != '}' {
 		return false
 	}
@@ -128,8 +128,9 @@ func (l *line) scan(b []byte) bool {
 	return len(b) == 1
 }
 
-// setString sets a field. Names that encoding/json might match in another case are left to it.
-func (l *line) setString(name string, value []byte) bool {
+// setString sets a field. Names that encoding/json might match in another case are left to
+// encoding/json.
+func (l *eventLine) setString(name string, value []byte) bool {
 	switch name {
 	case "old":
 		l.Old = new(string(value))
@@ -153,7 +154,7 @@ func (l *line) setString(name string, value []byte) bool {
 	return false
 }
 
-func (l *line) setNumber(name string, n uint64) bool {
+func (l *eventLine) setNumber(name string, n uint64) bool {
 	for _, f := range [...]struct {
 		name string
 		into *uint64

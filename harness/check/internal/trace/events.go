@@ -26,8 +26,8 @@ type event struct {
 	// ID identifies a message or a read. Time counts from the start of the process.
 	ID   uint64
 	Time time.Duration
-	// Told is what a process promises when it starts.
-	Told guarantees
+	// Guarantees are the timing guarantees that a process declares when it starts.
+	Guarantees guarantees
 }
 
 // guarantees holds the timing guarantees that a node declares. The zero value declares none.
@@ -42,7 +42,8 @@ type guarantees struct {
 // evGap marks a place where events are missing. Nothing is known of the node's state after it.
 const evGap = "gap"
 
-// Events with more detail count as kinds of their own.
+// These constants are pseudo-events for [Rule.needed]: events with certain details, or properties
+// of the traces as a whole.
 const (
 	// inSession is an applied request of a session, with the version that it led to.
 	inSession = "apply with session and version"
@@ -52,8 +53,9 @@ const (
 	withPatience = "start with patience"
 	// withReply is an answer to a leader, with the id that the other node gave to it.
 	withReply = "recv heartbeat_resp with mid"
-	// ofTwo is any event, if two nodes have traces. appliedByTwo is an entry that two nodes applied.
-	ofTwo        = "of a second node"
+	// twoTraces says that at least two nodes have traces. appliedByTwo is an entry that two nodes
+	// applied.
+	twoTraces    = "of a second node"
 	appliedByTwo = "apply of an entry that another node applied too"
 	// eachTerm says that nodes report each term in which they follow.
 	eachTerm = "become_follower in each term"
@@ -66,25 +68,25 @@ type nodeTrace struct {
 	lines  int  // events, including applied entries
 	gaps   int  // places where events are missing in between
 	cut    bool // one of the gaps is a part of the log that raftcheck cut out
-	// short is a start with a log that was too short, or nil. The process may be one whose events were
-	// left out.
-	short *Finding
+	// lostAtRestart is the finding about a start with a log that was too short, or nil. It is kept
+	// here because the events of that process may be dropped later.
+	lostAtRestart *Finding
 }
 
 // Set has the traces of all nodes.
 type Set struct {
 	traces  []nodeTrace
 	applied appliedLog
-	// blocks says which entries precede the entries of each term.
-	blocks lineage
+	// lineage says which entries precede the entries of each term.
+	lineage lineage
 	// kinds are the events that some node printed at least once. After an upgrade, both builds did.
 	kinds    map[string]bool
 	upgraded bool // a node was upgraded to another build
 	// Cut are the nodes from whose traces raftcheck cut a part.
 	Cut []string
-	// lasted is how long the run took if its faults set wall clocks and no monotonic ones;
+	// runLength is how long the run took if its faults set wall clocks and no monotonic ones;
 	// otherwise 0.
-	lasted time.Duration
+	runLength time.Duration
 }
 
 // These errors of [Read] say that the run has no traces.
@@ -99,9 +101,9 @@ func Read(dir fs.FS, nodes []string, h *history.History) (*Set, error) {
 		return nil, ErrNoLogs
 	}
 	tried := timeline.Attempted(h)
-	r := &traceReader{cuts: tried.ShortenFiles,
+	r := &traceReader{filesTruncated: tried.ShortenFiles,
 		kinds: [2]map[string]bool{{}, {}},
-		all:   &Set{applied: appliedLog{entries: map[uint64]*applied{}}}}
+		all:   &Set{applied: appliedLog{entries: map[uint64]*appliedEntry{}}}}
 	for _, id := range nodes {
 		if _, err := fs.Stat(dir, nodelog.Path(id)); errors.Is(err, fs.ErrNotExist) {
 			continue
@@ -118,11 +120,11 @@ func Read(dir fs.FS, nodes []string, h *history.History) (*Set, error) {
 	if r.all.upgraded {
 		maps.DeleteFunc(r.all.kinds, func(ev string, _ bool) bool { return !r.kinds[1][ev] })
 	}
-	r.all.blocks = newLineage(r.all.traces)
+	r.all.lineage = newLineage(r.all.traces)
 	if tried.SetOnlyWallClocks {
-		r.all.lasted = h.Ops.End()
+		r.all.runLength = h.Ops.End()
 	}
-	r.all.kinds[ofTwo] = len(r.all.traces) > 1
+	r.all.kinds[twoTraces] = len(r.all.traces) > 1
 	r.all.kinds[appliedByTwo] = r.all.applied.compared
 	r.all.kinds[eachTerm] = r.all.kinds["become_follower"] && r.all.reportTerms()
 	if !r.all.kinds["config"] && (tried.ChangeMembers || !r.all.sameStart()) {
@@ -137,9 +139,9 @@ func (all *Set) sameStart() bool {
 	same := true
 	all.each(func(string) visitor {
 		return func(_, n *nodeState, e *event) {
-			if e.Ev == "start" && n.now.known {
-				same = same && (!last.known || last.same(&n.now))
-				last = n.now
+			if e.Ev == "start" && n.members.known {
+				same = same && (!last.known || last.same(&n.members))
+				last = n.members
 			}
 		}
 	})
@@ -148,24 +150,24 @@ func (all *Set) sameStart() bool {
 
 // traceReader reads traces, one after the other.
 type traceReader struct {
-	all  *Set
-	cuts bool // a fault cut files short
+	all            *Set
+	filesTruncated bool // a fault cut files short
 	// damaged says that the lines are those of processes on damaged files.
 	damaged bool
-	// kinds are the events of the first build, and of the build that nodes were upgraded to. newer is
-	// 1 while lines of the second build are read.
+	// kinds are the events of the first build, and of the build that nodes were upgraded to. build is
+	// the index of the build whose lines are being read.
 	kinds [2]map[string]bool
-	newer int
+	build int
 }
 
 func (r *traceReader) read(dir fs.FS, id string) error {
 	t := nodeTrace{node: id}
-	r.newer, r.damaged = 0, false
+	r.build, r.damaged = 0, false
 	r.all.applied.begin(id)
 	var seq uint64
 	err := nodelog.Read(context.Background(), dir, id, func(_ int, text []byte) bool {
 		if l, ok := parseLine(text); ok && l.Node == id {
-			seq = r.take(&t, &l, seq)
+			seq = r.add(&t, &l, seq)
 		}
 		return true
 	})
@@ -173,8 +175,8 @@ func (r *traceReader) read(dir fs.FS, id string) error {
 		return err
 	}
 	if t.lines > 0 {
-		if !r.cuts {
-			t.short = shortened(t.node, t.events)
+		if !r.filesTruncated {
+			t.lostAtRestart = entriesLostAtRestart(t.node, t.events)
 		}
 		t.events = withoutDamaged(t.events)
 		r.all.traces = append(r.all.traces, t)
@@ -185,10 +187,10 @@ func (r *traceReader) read(dir fs.FS, id string) error {
 	return nil
 }
 
-// take adds a line to a trace and returns its number.
-func (r *traceReader) take(t *nodeTrace, l *line, seq uint64) uint64 {
+// add adds a line to a trace and returns its number.
+func (r *traceReader) add(t *nodeTrace, l *eventLine, seq uint64) uint64 {
 	if l.Ev == "upgraded" { // written by raftcheck
-		r.newer, r.all.upgraded = 1, true
+		r.build, r.all.upgraded = 1, true
 		return seq
 	}
 	if l.Ev == evDamaged || l.Ev == evRepaired {
@@ -207,14 +209,14 @@ func (r *traceReader) take(t *nodeTrace, l *line, seq uint64) uint64 {
 		return l.Seq
 	}
 	t.lines++
-	kinds := r.kinds[r.newer]
+	kinds := r.kinds[r.build]
 	if l.Ev == "apply" {
 		if r.damaged {
 			return l.Seq
 		}
 		kinds[l.Ev] = true
 		kinds[inSession] = kinds[inSession] || l.Session > 0 && l.Version > 0
-		r.all.applied.take(t.node, t.lines, l)
+		r.all.applied.add(t.node, t.lines, l)
 		return l.Seq
 	}
 	e := event{
@@ -223,7 +225,7 @@ func (r *traceReader) take(t *nodeTrace, l *line, seq uint64) uint64 {
 		ID: uint64(l.Mid), Time: time.Duration(l.T),
 	}
 	if l.Patience > 0 {
-		e.Told = guarantees{time.Duration(l.Patience), time.Duration(l.Lease)}
+		e.Guarantees = guarantees{time.Duration(l.Patience), time.Duration(l.Lease)}
 	}
 	if l.Ev == "send" || l.Ev == "recv" {
 		kind, detail, _ := strings.Cut(l.Detail, " ")
@@ -234,7 +236,7 @@ func (r *traceReader) take(t *nodeTrace, l *line, seq uint64) uint64 {
 		r.all.applied.restart()
 	}
 	var m members
-	m.take(&e)
+	m.update(&e)
 	kinds[e.Ev] = true
 	kinds[withPatience] = kinds[withPatience] || l.Patience > 0
 	kinds[withReply] = kinds[withReply] || e.Ev == "recv heartbeat_resp" && e.ID != 0
@@ -243,12 +245,12 @@ func (r *traceReader) take(t *nodeTrace, l *line, seq uint64) uint64 {
 	return l.Seq
 }
 
-// intern returns a string that equal ones share.
+// intern returns a copy of s that shares its memory with all equal strings.
 func intern(s string) string { return unique.Make(s).Value() }
 
 // parseLine parses a line of a node's log and skips lines that are not events. A kill may cut a
 // line short; the first event of the next process then follows on the same line.
-func parseLine(text []byte) (l line, ok bool) {
+func parseLine(text []byte) (l eventLine, ok bool) {
 	if !bytes.Contains(text, []byte(`"ev":`)) {
 		return l, false
 	}
@@ -263,7 +265,7 @@ func parseLine(text []byte) (l line, ok bool) {
 	if last <= start {
 		return l, false
 	}
-	l = line{}
+	l = eventLine{}
 	return l, l.parse(text[last:])
 }
 

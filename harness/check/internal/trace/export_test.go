@@ -44,14 +44,14 @@ func (all *Set) TextAfterReplay(key string) (string, error) {
 
 // CompareScanWithJSON fails if the fast scanner reads a line in another way than encoding/json.
 func CompareScanWithJSON(t *testing.T, text string) {
-	var quick, slow line
+	var quick, slow eventLine
 	if !quick.scan([]byte(text)) || !quick.compactTxn() {
 		return
 	}
 	if err := json.Unmarshal([]byte(text), &slow); err != nil || !slow.compactTxn() {
 		t.Fatalf("%q: %v", text, err)
 	}
-	if quick.words() != slow.words() || quick.Seq != slow.Seq || quick.Ev != slow.Ev ||
+	if quick.describe() != slow.describe() || quick.Seq != slow.Seq || quick.Ev != slow.Ev ||
 		quick.Node != slow.Node || quick.Ack != slow.Ack ||
 		quick.Detail != slow.Detail || quick.Index != slow.Index {
 		t.Errorf("%q: %+v, want %+v", text, quick, slow)
@@ -59,7 +59,7 @@ func CompareScanWithJSON(t *testing.T, text string) {
 }
 
 // JudgeKeptMembers is one part of the rule for memberships.
-func JudgeKeptMembers(all *Set) []Finding { return judgeKeptMembers(all) }
+func JudgeKeptMembers(all *Set) []Finding { return judgeRestoredMembers(all) }
 
 // The thresholds of rules.
 const (

@@ -2,27 +2,27 @@ package trace
 
 // nodeState is the state of a node according to its trace.
 type nodeState struct {
-	node      string
-	process   int        // counts its processes, and the places where events are missing
-	promised  guarantees // by its process
-	log       tail       // the end of its log
-	now       members    // its current membership
-	committed uint64     // its commit index since its start, or since events were missing
-	role      string     // the event with which its role began; "" if that is not known
-	term      uint64     // of its role
-	leads     uint64     // the term in which it leads; 0 if it does not
-	follows   uint64     // the term in which it follows; 0 if it does not
+	node       string
+	process    int        // counts its processes and the gaps in its trace
+	guarantees guarantees // declared by its current process
+	log        logTail    // the end of its log
+	members    members    // its current membership
+	committed  uint64     // its commit index since its start, or since events were missing
+	role       string     // the event with which its role began; "" if unknown
+	term       uint64     // of its role
+	leads      uint64     // the term in which it leads; 0 if it does not
+	follows    uint64     // the term in which it follows; 0 if it does not
 }
 
-func (n *nodeState) take(e *event) {
-	n.log.take(e)
-	n.now.take(e)
+func (n *nodeState) update(e *event) {
+	n.log.update(e)
+	n.members.update(e)
 	switch e.Ev {
 	case "start", evGap:
 		n.process++
 		n.committed, n.role, n.leads, n.follows = 0, "", 0, 0
 		if e.Ev == "start" {
-			n.promised = e.Told
+			n.guarantees = e.Guarantees
 		}
 	case "become_follower":
 		n.role, n.term, n.leads, n.follows = e.Ev, e.Term, 0, e.Term
@@ -37,13 +37,14 @@ func (n *nodeState) take(e *event) {
 
 // isRemoved reports whether the node has committed a membership in which it is not a voter.
 func (n *nodeState) isRemoved() bool {
-	return n.now.known && !n.now.votes(n.node) && n.committed >= n.now.index
+	return n.members.known && !n.members.votes(n.node) && n.committed >= n.members.index
 }
 
 // visitor receives an event of a node, with the node's state before and after it.
 type visitor func(before, now *nodeState, e *event)
 
-// each passes the events of each node to a visitor of its own, which begin returns.
+// each calls begin for each node, and passes the events of that node to the visitor that begin
+// returns.
 func (all *Set) each(begin func(node string) visitor) {
 	for _, t := range all.traces {
 		var before nodeState
@@ -61,6 +62,6 @@ func (n *nodeState) visit(e *event, before *nodeState, visit visitor) {
 		return
 	}
 	*before = *n
-	n.take(e)
+	n.update(e)
 	visit(before, n, e)
 }

@@ -51,22 +51,22 @@ type comparison struct {
 	effects Effects
 
 	// latest is when the last operation in the log began. If the run was cut short, the trace may lack
-	// later ones.
+	// later operations.
 	latest time.Duration
-	// missing are the keys with a change that is not in the log. taken are those from which such a
+	// missing are the keys with a change that is not in the log. taken are the keys from which such a
 	// change may have removed something.
 	missing, taken map[string]bool
 	counted        map[string]*tally // by key, the outcomes of operations with [Counted] changes
 
-	floor uint64       // the latest position in the log that a client saw before the operation began
-	by    history.Call // the operation that had seen it
-	keys  []string     // all keys in the log, in order
+	floor     uint64       // the latest position that a client saw before the operation began
+	floorCall history.Call // the operation that had seen that position
+	keys      []string     // all keys in the log, in order
 
 	judged, skipped int
 	findings        findings
 }
 
-// newComparison counts the operations that made each change.
+// newComparison returns a comparison that has counted the operations that made each change.
 func newComparison(
 	log *replay, h *history.History, calls []history.Call, effects Effects,
 ) *comparison {
@@ -75,7 +75,7 @@ func newComparison(
 		missing: map[string]bool{}, taken: map[string]bool{}, counted: map[string]*tally{},
 	}
 	for _, c := range calls {
-		all, known := j.of(c)
+		all, known := j.effectsOf(c)
 		if !known {
 			j.skipped++
 			continue
@@ -90,7 +90,7 @@ func newComparison(
 	return j
 }
 
-// expect notes that an operation made a change, with this outcome.
+// expect records that an operation made a change, with this outcome.
 func (j *comparison) expect(c history.Call, m Change, outcome history.Type) {
 	if m.How == Removed {
 		j.taken[m.Key] = j.taken[m.Key] || outcome != history.Fail
@@ -116,14 +116,14 @@ func (t *tally) add(outcome history.Type) {
 	case history.Ok:
 		t.made++
 	case history.Fail:
-		t.denied++
+		t.failed++
 	default:
 		t.maybe++
 	}
 }
 
-// of returns the effects of a call.
-func (j *comparison) of(c history.Call) ([]Effect, bool) {
+// effectsOf returns the effects of a call.
+func (j *comparison) effectsOf(c history.Call) ([]Effect, bool) {
 	begin, end := j.h.Invocation(&c), j.h.Completion(&c)
 	if c.Done < 0 {
 		return j.effects(&begin, nil, c.Outcome)
@@ -131,9 +131,9 @@ func (j *comparison) of(c history.Call) ([]Effect, bool) {
 	return j.effects(&begin, &end, c.Outcome)
 }
 
-// judge processes the operations in time order. Each gets the first position in the log that
-// explains it, after those of operations that ended before it began. If this search finds no
-// position, none exists.
+// judge processes the operations in time order. Each operation gets the first position in the log
+// that explains it and is not before the positions of operations that ended before it began. If
+// this search finds no position, none exists.
 func (j *comparison) judge() {
 	begun, ended := slices.Clone(j.calls), slices.Clone(j.calls)
 	slices.SortStableFunc(begun, func(a, b history.Call) int { return cmp.Compare(a.From, b.From) })
@@ -142,14 +142,14 @@ func (j *comparison) judge() {
 	for _, c := range begun {
 		for ; ended[0].To < c.From; ended = ended[1:] {
 			if place := reached[ended[0].Invoke]; place > j.floor {
-				j.floor, j.by = place, ended[0]
+				j.floor, j.floorCall = place, ended[0]
 			}
 			delete(reached, ended[0].Invoke)
 		}
-		all, _ := j.of(c)
+		all, _ := j.effectsOf(c)
 		place, known := j.floor, true
 		for i := 0; i < len(all) && known; i++ {
-			place, known = j.place(c, &all[i], place)
+			place, known = j.position(c, &all[i], place)
 		}
 		if c.Outcome == history.Ok && place > j.floor {
 			reached[c.Invoke] = place
@@ -158,24 +158,24 @@ func (j *comparison) judge() {
 			return
 		}
 	}
-	j.account()
+	j.judgeCounts()
 }
 
-// place finds the position of an effect in the log, at or after from, which the operation had
-// reached. It returns false if there is none or it is not known; then the following effects cannot
-// be judged.
-func (j *comparison) place(c history.Call, d *Effect, from uint64) (uint64, bool) {
+// position finds the position of an effect in the log, at or after from, the position that the
+// operation had reached. It returns false if there is no such position or it is not known; then the
+// following effects cannot be judged.
+func (j *comparison) position(c history.Call, d *Effect, from uint64) (uint64, bool) {
 	switch {
 	case len(d.Made) > 0:
-		return j.made(c, d, from)
+		return j.judgeChanges(c, d, from)
 	case d.All != "":
-		return j.listed(c, d, from)
+		return j.judgeRangeRead(c, d, from)
 	}
-	return j.saw(c, d, from)
+	return j.judgeRead(c, d, from)
 }
 
-// made judges an effect with changes, whatever their outcome.
-func (j *comparison) made(c history.Call, d *Effect, from uint64) (uint64, bool) {
+// judgeChanges judges an effect with changes, whatever their outcome.
+func (j *comparison) judgeChanges(c history.Call, d *Effect, from uint64) (uint64, bool) {
 	m := d.Made[0]
 	if m.How == Removed {
 		return from, true
@@ -193,7 +193,7 @@ func (j *comparison) made(c history.Call, d *Effect, from uint64) (uint64, bool)
 			j.found("failed but in the log", c, "%v was refused, but is in the log at index %d.", m, s.from)
 		}
 		return from, true
-	case times > s.made+s.maybe && s.denied == 0:
+	case times > s.made+s.maybe && s.failed == 0:
 		j.found("executed twice", c, "%v is in the log %d times, at index %d first.", m, times, s.from)
 		return from, false
 	case did && s.made > times:
@@ -204,7 +204,7 @@ func (j *comparison) made(c history.Call, d *Effect, from uint64) (uint64, bool)
 		return from, !did
 	case s.from <= from:
 		j.found("against real time", c, "%v is in the log at index %d, although %s had already seen "+
-			"index %d.", m, s.from, j.who(from), from)
+			"index %d.", m, s.from, j.describeWitness(from), from)
 		return from, false
 	case !did:
 		return from, true
@@ -213,7 +213,8 @@ func (j *comparison) made(c history.Call, d *Effect, from uint64) (uint64, bool)
 	return s.from, true
 }
 
-// compareRest compares the rest of an effect with the entry at index, its position.
+// compareRest compares the other changes and the reads of an effect with the entry at index, where
+// its first change is.
 func (j *comparison) compareRest(c history.Call, d *Effect, index uint64) {
 	for _, m := range d.Made[1:] {
 		if s, _ := j.change(m); s.from != index {
@@ -230,13 +231,13 @@ func (j *comparison) compareRest(c history.Call, d *Effect, index uint64) {
 	}
 }
 
-// saw judges an effect that only read: at some position all texts must have been there.
-func (j *comparison) saw(c history.Call, d *Effect, from uint64) (uint64, bool) {
+// judgeRead judges an effect that only read: at some position all texts must have been there.
+func (j *comparison) judgeRead(c history.Call, d *Effect, from uint64) (uint64, bool) {
 	place := from
 	for moved := true; moved; {
 		moved = false
 		for _, t := range d.Saw {
-			s, ok := j.look(c, t, from, place)
+			s, ok := j.findSeen(c, t, from, place)
 			if !ok {
 				return from, false
 			}
@@ -248,12 +249,12 @@ func (j *comparison) saw(c history.Call, d *Effect, from uint64) (uint64, bool) 
 	return place, true
 }
 
-// listed judges an effect that read all keys with a prefix.
-func (j *comparison) listed(c history.Call, d *Effect, from uint64) (uint64, bool) {
+// judgeRangeRead judges an effect that read all keys with a prefix.
+func (j *comparison) judgeRangeRead(c history.Call, d *Effect, from uint64) (uint64, bool) {
 	place := from
 	seen := make(map[string]bool, len(d.Saw))
 	for _, t := range d.Saw {
-		s, ok := j.look(c, t, from, from)
+		s, ok := j.findSeen(c, t, from, from)
 		if !ok {
 			return from, false
 		}
@@ -265,15 +266,16 @@ func (j *comparison) listed(c history.Call, d *Effect, from uint64) (uint64, boo
 		if seen[j.keys[i]] {
 			continue
 		}
-		if _, ok := j.look(c, Text{Key: j.keys[i]}, from, from); !ok {
+		if _, ok := j.findSeen(c, Text{Key: j.keys[i]}, from, from); !ok {
 			return from, false
 		}
 	}
 	return place, true
 }
 
-// look finds the first state with a text at or after place. The operation had already reached from.
-func (j *comparison) look(c history.Call, t Text, from, place uint64) (*state, bool) {
+// findSeen finds the first state with a text at or after place. The operation had already reached
+// from.
+func (j *comparison) findSeen(c history.Call, t Text, from, place uint64) (*state, bool) {
 	s, known := j.findState(t, place)
 	late := c.To >= j.latest // it may have seen changes that the trace lacks
 	switch {
@@ -284,7 +286,7 @@ func (j *comparison) look(c history.Call, t Text, from, place uint64) (*state, b
 		j.found("phantom value", c, "it saw %v, which is never there by the log.", t)
 	case s.ended(from):
 		j.found("stale read", c, "it saw %v, which was there from index %d to index %d, although %s "+
-			"had already seen index %d.", t, s.from, s.to-1, j.who(from), from)
+			"had already seen index %d.", t, s.from, s.to-1, j.describeWitness(from), from)
 	default:
 		j.found("torn read", c, "it saw %v, which was there up to index %d, together with the change "+
 			"at index %d.", t, s.to-1, place)
@@ -292,8 +294,8 @@ func (j *comparison) look(c history.Call, t Text, from, place uint64) (*state, b
 	return s, false
 }
 
-// account finds changes of counted keys without an operation that made them.
-func (j *comparison) account() {
+// judgeCounts finds changes of counted keys without an operation that made them.
+func (j *comparison) judgeCounts() {
 	open := map[string]int32{}
 	for i := range j.states {
 		s := &j.states[i]
@@ -305,7 +307,7 @@ func (j *comparison) account() {
 			continue
 		}
 		class := "executed twice"
-		if t.denied > 0 {
+		if t.failed > 0 {
 			class = "failed but in the log"
 		}
 		j.findings.add("", class, "Up to index %d the log has %s of key %s without an acknowledged "+
@@ -323,11 +325,11 @@ func (j *comparison) found(class string, c history.Call, format string, args ...
 	f.Key, f.Time, f.Ops = op.Key, c.From, []int64{op.Index}
 }
 
-// who names the operation that had seen the log up to place.
-func (j *comparison) who(place uint64) string {
+// describeWitness names the operation that had seen the log up to place.
+func (j *comparison) describeWitness(place uint64) string {
 	if place > j.floor {
 		return "it"
 	}
-	op := j.h.Invocation(&j.by)
-	return fmt.Sprintf("the %s that ended at %s", phrase.Operation(&op), phrase.Time(j.by.To))
+	op := j.h.Invocation(&j.floorCall)
+	return fmt.Sprintf("the %s that ended at %s", phrase.Operation(&op), phrase.Time(j.floorCall.To))
 }

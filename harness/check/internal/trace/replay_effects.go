@@ -26,7 +26,7 @@ func (t Text) String() string {
 	if t.Text == "" {
 		return "no value in " + t.Key
 	}
-	return fmt.Sprintf("%s in %s", shown(t.Text), t.Key)
+	return fmt.Sprintf("%s in %s", quoteText(t.Text), t.Key)
 }
 
 // Change is a change of a key. The operations of a run are made so that no two make the same
@@ -56,17 +56,17 @@ const (
 func (c Change) String() string {
 	switch c.How {
 	case Added:
-		return fmt.Sprintf("adding %s to %s", shown(c.Text.Text), c.Key)
+		return fmt.Sprintf("adding %s to %s", quoteText(c.Text.Text), c.Key)
 	case Removed:
 		return "removing " + c.Key
 	case Took:
-		return fmt.Sprintf("taking %s from %s", shown(c.Text.Text), c.Key)
+		return fmt.Sprintf("taking %s from %s", quoteText(c.Text.Text), c.Key)
 	}
-	return fmt.Sprintf("writing %s to %s", shown(c.Text.Text), c.Key)
+	return fmt.Sprintf("writing %s to %s", quoteText(c.Text.Text), c.Key)
 }
 
-// shown quotes a text without the blanks that make a value large.
-func shown(text string) string { return fmt.Sprintf("%.60q", strings.TrimRight(text, " ")) }
+// quoteText quotes a text without the blanks that make a value large.
+func quoteText(text string) string { return fmt.Sprintf("%.60q", strings.TrimRight(text, " ")) }
 
 // Effects returns the effects of an operation with this outcome; end is nil if it has not ended. It
 // returns false for an operation that it does not know.

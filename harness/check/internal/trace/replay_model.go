@@ -12,8 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
-// state is the text of a key from the entry at from until the entry at to, which changed it; to is
-// 0 for the last state.
+// state is the text that a key held from the entry at index from until the entry at index to
+// changed it; to is 0 for the last state.
 type state struct {
 	Text
 	found    bool // the key exists, perhaps with an empty text
@@ -23,17 +23,17 @@ type state struct {
 }
 
 // tally counts the operations that made a change, may have made it, or did not.
-type tally struct{ made, maybe, denied int32 }
+type tally struct{ made, maybe, failed int32 }
 
 // replay is a model of the store that executes the log and keeps every state.
 type replay struct {
 	states []state          // states[0] is a placeholder
 	now    map[string]int32 // the state of each key
-	// changes has the states that each change led to, in order. Those of changes that added or removed
-	// a part of a text are there if parts is set.
-	changes map[Change][]int32
-	parts   bool
-	// sessions are the open ones.
+	// changes has the states that each change led to, in order. Changes that added or removed a part
+	// of a text are included only if hasParts is set.
+	changes  map[Change][]int32
+	hasParts bool
+	// sessions are the open sessions, by the index of the entry that opened them.
 	sessions map[uint64]*session
 	draft    []item // what an entry is changing
 }
@@ -100,8 +100,8 @@ func execute(all *appliedLog) (*replay, error) {
 	return r, nil
 }
 
-// entry executes an entry of the log. If it cannot, reason names what it does not know.
-func (r *replay) entry(e *applied) (reason string) {
+// entry executes an entry of the log. If the model cannot execute the entry, reason says why.
+func (r *replay) entry(e *appliedEntry) (reason string) {
 	switch e.Op {
 	case "none", "get":
 		return ""
@@ -114,7 +114,7 @@ func (r *replay) entry(e *applied) (reason string) {
 	}
 	if e.Session > 0 {
 		s := r.sessions[e.Session]
-		if s == nil || !s.first(e) {
+		if s == nil || !s.isNew(e) {
 			return ""
 		}
 	}
@@ -140,14 +140,14 @@ func (r *replay) entry(e *applied) (reason string) {
 		return "a transaction that is not written in full"
 	}
 	steps := t.Then
-	if !r.all(t.Compare) {
+	if !r.allHold(t.Compare) {
 		steps = t.Else
 	}
 	return r.steps(e.Index, steps)
 }
 
-// first records a request of the session and reports whether it must be executed.
-func (s *session) first(e *applied) bool {
+// isNew records a request of the session and reports whether it must be executed.
+func (s *session) isNew(e *appliedEntry) bool {
 	if e.Ack > s.floor {
 		s.floor = e.Ack
 		for request := range s.done {
@@ -163,8 +163,8 @@ func (s *session) first(e *applied) bool {
 	return true
 }
 
-// all reports whether all conditions hold.
-func (r *replay) all(conditions []condition) bool {
+// allHold reports whether all conditions hold.
+func (r *replay) allHold(conditions []condition) bool {
 	for _, c := range conditions {
 		at := r.now[c.Key]
 		s := &r.states[at]
@@ -237,7 +237,8 @@ func (r *replay) set(index uint64, it *item) {
 	})
 }
 
-// findState finds the first state at or after at in which a key had a text, or the last one before.
+// findState finds the first state at or after index at in which a key had a text, or else the last
+// such state before that index.
 func (r *replay) findState(t Text, at uint64) (s *state, known bool) {
 	all := r.changes[Change{Text: t}]
 	if len(all) == 0 {
@@ -257,7 +258,7 @@ func (r *replay) change(c Change) (first *state, times int32) {
 	if c.How == Counted {
 		c.How = Wrote
 	}
-	if c.How != Wrote && !r.parts {
+	if c.How != Wrote && !r.hasParts {
 		r.addParts()
 	}
 	all := r.changes[c]
@@ -267,15 +268,15 @@ func (r *replay) change(c Change) (first *state, times int32) {
 	return &r.states[all[0]], int32(len(all))
 }
 
-// note notes that a change of a key with this text led to state i.
+// note records that a change of a key with this text led to state i.
 func (r *replay) note(i int, text string, how How) {
 	c := Change{Text{r.states[i].Key, text}, how}
 	r.changes[c] = append(r.changes[c], int32(i))
 }
 
-// addParts notes all changes that added or removed a part of a text.
+// addParts records all changes that added or removed a part of a text.
 func (r *replay) addParts() {
-	r.parts = true
+	r.hasParts = true
 	for i := range r.states {
 		s := &r.states[i]
 		if s.from == 0 {

@@ -31,11 +31,11 @@ func judgeQuorums(all *Set) (string, []Finding) {
 				}
 				commits++
 				has[node] = saved
-				half := n.now.minority(func(id string) bool { return has[id] >= e.Index })
+				half := n.members.lackingMajority(func(id string) bool { return has[id] >= e.Index })
 				if half != nil {
 					found.add(node, "committed without a majority", "Node %s, leader of term %d, committed "+
 						"index %d before a majority of %s had it on disk: %s.", node, n.leads, e.Index,
-						phrase.List(half), reached(half, has))
+						phrase.List(half), describeAcks(half, has))
 				}
 			}
 		}
@@ -43,8 +43,8 @@ func judgeQuorums(all *Set) (string, []Finding) {
 	return fmt.Sprintf("%d commits of leaders", commits), found
 }
 
-// reached describes which index each node had reached.
-func reached(nodes []string, has map[string]uint64) string {
+// describeAcks describes which index each node had reached.
+func describeAcks(nodes []string, has map[string]uint64) string {
 	var far []string
 	for _, id := range nodes {
 		far = append(far, fmt.Sprintf("%s up to %d", id, has[id]))
@@ -58,48 +58,50 @@ func judgeDurability(all *Set) (string, []Finding) {
 	var found findings
 	said := 0
 	for _, t := range all.traces {
-		p := promises{node: t.node, found: &found}
+		p := durabilityState{node: t.node, found: &found}
 		for i := range t.events {
-			p.take(&t.events[i])
+			p.update(&t.events[i])
 		}
-		if t.short != nil {
-			found = append(found, *t.short)
+		if t.lostAtRestart != nil {
+			found = append(found, *t.lostAtRestart)
 		}
-		said += p.said
+		said += p.checked
 	}
 	return fmt.Sprintf("%d acknowledgements and votes", said), found
 }
 
-// promises tracks what a node told others, and what was on its disk at that time.
-type promises struct {
-	node  string
-	found *findings
-	said  int
+// durabilityState tracks what a node acknowledged to other nodes, and what was on its disk at that
+// time.
+type durabilityState struct {
+	node    string
+	found   *findings
+	checked int
 
-	saved end  // the last entry on the disk
-	known bool // saved is known
-	acked end  // the last entry that it acknowledged, and in which term
-	lost  end  // the last acknowledged entry that a restart lost; zero if none was lost
+	saved entryID // the last entry on the disk
+	known bool    // saved is known
+	acked entryID // the last entry that it acknowledged, and in which term
+	lost  entryID // the last acknowledged entry that a restart lost; zero if none was lost
 
-	term   uint64   // the latest term in which it acknowledged entries or voted
-	kept   uint64   // the value of term at the last start, which must have been on disk
-	vote   ballot   // the vote on disk; zero if this process has not reported one
-	before []ballot // votes sent before anything was known of the disk
+	term        uint64   // the latest term in which it acknowledged entries or voted
+	termAtStart uint64   // the value of term at the last start, which must have been on disk
+	vote        ballot   // the vote on disk; zero if this process has not reported one
+	earlyVotes  []ballot // votes sent before anything was known of the disk
 }
 
-// take processes an event and adds a finding if it breaks a promise.
-func (p *promises) take(e *event) {
+// update processes an event and adds a finding if it breaks a promise.
+func (p *durabilityState) update(e *event) {
 	p.checkTerm(e)
 	switch e.Ev {
 	case "start":
-		p.restart(end{e.Index, e.Term})
+		p.restart(entryID{e.Index, e.Term})
 	case evGap:
-		*p = promises{node: p.node, found: p.found, said: p.said, term: p.term, kept: p.kept}
+		*p = durabilityState{node: p.node, found: p.found, checked: p.checked, term: p.term,
+			termAtStart: p.termAtStart}
 	case "saved":
-		p.saved, p.known = end{e.Index, e.Term}, true
+		p.saved, p.known = entryID{e.Index, e.Term}, true
 	case "saved_vote":
 		p.vote = ballot{p.node, e.Term, e.Peer}
-		if slices.Contains(p.before, p.vote) {
+		if slices.Contains(p.earlyVotes, p.vote) {
 			p.unsavedVote(p.vote)
 		}
 	case "truncate":
@@ -119,12 +121,12 @@ func (p *promises) take(e *event) {
 	}
 }
 
-// checkTerm adds a finding if the node is in an earlier term than one in which it participated
-// before its restart.
-func (p *promises) checkTerm(e *event) {
+// checkTerm adds a finding if the node is in a term that is earlier than a term in which it
+// participated before its restart.
+func (p *durabilityState) checkTerm(e *event) {
 	switch e.Ev {
 	case "start":
-		p.kept = p.term
+		p.termAtStart = p.term
 		return
 	case "send vote_resp", "send append_resp":
 		if e.Detail != "" {
@@ -135,32 +137,32 @@ func (p *promises) checkTerm(e *event) {
 	default:
 		return
 	}
-	if e.Term >= p.kept {
+	if e.Term >= p.termAtStart {
 		return
 	}
 	p.found.add(p.node, "term forgotten", "Node %s was in term %d after a restart, although it "+
-		"had taken part in term %d before.", p.node, e.Term, p.kept)
-	p.kept = 0
+		"had taken part in term %d before.", p.node, e.Term, p.termAtStart)
+	p.termAtStart = 0
 }
 
 // restart notes that a new process started with the given log.
-func (p *promises) restart(log end) {
+func (p *durabilityState) restart(log entryID) {
 	if p.acked.index > p.lost.index {
 		p.lost = p.acked
 	}
-	p.acked = end{}
+	p.acked = entryID{}
 	switch {
 	case log.index >= p.lost.index:
-		p.acked, p.lost = p.lost, end{}
+		p.acked, p.lost = p.lost, entryID{}
 	case log.term > p.lost.term: // a later leader replaced it; the kill removed that from the trace
-		p.lost = end{}
+		p.lost = entryID{}
 	}
 	p.saved, p.known = log, true
-	p.vote, p.before = ballot{}, nil
+	p.vote, p.earlyVotes = ballot{}, nil
 }
 
-func (p *promises) acks(e *event) {
-	p.said++
+func (p *durabilityState) acks(e *event) {
+	p.checked++
 	if e.Term < p.saved.term {
 		return // it was on disk before the next term began
 	}
@@ -170,38 +172,38 @@ func (p *promises) acks(e *event) {
 		return
 	}
 	if e.Index >= p.acked.index {
-		p.acked = end{e.Index, e.Term}
+		p.acked = entryID{e.Index, e.Term}
 	}
 	p.checkLost()
 }
 
 // checkLost adds a finding if the node participates although it lost entries that it had
 // acknowledged.
-func (p *promises) checkLost() {
+func (p *durabilityState) checkLost() {
 	if p.lost.index == 0 {
 		return
 	}
 	p.found.add(p.node, "acknowledged entries lost", "Node %s had acknowledged its log up to "+
 		"index %d, lost the end of it in a restart, and still took part.", p.node, p.lost.index)
-	p.lost = end{}
+	p.lost = entryID{}
 }
 
-func (p *promises) votes(e *event) {
-	p.said++
+func (p *durabilityState) votes(e *event) {
+	p.checked++
 	v := ballot{p.node, e.Term, e.Peer}
 	if e.Ev == "send vote" {
 		v.to = p.node // a candidate has voted for itself
 	}
 	switch {
 	case p.vote == ballot{}:
-		p.before = append(p.before, v)
+		p.earlyVotes = append(p.earlyVotes, v)
 	case p.vote != v && p.vote.term <= v.term:
 		p.unsavedVote(v)
 	}
 	p.checkLost()
 }
 
-func (p *promises) unsavedVote(v ballot) {
+func (p *durabilityState) unsavedVote(v ballot) {
 	p.found.add(p.node, "voted before it was saved",
 		"Node %s told others of its vote for %s in term %d before the vote was on disk.",
 		p.node, v.to, v.term)

@@ -10,25 +10,26 @@ const (
 	// oneWrite is the time within which a node reports everything that one write saved. Two writes are
 	// further apart.
 	oneWrite = time.Millisecond
-	// lastWrites may be missing when a node starts: it cannot distinguish damage to the last write
-	// from a write that a crash cut short, and on a busy machine one write may look like two.
+	// lastWrites is the number of writes that may be missing when a node starts: the node cannot
+	// distinguish damage to the last write from a write that a crash cut short, and on a busy machine
+	// one write may look like two.
 	lastWrites = 3
 )
 
-// shortened finds a start with a log that lacks more than the last writes. A node that mistakes a
-// damaged record for the end of its log loses all entries after it. The fault that damages the file
-// also cuts the node off, so no other node can have caused the loss.
-func shortened(node string, events []event) *Finding {
-	var saved []end          // the end of the log after each write, without discarded ones
+// entriesLostAtRestart finds a start with a log that lacks more than the last writes. A node that
+// mistakes a damaged record for the end of its log loses all entries after it. The fault that
+// damages the file also cuts the node off, so no other node can have caused the loss.
+func entriesLostAtRestart(node string, events []event) *Finding {
+	var saved []entryID      // the end of the log after each write, without discarded ones
 	var latest time.Duration // when the last write was reported
 	for i := range events {
 		switch e := &events[i]; e.Ev {
 		case "saved":
-			saved = slices.DeleteFunc(saved, func(s end) bool { return s.index >= e.Index })
+			saved = slices.DeleteFunc(saved, func(s entryID) bool { return s.index >= e.Index })
 			if n := len(saved); n > 0 && e.Time-latest < oneWrite {
 				saved = saved[:n-1]
 			}
-			saved, latest = append(saved, end{e.Index, e.Term}), e.Time
+			saved, latest = append(saved, entryID{e.Index, e.Term}), e.Time
 		case "snapshot":
 			if e.Detail == "installed" {
 				saved = nil

@@ -49,7 +49,7 @@ func judgeElections(all *Set) (string, []Finding) {
 
 type vote struct {
 	to      string
-	process int // which process of the node gave it
+	process int // which process of the node cast the vote
 }
 
 // heardVotes returns the votes that another node knows of. The nodes that a candidate asks know of
@@ -90,7 +90,7 @@ func judgeVotes(all *Set) (string, []Finding) {
 				if c, ok := logs[ballot{by: e.Peer, term: e.Term}]; ok && n.log.known && n.log.newer(c) {
 					found.add(node, "vote for a shorter log", "Node %s, whose log ended at index %d of term %d, "+
 						"voted in term %d for %s, whose log ended at index %d of term %d.", node, n.log.index,
-						n.log.end.term, e.Term, e.Peer, c.index, c.term)
+						n.log.entryID.term, e.Term, e.Peer, c.index, c.term)
 				}
 			case "send vote_resp":
 				if !incomplete && e.Detail == "" && !given[ballot{node, e.Term, e.Peer}] {
@@ -107,7 +107,7 @@ func judgeVotes(all *Set) (string, []Finding) {
 				campaigning, incomplete = false, !first || e.Ev == evGap
 			case "become_leader":
 				elected++
-				half := n.now.minority(func(id string) bool {
+				half := n.members.lackingMajority(func(id string) bool {
 					return given[ballot{id, e.Term, node}]
 				})
 				if campaigning && half != nil {
@@ -122,9 +122,9 @@ func judgeVotes(all *Set) (string, []Finding) {
 }
 
 // candidates returns the log that each candidate of a term had. A node that was killed before the
-// term was on disk may be a candidate in it again, with another log: then it is left out.
-func (all *Set) candidates() map[ballot]end {
-	logs := map[ballot]end{}
+// term was on disk may be a candidate in it again, with another log: such a candidate is left out.
+func (all *Set) candidates() map[ballot]entryID {
+	logs := map[ballot]entryID{}
 	all.each(func(node string) visitor {
 		campaigned := map[uint64]bool{}
 		return func(_, n *nodeState, e *event) {
@@ -132,7 +132,7 @@ func (all *Set) candidates() map[ballot]end {
 				return
 			}
 			if b := (ballot{by: node, term: e.Term}); n.log.known && !campaigned[e.Term] {
-				logs[b] = n.log.end
+				logs[b] = n.log.entryID
 			} else {
 				delete(logs, b)
 			}
@@ -142,8 +142,8 @@ func (all *Set) candidates() map[ballot]end {
 	return logs
 }
 
-// newer reports whether a log that ends with a is more up to date than one that ends with b.
-func (a end) newer(b end) bool {
+// newer reports whether a log that ends with a is more up to date than a log that ends with b.
+func (a entryID) newer(b entryID) bool {
 	return a.term > b.term || a.term == b.term && a.index > b.index
 }
 
@@ -154,8 +154,8 @@ type members struct {
 	known                 bool
 }
 
-// take updates m with an event.
-func (m *members) take(e *event) {
+// update updates m with an event.
+func (m *members) update(e *event) {
 	switch e.Ev {
 	case "config":
 		*m = parseMembers(e.Detail)
@@ -167,9 +167,9 @@ func (m *members) take(e *event) {
 	}
 }
 
-// minority returns the voters of a membership in which no majority satisfies has, or nil. During a
-// change it checks both the old and the new membership.
-func (m *members) minority(has func(string) bool) []string {
+// lackingMajority returns the voters of the membership if no majority of them satisfies has, and
+// nil otherwise. During a change it checks both the old and the new membership.
+func (m *members) lackingMajority(has func(string) bool) []string {
 	switch {
 	case !m.known:
 		return nil

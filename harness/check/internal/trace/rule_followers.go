@@ -12,7 +12,7 @@ import (
 // entry that matches the leader's).
 func judgeFollowers(all *Set) (string, []Finding) {
 	var found findings
-	limits := all.limits()
+	limits := all.commitLimits()
 	commits := 0
 	all.each(func(node string) visitor {
 		return func(_, n *nodeState, e *event) {
@@ -20,8 +20,8 @@ func judgeFollowers(all *Set) (string, []Finding) {
 				return
 			}
 			commits++
-			leaders := end{math.MaxUint64, n.follows} // however long its log is
-			if theirs, known := all.blocks.term(leaders, e.Index); known && theirs != e.Term {
+			leaders := entryID{math.MaxUint64, n.follows} // however long its log is
+			if theirs, known := all.lineage.term(leaders, e.Index); known && theirs != e.Term {
 				found.add(node, "committed what its leader does not have", "Node %s committed the entry of "+
 					"term %d at index %d, where the leader of term %d has one of term %d.", node, e.Term,
 					e.Index, n.follows, theirs)
@@ -55,9 +55,9 @@ func (all *Set) reportTerms() bool {
 	return true
 }
 
-// limits returns the highest index that leaders committed up to each term. If a trace does not show
-// the end of a leader, there is no limit from its term on.
-func (all *Set) limits() map[uint64]uint64 {
+// commitLimits returns for each term the highest index that the leaders of that term and of earlier
+// terms committed. If no trace shows how a leadership ended, there is no limit from its term on.
+func (all *Set) commitLimits() map[uint64]uint64 {
 	limits := map[uint64]uint64{}
 	last := uint64(0) // entries from before the trace may have been committed
 	all.each(func(string) visitor {

@@ -7,10 +7,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 )
 
-// judgeLeadership checks that a leader steps down if no majority answers it (thesis, §6.2), and not
-// otherwise, until the others know that it no longer votes (§4.2.2). From then on it accepts no
-// writes, nor during a transfer of leadership, and it gives up a transfer that takes too long
-// (§3.10).
+// judgeLeadership checks that a leader steps down if no majority answers it (thesis, §6.2).
+// Otherwise a leader stays until a membership in which it is no voter is committed (§4.2.2); from
+// then on it accepts no writes. During a transfer of leadership it accepts no writes either, and it
+// gives up a transfer that takes too long (§3.10).
 func judgeLeadership(all *Set) (string, []Finding) {
 	var found findings
 	leaders := 0
@@ -20,8 +20,8 @@ func judgeLeadership(all *Set) (string, []Finding) {
 			if e.Ev == "become_leader" {
 				leaders++
 			}
-			if before.promised.patience == 0 || before.leads == 0 || !r.judge(&found, before, e) {
-				r.take(before, n, e)
+			if before.guarantees.patience == 0 || before.leads == 0 || !r.judge(&found, before, e) {
+				r.update(before, n, e)
 			}
 		}
 	})
@@ -39,7 +39,7 @@ const maxOverdue = 10
 // leaderState is what a leader knows of the other nodes.
 type leaderState struct {
 	since      time.Duration            // when it became leader, or the last gap in the trace
-	heard      map[string]time.Duration // when others last answered it
+	heard      map[string]time.Duration // when each other node last answered it
 	changed    time.Duration            // when its members last changed
 	transferee string                   // the target of a leadership transfer
 	transferAt time.Duration            // when the transfer began
@@ -47,15 +47,15 @@ type leaderState struct {
 	overdue    int                      // the number of moments with such heartbeats
 }
 
-func (r *leaderState) take(before, n *nodeState, e *event) {
+func (r *leaderState) update(before, n *nodeState, e *event) {
 	if n.leads != before.leads || e.Ev == evGap {
 		*r = leaderState{since: e.Time, heard: map[string]time.Duration{}}
 	}
 	switch e.Ev {
 	case "config":
 		r.changed = e.Time
-		for _, id := range slices.Concat(n.now.voters, n.now.learners) {
-			if n.leads > 0 && !before.now.has(id) {
+		for _, id := range slices.Concat(n.members.voters, n.members.learners) {
+			if n.leads > 0 && !before.members.has(id) {
 				r.heard[id] = e.Time // it had no time to answer yet
 			}
 		}
@@ -72,7 +72,7 @@ func (r *leaderState) take(before, n *nodeState, e *event) {
 
 // judge judges an event of a leader and reports whether it added a finding.
 func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
-	switch patience := n.promised.patience; e.Ev {
+	switch patience := n.guarantees.patience; e.Ev {
 	case "send heartbeat":
 		if r.transferee != "" && e.Time-r.transferAt > 2*patience && e.Time > r.late {
 			r.late = e.Time
@@ -98,14 +98,15 @@ func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
 		case r.transferee != "":
 			found.add(n.node, "writes taken during a transfer", "Node %s accepted entries up to index %d "+
 				"while it was handing leadership to %s.", n.node, e.Index, r.transferee)
-		case n.isRemoved() && n.now.index > 0:
+		case n.isRemoved() && n.members.index > 0:
 			found.add(n.node, "leads without a vote", "Node %s accepted entries up to index %d as leader "+
-				"of term %d, although it knew that the voters were %s.", n.node, e.Index, n.leads, &n.now)
+				"of term %d, although it knew that the voters were %s.", n.node, e.Index, n.leads, &n.members)
 		default:
 			return false
 		}
 	case "become_follower":
-		if e.Term != n.leads || n.isRemoved() || !n.now.known || r.silent(n, e.Time-patience/2) != nil {
+		if e.Term != n.leads || n.isRemoved() || !n.members.known ||
+			r.silent(n, e.Time-patience/2) != nil {
 			return false
 		}
 		found.add(n.node, "working leader stepped down", "Node %s stopped leading in term %d although a "+
@@ -116,9 +117,9 @@ func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
 	return true
 }
 
-// silent returns a set of voters of which no majority has answered since moment, or nil.
+// silent returns the voters if no majority of them has answered since moment, and nil otherwise.
 func (r *leaderState) silent(n *nodeState, moment time.Duration) []string {
-	return n.now.minority(func(id string) bool {
+	return n.members.lackingMajority(func(id string) bool {
 		return id == n.node || max(r.heard[id], r.since) >= moment
 	})
 }

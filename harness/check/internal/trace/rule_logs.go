@@ -20,19 +20,19 @@ func judgeLogs(all *Set) (string, []Finding) {
 			}
 		}
 	})
-	return fmt.Sprintf("%d appends of %d terms", appends, len(all.blocks)),
+	return fmt.Sprintf("%d appends of %d terms", appends, len(all.lineage)),
 		append(found, judgeProgress(all)...)
 }
 
 // judgeAppend judges an append to the log of a node.
 func (all *Set) judgeAppend(found *findings, n *nodeState, e *event) {
-	l := all.blocks
-	old, known := n.log.end, n.log.known
+	l := all.lineage
+	old, known := n.log.entryID, n.log.known
 	if !known {
-		old, known = n.log.cut, n.log.cut.index > 0
+		old, known = n.log.beforeTruncate, n.log.beforeTruncate.index > 0
 	}
 	b, led := l[e.Term]
-	mine, theirs, shown := l.terms(old, end{e.Index, e.Term}, e.First-1)
+	mine, theirs, shown := l.terms(old, entryID{e.Index, e.Term}, e.First-1)
 	switch {
 	case led && e.Index < b.first:
 		found.add(n.node, "entry that no leader made", "Node %s appended an entry of term %d at "+
@@ -48,8 +48,8 @@ func (all *Set) judgeAppend(found *findings, n *nodeState, e *event) {
 	}
 }
 
-// judgeProgress checks that after each refusal a leader tries an earlier entry, until it finds one
-// that both logs have (paper, §5.3).
+// judgeProgress checks that after each refusal a leader tries an earlier entry, until it finds an
+// entry that both logs have (paper, §5.3).
 func judgeProgress(all *Set) []Finding {
 	type refusal struct {
 		index uint64 // up to which the logs may be equal, as the follower said
@@ -86,25 +86,25 @@ func judgeProgress(all *Set) []Finding {
 // It is larger than the number of messages under way.
 const maxRefusals = 1000
 
-// decided is an entry that some node considers committed.
-type decided struct {
-	end
+// committedEntry is an entry that some node considers committed.
+type committedEntry struct {
+	entryID
 	node string
 }
 
-// judgeCommits checks that once a node considers an entry committed, no node commits another one at
-// its index, and no node discards it (log matching and state machine safety, paper §5.3 and
-// §5.4.3).
+// judgeCommits checks that once a node considers an entry committed, no node commits another entry
+// at its index, and no node discards the entry (log matching and state machine safety, paper §5.3
+// and §5.4.3).
 func judgeCommits(all *Set) (string, []Finding) {
 	var found findings
-	first := map[uint64]decided{}
+	first := map[uint64]committedEntry{}
 	all.each(func(node string) visitor {
-		// Before a kill it may have known of more commits than its disk had.
-		var ever end
+		// Before a kill the node may have known of more commits than its disk had.
+		var ever entryID
 		return func(before, _ *nodeState, e *event) {
 			switch e.Ev {
 			case "truncate":
-				mine, its, shown := all.blocks.terms(before.log.end, ever, e.Index)
+				mine, its, shown := all.lineage.terms(before.log.entryID, ever, e.Index)
 				if e.Index <= before.committed ||
 					e.Index <= ever.index && before.log.known && shown && mine == its {
 					found.add(node, "committed entry discarded", "Node %s discarded its log from index %d on, "+
@@ -112,21 +112,21 @@ func judgeCommits(all *Set) (string, []Finding) {
 				}
 			case "commit":
 				if e.Index > ever.index {
-					ever = end{e.Index, e.Term}
+					ever = entryID{e.Index, e.Term}
 				}
 				if d, known := first[e.Index]; known && d.term != e.Term {
 					found.twoCommitted(d, node, e.Term)
 				} else if !known {
-					first[e.Index] = decided{end{e.Index, e.Term}, node}
+					first[e.Index] = committedEntry{entryID{e.Index, e.Term}, node}
 				}
 			}
 		}
 	})
 	// Committed entries must also be in the same log.
-	var last decided
+	var last committedEntry
 	for _, index := range slices.Sorted(maps.Keys(first)) {
 		d := first[index]
-		if term, known := all.blocks.term(d.end, last.index); known && term != last.term {
+		if term, known := all.lineage.term(d.entryID, last.index); known && term != last.term {
 			found.twoCommitted(last, d.node, term)
 		}
 		last = d
@@ -134,7 +134,7 @@ func judgeCommits(all *Set) (string, []Finding) {
 	return fmt.Sprintf("%d commits", len(first)), found
 }
 
-func (f *findings) twoCommitted(d decided, other string, term uint64) {
+func (f *findings) twoCommitted(d committedEntry, other string, term uint64) {
 	f.add(other, "two entries committed", "At index %d node %s committed an entry of term %d, and %s "+
 		"committed one of term %d.", d.index, d.node, d.term, other, term)
 }
@@ -143,7 +143,7 @@ func (f *findings) twoCommitted(d decided, other string, term uint64) {
 // (paper, §5.4.3).
 func judgeLeaders(all *Set) (string, []Finding) {
 	var found findings
-	reached := all.milestones()
+	reached := all.lastCommits()
 	leaders := 0
 	all.each(func(node string) visitor {
 		return func(_, n *nodeState, e *event) {
@@ -155,7 +155,7 @@ func judgeLeaders(all *Set) (string, []Finding) {
 				if m.term >= e.Term {
 					break
 				}
-				term, known := all.blocks.term(n.log.end, m.index)
+				term, known := all.lineage.term(n.log.entryID, m.index)
 				if e.Index >= m.index && (!n.log.known || !known || term == m.term) {
 					continue
 				}
@@ -168,25 +168,25 @@ func judgeLeaders(all *Set) (string, []Finding) {
 	return fmt.Sprintf("%d elections", leaders), found
 }
 
-// milestones returns the last entry that each leader committed, in order of terms. A leader only
+// lastCommits returns the last entry that each leader committed, in order of terms. A leader only
 // counts acknowledgements of entries of its own term, so that entry has the leader's term (paper,
 // §5.4.2).
-func (all *Set) milestones() []decided {
-	far := map[decided]uint64{} // without the index
+func (all *Set) lastCommits() []committedEntry {
+	far := map[committedEntry]uint64{} // the keys have no index; the values are the indexes
 	all.each(func(node string) visitor {
 		return func(_, n *nodeState, e *event) {
 			if e.Ev == "commit" && n.leads > 0 && e.Term == n.leads {
-				d := decided{end{term: n.leads}, node}
+				d := committedEntry{entryID{term: n.leads}, node}
 				far[d] = max(far[d], e.Index)
 			}
 		}
 	})
-	var reached []decided
+	var reached []committedEntry
 	for d, index := range far {
 		d.index = index
 		reached = append(reached, d)
 	}
-	slices.SortFunc(reached, func(a, b decided) int {
+	slices.SortFunc(reached, func(a, b committedEntry) int {
 		return cmp.Or(cmp.Compare(a.term, b.term), cmp.Compare(a.node, b.node))
 	})
 	return reached

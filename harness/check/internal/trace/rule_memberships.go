@@ -32,19 +32,19 @@ func parseMembers(text string) members {
 	return m
 }
 
-// judgeMemberships checks that a leader begins a change only when the previous one is committed,
+// judgeMemberships checks that a leader begins a change only when the previous change is committed,
 // majorities of successive memberships overlap, and a membership that is discarded with the log is
-// no longer used (thesis, §4.1 and §4.3). A learner has a part of the log before it votes, or
-// commits would wait for it (§4.2.1). See [judgeKeptMembers] for restarts and snapshots, and
-// [judgeJointEnds] for a change that stops halfway.
+// no longer used (thesis, §4.1 and §4.3). A learner must have a part of the log before it becomes a
+// voter, or commits would wait for it (§4.2.1). See [judgeRestoredMembers] for restarts and
+// snapshots, and [judgeJointEnds] for a change that stops halfway.
 func judgeMemberships(all *Set) (string, []Finding) {
-	found := findings(append(judgeKeptMembers(all), judgeJointEnds(all)...))
+	found := findings(append(judgeRestoredMembers(all), judgeJointEnds(all)...))
 	changes := 0
 	all.each(func(node string) visitor {
 		var stale uint64         // the index of a membership that was discarded and is still used
 		has := map[string]bool{} // nodes that have acknowledged something to this leader
 		return func(before, n *nodeState, e *event) {
-			was, now := &before.now, &n.now
+			was, now := &before.members, &n.members
 			switch e.Ev {
 			case "start", evGap:
 				stale = 0
@@ -102,7 +102,7 @@ const (
 )
 
 // judgeJointEnds checks that once the joint membership is committed, the leader proceeds to the new
-// one (thesis, §4.3).
+// membership (thesis, §4.3).
 func judgeJointEnds(all *Set) []Finding {
 	var found findings
 	all.each(func(node string) visitor {
@@ -112,7 +112,7 @@ func judgeJointEnds(all *Set) []Finding {
 			switch {
 			case n.leads != before.leads, e.Ev == evGap, e.Ev == "config", e.Ev == "transfer":
 				commits = 0
-			case e.Ev != "commit", n.leads == 0, len(n.now.old) == 0, e.Index < n.now.index:
+			case e.Ev != "commit", n.leads == 0, len(n.members.old) == 0, e.Index < n.members.index:
 			case commits == 0:
 				since, commits = e.Time, 1
 			default:
@@ -122,8 +122,8 @@ func judgeJointEnds(all *Set) []Finding {
 				found.add(node, "change of members never ends", "Node %s, leader of term %d, committed "+
 					"entries for %v under the joint membership %s, and did not proceed to the new one.", node,
 					n.leads,
-					(e.Time - since).Round(time.Millisecond), n.now.String())
-				n.now.old = nil // report it once
+					(e.Time - since).Round(time.Millisecond), n.members.String())
+				n.members.old = nil // report it once
 				commits = 0
 			}
 		}
@@ -150,7 +150,8 @@ func overlap(a, b *members) bool {
 	divisible = func(groups [][]string, forA []string) bool {
 		if len(groups) == 0 {
 			in := func(id string) bool { return slices.Contains(forA, id) }
-			return a.minority(in) == nil && b.minority(func(id string) bool { return !in(id) }) == nil
+			return a.lackingMajority(in) == nil &&
+				b.lackingMajority(func(id string) bool { return !in(id) }) == nil
 		}
 		for n := range len(groups[0]) + 1 {
 			if divisible(groups[1:], slices.Concat(forA, groups[0][:n])) {

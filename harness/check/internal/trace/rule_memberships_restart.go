@@ -6,14 +6,14 @@ import (
 	"sort"
 )
 
-// judgeKeptMembers checks that after a restart a node uses the last membership in its log, and
-// after installing a snapshot that of the snapshot (thesis, §4.1 and §5.1).
-func judgeKeptMembers(all *Set) []Finding {
+// judgeRestoredMembers checks that after a restart a node uses the last membership in its log, and
+// after installing a snapshot the membership of the snapshot (thesis, §4.1 and §5.1).
+func judgeRestoredMembers(all *Set) []Finding {
 	var found findings
 	changes := map[uint64]members{} // committed memberships, by index
 	complete := true                // no change can be missing
 	for _, t := range all.traces {
-		k := keptMembers{}
+		k := memberLog{}
 		for i := range t.events {
 			e := &t.events[i]
 			if e.Ev == "start" && i > 0 {
@@ -25,7 +25,7 @@ func judgeKeptMembers(all *Set) []Finding {
 					complete = false
 				}
 			}
-			k.take(e)
+			k.update(e)
 			if e.Ev == "commit" {
 				k.commit(changes)
 			}
@@ -45,7 +45,7 @@ func judgeInstalled(all *Set, changes map[uint64]members) []Finding {
 	all.each(func(node string) visitor {
 		installed := false // the last event was a snapshot from a leader
 		return func(_, n *nodeState, e *event) {
-			taken := installed && e.Ev == "config" && n.now.known
+			taken := installed && e.Ev == "config" && n.members.known
 			installed = e.Ev == "snapshot" && e.Detail == "installed"
 			if !taken {
 				return
@@ -54,37 +54,37 @@ func judgeInstalled(all *Set, changes map[uint64]members) []Finding {
 			if covered == 0 {
 				return // they are the first members, which are not in the log
 			}
-			if want := changes[places[covered-1]]; !want.same(&n.now) {
+			if want := changes[places[covered-1]]; !want.same(&n.members) {
 				found.add(node, "membership not taken from a snapshot",
 					"Node %s installed a snapshot up to index %d and used the members %s; since index %d they "+
-						"were %s.", node, e.Index, n.now.String(), want.index, want.String())
+						"were %s.", node, e.Index, n.members.String(), want.index, want.String())
 			}
 		}
 	})
 	return found
 }
 
-// keptMembers tracks the memberships in a node's log, as far as its trace shows them.
-type keptMembers struct {
-	log       []members // the oldest first; those of a start or a snapshot have index 0
-	tail      tail
+// memberLog tracks the memberships in a node's log, as far as its trace shows them.
+type memberLog struct {
+	log       []members // oldest first; index 0 if from a start or a snapshot
+	tail      logTail
 	committed uint64
 	settled   bool // the trace shows all appended members; a leader prints them after the entry
 }
 
-func (k *keptMembers) take(e *event) {
-	k.tail.take(e)
+func (k *memberLog) update(e *event) {
+	k.tail.update(e)
 	switch e.Ev {
 	case "start":
 		m, log := parseMembers(e.Detail), k.log
-		*k = keptMembers{tail: k.tail, settled: true}
+		*k = memberLog{tail: k.tail, settled: true}
 		if n := len(log); n > 0 && log[n-1].same(&m) {
 			k.log = log // its indices are known
 		} else if m.known {
 			k.log = append(k.log, m)
 		}
 	case evGap:
-		*k = keptMembers{}
+		*k = memberLog{}
 	case "append":
 		k.settled = false
 	case "truncate":
@@ -98,7 +98,7 @@ func (k *keptMembers) take(e *event) {
 		k.log = append(k.log, m)
 	case "snapshot":
 		if e.Detail == "installed" {
-			k.log, k.tail = nil, tail{} // it may not be on disk yet
+			k.log, k.tail = nil, logTail{} // it may not be on disk yet
 		}
 	case "commit":
 		k.committed, k.settled = max(k.committed, e.Index), true
@@ -108,12 +108,12 @@ func (k *keptMembers) take(e *event) {
 }
 
 // cut discards the memberships from index on.
-func (k *keptMembers) cut(index uint64) {
+func (k *memberLog) cut(index uint64) {
 	k.log = slices.DeleteFunc(k.log, func(m members) bool { return m.index > 0 && m.index >= index })
 }
 
 // commit adds the changes that are committed.
-func (k *keptMembers) commit(changes map[uint64]members) {
+func (k *memberLog) commit(changes map[uint64]members) {
 	for _, m := range k.log {
 		if m.index > 0 && m.index <= k.committed {
 			changes[m.index] = m
@@ -121,8 +121,9 @@ func (k *keptMembers) commit(changes map[uint64]members) {
 	}
 }
 
-// restarted reports whether a process starts with another membership than the last one in its log.
-func (k *keptMembers) restarted(e *event) (want members, differs bool) {
+// restarted reports whether a process starts with another membership than the last membership in
+// its log.
+func (k *memberLog) restarted(e *event) (want members, differs bool) {
 	k.cut(e.Index + 1) // the entries did not reach the disk
 	now := parseMembers(e.Detail)
 	if len(k.log) == 0 || !now.known {
@@ -134,6 +135,6 @@ func (k *keptMembers) restarted(e *event) (want members, differs bool) {
 
 // complete reports whether a process starts with the log that the trace showed: logs with the same
 // last entry are equal.
-func (k *keptMembers) complete(e *event) bool {
-	return k.settled && k.tail.known && k.tail.end == end{index: e.Index, term: e.Term}
+func (k *memberLog) complete(e *event) bool {
+	return k.settled && k.tail.known && k.tail.entryID == entryID{index: e.Index, term: e.Term}
 }

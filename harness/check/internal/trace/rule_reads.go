@@ -16,16 +16,16 @@ func judgeReads(all *Set) (string, []Finding) {
 	for i := range all.traces {
 		t := &all.traces[i]
 		j.index[t.node] = i
-		j.nodes = append(j.nodes, reader{asked: map[uint64]question{}})
+		j.nodes = append(j.nodes, readState{asked: map[uint64]pendingRead{}})
 		for k := range t.events {
 			var m members
-			if m.take(&t.events[k]); m.known && !slices.ContainsFunc(j.ever,
+			if m.update(&t.events[k]); m.known && !slices.ContainsFunc(j.ever,
 				func(o members) bool { return m.same(&o) }) {
 				j.ever = append(j.ever, m)
 			}
 		}
 	}
-	all.inOrder(j.take)
+	all.inOrder(j.update)
 	if j.reads == 0 {
 		return "", nil
 	}
@@ -38,49 +38,49 @@ type readJudge struct {
 	forwarded bool // the traces show how followers ask their leader
 	causality *causality
 	index     map[string]int // of nodes, by name
-	nodes     []reader
+	nodes     []readState
 	ever      []members // all memberships in the traces
 	reads     int
 	findings  findings
 }
 
-// reader is what a node that answers reads knows besides its state.
-type reader struct {
-	times   []time.Duration // of its events
-	before  members         // the membership before the current one
-	since   uint32          // the event with which its role began
-	ordered time.Duration   // when it told another node to campaign, in this role; 0 for never
-	asked   map[uint64]question
+// readState is what a node that answers reads knows besides its state.
+type readState struct {
+	times        []time.Duration // of its events
+	before       members         // the previous membership
+	since        uint32          // the event with which its role began
+	timeoutNowAt time.Duration   // when it told another node to campaign, in this role; 0 for never
+	asked        map[uint64]pendingRead
 }
 
-// question is a read without an answer yet.
-type question struct {
-	at  uint32 // the event with which it arrived
-	now members
+// pendingRead is a read that has not been answered yet.
+type pendingRead struct {
+	at      uint32 // the event with which it arrived
+	members members
 }
 
-func (j *readJudge) take(before, n *nodeState, e *event) {
+func (j *readJudge) update(before, n *nodeState, e *event) {
 	i := j.index[n.node]
 	from, known := j.index[e.Peer]
 	if !known {
 		from = -1
 	}
-	j.causality.take(i, e, from)
+	j.causality.update(i, e, from)
 	r := &j.nodes[i]
 	r.times = append(r.times, e.Time)
 	switch e.Ev {
 	case "start":
-		*r = reader{times: r.times, asked: map[uint64]question{}}
+		*r = readState{times: r.times, asked: map[uint64]pendingRead{}}
 	case evGap:
 		clear(r.asked)
 	case "become_leader", "become_follower", "become_candidate", "become_precandidate":
-		r.since, r.ordered = j.causality.at[i], 0
+		r.since, r.timeoutNowAt = j.causality.at[i], 0
 	case "config":
-		r.before = before.now
+		r.before = before.members
 	case "send timeout_now":
-		r.ordered = e.Time
+		r.timeoutNowAt = e.Time
 	case "ask_read":
-		r.asked[e.ID] = question{j.causality.at[i], n.now}
+		r.asked[e.ID] = pendingRead{j.causality.at[i], n.members}
 	case "read":
 		if q, ok := r.asked[e.ID]; ok {
 			delete(r.asked, e.ID)
@@ -90,26 +90,26 @@ func (j *readJudge) take(before, n *nodeState, e *event) {
 }
 
 // judge judges the answer to a read. Events of one step have the same time and may be in any order,
-// so only earlier ones count.
-func (j *readJudge) judge(i int, n *nodeState, e *event, q *question) {
+// so only events with an earlier time count.
+func (j *readJudge) judge(i int, n *nodeState, e *event, q *pendingRead) {
 	r, leads := &j.nodes[i], n.leads > 0
 	if !leads && (n.follows == 0 || !j.forwarded) || r.times[r.since-1] >= e.Time {
 		return
 	}
 	j.reads++
-	if b, led := j.all.blocks[n.term]; led && e.Index < b.first {
+	if b, led := j.all.lineage[n.term]; led && e.Index < b.first {
 		j.findings.add(n.node, "read before an entry of the term", "Node %s answered a read in term "+
 			"%d from the state at index %d. The first entry of that term is at index %d; until it is "+
 			"committed, a leader does not know what is committed.", n.node, n.term, e.Index, b.first)
 		return
 	}
-	if n.promised.lease > 0 && !leads {
+	if n.guarantees.lease > 0 && !leads {
 		return // the leader may have had a lease
 	}
 	if j.causality.gap {
 		return // missing events may explain it
 	}
-	sets := []members{q.now, n.now}
+	sets := []members{q.members, n.members}
 	if r.before.known {
 		sets = append(sets, r.before)
 	}
@@ -118,16 +118,16 @@ func (j *readJudge) judge(i int, n *nodeState, e *event, q *question) {
 	}
 	var half []string
 	for k := range sets {
-		half = sets[k].minority(func(id string) bool { return j.heard(i, id) >= q.at })
+		half = sets[k].lackingMajority(func(id string) bool { return j.heard(i, id) >= q.at })
 		if half == nil {
 			return
 		}
 	}
 	switch {
-	case !leads || n.promised.lease == 0:
+	case !leads || n.guarantees.lease == 0:
 		j.findings.add(n.node, "read without a majority", "Node %s answered a read in term %d when no "+
 			"majority of %s had answered it since the read arrived.", n.node, n.term, phrase.List(half))
-	case r.ordered > 0 && r.ordered < e.Time:
+	case r.timeoutNowAt > 0 && r.timeoutNowAt < e.Time:
 		j.findings.add(n.node, "lease kept during a transfer", "Node %s, leader of term %d, answered a "+
 			"read by its lease after it had told another node to campaign.", n.node, n.term)
 	default:
@@ -140,9 +140,9 @@ func (j *readJudge) leased(i int, n *nodeState, e *event, sets []members) {
 	r := &j.nodes[i]
 	var half []string
 	for k := range sets {
-		half = sets[k].minority(func(id string) bool {
+		half = sets[k].lackingMajority(func(id string) bool {
 			at := j.heard(i, id)
-			return at >= r.since && e.Time-r.times[at-1] < n.promised.lease
+			return at >= r.since && e.Time-r.times[at-1] < n.guarantees.lease
 		})
 		if half == nil {
 			return
@@ -150,14 +150,14 @@ func (j *readJudge) leased(i int, n *nodeState, e *event, sets []members) {
 	}
 	j.findings.add(n.node, "read after its lease", "Node %s, leader of term %d, answered a read by "+
 		"its lease although no majority of %s had answered it for %v.", n.node, n.term, phrase.List(half),
-		n.promised.lease)
+		n.guarantees.lease)
 }
 
-// heard returns the last event of node i that it knows to have reached node id; 0 for none.
+// heard returns the last event of node i of which i knows that node id has heard of it; 0 for none.
 func (j *readJudge) heard(i int, id string) uint32 {
 	other, known := j.index[id]
 	if !known {
 		return j.causality.at[i] // it has no trace
 	}
-	return j.causality.back(i, other)
+	return j.causality.lastDelivered(i, other)
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // judgeSnapshots checks that a snapshot contains only committed entries, and never replaces a newer
-// one (paper, §7).
+// snapshot (paper, §7).
 func judgeSnapshots(all *Set) (string, []Finding) {
 	var found findings
 	decided := all.committed()
@@ -34,7 +34,7 @@ func judgeSnapshots(all *Set) (string, []Finding) {
 					"when it had committed only up to index %d.", node, e.Index, committed)
 			}
 			log := &before.log
-			if term, known := all.blocks.term(log.end, e.Index); e.Detail == "installed" && log.known &&
+			if term, known := all.lineage.term(log.entryID, e.Index); e.Detail == "installed" && log.known &&
 				known && term == e.Term && log.index > e.Index {
 				found.add(node, "entries behind a snapshot lost", "Node %s replaced its log up to index "+
 					"%d by a snapshot up to index %d, although both have the same entry there.", node,
@@ -45,11 +45,11 @@ func judgeSnapshots(all *Set) (string, []Finding) {
 					"one up to index %d.", node, last, e.Index)
 			}
 			last, committed = max(last, e.Index), max(committed, e.Index)
-			i, _ := slices.BinarySearchFunc(decided, end{index: e.Index}, byIndex)
+			i, _ := slices.BinarySearchFunc(decided, entryID{index: e.Index}, byIndex)
 			if i == len(decided) {
 				return
 			}
-			if term, known := all.blocks.term(decided[i], e.Index); known && term != e.Term {
+			if term, known := all.lineage.term(decided[i], e.Index); known && term != e.Term {
 				found.add(node, "snapshot of another log", "Node %s has a snapshot up to the entry of term %d "+
 					"at index %d, where an entry of term %d was committed.", node, e.Term, e.Index, term)
 			}
@@ -59,12 +59,12 @@ func judgeSnapshots(all *Set) (string, []Finding) {
 }
 
 // committed returns all commits in the traces, by index.
-func (all *Set) committed() []end {
-	var ends []end
+func (all *Set) committed() []entryID {
+	var ends []entryID
 	for _, t := range all.traces {
 		for i := range t.events {
 			if e := &t.events[i]; e.Ev == "commit" {
-				ends = append(ends, end{e.Index, e.Term})
+				ends = append(ends, entryID{e.Index, e.Term})
 			}
 		}
 	}
@@ -72,14 +72,14 @@ func (all *Set) committed() []end {
 	return slices.Compact(ends)
 }
 
-func byIndex(a, b end) int { return cmp.Compare(a.index, b.index) }
+func byIndex(a, b entryID) int { return cmp.Compare(a.index, b.index) }
 
 // judgeSessions checks that a request of a session changes the state once, even if it is in the log
 // several times; repetitions get the first answer (thesis, §6.3).
 func judgeSessions(all *Set) (string, []Finding) {
 	type request struct{ session, number uint64 }
 	var found findings
-	first := map[request]*applied{}
+	first := map[request]*appliedEntry{}
 	again := 0
 	for _, index := range all.applied.indices() {
 		a := all.applied.entries[index]
@@ -106,4 +106,4 @@ func judgeSessions(all *Set) (string, []Finding) {
 
 // changed reports whether an entry is known to have changed the state: then the resulting version
 // is its index.
-func (a *applied) changed() bool { return a.Version == a.Index }
+func (a *appliedEntry) changed() bool { return a.Version == a.Index }

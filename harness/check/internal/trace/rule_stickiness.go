@@ -7,18 +7,18 @@ import (
 )
 
 // judgeStickiness checks that nodes do not disturb a leader that they hear. A node that just heard
-// from it grants no pre-vote, no node becomes a candidate without a pre-vote, and an order to
-// campaign is only valid in its own term (thesis, §3.10, §4.2.3 and §9.6).
+// from a leader grants no pre-vote, no node becomes a candidate without a pre-vote, and an order to
+// campaign (TimeoutNow) is only valid in its own term (thesis, §3.10, §4.2.3 and §9.6).
 func judgeStickiness(all *Set) (string, []Finding) {
 	asked := 0
 	var found findings
 	all.each(func(string) visitor {
-		f := follower{found: &found, orders: all.kinds["recv timeout_now"]}
+		f := follower{found: &found, tracesTimeoutNow: all.kinds["recv timeout_now"]}
 		return func(before, n *nodeState, e *event) {
 			if e.Ev == "send prevote_resp" {
 				asked++
 			}
-			f.take(before, n, e)
+			f.update(before, n, e)
 		}
 	})
 	if asked == 0 {
@@ -29,33 +29,33 @@ func judgeStickiness(all *Set) (string, []Finding) {
 
 // follower tracks when a node heard from a leader.
 type follower struct {
-	found  *findings
-	orders bool // the traces show orders to campaign
+	found            *findings
+	tracesTimeoutNow bool // the traces show orders to campaign
 
-	term uint64 // the newest that it knows of
+	term uint64 // the newest term that the node knows of
 	// heard is when it last heard from a leader, and before is the time before that. Events of one
 	// step have the same time and may be in any order.
-	heard, before time.Duration
-	ordered       uint64 // the term in which a leader last told it to campaign
-	blind         bool   // an order may be among missing events
+	heard, before  time.Duration
+	timeoutNowTerm uint64 // the term in which a leader last told it to campaign
+	hadGap         bool   // an order may be among missing events
 }
 
 // longAgo is a time that means never.
 const longAgo = -time.Hour
 
-func (f *follower) take(before, n *nodeState, e *event) {
+func (f *follower) update(before, n *nodeState, e *event) {
 	term := f.term
 	if !e.proposes() {
 		f.term = max(f.term, e.Term)
 	}
 	switch e.Ev {
 	case "start":
-		*f = follower{found: f.found, orders: f.orders, term: e.Term}
-		if e.Told.lease == 0 { // or the process before it may have granted a lease
+		*f = follower{found: f.found, tracesTimeoutNow: f.tracesTimeoutNow, term: e.Term}
+		if e.Guarantees.lease == 0 { // or the process before it may have granted a lease
 			f.heard, f.before = longAgo, longAgo
 		}
 	case evGap:
-		f.heard, f.before, f.blind = longAgo, longAgo, true
+		f.heard, f.before, f.hadGap = longAgo, longAgo, true
 	case "recv heartbeat":
 		if n.role != "" && e.Term == f.term { // the first role after a start shows the term on its disk
 			if e.Time != f.heard {
@@ -64,7 +64,7 @@ func (f *follower) take(before, n *nodeState, e *event) {
 			f.heard = e.Time
 		}
 	case "recv timeout_now":
-		f.ordered = e.Term
+		f.timeoutNowTerm = e.Term
 	case "send prevote_resp":
 		f.judgePreVote(n, e)
 	case "become_leader", "become_follower", "become_precandidate", "become_candidate":
@@ -83,20 +83,20 @@ func (f *follower) judgePreVote(n *nodeState, e *event) {
 	if heard == e.Time {
 		heard = f.before
 	}
-	if e.Detail == "" && e.Time-heard < n.promised.patience {
+	if e.Detail == "" && e.Time-heard < n.guarantees.patience {
 		f.found.add(n.node, "vote against a leader that is heard", "Node %s granted %s a pre-vote "+
 			"for term %d, %v after it had heard from a leader. It should wait %v.", n.node,
-			e.Peer, e.Term, e.Time-heard, n.promised.patience)
+			e.Peer, e.Term, e.Time-heard, n.guarantees.patience)
 	}
 }
 
 // judgeCandidacy checks a node that becomes a candidate.
 func (f *follower) judgeCandidacy(n *nodeState, e *event) {
 	switch {
-	case n.promised.patience == 0 || f.blind || e.Detail == "transfer" && !f.orders:
-	case e.Detail == "transfer" && f.ordered+1 != e.Term:
+	case n.guarantees.patience == 0 || f.hadGap || e.Detail == "transfer" && !f.tracesTimeoutNow:
+	case e.Detail == "transfer" && f.timeoutNowTerm+1 != e.Term:
 		f.found.add(n.node, "order of another term obeyed", "Node %s became a candidate in term %d "+
-			"because the leader of term %d had told it to campaign.", n.node, e.Term, f.ordered)
+			"because the leader of term %d had told it to campaign.", n.node, e.Term, f.timeoutNowTerm)
 	case e.Detail != "transfer" && n.role != "become_precandidate":
 		f.found.add(n.node, "stood without asking", "Node %s became a candidate in term %d without a "+
 			"pre-vote.", n.node, e.Term)

@@ -9,12 +9,12 @@ import (
 )
 
 // judgeTimeouts checks that election timeouts are random, or candidates would keep interrupting
-// each other (paper, §5.2). If a node hears from no other, the time between two of its pre-votes is
-// one timeout.
+// each other (paper, §5.2). If a node hears from no other node, the time between two of its
+// pre-votes is one timeout.
 //
 // Timeouts use a monotonic clock. A node that counts more time than the run took uses the wall
-// clock: it steps down, or campaigns, when that is set forward, and does nothing while it catches
-// up after being set back.
+// clock: it steps down, or campaigns, when that clock is set forward, and does nothing for a while
+// after the clock is set back.
 func judgeTimeouts(all *Set) (string, []Finding) {
 	var drawn []time.Duration
 	var patience time.Duration
@@ -27,7 +27,7 @@ func judgeTimeouts(all *Set) (string, []Finding) {
 			switch {
 			case e.Ev == "start":
 				last, began = -1, e.Time
-				patience = max(patience, e.Told.patience)
+				patience = max(patience, e.Guarantees.patience)
 			case e.Ev == "become_precandidate":
 				if last >= 0 && e.Time > last {
 					drawn = append(drawn, e.Time-last)
@@ -36,11 +36,11 @@ func judgeTimeouts(all *Set) (string, []Finding) {
 			case !e.sends() && e.Ev != "ask_read":
 				last = -1
 			}
-			if ran := e.Time - began; !reported && all.lasted > 0 && ran > all.lasted+leeway {
+			if ran := e.Time - began; !reported && all.runLength > 0 && ran > all.runLength+leeway {
 				reported = true
 				findings.add(node, "timeouts go by the wall clock", "Node %s counted %v since its start, in "+
 					"a run of %v in which wall clocks were set.", node,
-					ran.Round(time.Millisecond), all.lasted.Round(time.Millisecond))
+					ran.Round(time.Millisecond), all.runLength.Round(time.Millisecond))
 			}
 		}
 	})
@@ -56,12 +56,12 @@ func judgeTimeouts(all *Set) (string, []Finding) {
 			most, from = n-i, d
 		}
 	}
-	if chance(most, len(drawn)) > accident {
+	if coincidenceBound(most, len(drawn)) > significance {
 		return summary, findings
 	}
 	findings.add("", "equal election timeouts", "%d of %d election timeouts are between %v and %v. "+
 		"Random timeouts from a range of %v would do so once in 10^%.0f runs.", most, len(drawn), from,
-		from+patience/closeness, patience, -math.Log10(chance(most, len(drawn))))
+		from+patience/closeness, patience, -math.Log10(coincidenceBound(most, len(drawn))))
 	return summary, findings
 }
 
@@ -72,13 +72,13 @@ const (
 	// Timeouts are close together if they differ by at most 1/closeness of the range that they are
 	// drawn from. Stores that count in ticks draw from about ten values.
 	closeness = 10
-	// accident is the highest probability of a coincidence that is reported as a mistake.
-	accident = 1e-9
+	// significance is the highest probability of a coincidence that is reported as a mistake.
+	significance = 1e-9
 )
 
-// chance returns an upper bound for the probability that so many random timeouts are that close
-// together.
-func chance(most, of int) float64 {
+// coincidenceBound returns an upper bound for the probability that, among a number of random
+// timeouts given by of, as many as most are close together.
+func coincidenceBound(most, of int) float64 {
 	choose, _ := math.Lgamma(float64(of + 1))
 	for _, n := range []int{most, of - most} {
 		part, _ := math.Lgamma(float64(n + 1))

@@ -11,21 +11,21 @@ import (
 func Rules() []Rule {
 	return []Rule{
 		{"trace-elections", "one leader and one vote of each node in a term",
-			judgeElections, []string{ofTwo, "become_leader", "vote_granted"}, true},
+			judgeElections, []string{twoTraces, "become_leader", "vote_granted"}, true},
 		{"trace-votes", "a leader is elected by a majority, of nodes whose logs are no longer",
 			judgeVotes, []string{withMembers, "become_candidate", "become_leader", "vote_granted",
 				"recv vote_resp", "append"}, false},
 		{"trace-logs", "the same entry has the same past in all logs",
-			judgeLogs, []string{ofTwo, "become_leader", "append"}, true},
+			judgeLogs, []string{twoTraces, "become_leader", "append"}, true},
 		{"trace-quorums", "a leader commits what a majority has on its disk",
 			judgeQuorums, []string{withMembers, "become_leader", "become_follower", "commit", "saved",
 				"recv append_resp"}, false},
 		{"trace-commits", "a committed entry stays, and is the same on every node",
-			judgeCommits, []string{ofTwo, "append", "commit"}, true},
+			judgeCommits, []string{twoTraces, "append", "commit"}, true},
 		{"trace-followers", "a follower commits what its leader has, and not before",
-			judgeFollowers, []string{ofTwo, "become_leader", eachTerm, "append", "commit"}, false},
+			judgeFollowers, []string{twoTraces, "become_leader", eachTerm, "append", "commit"}, false},
 		{"trace-leaders", "a new leader has all that was committed",
-			judgeLeaders, []string{ofTwo, "become_leader", "append", "commit"}, true},
+			judgeLeaders, []string{twoTraces, "become_leader", "append", "commit"}, true},
 		{"trace-leader-appends", "a leader only appends, and commits by entries of its own term",
 			judgeAppends, []string{"become_leader", "become_follower", "append", "commit"}, false},
 		{"trace-durability", "what a node acknowledges is on its disk, and stays there",
@@ -53,7 +53,7 @@ func Rules() []Rule {
 	}
 }
 
-// Rule judges one promise by the events in the traces.
+// Rule is a promise of Raft that the events in the traces can show.
 type Rule struct {
 	// Name is the name of its checker. Property is the promise in words.
 	Name, Property string
@@ -61,9 +61,9 @@ type Rule struct {
 	judge func(*Set) (summary string, found []Finding)
 	// needed are the events without which the promise cannot be judged.
 	needed []string
-	// sure says that a violation is certain even if some needed events are missing. Other
+	// certain says that a violation is certain even if some needed events are missing. Other
 	// violations are inferred from the absence of an earlier event in the traces.
-	sure bool
+	certain bool
 }
 
 // Check judges the traces by the rule.
@@ -83,7 +83,7 @@ func (r Rule) Check(all *Set) Result {
 	}
 	i := slices.IndexFunc(r.needed, func(ev string) bool { return !all.kinds[ev] })
 	switch {
-	case i >= 0 && (len(found) == 0 || !r.sure):
+	case i >= 0 && (len(found) == 0 || !r.certain):
 		res.Findings, res.NotObservable = nil, "no node prints the event "+r.needed[i]
 		if all.upgraded {
 			res.NotObservable = "one of the two builds does not print the event " + r.needed[i]

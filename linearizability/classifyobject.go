@@ -21,10 +21,10 @@ const (
 	classCount       = "wrong count"
 )
 
-// nameObject returns the class of the contradiction between x and b, the last operation that had
-// returned before, and a sentence that states it. The class is [classNone] if these two operations
-// alone do not show it.
-func (s *explainer) nameObject(ops []generalOp, x, b *generalOp) (class, point string) {
+// classifyObject returns the class of the contradiction between x and b, the last operation that
+// had returned before, and a sentence that states it. The class is [classNone] if these two
+// operations alone do not show it.
+func (s *explainer) classifyObject(ops []generalOp, x, b *generalOp) (class, point string) {
 	at := timeFormatter(time.Duration(b.ret), time.Duration(x.ret))
 	then, now := at(time.Duration(b.ret)), at(time.Duration(x.ret))
 	other, process := s.begin(b).Process, s.begin(x).Process
@@ -66,7 +66,7 @@ func (s *explainer) nameObject(ops []generalOp, x, b *generalOp) (class, point s
 			}
 		}
 	case (x.F == "read" || x.F == "get") && (b.F == "add" || b.F == "increment"):
-		if least, most, ok := bounds(ops, x); ok {
+		if least, most, ok := counterBounds(ops, x); ok {
 			sum := strconv.FormatInt(least, 10)
 			if most > least {
 				sum = fmt.Sprintf("From %d to %d", least, most)
@@ -129,9 +129,9 @@ func enqueuedBefore(ops []generalOp, a, b string) bool {
 	return len(first) == 1 && len(second) == 1 && first[0].ret < second[0].call
 }
 
-// bounds returns the least and the largest value that a counter can have while x reads it. excluded
-// reports whether the answer of x lies outside these bounds.
-func bounds(ops []generalOp, x *generalOp) (least, most int64, excluded bool) {
+// counterBounds returns the least and the largest value that a counter can have while x reads it.
+// excluded reports whether the answer of x lies outside these bounds.
+func counterBounds(ops []generalOp, x *generalOp) (least, most int64, excluded bool) {
 	for i := range ops {
 		o := &ops[i]
 		if o.observer || o.call > x.ret {

@@ -38,8 +38,8 @@ func decodeAnswer(raw json.RawMessage, answer any) error {
 	return nil
 }
 
-// byClient has the client execute the steps as one transaction.
-func byClient(
+// txnByClient has the client execute the steps as one transaction.
+func txnByClient(
 	ctx context.Context, conn sut.Conn, steps []payload.Step,
 ) (answer []payload.Step, err error) {
 	raw, err := conn.(sut.Doer).Do(ctx, Append{}.Name(), "txn", "", payload.JSON(steps))

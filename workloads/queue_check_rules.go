@@ -12,16 +12,16 @@ import (
 
 // judge checks one queue, see [queueChecker].
 func (j *queueJudge) judge() {
-	j.explain()
+	j.assignUnnamedDequeues()
 	for _, r := range j.lists {
 		j.list(r)
 	}
-	j.items = slices.DeleteFunc(j.items, func(it *item) bool { return !it.wasEnqueued() })
+	j.items = slices.DeleteFunc(j.items, func(it *queueElement) bool { return !it.wasEnqueued() })
 	stays := make([]unique.Stay, len(j.items))
 	for i, it := range j.items {
-		if it.sure { // it was enqueued before it was dequeued
-			it.in.To = min(it.in.To, it.out.To)
-			it.out.From = max(it.out.From, it.in.From)
+		if it.dequeueAcked { // it was enqueued before it was dequeued
+			it.enqueue.To = min(it.enqueue.To, it.dequeue.To)
+			it.dequeue.From = max(it.dequeue.From, it.enqueue.From)
 		}
 		stays[i] = it.stay()
 	}
@@ -38,49 +38,53 @@ func (j *queueJudge) judge() {
 	}
 }
 
-// explain assumes that unanswered dequeues removed the elements that were never returned. Elements
-// that were enqueued first must have been removed first, so assigning them the earliest of these
-// dequeues leaves no contradiction that another choice would avoid.
-func (j *queueJudge) explain() {
+// assignUnnamedDequeues assumes that unanswered dequeues removed the elements that were never
+// returned. Elements that were enqueued first must have been removed first, so assigning them the
+// earliest of these dequeues leaves no contradiction that another choice would avoid.
+func (j *queueJudge) assignUnnamedDequeues() {
 	slices.SortStableFunc(j.unnamed,
 		func(a, b *judge.Operation) int { return cmp.Compare(a.From, b.From) })
-	missing := slices.DeleteFunc(slices.Clone(j.items), func(it *item) bool {
+	missing := slices.DeleteFunc(slices.Clone(j.items), func(it *queueElement) bool {
 		lists := func(r queueList) bool { return slices.Contains(r.values, it.value) }
-		return it.out != nil || it.in.Outcome != history.Ok || slices.ContainsFunc(j.lists, lists)
+		return it.dequeue != nil || it.enqueue.Outcome != history.Ok ||
+			slices.ContainsFunc(j.lists, lists)
 	})
-	slices.SortStableFunc(missing, func(a, b *item) int { return cmp.Compare(a.in.To, b.in.To) })
+	slices.SortStableFunc(missing,
+		func(a, b *queueElement) int { return cmp.Compare(a.enqueue.To, b.enqueue.To) })
 	for i, c := range j.unnamed[:min(len(j.unnamed), len(missing))] {
-		missing[i].out = c
+		missing[i].dequeue = c
 	}
 }
 
 // overtaken reports that b was dequeued before a, which had certainly been enqueued earlier.
-func (j *queueJudge) overtaken(a, b *item) {
+func (j *queueJudge) overtaken(a, b *queueElement) {
 	fate := "is still there, or gone"
 	switch {
-	case a.sure:
-		fate = "was dequeued " + judge.Span(a.out.Call)
-	case a.out != nil:
+	case a.dequeueAcked:
+		fate = "was dequeued " + judge.Span(a.dequeue.Call)
+	case a.dequeue != nil:
 		fate = "was never returned; no dequeue without an answer can have taken it before " +
-			judge.Time(a.out.From)
+			judge.Time(a.dequeue.From)
 	}
-	f := judge.FindingOf("out of order", b.out, []*judge.Operation{a.in, b.in, b.out},
+	f := judge.FindingOf("out of order", b.dequeue,
+		[]*judge.Operation{a.enqueue, b.enqueue, b.dequeue},
 		"%s was enqueued (%s) before %s was (%s). But %s was dequeued first (%s), and %s %s.",
-		a.value, judge.Span(a.in.Call), b.value, judge.Span(b.in.Call), b.value, judge.Span(b.out.Call),
+		a.value, judge.Span(a.enqueue.Call), b.value, judge.Span(b.enqueue.Call), b.value,
+		judge.Span(b.dequeue.Call),
 		a.value, fate)
-	j.addMissing(f, a, b.out)
+	j.addMissing(f, a, b.dequeue)
 }
 
 // addMissing adds a finding about an element that c should have found. If the element never shows
 // up afterwards, not even when the cluster has had time to converge, the class is "lost element".
-func (j *queueJudge) addMissing(f check.Finding, it *item, c *judge.Operation) {
-	latest, showsUp := c.From, it.sure
+func (j *queueJudge) addMissing(f check.Finding, it *queueElement, c *judge.Operation) {
+	latest, showsUp := c.From, it.dequeueAcked
 	for _, r := range j.lists {
 		if r.To >= c.From {
 			latest, showsUp = max(latest, r.From), showsUp || slices.Contains(r.values, it.value)
 		}
 	}
-	if f.Formerly = []string{"lost element"}; !showsUp && j.HadTimeToConverge(it.in.To, latest) {
+	if f.Formerly = []string{"lost element"}; !showsUp && j.HadTimeToConverge(it.enqueue.To, latest) {
 		f.Class, f.Formerly = "lost element", nil
 	}
 	j.Add(f)
@@ -92,7 +96,7 @@ func (j *queueJudge) list(r queueList) {
 	for _, v := range r.values {
 		it := j.byValue[v]
 		switch {
-		case it == nil, it.in.From > r.To, it.in.Outcome == history.Fail:
+		case it == nil, it.enqueue.From > r.To, it.enqueue.Outcome == history.Fail:
 			j.Found("phantom", r.Operation, nil, "%s lists %s (%s), which nobody had enqueued.",
 				r.Begin.Node,
 				v, judge.Span(r.Call))
@@ -100,19 +104,19 @@ func (j *queueJudge) list(r queueList) {
 		case at[v]:
 			j.Found("duplicated", r.Operation, nil, "%s lists %s twice (%s).", r.Begin.Node, v,
 				judge.Span(r.Call))
-		case it.sure && it.out.To < r.From:
+		case it.dequeueAcked && it.dequeue.To < r.From:
 			j.Found("not gone", r.Operation, nil, "%s lists %s (%s), which had been dequeued (%s).",
-				r.Begin.Node, v, judge.Span(r.Call), judge.Span(it.out.Call))
+				r.Begin.Node, v, judge.Span(r.Call), judge.Span(it.dequeue.Call))
 		}
 		at[v] = true
-		it.in.To = min(it.in.To, r.To)
+		it.enqueue.To = min(it.enqueue.To, r.To)
 	}
 	for _, it := range j.items {
-		if it.in.Outcome == history.Ok && it.in.To < r.From && !at[it.value] &&
-			(it.out == nil || it.out.From > r.To) {
-			f := judge.FindingOf("stale read", r.Operation, []*judge.Operation{r.Operation, it.in},
+		if it.enqueue.Outcome == history.Ok && it.enqueue.To < r.From && !at[it.value] &&
+			(it.dequeue == nil || it.dequeue.From > r.To) {
+			f := judge.FindingOf("stale read", r.Operation, []*judge.Operation{r.Operation, it.enqueue},
 				"%s was enqueued (%s) and nobody "+
-					"had dequeued it, but %s does not list it (%s).", it.value, judge.Span(it.in.Call),
+					"had dequeued it, but %s does not list it (%s).", it.value, judge.Span(it.enqueue.Call),
 				r.Begin.Node,
 				judge.Span(r.Call))
 			j.addMissing(f, it, r.Operation)
@@ -123,20 +127,20 @@ func (j *queueJudge) list(r queueList) {
 
 // listOrder compares the order of a list with the order of the enqueues.
 func (j *queueJudge) listOrder(r queueList) {
-	var first *item // the first to be enqueued among the later ones
+	var first *queueElement // of the later elements, the first enqueued
 	for _, v := range slices.Backward(r.values) {
 		it := j.byValue[v]
 		if it == nil {
 			continue
 		}
-		if first != nil && first.in.To < it.in.From {
-			j.Found("out of order", r.Operation, []*judge.Operation{r.Operation, it.in, first.in},
+		if first != nil && first.enqueue.To < it.enqueue.From {
+			j.Found("out of order", r.Operation, []*judge.Operation{r.Operation, it.enqueue, first.enqueue},
 				"%s lists %s before %s, "+
 					"which had been enqueued (%s) before it (%s).", r.Begin.Node, v, first.value,
-				judge.Span(first.in.Call), judge.Span(it.in.Call))
+				judge.Span(first.enqueue.Call), judge.Span(it.enqueue.Call))
 			return
 		}
-		if first == nil || it.in.To < first.in.To {
+		if first == nil || it.enqueue.To < first.enqueue.To {
 			first = it
 		}
 	}

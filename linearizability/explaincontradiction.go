@@ -9,9 +9,9 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
-// point returns a sentence that states the contradiction: the state, and the step that contradicts
-// it.
-func (s *explainer) point(k *keyOps, p *proven, v verdict) string {
+// contradiction returns a sentence that states the contradiction: the state, and the step that
+// contradicts it.
+func (s *explainer) contradiction(k *keyOps, p *provenCore, v classification) string {
 	x := &k.ops[p.step]
 	value := k.text(x.A)
 	now := s.calls[x.ID].To

@@ -16,9 +16,9 @@ import (
 // isList reports whether key belongs to a list.
 func isList(key string) bool { return strings.HasPrefix(key, "a") }
 
-// stored returns what the store holds, as JSON. List elements that no client can have appended
+// storedJSON returns what the store holds, as JSON. List elements that no client can have appended
 // become strings, so that the checker reports them.
-func stored(key string, v sut.Value) json.RawMessage {
+func storedJSON(key string, v sut.Value) json.RawMessage {
 	if !isList(key) {
 		return registerValue(v)
 	}
@@ -64,7 +64,7 @@ func sendAsTxn(ctx context.Context, conn sut.Conn, steps []payload.Step) ([]payl
 	for i, s := range steps {
 		answer[i] = s
 		if s.F == "r" {
-			answer[i].Value = stored(s.Key, res.Values[i])
+			answer[i].Value = storedJSON(s.Key, res.Values[i])
 		}
 	}
 	return answer, nil
@@ -101,7 +101,7 @@ func compareAndWrite(
 		v := now[s.Key]
 		switch s.F {
 		case "r":
-			answer[i].Value = stored(s.Key, v)
+			answer[i].Value = storedJSON(s.Key, v)
 		case "append":
 			v.Data, v.Present, changed[s.Key] = v.Data+string(s.Value)+" ", true, true
 		case "w":

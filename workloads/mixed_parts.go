@@ -47,25 +47,25 @@ func (largeRegister) Operations(rng *rand.Rand, load Load) Operations {
 	return g
 }
 
-// deletes is [Register] with keys that are deleted as well. A delete answers whether the key
-// existed.
-type deletes struct{ Register }
+// deletedRegister is [Register] with keys that are deleted as well. A delete answers whether the
+// key existed.
+type deletedRegister struct{ Register }
 
 // Functions implements [Workload].
-func (deletes) Functions() []string { return []string{"read", "write", "cas", "delete"} }
+func (deletedRegister) Functions() []string { return []string{"read", "write", "cas", "delete"} }
 
 // Needs implements [Workload].
-func (deletes) Needs() []sut.Ability { return []sut.Ability{sut.AbleKV, sut.AbleDelete} }
+func (deletedRegister) Needs() []sut.Ability { return []sut.Ability{sut.AbleKV, sut.AbleDelete} }
 
 // Operations implements [Workload].
-func (deletes) Operations(rng *rand.Rand, load Load) Operations {
+func (deletedRegister) Operations(rng *rand.Rand, load Load) Operations {
 	g := newRegisterOps(rng, load)
 	g.prefix, g.deletes = "d", true
 	return g
 }
 
 // Do implements [Workload].
-func (d deletes) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
+func (d deletedRegister) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	if op.F != "delete" {
 		return d.Register.Do(ctx, conn, op)
 	}
@@ -74,7 +74,7 @@ func (d deletes) Do(ctx context.Context, conn sut.Conn, op history.Op) history.O
 }
 
 // Deeds implements [Workload].
-func (d deletes) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool) {
+func (d deletedRegister) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool) {
 	switch {
 	case begin.F != "delete":
 		return d.Register.Deeds(begin, end, how)
@@ -84,31 +84,34 @@ func (d deletes) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect
 	return writeEffect(begin.Key, "", check.Removed, how), true
 }
 
-// retried is [deletes] with changes that are sent once more after they were answered. The second
-// request must have no effect, whatever the key holds by then.
-type retried struct{ deletes }
+// retriedRegister is [deletedRegister] with changes that are sent once more after they were
+// answered. The second request must have no effect, whatever the key holds by then.
+type retriedRegister struct{ deletedRegister }
 
 // Needs implements [Workload].
-func (r retried) Needs() []sut.Ability { return append(r.deletes.Needs(), sut.AbleRetry) }
+func (r retriedRegister) Needs() []sut.Ability {
+	return append(r.deletedRegister.Needs(), sut.AbleRetry)
+}
 
 // Operations implements [Workload].
-func (retried) Operations(rng *rand.Rand, load Load) Operations {
+func (retriedRegister) Operations(rng *rand.Rand, load Load) Operations {
 	g := newRegisterOps(rng, load)
 	g.prefix, g.deletes, g.eager = "e", true, true
 	return g
 }
 
 // Do implements [Workload].
-func (r retried) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
+func (r retriedRegister) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	if op.F == "read" {
-		return r.deletes.Do(ctx, conn, op)
+		return r.deletedRegister.Do(ctx, conn, op)
 	}
-	return twice(ctx, conn, op, func(view sut.Conn) history.Op { return r.deletes.Do(ctx, view, op) })
+	return sendTwice(ctx, conn, op,
+		func(view sut.Conn) history.Op { return r.deletedRegister.Do(ctx, view, op) })
 }
 
-// twice executes op with send, which must make a single request, and sends that request again if it
-// succeeded. conn is a [sut.Retrier], so the second request must have no effect.
-func twice(
+// sendTwice executes op with send, which must make a single request, and sends that request again
+// if it succeeded. conn is a [sut.Retrier], so the second request must have no effect.
+func sendTwice(
 	ctx context.Context, conn sut.Conn, op history.Op, send func(sut.Conn) history.Op,
 ) history.Op {
 	view, err := conn.(sut.Retrier).Once(ctx)
@@ -117,54 +120,56 @@ func twice(
 	}
 	done := send(view)
 	if done.Type == history.Ok {
-		wait.Sleep(ctx, attemptTimeout/20) // gives others time to change the keys
+		wait.Sleep(ctx, attemptTimeout/20) // gives other clients time to change the keys
 		send(view)
 	}
 	return done
 }
 
-// rewritten is [Register] with writes that repeat the current value. A store may count that as a
-// change or not, but no later operation may find an older version than the one it returned. Only
-// the versions are checked, since many writes of one value are expensive to tell apart.
-type rewritten struct{ Register }
+// rewrittenRegister is [Register] with writes that repeat the current value. A store may count that
+// as a change or not, but no later operation may find an older version than such a write returned.
+// Only the versions are checked, since many writes of one value are expensive to tell apart.
+type rewrittenRegister struct{ Register }
 
 // Needs implements [Workload].
-func (r rewritten) Needs() []sut.Ability { return append(r.Register.Needs(), sut.AbleVersions) }
+func (r rewrittenRegister) Needs() []sut.Ability {
+	return append(r.Register.Needs(), sut.AbleVersions)
+}
 
 // Operations implements [Workload].
-func (rewritten) Operations(rng *rand.Rand, load Load) Operations {
+func (rewrittenRegister) Operations(rng *rand.Rand, load Load) Operations {
 	g := newRegisterOps(rng, load)
 	g.prefix, g.rewrites = "w", true
 	return g
 }
 
 // Deeds implements [Workload]. Equal writes cannot be matched with the changes in the log.
-func (rewritten) Deeds(*history.Op, *history.Op, history.Type) ([]check.Effect, bool) {
+func (rewrittenRegister) Deeds(*history.Op, *history.Op, history.Type) ([]check.Effect, bool) {
 	return nil, true
 }
 
-// paged is [Set] with lists that are read in pages.
-type paged struct{ Set }
+// pagedSet is [Set] with lists that are read in pages.
+type pagedSet struct{ Set }
 
-// page is the number of elements on a page.
-const page = 10
+// pageSize is the number of elements on a page.
+const pageSize = 10
 
 // Needs implements [Workload].
-func (p paged) Needs() []sut.Ability { return append(p.Set.Needs(), sut.AblePages) }
+func (p pagedSet) Needs() []sut.Ability { return append(p.Set.Needs(), sut.AblePages) }
 
 // Operations implements [Workload].
-func (paged) Operations(rng *rand.Rand, load Load) Operations {
+func (pagedSet) Operations(rng *rand.Rand, load Load) Operations {
 	g := newSetOps(rng, load)
 	g.prefix = "p"
 	return g
 }
 
 // Do implements [Workload].
-func (p paged) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
+func (p pagedSet) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	if op.F != "read" {
 		return p.Set.Do(ctx, conn, op)
 	}
-	items, err := conn.(sut.Pager).Pages(ctx, op.Key+"/", page)
+	items, err := conn.(sut.Pager).Pages(ctx, op.Key+"/", pageSize)
 	return Complete(op, true, setElements(op.Key+"/", items), err)
 }
 
