@@ -52,14 +52,28 @@ func New[C any](spec Spec[C]) Workload { return &specified[C]{spec} }
 // specified is the [Workload] of a [Spec].
 type specified[C any] struct{ spec Spec[C] }
 
-func (w *specified[C]) Name() string              { return w.spec.Name }
-func (w *specified[C]) Doc() string               { return w.spec.Doc }
-func (w *specified[C]) Model() string             { return w.spec.Name }
-func (w *specified[C]) Functions() []string       { return slices.Clone(w.spec.Functions) }
-func (w *specified[C]) Needs() []sut.Ability      { return slices.Clone(w.spec.Needs) }
-func (w *specified[C]) Checkers() []check.Checker { return slices.Clone(w.spec.Checkers) }
-func (w *specified[C]) Traits() Traits            { return w.spec.Traits }
+// Name implements [Workload].
+func (w *specified[C]) Name() string { return w.spec.Name }
 
+// Doc implements [Workload].
+func (w *specified[C]) Doc() string { return w.spec.Doc }
+
+// Model implements [Workload].
+func (w *specified[C]) Model() string { return w.spec.Name }
+
+// Functions implements [Workload].
+func (w *specified[C]) Functions() []string { return slices.Clone(w.spec.Functions) }
+
+// Needs implements [Workload].
+func (w *specified[C]) Needs() []sut.Ability { return slices.Clone(w.spec.Needs) }
+
+// Checkers implements [Workload].
+func (w *specified[C]) Checkers() []check.Checker { return slices.Clone(w.spec.Checkers) }
+
+// Traits returns the [Traits] of the workload.
+func (w *specified[C]) Traits() Traits { return w.spec.Traits }
+
+// Operations implements [Workload].
 func (w *specified[C]) Operations(rng *rand.Rand, _ Load) Operations {
 	n := 0
 	next := func() history.Op {
@@ -69,6 +83,7 @@ func (w *specified[C]) Operations(rng *rand.Rand, _ Load) Operations {
 	return specifiedOps{generator.Func(next), w.spec.Final}
 }
 
+// Do implements [Workload].
 func (w *specified[C]) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	c, ok := conn.(C)
 	if !ok {
@@ -79,6 +94,7 @@ func (w *specified[C]) Do(ctx context.Context, conn sut.Conn, op history.Op) his
 	return w.spec.Do(ctx, c, op)
 }
 
+// Deeds implements [Workload].
 func (*specified[C]) Deeds(*history.Op, *history.Op, history.Type) ([]check.Effect, bool) {
 	return nil, false
 }

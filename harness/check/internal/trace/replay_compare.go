@@ -26,7 +26,7 @@ func (all *Set) Replay(h *history.History, effects Effects) (Result, error) {
 	case errors.Is(err, errBeyondModel):
 		return Result{}, err
 	case err != nil:
-		return Result{NotObservable: err.Error()}, nil
+		return Result{NotObservable: err.Error()}, nil //nolint:nilerr // the traces show too little
 	}
 	calls, err := h.Calls()
 	if err != nil {
