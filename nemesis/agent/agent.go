@@ -5,12 +5,11 @@
 // In a container the agent is process 1 of the pod: it owns the network and process namespaces, and
 // the node joins them. What the agent installs therefore outlives the node, and the node cannot
 // signal the agent. It speaks the protocol of package [wire] over its standard streams. Each family
-// of faults is one file that returns a [family]; [Run] is the only entry point.
+// of faults is one file that returns a [op.Family]; [Run] is the only entry point.
 package agent
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -22,6 +21,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -34,22 +34,6 @@ type Options struct {
 	Log *slog.Logger
 }
 
-// handler performs one op. It returns once the effect was read back; the result is the evidence.
-type handler func(ctx context.Context, args json.RawMessage) (any, error)
-
-// family is a group of related faults. Handlers may run concurrently; the family guards its own
-// state.
-type family struct {
-	ops map[string]handler
-	// ability is the name of what faults need of the family, and needs says what that requires of the
-	// machine. try tries it, without affecting the node. All are empty if no fault needs the family.
-	ability, needs string
-	try            func() error
-	// close undoes what the family installed, and nothing else. It may be called in any state; nil if
-	// there is never anything to undo.
-	close func() error
-}
-
 // maxInFlight bounds how many requests are served at once.
 const maxInFlight = 32
 
@@ -60,9 +44,9 @@ func Run(ctx context.Context, in io.Reader, out io.Writer, opt Options) error {
 		opt.Log = slog.New(slog.DiscardHandler)
 	}
 	families := newFamilies()
-	s := &server{out: out, log: opt.Log, families: families, ops: map[string]handler{}}
+	s := &server{out: out, log: opt.Log, families: families, ops: map[string]op.Handler{}}
 	for _, f := range families {
-		maps.Copy(s.ops, f.ops)
+		maps.Copy(s.ops, f.Ops)
 	}
 	s.ops[wire.OpPing], s.ops[wire.OpProbe] = s.ping, s.probe
 
@@ -78,8 +62,8 @@ func Run(ctx context.Context, in io.Reader, out io.Writer, opt Options) error {
 	cancel()
 	background.Wait()
 	for _, f := range slices.Backward(families) {
-		if f.close != nil {
-			err = errors.Join(err, f.close())
+		if f.Close != nil {
+			err = errors.Join(err, f.Close())
 		}
 	}
 	return err
@@ -87,8 +71,8 @@ func Run(ctx context.Context, in io.Reader, out io.Writer, opt Options) error {
 
 // server serves the requests of one stream.
 type server struct {
-	families []family
-	ops      map[string]handler
+	families []op.Family
+	ops      map[string]op.Handler
 	log      *slog.Logger
 
 	mu  sync.Mutex // guards writes to out, so that lines do not mix
@@ -199,28 +183,14 @@ func (s *server) ping(context.Context, json.RawMessage) (any, error) {
 func (s *server) probe(context.Context, json.RawMessage) (any, error) {
 	res := wire.ProbeResult{Abilities: []wire.Ability{}}
 	for _, f := range s.families {
-		if f.ability == "" {
+		if f.Ability == "" {
 			continue
 		}
-		a := wire.Ability{Name: f.ability, Needs: f.needs}
-		if err := f.try(); err != nil {
+		a := wire.Ability{Name: f.Ability, Needs: f.Needs}
+		if err := f.Try(); err != nil {
 			a.Missing = err.Error()
 		}
 		res.Abilities = append(res.Abilities, a)
 	}
 	return res, nil
-}
-
-// takes returns a handler that decodes the arguments of an op and refuses unknown fields: ignoring
-// one would inject a different fault than the one requested.
-func takes[Args any](do func(context.Context, Args) (any, error)) handler {
-	return func(ctx context.Context, raw json.RawMessage) (any, error) {
-		var args Args
-		dec := json.NewDecoder(bytes.NewReader(raw))
-		dec.DisallowUnknownFields()
-		if err := dec.Decode(&args); err != nil {
-			return nil, wire.Errorf(wire.Refused, "arguments %.200q: %v", raw, err)
-		}
-		return do(ctx, args)
-	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -35,8 +36,6 @@ func TestMain(m *testing.M) {
 		err = runPod()
 	case "victim":
 		err = runVictim()
-	case "clock":
-		err = clockRole(os.Stdin, os.Stdout)
 	case "leaf":
 		time.Sleep(time.Hour) // the runtime would report select {} as a deadlock
 	case "guest":
@@ -237,8 +236,8 @@ func TestOrphans(t *testing.T) {
 		t.Fatal(err)
 	}
 	until(t, "process 1 has no child, dead ones included", func() (bool, error) {
-		all, err := listProcesses(os.Getpid())
-		return !slices.ContainsFunc(all, func(st procStat) bool { return st.parent == pid }), err
+		all, err := proc.List(os.Getpid())
+		return !slices.ContainsFunc(all, func(st proc.Stat) bool { return st.Parent == pid }), err
 	})
 }
 
@@ -388,38 +387,14 @@ func TestProcessWaitingForDiskCountsAsStopped(t *testing.T) {
 	}
 }
 
-// TestLaunchersComeFirst: a launcher must be killed before it can see its child die.
-func TestLaunchersComeFirst(t *testing.T) {
-	process := func(pid int, started uint64) procStat {
-		return procStat{Process: wire.Process{PID: pid, Started: started}}
-	}
-	got := []procStat{process(10, 5), process(3, 8), process(9, 5)} // the PIDs wrapped around
-	slices.SortFunc(got, byAge)
-	if want := []procStat{process(9, 5), process(10, 5), process(3, 8)}; !slices.Equal(got, want) {
-		t.Errorf("got %+v, want %+v", got, want)
-	}
-}
-
-func TestParseStat(t *testing.T) {
-	tail := strings.Repeat(" 0", 15) + " 7 0 99 0 0"
-	for _, c := range []struct {
-		line string
-		want procStat
-		ok   bool
-	}{
-		{"12 (a) b) S 3" + tail, procStat{}, true},
-		{"12 (a", procStat{}, false},
-		{"12 (a) S", procStat{}, false},
-		{"x (a) S 3" + tail, procStat{}, false},
-		{"", procStat{}, false},
-	} {
-		got, err := parseStat(c.line)
-		if (err == nil) != c.ok {
-			t.Errorf("%q: got %+v, %v", c.line, got, err)
-		}
-		if c.ok && (got.PID != 12 || got.Name != "a) b" || got.State != "S" || got.parent != 3 ||
-			got.Threads != 7 || got.Started != 99) {
-			t.Errorf("%q: got %+v", c.line, got)
+// BenchmarkPause stops the processes of a node and continues them.
+func BenchmarkPause(b *testing.B) {
+	c := pod(b)
+	for b.Loop() {
+		for _, sig := range []string{"stop", "cont"} {
+			if _, err := c.Signal(b.Context(), sig); err != nil {
+				b.Fatal(err)
+			}
 		}
 	}
 }

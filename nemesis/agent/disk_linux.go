@@ -18,6 +18,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/raftcheck/raftcheck/nemesis/agent/crashfs"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -36,13 +38,14 @@ type disks struct {
 	gate    *net.UnixListener
 }
 
-func (d *disks) family() family {
-	return family{ability: wire.BreakDisks,
-		needs: crashfs.Device + ", fsopen and move_mount (Linux 5.2), CAP_SYS_ADMIN",
-		try:   tryMount, close: d.close,
-		ops: map[string]handler{
-			wire.OpDiskOpen: takes(d.open), wire.OpDiskMount: takes(d.mount), wire.OpDiskSet: takes(d.set),
-			wire.OpDisk: d.look, wire.OpDiskCrash: takes(d.crash), wire.OpDiskDamage: takes(d.damage),
+func (d *disks) family() op.Family {
+	return op.Family{Ability: wire.BreakDisks,
+		Needs: crashfs.Device + ", fsopen and move_mount (Linux 5.2), CAP_SYS_ADMIN",
+		Try:   tryMount, Close: d.close,
+		Ops: map[string]op.Handler{
+			wire.OpDiskOpen: op.Takes(d.open), wire.OpDiskMount: op.Takes(d.mount),
+			wire.OpDiskSet: op.Takes(d.set), wire.OpDisk: d.look,
+			wire.OpDiskCrash: op.Takes(d.crash), wire.OpDiskDamage: op.Takes(d.damage),
 			wire.OpDiskRestore: d.restore, wire.OpDiskCopy: d.copy,
 		}}
 }
@@ -213,12 +216,9 @@ func (d *disks) mount(ctx context.Context, args wire.DiskArgs) (any, error) {
 	return struct{}{}, attach(os.Getpid())
 }
 
-// gateLimit bounds the wait for a node to start.
-const gateLimit = 20 * time.Second
-
 // atGate waits until the node connects to the gate, calls do, and lets the node continue.
 func (d *disks) atGate(ctx context.Context, do func(pid int) error) error {
-	ctx, cancel := context.WithTimeout(ctx, gateLimit)
+	ctx, cancel := context.WithTimeout(ctx, proc.StartLimit)
 	defer cancel()
 	if err := d.gate.SetDeadline(time.Time{}); err != nil {
 		return err
@@ -312,9 +312,9 @@ func (d *disks) crash(ctx context.Context, args wire.CrashArgs) (any, error) {
 		return nil, err
 	}
 	begin := time.Now()
-	d.processes.mu.Lock()
-	defer d.processes.mu.Unlock()
-	killed := map[processKey]wire.Process{}
+	d.processes.Mu.Lock()
+	defer d.processes.Mu.Unlock()
+	killed := map[proc.Key]wire.Process{}
 	_, err = d.processes.send(unix.SIGKILL, killed)
 	disk.Release() // killed processes can end only when their calls return
 	if err == nil {

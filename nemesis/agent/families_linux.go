@@ -2,25 +2,26 @@ package agent
 
 import (
 	"os"
+	"slices"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/clock"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// clocksNeed says what a machine needs for skewed clocks.
-const clocksNeed = "amd64 or arm64, a vDSO, ptrace with CAP_SYS_PTRACE"
-
 // newFamilies returns every family of faults. None changes the system before its first op.
-func newFamilies() []family {
-	p := &processes{self: os.Getpid()}
+func newFamilies() []op.Family {
+	p := &processes{proc.Table{Self: os.Getpid()}}
 	d := &disks{processes: p}
-	m := &meter{self: p.self, disks: d}
-	return []family{p.family(), (&second{processes: p}).family(), (&firewall{}).family(),
-		(&resetter{}).family(), (&shaper{}).family(), (&relay{}).family(),
-		(&clocks{processes: p}).family(), d.family(),
-		{ops: map[string]handler{wire.OpUsage: m.usage, wire.OpObserve: takes(m.observe),
-			wire.OpMove: takes(move)}}}
+	m := &meter{self: p.Self, disks: d}
+	measuring := op.Family{
+		Ops: map[string]op.Handler{wire.OpUsage: m.usage, wire.OpObserve: op.Takes(m.observe)}}
+	return slices.Concat([]op.Family{p.family(), (&second{processes: p}).family()},
+		network.Families(), []op.Family{clock.Family(&p.Table), d.family(), measuring})
 }
 
 func hello() wire.Hello {

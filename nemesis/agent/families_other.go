@@ -6,11 +6,12 @@ import (
 	"context"
 	"os"
 
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // newFamilies returns nil: all faults need features of the Linux kernel.
-func newFamilies() []family { return nil }
+func newFamilies() []op.Family { return nil }
 
 func hello() wire.Hello { return wire.Hello{PID: os.Getpid()} }
 

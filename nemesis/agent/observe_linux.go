@@ -2,9 +2,10 @@ package agent
 
 import (
 	"context"
-	"net/netip"
 	"time"
 
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -20,11 +21,11 @@ func (m *meter) observe(ctx context.Context, args wire.ObserveArgs) (any, error)
 		happened = m.diskSync()
 	case wire.LargeTransfer:
 		happened = largeTransfer(time.Now, func() (uint64, error) {
-			received, _, err := networkBytes()
+			received, _, err := network.Bytes()
 			return received, err
 		})
 	case wire.NewConnection:
-		happened = newConnection(args.Peers)
+		happened = network.NewConnection(args.Peers)
 	default:
 		return nil, wire.Errorf(wire.Refused, "there is no event %q", args.Event)
 	}
@@ -32,7 +33,7 @@ func (m *meter) observe(ctx context.Context, args wire.ObserveArgs) (any, error)
 	defer cancel()
 	for {
 		seen, err := happened()
-		if err != nil || seen || !sleep(ctx, observePause) {
+		if err != nil || seen || !proc.Sleep(ctx, observePause) {
 			return wire.ObserveResult{Seen: seen}, err
 		}
 	}
@@ -83,29 +84,5 @@ func largeTransfer(now func() time.Time, received func() (uint64, error)) func()
 			rate >= timesUsual*float64(last-first)/opened.Sub(began).Seconds()
 		opened, last = at, total
 		return large, nil
-	}
-}
-
-// newConnection returns a function that reports whether there is a TCP connection with a peer that
-// did not exist at the first call.
-func newConnection(peers []netip.Addr) func() (bool, error) {
-	var known map[[2]uint32]bool
-	return func() (bool, error) {
-		now, err := connections(peers)
-		if err != nil {
-			return false, err
-		}
-		if known == nil {
-			known = map[[2]uint32]bool{}
-			for _, c := range now {
-				known[c.cookie] = true
-			}
-		}
-		for _, c := range now {
-			if !known[c.cookie] {
-				return true, nil
-			}
-		}
-		return false, nil
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"os/signal"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
 )
 
 // reapOrphans reaps orphaned processes if the agent is process 1, until ctx ends: otherwise a node
@@ -20,9 +22,9 @@ func reapOrphans(ctx context.Context) {
 	signal.Notify(children, unix.SIGCHLD)
 	defer signal.Stop(children)
 	for {
-		if all, err := listProcesses(self); err == nil {
+		if all, err := proc.List(self); err == nil {
 			for _, st := range all {
-				if st.parent == self && st.dead() {
+				if st.Parent == self && st.Dead() {
 					// An error means that the process is already gone.
 					_, _ = unix.Wait4(st.PID, nil, unix.WNOHANG, nil)
 				}

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/raftcheck/raftcheck/internal/tail"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/thread"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -29,8 +30,8 @@ type second struct {
 }
 
 // family returns no ability: a program can be started wherever its processes can be signalled.
-func (s *second) family() family {
-	return family{ops: map[string]handler{wire.OpSecond: takes(s.set)}, close: s.close}
+func (s *second) family() op.Family {
+	return op.Family{Ops: map[string]op.Handler{wire.OpSecond: op.Takes(s.set)}, Close: s.close}
 }
 
 func (s *second) close() error {
@@ -74,9 +75,9 @@ func (s *second) stop() {
 }
 
 func (s *second) start() error {
-	s.processes.mu.Lock() // the node must not be killed meanwhile
-	defer s.processes.mu.Unlock()
-	all, err := s.processes.living()
+	s.processes.Mu.Lock() // the node must not be killed meanwhile
+	defer s.processes.Mu.Unlock()
+	all, err := s.processes.Living()
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -20,10 +22,10 @@ type meter struct {
 	self  int
 	disks *disks
 
-	mu     sync.Mutex           // guards the fields below
-	seen   map[processKey]spent // usage at the last call, by process
-	gone   time.Duration        // processor time of processes that have ended
-	waited time.Duration        // see [wire.UsageResult]
+	mu     sync.Mutex         // guards the fields below
+	seen   map[proc.Key]spent // usage at the last call, by process
+	gone   time.Duration      // processor time of processes that have ended
+	waited time.Duration      // see [wire.UsageResult]
 }
 
 // spent holds the resources that a process has used.
@@ -59,26 +61,26 @@ func (m *meter) usage(context.Context, json.RawMessage) (any, error) {
 	if c, ok := m.disks.counts(); ok {
 		res.Written, res.Syncs, res.DiskBusy = &c.Bytes, &c.Syncs, c.Busy
 	}
-	res.Received, res.Sent, err = networkBytes()
+	res.Received, res.Sent, err = network.Bytes()
 	return res, err
 }
 
 // look returns the current usage of each process.
-func (m *meter) look() (map[processKey]spent, error) {
-	all, err := listProcesses(m.self)
+func (m *meter) look() (map[proc.Key]spent, error) {
+	all, err := proc.List(m.self)
 	if err != nil {
 		return nil, fmt.Errorf("list the node's processes: %w", err)
 	}
-	now := map[processKey]spent{}
+	now := map[proc.Key]spent{}
 	for _, st := range all {
 		memory, err := memoryOf(fmt.Sprintf("/proc/%d/", st.PID))
-		if gone(err) {
+		if proc.Gone(err) {
 			continue
 		}
 		if err != nil {
 			return nil, fmt.Errorf("read the memory of process %d: %w", st.PID, err)
 		}
-		now[processKey{st.PID, st.Started}] = spent{st.cpu, waitedBy(st.PID), memory}
+		now[st.Key()] = spent{st.CPU, waitedBy(st.PID), memory}
 	}
 	return now, nil
 }
@@ -86,7 +88,7 @@ func (m *meter) look() (map[processKey]spent, error) {
 // longestWait returns the longest time that any one thread waited for a processor between two
 // measurements. The threads' times are not added up: they wait at the same time, while the node
 // makes progress in those that run.
-func longestWait(before, now map[processKey]spent) (longest time.Duration) {
+func longestWait(before, now map[proc.Key]spent) (longest time.Duration) {
 	for key, s := range now {
 		for thread, waited := range s.waited {
 			longest = max(longest, waited-before[key].waited[thread])
@@ -101,7 +103,7 @@ func waitedBy(pid int) map[string]time.Duration {
 	threads, _ := os.ReadDir(tasks) // the process may have ended
 	all := make(map[string]time.Duration, len(threads))
 	for _, t := range threads {
-		text, err := readProc(tasks + t.Name() + "/schedstat")
+		text, err := proc.ReadFile(tasks + t.Name() + "/schedstat")
 		if err != nil { // the thread has ended, or the kernel does not count waits
 			continue
 		}
@@ -115,34 +117,11 @@ func waitedBy(pid int) map[string]time.Duration {
 
 // memoryOf returns the memory of a process in bytes, without mapped files.
 func memoryOf(dir string) (uint64, error) {
-	text, err := readProc(dir + "statm")
+	text, err := proc.ReadFile(dir + "statm")
 	if err != nil {
 		return 0, err
 	}
 	var size, resident, shared uint64 // in pages
 	_, err = fmt.Sscan(text, &size, &resident, &shared)
 	return (resident - min(shared, resident)) * uint64(os.Getpagesize()), err
-}
-
-// networkBytes returns the bytes that went over the devices of this network namespace, which is the
-// node's.
-func networkBytes() (received, sent uint64, err error) {
-	text, err := readProc("/proc/self/net/dev")
-	if err != nil {
-		return 0, 0, err
-	}
-	for line := range strings.Lines(text) {
-		name, counts, ok := strings.Cut(line, ":")
-		// Packets on the device for shaped links are counted again on the device they leave by.
-		if name = strings.TrimSpace(name); !ok || name == "lo" || name == shapeDevice {
-			continue
-		}
-		var in, out, skip uint64 // the first and the ninth of its counts
-		if _, err := fmt.Sscan(counts, &in, &skip, &skip, &skip, &skip, &skip, &skip, &skip,
-			&out); err != nil {
-			return 0, 0, fmt.Errorf("read the counts of %s: %w", name, err)
-		}
-		received, sent = received+in, sent+out
-	}
-	return received, sent, nil
 }

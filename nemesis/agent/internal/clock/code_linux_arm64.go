@@ -1,0 +1,116 @@
+package clock
+
+import (
+	"bytes"
+	"debug/elf"
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	machine = elf.EM_AARCH64
+	// pageSize is a multiple of every size that a kernel may use: 4, 16 or 64 KiB.
+	pageSize   = 0x10000
+	addressEnd = 1 << 48 // end of the address space of a process, at most
+	// jumpReach is how far from the vDSO our pages may be: the 128 MiB of a branch, less room for the
+	// size of both.
+	jumpReach   = 127 << 20
+	syscallInsn = "\x01\x00\x00\xd4" // svc #0
+	insnAlign   = 4                  // instructions start at multiples of it
+	jumpSize    = 4
+)
+
+// Instructions, by their names in the Arm Architecture Reference Manual.
+const (
+	insnB       = 0x14000000 // with the distance, in instructions, in the low 26 bits
+	insnBLRX16  = 0xd63f0200
+	insnBRK     = 0xd4200000
+	insnBTIC    = 0xd503245f
+	insnBTIJC   = 0xd50324df
+	insnMOVX8   = 0xd2800008 // with the value in bits 5 to 20
+	insnPACIASP = 0xd503233f
+	insnPACIBSP = 0xd503237f
+	insnRET     = 0xd65f03c0
+	insnSVC     = 0xd4000001
+)
+
+func codeAddrs() (clockGettime, gettimeofday uintptr)
+
+// storeBarrier makes other processors see earlier stores before later stores. That includes the
+// stores that the kernel makes for the agent in the memory of another process.
+func storeBarrier()
+
+// replacements returns the functions of clock_linux_arm64.s, clock_gettime first. The vDSO has no
+// function time: the C library calls clock_gettime for it.
+func replacements() []replacement {
+	clockGettime, gettimeofday := codeAddrs()
+	return []replacement{
+		{"__kernel_clock_gettime", clockGettime, 0, offTimeOfDay},
+		{"__kernel_gettimeofday", gettimeofday, offTimeOfDay, offTime - offTimeOfDay},
+	}
+}
+
+// trapPage returns a code page that is filled with traps, except for the call before offTrap that
+// [held.prepareCall] uses.
+func trapPage() []byte {
+	page := bytes.Repeat(encode(insnBRK), usedSize/insnAlign)
+	copy(page[offTrap-insnAlign:], encode(insnBLRX16))
+	return page
+}
+
+// findSite returns the place for a jump in the function that code starts with.
+//
+// With branch target identification, an indirect call must land on BTI or on an instruction that
+// signs the return address, so that instruction stays. Our functions strip the signature, and the
+// displaced code signs the address again, since the original authenticates it before it returns.
+func findSite(code []byte) (site, error) {
+	if len(code) < 2*insnAlign {
+		return site{}, errors.New("it is cut off")
+	}
+	s := site{size: jumpSize}
+	switch first := binary.LittleEndian.Uint32(code); first {
+	case insnBTIC, insnBTIJC:
+		s.skip = insnAlign
+	case insnPACIASP, insnPACIBSP:
+		s.skip, s.displaced = insnAlign, encode(first)
+	}
+	if insn := binary.LittleEndian.Uint32(code[s.skip:]); dependsOnPlace(insn) {
+		s.displaced = askKernel()
+	} else {
+		s.displaced = append(s.displaced, encode(insn)...)
+	}
+	return s, nil
+}
+
+// askKernel returns a clock_gettime that makes a system call. It is slower than the original, but
+// needs none of its code.
+func askKernel() []byte { return encode(insnMOVX8|unix.SYS_CLOCK_GETTIME<<5, insnSVC, insnRET) }
+
+// dependsOnPlace reports whether an instruction has an operand that is relative to its address.
+func dependsOnPlace(insn uint32) bool {
+	return insn&0x1f000000 == 0x10000000 || // ADR, ADRP
+		insn&0x3b000000 == 0x18000000 || // loads of a literal
+		// Branches, exceptions and system instructions, except for those that start with 0xd5: hints,
+		// barriers and moves of system registers.
+		insn&0x1c000000 == 0x14000000 && insn>>24 != 0xd5
+}
+
+func jumpTo(from, to uint64) ([]byte, error) {
+	d := int64(to) - int64(from)
+	if d < -1<<27 || d >= 1<<27 {
+		return nil, fmt.Errorf("%#x is too far from %#x for a jump", to, from)
+	}
+	return encode(insnB | uint32(d/insnAlign)&(1<<26-1)), nil
+}
+
+// encode returns instructions as they are in memory.
+func encode(insns ...uint32) []byte {
+	var code []byte
+	for _, insn := range insns {
+		code = binary.LittleEndian.AppendUint32(code, insn)
+	}
+	return code
+}

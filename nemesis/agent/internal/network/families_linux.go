@@ -1,0 +1,12 @@
+package network
+
+import (
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+)
+
+// Families returns the operations of all network faults.
+func Families() []op.Family {
+	return []op.Family{(&firewall{}).family(), (&resetter{}).family(), (&shaper{}).family(),
+		(&relay{}).family(), {Ops: map[string]op.Handler{wire.OpMove: op.Takes(move)}}}
+}

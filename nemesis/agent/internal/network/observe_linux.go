@@ -1,0 +1,56 @@
+package network
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+)
+
+// NewConnection returns a function that reports whether there is a TCP connection with a peer that
+// did not exist at the first call.
+func NewConnection(peers []netip.Addr) func() (bool, error) {
+	var known map[[2]uint32]bool
+	return func() (bool, error) {
+		now, err := connections(peers)
+		if err != nil {
+			return false, err
+		}
+		if known == nil {
+			known = map[[2]uint32]bool{}
+			for _, c := range now {
+				known[c.cookie] = true
+			}
+		}
+		for _, c := range now {
+			if !known[c.cookie] {
+				return true, nil
+			}
+		}
+		return false, nil
+	}
+}
+
+// Bytes returns the bytes that went over the devices of this network namespace, which is the
+// node's.
+func Bytes() (received, sent uint64, err error) {
+	text, err := proc.ReadFile("/proc/self/net/dev")
+	if err != nil {
+		return 0, 0, err
+	}
+	for line := range strings.Lines(text) {
+		name, counts, ok := strings.Cut(line, ":")
+		// Packets on the device for shaped links are counted again on the device they leave by.
+		if name = strings.TrimSpace(name); !ok || name == "lo" || name == shapeDevice {
+			continue
+		}
+		var in, out, skip uint64 // the first and the ninth of its counts
+		if _, err := fmt.Sscan(counts, &in, &skip, &skip, &skip, &skip, &skip, &skip, &skip,
+			&out); err != nil {
+			return 0, 0, fmt.Errorf("read the counts of %s: %w", name, err)
+		}
+		received, sent = received+in, sent+out
+	}
+	return received, sent, nil
+}

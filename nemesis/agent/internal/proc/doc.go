@@ -1,0 +1,2 @@
+// Package proc reads the processes of a node from /proc. It is empty on other systems than Linux.
+package proc

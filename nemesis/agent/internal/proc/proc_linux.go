@@ -1,0 +1,201 @@
+package proc
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+)
+
+// clockTick is the unit of times in /proc, on every architecture that we support.
+const clockTick = 10 * time.Millisecond
+
+// Stat holds the fields of /proc/PID/stat that the agent needs.
+type Stat struct {
+	wire.Process
+	Parent int
+	CPU    time.Duration // processor time of all its threads, including those that ended
+}
+
+// parseStat parses a line of /proc/PID/stat. The name is in parentheses and may contain anything,
+// even parentheses, so fields are counted from the last one.
+func parseStat(line string) (Stat, error) {
+	open, end := strings.IndexByte(line, '('), strings.LastIndexByte(line, ')')
+	if open < 0 || end < open {
+		return Stat{}, fmt.Errorf("stat %.60q: no name in parentheses", line)
+	}
+	f := strings.Fields(line[end+1:])
+	// Fields 3, 4, 14, 15, 20 and 22 of proc(5).
+	const state, parent, user, system, threads, started = 0, 1, 11, 12, 17, 19
+	if len(f) <= started {
+		return Stat{}, fmt.Errorf("stat %.60q: %d fields", line, len(f))
+	}
+	var st Stat
+	var errs [6]error
+	var inUser, inSystem uint64
+	st.Name, st.State = line[open+1:end], f[state]
+	st.PID, errs[0] = strconv.Atoi(strings.TrimSpace(line[:open]))
+	st.Parent, errs[1] = strconv.Atoi(f[parent])
+	st.Threads, errs[2] = strconv.Atoi(f[threads])
+	st.Started, errs[3] = strconv.ParseUint(f[started], 10, 64)
+	inUser, errs[4] = strconv.ParseUint(f[user], 10, 64)
+	inSystem, errs[5] = strconv.ParseUint(f[system], 10, 64)
+	st.CPU = time.Duration(inUser+inSystem) * clockTick
+	return st, errors.Join(errs[:]...)
+}
+
+// ReadFile reads a short file of /proc. Faults and measurements read such files for every thread,
+// again and again, and [os.ReadFile] would make more than twice as many system calls.
+func ReadFile(path string) (string, error) {
+	fd, err := unix.Open(path, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = unix.Close(fd) }()
+	var text [4096]byte // the kernel writes less, and all at once
+	n, err := unix.Read(fd, text[:])
+	if err != nil {
+		return "", err
+	}
+	return string(text[:n]), nil
+}
+
+// readStat reads the stat file of a process or thread from its directory.
+func readStat(dir string) (Stat, error) {
+	line, err := ReadFile(dir + "/stat")
+	if err != nil {
+		return Stat{}, err
+	}
+	return parseStat(line)
+}
+
+// Dead reports whether no thread of the process is left and it only waits for its parent to reap
+// it.
+func (st Stat) Dead() bool {
+	return st.State == "X" || st.State == "Z" && st.Threads <= 1
+}
+
+// ReadProcess is [readStat] for a whole process. When another thread than the main one calls exec,
+// the main thread looks dead for a moment, until the other thread has taken its place.
+func ReadProcess(dir string) (Stat, error) {
+	st, err := readStat(dir)
+	if err == nil && st.Dead() {
+		return readStat(dir)
+	}
+	return st, err
+}
+
+// Gone reports whether err means that the process has ended.
+func Gone(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ESRCH)
+}
+
+// List returns all processes of the namespace except the agent, oldest first.
+func List(self int) ([]Stat, error) {
+	dirs, err := os.ReadDir("/proc")
+	if err != nil {
+		return nil, err
+	}
+	var all []Stat
+	for _, d := range dirs {
+		pid, err := strconv.Atoi(d.Name())
+		if err != nil || pid == self {
+			continue
+		}
+		st, err := ReadProcess("/proc/" + d.Name())
+		if Gone(err) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, st)
+	}
+	slices.SortFunc(all, byAge)
+	return all, nil
+}
+
+// byAge orders a process before those that it started. Killed in that order, no process sees
+// another one die: otherwise a launcher could exit with an exit code of its own, as if it had not
+// been killed.
+func byAge(a, b Stat) int {
+	return cmp.Or(cmp.Compare(a.Started, b.Started), cmp.Compare(a.PID, b.PID))
+}
+
+// AllThreadsStopped reports whether no thread of the process can run an instruction of its program.
+//
+// Once SIGSTOP is pending or has stopped one thread, the kernel stops each other thread before it
+// returns to its program. Such a thread can still look as if it slept, waited for a disk or ran.
+func AllThreadsStopped(pid int) (bool, error) {
+	if stopped, err := signalStopped(pid); stopped || err != nil {
+		return stopped, err
+	}
+	if pending, err := stopPending(pid); pending || err != nil {
+		return pending, err
+	}
+	return signalStopped(pid) // it may have handled the signal in between
+}
+
+// signalStopped reports whether SIGSTOP has stopped a thread of the process, or whether no thread
+// is left that could run: debuggers hold them, or they have ended.
+func signalStopped(pid int) (bool, error) {
+	tasks := fmt.Sprintf("/proc/%d/task/", pid)
+	held := map[string]bool{}
+	for {
+		threads, err := os.ReadDir(tasks)
+		if Gone(err) {
+			return true, nil
+		}
+		if err != nil {
+			return false, err
+		}
+		before, runs := len(held), false
+		for _, t := range threads {
+			if held[t.Name()] {
+				continue
+			}
+			st, err := readStat(tasks + t.Name())
+			switch {
+			case err != nil && !Gone(err):
+				return false, err
+			case err == nil && st.State == "T":
+				return true, nil
+			case err == nil && !strings.Contains("tZX", st.State):
+				runs = true
+			default:
+				held[t.Name()] = true
+			}
+		}
+		// A thread may have started another before it was held.
+		if runs || len(held) == before {
+			return !runs, nil
+		}
+	}
+}
+
+// stopPending reports whether SIGSTOP is pending for a process: it was sent, but no thread has
+// handled it.
+func stopPending(pid int) (bool, error) {
+	status, err := ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	if Gone(err) {
+		return true, nil
+	}
+	_, rest, ok := strings.Cut(status, "ShdPnd:")
+	if err != nil || !ok {
+		return false, err
+	}
+	var signals uint64
+	if _, err := fmt.Sscanf(rest, "%x", &signals); err != nil {
+		return false, fmt.Errorf("read the pending signals of process %d: %w", pid, err)
+	}
+	return signals&(1<<(unix.SIGSTOP-1)) != 0, nil
+}
