@@ -9,7 +9,7 @@ import (
 )
 
 // effects returns the effects on each node in the form of the history; nil for none.
-func (h harms) effects() map[sut.NodeID]history.Effect {
+func (h impacts) effects() map[sut.NodeID]history.Effect {
 	all := map[sut.NodeID]history.Effect{}
 	for _, id := range h.nodes() { // in order, so that the names in effects are sorted
 		h, eff := h[id], all[id]

@@ -108,19 +108,19 @@ func clockSetting(s *settings, key string, monotonic bool) func(*cluster.Skew) {
 }
 
 // wrongClocks draws the skews of clocks, and applies the parameters that are set.
-func wrongClocks(c *chooser, draw func(*rand.Rand) clocks, set func(*cluster.Skew)) harm {
+func wrongClocks(c *chooser, draw func(*rand.Rand) clocks, set func(*cluster.Skew)) impact {
 	how := choose(c, "clocks", draw)
 	for _, skew := range []*cluster.Skew{how.Wall, how.Monotonic} {
 		if skew != nil && set != nil {
 			set(skew)
 		}
 	}
-	return harm{wall: how.Wall, monotonic: how.Monotonic}
+	return impact{wall: how.Wall, monotonic: how.Monotonic}
 }
 
 // skewClocks returns an injector that skews the clocks that processes read.
 func skewClocks(draw func(*rand.Rand) clocks, set func(*cluster.Skew)) injector {
-	return onTarget(func(c *chooser) harm { return wrongClocks(c, draw, set) })
+	return onTarget(func(c *chooser) impact { return wrongClocks(c, draw, set) })
 }
 
 // bootWithWrongClock returns an injector that restarts processes with a wall clock that is wrong
@@ -128,7 +128,7 @@ func skewClocks(draw func(*rand.Rand) clocks, set func(*cluster.Skew)) injector 
 func bootWithWrongClock(set func(*cluster.Skew)) injector {
 	return aimed(func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 		step := c.step
-		nodes, err := env.reachable(nodes, harm{process: cluster.Kill})
+		nodes, err := env.reachable(nodes, impact{process: cluster.Kill})
 		if err != nil {
 			return Effect{}, err
 		}
@@ -146,12 +146,12 @@ func bootWithWrongClock(set func(*cluster.Skew)) injector {
 	})
 }
 
-// skewingClocks is the kind of harm that skews the clocks of a node's processes. With a skewed
+// skewingClocks is the kind of impact that skews the clocks of a node's processes. With a skewed
 // clock Raft does not guarantee stable leaders.
 func skewingClocks() kind {
-	return kind{name: "clocks", in: func(h harm) bool { return h.wall != nil || h.monotonic != nil },
+	return kind{name: "clocks", in: func(h impact) bool { return h.wall != nil || h.monotonic != nil },
 		watch: watchClocks,
-		apply: withHost(func(ctx context.Context, host cluster.ClockSkewer, sum, added harm) error {
+		apply: withHost(func(ctx context.Context, host cluster.ClockSkewer, sum, added impact) error {
 			monotonic := sum.monotonic
 			if monotonic != nil && monotonic != added.monotonic { // its jump was applied before
 				monotonic = &cluster.Skew{Rate: monotonic.Rate}
@@ -161,7 +161,7 @@ func skewingClocks() kind {
 }
 
 // watchClocks waits until the skews are visible to the processes.
-func watchClocks(_ context.Context, env *Env, h harms) (see, error) {
+func watchClocks(_ context.Context, env *Env, h impacts) (see, error) {
 	return func(ctx context.Context) (map[string]any, error) {
 		which := "wall_clock_ahead"
 		ahead, err := gather(h.nodes(), func(id sut.NodeID) (string, error) {
@@ -178,7 +178,7 @@ func watchClocks(_ context.Context, env *Env, h harms) (see, error) {
 // readBack waits until the process itself reads a clock that is wrong by at least half of the
 // expected skew. It checks the wall clock, or the monotonic clock if only that is skewed.
 func readBack(
-	ctx context.Context, env *Env, id sut.NodeID, h harm,
+	ctx context.Context, env *Env, id sut.NodeID, h impact,
 ) (time.Duration, error) {
 	ctx, cancel := env.within(ctx, verifyLimit)
 	defer cancel()

@@ -98,7 +98,8 @@ func cutLeadersWhileMessagesAreLate(ctx context.Context, env *Env, step Step) (E
 
 func slowClockLeader() fault {
 	return fault{name: "clock-leader", family: "clock",
-		doc:   "the leader's clock is slow, and it is cut off with a minority, where clients keep reading",
+		doc: "the leader's clock is slow, and it is cut off with a minority, where clients keep " +
+			"reading",
 		harms: history.SetsMonotonicClock | history.CutsLinks,
 		min:   3, targets: []Target{LeaderMinority},
 		needs:     []string{wire.SkewClocks, wire.SkewMonotonic, wire.CutLinks},

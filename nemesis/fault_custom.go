@@ -88,7 +88,7 @@ func adapt(custom Fault) fault {
 // from before the injection until the fault is healed.
 func injectCustom(custom Fault, declared history.Harms) strike {
 	return func(ctx context.Context, env *Env, c *chooser, target []sut.NodeID) (Effect, error) {
-		step, h := c.step, harm{declared: declared}
+		step, h := c.step, impact{declared: declared}
 		if err := env.allow(step, forEach(target, h)); err != nil {
 			return Effect{Nodes: target}, err
 		}

@@ -34,7 +34,7 @@ func inFiles(kind string) fileDamager {
 // isolation, so that it cannot send anything that follows from the damage, and gets its files back
 // before it rejoins: Raft does not tolerate a node that has forgotten its votes or entries.
 func damage(do fileDamager) injector {
-	dead := harm{process: cluster.Kill, damaged: true}
+	dead := impact{process: cluster.Kill, damaged: true}
 	return onDisks(dead, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 		_ diskCounts,
 	) (Effect, error) {
@@ -61,7 +61,7 @@ func damage(do fileDamager) injector {
 		}
 		what, err := do(ctx, env, c, nodes)
 		if err == nil {
-			err = env.impose(ctx, step.piece(), alone.with(nodes, harm{damaged: true}))
+			err = env.impose(ctx, step.piece(), alone.with(nodes, impact{damaged: true}))
 		}
 		if err != nil {
 			return eff, asSkip(err)
@@ -76,8 +76,8 @@ func damage(do fileDamager) injector {
 	})
 }
 
-// with returns the harms with more added to nodes.
-func (h harms) with(nodes []sut.NodeID, more harm) harms {
+// with returns the impacts with more added to nodes.
+func (h impacts) with(nodes []sut.NodeID, more impact) impacts {
 	all := maps.Clone(h)
 	for _, id := range nodes {
 		all[id] = all[id].plus(more)
@@ -152,7 +152,7 @@ func backup(s *settings) injector {
 func copyOtherMember(
 	ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 ) (copies, error) {
-	others, err := env.reachable(without(env.ids(), nodes), harm{damaged: true})
+	others, err := env.reachable(without(env.ids(), nodes), impact{damaged: true})
 	if err != nil {
 		return nil, err
 	}

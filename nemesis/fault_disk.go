@@ -80,7 +80,7 @@ type diskCounts map[sut.NodeID]cluster.DiskCounts
 // onDisks returns an injector that resolves the target to the nodes to which h can be applied, and
 // reads the counters of their disks. Reading them fails if disk faults are not supported, before
 // anything is changed.
-func onDisks(h harm, do func(
+func onDisks(h impact, do func(
 	ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID, before diskCounts,
 ) (Effect, error)) injector {
 	return aimed(func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
@@ -105,10 +105,10 @@ func (e *Env) readDisks(ctx context.Context, nodes []sut.NodeID) (diskCounts, er
 		})
 }
 
-// breakingDisks is the kind of harm that makes disks return errors or respond late.
+// breakingDisks is the kind of impact that makes disks return errors or respond late.
 func breakingDisks() kind {
-	return kind{name: "disk", in: func(h harm) bool { return h.disk != cluster.DiskFaults{} },
-		apply: withHost(func(ctx context.Context, host cluster.DiskBreaker, sum, _ harm) error {
+	return kind{name: "disk", in: func(h impact) bool { return h.disk != cluster.DiskFaults{} },
+		apply: withHost(func(ctx context.Context, host cluster.DiskBreaker, sum, _ impact) error {
 			_, err := host.BreakDisk(ctx, sum.disk)
 			return err
 		})}
@@ -135,7 +135,7 @@ func powerFailure(torn bool) func(*settings) injector {
 // synced; with torn, in the middle of a write. The file system is drawn if it is empty. Healing
 // starts the processes again.
 func failPower(torn bool, fileSystem string) injector {
-	dead := harm{process: cluster.Kill}
+	dead := impact{process: cluster.Kill}
 	return onDisks(dead, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 		_ diskCounts,
 	) (Effect, error) {
@@ -215,11 +215,11 @@ const (
 
 // breakDisk returns an injector for a bad disk.
 func breakDisk(bad badDisk) injector {
-	failingDisk := harm{disk: cluster.DiskFaults{Write: true}}
+	failingDisk := impact{disk: cluster.DiskFaults{Write: true}}
 	return onDisks(failingDisk, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 		before diskCounts,
 	) (Effect, error) {
-		h, step := harm{disk: choose(c, "disk", bad.draw)}, c.step
+		h, step := impact{disk: choose(c, "disk", bad.draw)}, c.step
 		h.disk.Reverts = bad.reverts
 		eff := Effect{Nodes: nodes, Undo: func(ctx context.Context) (any, error) {
 			return nil, env.repairDisks(ctx, step, nodes, bad.restart)
@@ -289,7 +289,7 @@ func (e *Env) repairDisks(ctx context.Context, step Step, nodes []sut.NodeID, re
 	err := e.impose(ctx, step.piece(), nil)
 	if err == nil && restart {
 		wait.Sleep(ctx, runBeforeRestart)
-		err = e.impose(ctx, step.piece(), forEach(nodes, harm{process: cluster.Kill}))
+		err = e.impose(ctx, step.piece(), forEach(nodes, impact{process: cluster.Kill}))
 	}
 	if err == nil && restart {
 		err = e.impose(ctx, step.piece(), nil)
@@ -317,7 +317,7 @@ func failSyncs(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (E
 		return broken, fmt.Errorf("let fsync succeed again: %w", err)
 	}
 	pause("works", 200*time.Millisecond, time.Second) // clients are told that their writes are durable
-	again := forEach(nodes, harm{disk: cluster.DiskFaults{Sync: true}})
+	again := forEach(nodes, impact{disk: cluster.DiskFaults{Sync: true}})
 	if err := env.impose(ctx, step.part(0).piece(), again); err != nil {
 		return broken, err
 	}

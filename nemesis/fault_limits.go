@@ -54,10 +54,10 @@ const enoughMemory = 4 << 30
 func limit(draw func(*rand.Rand) cluster.Limits) injector {
 	return aimed(func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 		to := choose(c, "limits", draw)
-		eff, err := env.inflict(ctx, c.step, nodes, forEach(nodes, harm{limits: to}))
+		eff, err := env.inflict(ctx, c.step, nodes, forEach(nodes, impact{limits: to}))
 		for errors.Is(err, syscall.EBUSY) && to.Memory > 0 && to.Memory < enoughMemory {
 			to.Memory += to.Memory / 8 // the limit cannot be below the current usage
-			eff, err = env.inflict(ctx, c.step, nodes, forEach(nodes, harm{limits: to}))
+			eff, err = env.inflict(ctx, c.step, nodes, forEach(nodes, impact{limits: to}))
 		}
 		if eff.Undo != nil {
 			eff.Undo = func(ctx context.Context) (any, error) {
@@ -68,13 +68,13 @@ func limit(draw func(*rand.Rand) cluster.Limits) injector {
 	})
 }
 
-// limitingNodes is the kind of harm that limits what a node uses of the machine.
+// limitingNodes is the kind of impact that limits what a node uses of the machine.
 func limitingNodes() kind {
-	return kind{name: "limits", in: func(h harm) bool { return h.limits != cluster.Limits{} },
-		apply: withHost(func(ctx context.Context, limiter cluster.Limiter, sum, _ harm) error {
+	return kind{name: "limits", in: func(h impact) bool { return h.limits != cluster.Limits{} },
+		apply: withHost(func(ctx context.Context, limiter cluster.Limiter, sum, _ impact) error {
 			return limiter.Limit(ctx, sum.limits) // it verifies the limits
 		}),
-		watch: func(_ context.Context, _ *Env, h harms) (see, error) {
+		watch: func(_ context.Context, _ *Env, h impacts) (see, error) {
 			return func(context.Context) (map[string]any, error) {
 				return map[string]any{"limits": h[h.nodes()[0]].limits}, nil
 			}, nil

@@ -211,7 +211,7 @@ func replaceMember(
 	}
 	env.members.change.Lock() // no other fault may remove them after they are killed
 	defer env.members.change.Unlock()
-	dead := forEach(target, harm{process: cluster.Kill})
+	dead := forEach(target, impact{process: cluster.Kill})
 	able, err := env.reachable(target, dead[target[0]])
 	if err == nil {
 		err = env.allow(c.step, dead)

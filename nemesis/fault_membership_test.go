@@ -287,7 +287,7 @@ func TestFollowerIsANodeThatRuns(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		env.ledger.set(piece{step: 1}, forEach(dead, harm{process: cluster.Kill}))
+		env.ledger.set(piece{step: 1}, forEach(dead, impact{process: cluster.Kill}))
 		for seed := range uint64(20) {
 			got, err := env.resolve(t.Context(), env.chooser(Step{Target: Follower, Seed: seed}))
 			if err != nil || got[0] == dead[0] {

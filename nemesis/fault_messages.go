@@ -80,14 +80,15 @@ func messageSettings(s *settings, keys []string) func(*cluster.MessageFaults) {
 	return applyAll(sets)
 }
 
-// disturb returns the harm that duplicates, delays or drops messages.
-func disturb(to map[sut.NodeID]cluster.MessageFaults) harm { return harm{messages: to} }
+// disturb returns the impact that duplicates, delays or drops messages.
+func disturb(to map[sut.NodeID]cluster.MessageFaults) impact { return impact{messages: to} }
 
-// disturbingMessages is the kind of harm that duplicates, delays and drops messages to other nodes.
+// disturbingMessages is the kind of impact that duplicates, delays and drops messages to other
+// nodes.
 func disturbingMessages() kind {
-	return kind{name: "messages", in: func(h harm) bool { return len(h.messages) > 0 },
+	return kind{name: "messages", in: func(h impact) bool { return len(h.messages) > 0 },
 		watch: watchMessages,
-		apply: func(ctx context.Context, env *Env, id sut.NodeID, sum, _ harm) error {
+		apply: func(ctx context.Context, env *Env, id sut.NodeID, sum, _ impact) error {
 			host, err := hostOf[cluster.MessageBreaker](env, id)
 			if err != nil {
 				return err
@@ -100,9 +101,9 @@ func disturbingMessages() kind {
 const messageLimit = 5 * time.Second
 
 // watchMessages waits until a message was duplicated, lost or overtaken.
-func watchMessages(ctx context.Context, env *Env, h harms) (see, error) {
+func watchMessages(ctx context.Context, env *Env, h impacts) (see, error) {
 	count := func(ctx context.Context) (all cluster.MessageCount, err error) {
-		links, err := countLinks(ctx, env, h, harm.degradedLinks, cluster.MessageBreaker.Mailed)
+		links, err := countLinks(ctx, env, h, impact.degradedLinks, cluster.MessageBreaker.Mailed)
 		for _, n := range links {
 			all.Messages += n.Messages
 			all.Duplicated += n.Duplicated

@@ -42,12 +42,12 @@ func networks() []fault {
 
 // degrade returns an injector that applies the same fault to all links between the target and the
 // other nodes, or to one direction of them, or to every link if the target is All. The fault is the
-// choice with the given name; set applies parameters to it, and harmOf converts it to the harm of a
-// node.
+// choice with the given name; set applies parameters to it, and impactOf converts it to the impact
+// on a node.
 func degrade[How any](way, name string, draw func(*rand.Rand) How, set func(*How),
-	harmOf func(to map[sut.NodeID]How) harm,
+	impactOf func(to map[sut.NodeID]How) impact,
 ) injector {
-	return harming(func(env *Env, c *chooser, target []sut.NodeID) ([]sut.NodeID, harms, error) {
+	return impacting(func(env *Env, c *chooser, target []sut.NodeID) ([]sut.NodeID, impacts, error) {
 		how := choose(c, name, draw)
 		if set != nil {
 			set(&how)
@@ -59,9 +59,9 @@ func degrade[How any](way, name string, draw func(*rand.Rand) How, set func(*How
 			}
 			from[l.from][l.to] = how
 		}
-		all := harms{}
+		all := impacts{}
 		for id, to := range from {
-			h := harmOf(to)
+			h := impactOf(to)
 			h.seed = c.step.Seed
 			all[id] = h
 		}
@@ -69,8 +69,8 @@ func degrade[How any](way, name string, draw func(*rand.Rand) How, set func(*How
 	})
 }
 
-// shape returns the harm that makes links slow, lossy or jammed. Existing connections continue.
-func shape(to map[sut.NodeID]cluster.Link) harm { return harm{links: to} }
+// shape returns the impact that makes links slow, lossy or jammed. Existing connections continue.
+func shape(to map[sut.NodeID]cluster.Link) impact { return impact{links: to} }
 
 // linksOf returns the links that a network fault affects: those between the target and the other
 // nodes, one direction of them, or every link.
@@ -144,14 +144,14 @@ func chaotic(rng *rand.Rand) cluster.Link {
 		Duplicate: 0.2 * rng.Float64(), Reorder: 0.2 * rng.Float64()}
 }
 
-// degradingLinks is the kind of harm that delays and drops packets to other nodes.
+// degradingLinks is the kind of impact that delays and drops packets to other nodes.
 func degradingLinks() kind {
-	return kind{name: "links", in: func(h harm) bool { return len(h.links) > 0 },
-		apply: withHost(func(ctx context.Context, host cluster.Shaper, sum, _ harm) error {
+	return kind{name: "links", in: func(h impact) bool { return len(h.links) > 0 },
+		apply: withHost(func(ctx context.Context, host cluster.Shaper, sum, _ impact) error {
 			return host.Shape(ctx, sum.links, sum.seed)
 		}),
-		watch: func(ctx context.Context, env *Env, h harms) (see, error) {
-			return watchLinks(ctx, env, h, harm.degradedLinks, "shaped_packets", cluster.Shaper.Shaped,
+		watch: func(ctx context.Context, env *Env, h impacts) (see, error) {
+			return watchLinks(ctx, env, h, impact.degradedLinks, "shaped_packets", cluster.Shaper.Shaped,
 				func(n cluster.LinkCount) uint64 { return n.Packets + n.Waiting })
 		}}
 }

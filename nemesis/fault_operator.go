@@ -17,7 +17,7 @@ func operators() []fault {
 		harms:   history.HarmsNothing, // the first process keeps running
 		targets: []Target{Leader, Follower}, needs: []string{wire.SignalProcesses}, majority: always,
 		available: true,
-		configure: fixed(onTarget(func(*chooser) harm { return harm{doubled: true} }))}
+		configure: fixed(onTarget(func(*chooser) impact { return impact{doubled: true} }))}
 	// Other faults find a node by its first address. Some stores take it for the node's identity.
 	elsewhere := fault{name: "start-elsewhere", family: "operator",
 		doc:     "the node is started with its data at another address, and later at its own again",
@@ -32,7 +32,7 @@ func operators() []fault {
 func startElsewhere(
 	ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 ) (Effect, error) {
-	by, dead := c.step.piece(), harm{process: cluster.Kill, moved: true}
+	by, dead := c.step.piece(), impact{process: cluster.Kill, moved: true}
 	nodes, err := env.reachable(nodes, dead)
 	if err == nil {
 		err = env.allow(c.step, forEach(nodes, dead))
@@ -59,21 +59,21 @@ func startElsewhere(
 		return eff, asSkip(err)
 	}
 	eff.Evidence = map[string]any{"address": at}
-	err = env.impose(ctx, by, forEach(nodes, harm{moved: true}))
+	err = env.impose(ctx, by, forEach(nodes, impact{moved: true}))
 	for _, id := range nodes {
 		_ = env.Cluster.Host(id).Start(ctx) // it may refuse to start
 	}
 	return eff, err
 }
 
-// doublingProcesses is the kind of harm that starts a node's program while it already runs.
+// doublingProcesses is the kind of impact that starts a node's program while it already runs.
 func doublingProcesses() kind {
-	return kind{name: "second process", in: func(h harm) bool { return h.doubled },
-		apply: withHost(func(ctx context.Context, host cluster.Doubler, sum, _ harm) error {
+	return kind{name: "second process", in: func(h impact) bool { return h.doubled },
+		apply: withHost(func(ctx context.Context, host cluster.Doubler, sum, _ impact) error {
 			_, _, err := host.Double(ctx, sum.doubled)
 			return err
 		}),
-		watch: func(_ context.Context, env *Env, h harms) (see, error) {
+		watch: func(_ context.Context, env *Env, h impacts) (see, error) {
 			return func(ctx context.Context) (map[string]any, error) {
 				// Most stores refuse to run twice, and exit.
 				ctx, cancel := env.within(ctx, verifyLimit)

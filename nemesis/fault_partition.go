@@ -29,7 +29,7 @@ func partitions() []fault {
 		Leader, Leader, Follower)
 	oneway.configure = cutOneWay
 	clients := links("clients", "clients cannot reach the target, but the other nodes can", 0,
-		onTarget(func(*chooser) harm { return harm{noClients: true} }), Leader, Follower, Minority)
+		onTarget(func(*chooser) impact { return impact{noClients: true} }), Leader, Follower, Minority)
 	clients.majority = never
 	return []fault{
 		standard(leader, true),
@@ -69,9 +69,9 @@ var isolate = cut(dropPackets, func(env *Env, _ *chooser, target []sut.NodeID) [
 
 // cut returns an injector that drops packets on the links that pick returns for a target.
 func cut(
-	drop func([]link) harms, pick func(env *Env, c *chooser, target []sut.NodeID) []link,
+	drop func([]link) impacts, pick func(env *Env, c *chooser, target []sut.NodeID) []link,
 ) injector {
-	return harming(func(env *Env, c *chooser, target []sut.NodeID) ([]sut.NodeID, harms, error) {
+	return impacting(func(env *Env, c *chooser, target []sut.NodeID) ([]sut.NodeID, impacts, error) {
 		return target, drop(pick(env, c, target)), nil
 	})
 }
@@ -88,9 +88,9 @@ func cutOneWay(s *settings) injector {
 	})
 }
 
-// dropPackets returns the harms that cut links for every packet.
-func dropPackets(links []link) harms {
-	all := harms{}
+// dropPackets returns the impacts that cut links for every packet.
+func dropPackets(links []link) impacts {
+	all := impacts{}
 	for _, l := range links {
 		h := all[l.to]
 		h.cut = append(h.cut, l.from)
@@ -99,11 +99,11 @@ func dropPackets(links []link) harms {
 	return all
 }
 
-// dropData returns the harms that cut links for data.
-func dropData(links []link) harms {
+// dropData returns the impacts that cut links for data.
+func dropData(links []link) impacts {
 	all := dropPackets(links)
 	for id, h := range all {
-		all[id] = harm{cutData: h.cut}
+		all[id] = impact{cutData: h.cut}
 	}
 	return all
 }
@@ -171,34 +171,34 @@ func without(ids, some []sut.NodeID) []sut.NodeID {
 	})
 }
 
-// cuttingLinks is the kind of harm that cuts links for every packet.
+// cuttingLinks is the kind of impact that cuts links for every packet.
 func cuttingLinks() kind {
-	return kind{name: "cut", in: func(h harm) bool { return len(h.cut) > 0 }, watch: watchDropped,
-		apply: func(ctx context.Context, env *Env, id sut.NodeID, sum, _ harm) error {
+	return kind{name: "cut", in: func(h impact) bool { return len(h.cut) > 0 }, watch: watchDropped,
+		apply: func(ctx context.Context, env *Env, id sut.NodeID, sum, _ impact) error {
 			return env.Cluster.Host(id).Cut(ctx, sum.cut)
 		}}
 }
 
-// cuttingData is the kind of harm that cuts links for data only.
+// cuttingData is the kind of impact that cuts links for data only.
 func cuttingData() kind {
-	return kind{name: "cut data", in: func(h harm) bool { return len(h.cutData) > 0 },
+	return kind{name: "cut data", in: func(h impact) bool { return len(h.cutData) > 0 },
 		watch: watchDropped,
-		apply: withHost(func(ctx context.Context, host cluster.DataCutter, sum, _ harm) error {
+		apply: withHost(func(ctx context.Context, host cluster.DataCutter, sum, _ impact) error {
 			return host.CutData(ctx, sum.cutData)
 		})}
 }
 
 // watchDropped waits until packets are dropped on one link. That is enough evidence for all links,
 // which the same rule cuts.
-func watchDropped(ctx context.Context, env *Env, h harms) (see, error) {
-	return watchLinks(ctx, env, h, harm.cutLinks, "dropped_packets", cluster.Host.Dropped,
+func watchDropped(ctx context.Context, env *Env, h impacts) (see, error) {
+	return watchLinks(ctx, env, h, impact.cutLinks, "dropped_packets", cluster.Host.Dropped,
 		func(n uint64) uint64 { return n })
 }
 
 // watchLinks reads the counts of the links that h affects. The function that it returns waits until
 // their packets have grown for a link, and returns the increases.
 func watchLinks[T, Count any](
-	ctx context.Context, env *Env, h harms, links func(harm, sut.NodeID) []link, what string,
+	ctx context.Context, env *Env, h impacts, links func(impact, sut.NodeID) []link, what string,
 	read func(T, context.Context) (map[sut.NodeID]Count, error), packets func(Count) uint64,
 ) (see, error) {
 	count := func(ctx context.Context) (map[link]Count, error) {
@@ -230,7 +230,7 @@ func watchLinks[T, Count any](
 // countLinks reads the counts of the links that h affects. read is a method of hosts that returns
 // the counts by peer.
 func countLinks[T, Count any](
-	ctx context.Context, env *Env, h harms, links func(harm, sut.NodeID) []link,
+	ctx context.Context, env *Env, h impacts, links func(impact, sut.NodeID) []link,
 	read func(T, context.Context) (map[sut.NodeID]Count, error),
 ) (map[link]Count, error) {
 	all, err := onHosts(env, h.nodes(), func(_ sut.NodeID, host T) (map[sut.NodeID]Count, error) {
@@ -249,11 +249,11 @@ func countLinks[T, Count any](
 	return counts, err
 }
 
-// cuttingClients is the kind of harm that cuts a node off from all clients. Unanswered requests
+// cuttingClients is the kind of impact that cuts a node off from all clients. Unanswered requests
 // would not verify it, since some clients then try another node.
 func cuttingClients() kind {
-	return kind{name: "clients", in: func(h harm) bool { return h.noClients }, watch: watchDropped,
-		apply: withHost(func(ctx context.Context, host cluster.ClientCutter, sum, _ harm) error {
+	return kind{name: "clients", in: func(h impact) bool { return h.noClients }, watch: watchDropped,
+		apply: withHost(func(ctx context.Context, host cluster.ClientCutter, sum, _ impact) error {
 			return host.CutClients(ctx, sum.noClients)
 		})}
 }

@@ -45,7 +45,7 @@ const freeze cluster.Signal = "freeze"
 // signal returns an injector that stops processes with a signal. Healing continues them, or starts
 // them again on their disk if the signal ended them.
 func signal(sig cluster.Signal) injector {
-	return onTarget(func(*chooser) harm { return harm{process: sig} })
+	return onTarget(func(*chooser) impact { return impact{process: sig} })
 }
 
 var (
@@ -57,10 +57,11 @@ var (
 	terminate = signal(cluster.Term)
 )
 
-// holdingProcesses is the kind of harm that ends or suspends processes.
+// holdingProcesses is the kind of impact that ends or suspends processes.
 func holdingProcesses() kind {
-	return kind{name: "process", in: func(h harm) bool { return h.process != "" }, apply: holdProcess,
-		watch: func(_ context.Context, _ *Env, h harms) (see, error) {
+	return kind{name: "process", in: func(h impact) bool { return h.process != "" },
+		apply: holdProcess,
+		watch: func(_ context.Context, _ *Env, h impacts) (see, error) {
 			state := cluster.Stopped
 			for _, one := range h {
 				if one.hasNoProcess() {
@@ -74,7 +75,7 @@ func holdingProcesses() kind {
 }
 
 // holdProcess sends a process the signal in sum, or makes it run again if there is none.
-func holdProcess(ctx context.Context, env *Env, id sut.NodeID, sum, _ harm) error {
+func holdProcess(ctx context.Context, env *Env, id sut.NodeID, sum, _ impact) error {
 	host, want := env.Cluster.Host(id), cluster.Stopped
 	switch {
 	case sum.process == "" && sum.mayExit():
@@ -124,7 +125,7 @@ func expect(ctx context.Context, env *Env, id sut.NodeID, want cluster.State) er
 
 // reachable returns the nodes to which h can be applied. A process cannot be ended twice, and a
 // suspended process does not respond to requests.
-func (e *Env) reachable(nodes []sut.NodeID, h harm) ([]sut.NodeID, error) {
+func (e *Env) reachable(nodes []sut.NodeID, h impact) ([]sut.NodeID, error) {
 	if h.process == "" && h.wall == nil && h.monotonic == nil && !h.badDisk() && !h.doubled {
 		return nodes, nil // it does not need a running process
 	}
@@ -146,7 +147,7 @@ func (e *Env) reachable(nodes []sut.NodeID, h harm) ([]sut.NodeID, error) {
 
 // restart kills nodes for step, calls do, and starts the nodes again.
 func (e *Env) restart(ctx context.Context, step Step, nodes []sut.NodeID, do func() error) error {
-	h := forEach(nodes, harm{process: cluster.Kill})
+	h := forEach(nodes, impact{process: cluster.Kill})
 	if err := e.allow(step, h); err != nil {
 		return err
 	}

@@ -81,7 +81,7 @@ func (r rhythm) drawPhases(rng *rand.Rand) (phases []time.Duration) {
 func repeat(inject injector, r rhythm) injector {
 	return aimed(func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 		step := c.step
-		always := forEach(nodes, harm{repeated: true})
+		always := forEach(nodes, impact{repeated: true})
 		if err := env.allow(step, always); err != nil {
 			return Effect{Nodes: nodes}, err
 		}

@@ -44,7 +44,7 @@ func TestReachableSkipsSuspendedNodes(t *testing.T) {
 		env := up(t, 3)
 		injectAll(t, env, Step{ID: 1, Fault: "pause", Target: "n1"})
 		for sig, want := range map[cluster.Signal]bool{cluster.Term: false, cluster.Kill: true} {
-			got, _ := env.reachable([]sut.NodeID{"n1"}, harm{process: sig})
+			got, _ := env.reachable([]sut.NodeID{"n1"}, impact{process: sig})
 			if slices.Contains(got, "n1") != want {
 				t.Errorf("%s: reachable nodes are %v; want n1 among them: %v", sig, got, want)
 			}

@@ -25,9 +25,9 @@ func hostOf[T any](env *Env, id sut.NodeID) (T, error) {
 
 // withHost returns an apply function of a [kind] that needs hosts to implement T.
 func withHost[T any](
-	do func(ctx context.Context, host T, sum, added harm) error,
-) func(ctx context.Context, env *Env, id sut.NodeID, sum, added harm) error {
-	return func(ctx context.Context, env *Env, id sut.NodeID, sum, added harm) error {
+	do func(ctx context.Context, host T, sum, added impact) error,
+) func(ctx context.Context, env *Env, id sut.NodeID, sum, added impact) error {
+	return func(ctx context.Context, env *Env, id sut.NodeID, sum, added impact) error {
 		host, err := hostOf[T](env, id)
 		if err != nil {
 			return err
@@ -36,19 +36,19 @@ func withHost[T any](
 	}
 }
 
-// kind is one kind of harm: how it is applied to a node, and how it is verified.
+// kind is one kind of impact: how it is applied to a node, and how it is verified.
 type kind struct {
 	name string
-	// in reports whether h has harm of this kind.
-	in func(h harm) bool
+	// in reports whether h has an impact of this kind.
+	in func(h impact) bool
 	// apply brings a node into the state sum. added is the part of it that is new.
-	apply func(ctx context.Context, env *Env, id sut.NodeID, sum, added harm) error
-	// watch is called before harms are applied. The function that it returns is called afterwards; it
-	// waits until the harms are in effect, and returns the evidence.
-	watch func(ctx context.Context, env *Env, h harms) (see, error)
+	apply func(ctx context.Context, env *Env, id sut.NodeID, sum, added impact) error
+	// watch is called before impacts are applied. The function that it returns is called afterwards,
+	// waits until the impacts are in effect, and returns the evidence.
+	watch func(ctx context.Context, env *Env, h impacts) (see, error)
 }
 
-// see waits until harm is in effect, and returns the evidence.
+// see waits until an impact is in effect, and returns the evidence.
 type see func(ctx context.Context) (map[string]any, error)
 
 // kinds returns all kinds in the order in which they are applied. Processes come last, so that
@@ -62,9 +62,9 @@ func kinds() []kind {
 }
 
 // impose replaces the effects of a part of a fault with now; nil heals it. It brings the nodes into
-// the state that the whole ledger describes, for all kinds of harm in the old effects or in now.
+// the state that the whole ledger describes, for all kinds of impact in the old effects or in now.
 // Effects that could not be healed stay in the ledger.
-func (e *Env) impose(ctx context.Context, by piece, now harms) error {
+func (e *Env) impose(ctx context.Context, by piece, now impacts) error {
 	old := e.ledger.set(by, now)
 	err := each(union(old.nodes(), now.nodes()), func(id sut.NodeID) error {
 		for _, k := range kinds() {
@@ -90,7 +90,9 @@ func (e *Env) impose(ctx context.Context, by piece, now harms) error {
 
 // inflict applies h for step, and returns when it is in effect. nodes are the nodes of the target.
 // If the fault is skipped, nothing is left to heal.
-func (e *Env) inflict(ctx context.Context, step Step, nodes []sut.NodeID, h harms) (Effect, error) {
+func (e *Env) inflict(
+	ctx context.Context, step Step, nodes []sut.NodeID, h impacts,
+) (Effect, error) {
 	eff := Effect{Nodes: nodes}
 	if err := e.allow(step, h); err != nil {
 		return eff, err
@@ -149,10 +151,10 @@ func aimed(do strike) injector {
 	}
 }
 
-// harming returns an injector that applies the harms that plan returns for a target. plan also
+// impacting returns an injector that applies the impacts that plan returns for a target. plan also
 // returns the nodes of the target that they affect.
-func harming(
-	plan func(env *Env, c *chooser, target []sut.NodeID) ([]sut.NodeID, harms, error),
+func impacting(
+	plan func(env *Env, c *chooser, target []sut.NodeID) ([]sut.NodeID, impacts, error),
 ) injector {
 	return aimed(func(ctx context.Context, env *Env, c *chooser, target []sut.NodeID) (Effect, error) {
 		target, all, err := plan(env, c, target)
@@ -163,9 +165,9 @@ func harming(
 	})
 }
 
-// onTarget returns an injector that applies the same harm to each node of the target.
-func onTarget(draw func(c *chooser) harm) injector {
-	return harming(func(env *Env, c *chooser, nodes []sut.NodeID) ([]sut.NodeID, harms, error) {
+// onTarget returns an injector that applies the same impact to each node of the target.
+func onTarget(draw func(c *chooser) impact) injector {
+	return impacting(func(env *Env, c *chooser, nodes []sut.NodeID) ([]sut.NodeID, impacts, error) {
 		h := draw(c)
 		nodes, err := env.reachable(nodes, h)
 		return nodes, forEach(nodes, h), err

@@ -11,8 +11,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// harm is the effect of faults on one node. The zero value is no effect.
-type harm struct {
+// impact is the state in which faults put one node. The zero value is a healthy node. In contrast,
+// [history.Harms] is what a fault may do at any time.
+type impact struct {
 	// process is the signal that stops the node's process: after Kill and Term the process is gone,
 	// after Stop and freeze it is suspended.
 	process cluster.Signal
@@ -42,15 +43,15 @@ type harm struct {
 	declared history.Harms
 }
 
-// harms is the effect of a fault on each node.
-type harms map[sut.NodeID]harm
+// impacts is the impact of a fault on each node.
+type impacts map[sut.NodeID]impact
 
 // nodes returns the affected nodes in order.
-func (h harms) nodes() []sut.NodeID { return slices.Sorted(maps.Keys(h)) }
+func (h impacts) nodes() []sut.NodeID { return slices.Sorted(maps.Keys(h)) }
 
-// forEach returns harms with h for each node.
-func forEach(nodes []sut.NodeID, h harm) harms {
-	all := harms{}
+// forEach returns impacts with h for each node.
+func forEach(nodes []sut.NodeID, h impact) impacts {
+	all := impacts{}
 	for _, id := range nodes {
 		all[id] = h
 	}
@@ -59,7 +60,7 @@ func forEach(nodes []sut.NodeID, h harm) harms {
 
 // plus returns the combined effect of h and the later o on a node. This is the only place that
 // decides what happens when faults overlap.
-func (h harm) plus(o harm) harm {
+func (h impact) plus(o impact) impact {
 	if severity(o.process) > severity(h.process) {
 		h.process = o.process
 	}
@@ -137,20 +138,20 @@ func worseDisk(a, b cluster.DiskFaults) cluster.DiskFaults {
 }
 
 // hasNoProcess reports whether a fault has ended the node's process.
-func (h harm) hasNoProcess() bool { return severity(h.process) >= severity(cluster.Term) }
+func (h impact) hasNoProcess() bool { return severity(h.process) >= severity(cluster.Term) }
 
 // badDisk reports whether the node may exit because of its disk.
-func (h harm) badDisk() bool { return h.damaged || h.disk != cluster.DiskFaults{} }
+func (h impact) badDisk() bool { return h.damaged || h.disk != cluster.DiskFaults{} }
 
 // mayExit reports whether a fault gives the node a reason to exit, or a custom fault may stop it.
-func (h harm) mayExit() bool { return h.badDisk() || h.moved || h.declared.Any(holdsProcess) }
+func (h impact) mayExit() bool { return h.badDisk() || h.moved || h.declared.Any(holdsProcess) }
 
 // isHeld reports whether a fault stops the node or may make it exit, so that no other fault may
 // start it.
-func (h harm) isHeld() bool { return h.process != "" || h.mayExit() }
+func (h impact) isHeld() bool { return h.process != "" || h.mayExit() }
 
 // isUnreliable reports whether Raft guarantees nothing about the node.
-func (h harm) isUnreliable() bool {
+func (h impact) isUnreliable() bool {
 	return h.isHeld() || h.wall != nil || h.monotonic != nil || h.limits != cluster.Limits{} ||
 		h.repeated || h.declared != 0
 }
@@ -158,18 +159,18 @@ func (h harm) isUnreliable() bool {
 // ledger records what each part of each fault does to each node.
 type ledger struct {
 	mu      sync.Mutex
-	entries []entry       // in the order in which they began, guarded by mu
-	past    map[int]harms // effects since [ledger.begin] by step, guarded by mu
+	entries []entry         // in the order in which they began, guarded by mu
+	past    map[int]impacts // effects since [ledger.begin] by step, guarded by mu
 
 	locks sync.Map // a mutex for each change, so that only one goroutine applies it
 }
 
 type entry struct {
-	by    piece
-	harms harms
+	by      piece
+	impacts impacts
 }
 
-// change is one kind of harm to one node.
+// change is one kind of impact on one node.
 type change struct {
 	node sut.NodeID
 	kind string
@@ -182,7 +183,7 @@ func (l *ledger) lock(c change) (unlock func()) {
 }
 
 // set replaces the entry of a part of a fault, and returns the old one. nil removes the entry.
-func (l *ledger) set(by piece, now harms) (old harms) {
+func (l *ledger) set(by piece, now impacts) (old impacts) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	at := slices.IndexFunc(l.entries, func(e entry) bool { return e.by == by })
@@ -190,8 +191,8 @@ func (l *ledger) set(by piece, now harms) (old harms) {
 	case at < 0 && now != nil:
 		l.entries = append(l.entries, entry{by, now})
 	case at >= 0:
-		old = l.entries[at].harms
-		if l.entries[at].harms = now; now == nil {
+		old = l.entries[at].impacts
+		if l.entries[at].impacts = now; now == nil {
 			l.entries = slices.Delete(l.entries, at, at+1)
 		}
 	}
@@ -204,11 +205,11 @@ func (l *ledger) set(by piece, now harms) (old harms) {
 }
 
 // of returns the sum of all faults on a node.
-func (l *ledger) of(id sut.NodeID) (sum harm) {
+func (l *ledger) of(id sut.NodeID) (sum impact) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, e := range l.entries {
-		sum = sum.plus(e.harms[id])
+		sum = sum.plus(e.impacts[id])
 	}
 	return sum
 }
@@ -218,19 +219,19 @@ func (l *ledger) begin(step int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.past == nil {
-		l.past = map[int]harms{}
+		l.past = map[int]impacts{}
 	}
-	l.past[step] = harms{}
+	l.past[step] = impacts{}
 }
 
 // end returns the current effects of a step, and all its effects since [ledger.begin].
-func (l *ledger) end(step int) (now, past harms) {
+func (l *ledger) end(step int) (now, past impacts) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	now, past = harms{}, l.past[step]
+	now, past = impacts{}, l.past[step]
 	delete(l.past, step)
 	for _, e := range l.entries {
-		for id, h := range e.harms {
+		for id, h := range e.impacts {
 			if e.by.step == step {
 				now[id] = now[id].plus(h)
 			}

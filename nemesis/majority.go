@@ -12,7 +12,7 @@ import (
 type link struct{ from, to sut.NodeID }
 
 // allow returns an error of [Skip] if step must leave a majority working and h would not.
-func (e *Env) allow(step Step, h harms) error {
+func (e *Env) allow(step Step, h impacts) error {
 	if step.KeepMajority && !e.majorityWith(h) {
 		return Skip("the plan keeps a majority, and this fault would leave none working")
 	}
@@ -27,7 +27,7 @@ func (e *Env) majorityWorks() bool { return e.majorityWith(nil) }
 // majorityWith is majorityWorks with more added to the ledger. A node that is slow or has a wrong
 // clock counts as down, and a link that is slow or loses packets as cut: Raft guarantees nothing
 // for them.
-func (e *Env) majorityWith(more harms) bool {
+func (e *Env) majorityWith(more impacts) bool {
 	down, cut := map[sut.NodeID]bool{}, map[link]bool{}
 	for _, id := range e.all() {
 		h := e.ledger.of(id).plus(more[id])
@@ -48,7 +48,7 @@ func (e *Env) majorityWith(more harms) bool {
 }
 
 // cutLinks returns the links to a node that h cuts, for all packets or only for data.
-func (h harm) cutLinks(id sut.NodeID) (links []link) {
+func (h impact) cutLinks(id sut.NodeID) (links []link) {
 	for _, from := range slices.Concat(h.cut, h.cutData) {
 		links = append(links, link{from, id})
 	}
@@ -59,7 +59,7 @@ func (h harm) cutLinks(id sut.NodeID) (links []link) {
 }
 
 // degradedLinks returns the links from a node on which h affects packets or messages.
-func (h harm) degradedLinks(id sut.NodeID) (links []link) {
+func (h impact) degradedLinks(id sut.NodeID) (links []link) {
 	to := union(slices.Collect(maps.Keys(h.links)), slices.Collect(maps.Keys(h.messages)))
 	for _, to := range to {
 		links = append(links, link{id, to})

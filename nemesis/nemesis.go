@@ -239,7 +239,7 @@ func (n *Nemesis) Do(ctx context.Context, op history.Op) history.Op {
 }
 
 // note sets the effects from what a step does now and what it has done since the operation began.
-func (v *Value) note(now, past harms) {
+func (v *Value) note(now, past impacts) {
 	for _, h := range now {
 		if h.repeated { // its state at this moment is accidental
 			now = past

@@ -74,8 +74,8 @@ func TestUnknownTargetIsRefused(t *testing.T) {
 	}
 }
 
-// inflicted returns the harm of a fault with parameters to the nodes n1 to n3.
-func inflicted(t *testing.T, name string, target Target, params Params) map[sut.NodeID]harm {
+// inflicted returns the impact of a fault with parameters to the nodes n1 to n3.
+func inflicted(t *testing.T, name string, target Target, params Params) map[sut.NodeID]impact {
 	t.Helper()
 	f, err := Configure(name, params)
 	if err != nil {
@@ -86,7 +86,7 @@ func inflicted(t *testing.T, name string, target Target, params Params) map[sut.
 	if _, err := f.Inject(t.Context(), env, Step{ID: 1, Target: target, Seed: 7}); err != nil {
 		t.Fatal(err)
 	}
-	all := map[sut.NodeID]harm{}
+	all := map[sut.NodeID]impact{}
 	for _, id := range env.all() {
 		all[id] = env.ledger.of(id)
 	}
