@@ -92,7 +92,7 @@ var layout = []rule{
 			"google.golang.org/protobuf/encoding/protowire"}},
 	{"harness/cluster/local", []string{"=harness/cluster", "=harness/cluster/beside",
 		"=harness/cluster/internal/pod", "=harness/sut", "=internal/owned", "=internal/tail",
-		"=nemesis/agent/thread", "=nemesis/agent/wire"},
+		"=internal/thread", "=nemesis/agent/wire"},
 		[]string{"golang.org/x/", "github.com/vishvananda/"}},
 	// The node of the conformance suite is a program of its own, which also contains the agent.
 	{"harness/cluster/clustertest/testnode", []string{"nemesis/agent"}, []string{"golang.org/x/"}},
@@ -124,7 +124,8 @@ var layout = []rule{
 	{"nemesis", []string{"=harness/history", "=harness/generator", "=harness/cluster",
 		"=harness/sut", "=internal/document", "=internal/suggest", "=internal/wait",
 		"=nemesis/agent/wire"}, nil},
-	{"nemesis/agent", []string{"nemesis/agent", "=internal/tail"},
+	{"internal/thread", nil, []string{"golang.org/x/sys"}},
+	{"nemesis/agent", []string{"nemesis/agent", "=internal/tail", "=internal/thread"},
 		[]string{"github.com/google/nftables", "github.com/hanwen/go-fuse/v2", "github.com/vishvananda/",
 			"golang.org/x/"}},
 	{"workloads", []string{"=harness/check", "=harness/generator", "=harness/history",

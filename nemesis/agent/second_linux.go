@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/raftcheck/raftcheck/internal/tail"
+	"github.com/raftcheck/raftcheck/internal/thread"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
-	"github.com/raftcheck/raftcheck/nemesis/agent/thread"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/thread"
+	"github.com/raftcheck/raftcheck/internal/thread"
 )
 
 // podNamespaces are the namespaces that each pod has.

@@ -12,7 +12,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/thread"
+	"github.com/raftcheck/raftcheck/internal/thread"
 )
 
 // Device is the device file of FUSE.

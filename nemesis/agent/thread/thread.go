@@ -1,57 +1,10 @@
 //go:build linux
 
-// Package thread runs functions whose effect on a thread cannot be undone, on threads that are not
-// reused: entering a namespace or a control group, or dropping a capability, changes only the
-// calling thread, and the Go runtime would run other goroutines on that thread later.
+// Package thread runs functions on threads that are not reused.
 package thread
 
-import (
-	"fmt"
-	"runtime"
-	"runtime/debug"
-	"sync"
+import "github.com/raftcheck/raftcheck/internal/thread"
 
-	"golang.org/x/sys/unix"
-)
-
-// Discard calls do on a thread that ends afterwards, and returns do's error.
-//
-// It never uses the main thread. That thread cannot end before the process does, and the kernel
-// takes it for the whole process: /proc/PID/ns shows its namespaces, and its control group is
-// charged for all memory of the process and may kill the process when memory runs out.
-//
-// Discard returns when the thread has ended, so that whatever only that thread held, such as a
-// traced process, is released. If do panics, Discard panics on the caller's goroutine, where the
-// panic can be recovered.
-func Discard(do func() error) error {
-	var (
-		err      error
-		panicked any
-		tid      int
-		done     sync.WaitGroup
-	)
-	done.Go(func() {
-		defer func() {
-			if p := recover(); p != nil {
-				panicked = fmt.Sprintf("%v\n%s", p, debug.Stack())
-			}
-		}()
-		runtime.LockOSThread()
-		if unix.Gettid() == unix.Getpid() {
-			defer runtime.UnlockOSThread()
-			err = Discard(do) // runs on another thread, since this one is locked
-			return
-		}
-		tid = unix.Gettid()
-		err = do() // and never unlocked: the thread ends with its goroutine
-	})
-	done.Wait()
-	for tid != 0 && unix.Tgkill(unix.Getpid(), tid, 0) == nil {
-		wait := unix.NsecToTimespec(20_000)
-		_ = unix.Nanosleep(&wait, nil) // a signal may end it early
-	}
-	if panicked != nil {
-		panic(panicked)
-	}
-	return err
-}
+// Discard calls do on a thread that ends afterwards, and returns the error of do. It never uses the
+// main thread. If do panics, Discard panics on the caller's goroutine.
+func Discard(do func() error) error { return thread.Discard(do) }

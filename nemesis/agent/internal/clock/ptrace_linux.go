@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/internal/thread"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
-	"github.com/raftcheck/raftcheck/nemesis/agent/thread"
 )
 
 // held is a process whose threads are stopped by ptrace. It is traced by one thread of the agent;
