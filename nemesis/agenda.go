@@ -26,16 +26,17 @@ type agenda struct {
 	// latest is the time after which no step may begin, and hurry the time after which only steps
 	// begin that the run still needs, see [Nemesis.HurryAfter]; 0 for no limit.
 	latest, hurry time.Duration
-	// tested is the set of faults that have been in effect. deposed says that one of them deposed the
-	// leader; deposes reports whether a step does.
+	// tested is the set of faults that have been in effect. deposed says that such a fault has deposed
+	// the leader; deposes reports whether a step deposes the leader.
 	tested  map[string]bool
 	deposed bool
 	deposes func(Step) bool
-	// works reports whether a fault that is alone may be healed before holdLimit is over; nil for
-	// always.
+	// works reports whether the cluster serves clients. Until then, and for at most holdLimit, the
+	// only fault in effect is not healed. If works is nil, healing never waits.
 	works     func() bool
 	holdLimit time.Duration
-	// recovered is the same for the beginning of a last step.
+	// recovered reports whether the cluster has recovered from earlier faults. Until then, and for at
+	// most holdLimit, a step with when=last does not begin.
 	recovered func() bool
 	// down says that the cluster did not work within holdLimit. No step begins after that.
 	down bool
@@ -88,8 +89,8 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 				wake = p.at
 			}
 		case !p.heal && a.mustWait(p):
-		case p.heal && a.holds(p, p.at, now), !p.heal && a.paced && a.holds(p, a.healed, now),
-			!p.heal && a.wouldHide(p, now):
+		case p.heal && a.waitsForService(p, p.at, now), !p.heal && a.paced && a.waitsForService(p, a.healed, now),
+			!p.heal && a.waitsForRecovery(p, now):
 			wake = now + holdPause
 		case due == nil || p.at < due.at:
 			due = p
@@ -112,10 +113,10 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 	return due, 0
 }
 
-// holds reports whether p has to wait until the cluster works: no other fault is in effect, and the
+// waitsForService reports whether p has to wait until the cluster works: no other fault is in effect, and the
 // cluster has not had holdLimit since the given time. Once that limit has passed, no other step
 // begins: the cluster has shown that it does not serve.
-func (a *agenda) holds(p *planned, since, now time.Duration) bool {
+func (a *agenda) waitsForService(p *planned, since, now time.Duration) bool {
 	if a.works == nil || slices.ContainsFunc(a.steps, func(q *planned) bool {
 		return q != p && q.open
 	}) || a.works() {
@@ -128,15 +129,16 @@ func (a *agenda) holds(p *planned, since, now time.Duration) bool {
 	return true
 }
 
-// wouldHide reports whether p is a last step, and the cluster has neither recovered from the others
-// nor had holdLimit to do so. A restart would cure a node that is stuck.
-func (a *agenda) wouldHide(p *planned, now time.Duration) bool {
+// waitsForRecovery reports whether p has when=last, and the cluster has neither recovered from the
+// other faults nor had holdLimit to do so. A restart by p would cure a node that is stuck, and so
+// hide the failure.
+func (a *agenda) waitsForRecovery(p *planned, now time.Duration) bool {
 	return p.fault.when == last && a.recovered != nil && now < a.healed+a.holdLimit && !a.recovered()
 }
 
 // isTooLate reports whether a step that is not open should no longer begin. Faults that could not
-// be healed by then are healed at the end of the run. A last step begins however long the others
-// took.
+// be healed by then are healed at the end of the run. A step with when=last begins however long the
+// other steps took.
 func (a *agenda) isTooLate(p *planned, now time.Duration) bool {
 	switch {
 	case a.down:
@@ -152,7 +154,8 @@ func (a *agenda) isTooLate(p *planned, now time.Duration) bool {
 // mustWait reports whether p has to wait although its time has come. No more faults are open than
 // overlap in the plan, so that each can be healed in time even if others hang. A fault is retried
 // when no other fault is open or planned, since another fault may have prevented it. A solitary
-// fault waits until it is the only one, and a last one until all others are over.
+// fault waits until no other fault is open, and a fault with when=last until all other faults are
+// over.
 func (a *agenda) mustWait(p *planned) bool {
 	open := 0
 	for _, q := range a.steps {

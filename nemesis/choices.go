@@ -105,7 +105,7 @@ func (s Schedule) repeat(h *history.History, exactly bool) Schedule {
 	return s
 }
 
-// without returns the choices that are not nodes, or all of them.
+// without returns a copy of the choices, without the choices of nodes if nodes is set.
 func (c Choices) without(nodes bool) Choices {
 	var kept Choices
 	for name, raw := range c {

@@ -31,7 +31,7 @@ type Env struct {
 	ledger  ledger
 	members members
 	choices choiceLog
-	waiting sync.Mutex // see leaderMeanwhile
+	waiting sync.Mutex // see leaderDuringFault
 }
 
 // Admin reads the status of nodes and changes the members for a fault. Its errors have the same
@@ -64,8 +64,8 @@ func (e *Env) nodes() []sut.Node {
 }
 
 const (
-	// leaderLimit is how long a fault that targets the leader waits for one: long enough for another
-	// fault that stops a majority to end, and for some elections.
+	// leaderLimit is how long a fault that targets the leader waits for a leader: long enough for
+	// another fault that stops a majority to end, and for some elections.
 	leaderLimit = 10 * time.Second
 	// verifyLimit bounds the wait for evidence. A node on a JVM takes two seconds until it reads its
 	// disk, and a node may send nothing for as long during an election.
@@ -84,21 +84,21 @@ func (e *Env) leader(ctx context.Context) (sut.NodeID, error) {
 	ctx, cancel := e.within(ctx, leaderLimit)
 	defer cancel()
 	var id sut.NodeID
-	err := poll(ctx, func() bool { id = e.leads(ctx); return id != "" })
+	err := poll(ctx, func() bool { id = e.currentLeader(ctx); return id != "" })
 	if err != nil {
 		return "", Skip("no node led for %v", e.Pace.Extend(leaderLimit))
 	}
 	return id, nil
 }
 
-// leaderMeanwhile is leader for a fault that is already in effect. Only one such fault waits at a
-// time: two may together stop the majority, and would then wait for each other.
-func (e *Env) leaderMeanwhile(ctx context.Context) (sut.NodeID, error) {
+// leaderDuringFault is [Env.leader] for a fault that is already in effect. Only one such fault
+// waits at a time: two faults may together stop the majority, and would then wait for each other.
+func (e *Env) leaderDuringFault(ctx context.Context) (sut.NodeID, error) {
 	if e.waiting.TryLock() {
 		defer e.waiting.Unlock()
 		return e.leader(ctx)
 	}
-	if id := e.leads(ctx); id != "" {
+	if id := e.currentLeader(ctx); id != "" {
 		return id, nil
 	}
 	return "", Skip("no node leads, and another fault waits for one")
@@ -111,9 +111,9 @@ const (
 	askGrace = 300 * time.Millisecond
 )
 
-// leads asks all members for their role, and returns the leader with the highest term, or "" if no
+// currentLeader asks all members for their role, and returns the leader with the highest term, or "" if no
 // member leads.
-func (e *Env) leads(ctx context.Context) sut.NodeID {
+func (e *Env) currentLeader(ctx context.Context) sut.NodeID {
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	ids := union(slices.Concat(e.members.configurations(e)...), nil)
@@ -143,8 +143,9 @@ func (e *Env) leads(ctx context.Context) sut.NodeID {
 	return best.ID
 }
 
-// resolve returns the nodes that a step is aimed at: those that it names, and the members that have
-// its roles now. If the step says which nodes an earlier run chose, it returns these.
+// resolve returns the nodes that a step is aimed at: the nodes that its target names, and the
+// members that have the roles of its target now. If the step says which nodes an earlier run chose,
+// resolve returns the same nodes.
 func (e *Env) resolve(ctx context.Context, c *chooser) (nodes []sut.NodeID, err error) {
 	_ = e.startExited(ctx, e.ids()) // a node that does not start again is reported through its exit
 	t := c.step.Target

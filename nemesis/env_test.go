@@ -87,17 +87,17 @@ func (b busy) Status(ctx context.Context, id sut.NodeID) (sut.Status, error) {
 func TestLeaderIsFoundWhileNodesAreSlow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
-		leader := env.leads(t.Context())
+		leader := env.currentLeader(t.Context())
 		if leader == "" {
 			t.Fatal("no node leads")
 		}
 		env.Admin = busy{Admin: env.Admin}
-		if got := env.leads(t.Context()); got != leader {
+		if got := env.currentLeader(t.Context()); got != leader {
 			t.Errorf("got %q from busy nodes, want %s", got, leader)
 		}
 		env.Admin = busy{Admin: env.Admin.(busy).Admin, quick: leader}
 		began := time.Now()
-		if got := env.leads(t.Context()); got != leader || time.Since(began) > askGrace {
+		if got := env.currentLeader(t.Context()); got != leader || time.Since(began) > askGrace {
 			t.Errorf("got %q after %v, want %s without the others", got, time.Since(began), leader)
 		}
 	})
@@ -120,7 +120,7 @@ func (q quorumChecked) Status(ctx context.Context, id sut.NodeID) (sut.Status, e
 func TestFaultsDoNotWaitForEachOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env, began := up(t, 3), time.Now()
-		leader := env.leads(t.Context())
+		leader := env.currentLeader(t.Context())
 		env.Admin = quorumChecked{env.Admin, env}
 		errs := make(chan error)
 		for i, id := range without(env.ids(), []sut.NodeID{leader}) {

@@ -40,7 +40,7 @@ type Events struct {
 	listening atomic.Int32 // number of listeners; without any, most lines are skipped cheaply
 
 	mu        sync.Mutex              // guards the fields below
-	listeners map[chan Event][]string // the events that each one waits for
+	listeners map[chan Event][]string // the events that each listener waits for
 	leads     map[sut.NodeID]uint64   // the term in which a node leads, 0 if it does not
 	fresh     map[sut.NodeID]bool     // it leads and has committed nothing in its term
 }

@@ -12,11 +12,11 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// Not every store writes a trace. For the others, events are seen by polling the status of the
-// nodes, later and only the coarse ones, or by the agents beside the nodes.
+// Not every store writes a trace. Without a trace, events are seen by the agents beside the nodes,
+// or by polling the status of the nodes. Polling sees only coarse events, and sees them later.
 
-// polledEvents returns the events that can be seen by polling. The last three can be seen only that
-// way.
+// polledEvents returns the events that can be seen by polling. The last three events are never in a
+// trace.
 func polledEvents() []string {
 	return []string{"become_leader", "stepped_down", "leader_changed", "term_changed",
 		"members_changed"}
@@ -34,7 +34,7 @@ func observedEvents() []string {
 type source func(ctx context.Context) (ev Event, ok bool)
 
 // listen returns a source of the events with the given names, from now until ctx ends. It returns
-// an error if one of them cannot be seen.
+// an error if any of the events cannot be seen.
 func (e *Env) listen(ctx context.Context, names ...string) (source, error) {
 	var sources []source
 	var traced, polled []string
@@ -118,7 +118,7 @@ func (r *poller) follow(ctx context.Context, id sut.NodeID) (ev Event, ok bool) 
 			return false
 		}
 		for _, name := range r.names {
-			if where := happened(name, id, was, now); known && where != "" {
+			if where := eventNode(name, id, was, now); known && where != "" {
 				ev = Event{Node: where, Name: name, At: time.Now(), Polled: time.Since(was.asked)}
 				return true
 			}
@@ -151,9 +151,9 @@ func (r *poller) ask(ctx context.Context, id sut.NodeID) (nodeView, error) {
 	return now, err
 }
 
-// happened returns the node in which an event happened between two answers of node id, or "" if it
+// eventNode returns the node in which an event happened between two answers of node id, or "" if it
 // did not happen.
-func happened(event string, id sut.NodeID, was, is nodeView) sut.NodeID {
+func eventNode(event string, id sut.NodeID, was, is nodeView) sut.NodeID {
 	led, leads := was.Role == "leader", is.Role == "leader"
 	switch {
 	case event == "become_leader" && leads && (!led || is.Term > was.Term),

@@ -162,7 +162,7 @@ func (c Command) step(catalog Catalog, id, nodes int) (Step, error) {
 			return step, err
 		}
 	}
-	err := step.complete(catalog, document.Value{}, time.Hour, nodes, nil)
+	err := step.validateAndFill(catalog, document.Value{}, time.Hour, nodes, nil)
 	return step, err
 }
 

@@ -1,9 +1,13 @@
 // Package nemesis injects faults into clusters: a [Fault] is what breaks, a [Target] is where, and
 // a [Schedule] is when. The [Nemesis] runs a schedule on a running cluster.
 //
+// This package is for users who add a fault of their own. They need [Fault], [Env], [Step],
+// [Effect], [Target] and [Skip]; the example of [NewCatalog] shows a whole fault. The other
+// exported names serve raftcheck itself.
+//
 // Every fault is planned from the seed of the run, injected, verified, healed, and verified again.
-// While it is injected it has an entry in a ledger of what is wrong with each node. The ledger adds
-// up faults that overlap, and one function, [Env.impose], applies the sum to the nodes.
+// While a fault is injected it has an entry in a ledger, which holds its impact on each node. The
+// ledger adds up faults that overlap, and one function, Env.impose, applies the sum to the nodes.
 package nemesis
 
 import (
@@ -103,33 +107,35 @@ type fault struct {
 	// targets is the result of Targets; min is the smallest size of the cluster, 0 for one node.
 	targets []Target
 	min     int
-	// needs lists the abilities that the machine must have, by their names in package wire.
+	// needs lists the capabilities that the machine must have, by their names in package wire.
 	needs []string
 	// lacks returns a feature that the fault needs and the system does not have, or "". nil means that
 	// the fault works with every system.
 	lacks func(sut.System) string
 
-	// standard faults form the group "standard"; these and the usual faults form the group "usual".
-	// An optional fault is in no group: it needs another option, or a promise that not every store
-	// makes.
+	// standard faults form the group "standard"; the standard and the usual faults form the group
+	// "usual".
+	// An optional fault is in no group, because it needs another option, or a promise that not every
+	// store makes.
 	standard, usual, optional bool
-	// The group "default" has the essential faults, and those of the group "usual" that are not
+	// The group "default" has the essential faults, and the faults of the group "usual" that are not
 	// lengthy. A lengthy fault starts a new node or several in turn, which takes seconds on Docker.
 	essential, lengthy bool
-	// deposes: if it affects the leader for long enough, another leader must be elected.
+	// deposes: if the fault affects the leader for long enough, another leader must be elected.
 	deposes bool
-	// majority says whether it can leave a majority of the members working.
+	// majority says whether the fault can leave a majority of the members working.
 	majority majorityRule
 	// available: Raft guarantees that the cluster serves clients during the fault and its healing.
 	available bool
 	// solitary: no other fault is in effect at the same time.
 	solitary bool
-	// phased: a plan has two fixed times for it, see [UpgradeFault].
+	// phased: a plan has two fixed times for the fault, see [UpgradeFault].
 	phased bool
-	// changesMembers: it changes the members or the leader. It is healed after all other faults, since
-	// members can change only when the cluster works.
+	// changesMembers: the fault changes the members or the leader. It is healed after all other
+	// faults, since members can change only when the cluster works.
 	changesMembers bool
-	// reacts: it provokes a situation, and then affects the nodes that have the right role in it.
+	// reacts: the fault provokes a situation such as an election, and then affects the nodes that have
+	// a certain role in that situation.
 	reacts bool
 	// spares returns how many spare nodes a cluster of n needs as future members; nil means none.
 	spares func(n int) int
@@ -144,10 +150,10 @@ type fault struct {
 	custom Fault
 
 	// The fields below are set by [Configure].
-	params Params
-	aimed  []Target      // replaces targets unless nil
-	stays  time.Duration // duration; 0 for that of the plan
-	when   string        // throughout or last; empty for a fault that comes in rounds
+	params        Params
+	chosenTargets []Target      // replaces targets unless nil
+	duration      time.Duration // 0 for the duration in the plan
+	when          string        // throughout or last; empty for a fault that comes in rounds
 }
 
 // The values of the parameter "when". A drawn plan has such a fault only once.
@@ -170,8 +176,8 @@ func (f fault) Family() string { return f.family }
 func (f fault) Doc() string    { return f.doc }
 
 func (f fault) Targets() []Target {
-	if f.aimed != nil {
-		return f.aimed
+	if f.chosenTargets != nil {
+		return f.chosenTargets
 	}
 	return f.targets
 }
@@ -190,8 +196,8 @@ func (f fault) Inject(ctx context.Context, env *Env, step Step) (Effect, error) 
 	return inject(ctx, env, step)
 }
 
-// injector returns what injects the fault with its parameters. The error is one of [Skip] if the
-// system does not support the fault.
+// injector returns the function that injects the fault with its parameters. The error is one of
+// [Skip] if the system does not support the fault.
 func (f fault) injector(s sut.System) (injector, error) {
 	if err := Suits(f, s); err != nil {
 		return nil, Skip("%v", err)
@@ -217,7 +223,7 @@ type Effect struct {
 	// Nodes lists the nodes of the target.
 	Nodes []sut.NodeID
 	// InForce is when the whole fault was in effect according to the runtime. The evidence may come
-	// later, when a node is affected. Zero if there was no wait.
+	// later, when a node is affected. InForce is zero if the fault did not wait for evidence.
 	InForce time.Time
 	// Evidence shows, as JSON, that the fault was in effect; nil if that was not seen.
 	Evidence any

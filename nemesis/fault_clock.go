@@ -161,7 +161,7 @@ func skewingClocks() kind {
 }
 
 // watchClocks waits until the skews are visible to the processes.
-func watchClocks(_ context.Context, env *Env, h impacts) (see, error) {
+func watchClocks(_ context.Context, env *Env, h impacts) (verifier, error) {
 	return func(ctx context.Context) (map[string]any, error) {
 		which := "wall_clock_ahead"
 		ahead, err := gather(h.nodes(), func(id sut.NodeID) (string, error) {

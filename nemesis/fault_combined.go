@@ -18,7 +18,8 @@ import (
 // Combined faults are functions that inject other faults one after the other, each as a part of the
 // step.
 
-// together combines the effects of two faults, without their evidence. It heals the last one first.
+// together combines the effects of two faults, without their evidence. The result heals the last
+// fault first.
 func together(first, last Effect) Effect {
 	undo := func(ctx context.Context) (any, error) {
 		var evidence any
@@ -72,7 +73,7 @@ func electionStorm() fault {
 		doc:     "one leader after the other is cut off while messages arrive in later terms",
 		harms:   history.CutsLinks | history.DisturbsMessages,
 		min:     3, // a majority must be left without the leader
-		targets: []Target{All}, needs: []string{wire.RelayMessages, wire.CutLinks}, lacks: framing,
+		targets: []Target{All}, needs: []string{wire.RelayMessages, wire.CutLinks}, lacks: lacksFraming,
 		configure: fixed(cutLeadersWhileMessagesAreLate)}
 }
 
@@ -150,7 +151,7 @@ func reconnectAndKillLeader(ctx context.Context, env *Env, step Step) (Effect, e
 		return away, err
 	}
 	wait.Sleep(ctx, isolationTime)
-	if _, err := env.leaderMeanwhile(ctx); err != nil {
+	if _, err := env.leaderDuringFault(ctx); err != nil {
 		return away, err
 	}
 	killed, err := kill(ctx, env, step.part(1).at(Leader))
@@ -170,7 +171,7 @@ func leaderReturns() fault {
 		doc: "the leader is replaced and leads again, while a follower that was cut off keeps its " +
 			"old log",
 		harms: reactionHarms,
-		min:   5, targets: []Target{Leader}, needs: []string{wire.CutLinks}, lacks: transfers,
+		min:   5, targets: []Target{Leader}, needs: []string{wire.CutLinks}, lacks: lacksTransfer,
 		reacts: true, configure: fixed(aimed(replaceLeaderForAWhile))}
 }
 
@@ -236,7 +237,7 @@ func transferToPausedFault() fault {
 	return fault{name: "reactive-lost-heir", family: "reactive",
 		doc:   "the leader is asked to transfer leadership to a suspended follower",
 		harms: reactionHarms,
-		min:   3, targets: []Target{Follower}, needs: []string{wire.SignalProcesses}, lacks: transfers,
+		min:   3, targets: []Target{Follower}, needs: []string{wire.SignalProcesses}, lacks: lacksTransfer,
 		reacts: true, configure: fixed(transferToPausedNode)}
 }
 
@@ -250,7 +251,7 @@ func transferToPausedNode(ctx context.Context, env *Env, step Step) (Effect, err
 	if err != nil {
 		return eff, err
 	}
-	via, err := env.leaderMeanwhile(ctx)
+	via, err := env.leaderDuringFault(ctx)
 	if err != nil {
 		return eff, err
 	}

@@ -114,8 +114,8 @@ func (files copies) replace(
 		})
 }
 
-// swap returns an injector that replaces the files of nodes by those that take returns. The nodes
-// work until then.
+// swap returns an injector that replaces the files of nodes by the files that take returns. The
+// nodes keep running until take has returned.
 func swap(
 	take func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (copies, error),
 ) injector {

@@ -89,7 +89,7 @@ func onDisks(h impact, do func(
 			return Effect{}, asSkip(err)
 		}
 		if nodes, err = env.reachable(nodes, h); err == nil {
-			err = env.allow(c.step, forEach(nodes, h))
+			err = env.checkMajority(c.step, forEach(nodes, h))
 		}
 		if err != nil {
 			return Effect{}, err
@@ -299,8 +299,9 @@ func (e *Env) repairDisks(ctx context.Context, step Step, nodes []sut.NodeID, re
 
 // failSyncs makes fsync fail, and later the power. After a failed fsync the file system drops the
 // data that it could not write, and the next fsync succeeds nevertheless. So a node must not rely
-// on that data; neither must its next process, which still reads the data from the cache: it has
-// some time to do so before fsync fails again, and the power soon after.
+// on that data. Neither must its next process, which still reads the data from the cache. That
+// process gets some time to rely on the data; then fsync fails again, and soon afterwards the power
+// fails.
 func failSyncs(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 	pause := func(name string, low, high time.Duration) {
 		draw := func(rng *rand.Rand) time.Duration { return between(rng, low, high) }

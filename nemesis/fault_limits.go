@@ -74,7 +74,7 @@ func limitingNodes() kind {
 		apply: withHost(func(ctx context.Context, limiter cluster.Limiter, sum, _ impact) error {
 			return limiter.Limit(ctx, sum.limits) // it verifies the limits
 		}),
-		watch: func(_ context.Context, _ *Env, h impacts) (see, error) {
+		watch: func(_ context.Context, _ *Env, h impacts) (verifier, error) {
 			return func(context.Context) (map[string]any, error) {
 				return map[string]any{"limits": h[h.nodes()[0]].limits}, nil
 			}, nil

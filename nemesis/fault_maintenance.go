@@ -18,7 +18,7 @@ func maintenances() []fault {
 	return []fault{{name: "maintenance", family: "maintenance", harms: history.HarmsNothing,
 		doc: "the node repeatedly does maintenance work: it compacts, defragments, takes a snapshot " +
 			"or whatever its system defines",
-		targets: []Target{Leader, Follower, All}, lacks: maintenanceWork,
+		targets: []Target{Leader, Follower, All}, lacks: lacksMaintenance,
 		configure: func(s *settings) injector {
 			work, _ := s.text("work", "which work, as the system calls it")
 			return repeated(aimed(maintain(work)), rhythm{on: time.Millisecond,
@@ -26,8 +26,8 @@ func maintenances() []fault {
 		}}}
 }
 
-// maintenanceWork returns what the fault needs and s does not support.
-func maintenanceWork(s sut.System) string {
+// lacksMaintenance returns what the fault needs and s does not support.
+func lacksMaintenance(s sut.System) string {
 	if m, ok := s.(sut.Maintained); !ok || len(m.Maintenance()) == 0 {
 		return "a description of how its nodes are maintained"
 	}

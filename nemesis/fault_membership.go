@@ -18,7 +18,7 @@ func memberships() []fault {
 	change := func(name, doc string, min int, inject injector, targets ...Target) fault {
 		return fault{name: "membership-" + name, family: "membership", doc: doc, min: min,
 			harms:   history.ChangesMembers,
-			targets: targets, needs: []string{wire.SignalProcesses}, lacks: changeable,
+			targets: targets, needs: []string{wire.SignalProcesses}, lacks: lacksMembership,
 			majority: always, available: true, changesMembers: true, configure: fixed(inject)}
 	}
 	one := func(int) int { return 1 }
@@ -40,18 +40,18 @@ func memberships() []fault {
 	}
 	swap := change("swap", "all members are permanently replaced by other nodes at once", 1,
 		onMembers(swapMembers), All)
-	swap.spares = sameNumber
+	swap.spares = onePerMember
 	transfer := change("transfer", "the leader transfers leadership to a follower", 2,
 		onMembers(transferLeader), Follower)
 	transfer.harms = history.HarmsNothing // the members stay
-	transfer.lacks, transfer.usual = transfers, true
+	transfer.lacks, transfer.usual = lacksTransfer, true
 	exchange := change("exchange", "a minority of the members is replaced by other nodes in one "+
 		"change, and later changed back", 5, onMembers(exchangeMembers),
 		LeaderMinority, FollowerMinority)
-	exchange.lacks, exchange.spares = severalAtOnce, func(n int) int { return (n - 1) / 2 }
+	exchange.lacks, exchange.spares = lacksJointChange, func(n int) int { return (n - 1) / 2 }
 	crash := change("crash", "a node crashes while it joins: it restarts, is given up, or another "+
 		"joins instead; and a node joins while a member is down", 3, onMembers(crashNewcomer), Follower)
-	crash.lacks, crash.spares = severalAtOnce, func(int) int { return 2 }
+	crash.lacks, crash.spares = lacksJointChange, func(int) int { return 2 }
 	crash.usual, crash.lengthy, crash.solitary, crash.available = true, true, true, false
 	beside := change("beside-dead", "another node becomes a member while one is down, and leaves "+
 		"again", 5, onMembers(addWithMemberDown), Follower)
@@ -61,19 +61,19 @@ func memberships() []fault {
 	race.spares, race.solitary, race.available = one, true, false
 	learner := change("learner", "another node joins as a learner, becomes a voting member, and "+
 		"leaves again", 1, withMembers(addMember(true)), All)
-	learner.lacks, learner.spares = learners, one
+	learner.lacks, learner.spares = lacksLearners, one
 	demote := change("demote", "a member becomes a learner, and later votes again", 3,
 		onMembers(removeMember(true)), Leader, Follower)
-	demote.lacks = func(s sut.System) string { return cmp.Or(learners(s), severalAtOnce(s)) }
+	demote.lacks = func(s sut.System) string { return cmp.Or(lacksLearners(s), lacksJointChange(s)) }
 	return []fault{add, remove, replace, rotate, swap, transfer, exchange, crash, learner, demote,
 		beside, race}
 }
 
-// sameNumber returns n, for faults that need a spare node for each member.
-func sameNumber(n int) int { return n }
+// onePerMember returns n, for faults that need a spare node for each member.
+func onePerMember(n int) int { return n }
 
-// needs returns a function for the field lacks of a fault: it returns the feature if a system does
-// not implement T.
+// needs returns a function for the field lacks of a fault. The function returns the feature if a
+// system does not implement T.
 func needs[T any](feature string) func(sut.System) string {
 	return func(s sut.System) string {
 		if _, can := s.(T); can {
@@ -84,21 +84,22 @@ func needs[T any](feature string) func(sut.System) string {
 }
 
 var (
-	changeable = needs[sut.Membership]("membership changes")
-	learners   = needs[sut.Learning]("learners")
+	lacksMembership = needs[sut.Membership]("membership changes")
+	lacksLearners   = needs[sut.Learning]("learners")
 )
 
-// transfers returns the feature for faults that transfer leadership, if s does not support it.
-func transfers(s sut.System) string {
+// lacksTransfer returns the missing feature for faults that transfer leadership, if s does not
+// support it.
+func lacksTransfer(s sut.System) string {
 	if !sut.CanTransfer(s) {
 		return "transfers of leadership"
 	}
 	return ""
 }
 
-// severalAtOnce returns the feature for faults that add several members in one change, if s does
-// not support it.
-func severalAtOnce(s sut.System) string {
+// lacksJointChange returns the missing feature for faults that add several members in one change,
+// if s does not support it.
+func lacksJointChange(s sut.System) string {
 	m, can := s.(sut.Membership)
 	if self := (sut.Node{ID: "n1"}); !can || m.Joining(self, nil, []sut.Node{self}).AddFirst {
 		return "membership changes that add several nodes at once"
@@ -141,14 +142,14 @@ func addMember(learns bool) injector {
 		}
 		eff = Effect{Nodes: come, Undo: env.removeNewcomer(come, learns)}
 		if learns {
-			return eff, env.learn(ctx, come[0], true)
+			return eff, env.makeLearner(ctx, come[0], true)
 		}
 		return eff, env.admit(ctx, come, nil)
 	}
 }
 
-// removeNewcomer returns a function that removes a newcomer and ends its process. If it learns, it
-// becomes a voting member first.
+// removeNewcomer returns a function that removes a newcomer and ends its process. If learns is set,
+// the newcomer is a learner, and becomes a voting member first.
 func (e *Env) removeNewcomer(
 	come []sut.NodeID, learns bool,
 ) func(ctx context.Context) (any, error) {
@@ -178,11 +179,11 @@ func removeMember(learns bool) strike {
 	) (Effect, error) {
 		held := env.members.hold(target)
 		eff := Effect{Nodes: target, Undo: func(ctx context.Context) (any, error) {
-			return env.restoreMembers(ctx, env.absent(held), nil, held)
+			return env.restoreMembers(ctx, env.removedMembers(held), nil, held)
 		}}
 		var err error
 		if learns {
-			err = env.learn(ctx, target[0], false)
+			err = env.makeLearner(ctx, target[0], false)
 		} else {
 			err = env.change(ctx, nil, target)
 		}
@@ -193,8 +194,8 @@ func removeMember(learns bool) strike {
 	}
 }
 
-// replaceMember kills a member, deletes its disk, and replaces it with another node, preferably one
-// that never was a member. If the system allows it, the same node rejoins with an empty disk.
+// replaceMember kills a member, deletes its disk, and replaces it with another node, preferably a
+// node that never was a member. If the system allows it, the same node rejoins with an empty disk.
 func replaceMember(
 	ctx context.Context, env *Env, c *chooser, target []sut.NodeID,
 ) (Effect, error) {
@@ -214,7 +215,7 @@ func replaceMember(
 	dead := forEach(target, impact{process: cluster.Kill})
 	able, err := env.reachable(target, dead[target[0]])
 	if err == nil {
-		err = env.allow(c.step, dead)
+		err = env.checkMajority(c.step, dead)
 	}
 	if err == nil && (len(able) < len(target) || !subset(target, env.ids())) {
 		err = Skip("some of %v have left or were killed meanwhile", target)
@@ -292,7 +293,7 @@ func (m *members) isLost(id sut.NodeID) bool {
 func rotateMembers(as string) strike {
 	return func(ctx context.Context, env *Env, c *chooser, target []sut.NodeID) (Effect, error) {
 		as := as // each step draws its own
-		if as == "" && learners(env.System) == "" {
+		if as == "" && lacksLearners(env.System) == "" {
 			as = choose(c, "as", func(rng *rand.Rand) string {
 				return []string{"member", "learner"}[rng.IntN(2)]
 			})
@@ -309,7 +310,7 @@ func rotateMembers(as string) strike {
 			leave := []sut.NodeID{old}
 			gone = append(gone, old)
 			if as == "learner" {
-				err = env.learn(ctx, come[0], true)
+				err = env.makeLearner(ctx, come[0], true)
 				if err == nil {
 					err = env.admit(ctx, come, nil)
 				}
@@ -357,7 +358,7 @@ func exchangeMembers(
 	held := slices.Concat(come, env.members.hold(target))
 	eff := Effect{Nodes: slices.Concat(target, come), Undo: func(ctx context.Context) (any, error) {
 		// Other faults may have changed the members meanwhile; keep the number of members.
-		back, leave := env.absent(target), stillMembers(env, come, nil)
+		back, leave := env.removedMembers(target), stillMembers(env, come, nil)
 		n := min(len(back), len(leave))
 		return env.restoreMembers(ctx, back[:n], leave[:n], held)
 	}}
@@ -369,7 +370,7 @@ func exchangeMembers(
 }
 
 // restoreMembers heals a temporary membership change: it adds the nodes in back again and removes
-// those in leave. Then it releases the nodes in held.
+// the nodes in leave. Then it releases the nodes in held.
 func (e *Env) restoreMembers(ctx context.Context, back, leave, held []sut.NodeID) (any, error) {
 	if len(back)+len(leave) > 0 {
 		if err := e.change(ctx, back, leave); err != nil {
@@ -387,8 +388,8 @@ func (e *Env) release(ctx context.Context, held, gone []sut.NodeID) (any, error)
 	return map[string]any{"members": e.ids()}, err
 }
 
-// absent returns the reserved nodes of ids that are not members and still have their disks.
-func (e *Env) absent(ids []sut.NodeID) (absent []sut.NodeID) {
+// removedMembers returns the reserved nodes of ids that are not members and still have their disks.
+func (e *Env) removedMembers(ids []sut.NodeID) (absent []sut.NodeID) {
 	for _, id := range without(ids, e.ids()) {
 		if e.members.isReserved(id) && !e.members.isLost(id) {
 			absent = append(absent, id)

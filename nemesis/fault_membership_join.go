@@ -127,7 +127,7 @@ func (j *join) addAnother(ctx context.Context, other, successor sut.NodeID) erro
 	if err := j.killAndAdd(ctx); err != nil {
 		return err
 	}
-	if via := j.env.leads(ctx); via != "" && via != successor {
+	if via := j.env.currentLeader(ctx); via != "" && via != successor {
 		_ = j.env.transfer(ctx, via, successor) // it may remain the leader
 	}
 	if err := j.env.start(ctx, other, j.members); err != nil {

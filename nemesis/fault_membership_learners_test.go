@@ -60,7 +60,7 @@ func TestLearners(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env, come, asked := withNewcomer(t, 3)
 		for _, change := range []func() error{
-			func() error { return env.learn(t.Context(), come[0], true) },
+			func() error { return env.makeLearner(t.Context(), come[0], true) },
 			func() error { return env.change(t.Context(), nil, []sut.NodeID{"n1"}) },
 			func() error { return env.change(t.Context(), come, nil) },
 		} {
@@ -89,7 +89,7 @@ func TestTheLastMemberIsNotDemoted(t *testing.T) {
 		if err := env.change(t.Context(), nil, []sut.NodeID{"n1", "n2"}); err != nil {
 			t.Fatal(err)
 		}
-		if err := env.learn(t.Context(), "n3", false); !Skipped(err) || len(asked) != 1 {
+		if err := env.makeLearner(t.Context(), "n3", false); !Skipped(err) || len(asked) != 1 {
 			t.Errorf("got %v, and the requests %v; want it skipped", err, asked)
 		}
 	})
@@ -116,7 +116,7 @@ func TestARefusedLearnerIsNoMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env, come, _ := withNewcomer(t, 3)
 		env.Admin = withoutLearners{env.Admin}
-		if err := env.learn(t.Context(), come[0], true); err == nil || env.mayBeMember(come[0]) {
+		if err := env.makeLearner(t.Context(), come[0], true); err == nil || env.mayBeMember(come[0]) {
 			t.Errorf("got the error %v, and the learners %v", err, env.members.learners)
 		}
 	})
@@ -127,7 +127,7 @@ func TestALearnerKeepsRunning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env, come, _ := withNewcomer(t, 3)
 		ctx, host := t.Context(), env.Cluster.Host(come[0])
-		if err := env.learn(ctx, come[0], true); err != nil {
+		if err := env.makeLearner(ctx, come[0], true); err != nil {
 			t.Fatal(err)
 		}
 		for after, heal := range map[string]func() error{

@@ -10,7 +10,7 @@ import (
 
 // raceAdmins sends two changes of the members to the leader at the same time, as two administrators
 // who do not know of each other: one adds a node, the other removes the target. The system may
-// carry out both, one or none, in any order. Healing restores the members.
+// carry out both changes, one change or none, in any order. Healing restores the members.
 func raceAdmins(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) (Effect, error) {
 	come, err := env.newcomers(1, false)
 	if err != nil {
@@ -24,7 +24,7 @@ func raceAdmins(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) 
 		if err != nil {
 			return nil, err
 		}
-		return env.restoreMembers(ctx, env.absent(target), stillMembers(env, come, nil), held)
+		return env.restoreMembers(ctx, env.removedMembers(target), stillMembers(env, come, nil), held)
 	}}
 	env.members.change.Lock()
 	defer env.members.change.Unlock()

@@ -360,7 +360,7 @@ func TestFailedChangeDoesNotResolveAnEarlierOne(t *testing.T) {
 			t.Fatal("a refused change counts as done")
 		}
 		env.Admin = admin
-		if id := env.leads(t.Context()); !slices.Contains([]sut.NodeID{"n4", "n5", "n6"}, id) {
+		if id := env.currentLeader(t.Context()); !slices.Contains([]sut.NodeID{"n4", "n5", "n6"}, id) {
 			t.Errorf("the leader is %q, which is not one of the members n4, n5 and n6", id)
 		}
 		if err := env.refresh(t.Context()); err != nil || !slices.Equal(env.ids(),

@@ -21,7 +21,7 @@ func messageFaults() []fault {
 	) fault {
 		return fault{name: "messages-" + name, family: "messages", harms: history.DisturbsMessages,
 			doc: "some messages between nodes " + doc, min: 2, targets: []Target{All, Leader, Follower},
-			needs: []string{wire.RelayMessages}, lacks: framing,
+			needs: []string{wire.RelayMessages}, lacks: lacksFraming,
 			configure: func(s *settings) injector {
 				return degrade("", "messages", draw, messageSettings(s, keys), disturb)
 			}}
@@ -36,8 +36,9 @@ func messageFaults() []fault {
 	}
 }
 
-// framing returns the feature for faults of messages, if the system does not support it.
-var framing = needs[sut.Framed]("a known format of the messages between nodes")
+// lacksFraming returns the missing feature for faults of messages, if the system does not support
+// it.
+var lacksFraming = needs[sut.Framed]("a known format of the messages between nodes")
 
 // doubled draws duplicates that arrive at once or during another election: the longest delay is 4
 // ms to 4 s.
@@ -101,7 +102,7 @@ func disturbingMessages() kind {
 const messageLimit = 5 * time.Second
 
 // watchMessages waits until a message was duplicated, lost or overtaken.
-func watchMessages(ctx context.Context, env *Env, h impacts) (see, error) {
+func watchMessages(ctx context.Context, env *Env, h impacts) (verifier, error) {
 	count := func(ctx context.Context) (all cluster.MessageCount, err error) {
 		links, err := countLinks(ctx, env, h, impact.degradedLinks, cluster.MessageBreaker.Mailed)
 		for _, n := range links {

@@ -30,7 +30,7 @@ func networks() []fault {
 		links("loss", "5 to 40 % of packets are lost", history.DisturbsMessages,
 			lossy, []string{"loss"}, Leader, Minority, All),
 		links("rate", "links carry 64 to 512 kbit/s", history.SlowsNode,
-			thin, []string{"rate"}, Leader, Follower, All),
+			lowRate, []string{"rate"}, Leader, Follower, All),
 		links("jam", "packets are held back, and arrive late, all at once", history.SlowsNode,
 			func(*rand.Rand) cluster.Link { return cluster.Link{Hold: true} }, nil, Leader, Follower),
 		links("chaos", "packets are delayed, lost, duplicated and reordered, all at once",
@@ -125,8 +125,8 @@ func between(rng *rand.Rand, low, high time.Duration) time.Duration {
 	return low + time.Duration(rng.Int64N(int64(high-low)))
 }
 
-// slow draws delays around common election timeouts, so that some depose the leader and others do
-// not.
+// slow draws delays around common election timeouts, so that some delays depose the leader and
+// others do not.
 func slow(rng *rand.Rand) cluster.Link {
 	delay := between(rng, 20*time.Millisecond, 400*time.Millisecond)
 	return cluster.Link{Delay: delay, Jitter: delay / 2}
@@ -134,7 +134,7 @@ func slow(rng *rand.Rand) cluster.Link {
 
 func lossy(rng *rand.Rand) cluster.Link { return cluster.Link{Loss: 0.05 + 0.35*rng.Float64()} }
 
-func thin(rng *rand.Rand) cluster.Link {
+func lowRate(rng *rand.Rand) cluster.Link {
 	return cluster.Link{Rate: 64_000 << rng.IntN(4)} // 64 to 512 kbit/s
 }
 
@@ -150,7 +150,7 @@ func degradingLinks() kind {
 		apply: withHost(func(ctx context.Context, host cluster.Shaper, sum, _ impact) error {
 			return host.Shape(ctx, sum.links, sum.seed)
 		}),
-		watch: func(ctx context.Context, env *Env, h impacts) (see, error) {
+		watch: func(ctx context.Context, env *Env, h impacts) (verifier, error) {
 			return watchLinks(ctx, env, h, impact.degradedLinks, "shaped_packets", cluster.Shaper.Shaped,
 				func(n cluster.LinkCount) uint64 { return n.Packets + n.Waiting })
 		}}

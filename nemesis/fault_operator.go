@@ -35,7 +35,7 @@ func startElsewhere(
 	by, dead := c.step.piece(), impact{process: cluster.Kill, moved: true}
 	nodes, err := env.reachable(nodes, dead)
 	if err == nil {
-		err = env.allow(c.step, forEach(nodes, dead))
+		err = env.checkMajority(c.step, forEach(nodes, dead))
 	}
 	if err != nil {
 		return Effect{}, err
@@ -73,7 +73,7 @@ func doublingProcesses() kind {
 			_, _, err := host.Double(ctx, sum.doubled)
 			return err
 		}),
-		watch: func(_ context.Context, env *Env, h impacts) (see, error) {
+		watch: func(_ context.Context, env *Env, h impacts) (verifier, error) {
 			return func(ctx context.Context) (map[string]any, error) {
 				// Most stores refuse to run twice, and exit.
 				ctx, cancel := env.within(ctx, verifyLimit)

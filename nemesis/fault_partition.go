@@ -190,7 +190,7 @@ func cuttingData() kind {
 
 // watchDropped waits until packets are dropped on one link. That is enough evidence for all links,
 // which the same rule cuts.
-func watchDropped(ctx context.Context, env *Env, h impacts) (see, error) {
+func watchDropped(ctx context.Context, env *Env, h impacts) (verifier, error) {
 	return watchLinks(ctx, env, h, impact.cutLinks, "dropped_packets", cluster.Host.Dropped,
 		func(n uint64) uint64 { return n })
 }
@@ -200,7 +200,7 @@ func watchDropped(ctx context.Context, env *Env, h impacts) (see, error) {
 func watchLinks[T, Count any](
 	ctx context.Context, env *Env, h impacts, links func(impact, sut.NodeID) []link, what string,
 	read func(T, context.Context) (map[sut.NodeID]Count, error), packets func(Count) uint64,
-) (see, error) {
+) (verifier, error) {
 	count := func(ctx context.Context) (map[link]Count, error) {
 		return countLinks(ctx, env, h, links, read)
 	}

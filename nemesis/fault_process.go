@@ -61,7 +61,7 @@ var (
 func holdingProcesses() kind {
 	return kind{name: "process", in: func(h impact) bool { return h.process != "" },
 		apply: holdProcess,
-		watch: func(_ context.Context, _ *Env, h impacts) (see, error) {
+		watch: func(_ context.Context, _ *Env, h impacts) (verifier, error) {
 			state := cluster.Stopped
 			for _, one := range h {
 				if one.hasNoProcess() {
@@ -148,7 +148,7 @@ func (e *Env) reachable(nodes []sut.NodeID, h impact) ([]sut.NodeID, error) {
 // restart kills nodes for step, calls do, and starts the nodes again.
 func (e *Env) restart(ctx context.Context, step Step, nodes []sut.NodeID, do func() error) error {
 	h := forEach(nodes, impact{process: cluster.Kill})
-	if err := e.allow(step, h); err != nil {
+	if err := e.checkMajority(step, h); err != nil {
 		return err
 	}
 	err := e.impose(ctx, step.piece(), h)

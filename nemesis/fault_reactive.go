@@ -24,7 +24,7 @@ func reactions() []fault {
 			harms:   reactionHarms,
 			min:     5, // two nodes fail
 			targets: []Target{Leader}, needs: []string{wire.CutLinks, wire.SignalProcesses},
-			lacks:     traceOf(on),
+			lacks:     lacksEvent(on),
 			configure: fixed(react(provoke, on, strike, false))}
 	}
 	first := reaction("leader-kill", "the leader is cut off, and the next one is killed when it wins",
@@ -35,8 +35,8 @@ func reactions() []fault {
 		nil, "joint", nil)
 	config.configure = fixed(react(onMembers(swapMembers), "joint", kill, true))
 	config.harms = history.EndsProcess | history.ChangesMembers
-	config.lacks = func(s sut.System) string { return cmp.Or(changeable(s), traceOf("joint")(s)) }
-	config.min, config.targets, config.spares = 3, []Target{All}, sameNumber // no other node is down
+	config.lacks = func(s sut.System) string { return cmp.Or(lacksMembership(s), lacksEvent("joint")(s)) }
+	config.min, config.targets, config.spares = 3, []Target{All}, onePerMember // no other node is down
 	return []fault{
 		first,
 		reaction("leader-cut", "the leader is killed, and the next one is cut off when it wins",
@@ -52,8 +52,9 @@ func reactions() []fault {
 	}
 }
 
-// traceOf returns the feature for faults that react to an event, if the system does not support it.
-func traceOf(event string) func(sut.System) string {
+// lacksEvent returns the missing feature for faults that react to an event, if the system does not
+// support it.
+func lacksEvent(event string) func(sut.System) string {
 	return func(s sut.System) string {
 		if reportsEvent(s, event) {
 			return ""
@@ -74,7 +75,8 @@ func reportsEvent(s sut.System, event string) bool {
 const reactLimit = 3 * time.Second
 
 // react returns an injector that provokes an event with one fault, and injects another fault into
-// the node in which the event happens. With mayFail, the second fault may make the first one fail.
+// the node in which the event happens. With mayFail, the second fault may make the first fault
+// fail.
 func react(provoke injector, on string, strike injector, mayFail bool) injector {
 	return func(ctx context.Context, env *Env, step Step) (Effect, error) {
 		wait, err := env.listen(ctx, on)

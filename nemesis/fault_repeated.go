@@ -15,8 +15,8 @@ import (
 
 // rhythm says how long a repeated fault is in effect and then healed, each time.
 type rhythm struct {
-	// on and off are how long it is in effect and healed each time. If zero they are drawn, and are at
-	// least as long as least.
+	// on and off are how long the fault is in effect and healed each time. A duration of zero is
+	// drawn, and least is its lower bound.
 	on, off, least time.Duration
 	// moves says that the target is resolved again each time; otherwise the nodes stay the same.
 	moves bool
@@ -62,7 +62,7 @@ func repeated(inject injector, r rhythm) func(*settings) injector {
 }
 
 const (
-	// spread is the range of a drawn phase, as a multiple of the shortest one.
+	// spread is the range of a drawn phase, as a multiple of the shortest phase.
 	spread = 8
 	// drawnPhases is the number of phases that are drawn. A longer loop repeats them.
 	drawnPhases = 32
@@ -82,7 +82,7 @@ func repeat(inject injector, r rhythm) injector {
 	return aimed(func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 		step := c.step
 		always := forEach(nodes, impact{repeated: true})
-		if err := env.allow(step, always); err != nil {
+		if err := env.checkMajority(step, always); err != nil {
 			return Effect{Nodes: nodes}, err
 		}
 		l := &loop{rhythm: r, inject: inject, env: env, step: step, nodes: nodes, chooser: c,
@@ -117,7 +117,7 @@ type loop struct {
 	done chan struct{} // closed when run has ended
 
 	// The fields below are owned by run until done.
-	phases  []time.Duration // the drawn ones, the next one first
+	phases  []time.Duration // the drawn phases, the next phase first
 	times   int             // number of injections
 	current Effect          // of the last injection
 	failed  error

@@ -92,7 +92,7 @@ func union(a, b []sut.NodeID) []sut.NodeID {
 	return slices.Compact(both)
 }
 
-// merge returns the entries of a and b, and combines those that are in both with worse.
+// merge returns the entries of a and b, and uses worse to combine entries with the same key.
 func merge[V any](a, b map[sut.NodeID]V, worse func(a, b V) V) map[sut.NodeID]V {
 	if len(b) == 0 {
 		return a
@@ -182,7 +182,7 @@ func (l *ledger) lock(c change) (unlock func()) {
 	return mu.(*longMutex).Unlock
 }
 
-// set replaces the entry of a part of a fault, and returns the old one. nil removes the entry.
+// set replaces the entry of a part of a fault, and returns the old entry. nil removes the entry.
 func (l *ledger) set(by piece, now impacts) (old impacts) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

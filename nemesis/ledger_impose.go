@@ -45,11 +45,11 @@ type kind struct {
 	apply func(ctx context.Context, env *Env, id sut.NodeID, sum, added impact) error
 	// watch is called before impacts are applied. The function that it returns is called afterwards,
 	// waits until the impacts are in effect, and returns the evidence.
-	watch func(ctx context.Context, env *Env, h impacts) (see, error)
+	watch func(ctx context.Context, env *Env, h impacts) (verifier, error)
 }
 
-// see waits until an impact is in effect, and returns the evidence.
-type see func(ctx context.Context) (map[string]any, error)
+// verifier waits until an impact is in effect, and returns the evidence.
+type verifier func(ctx context.Context) (map[string]any, error)
 
 // kinds returns all kinds in the order in which they are applied. Processes come last, so that
 // everything else is in place when a node starts.
@@ -94,10 +94,10 @@ func (e *Env) inflict(
 	ctx context.Context, step Step, nodes []sut.NodeID, h impacts,
 ) (Effect, error) {
 	eff := Effect{Nodes: nodes}
-	if err := e.allow(step, h); err != nil {
+	if err := e.checkMajority(step, h); err != nil {
 		return eff, err
 	}
-	var all []see
+	var all []verifier
 	for _, k := range kinds() {
 		has := func(id sut.NodeID) bool { return k.in(h[id]) }
 		if k.watch == nil || !slices.ContainsFunc(h.nodes(), has) {
@@ -187,7 +187,7 @@ func onHosts[T, V any](
 	})
 }
 
-// gather calls do for all nodes concurrently, and returns the results of those without an error.
+// gather calls do for all nodes concurrently, and returns the results of the calls that succeeded.
 func gather[V any](
 	ids []sut.NodeID, do func(sut.NodeID) (V, error),
 ) (map[sut.NodeID]V, error) {

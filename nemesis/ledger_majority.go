@@ -11,8 +11,8 @@ import (
 // link is the connection from one node to another, in one direction.
 type link struct{ from, to sut.NodeID }
 
-// allow returns an error of [Skip] if step must leave a majority working and h would not.
-func (e *Env) allow(step Step, h impacts) error {
+// checkMajority returns an error of [Skip] if step must leave a majority working and h would not.
+func (e *Env) checkMajority(step Step, h impacts) error {
 	if step.KeepMajority && !e.majorityWith(h) {
 		return Skip("the plan keeps a majority, and this fault would leave none working")
 	}

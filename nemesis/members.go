@@ -59,8 +59,8 @@ func (m *members) configurations(e *Env) [][]sut.NodeID {
 	return append([][]sut.NodeID{now}, m.next...)
 }
 
-// mayBeMember reports whether id is a member with or without a vote, or is one if a change with
-// unknown outcome has happened.
+// mayBeMember reports whether id is a member with or without a vote, or would be a member if a
+// change with unknown outcome has happened.
 func (e *Env) mayBeMember(id sut.NodeID) bool {
 	voters := slices.Concat(e.members.configurations(e)...)
 	e.members.mu.Lock()

@@ -53,7 +53,7 @@ func (e *Env) changeNow(ctx context.Context, come, leave []sut.NodeID, p retry) 
 			}
 		}
 	}
-	return e.starting(ctx, fresh, func() error {
+	return e.startAndAdd(ctx, fresh, func() error {
 		return e.setMembers(ctx, append(want, come...), p)
 	})
 }
@@ -63,9 +63,9 @@ func (e *Env) addFirst(come []sut.NodeID) bool {
 	return len(come) > 0 && e.joining(come[0], e.ids()).AddFirst
 }
 
-// starting starts the processes of newcomers and calls add, which adds them, in the order that the
+// startAndAdd starts the processes of newcomers and calls add, which adds them, in the order that the
 // system needs.
-func (e *Env) starting(ctx context.Context, come []sut.NodeID, add func() error) error {
+func (e *Env) startAndAdd(ctx context.Context, come []sut.NodeID, add func() error) error {
 	start := func() error {
 		now := e.ids()
 		return each(come, func(id sut.NodeID) error { return e.start(ctx, id, now) })
@@ -82,8 +82,8 @@ func (e *Env) starting(ctx context.Context, come []sut.NodeID, add func() error)
 	return nil
 }
 
-// learn makes a node a learner: a reserved newcomer if joins is set, otherwise a voting member.
-func (e *Env) learn(ctx context.Context, id sut.NodeID, joins bool) error {
+// makeLearner makes a node a learner: a reserved newcomer if joins is set, otherwise a voting member.
+func (e *Env) makeLearner(ctx context.Context, id sut.NodeID, joins bool) error {
 	e.members.change.Lock()
 	defer e.members.change.Unlock()
 	now, one := e.ids(), []sut.NodeID{id}
@@ -99,11 +99,11 @@ func (e *Env) learn(ctx context.Context, id sut.NodeID, joins bool) error {
 	if !joins {
 		return become()
 	}
-	return e.starting(ctx, one, become)
+	return e.startAndAdd(ctx, one, become)
 }
 
-// MemberOp is an entry of the history about the members. There is one for a request of a fault to a
-// node, and one for its result.
+// MemberOp is an entry of the history about the members. Each request of a fault to a node has one
+// entry, and its result has another.
 type MemberOp struct {
 	Op      string       `json:"op"` // "set-members", "transfer", or "members" for a node's answer
 	Members []sut.NodeID `json:"members,omitempty"`
@@ -173,7 +173,8 @@ type learnerAdmin interface {
 	ChangeMembers(ctx context.Context, via sut.NodeID, voters, learners []sut.NodeID) error
 }
 
-// askForMembers asks a node once to make want the voting members, and learners the others.
+// askForMembers asks a node once to make want the voting members and learners the non-voting
+// members.
 func (e *Env) askForMembers(
 	ctx context.Context, via sut.NodeID, want, learners []sut.NodeID,
 ) error {
@@ -209,9 +210,9 @@ func (e *Env) setMembers(ctx context.Context, want []sut.NodeID, p retry) error 
 	return err
 }
 
-// requestMembers asks the leader to make want the voting members, and learners the others, and
-// retries within the limits of p. It returns the leader that did it. After an error, unknown says
-// that a request may still take effect.
+// requestMembers asks the leader to make want the voting members and learners the non-voting
+// members, and retries within the limits of p. It returns the leader that made the change. After an
+// error, unknown says that a request may still take effect.
 func (e *Env) requestMembers(
 	ctx context.Context, want, learners []sut.NodeID, p retry,
 ) (via sut.NodeID, unknown bool, err error) {
@@ -246,7 +247,7 @@ func (e *Env) requestMembers(
 // an error if ctx ends first.
 func (e *Env) askLeader(ctx context.Context, ask func(leader sut.NodeID) bool) error {
 	for ctx.Err() == nil {
-		if id := e.leads(ctx); id != "" && ask(id) {
+		if id := e.currentLeader(ctx); id != "" && ask(id) {
 			return nil
 		}
 		wait.Sleep(ctx, changePause)

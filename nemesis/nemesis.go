@@ -47,9 +47,9 @@ type task struct {
 	step   Step
 	fault  fault
 	effect Effect // what was injected and not yet healed
-	// impossible says that it was skipped, and that another attempt would be, too.
+	// impossible says that the step was skipped, and that another attempt would be skipped, too.
 	impossible bool
-	// unhealed says that the last attempt to heal it failed.
+	// unhealed says that the last attempt to heal the step failed.
 	unhealed bool
 }
 
@@ -88,9 +88,10 @@ func (n *Nemesis) add(step Step) (fault, error) {
 // t are healed as planned.
 func (n *Nemesis) EndAt(t time.Duration) { n.agenda.latest = t }
 
-// HoldUntil keeps a fault that is alone in effect until works returns true, if a majority can work,
-// but for no longer than limit: a cluster that needs all of its nodes shows it then. A fault with
-// when=last waits likewise until recovered returns true.
+// HoldUntil delays the healing of a fault until works returns true, but for no longer than limit,
+// if no other fault is in effect and a majority can work. That exposes a cluster that needs all of
+// its nodes. A fault with when=last begins only when recovered returns true, or after the same
+// limit.
 func (n *Nemesis) HoldUntil(works, recovered func() bool, limit time.Duration) {
 	n.agenda.holdLimit, n.agenda.recovered = limit, recovered
 	n.agenda.works = func() bool { return !n.env.majorityWorks() || works() }
@@ -238,7 +239,8 @@ func (n *Nemesis) Do(ctx context.Context, op history.Op) history.Op {
 	return v.op(op.F)
 }
 
-// note sets the effects from what a step does now and what it has done since the operation began.
+// note sets Effects from the current impacts of a step, and During from all its impacts since the
+// operation began.
 func (v *Value) note(now, past impacts) {
 	for _, h := range now {
 		if h.repeated { // its state at this moment is accidental

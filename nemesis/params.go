@@ -119,7 +119,7 @@ type settings struct {
 	errs  []error
 }
 
-// read reads the parameters of f: first those that every fault has.
+// read reads the parameters of f, starting with the parameters that every fault has.
 func (s *settings) read(f fault) fault {
 	if text, ok := s.text("target", "roles or nodes, joined by +, of which one is drawn"); ok {
 		for name := range strings.SplitSeq(text, "+") {
@@ -127,10 +127,10 @@ func (s *settings) read(f fault) fault {
 				s.wrong("target", "%q is not a role or a node; the roles are %s", name,
 					joinTargets(roles()))
 			}
-			f.aimed = append(f.aimed, Target(name))
+			f.chosenTargets = append(f.chosenTargets, Target(name))
 		}
 	}
-	f.stays, _ = s.duration("for", "how long it lasts", time.Millisecond, time.Hour)
+	f.duration, _ = s.duration("for", "how long it lasts", time.Millisecond, time.Hour)
 	f.when, _ = s.choice("when", "it comes only once, beside all other faults or after them",
 		throughout, last)
 	if f.custom != nil && f.when == throughout {

@@ -148,30 +148,30 @@ func (w Wishes) Check() error {
 			}
 		}
 	}
-	_, _, err := w.places()
+	_, _, err := w.slots()
 	return err
 }
 
-// places returns the window in which faults begin, and the length of the time slot of each.
-func (w Wishes) places() (window, interval time.Duration, err error) {
+// slots returns the window in which faults begin, and the length of the time slot of each.
+func (w Wishes) slots() (window, interval time.Duration, err error) {
 	upgrades, kinds := w.split()
 	n := time.Duration(len(kinds) + min(2*len(upgrades), 2))
 	if n == 0 {
 		return 0, 0, nil
 	}
-	at := time.Duration(max(w.Overlap, 1))
+	overlap := time.Duration(max(w.Overlap, 1))
 	least := min(shortest, w.Interval)
 	whole := w.TimeLimit - 2*w.quiet()
 	window = whole * 7 / 8 // the rest is for retries
-	if window*at/(n+at-1) < least {
+	if window*overlap/(n+overlap-1) < least {
 		window = whole
 	}
-	if interval = min(w.Interval, window*at/(n+at-1)); interval >= least {
+	if interval = min(w.Interval, window*overlap/(n+overlap-1)); interval >= least {
 		return window, interval, nil
 	}
-	need := (n + at - 1) * least / at * 4 / 3 // quiet takes up to a quarter
+	need := (n + overlap - 1) * least / overlap * 4 / 3 // quiet takes up to a quarter
 	return 0, 0, &TooShortError{Faults: len(w.Faults),
-		Fit:  max(int(whole*at/least-at+1)-min(len(upgrades), 1), 0),
+		Fit:  max(int(whole*overlap/least-overlap+1)-min(len(upgrades), 1), 0),
 		Need: need.Round(time.Second) + time.Second}
 }
 
@@ -198,7 +198,7 @@ func Plan(w Wishes, rng *rand.Rand) (Schedule, error) {
 func (w Wishes) once(f Fault, rng *rand.Rand) Step {
 	step := w.step(f, w.Duration, rng)
 	if data := dataOf(f); data.when == throughout {
-		step.At, step.For = w.quiet(), cmp.Or(data.stays, w.TimeLimit-2*w.quiet())
+		step.At, step.For = w.quiet(), cmp.Or(data.duration, w.TimeLimit-2*w.quiet())
 	} else {
 		step.At = max(w.TimeLimit-max(w.quiet(), step.For), 0)
 	}
@@ -207,19 +207,19 @@ func (w Wishes) once(f Fault, rng *rand.Rand) Step {
 
 // rounds draws the steps of the faults without the parameter "when", without their IDs.
 func (w Wishes) rounds(rng *rand.Rand) (s Schedule) {
-	window, interval, _ := w.places()
+	window, interval, _ := w.slots()
 	if window == 0 {
 		return s
 	}
 	upgrades, kinds := w.split()
-	triggerEvents := min(2*len(upgrades), 2) // for upgrades, see [UpgradeFault]
-	at := time.Duration(max(w.Overlap, 1))
+	upgradeSlots := min(2*len(upgrades), 2) // see [UpgradeFault]
+	overlap := time.Duration(max(w.Overlap, 1))
 	var round []int
-	places := int((window-interval)/(interval/at)) + 1
-	for i := range places {
+	slots := int((window-interval)/(interval/overlap)) + 1
+	for i := range slots {
 		var step Step
-		switch k := slices.Index([]int{places / 3, places * 2 / 3}, i); {
-		case k >= 0 && triggerEvents > 0:
+		switch k := slices.Index([]int{slots / 3, slots * 2 / 3}, i); {
+		case k >= 0 && upgradeSlots > 0:
 			f := upgrades[min(k, len(upgrades)-1)]
 			targets := targetsOf(f, w.Nodes)
 			step = w.step(f, min(w.Duration, interval*2/3), rng).at(targets[min(k, len(targets)-1)])
@@ -232,7 +232,7 @@ func (w Wishes) rounds(rng *rand.Rand) (s Schedule) {
 			step = w.step(kinds[round[0]], min(w.Duration, interval*2/3), rng)
 			round = round[1:]
 		}
-		step.At = w.quiet() + time.Duration(i)*interval/at
+		step.At = w.quiet() + time.Duration(i)*interval/overlap
 		s.Steps = append(s.Steps, step)
 	}
 	if w.Long > 0 && len(s.Steps) > 0 {
@@ -241,7 +241,7 @@ func (w Wishes) rounds(rng *rand.Rand) (s Schedule) {
 	return s
 }
 
-// split returns the faults with fixed times and those that come in rounds.
+// split returns the faults with fixed times and the faults that come in rounds.
 func (w Wishes) split() (upgrades, rounds []Fault) {
 	for _, f := range w.Faults {
 		switch data := dataOf(f); {
@@ -267,7 +267,7 @@ func (w Wishes) step(f Fault, duration time.Duration, rng *rand.Rand) Step {
 	data := dataOf(f)
 	return Step{
 		Fault: f.Name(), Target: targets[rng.IntN(len(targets))],
-		For:  cmp.Or(data.stays, duration*3/4+time.Duration(rng.Int64N(int64(duration/2)))),
+		For:  cmp.Or(data.duration, duration*3/4+time.Duration(rng.Int64N(int64(duration/2)))),
 		Seed: rng.Uint64(), Params: data.params, KeepMajority: w.KeepMajority, Custom: data.custom,
 	}
 }

@@ -24,8 +24,8 @@ import (
 // on: waits for this event in any node (become_leader, config, …), starting at the time at and for
 // at most within. Without a target it affects the node of the event, which is the target "event".
 //
-// The default target is the first one of the fault. Steps may overlap. keep_majority: true, for the
-// file or for a step, skips faults that would leave no working majority.
+// The default target is the first target of the fault. Steps may overlap. keep_majority: true, for
+// the file or for a step, skips faults that would leave no working majority.
 type planFile struct {
 	// KeepMajority is the default for all steps.
 	KeepMajority bool             `json:"keep_majority"`
@@ -107,7 +107,7 @@ func (c Catalog) parsePlan(
 		step := Step{ID: i + 1, KeepMajority: file.KeepMajority}
 		err := v.Decode(&step)
 		if err == nil {
-			err = step.complete(c, v, limit, n, system)
+			err = step.validateAndFill(c, v, limit, n, system)
 		}
 		if slices.ContainsFunc(s.Steps, func(other Step) bool { return other.ID == step.ID }) {
 			err = v.At("step").Errorf("%d is used twice", step.ID)
@@ -128,8 +128,8 @@ func (c Catalog) parsePlan(
 	return s, errors.Join(errs...)
 }
 
-// complete checks a step that v describes, and sets its defaults.
-func (s *Step) complete(
+// validateAndFill checks the step that v describes, and fills in its defaults.
+func (s *Step) validateAndFill(
 	c Catalog, v document.Value, limit time.Duration, n int, system sut.System,
 ) error {
 	name, params, err := parseSpec(s.Fault) // as --faults takes it
@@ -160,7 +160,7 @@ func (s *Step) complete(
 	case s.At+s.For > limit:
 		return v.At("for").Errorf("the fault ends at %v, after the time limit of %v", s.At+s.For, limit)
 	}
-	if err := s.completeEvent(v, system); err != nil {
+	if err := s.validateEvent(v, system); err != nil {
 		return err
 	}
 	if s.Target == "" {
@@ -169,8 +169,8 @@ func (s *Step) complete(
 	return nil
 }
 
-// completeEvent checks the event that a step waits for.
-func (s *Step) completeEvent(v document.Value, system sut.System) error {
+// validateEvent checks the event that a step waits for.
+func (s *Step) validateEvent(v document.Value, system sut.System) error {
 	switch {
 	case s.On == "" && s.Within == 0 && s.Target != Struck:
 		return nil

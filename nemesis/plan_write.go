@@ -33,7 +33,7 @@ func (s Schedule) WritePlan(w io.Writer, head ...string) error {
 	for _, step := range s.Steps {
 		fields := []string{
 			"at: " + step.At.String(), "for: " + step.For.String(), "fault: " + step.Fault,
-			"target: " + word(string(step.Target)), "seed: " + strconv.FormatUint(step.Seed, 10),
+			"target: " + yamlScalar(string(step.Target)), "seed: " + strconv.FormatUint(step.Seed, 10),
 		}
 		if step.On != "" {
 			fields = append(fields, "on: "+step.On, "within: "+step.Within.String())
@@ -44,7 +44,7 @@ func (s Schedule) WritePlan(w io.Writer, head ...string) error {
 		if len(step.Params) > 0 {
 			var params []string
 			for _, name := range slices.Sorted(maps.Keys(step.Params)) {
-				params = append(params, name+": "+word(step.Params[name]))
+				params = append(params, name+": "+yamlScalar(step.Params[name]))
 			}
 			fields = append(fields, "params: {"+strings.Join(params, ", ")+"}")
 		}
@@ -63,7 +63,7 @@ func (s Schedule) WritePlan(w io.Writer, head ...string) error {
 // plainWord matches text that needs no quotes in YAML.
 var plainWord = regexp.MustCompile(`^[a-zA-Z][a-zA-Z0-9=+.-]*$|^[0-9]+[a-z.0-9]*$`)
 
-func word(s string) string {
+func yamlScalar(s string) string {
 	if plainWord.MatchString(s) {
 		return s
 	}

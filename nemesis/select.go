@@ -8,8 +8,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// Needs returns the abilities that a machine needs for f, by their names in package wire. [Suits]
-// checks what f needs of a system.
+// Needs returns the capabilities that a machine needs for f, by their names in package wire.
+// [Suits] checks what f needs of a system.
 func Needs(f Fault) []string { return dataOf(f).needs }
 
 // Suits returns nil if s supports the fault f, and otherwise an error that names the missing

@@ -9,9 +9,9 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// The interfaces below are optional abilities of a [Host], found by type assertion. A fault that
-// needs a missing ability is skipped. If the kernel or the privileges of the runtime do not allow
-// an operation, its method returns [Unable].
+// The interfaces below are optional capabilities of a [Host], found by type assertion. A fault that
+// needs a missing capability is skipped. If the kernel or the privileges of the runtime do not
+// allow an operation, its method returns [Unable].
 
 // Unable is the error of an operation that the kernel, the engine or the privileges do not allow.
 // Nothing was changed.
@@ -26,8 +26,8 @@ func (u Unable) Error() string { return u.Err.Error() }
 // Unwrap returns the cause.
 func (u Unable) Unwrap() error { return u.Err }
 
-// Attended is a [Host] with a helper process of raftcheck beside the node. If that process fails,
-// the node may end with it.
+// Attended is a [Host] with an agent, a helper process of raftcheck beside the node. If that
+// process fails, the node may end with it.
 type Attended interface {
 	// Unattended returns a channel that is closed when the helper process has ended.
 	Unattended() <-chan struct{}
@@ -39,8 +39,8 @@ type Attended interface {
 type DataCutter interface {
 	// CutData drops packets from the given nodes that carry data or open a connection; plain
 	// acknowledgements pass. So a link is cut in one direction only, which Cut cannot do with TCP.
-	// The nodes replace those of the last call, and are independent of those of Cut. Dropped also
-	// counts these packets.
+	// The nodes replace the nodes of the last call, and are independent of the nodes passed to Cut.
+	// Dropped also counts these packets.
 	CutData(ctx context.Context, from []sut.NodeID) error
 }
 
@@ -78,9 +78,10 @@ type Doubler interface {
 
 // Mover gives a node another address.
 type Mover interface {
-	// Move gives a node without a process its second address if away is set, and otherwise its first
-	// one, and returns it. From then on the node is started with that address in its command. The
-	// commands of other nodes, clients and faults keep the first address.
+	// Move changes the address of a node that has no process, and returns the new address: the second
+	// address of the node if away is set, and otherwise its first address. From then on the node is
+	// started with that address in its command. The commands of other nodes, clients and faults keep
+	// the first address.
 	Move(ctx context.Context, away bool) (netip.Addr, error)
 }
 
@@ -121,14 +122,14 @@ type ClockSkewer interface {
 	// time, and the monotonic clock continues at true speed. It returns an error for a skew that the
 	// node's program does not support: only Go programs support a skewed monotonic clock.
 	SkewClocks(ctx context.Context, wall, monotonic *Skew) error
-	// ReadClocks makes the processes read their own clocks, and returns how far those of the first
-	// process are ahead of true time.
+	// ReadClocks makes the processes read their own clocks, and returns how far the clocks of the
+	// first process are ahead of true time.
 	ReadClocks(ctx context.Context) (wall, monotonic time.Duration, err error)
 }
 
 // Limits bounds the resources of a node. Zero means no limit.
 type Limits struct {
-	// CPU is in processors: 0.1 is a tenth of one.
+	// CPU is in processors: 0.1 is a tenth of a processor.
 	CPU float64
 	// Memory is in bytes. The kernel kills a node that needs more, see [Exit.OOM].
 	Memory int64

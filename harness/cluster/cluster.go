@@ -1,6 +1,12 @@
 // Package cluster defines how a system under test is started and broken: a [Runtime] creates a
 // [Cluster], which consists of [Host]s. There is one folder per runtime, and clustertest contains
 // the tests that every runtime must pass.
+//
+// Custom faults, see package nemesis, act on nodes through [Host], its optional interfaces and
+// their parameters. These names are an exception to the next paragraph.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package cluster
 
 import (
@@ -24,8 +30,8 @@ type Spec struct {
 	Next string
 	// Nodes is the number of nodes, named n1, n2, …
 	Nodes int
-	// Spares is the number of further nodes that are prepared but not started. Their names continue
-	// those of the nodes. They are not members until a fault adds them: see [Joiner].
+	// Spares is the number of further nodes that are prepared but not started. Their numbers follow
+	// the numbers of the nodes. They are not members until a fault adds them: see [Joiner].
 	Spares int
 	// Disk gives each node a disk that supports faults: its host is a [DiskBreaker]. Otherwise the
 	// runtime stores the node's files wherever that works best.
@@ -108,10 +114,11 @@ type Exit struct {
 	Actions Actions
 }
 
-// Actions describes what the harness has done to the processes of a node since they were started,
-// as far as it can end them or a program that started them and waits for them.
+// Actions describes what the harness has done to the processes of a node since they were started.
+// It lists only actions that can end the processes, or a launcher that started them and waits for
+// them.
 type Actions struct {
-	// Killed says that at least one of them was killed, by [Kill] or by a power failure.
+	// Killed says that at least one process was killed, by [Kill] or by a power failure.
 	Killed bool `json:"killed,omitempty"`
 	// Terminated says that the harness sent them [Term].
 	Terminated bool `json:"terminated,omitempty"`
@@ -120,19 +127,19 @@ type Actions struct {
 	// DiskBroken says that their disk returned errors or had damaged files when they ended or shortly
 	// before.
 	DiskBroken bool `json:"disk_broken,omitempty"`
-	// MemoryLimited says that their memory was limited and the kernel killed one of them because it
-	// needed more.
+	// MemoryLimited says that their memory was limited and the kernel killed a process that needed
+	// more.
 	MemoryLimited bool `json:"memory_limited,omitempty"`
 }
 
 // Clients stands for all clients where nodes are counted, see [Host].
 const Clients sut.NodeID = "clients"
 
-// Host controls one node; faults use its methods. These may be called concurrently, return when
-// their effect has been verified, and are idempotent.
+// Host controls one node; faults use its methods. The methods may be called concurrently, return
+// when their effect has been verified, and are idempotent.
 type Host interface {
 	// Cut drops every packet from the given nodes, also on established connections. The nodes replace
-	// those of the last call; an empty list heals the links.
+	// the nodes of the last call; an empty list heals the links.
 	Cut(ctx context.Context, from []sut.NodeID) error
 	// Dropped returns the number of packets that cuts have dropped since Up, by sender, which may be
 	// [Clients]. The counts only grow.

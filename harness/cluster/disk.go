@@ -23,19 +23,19 @@ type PowerFailure = wire.CrashArgs
 // PowerLost describes what a power failure undid.
 type PowerLost = wire.CrashResult
 
-// Damage describes the damage to a file: a changed byte or a missing end; or that all are gone or
-// replaced.
+// Damage describes the damage to a file: a changed byte or a missing end. It may also say that all
+// files are gone or replaced.
 type Damage = wire.DamageResult
 
 // DiskCopy is a copy of all files of a node.
 type DiskCopy = wire.DiskCopy
 
-// DiskCopier gives nodes old files, or those of others. It needs a [Spec] with Disk.
+// DiskCopier gives nodes old files, or the files of other nodes. It needs a [Spec] with Disk.
 type DiskCopier interface {
 	// CopyDisk copies all files as they are at one moment. The node may run.
 	CopyDisk(ctx context.Context) (DiskCopy, error)
-	// ReplaceDisk replaces all files of a node that is Gone by those of a copy, which may be another
-	// node's. It is one of the kinds of damage that [DiskBreaker] describes.
+	// ReplaceDisk replaces all files of a node that is Gone by the files of a copy, which may be
+	// another node's. It is one of the kinds of damage that [DiskBreaker] describes.
 	ReplaceDisk(ctx context.Context, files DiskCopy) (Damage, error)
 }
 

@@ -27,7 +27,8 @@ type MailCount = MessageCount
 type MessageBreaker interface {
 	// Mail replaces the faults of the node's messages; messages to nodes that are not in to are not
 	// changed, and an empty map heals all. Connections to nodes that are new in to, or no longer in
-	// it, are reset, since new ones take another path. The seed decides which messages are affected.
+	// it, are reset, since new connections take another path. The seed decides which messages are
+	// affected.
 	Mail(ctx context.Context, f sut.Framing, to map[sut.NodeID]MessageFaults, seed uint64) error
 	// Mailed returns the message counts by receiver.
 	Mailed(ctx context.Context) (map[sut.NodeID]MessageCount, error)

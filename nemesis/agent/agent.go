@@ -5,7 +5,11 @@
 // In a container the agent is process 1 of the pod: it owns the network and process namespaces, and
 // the node joins them. What the agent installs therefore outlives the node, and the node cannot
 // signal the agent. It speaks the protocol of package [wire] over its standard streams. Each family
-// of faults is one file that returns a [op.Family]; [Run] is the only entry point.
+// of faults offers its ops as an [op.Family]. Processes and disks are in this package, clocks and
+// networks in packages below internal.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package agent
 
 import (

@@ -230,17 +230,17 @@ func (d *disks) atGate(ctx context.Context, do func(pid int) error) error {
 		if err != nil {
 			return fmt.Errorf("wait for the node at the gate: %w", err)
 		}
-		pid, err := letIn(ctx, conn, do)
+		pid, err := releaseFromGate(ctx, conn, do)
 		if err == nil || unix.Kill(pid, 0) == nil {
 			return err
 		} // the process was killed while it waited
 	}
 }
 
-// letIn calls do for the process at the other end and lets it continue. It returns when the process
+// releaseFromGate calls do for the process at the other end and lets it continue. It returns when the process
 // has executed the node's program: anything done to the process before that would be lost, and it
 // briefly looks as if it had ended.
-func letIn(ctx context.Context, conn *net.UnixConn, do func(pid int) error) (pid int, err error) {
+func releaseFromGate(ctx context.Context, conn *net.UnixConn, do func(pid int) error) (pid int, err error) {
 	defer conn.Close()
 	sys, err := conn.SyscallConn()
 	if err != nil {

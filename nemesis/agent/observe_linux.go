@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// observePause is the time between two looks.
+// observePause is the time between two checks.
 const observePause = 2 * time.Millisecond
 
 // observe waits for an event that can be seen from outside the node, whatever store it runs. It
@@ -57,15 +57,15 @@ func (m *meter) diskSync() func() (bool, error) {
 const (
 	// transferWindow is the time over which received bytes are added up.
 	transferWindow = 20 * time.Millisecond
-	// largeBytes and timesUsual: a transfer is large if at least as many bytes arrive within a window,
-	// and so many times as many as in the average window before it.
+	// largeBytes and timesUsual: a transfer is large if at least largeBytes arrive within a window,
+	// and at least timesUsual times as many bytes as in the average earlier window.
 	largeBytes, timesUsual = 4096, 8
 )
 
 // largeTransfer returns a function that reports whether the node receives much more than it did
 // since the first call. received returns the total number of bytes received.
 func largeTransfer(now func() time.Time, received func() (uint64, error)) func() (bool, error) {
-	var began, opened time.Time // the first window and the current one
+	var began, opened time.Time // the first window and the current window
 	var first, last uint64      // received by then
 	return func() (bool, error) {
 		total, err := received()

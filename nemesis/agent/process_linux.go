@@ -43,7 +43,7 @@ func (p *processes) look() (wire.Node, error) {
 	if err != nil {
 		return wire.Node{}, err
 	}
-	n := wire.Node{State: wire.Gone, Processes: plain(all)}
+	n := wire.Node{State: wire.Gone, Processes: toWire(all)}
 	for _, pr := range all {
 		stopped, err := proc.AllThreadsStopped(pr.PID)
 		if err != nil {
@@ -58,8 +58,8 @@ func (p *processes) look() (wire.Node, error) {
 	return n, nil
 }
 
-// plain returns the processes in the form of the protocol.
-func plain(all []proc.Stat) []wire.Process {
+// toWire returns the processes in the form of the protocol.
+func toWire(all []proc.Stat) []wire.Process {
 	var list []wire.Process
 	for _, st := range all {
 		list = append(list, st.Process)
@@ -86,8 +86,8 @@ func (p *processes) signal(ctx context.Context, args wire.SignalArgs) (any, erro
 	return nil, wire.Errorf(wire.Refused, "signal %q: want stop, cont, term or kill", args.Signal)
 }
 
-// terminate sends SIGTERM to all processes, as an operator who restarts a node does, and kills
-// those that are still running after patience. It returns the processes that were running.
+// terminate sends SIGTERM to all processes, as an operator who restarts a node does, and kills the
+// processes that are still running after patience. It returns the processes that were running.
 func (p *processes) terminate(ctx context.Context, patience time.Duration) (wire.Node, error) {
 	before, err := p.look()
 	if err != nil {
@@ -105,8 +105,8 @@ func (p *processes) terminate(ctx context.Context, patience time.Duration) (wire
 	return n, err
 }
 
-// until sends sig to all processes, including new ones, until the node is in the wanted state. If
-// the node is gone there is nothing to stop or continue: that is a result, not an error. It then
+// until sends sig to all processes, including new processes, until the node is in the wanted state.
+// If the node is gone there is nothing to stop or continue: that is a result, not an error. It then
 // returns the processes that got the signal.
 func (p *processes) until(ctx context.Context, sig unix.Signal, want string) (wire.Node, error) {
 	sent := map[proc.Key]wire.Process{}

@@ -41,7 +41,8 @@ func (s *second) close() error {
 	return nil
 }
 
-// set starts the second process, or ends it, and returns what became of it.
+// set starts the second process, or ends it, and returns whether the process still runs, and the
+// end of its output.
 func (s *second) set(_ context.Context, args wire.SecondArgs) (any, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -85,11 +86,11 @@ func (s *second) start() error {
 		return wire.Errorf(wire.Unable, "the node has no process beside which a second one could start")
 	}
 	dir := fmt.Sprintf("/proc/%d/", all[0].PID)
-	args, err := words(dir + "cmdline")
+	args, err := readStrings(dir + "cmdline")
 	if err != nil {
 		return err
 	}
-	env, err := words(dir + "environ")
+	env, err := readStrings(dir + "environ")
 	if err != nil {
 		return err
 	}
@@ -136,8 +137,8 @@ func (s *second) start() error {
 // openFile returns a path that leads to an open file, whatever the root directory is.
 func openFile(f *os.File) string { return fmt.Sprintf("/proc/self/fd/%d", f.Fd()) }
 
-// dropPrivileges removes all privileges from what this thread starts, except for that to change its
-// root directory.
+// dropPrivileges removes all privileges from what this thread starts, except for the privilege to
+// change its root directory.
 func dropPrivileges() error {
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
 		return fmt.Errorf("disable new privileges: %w", err)
@@ -151,8 +152,8 @@ func dropPrivileges() error {
 	return nil
 }
 
-// words reads a file with strings that end with a zero byte.
-func words(file string) ([]string, error) {
+// readStrings reads a file with strings that end with a zero byte.
+func readStrings(file string) ([]string, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err

@@ -87,7 +87,7 @@ func (m *meter) look() (map[proc.Key]spent, error) {
 
 // longestWait returns the longest time that any one thread waited for a processor between two
 // measurements. The threads' times are not added up: they wait at the same time, while the node
-// makes progress in those that run.
+// makes progress in the threads that run.
 func longestWait(before, now map[proc.Key]spent) (longest time.Duration) {
 	for key, s := range now {
 		for thread, waited := range s.waited {

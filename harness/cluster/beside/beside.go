@@ -1,6 +1,9 @@
 // Package beside controls a node through the fault agent beside it. All runtimes with such agents
 // share it: however an agent was started, a cut, a slow link and a wrong clock are requested,
 // verified and counted in the same way.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package beside
 
 import (
@@ -34,13 +37,13 @@ type Host struct {
 	// Frozen reports whether the node's processes are frozen; nil if they never are.
 	Frozen func() bool
 
-	cutting sync.Mutex // guards cuts, and serializes changes
-	cuts    cuts
+	cutsMu sync.Mutex // guards cuts, and serializes changes
+	cuts   cuts
 
-	clocking sync.Mutex     // guards skew, and is locked while processes are held; see [Host.Freeze]
+	clocksMu sync.Mutex     // guards skew, and is locked while processes are held; see [Host.Freeze]
 	skew     *wire.SkewArgs // nil if its clocks are not skewed
 
-	disk blame // if it supports faults
+	disk diskExcuse // if it supports faults
 }
 
 // Hand is the former name of Host.
@@ -57,7 +60,7 @@ var (
 )
 
 // Explain converts an error of the agent: to [cluster.Unable] if an operation is not supported
-// here, and to one with the agent's last output if the agent has ended.
+// here, and to an error with the agent's last output if the agent has ended.
 func (h *Host) Explain(err error) error {
 	if errors.Is(err, wire.ErrClosed) && h.LastWords != nil {
 		return WithLastWords(err, h.LastWords())
@@ -101,16 +104,16 @@ func WithLastWords(err error, words string) error {
 // them.
 type cuts struct{ from, data, clients []netip.Addr }
 
-// changeCut changes one of the cuts and keeps the others. After an error it is unknown which cut is
-// in effect, and h.cuts keeps the previous one.
+// changeCut changes one kind of cut and keeps the other kinds. After an error it is unknown which
+// cut is in effect, and h.cuts keeps the previous cut.
 func (h *Host) changeCut(ctx context.Context, from []sut.NodeID,
 	change func(*cuts, []netip.Addr)) error {
 	addrs, err := h.addrs(from)
 	if err != nil {
 		return h.failed("cut links to", err)
 	}
-	h.cutting.Lock()
-	defer h.cutting.Unlock()
+	h.cutsMu.Lock()
+	defer h.cutsMu.Unlock()
 	next := h.cuts
 	change(&next, addrs)
 	_, err = h.Agent.Cut(ctx, wire.CutArgs{From: slices.Concat(next.from, next.clients),
@@ -135,7 +138,7 @@ func (h *Host) addrs(ids []sut.NodeID) ([]netip.Addr, error) {
 	return addrs, nil
 }
 
-// byAddress returns a map by node as one by address.
+// byAddress converts a map by node to a map by address.
 func byAddress[V any](h *Host, to map[sut.NodeID]V) (map[netip.Addr]V, error) {
 	all := map[netip.Addr]V{}
 	for id, v := range to {

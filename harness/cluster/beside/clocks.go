@@ -10,11 +10,11 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// Freeze calls do, which freezes the node's processes, but never while the agent holds one of them
-// to change its clocks: the agent could not release a frozen process, and would wait for it.
+// Freeze calls do, which freezes the node's processes, but never while the agent holds a process to
+// change its clocks: the agent could not release a frozen process, and would wait for it.
 func (h *Host) Freeze(do func() error) error {
-	h.clocking.Lock()
-	defer h.clocking.Unlock()
+	h.clocksMu.Lock()
+	defer h.clocksMu.Unlock()
 	return do()
 }
 
@@ -24,8 +24,8 @@ func (h *Host) frozen() bool { return h.Frozen != nil && h.Frozen() }
 // removed.
 func (h *Host) SkewClocks(ctx context.Context, wall, monotonic *cluster.Skew) error {
 	args := wire.SkewArgs{Realtime: wall, Monotonic: monotonic}
-	h.clocking.Lock()
-	defer h.clocking.Unlock()
+	h.clocksMu.Lock()
+	defer h.clocksMu.Unlock()
 	if (wall != nil || monotonic != nil) && h.frozen() {
 		return cluster.Unable{Err: fmt.Errorf("skew clocks of %s: it is frozen", h.Node.ID),
 			Later: true}
@@ -50,12 +50,12 @@ func (h *Host) SkewClocks(ctx context.Context, wall, monotonic *cluster.Skew) er
 // start then leaves the process stopped before its first instruction. After an error the node may
 // be running nevertheless, with clocks that are not skewed.
 func (h *Host) Launch(ctx context.Context, held bool, start func(skewed bool) error) error {
-	h.clocking.Lock()
+	h.clocksMu.Lock()
 	if h.skew == nil {
-		h.clocking.Unlock()
+		h.clocksMu.Unlock()
 		return start(false)
 	}
-	defer h.clocking.Unlock()
+	defer h.clocksMu.Unlock()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	booted := make(chan error, 1)
@@ -74,8 +74,8 @@ func (h *Host) Launch(ctx context.Context, held bool, start func(skewed bool) er
 // ReadClocks is for [cluster.ClockSkewer]. It waits while the node is being started: only one
 // caller can hold a process.
 func (h *Host) ReadClocks(ctx context.Context) (wall, monotonic time.Duration, err error) {
-	h.clocking.Lock()
-	defer h.clocking.Unlock()
+	h.clocksMu.Lock()
+	defer h.clocksMu.Unlock()
 	if h.frozen() {
 		return 0, 0, fmt.Errorf("read clocks of %s: it is frozen", h.Node.ID)
 	}

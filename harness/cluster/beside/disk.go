@@ -9,19 +9,19 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// blame records when a node may exit because of its disk: while the disk returns errors, and while
+// diskExcuse records when a node may exit because of its disk: while the disk returns errors, and while
 // its files are damaged. The two faults can end at different times.
-type blame struct {
+type diskExcuse struct {
 	mu              sync.Mutex // guards the fields below
 	broken, damaged bool
-	healed          time.Time // when one of the two last ended
+	healed          time.Time // when broken or damaged was last cleared
 }
 
 // diskGrace is how long after its disk was healed a node may still exit because of it.
 const diskGrace = 2 * time.Second
 
 // set sets broken or damaged.
-func (b *blame) set(what *bool, is bool) {
+func (b *diskExcuse) set(what *bool, is bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if *what && !is {
@@ -30,7 +30,7 @@ func (b *blame) set(what *bool, is bool) {
 	*what = is
 }
 
-func (b *blame) excuses(at time.Time) bool {
+func (b *diskExcuse) excuses(at time.Time) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.broken || b.damaged || at.Before(b.healed.Add(diskGrace))
@@ -68,7 +68,7 @@ func (h *Host) BreakDisk(
 	ctx context.Context, faults cluster.DiskFaults,
 ) (cluster.DiskCounts, error) {
 	hard := faults
-	if hard.SyncDelay < wire.Stall { // a slow disk is no reason to exit, but one that hangs is
+	if hard.SyncDelay < wire.Stall { // a slow disk is no reason to exit, but a disk that hangs is
 		hard.SyncDelay = 0
 	}
 	isHard := hard != (cluster.DiskFaults{})

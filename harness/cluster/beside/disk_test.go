@@ -9,7 +9,7 @@ import (
 // TestDiskFaultsEndSeparately repairs damaged files on a disk that still returns errors.
 func TestDiskFaultsEndSeparately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var b blame
+		var b diskExcuse
 		later := time.Now().Add(time.Minute)
 		if b.excuses(later) {
 			t.Error("a healthy disk explains an exit")

@@ -12,8 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// testClocks skews the clocks of n1, an ordinary static Go program, and compares them with those of
-// n2.
+// testClocks skews the clocks of n1, an ordinary static Go program, and compares them with the
+// clocks of n2.
 func testClocks(t *testing.T, cfg Config) {
 	c, spec := up(t, cfg, 2)
 	h := ability[cluster.ClockSkewer](t, cfg, c)

@@ -4,6 +4,9 @@
 //
 // The nodes run testnode, a program that continuously pings its peers and prints which pings
 // arrive. A runtime that does not run programs must pass only the tests that need none.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package clustertest
 
 import (
@@ -34,8 +37,8 @@ type Config struct {
 	Next string
 	// System is used instead of [System] if Image is empty.
 	System sut.System
-	// Quick skips long tests, like -short, and runs the others in parallel. They show that clusters
-	// start, break, heal and stop.
+	// Quick skips long tests, like -short, and runs the short tests in parallel. These tests show that
+	// clusters start, break, heal and stop.
 	Quick bool
 	// Left returns what is left of a run; nil if the runtime cannot leave anything behind.
 	Left func(ctx context.Context, run string) ([]string, error)
@@ -59,7 +62,7 @@ func Run(t *testing.T, cfg Config) {
 		{"Driver", testDriver}, {"Down", testDown}, {"DiesAtBoot", testDiesAtBoot},
 		{"Interrupted", testInterrupted},
 		{"SideBySide", testSideBySide},
-		// Optional abilities of hosts.
+		// Optional capabilities of hosts.
 		{"CutData", testCutData}, {"CutClients", testCutClients}, {"Reset", testReset},
 		{"Shape", testShape}, {"MessageFaults", testMessageFaults}, {"Freeze", testFreeze},
 		{"Clocks", testClocks},

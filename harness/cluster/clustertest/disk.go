@@ -116,8 +116,8 @@ func testDiskErrors(t *testing.T, cfg Config) {
 	}
 }
 
-// testStalledDisk lets a node exit on a slow disk, which does not explain that, and on one that
-// hangs, which does.
+// testStalledDisk lets a node exit on a slow disk, which does not excuse the exit, and on a disk
+// that hangs, which does.
 func testStalledDisk(t *testing.T, cfg Config) {
 	c, d, spec, say := upWithDisk(t, cfg)
 	for i, delay := range []time.Duration{time.Second, wire.Stall} {
@@ -169,7 +169,8 @@ func testDamagedDisk(t *testing.T, cfg Config) {
 	booted(t, spec, "n1", 2)
 }
 
-// testReplacedDisk starts a node on its files of some time ago. Its log must show where.
+// testReplacedDisk starts a node on an old copy of its files. Its log must show where that process
+// starts.
 func testReplacedDisk(t *testing.T, cfg Config) {
 	c, d, spec, say := upWithDisk(t, cfg)
 	h, copier := c.Host("n1"), ability[cluster.DiskCopier](t, cfg, c)

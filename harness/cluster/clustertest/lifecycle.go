@@ -71,7 +71,8 @@ func testInterrupted(t *testing.T, cfg Config) {
 	}
 }
 
-// testSideBySide starts two clusters at the same time. Faults in one must not affect the other.
+// testSideBySide starts two clusters at the same time. Faults in one cluster must not affect the
+// other cluster.
 func testSideBySide(t *testing.T, cfg Config) {
 	needPrograms(t, cfg)
 	specs := [2]cluster.Spec{NewSpec(t, cfg, 2), NewSpec(t, cfg, 2)}

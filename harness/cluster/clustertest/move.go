@@ -8,7 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// testMove starts a node with its data at another address, and then at the first one again.
+// testMove starts a node with its data at another address, and then at its first address again.
 func testMove(t *testing.T, cfg Config) {
 	needPrograms(t, cfg)
 	c, spec := up(t, cfg, 2)

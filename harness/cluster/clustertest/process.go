@@ -100,7 +100,7 @@ func testExits(t *testing.T, cfg Config) {
 }
 
 // testLauncher kills nodes whose program was started by a launcher. The launcher waits for it, and
-// exits with code 0 when it ends, like some scripts that start a store. Whichever of them ends
+// exits with code 0 when it ends, like some scripts that start a store. Whichever process ends
 // first, the harness ended both.
 func testLauncher(t *testing.T, cfg Config) {
 	needPrograms(t, cfg)

@@ -7,7 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 )
 
-// testUpgrade switches a node to the other build, which must find the data of the first one.
+// testUpgrade switches a node to the other build, which must find the data of the first build.
 func testUpgrade(t *testing.T, cfg Config) {
 	c, spec := upWith(t, cfg, 2, func(spec *cluster.Spec) { spec.Next = cfg.Next })
 	h := c.Host("n2")

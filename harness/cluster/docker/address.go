@@ -26,7 +26,8 @@ type address struct {
 }
 
 // addresses returns where an engine may listen, best first. Like the docker command it uses
-// DOCKER_HOST or the current context; only without either it returns several addresses to try.
+// DOCKER_HOST or the current context; only if neither is set does it return several addresses to
+// try.
 func addresses() ([]address, error) {
 	environment.Lock()
 	defer environment.Unlock()

@@ -36,9 +36,9 @@ func (n *node) createAgent(ctx context.Context) (testcontainers.Container, error
 		},
 		HostConfigModifier: func(h *container.HostConfig) {
 			restrict(h)
-			n.c.engine.agentRights(h)
+			n.c.engine.agentPrivileges(h)
 			if n.c.spec.Disk {
-				n.c.engine.diskRights(h)
+				n.c.engine.diskPrivileges(h)
 				h.Mounts = []mount.Mount{{Type: mount.TypeVolume, Source: n.name(""),
 					Target: backingDir}}
 			}

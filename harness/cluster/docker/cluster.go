@@ -111,8 +111,9 @@ func (c *dockerCluster) up(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	// A program that cannot run, because a flag is missing say, needs a moment to exit. Reported here,
-	// with its last output, it saves users the wait for a node that never becomes ready.
+	// A program that cannot run, because a flag is missing say, needs a moment to exit. Reporting that
+	// exit here, with the last output of the program, saves users the wait for a node that never
+	// becomes ready.
 	if wait.Sleep(ctx, bootGrace); ctx.Err() != nil {
 		return context.Cause(ctx)
 	}

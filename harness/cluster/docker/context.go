@@ -16,8 +16,9 @@ import (
 	"github.com/docker/docker/client"
 )
 
-// The package github.com/docker/cli/cli/context/docker also turns a context into options, but for
-// another client from version 29 on, and a module that has raftcheck as a tool may select either.
+// The package github.com/docker/cli/cli/context/docker also turns a context into options. But from
+// version 29 on the options are for another client, and a module that has raftcheck as a tool may
+// select either version.
 
 // engineEndpoint is the name of the part of a Docker context that describes the engine.
 const engineEndpoint = "docker"

@@ -22,8 +22,8 @@ import (
 // backingDir is the path of the node's volume in the agent's container.
 const backingDir = "/disk"
 
-// diskRights gives an agent the privileges to mount file systems for its node.
-func (e *Engine) diskRights(h *container.HostConfig) {
+// diskPrivileges gives an agent the privileges to mount file systems for its node.
+func (e *Engine) diskPrivileges(h *container.HostConfig) {
 	h.CapAdd = append(h.CapAdd, "SYS_ADMIN", "SYS_CHROOT", "DAC_OVERRIDE", "CHOWN", "FOWNER")
 	h.SecurityOpt = append(h.SecurityOpt, "apparmor=unconfined") // the default denies mounts
 	if _, err := os.Stat(fusePath); err == nil || !e.isLocal() {
@@ -45,8 +45,8 @@ func (n *node) createVolume(ctx context.Context) error {
 	return nil
 }
 
-// gated returns a command that runs the gate before cmd, if the disk must support faults.
-func (n *node) gated(ctx context.Context, cmd sut.Command, image string) (sut.Command, error) {
+// gatedCommand returns a command that runs the gate before cmd, if the disk must support faults.
+func (n *node) gatedCommand(ctx context.Context, cmd sut.Command, image string) (sut.Command, error) {
 	if !n.hasDisk() {
 		return cmd, nil
 	}

@@ -46,14 +46,14 @@ func (e *Engine) BuildDockerfile(ctx context.Context, path string) (string, erro
 	}
 	id, said, err := e.buildContext(ctx, files, opts)
 	if err != nil {
-		return "", &Error{Problem: fmt.Sprintf("build from %s:\n%s", path, lastOf(said)),
+		return "", &Error{Problem: fmt.Sprintf("build from %s:\n%s", path, lastBuildLines(said)),
 			Err: err, Advice: "see whether `docker build " + dir + "` works"}
 	}
 	ref := "raftcheck-" + label + ":" + strings.TrimPrefix(id, "sha256:")[:12]
 	if err := e.cli.ImageTag(ctx, id, ref); err != nil {
 		return "", fmt.Errorf("name image %s: %w", ref, err)
 	}
-	e.dropOld(ctx, label, ref)
+	e.removeOldImages(ctx, label, ref)
 	return ref, nil
 }
 
@@ -118,8 +118,8 @@ func builtID(m jsonmessage.JSONMessage, before string) string {
 	return before
 }
 
-// lastOf returns the last lines of the output of a build.
-func lastOf(text string) string {
+// lastBuildLines returns the last lines of the output of a build.
+func lastBuildLines(text string) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	return "  " + strings.Join(lines[max(0, len(lines)-10):], "\n  ")
 }

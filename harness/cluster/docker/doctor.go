@@ -83,9 +83,10 @@ func groupAbilities(info system.Info) []wire.Ability {
 	if info.CgroupDriver == "none" {
 		freeze.Missing = "the engine has no control groups"
 	}
-	limit := wire.Ability{Name: wire.LimitNodes, Needs: "docker update, control groups for both"}
+	limit := wire.Ability{Name: wire.LimitNodes,
+		Needs: "docker update, control groups for processor time and memory"}
 	if !canLimit(info) {
-		limit.Missing = "the engine cannot limit both"
+		limit.Missing = "the engine cannot limit both processor time and memory"
 	}
 	return []wire.Ability{freeze, limit}
 }
@@ -175,8 +176,8 @@ func (e *Engine) probe(ctx context.Context, image string) ([]wire.Ability, error
 	defer cancel()
 	h := &container.HostConfig{NetworkMode: "none"}
 	restrict(h)
-	e.agentRights(h)
-	e.diskRights(h)
+	e.agentPrivileges(h)
+	e.diskPrivileges(h)
 	id, err := e.createContainer(ctx, "", &container.Config{Image: image,
 		Cmd: []string{"agent"}, Labels: labels(doctorRun, "", "agent", false),
 		OpenStdin: true, AttachStdin: true, AttachStdout: true, AttachStderr: true}, h)

@@ -12,6 +12,9 @@
 // containers, which are therefore described with the types of its client, github.com/moby/moby; the
 // client of github.com/docker/docker does the rest. Everything has the labels of labels.go, by
 // which the run itself, its guardian or a later run finds and removes it.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package docker
 
 import (
@@ -78,9 +81,9 @@ type Engine struct {
 	OS, Arch, Kernel string
 }
 
-// Connect connects to the engine that the docker command would use: that of DOCKER_HOST or of the
-// current context, otherwise the first one that answers at the usual addresses. The caller must
-// close the Engine. log may be nil.
+// Connect connects to the engine that the docker command would use: the engine of DOCKER_HOST or of
+// the current context, otherwise the first engine that answers at the usual addresses. The caller
+// must close the Engine. log may be nil.
 func Connect(ctx context.Context, log *slog.Logger) (*Engine, error) {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
@@ -99,7 +102,7 @@ func Connect(ctx context.Context, log *slog.Logger) (*Engine, error) {
 			return nil, err // the engine answered but is not supported
 		}
 		first = cmp.Or(first, err)
-		forbidden = cmp.Or(forbidden, a.forbidden())
+		forbidden = cmp.Or(forbidden, a.permissionError())
 	}
 	if forbidden != nil {
 		return nil, forbidden

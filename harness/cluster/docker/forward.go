@@ -89,7 +89,8 @@ func (e *Engine) listen() (path string, stop func(), err error) {
 	}, nil
 }
 
-// join copies data between a connection and a new one to the engine, until one of them or ctx ends.
+// join copies data between a connection and a new connection to the engine, until either connection
+// or ctx ends.
 func (e *Engine) join(ctx context.Context, near net.Conn) {
 	defer near.Close()
 	far, err := e.cli.Dialer()(ctx)

@@ -28,12 +28,13 @@ import (
 // without that line, the harness has died or lost its connection to the engine. A harness that is
 // paused, or whose machine sleeps, keeps the stream open.
 //
-// A running guardian also shows others, on any machine or in any container, that the run is alive.
-// If the engine does not give its socket to containers, the guardian can do only that, and a
-// process beside the harness removes the rest.
+// A running guardian also shows other raftcheck processes, on any machine or in any container, that
+// the run is alive.
+// If the engine does not give its socket to containers, the guardian only shows that the run is
+// alive, and a process beside the harness removes the objects of a dead run.
 
-// ready is the first output of a guardian that can remove things, powerless that of one that
-// cannot.
+// ready is the first output of a guardian that can remove objects, and powerless is the first
+// output of a guardian that cannot.
 const ready, powerless = "ready", "powerless"
 
 // Requests of a dying harness may take effect late, so the guardian checks several times.
@@ -46,7 +47,7 @@ const (
 const engineSocket = "/var/run/docker.sock"
 
 // guard starts the guardian of the run. It is called before anything else is created, since only
-// the guardian shows others that the run is alive.
+// the guardian shows other processes that the run is alive.
 func (c *dockerCluster) guard(ctx context.Context) error {
 	if len(c.cfg.Guardian) == 0 {
 		return nil
@@ -125,12 +126,12 @@ func (c *dockerCluster) guardOnEngine(ctx context.Context, mounts []mount.Mount,
 		words := fmt.Errorf("the guardian said %q and %q", line, stream.errs.String())
 		return nil, "", errors.Join(words, err, stream.Close())
 	}
-	return &pod.Guardian{Input: stream, Close: c.attend(stream, id)}, said, nil
+	return &pod.Guardian{Input: stream, Close: c.watchGuardian(stream, id)}, said, nil
 }
 
-// attend logs an error if the guardian ends too early, since the run is then about to be removed.
+// watchGuardian logs an error if the guardian ends too early, since the run is then about to be removed.
 // The returned function waits until the guardian has ended.
-func (c *dockerCluster) attend(stream *attachment, id string) (wait func() error) {
+func (c *dockerCluster) watchGuardian(stream *attachment, id string) (wait func() error) {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)

@@ -45,8 +45,8 @@ type ImageSpec struct {
 	KeepEntry bool
 }
 
-// BuildImage builds the image unless one with the same content exists, and returns its reference,
-// <name>:<first 12 digits of the hash of its content>.
+// BuildImage builds the image unless an image with the same content exists, and returns its
+// reference, <name>:<first 12 digits of the hash of its content>.
 func (e *Engine) BuildImage(ctx context.Context, spec ImageSpec) (string, error) {
 	if err := e.CanRun(spec.Binary); err != nil {
 		return "", err
@@ -63,7 +63,7 @@ func (e *Engine) BuildImage(ctx context.Context, spec ImageSpec) (string, error)
 	if err != nil {
 		return "", err
 	}
-	lines, err := linesOf(spec, libs, program)
+	lines, err := dockerfileLines(spec, libs, program)
 	if err != nil {
 		return "", err
 	}
@@ -89,7 +89,7 @@ func (e *Engine) BuildImage(ctx context.Context, spec ImageSpec) (string, error)
 	if err := e.makeImage(ctx, ref, base, libs.files, lines); err != nil {
 		return "", fmt.Errorf("build image %s: %w", ref, err)
 	}
-	e.dropOld(ctx, spec.Label, ref)
+	e.removeOldImages(ctx, spec.Label, ref)
 	e.log.Info("built image", "image", ref, "size_bytes", len(binary), "took",
 		time.Since(begin).Round(time.Millisecond))
 	return ref, nil
@@ -110,8 +110,9 @@ func (e *Engine) BuildOf(ctx context.Context, ref string) (b history.Build, err 
 	return history.ImageBuild(ref, info.ID), nil
 }
 
-// baseOf returns the first lines of the Dockerfile of an image that is based on another one. They
-// contain its ID, so that another base image with the same name results in another image.
+// baseOf returns the first lines of the Dockerfile of an image that has a base image. The lines
+// contain the ID of the base image, so that another base image with the same name results in
+// another image.
 func (e *Engine) baseOf(ctx context.Context, name string) ([]string, error) {
 	if name == "" {
 		return nil, nil
@@ -127,8 +128,8 @@ func (e *Engine) baseOf(ctx context.Context, name string) ([]string, error) {
 	return []string{"FROM " + from, fmt.Sprintf("LABEL %s.from=%s", LabelImage, info.ID)}, nil
 }
 
-// linesOf returns the lines of a Dockerfile that say how the program is started and what it is.
-func linesOf(spec ImageSpec, libs libraries, program history.Build) ([]string, error) {
+// dockerfileLines returns the lines of a Dockerfile that say how the program is started and what it is.
+func dockerfileLines(spec ImageSpec, libs libraries, program history.Build) ([]string, error) {
 	build, err := json.Marshal(program)
 	if err != nil {
 		return nil, err
@@ -142,15 +143,15 @@ func linesOf(spec ImageSpec, libs libraries, program history.Build) ([]string, e
 	return lines, nil
 }
 
-// The newest images of each kind are kept, and the others for a week: during the development of a
-// node each change results in a new image.
+// The newest images of each kind are kept, and older images are kept for a week: during the
+// development of a node each change results in a new image.
 const (
 	keepImages    = 10
 	keepImagesFor = 7 * 24 * time.Hour
 )
 
-// dropOld removes old images of the same kind. It only logs errors.
-func (e *Engine) dropOld(ctx context.Context, label, just string) {
+// removeOldImages removes old images of the same kind. It only logs errors.
+func (e *Engine) removeOldImages(ctx context.Context, label, just string) {
 	images, err := e.cli.ImageList(ctx, image.ListOptions{Filters: withLabel(LabelImage, label)})
 	if err != nil {
 		e.log.Debug("could not list old images", "err", err)
@@ -245,7 +246,7 @@ func archive(files map[string][]byte) (io.Reader, error) {
 	return &buf, w.Close()
 }
 
-// machines maps Go's names of the processors of engines to those in ELF files.
+// machines maps Go's names of the processors of engines to their names in ELF files.
 var machines = map[string]elf.Machine{
 	"386": elf.EM_386, "amd64": elf.EM_X86_64, "arm": elf.EM_ARM, "arm64": elf.EM_AARCH64,
 	"ppc64le": elf.EM_PPC64, "riscv64": elf.EM_RISCV, "s390x": elf.EM_S390,

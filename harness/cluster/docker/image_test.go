@@ -221,7 +221,7 @@ func TestNodesAreRemovedBeforeTheirAgents(t *testing.T) {
 		return labelled{Item: Item{Kind: kind, Name: role}, labels: map[string]string{LabelRole: role}}
 	}
 	var got []string
-	for _, group := range inOrder([]labelled{item("volume", "volume"), item("container", "agent"),
+	for _, group := range removalOrder([]labelled{item("volume", "volume"), item("container", "agent"),
 		item("network", "network"), item("container", "node")}) {
 		for _, f := range group {
 			got = append(got, f.Name)

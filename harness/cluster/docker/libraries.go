@@ -17,12 +17,12 @@ type libraries struct {
 	start string            // start of the entry point
 }
 
-// libraryDir is the directory for libraries in an image that has its own, which may have the same
-// names.
+// libraryDir is the directory for libraries in an image that has libraries of its own, which may
+// have the same names.
 const libraryDir = "/.raftcheck-libraries"
 
 // librariesOf collects the libraries from this machine. In an image without libraries they have the
-// same paths as here; in an image that is based on another one they are in libraryDir.
+// same paths as here; in an image with a base image they are in libraryDir.
 func librariesOf(spec ImageSpec) (libraries, error) {
 	libs := libraries{files: map[string][]byte{}}
 	apart := spec.From != "" && !spec.KeepEntry

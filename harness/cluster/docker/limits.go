@@ -98,7 +98,7 @@ func (n *node) Limit(ctx context.Context, l cluster.Limits) error {
 	if l.Memory > 0 {
 		want.Memory, want.MemorySwap = l.Memory, l.Memory // no additional swap
 	} else if now.HostConfig.Memory > 0 {
-		// The engine cannot remove a memory limit, but accepts one as large as the machine's memory.
+		// The engine cannot remove a memory limit, but accepts a limit as large as the machine's memory.
 		info, err := n.c.engine.cli.Info(ctx)
 		if err != nil {
 			return err

@@ -47,8 +47,8 @@ type mark struct {
 	at time.Time
 	n  int // number among the lines with this stamp, from 1
 	// first is the first of these lines, or its first piece. If the stamps have nanoseconds, the same
-	// line with the same stamp means that the engine has gone back. Podman's have whole seconds, and
-	// it never goes back.
+	// line with the same stamp means that the engine has gone back. Podman's stamps have whole
+	// seconds, and Podman never goes back.
 	first string
 	open  bool // the last line has not ended yet
 }
@@ -141,8 +141,8 @@ func (f *follower) copy(ctx context.Context, follow bool) error {
 	}
 }
 
-// line copies a line, or a piece of one, unless it was copied before. here is the current position
-// in the stream.
+// line copies a line, or a piece of a line, unless it was copied before. here is the current
+// position in the stream.
 func (f *follower) line(stream stdcopy.StdType, payload []byte, here *mark) error {
 	at, text, err := splitStamp(payload)
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 )
 
 // createNetwork creates the private network of a run with a /24 subnet. Faults depend on fixed
-// addresses, so the subnet must be chosen here. Each run starts its search for a free subnet at
-// another one.
+// addresses, so the subnet must be chosen here. Each run starts its search for a free subnet at a
+// different subnet.
 func (e *Engine) createNetwork(ctx context.Context, name string, labels map[string]string,
 ) (netip.Prefix, error) {
 	h := fnv.New32a()
@@ -46,7 +46,7 @@ func (e *Engine) createNetwork(ctx context.Context, name string, labels map[stri
 	return netip.Prefix{}, fmt.Errorf("create network %s: %w", name, err)
 }
 
-// isTaken reports whether a network could not be created because another one has the same
+// isTaken reports whether a network could not be created because another network has the same
 // addresses. Docker and Podman return that only as text.
 func isTaken(err error) bool {
 	text := err.Error()

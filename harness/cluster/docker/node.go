@@ -20,8 +20,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// node runs one node in two containers: that of the agent, which owns the network and process
-// namespaces, and that of the node, which joins them.
+// node runs one node in two containers: the agent's container, which owns the network and process
+// namespaces, and the node's container, which joins them.
 type node struct {
 	*pod.Pod
 	c *dockerCluster
@@ -120,7 +120,7 @@ func (n *node) createNode(ctx context.Context, cmd sut.Command, image string) er
 			Target: cmd.DataDir})
 	}
 	n.command = cmd
-	cmd, err := n.gated(ctx, cmd, image)
+	cmd, err := n.gatedCommand(ctx, cmd, image)
 	if err != nil {
 		return err
 	}
@@ -155,7 +155,8 @@ func (n *node) createNode(ctx context.Context, cmd sut.Command, image string) er
 	return nil
 }
 
-// prepare creates the node's container unless there is already one with this image and command.
+// prepare creates the node's container unless there is already a container with this image and
+// command.
 func (n *node) prepare(ctx context.Context, s pod.Start) error {
 	image := n.c.spec.Image
 	if s.Next {

@@ -25,7 +25,7 @@ func TestForbiddenSocket(t *testing.T) {
 	defer l.Close()
 	must(t, os.Chmod(path, 0o600))
 	a := address{host: "unix://" + path}
-	if err := a.forbidden(); err != nil {
+	if err := a.permissionError(); err != nil {
 		t.Errorf("as a user who may open it: got %v, want nil", err)
 	}
 	const nobody = 65534
@@ -34,7 +34,7 @@ func TestForbiddenSocket(t *testing.T) {
 		defer runtime.UnlockOSThread()
 		must(t, syscall.Setfsuid(nobody))
 		defer func() { must(t, syscall.Setfsuid(0)) }()
-		return a.forbidden()
+		return a.permissionError()
 	}
 	wantHint(t, dial(), "not allowed to open "+path, "ls -l")
 	must(t, os.Chmod(path, 0o660))

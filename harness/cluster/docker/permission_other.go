@@ -2,5 +2,5 @@
 
 package docker
 
-// forbidden returns nil: this system has no sockets with owners.
-func (address) forbidden() error { return nil }
+// permissionError returns nil: this system has no sockets with owners.
+func (address) permissionError() error { return nil }

@@ -15,9 +15,9 @@ import (
 	"syscall"
 )
 
-// forbidden returns why this user may not open the socket of an engine, with the command that
+// permissionError returns why this user may not open the socket of an engine, with the command that
 // solves it. It returns nil if the problem is not a missing permission.
-func (a address) forbidden() error {
+func (a address) permissionError() error {
 	path, ok := strings.CutPrefix(a.host, "unix://")
 	if !ok {
 		return nil

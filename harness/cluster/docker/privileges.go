@@ -16,9 +16,9 @@ func restrict(h *container.HostConfig) {
 	h.RestartPolicy = container.RestartPolicy{Name: container.RestartPolicyDisabled}
 }
 
-// agentRights gives an agent the privileges that faults need. Its streams are attached, so it needs
+// agentPrivileges gives an agent the privileges that faults need. Its streams are attached, so it needs
 // no log.
-func (e *Engine) agentRights(h *container.HostConfig) {
+func (e *Engine) agentPrivileges(h *container.HostConfig) {
 	h.CapAdd = []string{"NET_ADMIN", "NET_RAW", "KILL", "SYS_PTRACE", "SYS_CHROOT"}
 	h.LogConfig = container.LogConfig{Type: "none"}
 	if _, err := os.Stat(tunPath); err == nil && e.isLocal() {
@@ -51,7 +51,7 @@ func (e *Engine) sysctls() map[string]string {
 	if k := versionNumbers(e.Kernel); k[0] > 6 || k[0] == 6 && k[1] >= 15 {
 		// By default TCP may wait up to two minutes after a cut link is healed before it retries.
 		s["net.ipv4.tcp_rto_max_ms"] = "1000"
-		// With that setting TCP would close a connection after some seconds, not after minutes.
+		// With shorter retries alone, TCP would close a connection after some seconds, not after minutes.
 		s["net.ipv4.tcp_retries2"] = "255"
 	}
 	return s

@@ -108,8 +108,8 @@ func (e *Engine) ReapDead(ctx context.Context) ([]Run, error) {
 	return reaped, errors.Join(errs...)
 }
 
-// Reap removes all objects of a run, and returns those that it removed. It ignores objects that are
-// already gone.
+// Reap removes all objects of a run, and returns the objects that it removed. It ignores objects
+// that are already gone.
 func (e *Engine) Reap(ctx context.Context, run string) ([]Item, error) {
 	return e.reap(ctx, run, func(labelled) bool { return false })
 }
@@ -124,7 +124,7 @@ func (e *Engine) reap(ctx context.Context, run string, spared func(labelled) boo
 		return nil, err
 	}
 	var removed []Item
-	for _, these := range inOrder(slices.DeleteFunc(found, spared)) {
+	for _, these := range removalOrder(slices.DeleteFunc(found, spared)) {
 		done, err := e.removeAll(ctx, these)
 		removed = append(removed, done...)
 		if err != nil {
@@ -134,9 +134,10 @@ func (e *Engine) reap(ctx context.Context, run string, spared func(labelled) boo
 	return removed, nil
 }
 
-// inOrder sorts items into groups in the order in which they must be removed: each group may use
-// those after it. Podman does not remove an agent while a node still shares its namespaces.
-func inOrder(found []labelled) [4][]labelled {
+// removalOrder sorts items into groups in the order in which they must be removed: the items of
+// each group may use items of later groups. Podman does not remove an agent while a node still
+// shares its namespaces.
+func removalOrder(found []labelled) [4][]labelled {
 	var groups [4][]labelled
 	for _, f := range found {
 		i := 0

@@ -1,6 +1,9 @@
 // Package fake is an in-memory cluster: a store that is linearizable, or has a selected bug, on
 // nodes that can be cut off, stopped and killed. With it a whole run takes milliseconds and has a
 // known verdict. It does not implement consensus: all nodes share one lock.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package fake
 
 import (
@@ -228,8 +231,8 @@ func (m *memory) quorum(n *node) bool {
 	return m.majority(n, func(*node) bool { return true })
 }
 
-// electable reports whether n is a member that can talk to a majority without newer writes. Others
-// would not vote for it.
+// electable reports whether n is a member that can talk to a majority of nodes that have no newer
+// writes. A node with newer writes would not vote for n.
 func (m *memory) electable(n *node) bool {
 	return m.majority(n, func(o *node) bool { return o.have <= n.have })
 }
@@ -269,7 +272,7 @@ func (m *memory) elect() {
 	}
 	for _, n := range m.nodes {
 		alone := m.leader == nil || !talks(n, m.leader)
-		// A deposed leader does not know that until it can talk to the new one.
+		// A deposed leader does not know that until it can talk to the new leader.
 		n.leads = n == m.leader || alone && n.leads && n.state != cluster.Gone
 		if !alone {
 			n.knows = m.term

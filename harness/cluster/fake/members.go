@@ -62,7 +62,7 @@ func (s *Store) Members(ctx context.Context, n sut.Node) (ids []sut.NodeID, err 
 	return ids, err
 }
 
-// SetMembers implements [sut.Membership]. The old members and the new ones must agree.
+// SetMembers implements [sut.Membership]. The old members and the new members must agree.
 func (s *Store) SetMembers(ctx context.Context, via sut.Node, want []sut.Node) error {
 	return s.serve(ctx, via.ID, func(n *node) error {
 		if n != n.leader {

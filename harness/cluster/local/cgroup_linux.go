@@ -17,10 +17,11 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 )
 
-// group is the control group of one node: a directory for each controller (version 1), or one for
-// all controllers (version 2). A field is empty if the machine does not allow that control group.
+// group is the control group of one node: a directory for each controller (version 1), or one
+// directory for all controllers (version 2). A field is empty if the machine does not allow that
+// control group.
 type group struct {
-	// Freezer, CPU and Memory are directories of version 1, Unified is the one of version 2.
+	// Freezer, CPU and Memory are directories of version 1, Unified is the directory of version 2.
 	Freezer string `json:"freezer,omitempty"`
 	CPU     string `json:"cpu,omitempty"`
 	Memory  string `json:"memory,omitempty"`
@@ -33,8 +34,8 @@ type group struct {
 
 const groupRoot = "/sys/fs/cgroup"
 
-// makeGroup creates the control group of a node, next to or below that of this process, so that
-// limits on raftcheck also apply to the node. It omits the parts that cannot be created.
+// makeGroup creates the control group of a node, next to or below the group of this process, so
+// that limits on raftcheck also apply to the node. It omits the parts that cannot be created.
 func makeGroup(run, node string) group {
 	name := filepath.Join("raftcheck-"+run, node)
 	var g group
@@ -71,8 +72,8 @@ func hasVersion1() bool {
 	return err == nil && fs.Type == unix.CGROUP_SUPER_MAGIC
 }
 
-// ownGroups returns the control groups of this process by controller; the one of version 2 has the
-// key "".
+// ownGroups returns the control groups of this process by controller; the group of version 2 has
+// the key "".
 func ownGroups() map[string]string {
 	own := map[string]string{}
 	text, err := os.ReadFile("/proc/self/cgroup")
@@ -89,7 +90,7 @@ func ownGroups() map[string]string {
 	return own
 }
 
-// makeUnified creates a control group of version 2, next to that of this process: a group with
+// makeUnified creates a control group of version 2, next to the group of this process: a group with
 // processes cannot enable controllers for groups below it.
 func (g *group) makeUnified(own, name string) error {
 	base := groupRoot
@@ -247,8 +248,8 @@ func (g group) limit(l cluster.Limits) error {
 	switch {
 	case g.CPU != "" && g.Memory != "":
 		return errors.Join(
-			put(filepath.Join(g.CPU, "cpu.cfs_period_us"), strconv.Itoa(cpuPeriod)),
-			put(filepath.Join(g.CPU, "cpu.cfs_quota_us"), quota), g.limitMemory(memory))
+			writeVerified(filepath.Join(g.CPU, "cpu.cfs_period_us"), strconv.Itoa(cpuPeriod)),
+			writeVerified(filepath.Join(g.CPU, "cpu.cfs_quota_us"), quota), g.limitMemory(memory))
 	case g.HasCPU && g.HasMemory:
 		swap := "0" // with swap the node would become slow instead of being killed
 		if l.CPU == 0 {
@@ -258,39 +259,39 @@ func (g group) limit(l cluster.Limits) error {
 			memory, swap = "max", "max"
 		}
 		return errors.Join(
-			put(filepath.Join(g.Unified, "cpu.max"), quota+" "+strconv.Itoa(cpuPeriod)),
-			put(filepath.Join(g.Unified, "memory.max"), memory),
-			putIfThere(filepath.Join(g.Unified, "memory.swap.max"), swap))
+			writeVerified(filepath.Join(g.Unified, "cpu.max"), quota+" "+strconv.Itoa(cpuPeriod)),
+			writeVerified(filepath.Join(g.Unified, "memory.max"), memory),
+			writeIfExists(filepath.Join(g.Unified, "memory.swap.max"), swap))
 	}
 	return cluster.Unable{Err: fmt.Errorf("there are no control groups for processor and memory: %s",
 		g.Missing)}
 }
 
 // limitMemory limits the memory and, if supported, the sum of memory and swap. The limit of the sum
-// must never be the lower one.
+// must never be below the limit of the memory.
 func (g group) limitMemory(value string) error {
 	files := []string{"memory.limit_in_bytes", "memory.memsw.limit_in_bytes"}
 	if value == "-1" {
 		slices.Reverse(files)
 	}
 	for _, name := range files {
-		if err := putIfThere(filepath.Join(g.Memory, name), value); err != nil {
+		if err := writeIfExists(filepath.Join(g.Memory, name), value); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// putIfThere is put for a file about swap, which many kernels do not have.
-func putIfThere(file, value string) error {
+// writeIfExists is [writeVerified] for a file about swap, which many kernels do not have.
+func writeIfExists(file, value string) error {
 	if !exists(file) {
 		return nil
 	}
-	return put(file, value)
+	return writeVerified(file, value)
 }
 
-// put writes a value and reads it back; "-1" reads as a very large number.
-func put(file, value string) error {
+// writeVerified writes a value and reads it back; "-1" reads as a very large number.
+func writeVerified(file, value string) error {
 	if err := os.WriteFile(file, []byte(value), 0); err != nil {
 		return err
 	}

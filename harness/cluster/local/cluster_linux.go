@@ -51,7 +51,7 @@ func newCluster(cfg Config, spec cluster.Spec) (*localCluster, error) {
 	}
 	c := &localCluster{cfg: cfg, spec: spec, log: cfg.Log.With("run", spec.Run),
 		Set: pod.NewSet(spec, subnet())}
-	if c.home, err = makeHome(cfg.Dir, spec.Run); err != nil {
+	if c.home, err = makeRunDir(cfg.Dir, spec.Run); err != nil {
 		return nil, err
 	}
 	for _, p := range c.All() {
@@ -216,7 +216,7 @@ func (c *localCluster) Driver(ctx context.Context) (io.ReadWriteCloser, error) {
 	}
 	defer closeAll(theirs)
 	err = c.fabric.ask(ctx, request{Op: opDriver, Name: fmt.Sprintf("driver%d", i+1),
-		Addr: hostOf(pod.FirstDriver + i), Argv: c.cfg.Driver, Nodes: len(c.all),
+		Addr: hostAddr(pod.FirstDriver + i), Argv: c.cfg.Driver, Nodes: len(c.all),
 		Program: c.cfg.DriverProgram, Env: environment(c.spec.Run),
 	}, func(event) {}, theirs...)
 	if err != nil {

@@ -134,7 +134,7 @@ func (r *remote) ask(ctx context.Context, req request, onEnd func(event), stream
 	_ = theirs.Close() // so that events ends with the fabric
 	if err != nil {
 		events.Close()
-		return r.whyGone()
+		return r.exitError()
 	}
 	started := make(chan event, 1)
 	r.following.Go(func() {
@@ -155,7 +155,7 @@ func (r *remote) ask(ctx context.Context, req request, onEnd func(event), stream
 	select {
 	case ev, ok := <-started:
 		if !ok {
-			return r.whyGone()
+			return r.exitError()
 		}
 		if ev.Error != "" {
 			return errors.New(ev.Error)
@@ -166,8 +166,8 @@ func (r *remote) ask(ctx context.Context, req request, onEnd func(event), stream
 	}
 }
 
-// whyGone returns an error with the last words of a fabric that has ended or is about to.
-func (r *remote) whyGone() error {
+// exitError returns an error with the last words of a fabric that has ended or is about to.
+func (r *remote) exitError() error {
 	select {
 	case <-r.ended: // only now are they complete
 	case <-time.After(startLimit):

@@ -17,6 +17,9 @@
 //
 // The fabric, the pods and the guardian are processes in which raftcheck executes itself: see
 // [Fabric], [Pod] and [Guard].
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package local
 
 import (
@@ -29,15 +32,15 @@ import (
 
 // Config configures local clusters.
 type Config struct {
-	// Fabric is the command that runs [Fabric], and Pod the one that runs [Pod] and then the agent;
-	// one argument is added to each. Driver is the command of the client driver.
+	// Fabric is the command that runs [Fabric], and Pod is the command that runs [Pod] and then the
+	// agent; one argument is added to each. Driver is the command of the client driver.
 	Fabric, Pod, Driver []string
 	// DriverProgram is the file that Driver is executed from; empty for this program.
 	DriverProgram string
 	// Guardian is the command that runs [Guard], with the run as last argument. If it is empty, the
 	// remains of a run whose raftcheck has died stay until the next [ReapDead].
 	Guardian []string
-	// Dir is the directory for the directories of runs; empty for one in the user's cache.
+	// Dir is the directory for the directories of runs; empty for a directory in the user's cache.
 	Dir string
 	// Log receives what the runtime does; nil discards it.
 	Log *slog.Logger
@@ -64,9 +67,9 @@ func (e *Error) Unwrap() error { return e.Err }
 // Hint returns the advice.
 func (e *Error) Hint() string { return e.Advice }
 
-// subnet returns the network of a run. All runs use the same one, since it exists only within the
-// run.
+// subnet returns the network of a run. All runs use the same network, since it exists only within
+// the run.
 func subnet() netip.Prefix { return netip.PrefixFrom(netip.AddrFrom4([4]byte{10, 83}), 24) }
 
-// hostOf returns the nth address in the network of a run.
-func hostOf(n int) netip.Addr { return pod.Address(subnet(), n) }
+// hostAddr returns the nth address in the network of a run.
+func hostAddr(n int) netip.Addr { return pod.Address(subnet(), n) }

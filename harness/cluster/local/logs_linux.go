@@ -12,7 +12,8 @@ import (
 )
 
 // nodeLog copies the output of a node to its log, across restarts. Each process has its own pipes,
-// so that an incomplete line of a killed process is not joined with the first line of the next one.
+// so that an incomplete line of a killed process is not joined with the first line of the next
+// process.
 // Standard output and standard error have separate pipes, so that their lines do not mix. Errors of
 // the log are ignored: they must not block the node.
 type nodeLog struct {

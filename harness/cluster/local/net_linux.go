@@ -24,12 +24,12 @@ func makeBridge() error {
 	}
 	attrs := netlink.NewLinkAttrs()
 	attrs.Name = bridgeName
-	attrs.HardwareAddr = hardware(hostOf(1))
+	attrs.HardwareAddr = hardwareAddr(hostAddr(1))
 	bridge := &netlink.Bridge{LinkAttrs: attrs}
 	if err := netlink.LinkAdd(bridge); err != nil {
 		return fmt.Errorf("create a bridge: %w", err)
 	}
-	addr := &netlink.Addr{IPNet: inNetwork(hostOf(1))}
+	addr := &netlink.Addr{IPNet: inNetwork(hostAddr(1))}
 	if err := netlink.AddrAdd(bridge, addr); err != nil {
 		return fmt.Errorf("set the address of the bridge: %w", err)
 	}
@@ -53,7 +53,7 @@ func connect(pid int, req request) error {
 	}
 	attrs := netlink.NewLinkAttrs()
 	attrs.Name, attrs.MasterIndex = "rc-"+req.Name, bridge.Attrs().Index
-	veth := &netlink.Veth{LinkAttrs: attrs, PeerName: "eth0", PeerHardwareAddr: hardware(req.Addr),
+	veth := &netlink.Veth{LinkAttrs: attrs, PeerName: "eth0", PeerHardwareAddr: hardwareAddr(req.Addr),
 		PeerNamespace: netlink.NsFd(ns)}
 	if err := netlink.LinkAdd(veth); err != nil {
 		return fmt.Errorf("create a pair of devices: %w", err)
@@ -90,12 +90,12 @@ func setUp(h *netlink.Handle, at netip.Addr, nodes int) error {
 		if n == pod.FirstDriver+pod.MaxDrivers {
 			n = pod.FirstNode
 		}
-		peer := hostOf(n)
+		peer := hostAddr(n)
 		if peer == at {
 			continue
 		}
 		err := h.NeighSet(&netlink.Neigh{LinkIndex: eth.Attrs().Index, Family: unix.AF_INET,
-			State: netlink.NUD_PERMANENT, IP: net.IP(peer.AsSlice()), HardwareAddr: hardware(peer)})
+			State: netlink.NUD_PERMANENT, IP: net.IP(peer.AsSlice()), HardwareAddr: hardwareAddr(peer)})
 		if err != nil {
 			return fmt.Errorf("add the hardware address of %s: %w", peer, err)
 		}
@@ -108,7 +108,7 @@ func inNetwork(a netip.Addr) *net.IPNet {
 	return &net.IPNet{IP: net.IP(a.AsSlice()), Mask: net.CIDRMask(24, 32)}
 }
 
-// hardware returns the locally administered hardware address for an IP address.
-func hardware(a netip.Addr) net.HardwareAddr {
+// hardwareAddr returns the locally administered hardware address for an IP address.
+func hardwareAddr(a netip.Addr) net.HardwareAddr {
 	return append(net.HardwareAddr{0x02, 0x42}, a.AsSlice()...)
 }

@@ -18,7 +18,7 @@ import (
 type node struct {
 	*pod.Pod
 	c     *localCluster
-	dir   string // its directory in that of the run
+	dir   string // its directory below the run's directory
 	group group
 
 	stream *streams // to the agent

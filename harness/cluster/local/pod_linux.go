@@ -38,7 +38,7 @@ func shared() []string {
 	return []string{"/bin", "/etc", "/lib", "/lib32", "/lib64", "/nix", "/opt", "/sbin", "/usr"}
 }
 
-// devices returns the devices that every program may expect, and those that only agents use.
+// devices returns the devices that every program may expect, and the devices that only agents use.
 func devices() (all, agents []string) {
 	return []string{"null", "zero", "full", "random", "urandom"}, []string{"net/tun", "fuse"}
 }
@@ -57,7 +57,7 @@ func buildRoot(spec podSpec) error {
 	if err := buildDevices(filepath.Join(root, "dev")); err != nil {
 		return err
 	}
-	if err := buildOwn(spec); err != nil {
+	if err := mountPodFiles(spec); err != nil {
 		return err
 	}
 	if err := mountTemporary(filepath.Join(root, "tmp")); err != nil {
@@ -70,11 +70,11 @@ func buildRoot(spec podSpec) error {
 	if err := mountProc(proc); err != nil {
 		return err
 	}
-	return moveTo(root)
+	return pivotRoot(root)
 }
 
-// buildOwn mounts the pod's own files: its disk, the node's program, and the names of its peers.
-func buildOwn(spec podSpec) error {
+// mountPodFiles mounts the pod's own files: its disk, the node's program, and the names of its peers.
+func mountPodFiles(spec podSpec) error {
 	disk := spec.Root + podDisk
 	if err := os.MkdirAll(disk, 0o755); err != nil {
 		return err
@@ -149,7 +149,7 @@ func mountTemporary(at string) error {
 	return nil
 }
 
-// readOnly makes a mount and those below it read-only.
+// readOnly makes a mount and the mounts below it read-only.
 func readOnly(at string) error {
 	err := unix.MountSetattr(unix.AT_FDCWD, at, unix.AT_RECURSIVE,
 		&unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY})
@@ -199,8 +199,8 @@ func mountProc(at string) error {
 	return nil
 }
 
-// moveTo makes root the root directory, and unmounts the old one.
-func moveTo(root string) error {
+// pivotRoot makes root the root directory, and unmounts the old root.
+func pivotRoot(root string) error {
 	if err := os.Chdir(root); err != nil {
 		return err
 	}
@@ -221,7 +221,7 @@ func podSysctls() map[string]string {
 		"net.ipv4.conf.all.rp_filter": "2",
 		// By default TCP may wait up to two minutes after a cut link is healed before it retries.
 		"net.ipv4.tcp_rto_max_ms": "1000",
-		// With that setting TCP would close a connection after some seconds, not after minutes.
+		// With shorter retries alone, TCP would close a connection after some seconds, not after minutes.
 		"net.ipv4.tcp_retries2": "255",
 		// Nodes have no privileges, but may need a port below 1024.
 		"net.ipv4.ip_unprivileged_port_start": "0",
@@ -230,8 +230,8 @@ func podSysctls() map[string]string {
 	}
 }
 
-// setSysctls changes settings of this process's network namespace. It ignores those that the kernel
-// does not have.
+// setSysctls changes settings of this process's network namespace. It ignores settings that the
+// kernel does not have.
 func setSysctls(values map[string]string) error {
 	for name, value := range values {
 		path := "/proc/sys/" + strings.ReplaceAll(name, ".", "/")

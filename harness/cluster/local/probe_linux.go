@@ -41,7 +41,8 @@ func (g group) abilities() []wire.Ability {
 	if g.Freezer == "" && g.Unified == "" {
 		freeze.Missing = g.Missing
 	}
-	limit := wire.Ability{Name: wire.LimitNodes, Needs: "control groups for both"}
+	limit := wire.Ability{Name: wire.LimitNodes,
+		Needs: "control groups for processor time and memory"}
 	if (g.CPU == "" || g.Memory == "") && (!g.HasCPU || !g.HasMemory) {
 		limit.Missing = "raftcheck may not create control groups here"
 		if g.Missing != "" {

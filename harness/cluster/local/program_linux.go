@@ -90,7 +90,7 @@ func lockPrograms(how int) error {
 	return err
 }
 
-// RemovePrograms removes all copies, unless a running raftcheck may still need one. Other files
+// RemovePrograms removes all copies, unless a running raftcheck may still need a copy. Other files
 // stay.
 func RemovePrograms() error {
 	switch err := lockPrograms(unix.LOCK_EX | unix.LOCK_NB); {

@@ -44,8 +44,8 @@ type request struct {
 	Held bool `json:"held,omitempty"`
 }
 
-// event says that the process of a request has been started, or, as the second one, that it has
-// ended.
+// event says that the process of a request has been started. A second event says that the process
+// has ended.
 type event struct {
 	Error string    `json:"error,omitempty"`
 	At    time.Time `json:"at,omitzero"`

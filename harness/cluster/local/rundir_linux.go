@@ -22,8 +22,8 @@ import (
 )
 
 // runDir is the directory of a run. It also records everything that does not disappear with the
-// run's processes. raftcheck locks a file in it while it runs, so that others can see whether it is
-// alive.
+// run's processes. raftcheck locks a file in it while it runs, so that other processes can see
+// whether the run is alive.
 type runDir struct {
 	dir  string
 	lock *os.File
@@ -54,7 +54,7 @@ func holdsPrograms(dir string) bool {
 		unix.Statfs(dir, &fs) == nil && fs.Flags&unix.MS_NOEXEC == 0
 }
 
-func makeHome(base, run string) (*runDir, error) {
+func makeRunDir(base, run string) (*runDir, error) {
 	base = runsDir(base)
 	h := &runDir{dir: filepath.Join(base, run)}
 	if err := os.MkdirAll(base, 0o755); err != nil {
@@ -180,8 +180,9 @@ func ReapDead(dir string, log *slog.Logger) ([]string, error) {
 	return reaped, errors.Join(errs...)
 }
 
-// isRun reports whether raftcheck has made the directory. Earlier versions left no mark, so it adds
-// the mark if the directory has their lock, and their record of its control groups.
+// isRun reports whether raftcheck has made the directory. Earlier versions left no mark, so isRun
+// adds the mark if the directory has the lock file and the list of control groups that earlier
+// versions wrote.
 func (h *runDir) isRun() bool {
 	if owned.Is(h.dir) {
 		return true
@@ -200,8 +201,8 @@ func (h *runDir) isRun() bool {
 		owned.Mark(h.dir) == nil
 }
 
-// dead reports whether it is a run whose raftcheck has died, and takes over its lock if so. A new
-// directory may exist for a while without a lock.
+// dead reports whether the directory belongs to a run whose raftcheck has died, and takes over its
+// lock if so. A new directory may exist for a while without a lock.
 func (h *runDir) dead() bool {
 	if !h.isRun() {
 		return false

@@ -26,7 +26,7 @@ func putOld(t *testing.T, path, content string) string {
 func TestCleanupKeepsFilesOfTheUser(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	runs := runsDir("")
-	dead, err := makeHome("", "dead")
+	dead, err := makeRunDir("", "dead")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -82,7 +82,7 @@ func (r *Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, e
 	return c, nil
 }
 
-// environment returns the environment of all processes of a run. It contains the run, so that one
+// environment returns the environment of all processes of a run. It contains the run, so that users
 // can see which run a process belongs to.
 func environment(run string) []string {
 	return []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/",

@@ -217,7 +217,7 @@ func mountData(dir, data string) error {
 }
 
 // dropPrivileges permanently removes all privileges from the program that this thread executes
-// next. The thread itself keeps its own.
+// next. The thread itself keeps its privileges.
 func dropPrivileges() error {
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
 		return fmt.Errorf("disable new privileges: %w", err)

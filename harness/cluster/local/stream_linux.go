@@ -21,7 +21,7 @@ type streams struct {
 }
 
 // newStreams returns new streams and their other ends: input, output, errors. The caller must close
-// those.
+// the other ends.
 func newStreams() (s *streams, theirs []*os.File, err error) {
 	s = &streams{ended: make(chan struct{})}
 	var all []*os.File

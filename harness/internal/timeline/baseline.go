@@ -40,8 +40,8 @@ func (w *Work) Add(f, node string, outcome history.Type) {
 // IsEmpty reports whether nothing succeeded.
 func (w *Work) IsEmpty() bool { return len(w.done) == 0 }
 
-// Everywhere returns the functions that do not need the leader: several nodes served them, all that
-// served anything, and none failed.
+// Everywhere returns the functions that do not need the leader: every node that served anything
+// served the function, there were several such nodes, and the function never failed.
 func (w Work) Everywhere() map[string]bool {
 	nodes, all := map[string]bool{}, map[string]bool{}
 	for _, by := range w.done {
@@ -53,8 +53,9 @@ func (w Work) Everywhere() map[string]bool {
 	return all
 }
 
-// Includes reports whether w has all functions that worked before, except for rare ones. Each of
-// the members must serve what every node served; without members, any node suffices.
+// Includes reports whether w has all functions that worked in the baseline before, except for rare
+// functions. If every node served a function in the baseline, each of the members must serve that
+// function in w; without members, any node suffices.
 func (w *Work) Includes(before *Work, members []string) bool {
 	everywhere := before.Everywhere()
 	for f := range before.done {

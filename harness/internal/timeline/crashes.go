@@ -27,8 +27,9 @@ const crashCode = 2
 // excuses it. crashes are the lines of the node's log that report them, in order.
 //
 // A log does not say which process printed a line. But each crash ended a process of its own, and
-// crashes and exits are in the same order. The best evidence that leaves an exit for every crash
-// is used: the last lines of the process, then also its exit code, and at last the order alone.
+// crashes and exits are in the same order. Crashes are matched with exits by the strongest evidence
+// that leaves an exit for every crash: first by the last lines of the process, then also by its
+// exit code, and finally by their order alone.
 func (t *Timeline) ExcuseCrashes(node string, crashes []string) []Excuse {
 	exits := slices.DeleteFunc(slices.Clone(t.Exits), func(x Exit) bool { return x.Op.Node != node })
 	printed := func(x *Exit, crash string) bool {
@@ -47,7 +48,7 @@ func (t *Timeline) ExcuseCrashes(node string, crashes []string) []Excuse {
 		}
 	}
 	excuses := make([]Excuse, len(crashes))
-	if owners == nil { // there are more crashes than exits, so the last ones have no excuse
+	if owners == nil { // there are more crashes than exits, so the last crashes have no excuse
 		copy(excuses, t.ExcuseCrashes(node, crashes[:len(exits)]))
 	}
 	for i, possible := range owners {

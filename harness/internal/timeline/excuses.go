@@ -67,11 +67,12 @@ func (t *Timeline) SlowMinorities(n int, before time.Duration) []history.Fault {
 	})
 }
 
-// Attempts says what the faults of a run were meant to do, whatever their outcomes. Node traces
-// have their own clocks, so their checkers cannot query a specific time.
+// Attempts says what the faults of a run were meant to do, whatever their outcomes. It covers the
+// whole run: node traces have their own clocks, so the checkers of traces cannot ask about a
+// specific time.
 type Attempts struct {
 	ShortenFiles, ChangeMembers bool
-	// SetOnlyWallClocks says that they set wall clocks, and no monotonic ones.
+	// SetOnlyWallClocks says that the faults set wall clocks, and no monotonic clocks.
 	SetOnlyWallClocks bool
 }
 

@@ -34,11 +34,11 @@ const (
 	// agentSlack is the longest time between raftcheck noticing the exit of a node and that of its
 	// agent.
 	agentSlack = 5 * time.Second
-	// memorySlack is the same for an OOM kill and the memory limit that caused it.
+	// memorySlack is the longest time between an OOM kill and the memory limit that caused it.
 	memorySlack = time.Second
 )
 
-// addExits finds what ended each process, and when the next one answered. raftcheck records the
+// addExits finds what ended each process, and when the next process answered. raftcheck records the
 // first status of a node that comes back.
 func (t *Timeline) addExits(h *history.History) {
 	away := map[string]int{}   // by node, the exit after which it has not answered yet
@@ -170,8 +170,8 @@ func (t *Timeline) explainByCustom(x *Exit, cause Cause) {
 	}
 }
 
-// inForce returns the last fault in force on a node, preferring one with a harm in some;
-// [Raftcheck] if there was none.
+// inForce returns the last fault in force on a node, preferring a fault with any of the harms in
+// some; [Raftcheck] if there was none.
 func (t *Timeline) inForce(node string, at time.Duration, some history.Harms) Cause {
 	last, likely := Raftcheck, Raftcheck
 	for cause, f := range t.During(Stretch{at, at}) {

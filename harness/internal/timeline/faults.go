@@ -23,7 +23,7 @@ func (t *Timeline) addFaults() {
 	for i := range t.Faults {
 		f := &t.Faults[i]
 		for _, node := range t.Nodes {
-			state, peers := t.under(f, node)
+			state, peers := t.stateOf(f, node)
 			if state != Serving {
 				t.add(node, Span{State: state, From: f.From, To: f.To, Cause: Cause(i), Peers: peers})
 			}
@@ -31,10 +31,10 @@ func (t *Timeline) addFaults() {
 	}
 }
 
-// under returns the state of a node under a fault and, for [Cut], the nodes that cannot reach it.
+// stateOf returns the state of a node under a fault and, for [Cut], the nodes that cannot reach it.
 // It falls back to the fault's harms for older histories, which list only the target nodes, and for
 // repeated faults, whose first effect does not describe them.
-func (t *Timeline) under(f *history.Fault, node string) (State, []string) {
+func (t *Timeline) stateOf(f *history.Fault, node string) (State, []string) {
 	named := slices.Contains(f.Nodes, node)
 	e := f.Effects[node]
 	if f.Effects == nil || e.Repeated {

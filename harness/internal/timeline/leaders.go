@@ -7,12 +7,12 @@ import (
 )
 
 // Reign is one node's time as a leader, as far as it was observed. Two may overlap: a leader that
-// is cut off does not know yet that another one was elected.
+// is cut off does not know yet that another leader was elected.
 type Reign struct {
 	Node string `json:"node"`
 	Term uint64 `json:"term"`
-	// From is when the node was first seen to lead in this term. To is when it was first seen not to,
-	// or when its process or the history ended.
+	// From is when the node was first seen to lead in this term. To is when it was first seen not to
+	// lead, or when its process or the history ended.
 	From time.Duration `json:"from_ns"`
 	To   time.Duration `json:"to_ns"`
 }

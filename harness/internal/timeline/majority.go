@@ -23,7 +23,7 @@ type change struct {
 	members []string // from here on
 }
 
-// changes reads what the nemesis did. The first is the beginning of the run.
+// changes reads what the nemesis did. The first change is the beginning of the run.
 func changes(h *history.History) []change {
 	type action struct {
 		Step   int    `json:"step"`
@@ -115,11 +115,12 @@ type Stretch struct {
 func (s Stretch) Length() time.Duration { return s.To - s.From }
 
 // Majorities returns the longest stretches in which the same majority of the members could serve,
-// whatever happened to other nodes. They may overlap, and the last one may end at [history.Never].
+// whatever happened to other nodes. They may overlap, and the last stretch may end at
+// [history.Never].
 // A stretch also ends where the store may need an election: when a fault hits its leader, or when
-// other nodes come back in such quick succession that it had no time for one. Times in which the
-// leader was slow do not count: as long as the others hear from it they elect no new leader, and
-// Raft guarantees nothing.
+// other nodes come back in such quick succession that the store had no time for an election. Times
+// in which the leader was slow do not count: as long as the others hear from it they elect no new
+// leader, and Raft guarantees nothing.
 func (t *Timeline) Majorities() []Stretch {
 	return t.stretches(func(at time.Duration, now map[string][]Span) bool {
 		leader := t.Leader(at)
@@ -130,15 +131,15 @@ func (t *Timeline) Majorities() []Stretch {
 	})
 }
 
-// Healthy returns those of [Timeline.Majorities] in which no fault was in force, and nothing is
-// known that would keep the node from serving.
+// Healthy returns the stretches of [Timeline.Majorities] in which no fault was in force, and
+// nothing is known that would keep the node from serving.
 func (t *Timeline) Healthy(node string) []Stretch {
 	return t.stretches(func(at time.Duration, now map[string][]Span) bool {
 		for range t.During(Stretch{at, at}) {
 			return false
 		}
 		return !slices.ContainsFunc(now[node], func(s Span) bool {
-			return at < t.due(&s) && s.State != Starved
+			return at < t.bootDeadline(&s) && s.State != Starved
 		})
 	})
 }
@@ -151,7 +152,7 @@ type moment struct {
 	Stretch
 	members  []string
 	up       []string // the members not known to be unable to serve
-	spared   []string // those of them that no fault is being injected into; nil if unknown
+	spared   []string // the nodes of up that no fault is being injected into; nil if unknown
 	serves   bool     // a majority can serve
 	election bool     // the store may need an election at its beginning
 }
@@ -167,7 +168,7 @@ func (t *Timeline) stretches(also condition) (all []Stretch) {
 			first = i
 		}
 		if m.spared != nil {
-			for _, n := range minus(m.members, m.spared) {
+			for _, n := range without(m.members, m.spared) {
 				spared[n] = i + 1
 			}
 		}
@@ -212,7 +213,7 @@ func (t *Timeline) moments(also condition) (all []moment) {
 		c := t.changes[next-1]
 		m := moment{Stretch: Stretch{at, history.Never}, members: c.members}
 		m.up = slices.DeleteFunc(slices.Clone(c.members), func(n string) bool {
-			return t.hit(now[n], at)
+			return t.isDown(now[n], at)
 		})
 		m.spared = t.spared(&c, m.up, at)
 		m.serves = c.majority && (2*len(m.up) > len(m.members) || !t.nemesisMissed(c.members, at, now))
@@ -223,7 +224,7 @@ func (t *Timeline) moments(also condition) (all []moment) {
 		changed := next > before
 		m.election = changed &&
 			(m.spared == nil || last.spared == nil || !slices.Equal(m.members, last.members))
-		hit, back := t.leaderHit(last.up, m.up, at), changed && len(minus(m.up, last.up)) > 0
+		hit, back := t.leaderHit(last.up, m.up, at), changed && len(without(m.up, last.up)) > 0
 		if hit || back {
 			m.election = m.election || hit || at-elected < t.boot
 			elected = at
@@ -240,7 +241,7 @@ func (t *Timeline) moments(also condition) (all []moment) {
 // leader.
 func (t *Timeline) leaderHit(before, now []string, at time.Duration) bool {
 	r := t.reign(at)
-	return slices.ContainsFunc(minus(before, now), func(n string) bool {
+	return slices.ContainsFunc(without(before, now), func(n string) bool {
 		return r.Node == "" || r.Node == n && at <= r.To
 	})
 }
@@ -256,14 +257,14 @@ func (t *Timeline) spared(c *change, up []string, at time.Duration) []string {
 			return nil
 		}
 		if at < f.From {
-			up = minus(up, f.Nodes)
+			up = without(up, f.Nodes)
 		}
 	}
 	return up
 }
 
-// minus returns the nodes that are not among others.
-func minus(nodes, others []string) []string {
+// without returns the nodes that are not among others.
+func without(nodes, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(nodes), func(n string) bool {
 		return slices.Contains(others, n)
 	})
@@ -281,7 +282,7 @@ func sparesOthers(f *history.Fault) bool {
 		if e.Repeated || e.NoClients {
 			return false
 		}
-		others := minus(slices.Concat(e.CutFrom, e.DegradedFrom), f.Nodes)
+		others := without(slices.Concat(e.CutFrom, e.DegradedFrom), f.Nodes)
 		e.CutFrom, e.DegradedFrom = nil, nil
 		if !slices.Contains(f.Nodes, node) && (len(others) > 0 || !reflect.ValueOf(e).IsZero()) {
 			return false
@@ -290,8 +291,8 @@ func sparesOthers(f *history.Fault) bool {
 	return true
 }
 
-// hit reports whether one of the spans of a node keeps it from serving.
-func (t *Timeline) hit(now []Span, at time.Duration) bool {
+// isDown reports whether any of the current spans of a node keeps it from serving.
+func (t *Timeline) isDown(now []Span, at time.Duration) bool {
 	return slices.ContainsFunc(now, func(s Span) bool {
 		return at < t.downUntil(&s) && s.State != Starved
 	})
@@ -299,7 +300,7 @@ func (t *Timeline) hit(now []Span, at time.Duration) bool {
 
 // nemesisMissed reports whether the nemesis counted members that could not serve. It knows which
 // nodes its faults hit, but not which ones exited or are still booting. Nor does it know which
-// members a change removes, which matters if a fault hits one of the others.
+// members a change removes, which matters if a fault hits another member.
 func (t *Timeline) nemesisMissed(members []string, at time.Duration, now map[string][]Span) bool {
 	leaves, hit := false, false
 	for _, node := range members {
@@ -318,21 +319,21 @@ func (t *Timeline) nemesisMissed(members []string, at time.Duration, now map[str
 	return leaves && hit
 }
 
-// due returns the time by which a node must serve. A booting node may take as long as the cluster
+// bootDeadline returns the time by which a node must serve. A booting node may take as long as the cluster
 // did at the beginning of the run.
-func (t *Timeline) due(s *Span) time.Duration {
+func (t *Timeline) bootDeadline(s *Span) time.Duration {
 	if s.State == Booting {
 		return min(s.From+t.boot, s.To)
 	}
 	return s.To
 }
 
-// downUntil returns the time from which a node counts for a majority again. That is when it is due,
-// even if it has not answered: many stores answer only while the whole cluster works. A node that
-// stayed away while the cluster did work never counts again.
+// downUntil returns the time from which a node counts for a majority again. That is its boot
+// deadline, even if it has not answered: many stores answer only while the whole cluster works. A
+// node that stayed away while the cluster did work never counts again.
 func (t *Timeline) downUntil(s *Span) time.Duration {
 	if s.stayedAway {
 		return s.To
 	}
-	return t.due(s)
+	return t.bootDeadline(s)
 }

@@ -53,8 +53,8 @@ type actions struct {
 	MemoryLimited bool `json:"memory_limited"`
 }
 
-// Observed returns the observations of the given kinds, in order. It omits those that it cannot
-// read.
+// Observed returns the observations of the given kinds, in order. It omits observations that it
+// cannot read.
 func Observed(h *history.History, kinds ...string) []Observation {
 	var all []Observation
 	for op := range h.Ops.Others() {

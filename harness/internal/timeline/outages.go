@@ -11,7 +11,8 @@ import (
 // cluster may have worked. tries must be in order; of returns the time of a try and whether it
 // succeeded.
 //
-// A try that begins within two pauses of the start of an interval counts only until they are over.
+// A try that begins within two pauses of the start of an interval counts only until the two pauses
+// are over.
 // A correct store may lose a request while it changes its leader, and the client that still waits
 // for the answer does not find out whether the new leader serves.
 func Outages[T any](

@@ -11,7 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// State is the state of a node. If several hold at once, the last one in this list counts.
+// State is the state of a node. If several states hold at once, the last state in this list takes
+// precedence.
 type State uint8
 
 const (
@@ -34,7 +35,7 @@ const (
 	Stopped
 	// Exited: its process ended by itself.
 	Exited
-	// Outside: it is not a member, or has just become one and not answered since.
+	// Outside: it is not a member, or has just become a member and not answered since.
 	Outside
 	// Unknown: raftcheck lost one of its own processes and cannot observe the nodes.
 	Unknown
@@ -160,14 +161,14 @@ func (t *Timeline) add(node string, s Span) {
 	}
 }
 
-// sweep visits the given times and those at which the spans of some nodes change, in order, with
-// the current spans by node.
+// sweep calls visit, in order of time, for each of the given times and whenever a span of the nodes
+// begins or ends. visit gets the current spans by node.
 func (t *Timeline) sweep(
 	nodes []string, times []time.Duration, visit func(at time.Duration, now map[string][]Span),
 ) {
 	for _, n := range nodes {
 		for _, s := range t.troubles[n] {
-			times = append(times, s.From, s.To, t.due(&s))
+			times = append(times, s.From, s.To, t.bootDeadline(&s))
 		}
 	}
 	slices.Sort(times)

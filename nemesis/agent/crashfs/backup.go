@@ -21,10 +21,11 @@ type backupSpace struct {
 // depends on the data in these blocks: holes take neither time nor space.
 type backup struct {
 	space *backupSpace
-	// saved is the set of these blocks. What is neither in memory nor in file was zeros.
+	// saved is the set of the changed blocks. Saved data that is neither in memory nor in file was
+	// zeros.
 	saved  spans
 	memory []part
-	file   *os.File // has no name, and the data at their own offsets; nil until memory is full
+	file   *os.File // unnamed; has the data at its own offsets; nil until memory is full
 }
 
 // part is some data of a file.
@@ -91,7 +92,7 @@ func (b *backup) restore(f *os.File, size int64) error {
 	return errors.Join(errs...)
 }
 
-// keepOnly forgets all blocks but the given ones, and all data from size on.
+// keepOnly forgets all blocks except the given blocks, and all data from size on.
 func (b *backup) keepOnly(blocks spans, size int64) error {
 	memory, file, dropped := b.memory, b.file, blocks.missing(span{0, size})
 	b.memory, b.saved = nil, slices.Clone(blocks)

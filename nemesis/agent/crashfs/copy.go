@@ -85,8 +85,8 @@ func (e *entry) findWritten(f *os.File) (err error) {
 // maxCopied bounds the bytes that [Disk.Copy] holds in memory, and so how long the node waits.
 const maxCopied = 256 << 20
 
-// Copy returns a copy of all files as they are at one moment, synced or not. That is what a node
-// finds that is killed then, so it must be able to start on it.
+// Copy returns a copy of all files as they are at one moment, synced or not. A node that is killed
+// at that moment finds the same files, so it must be able to start on the copy.
 func (d *Disk) Copy() ([]byte, error) { return d.copyAtMost(maxCopied) }
 
 func (d *Disk) copyAtMost(limit int) ([]byte, error) {
@@ -119,8 +119,8 @@ func (d *Disk) copyAtMost(limit int) ([]byte, error) {
 	return packed.Bytes(), err
 }
 
-// Replace is like [Disk.Damage], but replaces all files by those of a copy of this or another disk;
-// nil for none.
+// Replace is like [Disk.Damage], but replaces all files by the files of a copy of this or another
+// disk; nil for none.
 func (d *Disk) Replace(packed []byte) (what Damaged, err error) {
 	var all []entry
 	if packed != nil {

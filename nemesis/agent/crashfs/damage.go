@@ -22,13 +22,13 @@ const (
 // Damaged describes the damage to a file, or to all files.
 type Damaged struct {
 	File   string // below the backing directory; "." for all
-	Offset int64  // of the changed byte, or the new end of the file or of all
+	Offset int64  // of the changed byte, the new end of the file, or the new size of all files
 	Size   int64  // before the damage
 }
 
-// Damage damages one file, chosen by seed, or removes all. From then on every change can be undone,
-// synced or not: see [Disk.Restore]. It damages only written parts: many stores preallocate their
-// logs, which then end in zeros. The node must not run.
+// Damage damages one file, chosen by seed, or removes all files. From then on every change can be
+// undone, synced or not: see [Disk.Restore]. It damages only written parts: many stores preallocate
+// their logs, which then end in zeros. The node must not run.
 func (d *Disk) Damage(kind string, seed uint64) (what Damaged, err error) {
 	if kind == Empty {
 		return d.Replace(nil)
@@ -72,8 +72,8 @@ func (d *Disk) Damage(kind string, seed uint64) (what Damaged, err error) {
 	return what, err
 }
 
-// beginDamage makes every later change one that [Disk.Restore] undoes, and returns what is on the
-// disk. The caller holds mu.
+// beginDamage lets [Disk.Restore] undo every later change, and returns what is on the disk. The
+// caller holds mu.
 func (d *Disk) beginDamage() ([]entry, error) {
 	if d.undo.all {
 		return nil, errors.New("the disk is already damaged")

@@ -6,10 +6,13 @@
 //
 // After a crash the disk contains only what Linux file systems guarantee: the synced contents of
 // files, and the names that a sync has made durable. On ext4 and XFS these are usually all names
-// that were created, changed or removed before it, on Btrfs only those of the synced file or
-// directory. Some files are written without a sync, see [undo.close] and [undo.rename]. Everything
-// else is undone. A sync does not reach the real disk, since the real disk
-// does not fail.
+// that were created, changed or removed before the sync, on Btrfs only the names of the synced file
+// or directory. Some files are written without a sync, see [undo.close] and [undo.rename].
+// Everything else is undone. A sync does not reach the real disk, since the real disk does not
+// fail.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package crashfs
 
 import (
@@ -43,7 +46,8 @@ type Ills = Faults
 type Counts struct {
 	Writes, Syncs, Errors, Delayed uint64
 	Bytes                          uint64 // written
-	// Busy is how long the disk has worked on changes, or has got one change right after the other.
+	// Busy is how long the disk has worked on changes, including the short pauses between changes that
+	// came back to back.
 	// It does not include the delays of faults.
 	Busy time.Duration
 }
@@ -95,7 +99,7 @@ type Disk struct {
 	dead chan struct{}
 	cut  *cut // nil if no power failure is pending
 	torn int
-	// fileSystem is that of the last power failure.
+	// fileSystem is the file system of the last power failure.
 	fileSystem string
 }
 
@@ -255,8 +259,8 @@ const (
 	syncs
 )
 
-// did cuts the power if the call that was just made is the moment for it.
-func (d *Disk) did(what call) {
+// afterCall cuts the power if the call that was just made is the moment for it.
+func (d *Disk) afterCall(what call) {
 	switch c := d.cut; {
 	case c == nil || c.Tear != nil || c.Sync > 0:
 	case !c.Names:
@@ -309,7 +313,7 @@ func (d *Disk) write(ino uint64, f *os.File, data []byte, offset int64) (int, sy
 		n, err = f.WriteAt(data, offset)
 		file.bytes += int64(n)
 		d.bytes.Add(uint64(n))
-		d.did(changesFile)
+		d.afterCall(changesFile)
 	}
 	d.mu.Unlock()
 	return n, errno(err)
@@ -355,7 +359,7 @@ func (d *Disk) resize(ino uint64, f *os.File, from, n int64, do func() error) sy
 	}
 	if err == nil {
 		err = do()
-		d.did(changesFile)
+		d.afterCall(changesFile)
 	}
 	return errno(err)
 }
@@ -378,7 +382,7 @@ func (d *Disk) sync(ino uint64, dir, dataOnly bool) syscall.Errno {
 		return d.syncAndFail(c)
 	}
 	defer d.mu.Unlock()
-	defer d.did(syncs)
+	defer d.afterCall(syncs)
 	switch {
 	case faults.Sync && dir:
 		return d.fault(syscall.EIO)

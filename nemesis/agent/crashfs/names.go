@@ -19,7 +19,8 @@ import (
 // names holds what is needed to return the names of files to their synced state.
 //
 // File systems differ in which names a sync makes durable. There is a journal for each kind, and a
-// crash undoes what one of them has recorded. TestRealFileSystems compares them with real ones.
+// crash undoes what the journal of the chosen kind has recorded. TestRealFileSystems compares them
+// with real ones.
 //
 //  1. A journal holds, for each directory, the names that refer to another inode than on the disk.
 //     All other names are unchanged.
@@ -131,7 +132,7 @@ func (n *names) keep(path string, ino uint64) error {
 	return err
 }
 
-// release deletes kept inodes, the given ones and those that the journals have freed, unless a
+// release deletes the kept inodes in inos and the inodes that the journals have freed, unless a
 // change of a name may still have to be undone with them.
 func (n *names) release(inos ...uint64) {
 	for _, j := range n.journals {
@@ -241,9 +242,9 @@ func (j *journal) renamed(dir, ino uint64, now time.Time) {
 }
 
 // saveRelated records that the names of a file, or the names in a directory, are durable, and with
-// them all that they depend on: a new directory around them, the new name of a file that was
-// replaced, and that a removed directory was emptied. So are the names of the files that were
-// moved.
+// them everything that they depend on: a new directory around them, the new name of a file that was
+// replaced, and that a removed directory was emptied. The names of the files that were moved are
+// durable, too.
 func (j *journal) saveRelated(ino uint64, s syncing) {
 	if !s.dir && !s.changed && !j.involves(ino) {
 		return // nothing is written
@@ -365,9 +366,9 @@ func (n *names) rename(fromDir, from, toDir, to string) error {
 	return errors.Join(n.set(fromDir, from, ino, 0), n.set(toDir, to, replaced, ino))
 }
 
-// back undoes all changes of names that are lost on the given file system, and returns how many
+// rollBack undoes all changes of names that are lost on the given file system, and returns how many
 // there were.
-func (n *names) back(fileSystem string) (changed int, err error) {
+func (n *names) rollBack(fileSystem string) (changed int, err error) {
 	var errs []error
 	each := func(do func(fd int, name string, c *change) error) {
 		for _, d := range n.journals[fileSystem].dirs {

@@ -76,7 +76,7 @@ func (n *node) make(name string, do func() (*fs.Inode, syscall.Errno)) (*fs.Inod
 	ino, e := do()
 	if e == 0 {
 		e = errno(n.disk.undo.made(n.path(), name))
-		n.disk.did(changesName)
+		n.disk.afterCall(changesName)
 	}
 	return ino, e
 }
@@ -178,7 +178,7 @@ func (n *node) remove(name string, do func(dir, name string) error) syscall.Errn
 	}
 	defer n.disk.mu.Unlock()
 	err := do(n.path(), name)
-	n.disk.did(changesName)
+	n.disk.afterCall(changesName)
 	return errno(err)
 }
 
@@ -202,7 +202,7 @@ func (n *node) Rename(_ context.Context, name string, parent fs.InodeEmbedder, n
 		return syscall.EEXIST
 	}
 	err := n.disk.undo.rename(n.path(), name, to.path(), newName)
-	n.disk.did(changesName)
+	n.disk.afterCall(changesName)
 	return errno(err)
 }
 

@@ -117,15 +117,16 @@ func (u *undo) dropIfDeleted(ino uint64) {
 	}
 }
 
-// close records that a file was closed. If a program has written it anew, no file system waits for
-// a sync.
+// close records that a file was closed. If a program has truncated and rewritten the file, every
+// file system starts to write it without a sync.
 func (u *undo) close(ino uint64) {
 	if d := u.files[ino]; d != nil && d.emptied {
 		d.begun = wire.FileSystems()
 	}
 }
 
-// rename renames a file or a directory. If a file replaces another, only XFS waits for a sync.
+// rename renames a file or a directory. If a file replaces another file, every file system but XFS
+// starts to write it without a sync.
 func (u *undo) rename(fromDir, from, toDir, to string) error {
 	replaces := inodeOf(filepath.Join(toDir, to)) != 0
 	err := u.names.rename(fromDir, from, toDir, to)
@@ -152,7 +153,7 @@ func (u *undo) writeBack(d *dirty) error {
 }
 
 // saveOld records what Linux has written by now although nobody asked for it. It is called before
-// each change, which must not be saved with the old ones.
+// each change, which must not be saved with the old changes.
 func (u *undo) saveOld() {
 	if u.all {
 		return
@@ -185,7 +186,7 @@ func (d *dirty) failed() {
 	d.moved, d.lost = false, slices.Clone(d.old.saved)
 }
 
-// written records that a sync has written the changes since the last one. all reports whether the
+// written records that a sync has written the changes since the last sync. all reports whether the
 // whole file is now on the disk: blocks that an earlier sync has lost are not, although the file
 // has its full length. inPlace reports whether only contents have changed, not the size.
 func (d *dirty) written() (all, inPlace bool, err error) {
@@ -251,7 +252,7 @@ func (u *undo) rollBack(fileSystem string) (lost Lost, err error) {
 		}
 		errs = append(errs, u.lose(d, fileSystem))
 	}
-	lost.Entries, err = u.names.back(fileSystem)
+	lost.Entries, err = u.names.rollBack(fileSystem)
 	return lost, errors.Join(append(errs, err, u.forget())...)
 }
 
@@ -271,7 +272,7 @@ func (u *undo) lose(d *dirty, fileSystem string) error {
 	return err
 }
 
-// forget makes the current state the one to which changes are undone.
+// forget makes the current state the baseline to which changes are undone.
 func (u *undo) forget() error {
 	for ino := range u.files {
 		u.drop(ino)

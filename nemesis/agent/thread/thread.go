@@ -1,6 +1,9 @@
 //go:build linux
 
 // Package thread runs functions on threads that are not reused.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package thread
 
 import "github.com/raftcheck/raftcheck/internal/thread"

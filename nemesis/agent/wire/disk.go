@@ -86,7 +86,7 @@ const (
 	Btrfs = "btrfs"
 )
 
-// FileSystems lists them.
+// FileSystems lists the file systems that a disk can imitate.
 func FileSystems() []string { return []string{Ext4, XFS, Btrfs} }
 
 // CrashArgs describe when and how the power fails.
@@ -100,7 +100,8 @@ type CrashArgs struct {
 	// change or sync something.
 	Names bool `json:"names,omitempty"`
 	After int  `json:"after,omitempty"`
-	// Sync waits until the node syncs a file. That sync takes so long, and the power fails at its end.
+	// Sync waits until the node syncs a file. That sync takes this long, and the power fails at its
+	// end.
 	Sync time.Duration `json:"sync_ns,omitempty"`
 	// FileSystem is one of [FileSystems]; empty for ext4. They differ in which names of files a sync
 	// makes durable.
@@ -130,7 +131,7 @@ type DiskCopy struct {
 const MaxCopy = MaxMessage / 2
 
 // DamageArgs choose a kind of damage, "flip", "truncate" or "empty", and the seed for its position;
-// or "replace", which replaces all files by those of Copy.
+// or "replace", which replaces all files by the files of Copy.
 type DamageArgs struct {
 	Kind string    `json:"kind"`
 	Seed uint64    `json:"seed"`
@@ -138,7 +139,7 @@ type DamageArgs struct {
 }
 
 // DamageResult describes the damage to a file. If all files were removed or replaced, its name is
-// ".", and Offset is the size of the new ones.
+// ".", and Offset is the size of the new files.
 type DamageResult struct {
 	File   string `json:"file"`
 	Offset int64  `json:"offset"`
@@ -178,7 +179,7 @@ func (c *Client) DiskCopy(ctx context.Context) (DiskCopy, error) {
 	return call[DiskCopy](ctx, c, OpDiskCopy, nil)
 }
 
-// DiskDamage damages a file of a stopped node, or replaces all.
+// DiskDamage damages a file of a stopped node, or replaces all its files.
 func (c *Client) DiskDamage(ctx context.Context, args DamageArgs) (DamageResult, error) {
 	return call[DamageResult](ctx, c, OpDiskDamage, args)
 }

@@ -8,6 +8,12 @@
 // request only after it has read the effect back from the kernel, and returns what it read as
 // evidence. For an unknown op it returns an error with kind [Unknown], so that a newer harness can
 // tell what an older agent does not support.
+//
+// Custom faults, see package nemesis, name the capabilities that they need with constants such as
+// [CutLinks]. These constants are an exception to the next paragraph.
+//
+// This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
+// new programs should not use them.
 package wire
 
 import (
@@ -108,11 +114,11 @@ type Hello struct {
 	Kernel  string   `json:"kernel"`
 }
 
-// Ability is something that faults need, and whether it is available to the agent.
+// Ability is a capability that faults need, and says whether the agent has it.
 type Ability struct {
 	// Name is one of the constants, for instance [CutLinks].
 	Name string `json:"name"`
-	// Needs lists what the ability requires: a kernel feature, a capability, a device.
+	// Needs lists what the ability requires: a kernel feature, a privilege, a device.
 	Needs string `json:"needs"`
 	// Missing says why the ability is not available; empty if it is.
 	Missing string `json:"missing,omitempty"`
@@ -137,7 +143,7 @@ type Process struct {
 type Node struct {
 	// State is "running", "stopped" (every thread of every process) or "gone" (no process is left).
 	State string `json:"state"`
-	// Processes lists the current processes; after a kill, those that were killed.
+	// Processes lists the current processes; after a kill, the processes that were killed.
 	Processes []Process `json:"processes,omitempty"`
 }
 
@@ -161,7 +167,7 @@ type SecondResult struct {
 	Said string `json:"said,omitempty"`
 }
 
-// MoveArgs replaces an address of the node by another one in the same network.
+// MoveArgs replaces an address of the node by another address in the same network.
 type MoveArgs struct {
 	From netip.Addr `json:"from"`
 	To   netip.Addr `json:"to"`
@@ -207,7 +213,7 @@ type Link struct {
 	// Rate is in bits per second; 0 for no limit.
 	Rate uint64 `json:"rate_bits,omitempty"`
 	// Loss, Duplicate, Reorder and Corrupt are the fractions of packets that are lost, sent twice,
-	// overtaken by those after them, or have a bit flipped behind the IP header.
+	// overtaken by later packets, or have a bit flipped behind the IP header.
 	Loss      float64 `json:"loss,omitempty"`
 	Duplicate float64 `json:"duplicate,omitempty"`
 	Reorder   float64 `json:"reorder,omitempty"`

@@ -16,7 +16,7 @@ type exits struct {
 	out     chan cluster.Exit
 }
 
-// report sends an exit. If the buffer is full, it drops the oldest one.
+// report sends an exit. If the buffer is full, it drops the oldest exit.
 func (e *exits) report(x cluster.Exit) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -14,7 +14,7 @@ import (
 // life is the time from a start of a node until its first process has ended. The mutex of the pod
 // guards it.
 type life struct {
-	did cluster.Actions // what was done to its processes
+	did cluster.Actions // what the harness did to the processes
 	// alone says that there was only one process when they were killed.
 	alone bool
 	ended chan struct{} // closed when its end was reported
@@ -24,7 +24,7 @@ type life struct {
 //
 // The exit code shows whether SIGKILL ended a process. So if the only process of a node was killed
 // but has another exit code, it had exited before. If there were other processes, it may have
-// exited because those were killed: a launcher does that, with its own exit code.
+// exited because the other processes were killed: a launcher does that, with its own exit code.
 func (l *life) exit(p *Pod, e End) cluster.Exit {
 	did := l.did
 	byKill := e.Code == beside.KilledCode || e.Code == -1 // -1: unknown
@@ -45,8 +45,8 @@ func (l *life) exit(p *Pod, e End) cluster.Exit {
 const leftoverLimit = 5 * time.Second
 
 // end reports the end of a life. It waits for a running kill to finish, so that the cause is known.
-// What the node's first process has left behind is killed, as when a container ends: a daemon that
-// it started would look like a node that still runs.
+// Processes that the node's first process has left behind are killed, as when a container ends: a
+// daemon that it started would look like a node that still runs.
 func (p *Pod) end(l *life, e End) {
 	p.mu.Lock()
 	x := l.exit(p, e)

@@ -33,8 +33,8 @@ type Log struct {
 	// begin is the size of the kept beginning. end is the offset of the kept end, after the line about
 	// the cut bytes. cut is the number of cut bytes. All are 0 if nothing was cut.
 	begin, end, cut int64
-	// alarms are the lines of the cut bytes that are kept. lostAlarms says that there were more than
-	// an eighth of the limit.
+	// alarms are the lines about crashes and data races in the cut bytes, which are kept. lostAlarms
+	// says that some lines were dropped, because the alarms took more than an eighth of the limit.
 	alarms     []byte
 	lostAlarms bool
 }

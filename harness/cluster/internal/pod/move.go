@@ -35,7 +35,8 @@ func (p *Pod) Move(ctx context.Context, away bool) (at netip.Addr, err error) {
 	})
 }
 
-// otherAddress returns the second address of a node. These follow the first addresses of all nodes.
+// otherAddress returns the second address of a node. Second addresses follow the first addresses of
+// all nodes.
 func otherAddress(first netip.Addr) (other netip.Addr, ok bool) {
 	n := int(first.As4()[3]) + maxNodes
 	return Address(netip.PrefixFrom(first, 24), n), n < math.MaxUint8

@@ -19,7 +19,7 @@ import (
 )
 
 // CallTimeout bounds a request to a node or an engine. Under load requests take five to ten times
-// their median; one that takes this long will not return.
+// their median; a request that takes this long will not return.
 const CallTimeout = 30 * time.Second
 
 // Runner starts, freezes and limits the processes of one node. Its methods are never called at the
@@ -78,7 +78,7 @@ type Pod struct {
 	damaged  bool // its last process started on damaged files
 
 	mu      sync.Mutex // guards the fields below, and is held during a kill
-	life    *life      // the last one; nil before the first start
+	life    *life      // the latest life; nil before the first start
 	frozen  bool
 	limited bool // its memory is limited
 }
@@ -170,7 +170,8 @@ func (p *Pod) freeze(ctx context.Context) error {
 	if err == nil && p.lives() {
 		return nil
 	}
-	// A process that waits for its disk cannot be frozen, and a partly frozen one could not be killed.
+	// A process that waits for its disk cannot be frozen, and a partly frozen process could not be
+	// killed.
 	// If it has ended meanwhile, the next process must not start frozen.
 	return errors.Join(err, p.setFrozen(context.WithoutCancel(ctx), false))
 }

@@ -111,10 +111,10 @@ func (s *Set) Pods(nodes ...sut.Node) []*Pod {
 	return all
 }
 
-// All returns all pods, those of spares last.
+// All returns all pods, the pods of spares last.
 func (s *Set) All() []*Pod { return s.Pods(slices.Concat(s.nodes, s.spares)...) }
 
-// Each calls do for all pods concurrently. The first error cancels the context of the others.
+// Each calls do for all pods concurrently. The first error cancels the context of the other calls.
 func Each(ctx context.Context, pods []*Pod, do func(context.Context, *Pod) error) error {
 	g, ctx := errgroup.WithContext(ctx)
 	for _, p := range pods {

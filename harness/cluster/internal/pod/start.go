@@ -65,7 +65,7 @@ func (p *Pod) start(ctx context.Context) error {
 	return err
 }
 
-// begin starts a new life, and returns the previous one and the new one.
+// begin starts a new life, and returns the previous life and the new life.
 func (p *Pod) begin() (before, next *life) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -49,7 +49,7 @@ func (c *clocks) boot(ctx context.Context, args wire.BootArgs) (any, error) {
 }
 
 // replaceBoot cancels the previous boot if it still waits for a process, and stores cancel to
-// cancel the next one.
+// cancel the next boot.
 func (c *clocks) replaceBoot(cancel context.CancelFunc) {
 	c.waiting.Lock()
 	defer c.waiting.Unlock()

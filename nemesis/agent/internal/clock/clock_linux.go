@@ -22,7 +22,7 @@ import (
 // clocks skews the clocks of running processes, even of static programs. A process reads its clocks
 // through the vDSO, code that the kernel maps into it. The agent patches the vDSO to jump to our
 // code, which computes the skewed time from a [clockLine]. The first change stops the process for
-// about a millisecond, later ones only write new lines. A monotonic clock changes its speed
+// about a millisecond, later changes only write new lines. A monotonic clock changes its speed
 // [bendAhead] later.
 //
 // The kernel still measures timeouts in true time. A Go program computes its timeouts from the
@@ -110,7 +110,7 @@ func (c *clocks) skew(ctx context.Context, args wire.SkewArgs) (any, error) {
 	return res, err
 }
 
-// checkSkew returns an error for an impossible skew, or one that no program could tolerate.
+// checkSkew returns an error for an impossible skew, or a skew that no program could tolerate.
 func checkSkew(args wire.SkewArgs) error {
 	for _, s := range []*wire.Skew{args.Realtime, args.Monotonic} {
 		if s == nil || s.Rate == 0 {
@@ -259,7 +259,7 @@ func (h *held) skew(p *patch, args wire.SkewArgs, seen *wire.Clocks) (*patch, er
 	if err != nil {
 		return p, err
 	}
-	if err := readOwn(h, p, seen); err != nil {
+	if err := verifyInProcess(h, p, seen); err != nil {
 		return p, errors.Join(err, h.remove(p))
 	}
 	return p, nil
@@ -282,8 +282,8 @@ func (c *clocks) checkRunning(pid int) error {
 	return err
 }
 
-// readOwn makes the process read its clocks, and returns an error if they do not match its lines.
-func readOwn(h *held, p *patch, seen *wire.Clocks) error {
+// verifyInProcess makes the process read its clocks, and returns an error if they do not match its lines.
+func verifyInProcess(h *held, p *patch, seen *wire.Clocks) error {
 	for _, clock := range []struct {
 		id  int
 		out *time.Duration
@@ -387,7 +387,7 @@ func (c *clocks) readOne(ctx context.Context, key proc.Key, seen *wire.Clocks) e
 	err := c.checkRunning(key.PID)
 	if err == nil {
 		seen.Held, err = holdPatched(ctx, key.PID, p, true, func(h *held) error {
-			return readOwn(h, p, seen)
+			return verifyInProcess(h, p, seen)
 		})
 	}
 	return err

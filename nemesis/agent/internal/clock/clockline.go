@@ -15,7 +15,7 @@ type clockLine struct {
 }
 
 // bendAhead is how far in the future a monotonic clock changes its speed. Until then the new line
-// equals the old one, so it does not matter when exactly a process starts to use it: otherwise a
+// equals the old line, so it does not matter when exactly a process starts to use it: otherwise a
 // clock that slows down could be seen going back.
 const bendAhead = 100 * time.Millisecond
 

@@ -77,20 +77,22 @@ func findSite(code []byte) (site, error) {
 	case insnPACIASP, insnPACIBSP:
 		s.skip, s.displaced = insnAlign, encode(first)
 	}
-	if insn := binary.LittleEndian.Uint32(code[s.skip:]); dependsOnPlace(insn) {
-		s.displaced = askKernel()
+	if insn := binary.LittleEndian.Uint32(code[s.skip:]); isPCRelative(insn) {
+		s.displaced = syscallClockGettime()
 	} else {
 		s.displaced = append(s.displaced, encode(insn)...)
 	}
 	return s, nil
 }
 
-// askKernel returns a clock_gettime that makes a system call. It is slower than the original, but
+// syscallClockGettime returns a clock_gettime that makes a system call. It is slower than the original, but
 // needs none of its code.
-func askKernel() []byte { return encode(insnMOVX8|unix.SYS_CLOCK_GETTIME<<5, insnSVC, insnRET) }
+func syscallClockGettime() []byte {
+	return encode(insnMOVX8|unix.SYS_CLOCK_GETTIME<<5, insnSVC, insnRET)
+}
 
-// dependsOnPlace reports whether an instruction has an operand that is relative to its address.
-func dependsOnPlace(insn uint32) bool {
+// isPCRelative reports whether an instruction has an operand that is relative to its address.
+func isPCRelative(insn uint32) bool {
 	return insn&0x1f000000 == 0x10000000 || // ADR, ADRP
 		insn&0x3b000000 == 0x18000000 || // loads of a literal
 		// Branches, exceptions and system instructions, except for those that start with 0xd5: hints,

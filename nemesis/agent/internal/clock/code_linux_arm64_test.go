@@ -45,7 +45,7 @@ func TestStartsOfClockGettime(t *testing.T) {
 				return encode(insns...)
 			})
 			s, err := findSite(encode(c.insns...))
-			if err != nil || bytes.Equal(s.displaced, askKernel()) != c.asksKernel {
+			if err != nil || bytes.Equal(s.displaced, syscallClockGettime()) != c.asksKernel {
 				t.Errorf("got %+v, %v, want a system call %v", s, err, c.asksKernel)
 			}
 			seen := v.skew(wire.SkewArgs{Realtime: &wire.Skew{Offset: time.Hour}})
@@ -110,7 +110,7 @@ func TestDependsOnPlace(t *testing.T) {
 		{"mov x3, x1", 0xaa0103e3, false}, {"ldr x2, [x1]", 0xf9400022, false},
 		{"nop", 0xd503201f, false}, {"paciasp", insnPACIASP, false},
 	} {
-		if got := dependsOnPlace(c.insn); got != c.want {
+		if got := isPCRelative(c.insn); got != c.want {
 			t.Errorf("%s: got %v, want %v", c.text, got, c.want)
 		}
 	}

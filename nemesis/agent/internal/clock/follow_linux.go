@@ -80,8 +80,8 @@ func (c *clocks) skip(key proc.Key, program string) {
 	c.skipped[key] = program
 }
 
-// programs returns the node's processes, those that started others last, and updates the records of
-// their patches.
+// programs returns the node's processes, parents after the processes without children, and updates
+// the records of their patches.
 func (c *clocks) programs() ([]proc.Stat, error) {
 	alive, err := c.processes.Living()
 	if err != nil {
@@ -160,7 +160,7 @@ func holdPatched(ctx context.Context, pid int, p *patch, onlyOne bool, do func(*
 }
 
 // refresh updates the recorded patch of a process. A process that has called exec has lost its
-// patch; a new process has the one that its parent had at the fork.
+// patch; a new process has the patch that its parent had at the fork.
 func (c *clocks) refresh(key proc.Key) {
 	p := c.patches[key]
 	if p == nil && len(c.patches) == 0 {

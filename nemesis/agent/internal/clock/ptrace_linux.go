@@ -27,8 +27,8 @@ type held struct {
 	until   time.Time
 }
 
-// holdTimeout bounds the wait for the threads of a process to stop: those of a frozen process never
-// do.
+// holdTimeout bounds the wait for the threads of a process to stop: the threads of a frozen process
+// never do.
 const holdTimeout = 2 * time.Second
 
 // stepTimeout bounds the calls that are then made in the process. A thread must not be released in
@@ -77,7 +77,7 @@ func holdHere(
 // errNotStopping is returned for a process that cannot be held, because it cannot run either.
 var errNotStopping = errors.New("its threads do not stop; is the process frozen?")
 
-// stopAll stops threads until none is running: running threads may start new ones meanwhile.
+// stopAll stops threads until none is running: running threads may start new threads meanwhile.
 func (h *held) stopAll(onlyOne bool) error {
 	seen := map[int]bool{}
 	for {
@@ -183,8 +183,8 @@ func (h *held) release() {
 	}
 }
 
-// stepUntil calls step, which runs one instruction or continues to the next trap, until there
-// returns true for the thread's registers. It holds back signals.
+// stepUntil calls step, which runs one instruction or continues to the next trap, until the
+// function there returns true for the thread's registers. It holds back signals.
 func (h *held) stepUntil(tid int, step func(tid int) error,
 	there func(unix.PtraceRegs) bool) error {
 	const maxSteps = 10_000

@@ -19,7 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// patch describes the patched vDSO of one process: its functions that read clocks jump to ours.
+// patch describes the patched vDSO of one process: its functions that read clocks jump to our code.
 type patch struct {
 	base     uint64 // address of our pages
 	entries  []entry

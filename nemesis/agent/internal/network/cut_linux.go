@@ -34,7 +34,7 @@ import (
 //	}
 //
 // The lookup in counted does the counting; it contains all addresses of the other sets. IPv4 and
-// TCP headers take at most 80 bytes, so a longer packet carries data, and a shorter one carries
+// TCP headers take at most 80 bytes, so a longer packet carries data, and a shorter packet carries
 // data only if PSH is set.
 //
 // A link is cut only at the receiver. Dropping packets at the sender would make send(2) fail, which
@@ -105,9 +105,9 @@ func (f *firewall) dropped(context.Context, json.RawMessage) (any, error) {
 	return wire.DroppedResult{Dropped: counts}, err
 }
 
-// provoke sends a datagram to the discard port of a node that is cut off. The answer, that nobody
-// listens there, is dropped, or the datagram itself if the other node drops, too. So the counters
-// grow even if the store has nothing to send on this link.
+// provoke sends a datagram to the discard port of a node that is cut off. The answer, which says
+// that nobody listens there, is dropped. If the other node drops packets too, the datagram itself
+// is dropped. So the counters grow even if the store has nothing to send on this link.
 func provoke(a netip.Addr) {
 	const discard = 9
 	conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(a, discard)))

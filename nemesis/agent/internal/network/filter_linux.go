@@ -19,8 +19,8 @@ type filter struct {
 	table *nftables.Table
 }
 
-// openFilter creates a table, to which fill adds sets and rules. It replaces one that a previous
-// agent left behind.
+// openFilter creates a table, to which fill adds sets and rules. It replaces a table that a
+// previous agent left behind.
 func openFilter(name string, fill func(*filter)) (*filter, error) {
 	conn, err := nftables.New(nftables.AsLasting())
 	if err != nil {

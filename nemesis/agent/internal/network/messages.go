@@ -153,7 +153,7 @@ func (p *messageRelay) carry(
 	return nil
 }
 
-// maxMessage bounds the length of a message, in bytes. A longer one means that the framing is
+// maxMessage bounds the length of a message, in bytes. A longer message means that the framing is
 // wrong.
 const maxMessage = 1 << 30
 

@@ -17,7 +17,7 @@ import (
 type emulator struct {
 	rng   *rand.Rand
 	links map[netip.Addr]*link // every address that was ever shaped
-	queue []packet             // by due time; equal ones in the order in which they came
+	queue []packet             // by due time; with equal times in order of arrival
 }
 
 // link is one direction of a link.
@@ -41,7 +41,7 @@ const (
 	maxWaiting = 10_000
 	// never is the due time of held packets.
 	never = time.Duration(math.MaxInt64)
-	// minReorderDelay is the shortest extra delay of a packet that others should overtake.
+	// minReorderDelay is the shortest extra delay of a packet that later packets should overtake.
 	minReorderDelay = 2 * time.Millisecond
 )
 
@@ -139,7 +139,7 @@ func later(at, d time.Duration) time.Duration {
 // draw returns true with probability p. It consumes no randomness if p is 0.
 func (e *emulator) draw(p float64) bool { return p > 0 && e.rng.Float64() < p }
 
-// flipBit flips a random bit after the IPv4 header, and reports whether there was one.
+// flipBit flips a random bit after the IPv4 header, and reports whether the packet had such a bit.
 func flipBit(rng *rand.Rand, data []byte) bool {
 	if len(data) == 0 {
 		return false

@@ -25,8 +25,8 @@ import (
 //
 // It runs in the node's own network namespace, so n2 sees the node's address, and cut or slow links
 // stay as they are. The rule is in a table of our own; a fault only changes its set of addresses.
-// The rule applies to new connections only, so existing ones are reset. If the agent dies, the
-// namespace and the rule disappear with it.
+// The rule applies to new connections only, so existing connections are reset. If the agent dies,
+// the namespace and the rule disappear with it.
 type relay struct {
 	messages messageRelay
 

@@ -23,8 +23,8 @@ type relayedConns struct {
 	all map[*relayedConn]struct{}
 }
 
-// relayedConn is a pair of connections: the redirected one from the node, and the relay's own to
-// the peer that the node dialed.
+// relayedConn is a pair of connections: the redirected connection from the node, and the relay's
+// own connection to the peer that the node dialed.
 type relayedConn struct {
 	to         netip.AddrPort
 	node, peer *net.TCPConn

@@ -146,8 +146,8 @@ func breakAll(ctx context.Context, aborted []connection) error {
 	return nil
 }
 
-// connections returns the TCP connections with the peers. Those of a server that listens on IPv4
-// and IPv6 are listed as IPv6.
+// connections returns the TCP connections with the peers. The connections of a server that listens
+// on IPv4 and IPv6 are listed as IPv6.
 func connections(peers []netip.Addr) ([]connection, error) {
 	var all []connection
 	for _, family := range []uint8{unix.AF_INET, unix.AF_INET6} {

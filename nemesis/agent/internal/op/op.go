@@ -17,8 +17,9 @@ type Handler func(ctx context.Context, args json.RawMessage) (any, error)
 type Family struct {
 	// Ops has the handlers by the names of their ops.
 	Ops map[string]Handler
-	// Ability is the name of what faults need of the family, and Needs says what that requires of the
-	// machine. Try tries it, without affecting the node. All are empty if no fault needs the family.
+	// Ability names the capability that the family gives to faults, and Needs says what that
+	// capability requires of the machine. Try checks the capability, without affecting the node. All
+	// three are empty if no fault needs the family.
 	Ability, Needs string
 	Try            func() error
 	// Close undoes what the family installed, and nothing else. It may be called in any state; nil if
@@ -27,7 +28,7 @@ type Family struct {
 }
 
 // Takes returns a handler that decodes the arguments of an op and refuses unknown fields: ignoring
-// one would inject a different fault than the one requested.
+// a field would inject a fault that was not requested.
 func Takes[Args any](do func(context.Context, Args) (any, error)) Handler {
 	return func(ctx context.Context, raw json.RawMessage) (any, error) {
 		var args Args

@@ -23,11 +23,11 @@ const clockTick = 10 * time.Millisecond
 type Stat struct {
 	wire.Process
 	Parent int
-	CPU    time.Duration // processor time of all its threads, including those that ended
+	CPU    time.Duration // processor time of all its threads, including threads that have ended
 }
 
 // parseStat parses a line of /proc/PID/stat. The name is in parentheses and may contain anything,
-// even parentheses, so fields are counted from the last one.
+// even parentheses, so fields are counted from the last parenthesis.
 func parseStat(line string) (Stat, error) {
 	open, end := strings.IndexByte(line, '('), strings.LastIndexByte(line, ')')
 	if open < 0 || end < open {
@@ -84,8 +84,8 @@ func (st Stat) Dead() bool {
 	return st.State == "X" || st.State == "Z" && st.Threads <= 1
 }
 
-// ReadProcess is [readStat] for a whole process. When another thread than the main one calls exec,
-// the main thread looks dead for a moment, until the other thread has taken its place.
+// ReadProcess is [readStat] for a whole process. When another thread than the main thread calls
+// exec, the main thread looks dead for a moment, until the other thread has taken its place.
 func ReadProcess(dir string) (Stat, error) {
 	st, err := readStat(dir)
 	if err == nil && st.Dead() {
@@ -124,9 +124,9 @@ func List(self int) ([]Stat, error) {
 	return all, nil
 }
 
-// byAge orders a process before those that it started. Killed in that order, no process sees
-// another one die: otherwise a launcher could exit with an exit code of its own, as if it had not
-// been killed.
+// byAge orders a process before the processes that it started. Killed in that order, no process
+// sees another process die: otherwise a launcher could exit with an exit code of its own, as if it
+// had not been killed.
 func byAge(a, b Stat) int {
 	return cmp.Or(cmp.Compare(a.Started, b.Started), cmp.Compare(a.PID, b.PID))
 }
