@@ -159,12 +159,12 @@ func (t *Timeline) explainByCustom(x *Exit, cause Cause) {
 	case f.Harms.Any(history.LimitsMemory) && (x.OOM || x.Code == killedCode):
 		x.Cause = cause
 	case f.Harms.Any(stopsProcess):
-		// After the first exit, the store is to blame if it crashes while it starts, or if the fault
-		// has shown that it uses signals.
-		first := &t.Exits[slices.IndexFunc(t.Exits, func(other Exit) bool {
-			return other.Op.Node == x.Op.Node && other.Op.Time >= f.Asked
-		})]
-		if first == x || first.Provoked && !x.Booting {
+		// After the first exit that the fault caused, the store is to blame if it crashes while it
+		// starts, or if the fault has shown that it uses signals.
+		first := slices.IndexFunc(t.Exits, func(earlier Exit) bool {
+			return earlier.Op.Node == x.Op.Node && earlier.Op.Index < x.Op.Index && earlier.Cause == cause
+		})
+		if first < 0 || t.Exits[first].Provoked && !x.Booting {
 			x.Cause, x.Killed, x.Provoked = cause, true, true
 		}
 	}

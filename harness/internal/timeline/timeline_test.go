@@ -318,6 +318,8 @@ func TestExitsUnderACustomFault(t *testing.T) {
 		{"it repeats the crash", `["ends_process"],"custom":true`, []string{crash, answer, again}, true},
 		{"the store crashes at boot", `["ends_process"],"custom":true`, []string{crash, again}, false},
 		{"it uses signals", `["ends_process"],"custom":true`, []string{killed, answer, again}, false},
+		{"another fault used a signal", `["ends_process"],"custom":true`,
+			[]string{"2 inject kill n1", killed, "3.5 heal kill n1", answer, again}, true},
 		{"it only pauses", `["pauses_process"],"custom":true`, []string{crash}, false},
 		{"it harms nothing", `[],"custom":true`, []string{crash}, false},
 		{"it is built in", `["ends_process"]`, []string{crash}, false},
