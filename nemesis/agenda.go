@@ -89,7 +89,8 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 				wake = p.at
 			}
 		case !p.heal && a.mustWait(p):
-		case p.heal && a.waitsForService(p, p.at, now), !p.heal && a.paced && a.waitsForService(p, a.healed, now),
+		case p.heal && a.waitsForService(p, p.at, now),
+			!p.heal && a.paced && a.waitsForService(p, a.healed, now),
 			!p.heal && a.waitsForRecovery(p, now):
 			wake = now + holdPause
 		case due == nil || p.at < due.at:
@@ -113,9 +114,9 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 	return due, 0
 }
 
-// waitsForService reports whether p has to wait until the cluster works: no other fault is in effect, and the
-// cluster has not had holdLimit since the given time. Once that limit has passed, no other step
-// begins: the cluster has shown that it does not serve.
+// waitsForService reports whether p has to wait until the cluster works: no other fault is in
+// effect, and the cluster has not had holdLimit since the given time. Once that limit has passed,
+// no other step begins: the cluster has shown that it does not serve.
 func (a *agenda) waitsForService(p *planned, since, now time.Duration) bool {
 	if a.works == nil || slices.ContainsFunc(a.steps, func(q *planned) bool {
 		return q != p && q.open

@@ -35,7 +35,7 @@ type Env struct {
 }
 
 // Admin reads the status of nodes and changes the members for a fault. Its errors have the same
-// meaning as those of [sut.Membership]. driver.Local and driver.Remote are Admins.
+// meaning as the errors of [sut.Membership]. driver.Local and driver.Remote are Admins.
 type Admin interface {
 	Status(ctx context.Context, id sut.NodeID) (sut.Status, error)
 	Members(ctx context.Context, via sut.NodeID) ([]sut.NodeID, error)
@@ -111,8 +111,8 @@ const (
 	askGrace = 300 * time.Millisecond
 )
 
-// currentLeader asks all members for their role, and returns the leader with the highest term, or "" if no
-// member leads.
+// currentLeader asks all members for their role, and returns the leader with the highest term, or
+// "" if no member leads.
 func (e *Env) currentLeader(ctx context.Context) sut.NodeID {
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()

@@ -13,8 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// clocks holds the skews of a process's clocks; nil means no skew. The clock of the machine and
-// those of other processes do not change.
+// clocks holds the skews of a process's clocks; nil means no skew. The clock of the machine and the
+// clocks of other processes do not change.
 type clocks struct {
 	Wall      *cluster.Skew `json:"wall,omitempty"`
 	Monotonic *cluster.Skew `json:"monotonic,omitempty"`

@@ -139,7 +139,7 @@ func staleFollower() fault {
 		standard: true, reacts: true, configure: fixed(reconnectAndKillLeader)}
 }
 
-// isolationTime is how long nodes are cut off while the others elect a leader and clients keep
+// isolationTime is how long nodes are cut off while the other nodes elect a leader and clients keep
 // writing.
 const isolationTime = 1500 * time.Millisecond
 
@@ -237,8 +237,8 @@ func transferToPausedFault() fault {
 	return fault{name: "reactive-lost-heir", family: "reactive",
 		doc:   "the leader is asked to transfer leadership to a suspended follower",
 		harms: reactionHarms,
-		min:   3, targets: []Target{Follower}, needs: []string{wire.SignalProcesses}, lacks: lacksTransfer,
-		reacts: true, configure: fixed(transferToPausedNode)}
+		min:   3, targets: []Target{Follower}, needs: []string{wire.SignalProcesses},
+		lacks: lacksTransfer, reacts: true, configure: fixed(transferToPausedNode)}
 }
 
 // transferLimit bounds the leader's answer. The answer itself does not matter.

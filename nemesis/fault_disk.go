@@ -284,7 +284,7 @@ func (e *Env) awaitDiskErrors(
 }
 
 // repairDisks heals the disks of a step, and starts nodes that have exited. If restart is set, it
-// restarts the others, too.
+// restarts the other nodes, too.
 func (e *Env) repairDisks(ctx context.Context, step Step, nodes []sut.NodeID, restart bool) error {
 	err := e.impose(ctx, step.piece(), nil)
 	if err == nil && restart {

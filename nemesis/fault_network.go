@@ -72,8 +72,8 @@ func degrade[How any](way, name string, draw func(*rand.Rand) How, set func(*How
 // shape returns the impact that makes links slow, lossy or jammed. Existing connections continue.
 func shape(to map[sut.NodeID]cluster.Link) impact { return impact{links: to} }
 
-// linksOf returns the links that a network fault affects: those between the target and the other
-// nodes, one direction of them, or every link.
+// linksOf returns the links that a network fault affects: the links between the target and the
+// other nodes, one direction of them, or every link.
 func linksOf(ids, target []sut.NodeID, role Target, way string) []link {
 	switch {
 	case role == All:

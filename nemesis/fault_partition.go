@@ -119,7 +119,7 @@ func linksAround(ids, target []sut.NodeID) []link {
 	return links
 }
 
-// oneWay returns the links to the target if deaf is set, and those from it otherwise.
+// oneWay returns the links to the target if deaf is set, and the links from the target otherwise.
 func oneWay(ids, target []sut.NodeID, deaf bool) []link {
 	return slices.DeleteFunc(linksAround(ids, target), func(l link) bool {
 		return slices.Contains(target, l.to) != deaf

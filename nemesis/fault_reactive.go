@@ -35,7 +35,9 @@ func reactions() []fault {
 		nil, "joint", nil)
 	config.configure = fixed(react(onMembers(swapMembers), "joint", kill, true))
 	config.harms = history.EndsProcess | history.ChangesMembers
-	config.lacks = func(s sut.System) string { return cmp.Or(lacksMembership(s), lacksEvent("joint")(s)) }
+	config.lacks = func(s sut.System) string {
+		return cmp.Or(lacksMembership(s), lacksEvent("joint")(s))
+	}
 	config.min, config.targets, config.spares = 3, []Target{All}, onePerMember // no other node is down
 	return []fault{
 		first,

@@ -17,11 +17,11 @@ type impact struct {
 	// process is the signal that stops the node's process: after Kill and Term the process is gone,
 	// after Stop and freeze it is suspended.
 	process cluster.Signal
-	// cut lists the nodes whose packets are all dropped on arrival, and cutData those of which only
-	// data is dropped: acknowledgements pass.
+	// cut lists the nodes whose packets are all dropped on arrival, and cutData lists the nodes whose
+	// packets are dropped only if they carry data: acknowledgements pass.
 	cut, cutData []sut.NodeID
 	// links and messages hold the faults of packets and messages to other nodes; seed decides which
-	// ones are affected.
+	// packets and messages are affected.
 	links    map[sut.NodeID]cluster.Link
 	messages map[sut.NodeID]cluster.MessageFaults
 	seed     uint64

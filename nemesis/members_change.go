@@ -63,8 +63,8 @@ func (e *Env) addFirst(come []sut.NodeID) bool {
 	return len(come) > 0 && e.joining(come[0], e.ids()).AddFirst
 }
 
-// startAndAdd starts the processes of newcomers and calls add, which adds them, in the order that the
-// system needs.
+// startAndAdd starts the processes of newcomers and calls add, which adds them, in the order that
+// the system needs.
 func (e *Env) startAndAdd(ctx context.Context, come []sut.NodeID, add func() error) error {
 	start := func() error {
 		now := e.ids()
@@ -82,7 +82,8 @@ func (e *Env) startAndAdd(ctx context.Context, come []sut.NodeID, add func() err
 	return nil
 }
 
-// makeLearner makes a node a learner: a reserved newcomer if joins is set, otherwise a voting member.
+// makeLearner makes a node a learner: a reserved newcomer if joins is set, otherwise a voting
+// member.
 func (e *Env) makeLearner(ctx context.Context, id sut.NodeID, joins bool) error {
 	e.members.change.Lock()
 	defer e.members.change.Unlock()

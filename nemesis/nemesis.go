@@ -84,8 +84,8 @@ func (n *Nemesis) add(step Step) (fault, error) {
 	return dataOf(f), nil
 }
 
-// EndAt prevents faults from starting after t, except for those with when=last. Faults in effect at
-// t are healed as planned.
+// EndAt prevents faults from starting after t, except for faults with when=last. Faults in effect
+// at t are healed as planned.
 func (n *Nemesis) EndAt(t time.Duration) { n.agenda.latest = t }
 
 // HoldUntil delays the healing of a fault until works returns true, but for no longer than limit,
@@ -102,9 +102,9 @@ func (n *Nemesis) HoldUntil(works, recovered func() bool, limit time.Duration) {
 // late lasts as long as planned.
 func (n *Nemesis) FollowPace() { n.agenda.paced = true }
 
-// HurryAfter limits the faults that start after t to those that the run still needs: kinds of fault
-// that were never in effect, and the first fault that deposes a leader. These faults do not wait
-// for events, and neither do faults that are retried before t.
+// HurryAfter limits the faults that start after t to the faults that the run still needs: kinds of
+// fault that were never in effect, and the first fault that deposes a leader. These faults do not
+// wait for events, and neither do faults that are retried before t.
 func (n *Nemesis) HurryAfter(t time.Duration) { n.agenda.hurry = t }
 
 // deposes reports whether another leader must be elected because of a step.

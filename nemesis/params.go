@@ -24,7 +24,7 @@ type Param struct {
 
 // ParamError reports an invalid parameter.
 type ParamError struct {
-	// Fault is the name of the fault, Key that of the parameter.
+	// Fault is the name of the fault, and Key is the name of the parameter.
 	Fault, Key string
 	Problem    string
 }

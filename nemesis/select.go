@@ -96,8 +96,8 @@ func SelectFor(names []string, n int, suits func(Fault) error) ([]Fault, error) 
 
 // Select returns the faults for a list of names: names of faults, families, "default", "standard",
 // "usual", "all" or "none". From a group it selects the faults for which a cluster of n nodes is
-// large enough. Parameters may follow a name, see [Spec]; those of a group apply to each of its
-// faults. The error for an unknown name suggests a similar one.
+// large enough. Parameters may follow a name, see [Spec]; the parameters of a group apply to each
+// of its faults. The error for an unknown name suggests a similar one.
 func (c Catalog) Select(names []string, n int) ([]Fault, error) {
 	return c.SelectFor(names, n, func(Fault) error { return nil })
 }

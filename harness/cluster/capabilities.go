@@ -59,7 +59,8 @@ type Resetter interface {
 
 // Terminator gives a slow node more time to exit.
 type Terminator interface {
-	// Terminate sends SIGTERM to the node's processes, and kills those that still run after patience.
+	// Terminate sends SIGTERM to the node's processes, and kills the processes that still run after
+	// patience.
 	// It returns when all are gone.
 	Terminate(ctx context.Context, patience time.Duration) error
 }

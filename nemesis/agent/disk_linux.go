@@ -237,10 +237,12 @@ func (d *disks) atGate(ctx context.Context, do func(pid int) error) error {
 	}
 }
 
-// releaseFromGate calls do for the process at the other end and lets it continue. It returns when the process
-// has executed the node's program: anything done to the process before that would be lost, and it
-// briefly looks as if it had ended.
-func releaseFromGate(ctx context.Context, conn *net.UnixConn, do func(pid int) error) (pid int, err error) {
+// releaseFromGate calls do for the process at the other end and lets it continue. It returns when
+// the process has executed the node's program: anything done to the process before that would be
+// lost, and it briefly looks as if it had ended.
+func releaseFromGate(
+	ctx context.Context, conn *net.UnixConn, do func(pid int) error,
+) (pid int, err error) {
 	defer conn.Close()
 	sys, err := conn.SyscallConn()
 	if err != nil {

@@ -40,7 +40,8 @@ func TestLetInWaitsForTheNodesProgram(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = cmd.Wait() }) // killed when the test's context ended
 	theirs.Close()
-	if _, err := releaseFromGate(t.Context(), conn.(*net.UnixConn), func(int) error { return nil }); err != nil {
+	nothing := func(int) error { return nil }
+	if _, err := releaseFromGate(t.Context(), conn.(*net.UnixConn), nothing); err != nil {
 		t.Fatal(err)
 	}
 	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", cmd.Process.Pid))

@@ -9,8 +9,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// diskExcuse records when a node may exit because of its disk: while the disk returns errors, and while
-// its files are damaged. The two faults can end at different times.
+// diskExcuse records when a node may exit because of its disk: while the disk returns errors, and
+// while its files are damaged. The two faults can end at different times.
 type diskExcuse struct {
 	mu              sync.Mutex // guards the fields below
 	broken, damaged bool

@@ -46,7 +46,9 @@ func (n *node) createVolume(ctx context.Context) error {
 }
 
 // gatedCommand returns a command that runs the gate before cmd, if the disk must support faults.
-func (n *node) gatedCommand(ctx context.Context, cmd sut.Command, image string) (sut.Command, error) {
+func (n *node) gatedCommand(
+	ctx context.Context, cmd sut.Command, image string,
+) (sut.Command, error) {
 	if !n.hasDisk() {
 		return cmd, nil
 	}

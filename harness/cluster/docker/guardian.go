@@ -129,7 +129,8 @@ func (c *dockerCluster) guardOnEngine(ctx context.Context, mounts []mount.Mount,
 	return &pod.Guardian{Input: stream, Close: c.watchGuardian(stream, id)}, said, nil
 }
 
-// watchGuardian logs an error if the guardian ends too early, since the run is then about to be removed.
+// watchGuardian logs an error if the guardian ends too early, since the run is then about to be
+// removed.
 // The returned function waits until the guardian has ended.
 func (c *dockerCluster) watchGuardian(stream *attachment, id string) (wait func() error) {
 	ended := make(chan struct{})

@@ -128,7 +128,8 @@ func (e *Engine) baseOf(ctx context.Context, name string) ([]string, error) {
 	return []string{"FROM " + from, fmt.Sprintf("LABEL %s.from=%s", LabelImage, info.ID)}, nil
 }
 
-// dockerfileLines returns the lines of a Dockerfile that say how the program is started and what it is.
+// dockerfileLines returns the lines of a Dockerfile that say how the program is started and what it
+// is.
 func dockerfileLines(spec ImageSpec, libs libraries, program history.Build) ([]string, error) {
 	build, err := json.Marshal(program)
 	if err != nil {

@@ -16,8 +16,8 @@ func restrict(h *container.HostConfig) {
 	h.RestartPolicy = container.RestartPolicy{Name: container.RestartPolicyDisabled}
 }
 
-// agentPrivileges gives an agent the privileges that faults need. Its streams are attached, so it needs
-// no log.
+// agentPrivileges gives an agent the privileges that faults need. Its streams are attached, so it
+// needs no log.
 func (e *Engine) agentPrivileges(h *container.HostConfig) {
 	h.CapAdd = []string{"NET_ADMIN", "NET_RAW", "KILL", "SYS_PTRACE", "SYS_CHROOT"}
 	h.LogConfig = container.LogConfig{Type: "none"}

@@ -29,7 +29,7 @@ type Behaviour struct {
 	// EarlyAck: a leader acknowledges a write before a majority has it, so that writes are lost
 	// that it accepted while it was cut off.
 	EarlyAck bool
-	// Diverge: the state of n1 differs from that of the others.
+	// Diverge: the state of n1 differs from the state of the other nodes.
 	Diverge bool
 	// NeverReady: there is never a leader.
 	NeverReady bool

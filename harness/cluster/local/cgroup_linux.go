@@ -186,7 +186,7 @@ func (g group) freeze(ctx context.Context, freeze bool) error {
 	}
 }
 
-// kill sends SIGKILL to all processes of the group, including frozen ones.
+// kill sends SIGKILL to all processes of the group, including frozen processes.
 func (g group) kill() error {
 	for _, dir := range g.dirs()[:min(1, len(g.dirs()))] {
 		text, err := os.ReadFile(filepath.Join(dir, "cgroup.procs"))

@@ -73,7 +73,8 @@ func buildRoot(spec podSpec) error {
 	return pivotRoot(root)
 }
 
-// mountPodFiles mounts the pod's own files: its disk, the node's program, and the names of its peers.
+// mountPodFiles mounts the pod's own files: its disk, the node's program, and the names of its
+// peers.
 func mountPodFiles(spec podSpec) error {
 	disk := spec.Root + podDisk
 	if err := os.MkdirAll(disk, 0o755); err != nil {

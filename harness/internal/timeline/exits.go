@@ -31,7 +31,7 @@ type Exit struct {
 const killedCode = 128 + 9
 
 const (
-	// agentSlack is the longest time between raftcheck noticing the exit of a node and that of its
+	// agentSlack is the longest time between raftcheck noticing the exit of a node and the exit of its
 	// agent.
 	agentSlack = 5 * time.Second
 	// memorySlack is the longest time between an OOM kill and the memory limit that caused it.

@@ -119,8 +119,8 @@ func (s Stretch) Length() time.Duration { return s.To - s.From }
 // [history.Never].
 // A stretch also ends where the store may need an election: when a fault hits its leader, or when
 // other nodes come back in such quick succession that the store had no time for an election. Times
-// in which the leader was slow do not count: as long as the others hear from it they elect no new
-// leader, and Raft guarantees nothing.
+// in which the leader was slow do not count: as long as the followers hear from the leader, they
+// elect no new leader, and Raft guarantees nothing.
 func (t *Timeline) Majorities() []Stretch {
 	return t.stretches(func(at time.Duration, now map[string][]Span) bool {
 		leader := t.Leader(at)
@@ -299,7 +299,7 @@ func (t *Timeline) isDown(now []Span, at time.Duration) bool {
 }
 
 // nemesisMissed reports whether the nemesis counted members that could not serve. It knows which
-// nodes its faults hit, but not which ones exited or are still booting. Nor does it know which
+// nodes its faults hit, but not which nodes exited or are still booting. Nor does it know which
 // members a change removes, which matters if a fault hits another member.
 func (t *Timeline) nemesisMissed(members []string, at time.Duration, now map[string][]Span) bool {
 	leaves, hit := false, false
@@ -319,8 +319,8 @@ func (t *Timeline) nemesisMissed(members []string, at time.Duration, now map[str
 	return leaves && hit
 }
 
-// bootDeadline returns the time by which a node must serve. A booting node may take as long as the cluster
-// did at the beginning of the run.
+// bootDeadline returns the time by which a node must serve. A booting node may take as long as the
+// cluster did at the beginning of the run.
 func (t *Timeline) bootDeadline(s *Span) time.Duration {
 	if s.State == Booting {
 		return min(s.From+t.boot, s.To)

@@ -65,8 +65,8 @@ type Span struct {
 	// Peers lists, for Cut, the nodes that cannot reach it; nil if that is not known.
 	Peers []string
 
-	// stayedAway says, for Booting, that the node never answered again, although the others served
-	// clients after its time to boot was over. So it was not waiting for them.
+	// stayedAway says, for Booting, that the node never answered again, although the other nodes
+	// served clients after its time to boot was over. So it was not waiting for them.
 	stayedAway bool
 }
 

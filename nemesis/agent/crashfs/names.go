@@ -20,7 +20,7 @@ import (
 //
 // File systems differ in which names a sync makes durable. There is a journal for each kind, and a
 // crash undoes what the journal of the chosen kind has recorded. TestRealFileSystems compares them
-// with real ones.
+// with real file systems.
 //
 //  1. A journal holds, for each directory, the names that refer to another inode than on the disk.
 //     All other names are unchanged.
@@ -47,8 +47,8 @@ type journal struct {
 	freed []uint64
 	// commits counts how often a sync made all names durable. Only ext4 needs it.
 	commits int
-	// synced says when an inode was last written by a sync, and moved has those that were renamed soon
-	// after. Only Btrfs needs them.
+	// synced says when an inode was last written by a sync, and moved has the inodes that were renamed
+	// soon after. Only Btrfs needs them.
 	synced map[uint64]time.Time
 	moved  map[uint64]bool
 }

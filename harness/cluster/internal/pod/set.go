@@ -62,7 +62,7 @@ func NewSet(spec cluster.Spec, subnet netip.Prefix) *Set {
 	s := &Set{spec: spec, pods: map[sut.NodeID]*Pod{}}
 	s.exits.out = make(chan cluster.Exit, exitBuffer)
 	clients := []netip.Addr{Address(subnet, Gateway)}
-	for i := range MaxDrivers { // including those that are started later
+	for i := range MaxDrivers { // including drivers that are started later
 		clients = append(clients, Address(subnet, FirstDriver+i))
 	}
 	hosts := map[sut.NodeID]*beside.Host{}

@@ -282,7 +282,8 @@ func (c *clocks) checkRunning(pid int) error {
 	return err
 }
 
-// verifyInProcess makes the process read its clocks, and returns an error if they do not match its lines.
+// verifyInProcess makes the process read its clocks, and returns an error if they do not match its
+// lines.
 func verifyInProcess(h *held, p *patch, seen *wire.Clocks) error {
 	for _, clock := range []struct {
 		id  int

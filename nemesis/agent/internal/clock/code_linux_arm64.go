@@ -85,8 +85,8 @@ func findSite(code []byte) (site, error) {
 	return s, nil
 }
 
-// syscallClockGettime returns a clock_gettime that makes a system call. It is slower than the original, but
-// needs none of its code.
+// syscallClockGettime returns a clock_gettime that makes a system call. It is slower than the
+// original, but needs none of its code.
 func syscallClockGettime() []byte {
 	return encode(insnMOVX8|unix.SYS_CLOCK_GETTIME<<5, insnSVC, insnRET)
 }
