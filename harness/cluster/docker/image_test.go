@@ -59,7 +59,7 @@ func TestOverlay(t *testing.T) {
 	base := filepath.Join(checkout, "harness/cluster/clustertest/testnode")
 	overlay := filepath.Join(dir, "overlay.json")
 	must(t, os.WriteFile(overlay, []byte(`{"Replace":{"`+base+`/main.go":"`+changed+`","`+base+
-		`/node.go":"`+empty+`","`+base+`/orders.go":"`+empty+`","`+base+`/driver.go":"`+empty+
+		`/node.go":"`+empty+`","`+base+`/commands.go":"`+empty+`","`+base+`/driver.go":"`+empty+
 		`"}}`), 0o644))
 	err = e.Build(t.Context(), GoBuild{Checkout: checkout, Overlay: overlay,
 		Package: "./harness/cluster/clustertest/testnode"}, func(binary string) error {
