@@ -28,8 +28,8 @@ type explanation struct {
 
 // finding describes a violation for a reader who did not see the run: the contradicting operations
 // in order of time, the faults in force, and finally the impossible step. The finding has the time
-// of the step and names all operations of the core. call returns the index of an operation among
-// all calls.
+// of p.step, the operation that cannot be linearized, and lists every operation of the
+// counterexample, p.core. call maps an index in this object's history to an index in s.calls.
 func (s *explainer) finding(
 	a explanation, p *provenCore, highlights []int32, call func(i int32) int,
 ) check.Finding {
@@ -92,7 +92,7 @@ func (s *explainer) explain(
 	return s.finding(a, &p, r.highlights(&p), func(i int32) int { return int(k.ops[i].ID) })
 }
 
-// converged is [check.Input.HadTimeToConverge] for the times of operations.
+// converged calls [check.Input.HadTimeToConverge] with times in nanoseconds.
 func (s *explainer) converged(changed, read int64) bool {
 	return s.in.HadTimeToConverge(time.Duration(changed), time.Duration(read))
 }

@@ -22,9 +22,10 @@ import (
 // in it.
 //
 // An enqueue without an answer counts if its element was seen; otherwise it is taken as never
-// applied. A dequeue without an answer may name the element that it would have removed. Assuming
-// that it removed the element, at some time, never adds a contradiction. A dequeue that names no
-// element may have removed any element, see [queueJudge.assignUnnamedDequeues].
+// applied. An indeterminate dequeue may record which element it tried to remove. The checker
+// assumes that the removal happened at some time after the invocation, which cannot cause a false
+// violation. A dequeue that names no element may have removed any element, see
+// [queueJudge.assignUnnamedDequeues].
 //
 // A list of the remaining elements is checked for elements that must or must not be in it, and its
 // order is compared with the order of enqueues that did not overlap. This part is sound but not
@@ -180,7 +181,7 @@ func (j *queueJudge) dequeued(c *judge.Operation, value string) {
 			judge.Span(c.Call))
 		return
 	case it.dequeueAcked, it.dequeue != nil && !sure && it.dequeue.From <= c.From:
-		return // an unanswered dequeue did not take it, or not first
+		return // keep the recorded dequeue: it was acknowledged, or began no later
 	}
 	it.dequeue, it.dequeueAcked = c, sure
 }

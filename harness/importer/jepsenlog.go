@@ -13,8 +13,9 @@ import (
 
 // A line of Jepsen's text log has the process, type, function, value and error, separated by tabs,
 // which some editors turn into spaces. In jepsen.log the time, a level and a thread name come
-// first, and other lines are mixed in. A process with a name of its own needs the tabs, because
-// other lines print maps such as {:type :ok :f :read}.
+// first, and other lines are mixed in. If the process is neither a number nor the nemesis, the
+// fields must be separated by tabs; otherwise a logged map such as {:type :ok :f :read} would match
+// as an operation.
 var (
 	operation = regexp.MustCompile(
 		`(?:^|[ \t])(:?nemesis|\d+)[ \t]+(:invoke|:ok|:fail|:info)[ \t]+([^ \t\r\n]+)([^\r\n]*)`)
@@ -30,7 +31,7 @@ func matchOperation(text []byte) [][]byte {
 	return namedOperation.FindSubmatch(text)
 }
 
-// hasOperations reports whether a file that begins with head is such a log.
+// hasOperations reports whether head looks like the start of Jepsen's text log.
 func hasOperations(head []byte) bool {
 	return operation.Match(head) || bytes.Contains(head, []byte("jepsen"))
 }

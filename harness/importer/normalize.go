@@ -32,7 +32,7 @@ func (n *normalizer) normalize(c *call) error {
 		c.arg = c.answer
 	}
 	if role == roleWrite && !isCounterStep(c.f) && !n.isJepsens() {
-		c.answer = nil // Jepsen's answer repeats the argument
+		c.answer = nil // only in Jepsen's format does the completion carry the written value
 	}
 	if n.pairs {
 		if err := n.takeKey(c); err != nil {

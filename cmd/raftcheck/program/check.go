@@ -43,7 +43,7 @@ func checkCmd() *cobra.Command {
 			if explain && asJSON { // stdout has the verdict
 				how.Explain = cmd.ErrOrStderr()
 			}
-			j, err := judged(cmd, storeDir, args, how)
+			j, err := openAndJudge(cmd, storeDir, args, how)
 			if err != nil {
 				return err
 			}

@@ -44,7 +44,7 @@ func readingFlags(cmd *cobra.Command, how *run.How) {
 		"in Jepsen's format, a cas that failed without an error found another value")
 }
 
-// mapFlag is a mapping of fields, or the path of a file with one.
+// mapFlag is a mapping of fields, or the path of a file that contains the mapping.
 type mapFlag string
 
 func (m *mapFlag) String() string { return string(*m) }
@@ -61,7 +61,7 @@ func (m *mapFlag) Set(text string) error {
 }
 
 // openHistory opens a saved run, or a history of another tool: a file, a directory, or several
-// files. It records in how which files it took.
+// files. It stores the selected files in the options.
 func openHistory(storeDir string, refs []string, how *run.How) (*store.Run, error) {
 	ref := refs[0]
 	if len(refs) > 1 {
@@ -80,18 +80,18 @@ func openHistory(storeDir string, refs []string, how *run.How) (*store.Run, erro
 	if how.Files != nil {
 		ref = how.Files[0]
 	}
-	return store.Open(storeDir, cmp.Or(how.Took, ref))
+	return store.Open(storeDir, cmp.Or(how.ChosenFile, ref))
 }
 
-// findHistory records in how which files of a directory are the history, unless the directory is a
-// run or a store of raftcheck.
+// findHistory finds the history files in dir and stores them in the options, unless the directory
+// is a run or a store of raftcheck.
 func findHistory(dir string, how *run.How) (err error) {
-	how.Took, err = importer.Find(dir)
+	how.ChosenFile, err = importer.Find(dir)
 	if runs, _ := store.List(dir); err == nil || len(runs) > 0 {
 		return nil
 	}
 	if how.Files, err = importer.FindFiles(dir); len(how.Files) == 1 {
-		how.Took, how.Files = how.Files[0], nil
+		how.ChosenFile, how.Files = how.Files[0], nil
 	}
 	return err
 }
@@ -106,8 +106,9 @@ func historyArgs(example, wants string) cobra.PositionalArgs {
 	}
 }
 
-// judged opens a saved run, or a history without one, and judges it. The caller closes the run.
-func judged(cmd *cobra.Command, storeDir string, refs []string, how run.How) (*run.Judged, error) {
+// openAndJudge opens a saved run or a single history file, and judges it. The caller closes the
+// run.
+func openAndJudge(cmd *cobra.Command, storeDir string, refs []string, how run.How) (*run.Judged, error) {
 	saved, err := openHistory(storeDir, refs, &how)
 	if err != nil {
 		return nil, exit.With(exit.Usage, err)
@@ -161,7 +162,7 @@ func printLaterRuns(w io.Writer, storeDir, ref string, latest *store.Run) {
 	}
 	runs, err := store.List(storeDir)
 	if err != nil {
-		return // there is at least one
+		return // the notes are optional
 	}
 	for _, e := range runs {
 		dir := filepath.Join(storeDir, e.ID)

@@ -36,7 +36,7 @@ func showCmd() *cobra.Command {
 			if !known {
 				return exit.Usagef("--format html", "--format %s: want text, html, json or junit", as)
 			}
-			j, err := judged(cmd, storeDir, args, how)
+			j, err := openAndJudge(cmd, storeDir, args, how)
 			if err != nil {
 				return err
 			}

@@ -30,7 +30,7 @@ func shrinkCmd() *cobra.Command {
 					"--budget %v, --jobs %d: want a positive budget and 0 or more jobs",
 					opts.Budget, opts.Jobs)
 			}
-			j, err := judged(cmd, opts.Store, args, how)
+			j, err := openAndJudge(cmd, opts.Store, args, how)
 			if err != nil {
 				return err
 			}

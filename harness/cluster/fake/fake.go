@@ -26,8 +26,8 @@ import (
 type Behaviour struct {
 	// LocalReads: a node answers reads from its own state without asking other nodes.
 	LocalReads bool
-	// EarlyAck: a leader acknowledges a write before a majority has it, so that writes are lost
-	// that it accepted while it was cut off.
+	// EarlyAck: a leader acknowledges a write before a majority has it, so writes that it accepts
+	// while it is cut off are lost.
 	EarlyAck bool
 	// Diverge: the state of n1 differs from the state of the other nodes.
 	Diverge bool
@@ -121,7 +121,7 @@ type memory struct {
 
 	term    uint64
 	leader  *node
-	answers map[[2]uint64]any // to requests that may be retried
+	answers map[[2]uint64]any // cached, to deduplicate requests that are retried
 	before  map[string]cell   // the previous value of each key
 	latest  []string          // the keys that the last request changed
 }

@@ -136,10 +136,10 @@ func (n *node) mountDisk(ctx context.Context) (string, error) {
 	if !n.c.spec.Disk {
 		return podData, nil
 	}
-	if err := n.Agent.DiskMount(ctx, wire.DiskArgs{Target: podBroken, Here: true}); err != nil {
+	if err := n.Agent.DiskMount(ctx, wire.DiskArgs{Target: podFaultFS, Here: true}); err != nil {
 		return "", fmt.Errorf("mount its disk: %w", n.Explain(err))
 	}
-	return podBroken, nil
+	return podFaultFS, nil
 }
 
 // Wipe implements [pod.Runner].

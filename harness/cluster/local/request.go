@@ -6,8 +6,8 @@ import (
 )
 
 // The requests of the harness to the fabric are JSON objects, one in each packet of a SEQPACKET
-// socket. File descriptors are sent with it: a stream to which the fabric writes its events, and
-// the streams of the process.
+// socket. Each request carries file descriptors: a stream to which the fabric writes its events,
+// and the streams of the process.
 const (
 	opReady  = "ready"  // starts nothing
 	opPod    = "pod"    // streams: input, output, errors
@@ -36,8 +36,8 @@ type request struct {
 	// data in the pod.
 	DataDir string `json:"data_dir,omitempty"`
 	Data    string `json:"data,omitempty"`
-	// Tasks lists the files with which the node's process enters control groups of version 1; Group is
-	// the directory of its control group of version 2, or empty.
+	// Tasks lists the tasks files of cgroup v1 that the node's process joins; Group is its directory
+	// in cgroup v2, or empty.
 	Tasks []string `json:"tasks,omitempty"`
 	Group string   `json:"group,omitempty"`
 	// Held leaves the node's process stopped before its first instruction.
@@ -75,6 +75,6 @@ const (
 	podNext    = podDir + "/next"
 	// dataName is the directory on the disk that is mounted at a node's DataDir.
 	dataName = "data"
-	// podBroken is where the same directory is mounted with support for faults.
-	podBroken = podDir + "/broken"
+	// podFaultFS is where the node's data is mounted through the file system that injects faults.
+	podFaultFS = podDir + "/broken"
 )

@@ -203,7 +203,7 @@ func mountData(dir, data string) error {
 			return err
 		}
 	}
-	for _, at := range []string{podDisk, podBroken} {
+	for _, at := range []string{podDisk, podFaultFS} {
 		err := unix.Unmount(at, unix.MNT_DETACH)
 		if err != nil && (at == podDisk || err != unix.EINVAL && err != unix.ENOENT) {
 			return fmt.Errorf("unmount %s: %w", at, err)

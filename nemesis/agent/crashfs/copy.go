@@ -24,7 +24,7 @@ type entry struct {
 	UID, GID int
 	Size     int64
 	Target   string // of a link
-	Parts    []part // the data of a file in a copy; all else is zeros
+	Parts    []part // set by Copy; bytes outside these extents are zero
 	written  int64  // the size of a file without the zeros at its end
 }
 
@@ -119,8 +119,8 @@ func (d *Disk) copyAtMost(limit int) ([]byte, error) {
 	return packed.Bytes(), err
 }
 
-// Replace is like [Disk.Damage], but replaces all files by the files of a copy of this or another
-// disk; nil for none.
+// Replace replaces all files with the files in a result of [Disk.Copy] on any disk. With nil, it
+// empties the disk. As with [Disk.Damage], the node must not be running.
 func (d *Disk) Replace(packed []byte) (what Damaged, err error) {
 	var all []entry
 	if packed != nil {

@@ -42,8 +42,9 @@ func (d *Disk) Mount() (*Detached, error) {
 		_ = unix.Close(dev)
 		return nil, err
 	}
-	// Each question from the kernel costs many times what the call costs on a plain disk, so the
-	// kernel keeps what it knows. Only a failed sync changes files behind its back; see [node.Fsync].
+	// A FUSE request costs far more than the same system call on a plain disk, so the kernel may cache
+	// entries and attributes. Only a failed sync changes files without the kernel's knowledge; see
+	// [node.Fsync].
 	keep := time.Hour
 	raw := fs.NewNodeFS(top, &fs.Options{NullPermissions: true, EntryTimeout: &keep,
 		AttrTimeout: &keep, NegativeTimeout: &keep})

@@ -58,8 +58,8 @@ func judgeSums(j *judge.Judgement, overdraft bool) (untested string, err error) 
 type balances struct {
 	held    map[string]int64
 	sum     int64
-	initial int64  // the sum with which accounts of [Bank] begin; 0 for others, where it is unknown
-	garbage string // says which account has no balance
+	initial int64  // the initial total if the read comes from [Bank]; otherwise 0, for unknown
+	garbage string // names an account whose value is not a valid balance
 }
 
 // accountsOf parses {"a":1,"b":2}, [1,2] for accounts that are numbered from 0, and an answer of
@@ -91,7 +91,7 @@ func accountsOf(raw json.RawMessage) (l balances, err error) {
 	return l, nil
 }
 
-// judge reports what is wrong with a read, given the previous sum. class is "" if the read is
+// judge reports what is wrong with a read, given the expected total. class is "" if the read is
 // correct.
 func (l *balances) judge(before int64, overdraft bool) (class, text string) {
 	if l.garbage != "" {

@@ -17,11 +17,10 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// judgeAlternatives judges a history again for each question that its file leaves open, with the
-// other answer. A verdict that depends on an answer becomes UNKNOWN. An INVALID verdict must also
-// hold for the combination of all answers that demand less of the store. The results are the
-// reading to which the final verdict belongs, which is among the least demanding, and the questions
-// on which the verdict depends.
+// judgeAlternatives judges the history again under the other interpretation of each ambiguity in
+// its file. If that changes the verdict, the verdict becomes UNKNOWN. INVALID must also hold when
+// all the more lenient interpretations are combined. It returns the interpretation on which the
+// final verdict is based, and the ambiguities that affect the verdict.
 func judgeAlternatives(
 	ctx context.Context, v *check.Verdict, r *importer.Reading, how How, run *store.Run,
 	tried map[importer.Options]bool,
@@ -127,8 +126,8 @@ func Explain(path string, how How) error {
 	return nil
 }
 
-// How says how a history is to be read and judged. With only Catalog and Limit set, it is judged
-// as at the end of its run.
+// How controls how a history is read and judged. If only Catalog and Limit are set, the history
+// gets the same checks as in its run.
 type How struct {
 	// Catalog has the workload whose checkers judge the history.
 	Catalog catalog.Catalog
@@ -139,7 +138,8 @@ type How struct {
 	// Consistency is the isolation level for a model of transactions; empty for strict
 	// serializability.
 	Consistency string
-	// Refused says that in Jepsen's format a cas that failed without an error found another value.
+	// Refused treats a cas of Jepsen that is :fail without an :error as having found a value other
+	// than the expected value.
 	Refused bool
 	// Keyed says whether the values of another tool's history are [key value].
 	Keyed string // "auto" (or empty), "yes" or "no"
@@ -147,8 +147,8 @@ type How struct {
 	Initial string
 	// Map says what the fields of the file mean, see [importer.Options].
 	Map string
-	// Took is the file that was chosen because the user named a directory.
-	Took string
+	// ChosenFile is the file that was chosen because the user named a directory.
+	ChosenFile string
 	// Files are the files of a history that has several. They replace the file of the run.
 	Files []string
 	// Explain receives how the first operations were understood; nil for no explanation, see
@@ -172,8 +172,8 @@ func ReadHistory(path string, how How) (*importer.Reading, error) {
 	if err != nil {
 		return nil, err
 	}
-	if how.Took != "" {
-		r.Notes = append([]string{"read " + how.Took}, r.Notes...)
+	if how.ChosenFile != "" {
+		r.Notes = append([]string{"read " + how.ChosenFile}, r.Notes...)
 	}
 	return r, nil
 }

@@ -16,7 +16,8 @@ import (
 
 // runs returns a run for each combination and seed. It resolves all names, so that a mistake shows
 // before the first run starts. Combinations that a system does not support are left out and listed
-// in skipped. drawn are the new seeds, and overrides are the settings that override the file.
+// in skipped. drawn are random seeds, used in addition to the seeds in the file, and overrides are
+// the settings that override the file.
 func (s *suiteFile) runs(
 	drawn []uint64, overrides *pflag.FlagSet,
 ) (all []*suiteRun, skipped []string, err error) {
@@ -52,7 +53,8 @@ func (s *suiteFile) runs(
 	return all, skipped, errors.Join(errs...)
 }
 
-// assemble returns the run of a combination and a seed. pick has an index into each list.
+// assemble returns the run of a combination and a seed. pick holds the indexes of the system, the
+// workload and the set of faults.
 func (s *suiteFile) assemble(
 	pick [3]int, seed uint64, overrides *pflag.FlagSet,
 ) (*suiteRun, error) {
@@ -95,9 +97,10 @@ func (s *suiteFile) assemble(
 	return r, nil
 }
 
-// order returns the combinations in greedy order of coverage: each combination adds as many new
-// entries as possible, and then as many new pairs of entries. A suite that ends early then misses
-// only repetitions. why says what each combination adds.
+// order returns the combinations in greedy order of coverage: each combination adds as many
+// untested systems, workloads and sets of faults as possible, and then as many untested pairs of
+// them. A suite that is cut short therefore skips the runs that add the least coverage. why says
+// what each combination adds.
 func (s *suiteFile) order() (all [][3]int, why []string) {
 	var left [][3]int
 	for a := range s.axes[0] {

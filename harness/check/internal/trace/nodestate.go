@@ -3,11 +3,11 @@ package trace
 // nodeState is the state of a node according to its trace.
 type nodeState struct {
 	node       string
-	process    int        // counts its processes and the gaps in its trace
+	process    int        // incremented at each start and at each gap in the trace
 	guarantees guarantees // declared by its current process
 	log        logTail    // the end of its log
 	members    members    // its current membership
-	committed  uint64     // its commit index since its start, or since events were missing
+	committed  uint64     // the highest commit index since the last start or gap
 	role       string     // the event with which its role began; "" if unknown
 	term       uint64     // of its role
 	leads      uint64     // the term in which it leads; 0 if it does not
