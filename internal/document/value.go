@@ -49,6 +49,14 @@ func (v Value) Wrong(err error) error {
 	return fmt.Errorf("%s:%d:%d: %w", v.file, v.at.Line, v.at.Column, err)
 }
 
+// Position returns "file:line", or "" if the value is in no file.
+func (v Value) Position() string {
+	if v.file == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s:%d", v.file, v.at.Line)
+}
+
 // Errorf is [Value.Wrong] for a new error.
 func (v Value) Errorf(format string, args ...any) error {
 	return v.Wrong(fmt.Errorf(format, args...))

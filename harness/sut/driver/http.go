@@ -8,9 +8,11 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/web"
+	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
 // httpConn is a client of one node that sends the requests defined in the file.
@@ -77,35 +79,62 @@ func (o *opSpec) value(a answer) (sut.Value, error) {
 // says so, or if the node could not be reached.
 func (c *httpConn) ask(ctx context.Context, op *opSpec, q question) (answer, meaning, error) {
 	q.place = c.at
+	seen := exchange.Exchange{Operation: op.From.Key, Node: c.at.Node.ID}
+	a, is, err := c.exchange(ctx, op, q, &seen)
+	if observe := exchange.Observer(ctx); observe != nil {
+		seen.Meaning, seen.Err = string(is), err
+		observe(seen)
+	}
+	return a, is, err
+}
+
+// exchange sends a request, judges the answer, and describes both in seen.
+func (c *httpConn) exchange(
+	ctx context.Context, op *opSpec, q question, seen *exchange.Exchange,
+) (answer, meaning, error) {
 	path, badPath := op.Path.fill(q)
 	body, badBody := op.Body.fill(q)
 	headers, badHeaders := c.spec.Headers.fill(op.Headers, q)
 	if err := errors.Join(badPath, badBody, badHeaders); err != nil {
 		return answer{}, isFail, sut.Failed(sut.Own(fmt.Errorf("fill in the request: %w", err)))
 	}
+	method := cmp.Or(op.Method, http.MethodGet)
+	seen.Request = strings.TrimSpace(method + " " + path + " " + body)
 	status, got, err := c.web.Do(ctx, web.Request{
-		Method: cmp.Or(op.Method, http.MethodGet), Path: path, Type: op.Type, Headers: headers,
-		Body: []byte(body),
+		Method: method, Path: path, Type: op.Type, Headers: headers, Body: []byte(body),
 	})
 	if err != nil {
-		return answer{}, isUnknown, err
+		return answer{}, meaningOfError(err), err
 	}
 	a := answer{question: q, Status: status, Body: string(got), JSON: decode(got)}
-	is, err := meaningOf(slices.Concat(op.Answers, c.spec.Errors), a)
+	seen.Answer = fmt.Sprintf("%d %s", status, got)
+	r, err := firstMatch(slices.Concat(op.Answers, c.spec.Errors), a)
+	seen.Rule = r.From.Position()
 	if err != nil {
 		return a, isUnknown, err
 	}
-	switch is {
+	switch r.Is {
 	case isFail:
 		err = sut.Failed(fmt.Errorf("status %d: %.200q", status, got))
 	case isUnknown:
 		err = fmt.Errorf("status %d: %.200q", status, got)
 	}
-	return a, is, err
+	return a, r.Is, err
 }
 
-// meaningOf returns the meaning of the first rule that matches a.
-func meaningOf(rules []rule, a answer) (meaning, error) {
+// meaningOfError returns the meaning of a request that ended with err.
+func meaningOfError(err error) meaning {
+	switch {
+	case err == nil:
+		return isOK
+	case sut.Definite(err):
+		return isFail
+	}
+	return isUnknown
+}
+
+// firstMatch returns the first rule that matches a, or else a rule that says unknown.
+func firstMatch(rules []rule, a answer) (rule, error) {
 	for _, r := range rules {
 		if len(r.Status) > 0 && !slices.Contains(r.Status, a.Status) {
 			continue
@@ -113,15 +142,15 @@ func meaningOf(rules []rule, a answer) (meaning, error) {
 		if r.When.Template != nil {
 			holds, err := r.When.fillOptional(a)
 			if err != nil {
-				return isUnknown, fmt.Errorf("judge the answer %.100q: %w", a.Body, err)
+				return r, fmt.Errorf("judge the answer %.100q: %w", a.Body, err)
 			}
 			if holds != "true" {
 				continue
 			}
 		}
-		return r.Is, nil
+		return r, nil
 	}
-	return isUnknown, nil
+	return rule{Is: isUnknown}, nil
 }
 
 // status asks the node for its status.

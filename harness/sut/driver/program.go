@@ -59,15 +59,15 @@ type (
 	reply struct {
 		ID uint64 `json:"id"`
 		// Value is raw to tell null, which means an absent key, from a missing field.
-		Value   json.RawMessage `json:"value"`
-		Swapped *bool           `json:"swapped"`
-		Status  *sut.Status     `json:"status"`
-		Error   *replyError     `json:"error"`
+		Value   json.RawMessage `json:"value,omitempty"`
+		Swapped *bool           `json:"swapped,omitempty"`
+		Status  *sut.Status     `json:"status,omitempty"`
+		Error   *replyError     `json:"error,omitempty"`
 	}
 	replyError struct {
 		Code     int    `json:"code"`
-		Text     string `json:"text"`
-		Definite *bool  `json:"definite"`
+		Text     string `json:"text,omitempty"`
+		Definite *bool  `json:"definite,omitempty"`
 	}
 )
 
@@ -180,7 +180,8 @@ func (c *programConn) start() error {
 
 // do sends a request and waits for its reply until ctx is done. The error is definite if nothing
 // was sent, or if the program says so.
-func (c *programConn) do(ctx context.Context, a request) (reply, error) {
+func (c *programConn) do(ctx context.Context, a request) (t reply, err error) {
+	defer func() { c.report(ctx, a, t, err) }()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err := c.start(); err != nil {
@@ -202,8 +203,7 @@ func (c *programConn) do(ctx context.Context, a request) (reply, error) {
 	a.ID = proc.requests
 	// If writing fails, the program has ended, and listen reports that.
 	go func() { _ = json.NewEncoder(proc.in).Encode(a) }()
-	t, err := c.await(ctx)
-	if err != nil {
+	if t, err = c.await(ctx); err != nil {
 		return reply{}, err
 	}
 	return t, t.Error.err()

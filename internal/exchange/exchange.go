@@ -1,0 +1,37 @@
+// Package exchange lets a command observe the requests that a system sends to its nodes, with their
+// answers and how the answers were understood.
+package exchange
+
+import "context"
+
+// Exchange is one request with its answer. Its texts may contain secrets, and may be long.
+type Exchange struct {
+	// Operation is the key of the request in the system's file, such as "get", or the function that
+	// a client program was asked for.
+	Operation string
+	// Node is the ID of the node that the operation was meant for.
+	Node string
+	// Request is empty if the request could not be filled in, and Answer if no answer arrived.
+	Request, Answer string
+	// Rule is the position of the rule that matched the answer, as "file:line". It is empty if no
+	// rule matched, if no answer arrived, and for client programs, which have no rules.
+	Rule string
+	// Meaning is a word that rules use, such as "ok", "absent", "fail" or "unknown".
+	Meaning string
+	// Err says why the meaning is "fail" or "unknown".
+	Err error
+}
+
+type observerKey struct{}
+
+// WithObserver returns a context whose exchanges are passed to observe. The goroutine that sent a
+// request calls observe, so calls may overlap.
+func WithObserver(ctx context.Context, observe func(Exchange)) context.Context {
+	return context.WithValue(ctx, observerKey{}, observe)
+}
+
+// Observer returns the observer of ctx, or nil if ctx has no observer.
+func Observer(ctx context.Context) func(Exchange) {
+	observe, _ := ctx.Value(observerKey{}).(func(Exchange))
+	return observe
+}
