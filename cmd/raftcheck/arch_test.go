@@ -40,6 +40,7 @@ var layout = []rule{
 		[]string{"github.com/spf13/", "golang.org/x/"}},
 	// Packages for commands neither parse flags nor exit.
 	{"cmd/raftcheck/internal", []string{"cmd/raftcheck/internal", "harness", "=internal/suggest",
+		"=internal/exchange",
 		"nemesis", "workloads", "linearizability"}, []string{"golang.org/x/"}},
 	{"cmd/raftcheck/internal/bisection", []string{"cmd/raftcheck/internal", "=harness/report",
 		"=harness/store", "=internal/owned"}, nil},
@@ -66,7 +67,7 @@ var layout = []rule{
 	{"harness/config", []string{"=internal/document", "=internal/suggest"}, nil},
 	// Tests of other projects import it, and should get as few dependencies as possible.
 	{"harness/raftchecktest", nil, nil},
-	{"harness/driver", []string{"=harness/history", "=harness/sut"}, nil},
+	{"harness/driver", []string{"=harness/history", "=harness/sut", "=internal/exchange"}, nil},
 	{"harness/sut", []string{"=harness/sut"}, nil},
 	// Adapters share the HTTP client, but do not import each other.
 	{"harness/sut/etcd", []string{"=harness/sut", "=harness/sut/web"}, nil},

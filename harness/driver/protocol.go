@@ -27,6 +27,8 @@ type request struct {
 	Op     *history.Op `json:"op,omitempty"`
 	Status sut.NodeID  `json:"status,omitempty"`
 	Change *change     `json:"change,omitempty"`
+	// Observe asks for the Exchanges of the reply.
+	Observe bool `json:"observe,omitempty"`
 }
 
 // reply is the answer to a request. Replies come in any order. Now is the driver's clock when the
@@ -42,5 +44,6 @@ type reply struct {
 	Own      bool `json:"own,omitempty"`
 	Hopeless bool `json:"hopeless,omitempty"`
 
-	Changed *changeResult `json:"changed,omitempty"`
+	Changed   *changeResult      `json:"changed,omitempty"`
+	Exchanges []observedExchange `json:"exchanges,omitempty"`
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
 // ErrGone reports that the driver's stream has ended, so that no more requests are possible.
@@ -170,7 +171,8 @@ func (r *Remote) ask(ctx context.Context, req request) (reply, error) {
 func (r *Remote) askWithin(
 	ctx context.Context, req request, limit time.Duration,
 ) (reply, error) {
-	ch := make(chan reply, 1)
+	ch, observe := make(chan reply, 1), exchange.Observer(ctx)
+	req.Observe = observe != nil
 	r.mu.Lock()
 	if r.waiting == nil {
 		r.mu.Unlock()
@@ -187,6 +189,9 @@ func (r *Remote) askWithin(
 	rep, err := r.await(ctx, ch, limit)
 	if err != nil {
 		r.forget(req.ID)
+	}
+	if observe != nil {
+		rep.passOn(observe)
 	}
 	return rep, err
 }

@@ -57,7 +57,12 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, lookup Lookup) erro
 			w.reply(reply{ID: req.ID, Now: now()})
 			continue
 		}
-		wg.Go(func() { w.reply(answer(ctx, local, req, now)) })
+		respond := func(ctx context.Context) reply { return answer(ctx, local, req, now) }
+		if req.Observe {
+			wg.Go(func() { w.reply(answerObserved(ctx, respond)) })
+		} else {
+			wg.Go(func() { w.reply(respond(ctx)) })
+		}
 	}
 }
 

@@ -1,18 +1,25 @@
 package program
 
 import (
+	"cmp"
+	"fmt"
 	"log/slog"
+	"path/filepath"
 	"runtime"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/doctor"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -20,13 +27,19 @@ func doctorCmd() *cobra.Command {
 	var (
 		opts  doctor.MeasureOptions
 		names []string
+		trial testOptions
 	)
+	trialFlags := trial.flags()
 	cmd := &cobra.Command{
 		Use: "doctor", Short: "Show what this machine supports",
 		Long: "Show for each runtime whether it works here, why not, and which faults it supports.\n" +
 			"With --measure, try every fault on a cluster of raftcheck's own store, which takes\n" +
-			"minutes.",
-		Example: "  raftcheck doctor\n  raftcheck doctor --measure 20 --markdown > nemesis/TIMINGS.md",
+			"minutes.\n\n" +
+			"With --system, start one small cluster of that system. Show each of its requests with\n" +
+			"the answer and how that was understood, and then the workloads, faults and promises\n" +
+			"that the system gets. The exit code is that of the short run.",
+		Example: "  raftcheck doctor\n  raftcheck doctor --system store.yaml\n" +
+			"  raftcheck doctor --measure 20 --markdown > nemesis/TIMINGS.md",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			log := slog.New(slog.DiscardHandler)
 			if opts.Attempts < 0 || opts.Attempts > campaign.MaxRuns {
@@ -35,6 +48,9 @@ func doctorCmd() *cobra.Command {
 			}
 			if err := provision.CheckOS(runtime.GOOS); err != nil {
 				return err
+			}
+			if cmd.Flags().Changed("system") {
+				return trySystem(cmd, &trial, trialFlags, opts.Runtimes)
 			}
 			if opts.Attempts == 0 {
 				return doctor.Examine(cmd.Context(), cmd.OutOrStdout(), log)
@@ -58,5 +74,59 @@ func doctorCmd() *cobra.Command {
 	f.StringSliceVar(&opts.Runtimes, "runtime", []string{"docker", "local"}, "runtimes to measure")
 	f.StringSliceVar(&names, "faults", []string{"all"}, "faults to measure, as for raftcheck test")
 	f.BoolVar(&opts.Markdown, "markdown", false, "print the page nemesis/TIMINGS.md")
+	for _, name := range []string{"system", "system-option", "binary", "image", "dockerfile",
+		"workload", "store"} {
+		f.AddFlag(trialFlags.Lookup(name))
+	}
+	f.Lookup("system").DefValue = "" // without the flag, doctor examines the machine
 	return cmd
+}
+
+// trySystem is `raftcheck doctor --system`. flags are the flags of `raftcheck test` that set opts.
+func trySystem(
+	cmd *cobra.Command, opts *testOptions, flags *pflag.FlagSet, runtimes []string,
+) error {
+	if cmd.Flags().Changed("measure") || cmd.Flags().Changed("faults") {
+		return exit.Usagef("raftcheck test runs a system with faults",
+			"--system does not go with --measure or --faults")
+	}
+	c, cfg := envOf(cmd).Catalog, opts.cfg
+	_, system, err := c.ChooseSystem(&cfg)
+	if err != nil {
+		return exit.With(exit.Usage, err)
+	}
+	faults := doctor.AdminFaults(system)
+	set := map[string]string{
+		"nodes": "3", "faults": cmp.Or(strings.Join(faults, ","), "none"),
+		"time-limit": fmt.Sprintf("%ds", 3+3*len(faults)), "fault-interval": "2s",
+		"store": filepath.Join(opts.cfg.Store, "doctor"), // so that its run is not the latest
+	}
+	if cmd.Flags().Changed("runtime") && len(runtimes) > 0 {
+		set["runtime"] = runtimes[0]
+	}
+	for name, value := range set {
+		if err := flags.Set(name, value); err != nil {
+			return err
+		}
+	}
+	q, err := opts.request(cmd, flags)
+	if err != nil {
+		return err
+	}
+	live, out := newLive(cmd.ErrOrStderr(), false, q.Config.TimeLimit), cmd.OutOrStdout()
+	q.Watch = live.watch(slog.LevelWarn)
+	trial := doctor.Try(cmd.Context(), q)
+	live.stop()
+	trial.WriteRequests(out)
+	if trial.Report == nil {
+		return ended(trial.Result)
+	}
+	fmt.Fprintln(out)
+	if err := summaryOf(c, system).writeText(out); err != nil {
+		return err
+	}
+	trial.WritePromises(out)
+	fmt.Fprintf(out, "\nthe short run was %s: raftcheck show %s\n", report.Word(trial.Verdict),
+		settings.Quote(trial.Dir))
+	return ended(trial.Result)
 }

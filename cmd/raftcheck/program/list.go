@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -100,10 +101,11 @@ func listCmd() *cobra.Command {
 				}
 				return writeItems(out, items(c))
 			}
-			sum, err := summarizeSystem(c, cfg)
+			_, system, err := c.ChooseSystem(&cfg)
 			if err != nil {
-				return err
+				return exit.With(exit.Usage, err)
 			}
+			sum := summaryOf(c, system)
 			if asJSON {
 				return output.WriteJSON(out, sum)
 			}

@@ -7,9 +7,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
-	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
@@ -40,12 +38,8 @@ func supportOf(name string, unsupported error) support {
 	return support{Name: name, Supported: true}
 }
 
-// summarizeSystem opens the system that cfg names. It starts no node.
-func summarizeSystem(c catalog.Catalog, cfg config.Config) (*systemSummary, error) {
-	_, s, err := c.ChooseSystem(&cfg)
-	if err != nil {
-		return nil, exit.With(exit.Usage, err)
-	}
+// summaryOf describes a system. It starts no node.
+func summaryOf(c catalog.Catalog, s sut.System) *systemSummary {
 	sum := &systemSummary{Name: s.Name(), Abilities: sut.Abilities(s),
 		Capabilities: catalog.Capabilities(s), Warnings: c.Suspicions(s)}
 	for _, w := range c.Workloads() {
@@ -54,7 +48,7 @@ func summarizeSystem(c catalog.Catalog, cfg config.Config) (*systemSummary, erro
 	for _, f := range c.Faults().Faults() {
 		sum.Faults = append(sum.Faults, supportOf(f.Name(), nemesis.Suits(f, s)))
 	}
-	return sum, nil
+	return sum
 }
 
 func (s *systemSummary) writeText(out io.Writer) error {
@@ -85,24 +79,44 @@ func (s *systemSummary) writeText(out io.Writer) error {
 	return err
 }
 
-// writeSupport lists the supported names, and then the reason for each of the others.
+// writeSupport lists the supported names, and then the other names grouped by what they need.
 func writeSupport(out io.Writer, kind string, all []support) {
-	const width = 96
-	line, reasons := " ", ""
-	fmt.Fprintf(out, "\n%s\n", kind)
+	var supported, reasons []string
+	lacking := map[string][]string{} // by reason, the names
 	for _, s := range all {
-		if !s.Supported {
-			reasons += "  " + s.Reason + "\n"
+		if s.Supported {
+			supported = append(supported, s.Name)
 			continue
 		}
-		if len(line)+len(s.Name) >= width {
-			fmt.Fprintln(out, line)
-			line = " "
+		reason := s.Reason
+		if at := strings.Index(reason, " needs "); at >= 0 { // the name comes before that
+			reason = reason[at+1:]
 		}
-		line += " " + s.Name
+		if lacking[reason] = append(lacking[reason], s.Name); len(lacking[reason]) == 1 {
+			reasons = append(reasons, reason)
+		}
 	}
-	fmt.Fprintln(out, line)
-	if reasons != "" {
-		fmt.Fprintf(out, "\n%s that it does not support\n%s", kind, reasons)
+	fmt.Fprintf(out, "\n%s\n", kind)
+	writeWrapped(out, "  ", supported)
+	if len(reasons) > 0 {
+		fmt.Fprintf(out, "\n%s that it does not support\n", kind)
 	}
+	for _, reason := range reasons {
+		writeWrapped(out, "  ", lacking[reason])
+		writeWrapped(out, "      ", strings.Fields(reason))
+	}
+}
+
+// writeWrapped writes words in indented lines.
+func writeWrapped(out io.Writer, indent string, words []string) {
+	const width = 96
+	line := ""
+	for _, word := range words {
+		if line != "" && len(indent)+len(line)+len(word) >= width {
+			fmt.Fprintln(out, indent+line)
+			line = ""
+		}
+		line = strings.TrimSpace(line + " " + word)
+	}
+	fmt.Fprintln(out, indent+line)
 }

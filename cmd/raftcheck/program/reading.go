@@ -108,7 +108,9 @@ func historyArgs(example, wants string) cobra.PositionalArgs {
 
 // openAndJudge opens a saved run or a single history file, and judges it. The caller closes the
 // run.
-func openAndJudge(cmd *cobra.Command, storeDir string, refs []string, how run.How) (*run.Judged, error) {
+func openAndJudge(
+	cmd *cobra.Command, storeDir string, refs []string, how run.How,
+) (*run.Judged, error) {
 	saved, err := openHistory(storeDir, refs, &how)
 	if err != nil {
 		return nil, exit.With(exit.Usage, err)

@@ -117,7 +117,7 @@ func Do(ctx context.Context, q Request) (res Result) {
 	defer func() { // at worst the end of a log is missing
 		_ = errors.Join(r.logFile.Close(), r.usage.Close(), r.dir.Close())
 	}()
-	err := r.secrets.error(r.work(ctx))
+	err := r.secrets.error(r.work(r.secrets.observed(ctx)))
 	if r.recorder == nil {
 		return r.notStarted(ctx, err)
 	}

@@ -3,6 +3,7 @@ package run
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/base64"
 	"fmt"
 	"io"
@@ -16,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
 // filter takes the values of secret options out of text: what nodes write, what is logged, and the
@@ -110,6 +112,18 @@ type filteredError struct {
 
 func (e *filteredError) Error() string { return e.text }
 func (e *filteredError) Unwrap() error { return e.err }
+
+// observed returns a context whose observer of exchanges, if it has one, gets no secrets.
+func (f filter) observed(ctx context.Context) context.Context {
+	observe := exchange.Observer(ctx)
+	if observe == nil {
+		return ctx
+	}
+	return exchange.WithObserver(ctx, func(e exchange.Exchange) {
+		e.Request, e.Answer, e.Err = f.text(e.Request), f.text(e.Answer), f.error(e.Err)
+		observe(e)
+	})
+}
 
 // writer returns a writer to w that removes secrets. It misses a secret that is split between two
 // calls of Write.

@@ -1,0 +1,148 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/exchange"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// AdminFaults returns the faults that a system supports and that send it requests other than those
+// of clients. A trial includes them, so that these requests are shown too.
+func AdminFaults(s sut.System) (names []string) {
+	for _, name := range []string{"maintenance", "membership-transfer", "membership-add"} {
+		if f, err := nemesis.Configure(name, nil); err == nil && nemesis.Suits(f, s) == nil {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// Trial is a short run of a system, with samples of its requests.
+type Trial struct {
+	run.Result
+	isFile bool // the system is described by a file
+
+	mu sync.Mutex // guards samples
+	// samples has, by operation, the latest exchange for each way in which an answer was understood.
+	samples map[string]map[understanding]exchange.Exchange
+}
+
+// understanding is how an answer was understood.
+type understanding struct {
+	rule, meaning string
+	answered      bool
+}
+
+// Try makes a run, and samples the requests that the system sends to its nodes.
+func Try(ctx context.Context, q run.Request) *Trial {
+	t := &Trial{isFile: q.Config.SystemSpec != "",
+		samples: map[string]map[understanding]exchange.Exchange{}}
+	t.Result = run.Do(exchange.WithObserver(ctx, t.observe), q)
+	return t
+}
+
+func (t *Trial) observe(e exchange.Exchange) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.samples[e.Operation] == nil {
+		t.samples[e.Operation] = map[understanding]exchange.Exchange{}
+	}
+	t.samples[e.Operation][understanding{e.Rule, e.Meaning, e.Answer != ""}] = e
+}
+
+// WriteRequests shows each request once for each way in which its answers were understood. Requests
+// without an answer are shown only for an operation that never got one, since nodes that are still
+// starting do not answer.
+func (t *Trial) WriteRequests(w io.Writer) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.samples) == 0 {
+		fmt.Fprintln(w, "no requests were seen; only those of a system's file can be shown")
+	}
+	for _, operation := range slices.Sorted(maps.Keys(t.samples)) {
+		samples := t.samples[operation]
+		ways := slices.SortedFunc(maps.Keys(samples), func(a, b understanding) int {
+			return cmp.Or(cmp.Compare(a.rule, b.rule), cmp.Compare(a.meaning, b.meaning))
+		})
+		if slices.ContainsFunc(ways, func(u understanding) bool { return u.answered }) {
+			ways = slices.DeleteFunc(ways, func(u understanding) bool { return !u.answered })
+		}
+		for _, way := range ways {
+			writeExchange(w, samples[way])
+		}
+	}
+}
+
+func writeExchange(w io.Writer, e exchange.Exchange) {
+	const width = 300
+	line := func(label, text string) {
+		if text != "" {
+			text = terminal.Clip(strings.Join(strings.Fields(text), " "), width)
+			fmt.Fprintln(w, terminal.Sanitize(fmt.Sprintf("  %-8s %s", label, text)))
+		}
+	}
+	fmt.Fprintln(w, terminal.Sanitize(e.Operation+" on "+e.Node))
+	line("request", e.Request)
+	line("answer", e.Answer)
+	switch {
+	case e.Rule != "":
+		line("means", e.Meaning+", by the rule at "+e.Rule)
+	case e.Err != nil:
+		line("means", e.Meaning+": "+e.Err.Error())
+	default:
+		line("means", e.Meaning)
+	}
+}
+
+// WritePromises lists the promises that were checked, and those that cannot be checked with the
+// reason.
+func (t *Trial) WritePromises(w io.Writer) {
+	if t.Report == nil {
+		return
+	}
+	var reasons []string
+	unseen := map[string][]string{} // by reason, the checkers
+	fmt.Fprintln(w, "\npromises that were checked")
+	for _, row := range t.Report.Properties {
+		if row.Validity != check.NotObservable {
+			fmt.Fprintln(w, terminal.Sanitize(fmt.Sprintf("  %-8s %s", row.Validity, row.Property)))
+			continue
+		}
+		if unseen[row.Reason] = append(unseen[row.Reason], row.Checker); len(unseen[row.Reason]) == 1 {
+			reasons = append(reasons, row.Reason)
+		}
+	}
+	fmt.Fprintln(w, "\npromises that this short run could not check")
+	for _, reason := range reasons {
+		who := unseen[reason][0]
+		if more := len(unseen[reason]) - 1; more > 0 {
+			who += fmt.Sprintf(" and %d more", more)
+		}
+		fmt.Fprintln(w, terminal.Sanitize("  "+who+": "+reason))
+		for _, checker := range unseen[reason] {
+			if remedy := remedies[checker]; remedy != "" && t.isFile {
+				fmt.Fprintln(w, "    "+remedy)
+			}
+		}
+	}
+}
+
+// remedies says, by checker, what a system's file needs for it.
+var remedies = map[string]string{
+	"one-leader-per-term": `add to status:  role: "{{.JSON.role}}"  and  term: "{{.JSON.term}}"`,
+	"replicas-agree": `add to status:  applied: "{{.JSON.applied}}"  and  ` +
+		`digest: "{{.JSON.digest}}"`,
+	"trace-elections": "let the nodes print the events of docs/TRACE.md, and add:  trace: true",
+}

@@ -1,0 +1,50 @@
+package driver
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/raftcheck/raftcheck/internal/exchange"
+)
+
+// observedExchange is an [exchange.Exchange] on its way from the driver to the harness.
+type observedExchange struct {
+	exchange.Exchange
+	// Err replaces the field of the same name, which JSON cannot hold.
+	Err string `json:",omitempty"`
+}
+
+// maxObservedText is the number of bytes of a request or an answer that are passed on.
+const maxObservedText = 64 << 10
+
+// answerObserved returns the reply of respond, with the exchanges that it led to.
+func answerObserved(ctx context.Context, respond func(context.Context) reply) reply {
+	var mu sync.Mutex // guards seen
+	var seen []observedExchange
+	rep := respond(exchange.WithObserver(ctx, func(e exchange.Exchange) {
+		e.Request = e.Request[:min(len(e.Request), maxObservedText)]
+		e.Answer = e.Answer[:min(len(e.Answer), maxObservedText)]
+		o := observedExchange{Exchange: e}
+		if e.Err != nil {
+			o.Err = e.Err.Error()
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		seen = append(seen, o)
+	}))
+	mu.Lock()
+	defer mu.Unlock()
+	rep.Exchanges = seen
+	return rep
+}
+
+// passOn calls observe with the exchanges in a reply.
+func (r *reply) passOn(observe func(exchange.Exchange)) {
+	for _, o := range r.Exchanges {
+		if o.Err != "" {
+			o.Exchange.Err = errors.New(o.Err)
+		}
+		observe(o.Exchange)
+	}
+}
