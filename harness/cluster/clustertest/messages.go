@@ -50,6 +50,7 @@ func testMessageFaults(t *testing.T, cfg Config) {
 	must(t, c.Host("n1").Start(t.Context()))
 	flows(t, spec, "n3", "n1")
 	silent(t, spec, "n1", "n2")
+	testOtherFramings(t, h, spec)
 	must(t, h.Mail(t.Context(), sut.Framing{}, nil, 0))
 	flows(t, spec, "n1", "n2")
 	healed, err := h.Mailed(t.Context())
@@ -58,8 +59,29 @@ func testMessageFaults(t *testing.T, cfg Config) {
 	if now, err := h.Mailed(t.Context()); err != nil || now["n2"] != healed["n2"] {
 		t.Errorf("healed: got %+v, %v, want no more than %+v", now, err, healed)
 	}
-	err = h.Mail(t.Context(), sut.Framing{}, map[sut.NodeID]cluster.MessageFaults{"n2": {}}, 0)
+	portless := sut.Framing{HeaderSize: 20}
+	err = h.Mail(t.Context(), portless, map[sut.NodeID]cluster.MessageFaults{"n2": {}}, 0)
 	if _, unable := errors.AsType[cluster.Unable](err); err == nil || unable {
-		t.Errorf("messages without framing: got %v, want it refused", err)
+		t.Errorf("a framing without a port: got %v, want it refused", err)
 	}
+}
+
+// testOtherFramings drops the messages from n1 to n2 if they are lines, but not if the relay looks
+// for HTTP.
+func testOtherFramings(t *testing.T, h cluster.MessageBreaker, spec cluster.Spec) {
+	t.Helper()
+	loss := map[sut.NodeID]cluster.MessageFaults{"n2": {Loss: 1}}
+	before, err := h.Mailed(t.Context())
+	must(t, err)
+	must(t, h.Mail(t.Context(), sut.Framing{}, loss, 7))
+	eventually(t, "the relay does not recognize the connection", func() error {
+		n, err := h.Mailed(t.Context())
+		if err == nil && n["n2"].Unsplit == before["n2"].Unsplit {
+			err = fmt.Errorf("got %+v", n)
+		}
+		return err
+	})
+	flows(t, spec, "n1", "n2")
+	must(t, h.Mail(t.Context(), sut.Framing{Port: port, Lines: true}, loss, 7))
+	silent(t, spec, "n1", "n2")
 }

@@ -12,9 +12,11 @@ const (
 	OpMailed = "mailed" // -> [MessageResult]
 )
 
-// Framing describes how to find the messages on a connection between two nodes. Only messages from
-// the node that dialed to the node that listens are affected.
+// Framing describes how to find the messages on a connection between two nodes. With a HeaderSize
+// or Lines, only messages from the node that dialed to the node that listens are affected.
+// Otherwise the messages are the requests and answers of HTTP/1.1 and gRPC.
 type Framing struct {
+	// Port is the port on which nodes listen for each other. With HTTP and gRPC, 0 means every port.
 	Port uint16 `json:"port"`
 	// Opening is the text at the start of a connection with messages; other connections are not
 	// changed.
@@ -29,6 +31,12 @@ type Framing struct {
 	LengthAt   int  `json:"length_at,omitempty"`
 	LengthSize int  `json:"length_size,omitempty"`
 	BigEndian  bool `json:"big_endian,omitempty"`
+	// Lines says that each message ends with a line feed.
+	Lines bool `json:"lines,omitempty"`
+	// Repeatable lists the paths whose requests may be duplicated, and Unordered the paths of the gRPC
+	// streams that may have gaps and any order, as patterns of [path.Match] with spaces between them.
+	Repeatable string `json:"repeatable,omitempty"`
+	Unordered  string `json:"unordered,omitempty"`
 }
 
 // MessageFaults describes the faults of the messages to one address. The zero value changes
@@ -70,6 +78,11 @@ type MessageCount struct {
 	Lost       uint64 `json:"lost,omitempty"`
 	// Secret counts encrypted connections, on which single messages cannot be found.
 	Secret uint64 `json:"secret,omitempty"`
+	// Delayed counts the messages that were held back, whether or not they were overtaken.
+	Delayed uint64 `json:"delayed,omitempty"`
+	// Unsplit counts the unencrypted connections and calls that passed through, since no whole
+	// message was found.
+	Unsplit uint64 `json:"unsplit,omitempty"`
 }
 
 // MailCount is the former name of MessageCount.

@@ -2,13 +2,13 @@ package network
 
 import (
 	"bufio"
-	"bytes"
-	"encoding/binary"
-	"fmt"
+	"errors"
 	"io"
 	"math/rand/v2"
 	"net/netip"
+	"path"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -22,6 +22,44 @@ type messageRelay struct {
 	rng    *rand.Rand
 	to     map[netip.Addr]wire.MessageFaults
 	counts map[netip.Addr]*wire.MessageCount
+	// sent and arrived are the numbers of the newest request or answer that was sent, and that
+	// arrived. Calls overtake each other across connections.
+	sent, arrived map[flow]uint64
+}
+
+// direction tells requests from answers.
+type direction int
+
+const (
+	requests direction = iota
+	answers
+)
+
+// flow is the requests to a peer, or the answers of that peer.
+type flow struct {
+	peer      netip.Addr
+	direction direction
+}
+
+// number returns the position of a new request or answer.
+func (p *messageRelay) number(peer netip.Addr, d direction) uint64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.sent == nil {
+		p.sent, p.arrived = map[flow]uint64{}, map[flow]uint64{}
+	}
+	p.sent[flow{peer, d}]++
+	return p.sent[flow{peer, d}]
+}
+
+// arrive notes the delivery of the request or answer at position n, and reports whether a later
+// message has arrived before.
+func (p *messageRelay) arrive(peer netip.Addr, d direction, n uint64) (overtaken bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	newest := p.arrived[flow{peer, d}]
+	p.arrived[flow{peer, d}] = max(newest, n)
+	return n < newest
 }
 
 // change replaces the faults of all addresses.
@@ -77,6 +115,32 @@ func (p *messageRelay) draw(to netip.Addr) []time.Duration {
 	return after
 }
 
+// tolerance says what a receiver must tolerate, besides late messages and broken connections.
+type tolerance struct {
+	copies   bool // a message may arrive twice
+	disorder bool // the messages of a stream may be missing, or overtake each other
+}
+
+// admit counts a new message, and returns its delays like [messageRelay.draw].
+func (p *messageRelay) admit(to netip.Addr, t tolerance) []time.Duration {
+	after := p.draw(to)
+	if !t.copies {
+		after = after[:min(1, len(after))]
+	}
+	p.count(to, func(c *wire.MessageCount) {
+		c.Messages++
+		if len(after) == 0 {
+			c.Lost++
+		} else if after[0] > 0 {
+			c.Delayed++
+		}
+	})
+	return after
+}
+
+// errLost ends a stream that has lost a message and must not have gaps.
+var errLost = errors.New("a message of the stream was lost")
+
 // queuedMessage is a message that is delivered when it is due.
 type queuedMessage struct {
 	due  time.Time
@@ -86,12 +150,13 @@ type queuedMessage struct {
 }
 
 // carry forwards messages from in to out, each when it is due. It returns when in is closed and no
-// message is queued, or when stop is closed.
+// message is queued, or when stop is closed. Unless t tolerates disorder, a late message holds up
+// the following messages, and carry returns [errLost] at the first lost message.
 func (p *messageRelay) carry(
-	to netip.Addr, in <-chan []byte, out io.Writer, stop <-chan struct{},
+	to netip.Addr, t tolerance, in <-chan []byte, out io.Writer, stop <-chan struct{},
 ) error {
-	w := bufio.NewWriterSize(out, 64<<10)
-	var waiting []queuedMessage // sorted by due time
+	w := bufio.NewWriterSize(out, 16<<10)
+	var waiting []queuedMessage // in the order of delivery
 	var n, newest uint64        // messages received, and the latest one delivered
 	deliver := func(m queuedMessage) error {
 		p.count(to, func(c *wire.MessageCount) {
@@ -124,23 +189,17 @@ func (p *messageRelay) carry(
 				break
 			}
 			n++
-			after := p.draw(to)
-			p.count(to, func(c *wire.MessageCount) {
-				c.Messages++
-				if len(after) == 0 {
-					c.Lost++
-				}
-			})
+			after := p.admit(to, t)
+			if len(after) == 0 && !t.disorder {
+				return errors.Join(errLost, w.Flush())
+			}
 			for i, d := range after {
 				m := queuedMessage{due: time.Now().Add(d), n: n, copy: i > 0, text: text}
-				if d == 0 {
+				if d == 0 && (t.disorder || len(waiting) == 0) {
 					err = deliver(m)
-					continue
+				} else {
+					waiting = enqueue(waiting, m, t)
 				}
-				at, _ := slices.BinarySearchFunc(waiting, m, func(a, b queuedMessage) int {
-					return a.due.Compare(b.due)
-				})
-				waiting = slices.Insert(waiting, at, m)
 			}
 		}
 		if err == nil && len(in) == 0 {
@@ -153,104 +212,56 @@ func (p *messageRelay) carry(
 	return nil
 }
 
-// maxMessage bounds the length of a message, in bytes. A longer message means that the framing is
-// wrong.
-const maxMessage = 1 << 30
-
-// frames reads the messages of a connection.
-type frames struct {
-	wire.Framing
-	r *bufio.Reader
-}
-
-// hasOpening reports whether the connection starts with the opening of the framing. It reads no
-// further than necessary: the node that dialed may be waiting for an answer.
-func (f frames) hasOpening() (bool, error) {
-	for i := range len(f.Opening) {
-		head, err := f.r.Peek(i + 1)
-		if err != nil {
-			return false, err
-		}
-		if head[i] != f.Opening[i] {
-			return false, nil
-		}
+// enqueue adds m to the waiting messages: by its due time if t tolerates disorder, or else last.
+func enqueue(waiting []queuedMessage, m queuedMessage, t tolerance) []queuedMessage {
+	if !t.disorder {
+		return append(waiting, m)
 	}
-	return true, nil
-}
-
-// isTLS reports whether the connection starts with a TLS handshake record.
-func (f frames) isTLS() bool {
-	head, err := f.r.Peek(min(2, f.r.Buffered()))
-	return err == nil && len(head) > 0 && head[0] == 0x16 && (len(head) < 2 || head[1] == 3)
-}
-
-// opening reads the bytes before the first message.
-func (f frames) opening() ([]byte, error) {
-	var head bytes.Buffer
-	if _, err := io.CopyN(&head, f.r, int64(f.OpeningSize)); err != nil {
-		return nil, err
-	}
-	for range f.OpeningTexts {
-		n, err := f.r.ReadByte()
-		if err != nil {
-			return nil, err
-		}
-		head.WriteByte(n)
-		if _, err := io.CopyN(&head, f.r, int64(n)); err != nil {
-			return nil, err
-		}
-	}
-	return head.Bytes(), nil
-}
-
-// next reads the next message, including its header.
-func (f frames) next() ([]byte, error) {
-	head := make([]byte, f.HeaderSize)
-	if _, err := io.ReadFull(f.r, head); err != nil {
-		return nil, err
-	}
-	length := f.length(head[f.LengthAt:][:f.LengthSize])
-	if length > maxMessage {
-		return nil, fmt.Errorf("a message of %d bytes: the framing of the system is wrong", length)
-	}
-	text := make([]byte, len(head)+int(length))
-	copy(text, head)
-	_, err := io.ReadFull(f.r, text[len(head):])
-	return text, err
-}
-
-func (f frames) length(b []byte) uint64 {
-	var all [8]byte
-	if f.BigEndian {
-		copy(all[8-len(b):], b)
-		return binary.BigEndian.Uint64(all[:])
-	}
-	copy(all[:], b)
-	return binary.LittleEndian.Uint64(all[:])
+	at, _ := slices.BinarySearchFunc(waiting, m, func(a, b queuedMessage) int {
+		return a.due.Compare(b.due)
+	})
+	return slices.Insert(waiting, at, m)
 }
 
 // checkMessageArgs returns an error for invalid arguments.
 func checkMessageArgs(args wire.MessageArgs) error {
-	f := args.Framing
-	switch {
-	case len(args.To) == 0:
+	if len(args.To) == 0 {
 		return nil
+	}
+	for a, m := range args.To {
+		if err := checkFaults(a, m.Delay, m.Duplicate, m.Late, m.Loss); err != nil {
+			return err
+		}
+	}
+	return checkFraming(args.Framing)
+}
+
+// checkFraming returns an error for an invalid framing.
+func checkFraming(f wire.Framing) error {
+	paths := strings.Fields(f.Repeatable + " " + f.Unordered)
+	for _, pattern := range paths {
+		if _, err := path.Match(pattern, ""); err != nil || pattern[0] != '/' {
+			return wire.Errorf(wire.Refused, "framing: %q is not a path such as /raft/*", pattern)
+		}
+	}
+	switch {
+	case f == wire.Framing{Port: f.Port, Repeatable: f.Repeatable, Unordered: f.Unordered}:
+		return nil // HTTP or gRPC
+	case len(paths) > 0:
+		return wire.Errorf(wire.Refused, "framing: paths are for HTTP and gRPC, which need no frames")
 	case f.Port == 0:
 		return wire.Errorf(wire.Refused,
 			"framing: the port on which nodes listen for each other is missing")
+	case f.Lines && (f.HeaderSize != 0 || f.LengthAt != 0 || f.LengthSize != 0):
+		return wire.Errorf(wire.Refused, "framing: lines have no header and no length")
 	case !slices.Contains([]int{0, 1, 2, 4, 8}, f.LengthSize) || f.LengthAt < 0 ||
-		f.HeaderSize < max(1, f.LengthAt+f.LengthSize) || f.HeaderSize > 1<<10:
+		!f.Lines && f.HeaderSize < max(1, f.LengthAt+f.LengthSize) || f.HeaderSize > 1<<10:
 		return wire.Errorf(wire.Refused,
 			"framing: a length of %d bytes at offset %d of a header of %d bytes", f.LengthSize,
 			f.LengthAt, f.HeaderSize)
 	case f.OpeningSize < len(f.Opening) || f.OpeningSize > 1<<16 || f.OpeningTexts < 0:
 		return wire.Errorf(wire.Refused, "framing: an opening of %d bytes in opening_size %d",
 			len(f.Opening), f.OpeningSize)
-	}
-	for a, m := range args.To {
-		if err := checkFaults(a, m.Delay, m.Duplicate, m.Late, m.Loss); err != nil {
-			return err
-		}
 	}
 	return nil
 }

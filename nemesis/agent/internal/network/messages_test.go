@@ -31,7 +31,7 @@ func relayed(t *testing.T, m wire.MessageFaults, n int) (out []uint32, count wir
 			}
 		}()
 		var text bytes.Buffer
-		if err := p.carry(to, in, &text, nil); err != nil {
+		if err := p.carry(to, tolerance{copies: true, disorder: true}, in, &text, nil); err != nil {
 			t.Fatal(err)
 		}
 		for b := range slices.Chunk(text.Bytes(), 4) {
@@ -71,8 +71,9 @@ func TestMessageFaults(t *testing.T) {
 				t.Errorf("in order: got %v, want %v", got, c.ordered)
 			}
 			want := wire.MessageCount{Messages: n, Duplicated: uint64(len(out) - len(differ)),
-				Lost: uint64(n - len(differ)), Overtaken: count.Overtaken}
-			if count != want || (count.Overtaken > 0) != (c.mail.Late > 0) {
+				Lost: uint64(n - len(differ)), Overtaken: count.Overtaken, Delayed: count.Delayed}
+			if count != want || (count.Overtaken > 0) != (c.mail.Late > 0) ||
+				count.Delayed < count.Overtaken {
 				t.Errorf("counted: got %+v, want %+v", count, want)
 			}
 		})
@@ -101,5 +102,47 @@ func TestMessagesAreFoundByTheirFraming(t *testing.T) {
 	in.r = bufio.NewReader(strings.NewReader("\x16\x03\x01"))
 	if ok, err := in.hasOpening(); ok || err != nil || !in.isTLS() {
 		t.Errorf("TLS: has opening %v, %v, is TLS %v", ok, err, in.isTLS())
+	}
+}
+
+func TestLinesAreMessages(t *testing.T) {
+	long := strings.Repeat("x", 10_000) + "\n"
+	in := frames{wire.Framing{Port: 1, Opening: "HI", OpeningSize: 2, Lines: true},
+		bufio.NewReader(strings.NewReader("HI n1\na\r\n\n" + long + "half"))}
+	if head, err := in.opening(); string(head) != "HI n1\n" || err != nil {
+		t.Errorf("opening: got %q, %v", head, err)
+	}
+	for _, want := range []string{"a\r\n", "\n", long} {
+		if text, err := in.next(); string(text) != want || err != nil {
+			t.Errorf("got %.20q, %v, want %.20q", text, err, want)
+		}
+	}
+	if text, err := in.next(); err == nil {
+		t.Errorf("half a line: got %q", text)
+	}
+	for start, want := range map[string]bool{"{}\n": true, "\x16\x03\x01\n": false} {
+		in = frames{wire.Framing{Port: 1, Lines: true}, bufio.NewReader(strings.NewReader(start))}
+		if got, err := in.hasOpening(); got != want || err != nil {
+			t.Errorf("%q has messages: got %v, %v, want %v", start, got, err, want)
+		}
+	}
+}
+
+func TestBadFramingsAreRefused(t *testing.T) {
+	for f, want := range map[wire.Framing]string{
+		{}:                                       "",
+		{Port: 1, Repeatable: "/a /b/*"}:         "",
+		{Port: 1, Lines: true}:                   "",
+		{Lines: true}:                            "port",
+		{Repeatable: "raft"}:                     "not a path",
+		{Unordered: "/raft/["}:                   "not a path",
+		{Port: 1, Lines: true, HeaderSize: 4}:    "no header",
+		{Port: 1, Lines: true, Repeatable: "/a"}: "paths are for HTTP",
+		{Port: 1, LengthSize: 4}:                 "header of 0 bytes",
+	} {
+		err := checkFraming(f)
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%+v: got %v, want %q", f, err, want)
+		}
 	}
 }

@@ -111,14 +111,15 @@ func (r *relay) redirect(
 	return res, err
 }
 
-// resetTo resets the node's connections to the ports on which the peers listen.
+// resetTo resets the node's connections to the ports on which the peers listen. If the port
+// is not known, it resets all connections with the peers.
 func (r *relay) resetTo(ctx context.Context, peers []netip.Addr) error {
 	found, err := connections(peers)
 	if err != nil {
 		return err
 	}
 	found = slices.DeleteFunc(found, func(c connection) bool {
-		return c.remote.Port() != r.framing.Port
+		return r.framing.Port != 0 && c.remote.Port() != r.framing.Port
 	})
 	return breakAll(ctx, found)
 }
@@ -161,15 +162,21 @@ func (r *relay) open(f wire.Framing) error {
 // redirection returns the rule
 //
 //	ip daddr @set tcp dport port meta mark != relayMark redirect to :here
+//
+// Port 0 matches every port.
 func redirection(set *nftables.Set, port, here uint16) []expr.Any {
 	big, native := binaryutil.BigEndian, binaryutil.NativeEndian
+	ports := expr.CmpOpEq
+	if port == 0 {
+		ports = expr.CmpOpNeq
+	}
 	return []expr.Any{
 		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: 1},
 		&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: []byte{unix.IPPROTO_TCP}},
 		&expr.Meta{Key: expr.MetaKeyMARK, Register: 1},
 		&expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: native.PutUint32(relayMark)},
 		&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: big.PutUint16(port)},
+		&expr.Cmp{Op: ports, Register: 1, Data: big.PutUint16(port)},
 		&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: 16, Len: 4},
 		lookup(set),
 		&expr.Immediate{Register: 1, Data: big.PutUint16(here)},

@@ -3,7 +3,6 @@ package network
 import (
 	"bufio"
 	"context"
-	"io"
 	"net"
 	"net/netip"
 	"sync"
@@ -30,13 +29,13 @@ type relayedConn struct {
 	node, peer *net.TCPConn
 
 	once sync.Once
-	stop chan struct{} // closed by end
+	stop context.CancelFunc // ends the context of run
 }
 
 // end resets both connections, as a broken network would.
 func (c *relayedConn) end() {
 	c.once.Do(func() {
-		close(c.stop)
+		c.stop()
 		for _, conn := range []*net.TCPConn{c.node, c.peer} {
 			_ = conn.SetLinger(0)
 			_ = conn.Close()
@@ -53,7 +52,9 @@ func (cs *relayedConns) serve(lis *net.TCPListener, f wire.Framing, p *messageRe
 				return
 			}
 			cs.running.Go(func() {
-				c, err := dialPeer(conn)
+				ctx, stop := context.WithCancel(context.Background())
+				defer stop()
+				c, err := connect(ctx, conn, stop)
 				if err != nil { // reset, as if the peer were down
 					_ = conn.SetLinger(0)
 					_ = conn.Close()
@@ -62,7 +63,7 @@ func (cs *relayedConns) serve(lis *net.TCPListener, f wire.Framing, p *messageRe
 				cs.setOpen(c, true)
 				defer cs.setOpen(c, false)
 				defer c.end()
-				c.run(f, p)
+				c.run(ctx, f, p)
 			})
 		}
 	})
@@ -102,12 +103,21 @@ const (
 	ackTimeout = 2 * time.Second
 )
 
-// dialPeer connects to the address that the node dialed.
-func dialPeer(node *net.TCPConn) (*relayedConn, error) {
+// connect connects to the address that the node dialed.
+func connect(ctx context.Context, node *net.TCPConn, stop func()) (*relayedConn, error) {
 	to, err := originalDestination(node)
 	if err != nil {
 		return nil, err
 	}
+	peer, err := dialPeer(ctx, to)
+	if err != nil {
+		return nil, err
+	}
+	return &relayedConn{to: to, node: node, peer: peer.(*net.TCPConn), stop: stop}, nil
+}
+
+// dialPeer opens a connection that is not redirected.
+func dialPeer(ctx context.Context, to netip.AddrPort) (net.Conn, error) {
 	d := net.Dialer{Timeout: dialTimeout, Control: func(_, _ string, raw syscall.RawConn) error {
 		var err error
 		called := raw.Control(func(fd uintptr) {
@@ -122,13 +132,7 @@ func dialPeer(node *net.TCPConn) (*relayedConn, error) {
 		}
 		return err
 	}}
-	peer, err := d.DialContext(context.Background(), "tcp4", to.String())
-	if err != nil {
-		return nil, err
-	}
-	return &relayedConn{
-		to: to, node: node, peer: peer.(*net.TCPConn), stop: make(chan struct{}),
-	}, nil
+	return d.DialContext(ctx, "tcp4", to.String())
 }
 
 // originalDestination returns where a connection was going before it was redirected.
@@ -153,34 +157,33 @@ func originalDestination(conn *net.TCPConn) (to netip.AddrPort, err error) {
 }
 
 // run relays data in both directions until both sides have finished or one connection breaks.
-func (c *relayedConn) run(f wire.Framing, p *messageRelay) {
+func (c *relayedConn) run(ctx context.Context, f wire.Framing, p *messageRelay) {
+	if !hasFrames(f) {
+		x := &exchange{relay: p, framing: f, to: c.to, node: c.node, peer: c.peer, end: c.end,
+			dial: func(ctx context.Context) (net.Conn, error) { return dialPeer(ctx, c.to) }}
+		x.run(ctx)
+		return
+	}
 	var both sync.WaitGroup
-	both.Go(func() { c.pass(c.node, c.peer) })
+	both.Go(func() { pass(c.node, c.peer, c.end) })
 	in := frames{f, bufio.NewReaderSize(c.node, 64<<10)}
 	if messages, err := in.hasOpening(); err != nil {
 		c.end()
 	} else if !messages {
 		if in.isTLS() {
 			p.count(c.to.Addr(), func(n *wire.MessageCount) { n.Secret++ })
+		} else {
+			p.count(c.to.Addr(), func(n *wire.MessageCount) { n.Unsplit++ })
 		}
-		c.pass(c.peer, in.r)
+		pass(c.peer, in.r, c.end)
 	} else {
-		c.carry(in, p)
+		c.carry(ctx, in, p)
 	}
 	both.Wait()
 }
 
-// pass copies one direction, and resets both connections if that fails.
-func (c *relayedConn) pass(to *net.TCPConn, from io.Reader) {
-	if _, err := io.Copy(to, from); err != nil {
-		c.end()
-		return
-	}
-	_ = to.CloseWrite()
-}
-
 // carry reads messages from the node and lets p forward them.
-func (c *relayedConn) carry(in frames, p *messageRelay) {
+func (c *relayedConn) carry(ctx context.Context, in frames, p *messageRelay) {
 	head, err := in.opening()
 	if err == nil {
 		_, err = c.peer.Write(head)
@@ -200,12 +203,13 @@ func (c *relayedConn) carry(in frames, p *messageRelay) {
 			}
 			select {
 			case messages <- text:
-			case <-c.stop:
+			case <-ctx.Done():
 				return
 			}
 		}
 	})
-	if err := p.carry(c.to.Addr(), messages, c.peer, c.stop); err != nil {
+	all := tolerance{copies: true, disorder: true}
+	if err := p.carry(c.to.Addr(), all, messages, c.peer, ctx.Done()); err != nil {
 		c.end()
 	}
 	_ = c.peer.CloseWrite()

@@ -1,0 +1,202 @@
+package network
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+)
+
+// maxPipelined bounds the requests of a connection that wait for their answers.
+const maxPipelined = 1024
+
+// relayHTTP forwards the requests and answers of HTTP/1.1 byte for byte. From the first bytes that
+// are not a whole request or answer, the rest of that direction passes through.
+func (x *exchange) relayHTTP(ctx context.Context, node io.Reader) {
+	asked := make(chan *http.Request, maxPipelined)
+	var answering sync.WaitGroup
+	answering.Go(func() {
+		in := newSplitter(x.peer, x.peer)
+		x.forwardAnswers(ctx, in, asked)
+		pass(x.node, in.rest(), x.end)
+	})
+	in := newSplitter(x.node, node)
+	x.forwardRequests(ctx, in, asked)
+	pass(x.peer, in.rest(), x.end)
+	answering.Wait()
+}
+
+// forwardRequests forwards whole requests, and announces each request in asked.
+func (x *exchange) forwardRequests(ctx context.Context, in *splitter, asked chan<- *http.Request) {
+	for in.more() {
+		if (frames{r: in.r}).isTLS() {
+			x.count(func(c *wire.MessageCount) { c.Secret++ })
+			return
+		}
+		var req *http.Request
+		text, err := in.next(func(r *bufio.Reader) (err error) {
+			req, err = readRequest(r)
+			return err
+		})
+		if err != nil || len(asked) == cap(asked) {
+			in.unread(text)
+			x.count(func(c *wire.MessageCount) { c.Unsplit++ })
+			return
+		}
+		f := x.decide(requests, x.toleranceOf(req.URL.Path))
+		x.repeat(ctx, f, func(ctx context.Context) bool { return x.sendCopy(ctx, req, text) })
+		asked <- req
+		if !x.deliver(ctx, f, x.peer, text) {
+			return
+		}
+	}
+}
+
+// forwardAnswers forwards whole answers to the requests in asked.
+func (x *exchange) forwardAnswers(ctx context.Context, in *splitter, asked <-chan *http.Request) {
+	for in.more() && len(asked) > 0 {
+		text, err := in.next(func(r *bufio.Reader) error { return readAnswer(r, <-asked) })
+		if err != nil {
+			x.count(func(c *wire.MessageCount) { c.Unsplit++ })
+			return
+		}
+		// HTTP has no second answer to a request.
+		if !x.deliver(ctx, x.decide(answers, tolerance{}), x.node, text) {
+			return
+		}
+	}
+}
+
+// deliver writes a message when it is due. If the message is lost or cannot be written, deliver
+// resets the connection, since HTTP/1.1 cannot skip a message, and returns false.
+func (x *exchange) deliver(ctx context.Context, f fate, to net.Conn, text []byte) bool {
+	if x.await(ctx, f) {
+		if _, err := to.Write(text); err == nil {
+			return true
+		}
+	}
+	x.end()
+	return false
+}
+
+// sendCopy sends a request on a connection of its own, and reports whether the peer answered.
+func (x *exchange) sendCopy(ctx context.Context, req *http.Request, text []byte) bool {
+	conn, err := x.dial(ctx)
+	if err != nil {
+		return false
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	if _, err := conn.Write(text); err != nil {
+		return false
+	}
+	return readAnswer(bufio.NewReader(io.LimitReader(conn, maxHTTPMessage)), req) == nil
+}
+
+// errUnsplit means that a connection does not continue with a whole message of HTTP/1.1.
+var errUnsplit = errors.New("not a whole HTTP/1.1 message")
+
+// readRequest reads a request and discards its body.
+func readRequest(r *bufio.Reader) (*http.Request, error) {
+	req, err := http.ReadRequest(r)
+	if err != nil {
+		return nil, err
+	}
+	if req.ProtoMajor != 1 || req.Method == http.MethodConnect ||
+		req.Header.Get("Upgrade") != "" || req.Header.Get("Expect") != "" {
+		return nil, errUnsplit
+	}
+	_, err = io.Copy(io.Discard, req.Body)
+	return req, err
+}
+
+// readAnswer reads and discards the final answer to req.
+func readAnswer(r *bufio.Reader, req *http.Request) error {
+	res, err := http.ReadResponse(r, req) //nolint:bodyclose // Close would read an endless body
+	if err != nil {
+		return err
+	}
+	if res.StatusCode < http.StatusOK {
+		return errUnsplit
+	}
+	_, err = io.Copy(io.Discard, res.Body)
+	return err
+}
+
+// maxHTTPMessage is the size of the largest request or answer that is held back, in bytes.
+const maxHTTPMessage = 4 << 20
+
+// splitter cuts one direction of a connection into messages, and keeps their exact bytes.
+type splitter struct {
+	conn net.Conn      // for deadlines
+	from io.Reader     // the bytes of conn
+	r    *bufio.Reader // reads from the splitter itself
+	kept []byte        // read, but not yet returned by next
+	err  error         // the first error of reading, other than the end
+}
+
+func newSplitter(conn net.Conn, from io.Reader) *splitter {
+	s := &splitter{conn: conn, from: from}
+	s.r = bufio.NewReader(s)
+	return s
+}
+
+// Read reads from the connection and keeps the bytes.
+func (s *splitter) Read(b []byte) (int, error) {
+	if len(s.kept) > maxHTTPMessage {
+		s.err = errUnsplit
+		return 0, s.err
+	}
+	n, err := s.from.Read(b)
+	s.kept = append(s.kept, b[:n]...)
+	if s.err == nil && !errors.Is(err, io.EOF) {
+		s.err = err
+	}
+	return n, err
+}
+
+// more waits for the first byte of a message, and reports whether there is such a byte.
+func (s *splitter) more() bool {
+	_, err := s.r.Peek(1)
+	return err == nil
+}
+
+// next returns the bytes that parse consumes within [splitTimeout]. After an error only rest may be
+// called.
+func (s *splitter) next(parse func(*bufio.Reader) error) ([]byte, error) {
+	_ = s.conn.SetReadDeadline(time.Now().Add(splitTimeout))
+	err := errors.Join(parse(s.r), s.err)
+	_ = s.conn.SetReadDeadline(time.Time{})
+	if err != nil {
+		return nil, err
+	}
+	n := len(s.kept) - s.r.Buffered()
+	text := s.kept[:n:n]
+	s.kept = s.kept[n:]
+	return text, nil
+}
+
+// unread gives back the latest message. Afterwards only rest may be called.
+func (s *splitter) unread(text []byte) { s.kept = append(text, s.kept...) }
+
+// rest returns all bytes that next has not returned, up to the end of the connection.
+func (s *splitter) rest() io.Reader {
+	from := s.from
+	if s.err != nil && !errors.Is(s.err, errUnsplit) && !errors.Is(s.err, os.ErrDeadlineExceeded) {
+		from = brokenReader{s.err} // a socket reports a reset only once, and then a regular end
+	}
+	return io.MultiReader(bytes.NewReader(s.kept), from)
+}
+
+// brokenReader fails every read.
+type brokenReader struct{ err error }
+
+func (b brokenReader) Read([]byte) (int, error) { return 0, b.err }

@@ -1,0 +1,117 @@
+package network
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+)
+
+// maxMessage bounds the length of a message, in bytes. A longer message means that the framing is
+// wrong.
+const maxMessage = 1 << 30
+
+// frames reads the messages of a connection.
+type frames struct {
+	wire.Framing
+	r *bufio.Reader
+}
+
+// hasOpening reports whether the connection starts with the opening of the framing. It reads no
+// further than necessary: the node that dialed may be waiting for an answer.
+func (f frames) hasOpening() (bool, error) {
+	if f.Opening == "" { // every connection has messages, unless it is encrypted
+		_, err := f.r.Peek(1)
+		return err == nil && (f.r.Buffered() < 2 || !f.isTLS()), err
+	}
+	for i := range len(f.Opening) {
+		head, err := f.r.Peek(i + 1)
+		if err != nil {
+			return false, err
+		}
+		if head[i] != f.Opening[i] {
+			return false, nil
+		}
+	}
+	return true, nil
+}
+
+// isTLS reports whether the connection starts with a TLS handshake record.
+func (f frames) isTLS() bool {
+	head, err := f.r.Peek(min(2, f.r.Buffered()))
+	return err == nil && len(head) > 0 && head[0] == 0x16 && (len(head) < 2 || head[1] == 3)
+}
+
+// opening reads the bytes before the first message.
+func (f frames) opening() ([]byte, error) {
+	var head bytes.Buffer
+	if _, err := io.CopyN(&head, f.r, int64(f.OpeningSize)); err != nil {
+		return nil, err
+	}
+	for range f.OpeningTexts {
+		n, err := f.r.ReadByte()
+		if err != nil {
+			return nil, err
+		}
+		head.WriteByte(n)
+		if _, err := io.CopyN(&head, f.r, int64(n)); err != nil {
+			return nil, err
+		}
+	}
+	if f.Lines && head.Len() > 0 && !bytes.HasSuffix(head.Bytes(), []byte("\n")) {
+		rest, err := f.line()
+		return append(head.Bytes(), rest...), err
+	}
+	return head.Bytes(), nil
+}
+
+// next reads the next message, including its header.
+func (f frames) next() ([]byte, error) {
+	if f.Lines {
+		return f.line()
+	}
+	head := make([]byte, f.HeaderSize)
+	if _, err := io.ReadFull(f.r, head); err != nil {
+		return nil, err
+	}
+	length := f.length(head[f.LengthAt:][:f.LengthSize])
+	if length > maxMessage {
+		return nil, fmt.Errorf("a message of %d bytes: the framing of the system is wrong", length)
+	}
+	text := make([]byte, len(head)+int(length))
+	copy(text, head)
+	_, err := io.ReadFull(f.r, text[len(head):])
+	return text, err
+}
+
+func (f frames) length(b []byte) uint64 {
+	var all [8]byte
+	if f.BigEndian {
+		copy(all[8-len(b):], b)
+		return binary.BigEndian.Uint64(all[:])
+	}
+	copy(all[:], b)
+	return binary.LittleEndian.Uint64(all[:])
+}
+
+// maxLine bounds the length of a line, in bytes.
+const maxLine = 64 << 20
+
+// line reads up to and including the next line feed.
+func (f frames) line() (text []byte, err error) {
+	for len(text) <= maxLine {
+		part, err := f.r.ReadSlice('\n')
+		text = append(text, part...)
+		if !errors.Is(err, bufio.ErrBufferFull) {
+			return text, err
+		}
+	}
+	return nil, fmt.Errorf("a line of over %d bytes: the framing of the system is wrong", maxLine)
+}
+
+// hasFrames reports whether f says where messages end. If not, the relay looks for HTTP and gRPC.
+func hasFrames(f wire.Framing) bool { return f.HeaderSize > 0 || f.Lines }
