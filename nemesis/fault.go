@@ -112,6 +112,8 @@ type fault struct {
 	// lacks returns a feature that the fault needs and the system does not have, or "". nil means that
 	// the fault works with every system.
 	lacks func(sut.System) string
+	// tentative reports whether only a run can show if the fault works with a system. nil means no.
+	tentative func(sut.System) bool
 
 	// standard faults form the group "standard"; the standard and the usual faults form the group
 	// "usual".

@@ -73,8 +73,8 @@ func electionStorm() fault {
 		doc:     "one leader after the other is cut off while messages arrive in later terms",
 		harms:   history.CutsLinks | history.DisturbsMessages,
 		min:     3, // a majority must be left without the leader
-		targets: []Target{All}, needs: []string{wire.RelayMessages, wire.CutLinks}, lacks: lacksFraming,
-		configure: fixed(cutLeadersWhileMessagesAreLate)}
+		targets: []Target{All}, needs: []string{wire.RelayMessages, wire.CutLinks},
+		tentative: hasNoFraming, configure: fixed(cutLeadersWhileMessagesAreLate)}
 }
 
 // cutLeadersWhileMessagesAreLate cuts off one leader after the other while messages are delayed.

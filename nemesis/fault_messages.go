@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -17,28 +18,47 @@ import (
 // TCP hides lost and late packets from programs, but not lost and late messages.
 func messageFaults() []fault {
 	some := func(
-		name, doc string, draw func(*rand.Rand) cluster.MessageFaults, keys ...string,
+		name, doc string, draw func(*rand.Rand) cluster.MessageFaults,
+		impactOf func(map[sut.NodeID]cluster.MessageFaults) impact, keys ...string,
 	) fault {
 		return fault{name: "messages-" + name, family: "messages", harms: history.DisturbsMessages,
 			doc: "some messages between nodes " + doc, min: 2, targets: []Target{All, Leader, Follower},
-			needs: []string{wire.RelayMessages}, lacks: lacksFraming,
+			needs: []string{wire.RelayMessages}, tentative: hasNoFraming,
 			configure: func(s *settings) injector {
-				return degrade("", "messages", draw, messageSettings(s, keys), disturb)
+				return degrade("", "messages", draw, messageSettings(s, keys), impactOf)
 			}}
 	}
+	duplicate := some("duplicate", "arrive a second time, at once or seconds later", doubled, disturb,
+		"duplicate", "delay")
+	duplicate.lacks = lacksRepeatable
 	return []fault{
-		some("duplicate", "arrive a second time, at once or seconds later", doubled, "duplicate",
+		duplicate,
+		some("reorder", "are overtaken by later ones", reordered, reorder, "late", "delay"),
+		some("late", "arrive seconds later, when they are outdated", lateMessages, disturb, "late",
 			"delay"),
-		some("reorder", "are overtaken by later ones", reordered, "late", "delay"),
-		some("late", "arrive seconds later, when they are outdated", lateMessages, "late", "delay"),
-		some("loss", "are lost, on a connection that goes on", missing, "loss"),
+		some("loss", "are lost", missing, disturb, "loss"),
 		electionStorm(),
 	}
 }
 
-// lacksFraming returns the missing feature for faults of messages, if the system does not support
-// it.
-var lacksFraming = needs[sut.Framed]("a known format of the messages between nodes")
+// framingOf returns the framing of a system, or the zero value if the system has no framing.
+func framingOf(s sut.System) sut.Framing {
+	if framed, ok := s.(sut.Framed); ok {
+		return framed.Framing()
+	}
+	return sut.Framing{}
+}
+
+func hasNoFraming(s sut.System) bool { return framingOf(s) == sut.Framing{} }
+
+// lacksRepeatable returns the missing feature if the system does not say which messages may arrive
+// twice. A duplicate of a forwarded write would be executed twice, and the store would be blamed.
+func lacksRepeatable(s sut.System) string {
+	if f := framingOf(s); f.HeaderSize > 0 || f.Lines || f.Repeatable != "" {
+		return ""
+	}
+	return "a framing that says which messages between nodes may arrive twice"
+}
 
 // doubled draws duplicates that arrive at once or during another election: the longest delay is 4
 // ms to 4 s.
@@ -84,6 +104,11 @@ func messageSettings(s *settings, keys []string) func(*cluster.MessageFaults) {
 // disturb returns the impact that duplicates, delays or drops messages.
 func disturb(to map[sut.NodeID]cluster.MessageFaults) impact { return impact{messages: to} }
 
+// reorder is like disturb, but a delay is evidence only if the message is overtaken.
+func reorder(to map[sut.NodeID]cluster.MessageFaults) impact {
+	return impact{messages: to, reorders: true}
+}
+
 // disturbingMessages is the kind of impact that duplicates, delays and drops messages to other
 // nodes.
 func disturbingMessages() kind {
@@ -94,50 +119,79 @@ func disturbingMessages() kind {
 			if err != nil {
 				return err
 			}
-			return host.Mail(ctx, env.System.(sut.Framed).Framing(), sum.messages, sum.seed)
+			return host.Mail(ctx, framingOf(env.System), sum.messages, sum.seed)
 		}}
 }
 
 // messageLimit bounds the wait until a message is affected: the nodes must reconnect first.
 const messageLimit = 5 * time.Second
 
-// watchMessages waits until a message was duplicated, lost or overtaken.
+// watchMessages waits until a message was duplicated, lost, delayed or overtaken.
 func watchMessages(ctx context.Context, env *Env, h impacts) (verifier, error) {
-	count := func(ctx context.Context) (all cluster.MessageCount, err error) {
+	count := func(ctx context.Context, since cluster.MessageCount) (cluster.MessageCount, error) {
 		links, err := countLinks(ctx, env, h, impact.degradedLinks, cluster.MessageBreaker.Mailed)
+		var all cluster.MessageCount
 		for _, n := range links {
-			all.Messages += n.Messages
-			all.Duplicated += n.Duplicated
-			all.Overtaken += n.Overtaken
-			all.Lost += n.Lost
-			all.Secret += n.Secret
+			all = combineCounts(all, n, func(a, b uint64) uint64 { return a + b })
 		}
-		return all, err
+		return combineCounts(all, since, func(a, b uint64) uint64 { return a - min(a, b) }), err
 	}
-	before, err := count(ctx)
+	reorders := slices.ContainsFunc(h.nodes(), func(id sut.NodeID) bool { return h[id].reorders })
+	// Without a port, other connections than those with messages may be encrypted.
+	hasPort := framingOf(env.System).Port != 0
+	before, err := count(ctx, cluster.MessageCount{})
 	return func(ctx context.Context) (map[string]any, error) {
-		ctx, cancel := env.within(ctx, messageLimit)
+		waiting, cancel := env.within(ctx, messageLimit)
 		defer cancel()
-		var now cluster.MessageCount
+		var n cluster.MessageCount
 		var last error
-		disturbed := func() uint64 {
-			return now.Duplicated + now.Overtaken + now.Lost -
-				before.Duplicated - before.Overtaken - before.Lost
-		}
-		err := poll(ctx, func() bool {
-			now, last = count(ctx)
-			return last == nil &&
-				(disturbed() > 0 || now.Secret > before.Secret && now.Messages == before.Messages)
+		_ = poll(waiting, func() bool {
+			n, last = count(waiting, before)
+			return last == nil && (isDisturbed(n, reorders) || hasPort && n.Secret > 0 && n.Messages == 0)
 		})
-		messages := now.Messages - before.Messages
-		switch {
-		case err != nil:
-			return nil, errors.Join(fmt.Errorf("none of %d messages was duplicated, lost or overtaken "+
-				"within %v", messages, env.Pace.Extend(messageLimit)), last)
-		case disturbed() == 0:
-			return nil, Skip("the nodes encrypt their messages to each other with TLS")
+		if last != nil { // the limit may have interrupted the count
+			final, cancel := env.within(ctx, messageLimit)
+			defer cancel()
+			n, last = count(final, before)
 		}
-		return map[string]any{"messages": messages, "doubled": now.Duplicated - before.Duplicated,
-			"overtaken": now.Overtaken - before.Overtaken, "lost": now.Lost - before.Lost}, nil
+		if err := errors.Join(last, ctx.Err()); err != nil {
+			return nil, fmt.Errorf("count the affected messages: %w", err)
+		}
+		return messageEvidence(n, reorders, env.Pace.Extend(messageLimit))
 	}, err
+}
+
+// combineCounts applies op to each pair of counters.
+func combineCounts(a, b cluster.MessageCount, op func(a, b uint64) uint64) cluster.MessageCount {
+	return cluster.MessageCount{Messages: op(a.Messages, b.Messages),
+		Duplicated: op(a.Duplicated, b.Duplicated), Overtaken: op(a.Overtaken, b.Overtaken),
+		Lost: op(a.Lost, b.Lost), Delayed: op(a.Delayed, b.Delayed), Secret: op(a.Secret, b.Secret),
+		Unsplit: op(a.Unsplit, b.Unsplit)}
+}
+
+// isDisturbed reports whether n shows that a fault is in effect.
+func isDisturbed(n cluster.MessageCount, reorders bool) bool {
+	return n.Duplicated+n.Overtaken+n.Lost > 0 || n.Delayed > 0 && !reorders
+}
+
+// messageEvidence returns the evidence in the counts of the time limit. The error is one of [Skip]
+// if no message was affected.
+func messageEvidence(
+	n cluster.MessageCount, reorders bool, limit time.Duration,
+) (map[string]any, error) {
+	switch {
+	case isDisturbed(n, reorders):
+		return map[string]any{"messages": n.Messages, "doubled": n.Duplicated, "overtaken": n.Overtaken,
+			"lost": n.Lost, "delayed": n.Delayed, "unsplit": n.Unsplit}, nil
+	case n.Delayed > 0:
+		return nil, fmt.Errorf("none of %d delayed messages was overtaken within %v", n.Delayed, limit)
+	case n.Messages > 0:
+		return nil, Skip("none of %d messages was affected within %v", n.Messages, limit)
+	case n.Secret > 0:
+		return nil, Skip("the nodes encrypt their messages to each other with TLS")
+	case n.Unsplit > 0:
+		return nil, Skip("no message was affected: the traffic between the nodes was not recognized " +
+			"as whole messages; describe the messages with a framing")
+	}
+	return nil, Skip("no message was affected: the relay saw no message within %v", limit)
 }

@@ -24,6 +24,7 @@ type impact struct {
 	// packets and messages are affected.
 	links    map[sut.NodeID]cluster.Link
 	messages map[sut.NodeID]cluster.MessageFaults
+	reorders bool // a delayed message is evidence only if it is overtaken
 	seed     uint64
 	// noClients: clients cannot reach the node.
 	noClients bool

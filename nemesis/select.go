@@ -30,6 +30,13 @@ func Suits(f Fault, s sut.System) error {
 	return fmt.Errorf("the fault %s needs %s; %s does not support that", f.Name(), missing, s.Name())
 }
 
+// IsTentative reports whether only a run can show if f works with s. Such a fault should be used
+// only on request: if it is always skipped, the verdict is unknown.
+func IsTentative(f Fault, s sut.System) bool {
+	tentative := dataOf(f).tentative
+	return tentative != nil && tentative(s)
+}
+
 // needsNoLeader reports whether a target can be resolved without knowing who leads.
 func needsNoLeader(t Target) bool {
 	switch t {

@@ -222,6 +222,10 @@ func (s *Spec) allows(f nemesis.Fault) error {
 	if ok && cfg.Plan == "" && !s.isNamed(f) && slices.Contains(c.Without(), f.Name()) {
 		return fmt.Errorf("%s promises less under %s with these options", s.System.Name(), f.Name())
 	}
+	if nemesis.IsTentative(f, s.System) && cfg.Plan == "" && !s.isNamed(f) &&
+		!isNamed(cfg.Faults, f.Family()) {
+		return fmt.Errorf("%s may not work with %s; name the fault to try it", f.Name(), s.System.Name())
+	}
 	return nemesis.Suits(f, s.System)
 }
 

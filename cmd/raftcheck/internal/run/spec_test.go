@@ -80,6 +80,31 @@ func TestGroupsOmitFaultsThatConflictWithOptions(t *testing.T) {
 	}
 }
 
+func TestWithoutAFramingMessageFaultsMustBeNamed(t *testing.T) {
+	for names, want := range map[string][]string{
+		"all":               nil,
+		"all,messages-loss": {"messages-loss"},
+		"messages":          {"messages-reorder", "messages-late", "messages-loss", "messages-storm"},
+	} {
+		cfg := config.Default()
+		cfg.System, cfg.Runtime, cfg.Faults = "etcd", "docker", strings.Split(names, ",")
+		cfg.TimeLimit = 20 * time.Minute
+		spec, err := resolveAndDraw(cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, f := range spec.Faults {
+			if f.Family() == "messages" {
+				got = append(got, f.Name())
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", names, got, want)
+		}
+	}
+}
+
 func TestThePrintedCommandDrawsTheSamePlan(t *testing.T) {
 	groups := [][]string{{"standard"}, {"all"}, {"partition", "kill:target=leader"}, {"none"},
 		{"disk:for=1s", "pause"}}
