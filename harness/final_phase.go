@@ -105,7 +105,7 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 			}
 		}
 	}
-	if _, changeable := r.Spec.System.(sut.Membership); changeable && quiescent {
+	if quiescent && sut.Offers[sut.Membership](r.Spec.System, sut.FeatureMembership) {
 		if err := finalMembers(ctx, in, limit); err != nil {
 			return err
 		}

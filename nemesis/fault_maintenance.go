@@ -29,7 +29,7 @@ func maintenances() []fault {
 // lacksMaintenance returns what the fault needs and s does not support.
 func lacksMaintenance(s sut.System) string {
 	if m, ok := s.(sut.Maintained); !ok || len(m.Maintenance()) == 0 {
-		return "a description of how its nodes are maintained"
+		return string(sut.FeatureMaintenance)
 	}
 	return ""
 }

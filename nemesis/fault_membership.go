@@ -73,26 +73,26 @@ func memberships() []fault {
 func onePerMember(n int) int { return n }
 
 // needs returns a function for the field lacks of a fault. The function returns the feature if a
-// system does not implement T.
-func needs[T any](feature string) func(sut.System) string {
+// system does not offer T.
+func needs[T any](feature sut.Feature) func(sut.System) string {
 	return func(s sut.System) string {
-		if _, can := s.(T); can {
+		if sut.Offers[T](s, feature) {
 			return ""
 		}
-		return feature
+		return string(feature)
 	}
 }
 
 var (
-	lacksMembership = needs[sut.Membership]("membership changes")
-	lacksLearners   = needs[sut.Learning]("learners")
+	lacksMembership = needs[sut.Membership](sut.FeatureMembership)
+	lacksLearners   = needs[sut.Learning](sut.FeatureLearners)
 )
 
 // lacksTransfer returns the missing feature for faults that transfer leadership, if s does not
 // support it.
 func lacksTransfer(s sut.System) string {
 	if !sut.CanTransfer(s) {
-		return "transfers of leadership"
+		return string(sut.FeatureTransfer)
 	}
 	return ""
 }
@@ -100,9 +100,10 @@ func lacksTransfer(s sut.System) string {
 // lacksJointChange returns the missing feature for faults that add several members in one change,
 // if s does not support it.
 func lacksJointChange(s sut.System) string {
-	m, can := s.(sut.Membership)
-	if self := (sut.Node{ID: "n1"}); !can || m.Joining(self, nil, []sut.Node{self}).AddFirst {
-		return "membership changes that add several nodes at once"
+	self := sut.Node{ID: "n1"}
+	if !sut.Offers[sut.Membership](s, sut.FeatureJointChange) ||
+		s.(sut.Membership).Joining(self, nil, []sut.Node{self}).AddFirst {
+		return string(sut.FeatureJointChange)
 	}
 	return ""
 }

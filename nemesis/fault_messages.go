@@ -57,7 +57,7 @@ func lacksRepeatable(s sut.System) string {
 	if f := framingOf(s); f.HeaderSize > 0 || f.Lines || f.Repeatable != "" {
 		return ""
 	}
-	return "a framing that says which messages between nodes may arrive twice"
+	return string(sut.FeatureFraming)
 }
 
 // doubled draws duplicates that arrive at once or during another election: the longest delay is 4

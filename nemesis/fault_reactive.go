@@ -54,6 +54,9 @@ func reactions() []fault {
 	}
 }
 
+// withEvent separates a missing trace from the event that a fault needs in the trace.
+const withEvent = " with the event "
+
 // lacksEvent returns the missing feature for faults that react to an event, if the system does not
 // support it.
 func lacksEvent(event string) func(sut.System) string {
@@ -61,7 +64,7 @@ func lacksEvent(event string) func(sut.System) string {
 		if reportsEvent(s, event) {
 			return ""
 		}
-		return "a trace with the event " + event
+		return string(sut.FeatureTrace) + withEvent + event
 	}
 }
 

@@ -20,7 +20,8 @@ func (e *Env) admit(ctx context.Context, come, leave []sut.NodeID) error {
 }
 
 // change makes the nodes in come voting members and removes the nodes in leave. That takes one
-// membership change, or two if the system must add a newcomer before its process starts.
+// membership change, or two if the system must add a newcomer before its process starts, or changes
+// only one member at a time.
 func (e *Env) change(ctx context.Context, come, leave []sut.NodeID) error {
 	e.members.change.Lock()
 	defer e.members.change.Unlock()
@@ -43,7 +44,7 @@ func (e *Env) changeNow(ctx context.Context, come, leave []sut.NodeID, p retry) 
 	e.members.mu.Lock()
 	fresh := without(come, e.members.learners) // learners are running
 	e.members.mu.Unlock()
-	if e.addFirst(fresh) {
+	if e.addFirst(fresh) || len(come) > 0 && e.changesSingly() {
 		if len(come) > 1 {
 			return Skip("this system adds only one member at a time")
 		}
@@ -61,6 +62,11 @@ func (e *Env) changeNow(ctx context.Context, come, leave []sut.NodeID, p retry) 
 // addFirst reports whether the system must add newcomers before their processes start.
 func (e *Env) addFirst(come []sut.NodeID) bool {
 	return len(come) > 0 && e.joining(come[0], e.ids()).AddFirst
+}
+
+// changesSingly reports whether the file of the system can change only one member at a time.
+func (e *Env) changesSingly() bool {
+	return !sut.Offers[sut.Membership](e.System, sut.FeatureJointChange)
 }
 
 // startAndAdd starts the processes of newcomers and calls add, which adds them, in the order that

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
@@ -13,7 +14,7 @@ import (
 func Needs(f Fault) []string { return dataOf(f).needs }
 
 // Suits returns nil if s supports the fault f, and otherwise an error that names the missing
-// feature.
+// feature, and the keys that would add the feature to the file of s.
 func Suits(f Fault, s sut.System) error {
 	data, missing := dataOf(f), ""
 	if data.lacks != nil {
@@ -22,10 +23,15 @@ func Suits(f Fault, s sut.System) error {
 	l, ok := s.(sut.Leaderless)
 	if missing == "" && ok && l.Leaderless() &&
 		(data.reacts || !slices.ContainsFunc(f.Targets(), needsNoLeader)) {
-		missing = "a way to ask who leads"
+		missing = string(sut.FeatureLeader)
 	}
 	if missing == "" {
 		return nil
+	}
+	feature, _, _ := strings.Cut(missing, withEvent)
+	if d, ok := s.(sut.Described); ok && d.KeysFor(sut.Feature(feature)) != "" {
+		return fmt.Errorf("the fault %s needs %s; for that, the file of %s needs %s", f.Name(), missing,
+			s.Name(), d.KeysFor(sut.Feature(feature)))
 	}
 	return fmt.Errorf("the fault %s needs %s; %s does not support that", f.Name(), missing, s.Name())
 }

@@ -101,8 +101,12 @@ func Fits(w Workload, s sut.System) error {
 	for _, a := range missing {
 		names = append(names, string(a))
 	}
-	return fmt.Errorf("workload %q needs %s, which the system %q does not offer",
+	err := fmt.Errorf("workload %q needs %s, which the system %q does not offer",
 		w.Name(), strings.Join(names, ", "), s.Name())
+	if d, ok := s.(sut.Described); ok && d.KeysForWorkload(w.Name(), missing) != "" {
+		return fmt.Errorf("%w; for that, its file needs %s", err, d.KeysForWorkload(w.Name(), missing))
+	}
+	return err
 }
 
 // runsNatively reports whether the clients of s implement all operations of w; see [sut.Doer].

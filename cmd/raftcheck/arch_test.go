@@ -73,7 +73,8 @@ var layout = []rule{
 	{"harness/sut/etcd", []string{"=harness/sut", "=harness/sut/web"}, nil},
 	{"harness/sut/nats", []string{"=harness/sut"}, []string{"github.com/nats-io/nats.go"}},
 	{"harness/sut/driver", []string{"=harness/sut", "=harness/sut/web", "=internal/document",
-		"=internal/exchange", "=internal/suggest", "=internal/tail"}, []string{"golang.org/x/sys"}},
+		"=internal/exchange", "=internal/suggest", "=internal/tail", "=internal/wait"},
+		[]string{"golang.org/x/sys"}},
 	// The agents' protocol defines the parameters of faults.
 	{"harness/cluster", []string{"harness/cluster", "=harness/sut", "=internal/wait",
 		"=nemesis/agent/wire"}, nil},

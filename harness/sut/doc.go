@@ -38,6 +38,7 @@
 //   - What makes more faults available: [Membership], [Learning], [Transferring], [Maintained],
 //     [Framed], [Traced].
 //   - Which other settings a search should try: [Quick], [Varied].
+//   - Which features a system file leaves out: [Described].
 //
 // raftcheck finds these interfaces by type assertion, so a method with a wrong name or signature
 // has no effect. Let the compiler check each interface that the adapter implements:

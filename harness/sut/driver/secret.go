@@ -33,6 +33,14 @@ func (s *spec) credentials() (names []string) {
 			all = append(all, op.Headers)
 		}
 	}
+	if m := s.Members; m != nil && m.List != nil {
+		all = append(all, m.List.Headers)
+		for _, op := range m.requests() {
+			if op != nil {
+				all = append(all, op.Headers)
+			}
+		}
+	}
 	if s.Status != nil {
 		all = append(all, s.Status.Headers)
 	}

@@ -44,6 +44,8 @@ type spec struct {
 	Transfer    *opSpec            `json:"transfer"` // hands leadership over to the node .To
 	Errors      []rule             `json:"errors"`   // applied after the rules of each operation
 	Program     *programSpec       `json:"program"`
+
+	memberKeys
 }
 
 type nodeSpec struct {
@@ -214,6 +216,7 @@ func (s *spec) validate() error {
 		wrong.add(!p.serves(registerWorkload) && slices.Contains(p.Lacks, "status"), p.From.At("lacks"),
 			"without the workload register it must have status, which shows that a node serves")
 	}
+	s.validateMembers(&wrong)
 	wrong.add(s.MaxNodes < 0, at("max_nodes"), "want a positive number")
 	if err := s.checkOptions(s.Quick); err != nil {
 		wrong.add(true, at("quick"), "%w", err)

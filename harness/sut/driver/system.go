@@ -15,6 +15,7 @@ import (
 	"net"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -62,6 +63,9 @@ func New(ref sut.Ref) (*System, error) {
 	maps.Copy(s.options, ref.Options)
 	example := sut.Node{ID: "n1"}
 	if _, err := s.command(example, []sut.Node{example}); err != nil {
+		return nil, err
+	}
+	if err := s.checkJoining(); err != nil {
 		return nil, err
 	}
 	return s, nil
@@ -119,11 +123,13 @@ func (s *System) ElectionTimeout() time.Duration {
 const defaultElection = time.Second
 
 // Leaderless implements [sut.Leaderless].
-func (s *System) Leaderless() bool {
-	if s.spec.Program != nil {
-		return s.lacksStatus() || slices.Contains(s.spec.Program.Lacks, "leader")
+func (s *System) Leaderless() bool { return s.spec.leaderless() }
+
+func (s *spec) leaderless() bool {
+	if p := s.Program; p != nil {
+		return slices.Contains(p.Lacks, "status") || slices.Contains(p.Lacks, "leader")
 	}
-	return s.spec.Status == nil || s.spec.Status.Leader.Template == nil
+	return s.Status == nil || s.Status.Leader.Template == nil && s.Status.Role.Template == nil
 }
 
 func (s *System) lacksStatus() bool { return slices.Contains(s.spec.Program.Lacks, "status") }
@@ -135,7 +141,7 @@ func (s *System) Traced() bool { return s.spec.Trace }
 func (s *System) Lacks(function string) bool {
 	switch function {
 	case "transfer":
-		return s.spec.Transfer == nil
+		return s.spec.Transfer == nil && !s.spec.Members.has(transferLeader)
 	case "cas":
 	default:
 		return false
@@ -196,9 +202,11 @@ func (s *System) Maintain(ctx context.Context, n sut.Node, work string) error {
 
 // Transfer implements [sut.Transferring].
 func (s *System) Transfer(ctx context.Context, n, to sut.Node) error {
-	if s.spec.Transfer == nil {
-		return sut.Failed(fmt.Errorf("the system %s has no transfer: %w", s.spec.Name,
-			errors.ErrUnsupported))
+	if s.Lacks(transferLeader) {
+		return s.unsupported("has no transfer")
+	}
+	if s.spec.Members != nil {
+		return s.transferToMember(ctx, n, to)
 	}
 	c := s.http(n)
 	defer c.Close()
@@ -215,8 +223,11 @@ func (s *System) Command(self sut.Node, all []sut.Node) sut.Command {
 	return c
 }
 
-func (s *System) command(self sut.Node, all []sut.Node) (c sut.Command, err error) {
-	at := s.place(self, all)
+func (s *System) command(self sut.Node, all []sut.Node) (sut.Command, error) {
+	return s.commandAt(s.place(self, all))
+}
+
+func (s *System) commandAt(at place) (c sut.Command, err error) {
 	node := s.spec.Node
 	c = sut.Command{DataDir: node.Data, WorkDir: node.WorkDir, Env: map[string]string{}}
 	var bad [2]error
@@ -238,6 +249,7 @@ func (s *System) place(self sut.Node, all []sut.Node) place {
 	for _, n := range all {
 		at.Nodes = append(at.Nodes, nodeOf(n, all))
 	}
+	at.Members = at.Nodes
 	return at
 }
 
@@ -275,6 +287,9 @@ func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 // complete fills in fields of a status that follow from other fields. A node that only reports that
 // it does not lead follows the node that last reported being the leader.
 func (s *System) complete(st sut.Status) sut.Status {
+	if s.spec.reportsOnlyRole() {
+		st.Role = cmp.Or(strings.ToLower(st.Role), follower)
+	}
 	switch {
 	case st.Role != "" || st.Leader == "":
 	case st.Leader == st.ID:
@@ -288,14 +303,24 @@ func (s *System) complete(st sut.Status) sut.Status {
 	case st.Role == leader:
 		st.Leader = cmp.Or(st.Leader, st.ID)
 		s.leads = st
-	case st.Role == follower && st.Leader == "" && s.spec.followersReportOnlyRole():
+	case st.ID == s.leads.ID:
+		s.leads = sut.Status{} // the leader has stepped down
+	case st.Term != 0 && s.leads.Term != 0 && st.Term != s.leads.Term:
+		// The leader of one term says nothing about the leader of another term.
+	case st.Role == follower && st.Leader == "" && s.spec.followersReportOnlyRole(),
+		st.Role != candidate && s.spec.reportsOnlyRole():
 		st.Leader, st.Term = s.leads.Leader, cmp.Or(st.Term, s.leads.Term)
 	}
 	return st
 }
 
 // The roles that the harness distinguishes.
-const leader, follower = "leader", "follower"
+const leader, follower, candidate = "leader", "follower", "candidate"
+
+// reportsOnlyRole reports whether the status request gives the role of a node, but not the leader.
+func (s *spec) reportsOnlyRole() bool {
+	return s.Status != nil && s.Status.Leader.Template == nil && s.Status.Role.Template != nil
+}
 
 // initialise sends the init request to the first node until it succeeds.
 func (s *System) initialise(ctx context.Context, n sut.Node) error {

@@ -21,6 +21,7 @@ type place struct {
 	Options map[string]string
 	// Program is the path of the client program.
 	Program string
+	joining
 }
 
 // node is a node in templates; Number counts from 1.
@@ -34,6 +35,7 @@ type question struct {
 	place
 	Key, Value, Old, New string
 	To                   node // the new leader, in a transfer of leadership
+	memberChange
 }
 
 // answer is the template data for an answer. JSON is the decoded body, or nil if it is not JSON.

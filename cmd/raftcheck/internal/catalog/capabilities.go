@@ -36,6 +36,13 @@ func optionalIf[T any](purpose string, on func(T) bool) optional {
 	}}
 }
 
+// feature describes the interface T of a feature that the file of a system may leave out.
+func feature[T any](purpose string, f sut.Feature) optional {
+	return optional{reflect.TypeFor[T](), purpose, func(s sut.System) bool {
+		return sut.Offers[T](s, f)
+	}}
+}
+
 func optionals() []optional {
 	return []optional{
 		optionalIf[sut.Able]("lists what its clients can do", nil),
@@ -45,13 +52,14 @@ func optionals() []optional {
 		optionalIf[sut.Builder]("its node is built from raftcheck's sources", nil),
 		optionalIf("promises less under some faults",
 			func(s sut.Conditional) bool { return len(s.Without()) > 0 }),
-		optionalIf[sut.Framed]("faults of single messages", nil),
+		optionalIf[sut.Described]("a file describes it", nil),
+		feature[sut.Framed]("faults of single messages", sut.FeatureFraming),
 		optionalIf("its nodes do not report the leader", sut.Leaderless.Leaderless),
-		optionalIf[sut.Learning]("members that do not vote", nil),
+		feature[sut.Learning]("members that do not vote", sut.FeatureLearners),
 		optionalIf[sut.Limited]("may lack some functions of a workload", nil),
 		optionalIf("maintenance as a fault",
 			func(s sut.Maintained) bool { return len(s.Maintenance()) > 0 }),
-		optionalIf[sut.Membership]("faults that change the members", nil),
+		feature[sut.Membership]("faults that change the members", sut.FeatureMembership),
 		optionalIf("short timeouts in searches", func(s sut.Quick) bool { return len(s.Quick()) > 0 }),
 		optionalIf("only the leader serves clients",
 			func(s sut.Serving) bool { return s.Serves() == "leader" }),

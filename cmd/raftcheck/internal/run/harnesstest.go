@@ -256,7 +256,7 @@ func breaksDisks(f nemesis.Fault) bool { return slices.Contains(nemesis.Needs(f)
 
 // spares returns the number of nodes that may become members later.
 func (s *Spec) spares() int {
-	if _, ok := s.System.(sut.Membership); !ok {
+	if !sut.Offers[sut.Membership](s.System, sut.FeatureMembership) {
 		return 0
 	}
 	if s.external() {

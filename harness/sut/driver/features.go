@@ -1,0 +1,59 @@
+package driver
+
+import (
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+var _ sut.Described = (*System)(nil)
+
+// KeysFor implements [sut.Described].
+func (s *System) KeysFor(f sut.Feature) string {
+	m := s.spec.Members
+	// need describes a feature: whether the file has it, and the keys that add it to a file with
+	// requests and to a file with a client program.
+	type need struct {
+		has               bool
+		requests, program string
+	}
+	n := map[sut.Feature]need{
+		sut.FeatureMembership: {m != nil,
+			"members with list, add and remove", "members with functions: [add, remove]"},
+		sut.FeatureLearners: {m.has(addLearner) || m.has(setMembers) && m.Learners,
+			"members.add_learner and members.promote, or members.set and members.learners: true",
+			"add_learner and promote in members.functions, or set and members.learners: true"},
+		sut.FeatureJointChange: {m.has(setMembers) && !m.AddFirst,
+			"members.set, without members.add_first",
+			"set in members.functions, without members.add_first"},
+		sut.FeatureTransfer: {!s.Lacks(transferLeader), "transfer", "transfer in members.functions"},
+		sut.FeatureMaintenance: {len(s.spec.Maintenance) > 0,
+			"maintenance", "maintenance, with get and put in place of program"},
+		sut.FeatureFraming: {false, "framing", "framing"},
+		sut.FeatureTrace:   {s.spec.Trace, traceKeys, traceKeys},
+		sut.FeatureLeader: {!s.Leaderless(),
+			"status with role or leader", "program.lacks without status and leader"},
+	}[f]
+	switch {
+	case n.has:
+		return ""
+	case s.spec.Program != nil:
+		return n.program
+	}
+	return n.requests
+}
+
+const traceKeys = "trace: true, and nodes that print the events of docs/TRACE.md"
+
+// KeysForWorkload implements [sut.Described].
+func (s *System) KeysForWorkload(name string, missing []sut.Ability) string {
+	switch {
+	case slices.Equal(missing, []sut.Ability{sut.AbleText}):
+		return "values: " + anyText
+	case slices.Contains(programWorkloads, name):
+		return "a client program with " + name + " in program.workloads"
+	case slices.Equal(missing, []sut.Ability{sut.AbleKV}):
+		return registerWorkload + " in program.workloads"
+	}
+	return ""
+}

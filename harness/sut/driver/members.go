@@ -1,0 +1,221 @@
+package driver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/wait"
+)
+
+var (
+	_ sut.Membership  = (*System)(nil)
+	_ sut.Learning    = (*System)(nil)
+	_ sut.Conditional = (*System)(nil)
+)
+
+// Joining implements [sut.Membership].
+func (s *System) Joining(self sut.Node, members, all []sut.Node) sut.Joining {
+	c, err := s.joinCommand(self, members, all)
+	if err != nil { // a template that fails only for some clusters
+		c.Args = []string{"the template of the command: " + err.Error()}
+	}
+	m := s.spec.Members
+	return sut.Joining{Command: c, AddFirst: m != nil && m.AddFirst, Wipe: m != nil && m.Wipe}
+}
+
+func (s *System) joinCommand(self sut.Node, members, all []sut.Node) (sut.Command, error) {
+	at := s.place(self, all)
+	at.joining = joining{Joining: true, Members: nodesOf(members, all)}
+	return s.commandAt(at)
+}
+
+// checkJoining returns an error if the templates of the command fail for a node that joins.
+func (s *System) checkJoining() error {
+	if s.spec.Members == nil {
+		return nil
+	}
+	all := []sut.Node{{ID: "n1"}, {ID: "n2"}}
+	_, err := s.joinCommand(all[1], all[:1], all)
+	return err
+}
+
+func nodesOf(some, all []sut.Node) []node {
+	nodes := []node{}
+	for _, n := range some {
+		nodes = append(nodes, nodeOf(n, all))
+	}
+	return nodes
+}
+
+// Without implements [sut.Conditional]: only set replaces all members at once.
+func (s *System) Without() []string {
+	if m := s.spec.Members; m == nil || m.has(setMembers) {
+		return nil
+	}
+	return []string{"membership-swap", "config-kill"}
+}
+
+// Members implements [sut.Membership].
+func (s *System) Members(ctx context.Context, n sut.Node) (ids []sut.NodeID, err error) {
+	if s.spec.Members == nil {
+		return nil, s.unsupported("has no membership changes")
+	}
+	list, err := s.listMembers(ctx, n)
+	for _, m := range list {
+		if !m.learner {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids, err
+}
+
+// SetMembers implements [sut.Membership].
+func (s *System) SetMembers(ctx context.Context, n sut.Node, want []sut.Node) error {
+	return s.ChangeMembers(ctx, n, want, nil)
+}
+
+// ChangeMembers implements [sut.Learning]. Without set, the wanted members must differ from the
+// list of n in at most one member.
+func (s *System) ChangeMembers(ctx context.Context, n sut.Node, voters, learners []sut.Node) error {
+	m := s.spec.Members
+	switch {
+	case m == nil:
+		return s.unsupported("has no membership changes")
+	case len(learners) > 0 && s.KeysFor(sut.FeatureLearners) != "":
+		return s.unsupported("has no learners")
+	}
+	all := s.acquaintances()
+	change := memberChange{Voters: nodesOf(voters, all), Learners: nodesOf(learners, all)}
+	if m.has(setMembers) {
+		return s.sendChange(ctx, n, setMembers, change)
+	}
+	list, err := s.listMembers(ctx, n)
+	if err != nil {
+		return sut.Failed(err) // nothing has been changed
+	}
+	steps, possible := stepsTo(list, voters, learners)
+	switch {
+	case !possible:
+		return s.unsupported("cannot make a voting member a learner")
+	case len(steps) > 1:
+		return s.unsupported("changes one member at a time")
+	case len(steps) == 0:
+		return nil
+	}
+	step := steps[0]
+	change.Member, change.MemberID = nodeOf(step.Node, all), step.storeID
+	if err := s.sendChange(ctx, n, step.change, change); err != nil {
+		return err
+	}
+	if m.AddFirst && (step.change == addVoter || step.change == addLearner) {
+		s.awaitMember(ctx, list, step.ID)
+	}
+	return nil
+}
+
+func (s *System) unsupported(why string) error {
+	return sut.Failed(fmt.Errorf("the system %s %s: %w", s.spec.Name, why, errors.ErrUnsupported))
+}
+
+// acquaintances returns the nodes that were passed to [System.Acquaint].
+func (s *System) acquaintances() []sut.Node {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.nodes
+}
+
+// memberStep is a change of a single member.
+type memberStep struct {
+	change string
+	member
+}
+
+// stepsTo returns the changes that turn list into voters and learners. That is not possible if a
+// voting member has to become a learner.
+func stepsTo(list []member, voters, learners []sut.Node) (steps []memberStep, possible bool) {
+	for _, m := range list {
+		votes, learns := slices.Contains(voters, m.Node), slices.Contains(learners, m.Node)
+		switch {
+		case !votes && !learns:
+			steps = append(steps, memberStep{removeMember, m})
+		case votes && m.learner:
+			steps = append(steps, memberStep{promoteLearner, m})
+		case learns && !m.learner:
+			return nil, false
+		}
+	}
+	for _, n := range slices.Concat(voters, learners) {
+		switch {
+		case indexOf(list, n.ID) >= 0:
+		case slices.Contains(learners, n):
+			steps = append(steps, memberStep{addLearner, member{Node: n}})
+		default:
+			steps = append(steps, memberStep{addVoter, member{Node: n}})
+		}
+	}
+	return steps, true
+}
+
+// sendChange sends a change to n, as a request or through the client program.
+func (s *System) sendChange(ctx context.Context, n sut.Node, name string, c memberChange) error {
+	var err error
+	if s.spec.Program != nil {
+		_, err = s.askProgram(ctx, n, name, c.forProgram())
+	} else {
+		conn := s.http(n)
+		defer conn.Close()
+		op, q := s.spec.Members.requests()[name], question{memberChange: c}
+		if name == transferLeader {
+			op, q.To = s.spec.Transfer, c.Member
+		}
+		_, _, err = conn.ask(ctx, op, q)
+	}
+	if err != nil {
+		return fmt.Errorf("%s on %s: %w", name, n.ID, err)
+	}
+	return nil
+}
+
+// transferToMember is [System.Transfer] for a file that can list the members.
+func (s *System) transferToMember(ctx context.Context, n, to sut.Node) error {
+	list, err := s.listMembers(ctx, n)
+	if err != nil {
+		return sut.Failed(err)
+	}
+	i := indexOf(list, to.ID)
+	if i < 0 {
+		return sut.Failed(fmt.Errorf("%s is not a member", to.ID))
+	}
+	return s.sendChange(ctx, n, transferLeader,
+		memberChange{Member: s.placeOf(to).Node, MemberID: list[i].storeID})
+}
+
+const (
+	// knownLimit bounds the wait until all members know a new member, since some members may be
+	// unreachable.
+	knownLimit = time.Second
+	// listInterval is the time between two requests for the members.
+	listInterval = 5 * time.Millisecond
+)
+
+// awaitMember waits until the members list a new member, if they can. A new node may ask any member
+// for its own identity, and exit if that member does not know the node yet.
+func (s *System) awaitMember(ctx context.Context, members []member, id sut.NodeID) {
+	ctx, cancel := context.WithTimeout(ctx, knownLimit)
+	defer cancel()
+	var asking sync.WaitGroup
+	for _, m := range members {
+		asking.Go(func() {
+			_ = wait.Until(ctx, listInterval, func() bool { // the change is in force in any case
+				list, _ := s.listMembers(ctx, m.Node)
+				return indexOf(list, id) >= 0
+			})
+		})
+	}
+	asking.Wait()
+}

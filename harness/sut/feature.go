@@ -1,0 +1,37 @@
+package sut
+
+// Feature is something that faults need of a system. The text of a Feature is shown to users.
+type Feature string
+
+// The features.
+const (
+	FeatureMembership  Feature = "membership changes" // [Membership]
+	FeatureLearners    Feature = "learners"           // [Learning]
+	FeatureJointChange Feature = "membership changes that add several nodes at once"
+	FeatureTransfer    Feature = "transfers of leadership"                       // [Transferring]
+	FeatureMaintenance Feature = "a description of how its nodes are maintained" // [Maintained]
+	FeatureFraming     Feature = "a known format of the messages between nodes"  // [Framed]
+	FeatureTrace       Feature = "a trace"                                       // [Traced]
+	FeatureLeader      Feature = "a way to ask who leads"                        // [Leaderless]
+)
+
+// Described is a System that a file describes. One type serves all files, so it has the methods of
+// features that a file may leave out. Without Described, a system has the features whose interfaces
+// it implements.
+type Described interface {
+	// KeysFor returns what the user must add to the file to get a feature, or "" if the file has it.
+	KeysFor(f Feature) string
+	// KeysForWorkload returns what the user must add to the file to get a workload that needs the
+	// missing abilities, or "" if no keys provide them.
+	KeysForWorkload(name string, missing []Ability) string
+}
+
+// Offers reports whether s implements T, the interface of the feature f, and does not leave the
+// feature out; see [Described].
+func Offers[T any](s System, f Feature) bool {
+	if d, ok := s.(Described); ok && d.KeysFor(f) != "" {
+		return false
+	}
+	_, ok := s.(T)
+	return ok
+}
