@@ -84,3 +84,10 @@ members:
       {"voters":[{{nodes `"ID"` "," .Voters}}],"learners":[{{nodes `"ID"` "," .Learners}}],
       "wait":true}
     answers: [{status: [200], is: ok}]
+framing: # package node/peer describes the hello and the frames
+  port: 7100
+  opening: "RAFTPEER\x01\x01"
+  opening_size: 42
+  opening_texts: 2
+  header_size: 8
+  length_size: 4

@@ -29,7 +29,7 @@ func (s *System) KeysFor(f sut.Feature) string {
 		sut.FeatureTransfer: {!s.Lacks(transferLeader), "transfer", "transfer in members.functions"},
 		sut.FeatureMaintenance: {len(s.spec.Maintenance) > 0,
 			"maintenance", "maintenance, with get and put in place of program"},
-		sut.FeatureFraming: {false, "framing", "framing"},
+		sut.FeatureFraming: {s.spec.Framing != nil, "framing", "framing"},
 		sut.FeatureTrace:   {s.spec.Trace, traceKeys, traceKeys},
 		sut.FeatureLeader: {!s.Leaderless(),
 			"status with role or leader", "program.lacks without status and leader"},

@@ -46,6 +46,7 @@ type spec struct {
 	Program     *programSpec       `json:"program"`
 
 	memberKeys
+	framingKeys
 }
 
 type nodeSpec struct {
@@ -217,6 +218,7 @@ func (s *spec) validate() error {
 			"without the workload register it must have status, which shows that a node serves")
 	}
 	s.validateMembers(&wrong)
+	s.validateFraming(&wrong)
 	wrong.add(s.MaxNodes < 0, at("max_nodes"), "want a positive number")
 	if err := s.checkOptions(s.Quick); err != nil {
 		wrong.add(true, at("quick"), "%w", err)

@@ -1,0 +1,37 @@
+package driver
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+const framed = file + `
+framing: {port: 71, opening: "HI\x01", header_size: 6, length_at: 2,
+  length_size: 4, big_endian: true}
+`
+
+func TestAFileHasAFramingOnlyWithTheKey(t *testing.T) {
+	if sut.Offers[sut.Framed](open(t, file, nil), sut.FeatureFraming) {
+		t.Error("a file without the key has a framing")
+	}
+	s := open(t, framed, nil)
+	want := sut.Framing{Port: 71, Opening: "HI\x01", OpeningSize: 3, HeaderSize: 6, LengthAt: 2,
+		LengthSize: 4, BigEndian: true}
+	if got := s.Framing(); got != want || !sut.Offers[sut.Framed](s, sut.FeatureFraming) {
+		t.Errorf("got %+v, want %+v to be offered", got, want)
+	}
+}
+
+func TestMistakesInTheFraming(t *testing.T) {
+	for _, tc := range []struct{ old, new, want string }{
+		{"port: 71,", "", "want the port on which nodes listen"},
+		{"header_size: 6", "header_size: 2000", "from 1 to 1024"},
+		{"length_size: 4", "length_size: 3", "want 1, 2, 4 or 8"},
+		{"length_at: 2", "length_at: 3", "is not inside a header of 6 bytes"},
+		{"length_at: 2", "opening_size: 2", "want from 3 bytes"},
+	} {
+		wantMistake(t, strings.Replace(framed, tc.old, tc.new, 1), tc.want)
+	}
+}
