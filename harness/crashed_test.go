@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
@@ -25,7 +26,7 @@ func TestWorkEndsWhenAllNodesHaveCrashed(t *testing.T) {
 	} {
 		op := observation(0, o.f, o.node, o.value)
 		if in.noteCrash(&op); in.tooManyCrashed() != o.want {
-			t.Errorf("after observation %d, %s of %s: nobodyLeft() = %v", i, o.f, o.node, !o.want)
+			t.Errorf("after observation %d, %s of %s: tooManyCrashed() = %v", i, o.f, o.node, !o.want)
 		}
 	}
 }
@@ -41,5 +42,22 @@ func TestARunEndsWhenNoMajorityIsLeftAfterTheHeal(t *testing.T) {
 	}
 	if delete(in.crashed, "n1"); in.tooManyCrashed() {
 		t.Error("the run ended although a majority is left")
+	}
+}
+
+func TestExitsDuringACustomFaultDoNotEndTheWork(t *testing.T) {
+	const fault = `{"step":1,"custom":true,"harms":["ends_process"],`
+	in := &interpreter{crashed: map[string]bool{}}
+	in.counts.Nodes = []sut.Node{{ID: "n1"}}
+	exit := observation(0, "exit", "n1", exitValue(cluster.Exit{Code: 1}))
+	in.noteCustomFault(&history.Op{Type: history.Invoke, Value: []byte(fault + `"action":"inject"}`)})
+	if in.noteCrash(&exit); in.tooManyCrashed() {
+		t.Error("the work ended although the heal of the fault starts the node again")
+	}
+	in.noteCustomFault(&history.Op{
+		Type: history.Info, Value: []byte(fault + `"action":"heal","outcome":"healed"}`),
+	})
+	if in.noteCrash(&exit); !in.tooManyCrashed() {
+		t.Error("the work goes on although the only node crashed after the heal")
 	}
 }

@@ -53,6 +53,7 @@ type interpreter struct {
 	healed      bool // all faults are healed, and no fault follows
 
 	crashed      map[string]bool // nodes that exited by themselves and have not answered since
+	endingSteps  []int           // the steps of custom faults that may be ending processes
 	named        func([]sut.NodeID) []sut.Node
 	onMembers    func([]sut.Node) // called when the members change
 	observed     <-chan history.Op
@@ -494,14 +495,37 @@ func (in *interpreter) healAndRecord(heal func() history.Op) (history.Op, error)
 }
 
 // noteCrash updates in.crashed from an observation: an exit that raftcheck did not ask for marks
-// the node as crashed, and a status clears the mark.
+// the node as crashed, unless a custom fault may have caused the exit. A status clears the mark.
 func (in *interpreter) noteCrash(op *history.Op) {
 	switch op.F {
 	case "status":
 		delete(in.crashed, op.Node)
 	case "exit":
 		var how struct{ Asked bool }
-		in.crashed[op.Node] = json.Unmarshal(op.Value, &how) == nil && !how.Asked
+		in.crashed[op.Node] = json.Unmarshal(op.Value, &how) == nil && !how.Asked &&
+			len(in.endingSteps) == 0
+	}
+}
+
+// noteCustomFault updates in.endingSteps from an operation of the nemesis. The heal of such a fault
+// starts the processes again.
+func (in *interpreter) noteCustomFault(op *history.Op) {
+	var v struct {
+		Step            int
+		Action, Outcome string
+		Harms           history.Harms
+		Custom          bool
+	}
+	switch {
+	case json.Unmarshal(op.Value, &v) != nil:
+	case op.F == "heal":
+		in.endingSteps = nil
+	case op.Type == history.Invoke && v.Action == "inject":
+		if v.Custom && v.Harms.Any(history.EndsProcess|history.RestartsProcess) {
+			in.endingSteps = append(in.endingSteps, v.Step)
+		}
+	case v.Outcome == "healed" || v.Outcome == "skipped":
+		in.endingSteps = slices.DeleteFunc(in.endingSteps, func(step int) bool { return step == v.Step })
 	}
 }
 
@@ -521,6 +545,9 @@ func (in *interpreter) tooManyCrashed() bool {
 func (in *interpreter) record(op history.Op) error {
 	if op.Process == history.Observer {
 		in.noteCrash(&op)
+	}
+	if op.Process == history.Nemesis {
+		in.noteCustomFault(&op)
 	}
 	if err := in.rec.Append(op); err != nil {
 		return fmt.Errorf("write the history: %w", err)

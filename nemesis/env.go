@@ -147,7 +147,7 @@ func (e *Env) currentLeader(ctx context.Context) sut.NodeID {
 // members that have the roles of its target now. If the step says which nodes an earlier run chose,
 // resolve returns the same nodes.
 func (e *Env) resolve(ctx context.Context, c *chooser) (nodes []sut.NodeID, err error) {
-	_ = e.startExited(ctx, e.ids()) // a node that does not start again is reported through its exit
+	_ = e.StartExited(ctx, e.ids()) // a node that does not start again is reported through its exit
 	t := c.step.Target
 	if role, names, named := strings.Cut(string(t), "="); named {
 		return e.exactly(Target(role), names, c.rng)
@@ -218,9 +218,9 @@ func (e *Env) withRole(ctx context.Context, t Target, rng *rand.Rand) ([]sut.Nod
 	return draw(ids, 1, rng, t)
 }
 
-// startExited starts the nodes of ids that have exited although no fault stops them. A process may,
+// StartExited starts the nodes of ids that have exited although no fault stops them. A process may,
 // for example, exit because of a full disk after the disk was healed.
-func (e *Env) startExited(ctx context.Context, ids []sut.NodeID) error {
+func (e *Env) StartExited(ctx context.Context, ids []sut.NodeID) error {
 	return each(ids, func(id sut.NodeID) error {
 		if e.ledger.of(id).isHeld() {
 			return nil

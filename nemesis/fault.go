@@ -68,10 +68,11 @@ func (t Target) exists(nodes int) bool {
 // that declares what the fault may do to the nodes in [Effect.Nodes]. Checkers excuse nothing else,
 // and the fault must leave other nodes alone. It finds its nodes with [Env.Resolve], and acts on
 // them through the hosts of [Env.Cluster] or in any other way. It takes its random numbers from
-// [Step.Seed]. It may have two more methods:
+// [Step.Seed]. It may have three more methods:
 //
 //	MinNodes() int   // the smallest cluster in which it works
 //	Needs() []string // the capabilities that the machine must have, see [Needs]
+//	Solitary() bool  // true if it must not overlap other faults, although it harms nothing
 //
 // The nemesis does the rest. It handles the parameters target, for and when, and records the target
 // as Effect.Nodes if that is empty. After Undo it starts or continues the processes that the

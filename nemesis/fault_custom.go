@@ -80,6 +80,9 @@ func adapt(custom Fault) fault {
 	// The ledger cannot combine what a custom fault does to a host with what other faults do to it,
 	// so healing either fault could undo the other.
 	f.solitary = f.harms != history.HarmsNothing
+	if lone, ok := custom.(interface{ Solitary() bool }); ok && lone.Solitary() {
+		f.solitary = true
+	}
 	f.configure = fixed(aimed(injectCustom(custom, f.harms&^history.HarmsNothing)))
 	return f
 }

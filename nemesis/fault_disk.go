@@ -294,7 +294,7 @@ func (e *Env) repairDisks(ctx context.Context, step Step, nodes []sut.NodeID, re
 	if err == nil && restart {
 		err = e.impose(ctx, step.piece(), nil)
 	}
-	return errors.Join(err, e.startExited(ctx, nodes))
+	return errors.Join(err, e.StartExited(ctx, nodes))
 }
 
 // failSyncs makes fsync fail, and later the power. After a failed fsync the file system drops the

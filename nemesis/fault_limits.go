@@ -61,7 +61,7 @@ func limit(draw func(*rand.Rand) cluster.Limits) injector {
 		}
 		if eff.Undo != nil {
 			eff.Undo = func(ctx context.Context) (any, error) {
-				return nil, errors.Join(env.impose(ctx, c.step.piece(), nil), env.startExited(ctx, nodes))
+				return nil, errors.Join(env.impose(ctx, c.step.piece(), nil), env.StartExited(ctx, nodes))
 			}
 		}
 		return eff, err

@@ -42,6 +42,8 @@ var layout = []rule{
 	{"cmd/raftcheck/internal", []string{"cmd/raftcheck/internal", "harness", "=internal/suggest",
 		"=internal/exchange",
 		"nemesis", "workloads", "linearizability"}, []string{"golang.org/x/"}},
+	{"cmd/raftcheck/internal/catalog", []string{"cmd/raftcheck/internal", "harness",
+		"=internal/suggest", "=internal/wait", "nemesis", "workloads"}, nil},
 	{"cmd/raftcheck/internal/bisection", []string{"cmd/raftcheck/internal", "=harness/report",
 		"=harness/store", "=internal/owned"}, nil},
 	{"cmd/raftcheck/internal/hunt", []string{"cmd/raftcheck/internal", "harness", "=node/mutants"},

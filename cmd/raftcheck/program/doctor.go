@@ -90,10 +90,9 @@ func trySystem(
 		return exit.Usagef("raftcheck test runs a system with faults",
 			"--system does not go with --measure or --faults")
 	}
-	c, cfg := envOf(cmd).Catalog, opts.cfg
-	_, system, err := c.ChooseSystem(&cfg)
+	c, system, err := openSystem(envOf(cmd).Catalog, opts.cfg)
 	if err != nil {
-		return exit.With(exit.Usage, err)
+		return err
 	}
 	faults := doctor.AdminFaults(system)
 	set := map[string]string{

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -101,9 +100,9 @@ func listCmd() *cobra.Command {
 				}
 				return writeItems(out, items(c))
 			}
-			_, system, err := c.ChooseSystem(&cfg)
+			c, system, err := openSystem(c, cfg)
 			if err != nil {
-				return exit.With(exit.Usage, err)
+				return err
 			}
 			sum := summaryOf(c, system)
 			if asJSON {

@@ -7,7 +7,9 @@ import (
 	"text/tabwriter"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
@@ -36,6 +38,19 @@ func supportOf(name string, unsupported error) support {
 		return support{Name: name, Reason: unsupported.Error()}
 	}
 	return support{Name: name, Supported: true}
+}
+
+// openSystem opens the system that cfg names. It returns the catalog with the faults that the
+// system's file defines.
+func openSystem(c catalog.Catalog, cfg config.Config) (catalog.Catalog, sut.System, error) {
+	_, s, err := c.ChooseSystem(&cfg)
+	if err == nil {
+		c, err = c.For(s)
+	}
+	if err != nil {
+		return c, nil, exit.With(exit.Usage, err)
+	}
+	return c, s, nil
 }
 
 // summaryOf describes a system. It starts no node.

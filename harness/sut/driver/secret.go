@@ -41,6 +41,9 @@ func (s *spec) credentials() (names []string) {
 			}
 		}
 	}
+	for _, a := range s.actions() {
+		all = append(all, a.Headers)
+	}
 	if s.Status != nil {
 		all = append(all, s.Status.Headers)
 	}

@@ -47,6 +47,7 @@ type spec struct {
 
 	memberKeys
 	framingKeys
+	faultKeys
 }
 
 type nodeSpec struct {
@@ -219,6 +220,7 @@ func (s *spec) validate() error {
 	}
 	s.validateMembers(&wrong)
 	s.validateFraming(&wrong)
+	s.validateFaults(&wrong)
 	wrong.add(s.MaxNodes < 0, at("max_nodes"), "want a positive number")
 	if err := s.checkOptions(s.Quick); err != nil {
 		wrong.add(true, at("quick"), "%w", err)

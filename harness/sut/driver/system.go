@@ -192,8 +192,11 @@ func (s *System) placeOf(n sut.Node) place {
 // Maintenance implements [sut.Maintained].
 func (s *System) Maintenance() []string { return slices.Sorted(maps.Keys(s.spec.Maintenance)) }
 
-// Maintain implements [sut.Maintained].
+// Maintain implements [sut.Maintained]. It also carries out the tasks of a [Fault].
 func (s *System) Maintain(ctx context.Context, n sut.Node, work string) error {
+	if a := s.spec.actions()[work]; a != nil {
+		return s.act(ctx, n, a)
+	}
 	c := s.http(n)
 	defer c.Close()
 	_, _, err := c.ask(ctx, s.spec.Maintenance[work], question{})

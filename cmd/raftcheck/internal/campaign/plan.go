@@ -62,7 +62,11 @@ func OpenPlan(c catalog.Catalog, saved *store.Run, storeDir string) (*Plan, erro
 	if err != nil {
 		return nil, fmt.Errorf("the run is incomplete: %w", err)
 	}
-	if p.Schedule, err = c.Faults().Bind(p.Schedule); err != nil {
+	faults, err := faultsOf(c, p.Config)
+	if err != nil {
+		return nil, err
+	}
+	if p.Schedule, err = faults.Bind(p.Schedule); err != nil {
 		return nil, err
 	}
 	p.Schedule, p.ran = p.Schedule.Repeat(h), h.Header.Builds
@@ -76,6 +80,18 @@ func OpenPlan(c catalog.Catalog, saved *store.Run, storeDir string) (*Plan, erro
 	}
 	p.System = spec.System
 	return p, p.readBroken(saved)
+}
+
+// faultsOf returns the faults of the program, and the faults in the system file of a saved run.
+func faultsOf(c catalog.Catalog, cfg config.Config) (nemesis.Catalog, error) {
+	if cfg.SystemSpec == "" {
+		return c.Faults(), nil
+	}
+	_, s, err := c.ChooseSystem(&cfg)
+	if err == nil {
+		c, err = c.For(s)
+	}
+	return c.Faults(), err
 }
 
 // readBroken reads from the saved verdict which promises were broken, if there is a verdict.

@@ -20,13 +20,14 @@ type Catalog struct {
 	systems   []System
 	workloads []workloads.Workload
 	faults    nemesis.Catalog
+	custom    []nemesis.Fault // the faults that are not built in
 }
 
 // New returns a catalog with more systems, workloads and faults. The error names each of them that
 // cannot be used.
 func New(systems []System, more []workloads.Workload, faults []nemesis.Fault) (Catalog, error) {
 	withFaults, err := nemesis.NewCatalog(faults...)
-	c, errs := Catalog{faults: withFaults}, []error{err}
+	c, errs := Catalog{faults: withFaults, custom: slices.Clone(faults)}, []error{err}
 	for _, s := range systems {
 		taken := slices.ContainsFunc(c.Systems(), func(o System) bool { return o.Name == s.Name })
 		errs = append(errs, checkName("system", s.Name, taken))

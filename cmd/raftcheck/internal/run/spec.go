@@ -72,6 +72,9 @@ func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Sp
 		if s.ref, s.System, err = c.ChooseSystem(&s.Config); err != nil {
 			return s, mistake("system", err)
 		}
+		if s.catalog, err = c.For(s.System); err != nil {
+			return s, mistake("system", err)
+		}
 	default:
 		return s, mistake("runtime", hint.Add(fmt.Errorf(
 			"unknown runtime %q: there is docker, local, fake", cfg.Runtime), "raftcheck list"))
