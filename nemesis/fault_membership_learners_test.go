@@ -145,3 +145,25 @@ func TestALearnerKeepsRunning(t *testing.T) {
 		}
 	})
 }
+
+// singly is a system whose file has no change of several members.
+type singly struct {
+	*fake.Store
+	sut.Described
+}
+
+func (singly) KeysFor(f sut.Feature) string {
+	return map[sut.Feature]string{sut.FeatureJointChange: "members.set"}[f]
+}
+
+func TestAFileWithoutSetReplacesAMemberInTwoChanges(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		env, come, asked := withNewcomer(t, 3)
+		env.System = singly{Store: env.System.(restarting).Store}
+		err := env.change(t.Context(), come, []sut.NodeID{"n2"})
+		want := "[[n1 n3] learning [] [n1 n3 n4] learning []]"
+		if got := fmt.Sprint(*asked); err != nil || got != want {
+			t.Errorf("got %s, %v, want %s", got, err, want)
+		}
+	})
+}

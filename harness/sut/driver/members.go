@@ -57,7 +57,7 @@ func (s *System) Without() []string {
 	if m := s.spec.Members; m == nil || m.has(setMembers) {
 		return nil
 	}
-	return []string{"membership-swap", "config-kill"}
+	return []string{"membership-swap", "reactive-config-kill"}
 }
 
 // Members implements [sut.Membership].

@@ -46,7 +46,16 @@ func TestARefusalNamesTheKeysToAdd(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := workloads.Fits(queue, s); err == nil || !strings.Contains(err.Error(), "its file needs") {
+	err = workloads.Fits(queue, s)
+	if err == nil || !strings.Contains(err.Error(), "its file needs") {
 		t.Errorf("queue: got %v, want an error that names the keys", err)
+	}
+}
+
+func TestAFileWithoutSetLeavesOutFaultsThatExist(t *testing.T) {
+	s := openFile(t, "name: p\nprogram: {command: [x]}\nmembers: {functions: [add, remove]}")
+	without := s.(sut.Conditional).Without()
+	if faults, err := nemesis.Select(without, 5); err != nil || len(faults) != 2 {
+		t.Errorf("%v: got %d faults, %v, want 2 faults", without, len(faults), err)
 	}
 }
