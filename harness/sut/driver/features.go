@@ -29,7 +29,7 @@ func (s *System) KeysFor(f sut.Feature) string {
 		sut.FeatureTransfer: {!s.Lacks(transferLeader), "transfer", "transfer in members.functions"},
 		sut.FeatureMaintenance: {len(s.spec.Maintenance) > 0,
 			"maintenance", "maintenance, with get and put in place of program"},
-		sut.FeatureFraming: {s.spec.Framing != nil, "framing", "framing"},
+		sut.FeatureFraming: {s.spec.Framing.allowsDuplicates(), framingKeysToAdd, framingKeysToAdd},
 		sut.FeatureTrace:   {s.spec.Trace, traceKeys, traceKeys},
 		sut.FeatureLeader: {!s.Leaderless(),
 			"status with role or leader", "program.lacks without status and leader"},
@@ -42,6 +42,8 @@ func (s *System) KeysFor(f sut.Feature) string {
 	}
 	return n.requests
 }
+
+const framingKeysToAdd = "framing with repeatable, lines or a header"
 
 const traceKeys = "trace: true, and nodes that print the events of docs/TRACE.md"
 

@@ -1,7 +1,9 @@
 package driver
 
 import (
+	"path"
 	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/document"
@@ -17,14 +19,17 @@ type framingKeys struct {
 // framingSpec has the fields of [sut.Framing].
 type framingSpec struct {
 	From         document.Value
-	Port         uint16 `json:"port"`
-	Opening      string `json:"opening"`
-	OpeningSize  int    `json:"opening_size"` // 0 for the size of Opening
-	OpeningTexts int    `json:"opening_texts"`
-	HeaderSize   int    `json:"header_size"`
-	LengthAt     int    `json:"length_at"`
-	LengthSize   int    `json:"length_size"`
-	BigEndian    bool   `json:"big_endian"`
+	Port         uint16   `json:"port"`
+	Opening      string   `json:"opening"`
+	OpeningSize  int      `json:"opening_size"` // 0 for the size of Opening
+	OpeningTexts int      `json:"opening_texts"`
+	HeaderSize   int      `json:"header_size"`
+	LengthAt     int      `json:"length_at"`
+	LengthSize   int      `json:"length_size"`
+	BigEndian    bool     `json:"big_endian"`
+	Lines        bool     `json:"lines"`
+	Repeatable   []string `json:"repeatable"`
+	Unordered    []string `json:"unordered"`
 }
 
 // The largest header and opening that the agents accept, in bytes.
@@ -39,7 +44,8 @@ func (s *System) Framing() sut.Framing {
 	return sut.Framing{
 		Port: f.Port, Opening: f.Opening, OpeningSize: max(f.OpeningSize, len(f.Opening)),
 		OpeningTexts: f.OpeningTexts, HeaderSize: f.HeaderSize, LengthAt: f.LengthAt,
-		LengthSize: f.LengthSize, BigEndian: f.BigEndian,
+		LengthSize: f.LengthSize, BigEndian: f.BigEndian, Lines: f.Lines,
+		Repeatable: strings.Join(f.Repeatable, " "), Unordered: strings.Join(f.Unordered, " "),
 	}
 }
 
@@ -50,16 +56,49 @@ func (s *spec) validateFraming(wrong *mistakes) {
 		return
 	}
 	at := f.From.At
+	checkPaths := func(key string, patterns []string) {
+		wrong.add(slices.ContainsFunc(patterns, isNoPathPattern), at(key), "want paths such as /raft/*")
+		wrong.add(len(patterns) > 0 && f.hasFrames(), at(key),
+			"paths are for HTTP and gRPC, which have no opening, header or lines")
+	}
+	checkPaths("repeatable", f.Repeatable)
+	checkPaths("unordered", f.Unordered)
+	if !f.hasFrames() {
+		return
+	}
 	wrong.add(f.Port == 0, at("port"), "want the port on which nodes listen for each other")
-	wrong.add(f.HeaderSize < 1 || f.HeaderSize > maxHeader, at("header_size"),
-		"want the number of bytes before each message, from 1 to %d", maxHeader)
-	wrong.add(!slices.Contains([]int{1, 2, 4, 8}, f.LengthSize), at("length_size"),
-		"want 1, 2, 4 or 8 bytes")
-	wrong.add(f.LengthAt < 0 || f.LengthAt > f.HeaderSize-f.LengthSize, at("length_at"),
-		"a length of %d bytes at offset %d is not inside a header of %d bytes", f.LengthSize,
-		f.LengthAt, f.HeaderSize)
+	if f.Lines {
+		wrong.add(f.hasHeader(), at("lines"), "lines have no header and no length")
+	} else {
+		wrong.add(f.HeaderSize < 1 || f.HeaderSize > maxHeader, at("header_size"),
+			"want the number of bytes before each message, from 1 to %d", maxHeader)
+		wrong.add(!slices.Contains([]int{1, 2, 4, 8}, f.LengthSize), at("length_size"),
+			"want 1, 2, 4 or 8 bytes")
+		wrong.add(f.LengthAt < 0 || f.LengthAt > f.HeaderSize-f.LengthSize, at("length_at"),
+			"a length of %d bytes at offset %d is not inside a header of %d bytes", f.LengthSize,
+			f.LengthAt, f.HeaderSize)
+	}
 	wrong.add(f.OpeningSize != 0 && f.OpeningSize < len(f.Opening) ||
 		max(f.OpeningSize, len(f.Opening)) > maxOpening, at("opening_size"),
 		"want from %d bytes, the size of opening, to %d", len(f.Opening), maxOpening)
 	wrong.add(f.OpeningTexts < 0, at("opening_texts"), "want a positive number")
+}
+
+func (f *framingSpec) hasHeader() bool {
+	return f.HeaderSize != 0 || f.LengthAt != 0 || f.LengthSize != 0 || f.BigEndian
+}
+
+// hasFrames reports whether the nodes have a protocol of their own, and not HTTP or gRPC.
+func (f *framingSpec) hasFrames() bool {
+	return f.Lines || f.hasHeader() || f.Opening != "" || f.OpeningSize != 0 || f.OpeningTexts != 0
+}
+
+// allowsDuplicates reports whether the framing says which messages may arrive twice. f may be nil.
+func (f *framingSpec) allowsDuplicates() bool {
+	return f != nil && (f.hasFrames() || len(f.Repeatable) > 0)
+}
+
+func isNoPathPattern(pattern string) bool {
+	_, err := path.Match(pattern, "")
+	return err != nil || !strings.HasPrefix(pattern, "/") || len(strings.Fields(pattern)) != 1
 }

@@ -24,12 +24,27 @@ func TestAFileHasAFramingOnlyWithTheKey(t *testing.T) {
 	}
 }
 
+func TestFramingsWithoutALength(t *testing.T) {
+	for text, want := range map[string]sut.Framing{
+		"{port: 71}":                    {Port: 71},
+		"{port: 71, lines: true}":       {Port: 71, Lines: true},
+		"{repeatable: [/vote, /log/*]}": {Repeatable: "/vote /log/*"},
+	} {
+		if got := open(t, file+"\nframing: "+text+"\n", nil).Framing(); got != want {
+			t.Errorf("%s: got %+v, want %+v", text, got, want)
+		}
+	}
+}
+
 func TestMistakesInTheFraming(t *testing.T) {
 	for _, tc := range []struct{ old, new, want string }{
 		{"port: 71,", "", "want the port on which nodes listen"},
 		{"header_size: 6", "header_size: 2000", "from 1 to 1024"},
 		{"length_size: 4", "length_size: 3", "want 1, 2, 4 or 8"},
 		{"length_at: 2", "length_at: 3", "is not inside a header of 6 bytes"},
+		{"port: 71", "port: 71, lines: true", "lines have no header"},
+		{"port: 71", "port: 71, repeatable: [/raft]", "paths are for HTTP and gRPC"},
+		{"port: 71", "port: 71, unordered: [raft]", "want paths such as"},
 		{"length_at: 2", "opening_size: 2", "want from 3 bytes"},
 	} {
 		wantMistake(t, strings.Replace(framed, tc.old, tc.new, 1), tc.want)
