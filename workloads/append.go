@@ -150,7 +150,7 @@ func (g *appendOps) Final() []history.Op {
 
 // Do implements [Workload].
 func (Append) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
-	_, whole := conn.(sut.Doer)
+	_, whole := doerOf(conn, "append")
 	switch op.F {
 	case "read":
 		if whole {
@@ -163,7 +163,7 @@ func (Append) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		v, err := conn.(sut.KV).Get(ctx, op.Key)
 		return Complete(op, true, storedJSON(op.Key, v), err)
 	case "append":
-		if a, ok := conn.(sut.Appender); ok {
+		if a, ok := offered[sut.Appender](conn, sut.AbleAppend); ok && !whole {
 			return Complete(op, false, nil, a.Append(ctx, op.Key, string(op.Value)+" "))
 		}
 		do := compareAndWrite
@@ -197,9 +197,9 @@ func transact(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		answer, err := do(ctx, conn, steps)
 		return Complete(op, readOnly, answer, err)
 	}
-	_, whole := conn.(sut.Doer)
-	_, appends := conn.(sut.Appender)
-	_, retries := conn.(sut.Retrier)
+	_, whole := doerOf(conn, "append")
+	appends := sut.Can(conn, sut.AbleAppend)
+	retries := sut.Can(conn, sut.AbleRetry)
 	switch {
 	case whole:
 		do = txnByClient

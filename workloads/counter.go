@@ -88,7 +88,7 @@ func (Counter) Operations(rng *rand.Rand, load Load) Operations {
 
 // Do implements [Workload].
 func (Counter) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
-	if client, ok := conn.(sut.Doer); ok {
+	if client, ok := doerOf(conn, "counter"); ok {
 		return runOnClient(ctx, client, "counter", op, new(int64))
 	}
 	switch op.F {

@@ -12,6 +12,20 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
+// offered returns conn as T, the interface of an ability, if conn offers that ability.
+func offered[T any](conn sut.Conn, a sut.Ability) (T, bool) {
+	t, ok := conn.(T)
+	if s, selective := conn.(sut.Selective); selective {
+		ok = ok && s.Offers(a)
+	}
+	return t, ok
+}
+
+// doerOf returns conn as a [sut.Doer] if conn carries out whole operations of the workload.
+func doerOf(conn sut.Conn, workload string) (sut.Doer, bool) {
+	return offered[sut.Doer](conn, sut.AbleAll(workload))
+}
+
 // runOnClient has the client execute op, which belongs to the given workload. It decodes the result
 // into answer, or expects no result if answer is nil.
 func runOnClient(

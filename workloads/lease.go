@@ -155,7 +155,7 @@ func (g *leaseOps) Final() []history.Op { return opsOnEach(int(g.last), "read", 
 
 // Do implements [Workload].
 func (Lease) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
-	if client, ok := conn.(sut.Doer); ok {
+	if client, ok := doerOf(conn, "lease"); ok {
 		if op.F == "grant" {
 			return runOnClient(ctx, client, "lease", op, new(grant))
 		}

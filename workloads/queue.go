@@ -111,7 +111,7 @@ func (g *queueOps) Final() []history.Op { return opsOnEach(g.n, g.final, g.key) 
 
 // Do implements [Workload].
 func (Queue) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
-	if client, ok := conn.(sut.Doer); ok {
+	if client, ok := doerOf(conn, "queue"); ok {
 		if op.F == "enqueue" {
 			return runOnClient(ctx, client, "queue", op, nil)
 		}

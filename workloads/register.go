@@ -174,7 +174,7 @@ func (Register) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op
 		return Complete(op, true, registerValue(v), err)
 	case "write":
 		text := padded(string(op.Value))
-		versioned, ok := kv.(sut.VersionedWriter)
+		versioned, ok := offered[sut.VersionedWriter](kv, sut.AbleVersions)
 		if !ok {
 			return Complete(op, false, nil, kv.Put(ctx, op.Key, text))
 		}
@@ -209,7 +209,7 @@ func registerCAS(ctx context.Context, kv sut.KV, op history.Op) history.Op {
 func swapVersioned(
 	ctx context.Context, kv sut.KV, key, old, new string,
 ) (res sut.CASResult, version uint64, err error) {
-	if versioned, ok := kv.(sut.VersionedWriter); ok {
+	if versioned, ok := offered[sut.VersionedWriter](kv, sut.AbleVersions); ok {
 		return versioned.CASVersioned(ctx, key, old, new)
 	}
 	res, err = kv.CAS(ctx, key, old, new)

@@ -121,7 +121,7 @@ func (g *setOps) Final() []history.Op { return opsOnEach(g.used, "read", g.key) 
 
 // Do implements [Workload].
 func (Set) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
-	if client, ok := conn.(sut.Doer); ok {
+	if client, ok := doerOf(conn, "set"); ok {
 		if op.F == "add" {
 			return runOnClient(ctx, client, "set", op, nil)
 		}
@@ -134,7 +134,7 @@ func (Set) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		return Complete(op, true, setElements(prefix, items), err)
 	case "add":
 		key, value := prefix+string(op.Value), padded(string(op.Value))
-		guarder, ok := conn.(sut.Guarder)
+		guarder, ok := offered[sut.Guarder](conn, sut.AbleGuard)
 		if n, err := strconv.Atoi(string(op.Value)); !ok || err != nil || n%2 == 0 {
 			return Complete(op, false, nil, conn.(sut.KV).Put(ctx, key, value))
 		}

@@ -66,9 +66,19 @@ func Missing(s System, needs []Ability) []Ability {
 	})
 }
 
-// Can reports whether c implements the interface of a. Tests of adapters call it for each ability
-// that the adapter lists.
+// Selective is a Conn that has the methods of abilities which it does not offer, because a single
+// type serves many stores. Without Selective, a workload may use every method that a Conn has.
+type Selective interface {
+	// Offers reports whether the methods of the ability may be called.
+	Offers(a Ability) bool
+}
+
+// Can reports whether c implements the interface of a, and offers a if c is [Selective]. Tests of
+// adapters call Can for each ability that the adapter lists.
 func Can(c Conn, a Ability) (ok bool) {
+	if s, selective := c.(Selective); selective && !s.Offers(a) {
+		return false
+	}
 	switch a {
 	case AbleKV, AbleText:
 		_, ok = c.(KV)

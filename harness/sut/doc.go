@@ -26,6 +26,7 @@
 // A Conn offers more operations by implementing further interfaces, such as [Transactor], [Watcher]
 // or [Leaser]. The System must also list each such [Ability] with [Able], since raftcheck chooses
 // workloads before it dials a client. [Can] lets a test check that the list and the Conn agree.
+// A Conn with methods that only some stores support is [Selective].
 //
 // # Optional interfaces of a System
 //
