@@ -232,7 +232,7 @@ func TestInvalidFileErrors(t *testing.T) {
 		{"a request that prints an unknown option", change("?mode={{.Options.mode}}",
 			"?mode={{.Options.mood}}"), `store.yaml:10:3: path: there is no option "mood": add it to options`},
 		{"a request with an unknown field", change("{{path .Key}}", "{{path .Kee}}"),
-			"path: there is no .Kee: want one of ."},
+			"path: there is no .Kee: want one of .Ack, "},
 		{"an answer with an unknown field", change("{{.JSON.value}}", "{{.Jason.value}}"),
 			"there is no .Jason"},
 		{"a name in a branch that the first node does not take",

@@ -95,7 +95,7 @@ func (s *spec) validateMembers(wrong *mistakes) {
 		"it requires set; without set, add_learner and promote provide learners")
 	wrong.add(s.leaderless(), m.From, "changes go to the leader: want a status with role or leader")
 	functions := []string{
-		addVoter, addLearner, promoteLearner, removeMember, setMembers, transferLeader,
+		addVoter, addLearner, promoteLearner, removeMember, setMembers,
 	}
 	for i, f := range m.Functions {
 		wrong.add(!slices.Contains(functions, f), at("functions").List()[i], "%q: want %s", f,

@@ -145,7 +145,7 @@ func TestAProgramChangesTheMembers(t *testing.T) {
 	}
 	s := open(t, `
 name: p
-members: {functions: [add, remove, transfer]}
+members: {functions: [add, remove]}
 program:
   command:
     - /bin/sh

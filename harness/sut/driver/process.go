@@ -79,7 +79,7 @@ func (p *process) listen(out *bufio.Reader) {
 			p.results <- result{err: p.ended(line)}
 			return
 		}
-		t := result{}
+		t := result{reply: reply{line: line}}
 		if err := json.Unmarshal(line, &t.reply); err != nil {
 			t.err = protocolError{fmt.Errorf("it wrote %.200q, which is not an answer; other output "+
 				"belongs on its standard error%s", bytes.TrimSpace(line), p.errs.quoted())}

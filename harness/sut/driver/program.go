@@ -55,6 +55,9 @@ type (
 		Value    json.RawMessage `json:"value,omitempty"`
 		Old      *string         `json:"old,omitempty"`
 		New      *string         `json:"new,omitempty"`
+		Task     string          `json:"task,omitempty"`
+		To       sut.Node        `json:"to,omitzero"`
+		arguments
 	}
 	reply struct {
 		ID uint64 `json:"id"`
@@ -63,6 +66,7 @@ type (
 		Swapped *bool           `json:"swapped,omitempty"`
 		Status  *sut.Status     `json:"status,omitempty"`
 		Error   *replyError     `json:"error,omitempty"`
+		line    []byte          // the whole reply, see [replyOutcome]
 	}
 	replyError struct {
 		Code     int    `json:"code"`

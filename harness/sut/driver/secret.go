@@ -44,6 +44,9 @@ func (s *spec) credentials() (names []string) {
 	for _, a := range s.actions() {
 		all = append(all, a.Headers)
 	}
+	for _, r := range s.furtherRequests() {
+		all = append(all, r.Headers)
+	}
 	if s.Status != nil {
 		all = append(all, s.Status.Headers)
 	}

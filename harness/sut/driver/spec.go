@@ -48,6 +48,8 @@ type spec struct {
 	memberKeys
 	framingKeys
 	faultKeys
+	abilitySpec
+	variantSpec
 }
 
 type nodeSpec struct {
@@ -95,6 +97,12 @@ type programSpec struct {
 	// Lacks lists functions that the program does not have: "cas", "status", or "leader" if its status
 	// does not name the leader.
 	Lacks []string `json:"lacks"`
+	// Operations lists the operations that the program has besides get, put and cas.
+	Operations []string `json:"operations"`
+	// Maintenance lists the tasks that the program can run on its node, and Transfer says that the
+	// program can transfer leadership.
+	Maintenance []string `json:"maintenance"`
+	Transfer    bool     `json:"transfer"`
 }
 
 // registerWorkload is the workload that a program serves with get, put and cas.
@@ -194,7 +202,7 @@ func (s *spec) validate() error {
 	wrong.add(!slices.Contains([]string{"", "numbers", anyText}, s.Values), at("values"),
 		"%q: want text or numbers", s.Values)
 	wrong.add(s.ElectionTimeout < 0, at("election_timeout"), "want a duration such as 1s")
-	http := s.Get != nil || s.Put != nil || s.CAS != nil
+	http := s.Get != nil || s.Put != nil || s.CAS != nil || s.Workloads != nil
 	wrong.add(http && s.Program != nil, at("program"), "set either program or get, put and cas")
 	wrong.add(!http && s.Program == nil, s.From, "want either get and put, or a program")
 	wrong.add(s.Program != nil && s.Init != nil, at("init"),
@@ -203,7 +211,7 @@ func (s *spec) validate() error {
 		"maintenance": s.Maintenance != nil, "transfer": s.Transfer != nil,
 	} {
 		wrong.add(s.Program != nil && given, at(key),
-			"it requires get and put, and cannot be combined with a program")
+			"it requires get and put, and cannot be combined with a program: set it under program")
 	}
 	if http {
 		s.validateHTTP(&wrong)
@@ -212,8 +220,8 @@ func (s *spec) validate() error {
 		wrong.add(count(p.Image, p.Binary) > 1, p.From, "want an image or a binary")
 		wrong.add(len(p.Command) == 0 && p.Binary == "", p.From, "want a command")
 		for i, w := range p.Workloads {
-			wrong.add(!slices.Contains(programWorkloads, w), p.From.At("workloads").List()[i],
-				"%q: want %s", w, strings.Join(programWorkloads, ", "))
+			wrong.add(!slices.Contains(programWorkloads(), w), p.From.At("workloads").List()[i],
+				"%q: want %s", w, strings.Join(programWorkloads(), ", "))
 		}
 		wrong.add(!p.serves(registerWorkload) && slices.Contains(p.Lacks, "status"), p.From.At("lacks"),
 			"without the workload register it must have status, which shows that a node serves")
@@ -221,6 +229,8 @@ func (s *spec) validate() error {
 	s.validateMembers(&wrong)
 	s.validateFraming(&wrong)
 	s.validateFaults(&wrong)
+	s.validateAbilities(&wrong)
+	s.validateVariants(&wrong)
 	wrong.add(s.MaxNodes < 0, at("max_nodes"), "want a positive number")
 	if err := s.checkOptions(s.Quick); err != nil {
 		wrong.add(true, at("quick"), "%w", err)
@@ -235,7 +245,7 @@ func (s *spec) validate() error {
 // validateHTTP checks the requests.
 func (s *spec) validateHTTP(wrong *mistakes) {
 	wrong.add(s.Port == 0, s.From.At("port"), "want the port on which nodes serve clients")
-	wrong.add(s.Get == nil || s.Put == nil, s.From, "want both get and put")
+	wrong.add(s.hasKeys() && (s.Get == nil || s.Put == nil), s.From, "want both get and put")
 	answers := func(all []rule, means ...meaning) {
 		words := []string{string(isOK), string(isFail), string(isUnknown)}
 		for _, m := range means {
@@ -257,7 +267,7 @@ func (s *spec) validateHTTP(wrong *mistakes) {
 		wrong.add(len(op.Answers) == 0, op.From, "want answers, one of which is ok")
 		answers(op.Answers, means...)
 	}
-	for _, op := range []*opSpec{s.Put, s.CAS} {
+	for _, op := range append(s.furtherWrites(), s.Put, s.CAS) {
 		if op != nil {
 			wrong.add(slices.Contains([]string{"", http.MethodGet, http.MethodHead}, op.Method),
 				op.From.At("method"), "%q: want POST, PUT or the like; a GET may be sent twice", op.Method)
@@ -265,7 +275,10 @@ func (s *spec) validateHTTP(wrong *mistakes) {
 	}
 	check(s.Get, isAbsent)
 	check(s.Put)
-	check(s.CAS, isOther)
+	check(s.CAS, isOther, isAbsent)
+	for _, r := range s.furtherRequests() {
+		check(&r.opSpec, r.means()...)
+	}
 	if s.Status != nil {
 		check(&s.Status.opSpec, isFollows)
 	}
@@ -287,9 +300,6 @@ func badHeader(name string) bool {
 		return c <= ' ' || c >= 0x7f || strings.ContainsRune("()<>@,;:\\\"/[]?={}", c)
 	})
 }
-
-// programWorkloads lists the workloads that a program can serve.
-var programWorkloads = []string{"append", "counter", "lease", "queue", registerWorkload, "set"}
 
 // count returns the number of non-empty strings.
 func count(all ...string) (n int) {

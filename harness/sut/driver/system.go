@@ -141,7 +141,7 @@ func (s *System) Traced() bool { return s.spec.Trace }
 func (s *System) Lacks(function string) bool {
 	switch function {
 	case "transfer":
-		return s.spec.Transfer == nil && !s.spec.Members.has(transferLeader)
+		return s.spec.Transfer == nil && (s.spec.Program == nil || !s.spec.Program.Transfer)
 	case "cas":
 	default:
 		return false
@@ -154,23 +154,6 @@ func (s *System) Lacks(function string) bool {
 
 // Serves implements [sut.Serving].
 func (s *System) Serves() string { return s.spec.Serves }
-
-// Abilities implements [sut.Able].
-func (s *System) Abilities() (all []sut.Ability) {
-	p := s.spec.Program
-	if p == nil || p.serves(registerWorkload) {
-		all = append(all, sut.AbleKV)
-		if s.spec.Values == anyText {
-			all = append(all, sut.AbleText)
-		}
-	}
-	if p != nil {
-		for _, workload := range p.Workloads {
-			all = append(all, sut.AbleAll(workload))
-		}
-	}
-	return all
-}
 
 // Acquaint implements [sut.Acquainted].
 func (s *System) Acquaint(nodes []sut.Node) {
@@ -190,12 +173,20 @@ func (s *System) placeOf(n sut.Node) place {
 }
 
 // Maintenance implements [sut.Maintained].
-func (s *System) Maintenance() []string { return slices.Sorted(maps.Keys(s.spec.Maintenance)) }
+func (s *System) Maintenance() []string {
+	if s.spec.Program != nil {
+		return s.spec.Program.Maintenance
+	}
+	return slices.Sorted(maps.Keys(s.spec.Maintenance))
+}
 
 // Maintain implements [sut.Maintained]. It also carries out the tasks of a [Fault].
 func (s *System) Maintain(ctx context.Context, n sut.Node, work string) error {
 	if a := s.spec.actions()[work]; a != nil {
 		return s.act(ctx, n, a)
+	}
+	if s.spec.Program != nil {
+		return s.askProgram(ctx, n, request{Function: "maintain", Task: work})
 	}
 	c := s.http(n)
 	defer c.Close()
@@ -208,8 +199,11 @@ func (s *System) Transfer(ctx context.Context, n, to sut.Node) error {
 	if s.Lacks(transferLeader) {
 		return s.unsupported("has no transfer")
 	}
-	if s.spec.Members != nil {
+	if s.spec.Program == nil && s.spec.Members != nil {
 		return s.transferToMember(ctx, n, to)
+	}
+	if s.spec.Program != nil {
+		return s.askProgram(ctx, n, request{Function: "transfer", To: to})
 	}
 	c := s.http(n)
 	defer c.Close()
@@ -258,6 +252,9 @@ func (s *System) place(self sut.Node, all []sut.Node) place {
 
 // Dial implements [sut.System]. The first operation connects, or starts the program.
 func (s *System) Dial(_ context.Context, n sut.Node) (sut.Conn, error) {
+	if s.spec.extended() {
+		return s.client(n), nil
+	}
 	if s.spec.Program != nil {
 		return s.program(n), nil
 	}

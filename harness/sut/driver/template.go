@@ -33,6 +33,7 @@ type node struct {
 // question is the template data for a request.
 type question struct {
 	place
+	arguments
 	Key, Value, Old, New string
 	To                   node // the new leader, in a transfer of leadership
 	memberChange

@@ -163,6 +163,10 @@ func (s *spec) checkNames() (errs []error) {
 	for _, op := range s.Maintenance {
 		request(op)
 	}
+	for _, r := range s.furtherRequests() {
+		request(&r.opSpec)
+	}
+	check(answer{}, s.resultTemplates()...)
 	for _, r := range s.Errors {
 		check(answer{}, r.When)
 	}

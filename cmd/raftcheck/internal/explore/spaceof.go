@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -43,6 +44,9 @@ func SpaceOf(
 		return space, nil
 	}
 	for _, v := range varied.Variants() {
+		if spec.Config.SystemSpec != "" { // the variants of a file name only the options they change
+			v.Options, v.Quick = over(cfg.SystemOptions, v.Options), over(cfg.SystemOptions, v.Quick)
+		}
 		all.SystemOptions = v.Options
 		if spec, err = run.Resolve(c, all, nil); err != nil {
 			return Space{}, err
@@ -51,6 +55,17 @@ func SpaceOf(
 			Faults: spec.Faults, Nodes: v.Nodes})
 	}
 	return space, nil
+}
+
+// over returns the options with some changes, or nil if there are no changes.
+func over(options, changes map[string]string) map[string]string {
+	if len(changes) == 0 {
+		return nil
+	}
+	all := map[string]string{}
+	maps.Copy(all, options)
+	maps.Copy(all, changes)
+	return all
 }
 
 // workloadsOf returns the workloads of a search, each as often as it is to be drawn.

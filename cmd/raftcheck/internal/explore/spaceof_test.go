@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"maps"
 	"strings"
 	"testing"
 
@@ -35,5 +36,17 @@ func TestNoClusterIsLargerThanTheSystemAllows(t *testing.T) {
 	space, err := SpaceOf(catalog.Catalog{}, cfg, func(string) bool { return false })
 	if err != nil || space.Base.Nodes != 3 {
 		t.Errorf("a search has %d nodes, and the error %v", space.Base.Nodes, err)
+	}
+}
+
+func TestTheVariantsOfAFileKeepTheOptionsOfTheUser(t *testing.T) {
+	cfg := config.Default()
+	cfg.System, cfg.SystemOptions = "store.yaml", map[string]string{"user": "me"}
+	cfg.SystemSpec = "name: s\nprogram: {command: [x]}\noptions: {user: '', reads: quorum}\n" +
+		"variants: [{options: {reads: lease}}]"
+	space, err := SpaceOf(catalog.Catalog{}, cfg, func(string) bool { return false })
+	want := map[string]string{"user": "me", "reads": "lease"}
+	if err != nil || len(space.Variants) != 1 || !maps.Equal(space.Variants[0].Options, want) {
+		t.Errorf("got %+v, %v, want the options %v", space.Variants, err, want)
 	}
 }

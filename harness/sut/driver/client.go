@@ -1,0 +1,298 @@
+package driver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+// client implements each ability once, for the requests of a file and for a client program alike.
+type client struct {
+	transport
+	spec       *spec
+	abilities  []sut.Ability
+	operations map[string]operation
+
+	sessions *sessions // shared with views
+	identity identity  // of the request of a view, see [client.Once]
+}
+
+// transport carries operations to a node.
+type transport interface {
+	sut.Conn
+	sut.Doer
+	call(ctx context.Context, op operation, q question) (outcome, error)
+}
+
+// outcome is the answer to an operation, or an element of a list in that answer.
+type outcome interface {
+	// positive reports whether the key was found, the condition held, and so on.
+	positive() (bool, error)
+	// has reports whether the outcome is meant to have the result with the given name.
+	has(name string) bool
+	result(name string) (string, error)
+	items() ([]outcome, error)
+}
+
+func (s *System) client(n sut.Node) *client {
+	c := &client{spec: s.spec, abilities: s.Abilities(), operations: map[string]operation{},
+		sessions: &sessions{}}
+	for _, op := range slices.Concat(basicOperations(), furtherOperations()) {
+		if s.spec.has(op.name) || op.name == "get" && s.spec.hasKeys() ||
+			op.name == "put" && s.spec.hasKeys() || op.name == "cas" && !s.Lacks("cas") {
+			c.operations[op.name] = op
+		}
+	}
+	if s.spec.Program != nil {
+		c.transport = programTransport{s.program(n)}
+	} else {
+		c.transport = fileTransport{s.http(n), s.spec}
+	}
+	return c
+}
+
+// Offers implements [sut.Selective].
+func (c *client) Offers(a sut.Ability) bool { return slices.Contains(c.abilities, a) }
+
+// send carries out an operation, and returns its outcome and whether the outcome is positive.
+func (c *client) send(ctx context.Context, name string, q question) (outcome, bool, error) {
+	op, ok := c.operations[name]
+	if !ok {
+		return nil, false, sut.Failed(fmt.Errorf("the system %s has no %s: %w", c.spec.Name, name,
+			errors.ErrUnsupported))
+	}
+	if id := c.identity; id.seq > 0 {
+		q.Session, q.Seq, q.Ack = id.session, id.seq, id.ack
+	}
+	o, err := c.call(ctx, op, q)
+	if err != nil {
+		return nil, false, err
+	}
+	positive, err := o.positive()
+	return o, positive, err
+}
+
+// parsed returns a result of an outcome, converted by parse.
+func parsed[T any](o outcome, name string, parse func(string) (T, error)) (v T, _ error) {
+	s, err := o.result(name)
+	if err != nil {
+		return v, err
+	}
+	if v, err = parse(s); err != nil {
+		return v, sut.Unreadable(fmt.Errorf("the answer has %.100q as its %s", s, name))
+	}
+	return v, nil
+}
+
+func parseInt(s string) (int64, error)   { return strconv.ParseInt(s, 10, 64) }
+func parseUint(s string) (uint64, error) { return strconv.ParseUint(s, 10, 64) }
+
+// parseID accepts any ID of a lease or a session, except an empty ID.
+func parseID(s string) (string, error) {
+	if s == "" {
+		return "", errMissing
+	}
+	return s, nil
+}
+
+// version returns the version in an outcome, or zero if the system has no versions.
+func (c *client) version(o outcome) (uint64, error) {
+	if !c.spec.has(featureVersions) {
+		return 0, nil
+	}
+	return parsed(o, "version", parseUint)
+}
+
+// value returns the value of a key that was found. The version is required unless o is an element
+// of a list.
+func (c *client) value(o outcome, needsVersion bool) (v sut.Value, err error) {
+	if v.Data, err = o.result("value"); err == nil && (needsVersion || o.has("version")) {
+		v.Version, err = c.version(o)
+	}
+	v.Present = err == nil
+	return v, err
+}
+
+func (c *client) read(ctx context.Context, name string, q question) (sut.Value, error) {
+	o, found, err := c.send(ctx, name, q)
+	if err != nil || !found {
+		return sut.Value{}, err
+	}
+	return c.value(o, true)
+}
+
+// Get implements [sut.KV].
+func (c *client) Get(ctx context.Context, key string) (sut.Value, error) {
+	return c.read(ctx, "get", question{Key: key})
+}
+
+// GetStale implements [sut.StaleReader].
+func (c *client) GetStale(ctx context.Context, key string) (sut.Value, error) {
+	return c.read(ctx, "get_stale", question{Key: key})
+}
+
+// GetAt implements [sut.OldReader].
+func (c *client) GetAt(ctx context.Context, key string, version uint64) (sut.Value, error) {
+	return c.read(ctx, "get_at", question{Key: key, arguments: arguments{Version: version}})
+}
+
+// Put implements [sut.KV].
+func (c *client) Put(ctx context.Context, key, value string) error {
+	_, _, err := c.send(ctx, "put", question{Key: key, Value: value})
+	return err
+}
+
+// PutVersioned implements [sut.VersionedWriter].
+func (c *client) PutVersioned(ctx context.Context, key, value string) (uint64, error) {
+	o, _, err := c.send(ctx, "put", question{Key: key, Value: value})
+	if err != nil {
+		return 0, err
+	}
+	return c.version(o)
+}
+
+// CAS implements [sut.KV].
+func (c *client) CAS(ctx context.Context, key, old, new string) (sut.CASResult, error) {
+	res, _, err := c.CASVersioned(ctx, key, old, new)
+	return res, err
+}
+
+// CASVersioned implements [sut.VersionedWriter].
+func (c *client) CASVersioned(
+	ctx context.Context, key, old, new string,
+) (sut.CASResult, uint64, error) {
+	o, swapped, err := c.send(ctx, "cas", question{Key: key, Old: old, New: new})
+	switch {
+	case err != nil:
+		return sut.CASResult{}, 0, err
+	case swapped:
+		version, err := c.version(o)
+		return sut.CASResult{Swapped: true}, version, err
+	case o == absentKey{}:
+		return sut.CASResult{Found: &sut.Value{}}, 0, nil
+	case !o.has("value"):
+		return sut.CASResult{}, 0, nil
+	}
+	found, err := c.value(o, false)
+	return sut.CASResult{Found: &found}, 0, err
+}
+
+// absentKey is the outcome of an operation that found no key.
+type absentKey struct{}
+
+func (absentKey) positive() (bool, error)       { return false, nil }
+func (absentKey) has(string) bool               { return false }
+func (absentKey) result(string) (string, error) { return "", errMissing }
+func (absentKey) items() ([]outcome, error)     { return nil, nil }
+
+// Delete implements [sut.Deleter].
+func (c *client) Delete(ctx context.Context, key string) (bool, error) {
+	_, existed, err := c.send(ctx, "delete", question{Key: key})
+	return existed, err
+}
+
+// DeleteVersioned implements [sut.VersionedDeleter].
+func (c *client) DeleteVersioned(ctx context.Context, key string) (uint64, error) {
+	o, existed, err := c.send(ctx, "delete", question{Key: key})
+	if err != nil || !existed {
+		return 0, err
+	}
+	return c.version(o)
+}
+
+// Append implements [sut.Appender].
+func (c *client) Append(ctx context.Context, key, text string) error {
+	_, _, err := c.send(ctx, "append", question{Key: key, Value: text})
+	return err
+}
+
+// Increment implements [sut.Incrementer].
+func (c *client) Increment(ctx context.Context, key string, delta int64) (int64, error) {
+	o, _, err := c.send(ctx, "increment", question{Key: key, arguments: arguments{Delta: delta}})
+	if err != nil {
+		return 0, err
+	}
+	return parsed(o, "value", parseInt)
+}
+
+// PutGuarded implements [sut.Guarder].
+func (c *client) PutGuarded(ctx context.Context, prefix, key, value string) (bool, error) {
+	_, applied, err := c.send(ctx, "put_guarded",
+		question{Key: key, Value: value, arguments: prefixArguments(prefix)})
+	return applied, err
+}
+
+// Txn implements [sut.Transactor].
+func (c *client) Txn(ctx context.Context, t sut.Txn) (sut.TxnResult, error) {
+	o, succeeded, err := c.send(ctx, "txn", question{arguments: arguments{Txn: txnOf(t)}})
+	if err != nil {
+		return sut.TxnResult{}, err
+	}
+	steps := t.Else
+	if succeeded {
+		steps = t.Then
+	}
+	res := sut.TxnResult{Succeeded: succeeded, Values: make([]sut.Value, len(steps))}
+	if !slices.ContainsFunc(steps, func(s sut.Step) bool { return s.Do == sut.StepGet }) {
+		return res, nil
+	}
+	items, err := o.items()
+	if err == nil && len(items) != len(steps) {
+		err = sut.Unreadable(fmt.Errorf("%d steps were answered with %d items", len(steps), len(items)))
+	}
+	for i := 0; err == nil && i < len(steps); i++ {
+		if steps[i].Do == sut.StepGet {
+			res.Values[i], err = c.valueIfFound(items[i])
+		}
+	}
+	return res, err
+}
+
+func (c *client) valueIfFound(item outcome) (sut.Value, error) {
+	if found, err := item.positive(); err != nil || !found {
+		return sut.Value{}, err
+	}
+	return c.value(item, false)
+}
+
+// Grant implements [sut.Leaser].
+func (c *client) Grant(
+	ctx context.Context, key string, ttl time.Duration,
+) (string, time.Duration, error) {
+	o, _, err := c.send(ctx, "grant", question{Key: key, arguments: ttlArguments(ttl)})
+	if err != nil {
+		return "", 0, err
+	}
+	g, err := grantOf(o)
+	return g.ID, time.Duration(g.Millis) * time.Millisecond, err
+}
+
+// grant is the argument and the answer of a grant in the workload "lease".
+type grant struct {
+	ID     string `json:"id"`
+	Millis int64  `json:"ttl_ms"`
+}
+
+func grantOf(o outcome) (g grant, err error) {
+	if g.ID, err = parsed(o, "lease", parseID); err == nil {
+		g.Millis, err = parsed(o, "ttl_ms", parseInt)
+	}
+	return g, err
+}
+
+// Renew implements [sut.Leaser].
+func (c *client) Renew(ctx context.Context, id string) (bool, error) {
+	_, existed, err := c.send(ctx, "renew", question{arguments: arguments{Lease: id}})
+	return existed, err
+}
+
+// Revoke implements [sut.Leaser].
+func (c *client) Revoke(ctx context.Context, id string) (bool, error) {
+	_, existed, err := c.send(ctx, "revoke", question{arguments: arguments{Lease: id}})
+	return existed, err
+}

@@ -1,0 +1,137 @@
+package driver
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+// fileTransport carries out operations with the requests of a file.
+type fileTransport struct {
+	requester
+	spec *spec
+}
+
+// requester is a connection that sends the requests of a file.
+type requester interface {
+	sut.Conn
+	ask(ctx context.Context, op *opSpec, q question) (answer, meaning, error)
+}
+
+func (t fileTransport) call(ctx context.Context, op operation, q question) (outcome, error) {
+	request, further := t.spec.Operations[op.name]
+	if !further {
+		basic := map[string]*opSpec{"get": t.spec.Get, "put": t.spec.Put, "cas": t.spec.CAS}
+		request = operationSpec{opSpec: *basic[op.name], Version: t.spec.Versions[op.name]}
+	}
+	return t.send(ctx, &request, q)
+}
+
+func (t fileTransport) send(ctx context.Context, op *operationSpec, q question) (outcome, error) {
+	a, is, err := t.ask(ctx, &op.opSpec, q)
+	switch {
+	case err != nil:
+		return nil, err
+	case is == isAbsent:
+		return absentKey{}, nil
+	case is == isCompacted:
+		return nil, sut.CompactedError{Version: q.Version}
+	}
+	return answerOutcome{answer: a, is: is, templates: op.templates()}, nil
+}
+
+// Do implements [sut.Doer].
+func (t fileTransport) Do(
+	ctx context.Context, workload, f, key string, value json.RawMessage,
+) (json.RawMessage, error) {
+	request, given := t.spec.Workloads[workload][f]
+	if !given {
+		return nil, sut.Failed(fmt.Errorf("the system %s has no %s in the workload %s: %w",
+			t.spec.Name, f, workload, errors.ErrUnsupported))
+	}
+	known := wholeOperations()[workload]
+	op := known[slices.Index(operationNames(known), f)]
+	q := question{Key: key, Value: string(value)}
+	var g grant
+	switch {
+	case workload != "lease":
+	case json.Unmarshal(value, &g) == nil:
+		q.arguments = ttlArguments(time.Duration(g.Millis) * time.Millisecond)
+	case json.Unmarshal(value, &g.ID) == nil:
+		q.Lease = g.ID
+	}
+	o, err := t.send(ctx, &request, q)
+	switch {
+	case err != nil:
+		return nil, err
+	case o == absentKey{}:
+		return json.RawMessage(op.empty), nil
+	case slices.Contains(op.results, "lease"):
+		if g, err = grantOf(o); err != nil {
+			return nil, err
+		}
+		return json.Marshal(g)
+	case slices.Contains(op.optional, "value"):
+		return parsed(o, "value", parseJSON)
+	}
+	return json.RawMessage("true"), nil
+}
+
+// parseJSON accepts JSON other than null, which is what the function json makes of a missing field.
+func parseJSON(s string) (json.RawMessage, error) {
+	if s = strings.TrimSpace(s); s == "null" || !json.Valid([]byte(s)) {
+		return nil, errMissing
+	}
+	return json.RawMessage(s), nil
+}
+
+// answerOutcome finds results in an answer with templates.
+type answerOutcome struct {
+	answer    answer
+	is        meaning
+	templates map[string]text
+	scope     string // "item." for an element of a list
+}
+
+func (o answerOutcome) positive() (bool, error) {
+	if o.scope != "" {
+		return parsed(o, "found", strconv.ParseBool)
+	}
+	return o.is == isOK, nil
+}
+
+func (o answerOutcome) has(name string) bool { return o.templates[o.scope+name].Template != nil }
+
+func (o answerOutcome) result(name string) (string, error) {
+	if name == "value" && !o.has(name) {
+		return o.answer.Body, nil
+	}
+	s, err := o.templates[o.scope+name].fill(o.answer)
+	if err != nil {
+		return "", fmt.Errorf("find %s in %.100q: %w", o.scope+name, o.answer.Body, err)
+	}
+	return s, nil
+}
+
+func (o answerOutcome) items() (all []outcome, _ error) {
+	list, err := parsed(o, "items", func(s string) ([]any, error) {
+		list, ok := decode([]byte(s)).([]any)
+		if !ok {
+			return nil, errMissing
+		}
+		return list, nil
+	})
+	for _, element := range list {
+		item := o
+		item.scope, item.answer.Item = "item.", element
+		all = append(all, item)
+	}
+	return all, err
+}

@@ -1,0 +1,126 @@
+package driver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+// Range implements [sut.Ranger] with a single request.
+func (c *client) Range(ctx context.Context, prefix string) ([]sut.Item, error) {
+	items, more, err := c.list(ctx, "range", prefixArguments(prefix))
+	if err == nil && more != nil && *more {
+		return nil, errors.New("the answer to range is incomplete: ask for more keys")
+	}
+	return items, err
+}
+
+// Pages implements [sut.Pager]. Unless the answers say whether more keys follow, an empty page is
+// the last page.
+func (c *client) Pages(ctx context.Context, prefix string, keys int) (all []sut.Item, _ error) {
+	args := prefixArguments(prefix)
+	args.Start, args.Limit = prefix, keys
+	for {
+		items, more, err := c.list(ctx, "page", args)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, items...)
+		if more != nil && !*more || more == nil && len(items) == 0 {
+			return all, nil
+		}
+		if len(items) == 0 || items[len(items)-1].Key < args.Start {
+			return nil, sut.Unreadable(fmt.Errorf("the page from %q has no key from there on", args.Start))
+		}
+		args.Start = items[len(items)-1].Key + "\x00"
+	}
+}
+
+// list requests keys. more is nil if the answer does not say whether more keys follow.
+func (c *client) list(
+	ctx context.Context, name string, args arguments,
+) (all []sut.Item, more *bool, _ error) {
+	o, _, err := c.send(ctx, name, question{arguments: args})
+	if err != nil {
+		return nil, nil, err
+	}
+	if o.has("more") {
+		follows, err := parsed(o, "more", strconv.ParseBool)
+		if err != nil {
+			return nil, nil, err
+		}
+		more = &follows
+	}
+	items, err := o.items()
+	all = make([]sut.Item, len(items))
+	for i := 0; err == nil && i < len(items); i++ {
+		if all[i].Key, err = items[i].result("key"); err == nil {
+			all[i].Value, err = c.value(items[i], false)
+		}
+	}
+	return all, more, err
+}
+
+const (
+	// eventsPause is the time between two requests for the events of a watch.
+	eventsPause = 20 * time.Millisecond
+	// watchGrace is how long a program may take, after a watch is over, to hand over the last events
+	// and to end the watch.
+	watchGrace = 200 * time.Millisecond
+)
+
+// Watch implements [sut.Watcher]. The program collects the events, and is asked for them at short
+// intervals, so that each request has a single reply.
+func (c *client) Watch(
+	ctx context.Context, prefix string, after uint64, ready func(), each func(sut.Event),
+) error {
+	late, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(watchGrace, cancel) })()
+	args := prefixArguments(prefix)
+	args.Version = after
+	if _, _, err := c.send(ctx, "watch", question{arguments: args}); err != nil {
+		return err
+	}
+	ready()
+	// An error does not matter: the next watch replaces this watch.
+	defer func() { _, _, _ = c.send(late, "unwatch", question{}) }()
+	for ctx.Err() == nil {
+		select {
+		case <-ctx.Done():
+		case <-time.After(eventsPause):
+		}
+		if err := c.events(late, each); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// events calls each for the events that the program has received since the last call.
+func (c *client) events(ctx context.Context, each func(sut.Event)) error {
+	o, _, err := c.send(ctx, "events", question{})
+	if err != nil {
+		return err
+	}
+	items, err := o.items()
+	if err != nil {
+		return err
+	}
+	for _, item := range items {
+		var e sut.Event
+		var bad [3]error
+		e.Key, bad[0] = item.result("key")
+		e.Value, bad[1] = c.valueIfFound(item)
+		e.Version, bad[2] = c.version(item)
+		if err := errors.Join(bad[:]...); err != nil {
+			return err
+		}
+		each(e)
+	}
+	return nil
+}
