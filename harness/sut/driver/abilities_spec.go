@@ -15,6 +15,8 @@ type abilitySpec struct {
 	Features   []string                            `json:"features"`
 	// Versions holds the templates that find the version in the answers to get, put and cas.
 	Versions map[string]text `json:"versions"`
+	// LeaderHint finds the leader in an answer that is not ok.
+	LeaderHint text `json:"leader_hint"`
 }
 
 // operationSpec is a request with the templates that find the results in its answer.
@@ -80,7 +82,7 @@ func (s *spec) furtherWrites() (all []*opSpec) {
 
 // resultTemplates returns the templates of results, except "value", which every request has.
 func (s *spec) resultTemplates() []text {
-	all := slices.Collect(maps.Values(s.Versions))
+	all := append(slices.Collect(maps.Values(s.Versions)), s.LeaderHint)
 	for _, r := range s.furtherRequests() {
 		templates := r.templates()
 		delete(templates, "value")
@@ -115,8 +117,8 @@ func (s *spec) wholeWorkloads() []string {
 // extended reports whether the system needs a [client], because its connection alone does not
 // understand all that the file says.
 func (s *spec) extended() bool {
-	return len(s.Operations)+len(s.Workloads)+len(s.Features) > 0 ||
-		s.Program != nil && len(s.Program.Operations) > 0 ||
+	return len(s.Operations)+len(s.Workloads)+len(s.Features) > 0 || s.LeaderHint.Template != nil ||
+		s.Program != nil && (len(s.Program.Operations) > 0 || s.Program.LeaderHint) ||
 		s.CAS != nil && slices.ContainsFunc(s.CAS.Answers, func(r rule) bool { return r.Is == isAbsent })
 }
 
@@ -128,6 +130,7 @@ func (s *spec) validateAbilities(wrong *mistakes) {
 	if s.Program != nil {
 		wrong.add(s.Operations != nil, operations, "list the operations of a program under program")
 		wrong.add(s.Versions != nil, at("versions"), "a program has the version in its answers")
+		wrong.add(s.LeaderHint.Template != nil, at("leader_hint"), "set it to true under program")
 		operations = s.Program.From.At("operations")
 		wrong.unknownEntries(operations, s.Program.Operations, "operation", known)
 	}

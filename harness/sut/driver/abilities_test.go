@@ -102,7 +102,8 @@ func everything(program bool) string {
 	}
 	const request = "{method: POST, path: /, answers: [{is: ok}]}"
 	text += "maintenance: {compact: " + request + "}\ntransfer: " + request
-	return text + file + "headers: {Seq: '{{.Seq}}'}\nversions: {get: x, put: x, cas: x}\noperations: {" +
+	return text + file + "headers: {Seq: '{{.Seq}}'}\n" +
+		"versions: {get: x, put: x, cas: x}\noperations: {" +
 		strings.Join(requests, "") + "}\n"
 }
 

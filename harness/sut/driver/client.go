@@ -18,8 +18,9 @@ type client struct {
 	abilities  []sut.Ability
 	operations map[string]operation
 
-	sessions *sessions // shared with views
-	identity identity  // of the request of a view, see [client.Once]
+	leader   *sut.NodeID // named by the latest answer; set by the transport
+	sessions *sessions   // shared with views
+	identity identity    // of the request of a view, see [client.Once]
 }
 
 // transport carries operations to a node.
@@ -41,7 +42,7 @@ type outcome interface {
 
 func (s *System) client(n sut.Node) *client {
 	c := &client{spec: s.spec, abilities: s.Abilities(), operations: map[string]operation{},
-		sessions: &sessions{}}
+		leader: new(sut.NodeID), sessions: &sessions{}}
 	for _, op := range slices.Concat(basicOperations(), furtherOperations()) {
 		if s.spec.has(op.name) || op.name == "get" && s.spec.hasKeys() ||
 			op.name == "put" && s.spec.hasKeys() || op.name == "cas" && !s.Lacks("cas") {
@@ -49,15 +50,19 @@ func (s *System) client(n sut.Node) *client {
 		}
 	}
 	if s.spec.Program != nil {
-		c.transport = programTransport{s.program(n)}
+		c.transport = programTransport{s.program(n), c.leader}
 	} else {
-		c.transport = fileTransport{s.http(n), s.spec}
+		c.transport = fileTransport{s.http(n), s.spec, c.leader}
 	}
 	return c
 }
 
 // Offers implements [sut.Selective].
 func (c *client) Offers(a sut.Ability) bool { return slices.Contains(c.abilities, a) }
+
+// Leader returns the leader that the node named if it refused the latest request, so that clients
+// can turn to that node.
+func (c *client) Leader() sut.NodeID { return *c.leader }
 
 // send carries out an operation, and returns its outcome and whether the outcome is positive.
 func (c *client) send(ctx context.Context, name string, q question) (outcome, bool, error) {

@@ -16,7 +16,8 @@ import (
 // fileTransport carries out operations with the requests of a file.
 type fileTransport struct {
 	requester
-	spec *spec
+	spec   *spec
+	leader *sut.NodeID
 }
 
 // requester is a connection that sends the requests of a file.
@@ -36,8 +37,11 @@ func (t fileTransport) call(ctx context.Context, op operation, q question) (outc
 
 func (t fileTransport) send(ctx context.Context, op *operationSpec, q question) (outcome, error) {
 	a, is, err := t.ask(ctx, &op.opSpec, q)
+	*t.leader = ""
 	switch {
 	case err != nil:
+		hint, _ := t.spec.LeaderHint.fill(a) // most errors name no leader
+		*t.leader = sut.NodeID(hint)
 		return nil, err
 	case is == isAbsent:
 		return absentKey{}, nil

@@ -10,7 +10,29 @@ import (
 )
 
 // programTransport carries out operations with messages to a client program.
-type programTransport struct{ *programConn }
+type programTransport struct {
+	*programConn
+	leader *sut.NodeID
+}
+
+// send sends a message, and keeps the leader that an error names.
+func (t programTransport) send(ctx context.Context, message request) (reply, error) {
+	r, err := t.do(ctx, message)
+	var hint struct{ Error struct{ Leader sut.NodeID } }
+	if err != nil && t.spec.LeaderHint {
+		_ = json.Unmarshal(r.line, &hint) // without a reply there is no hint
+	}
+	*t.leader = hint.Error.Leader
+	return r, err
+}
+
+// Do implements [sut.Doer].
+func (t programTransport) Do(
+	ctx context.Context, workload, f, key string, value json.RawMessage,
+) (json.RawMessage, error) {
+	r, err := t.send(ctx, request{Workload: workload, Function: f, Key: key, Value: value})
+	return r.Value, err
+}
 
 func (t programTransport) call(ctx context.Context, op operation, q question) (outcome, error) {
 	message := request{Function: op.name, Key: q.Key, arguments: q.arguments}
@@ -20,7 +42,7 @@ func (t programTransport) call(ctx context.Context, op operation, q question) (o
 	case "put", "append", "put_guarded":
 		message.Value, _ = json.Marshal(q.Value) // encoding a string never fails
 	}
-	r, err := t.do(ctx, message)
+	r, err := t.send(ctx, message)
 	switch {
 	case hasCode(err, keyAbsent) && (op.no == isAbsent || op.name == "cas"):
 		return absentKey{}, nil

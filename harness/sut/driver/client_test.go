@@ -70,7 +70,8 @@ func ableProgram(t *testing.T, fields string) (*client, func() []string) {
 	command, _ := json.Marshal([]string{"sh", "-c", `while read -r line; do n=$((n+1))
 		printf '%s\n' "$line" >>"$0"; printf '{"id":%d,%s}\n' $n "$1"; done`, log, fields})
 	s := open(t, fmt.Sprintf("name: p\nfeatures: [versions, delete_version, late_retry]\n"+
-		"program: {command: %s, operations: [%s], maintenance: [compact], transfer: true}",
+		"program: {command: %s, operations: [%s], maintenance: [compact], transfer: true, "+
+		"leader_hint: true}",
 		command, strings.Join(operationNames(furtherOperations()), ", ")), nil)
 	return dial(t, s, sut.Node{ID: "n1"}).(*client), func() []string {
 		text, _ := os.ReadFile(log) // without the file, no request matches
@@ -186,6 +187,18 @@ func TestAProgramWatches(t *testing.T) {
 	first := []string{`{"id":1,"f":"watch","prefix":"a","version":4}`, `{"id":2,"f":"events"}`}
 	if diff := cmp.Diff(first, messages()[:2]); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestARefusalNamesTheLeader(t *testing.T) {
+	const refusal = `"error":{"code":11,"leader":"n2"}`
+	s := open(t, file+"leader_hint: '{{.JSON.error.leader}}'", nil)
+	n, _ := serve(t, s, 421, "{"+refusal+"}")
+	program, _ := ableProgram(t, refusal)
+	for _, c := range []*client{dial(t, s, n).(*client), program} {
+		if err := c.Put(t.Context(), "k", "1"); !sut.Definite(err) || c.Leader() != "n2" {
+			t.Errorf("%T: got %v and the leader %q, want a refusal and n2", c.transport, err, c.Leader())
+		}
 	}
 }
 

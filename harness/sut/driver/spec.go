@@ -103,6 +103,8 @@ type programSpec struct {
 	// program can transfer leadership.
 	Maintenance []string `json:"maintenance"`
 	Transfer    bool     `json:"transfer"`
+	// LeaderHint says that an error of the program may name the leader.
+	LeaderHint bool `json:"leader_hint"`
 }
 
 // registerWorkload is the workload that a program serves with get, put and cas.
