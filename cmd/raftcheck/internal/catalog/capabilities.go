@@ -103,7 +103,8 @@ func (c Catalog) Suspicions(s sut.System) []string {
 	}
 	defer func() { _ = conn.Close() }() // it has not connected
 	all = append(all, nearMisses(reflect.TypeOf(conn),
-		[]reflect.Type{reflect.TypeFor[sut.Repeater]()})...) // no ability stands for it
+		// No ability stands for these interfaces.
+		[]reflect.Type{reflect.TypeFor[sut.Repeater](), reflect.TypeFor[sut.Selective]()})...)
 	for _, a := range sut.Abilities(s) {
 		_, isDoer := conn.(sut.Doer)
 		needsDoer := strings.HasPrefix(string(a), string(sut.AbleAll("")))

@@ -74,7 +74,7 @@ func TestMistakesInAnAdapterAreNamed(t *testing.T) {
 // TestEveryOptionalInterfaceIsKnown fails for an interface of package sut that `raftcheck list
 // --system` would not look for.
 func TestEveryOptionalInterfaceIsKnown(t *testing.T) {
-	known := []string{"sut.System", "sut.Conn", "sut.Doer", "sut.Repeater"}
+	known := []string{"sut.System", "sut.Conn", "sut.Doer", "sut.Repeater", "sut.Selective"}
 	for _, o := range optionals() {
 		known = append(known, o.iface.String())
 	}
