@@ -165,7 +165,7 @@ func stepsTo(list []member, voters, learners []sut.Node) (steps []memberStep, po
 func (s *System) sendChange(ctx context.Context, n sut.Node, name string, c memberChange) error {
 	var err error
 	if s.spec.Program != nil {
-		_, err = s.askProgram(ctx, n, name, c.forProgram())
+		_, err = s.askAboutMembers(ctx, n, name, c.forProgram())
 	} else {
 		conn := s.http(n)
 		defer conn.Close()

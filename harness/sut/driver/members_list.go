@@ -57,7 +57,7 @@ func (s *System) listMembers(ctx context.Context, n sut.Node) (list []member, er
 
 func (s *System) askMembers(ctx context.Context, n sut.Node) (words memberWords, err error) {
 	if s.spec.Program != nil {
-		raw, err := s.askProgram(ctx, n, "list", nil)
+		raw, err := s.askAboutMembers(ctx, n, "list", nil)
 		if err == nil && json.Unmarshal(raw, &words) != nil {
 			err = fmt.Errorf("the client program answered %.100q: want a value with voters", raw)
 		}
@@ -92,8 +92,8 @@ func parseMember(word string, all []sut.Node) (m member, known bool) {
 	return member{}, false
 }
 
-// askProgram sends a request about the members to a client program of n.
-func (s *System) askProgram(
+// askAboutMembers sends a request about the members to a client program of n.
+func (s *System) askAboutMembers(
 	ctx context.Context, n sut.Node, function string, value map[string]any,
 ) (answer json.RawMessage, err error) {
 	var raw json.RawMessage

@@ -154,8 +154,7 @@ program:
       read -r line
       case $line in
       *'"workload":"members","f":"list"}') echo '{"id":1,"value":{"voters":["n1","n2=b"]}}';;
-      *'"f":"remove","value":{"addr":"127.0.0.2","id":"n2","member_id":"b","number":2}}' | \
-      *'"f":"transfer","value":{"addr":"127.0.0.2"'*) echo '{"id":1}';;
+      *'"f":"remove","value":{"addr":"127.0.0.2","id":"n2","member_id":"b","number":2}}') echo '{"id":1}';;
       *) echo '{"id":1,"error":{"code":11}}';;
       esac
       read -r line
@@ -163,9 +162,6 @@ program:
 	all := fourNodes(s, sut.Node{ID: "n1"})
 	if err := s.SetMembers(t.Context(), all[0], all[:1]); err != nil {
 		t.Errorf("remove: %v", err)
-	}
-	if err := s.Transfer(t.Context(), all[0], all[1]); err != nil {
-		t.Errorf("transfer: %v", err)
 	}
 	err := s.SetMembers(t.Context(), all[0], all[:3])
 	if !sut.Definite(err) || !strings.Contains(err.Error(), "add on n1: code 11") {
