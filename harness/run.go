@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/internal/usage"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
@@ -34,15 +35,21 @@ const (
 // the recorder's Close, and the cluster is being removed; see [Outcome.TornDown]. An error is a
 // failure of the harness, and says nothing about the system. An interrupted run is not an error.
 func Run(ctx context.Context, t *Test) (*Outcome, error) {
+	patterns, err := alarm.Of(t.Spec.System)
+	if err != nil {
+		return &Outcome{TornDown: closed()}, fmt.Errorf("the alarms of the system: %w", err)
+	}
+	spec, alarms := t.Spec, newAlarmReader(patterns, t.Spec.Lines)
+	spec.Lines = alarms.read
 	var c cluster.Cluster
-	err := recovered(t.Log, func() (err error) {
-		c, err = t.Runtime.Up(ctx, t.Spec)
+	err = recovered(t.Log, func() (err error) {
+		c, err = t.Runtime.Up(ctx, spec)
 		return err
 	})
 	if err != nil {
 		return &Outcome{Interrupted: ctx.Err() != nil, TornDown: closed()}, err
 	}
-	r := &run{Test: t, cluster: c, began: time.Now()}
+	r := &run{Test: t, cluster: c, alarms: alarms.found, began: time.Now()}
 	err = recovered(t.Log, func() error { return r.drive(ctx) })
 	r.out.Interrupted = ctx.Err() != nil
 	r.out.TornDown = r.tearDown(ctx)
@@ -71,6 +78,7 @@ func closed() <-chan error {
 type run struct {
 	*Test
 	cluster cluster.Cluster
+	alarms  <-chan timedAlarm
 	began   time.Time
 	out     Outcome
 }
@@ -110,7 +118,7 @@ func (r *run) drive(ctx context.Context) error {
 	defer abort(nil)
 	defer r.watchHelpers(ctx, clients, abort)()
 	w := newWatcher(clients, nodes, r.now)
-	w.lastLogLines = r.lastLogLines
+	w.lastLogLines, w.alarms = r.lastLogLines, r.alarms
 	if err := r.boot(ctx, w); err != nil {
 		if incomplete := r.collect(ctx); incomplete != nil {
 			r.Log.Warn("keep the logs of a failed boot", "error", incomplete)

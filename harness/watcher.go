@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
@@ -22,12 +23,13 @@ const (
 	statusTimeout = 2 * time.Second
 )
 
-// watcher polls the status of the nodes, and records changes and exits.
+// watcher polls the status of the nodes, and records changes, exits and alarms.
 type watcher struct {
 	clients      Clients
 	now          func() time.Duration
 	out          chan history.Op
 	lastLogLines func(sut.NodeID) []string // the last lines of a node's log; may be nil
+	alarms       <-chan timedAlarm         // may be nil
 	stop         func()                    // stops the goroutine of start, and waits for it
 
 	mu         sync.Mutex // guards the fields below
@@ -77,6 +79,8 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 			if !e.Asked && w.lastLogLines != nil {
 				others.Go(func() { w.recordLastLogLines(ctx, e.Node) })
 			}
+		case a := <-w.alarms:
+			w.send(ctx, observation(max(0, a.at.Sub(began)), alarm.Observation, string(a.node), a))
 		case <-ticker.C:
 			for _, n := range w.members() {
 				if _, pending := asked[n.ID]; pending {

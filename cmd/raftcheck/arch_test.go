@@ -63,8 +63,9 @@ var layout = []rule{
 	// The harness uses the interfaces of faults, workloads, systems and checkers, but none of them.
 	{"harness", []string{"=harness/cluster", "=harness/config", "=harness/driver",
 		"=harness/generator", "=harness/history", "=harness/internal/timeline",
-		"=harness/internal/usage", "=harness/sut", "=internal/wait"}, nil},
+		"=harness/internal/alarm", "=harness/internal/usage", "=harness/sut", "=internal/wait"}, nil},
 	{"harness/internal", nil, nil},
+	{"harness/internal/alarm", []string{"=harness/sut"}, nil},
 	{"harness/internal/timeline", []string{"=harness/history", "=harness/internal/alarm"}, nil},
 	{"harness/config", []string{"=internal/document", "=internal/suggest"}, nil},
 	// Tests of other projects import it, and should get as few dependencies as possible.
@@ -75,7 +76,8 @@ var layout = []rule{
 	{"harness/sut/etcd", []string{"=harness/sut", "=harness/sut/web"}, nil},
 	{"harness/sut/nats", []string{"=harness/sut"}, []string{"github.com/nats-io/nats.go"}},
 	{"harness/sut/driver", []string{"=harness/sut", "=harness/sut/web", "=internal/document",
-		"=internal/exchange", "=internal/suggest", "=internal/tail", "=internal/wait"},
+		"=internal/exchange", "=internal/suggest", "=internal/tail", "=internal/wait",
+		"=harness/internal/alarm"},
 		[]string{"golang.org/x/sys"}},
 	// The agents' protocol defines the parameters of faults.
 	{"harness/cluster", []string{"harness/cluster", "=harness/sut", "=internal/wait",

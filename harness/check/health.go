@@ -13,8 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
-// NodeHealth judges whether a node exited without having been killed, panicked, or reported a data
-// race. It uses the exits of processes and the nodes' logs.
+// NodeHealth judges whether a node exited without having been killed, panicked, or printed another
+// alarm, such as a data race. It uses the history and the nodes' logs.
 type NodeHealth struct{}
 
 // Name implements [Checker].
@@ -23,9 +23,17 @@ func (NodeHealth) Name() string { return "node-health" }
 // Check implements [Checker].
 func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 	res := Result{Property: "no node died by itself, panicked or raced"}
+	patterns, err := alarm.Parse(in.Promises.Alarms)
+	if err != nil {
+		res.Reason = "the alarms in the header of the history are not valid: " + err.Error()
+		return res
+	}
 	exits, nodes := in.timeline().Exits, in.Promises.Nodes
 	if in.Dir == nil {
-		if len(exits) == 0 {
+		for _, node := range nodes {
+			res.Findings = append(res.Findings, timedAlarms(in, patterns, node, nil)...)
+		}
+		if len(exits) == 0 && len(res.Findings) == 0 {
 			return notObservable(res.Property, "there are no logs, and no exit was observed")
 		}
 		res.Property, nodes = "no node died by itself", nil // only logs show panics and races
@@ -38,8 +46,9 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 	var doubts, cut []string
 	read := 0
 	for _, node := range nodes {
-		log, err := scanLog(ctx, in.Dir, node)
+		log, err := scanLog(ctx, in.Dir, patterns, node)
 		found, doubt := unexcused(in, node, log.alarms)
+		found = append(found, timedAlarms(in, patterns, node, log.messages)...)
 		res.Findings = append(res.Findings, found[:min(len(found), limit.LogAlarms.Value())]...)
 		if doubt != "" {
 			doubts = append(doubts, doubt)
@@ -75,14 +84,14 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 func unexcused(in *Input, node string, alarms []logAlarm) (found []Finding, doubt string) {
 	var crashes []string
 	for _, a := range alarms {
-		if a.Class != alarm.DataRace {
+		if a.crash {
 			crashes = append(crashes, a.line)
 		}
 	}
 	excuses := in.timeline().ExcuseCrashes(node, crashes)
 	for _, a := range alarms {
 		excuse := timeline.NotExcused
-		if a.Class != alarm.DataRace {
+		if a.crash {
 			excuse, excuses = excuses[0], excuses[1:]
 		}
 		switch excuse {

@@ -18,36 +18,53 @@ import (
 // stackFrame matches a call in a stack trace of Go.
 var stackFrame = regexp.MustCompile(`^([\w./-]+\.\S+)\([^()]*\)\s*$`)
 
-// logAlarm is a line of a log that reports a crash or a data race.
+// logAlarm is a line of a log that reports a crash, or a bug that nothing excuses.
 type logAlarm struct {
 	Finding
-	line string // the beginning of the line, without a time stamp
+	line  string // the beginning of the line, without a time stamp
+	crash bool
 }
 
 // scannedLog is what a node's log says about its health.
 type scannedLog struct {
 	alarms []logAlarm
+	// messages has the second line of timed alarms whose first line ends with a colon, by first line.
+	messages map[string]string
 	// incomplete says that raftcheck cut a part out of the log, and may have lost alarms with it.
 	incomplete bool
 }
 
-// scanLog finds the crashes and the first data races in the log of a node. For an error of Go's
+// maxMessages bounds the size of [scannedLog.messages].
+const maxMessages = 1000
+
+// scanLog finds the crashes and the first certain alarms in the log of a node. For an error of Go's
 // runtime, the finding also names the function at the top of the stack trace.
-func scanLog(ctx context.Context, dir fs.FS, node string) (log scannedLog, err error) {
-	nameless, inHandler, races := false, false, 0
+func scanLog(
+	ctx context.Context, dir fs.FS, patterns *alarm.Set, node string,
+) (log scannedLog, err error) {
+	nameless, inHandler, certain, unfinished := false, false, 0, ""
+	log.messages = map[string]string{}
 	cutNotice := fmt.Appendf(nil, `{"seq":1,"node":%q,"ev":%q`, node, nodelog.CutEvent)
 	err = nodelog.Read(ctx, dir, node, func(n int, line []byte) bool {
-		text, class := alarm.WithoutTime(line), alarm.Class(line)
-		if class == alarm.DataRace {
-			if races++; races > limit.LogAlarms.Value() { // no fault excuses the earlier races
+		text, p := alarm.WithoutTime(line), patterns.Match(line)
+		if unfinished != "" {
+			log.addMessage(unfinished, alarm.Quote(line))
+			unfinished = ""
+		}
+		if p != nil && p.Kind == alarm.Certain {
+			if certain++; certain > limit.LogAlarms.Value() { // no fault excuses the earlier alarms
 				return true
 			}
 		}
 		switch {
-		case class != "":
+		case p != nil && p.Kind.Timed():
+			if bytes.HasSuffix(text, []byte(":")) {
+				unfinished = alarm.Quote(line)
+			}
+		case p != nil:
 			log.alarms = append(log.alarms, logAlarm{
-				Finding{Class: class, Node: node, Text: quoteLogLine(node, n, line)},
-				fmt.Sprintf("%.200s", bytes.TrimSpace(text))})
+				Finding{Class: p.Class, Node: node, Text: quoteLogLine(node, n, line)},
+				fmt.Sprintf("%.200s", bytes.TrimSpace(text)), p.Kind == alarm.Crash})
 			nameless = bytes.HasPrefix(text, []byte(alarm.RuntimeError))
 			inHandler = bytes.Contains(text, []byte("[recovered"))
 		case bytes.Contains(line, cutNotice):
@@ -67,6 +84,17 @@ func scanLog(ctx context.Context, dir fs.FS, node string) (log scannedLog, err e
 		err = errors.New(OutOfTime(cause))
 	}
 	return log, err
+}
+
+// addMessage notes the line that followed an alarm. If the same alarm had different messages, it is
+// not known which message belongs to an alarm in the history, so none is kept.
+func (l *scannedLog) addMessage(first, message string) {
+	switch earlier, known := l.messages[first]; {
+	case known && earlier != " "+message:
+		l.messages[first] = ""
+	case len(l.messages) < maxMessages:
+		l.messages[first] = " " + message
+	}
 }
 
 // quoteLogLine returns a sentence that quotes line n of the log of a node.

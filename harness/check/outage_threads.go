@@ -10,8 +10,8 @@ import (
 )
 
 // threadEnded matches what Python, Java and Rust print when an exception or a panic ends a thread.
-// The process keeps running, unless it was the main thread. That alone is not a finding, since a
-// program may work without the thread, but it often explains why a node serves no clients.
+// The process keeps running, unless it was the main thread. Even if [NodeHealth] does not report
+// the line, it often explains why a node serves no clients.
 var threadEnded = regexp.MustCompile(
 	`^(Exception in thread .+|thread '.*'( \(\d+\))? panicked at .+)$`)
 

@@ -87,6 +87,8 @@ type Header struct {
 	// Times is empty if the times were measured. It is "order" if the other tool recorded no times, or
 	// not all, and "no unit" if it recorded numbers of an unknown unit. Such times show only order.
 	Times string `json:"times,omitempty"`
+	// Alarms has the system's changes to the patterns that checkers look for in the nodes' logs.
+	Alarms json.RawMessage `json:"alarms,omitempty"`
 	// Config is the saved configuration of the run.
 	Config json.RawMessage `json:"config,omitempty"`
 	// Extra has the fields that this version does not know.

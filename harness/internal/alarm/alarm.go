@@ -1,35 +1,166 @@
-// Package alarm recognizes the lines of a node's log that report a crash or a data race.
+// Package alarm recognizes the lines of a node's log that report a bug: crashes, data races,
+// reports of sanitizers, uncaught exceptions, failed assertions, and a system's own patterns.
 package alarm
 
-import "bytes"
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
 
-// The classes of alarms, which are also those of their findings.
-const (
-	Panic    = "node panicked"
-	Fatal    = "node crashed"
-	DataRace = "data race"
+	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// RuntimeError begins the panics that Go itself raises. Their text does not say what failed.
-const RuntimeError = "panic: runtime error: "
+// Kind says what can excuse an alarm.
+type Kind uint8
 
-// Kept is a part of the notice that replaces the middle of a large log. It says that all alarms of
-// the missing part were kept, right before the notice.
-const Kept = `"alarms":"kept"`
+const (
+	// Certain alarms show a bug, whatever was done to the node.
+	Certain Kind = iota
+	// Crash alarms are printed exactly once by a process, which then ends. The exit of that process
+	// says whether there is an excuse.
+	Crash
+	// UnlessDamaged alarms are excused by a broken disk, a memory limit or wrong settings.
+	UnlessDamaged
+	// UnlessStopping alarms are excused like [UnlessDamaged], and also by a shutdown that raftcheck
+	// asked for.
+	UnlessStopping
+)
 
-// Class returns the class of alarm of a line, or "". Each crash has exactly one such line.
-func Class(line []byte) string {
-	line = WithoutTime(line)
-	switch {
-	case bytes.HasPrefix(line, []byte("panic: ")):
-		return Panic
-	case bytes.HasPrefix(line, []byte("fatal error: ")):
-		return Fatal
-	case bytes.HasPrefix(line, []byte("WARNING: DATA RACE")):
-		return DataRace
-	}
-	return ""
+// Timed reports whether the excuse depends on when the line was printed. A log does not say that,
+// so such alarms are recorded in the history while the node runs, and are judged from there.
+func (k Kind) Timed() bool { return k == UnlessDamaged || k == UnlessStopping }
+
+// Pattern describes the lines of one kind of alarm.
+type Pattern struct {
+	// Name identifies the pattern in settings and histories. Class is the class of its findings.
+	Name, Class string
+	Kind        Kind
+	matches     func(line []byte) bool
 }
+
+// Set is the patterns that apply to a system. Its methods may be called concurrently.
+type Set struct {
+	patterns []Pattern // the first pattern that matches a line applies
+	ignore   []*regexp.Regexp
+}
+
+// Of returns the patterns of a system, which may be nil.
+func Of(system sut.System) (*Set, error) {
+	var changes sut.Alarms
+	if a, ok := system.(sut.Alarming); ok {
+		changes = a.Alarms()
+	}
+	return New(changes)
+}
+
+// Parse returns the patterns that the header of a history records; raw may be empty.
+func Parse(raw json.RawMessage) (*Set, error) {
+	var changes sut.Alarms
+	if len(raw) > 0 {
+		if err := json.Unmarshal(raw, &changes); err != nil {
+			return nil, err
+		}
+	}
+	return New(changes)
+}
+
+// New returns the built-in patterns with a system's changes. The error lists all mistakes.
+func New(changes sut.Alarms) (*Set, error) {
+	s := &Set{patterns: builtIn()}
+	var names []string
+	for _, p := range s.patterns {
+		names = append(names, p.Name)
+	}
+	var errs []error
+	for _, name := range changes.Off {
+		if !slices.Contains(names, name) {
+			errs = append(errs, fmt.Errorf("%q is not a built-in pattern: want one of %s", name,
+				strings.Join(names, ", ")))
+		}
+	}
+	s.patterns = slices.DeleteFunc(s.patterns, func(p Pattern) bool {
+		return slices.Contains(changes.Off, p.Name)
+	})
+	for _, own := range changes.Patterns {
+		if own.Name == "" || slices.Contains(names, own.Name) {
+			errs = append(errs, fmt.Errorf("the pattern %q needs a name that no other pattern has",
+				own.Match))
+		}
+		names = append(names, own.Name)
+		expr, err := compile(own.Match)
+		errs = append(errs, err)
+		p := Pattern{Name: own.Name, Class: "logged " + own.Name, matches: func(line []byte) bool {
+			return expr.Match(line) && !notice.Match(line)
+		}}
+		if own.Excusable {
+			p.Kind = UnlessStopping
+		}
+		s.patterns = append(s.patterns, p)
+	}
+	for _, text := range changes.Ignore {
+		expr, err := compile(text)
+		s.ignore, errs = append(s.ignore, expr), append(errs, err)
+	}
+	if err := errors.Join(errs...); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// notice matches the lines that raftcheck itself writes into a node's log.
+var notice = regexp.MustCompile(`^\{.*"ev":"(cut|damaged|repaired|upgraded)"`)
+
+// compile compiles a user's expression.
+func compile(text string) (*regexp.Regexp, error) {
+	expr, err := regexp.Compile(text)
+	if err == nil && expr.MatchString("") {
+		return nil, fmt.Errorf("%q matches even an empty line: want some text of the message", text)
+	}
+	return expr, err
+}
+
+// Match returns the pattern that a line matches, or nil.
+func (s *Set) Match(line []byte) *Pattern {
+	line = bytes.TrimRight(WithoutTime(line), "\r")
+	for i := range s.patterns {
+		if !s.patterns[i].matches(line) {
+			continue
+		}
+		if slices.ContainsFunc(s.ignore, func(expr *regexp.Regexp) bool { return expr.Match(line) }) {
+			return nil
+		}
+		return &s.patterns[i]
+	}
+	return nil
+}
+
+// Named returns the pattern with a name, or nil.
+func (s *Set) Named(name string) *Pattern {
+	if i := slices.IndexFunc(s.patterns, func(p Pattern) bool { return p.Name == name }); i >= 0 {
+		return &s.patterns[i]
+	}
+	return nil
+}
+
+// Quote returns the part of an alarm's line that a finding shows.
+func Quote(line []byte) string {
+	line = bytes.TrimSpace(WithoutTime(line))
+	if a, failed := failedAssertion(line); failed {
+		line = []byte(a.String())
+	}
+	return strings.ToValidUTF8(fmt.Sprintf("%.200s", line), "?")
+}
+
+// Observation is the name of the observation in a history that a node printed a timed alarm.
+const Observation = "alarm"
+
+// Kept is a part of the notice that replaces the middle of a large log. It says that the alarms of
+// the missing part were kept, right before the notice. Timed alarms are in the history instead.
+const Kept = `"alarms":"kept"`
 
 // WithoutTime removes the time stamp that a container engine puts before a line.
 func WithoutTime(line []byte) []byte {

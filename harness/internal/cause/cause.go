@@ -42,8 +42,8 @@ var symptomGroups = []symptomGroup{
 	{"two leaders in a term", []string{"two leaders"}},
 	{"replicas differ", []string{"two entries applied", "replicas differ"}},
 	// A process ended by itself.
-	{"", []string{"data race"}},
-	{"node crashed", []string{"node panicked", "node crashed", "node died"}},
+	{"", []string{"data race", "memory error", "undefined behaviour", "assertion failed"}},
+	{"node crashed", []string{"node panicked", "node crashed", "uncaught exception", "node died"}},
 	{"", []string{"vote refused without a reason"}},
 	// Clients saw an anomaly.
 	{"refused but done", []string{"refused but done", "failed but in the log"}},

@@ -39,6 +39,9 @@ type Observation struct {
 	Helper string `json:"helper"`
 	// Of [history.LastWords].
 	Lines []string `json:"lines"`
+	// Of "alarm": the name of the pattern, and the line that matched it.
+	Pattern string `json:"pattern"`
+	Line    string `json:"line"`
 	// Of [history.Starved]: how long the node was watched, and how long its threads waited.
 	For    time.Duration `json:"for_ns"`
 	Waited time.Duration `json:"waited_ns"`

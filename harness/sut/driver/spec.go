@@ -50,6 +50,7 @@ type spec struct {
 	faultKeys
 	abilitySpec
 	variantSpec
+	logSpec
 }
 
 type nodeSpec struct {
@@ -233,6 +234,7 @@ func (s *spec) validate() error {
 	s.validateFaults(&wrong)
 	s.validateAbilities(&wrong)
 	s.validateVariants(&wrong)
+	s.validateLogs(&wrong)
 	wrong.add(s.MaxNodes < 0, at("max_nodes"), "want a positive number")
 	if err := s.checkOptions(s.Quick); err != nil {
 		wrong.add(true, at("quick"), "%w", err)

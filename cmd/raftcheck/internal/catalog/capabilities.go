@@ -47,6 +47,8 @@ func optionals() []optional {
 	return []optional{
 		optionalIf[sut.Able]("lists what its clients can do", nil),
 		optionalIf[sut.Acquainted]("its clients are told of all nodes", nil),
+		optionalIf("its own patterns for bugs in logs",
+			func(s sut.Alarming) bool { return !s.Alarms().IsZero() }),
 		optionalIf("a range read sees one moment", sut.AtomicRanger.AtomicRanges),
 		optionalIf("limits the number of nodes", func(s sut.Bounded) bool { return s.MaxNodes() > 0 }),
 		optionalIf[sut.Builder]("its node is built from raftcheck's sources", nil),

@@ -215,6 +215,11 @@ func (s *Spec) header() (history.Header, error) {
 	if a, ok := s.System.(sut.AtomicRanger); ok {
 		h.AtomicRanges = a.AtomicRanges()
 	}
+	if a, ok := s.System.(sut.Alarming); ok && !a.Alarms().IsZero() {
+		if h.Alarms, err = json.Marshal(a.Alarms()); err != nil {
+			return history.Header{}, fmt.Errorf("save the alarms: %w", err)
+		}
+	}
 	if timing, ok := s.System.(sut.Timing); ok {
 		h.LeaderChange = !s.leaderless() && cfg.Nodes-1 > cfg.Nodes/2 && // the others can elect one
 			s.Plan.DeposesLeader(timing.ElectionTimeout())

@@ -19,13 +19,14 @@ import (
 
 // Log writes the output of one node to <id>.log, across restarts. If the log exceeds its limit,
 // only the beginning and the end are kept, with a line between them that says so. Lines of the
-// middle that report a crash or a data race are kept too, before that line.
+// middle that checkers look for, such as crashes, are kept too, before that line.
 type Log struct {
-	id     sut.NodeID
-	path   string
-	limit  int64             // in bytes; 0 for no limit
-	onLine func(line []byte) // called with each line, without its newline; may be nil
-	hide   func(text []byte) []byte
+	id       sut.NodeID
+	path     string
+	limit    int64             // in bytes; 0 for no limit
+	onLine   func(line []byte) // called with each line, without its newline; may be nil
+	hide     func(text []byte) []byte
+	patterns *alarm.Set
 
 	mu   sync.Mutex // guards the fields below
 	file *os.File   // nil if no log is wanted, or after Close
@@ -33,7 +34,7 @@ type Log struct {
 	// begin is the size of the kept beginning. end is the offset of the kept end, after the line about
 	// the cut bytes. cut is the number of cut bytes. All are 0 if nothing was cut.
 	begin, end, cut int64
-	// alarms are the lines about crashes and data races in the cut bytes, which are kept. lostAlarms
+	// alarms are the lines in the cut bytes that checkers look for, which are kept. lostAlarms
 	// says that some lines were dropped, because the alarms took more than an eighth of the limit.
 	alarms     []byte
 	lostAlarms bool
@@ -41,7 +42,11 @@ type Log struct {
 
 // OpenLog opens the log of a node. It must be closed.
 func OpenLog(spec cluster.Spec, id sut.NodeID) (*Log, error) {
-	l := &Log{id: id, limit: spec.LogLimit, hide: spec.Hide}
+	patterns, err := alarm.Of(spec.System)
+	if err != nil {
+		return nil, err
+	}
+	l := &Log{id: id, limit: spec.LogLimit, hide: spec.Hide, patterns: patterns}
 	if spec.Lines != nil {
 		l.onLine = func(line []byte) { spec.Lines(id, line) }
 	}
@@ -49,7 +54,6 @@ func OpenLog(spec cluster.Spec, id sut.NodeID) (*Log, error) {
 		return l, nil
 	}
 	l.path = filepath.Join(spec.LogDir, string(id)+".log")
-	var err error
 	l.file, err = os.OpenFile(l.path, os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o644)
 	if err != nil {
 		return nil, err
@@ -157,8 +161,8 @@ func (l *Log) keepAlarms(part io.Reader) error {
 	lines.Buffer(nil, math.MaxInt)
 	for lines.Scan() {
 		line := lines.Bytes()
-		switch {
-		case alarm.Class(line) == "":
+		switch p := l.patterns.Match(line); {
+		case p == nil || p.Kind.Timed():
 		case int64(len(l.alarms)+len(line)) >= l.limit/8:
 			l.lostAlarms = true
 		default:

@@ -92,3 +92,30 @@ func TestCutLogKeepsItsAlarms(t *testing.T) {
 		}
 	}
 }
+
+// alarming is a system with a pattern of its own.
+type alarming struct{ sut.System }
+
+func (alarming) Alarms() sut.Alarms {
+	return sut.Alarms{Patterns: []sut.AlarmPattern{{Name: "sum", Match: "bad sum"}}}
+}
+
+func TestLogKeepsTheAlarmsOfItsSystem(t *testing.T) {
+	const alarms = "bad sum 7\nWARNING: ThreadSanitizer: data race (pid=1)\n"
+	dir := t.TempDir()
+	l, err := OpenLog(cluster.Spec{System: alarming{}, LogDir: dir, LogLimit: 4096}, "n1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	// The history has the exceptions, so they must not take the room of other alarms.
+	noise := strings.Repeat("Exception in thread \"a\" b.C\n", 200)
+	if _, err := l.Write([]byte(noise + alarms + noise)); err != nil {
+		t.Fatal(err)
+	}
+	text, err := os.ReadFile(filepath.Join(dir, "n1.log"))
+	if err != nil || !bytes.Contains(text, []byte(alarms+`{"seq"`)) ||
+		!bytes.Contains(text, []byte(alarm.Kept)) {
+		t.Errorf("got %v, want the alarms before the notice in\n%s", err, text)
+	}
+}

@@ -1,0 +1,71 @@
+package harness
+
+import (
+	"sync"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+const (
+	// alarmInterval is the shortest time between two recorded alarms of one node and pattern. It
+	// bounds what a node that prints alarms in a loop adds to the history.
+	alarmInterval = time.Second
+	// maxWaitingAlarms bounds the alarms that wait for the history. So many gather only during a long
+	// boot, when no fault excuses the first of them.
+	maxWaitingAlarms = 1024
+)
+
+// timedAlarm is a line of a node's log that a fault may excuse, with the time when it was read.
+type timedAlarm struct {
+	Pattern string `json:"pattern"`
+	Line    string `json:"line"`
+	node    sut.NodeID
+	at      time.Time
+}
+
+// alarmSource is a node together with the name of a pattern.
+type alarmSource struct {
+	node    sut.NodeID
+	pattern string
+}
+
+// alarmReader finds the timed alarms in what nodes write; see [alarm.Kind.Timed].
+type alarmReader struct {
+	patterns *alarm.Set
+	next     func(sut.NodeID, []byte) // also receives each line; may be nil
+	found    chan timedAlarm          // the watcher receives from it
+
+	mu   sync.Mutex // guards last
+	last map[alarmSource]time.Time
+}
+
+func newAlarmReader(patterns *alarm.Set, next func(sut.NodeID, []byte)) *alarmReader {
+	return &alarmReader{
+		patterns: patterns, next: next,
+		found: make(chan timedAlarm, maxWaitingAlarms), last: map[alarmSource]time.Time{},
+	}
+}
+
+// read processes a line of a node. It does not block.
+func (r *alarmReader) read(id sut.NodeID, line []byte) {
+	if r.next != nil {
+		r.next(id, line)
+	}
+	p := r.patterns.Match(line)
+	if p == nil || !p.Kind.Timed() {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	now, source := time.Now(), alarmSource{id, p.Name}
+	if now.Sub(r.last[source]) < alarmInterval {
+		return
+	}
+	select {
+	case r.found <- timedAlarm{p.Name, alarm.Quote(line), id, now}:
+		r.last[source] = now
+	default:
+	}
+}

@@ -1,0 +1,41 @@
+package harness
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+func TestTimedAlarmsAreRecordedOnceASecond(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		patterns, err := alarm.Of(nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		passed, began := 0, time.Now()
+		r := newAlarmReader(patterns, func(sut.NodeID, []byte) { passed++ })
+		w := newWatcher(nil, nil, func() time.Duration { return time.Since(began) })
+		w.alarms = r.found
+		w.start(t.Context(), nil, began)
+		defer w.stop()
+		for range 15 {
+			r.read("n1", []byte(`Exception in thread "a" b.C`))
+			r.read("n1", []byte("panic: judged from the log"))
+			time.Sleep(100 * time.Millisecond)
+		}
+		synctest.Wait()
+		if passed != 30 || len(w.out) != 2 {
+			t.Fatalf("%d lines were passed on and %d recorded, want 30 and 2", passed, len(w.out))
+		}
+		const want = `{"pattern":"java-exception","line":"Exception in thread \"a\" b.C"}`
+		for _, at := range []time.Duration{0, time.Second} {
+			if op := <-w.out; op.F != "alarm" || op.Node != "n1" || op.Time != at ||
+				string(op.Value) != want {
+				t.Errorf("got %+v, want %s at %v", op, want, at)
+			}
+		}
+	})
+}

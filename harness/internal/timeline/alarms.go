@@ -1,0 +1,57 @@
+package timeline
+
+import (
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+)
+
+const (
+	// logSlack is the longest time between a node printing a line and raftcheck reading it.
+	logSlack = 2 * time.Second
+	// longestShutdown is how long before its exit a process may have been asked to end, if no fault
+	// says when.
+	longestShutdown = 30 * time.Second
+)
+
+// ExcusesAlarm reports whether a fault excuses a timed alarm that was read from a node at a time.
+func (t *Timeline) ExcusesAlarm(node string, kind alarm.Kind, at time.Duration) bool {
+	return t.Lost != nil && at >= t.Lost.Op.Time-agentSlack || t.damaged(node, at) ||
+		kind == alarm.UnlessStopping && t.stopping(node, at)
+}
+
+// damaged reports whether a node had wrong settings or little memory, or a process whose disk had
+// been broken. A process may stumble over a failed write long after its disk was healed.
+func (t *Timeline) damaged(node string, at time.Duration) bool {
+	return slices.ContainsFunc(t.Faults, func(f history.Fault) bool {
+		if at < f.Asked || !slices.Contains(f.Nodes, node) {
+			return false
+		}
+		if f.Harms.Any(breaksDisk) {
+			return !slices.ContainsFunc(t.Exits, func(x Exit) bool {
+				return x.Op.Node == node && f.To <= x.Op.Time && x.Op.Time < at-logSlack
+			})
+		}
+		return f.Harms.Any(history.LimitsMemory|history.Misconfigures) && at-logSlack <= f.To
+	})
+}
+
+// stopping reports whether a node was shutting down because of a fault, or was not a member. A
+// plain kill excuses nothing, since the process prints nothing more.
+func (t *Timeline) stopping(node string, at time.Duration) bool {
+	return slices.ContainsFunc(t.troubles[node], func(s Span) bool {
+		return s.State == Outside && s.From <= at && at-logSlack <= s.To
+	}) || slices.ContainsFunc(t.Exits, func(x Exit) bool {
+		if x.Op.Node != node || x.Cause == Itself || at-logSlack > x.Op.Time {
+			return false
+		}
+		asked, powerFailed := x.Op.Time-longestShutdown, false
+		if x.Cause >= 0 {
+			asked, powerFailed = t.Faults[x.Cause].Asked, t.Faults[x.Cause].Harms.Any(history.LosesData)
+		}
+		return at >= asked && (x.Code != killedCode || x.Terminated || x.Actions.Terminated ||
+			x.Provoked || powerFailed)
+	})
+}

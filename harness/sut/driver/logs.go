@@ -1,0 +1,37 @@
+package driver
+
+import (
+	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+// logSpec says what the lines of the nodes' logs mean.
+type logSpec struct {
+	Alarms sut.Alarms `json:"alarms"`
+}
+
+// Alarms implements [sut.Alarming].
+func (s *System) Alarms() sut.Alarms { return s.spec.Alarms }
+
+// validateLogs checks the patterns. It checks each entry alone first, so that an error has the line
+// of the entry.
+func (s *spec) validateLogs(wrong *mistakes) {
+	at, before := s.From.At("alarms"), len(*wrong)
+	check := func(key string, i int, entry sut.Alarms) {
+		_, err := alarm.New(entry)
+		wrong.add(err != nil, at.At(key).List()[i], "%w", err)
+	}
+	for i := range s.Alarms.Patterns {
+		check("patterns", i, sut.Alarms{Patterns: s.Alarms.Patterns[i : i+1]})
+	}
+	for i := range s.Alarms.Off {
+		check("off", i, sut.Alarms{Off: s.Alarms.Off[i : i+1]})
+	}
+	for i := range s.Alarms.Ignore {
+		check("ignore", i, sut.Alarms{Ignore: s.Alarms.Ignore[i : i+1]})
+	}
+	if len(*wrong) == before {
+		_, err := alarm.New(s.Alarms)
+		wrong.add(err != nil, at, "%w", err)
+	}
+}

@@ -1,0 +1,43 @@
+package driver
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+func TestAlarmsOfAFile(t *testing.T) {
+	if got := open(t, file, nil).Alarms(); !got.IsZero() {
+		t.Errorf("a file without alarms has %+v", got)
+	}
+	got := open(t, file+`alarms:
+  patterns: [{name: sum, match: 'bad sum \d+', excusable: true}]
+  off: [ubsan]
+  ignore: [metrics]
+`, nil).Alarms()
+	want := sut.Alarms{Off: []string{"ubsan"}, Ignore: []string{"metrics"},
+		Patterns: []sut.AlarmPattern{{Name: "sum", Match: `bad sum \d+`, Excusable: true}}}
+	if diff := cmp.Diff(got, want); diff != "" {
+		t.Error(diff)
+	}
+}
+
+// TestWrongLogPatterns expects each mistake in the last line of the file.
+func TestWrongLogPatterns(t *testing.T) {
+	for text, want := range map[string]string{
+		"alarms:\n  off:\n  - asan\n  - java":                            "not a built-in pattern",
+		"alarms:\n  ignore:\n  - '('":                                    "missing closing )",
+		"alarms:\n  patterns:\n  - {name: a}":                            "an empty line",
+		"alarms: {patterns: [{name: a, match: b}, {name: a, match: c}]}": "needs a name",
+	} {
+		_, err := New(sut.Ref{Name: "store.yaml", Spec: file + text})
+		line := fmt.Sprintf("store.yaml:%d", strings.Count(file+text, "\n")+1)
+		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), line) {
+			t.Errorf("%q: got %v, want %q at %s", text, err, want, line)
+		}
+	}
+}
