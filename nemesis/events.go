@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/logevent"
 )
 
 // Event is something that has just happened in a node, according to the node.
@@ -27,17 +28,16 @@ type Event struct {
 
 // eventNames returns the events that a fault can wait for.
 func eventNames() []string {
-	return append([]string{
-		"become_leader", "stepped_down", "become_candidate", "vote_granted", "first_commit",
-		"commit", "truncate", "config", "joint", "installing", "snapshot", "transfer",
-		"leader_changed", "term_changed", "members_changed",
-	}, observedEvents()...)
+	return slices.Concat(logevent.Names(),
+		[]string{"leader_changed", "term_changed", "members_changed"}, observedEvents())
 }
 
-// Events receives the traces of nodes, for faults that wait for an event. Its methods may be called
+// Events receives the output of nodes, for faults that wait for an event. Its methods may be called
 // concurrently. The zero value is ready to use.
 type Events struct {
 	listening atomic.Int32 // number of listeners; without any, most lines are skipped cheaply
+	// logged has the patterns for ordinary logs; it is nil if the system has none.
+	logged atomic.Pointer[logevent.Patterns]
 
 	mu        sync.Mutex              // guards the fields below
 	listeners map[chan Event][]string // the events that each listener waits for
@@ -45,8 +45,9 @@ type Events struct {
 	fresh     map[sut.NodeID]bool     // it leads and has committed nothing in its term
 }
 
-// Feed processes a line of a node's trace.
+// Feed processes a line of a node's trace or log.
 func (e *Events) Feed(id sut.NodeID, line []byte) {
+	e.feedLogged(id, line)
 	role := bytes.Contains(line, []byte(`"ev":"become_`)) ||
 		bytes.Contains(line, []byte(`"ev":"start"`))
 	if !role && (e.listening.Load() == 0 || !bytes.Contains(line, []byte(`"ev":`))) {
@@ -60,7 +61,11 @@ func (e *Events) Feed(id sut.NodeID, line []byte) {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	names := e.eventsOf(id, said)
+	e.tell(id, e.eventsOf(id, said), at)
+}
+
+// tell passes events of a node to the listeners that wait for them. The caller holds mu.
+func (e *Events) tell(id sut.NodeID, names []string, at time.Time) {
 	for ch, wanted := range e.listeners {
 		i := slices.IndexFunc(wanted, func(name string) bool { return slices.Contains(names, name) })
 		if i < 0 {

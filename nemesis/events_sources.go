@@ -9,11 +9,13 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/logevent"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// Not every store writes a trace. Without a trace, events are seen by the agents beside the nodes,
-// or by polling the status of the nodes. Polling sees only coarse events, and sees them later.
+// Not every store writes a trace. Without a trace, events are seen in ordinary logs, by the agents
+// beside the nodes, or by polling the status of the nodes. Polling sees only coarse events, and
+// sees them later.
 
 // polledEvents returns the events that can be seen by polling. The last three events are never in a
 // trace.
@@ -44,8 +46,14 @@ func (e *Env) listen(ctx context.Context, names ...string) (source, error) {
 			for _, id := range e.all() {
 				sources = append(sources, e.observe(id, name))
 			}
-		case e.Events != nil && e.Events.hasTrace() && !onlyPolled(name):
+		case e.Events != nil && e.Events.hasTrace() && !onlyPolled(name) &&
+			name != logevent.SnapshotSent:
 			traced = append(traced, name)
+		case e.Events != nil && logsEvent(e.System, name):
+			traced = append(traced, name)
+			if slices.Contains(polledEvents(), name) { // the store's log level may hide the message
+				polled = append(polled, name)
+			}
 		case slices.Contains(polledEvents(), name):
 			polled = append(polled, name)
 		default:

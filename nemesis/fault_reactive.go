@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/logevent"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -68,12 +69,12 @@ func lacksEvent(event string) func(sut.System) string {
 	}
 }
 
-// reportsEvent reports whether an event can be seen in a system: in the traces of its nodes, by
-// polling them, or by the agents.
+// reportsEvent reports whether an event can be seen in a system: in the traces or logs of its
+// nodes, by polling them, or by the agents.
 func reportsEvent(s sut.System, event string) bool {
 	t, ok := s.(sut.Traced)
-	return ok && t.Traced() || slices.Contains(polledEvents(), event) ||
-		slices.Contains(observedEvents(), event)
+	return ok && t.Traced() && event != logevent.SnapshotSent || logsEvent(s, event) ||
+		slices.Contains(polledEvents(), event) || slices.Contains(observedEvents(), event)
 }
 
 // reactLimit bounds the wait for a provoked event; an election takes less.

@@ -59,6 +59,11 @@ func New(env *Env, s Schedule, start time.Duration, log *slog.Logger) (*Nemesis,
 	if err != nil {
 		return nil, err
 	}
+	if env.Events != nil {
+		if err := env.Events.readLogsOf(env.System); err != nil {
+			return nil, err
+		}
+	}
 	n := &Nemesis{env: env, catalog: catalog, log: log, tasks: map[int]*task{}}
 	n.agenda = agenda{atOnce: s.AtOnce(), tested: map[string]bool{}, deposes: n.deposes,
 		healed: start}

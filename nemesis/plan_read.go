@@ -186,8 +186,9 @@ func (s *Step) validateEvent(v document.Value, system sut.System) error {
 			return v.At("on").Unknown(fmt.Sprintf("there is no event %q", name), name, eventNames())
 		}
 		if system != nil && !reportsEvent(system, name) {
-			return v.At("on").Errorf("%q: the nodes of %s write no trace with this event; events that "+
-				"can be seen without one are %s", name, system.Name(),
+			return v.At("on").Errorf("%q: the nodes of %s write no trace with this event, and the "+
+				"system has no pattern for it in their logs; events that need neither are %s",
+				name, system.Name(),
 				strings.Join(slices.Concat(polledEvents(), observedEvents()), ", "))
 		}
 	}

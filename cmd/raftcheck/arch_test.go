@@ -77,7 +77,7 @@ var layout = []rule{
 	{"harness/sut/nats", []string{"=harness/sut"}, []string{"github.com/nats-io/nats.go"}},
 	{"harness/sut/driver", []string{"=harness/sut", "=harness/sut/web", "=internal/document",
 		"=internal/exchange", "=internal/suggest", "=internal/tail", "=internal/wait",
-		"=harness/internal/alarm"},
+		"=harness/internal/alarm", "=internal/logevent"},
 		[]string{"golang.org/x/sys"}},
 	// The agents' protocol defines the parameters of faults.
 	{"harness/cluster", []string{"harness/cluster", "=harness/sut", "=internal/wait",
@@ -129,7 +129,7 @@ var layout = []rule{
 	// Faults name their requirements as the agents do.
 	{"nemesis", []string{"=harness/history", "=harness/generator", "=harness/cluster",
 		"=harness/sut", "=internal/document", "=internal/suggest", "=internal/wait",
-		"=nemesis/agent/wire"}, nil},
+		"=internal/logevent", "=nemesis/agent/wire"}, nil},
 	{"internal/thread", nil, []string{"golang.org/x/sys"}},
 	{"nemesis/agent", []string{"nemesis/agent", "=internal/tail", "=internal/thread"},
 		[]string{"github.com/google/nftables", "github.com/hanwen/go-fuse/v2", "github.com/vishvananda/",

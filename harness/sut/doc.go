@@ -38,7 +38,7 @@
 //   - What clients need and guarantee: [Acquainted], [AtomicRanger].
 //   - What makes more faults available: [Membership], [Learning], [Transferring], [Maintained],
 //     [Framed], [Traced].
-//   - What the lines of the nodes' logs mean: [Alarming].
+//   - What the lines of the nodes' logs mean: [Alarming], [Logging].
 //   - Which other settings a search should try: [Quick], [Varied].
 //   - Which features a system file leaves out: [Described].
 //

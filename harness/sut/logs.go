@@ -32,3 +32,23 @@ type AlarmPattern struct {
 	// of memory, or if it was asked to shut down. Otherwise no fault excuses the line.
 	Excusable bool `json:"excusable,omitempty"`
 }
+
+// Logging is a System whose nodes report events of Raft in their ordinary logs, so that faults can
+// wait for these events without a trace. Checkers never use them. Without Logging or [Traced],
+// faults can wait only for events that are visible from outside.
+type Logging interface {
+	// LogEvents describes the messages; the zero value describes none.
+	LogEvents() LogEvents
+}
+
+// LogEvents describes the lines of a node's log that report events.
+type LogEvents struct {
+	// Library selects built-in patterns: "go.etcd.io/raft", "hashicorp/raft", or "" for none.
+	Library string `json:"library,omitempty"`
+	// Patterns has regular expressions by the name of an event, such as "truncate"; docs/FAULTS.md
+	// lists the events. A pattern replaces the library's pattern for the same event.
+	Patterns map[string]string `json:"patterns,omitempty"`
+}
+
+// IsZero reports whether e describes no messages.
+func (e LogEvents) IsZero() bool { return e.Library == "" && len(e.Patterns) == 0 }

@@ -1,21 +1,40 @@
 package driver
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/logevent"
 )
 
 // logSpec says what the lines of the nodes' logs mean.
 type logSpec struct {
-	Alarms sut.Alarms `json:"alarms"`
+	Alarms sut.Alarms    `json:"alarms"`
+	Events sut.LogEvents `json:"events"`
 }
 
 // Alarms implements [sut.Alarming].
 func (s *System) Alarms() sut.Alarms { return s.spec.Alarms }
 
-// validateLogs checks the patterns. It checks each entry alone first, so that an error has the line
-// of the entry.
+// LogEvents implements [sut.Logging].
+func (s *System) LogEvents() sut.LogEvents { return s.spec.Events }
+
+// validateLogs checks the patterns. It checks each entry alone, so that an error has the line of
+// the entry.
 func (s *spec) validateLogs(wrong *mistakes) {
+	s.validateAlarms(wrong)
+	at := s.From.At("events")
+	_, err := logevent.Compile(s.Events.Library, nil)
+	wrong.add(err != nil, at.At("library"), "%w", err)
+	for _, event := range slices.Sorted(maps.Keys(s.Events.Patterns)) {
+		_, err := logevent.Compile("", map[string]string{event: s.Events.Patterns[event]})
+		wrong.add(err != nil, at.At("patterns").At(event), "%w", err)
+	}
+}
+
+func (s *spec) validateAlarms(wrong *mistakes) {
 	at, before := s.From.At("alarms"), len(*wrong)
 	check := func(key string, i int, entry sut.Alarms) {
 		_, err := alarm.New(entry)

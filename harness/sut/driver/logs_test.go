@@ -26,10 +26,25 @@ func TestAlarmsOfAFile(t *testing.T) {
 	}
 }
 
+func TestLogEventsOfAFile(t *testing.T) {
+	if got := open(t, file, nil).LogEvents(); !got.IsZero() {
+		t.Errorf("a file without events has %+v", got)
+	}
+	got := open(t, file+"events: {library: hashicorp/raft, patterns: {commit: done}}", nil).LogEvents()
+	want := sut.LogEvents{Library: "hashicorp/raft", Patterns: map[string]string{"commit": "done"}}
+	if diff := cmp.Diff(got, want); diff != "" {
+		t.Error(diff)
+	}
+}
+
 // TestWrongLogPatterns expects each mistake in the last line of the file.
 func TestWrongLogPatterns(t *testing.T) {
 	for text, want := range map[string]string{
 		"alarms:\n  off:\n  - asan\n  - java":                            "not a built-in pattern",
+		"events:\n  library: raft":                                       "or hashicorp/raft",
+		"events:\n  patterns:\n    leader: x":                            "want one of become_leader",
+		"events:\n  patterns:\n    truncate: '['":                        "missing closing ]",
+		"events:\n  patterns:\n    truncate:":                            "an empty line",
 		"alarms:\n  ignore:\n  - '('":                                    "missing closing )",
 		"alarms:\n  patterns:\n  - {name: a}":                            "an empty line",
 		"alarms: {patterns: [{name: a, match: b}, {name: a, match: c}]}": "needs a name",

@@ -59,6 +59,8 @@ func optionals() []optional {
 		optionalIf("its nodes do not report the leader", sut.Leaderless.Leaderless),
 		feature[sut.Learning]("members that do not vote", sut.FeatureLearners),
 		optionalIf[sut.Limited]("may lack some functions of a workload", nil),
+		optionalIf("faults wait for events in ordinary logs",
+			func(s sut.Logging) bool { return !s.LogEvents().IsZero() }),
 		optionalIf("maintenance as a fault",
 			func(s sut.Maintained) bool { return len(s.Maintenance()) > 0 }),
 		feature[sut.Membership]("faults that change the members", sut.FeatureMembership),

@@ -1,0 +1,51 @@
+package nemesis
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/logevent"
+)
+
+// logEventsOf returns the description of the events in a system's ordinary logs.
+func logEventsOf(s sut.System) sut.LogEvents {
+	if l, ok := s.(sut.Logging); ok {
+		return l.LogEvents()
+	}
+	return sut.LogEvents{}
+}
+
+// logsEvent reports whether the ordinary logs of a system report an event.
+func logsEvent(s sut.System, event string) bool {
+	l := logEventsOf(s)
+	return logevent.Reports(l.Library, l.Patterns, event)
+}
+
+// readLogsOf makes e look for the events in the ordinary logs of a system.
+func (e *Events) readLogsOf(s sut.System) error {
+	l := logEventsOf(s)
+	if l.IsZero() {
+		return nil
+	}
+	patterns, err := logevent.Compile(l.Library, l.Patterns)
+	if err != nil {
+		return fmt.Errorf("the log events of %s: %w", s.Name(), err)
+	}
+	e.logged.Store(&patterns)
+	return nil
+}
+
+// feedLogged processes a line of a node's ordinary log.
+func (e *Events) feedLogged(id sut.NodeID, line []byte) {
+	patterns := e.logged.Load()
+	if patterns == nil || e.listening.Load() == 0 {
+		return
+	}
+	at := time.Now()
+	if names := patterns.Match(line); len(names) > 0 {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		e.tell(id, names, at)
+	}
+}
