@@ -7,7 +7,7 @@ import (
 )
 
 // few is the largest number of names that a message lists.
-const few = 25
+const few = 50
 
 // Name completes a message about an unknown name: ": did you mean X?" if a valid name is near,
 // else ": there is A, B, C" if the valid names are few, else "".

@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"strings"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -49,13 +50,55 @@ const traceKeys = "trace: true, and nodes that print the events of docs/TRACE.md
 
 // KeysForWorkload implements [sut.Described].
 func (s *System) KeysForWorkload(name string, missing []sut.Ability) string {
-	switch {
-	case slices.Equal(missing, []sut.Ability{sut.AbleText}):
-		return "values: " + anyText
-	case slices.Contains(programWorkloads, name):
-		return "a client program with " + name + " in program.workloads"
-	case slices.Equal(missing, []sut.Ability{sut.AbleKV}):
-		return registerWorkload + " in program.workloads"
+	whole := ""
+	if wholeOperations()[name] != nil {
+		whole = "workloads." + name
+		if s.spec.Program != nil {
+			whole = name + " in program.workloads"
+		}
 	}
-	return ""
+	var keys []string
+	for _, needed := range missing {
+		more := s.keysForAbility(needed)
+		if more == nil {
+			return whole
+		}
+		keys = append(keys, more...)
+	}
+	if whole != "" {
+		return strings.Join(keys, " and ") + ", or " + whole
+	}
+	return strings.Join(keys, " and ")
+}
+
+// keysForAbility returns the keys that add an ability to the file, or nil if no keys do.
+func (s *System) keysForAbility(needed sut.Ability) (keys []string) {
+	isProgram := s.spec.Program != nil
+	switch {
+	case needed == sut.AbleText:
+		return []string{"values: " + anyText}
+	case needed == sut.AbleKV && isProgram:
+		return []string{registerWorkload + " in program.workloads"}
+	case needed == sut.AbleKV:
+		return []string{"get", "put"}
+	}
+	at := slices.IndexFunc(abilities(), func(a ability) bool { return a.name == needed })
+	if at < 0 {
+		return nil
+	}
+	a := abilities()[at]
+	for _, op := range a.operations {
+		switch {
+		case isProgram:
+			keys = append(keys, op.name+" in program.operations")
+		case op.streams:
+			return []string{"a client program for " + string(needed)}
+		default:
+			keys = append(keys, "operations."+op.name)
+		}
+	}
+	if a.feature != "" {
+		keys = append(keys, a.feature+" in features")
+	}
+	return keys
 }

@@ -52,9 +52,10 @@ func nodesOf(some, all []sut.Node) []node {
 	return nodes
 }
 
-// Without implements [sut.Conditional]: only set replaces all members at once.
-func (s *System) Without() []string {
-	if m := s.spec.Members; m == nil || m.has(setMembers) {
+// withoutSet returns the faults that need the request set, which replaces all members at once, if
+// the file changes members without it.
+func (s *spec) withoutSet() []string {
+	if m := s.Members; m == nil || m.has(setMembers) {
 		return nil
 	}
 	return []string{"membership-swap", "reactive-config-kill"}

@@ -42,7 +42,8 @@ type optionsOnly struct{ Options map[string]string }
 // Without implements [sut.Conditional].
 func (s *System) Without() []string { return s.spec.without(s.options) }
 
-func (s *spec) without(options map[string]string) (faults []string) {
+func (s *spec) without(options map[string]string) []string {
+	faults := s.withoutSet()
 	for _, t := range s.Without {
 		// The file was checked with its default options. A template that fails names no fault.
 		if name, _ := t.fill(optionsOnly{options}); name != "" {
