@@ -75,10 +75,11 @@ var layout = []rule{
 	// Adapters share the HTTP client, but do not import each other.
 	{"harness/sut/etcd", []string{"=harness/sut", "=harness/sut/web"}, nil},
 	{"harness/sut/nats", []string{"=harness/sut"}, []string{"github.com/nats-io/nats.go"}},
-	{"harness/sut/driver", []string{"=harness/sut", "=harness/sut/web", "=internal/document",
-		"=internal/exchange", "=internal/suggest", "=internal/tail", "=internal/wait",
-		"=harness/internal/alarm", "=internal/logevent"},
-		[]string{"golang.org/x/sys"}},
+	{"harness/sut/driver", []string{"=harness/sut", "harness/sut/driver/internal",
+		"=harness/internal/alarm", "=internal/document", "=internal/exchange", "=internal/logevent",
+		"=internal/suggest", "=internal/tail", "=internal/wait"}, []string{"golang.org/x/sys"}},
+	{"harness/sut/driver/internal/transport", []string{"=harness/sut", "=internal/suggest"},
+		[]string{"github.com/bufbuild/protocompile", "google.golang.org/protobuf/"}},
 	// The agents' protocol defines the parameters of faults.
 	{"harness/cluster", []string{"harness/cluster", "=harness/sut", "=internal/wait",
 		"=nemesis/agent/wire"}, nil},

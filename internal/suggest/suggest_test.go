@@ -8,7 +8,7 @@ import (
 
 func TestName(t *testing.T) {
 	known := []string{"nodes", "seed", "time_limit", "max_concurrent_faults"}
-	many := strings.Fields(strings.Repeat("partition-leader kill clock-leap ", 10))
+	many := strings.Fields(strings.Repeat("partition-leader kill clock-leap ", 20))
 	for _, c := range []struct {
 		why, name string
 		valid     []string

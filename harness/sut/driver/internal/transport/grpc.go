@@ -1,0 +1,138 @@
+package transport
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/dynamicpb"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+// The gRPC codes that this package distinguishes.
+const (
+	codeUnimplemented = 12
+	// MaxGRPCCode is the highest code of gRPC, UNAUTHENTICATED. The lowest code is 0, OK.
+	MaxGRPCCode = 16
+)
+
+// prefixSize is the size of what precedes a message: a flag for compression, and the length.
+const prefixSize = 5
+
+// GRPC is a client for unary gRPC methods. The protocol is described in
+// https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md.
+type GRPC struct {
+	http   HTTP
+	schema *Schema
+}
+
+// NewGRPC returns a client for the methods of schema. The first request connects.
+func NewGRPC(to Endpoint, schema *Schema) *GRPC {
+	return &GRPC{http: HTTP{to: to, http2: true}, schema: schema}
+}
+
+// Close closes the connection. The next request connects again.
+func (c *GRPC) Close() { c.http.Close() }
+
+// Call calls a method such as "package.Service/Method" with a message in JSON. The body of the
+// answer is a message in JSON, or the text of an error.
+func (c *GRPC) Call(
+	ctx context.Context, name string, metadata map[string]string, body []byte,
+) (Answer, error) {
+	m, err := c.schema.find(name, func(service string) (*descriptors, error) {
+		return c.reflect(ctx, service, metadata)
+	})
+	if err != nil {
+		return Answer{}, sut.Failed(err) // the method was not called
+	}
+	message, err := m.encode(body)
+	if err != nil {
+		return Answer{}, sut.Failed(sut.Own(
+			fmt.Errorf("the body is not a valid %s: %w", m.Input().FullName(), err)))
+	}
+	a, err := c.call(ctx, name, metadata, message)
+	if err != nil || a.Error {
+		return a, err
+	}
+	if a.Body, err = m.decode(a.Body); err != nil {
+		return Answer{}, sut.Unreadable(
+			fmt.Errorf("the answer is not a valid %s: %w", m.Output().FullName(), err))
+	}
+	a.JSON = a.Body
+	return a, nil
+}
+
+// call is like [GRPC.Call] for messages in the wire format.
+func (c *GRPC) call(
+	ctx context.Context, name string, metadata map[string]string, message []byte,
+) (Answer, error) {
+	headers := map[string]string{"TE": "trailers"}
+	maps.Copy(headers, metadata)
+	got, err := c.http.Do(ctx, Request{
+		Method: http.MethodPost, Path: "/" + name, Type: "application/grpc", Headers: headers,
+		Body: append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...),
+	})
+	if err != nil {
+		return Answer{}, err
+	}
+	code, err := strconv.ParseUint(got.Headers["grpc-status"], 10, 16)
+	if err != nil {
+		return Answer{}, fmt.Errorf("the answer has no gRPC status: HTTP status %d: %.200q",
+			got.Status, got.Body)
+	}
+	a := Answer{Status: int(code), Error: code != 0, Headers: got.Headers}
+	if a.Error {
+		text := got.Headers["grpc-message"]
+		if plain, err := url.PathUnescape(text); err == nil {
+			text = plain
+		}
+		a.Body = []byte(text)
+		return a, nil
+	}
+	if len(got.Body) < prefixSize || got.Body[0] != 0 ||
+		int(binary.BigEndian.Uint32(got.Body[1:])) != len(got.Body)-prefixSize {
+		return Answer{}, sut.Unreadable(errors.New("the answer is not one uncompressed message"))
+	}
+	a.Body = got.Body[prefixSize:]
+	return a, nil
+}
+
+// encode converts a request from JSON to the wire format. An empty body is an empty message.
+func (m method) encode(body []byte) ([]byte, error) {
+	message := dynamicpb.NewMessage(m.Input())
+	if len(bytes.TrimSpace(body)) > 0 {
+		if err := (protojson.UnmarshalOptions{Resolver: m.types}).Unmarshal(body, message); err != nil {
+			return nil, err
+		}
+	}
+	return proto.Marshal(message)
+}
+
+// decode converts an answer from the wire format to JSON. Fields with default values are included,
+// so that a template can tell an empty value from a misspelled name.
+func (m method) decode(wire []byte) ([]byte, error) {
+	message := dynamicpb.NewMessage(m.Output())
+	if err := (proto.UnmarshalOptions{Resolver: m.types}).Unmarshal(wire, message); err != nil {
+		return nil, err
+	}
+	options := protojson.MarshalOptions{
+		Resolver: m.types, UseProtoNames: true, EmitDefaultValues: true,
+	}
+	text, err := options.Marshal(message)
+	if err != nil {
+		return nil, err
+	}
+	var compact bytes.Buffer // protojson varies its spacing on purpose
+	err = json.Compact(&compact, text)
+	return compact.Bytes(), err
+}

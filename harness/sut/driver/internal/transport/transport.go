@@ -1,0 +1,70 @@
+// Package transport sends requests to a node by HTTP, gRPC or RESP. A client has one connection at
+// a time, serves one request at a time, and never sends a request twice. Its errors are definite
+// (see [sut.Definite]) only if the request was not sent.
+package transport
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+const (
+	// dialTimeout is shorter than any operation may take, so that a node which does not even
+	// accept a connection gives a definite error.
+	dialTimeout = 500 * time.Millisecond
+	// maxAnswer is the largest number of bytes that are read of an answer.
+	maxAnswer = 64 << 20
+)
+
+var errTooLarge = fmt.Errorf("the answer has more than %d MiB", maxAnswer>>20)
+
+// Endpoint is a port of a node.
+type Endpoint struct {
+	Addr netip.AddrPort
+	// CA has the authorities that may sign the node's certificate. If CA is nil, TLS is not used.
+	CA *x509.CertPool
+	// ServerName is the name in the node's certificate; empty means the node's address.
+	ServerName string
+}
+
+// Answer is the answer to a request of any protocol.
+type Answer struct {
+	// Status is an HTTP status, a gRPC code, or a status such as [RESPError].
+	Status int
+	// Error is set if gRPC or RESP marks the answer as an error.
+	Error bool
+	// Null is set for RESP's null reply.
+	Null bool
+	// Headers has the first value of each header and trailer, by its name in lower case.
+	Headers map[string]string
+	// Body is the answer as text. JSON is the answer as JSON, if it has that form.
+	Body, JSON []byte
+}
+
+// dial connects to the endpoint, and offers protocols in the TLS handshake.
+func (e Endpoint) dial(ctx context.Context, protocols ...string) (net.Conn, error) {
+	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", e.Addr.String())
+	if err != nil || e.CA == nil {
+		return conn, err
+	}
+	secure := tls.Client(conn, &tls.Config{
+		RootCAs: e.CA, ServerName: cmp.Or(e.ServerName, e.Addr.Addr().String()), NextProtos: protocols,
+	})
+	if err := secure.HandshakeContext(ctx); err != nil {
+		_ = conn.Close()
+		if _, rejected := errors.AsType[*tls.CertificateVerificationError](err); rejected {
+			err = sut.Hopeless(fmt.Errorf("%w; check tls.ca and tls.server_name", err))
+		}
+		return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: conn.RemoteAddr(), Err: err}
+	}
+	return secure, nil
+}
