@@ -27,6 +27,9 @@ type Config struct {
 	// names, if any; it is set when the run starts.
 	SystemOptions map[string]string `json:"system_options,omitempty"`
 	SystemSpec    string            `json:"system_spec,omitempty"`
+	// SystemFiles holds the texts of the files that SystemSpec refers to, such as .proto files, by
+	// path. It is set together with SystemSpec.
+	SystemFiles map[string]string `json:"system_files,omitempty"`
 	// Secrets are the values of secret options. The key is the reference in SystemOptions, "env:NAME"
 	// or "file:PATH". They are not saved.
 	Secrets map[string]Secret `json:"-"`

@@ -48,8 +48,14 @@ type Ref struct {
 	Name string `json:"name"`
 	// Options are the options of the system by name.
 	Options map[string]string `json:"options,omitempty"`
+	// Nodes is the number of nodes with which the cluster starts, or 0 if that is not known. Nodes
+	// with higher numbers may join later.
+	Nodes int `json:"nodes,omitempty"`
 	// Spec is the text of the file; empty for a built-in system.
 	Spec string `json:"spec,omitempty"`
+	// Files holds the texts of the files that Spec refers to, such as .proto files, by the paths that
+	// Spec gives them. If it is empty, they are read from the disk.
+	Files map[string]string `json:"files,omitempty"`
 }
 
 // Status is what a node reports about itself. Empty and zero fields were not reported.

@@ -13,18 +13,18 @@ import (
 
 // client implements each ability once, for the requests of a file and for a client program alike.
 type client struct {
-	transport
+	backend
 	spec       *spec
 	abilities  []sut.Ability
 	operations map[string]operation
 
-	leader   *sut.NodeID // named by the latest answer; set by the transport
+	leader   *sut.NodeID // named by the latest answer; set by the backend
 	sessions *sessions   // shared with views
 	identity identity    // of the request of a view, see [client.Once]
 }
 
-// transport carries operations to a node.
-type transport interface {
+// backend carries operations to a node.
+type backend interface {
 	sut.Conn
 	sut.Doer
 	call(ctx context.Context, op operation, q question) (outcome, error)
@@ -50,9 +50,9 @@ func (s *System) client(n sut.Node) *client {
 		}
 	}
 	if s.spec.Program != nil {
-		c.transport = programTransport{s.program(n), c.leader}
+		c.backend = programTransport{s.program(n), c.leader}
 	} else {
-		c.transport = fileTransport{s.http(n), s.spec, c.leader}
+		c.backend = fileTransport{s.http(n), s.spec, c.leader}
 	}
 	return c
 }

@@ -114,6 +114,9 @@ func (o answerOutcome) positive() (bool, error) {
 func (o answerOutcome) has(name string) bool { return o.templates[o.scope+name].Template != nil }
 
 func (o answerOutcome) result(name string) (string, error) {
+	if name == "value" && o.answer.Null {
+		return "", errNullReply
+	}
 	if name == "value" && !o.has(name) {
 		return o.answer.Body, nil
 	}

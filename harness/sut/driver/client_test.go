@@ -197,14 +197,14 @@ func TestARefusalNamesTheLeader(t *testing.T) {
 	program, _ := ableProgram(t, refusal)
 	for _, c := range []*client{dial(t, s, n).(*client), program} {
 		if err := c.Put(t.Context(), "k", "1"); !sut.Definite(err) || c.Leader() != "n2" {
-			t.Errorf("%T: got %v and the leader %q, want a refusal and n2", c.transport, err, c.Leader())
+			t.Errorf("%T: got %v and the leader %q, want a refusal and n2", c.backend, err, c.Leader())
 		}
 	}
 }
 
 func TestAProgramMaintainsAndTransfers(t *testing.T) {
 	c, messages := ableProgram(t, `"text":"done"`)
-	s, n := c.transport.(programTransport).system, sut.Node{ID: "n1"}
+	s, n := c.backend.(programTransport).system, sut.Node{ID: "n1"}
 	err := errors.Join(s.Maintain(t.Context(), n, "compact"),
 		s.Transfer(t.Context(), n, sut.Node{ID: "n2", Addr: netip.MustParseAddr("127.0.0.2")}))
 	want := []string{`{"id":1,"f":"maintain","task":"compact"}`,

@@ -35,6 +35,14 @@ type actionSpec struct {
 	Command []text `json:"command"`
 }
 
+// asRequest returns nil for a command, which is not a request.
+func (a *actionSpec) asRequest() *opSpec {
+	if a.Command != nil {
+		return nil
+	}
+	return &a.opSpec
+}
+
 // Fault is a fault that the file defines.
 type Fault struct {
 	Name, Doc string
@@ -119,17 +127,16 @@ func (s *spec) validateFaults(wrong *mistakes) {
 		wrong.add(f == nil || f.Inject == nil || f.Undo == nil, s.From.At("faults").At(name),
 			"want inject and undo")
 	}
-	options := map[string]string{}
-	maps.Copy(options, s.Options)
 	for task, a := range s.actions() {
 		wrong.add(s.Maintenance[task] != nil, a.From, "a maintenance task is named %q; rename it", task)
 		if a.Command == nil {
-			wrong.add(s.Port == 0, a.From, "a request needs the port on which nodes serve clients")
+			wrong.add(s.Port == 0 && a.Port == 0, a.From, "a request needs the port on which nodes serve clients")
 			s.validateRequest(wrong, &a.opSpec)
 			continue
 		}
-		wrong.add(len(a.Command) == 0 || a.Path.Template != nil || a.Answers != nil, a.From,
+		wrong.add(len(a.Command) == 0 || a.Path.Template != nil || a.GRPC != "" || a.RESP != nil ||
+			a.Answers != nil, a.From,
 			"want either a request or a command")
-		wrong.checkNames(place{}, options, a.Command...)
+		s.validateTemplates(wrong, place{}, a.Command...)
 	}
 }

@@ -1,8 +1,8 @@
 package driver
 
 import (
-	"strings"
 	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 )

@@ -1,36 +1,52 @@
 package driver
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/netip"
-	"slices"
-	"strings"
+	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/harness/sut/web"
-	"github.com/raftcheck/raftcheck/internal/exchange"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
 )
 
-// httpConn is a client of one node that sends the requests defined in the file.
+// httpConn is a client of one node that sends the requests defined in the file, by HTTP, gRPC or
+// RESP. It talks to other nodes only if a rule follows a redirect.
 type httpConn struct {
-	spec *spec
-	at   place
-	web  *web.Client
+	system *System
+	spec   *spec
+	at     place
+
+	mu   sync.Mutex // guards the clients below, and is held during an operation
+	http map[transport.Endpoint]*transport.HTTP
+	grpc map[transport.Endpoint]*transport.GRPC
+	resp map[transport.Endpoint]*transport.RESP
 }
 
 func (s *System) http(n sut.Node) *httpConn {
 	return &httpConn{
-		spec: s.spec, at: s.placeOf(n),
-		web: web.New(netip.AddrPortFrom(n.Addr, s.spec.Port)),
+		system: s, spec: s.spec, at: s.placeOf(n),
+		http: map[transport.Endpoint]*transport.HTTP{},
+		grpc: map[transport.Endpoint]*transport.GRPC{},
+		resp: map[transport.Endpoint]*transport.RESP{},
 	}
 }
 
 // Close implements [sut.Conn].
-func (c *httpConn) Close() error { return c.web.Close() }
+func (c *httpConn) Close() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, client := range c.http {
+		client.Close()
+	}
+	for _, client := range c.grpc {
+		client.Close()
+	}
+	for _, client := range c.resp {
+		client.Close()
+	}
+	return nil
+}
 
 // Get implements [sut.KV].
 func (c *httpConn) Get(ctx context.Context, key string) (sut.Value, error) {
@@ -56,15 +72,23 @@ func (c *httpConn) CAS(ctx context.Context, key, old, new string) (sut.CASResult
 	if err != nil || is == isOK {
 		return sut.CASResult{Swapped: err == nil}, err
 	}
-	if c.spec.CAS.Value.Template == nil {
+	// The answer may be to a request before the cas.
+	if a.request.Value.Template == nil || a.Null {
 		return sut.CASResult{}, nil
 	}
-	found, err := c.spec.CAS.value(a)
+	found, err := a.request.value(a)
 	return sut.CASResult{Found: &found}, err
 }
 
+// errNullReply is the error for a value that is taken from a null reply of RESP.
+var errNullReply = sut.Unreadable(errors.New(
+	`the reply is null; add the rule {when: "{{.Null}}", is: absent}`))
+
 // value returns the value in an answer.
 func (o *opSpec) value(a answer) (sut.Value, error) {
+	if a.Null {
+		return sut.Value{}, errNullReply
+	}
 	if o.Value.Template == nil {
 		return sut.Value{Data: a.Body, Present: true}, nil
 	}
@@ -73,84 +97,6 @@ func (o *opSpec) value(a answer) (sut.Value, error) {
 		return sut.Value{}, fmt.Errorf("find the value in %.100q: %w", a.Body, err)
 	}
 	return sut.Value{Data: data, Present: true}, nil
-}
-
-// ask sends a request and returns the answer and its meaning. The error is definite if the file
-// says so, or if the node could not be reached.
-func (c *httpConn) ask(ctx context.Context, op *opSpec, q question) (answer, meaning, error) {
-	q.place = c.at
-	seen := exchange.Exchange{Operation: op.From.Key, Node: c.at.Node.ID}
-	a, is, err := c.exchange(ctx, op, q, &seen)
-	if observe := exchange.Observer(ctx); observe != nil {
-		seen.Meaning, seen.Err = string(is), err
-		observe(seen)
-	}
-	return a, is, err
-}
-
-// exchange sends a request, judges the answer, and describes both in seen.
-func (c *httpConn) exchange(
-	ctx context.Context, op *opSpec, q question, seen *exchange.Exchange,
-) (answer, meaning, error) {
-	path, badPath := op.Path.fill(q)
-	body, badBody := op.Body.fill(q)
-	headers, badHeaders := c.spec.Headers.fill(op.Headers, q)
-	if err := errors.Join(badPath, badBody, badHeaders); err != nil {
-		return answer{}, isFail, sut.Failed(sut.Own(fmt.Errorf("fill in the request: %w", err)))
-	}
-	method := cmp.Or(op.Method, http.MethodGet)
-	seen.Request = strings.TrimSpace(method + " " + path + " " + body)
-	status, got, err := c.web.Do(ctx, web.Request{
-		Method: method, Path: path, Type: op.Type, Headers: headers, Body: []byte(body),
-	})
-	if err != nil {
-		return answer{}, meaningOfError(err), err
-	}
-	a := answer{question: q, Status: status, Body: string(got), JSON: decode(got)}
-	seen.Answer = fmt.Sprintf("%d %s", status, got)
-	r, err := firstMatch(slices.Concat(op.Answers, c.spec.Errors), a)
-	seen.Rule = r.From.Position()
-	if err != nil {
-		return a, isUnknown, err
-	}
-	switch r.Is {
-	case isFail:
-		err = sut.Failed(fmt.Errorf("status %d: %.200q", status, got))
-	case isUnknown:
-		err = fmt.Errorf("status %d: %.200q", status, got)
-	}
-	return a, r.Is, err
-}
-
-// meaningOfError returns the meaning of a request that ended with err.
-func meaningOfError(err error) meaning {
-	switch {
-	case err == nil:
-		return isOK
-	case sut.Definite(err):
-		return isFail
-	}
-	return isUnknown
-}
-
-// firstMatch returns the first rule that matches a, or else a rule that says unknown.
-func firstMatch(rules []rule, a answer) (rule, error) {
-	for _, r := range rules {
-		if len(r.Status) > 0 && !slices.Contains(r.Status, a.Status) {
-			continue
-		}
-		if r.When.Template != nil {
-			holds, err := r.When.fillOptional(a)
-			if err != nil {
-				return r, fmt.Errorf("judge the answer %.100q: %w", a.Body, err)
-			}
-			if holds != "true" {
-				continue
-			}
-		}
-		return r, nil
-	}
-	return rule{Is: isUnknown}, nil
 }
 
 // status asks the node for its status.

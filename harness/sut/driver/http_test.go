@@ -218,7 +218,7 @@ func TestInvalidFileErrors(t *testing.T) {
 		{"it is empty", "", "the file says nothing"},
 		{"it is not YAML", "a: [", "no end"},
 		{"an unknown field", file + "colour: red\n",
-			"store.yaml:34:1: colour: there is no such key: there is name, "},
+			"store.yaml:34:1: colour: there is no such key"},
 		{"no name", change("name: store", "name: ''"), "name: want a name"},
 		{"two images", file + "image: a\nbinary: b\n", "set at most one of them"},
 		{"no port", change("port: 80", ""), "port: want"},

@@ -117,6 +117,6 @@ func (s *spec) validateMembers(wrong *mistakes) {
 		wrong.add(l.Voters.Template == nil, l.From, "want voters, a template for the voting members")
 		wrong.add(m.has(addLearner) && l.Learners.Template == nil, l.From,
 			"want learners, a template for the members that do not vote")
-		wrong.checkNames(answer{}, nil, l.Voters, l.Learners)
+		s.validateTemplates(wrong, answer{}, l.Voters, l.Learners)
 	}
 }

@@ -1,10 +1,8 @@
 package driver
 
 import (
-	"maps"
 	"net/http"
 	"regexp"
-	"slices"
 )
 
 // Secrets returns the options whose values must not be shown, with their current values. The file
@@ -27,28 +25,8 @@ var usedOption = regexp.MustCompile(`\.Options(?:\.(\w+)| "([^"]+)")`)
 // credentials returns the options used in headers with credentials.
 func (s *spec) credentials() (names []string) {
 	all := []headers{s.Headers}
-	for _, op := range slices.Concat([]*opSpec{s.Init, s.Get, s.Put, s.CAS},
-		slices.Collect(maps.Values(s.Maintenance))) {
-		if op != nil {
-			all = append(all, op.Headers)
-		}
-	}
-	if m := s.Members; m != nil && m.List != nil {
-		all = append(all, m.List.Headers)
-		for _, op := range m.requests() {
-			if op != nil {
-				all = append(all, op.Headers)
-			}
-		}
-	}
-	for _, a := range s.actions() {
-		all = append(all, a.Headers)
-	}
-	for _, r := range s.furtherRequests() {
+	for _, r := range s.allRequests() {
 		all = append(all, r.Headers)
-	}
-	if s.Status != nil {
-		all = append(all, s.Status.Headers)
 	}
 	for _, of := range all {
 		for header, t := range of {

@@ -31,10 +31,12 @@ type spec struct {
 	Serves          string            `json:"serves"`    // "leader" or "all"
 	Values          string            `json:"values"`    // "text" or "numbers", see [sut.AbleText]
 
-	// Clients use either HTTP or a program.
+	transportKeys
+
+	// Clients use either requests or a program.
 	Port    uint16      `json:"port"`
 	Headers headers     `json:"headers"` // the headers of all requests
-	Init    *opSpec     `json:"init"`    // sent once, to the first node
+	Init    []*initSpec `json:"init"`    // the steps that form the cluster
 	Get     *opSpec     `json:"get"`
 	Put     *opSpec     `json:"put"`
 	CAS     *opSpec     `json:"cas"`
@@ -61,7 +63,7 @@ type nodeSpec struct {
 	WorkDir    string          `json:"workdir"`
 }
 
-// opSpec is a request with the meaning of its answers.
+// opSpec is a request with the meaning of its answers. It has either Path, GRPC or RESP.
 type opSpec struct {
 	From    document.Value
 	Method  string  `json:"method"`
@@ -71,6 +73,18 @@ type opSpec struct {
 	Body    text    `json:"body"`
 	Answers []rule  `json:"answers"`
 	Value   text    `json:"value"` // the result of a get, or the value that a cas found
+
+	GRPC      string `json:"grpc"`      // the name of a method; Body is its message in JSON
+	RESP      []text `json:"resp"`      // a command and its arguments
+	Port      uint16 `json:"port"`      // overrides the port of the file
+	Plaintext bool   `json:"plaintext"` // the request does not use the file's TLS
+
+	// Before lists the requests that are sent first; see [httpConn.sequence].
+	Before []*opSpec `json:"before"`
+	// Keep names values of an ok answer, which later requests find in .Kept.
+	Keep map[string]text `json:"keep"`
+	// Prepares says that the request alone does no part of the operation, as a read does not.
+	Prepares bool `json:"prepares"`
 }
 
 // headers are the headers of requests. A header whose template gives "" is not sent.
@@ -125,6 +139,8 @@ type rule struct {
 	Status []int   `json:"status"`
 	When   text    `json:"when"`
 	Is     meaning `json:"is"`
+	// Redirect gives the node at which a failed operation is tried again.
+	Redirect text `json:"redirect"`
 }
 
 // meaning is the meaning of an answer.
@@ -208,8 +224,6 @@ func (s *spec) validate() error {
 	http := s.Get != nil || s.Put != nil || s.CAS != nil || s.Workloads != nil
 	wrong.add(http && s.Program != nil, at("program"), "set either program or get, put and cas")
 	wrong.add(!http && s.Program == nil, s.From, "want either get and put, or a program")
-	wrong.add(s.Program != nil && s.Init != nil, at("init"),
-		"it cannot be combined with a program, which must initialise the cluster")
 	for key, given := range map[string]bool{
 		"maintenance": s.Maintenance != nil, "transfer": s.Transfer != nil,
 	} {
@@ -219,6 +233,7 @@ func (s *spec) validate() error {
 	if http {
 		s.validateHTTP(&wrong)
 	}
+	s.validateRequests(&wrong)
 	if p := s.Program; p != nil {
 		wrong.add(count(p.Image, p.Binary) > 1, p.From, "want an image or a binary")
 		wrong.add(len(p.Command) == 0 && p.Binary == "", p.From, "want a command")
@@ -264,7 +279,6 @@ func (s *spec) validateHTTP(wrong *mistakes) {
 		if op == nil {
 			return
 		}
-		wrong.add(op.Path.Template == nil, op.From, "want a path")
 		for header := range op.Headers {
 			wrong.add(badHeader(header), op.From.At("headers").At(header), "want a name like If-Match")
 		}
@@ -272,7 +286,7 @@ func (s *spec) validateHTTP(wrong *mistakes) {
 		answers(op.Answers, means...)
 	}
 	for _, op := range append(s.furtherWrites(), s.Put, s.CAS) {
-		if op != nil {
+		if op != nil && op.Path.Template != nil {
 			wrong.add(slices.Contains([]string{"", http.MethodGet, http.MethodHead}, op.Method),
 				op.From.At("method"), "%q: want POST, PUT or the like; a GET may be sent twice", op.Method)
 		}
@@ -286,7 +300,6 @@ func (s *spec) validateHTTP(wrong *mistakes) {
 	if s.Status != nil {
 		check(&s.Status.opSpec, isFollows)
 	}
-	check(s.Init)
 	check(s.Transfer)
 	for name, op := range s.Maintenance {
 		wrong.add(op == nil, s.From.At("maintenance").At(name), "want a request")

@@ -1,6 +1,6 @@
 // Package driver is the adapter for systems that are described by a file: how to start them, and
-// how to talk to them with HTTP requests from templates, or through a program that speaks JSON
-// lines. docs/SYSTEMS.md describes the format.
+// how to talk to them with HTTP, gRPC or RESP requests from templates, or through a program that
+// speaks JSON lines. docs/SYSTEMS.md describes the format.
 //
 // This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
 // new programs should not use them.
@@ -9,6 +9,7 @@ package driver
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"maps"
@@ -21,6 +22,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
 	"github.com/raftcheck/raftcheck/internal/suggest"
 )
 
@@ -29,6 +31,11 @@ type System struct {
 	spec    *spec
 	dir     string // the directory of the file
 	options map[string]string
+	// founders is the number of nodes with which the cluster starts; 0 for all nodes.
+	founders int
+	files    map[string]string // see [System.Files]
+	schema   *transport.Schema
+	ca       *x509.CertPool // nil without TLS
 
 	answered atomic.Bool // a client program has answered once
 
@@ -42,6 +49,7 @@ type System struct {
 	startTime    time.Duration        // how long a client program takes to start
 	nextReplaced time.Time            // when the next program may be replaced
 	begun        bool                 // the cluster was initialised
+	setup        setupState           // how far the initialisation has come
 	leads        sut.Status           // the status of the last node that reported being the leader
 }
 
@@ -53,7 +61,8 @@ func New(ref sut.Ref) (*System, error) {
 		return nil, err
 	}
 	s := &System{
-		spec: spec, dir: filepath.Dir(ref.Name), options: maps.Clone(spec.Options),
+		founders: ref.Nodes,
+		spec:     spec, dir: filepath.Dir(ref.Name), options: maps.Clone(spec.Options),
 		ready: map[sut.NodeID]bool{}, statusClients: map[sut.NodeID]*programConn{},
 		busy: map[string][]*process{}, lastAnswer: map[string]time.Time{},
 	}
@@ -61,6 +70,9 @@ func New(ref sut.Ref) (*System, error) {
 		return nil, err
 	}
 	maps.Copy(s.options, ref.Options)
+	if err := s.loadFiles(ref.Files); err != nil {
+		return nil, err
+	}
 	example := sut.Node{ID: "n1"}
 	if _, err := s.command(example, []sut.Node{example}); err != nil {
 		return nil, err
@@ -99,7 +111,7 @@ func (s *System) Source() sut.Source {
 }
 
 // Program returns the image or the static executable that the client driver needs for its clients;
-// the result is empty if the clients use HTTP.
+// the result is empty if the clients send requests.
 func (s *System) Program() sut.Source {
 	if s.spec.Program == nil {
 		return sut.Source{}
@@ -322,28 +334,6 @@ func (s *spec) reportsOnlyRole() bool {
 	return s.Status != nil && s.Status.Leader.Template == nil && s.Status.Role.Template != nil
 }
 
-// initialise sends the init request to the first node until it succeeds.
-func (s *System) initialise(ctx context.Context, n sut.Node) error {
-	if s.spec.Init == nil {
-		return nil
-	}
-	s.mu.Lock()
-	mine := !s.begun && (len(s.nodes) == 0 || s.nodes[0] == n)
-	s.mu.Unlock()
-	if !mine {
-		return nil
-	}
-	c := s.http(n)
-	defer c.Close()
-	if _, _, err := c.ask(ctx, s.spec.Init, question{}); err != nil {
-		return fmt.Errorf("initialise the cluster: %w", err)
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.begun = true
-	return nil
-}
-
 // probeKey is written once, before the clients start, if nodes do not report their status.
 const probeKey = "raftcheck_ready"
 
@@ -380,7 +370,8 @@ func (s *System) probe(ctx context.Context, n sut.Node) error {
 func (s *System) allowRefusal(err error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if _, unreachable := errors.AsType[*net.OpError](err); unreachable ||
+	_, unanswered := errors.AsType[unprepared](err)
+	if _, unreachable := errors.AsType[*net.OpError](err); unreachable || unanswered ||
 		s.spec.Serves != onlyLeader || !sut.Definite(err) || sut.IsOwn(err) || len(s.ready) == 0 {
 		return err
 	}

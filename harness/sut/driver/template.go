@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 	"text/template"
@@ -34,6 +35,9 @@ type node struct {
 type question struct {
 	place
 	arguments
+	// Kept has the values that init and the earlier requests of the operation have kept.
+	Kept map[string]string
+
 	Key, Value, Old, New string
 	To                   node // the new leader, in a transfer of leadership
 	memberChange
@@ -45,6 +49,12 @@ type answer struct {
 	Status int
 	Body   string
 	JSON   any
+	// Headers has the headers of the answer, by their names in lower case.
+	Headers map[string]string
+	Null    bool // the answer is RESP's null reply
+
+	isError bool    // gRPC or RESP marks the answer as an error
+	request *opSpec // the request that was answered
 }
 
 func nodeOf(n sut.Node, all []sut.Node) node {
@@ -70,6 +80,7 @@ func functions() template.FuncMap {
 			return string(raw), err
 		},
 		"path": url.PathEscape,
+		"find": findPattern,
 		"nodes": func(layout, sep string, all []node) string {
 			var parts []string
 			for _, n := range all {
@@ -81,6 +92,19 @@ func functions() template.FuncMap {
 		"hasPrefix": func(s any, prefix string) bool { return strings.HasPrefix(fmt.Sprint(s), prefix) },
 		"contains":  func(s any, part string) bool { return strings.Contains(fmt.Sprint(s), part) },
 	}
+}
+
+// findPattern returns the last group of the first match of a regular expression, the match itself
+// if the expression has no group, or "" if nothing matches.
+func findPattern(pattern string, in any) (string, error) {
+	re, err := regexp.Compile(pattern)
+	if err != nil {
+		return "", err
+	}
+	if groups := re.FindStringSubmatch(fmt.Sprint(in)); groups != nil {
+		return groups[len(groups)-1], nil
+	}
+	return "", nil
 }
 
 // errMissing reports that a template uses a field that the answer does not have or that is null, or

@@ -157,7 +157,7 @@ func (s *spec) checkNames() (errs []error) {
 	check(place{}, slices.Concat(s.Node.Entrypoint, s.Node.Args)...)
 	check(place{}, slices.Collect(maps.Values(s.Node.Env))...)
 	check(question{}, slices.Collect(maps.Values(s.Headers))...)
-	for _, op := range []*opSpec{s.Init, s.Get, s.Put, s.CAS, s.Transfer} {
+	for _, op := range []*opSpec{s.Get, s.Put, s.CAS, s.Transfer} {
 		request(op)
 	}
 	for _, op := range s.Maintenance {

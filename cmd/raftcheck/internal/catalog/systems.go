@@ -54,10 +54,14 @@ func builtin(name string) func(map[string]string) (sut.System, error) {
 }
 
 // ChooseSystem finds the system that cfg names, and its reference for the client driver. It adds
-// the text of the system's file to cfg, and removes the values of secret options. Every error is
+// the texts of the system's files to cfg, and removes the values of secret options. Every error is
 // about the arguments.
 func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
-	ref := sut.Ref{Name: cfg.System, Options: cfg.SystemOptions, Spec: cfg.SystemSpec}
+	ref := sut.Ref{Name: cfg.System, Options: cfg.SystemOptions, Spec: cfg.SystemSpec,
+		Nodes: cfg.Nodes}
+	if ref.Spec != "" {
+		ref.Files = cfg.SystemFiles
+	}
 	if isFile(cfg.System) {
 		path, err := filepath.Abs(cfg.System)
 		if err != nil {
@@ -82,6 +86,10 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 	}
 	cfg.SystemSpec = ref.Spec // the file may change
 	s, err := c.OpenSystem(ref)
+	if described, ok := s.(*custom.System); ok && err == nil {
+		ref.Files = described.Files()
+	}
+	cfg.SystemFiles = ref.Files
 	if hides, ok := s.(withSecrets); ok && err == nil {
 		if ref.Options, err = separateSecrets(cfg, hides); err == nil {
 			s, err = c.OpenSystem(ref)

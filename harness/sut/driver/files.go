@@ -1,0 +1,111 @@
+package driver
+
+import (
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
+)
+
+// maxFile is the largest file that the file of a system may refer to.
+const maxFile = 4 << 20
+
+// Files returns the .proto files and certificates that the system has read, for [sut.Ref.Files].
+func (s *System) Files() map[string]string { return s.files }
+
+// loadFiles reads the files that the requests need: from saved, or from the disk if saved is empty.
+func (s *System) loadFiles(saved map[string]string) error {
+	var mu sync.Mutex // guards s.files, since .proto files are read concurrently
+	read := func(name string) (text string, err error) {
+		text, found := saved[name]
+		if len(saved) == 0 {
+			text, err = readSmallFile(s.resolve(name))
+		} else if !found {
+			err = fmt.Errorf("%s was not saved with the run: %w", name, fs.ErrNotExist)
+		}
+		if err != nil {
+			return "", err
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		if s.files == nil {
+			s.files = map[string]string{}
+		}
+		s.files[name] = text
+		return text, nil
+	}
+	return errors.Join(s.loadCA(read), s.loadSchema(read))
+}
+
+func readSmallFile(path string) (string, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return "", err
+	}
+	if !info.Mode().IsRegular() || info.Size() > maxFile {
+		return "", fmt.Errorf("%s: want a regular file of at most %d MiB", path, maxFile>>20)
+	}
+	raw, err := os.ReadFile(path)
+	return string(raw), err
+}
+
+func (s *System) loadCA(read func(name string) (string, error)) error {
+	t := s.spec.TLS
+	if t == nil {
+		return nil
+	}
+	at := t.From.At("ca")
+	certificates, err := read(t.CA)
+	s.ca = x509.NewCertPool()
+	switch {
+	case err != nil:
+		return at.Wrong(err)
+	case strings.Contains(certificates, "PRIVATE KEY"):
+		return at.Errorf("%s contains a private key, which would be saved with each run; "+
+			"name a file that has only certificates", t.CA)
+	case !s.ca.AppendCertsFromPEM([]byte(certificates)):
+		return at.Errorf("%s: want certificates in PEM format", t.CA)
+	}
+	return nil
+}
+
+// loadSchema compiles the .proto files, if there are any, and checks the names of gRPC methods.
+func (s *System) loadSchema(read func(name string) (string, error)) (err error) {
+	s.schema = new(transport.Schema)
+	dirs := s.spec.ProtoPaths
+	if len(dirs) == 0 {
+		dirs = []string{"."}
+	}
+	find := func(name string) (string, error) {
+		if filepath.IsAbs(name) {
+			return read(name)
+		}
+		for _, dir := range dirs {
+			if text, err := read(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
+				return text, err
+			}
+		}
+		return "", fmt.Errorf("there is no file %s in %s; add its directory to proto_paths", name,
+			strings.Join(dirs, ", "))
+	}
+	if len(s.spec.Protos) > 0 {
+		if s.schema, err = transport.Compile(s.spec.Protos, find); err != nil {
+			return s.spec.From.At("protos").Wrong(err)
+		}
+	}
+	for _, r := range s.spec.allRequests() {
+		if r.GRPC == "" {
+			continue
+		}
+		if wrong := s.schema.Check(r.GRPC); wrong != nil {
+			err = errors.Join(err, r.From.At("grpc").Wrong(wrong))
+		}
+	}
+	return err
+}

@@ -1,0 +1,191 @@
+package driver
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
+	"github.com/raftcheck/raftcheck/internal/document"
+)
+
+// transportKeys are the keys of a system's file that say how requests are encoded and encrypted.
+type transportKeys struct {
+	Protos     []string `json:"protos"`      // empty for reflection
+	ProtoPaths []string `json:"proto_paths"` // the directories of Protos and of their imports
+	TLS        *tlsSpec `json:"tls"`
+}
+
+type tlsSpec struct {
+	From       document.Value
+	CA         string `json:"ca"`          // the path of a PEM file
+	ServerName text   `json:"server_name"` // the name in a node's certificate; empty for its address
+}
+
+// asRequest returns o, also for the types that embed an opSpec.
+func (o *opSpec) asRequest() *opSpec { return o }
+
+// operations returns every opSpec in the file, except for the requests under "before". It finds
+// them by their type, so that no new key can escape the checks that all requests need.
+func (s *spec) operations() (all []*opSpec) {
+	var walk func(v reflect.Value)
+	walk = func(v reflect.Value) {
+		if !v.CanAddr() && v.CanInterface() { // a value in a map, whose copy is checked
+			copied := reflect.New(v.Type()).Elem()
+			copied.Set(v)
+			v = copied
+		}
+		if v.CanInterface() {
+			if r, ok := v.Addr().Interface().(interface{ asRequest() *opSpec }); ok {
+				all = append(all, r.asRequest())
+				return
+			}
+		}
+		switch v.Kind() {
+		case reflect.Pointer:
+			if !v.IsNil() {
+				walk(v.Elem())
+			}
+		case reflect.Slice, reflect.Map:
+			for _, element := range v.Seq2() {
+				walk(element)
+			}
+		case reflect.Struct:
+			for f, field := range v.Fields() {
+				if f.Tag.Get("json") != "" || f.Anonymous && field.Kind() == reflect.Struct {
+					walk(field)
+				}
+			}
+		}
+	}
+	walk(reflect.ValueOf(s))
+	return slices.DeleteFunc(all, func(op *opSpec) bool { return op == nil })
+}
+
+// allRequests returns the operations and the requests before them.
+func (s *spec) allRequests() (all []*opSpec) {
+	for _, op := range s.operations() {
+		all = append(append(all, op.Before...), op)
+	}
+	return slices.DeleteFunc(all, func(r *opSpec) bool { return r == nil })
+}
+
+// validateRequests checks what all requests have in common: the protocol, the requests before an
+// operation, and redirects.
+func (s *spec) validateRequests(wrong *mistakes) {
+	s.validateInit(wrong)
+	for _, op := range s.operations() {
+		s.validateSequence(wrong, op)
+	}
+	for _, r := range s.allRequests() {
+		s.validateProtocol(wrong, r)
+		s.validateTemplates(wrong, answer{}, slices.Collect(maps.Values(r.Keep))...)
+		for _, rule := range r.Answers {
+			wrong.add(rule.Redirect.Template != nil && rule.Is != isFail, rule.From.At("redirect"),
+				"want is: fail, because the request is sent again and must not have happened")
+			s.validateTemplates(wrong, answer{}, rule.Redirect)
+		}
+	}
+	notFollowed := s.Errors
+	if s.Status != nil {
+		for _, r := range append(slices.Clip(s.Status.Before), &s.Status.opSpec) {
+			if r != nil {
+				notFollowed = slices.Concat(notFollowed, r.Answers)
+			}
+		}
+	}
+	for _, rule := range notFollowed {
+		wrong.add(rule.Redirect.Template != nil, rule.From.At("redirect"),
+			"a node must report its own status; put the rule into the answers of the other requests")
+	}
+	if t := s.TLS; t != nil {
+		wrong.add(t.CA == "", t.From, "want ca, the file with the certificate of the authority")
+		s.validateTemplates(wrong, place{}, t.ServerName)
+	}
+}
+
+func (s *spec) validateProtocol(wrong *mistakes, r *opSpec) {
+	isHTTP, isGRPC, isRESP := r.Path.Template != nil, r.GRPC != "", len(r.RESP) > 0
+	wrong.add(!isHTTP && !isGRPC && !isRESP, r.From, "want a path, or grpc, or resp")
+	wrong.add(isHTTP && isGRPC || isRESP && (isHTTP || isGRPC), r.From,
+		"path, grpc, resp: set only one of them")
+	wrong.add(s.Port == 0 && r.Port == 0 && s.Get == nil, r.From, "want a port, here or for the file")
+	wrong.add((isGRPC || isRESP) && (r.Method != "" || r.Type != ""), r.From,
+		"method and type are only for HTTP")
+	wrong.add(isRESP && (r.Body.Template != nil || r.Headers != nil), r.From,
+		"RESP has no body and no headers; put the arguments into resp")
+	s.validateTemplates(wrong, question{}, r.RESP...)
+	for _, rule := range r.Answers {
+		for _, status := range rule.Status {
+			wrong.add(isGRPC && (status < 0 || status > transport.MaxGRPCCode), rule.From.At("status"),
+				"%d: want a gRPC code from 0 (OK) to %d", status, transport.MaxGRPCCode)
+			wrong.add(isRESP && (status > 0 || status < transport.RESPNestedError), rule.From.At("status"),
+				"%d: want 0 for a reply, -1 for an error, or -2 for an array with an error", status)
+		}
+	}
+}
+
+// validateSequence checks the requests before an operation.
+func (s *spec) validateSequence(wrong *mistakes, op *opSpec) {
+	wrong.add(op.Prepares, op.From.At("prepares"), "it is only for requests under before")
+	isInit := slices.ContainsFunc(s.Init, func(step *initSpec) bool {
+		return step != nil && &step.opSpec == op
+	})
+	wrong.add(op.Keep != nil && !isInit, op.From.At("keep"),
+		"it is only for init and for requests under before")
+	var results []meaning // the meanings with which an earlier request may end the operation
+	switch op {
+	case s.Get:
+		results = append(results, isAbsent)
+	case s.CAS:
+		results = append(results, isOther)
+	}
+	for _, rule := range op.Answers {
+		results = append(results, rule.Is)
+	}
+	for i, r := range op.Before {
+		if r == nil {
+			wrong.add(true, op.From.At("before").List()[i], "want a request")
+			continue
+		}
+		wrong.add(r.Before != nil, r.From.At("before"), "it cannot be nested; list all requests in order")
+		s.validateStep(wrong, r, results...)
+	}
+}
+
+// validateStep checks a step of init, or a request before an operation.
+func (s *spec) validateStep(wrong *mistakes, r *opSpec, results ...meaning) {
+	words := []string{string(isOK), string(isFail), string(isUnknown)}
+	for _, m := range results {
+		if !slices.Contains(words, string(m)) {
+			words = append(words, string(m))
+		}
+	}
+	wrong.add(len(r.Answers) == 0, r.From, "want answers, one of which is ok")
+	for _, rule := range r.Answers {
+		wrong.add(!slices.Contains(words, string(rule.Is)), rule.From.At("is"), "%q: want one of %s",
+			rule.Is, strings.Join(words, ", "))
+		s.validateTemplates(wrong, answer{}, rule.When)
+	}
+	for header, t := range r.Headers {
+		wrong.add(badHeader(header), r.From.At("headers").At(header), "want a name like If-Match")
+		s.validateTemplates(wrong, question{}, t)
+	}
+	s.validateTemplates(wrong, question{}, r.Path, r.Body)
+	s.validateTemplates(wrong, answer{}, r.Value)
+}
+
+// validateTemplates checks the names in templates that are executed with data.
+func (s *spec) validateTemplates(wrong *mistakes, data any, all ...text) {
+	options := map[string]string{}
+	maps.Copy(options, s.Options)
+	if _, answered := data.(answer); answered {
+		options = nil // a missing option is an empty text in the template of an answer
+	}
+	for _, t := range all {
+		if err := t.checkNames(data, options); err != nil {
+			*wrong = append(*wrong, t.from.Wrong(err))
+		}
+	}
+}

@@ -1,0 +1,135 @@
+package driver
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+// maxRedirects is the number of redirects that an operation follows.
+const maxRedirects = 5
+
+// ask carries out an operation: it sends the requests in op.Before and then op itself, and returns
+// the last answer and its meaning. The error is definite if the operation certainly did not happen.
+func (c *httpConn) ask(ctx context.Context, op *opSpec, q question) (answer, meaning, error) {
+	o := c.operate(ctx, op, q, c.at.Node)
+	return o.answer, o.is, o.err
+}
+
+// operate carries out an operation at a node. After a redirect it begins again at the other node.
+func (c *httpConn) operate(ctx context.Context, op *opSpec, q question, at node) judgedAnswer {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	q.place = c.at
+	paths := map[*opSpec]string{} // the paths that redirects have named
+	for redirects := 0; ; redirects++ {
+		o := c.sequence(ctx, op, q, at, paths)
+		if o.is != isFail || o.rule.Redirect.Template == nil {
+			return o
+		}
+		to, err := o.redirect(at, c.at.Nodes)
+		if err == nil && redirects == maxRedirects {
+			err = fmt.Errorf("there were already %d redirects", redirects)
+		}
+		if err != nil {
+			o.err = fmt.Errorf("%w; not followed: %w", o.err, err)
+			return o
+		}
+		at, paths[o.request] = to.node, to.path
+	}
+}
+
+// sequence sends the requests of an operation until an answer is not ok. What that answer means for
+// the operation depends on the requests so far:
+//
+//  1. If an earlier request has changed something, a part of the operation has happened: unknown.
+//  2. Otherwise, if the request only prepares, the operation cannot happen any more: an error is
+//     definite, even a timeout.
+//  3. Otherwise the meaning of the answer is the meaning of the operation.
+func (c *httpConn) sequence(
+	ctx context.Context, op *opSpec, q question, at node, paths map[*opSpec]string,
+) (o judgedAnswer) {
+	for _, client := range c.resp {
+		client.Refresh()
+	}
+	q.Kept = c.system.keptValues()
+	changed := false
+	for _, r := range append(slices.Clip(op.Before), op) {
+		if o = c.send(ctx, op.From.Key, r, q, destination{at, paths[r]}); o.is == isOK {
+			maps.Copy(q.Kept, o.kept)
+			changed = changed || !r.Prepares
+			continue
+		}
+		if len(op.Before) > 0 {
+			for _, client := range c.resp {
+				client.Close() // the next operation must not inherit a WATCH or a MULTI
+			}
+		}
+		switch {
+		case changed:
+			return judgedAnswer{answer: o.answer, is: isUnknown, err: partlyDone(o)}
+		case r.Prepares && o.is == isUnknown:
+			o.is, o.err = isFail, sut.Failed(unprepared{o.err})
+		}
+		return o
+	}
+	o.kept = q.Kept
+	return o
+}
+
+// unprepared marks the error of a preparation whose own outcome is unknown. The operation has
+// failed, but the node has not refused it, and may not even have answered.
+type unprepared struct{ error }
+
+func (u unprepared) Unwrap() error { return u.error }
+
+// partlyDone returns the error of an operation that stopped after a request that changes something.
+// The error does not wrap o.err, which may be definite, but keeps its other marks.
+func partlyDone(o judgedAnswer) error {
+	why := "the answer means " + string(o.is)
+	if o.err != nil {
+		why = o.err.Error()
+	}
+	err := fmt.Errorf("an earlier request without prepares has succeeded, but then: %s", why)
+	switch {
+	case sut.IsHopeless(o.err):
+		return sut.Hopeless(err)
+	case sut.IsOwn(o.err):
+		return sut.Own(err)
+	case sut.IsUnreadable(o.err):
+		return sut.Unreadable(err)
+	}
+	return err
+}
+
+// redirect returns the destination that the rule finds in an answer of the node from. The
+// destination is always a node of the cluster, and a port in the answer is ignored.
+func (o judgedAnswer) redirect(from node, nodes []node) (destination, error) {
+	target, err := o.rule.Redirect.fillOptional(o.answer)
+	if err != nil {
+		return destination{}, err
+	}
+	to, host := destination{node: from}, strings.TrimSpace(target)
+	if u, err := url.Parse(host); err == nil && (u.Host != "" || strings.HasPrefix(u.Path, "/")) {
+		if u.Path != "" {
+			to.path = u.RequestURI()
+		}
+		if host = u.Hostname(); u.Host == "" {
+			return to, nil
+		}
+	} else if name, _, err := net.SplitHostPort(host); err == nil {
+		host = name
+	}
+	for _, n := range nodes {
+		if to.node = n; n.ID == host || n.Addr == host {
+			return to, nil
+		}
+	}
+	return destination{}, fmt.Errorf("%.100q is not a node of the cluster", target)
+}

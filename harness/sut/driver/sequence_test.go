@@ -1,0 +1,205 @@
+package driver
+
+import (
+	"context"
+	"encoding/pem"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/exchange"
+)
+
+// serveNodes serves the nodes n1 and n2 of s, which share an address, with one handler.
+func serveNodes(t *testing.T, s *System, handle http.HandlerFunc) []sut.Node {
+	t.Helper()
+	server := httptest.NewServer(handle)
+	t.Cleanup(server.Close)
+	first := nodeAt(s, server.Listener.Addr())
+	nodes := []sut.Node{first, {ID: "n2", Addr: first.Addr}}
+	s.Acquaint(nodes)
+	return nodes
+}
+
+// record returns a context that appends the node and the request of each exchange to lines.
+func record(t *testing.T, lines *[]string) context.Context {
+	return exchange.WithObserver(t.Context(), func(e exchange.Exchange) {
+		*lines = append(*lines, e.Node+" "+e.Request)
+	})
+}
+
+func TestInitLeavesOutNodesThatJoinLater(t *testing.T) {
+	s := open(t, file+"init: [{for: all, path: /unseal, answers: [{status: [200], is: ok}]}]\n", nil)
+	s.founders = 1
+	nodes := serveNodes(t, s, func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, "{}")
+	})
+	var got []string
+	if _, err := s.Status(record(t, &got), nodes[0]); err != nil || len(got) != 2 {
+		t.Errorf("got the requests %q and %v, want one step and the status", got, err)
+	}
+}
+
+func TestInitContinuesWhereItStoppedAndKeepsValues(t *testing.T) {
+	s := open(t, file+`
+headers: {Token: "{{.Kept.token}}"}
+init:
+  - {path: /init, answers: [{status: [200], is: ok}], keep: {key: "{{.JSON.key}}"}}
+  - path: /login/{{.Kept.key}}
+    answers: [{status: [200], is: ok}]
+    keep: {token: "{{.Headers.token}}"}
+  - {for: others, at: first, path: "/join/{{.Node.ID}}", answers: [{status: [200], is: ok}]}
+  - {for: all, path: /unseal, answers: [{status: [200], is: ok}]}
+`, nil)
+	var logins atomic.Int32
+	nodes := serveNodes(t, s, func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.URL.Path == "/init":
+			_, _ = io.WriteString(w, `{"key":"k1"}`)
+		case r.URL.Path == "/login/k1" && logins.Add(1) > 1:
+			w.Header().Set("Token", "t1")
+		case r.Header.Get("Token") != "t1":
+			w.WriteHeader(http.StatusForbidden)
+		default:
+			_, _ = io.WriteString(w, "{}")
+		}
+	})
+	var got []string
+	ctx := record(t, &got)
+	for i, succeeds := range []bool{false, true, true} {
+		if _, err := s.Status(ctx, nodes[0]); (err == nil) != succeeds {
+			t.Errorf("status %d: got %v", i, err)
+		}
+	}
+	want := []string{
+		"n1 GET /init", "n1 GET /login/k1", "n1 GET /login/k1", "n1 GET /join/n2", "n1 GET /unseal",
+		"n2 GET /unseal", "n1 GET /status", "n1 GET /status",
+	}
+	if diff := cmp.Diff(got, want); diff != "" {
+		t.Errorf("(-got +want)\n%s", diff)
+	}
+	if err := dial(t, s, nodes[1]).Put(ctx, "k", "1"); err != nil {
+		t.Errorf("a client does not send the token: %v", err)
+	}
+}
+
+func TestInitWorksBesideAProgram(t *testing.T) {
+	s := open(t, `
+name: store
+port: 80
+program: {binary: client}
+init: {method: POST, path: /init, answers: [{status: [200], is: ok}]}
+`, nil)
+	n, asked := serve(t, s, 500, "")
+	if _, err := s.Status(t.Context(), n); err == nil || *asked != "POST /init" ||
+		!strings.Contains(err.Error(), "initialise the cluster: dir/store.yaml:5") {
+		t.Errorf("asked %q, got %v, want the error of init", *asked, err)
+	}
+}
+
+func TestCASByVersion(t *testing.T) {
+	s := open(t, strings.Replace(file, "  path: /cas\n", `  path: /cas/{{.Kept.version}}
+  before:
+    - {path: /read, prepares: true, answers: [{is: ok}], keep: {version: "{{.JSON.version}}"}}
+`, 1), nil)
+	n, asked := serve(t, s, 200, `{"version":7}`)
+	got, err := dial(t, s, n).CAS(t.Context(), "k", "1", "2")
+	if !got.Swapped || *asked != "POST /cas/7 k 1 2" {
+		t.Errorf("asked %q, got %v, %v", *asked, got, err)
+	}
+	n, asked = serve(t, s, 200, `{}`)
+	if _, err = dial(t, s, n).CAS(t.Context(), "k", "1", "2"); !sut.Definite(err) ||
+		!sut.IsUnreadable(err) || *asked != "GET /read" {
+		t.Errorf("an answer without a version: asked %q, got %v", *asked, err)
+	}
+}
+
+func TestRedirectsStayInTheCluster(t *testing.T) {
+	const rule = `{status: [307], is: fail, redirect: "{{.Headers.location}}"}, `
+	for _, c := range []struct {
+		rule, location string
+		redirects      int32
+		want           string
+		is             meaning
+	}{
+		{rule, "http://n2:9/other?a=b", 1, "n1 /put,n2 /other?a=b", isOK},
+		{rule, "n2:9", 1, "n1 /put,n2 /put", isOK},
+		{rule, "/other", 1, "n1 /put,n1 /other", isOK},
+		{rule, "http://n3/put", 1, "n1 /put", isFail},
+		{rule, "", 1, "n1 /put", isFail},
+		{rule, "n2", 100, "n1 /put" + strings.Repeat(",n2 /put", maxRedirects), isFail},
+		{"", "/other", 1, "n1 /put", isUnknown},
+	} {
+		s := open(t, strings.Replace(file, "{status: [200, 204]", c.rule+"{status: [200]", 1), nil)
+		var requests atomic.Int32
+		nodes := serveNodes(t, s, func(w http.ResponseWriter, _ *http.Request) {
+			if requests.Add(1) <= c.redirects {
+				w.Header().Set("Location", c.location)
+				w.WriteHeader(http.StatusTemporaryRedirect)
+			}
+		})
+		var lines []string
+		err := dial(t, s, nodes[0]).Put(record(t, &lines), "k", "1")
+		got := strings.NewReplacer("PUT ", "", ` {"k":"k","v":"1"}`, "").Replace(strings.Join(lines, ","))
+		if got != c.want || meaningOfError(err) != c.is {
+			t.Errorf("%q: got %v after %q, want %s after %q", c.location, err, got, c.is, c.want)
+		}
+	}
+}
+
+// An [http.Transport] repeats a GET if a connection that it has used before is closed.
+func TestHTTPRequestIsNeverSentTwice(t *testing.T) {
+	s := open(t, file, nil)
+	var requests atomic.Int32
+	nodes := serveNodes(t, s, func(w http.ResponseWriter, _ *http.Request) {
+		if requests.Add(1) == 2 {
+			panic(http.ErrAbortHandler)
+		}
+		_, _ = io.WriteString(w, `{"found":false}`)
+	})
+	kv := dial(t, s, nodes[0])
+	for i, want := range []string{"absent", "unknown", "absent"} {
+		v, err := kv.Get(t.Context(), "k")
+		if describeGet(v, err) != want || int(requests.Load()) != i+1 {
+			t.Errorf("get %d: got %v, %v after %d requests, want %s", i, v, err, requests.Load(), want)
+		}
+	}
+}
+
+func TestTLSVerifiesTheNode(t *testing.T) {
+	calls := grpcHandler(func(_, _ string) (string, string) { return "0", "" })
+	both := func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/put" {
+			calls(w, r)
+		}
+	}
+	server := httptest.NewUnstartedServer(http.HandlerFunc(both))
+	server.EnableHTTP2, server.Config.ErrorLog = true, log.New(io.Discard, "", 0)
+	server.StartTLS()
+	defer server.Close()
+	files := protoFiles()
+	files["ca.pem"] = string(pem.EncodeToMemory(
+		&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))
+	for _, text := range []string{file, grpcFile + "protos: kv.proto\n"} {
+		for name, valid := range map[string]bool{"": true, "example.com": true, "{{.Node.ID}}": false} {
+			s := openWithFiles(t, text+"tls: {ca: ca.pem, server_name: '"+name+"'}", files)
+			err := dial(t, s, nodeAt(s, server.Listener.Addr())).Put(t.Context(), "k", "1")
+			if valid && err != nil || !valid && (!sut.Definite(err) || !sut.IsHopeless(err)) {
+				t.Errorf("the name %q: got %v, want it to be valid: %v", name, err, valid)
+			}
+		}
+	}
+	s := openWithFiles(t, file+`tls: {ca: ca.pem}
+transfer: {path: /lead, plaintext: true, answers: [{status: [200], is: ok}]}`, files)
+	n, _ := serve(t, s, 200, "")
+	if err := s.Transfer(t.Context(), n, n); err != nil {
+		t.Errorf("a request without TLS: %v", err)
+	}
+}
