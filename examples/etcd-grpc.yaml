@@ -1,0 +1,52 @@
+# etcd over gRPC, without a line of Go. docs/SYSTEMS.md explains the fields.
+#   examples/build.sh etcd 3.6.16
+#   raftcheck test --system examples/etcd-grpc.yaml
+name: etcd-grpc
+values: text
+binary: ../bin/etcd-3.6.16
+options: {serializable: "false"} # --system-option serializable=true reads what the node has
+node:
+  data: /data
+  args:
+    - --name={{.Node.ID}}
+    - --data-dir=/data/etcd
+    - --listen-peer-urls=http://{{.Node.Addr}}:2380
+    - --initial-advertise-peer-urls=http://{{.Node.Addr}}:2380
+    - --listen-client-urls=http://{{.Node.Addr}}:2379
+    - --advertise-client-urls=http://{{.Node.Addr}}:2379
+    - --initial-cluster={{nodes "ID=http://ADDR:2380" "," .Nodes}}
+    - --heartbeat-interval=50
+    - --election-timeout=500
+election_timeout: 1s
+port: 2379
+protos: [etcd-grpc.proto]
+get:
+  grpc: etcdserverpb.KV/Range
+  body: '{"key":"{{b64 .Key}}","serializable":{{.Options.serializable}}}'
+  answers:
+    - {when: "{{not .JSON.kvs}}", is: absent}
+    - {is: ok}
+  value: "{{range .JSON.kvs}}{{unb64 .value}}{{end}}"
+put:
+  grpc: etcdserverpb.KV/Put
+  body: '{"key":"{{b64 .Key}}","value":"{{b64 .Value}}"}'
+  answers: [{is: ok}]
+cas:
+  grpc: etcdserverpb.KV/Txn
+  body: >-
+    {"compare":[{"key":"{{b64 .Key}}","target":"VALUE","value":"{{b64 .Old}}"}],
+    "success":[{"request_put":{"key":"{{b64 .Key}}","value":"{{b64 .New}}"}}]}
+  answers:
+    - {when: "{{.JSON.succeeded}}", is: ok}
+    - {is: other}
+status:
+  before: # the status names the leader by a number, and the list of members has its name
+    - grpc: etcdserverpb.Cluster/MemberList
+      prepares: true
+      answers: [{is: ok}]
+      keep: {names: "{{range .JSON.members}} {{.id}}={{.name}}{{end}}"}
+  grpc: etcdserverpb.Maintenance/Status
+  answers: [{is: ok}]
+  leader: '{{find (printf ` %s=(\S*)` .JSON.leader) .Kept.names}}'
+  version: "{{.JSON.version}}"
+  # No term: etcd may report a new leader together with the term before.
