@@ -310,7 +310,7 @@ func TestTopLevelEntries(t *testing.T) {
 		".ci", ".dockerignore", ".github", ".gitignore", ".golangci.yml", "CHANGELOG.md",
 		"CONTRIBUTING.md", "Dockerfile", "LICENSE", "Makefile", "README.md", "cmd",
 		"docker-compose.yml", "docs", "examples", "go.mod", "go.sum", "harness", "internal",
-		"linearizability", "nemesis", "node", "sources.go", "sources_test.go", "workloads",
+		"linearizability", "nemesis", "node", "sources.go", "sources_test.go", "trace", "workloads",
 	}
 	// Files that git ignores, and temporary files of other work.
 	mayBe := []string{".git", "bin", "store"}
