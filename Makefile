@@ -11,7 +11,7 @@ VERSION       ?= $(shell git describe --tags --always --dirty 2>/dev/null || ech
 VERSION_VARIABLE := github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version.release
 
 .PHONY: all
-all: fmt-check vet vet-bench fix-check lint test
+all: fmt-check vet vet-bench fix-check lint test test-trace
 
 .PHONY: help
 help: ## list the targets
@@ -20,12 +20,12 @@ help: ## list the targets
 
 .PHONY: fmt-check
 fmt-check: ## fail if a file is not as gofmt writes it
-	@files=$$(gofmt -l cmd examples harness internal linearizability nemesis node workloads); \
+	@files=$$(gofmt -l cmd examples harness internal linearizability nemesis node trace workloads); \
 		test -z "$$files" || { echo "not gofmt'ed:"; echo "$$files"; exit 1; }
 
 .PHONY: fmt
 fmt: ## write every file as gofmt would
-	gofmt -w cmd examples harness internal linearizability nemesis node workloads
+	gofmt -w cmd examples harness internal linearizability nemesis node trace workloads
 
 .PHONY: vet
 vet: ## go vet
@@ -61,6 +61,10 @@ tools: ## install the linter
 .PHONY: test
 test: ## everything; Docker tests run where an engine answers
 	$(GO) test -race -p 1 ./...
+
+.PHONY: test-trace
+test-trace: ## vet and test the module trace, which is for stores on Raft libraries
+	cd trace && $(GO) vet ./... && $(GO) test ./...
 
 .PHONY: short
 short: ## what takes no time
@@ -189,6 +193,15 @@ BUDGET ?= 10m
 track-record-search: build ## search for the same bugs without a hint, for BUDGET each; BUGS and FLAGS likewise
 	PATH="$(CURDIR)/bin:$$PATH" RAFTCHECK_BUDGET=$(BUDGET) RAFTCHECK_FLAGS="$(FLAGS)" \
 		$(GO) test -count=1 -v -timeout 0 -run 'TestSearches/($(BUGS))' ./cmd/raftcheck/internal/trackrecord
+
+TRACE_RUNS  ?= 200
+TRACE_FLAGS ?= --runtime local --nodes 3 --time-limit 8s --fault-interval 2s --fault-duration 1200ms
+
+.PHONY: traced-examples
+traced-examples: build ## TRACE_RUNS valid runs of each example with a trace, and its mistake found; hours
+	examples/build.sh etcdraft 3.7.0
+	examples/build.sh hashicorp-traced 1.7.3
+	.ci/traced-examples $(TRACE_RUNS) $(TRACE_FLAGS)
 
 .PHONY: week
 week: ## two weeks of nights with mistakes that come and go: what each morning says of them

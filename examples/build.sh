@@ -1,13 +1,15 @@
 #!/bin/sh
 # build.sh SYSTEM VERSION [OUTPUT]: build a real store, unmodified, from the Go module proxy, as one
 # static Linux binary for `raftcheck test --binary`. SYSTEM is etcd, raftexample, nats,
-# nats-always, hashicorp, dragonboat.
+# nats-always, hashicorp, hashicorp-traced, etcdraft, dragonboat.
 #
 #   examples/build.sh etcd 3.5.0          writes bin/etcd-3.5.0
 #   examples/build.sh nats 2.10.22        writes bin/nats-2.10.22
 #   examples/build.sh nats-always 2.15.2  the same with sync_interval: always
 #   examples/build.sh raftexample 3.5.11  writes bin/raftexample-3.5.11
 #   examples/build.sh hashicorp 1.7.3     writes bin/hashicorp-1.7.3: our store on their library
+#   examples/build.sh hashicorp-traced 1.7.3    the same with a trace; 1.7.3 or later
+#   examples/build.sh etcdraft 3.7.0      our store on go.etcd.io/raft, with a trace; 3.7.0 or later
 #   examples/build.sh dragonboat 4.0.0-20221229082114-168790480b9e    likewise; the newest that the
 #                                         proxy has of version 4
 #
@@ -15,7 +17,7 @@
 set -eu
 
 usage() {
-	sed -n '2,14s/^# \{0,1\}//p' "$0" >&2
+	sed -n '2,16s/^# \{0,1\}//p' "$0" >&2
 	exit 254
 }
 
@@ -97,15 +99,25 @@ func main() {
 GO
 	package=.
 	;;
-hashicorp | dragonboat)
+hashicorp | hashicorp-traced | etcdraft | dragonboat)
 	case $system in
-	hashicorp) library=github.com/hashicorp/raft ;;
+	hashicorp*) library=github.com/hashicorp/raft ;;
+	etcdraft) library=go.etcd.io/raft/v3 ;;
 	dragonboat) library=github.com/lni/dragonboat/v4 ;;
 	esac
-	cp -r "$here/go.mod" "$here/go.sum" "$here/kv" "$here/$system" "$work"
+	package=./${system%-traced}
+	cp -r "$here/go.mod" "$here/go.sum" "$here/kv" "$here/$package" "$work"
 	cd "$work"
 	go mod edit -require="$library@v$version"
-	package=./$system
+	trace=github.com/raftcheck/raftcheck/trace
+	case $system in
+	hashicorp-traced | etcdraft)
+		GOFLAGS="$GOFLAGS -tags=traced"
+		# Without the second replacement, the trace module could raise the version of the library.
+		go mod edit -replace="$trace=$here/../trace" -replace="$library=$library@v$version"
+		;;
+	*) go mod edit -droprequire="$trace" -dropreplace="$trace" ;;
+	esac
 	;;
 *) usage ;;
 esac

@@ -6,6 +6,8 @@ require (
 	github.com/hashicorp/raft v1.7.3
 	github.com/hashicorp/raft-wal v0.4.0
 	github.com/lni/dragonboat/v4 v4.0.0-20221229082114-168790480b9e
+	github.com/raftcheck/raftcheck/trace v0.0.0
+	go.etcd.io/raft/v3 v3.7.0
 )
 
 require (
@@ -57,4 +59,7 @@ require (
 	golang.org/x/exp v0.0.0-20220827204233-334a2380cb91 // indirect
 	golang.org/x/net v0.44.0 // indirect
 	golang.org/x/sys v0.47.0 // indirect
+	google.golang.org/protobuf v1.36.11 // indirect
 )
+
+replace github.com/raftcheck/raftcheck/trace => ../trace

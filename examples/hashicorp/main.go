@@ -9,6 +9,8 @@
 //
 // A node that does not lead forwards what it is asked to the one that it believes to lead, once;
 // only a local read it answers itself.
+//
+// With the build tag "traced" it writes a trace, which shows the mistake of --term-in-memory.
 package main
 
 import (
@@ -43,8 +45,9 @@ func main() {
 	addr := flag.String("addr", "", "its address")
 	cluster := flag.String("cluster", "", "all nodes: n1=10.0.0.1,n2=10.0.0.2")
 	data := flag.String("data", "", "directory")
+	forgetful := flag.Bool("term-in-memory", false, "keep the term and the vote in memory only")
 	flag.Parse()
-	s, err := open(*id, *addr, *cluster, *data)
+	s, err := open(*id, *addr, *cluster, *data, *forgetful)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -58,7 +61,7 @@ type server struct {
 	fsm  *machine
 }
 
-func open(id, addr, cluster, data string) (*server, error) {
+func open(id, addr, cluster, data string, termInMemory bool) (*server, error) {
 	logs := filepath.Join(data, "wal")
 	if err := os.MkdirAll(logs, 0o750); err != nil {
 		return nil, err
@@ -83,7 +86,11 @@ func open(id, addr, cluster, data string) (*server, error) {
 	cfg.CommitTimeout = 20 * time.Millisecond
 	cfg.LogLevel = "WARN"
 	s := &server{id: cfg.LocalID, fsm: &machine{}}
-	if s.raft, err = raft.NewRaft(cfg, s.fsm, store, store, snapshots, transport); err != nil {
+	var stable raft.StableStore = store
+	if termInMemory {
+		stable = raft.NewInmemStore()
+	}
+	if s.raft, err = newRaft(cfg, s.fsm, store, stable, snapshots, transport); err != nil {
 		return nil, err
 	}
 	var members raft.Configuration

@@ -1,0 +1,52 @@
+# A small store of ours on the library hashicorp/raft (examples/hashicorp), with a trace.
+#   examples/build.sh hashicorp-traced 1.7.3
+#   raftcheck test --system examples/hashicorp-traced.yaml --nodes 3
+name: hashicorp-traced
+values: text
+binary: ../bin/hashicorp-traced-1.7.3
+options:
+  term_in_memory: "false" # true: a mistake that the trace shows after kill-all
+node:
+  args:
+    - --id={{.Node.ID}}
+    - --addr={{.Node.Addr}}
+    - --cluster={{nodes "ID=ADDR" "," .Nodes}}
+    - --data=/data
+    - --term-in-memory={{.Options.term_in_memory}}
+  data: /data
+port: 7100
+election_timeout: 600ms
+get:
+  path: /kv/{{path .Key}}?read=log
+  answers:
+    - {status: [200], is: ok}
+    - {status: [404], is: absent}
+put:
+  method: PUT
+  path: /kv/{{path .Key}}
+  body: "{{.Value}}"
+  answers:
+    - {status: [200], is: ok}
+cas:
+  method: POST
+  path: /cas/{{path .Key}}
+  body: '{"old":{{json .Old}},"new":{{json .New}}}'
+  answers:
+    - {status: [200], is: ok}
+    - {status: [409], is: other}
+transfer:
+  method: POST
+  path: /transfer?to={{.To.ID}}
+  answers:
+    - {status: [200], is: ok}
+errors:
+  - {status: [421], is: fail} # not the leader, before anything was proposed
+status:
+  path: /status
+  answers:
+    - {status: [200], is: ok}
+  leader: "{{.JSON.leader}}"
+  term: "{{.JSON.term}}"
+  role: "{{.JSON.role}}"
+  commit: "{{.JSON.commit}}"
+  applied: "{{.JSON.applied}}"
