@@ -1,4 +1,4 @@
-# etcd over its JSON gateway, with membership changes. docs/SYSTEMS.md explains the fields.
+# etcd over its JSON gateway, with membership changes. docs/SYSTEM_FILES.md explains the fields.
 #   examples/build.sh etcd 3.6.16
 #   raftcheck test --system examples/etcd-members.yaml --faults membership
 name: etcd-members

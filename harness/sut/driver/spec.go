@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/document"
 )
 
-// spec is the file of a system; docs/SYSTEMS.md describes each field.
+// spec is the file of a system; docs/SYSTEM_FILES.md describes each field.
 type spec struct {
 	From document.Value
 

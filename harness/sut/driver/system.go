@@ -1,6 +1,6 @@
 // Package driver is the adapter for systems that are described by a file: how to start them, and
 // how to talk to them with HTTP, gRPC or RESP requests from templates, or through a program that
-// speaks JSON lines. docs/SYSTEMS.md describes the format.
+// speaks JSON lines. docs/SYSTEM_FILES.md describes the format.
 //
 // This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
 // new programs should not use them.
