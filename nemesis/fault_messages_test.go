@@ -61,7 +61,7 @@ func TestAMessageFaultNeedsAnAffectedMessage(t *testing.T) {
 		{"messages-loss", count{Unsplit: 1}, true, "not recognized"},
 		{"messages-loss", count{Secret: 1}, true, "TLS"},
 		{"messages-loss", count{}, true, "saw no message"},
-		{"messages-duplicate", count{Messages: 3, Duplicated: 1}, true, "may arrive twice"},
+		{"messages-duplicate", count{Messages: 3, Duplicated: 1}, true, "needs a known format"},
 	} {
 		t.Run(fmt.Sprintf("%s %+v", c.fault, c.count), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -154,7 +154,8 @@ program:
       read -r line
       case $line in
       *'"workload":"members","f":"list"}') echo '{"id":1,"value":{"voters":["n1","n2=b"]}}';;
-      *'"f":"remove","value":{"addr":"127.0.0.2","id":"n2","member_id":"b","number":2}}') echo '{"id":1}';;
+      *'"f":"remove","value":{"addr":"127.0.0.2","id":"n2","member_id":"b","number":2}}')
+        echo '{"id":1}';;
       *) echo '{"id":1,"error":{"code":11}}';;
       esac
       read -r line

@@ -111,6 +111,7 @@ func cutLogs(t *testing.T, dir fs.FS, nodes []string) fs.FS {
 var notLimits = map[string]string{
 	"maxDescribed":  "it only shortens a text",
 	"maxVisualized": "it only shortens a picture",
+	"maxMessages":   "it only shortens the quotation in a finding",
 	"delaySteps":    "it is a setting of a generator",
 	"MaxIllegal":    "it is exported; beyond it a proof is not confirmed, and so not used",
 	"maxOverdue":    "it is the threshold of a rule",
