@@ -1,6 +1,7 @@
 # etcd over gRPC, without a line of Go. docs/SYSTEM_FILES.md explains the fields.
 #   examples/build.sh etcd 3.6.16
 #   raftcheck test --system examples/etcd-grpc.yaml
+#   raftcheck test --system examples/etcd-grpc.yaml --faults membership
 name: etcd-grpc
 values: text
 binary: ../bin/etcd-3.6.16
@@ -14,7 +15,10 @@ node:
     - --initial-advertise-peer-urls=http://{{.Node.Addr}}:2380
     - --listen-client-urls=http://{{.Node.Addr}}:2379
     - --advertise-client-urls=http://{{.Node.Addr}}:2379
-    - --initial-cluster={{nodes "ID=http://ADDR:2380" "," .Nodes}}
+    - >-
+      --initial-cluster={{nodes "ID=http://ADDR:2380" "," .Members}}
+      {{- if .Joining}},{{.Node.ID}}=http://{{.Node.Addr}}:2380{{end}}
+    - "{{if .Joining}}--initial-cluster-state=existing{{end}}"
     - --heartbeat-interval=50
     - --election-timeout=500
 election_timeout: 1s
@@ -50,3 +54,33 @@ status:
   leader: '{{find (printf ` %s=(\S*)` .JSON.leader) .Kept.names}}'
   version: "{{.JSON.version}}"
   # No term: etcd may report a new leader together with the term before.
+transfer:
+  grpc: etcdserverpb.Maintenance/MoveLeader
+  body: '{"id":"{{.MemberID}}"}'
+  answers: [{is: ok}]
+members:
+  add_first: true # a new node asks the members for its identity
+  wipe: true # a member that rejoins gets a new identity, which does not match its old disk
+  list: # a member that has not started yet has an address, but no name
+    grpc: etcdserverpb.Cluster/MemberList
+    answers: [{is: ok}]
+    voters: "{{range .JSON.members}}{{if not .learner}}{{index .urls 0}}={{.id}} {{end}}{{end}}"
+    learners: "{{range .JSON.members}}{{if .learner}}{{index .urls 0}}={{.id}} {{end}}{{end}}"
+  add:
+    grpc: etcdserverpb.Cluster/MemberAdd
+    body: '{"urls":["http://{{.Member.Addr}}:2380"]}'
+    answers: &checked # etcd checks the health of the cluster before it proposes a change
+      - {when: '{{contains .Body "etcdserver: unhealthy cluster"}}', is: fail}
+      - {is: ok}
+  add_learner:
+    grpc: etcdserverpb.Cluster/MemberAdd
+    body: '{"urls":["http://{{.Member.Addr}}:2380"],"learner":true}'
+    answers: *checked
+  promote:
+    grpc: etcdserverpb.Cluster/MemberPromote
+    body: '{"id":"{{.MemberID}}"}'
+    answers: [{is: ok}] # no fail: a follower repeats the request, so a refusal may follow a promotion
+  remove:
+    grpc: etcdserverpb.Cluster/MemberRemove
+    body: '{"id":"{{.MemberID}}"}'
+    answers: *checked
