@@ -3,8 +3,10 @@ package runreport
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
 )
 
 func TestTableOfPromisesLeavesOutQuotedLogs(t *testing.T) {
@@ -19,6 +21,15 @@ func TestTableOfPromisesLeavesOutQuotedLogs(t *testing.T) {
 		}
 		if got := out.String(); !strings.Contains(got, want+"\n") {
 			t.Errorf("no row ends with %q:\n%s", want, got)
+		}
+	}
+}
+
+func TestAShortFailureIsNotDrawnLikeASuccess(t *testing.T) {
+	a := &axis{to: 10, wide: 10}
+	for length, want := range []string{"x", "xx", "[x]"} {
+		if got := a.call(Call{Outcome: history.Fail, To: time.Duration(length)}); got != want {
+			t.Errorf("a failure of %d columns: got %q, want %q", length+1, got, want)
 		}
 	}
 }

@@ -113,6 +113,9 @@ func (a *axis) bar(from, to time.Duration, fill byte) string {
 	left, right := max(first, 0), min(last, a.wide-1)
 	b := []byte(strings.Repeat(string(fill), max(right-left+1, 1)))
 	ends := len(b) > 1 && strings.Contains("=x?", string(fill)) // only operations have end marks
+	if fill == 'x' && len(b) == 2 {
+		ends = false // the marks alone would look like a success
+	}
 	if fill == '=' && len(b) == 1 {
 		b[0] = '|'
 	}
