@@ -89,6 +89,7 @@ func (l *live) progress(p harness.Progress) {
 	if p.TimeLimit > 0 { // a slow cluster gets more time
 		l.limit = p.TimeLimit
 	}
+	l.noteFaults(p)
 	if !l.terminal && p.At-l.last < plainProgressInterval {
 		return
 	}
@@ -138,21 +139,28 @@ func (l *live) stage(p harness.Progress) string {
 		worked, l.limit)
 }
 
-// broken lists the active faults, and how long each has been active.
-func (l *live) broken(p harness.Progress) string {
+// noteFaults records when each active fault began. It must see every progress, printed or not, or
+// two faults of the same name would look like one long fault.
+func (l *live) noteFaults(p harness.Progress) {
 	for name := range l.since {
 		if !slices.Contains(p.Broken, name) {
 			delete(l.since, name)
 		}
 	}
+	for _, name := range p.Broken {
+		if _, known := l.since[name]; !known {
+			l.since[name] = p.At
+		}
+	}
+}
+
+// broken lists the active faults, and how long each has been active.
+func (l *live) broken(p harness.Progress) string {
 	if len(p.Broken) == 0 {
 		return "nothing is broken"
 	}
 	var all []string
 	for _, name := range p.Broken {
-		if _, known := l.since[name]; !known {
-			l.since[name] = p.At
-		}
 		if d := (p.At - l.since[name]).Round(time.Second); d > 0 {
 			name += fmt.Sprintf(" for %v", d)
 		}

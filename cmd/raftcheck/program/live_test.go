@@ -17,7 +17,7 @@ func progressOf(l *live) {
 		if at > 36*time.Second {
 			p.Phase = "final"
 		}
-		if at > 15*time.Second && at < 25*time.Second {
+		if at > 15*time.Second && at < 25*time.Second || at > 28*time.Second && at < 31*time.Second {
 			p.Broken = []string{"kill n3"}
 		}
 		l.progress(p)
@@ -28,8 +28,8 @@ func TestLogProgressEveryTenSeconds(t *testing.T) {
 	var out bytes.Buffer
 	progressOf(newLive(&out, false, 30*time.Second))
 	want := `10s of 30s  1000 ok/s  n1 leads term 2  nothing is broken
-20s of 30s  1000 ok/s  n1 leads term 2  BROKEN: kill n3
-30s of 30s  1000 ok/s  n1 leads term 2  nothing is broken
+20s of 30s  1000 ok/s  n1 leads term 2  BROKEN: kill n3 for 5s
+30s of 30s  1000 ok/s  n1 leads term 2  BROKEN: kill n3 for 2s
 `
 	if got := out.String(); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
