@@ -24,6 +24,9 @@ type systemSummary struct {
 	Faults       []support            `json:"faults"`
 	// Warnings name methods that seem to be misspelt.
 	Warnings []string `json:"warnings,omitempty"`
+
+	isFile   bool // a file describes the system, so Go's interfaces are of no use to the reader
+	lacksCAS bool
 }
 
 // support says whether a system supports a workload or a fault.
@@ -57,6 +60,10 @@ func openSystem(c catalog.Catalog, cfg config.Config) (catalog.Catalog, sut.Syst
 func summaryOf(c catalog.Catalog, s sut.System) *systemSummary {
 	sum := &systemSummary{Name: s.Name(), Abilities: sut.Abilities(s),
 		Capabilities: catalog.Capabilities(s), Warnings: c.Suspicions(s)}
+	_, sum.isFile = s.(sut.Described)
+	if limited, ok := s.(sut.Limited); ok {
+		sum.lacksCAS = limited.Lacks("cas")
+	}
 	for _, w := range c.Workloads() {
 		sum.Workloads = append(sum.Workloads, supportOf(w.Name(), workloads.Fits(w, s)))
 	}
@@ -70,20 +77,17 @@ func (s *systemSummary) writeText(out io.Writer) error {
 	var text strings.Builder
 	var abilities []string
 	for _, a := range s.Abilities {
+		if a == sut.AbleKV && s.lacksCAS {
+			a = "get/put"
+		}
 		abilities = append(abilities, string(a))
 	}
-	fmt.Fprintf(&text, "%s\n\nabilities of its clients\n  %s\n\noptional interfaces\n", s.Name,
+	fmt.Fprintf(&text, "%s\n\nabilities of its clients\n  %s\n", s.Name,
 		strings.Join(abilities, ", "))
-	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	for _, c := range s.Capabilities {
-		found := "no"
-		if c.Found {
-			found = "yes"
+	if !s.isFile {
+		if err := writeInterfaces(&text, s.Capabilities); err != nil {
+			return err
 		}
-		fmt.Fprintf(table, "  %s\t%s\t%s\n", found, c.Interface, c.Purpose)
-	}
-	if err := table.Flush(); err != nil {
-		return err
 	}
 	writeSupport(&text, "workloads", s.Workloads)
 	writeSupport(&text, "faults", s.Faults)
@@ -92,6 +96,20 @@ func (s *systemSummary) writeText(out io.Writer) error {
 	}
 	_, err := io.WriteString(out, terminal.Sanitize(text.String()))
 	return err
+}
+
+// writeInterfaces lists the optional interfaces, and says which of them a system has.
+func writeInterfaces(out io.Writer, all []catalog.Capability) error {
+	fmt.Fprint(out, "\noptional interfaces\n")
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	for _, c := range all {
+		found := "no"
+		if c.Found {
+			found = "yes"
+		}
+		fmt.Fprintf(table, "  %s\t%s\t%s\n", found, c.Interface, c.Purpose)
+	}
+	return table.Flush()
 }
 
 // writeSupport lists the supported names, and then the other names grouped by what they need.

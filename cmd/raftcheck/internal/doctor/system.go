@@ -141,8 +141,9 @@ func (t *Trial) WritePromises(w io.Writer) {
 
 // remedies says, by checker, what a system's file needs for it.
 var remedies = map[string]string{
-	"one-leader-per-term": `add to status:  role: "{{.JSON.role}}"  and  term: "{{.JSON.term}}"`,
-	"replicas-agree": `add to status:  applied: "{{.JSON.applied}}"  and  ` +
-		`digest: "{{.JSON.digest}}"`,
+	"one-leader-per-term": `status needs a role and a term, as in  role: "{{.JSON.role}}"  and  ` +
+		`term: "{{.JSON.term}}"`,
+	"replicas-agree": `status needs an index and a digest, as in  ` +
+		`applied: "{{.JSON.applied}}"  and  digest: "{{.JSON.digest}}"`,
 	"trace-elections": "let the nodes print the events of docs/TRACE.md, and add:  trace: true",
 }
