@@ -21,13 +21,37 @@ import (
 
 const punchHole = unix.FALLOC_FL_PUNCH_HOLE | unix.FALLOC_FL_KEEP_SIZE
 
-// allocated returns how many bytes of memory work allocates.
-func allocated(work func()) uint64 {
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
+// allocated returns how many bytes of memory work allocates, without what the FUSE library
+// allocates. Its large buffers come from a pool, which the race detector empties at random.
+func allocated(work func()) int64 {
+	defer func(rate int) { runtime.MemProfileRate = rate }(runtime.MemProfileRate)
+	runtime.MemProfileRate = 1
+	before := allocatedOutsideFUSE()
 	work()
-	runtime.ReadMemStats(&after)
-	return after.TotalAlloc - before.TotalAlloc
+	return allocatedOutsideFUSE() - before
+}
+
+// allocatedOutsideFUSE sums up the memory profile, without the FUSE library and without itself.
+func allocatedOutsideFUSE() (total int64) {
+	runtime.GC() // completes the profile
+	var records []runtime.MemProfileRecord
+	n, ok := runtime.MemProfile(nil, true)
+	for !ok {
+		records = make([]runtime.MemProfileRecord, 2*n)
+		n, ok = runtime.MemProfile(records, true)
+	}
+	for _, r := range records[:n] {
+		frames := runtime.CallersFrames(r.Stack())
+		frame, more := frames.Next()
+		for more && strings.HasPrefix(frame.Function, "runtime.") {
+			frame, more = frames.Next()
+		}
+		if !strings.Contains(frame.Function, "/go-fuse/") &&
+			!strings.HasSuffix(frame.Function, ".allocatedOutsideFUSE") {
+			total += r.AllocBytes
+		}
+	}
+	return total
 }
 
 // spaceOf returns how many bytes a file takes on the disk.
@@ -104,7 +128,7 @@ func TestLargeBackupIsNotInMemory(t *testing.T) {
 	text := strings.Repeat("0123456789abcde", 1<<20)
 	put(t, at+"/a", 0, text, true)
 	got := allocated(func() { do(t, os.Truncate(at+"/a", 1)); crash(t, d, at) })
-	if got > uint64(len(text)/2) {
+	if got > int64(len(text)/2) {
 		t.Errorf("allocated %d bytes for a file of %d", got, len(text))
 	}
 	wants(t, at+"/a", text)
