@@ -115,7 +115,7 @@ func mutantsHunt() *cobra.Command {
 			"then, and the checker that did. Exit code 1 if a bug was never found.\n\n" +
 			"Each row is printed as soon as it is known, and each search is saved in the file of\n" +
 			"--results. The same command continues an interrupted hunt. It repeats searches if\n" +
-			"the node or raftcheck has changed.",
+			"the node, the file of --system or raftcheck has changed.",
 		Example: "  raftcheck mutants hunt E10 F04 --budget 5m --campaigns 3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if opts.Budget <= 0 || opts.Searches < 1 || opts.Jobs < 1 {
@@ -131,6 +131,8 @@ func mutantsHunt() *cobra.Command {
 	f.IntVar(&opts.Searches, "campaigns", 3, "number of searches for each bug")
 	f.IntVar(&opts.Jobs, "jobs", campaign.Carried(explore.Nodes), "clusters at once")
 	f.Uint64Var(&opts.Seed, "seed", 1, "seed of the first search")
+	f.StringVar(&opts.System, "system", config.Default().System,
+		"a YAML file that describes the node, in place of its built-in adapter")
 	f.StringVar(&opts.Runtime, "runtime", "local", "docker or local")
 	f.StringVar(&opts.Results, "results", filepath.Join(config.Default().Store, "hunt.json"),
 		"file with the finished searches")

@@ -49,6 +49,7 @@ func parse(args []string, stdout, stderr io.Writer) (cfg server.Config, code int
 		"trace what is saved, acknowledged and applied, with the digest of the state")
 	fs.BoolVar(&cfg.TraceMessages, "trace-messages", false,
 		"trace every message, not only those of elections and snapshots")
+	noTrace := fs.Bool("no-trace", false, "print no trace, like most other stores")
 	fs.BoolVar(&cfg.LeaseReads, "lease-reads", false, "let a leader answer reads without asking, "+
 		"which rests on clocks; the same on all nodes")
 	fs.IntVar(&cfg.MaxDriftPPM, "max-drift-ppm", 500,
@@ -66,6 +67,9 @@ func parse(args []string, stdout, stderr io.Writer) (cfg server.Config, code int
 	}
 	if err == nil && fs.NArg() > 0 {
 		err = fmt.Errorf("unexpected argument %q", fs.Arg(0))
+	}
+	if *noTrace {
+		stdout = io.Discard
 	}
 	if err == nil {
 		err = fill(&cfg, id, peers, voters, level, peerPort, clientPort, stdout, stderr)

@@ -4,6 +4,7 @@ package hunt
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -27,6 +28,7 @@ import (
 
 // Options are the options of [Run].
 type Options struct {
+	System   string // the built-in adapter of raftnode, or a file that describes raftnode
 	Runtime  string
 	Results  string        // file with the finished searches
 	Budget   time.Duration // time limit for each search
@@ -39,6 +41,8 @@ type Options struct {
 type hunter struct {
 	Options
 	env run.Env
+	// system identifies the description of the node: its name, and the digest of its file.
+	system string
 
 	saved    []searchResult // the searches in the file of results
 	finished []searchResult // the searches of this hunt, including reused searches
@@ -51,6 +55,7 @@ type searchResult struct {
 	// Another build or version may have another result.
 	Build     string        `json:"build"`
 	Raftcheck string        `json:"raftcheck"`
+	System    string        `json:"system"` // see [hunter.system]
 	Seed      uint64        `json:"seed"`
 	Budget    time.Duration `json:"budget_ns"`
 	Jobs      int           `json:"jobs"`
@@ -74,6 +79,11 @@ func Run(ctx context.Context, env run.Env, names []string, opts Options) error {
 	if err := output.ReadState(h.Results, &h.saved); err != nil {
 		return exit.With(exit.Usage, err)
 	}
+	cfg := config.Config{System: h.System}
+	if _, _, err := env.Catalog.ChooseSystem(&cfg); err != nil {
+		return exit.With(exit.Usage, err)
+	}
+	h.system = fmt.Sprintf("%s %.8x", cfg.System, sha256.Sum256([]byte(cfg.SystemSpec)))
 	_, all, err := FindMutants(ctx, names...)
 	if err != nil {
 		return err
@@ -117,8 +127,8 @@ func (h *hunter) hunt(ctx context.Context, m *mutants.Mutant) (finished []search
 	}
 	self := searcherVersion(version.String())
 	for i := range h.Searches {
-		s := searchResult{Mutant: name, Build: image, Raftcheck: self, Seed: h.Seed + uint64(i),
-			Budget: h.Budget, Jobs: h.Jobs}
+		s := searchResult{Mutant: name, Build: image, Raftcheck: self, System: h.system,
+			Seed: h.Seed + uint64(i), Budget: h.Budget, Jobs: h.Jobs}
 		if i := slices.IndexFunc(h.saved, s.sameParameters); i >= 0 {
 			s = h.saved[i]
 		} else {
@@ -191,7 +201,8 @@ func (h *hunter) search(ctx context.Context, s *searchResult) error {
 	defer remove()
 	cfg := config.Default()
 	cfg.TimeLimit, cfg.Faults, cfg.Runtime = explore.TimeLimit, []string{"all"}, h.Runtime
-	cfg.Image, cfg.Seed, cfg.Store = s.Build, s.Seed, filepath.Join(dir, "store")
+	cfg.System, cfg.Image = h.System, s.Build
+	cfg.Seed, cfg.Store = s.Seed, filepath.Join(dir, "store")
 	space, err := explore.SpaceOf(h.env.Catalog, cfg, func(string) bool { return false })
 	if err != nil {
 		return err

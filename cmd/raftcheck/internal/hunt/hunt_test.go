@@ -31,6 +31,7 @@ func TestHuntResumes(t *testing.T) {
 	for why, other := range map[string]searchResult{
 		"another seed":   {Mutant: "E10", Build: "a", Seed: 2, Budget: time.Minute},
 		"another node":   {Mutant: "E10", Build: "b", Seed: 1, Budget: time.Minute},
+		"another file":   {Mutant: "E10", Build: "a", System: "b", Seed: 1, Budget: time.Minute},
 		"another budget": {Mutant: "E10", Build: "a", Seed: 1, Budget: time.Hour},
 	} {
 		if other.sameParameters(saved[0]) {
