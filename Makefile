@@ -194,14 +194,13 @@ track-record-search: build ## search for the same bugs without a hint, for BUDGE
 	PATH="$(CURDIR)/bin:$$PATH" RAFTCHECK_BUDGET=$(BUDGET) RAFTCHECK_FLAGS="$(FLAGS)" \
 		$(GO) test -count=1 -v -timeout 0 -run 'TestSearches/($(BUGS))' ./cmd/raftcheck/internal/trackrecord
 
-TRACE_RUNS  ?= 200
-TRACE_FLAGS ?= --runtime local --nodes 3 --time-limit 8s --fault-interval 2s --fault-duration 1200ms
+TRACE_FLAGS ?= --runtime local
 
 .PHONY: traced-examples
-traced-examples: build ## TRACE_RUNS valid runs of each example with a trace, and its mistake found; hours
+traced-examples: build ## 200 runs of each example with a trace, and its mistake found; JOBS at once
 	examples/build.sh etcdraft 3.7.0
 	examples/build.sh hashicorp-traced 1.7.3
-	.ci/traced-examples $(TRACE_RUNS) $(TRACE_FLAGS)
+	.ci/traced-examples $(JOBS) $(TRACE_FLAGS)
 
 .PHONY: week
 week: ## two weeks of nights with mistakes that come and go: what each morning says of them
