@@ -5,9 +5,13 @@
 name: etcd-grpc
 values: text
 binary: ../bin/etcd-3.6.16
-options: {serializable: "false"} # --system-option serializable=true reads what the node has
+options:
+  serializable: "false" # true reads what the node has
+  flag: "" # one more flag of etcd
+  failpoints: "false" # true for a build with gofail, which gets the fault crash-in-compaction
 node:
   data: /data
+  env: {GOFAIL_HTTP: "{{.Node.Addr}}:22381"}
   args:
     - --name={{.Node.ID}}
     - --data-dir=/data/etcd
@@ -21,6 +25,7 @@ node:
     - "{{if .Joining}}--initial-cluster-state=existing{{end}}"
     - --heartbeat-interval=50
     - --election-timeout=500
+    - "{{.Options.flag}}"
 election_timeout: 1s
 port: 2379
 protos: [etcd-grpc.proto]
@@ -39,10 +44,20 @@ cas:
   grpc: etcdserverpb.KV/Txn
   body: >-
     {"compare":[{"key":"{{b64 .Key}}","target":"VALUE","value":"{{b64 .Old}}"}],
-    "success":[{"request_put":{"key":"{{b64 .Key}}","value":"{{b64 .New}}"}}]}
+    "success":[{"request_put":{"key":"{{b64 .Key}}","value":"{{b64 .New}}"}}],
+    "failure":[{"request_range":{"key":"{{b64 .Key}}"}}]}
   answers:
     - {when: "{{.JSON.succeeded}}", is: ok}
+    - {when: "{{not (index .JSON.responses 0).response_range.kvs}}", is: absent}
     - {is: other}
+  value: "{{range (index .JSON.responses 0).response_range.kvs}}{{unb64 .value}}{{end}}"
+features: [versions]
+versions:
+  get: "{{range .JSON.kvs}}{{.mod_revision}}{{end}}"
+  put: "{{.JSON.header.revision}}"
+  cas: >-
+    {{if .JSON.succeeded}}{{.JSON.header.revision}}
+    {{- else}}{{range (index .JSON.responses 0).response_range.kvs}}{{.mod_revision}}{{end}}{{end}}
 status:
   before: # the status names the leader by a number, and the list of members has its name
     - grpc: etcdserverpb.Cluster/MemberList
@@ -84,3 +99,28 @@ members:
     grpc: etcdserverpb.Cluster/MemberRemove
     body: '{"id":"{{.MemberID}}"}'
     answers: *checked
+without: ['{{if ne .Options.failpoints "true"}}crash-in-compaction{{end}}']
+faults:
+  crash-in-compaction:
+    doc: the node panics at the end of a compaction whose last revision is a delete
+    harms: [ends_process]
+    inject:
+      before:
+        - port: 22381
+          method: PUT
+          path: /compactBeforeSetFinishedCompact
+          body: panic
+          answers: [{status: [204], is: ok}]
+        - {grpc: etcdserverpb.KV/Put, body: '{"key":"{{b64 "gone"}}"}', answers: [{is: ok}]}
+        - grpc: etcdserverpb.KV/DeleteRange
+          body: '{"key":"{{b64 "gone"}}"}'
+          answers: [{is: ok}]
+          keep: {revision: "{{.JSON.header.revision}}"}
+      grpc: etcdserverpb.KV/Compact
+      body: '{"revision":"{{.Kept.revision}}"}'
+      answers: [{is: ok}]
+    undo: # gofail answers 400 if the failpoint is not set
+      port: 22381
+      method: DELETE
+      path: /compactBeforeSetFinishedCompact
+      answers: [{status: [204, 400], is: ok}]

@@ -536,3 +536,22 @@
   control: {10.11.19: 0 of 3}
   but: {flush=0: flush=1}
   search: not in 6 min
+
+- bug: etcd-io/etcd#17780
+  about: a member's revision goes back after a crash during a compaction
+  cause: >-
+    A compaction removes the last revision if that is a delete. A member that crashes before it has
+    noted the end of the compaction starts with an older revision, and numbers later writes
+    differently from the other members. The binaries need gofail and the failpoint
+    compactBeforeSetFinishedCompact, which 3.5.14 has; for 3.5.13, copy that line of
+    mvcc/kvstore_compaction.go from 3.5.14.
+  finds: written twice|one version for two values|version did not grow
+  test: >-
+    raftcheck test --system examples/etcd-grpc.yaml --binary bin/etcd-failpoints-VERSION
+    --system-option failpoints=true --system-option flag=--experimental-compaction-batch-limit=1
+    --nodes 3 --workload register --rate 30 --load reads=0.9,keys=3 --time-limit 18s
+    --plan examples/plans/etcd-17780.yaml
+  bring: true
+  affected: {3.5.13: 1 of 1}
+  control: {3.5.14: 0 of 1}
+  search: not searched
