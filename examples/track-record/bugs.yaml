@@ -552,6 +552,6 @@
     --nodes 3 --workload register --rate 30 --load reads=0.9,keys=3 --time-limit 18s
     --plan examples/plans/etcd-17780.yaml
   bring: true
-  affected: {3.5.13: 1 of 1}
-  control: {3.5.14: 0 of 1}
+  affected: {3.5.13: 3 of 3}
+  control: {3.5.14: 0 of 3}
   search: not searched
