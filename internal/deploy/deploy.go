@@ -1,0 +1,126 @@
+// Package deploy describes the containers of a cluster as a Compose file does: the nodes, and the
+// other services that they need. Package compose reads such a description, the adapter for files
+// passes it on, and the Docker runtime carries it out.
+package deploy
+
+import (
+	"io/fs"
+	"net/netip"
+	"regexp"
+	"time"
+)
+
+// Cluster is the services of a cluster. It is immutable.
+type Cluster struct {
+	// Nodes are the services that faults break, in the order n1, n2 and so on. They have the same
+	// image or build.
+	Nodes []Service
+	// Others are the services that are started and never broken.
+	Others []Service
+}
+
+// Of returns the cluster of a system, or nil if no Compose file describes the system.
+func Of(system any) *Cluster {
+	if s, ok := system.(interface{ Deployment() *Cluster }); ok {
+		return s.Deployment()
+	}
+	return nil
+}
+
+// Service describes a container.
+type Service struct {
+	Name string
+	// Image names the image, unless Build is set.
+	Image string
+	Build *Build
+	// Entrypoint and Command replace those of the image unless they are nil.
+	Entrypoint, Command []string
+	Env                 map[string]string
+	User, WorkDir       string
+
+	Hostname string
+	// Aliases are all names under which other services find this service.
+	Aliases []string
+	// Addrs are the fixed addresses that the file gives the service; see [Replace].
+	Addrs []netip.Addr
+	// Hosts are further lines for /etc/hosts, as "name:address".
+	Hosts []string
+
+	// Data is the path of the node's data, which disk faults affect. DataVolume is the name under
+	// which other services may mount that directory.
+	Data, DataVolume string
+	// Volumes are the other volumes, which begin empty in each run.
+	Volumes []Volume
+	// Tmpfs has the mount options of temporary file systems, by path.
+	Tmpfs map[string]string
+	// Files are copied into the container before it starts.
+	Files []File
+
+	// ReadOnly makes the root file system read-only.
+	ReadOnly        bool
+	CapAdd, CapDrop []string
+
+	// Needs has the state that each other service must reach before this service starts.
+	Needs map[string]Condition
+	// Health is nil if the health check of the image applies.
+	Health *Health
+	// Restarts says that the service is started again if it fails.
+	Restarts bool
+}
+
+// Build says how an image is built.
+type Build struct {
+	// Context is a directory, and Dockerfile is a path relative to it.
+	Context, Dockerfile string
+	Target              string
+	Args                map[string]*string
+}
+
+// Volume is a volume with the path at which it is mounted. Services share a volume by its name.
+type Volume struct {
+	Name, Path string
+	ReadOnly   bool
+}
+
+// File is a regular file, a directory or a symbolic link in a container.
+type File struct {
+	Path string
+	Mode fs.FileMode
+	// Content is the content of a regular file, or the target of a link.
+	Content string
+}
+
+// Condition is a state of a service.
+type Condition string
+
+// The conditions, by their names in Compose files.
+const (
+	Started   Condition = "service_started"
+	Healthy   Condition = "service_healthy"
+	Completed Condition = "service_completed_successfully"
+)
+
+// Health is a command that succeeds in a container whose service is ready.
+type Health struct {
+	// Test begins with CMD, CMD-SHELL or NONE. If it is empty, the test of the image applies.
+	Test []string
+	// Limit is how long the service may take to become healthy.
+	Limit time.Duration
+}
+
+// addresses matches IPv4 addresses in text.
+var addresses = regexp.MustCompile(`\d+\.\d+\.\d+\.\d+`)
+
+// Replace returns text with other IPv4 addresses. An engine gives a subnet to only one network, so
+// runs that are made at once cannot use the fixed addresses of a Compose file.
+func Replace(text string, with map[netip.Addr]netip.Addr) string {
+	if len(with) == 0 {
+		return text
+	}
+	return addresses.ReplaceAllStringFunc(text, func(found string) string {
+		if old, err := netip.ParseAddr(found); err == nil && with[old].IsValid() {
+			return with[old].String()
+		}
+		return found
+	})
+}
