@@ -61,7 +61,7 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		res.Reason = fmt.Sprintf("for %.3f s no %s succeeded although a majority could communicate; "+
 			"the limit is %.3f s", worst.Length().Seconds(), what, limit.Seconds())
 		res.Findings = []Finding{{
-			Class: "unavailable", Time: worst.From,
+			Class: "unavailable", Time: worst.From, Until: worst.To,
 			Text: fmt.Sprintf("From %s to %s no %s succeeded, although clients kept trying, and a "+
 				"majority of the nodes was up and could communicate.", phrase.Time(worst.From),
 				phrase.Time(worst.To), what) +

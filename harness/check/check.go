@@ -80,6 +80,8 @@ type Finding struct {
 	Source []string `json:"source,omitempty"`
 	// Time is where in the run to look.
 	Time time.Duration `json:"time_ns,omitempty"`
+	// Until is the end of an outage that began at Time; 0 if it never ended.
+	Until time.Duration `json:"until_ns,omitempty"`
 }
 
 // Result is a checker's verdict on one promise: a row of the property table.
@@ -91,8 +93,13 @@ type Result struct {
 	// Term is the field's own name for the promise, e.g. "log matching". A checker may set it;
 	// reports know the terms of the built-in checkers.
 	Term string `json:"term,omitempty"`
+	// Kind is the kind of the promise. Only reports set it; see [KindOf].
+	Kind Kind `json:"kind,omitempty"`
 	// Validity is the verdict.
 	Validity Validity `json:"verdict"`
+	// Waived is "broken" or "undecided" if the user has waived a promise that was not kept. Validity
+	// is then NotObservable, so that the promise does not affect the overall verdict.
+	Waived string `json:"waived,omitempty"`
 	// Summary is a line about what was judged, and how ("4113 operations on 20 keys; porcupine").
 	Summary string `json:"summary,omitempty"`
 	// Reason says why it is Unknown or NotObservable, or what was broken.

@@ -217,7 +217,7 @@ func (r *recoveryCheck) judge(ctx context.Context, res *Result, s *service) (too
 			f.Class = "stuck"
 		}
 	case limit > 0 && worst.Length() > limit:
-		f.Class, f.Time = "slow", worst.From
+		f.Class, f.Time, f.Until = "slow", worst.From, worst.To
 		f.Text = fmt.Sprintf("From %s to %s no %s succeeded, although nothing was broken; it should "+
 			"have worked within %.3f s", phrase.Time(worst.From), phrase.Time(worst.To), s.what,
 			limit.Seconds())

@@ -67,6 +67,9 @@ func Judge(ctx context.Context, in *Input, checkers []Checker) *Verdict {
 	}
 	for i, c := range checkers {
 		v.Results[i] = await(ctx, c, done[i])
+		if Waives(in.Promises.Waived, c.Name()) {
+			v.Results[i].waive()
+		}
 	}
 	v.summarise()
 	return v

@@ -75,6 +75,12 @@ type Header struct {
 	Serves string `json:"serves,omitempty"`
 	// AtomicRanges says that a range read is atomic.
 	AtomicRanges bool `json:"atomic_ranges,omitempty"`
+	// Reads is "sequential" or "eventual" if reads may be stale, and Consistency is the isolation of
+	// transactions if it is weaker than strict serializability. Waived lists the checkers and the
+	// kinds of promise that do not affect the verdict.
+	Reads       string   `json:"reads,omitempty"`
+	Consistency string   `json:"consistency,omitempty"`
+	Waived      []string `json:"waived,omitempty"`
 	// FinalReads says that every successful read is final: it happened when all nodes should agree.
 	// Other reads do not count, and are not in the history.
 	FinalReads bool `json:"final_reads,omitempty"`

@@ -34,11 +34,18 @@ func (c Transactions) Name() string {
 
 // Check implements [check.Checker].
 func (c Transactions) Check(ctx context.Context, in *check.Input) check.Result {
+	if c.consistency == "" {
+		c.consistency = txn.Consistency(in.Promises.Consistency)
+	}
 	property := "transactions are strictly serializable"
 	if !c.consistency.IsStrict() {
 		property = "transactions are " + string(c.consistency)
 	}
-	return judge.Checker{ID: c.Name(), Property: property, Judge: c.judge}.Check(ctx, in)
+	res := judge.Checker{ID: c.Name(), Property: property, Judge: c.judge}.Check(ctx, in)
+	if in.Promises.Consistency != "" {
+		res.Term = property // the term for the name of the checker is the strict promise
+	}
+	return res
 }
 
 func (c Transactions) judge(ctx context.Context, j *judge.Judgement) (untested string, err error) {

@@ -1,0 +1,206 @@
+package stale
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
+)
+
+// Kind is what is stored under a key.
+type Kind int
+
+// The kinds of object.
+const (
+	Other    Kind = iota // not judged
+	Register             // read, write, cas and delete
+	Set                  // add, and read of all elements
+	Counter              // increments by one, and read
+)
+
+// change is an operation that may have changed an object.
+type change = judge.Operation
+
+// object is a key with its changes. A value is the JSON text of a register's value, of a set's
+// element, or of the number that an increment returned.
+type object struct {
+	kind         Kind
+	changes      []*change // in the order of their beginnings
+	acknowledged []*change // in the order of their ends
+
+	writers  map[string][]*change // the changes that may have produced a value
+	refused  map[string]bool      // the values of operations that certainly did not happen
+	valueOf  map[*change]string   // of every change; empty if it is not known
+	replaced map[*change]string   // the value that an acknowledged cas has replaced
+}
+
+func newObject(kind Kind) *object {
+	return &object{kind: kind, writers: map[string][]*change{}, refused: map[string]bool{},
+		valueOf: map[*change]string{}, replaced: map[*change]string{}}
+}
+
+// view is the state of an object that a read returned.
+type view struct {
+	// shows is the change that began last among those that the state certainly has, or nil.
+	shows *change
+	// lacks reports whether the state certainly does not include a change of the object.
+	lacks func(*change) bool
+}
+
+// absent is the value of a register that was never written, or was deleted.
+const absent = "null"
+
+// add adds an operation on the object. Operations must be added in the order of their beginnings.
+func (o *object) add(op *judge.Operation) error {
+	value, happened, ok := string(op.Begin.Value), op.Outcome != history.Fail, op.Outcome == history.Ok
+	switch f := op.Begin.F; {
+	case f == "read", f == "add-again":
+		return nil
+	case o.kind == Counter:
+		var once struct{ Value json.RawMessage }
+		if value = string(op.Answer); json.Unmarshal(op.Answer, &once) == nil {
+			value = string(once.Value)
+		}
+		if !ok {
+			value = ""
+		}
+	case f == "delete":
+		value, happened = absent, happened && (!ok || string(op.Answer) != "false")
+	case f == "cas":
+		var pair [2]json.RawMessage
+		var answer payload.CASAnswer
+		if json.Unmarshal(op.Begin.Value, &pair) != nil ||
+			ok && json.Unmarshal(op.Answer, &answer) != nil {
+			return fmt.Errorf("cas of %.40s with the answer %.40s", op.Begin.Value, op.Answer)
+		}
+		if value, happened = string(pair[1]), happened && (!ok || answer.Swapped); ok {
+			o.replaced[op] = string(pair[0])
+		}
+	}
+	if !happened {
+		o.refused[value] = true
+		return nil
+	}
+	o.changes, o.valueOf[op] = append(o.changes, op), value
+	o.writers[value] = append(o.writers[value], op)
+	if ok {
+		o.acknowledged = append(o.acknowledged, op)
+	}
+	return nil
+}
+
+// oldestMissed returns the change that was acknowledged first among the changes that a read lacks
+// although they were acknowledged before it began, or nil.
+func (o *object) oldestMissed(v view, read *judge.Operation) *change {
+	for _, c := range o.acknowledged {
+		if c.To >= read.From {
+			break
+		}
+		if v.lacks(c) {
+			return c
+		}
+	}
+	return nil
+}
+
+// view returns the state that a read found. If no state of the object explains the answer, class is
+// the class of the finding, and why ends its sentence.
+func (o *object) view(read *judge.Operation) (v view, class, why string) {
+	switch o.kind {
+	case Set:
+		return o.setView(read)
+	case Counter:
+		return o.counterView(read)
+	}
+	value := cmp.Or(string(read.Answer), absent)
+	sources := begunBy(o.writers[value], read)
+	if len(sources) == 0 && value != absent {
+		class, why = o.unwritten(value)
+		return v, class, why
+	}
+	end := history.Never // by then, every operation that may have written the value had ended
+	if !slices.ContainsFunc(sources, func(c *change) bool { return c.Outcome != history.Ok }) {
+		end = -1
+		for _, c := range sources {
+			end = max(end, c.To)
+		}
+	}
+	unique := len(o.writers[value]) == 1 && value != absent
+	if unique {
+		v.shows = sources[0]
+	}
+	v.lacks = func(c *change) bool {
+		return (end < c.From || unique && o.replaced[c] == value) && o.valueOf[c] != value
+	}
+	return v, "", ""
+}
+
+// begunBy returns the changes that had begun when a read ended.
+func begunBy(changes []*change, read *judge.Operation) []*change {
+	n, _ := slices.BinarySearchFunc(changes, read, func(c *change, read *judge.Operation) int {
+		if c.From <= read.To {
+			return -1
+		}
+		return 1
+	})
+	return changes[:n]
+}
+
+// unwritten explains why a value cannot have been read.
+func (o *object) unwritten(value string) (class, why string) {
+	switch {
+	case len(o.writers[value]) > 0:
+		return "phantom value", fmt.Sprintf("nobody had begun to write %.60s", value)
+	case o.refused[value]:
+		return "refused but done", fmt.Sprintf("the write of %.60s was refused for certain", value)
+	}
+	return "phantom value", fmt.Sprintf("nobody has ever written %.60s", value)
+}
+
+func (o *object) setView(read *judge.Operation) (v view, class, why string) {
+	var elements []json.RawMessage
+	if json.Unmarshal(read.Answer, &elements) != nil {
+		return v, "garbage", "that is not a list"
+	}
+	has := make(map[string]bool, len(elements))
+	for _, raw := range elements {
+		e := string(raw)
+		adds := begunBy(o.writers[e], read)
+		switch {
+		case len(adds) == 0:
+			class, why = o.unwritten(e)
+			return v, class, why
+		case has[e]:
+			return v, "duplicated", fmt.Sprintf("%.60s was added only once", e)
+		case v.shows == nil || adds[0].From > v.shows.From:
+			v.shows = adds[0]
+		}
+		has[e] = true
+	}
+	v.lacks = func(c *change) bool { return !has[o.valueOf[c]] }
+	return v, "", ""
+}
+
+func (o *object) counterView(read *judge.Operation) (v view, class, why string) {
+	n, err := strconv.Atoi(string(read.Answer))
+	begun := len(begunBy(o.changes, read))
+	switch {
+	case err != nil || n < 0:
+		return v, "garbage", "a counter never has that value"
+	case n > begun:
+		return v, "phantom value", fmt.Sprintf("only %d increments had begun", begun)
+	}
+	if made := begunBy(o.writers[string(read.Answer)], read); len(made) > 0 {
+		v.shows = made[0]
+	}
+	v.lacks = func(c *change) bool {
+		made, err := strconv.Atoi(o.valueOf[c])
+		return err == nil && made > n
+	}
+	return v, "", ""
+}

@@ -1,0 +1,108 @@
+package stale
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
+)
+
+// Checker returns the checker of reads that may be stale. It also measures how stale they were.
+// kindOf says what is stored under a key.
+func Checker(kindOf func(key string) Kind) check.Checker {
+	return judge.Checker{ID: "reads", Property: "reads return what was written",
+		Judge: func(ctx context.Context, j *judge.Judgement) (string, error) {
+			return judgeReads(ctx, j, kindOf)
+		}}
+}
+
+func judgeReads(ctx context.Context, j *judge.Judgement, kindOf func(string) Kind) (string, error) {
+	all := slices.Collect(j.All())
+	objects, err := objectsOf(all, kindOf)
+	if err != nil {
+		return "", err
+	}
+	sessions := sessions{exits: exitsOf(j.History), of: map[history.Process]*session{}}
+	var ages []time.Duration // of each read; 0 if it was not stale
+	for _, op := range all {
+		if ctx.Err() != nil {
+			return "", errors.New(check.OutOfTime(context.Cause(ctx)))
+		}
+		s, o := sessions.next(op), objects[op.Begin.Key]
+		if op.Outcome != history.Ok || o == nil {
+			continue
+		}
+		if op.Begin.F != "read" {
+			if _, changes := o.valueOf[op]; changes {
+				s.see(op, op)
+			}
+			continue
+		}
+		v, class, why := o.view(op)
+		if class != "" {
+			j.Found(class, op, nil, "Process %v%s read %.60s (%s), but %s.", op.Begin.Process,
+				judge.OnNode(op.Begin.Node), op.Answer, judge.Span(op.Call), why)
+			continue
+		}
+		missed := o.oldestMissed(v, op)
+		if ages = append(ages, 0); missed != nil {
+			ages[len(ages)-1] = op.From - missed.To
+		}
+		if sut.Reads(j.Promises.Reads) == sut.Sequential {
+			s.check(j, op, v, missed)
+		}
+		s.see(v.shows, op)
+	}
+	return summarize(j, ages), nil
+}
+
+// objectsOf returns the objects of all keys that have a kind.
+func objectsOf(all []*judge.Operation, kindOf func(string) Kind) (map[string]*object, error) {
+	objects := map[string]*object{}
+	for _, op := range all {
+		key := op.Begin.Key
+		if objects[key] == nil {
+			if kindOf(key) == Other {
+				continue
+			}
+			objects[key] = newObject(kindOf(key))
+		}
+		if err := objects[key].add(op); err != nil {
+			return nil, op.Errorf("%w", err)
+		}
+	}
+	for _, o := range objects {
+		slices.SortStableFunc(o.acknowledged, func(a, b *change) int { return cmp.Compare(a.To, b.To) })
+	}
+	return objects, nil
+}
+
+// summarize says how stale the reads were. The age of a stale read is the time from the
+// acknowledgement of the oldest change that it lacks until the read began.
+func summarize(j *judge.Judgement, ages []time.Duration) (untested string) {
+	reads := len(ages)
+	ages = slices.DeleteFunc(ages, func(age time.Duration) bool { return age == 0 })
+	slices.Sort(ages)
+	j.Result.Term = j.Promises.Reads + " reads"
+	j.Result.Summary = fmt.Sprintf("%d of %d reads were stale", len(ages), reads)
+	figures := map[string]int64{"reads": int64(reads), "stale": int64(len(ages))}
+	if len(ages) > 0 {
+		median, most := ages[len(ages)/2], ages[len(ages)-1]
+		j.Result.Summary += fmt.Sprintf(", by %.3f s in the median and by %.3f s at most",
+			median.Seconds(), most.Seconds())
+		figures["median_age_ns"], figures["most_age_ns"] = int64(median), int64(most)
+	}
+	j.Result.Details = payload.JSON(figures)
+	if reads == 0 {
+		return "no read succeeded"
+	}
+	return ""
+}

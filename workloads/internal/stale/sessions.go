@@ -1,0 +1,100 @@
+package stale
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+)
+
+// session is what a client has seen through one connection.
+type session struct {
+	node   string
+	last   time.Duration       // the beginning of its latest operation
+	newest sighting            // the change that began last
+	byKey  map[string]sighting // the change of each key that it saw last
+}
+
+// sighting is a change, and the operation by which a session learned of it.
+type sighting struct {
+	change *change
+	by     *judge.Operation
+}
+
+// sessions follows the connections of clients.
+type sessions struct {
+	exits map[string][]time.Duration // by node
+	of    map[history.Process]*session
+}
+
+func exitsOf(h *history.History) map[string][]time.Duration {
+	exits := map[string][]time.Duration{}
+	for op := range h.Ops.Others() {
+		if op.Process == history.Observer && op.F == "exit" {
+			exits[op.Node] = append(exits[op.Node], op.Time)
+		}
+	}
+	return exits
+}
+
+// exitDelay is how far the recorded time of an exit may be from the true time.
+const exitDelay = time.Second
+
+// next returns the session of the next operation of a client. A session ends when the client may
+// have got another connection: it changes its node, an operation fails, or the node exits.
+func (all sessions) next(op *judge.Operation) *session {
+	s, node := all.of[op.Begin.Process], op.Begin.Node
+	if s == nil || s.node != node || op.Outcome != history.Ok ||
+		slices.ContainsFunc(all.exits[node], func(at time.Duration) bool {
+			return s.last-exitDelay <= at && at <= op.To+exitDelay
+		}) {
+		s = &session{node: node, byKey: map[string]sighting{}}
+		all.of[op.Begin.Process] = s
+	}
+	s.last = op.From
+	return s
+}
+
+// see notes that the session learned of a change, which may be nil.
+func (s *session) see(c *change, by *judge.Operation) {
+	if c == nil {
+		return
+	}
+	if s.newest.change == nil || c.From > s.newest.change.From {
+		s.newest = sighting{c, by}
+	}
+	s.byKey[c.Begin.Key] = sighting{c, by}
+}
+
+// check reports a read that returns an older state than the session has seen. Writes are
+// linearizable, so a state with a change has every change that ended before that change began.
+func (s *session) check(j *judge.Judgement, read *judge.Operation, v view, missed *change) {
+	seen := s.byKey[read.Begin.Key]
+	switch {
+	case seen.change != nil && v.lacks(seen.change):
+		missed = seen.change
+	case missed != nil && s.newest.change != nil && missed.To < s.newest.change.From:
+		seen = s.newest
+	default:
+		return
+	}
+	earlier := ""
+	if missed != seen.change {
+		earlier = " That state includes the earlier " + describe(missed) + "."
+	}
+	j.Found("non-monotonic read", read,
+		slices.Compact([]*judge.Operation{missed, seen.change, seen.by, read}),
+		"By %s, process %v%s had seen the %s.%s Then it read %.60s from %s (%s), which lacks that "+
+			"change.", judge.Time(seen.by.To), read.Begin.Process, judge.OnNode(s.node),
+		describe(seen.change), earlier, read.Answer, read.Begin.Key, judge.Span(read.Call))
+}
+
+func describe(c *change) string {
+	value := ""
+	if len(c.Begin.Value) > 0 {
+		value = fmt.Sprintf(" %.40s", c.Begin.Value)
+	}
+	return fmt.Sprintf("%s%s on %s (%s)", c.Begin.F, value, c.Begin.Key, judge.Span(c.Call))
+}

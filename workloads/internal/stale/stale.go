@@ -1,0 +1,66 @@
+// Package stale judges the histories of stores whose reads may be stale. It splits the promise in
+// two. [Without] lets any checker judge everything except for the reads that may be stale: the
+// writes, and the final reads, which come after the cluster has had time to converge. [Checker]
+// judges the other reads.
+//
+// The two parts together are sound and complete for [sut.Eventual]. For [sut.Sequential] they are
+// sound, but not complete: they know the order of two writes only from their times and from
+// compare-and-sets, and so miss that two clients saw overlapping writes in opposite orders.
+package stale
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+// finalRound returns when the last round of final reads began, or [history.Never].
+func finalRound(h *history.History) time.Duration {
+	began := history.Never
+	for op := range h.Ops.Others() {
+		if op.Process == history.Observer && op.F == "phase" && string(op.Value) == `"final"` {
+			began = op.Time
+		}
+	}
+	return began
+}
+
+// Without returns a checker that hides the reads that may be stale from c.
+func Without(c check.Checker) check.Checker { return without{c} }
+
+type without struct{ check.Checker }
+
+// Check implements [check.Checker].
+func (w without) Check(ctx context.Context, in *check.Input) check.Result {
+	if !sut.Reads(in.Promises.Reads).MayBeStale() {
+		return w.Checker.Check(ctx, in)
+	}
+	final := finalRound(in.History)
+	part, err := in.History.Part(func(begin *history.Op) bool {
+		return begin.F != "read" || begin.Time >= final
+	})
+	if err != nil {
+		return check.Result{Reason: err.Error()}
+	}
+	res := w.Checker.Check(ctx, &check.Input{History: part, Promises: in.Promises, Dir: in.Dir})
+	if w.Name() == "linearizability" {
+		res.Property = "linearizable writes and final reads"
+		res.Term = res.Property
+	}
+	for i, f := range res.Findings {
+		// No read that is left may be stale, so a write was missing where it had to be.
+		if f.Like(check.Finding{Class: "stale read"}) {
+			res.Findings[i].Class = lost
+			res.Reason = strings.Replace(res.Reason, f.Class, lost, 1)
+		}
+	}
+	return res
+}
+
+// lost is the class of findings in which a write, a compare-and-set or a final read shows a state
+// without an earlier write.
+const lost = "lost write"

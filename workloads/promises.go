@@ -1,0 +1,66 @@
+package workloads
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/linearizability/txn"
+	"github.com/raftcheck/raftcheck/workloads/internal/stale"
+)
+
+// readsObjects is a workload whose checkers can judge reads that may be stale.
+type readsObjects interface {
+	// kindOf says what the workload stores under a key.
+	kindOf(key string) stale.Kind
+}
+
+func (Register) kindOf(string) stale.Kind { return stale.Register }
+func (Set) kindOf(string) stale.Kind      { return stale.Set }
+func (Counter) kindOf(string) stale.Kind  { return stale.Counter }
+
+// kindOf leaves out lists and the registers of transactions, since their checker judges every read
+// that is a part of a transaction.
+func (Mixed) kindOf(key string) stale.Kind {
+	for letters, kind := range map[string]stale.Kind{
+		"kdew": stale.Register, "sp": stale.Set, "c": stale.Counter,
+	} {
+		if key != "" && strings.Contains(letters, key[:1]) {
+			return kind
+		}
+	}
+	return stale.Other
+}
+
+// CanJudge returns an error unless the checkers of w can judge a store that makes only these
+// promises.
+func CanJudge(w Workload, p sut.Promises) error {
+	if _, ok := w.(readsObjects); !ok && p.Reads.MayBeStale() {
+		return fmt.Errorf("workload %q needs linearizable reads, but reads are %s", w.Name(), p.Reads)
+	}
+	switch w.(type) {
+	case Bank, Lock:
+		if !txn.Consistency(p.Consistency).IsStrict() {
+			return fmt.Errorf("workload %q needs strictly serializable transactions, but they are %s",
+				w.Name(), p.Consistency)
+		}
+	}
+	return nil
+}
+
+// CheckersFor returns the checkers of w for a store whose reads make a promise, and as the last
+// checker the replay of the log in the nodes' traces. If reads may be stale, these checkers see
+// only the final reads, and a further checker judges the other reads.
+func CheckersFor(w Workload, reads sut.Reads) []check.Checker {
+	all := append(slices.Clone(w.Checkers()), check.Reexecution(w.Deeds))
+	objects, ok := w.(readsObjects)
+	if !ok || !reads.MayBeStale() {
+		return all
+	}
+	for i, c := range all {
+		all[i] = stale.Without(c)
+	}
+	return slices.Insert(all, len(all)-1, stale.Checker(objects.kindOf))
+}
