@@ -3,7 +3,7 @@
 #   docker compose run --rm raftcheck test        or any other command; runs are saved in store/
 #   docker compose build raftcheck                compile it again after the sources have changed
 #
-# And a cluster of raftnodes to try by hand, which raftcheck itself does not use.
+# And a cluster of raftnodes to try by hand, or to test with examples/compose.yaml.
 #
 #   make node                                     build bin/raftnode (no registry is needed)
 #   docker-compose up -d --build                  three nodes

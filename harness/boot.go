@@ -1,14 +1,21 @@
 package harness
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/deploy"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // boot waits until every node serves and knows the same leader.
@@ -16,18 +23,19 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 	ctx, cancel := context.WithTimeout(ctx, r.BootLimit)
 	defer cancel()
 	var failed error
-	own := bootErrorWatch{run: r, began: r.now(), logged: map[string]bool{}}
+	own := bootErrorWatch{run: r, began: r.now(), lastBusy: r.now(), logged: map[sut.NodeID]bool{}}
+	restarts := map[sut.NodeID]int{}
 	late := r.now() + bootWarningAfter
 	all, ok := w.await(ctx, func(all map[sut.NodeID]sut.Status) bool {
 		select {
 		case e, open := <-r.cluster.Exits():
-			if open {
+			if open && !r.restart(ctx, e, restarts) {
 				failed = r.diedAtBoot(e)
 				cancel()
 			}
 		default:
 		}
-		if err := own.check(w.statusErrors()); err != nil && failed == nil {
+		if err := own.check(ctx, w.statusErrors()); err != nil && failed == nil {
 			failed = err
 			cancel()
 		}
@@ -51,6 +59,32 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 		return r.notReady(all, w.statusErrors(), r.BootLimit)
 	}
 	return context.Cause(ctx)
+}
+
+const (
+	// maxBootRestarts is how often a node is started again while the cluster boots.
+	maxBootRestarts = 8
+	// restartPause is the pause before the first restart. Each restart waits that much longer.
+	restartPause = 250 * time.Millisecond
+)
+
+// restart starts a node again that exited while the cluster boots, if its Compose file asks for
+// that: nodes that join by a flag often exit until another node leads. It reports whether it did.
+func (r *run) restart(ctx context.Context, e cluster.Exit, restarts map[sut.NodeID]int) bool {
+	d := deploy.Of(r.Spec.System)
+	for i, n := range r.cluster.Nodes() {
+		if d == nil || n.ID != e.Node || !d.Nodes[i].Restarts || restarts[n.ID] == maxBootRestarts {
+			continue
+		}
+		restarts[n.ID]++
+		r.Log.Info("restarting a node that exited while it booted", "node", n.ID, "code", e.Code)
+		wait.Sleep(ctx, time.Duration(restarts[n.ID])*restartPause)
+		if err := r.cluster.Host(n.ID).Start(ctx); err != nil { // if it exited again, that comes next
+			r.Log.Debug("restart a node", "node", n.ID, "error", err)
+		}
+		return true
+	}
+	return false
 }
 
 // BootError reports that a cluster did not start to serve.
@@ -88,20 +122,63 @@ func (r *run) notReady(
 	all map[sut.NodeID]sut.Status, errs map[sut.NodeID]error, limit time.Duration,
 ) *BootError {
 	for _, n := range r.cluster.Nodes() {
-		st, answered := all[n.ID]
-		switch {
+		var text string
+		switch st, answered := all[n.ID]; {
 		case !answered:
-			return &BootError{
-				Node: n.ID, Tail: r.logExcerpt(n.ID),
-				Text: fmt.Sprintf("node %s did not answer within %v: %v", n.ID, limit,
-					errs[n.ID]),
-			}
+			text = fmt.Sprintf("node %s did not answer within %v: %v", n.ID, limit, errs[n.ID])
 		case st.Leader == "" && !r.leaderless():
-			return &BootError{
-				Node: n.ID, Tail: r.logExcerpt(n.ID),
-				Text: fmt.Sprintf("node %s knew no leader after %v", n.ID, limit),
-			}
+			text = fmt.Sprintf("node %s knew no leader after %v", n.ID, limit)
+		default:
+			continue
 		}
+		return &BootError{Node: n.ID, Text: text + r.otherAnswers(n.ID, errs), Tail: r.logExcerpt(n.ID)}
 	}
 	return &BootError{Text: fmt.Sprintf("the nodes did not agree on a leader within %v", limit)}
+}
+
+// otherAnswers says in parentheses how the nodes besides id answered the latest request.
+func (r *run) otherAnswers(id sut.NodeID, errs map[sut.NodeID]error) string {
+	var all []string
+	for _, n := range r.cluster.Nodes() {
+		switch err, asked := errs[n.ID]; {
+		case n.ID == id || !asked:
+		case err == nil:
+			all = append(all, string(n.ID)+" answered")
+		default:
+			first, _, _ := strings.Cut(err.Error(), "\n")
+			all = append(all, first)
+		}
+	}
+	if len(all) == 0 {
+		return ""
+	}
+	return " (the other nodes: " + strings.Join(all, "; ") + ")"
+}
+
+// blameCrash says that the store crashed, if a cluster did not start and the log of a node has the
+// report of a crash. Otherwise it returns err as it is.
+func blameCrash(err error, spec cluster.Spec, patterns *alarm.Set) error {
+	for i := range spec.Nodes {
+		id := fmt.Sprintf("n%d", i+1)
+		if line := crashIn(filepath.Join(spec.LogDir, id+".log"), patterns); line != "" {
+			return fmt.Errorf("the store crashed while it started: %s printed %q\n%w", id, line, err)
+		}
+	}
+	return err
+}
+
+// crashIn returns the first line of a log that reports a panic or an uncaught exception, or "".
+func crashIn(path string, patterns *alarm.Set) string {
+	f, err := os.Open(path)
+	if err != nil {
+		return ""
+	}
+	defer f.Close()
+	for lines := bufio.NewScanner(f); lines.Scan(); {
+		p := patterns.Match(lines.Bytes())
+		if p != nil && (p.Kind == alarm.Crash || p.Kind == alarm.UnlessStopping) {
+			return alarm.Quote(lines.Bytes())
+		}
+	}
+	return ""
 }

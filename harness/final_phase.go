@@ -31,6 +31,28 @@ func (in *interpreter) finalWaitLimit(limit time.Duration) time.Duration {
 	return limit
 }
 
+// readFinally makes the final reads. If reads may be stale, it repeats them in rounds until the
+// cluster has converged, or until a round has begun after the recovery limit. Checkers judge the
+// last round.
+func (r *run) readFinally(ctx context.Context, in *interpreter) error {
+	in.addFinalWorkers()
+	end := r.now() + r.RecoverLimit
+	for pause := retryPause; ; pause *= 2 {
+		last := r.Converged == nil || r.now() >= end
+		if err := in.phase("final"); err != nil {
+			return err
+		}
+		reads := generator.Unless(in.tooManyCrashed, r.finalReads(in, r.Final()))
+		if err := in.run(ctx, reads, false); err != nil || last || ctx.Err() != nil {
+			return err
+		}
+		if err := in.rec.Flush(); err != nil || r.Converged(ctx) {
+			return err
+		}
+		wait.Sleep(ctx, min(pause, end-r.now()))
+	}
+}
+
 // finalReads returns a generator that carries out reads on every member that serves.
 func (r *run) finalReads(in *interpreter, reads []history.Op) generator.Generator {
 	end := r.now() + in.finalWaitLimit(r.retryLimit())

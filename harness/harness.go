@@ -83,6 +83,9 @@ type Test struct {
 	Unpaced generator.Generator
 	// Final returns the reads for every node once all faults are healed.
 	Final func() []history.Op
+	// Converged is set if reads may be stale. It reports whether the latest round of final reads,
+	// which has been flushed to the recorder, found every acknowledged write.
+	Converged func(ctx context.Context) bool
 
 	// TimeLimit is how long clients work. Overtime is how much longer they may go on while the
 	// nemesis has steps left: on a busy machine faults come late or need a second attempt.

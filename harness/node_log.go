@@ -15,6 +15,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/tail"
 )
 
 const (
@@ -107,6 +108,7 @@ func linesOf(raw []byte) []string {
 // printable escapes control characters and invalid text of another program's output, so that a
 // terminal can show it.
 func printable(line string) string {
+	line = tail.WithoutColour(line)
 	if len(line) > maxLineBytes {
 		line = strings.ToValidUTF8(line[:maxLineBytes], "") + "…"
 	}

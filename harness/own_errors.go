@@ -1,12 +1,16 @@
 package harness
 
 import (
+	"context"
+	"encoding/json"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/usage"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
@@ -18,37 +22,68 @@ func (e *OwnError) Error() string { return e.Text }
 
 // Hint says what to do about it.
 func (e *OwnError) Hint() string {
-	return "run the system's client program by hand, if it has one; and check that raftcheck may " +
+	return "check the requests in the system's file, or run its client program by hand; raise " +
+		"--boot-limit for nodes that idle for long while they start; and check that raftcheck may " +
 		"open enough files (ulimit -n) and has enough memory"
 }
 
 // bootErrorWatch finds nodes that cannot be asked for their status during boot because of an error
-// of raftcheck itself or of a client program.
+// of raftcheck itself, of a client program, or in the system's file.
 type bootErrorWatch struct {
 	run    *run
 	began  time.Duration
-	logged map[string]bool
+	logged map[sut.NodeID]bool
+
+	meter    *usageMeter
+	samples  map[sut.NodeID]usage.Sample
+	measured time.Duration // when the samples were taken
+	lastBusy time.Duration // when a node was last seen to work, or no error was our own
 }
 
-// check examines why nodes did not answer, and logs each new error of our own once. It returns an
-// error if the cause is permanent or a third of the boot limit has passed; before that, a client
-// program may only be waiting for its node.
-func (o *bootErrorWatch) check(statusErrs map[sut.NodeID]error) error {
-	for _, id := range slices.Sorted(maps.Keys(statusErrs)) {
-		err := statusErrs[id]
-		if !sut.IsOwn(err) {
-			continue
+// check examines why nodes did not answer. It returns an error if the cause is permanent. A client
+// program may only be waiting for its node, and a node may answer oddly while it boots; so other
+// errors must last for a twentieth of the boot limit while all nodes are idle, or else for a third.
+func (o *bootErrorWatch) check(ctx context.Context, statusErrs map[sut.NodeID]error) error {
+	r, ids := o.run, slices.Sorted(maps.Keys(statusErrs))
+	ids = slices.DeleteFunc(ids, func(id sut.NodeID) bool { return !sut.IsOwn(statusErrs[id]) })
+	if len(ids) == 0 || o.nodesAreBusy(ctx) {
+		o.lastBusy = r.now()
+	}
+	for _, id := range ids {
+		err, idle := statusErrs[id], r.now()-o.lastBusy
+		if sut.IsHopeless(err) || idle >= r.BootLimit/20 || r.now()-o.began >= r.BootLimit/3 {
+			text := fmt.Sprintf("node %s could not be asked, which is not its doing: %v%s", id, err,
+				r.otherAnswers(id, statusErrs))
+			if lines := r.logExcerpt(id); lines != "" {
+				text += "; from its log:\n" + lines
+			}
+			return &OwnError{text}
 		}
-		if text := err.Error(); !o.logged[text] {
-			o.logged[text] = true
-			o.run.Log.Warn("raftcheck cannot ask a node", "node", id, "error", err)
-		}
-		after := o.run.now() - o.began
-		if sut.IsHopeless(err) || after >= o.run.BootLimit/3 {
-			return &OwnError{fmt.Sprintf("node %s could not be asked, which is not its doing: %v", id, err)}
+		if !o.logged[id] && idle >= r.BootLimit/100 {
+			o.logged[id] = true
+			r.Log.Warn("raftcheck cannot ask a node", "node", id, "error", err)
 		}
 	}
 	return nil
+}
+
+// nodesAreBusy measures the nodes once in usageInterval, and reports whether any node has worked
+// since the last measurement.
+func (o *bootErrorWatch) nodesAreBusy(ctx context.Context) (busy bool) {
+	if o.meter == nil {
+		o.meter = o.run.newUsageMeter()
+		o.meter.enc = json.NewEncoder(io.Discard) // the samples of a run begin with its work
+	}
+	if o.run.now()-o.measured < usageInterval {
+		return false
+	}
+	before := o.samples
+	o.samples, o.measured = o.meter.measureAll(ctx, false), o.run.now()
+	for id, now := range o.samples {
+		last, known := before[id]
+		busy = busy || known && (usage.Busy(last, now) || usage.Starved(last, now))
+	}
+	return busy
 }
 
 // ownErrorLimit is how long a run goes on while only our own errors keep operations from

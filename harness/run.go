@@ -47,9 +47,10 @@ func Run(ctx context.Context, t *Test) (*Outcome, error) {
 		return err
 	})
 	if err != nil {
-		return &Outcome{Interrupted: ctx.Err() != nil, TornDown: closed()}, err
+		return &Outcome{Interrupted: ctx.Err() != nil, TornDown: closed()},
+			blameCrash(err, spec, patterns)
 	}
-	r := &run{Test: t, cluster: c, alarms: alarms.found, began: time.Now()}
+	r := &run{Test: t, cluster: c, patterns: patterns, alarms: alarms.found, began: time.Now()}
 	err = recovered(t.Log, func() error { return r.drive(ctx) })
 	r.out.Interrupted = ctx.Err() != nil
 	r.out.TornDown = r.tearDown(ctx)
@@ -77,10 +78,11 @@ func closed() <-chan error {
 // run is a Test with a running cluster.
 type run struct {
 	*Test
-	cluster cluster.Cluster
-	alarms  <-chan timedAlarm
-	began   time.Time
-	out     Outcome
+	cluster  cluster.Cluster
+	patterns *alarm.Set
+	alarms   <-chan timedAlarm
+	began    time.Time
+	out      Outcome
 }
 
 func (r *run) now() time.Duration { return time.Since(r.began) }
@@ -123,7 +125,7 @@ func (r *run) drive(ctx context.Context) error {
 		if incomplete := r.collect(ctx); incomplete != nil {
 			r.Log.Warn("keep the logs of a failed boot", "error", incomplete)
 		}
-		return err
+		return blameCrash(err, r.Spec, r.patterns)
 	}
 	rec, err := r.Begin(nodes)
 	if err != nil {
@@ -180,12 +182,7 @@ func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
 	if err := r.awaitRecovery(ctx, in); err != nil || ctx.Err() != nil {
 		return errors.Join(err, r.ownFailure(ctx, in))
 	}
-	if err := in.phase("final"); err != nil {
-		return err
-	}
-	in.addFinalWorkers()
-	reads := generator.Unless(in.tooManyCrashed, r.finalReads(in, r.Final()))
-	if err := in.run(ctx, reads, false); err != nil || ctx.Err() != nil {
+	if err := r.readFinally(ctx, in); err != nil || ctx.Err() != nil {
 		return errors.Join(err, r.ownFailure(ctx, in))
 	}
 	return errors.Join(r.finalStatus(ctx, in, w), r.ownFailure(ctx, in))

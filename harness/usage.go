@@ -3,6 +3,8 @@ package harness
 import (
 	"context"
 	"encoding/json"
+	"os"
+	"path/filepath"
 	"sync"
 	"time"
 
@@ -32,8 +34,9 @@ type usageMeter struct {
 	// disk faults. If raftcheck itself had to wait, id is empty.
 	starved func(ctx context.Context, id sut.NodeID, from, to usage.Sample)
 
-	mu  sync.Mutex // guards enc
-	enc *json.Encoder
+	mu    sync.Mutex // guards the fields below
+	enc   *json.Encoder
+	first map[sut.NodeID][]usage.Sample // the first two samples of each node
 }
 
 // newUsageMeter finds the nodes that can be measured, spares included. There may be none.
@@ -127,8 +130,17 @@ func (g *usageMeter) measure(ctx context.Context, id sut.NodeID, idle bool) (s u
 		Written: signed(u.Written), Syncs: signed(u.Syncs), DiskBusy: u.DiskBusy,
 		Received: int64(u.Received), Sent: int64(u.Sent),
 	}
+	if log, err := os.Stat(filepath.Join(g.run.Spec.LogDir, string(id)+".log")); err == nil {
+		s.Logged = log.Size()
+	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if g.first == nil {
+		g.first = map[sut.NodeID][]usage.Sample{}
+	}
+	if len(g.first[id]) < 2 {
+		g.first[id] = append(g.first[id], s)
+	}
 	if err := g.enc.Encode(s); err != nil {
 		g.run.Log.Warn("write down what a node uses", "node", id, "error", err)
 	}
@@ -142,47 +154,43 @@ func signed(n *uint64) *int64 {
 	return new(int64(*n))
 }
 
-// watchIdle measures the nodes after the last operation, for as long as any node still uses
-// processor time or takes more memory.
+// watchIdle measures the nodes after the last operation, for as long as that may lead to a finding
+// or a note; see [usage.NeedsWatching].
 func (g *usageMeter) watchIdle(ctx context.Context) {
-	before, _ := g.measureAll(ctx, nil)
-	end := g.run.now() + firstIdleWait + max(leastIdle, g.run.RecoverLimit+usageInterval)
+	before, began := g.measureAll(ctx, false), g.run.now()
+	end := began + firstIdleWait + max(leastIdle, g.run.RecoverLimit+usageInterval)
 	for wait := firstIdleWait; g.run.now() < end && len(g.hosts) > 0; wait = usageInterval {
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(wait):
 		}
-		now, busy := g.measureAll(ctx, before)
-		if !busy {
+		now, watch := g.measureAll(ctx, true), false
+		for id, s := range now {
+			last, known := before[id]
+			watch = watch || known && usage.NeedsWatching(g.first[id], last, s, s.Time-began)
+		}
+		if !watch {
 			return
 		}
 		before = now
 	}
 }
 
-// measureAll measures all nodes at once, and reports whether any node was busy since the samples in
-// before, which is nil the first time.
-func (g *usageMeter) measureAll(
-	ctx context.Context, before map[sut.NodeID]usage.Sample,
-) (now map[sut.NodeID]usage.Sample, busy bool) {
-	now = map[sut.NodeID]usage.Sample{}
+// measureAll measures all nodes at once. The result lacks nodes that did not answer.
+func (g *usageMeter) measureAll(ctx context.Context, idle bool) map[sut.NodeID]usage.Sample {
+	now := map[sut.NodeID]usage.Sample{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for id := range g.hosts {
 		wg.Go(func() {
-			s, ok := g.measure(ctx, id, before != nil)
-			if !ok {
-				return
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			now[id] = s
-			if last, ok := before[id]; ok {
-				busy = busy || usage.Busy(last, s)
+			if s, ok := g.measure(ctx, id, idle); ok {
+				mu.Lock()
+				defer mu.Unlock()
+				now[id] = s
 			}
 		})
 	}
 	wg.Wait()
-	return now, busy
+	return now
 }

@@ -63,7 +63,7 @@ func TestBusyNodeIsMeasuredForLonger(t *testing.T) {
 				t.Errorf("%s: got the notes %q of %d samples, %v", c.what, usage.Notes(all), len(all), err)
 			}
 			hosts["n2"] = burner{hangs: true}
-			now, _ := g.measureAll(t.Context(), nil)
+			now := g.measureAll(t.Context(), false)
 			if len(now) != 1 {
 				t.Errorf("%s: with one node hanging, %d were measured", c.what, len(now))
 			}

@@ -42,6 +42,12 @@ type Config struct {
 	// UpgradeTo is another build, an executable or an image, to which all nodes are upgraded while
 	// clients work; empty for none.
 	UpgradeTo string `json:"upgrade_to,omitempty"`
+	// Reads and Consistency replace what the system promises about its reads and its transactions,
+	// unless they are empty. Waive lists further checkers and kinds of promise that do not affect the
+	// verdict.
+	Reads       string   `json:"reads,omitempty"`
+	Consistency string   `json:"consistency,omitempty"`
+	Waive       []string `json:"waive,omitempty"`
 	// Faults are names and families of faults, or "default", "standard", "usual", "all" or "none".
 	Faults []string `json:"faults"`
 	// Plan is a file with a fault plan, which replaces Faults; if Plan is empty, a plan is drawn from

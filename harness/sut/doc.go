@@ -35,7 +35,7 @@
 //
 //   - Where the program of the nodes comes from: [Sourced], [Builder].
 //   - How the cluster behaves, so that raftcheck expects no more than the store promises:
-//     [Leaderless], [Serving], [Timing], [Bounded], [Limited], [Conditional].
+//     [Leaderless], [Serving], [Timing], [Bounded], [Limited], [Conditional], [Promising].
 //   - What clients need and guarantee: [Acquainted], [AtomicRanger].
 //   - What makes more faults available: [Membership], [Learning], [Transferring], [Maintained],
 //     [Framed], [Traced].

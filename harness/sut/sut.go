@@ -26,6 +26,19 @@ type Command struct {
 	// WorkDir is the working directory of the process; empty means the directory that the image sets.
 	// If a system writes its data to its working directory, WorkDir must be inside DataDir.
 	WorkDir string
+
+	// The fields below need the Docker runtime.
+
+	// User replaces the user of the image: a name or a number, perhaps followed by ":" and a group.
+	User string
+	// Files has the contents of files that exist when the process starts, by their absolute paths.
+	Files map[string]string
+	// Writable lists further directories that the process may write to. They survive kill and restart,
+	// and disk faults do not affect them.
+	Writable []string
+	// Unconfined gives the process what "docker run" gives it: a writable root file system, and the
+	// capabilities that a start script needs to change owners and to drop its privileges.
+	Unconfined bool
 }
 
 // System is a store that can be tested. Its methods may be called concurrently.

@@ -95,8 +95,9 @@ func trySystem(
 		return err
 	}
 	faults := doctor.AdminFaults(system)
+	opts.cfg.Nodes = 3 // unless a Compose file sets the number
 	set := map[string]string{
-		"nodes": "3", "faults": cmp.Or(strings.Join(faults, ","), "none"),
+		"faults":     cmp.Or(strings.Join(faults, ","), "none"),
 		"time-limit": fmt.Sprintf("%ds", 3+3*len(faults)), "fault-interval": "2s",
 		"store": filepath.Join(opts.cfg.Store, "doctor"), // so that its run is not the latest
 	}

@@ -122,9 +122,9 @@ func newRoot() *cobra.Command {
 	}
 	root.SetVersionTemplate(version.Details())
 	root.SuggestionsMinimumDistance = 2
-	root.AddCommand(testCmd(), exploreCmd(), suiteCmd(), compareCmd(), checkCmd(), convertCmd(),
-		showCmd(), replayCmd(), bisectCmd(), shrinkCmd(), bundleCmd(), manCmd(), serveCmd(), mutantsCmd(),
-		listCmd(), doctorCmd(), cleanupCmd())
+	root.AddCommand(initCmd(), testCmd(), exploreCmd(), suiteCmd(), compareCmd(), checkCmd(),
+		convertCmd(), showCmd(), replayCmd(), bisectCmd(), shrinkCmd(), bundleCmd(), manCmd(),
+		serveCmd(), mutantsCmd(), listCmd(), doctorCmd(), cleanupCmd())
 	root.AddCommand(hiddenCmds()...)
 	for _, c := range root.Commands() {
 		if c.Args == nil {

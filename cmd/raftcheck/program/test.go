@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"log/slog"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -13,6 +14,8 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/suite"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 )
@@ -20,7 +23,7 @@ import (
 // testOptions are the options of `raftcheck test`.
 type testOptions struct {
 	cfg                  config.Config
-	configFile           string
+	configFile, known    string
 	json, quiet, verbose bool
 	failFast             bool
 }
@@ -34,6 +37,8 @@ func (o *testOptions) flags() *pflag.FlagSet {
 	f.SetNormalizeFunc(settings.Renamed)
 	f.AddFlagSet(settings.Flags(&o.cfg))
 	f.StringVar(&o.configFile, "config", "", "a settings file (YAML); flags take precedence")
+	f.StringVar(&o.known, "known", "",
+		"a file of known issues (YAML), which do not make the run fail; see docs/CI.md")
 	f.BoolVar(&o.failFast, "fail-fast", false, "end the run at the first anomaly (registers only)")
 	f.BoolVar(&o.json, "json", false, "print the report as JSON, on stdout")
 	f.BoolVar(&o.quiet, "quiet", false, "print nothing but the report")
@@ -60,6 +65,10 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 	spec, err := run.Resolve(envOf(cmd).Catalog, o.cfg, nil)
 	if err != nil {
 		return q, exit.With(exit.Usage, from.Locate(err))
+	}
+	if n := spec.Config.Nodes; n != o.cfg.Nodes && flags.Changed("nodes") {
+		return q, exit.Usagef("omit --nodes, or change compose.nodes in the system's file",
+			"--nodes %d: the Compose file of %s has %d nodes", o.cfg.Nodes, spec.System.Name(), n)
 	}
 	if o.failFast && !run.CanFailFast(spec.Workload) {
 		return q, exit.Usagef("omit --fail-fast",
@@ -133,6 +142,10 @@ func newSeed() uint64 {
 
 // runTest is `raftcheck test` with parsed arguments.
 func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
+	withoutKnown, err := suite.Known(opts.known, time.Now())
+	if err != nil {
+		return exit.Usagef("docs/CI.md describes such a file", "%w", err)
+	}
 	live, level := newLive(cmd.ErrOrStderr(), opts.quiet, q.Config.TimeLimit), slog.LevelWarn
 	if opts.quiet {
 		level = slog.LevelError
@@ -152,5 +165,12 @@ func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
 			return err
 		}
 	}
-	return ended(res)
+	if opts.known == "" || res.Outcome() != report.RunInvalid || res.Failure != nil {
+		return ended(res)
+	}
+	outcome, names := withoutKnown(res.Report)
+	for _, name := range names {
+		fmt.Fprintf(cmd.ErrOrStderr(), "known issue: %s\n", terminal.Sanitize(name))
+	}
+	return exit.With(exit.CodeFor(outcome), nil)
 }

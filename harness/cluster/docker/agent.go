@@ -2,13 +2,12 @@ package docker
 
 import (
 	"context"
+	"net/netip"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/api/types/network"
 	"github.com/testcontainers/testcontainers-go"
-
-	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
 // createAgent creates the agent's container, which owns the pod's namespaces.
@@ -30,7 +29,7 @@ func (n *node) createAgent(ctx context.Context) (testcontainers.Container, error
 		Labels: n.labels("agent"),
 		ConfigModifier: func(cfg *container.Config) {
 			n.c.restoreRequest(cfg, n.c.cfg.ToolImage)
-			cfg.Hostname = string(n.ID())
+			cfg.Hostname = n.service.Hostname
 			cfg.OpenStdin = true // not StdinOnce: detaching must not end the agent's input
 			cfg.AttachStdin, cfg.AttachStdout, cfg.AttachStderr = true, true, true
 		},
@@ -43,9 +42,9 @@ func (n *node) createAgent(ctx context.Context) (testcontainers.Container, error
 					Target: backingDir}}
 			}
 			h.NetworkMode = container.NetworkMode(n.c.network)
-			h.Sysctls = n.c.engine.sysctls()
+			h.Sysctls, h.ExtraHosts = n.c.engine.sysctls(), n.c.relocateAll(n.service.Hosts)
 		},
-		EndpointSettingsModifier: n.c.endpoint(n.Node),
+		EndpointSettingsModifier: n.c.endpoint(n.Node.Addr, n.service.Aliases...),
 	})
 }
 
@@ -61,12 +60,14 @@ func (c *dockerCluster) restoreRequest(cfg *container.Config, image string) {
 	}
 }
 
-// endpoint returns a function that sets a container's fixed address and name on the run's network.
-func (c *dockerCluster) endpoint(n sut.Node) func(map[string]*network.EndpointSettings) {
+// endpoint returns a function that sets a container's fixed address and names on the run's network.
+func (c *dockerCluster) endpoint(
+	addr netip.Addr, names ...string,
+) func(map[string]*network.EndpointSettings) {
 	return func(settings map[string]*network.EndpointSettings) {
 		settings[c.network] = &network.EndpointSettings{
-			Aliases:    []string{string(n.ID)},
-			IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: n.Addr},
+			Aliases:    names,
+			IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: addr},
 		}
 	}
 }

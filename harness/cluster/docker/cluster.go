@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/testcontainers/testcontainers-go"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
@@ -42,6 +43,9 @@ type dockerCluster struct {
 	network string
 	subnet  netip.Prefix
 	all     []*node
+
+	named     map[string]*member        // the nodes and the other services, by name
+	addresses map[netip.Addr]netip.Addr // the run's addresses, by the addresses of a Compose file
 
 	watch   context.Context // ends when exits of nodes are no longer reported
 	unwatch context.CancelFunc
@@ -106,9 +110,26 @@ func (c *dockerCluster) up(ctx context.Context) error {
 		c.all = append(c.all, n)
 	}
 	members := c.Pods(c.Nodes()...)
-	if err := pod.Each(ctx, c.All(), func(ctx context.Context, p *pod.Pod) error {
-		return nodes[p].up(ctx, slices.Contains(members, p))
-	}); err != nil {
+	if err := c.assignServices(); err != nil {
+		return err
+	}
+	g, starting := errgroup.WithContext(ctx)
+	g.Go(func() error {
+		return pod.Each(starting, c.All(), func(ctx context.Context, p *pod.Pod) error {
+			return nodes[p].up(ctx, slices.Contains(members, p))
+		})
+	})
+	for _, m := range c.named {
+		if m.node == nil {
+			g.Go(func() error {
+				if err := c.startService(starting, m); err != nil {
+					return fmt.Errorf("service %s: %w", m.Name, err)
+				}
+				return nil
+			})
+		}
+	}
+	if err := g.Wait(); err != nil {
 		return err
 	}
 	// A program that cannot run, because a flag is missing say, needs a moment to exit. Reporting that
@@ -118,19 +139,19 @@ func (c *dockerCluster) up(ctx context.Context) error {
 		return context.Cause(ctx)
 	}
 	return pod.Each(ctx, members, func(ctx context.Context, p *pod.Pod) error {
-		return p.Hold(func() error { return nodes[p].mustRun(ctx) })
+		return nodes[p].unlessRestarted(p.Hold(func() error { return nodes[p].mustRun(ctx) }))
 	})
 }
 
 // Collect implements [cluster.Cluster]. Besides the logs it writes the state of each node's
 // container to <id>.inspect.json, and the last output of each agent, if there is any.
 func (c *dockerCluster) Collect(ctx context.Context, dir string) error {
-	return c.each(func(n *node) error {
+	return errors.Join(c.saveServiceLogs(ctx, dir), c.each(func(n *node) error {
 		if err := n.collect(ctx, dir); err != nil {
 			return fmt.Errorf("collect from %s: %w", n.ID(), err)
 		}
 		return nil
-	})
+	}))
 }
 
 // each calls do for all nodes concurrently, since the engine may take a second to find the end of a

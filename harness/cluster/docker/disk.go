@@ -4,12 +4,13 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/docker/docker/api/types/volume"
 	"github.com/moby/moby/api/types/container"
 
-	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -45,31 +46,29 @@ func (n *node) createVolume(ctx context.Context) error {
 	return nil
 }
 
-// gatedCommand returns a command that runs the gate before cmd, if the disk must support faults.
-func (n *node) gatedCommand(
-	ctx context.Context, cmd sut.Command, image string,
-) (sut.Command, error) {
+// gated returns a service that runs the gate before s, if the disk must support faults.
+func (n *node) gated(ctx context.Context, s deploy.Service, image string) (deploy.Service, error) {
 	if !n.hasDisk() {
-		return cmd, nil
+		return s, nil
 	}
-	if len(cmd.Entrypoint) == 0 {
+	if s.Entrypoint == nil {
 		info, err := n.c.engine.cli.ImageInspect(ctx, image)
 		if err != nil {
-			return cmd, fmt.Errorf("read the entry point of %s: %w", image, err)
+			return s, fmt.Errorf("read the entry point of %s: %w", image, err)
 		}
 		if info.Config != nil {
-			cmd.Entrypoint = info.Config.Entrypoint
-			if len(cmd.Args) == 0 {
-				cmd.Args = info.Config.Cmd
+			s.Entrypoint = info.Config.Entrypoint
+			if len(s.Command) == 0 {
+				s.Command = info.Config.Cmd
 			}
 		}
 	}
-	cmd.Args = append(append([]string{"gate"}, cmd.Entrypoint...), cmd.Args...)
-	cmd.Entrypoint = wire.GateCommand(cmd.DataDir, n.c.libraries)
-	return cmd, nil
+	s.Command = slices.Concat([]string{"gate"}, s.Entrypoint, s.Command)
+	s.Entrypoint = wire.GateCommand(s.Data, n.c.libraries)
+	return s, nil
 }
 
-func (n *node) hasDisk() bool { return n.c.spec.Disk && n.command.DataDir != "" }
+func (n *node) hasDisk() bool { return n.c.spec.Disk && n.data != "" }
 
 // openDisk prepares the volume for disk faults. It deletes the data first if wipe is set.
 func (n *node) openDisk(ctx context.Context, wipe bool) error {
@@ -92,7 +91,7 @@ func (n *node) mountDisk(ctx context.Context) func(started bool) error {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	mounted := make(chan error, 1)
-	go func() { mounted <- n.Agent.DiskMount(ctx, wire.DiskArgs{Target: n.command.DataDir}) }()
+	go func() { mounted <- n.Agent.DiskMount(ctx, wire.DiskArgs{Target: n.data}) }()
 	return func(started bool) error {
 		if !started {
 			cancel()

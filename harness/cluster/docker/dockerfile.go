@@ -16,6 +16,8 @@ import (
 	"github.com/docker/docker/pkg/jsonmessage"
 	goarchive "github.com/moby/go-archive"
 	"github.com/moby/patternmatcher/ignorefile"
+
+	"github.com/raftcheck/raftcheck/internal/deploy"
 )
 
 // BuildDockerfile builds an image from a Dockerfile. The context is its directory without the files
@@ -27,6 +29,20 @@ func (e *Engine) BuildDockerfile(ctx context.Context, path string) (string, erro
 		return "", err
 	}
 	dir, file := filepath.Split(path)
+	return e.BuildContext(ctx, deploy.Build{Context: dir, Dockerfile: file})
+}
+
+// BuildContext is like [Engine.BuildDockerfile] for the build of a service in a Compose file.
+func (e *Engine) BuildContext(ctx context.Context, b deploy.Build) (string, error) {
+	dir, file := b.Context, b.Dockerfile
+	if filepath.IsAbs(file) {
+		file, _ = filepath.Rel(dir, file) // both are absolute
+	}
+	path := filepath.Join(dir, file)
+	if file = filepath.ToSlash(filepath.Clean(file)); !filepath.IsLocal(file) {
+		return "", &Error{Problem: fmt.Sprintf("%s is outside of the context %s", path, dir),
+			Advice: "build the image yourself, and name it with --image"}
+	}
 	if _, err := os.Stat(path); err != nil {
 		return "", &Error{Problem: "read the Dockerfile", Err: err, Advice: "correct its path"}
 	}
@@ -41,6 +57,7 @@ func (e *Engine) BuildDockerfile(ctx context.Context, path string) (string, erro
 	defer files.Close()
 	label := imageName(filepath.Base(filepath.Clean(dir)))
 	opts := build.ImageBuildOptions{
+		Target: b.Target, BuildArgs: b.Args,
 		Dockerfile: file, Version: build.BuilderV1, Remove: true, ForceRemove: true,
 		Labels: map[string]string{LabelOurs: "true", LabelImage: label, LabelBuild: ""},
 	}

@@ -48,7 +48,7 @@ func (c *dockerCluster) startDriver(ctx context.Context, i int) (*driver, error)
 			h.LogConfig = container.LogConfig{Type: "none"}
 			h.Sysctls = c.engine.sysctls()
 		},
-		EndpointSettingsModifier: c.endpoint(self),
+		EndpointSettingsModifier: c.endpoint(self.Addr, string(self.ID)),
 	})
 	if err != nil {
 		return nil, err // Down finds the container by its label if it was created nevertheless

@@ -19,7 +19,7 @@ const (
 	LabelRun = "io.raftcheck.run"
 	// LabelNode is the node, if the object belongs to one.
 	LabelNode = "io.raftcheck.node"
-	// LabelRole is "agent", "node", "driver", "guardian", "network" or "volume".
+	// LabelRole is "agent", "node", "service", "driver", "guardian", "network" or "volume".
 	LabelRole = "io.raftcheck.role"
 	// LabelOwner is the process that created it, <host>:<pid>:<start time of the pid>.
 	LabelOwner = "io.raftcheck.owner"

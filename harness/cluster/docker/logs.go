@@ -17,6 +17,7 @@ import (
 	"github.com/docker/docker/pkg/stdcopy"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/internal/tail"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
@@ -224,5 +225,5 @@ func (e *Engine) lastLines(ctx context.Context, id string, n int) (string, error
 	defer body.Close()
 	var text bytes.Buffer
 	_, err = stdcopy.StdCopy(&text, &text, body)
-	return strings.TrimSpace(text.String()), err
+	return strings.TrimSpace(tail.WithoutColour(text.String())), err
 }

@@ -10,13 +10,13 @@ import (
 	"github.com/containerd/errdefs"
 	dockercontainer "github.com/docker/docker/api/types/container"
 	"github.com/moby/moby/api/types/container"
-	"github.com/moby/moby/api/types/mount"
 	"github.com/testcontainers/testcontainers-go"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -25,6 +25,8 @@ import (
 type node struct {
 	*pod.Pod
 	c *dockerCluster
+	// service describes the node's container, apart from what the system's command says.
+	service deploy.Service
 
 	stream  *attachment // to the agent
 	agentID string
@@ -35,6 +37,7 @@ type node struct {
 	container testcontainers.Container // nil if there is none
 	image     string                   // the image of the container
 	command   sut.Command              // the command of the container
+	data      string                   // the path of its data; empty for none
 	limits    container.Resources      // resource limits; zero for none
 	logs      *follower                // copies its output
 	wiped     bool                     // it must start with an empty disk
@@ -75,10 +78,33 @@ func (n *node) up(ctx context.Context, member bool) (err error) {
 	if err := g.Wait(); err != nil || !member {
 		return err
 	}
+	m := n.c.named[n.service.Name]
+	if err := n.c.awaitNeeds(ctx, m); err != nil {
+		return err
+	}
 	if err := n.openDisk(ctx, false); err != nil {
 		return err
 	}
-	return n.Boot(ctx)
+	if err := n.unlessRestarted(n.Boot(ctx)); err != nil {
+		return err
+	}
+	m.id = n.containerID()
+	close(m.started)
+	return nil
+}
+
+// endedError says that the process of a node ended as soon as it was started.
+type endedError struct{ error }
+
+func (e endedError) Unwrap() error { return e.error }
+
+// unlessRestarted ignores that a node ended at once, if the Compose file restarts the node. The
+// harness receives the exit, and starts the node again.
+func (n *node) unlessRestarted(err error) error {
+	if _, ended := errors.AsType[endedError](err); ended && n.service.Restarts {
+		return nil
+	}
+	return err
 }
 
 func (n *node) startAgent(ctx context.Context, agent testcontainers.Container) error {
@@ -111,44 +137,21 @@ func (n *node) createNode(ctx context.Context, cmd sut.Command, image string) er
 	}
 	ctx, cancel := uninterruptible(ctx)
 	defer cancel()
-	var mounts []mount.Mount
-	if cmd.DataDir != "" {
-		if err := n.createVolume(ctx); err != nil {
-			return err
-		}
-		mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Source: n.name(""),
-			Target: cmd.DataDir})
-	}
-	n.command = cmd
-	cmd, err := n.gatedCommand(ctx, cmd, image)
+	s := n.c.relocate(withCommand(n.service, cmd))
+	n.command, n.data = cmd, s.Data
+	s, err := n.gated(ctx, s, image)
 	if err != nil {
 		return err
 	}
-	ctr, err := n.c.provider.CreateContainer(ctx, testcontainers.ContainerRequest{
-		Image:      image,
-		Name:       n.name(""),
-		Cmd:        cmd.Args,
-		Env:        cmd.Env,
-		Labels:     n.labels("node"),
-		Entrypoint: cmd.Entrypoint,
-		ConfigModifier: func(cfg *container.Config) {
-			n.c.restoreRequest(cfg, image)
-			if cmd.WorkDir != "" {
-				cfg.WorkingDir = cmd.WorkDir
-			}
-		},
-		HostConfigModifier: func(h *container.HostConfig) {
-			restrict(h)
+	ctr, err := n.c.create(ctx, s,
+		testcontainers.ContainerRequest{Image: image, Name: n.name(""), Labels: n.labels("node")},
+		func(h *container.HostConfig) {
 			h.NetworkMode = container.NetworkMode("container:" + n.agentID)
 			h.PidMode = container.PidMode("container:" + n.agentID)
-			h.Mounts = mounts
-			h.Tmpfs = map[string]string{"/tmp": ""}
-			h.LogConfig = n.c.engine.readableLog(n.c.spec.LogLimit)
 			h.Resources = n.limits
-		},
-	})
+		})
 	if err != nil {
-		return fmt.Errorf("create its container: %w", err)
+		return err
 	}
 	n.container, n.image = ctr, image
 	n.logs = newFollower(n.c.engine, ctr.GetContainerID(), n.log)
@@ -172,7 +175,8 @@ func (n *node) prepare(ctx context.Context, s pod.Start) error {
 		return err
 	}
 	n.wiped = false
-	return n.openDisk(ctx, true)
+	// Wipe has emptied the disk unless the node never ran, and files may have been copied since.
+	return n.openDisk(ctx, false)
 }
 
 // Start implements [pod.Runner].
@@ -210,8 +214,8 @@ func (n *node) mustRun(ctx context.Context) error {
 		code = fmt.Sprintf("with code %d", info.State.ExitCode)
 	}
 	ended := fmt.Errorf("its process ended %s as soon as it was started", code)
-	return &Error{Problem: beside.WithLastWords(ended, n.lastWords(ctx)).Error(),
-		Advice: "see why the image " + n.image + " does not stay up; its last words are above"}
+	return endedError{&Error{Problem: beside.WithLastWords(ended, n.lastWords(ctx)).Error(),
+		Advice: "see why the image " + n.image + " does not stay up; its last words are above"}}
 }
 
 // lastWords returns the last lines of the node's output.
@@ -250,18 +254,24 @@ func (n *node) removeContainer(ctx context.Context) error {
 	return nil
 }
 
-// Wipe implements [pod.Runner]. It removes the container and its volume. With disk faults the agent
-// uses the volume, and deletes the data instead.
+// Wipe implements [pod.Runner]. It removes the container and its volumes. With disk faults the
+// agent uses the volume of the data, and deletes the data instead.
 func (n *node) Wipe(ctx context.Context) error {
 	if err := n.removeContainer(ctx); err != nil {
 		return err
 	}
 	n.wiped = true
+	ctx, cancel := uninterruptible(ctx)
+	defer cancel()
+	for _, v := range withCommand(n.service, n.command).Volumes {
+		err := n.c.engine.cli.VolumeRemove(ctx, n.c.volumeName(v.Name), false)
+		if ignoreGone(err) != nil && !errdefs.IsConflict(err) { // a shared volume stays
+			return err
+		}
+	}
 	if n.c.spec.Disk {
 		return n.openDisk(ctx, true)
 	}
-	ctx, cancel := uninterruptible(ctx)
-	defer cancel()
 	return ignoreGone(n.c.engine.cli.VolumeRemove(ctx, n.name(""), false))
 }
 

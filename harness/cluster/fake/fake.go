@@ -26,6 +26,8 @@ import (
 type Behaviour struct {
 	// LocalReads: a node answers reads from its own state without asking other nodes.
 	LocalReads bool
+	// LaggingReads: like LocalReads, but followers catch up half a second after the last change.
+	LaggingReads bool
 	// EarlyAck: a leader acknowledges a write before a majority has it, so writes that it accepts
 	// while it is cut off are lost.
 	EarlyAck bool
@@ -123,6 +125,7 @@ type memory struct {
 	leader  *node
 	answers map[[2]uint64]any // cached, to deduplicate requests that are retried
 	before  map[string]cell   // the previous value of each key
+	changed time.Time         // when the latest change was made
 	latest  []string          // the keys that the last request changed
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
@@ -26,7 +27,8 @@ func (*Store) AtomicRanges() bool { return true }
 // read calls do with the leader's data, or with the node's own data if stale or LocalReads is set.
 func (c *conn) read(ctx context.Context, stale bool, do func(map[string]cell)) error {
 	return c.request(ctx, func(n *node) error {
-		own := stale || c.store.behaviour.LocalReads
+		lags := c.store.behaviour.LaggingReads && time.Since(n.changed) < time.Second/2
+		own := stale || c.store.behaviour.LocalReads || lags
 		deaf := c.store.behaviour.Deaf
 		switch {
 		case n.ID == "n1" && deaf > 0 && c.store.seen > deaf:
@@ -105,6 +107,7 @@ func write[T any](
 			answer = old.(T)
 			return nil
 		}
+		n.changed = time.Now()
 		b := &batch{data: n.data, before: n.before, version: n.have + 1}
 		if answer, err = do(b); err != nil {
 			return err

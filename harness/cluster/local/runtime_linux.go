@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
 // Runtime runs clusters in namespaces. It may be used concurrently.
@@ -69,6 +70,12 @@ func (r *Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, e
 	if spec.Keep {
 		return nil, &Error{Problem: "a local cluster cannot be kept: it ends with raftcheck",
 			Advice: "leave out --keep, or use --runtime docker"}
+	}
+	example := sut.Node{ID: "n1", Addr: pod.Address(subnet(), pod.FirstNode)}
+	if cmd := spec.System.Command(example, []sut.Node{example}); cmd.User != "" || cmd.Unconfined ||
+		len(cmd.Files)+len(cmd.Writable) > 0 {
+		return nil, &Error{Problem: "the nodes need a user, files or writable paths of an image",
+			Advice: "use --runtime docker, or remove node.user, .files, .writable and .unconfined"}
 	}
 	begin := time.Now()
 	c, err := newCluster(r.cfg, spec)

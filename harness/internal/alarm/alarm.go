@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/tail"
 )
 
 // Kind says what can excuse an alarm.
@@ -152,7 +153,7 @@ func Quote(line []byte) string {
 	if a, failed := failedAssertion(line); failed {
 		line = []byte(a.String())
 	}
-	return strings.ToValidUTF8(fmt.Sprintf("%.200s", line), "?")
+	return strings.ToValidUTF8(fmt.Sprintf("%.200s", tail.WithoutColour(string(line))), "?")
 }
 
 // Observation is the name of the observation in a history that a node printed a timed alarm.

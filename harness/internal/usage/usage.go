@@ -36,6 +36,8 @@ type Sample struct {
 	// Received and Sent are the bytes that went over the network.
 	Received int64 `json:"received_bytes"`
 	Sent     int64 `json:"sent_bytes"`
+	// Logged is the size of its log in bytes.
+	Logged int64 `json:"log_bytes,omitempty"`
 }
 
 // Read reads samples. It ignores an incomplete last line.
@@ -116,6 +118,19 @@ func Busy(a, b Sample) bool {
 		}
 	}
 	return grows(a, b)
+}
+
+// NeedsWatching reports whether further samples of a node that has been idle for some time may lead
+// to a result of [Restless] or [Notes]. first has the node's first samples, and a and b are its
+// latest samples.
+func NeedsWatching(first []Sample, a, b Sample, idle time.Duration) bool {
+	for _, l := range loads {
+		if now := l.of(a, b); now >= l.least &&
+			(len(first) < 2 || now > restlessFactor*l.of(first[0], first[1])) {
+			return true
+		}
+	}
+	return grows(a, b) && idle <= noteAfter+time.Second
 }
 
 func grows(a, b Sample) bool {

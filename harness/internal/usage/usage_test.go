@@ -73,3 +73,20 @@ func TestWaitingForOurDiskIsStarving(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyNodesThatMayBeRestlessAreWatched(t *testing.T) {
+	for _, tc := range []struct {
+		name               string
+		atWork, processors float64
+		want               bool
+	}{
+		{"an idle node", 0.1, 0.1, false},
+		{"a node that is always busy", 0.5, 0.5, false},
+		{"a node that has become busy", 0.1, 0.5, true},
+	} {
+		all := idle(tc.atWork, tc.processors, 0, 0, 2)
+		if got := NeedsWatching(all[:2], all[2], all[3], time.Second); got != tc.want {
+			t.Errorf("%s: got %v, want %v", tc.name, got, tc.want)
+		}
+	}
+}

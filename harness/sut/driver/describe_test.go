@@ -66,7 +66,7 @@ func TestARequestHasTheHeadersOfTheFile(t *testing.T) {
 	addr := netip.MustParseAddrPort(server.Listener.Addr().String())
 	ask := func(token string) {
 		s := open(t, text, map[string]string{"token": token})
-		s.spec.Port = addr.Port()
+		s.spec.Ports = []uint16{addr.Port()}
 		n := sut.Node{ID: "n1", Addr: addr.Addr()}
 		if err := dial(t, s, n).Put(t.Context(), "k", "v"); err != nil {
 			t.Fatal(err)
@@ -98,7 +98,7 @@ func answering(t *testing.T, s *System, answers map[string]int) (sut.Node, *[]st
 	}))
 	t.Cleanup(server.Close)
 	addr := netip.MustParseAddrPort(server.Listener.Addr().String())
-	s.spec.Port = addr.Port()
+	s.spec.Ports = []uint16{addr.Port()}
 	return sut.Node{ID: "n1", Addr: addr.Addr()}, &asked
 }
 

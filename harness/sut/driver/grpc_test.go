@@ -62,7 +62,7 @@ func openWithFiles(t *testing.T, text string, files map[string]string) *System {
 // nodeAt returns the node that listens at addr, and makes its port the port of s.
 func nodeAt(s *System, addr net.Addr) sut.Node {
 	at := netip.MustParseAddrPort(addr.String())
-	s.spec.Port = at.Port()
+	s.spec.Ports = []uint16{at.Port()}
 	return sut.Node{ID: "n1", Addr: at.Addr()}
 }
 

@@ -109,7 +109,7 @@ func (c *httpConn) status(ctx context.Context) (st sut.Status, err error) {
 	var bad [7]error
 	var leader string
 	leader, bad[0] = spec.Leader.fillOptional(a)
-	st.Leader = sut.NodeID(leader)
+	st.Leader = c.at.leaderID(leader)
 	st.Role, bad[1] = spec.Role.fillOptional(a)
 	st.Digest, bad[2] = spec.Digest.fillOptional(a)
 	st.Term, bad[3] = spec.Term.number(a)

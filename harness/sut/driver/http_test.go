@@ -72,7 +72,7 @@ func serve(t *testing.T, s *System, status int, body string) (sut.Node, *string)
 	}))
 	t.Cleanup(server.Close)
 	addr := netip.MustParseAddrPort(server.Listener.Addr().String())
-	s.spec.Port = addr.Port()
+	s.spec.Ports = []uint16{addr.Port()}
 	return sut.Node{ID: "n1", Addr: addr.Addr()}, asked
 }
 

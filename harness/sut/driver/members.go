@@ -30,7 +30,7 @@ func (s *System) Joining(self sut.Node, members, all []sut.Node) sut.Joining {
 
 func (s *System) joinCommand(self sut.Node, members, all []sut.Node) (sut.Command, error) {
 	at := s.place(self, all)
-	at.joining = joining{Joining: true, Members: nodesOf(members, all)}
+	at.joining = joining{Joining: true, Members: s.spec.nodesOf(members, all)}
 	return s.commandAt(at)
 }
 
@@ -44,10 +44,10 @@ func (s *System) checkJoining() error {
 	return err
 }
 
-func nodesOf(some, all []sut.Node) []node {
+func (s *spec) nodesOf(some, all []sut.Node) []node {
 	nodes := []node{}
 	for _, n := range some {
-		nodes = append(nodes, nodeOf(n, all))
+		nodes = append(nodes, s.nodeOf(n, all))
 	}
 	return nodes
 }
@@ -91,7 +91,8 @@ func (s *System) ChangeMembers(ctx context.Context, n sut.Node, voters, learners
 		return s.unsupported("has no learners")
 	}
 	all := s.acquaintances()
-	change := memberChange{Voters: nodesOf(voters, all), Learners: nodesOf(learners, all)}
+	change := memberChange{Voters: s.spec.nodesOf(voters, all),
+		Learners: s.spec.nodesOf(learners, all)}
 	if m.has(setMembers) {
 		return s.sendChange(ctx, n, setMembers, change)
 	}
@@ -109,7 +110,7 @@ func (s *System) ChangeMembers(ctx context.Context, n sut.Node, voters, learners
 		return nil
 	}
 	step := steps[0]
-	change.Member, change.MemberID = nodeOf(step.Node, all), step.storeID
+	change.Member, change.MemberID = s.spec.nodeOf(step.Node, all), step.storeID
 	if err := s.sendChange(ctx, n, step.change, change); err != nil {
 		return err
 	}

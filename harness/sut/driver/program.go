@@ -244,6 +244,10 @@ func (c *programConn) timedOut(ctx context.Context) error {
 		c.end()
 		return c.system.programError(silent)
 	}
+	if !c.system.answered.Load() {
+		return c.system.programError(fmt.Errorf("it has not answered once: does it end each answer "+
+			"with a line feed, and flush it?%s: %w", c.proc.errs.quoted(), context.Cause(ctx)))
+	}
 	return context.Cause(ctx)
 }
 

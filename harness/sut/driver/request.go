@@ -103,7 +103,7 @@ func (c *httpConn) endpoint(r *opSpec, n node) (end transport.Endpoint, err erro
 	if err != nil {
 		return end, err
 	}
-	end.Addr = netip.AddrPortFrom(addr, cmp.Or(r.Port, c.spec.Port))
+	end.Addr = netip.AddrPortFrom(addr, cmp.Or(r.Port, c.spec.portOf(n)))
 	if c.spec.TLS != nil && !r.Plaintext {
 		at := c.at
 		at.Node = n
@@ -142,9 +142,10 @@ func (s *spec) judge(r *opSpec, a answer) judgedAnswer {
 	case err != nil:
 		o.is, o.err = isUnknown, err
 	case o.is == isFail:
-		o.err = sut.Failed(fmt.Errorf("status %d: %.200q", a.Status, a.Body))
+		o.err = sut.Failed(answerError{status: a.Status, body: a.Body})
 	case o.is == isUnknown:
-		o.err = fmt.Errorf("status %d: %.200q", a.Status, a.Body)
+		noRule := matched.From.Position() == ""
+		o.err = answerError{a.Status, a.Body, noRule && isMisfit(r, a.Status)}
 	case o.is == isOK && len(r.Keep) > 0:
 		o.kept = map[string]string{}
 		for _, name := range slices.Sorted(maps.Keys(r.Keep)) {

@@ -110,7 +110,8 @@ func (s *spec) validateProtocol(wrong *mistakes, r *opSpec) {
 	wrong.add(!isHTTP && !isGRPC && !isRESP, r.From, "want a path, or grpc, or resp")
 	wrong.add(isHTTP && isGRPC || isRESP && (isHTTP || isGRPC), r.From,
 		"path, grpc, resp: set only one of them")
-	wrong.add(s.Port == 0 && r.Port == 0 && s.Get == nil, r.From, "want a port, here or for the file")
+	wrong.add(s.port() == 0 && r.Port == 0 && s.Get == nil, r.From,
+		"want a port, here or for the file")
 	wrong.add((isGRPC || isRESP) && (r.Method != "" || r.Type != ""), r.From,
 		"method and type are only for HTTP")
 	wrong.add(isRESP && (r.Body.Template != nil || r.Headers != nil), r.From,

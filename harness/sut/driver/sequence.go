@@ -126,10 +126,13 @@ func (o judgedAnswer) redirect(from node, nodes []node) (destination, error) {
 	} else if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
 	}
-	for _, n := range nodes {
-		if to.node = n; n.ID == host || n.Addr == host {
-			return to, nil
-		}
+	i := slices.IndexFunc(nodes, func(n node) bool { return n.is(host) })
+	if i < 0 {
+		i = slices.IndexFunc(nodes, func(n node) bool { return n.ID == host })
+	}
+	if i >= 0 {
+		to.node = nodes[i]
+		return to, nil
 	}
 	return destination{}, fmt.Errorf("%.100q is not a node of the cluster", target)
 }

@@ -78,7 +78,7 @@ func (s *System) continueSetup(ctx context.Context, nodes []sut.Node, skip int) 
 			c := s.http(n)
 			at := c.at.Node
 			if step.At == firstNode {
-				at = nodeOf(nodes[0], nodes)
+				at = s.spec.nodeOf(nodes[0], nodes)
 			}
 			o := c.operate(ctx, &step.opSpec, question{}, at)
 			_ = c.Close()

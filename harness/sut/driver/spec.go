@@ -2,6 +2,7 @@ package driver
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -21,6 +22,8 @@ type spec struct {
 	Binary     string `json:"binary"`
 	Dockerfile string `json:"dockerfile"`
 
+	Compose *composeSpec `json:"compose"`
+
 	Options         map[string]string `json:"options"` // with their defaults
 	Secret          []string          `json:"secret"`  // options whose values are not shown
 	Quick           map[string]string `json:"quick"`   // values of options, for short runs
@@ -34,7 +37,7 @@ type spec struct {
 	transportKeys
 
 	// Clients use either requests or a program.
-	Port    uint16      `json:"port"`
+	Ports   []uint16    `json:"port"`    // one for all nodes, or one for each
 	Headers headers     `json:"headers"` // the headers of all requests
 	Init    []*initSpec `json:"init"`    // the steps that form the cluster
 	Get     *opSpec     `json:"get"`
@@ -53,6 +56,7 @@ type spec struct {
 	abilitySpec
 	variantSpec
 	logSpec
+	promiseSpec
 }
 
 type nodeSpec struct {
@@ -61,6 +65,10 @@ type nodeSpec struct {
 	Env        map[string]text `json:"env"`
 	Data       string          `json:"data"`
 	WorkDir    string          `json:"workdir"`
+	User       string          `json:"user"`
+	Files      map[string]text `json:"files"`
+	Writable   []string        `json:"writable"`
+	Unconfined bool            `json:"unconfined"`
 }
 
 // opSpec is a request with the meaning of its answers. It has either Path, GRPC or RESP.
@@ -182,6 +190,10 @@ func parse(name, raw string) (*spec, error) {
 	if err != nil {
 		return nil, err
 	}
+	if doc.At("services").IsMap() {
+		return nil, fmt.Errorf("%s is a Compose file, which says nothing about requests; "+
+			"`raftcheck init` with this file prints a system's file that names it under compose", name)
+	}
 	var s spec
 	if err := doc.Decode(&s); err != nil {
 		return nil, err
@@ -244,6 +256,8 @@ func (s *spec) validate() error {
 		wrong.add(!p.serves(registerWorkload) && slices.Contains(p.Lacks, "status"), p.From.At("lacks"),
 			"without the workload register it must have status, which shows that a node serves")
 	}
+	s.validateCompose(&wrong)
+	s.validatePromises(&wrong)
 	s.validateMembers(&wrong)
 	s.validateFraming(&wrong)
 	s.validateFaults(&wrong)
@@ -263,7 +277,7 @@ func (s *spec) validate() error {
 
 // validateHTTP checks the requests.
 func (s *spec) validateHTTP(wrong *mistakes) {
-	wrong.add(s.Port == 0, s.From.At("port"), "want the port on which nodes serve clients")
+	wrong.add(s.port() == 0, s.From.At("port"), "want the port on which nodes serve clients")
 	wrong.add(s.hasKeys() && (s.Get == nil || s.Put == nil), s.From, "want both get and put")
 	answers := func(all []rule, means ...meaning) {
 		words := []string{string(isOK), string(isFail), string(isUnknown)}

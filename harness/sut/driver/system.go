@@ -23,6 +23,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
+	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/suggest"
 )
 
@@ -32,16 +33,18 @@ type System struct {
 	dir     string // the directory of the file
 	options map[string]string
 	// founders is the number of nodes with which the cluster starts; 0 for all nodes.
-	founders int
-	files    map[string]string // see [System.Files]
-	schema   *transport.Schema
-	ca       *x509.CertPool // nil without TLS
+	founders   int
+	files      map[string]string // see [System.Files]
+	schema     *transport.Schema
+	ca         *x509.CertPool  // nil without TLS
+	deployment *deploy.Cluster // nil without a Compose file, and in the process of the clients
 
 	answered atomic.Bool // a client program has answered once
 
 	mu            sync.Mutex                  // guards the fields below
 	nodes         []sut.Node                  // all nodes, after a call of Acquaint
 	ready         map[sut.NodeID]bool         // nodes that returned the value of the probe
+	reported      map[sut.NodeID]bool         // nodes whose status has been returned
 	statusClients map[sut.NodeID]*programConn // programs that report the status
 	// busy holds, by node, the programs whose client has closed while they were working on a request.
 	busy         map[string][]*process
@@ -64,7 +67,8 @@ func New(ref sut.Ref) (*System, error) {
 		founders: ref.Nodes,
 		spec:     spec, dir: filepath.Dir(ref.Name), options: maps.Clone(spec.Options),
 		ready: map[sut.NodeID]bool{}, statusClients: map[sut.NodeID]*programConn{},
-		busy: map[string][]*process{}, lastAnswer: map[string]time.Time{},
+		reported: map[sut.NodeID]bool{},
+		busy:     map[string][]*process{}, lastAnswer: map[string]time.Time{},
 	}
 	if err := spec.checkOptions(ref.Options); err != nil {
 		return nil, err
@@ -238,25 +242,22 @@ func (s *System) command(self sut.Node, all []sut.Node) (sut.Command, error) {
 
 func (s *System) commandAt(at place) (c sut.Command, err error) {
 	node := s.spec.Node
-	c = sut.Command{DataDir: node.Data, WorkDir: node.WorkDir, Env: map[string]string{}}
-	var bad [2]error
+	c = sut.Command{DataDir: node.Data, WorkDir: node.WorkDir, User: node.User,
+		Writable: node.Writable, Unconfined: node.Unconfined}
+	var bad [4]error
 	c.Entrypoint, bad[0] = fillAll(node.Entrypoint, at)
 	c.Args, bad[1] = fillAll(node.Args, at)
-	err = errors.Join(bad[:]...)
-	for name, t := range node.Env {
-		value, wrong := t.fill(at)
-		if wrong != nil {
-			err = errors.Join(err, t.from.Wrong(wrong))
-		}
-		c.Env[name] = value
+	c.Env, bad[2] = fillMap(node.Env, at)
+	if len(node.Files) > 0 {
+		c.Files, bad[3] = fillMap(node.Files, at)
 	}
-	return c, err
+	return c, errors.Join(bad[:]...)
 }
 
 func (s *System) place(self sut.Node, all []sut.Node) place {
-	at := place{Node: nodeOf(self, all), Options: s.options}
+	at := place{Node: s.spec.nodeOf(self, all), Options: s.options}
 	for _, n := range all {
-		at.Nodes = append(at.Nodes, nodeOf(n, all))
+		at.Nodes = append(at.Nodes, s.spec.nodeOf(n, all))
 	}
 	at.Members = at.Nodes
 	return at
@@ -277,6 +278,8 @@ func (s *System) Dial(_ context.Context, n sut.Node) (sut.Conn, error) {
 // that was written before.
 func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 	var st sut.Status
+	var request string
+	ctx = withLastRequest(ctx, &request)
 	err := s.initialise(ctx, n)
 	switch {
 	case err != nil:
@@ -290,7 +293,7 @@ func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 		err = s.probe(ctx, n)
 	}
 	if err != nil {
-		return sut.Status{}, fmt.Errorf("status of %s: %w", n.ID, err)
+		return sut.Status{}, s.statusError(n, request, err)
 	}
 	st.ID = n.ID
 	return s.complete(st), nil
@@ -311,6 +314,7 @@ func (s *System) complete(st sut.Status) sut.Status {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.reported[st.ID] = true
 	switch {
 	case st.Role == leader:
 		st.Leader = cmp.Or(st.Leader, st.ID)

@@ -25,10 +25,10 @@ type place struct {
 	joining
 }
 
-// node is a node in templates; Number counts from 1.
+// node is a node in templates; Number counts from 1. Name is its host name.
 type node struct {
-	ID, Addr string
-	Number   int
+	ID, Addr, Name string
+	Number         int
 }
 
 // question is the template data for a request.
@@ -57,14 +57,14 @@ type answer struct {
 	request *opSpec // the request that was answered
 }
 
-func nodeOf(n sut.Node, all []sut.Node) node {
+func (s *spec) nodeOf(n sut.Node, all []sut.Node) node {
 	number := 0
 	for i, m := range all {
 		if m.ID == n.ID {
 			number = i + 1
 		}
 	}
-	return node{string(n.ID), n.Addr.String(), number}
+	return node{string(n.ID), n.Addr.String(), s.nameOf(string(n.ID), number), number}
 }
 
 // functions returns the template functions in addition to Go's own.
@@ -155,6 +155,19 @@ func fillAll(all []text, data any) (filled []string, err error) {
 		}
 	}
 	return filled, nil
+}
+
+// fillMap executes the templates of a map.
+func fillMap(all map[string]text, data any) (map[string]string, error) {
+	filled := map[string]string{}
+	var errs []error
+	for name, t := range all {
+		var err error
+		if filled[name], err = t.fill(data); err != nil {
+			errs = append(errs, t.from.Wrong(err))
+		}
+	}
+	return filled, errors.Join(errs...)
 }
 
 // fill executes the templates of the headers, which the headers of a request can override.

@@ -44,6 +44,9 @@ func (s *System) Without() []string { return s.spec.without(s.options) }
 
 func (s *spec) without(options map[string]string) []string {
 	faults := s.withoutSet()
+	if s.Compose != nil { // the names of the services would not follow a node to another address
+		faults = append(faults, "start-elsewhere")
+	}
 	for _, t := range s.Without {
 		// The file was checked with its default options. A template that fails names no fault.
 		if name, _ := t.fill(optionsOnly{options}); name != "" {

@@ -64,6 +64,10 @@ func optionals() []optional {
 		optionalIf("maintenance as a fault",
 			func(s sut.Maintained) bool { return len(s.Maintenance()) > 0 }),
 		feature[sut.Membership]("faults that change the members", sut.FeatureMembership),
+		optionalIf("promises less than the default", func(s sut.Promising) bool {
+			p := s.Promises()
+			return p.Reads.MayBeStale() || p.Consistency != "" || len(p.Waive) > 0
+		}),
 		optionalIf("short timeouts in searches", func(s sut.Quick) bool { return len(s.Quick()) > 0 }),
 		optionalIf("only the leader serves clients",
 			func(s sut.Serving) bool { return s.Serves() == "leader" }),

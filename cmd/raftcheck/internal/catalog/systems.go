@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -54,15 +55,15 @@ func builtin(name string) func(map[string]string) (sut.System, error) {
 }
 
 // ChooseSystem finds the system that cfg names, and its reference for the client driver. It adds
-// the texts of the system's files to cfg, and removes the values of secret options. Every error is
-// about the arguments.
+// the texts of the system's files to cfg, and removes the values of secret options. A Compose file
+// sets the number of nodes. Every error is about the arguments.
 func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 	ref := sut.Ref{Name: cfg.System, Options: cfg.SystemOptions, Spec: cfg.SystemSpec,
 		Nodes: cfg.Nodes}
 	if ref.Spec != "" {
 		ref.Files = cfg.SystemFiles
 	}
-	if isFile(cfg.System) {
+	if IsFile(cfg.System) {
 		path, err := filepath.Abs(cfg.System)
 		if err != nil {
 			return ref, nil, err
@@ -95,11 +96,19 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 			s, err = c.OpenSystem(ref)
 		}
 	}
+	if described, ok := s.(*custom.System); ok && err == nil {
+		if err := described.ReadCompose(context.Background()); err != nil {
+			return ref, nil, hint.Add(err, "docs/SYSTEM_FILES.md says what is read from a Compose file")
+		}
+		if d := described.Deployment(); d != nil {
+			cfg.Nodes, ref.Nodes = len(d.Nodes), len(d.Nodes)
+		}
+	}
 	return ref, s, err
 }
 
-// isFile distinguishes the path of a file from the name of a system.
-func isFile(system string) bool {
+// IsFile distinguishes the path of a file from the name of a system.
+func IsFile(system string) bool {
 	return strings.ContainsRune(system, filepath.Separator) || strings.HasSuffix(system, ".yaml") ||
 		strings.HasSuffix(system, ".yml")
 }

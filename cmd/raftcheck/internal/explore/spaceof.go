@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -33,8 +34,13 @@ func SpaceOf(
 		return Space{}, err
 	}
 	cfg.SystemOptions, cfg.Secrets = spec.Config.SystemOptions, spec.Config.Secrets
+	if deploy.Of(spec.System) != nil { // the Compose file sets the number of nodes
+		given := changed
+		changed = func(flag string) bool { return flag == "nodes" || given(flag) }
+		cfg.Nodes = spec.Config.Nodes
+	}
 	space := Space{Base: cfg, Faults: spec.Faults, Events: nemesis.EventsOf(spec.System),
-		Workloads: catalog.Names(workloadsOf(c, spec.System)), Catalog: c,
+		Workloads: catalog.Names(workloadsOf(c, spec)), Catalog: c,
 		Fixed: func(setting string) bool { return setting != "faults" && changed(setting) }}
 	if quick, ok := spec.System.(sut.Quick); ok {
 		space.Quick = quick.Quick()
@@ -69,9 +75,10 @@ func over(options, changes map[string]string) map[string]string {
 }
 
 // workloadsOf returns the workloads of a search, each as often as it is to be drawn.
-func workloadsOf(c catalog.Catalog, system sut.System) (all []workloads.Workload) {
-	for _, w := range c.WorkloadsFor(system) {
-		if traits := workloads.TraitsOf(w); !traits.Control {
+func workloadsOf(c catalog.Catalog, spec run.Spec) (all []workloads.Workload) {
+	for _, w := range c.WorkloadsFor(spec.System) {
+		traits := workloads.TraitsOf(w)
+		if !traits.Control && workloads.CanJudge(w, spec.Promises) == nil {
 			all = append(all, slices.Repeat([]workloads.Workload{w}, traits.Weight)...)
 		}
 	}

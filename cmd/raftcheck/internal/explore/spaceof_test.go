@@ -17,7 +17,7 @@ func TestSearchesPreferWorkloadsThatTheDefaultLacks(t *testing.T) {
 		t.Fatal(err)
 	}
 	times := map[string]int{}
-	for _, name := range catalog.Names(workloadsOf(catalog.Catalog{}, system)) {
+	for _, name := range catalog.Names(workloadsOf(catalog.Catalog{}, run.Spec{System: system})) {
 		times[name]++
 	}
 	if times["bank"] != 1 || times["watch"] < 2 || times["lease"] < 2 || times["register-stale"] > 0 {

@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/local"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/deploy"
 )
 
 // NodeName is the name under which this program is a raftnode.
@@ -28,6 +29,7 @@ type maker interface {
 	HaveImage(ctx context.Context, name string) (string, error)
 	BuildNodeImage(ctx context.Context, binary string) (string, error)
 	BuildDockerfile(ctx context.Context, path string) (string, error)
+	BuildContext(ctx context.Context, b deploy.Build) (string, error)
 	// BuildOf identifies the build in the result of another method.
 	BuildOf(ctx context.Context, node string) (history.Build, error)
 	// compile compiles a main package from the sources. overlay is a file for `go build -overlay`, or
@@ -76,6 +78,14 @@ func (q Request) node(ctx context.Context, m maker, src sut.Source) (string, err
 		q.Say("building the node from %s", src.Dockerfile)
 		return m.BuildDockerfile(ctx, src.Dockerfile)
 	}
+	if d := deploy.Of(q.System); d != nil {
+		node := d.Nodes[0]
+		if node.Build == nil {
+			return m.HaveImage(ctx, node.Image)
+		}
+		q.Say("building the service %s", node.Name)
+		return m.BuildContext(ctx, *node.Build)
+	}
 	builder, ok := q.System.(sut.Builder)
 	if !ok {
 		return "", hint.Add(fmt.Errorf("no executable or image is set for the system %s",
@@ -118,7 +128,11 @@ func (onLocal) BuildNodeImage(_ context.Context, path string) (string, error) {
 	return local.KeepProgram(path)
 }
 
-func (onLocal) BuildDockerfile(context.Context, string) (string, error) {
+func (l onLocal) BuildDockerfile(ctx context.Context, _ string) (string, error) {
+	return l.BuildContext(ctx, deploy.Build{})
+}
+
+func (onLocal) BuildContext(context.Context, deploy.Build) (string, error) {
 	return "", hint.Add(errors.New("a Dockerfile needs Docker, but the runtime is local"),
 		"--binary FILE")
 }

@@ -11,11 +11,13 @@ import (
 	"runtime"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/cluster/local"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -70,10 +72,14 @@ func (q Request) open(ctx context.Context, goos string) (*Ready, error) {
 	if err := CheckOS(goos); err != nil {
 		return nil, err
 	}
-	if q.Runtime == "local" {
-		return q.openLocal(ctx)
+	if q.Runtime != "local" {
+		return q.openDocker(ctx)
 	}
-	return q.openDocker(ctx)
+	if deploy.Of(q.System) != nil {
+		return nil, hint.Add(errors.New("a Compose file needs Docker, but the runtime is local"),
+			"raftcheck doctor says whether a Docker engine answers")
+	}
+	return q.openLocal(ctx)
 }
 
 // prober is a runtime that can find out which faults work.

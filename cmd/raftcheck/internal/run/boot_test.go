@@ -107,3 +107,50 @@ func TestStartedIsTheZeroOfTheRunClock(t *testing.T) {
 		t.Errorf("started: got %v, want it before %v, when the nodes began to boot", h.Started, first)
 	}
 }
+
+// unaskable is a system whose client program never works.
+type unaskable struct {
+	sut.System
+	asked func()
+}
+
+func (u unaskable) Status(_ context.Context, n sut.Node) (sut.Status, error) {
+	u.asked()
+	return sut.Status{}, sut.Own(errors.New("the program of " + string(n.ID) + " crashed"))
+}
+
+func TestIdleNodesThatCannotBeAskedAreGivenUpSoon(t *testing.T) {
+	var mu sync.Mutex
+	var first, last time.Time
+	res := doModified(t, func(s *Spec, _ func()) {
+		first = time.Now()
+		s.System = unaskable{s.System, func() {
+			mu.Lock()
+			defer mu.Unlock()
+			last = time.Now()
+		}}
+	})
+	if took := last.Sub(first); took < 15*time.Second || took > 17*time.Second {
+		t.Errorf("the nodes were asked for %v, want 15 s", took)
+	}
+	if res.Failure == nil || !strings.Contains(res.Failure.Error(), "not its doing") ||
+		!strings.Contains(res.Failure.Error(), "the program of n5 crashed") {
+		t.Errorf("got %v, want an error with the answer of each node", res.Failure)
+	}
+}
+
+// crashing is a runtime whose second node panics at once.
+type crashing struct{ cluster.Runtime }
+
+func (crashing) Up(_ context.Context, spec cluster.Spec) (cluster.Cluster, error) {
+	return nil, errors.Join(errors.New("n2 ended"), os.MkdirAll(spec.LogDir, 0o755),
+		os.WriteFile(filepath.Join(spec.LogDir, "n2.log"), []byte("panic: no peers\n"), 0o644))
+}
+
+func TestAPanicAtBootIsTheStoresCrash(t *testing.T) {
+	res := doModified(t, func(s *Spec, _ func()) { s.runtime = crashing{s.runtime} })
+	const want = `the store crashed while it started: n2 printed "panic: no peers"`
+	if res.Failure == nil || !strings.Contains(res.Failure.Error(), want) {
+		t.Errorf("got %v, want %s", res.Failure, want)
+	}
+}

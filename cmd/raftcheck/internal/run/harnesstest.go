@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 	"github.com/raftcheck/raftcheck/workloads"
@@ -82,6 +83,9 @@ func (r *running) test(h history.Header) *harness.Test {
 		h.AvailabilityLimit = r.limit(c.AvailabilityLimit, usual.AvailabilityLimit, r.pace)
 		test.RecoverLimit = h.RecoveryLimit
 		return r.begin(h, nodes)
+	}
+	if r.Promises.Reads.MayBeStale() {
+		test.Converged = r.converged
 	}
 	if r.Hurry {
 		test.FinalConcurrency = finalReadersPerNode * c.Nodes
@@ -201,7 +205,13 @@ func (s *Spec) header() (history.Header, error) {
 	h := history.Header{
 		Workload: s.Workload.Name(), Model: s.Workload.Model(), System: s.System.Name(),
 		Seed: cfg.Seed, Functions: s.Workload.Functions(), Config: raw,
-		Restart: s.Plan.Uses("kill"), Drawn: s.drawn,
+		Restart: s.Plan.Uses("kill"), Drawn: s.drawn, Waived: s.Promises.Waive,
+	}
+	if s.Promises.Reads.MayBeStale() {
+		h.Reads = string(s.Promises.Reads)
+	}
+	if !txn.Consistency(s.Promises.Consistency).IsStrict() {
+		h.Consistency = s.Promises.Consistency
 	}
 	if limited, ok := s.System.(sut.Limited); ok {
 		h.Functions = slices.DeleteFunc(slices.Clone(h.Functions), limited.Lacks)

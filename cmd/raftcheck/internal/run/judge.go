@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -30,6 +31,7 @@ type Judged struct {
 
 	name        string // of the run, or of the files
 	catalog     catalog.Catalog
+	keptReads   sut.Reads // see [weakerReads]
 	interrupted bool
 	failure     string
 	versions    map[string]string // of the programs that took part, except raftcheck
@@ -65,7 +67,8 @@ func Judge(ctx context.Context, run *store.Run, how How) (*Judged, error) {
 		v.Notes = r.Notes
 	}
 	return &Judged{Run: run, History: r.History, Verdict: v, Model: how.Model, Notes: r.Notes,
-		name: how.name(run.ID()), catalog: how.Catalog}, nil
+		name: how.name(run.ID()), catalog: how.Catalog,
+		keptReads: weakerReads(ctx, r.History, v, run.FS(), how)}, nil
 }
 
 // judgeReading judges a history as it was read. If the history names no model, it
@@ -110,7 +113,7 @@ func (j *Judged) Report() *report.Report {
 	return report.Build(report.Input{
 		Run: j.describe(), History: j.History,
 		Verdict: j.Verdict.Validity, Why: j.Verdict.Reason, Results: j.Verdict.Results,
-		Notes:       j.Verdict.Notes,
+		Notes: j.Verdict.Notes, KeptReads: string(j.keptReads),
 		Interrupted: j.interrupted, Failure: j.failure, Dir: j.Run.FS(),
 	})
 }
@@ -135,8 +138,8 @@ func checkersOf(c catalog.Catalog, h history.Header, model string) ([]check.Chec
 	if err != nil {
 		return nil, err
 	}
-	all := slices.Concat(w.Checkers(), check.Stock(), check.Traces(),
-		[]check.Checker{check.Reexecution(w.Deeds)})
+	all := workloads.CheckersFor(w, sut.Reads(h.Reads))
+	all = slices.Insert(all, len(all)-1, slices.Concat(check.Stock(), check.Traces())...)
 	if h.Checker == "" {
 		return all, nil
 	}

@@ -32,6 +32,9 @@ func (j *Judged) writePictures(ctx context.Context, log *slog.Logger) {
 				return linearizability.Visualize(ctx, j.History, f.Key, w)
 			},
 		} {
+			if name == "porcupine.html" && j.History.Header.Reads != "" {
+				continue // porcupine would blame the reads that may be stale
+			}
 			if err := j.Run.Write(name, draw); err != nil {
 				log.Info("a picture is missing", "file", name, "error", err)
 			}

@@ -203,6 +203,9 @@ func (r *running) begin(h history.Header, nodes []sut.Node) (_ harness.Recorder,
 	r.say("working for %v; first operation %v after the command",
 		r.Config.TimeLimit, time.Since(r.began).Round(time.Millisecond))
 	r.watched = watch(r.recorder, r.Workload, r.Watch.Anomaly)
+	if isLive := r.watched.isLive; r.Promises.Reads.MayBeStale() {
+		r.watched.isLive = func(op *history.Op) bool { return op.F != "read" && isLive(op) }
+	}
 	return r.secrets.recorder(r.watched), nil
 }
 

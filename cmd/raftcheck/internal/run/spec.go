@@ -27,6 +27,8 @@ type Spec struct {
 	Config   config.Config
 	Workload workloads.Workload
 	System   sut.System
+	// Promises is what the store promises, by the settings and by the system.
+	Promises sut.Promises
 	// Faults are the kinds of fault that the run has to show.
 	Faults []nemesis.Fault
 	drawn  []string // the names of the Faults that were drawn from a group
@@ -72,6 +74,7 @@ func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Sp
 		if s.ref, s.System, err = c.ChooseSystem(&s.Config); err != nil {
 			return s, mistake("system", err)
 		}
+		cfg.Nodes = s.Config.Nodes
 		if s.catalog, err = c.For(s.System); err != nil {
 			return s, mistake("system", err)
 		}
@@ -89,6 +92,9 @@ func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Sp
 	}
 	if w, ok := s.Workload.(workloads.Fitted); ok {
 		s.Workload = w.For(s.System)
+	}
+	if err := s.choosePromises(); err != nil {
+		return s, err
 	}
 	for name := range strings.SplitSeq(cfg.Event, "+") {
 		if events := nemesis.EventsOf(s.System); cfg.Event != "" && !slices.Contains(events, name) {
@@ -250,6 +256,7 @@ func behaviour(names string) (b fake.Behaviour, err error) {
 		"diverge": func() { b.Diverge = true }, "crash": func() { b.Crash = 100 },
 		"twice-applied": func() { b.TwiceApplied = true }, "torn-reads": func() { b.TornReads = true },
 		"forgets-requests": func() { b.ForgetsRequests = true },
+		"lagging-reads":    func() { b.LaggingReads = true },
 	}
 	for name := range strings.FieldsFuncSeq(names, func(r rune) bool { return r == ',' }) {
 		set, ok := all[name]

@@ -49,6 +49,7 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 		"system under test: a name from raftcheck list, or a YAML file that describes it")
 	f.Var(&optionsFlag{all: &cfg.SystemOptions}, "system-option",
 		"an option of the system, NAME=VALUE; may be given more than once")
+	addPromiseFlags(f, cfg)
 	f.IntVar(&cfg.Overlap, "max-concurrent-faults", max(cfg.Overlap, 1),
 		"number of faults that may be in force at once")
 	f.BoolVar(&cfg.KeepMajority, "keep-majority", cfg.KeepMajority,
@@ -88,6 +89,16 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 		_ = f.MarkHidden(name) // the flag exists
 	}
 	return f
+}
+
+// addPromiseFlags adds the flags that say what the store promises.
+func addPromiseFlags(f *pflag.FlagSet, cfg *config.Config) {
+	f.StringVar(&cfg.Reads, "reads", cfg.Reads, "what reads promise: linearizable, sequential or "+
+		"eventual\n(default: what the system's file says, or linearizable)")
+	f.StringVar(&cfg.Consistency, "consistency", cfg.Consistency, "the isolation of transactions, as "+
+		"for raftcheck check\n(default: what the system's file says, or strict-serializable)")
+	f.StringSliceVar(&cfg.Waive, "waive", cfg.Waive, "promises that are shown but do not affect the "+
+		"verdict: checkers,\nor the kinds safety, liveness and conduct")
 }
 
 // Derive adjusts the settings that depend on which durations the user has set. If the user has set

@@ -85,6 +85,7 @@ func (s *suiteFile) assemble(
 	})
 	cfg.Seed, cfg.SeedDrawn = seed, !slices.Contains(s.seeds, seed)
 	cfg.Fake = s.fake
+	s.resolvePaths(&cfg)
 	settings.Derive(&cfg, flags)
 	r.TimeLimit = cfg.TimeLimit
 	err := cfg.Validate()

@@ -1,7 +1,7 @@
 # raftcheck suite FILE: every system with every workload, set of faults and seed.
 #
 # A list entry is a name, or a map of settings with a name that identifies it. A workload that a
-# system does not support is skipped, with a note.
+# system does not support is skipped, with a note. Paths are relative to this file.
 systems:
   - raftkv
 #  - {name: etcd 3.6, system: etcd, binary: bin/etcd-3.6.16, nodes: 3}

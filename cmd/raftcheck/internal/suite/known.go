@@ -179,3 +179,12 @@ func (k knownIssues) apply(runRow *report.SuiteRun, rep *report.Report) {
 		runRow.Outcome, runRow.Known = k.outcomeWithout(rep, runRow)
 	}
 }
+
+// Known reads a file of known issues for a single run. The function that it returns gives the
+// outcome of a run without these issues, and the names of the issues that the run showed.
+func Known(path string, now time.Time) (func(*report.Report) (report.Outcome, []string), error) {
+	k, err := readKnown(path, now)
+	return func(r *report.Report) (report.Outcome, []string) {
+		return k.outcomeWithout(r, &report.SuiteRun{})
+	}, err
+}

@@ -6,11 +6,11 @@ import (
 	"maps"
 	"math"
 	"net/netip"
-	"regexp"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -42,18 +42,10 @@ func otherAddress(first netip.Addr) (other netip.Addr, ok bool) {
 	return Address(netip.PrefixFrom(first, 24), n), n < math.MaxUint8
 }
 
-// addresses matches IPv4 addresses in text.
-var addresses = regexp.MustCompile(`\d+\.\d+\.\d+\.\d+`)
-
 // withAddress returns cmd with the address to in place of from.
 func withAddress(cmd sut.Command, from, to netip.Addr) sut.Command {
 	replace := func(text string) string {
-		return addresses.ReplaceAllStringFunc(text, func(a string) string {
-			if a == from.String() {
-				return to.String()
-			}
-			return a
-		})
+		return deploy.Replace(text, map[netip.Addr]netip.Addr{from: to})
 	}
 	cmd.Args, cmd.Entrypoint = slices.Clone(cmd.Args), slices.Clone(cmd.Entrypoint)
 	for _, words := range [][]string{cmd.Args, cmd.Entrypoint} {
@@ -61,9 +53,11 @@ func withAddress(cmd sut.Command, from, to netip.Addr) sut.Command {
 			words[i] = replace(word)
 		}
 	}
-	cmd.Env = maps.Clone(cmd.Env)
-	for name, value := range cmd.Env {
-		cmd.Env[name] = replace(value)
+	cmd.Env, cmd.Files = maps.Clone(cmd.Env), maps.Clone(cmd.Files)
+	for _, texts := range []map[string]string{cmd.Env, cmd.Files} {
+		for name, value := range texts {
+			texts[name] = replace(value)
+		}
 	}
 	return cmd
 }

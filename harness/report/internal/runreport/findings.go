@@ -29,14 +29,17 @@ type finding struct {
 }
 
 // findings returns the findings in the order of the report. Findings of broken promises come before
-// findings of undecided promises. Within each verdict, the first finding of every class comes
-// before the second finding of any class, and then findings nearer to the root cause come first.
+// findings of undecided promises, and findings of waived promises come last. Within each verdict,
+// the first finding of every class comes before the second finding of any class, and then findings
+// nearer to the root cause come first.
 // Findings of the coverage checker are left out, since they have a section of their own.
 func (r *Report) findings() (all []finding) {
-	for _, v := range []check.Validity{check.Invalid, check.Unknown, check.Valid} {
+	for _, v := range []check.Validity{check.Invalid, check.Unknown, check.Valid,
+		check.NotObservable} {
 		start := len(all)
 		for _, row := range r.Properties {
-			if row.Validity != v || row.Checker == coverage {
+			if row.Validity != v || row.Checker == coverage ||
+				v == check.NotObservable && row.Waived == "" {
 				continue
 			}
 			seen := map[string]int{}
@@ -157,7 +160,8 @@ func name(row check.Result) string {
 
 // Explained returns the term of a row and its explanation.
 func Explained(row check.Result) string {
-	if row.Term == "" || row.Property == "" || promises[row.Checker].known {
+	if row.Term == "" || row.Property == "" || row.Term == row.Property ||
+		promises[row.Checker].known {
 		return name(row)
 	}
 	return row.Term + ": " + row.Property
@@ -175,11 +179,19 @@ func details(row check.Result) string {
 // which it groups by reason.
 func splitNotObservable(rows []check.Result) (judged []check.Result, not []render.Reason) {
 	for _, row := range rows {
-		if row.Validity != check.NotObservable {
+		if row.Validity != check.NotObservable || row.Waived != "" {
 			judged = append(judged, row)
 			continue
 		}
 		not = render.ByReason(not, details(row), fmt.Sprintf("%s (%s)", name(row), row.Checker))
 	}
 	return judged, not
+}
+
+// rowWord returns the verdict of a row as a word.
+func rowWord(row check.Result) string {
+	if row.Waived != "" {
+		return "waived"
+	}
+	return render.Word(row.Validity)
 }

@@ -40,6 +40,7 @@ type pageGroup struct {
 	Validity check.Validity
 	Count    string    // its promises by verdict, in one line
 	Problems []pageRow // broken promises, then undecided promises
+	Waived   []pageRow // promises that were not kept, but do not affect the verdict
 	Kept     []pageRow
 	Unseen   []render.Reason // why some promises were not observable
 	Others   string          // Kept and Unseen by verdict; empty if there are none
@@ -64,6 +65,11 @@ func (p *page) groups() (all []pageGroup) {
 			Name: name, Validity: check.NotObservable, Count: countPromises(rows),
 			Problems: slices.Concat(p.rows(byCause(rows), check.Invalid), p.rows(rows, check.Unknown)),
 			Kept:     p.rows(rows, check.Valid),
+		}
+		for _, row := range p.rows(rows, check.NotObservable) {
+			if row.Waived != "" {
+				g.Waived = append(g.Waived, row)
+			}
 		}
 		_, g.Unseen = splitNotObservable(rows)
 		if judged := slices.Concat(g.Problems, g.Kept); len(judged) > 0 {

@@ -28,8 +28,10 @@ func (r *Report) WriteHTML(w io.Writer) error {
 		"facts": Facts, "headline": VerdictWord, "outcome": OutcomeOf, "about": (*Report).about,
 		"timesNote": (*Figures).timesNote, "overall": OverallFacts, "operations": OperationTable,
 		"used": usageTable, "injected": faultTable, "plan": planText, "hash": scriptHash,
-		"js":  func() template.JS { return template.JS(pageJS) },
-		"pct": func(at float64) float64 { return at * chartHigh / 100 },
+		"rowWord": rowWord, "onlyStaleReads": (*Report).onlyStaleReads,
+		"loggedDuring": (*Report).loggedDuring,
+		"js":           func() template.JS { return template.JS(pageJS) },
+		"pct":          func(at float64) float64 { return at * chartHigh / 100 },
 	}, newPage(r), pageHTML)
 }
 

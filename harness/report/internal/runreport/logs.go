@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/tail"
 )
 
 // LogTail is how much of the end of a log the page shows, in bytes.
@@ -37,7 +38,7 @@ func readLogs(dir fs.FS, nodes []string) (logs []nodeLog) {
 		if err != nil {
 			text = "(" + err.Error() + ")"
 		}
-		logs = append(logs, nodeLog{Node: node, Text: text, Cut: cut})
+		logs = append(logs, nodeLog{Node: node, Text: tail.WithoutColour(text), Cut: cut})
 	}
 	return logs
 }
@@ -117,7 +118,8 @@ func eachLine(f fs.File, began time.Time, do func(time.Duration, string)) {
 			}
 		}
 		if !at.IsZero() {
-			do(at.Sub(began), strings.ToValidUTF8(string(line[:min(len(line), maxLogLine)]), "?"))
+			text := tail.WithoutColour(string(line))
+			do(at.Sub(began), strings.ToValidUTF8(text[:min(len(text), maxLogLine)], "?"))
 		}
 	}
 }

@@ -71,6 +71,8 @@ type Input struct {
 	Results []check.Result
 	// Notes say how the history of another tool was read.
 	Notes []string
+	// KeptReads is the promise about reads that the run keeps, if only stale reads make it invalid.
+	KeptReads string
 	// Interrupted reports that the user ended the run early.
 	Interrupted bool
 	// Failure describes a failure of the harness itself, or is empty. Such a failure is neither a pass
@@ -86,6 +88,8 @@ type Report struct {
 	// Verdict is the overall verdict, and Why explains it.
 	Verdict check.Validity `json:"verdict"`
 	Why     string         `json:"why,omitempty"`
+	// KeptReads is the promise about reads that the run keeps, if only stale reads make it invalid.
+	KeptReads string `json:"kept_reads,omitempty"`
 	// Failure describes a failure of the harness itself.
 	Failure string `json:"failure,omitempty"`
 	// Interrupted reports that the user ended the run early, Complete that the history has its final
@@ -118,6 +122,9 @@ type Report struct {
 	crashes  ErrorCount // how often a client program exited
 
 	pictures []picture
+
+	outageOf  check.Finding  // the first outage
+	outageLog []*loggedLines // what the nodes logged only then
 }
 
 // coverage is the name of the checker whose findings say what was not tested.
@@ -133,9 +140,11 @@ func Build(in Input) *Report {
 		Schema: Schema, Verdict: in.Verdict, Why: in.Why, Failure: in.Failure,
 		Interrupted: in.Interrupted, Complete: h.Complete, Run: in.Run.fill(h.Header),
 		Properties: []check.Result{}, Imported: h.Header.Imported, Notes: in.Notes,
+		KeptReads: in.KeptReads,
 	}
 	for _, res := range in.Results {
 		res.Term = cmp.Or(res.Term, promises[res.Checker].term)
+		res.Kind = check.KindOf(res.Checker)
 		r.Properties = append(r.Properties, res)
 		for _, f := range res.Findings {
 			if res.Checker == coverage && res.Validity != check.Valid {
@@ -172,6 +181,7 @@ func Build(in Input) *Report {
 	addLogs(in.Dir, r.Run, r.Moments)
 	r.pictures = pictures(in.Dir)
 	r.Usage = readUsage(in.Dir)
+	r.addOutageLog(in.Dir)
 	return r
 }
 

@@ -91,6 +91,9 @@ func (t *textWriter) linef(format string, args ...any) { t.line(fmt.Sprintf(form
 
 // para writes s as an indented, wrapped paragraph.
 func (t *textWriter) para(indent, s string) {
+	if s == "" {
+		return
+	}
 	for _, l := range wrap(render.Plain(s), t.prose-len(indent)) {
 		t.line(indent + l)
 	}
@@ -122,11 +125,11 @@ func (t *textWriter) table(rows []check.Result) {
 	}
 	t.linef("  %-8s  %-*s  %s", "verdict", wide, "promise", "details")
 	for _, row := range rows {
-		verdict := t.paint(row.Validity, fmt.Sprintf("%-8s", render.Word(row.Validity)))
+		verdict := t.paint(row.Validity, fmt.Sprintf("%-8s", rowWord(row)))
 		promise := wrap(render.Plain(Explained(row)), wide)
 		text := withoutQuote(details(row))
 		if row.Checker != "" {
-			text += " [" + row.Checker + "]"
+			text += " [" + row.Checker + "]" + render.Prefixed(" ", string(row.Kind))
 		}
 		judged := wrap(render.Plain(text), t.prose-14-wide)
 		n := max(len(promise), len(judged), 1)
@@ -149,6 +152,7 @@ func (t *textWriter) findings(r *Report, opt Options) {
 	}
 	for _, f := range fs[:shown] {
 		t.finding(f.Finding)
+		t.outageLog(r.loggedDuring(f.Finding))
 		if m := r.momentOf(f); m != nil && opt.Timeline {
 			t.moment(m, r, timelineRows)
 		}
@@ -258,6 +262,7 @@ func (t *textWriter) end(r *Report) {
 		}
 	}
 	t.limits(r)
+	t.para("  ", r.onlyStaleReads())
 	indent := "  " + t.paint(OutcomeOf(r), VerdictWord(r)) + "  "
 	for _, why := range VerdictReasons(r) {
 		for _, l := range wrap(render.Plain(why), t.prose-len(VerdictWord(r))-4) {

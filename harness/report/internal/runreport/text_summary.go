@@ -26,15 +26,26 @@ func (t *textWriter) summary(r *Report, opt Options) {
 	t.line(t.paint(OutcomeOf(r), VerdictWord(r)) + "  " + render.Plain(r.about()))
 	if VerdictWord(r) != "VALID" {
 		t.reasons(r)
+		t.para("  ", r.onlyStaleReads())
 	}
 	if fs := r.findings(); r.Verdict == check.Invalid && len(fs) > 0 {
 		t.finding(fs[0].Finding)
+		t.outageLog(r.loggedDuring(fs[0].Finding))
 		if m := r.momentOf(fs[0]); m != nil {
 			t.moment(m, r, summaryRows)
 		}
 	}
 	t.line("")
 	t.fact("promises", countPromises(r.Properties))
+	for _, row := range r.Properties {
+		switch {
+		case row.Waived != "":
+			t.fact("waived", render.Plain(render.Truncate(
+				name(row)+strings.TrimPrefix(row.Reason, "waived"), t.prose-factIndent)))
+		case row.Checker == staleReads:
+			t.fact("reads", render.Plain(row.Summary))
+		}
+	}
 	t.fact("faults", t.countFaults(r.Figures.Faults)+untriedFaults(r))
 	if r.overtime >= time.Second {
 		t.fact("time", fmt.Sprintf("%d s more than planned, since faults began late",
@@ -58,6 +69,18 @@ func (t *textWriter) summary(r *Report, opt Options) {
 	}
 	t.fact("details", render.Copyable(opt.Details))
 	t.limits(r)
+}
+
+// staleReads is the name of the checker of reads that may be stale.
+const staleReads = "reads"
+
+// onlyStaleReads says that nothing but stale reads made the run invalid, or returns "".
+func (r *Report) onlyStaleReads() string {
+	if r.KeptReads == "" {
+		return ""
+	}
+	return fmt.Sprintf("Only stale reads broke promises. If the store promises no more than %[1]s "+
+		"reads, pass --reads %[1]s, or add \"reads: %[1]s\" to its file.", r.KeptReads)
 }
 
 // outage describes the longest time without any success. It returns "" if a checker found an
@@ -112,13 +135,13 @@ func countPromises(rows []check.Result) string {
 		word     string
 	}{
 		{check.Invalid, "BROKEN"}, {check.Unknown, "undecided"}, {check.Valid, "kept"},
-		{check.NotObservable, "not observable"},
+		{check.NotObservable, "waived"}, {check.NotObservable, "not observable"},
 	}
 	var parts []string
 	for _, w := range words {
 		n := 0
 		for _, row := range rows {
-			if row.Validity == w.validity {
+			if row.Validity == w.validity && (row.Waived != "") == (w.word == "waived") {
 				n++
 			}
 		}

@@ -1,0 +1,154 @@
+// Package draft writes the first version of a system's file, from a Compose file, a Dockerfile, an
+// image or a binary.
+package draft
+
+import (
+	"bytes"
+	"context"
+	"debug/elf"
+	_ "embed" // for the template
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"text/template"
+
+	"github.com/raftcheck/raftcheck/internal/deploy/compose"
+	"github.com/raftcheck/raftcheck/internal/document"
+)
+
+//go:embed system.yaml.tmpl
+var layout string
+
+// draft is the data of the template.
+type draft struct {
+	Name string
+	// Key is the key of the file that takes Source: compose, dockerfile, image or binary.
+	Key, Source string
+	compose.Survey
+}
+
+// Write writes a system's file for source, which is a path or the name of an image. Paths in the
+// file are relative to the current directory. Every error but one of w is about source.
+func Write(ctx context.Context, w io.Writer, source string) error {
+	d, err := examine(ctx, source)
+	if err != nil {
+		return err
+	}
+	t, err := template.New("").Delims("<<", ">>").Funcs(template.FuncMap{
+		"quote": quote, "list": list, "port": port,
+		"line": func(err error) string { return strings.Join(strings.Fields(err.Error()), " ") },
+	}).Parse(layout)
+	if err != nil {
+		return err
+	}
+	return t.Execute(w, d)
+}
+
+// imageName matches what can be the name of an image, and fileName what is meant as a path.
+var (
+	imageName = regexp.MustCompile(`^[a-z0-9][\w.:/@-]*$`)
+	fileName  = regexp.MustCompile(`(?i)\.ya?ml$|(docker|container)file`)
+	fromLine  = regexp.MustCompile(`(?im)^\s*FROM\s`)
+)
+
+func examine(ctx context.Context, source string) (d draft, err error) {
+	d.Source = source
+	info, err := os.Stat(source)
+	switch {
+	case err != nil && imageName.MatchString(source) && !fileName.MatchString(source):
+		name, _, _ := strings.Cut(filepath.Base(source), ":")
+		d.Name, d.Key = nameFrom(name), "image"
+		return d, nil
+	case err != nil:
+		return d, err
+	case info.IsDir():
+		for _, name := range []string{"compose.yaml", "compose.yml", "docker-compose.yaml",
+			"docker-compose.yml", "Dockerfile"} {
+			if _, err := os.Stat(filepath.Join(source, name)); err == nil {
+				return examine(ctx, filepath.Join(source, name))
+			}
+		}
+		return d, fmt.Errorf("%s has neither a Compose file nor a Dockerfile", source)
+	case !info.Mode().IsRegular():
+		return d, fmt.Errorf("%s is not a regular file", source)
+	case isProgram(source):
+		d.Name, d.Key = nameFrom(filepath.Base(source)), "binary"
+		return d, nil
+	}
+	text, err := document.ReadText(source)
+	if err != nil {
+		return d, err
+	}
+	abs, err := filepath.Abs(source)
+	if err != nil {
+		return d, err
+	}
+	d.Name, d.Key = nameFrom(filepath.Base(filepath.Dir(abs))), "dockerfile"
+	if fromLine.MatchString(text) && !strings.Contains(filepath.Ext(source), "ml") {
+		return d, nil
+	}
+	d.Key = "compose"
+	if d.Survey, err = compose.Examine(ctx, source); err != nil {
+		return d, fmt.Errorf("read %s as a Compose file: %w", source, err)
+	}
+	return d, nil
+}
+
+// isProgram reports whether a file is a Linux executable or a script.
+func isProgram(path string) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	start := make([]byte, len(elf.ELFMAG))
+	_, _ = io.ReadFull(f, start) // a shorter file is no program
+	return string(start) == elf.ELFMAG || bytes.HasPrefix(start, []byte("#!"))
+}
+
+var notInNames = regexp.MustCompile(`[^a-z0-9]+`)
+
+// nameFrom returns the name of a system for the name of a file or an image.
+func nameFrom(text string) string {
+	if name := strings.Trim(notInNames.ReplaceAllString(strings.ToLower(text), "-"), "-"); name != "" {
+		return name
+	}
+	return "mystore"
+}
+
+var plain = regexp.MustCompile(`^[a-zA-Z/][\w./-]*$`)
+
+// quote returns text as a YAML string.
+func quote(text string) string {
+	if plain.MatchString(text) && !slices.Contains([]string{"null", "true", "false"}, text) {
+		return text
+	}
+	quoted, _ := json.Marshal(text) // encoding a string never fails
+	return string(quoted)
+}
+
+func list(names []string) string {
+	var quoted []string
+	for _, name := range names {
+		quoted = append(quoted, quote(name))
+	}
+	return "[" + strings.Join(quoted, ", ") + "]"
+}
+
+// port returns the value of the key port, or "" if no node has a port. A node without a port is
+// taken to have the same port as the others.
+func port(ports []int) string {
+	known := slices.DeleteFunc(slices.Clone(ports), func(p int) bool { return p == 0 })
+	switch {
+	case len(known) == 0:
+		return ""
+	case len(known) < len(ports) || slices.Min(known) == slices.Max(known):
+		return fmt.Sprint(known[0])
+	}
+	return strings.ReplaceAll(fmt.Sprint(known), " ", ", ")
+}

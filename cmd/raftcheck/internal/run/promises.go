@@ -1,0 +1,123 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io/fs"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/suggest"
+	"github.com/raftcheck/raftcheck/linearizability/txn"
+	"github.com/raftcheck/raftcheck/workloads"
+)
+
+// choosePromises combines what the settings and the system say that the store promises.
+func (s *Spec) choosePromises() error {
+	var p sut.Promises
+	if promising, ok := s.System.(sut.Promising); ok {
+		p = promising.Promises()
+	}
+	p.Reads = cmp.Or(sut.Reads(s.Config.Reads), p.Reads)
+	p.Consistency = cmp.Or(s.Config.Consistency, p.Consistency)
+	p.Waive = slices.Concat(p.Waive, s.Config.Waive)
+	s.Promises = p
+	if err := p.Reads.Validate(); err != nil {
+		return mistake("reads", fmt.Errorf("reads %w", err))
+	}
+	if _, err := txn.ConsistencyNamed(p.Consistency); err != nil && p.Consistency != "" {
+		return mistake("consistency", err)
+	}
+	if err := workloads.CanJudge(s.Workload, p); err != nil {
+		return mistake("workload", &UnfitError{hint.Add(err, "--workload mixed, or register")})
+	}
+	names := []string{string(check.Safety), string(check.Liveness), string(check.Conduct)}
+	for _, w := range s.catalog.Workloads() {
+		for _, c := range slices.Concat(workloads.CheckersFor(w, sut.Eventual), check.Stock(),
+			check.Traces()) {
+			if !slices.Contains(names, c.Name()) {
+				names = append(names, c.Name())
+			}
+		}
+	}
+	for _, name := range p.Waive {
+		if !slices.Contains(names, name) {
+			return mistake("waive", hint.Add(
+				fmt.Errorf("waive: there is no promise %q%s", name, suggest.Name(name, names)),
+				"name a kind (safety, liveness, conduct), or a checker that reports show in brackets"))
+		}
+	}
+	return nil
+}
+
+// converged reports whether the latest round of final reads has found every acknowledged write.
+func (r *running) converged(ctx context.Context) bool {
+	h, err := history.ReadFile(r.dir.HistoryPath())
+	if err != nil {
+		r.log.Warn("read the history to see whether the nodes have converged", "error", err)
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, r.Config.CheckLimit)
+	defer cancel()
+	in := &check.Input{History: h, Promises: check.PromisesOf(h)}
+	return check.Judge(ctx, in, workloads.CheckersFor(r.Workload, r.Promises.Reads)).Validity ==
+		check.Valid
+}
+
+// weakerReads returns the strongest promise about reads that a history keeps, if nothing but stale
+// reads makes it invalid. Otherwise it returns "".
+func weakerReads(
+	ctx context.Context, h *history.History, v *check.Verdict, dir fs.FS, how How,
+) sut.Reads {
+	w, err := how.Catalog.Workload(h.Header.Workload)
+	if err != nil || v.Validity != check.Invalid || how.Model != "" || h.Header.Checker != "" ||
+		workloads.CanJudge(w, sut.Promises{Reads: sut.Eventual}) != nil {
+		return ""
+	}
+	if h, err = withoutEarlyFinalReads(h); err != nil {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, how.Limit)
+	defer cancel()
+	weaker := []sut.Reads{sut.Sequential, sut.Eventual}
+	for _, reads := range weaker[slices.Index(weaker, sut.Reads(h.Header.Reads))+1:] {
+		checkers := workloads.CheckersFor(w, reads)
+		if slices.ContainsFunc(v.Results, func(res check.Result) bool {
+			judges := func(c check.Checker) bool { return c.Name() == res.Checker }
+			return res.Validity == check.Invalid && !slices.ContainsFunc(checkers, judges)
+		}) {
+			return "" // a promise is broken that does not depend on reads
+		}
+		in := &check.Input{History: h, Promises: check.PromisesOf(h), Dir: dir}
+		if in.Promises.Reads = string(reads); check.Judge(ctx, in, checkers).Validity == check.Valid {
+			return reads
+		}
+	}
+	return ""
+}
+
+// withoutEarlyFinalReads removes the reads after the last write that came too soon after a write of
+// their key to show that it is lost. A run that expects linearizable reads does not wait for the
+// nodes to converge.
+func withoutEarlyFinalReads(h *history.History) (*history.History, error) {
+	in := &check.Input{History: h}
+	calls, err := h.Calls()
+	if err != nil {
+		return nil, err
+	}
+	var lastWrite time.Duration
+	written := map[string]time.Duration{}
+	for i := range calls {
+		if op := h.Invocation(&calls[i]); op.F != "read" {
+			lastWrite, written[op.Key] = max(lastWrite, op.Time), max(written[op.Key], h.Ended(&calls[i]))
+		}
+	}
+	return h.Part(func(op *history.Op) bool {
+		return op.F != "read" || op.Time < lastWrite || in.HadTimeToConverge(written[op.Key], op.Time)
+	})
+}

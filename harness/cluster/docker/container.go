@@ -1,0 +1,220 @@
+package docker
+
+import (
+	"archive/tar"
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"hash/fnv"
+	"io"
+	"io/fs"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	dockercontainer "github.com/docker/docker/api/types/container"
+	"github.com/docker/docker/api/types/volume"
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
+	"github.com/testcontainers/testcontainers-go"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/deploy"
+)
+
+// withCommand returns a service with the settings of a command, which take precedence.
+func withCommand(s deploy.Service, cmd sut.Command) deploy.Service {
+	if len(cmd.Entrypoint) > 0 {
+		s.Entrypoint = cmd.Entrypoint
+	}
+	if len(cmd.Args) > 0 {
+		s.Command = cmd.Args
+	}
+	env := map[string]string{}
+	maps.Copy(env, s.Env)
+	maps.Copy(env, cmd.Env)
+	s.Env, s.Data = env, cmp.Or(s.Data, cmd.DataDir)
+	s.User, s.WorkDir = cmp.Or(cmd.User, s.User), cmp.Or(cmd.WorkDir, s.WorkDir)
+	s.Files, s.Volumes = slices.Clone(s.Files), slices.Clone(s.Volumes)
+	for _, path := range sortedKeys(cmd.Files) {
+		s.Files = append(s.Files, deploy.File{Path: path, Mode: 0o755, Content: cmd.Files[path]})
+	}
+	for _, path := range cmd.Writable {
+		s.Volumes = append(s.Volumes, deploy.Volume{Name: s.Name + ":" + path, Path: path})
+	}
+	if cmd.Unconfined {
+		s.ReadOnly, s.CapDrop = false, nil
+	}
+	return s
+}
+
+// create creates the container of a service, with its volumes and files. attach sets what differs
+// between nodes and other services. The caller has replaced the fixed addresses.
+func (c *dockerCluster) create(
+	ctx context.Context, s deploy.Service, req testcontainers.ContainerRequest,
+	attach func(*container.HostConfig),
+) (testcontainers.Container, error) {
+	info, err := c.engine.cli.ImageInspect(ctx, req.Image)
+	if err != nil {
+		return nil, fmt.Errorf("look for image %s: %w", req.Image, err)
+	}
+	if info.Config != nil {
+		s.User = cmp.Or(s.User, info.Config.User)
+	}
+	mounts, err := c.mountsOf(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	name, _, _ := strings.Cut(s.User, ":")
+	isRoot := slices.Contains([]string{"", "0", "root"}, name)
+	// The engine copies files only into a container that is not read-only.
+	copies := len(s.Files) > 0 || !isRoot && len(mounts) > 0
+	req.Cmd, req.Env = s.Command, s.Env
+	req.ConfigModifier = func(cfg *container.Config) {
+		c.restoreRequest(cfg, req.Image)
+		cfg.Entrypoint, cfg.User, cfg.WorkingDir = s.Entrypoint, s.User, s.WorkDir
+		if s.Entrypoint != nil && len(s.Entrypoint) == 0 {
+			cfg.Entrypoint = []string{""} // removes the entry point of the image
+		}
+		if req.EndpointSettingsModifier != nil { // otherwise it has the host name of its agent
+			cfg.Hostname = s.Hostname
+		}
+		// The processes of a health check would count as processes of the node.
+		cfg.Healthcheck = &container.HealthConfig{Test: []string{"NONE"}}
+	}
+	req.HostConfigModifier = func(h *container.HostConfig) {
+		restrict(h)
+		h.ReadonlyRootfs, h.CapAdd, h.CapDrop = s.ReadOnly && !copies, s.CapAdd, s.CapDrop
+		if !slices.Contains(s.CapDrop, "ALL") {
+			h.SecurityOpt = nil // a start script may use su or sudo
+		}
+		h.Mounts, h.Tmpfs = mounts, s.Tmpfs
+		h.LogConfig = c.engine.readableLog(c.spec.LogLimit)
+		attach(h)
+	}
+	ctr, err := c.provider.CreateContainer(ctx, req)
+	if err != nil {
+		return nil, fmt.Errorf("create its container: %w", err)
+	}
+	if copies {
+		if err := c.engine.populate(ctx, ctr.GetContainerID(), s, mounts); err != nil {
+			return nil, fmt.Errorf("copy files into its container: %w", err)
+		}
+	}
+	return ctr, nil
+}
+
+// mountsOf creates the volumes of a service, unless they exist, and returns their mounts.
+func (c *dockerCluster) mountsOf(ctx context.Context, s deploy.Service) ([]mount.Mount, error) {
+	var mounts []mount.Mount
+	if s.Data != "" {
+		mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Source: c.named[s.Name].node.name(""),
+			Target: s.Data})
+	}
+	for _, v := range s.Volumes {
+		mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Source: c.volumeName(v.Name),
+			Target: v.Path, ReadOnly: v.ReadOnly})
+	}
+	for _, m := range mounts {
+		_, err := c.engine.cli.VolumeCreate(ctx,
+			volume.CreateOptions{Name: m.Source, Labels: c.labels("", "volume")})
+		if err != nil {
+			return nil, fmt.Errorf("create the volume for %s: %w", m.Target, err)
+		}
+	}
+	return mounts, nil
+}
+
+// volumeName returns the run's volume that stands for a volume of the user.
+func (c *dockerCluster) volumeName(name string) string {
+	for _, n := range c.all {
+		if n.service.DataVolume == name {
+			return n.name("")
+		}
+	}
+	sum := fnv.New64a()
+	_, _ = io.WriteString(sum, name) // it never fails
+	return fmt.Sprintf("%s-volume-%x", c.network, sum.Sum64())
+}
+
+// populate copies the files of a service into its container, and gives them and its writable
+// volumes to the user of the service. The engine creates a volume for root unless the image has
+// that directory.
+func (e *Engine) populate(ctx context.Context, id string, s deploy.Service, mounts []mount.Mount,
+) error {
+	uid, gid, err := e.idsOf(ctx, id, s.User)
+	if err != nil {
+		return err
+	}
+	var dirs []deploy.File
+	for _, m := range mounts {
+		if m.ReadOnly || uid == 0 {
+			continue
+		}
+		stat, err := e.cli.ContainerStatPath(ctx, id, m.Target)
+		if err != nil {
+			return err
+		}
+		dirs = append(dirs, deploy.File{Path: m.Target, Mode: stat.Mode})
+	}
+	var buf bytes.Buffer
+	w := tar.NewWriter(&buf)
+	for _, f := range slices.Concat(dirs, s.Files) {
+		h := &tar.Header{Name: strings.TrimPrefix(f.Path, "/"), Mode: int64(f.Mode.Perm()), Uid: uid,
+			Gid: gid, ModTime: time.Now()}
+		switch f.Mode.Type() {
+		case fs.ModeDir:
+			h.Typeflag = tar.TypeDir
+		case fs.ModeSymlink:
+			h.Typeflag, h.Linkname = tar.TypeSymlink, f.Content
+		default:
+			h.Typeflag, h.Size = tar.TypeReg, int64(len(f.Content))
+		}
+		if err := w.WriteHeader(h); err != nil {
+			return err
+		}
+		if _, err := io.WriteString(w, f.Content[:h.Size]); err != nil {
+			return err
+		}
+	}
+	if err := w.Close(); err != nil {
+		return err
+	}
+	return e.cli.CopyToContainer(ctx, id, "/", &buf, dockercontainer.CopyToContainerOptions{})
+}
+
+// idsOf returns the numbers of a user, given as USER or USER:GROUP, in a container. A group that is
+// given by its name is replaced by the user's own group, since only the owner matters.
+func (e *Engine) idsOf(ctx context.Context, id, user string) (uid, gid int, err error) {
+	name, group, _ := strings.Cut(user, ":")
+	if name == "" || name == "root" {
+		return 0, 0, nil
+	}
+	if uid, err = strconv.Atoi(name); err == nil {
+		gid, _ = strconv.Atoi(group) // root's group if there is no number
+		return uid, gid, nil
+	}
+	archive, _, err := e.cli.CopyFromContainer(ctx, id, "/etc/passwd")
+	if err != nil {
+		return 0, 0, fmt.Errorf("look up the user %s: %w", name, err)
+	}
+	defer archive.Close()
+	r := tar.NewReader(archive)
+	var passwd []byte
+	if _, err = r.Next(); err == nil {
+		passwd, err = io.ReadAll(io.LimitReader(r, 1<<20))
+	}
+	if err != nil {
+		return 0, 0, fmt.Errorf("look up the user %s: %w", name, err)
+	}
+	for line := range strings.Lines(string(passwd)) {
+		if f := strings.Split(line, ":"); len(f) > 3 && f[0] == name {
+			_, err = fmt.Sscan(f[2]+" "+f[3], &uid, &gid)
+			return uid, gid, err
+		}
+	}
+	return 0, 0, fmt.Errorf("the user %s is not in /etc/passwd of the image", name)
+}

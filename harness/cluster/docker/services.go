@@ -1,0 +1,268 @@
+package docker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	dockercontainer "github.com/docker/docker/api/types/container"
+	"github.com/moby/moby/api/types/container"
+	"github.com/testcontainers/testcontainers-go"
+
+	"github.com/raftcheck/raftcheck/harness/cluster/beside"
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/internal/deploy"
+	"github.com/raftcheck/raftcheck/internal/wait"
+)
+
+const (
+	// firstService is the number of the first address for services that are not nodes.
+	firstService = 100
+	// serviceLimit bounds the wait for a service that another service depends on, unless its health
+	// check has a limit.
+	serviceLimit = 5 * time.Minute
+	// healthInterval is the shortest time between two health checks.
+	healthInterval = 200 * time.Millisecond
+	// serviceLogLines is how many lines of a service's log are saved.
+	serviceLogLines = 10_000
+)
+
+// member is a node or another service of a run.
+type member struct {
+	deploy.Service
+	node *node // nil if it is not a node
+	addr netip.Addr
+
+	started chan struct{} // closed when it has started for the first time
+	id      string        // its first container; set before started is closed
+}
+
+// assignServices gives each node its service, and each other service an address. A node that no
+// Compose file describes is confined.
+func (c *dockerCluster) assignServices() error {
+	d := deploy.Of(c.spec.System)
+	if d != nil && len(d.Nodes) != len(c.all) {
+		return fmt.Errorf("the Compose file has %d nodes, not %d", len(d.Nodes), len(c.all))
+	}
+	c.named, c.addresses = map[string]*member{}, map[netip.Addr]netip.Addr{}
+	add := func(s deploy.Service, n *node, addr netip.Addr) {
+		c.named[s.Name] = &member{Service: s, node: n, addr: addr, started: make(chan struct{})}
+		for _, fixed := range s.Addrs {
+			c.addresses[fixed] = addr
+		}
+	}
+	for i, n := range c.all {
+		id := string(n.ID())
+		n.service = deploy.Service{Name: id, Hostname: id, Aliases: []string{id}, ReadOnly: true,
+			CapDrop: []string{"ALL"}, Tmpfs: map[string]string{"/tmp": ""}}
+		if d != nil {
+			n.service = d.Nodes[i]
+		}
+		add(n.service, n, n.Node.Addr)
+	}
+	if d != nil {
+		for i, s := range d.Others {
+			add(s, nil, pod.Address(c.subnet, firstService+i))
+		}
+	}
+	return nil
+}
+
+// relocate returns a service with the run's addresses in place of the fixed addresses of the
+// Compose file.
+func (c *dockerCluster) relocate(s deploy.Service) deploy.Service {
+	s.Entrypoint, s.Command = c.relocateAll(s.Entrypoint), c.relocateAll(s.Command)
+	s.Hosts, s.Env, s.Files = c.relocateAll(s.Hosts), maps.Clone(s.Env), slices.Clone(s.Files)
+	for name, value := range s.Env {
+		s.Env[name] = deploy.Replace(value, c.addresses)
+	}
+	for i, f := range s.Files {
+		if !strings.Contains(f.Content, "\x00") { // a text of another length would break a binary file
+			s.Files[i].Content = deploy.Replace(f.Content, c.addresses)
+		}
+	}
+	return s
+}
+
+func (c *dockerCluster) relocateAll(words []string) []string {
+	words = slices.Clone(words)
+	for i, word := range words {
+		words[i] = deploy.Replace(word, c.addresses)
+	}
+	return words
+}
+
+// startService starts a service that is not a node, once the services that it needs are ready.
+func (c *dockerCluster) startService(ctx context.Context, m *member) error {
+	image, err := c.imageOf(ctx, m)
+	if err != nil {
+		return err
+	}
+	if err := c.awaitNeeds(ctx, m); err != nil {
+		return err
+	}
+	making, cancel := uninterruptible(ctx)
+	defer cancel()
+	s := c.relocate(m.Service)
+	ctr, err := c.create(making, s, testcontainers.ContainerRequest{
+		Image: image, Name: c.network + "-service-" + s.Name, Labels: c.labels("", "service"),
+		EndpointSettingsModifier: c.endpoint(m.addr, s.Aliases...),
+	}, func(h *container.HostConfig) {
+		h.NetworkMode, h.ExtraHosts = container.NetworkMode(c.network), s.Hosts
+		if s.Restarts {
+			h.RestartPolicy.Name = container.RestartPolicyOnFailure
+		}
+	})
+	if err != nil {
+		return err
+	}
+	m.id = ctr.GetContainerID()
+	if err := start(ctx, ctr); err != nil {
+		return err
+	}
+	close(m.started)
+	return nil
+}
+
+// imageOf returns the image of a service. A service with the nodes' image gets the build under
+// test, whatever the Compose file names.
+func (c *dockerCluster) imageOf(ctx context.Context, m *member) (string, error) {
+	switch node := c.all[0].service; {
+	case m.node != nil, m.Image == node.Image && reflect.DeepEqual(m.Build, node.Build):
+		return c.spec.Image, nil
+	case m.Build != nil:
+		return c.engine.BuildContext(ctx, *m.Build)
+	}
+	return c.engine.HaveImage(ctx, m.Image)
+}
+
+// awaitNeeds waits until the services that m depends on are in the states that it needs.
+func (c *dockerCluster) awaitNeeds(ctx context.Context, m *member) error {
+	for _, name := range sortedKeys(m.Needs) {
+		other := c.named[name]
+		select {
+		case <-other.started:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+		var err error
+		switch m.Needs[name] {
+		case deploy.Healthy:
+			err = c.awaitHealth(ctx, other)
+		case deploy.Completed:
+			err = c.awaitCompletion(ctx, other)
+		}
+		if err != nil {
+			words, _ := c.engine.lastLines(ctx, other.id, 10) // the error is useful without them
+			return beside.WithLastWords(fmt.Errorf("it depends on %s: %w", name, err), words)
+		}
+	}
+	return nil
+}
+
+func (c *dockerCluster) awaitCompletion(ctx context.Context, m *member) error {
+	ctx, cancel := context.WithTimeout(ctx, serviceLimit)
+	defer cancel()
+	end, err := c.engine.end(ctx, m.id)
+	if err == nil && end.Code != 0 {
+		err = fmt.Errorf("that service ended with exit code %d", end.Code)
+	}
+	return err
+}
+
+// awaitHealth repeats the health check of a service until it succeeds.
+func (c *dockerCluster) awaitHealth(ctx context.Context, m *member) error {
+	command, limit, err := c.healthCheck(ctx, m)
+	if err != nil {
+		return err
+	}
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	for limited.Err() == nil {
+		code, err := c.engine.exec(limited, m.id, command)
+		if err == nil && code == 0 {
+			return nil
+		}
+		if info, err := c.engine.cli.ContainerInspect(ctx, m.id); err == nil && !info.State.Running {
+			return fmt.Errorf("that service ended with exit code %d before it was healthy",
+				info.State.ExitCode)
+		}
+		wait.Sleep(limited, healthInterval)
+	}
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return fmt.Errorf("its health check %q did not succeed within %v", command, limit)
+}
+
+// healthCheck returns the health check of a service or of its image, and its time limit.
+func (c *dockerCluster) healthCheck(ctx context.Context, m *member,
+) (command []string, limit time.Duration, err error) {
+	var test []string
+	if limit = serviceLimit; m.Health != nil {
+		test, limit = c.relocateAll(m.Health.Test), m.Health.Limit
+	}
+	if len(test) == 0 {
+		ctr, err := c.engine.cli.ContainerInspect(ctx, m.id)
+		if err != nil {
+			return nil, 0, err
+		}
+		image, err := c.engine.cli.ImageInspect(ctx, ctr.Image)
+		if err != nil {
+			return nil, 0, err
+		}
+		if image.Config != nil && image.Config.Healthcheck != nil {
+			test = image.Config.Healthcheck.Test
+		}
+	}
+	switch {
+	case len(test) < 2:
+		return nil, 0, errors.New("that service must be healthy, but it has no health check")
+	case test[0] == "CMD-SHELL":
+		return []string{"/bin/sh", "-c", test[1]}, limit, nil
+	}
+	return test[1:], limit, nil
+}
+
+// exec runs a command in a container, and returns its exit code.
+func (e *Engine) exec(ctx context.Context, id string, command []string) (code int, err error) {
+	made, err := e.cli.ContainerExecCreate(ctx, id, dockercontainer.ExecOptions{Cmd: command})
+	if err == nil {
+		err = e.cli.ContainerExecStart(ctx, made.ID, dockercontainer.ExecStartOptions{Detach: true})
+	}
+	if err != nil {
+		return 0, err
+	}
+	var state dockercontainer.ExecInspect
+	ended := wait.Until(ctx, wait.Usual, func() bool {
+		state, err = e.cli.ContainerExecInspect(ctx, made.ID)
+		return err != nil || !state.Running && (state.Pid != 0 || state.ExitCode != 0)
+	})
+	return state.ExitCode, errors.Join(err, ended)
+}
+
+// saveServiceLogs writes the end of the log of each service that is not a node to
+// <service>.service.log.
+func (c *dockerCluster) saveServiceLogs(ctx context.Context, dir string) error {
+	var errs []error
+	for name, m := range c.named {
+		if m.node != nil || m.id == "" {
+			continue
+		}
+		lines, err := c.engine.lastLines(ctx, m.id, serviceLogLines)
+		text := []byte(lines + "\n")
+		if c.spec.Hide != nil {
+			text = c.spec.Hide(text)
+		}
+		errs = append(errs, err, os.WriteFile(filepath.Join(dir, name+".service.log"), text, 0o644))
+	}
+	return errors.Join(errs...)
+}

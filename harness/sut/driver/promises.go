@@ -1,0 +1,27 @@
+package driver
+
+import "github.com/raftcheck/raftcheck/harness/sut"
+
+// promiseSpec holds the keys of a file that say what the store promises.
+type promiseSpec struct {
+	Reads       text     `json:"reads"`
+	Consistency text     `json:"consistency"`
+	Waive       []string `json:"waive"`
+}
+
+func (s *spec) validatePromises(wrong *mistakes) {
+	s.validateTemplates(wrong, optionsOnly{}, s.Reads, s.Consistency)
+	if err := s.promises(s.Options).Reads.Validate(); err != nil {
+		wrong.add(true, s.From.At("reads"), "%w", err)
+	}
+}
+
+// Promises implements [sut.Promising].
+func (s *System) Promises() sut.Promises { return s.spec.promises(s.options) }
+
+func (s *spec) promises(options map[string]string) sut.Promises {
+	// The names in the templates were checked. A template that fails gives the strongest promise.
+	reads, _ := s.Reads.fill(optionsOnly{options})
+	consistency, _ := s.Consistency.fill(optionsOnly{options})
+	return sut.Promises{Reads: sut.Reads(reads), Consistency: consistency, Waive: s.Waive}
+}
