@@ -1,7 +1,7 @@
 # A suite of the two stores with a trace: make traced-examples.
 systems:
-  - {name: etcdraft, system: examples/etcdraft.yaml}
-  - {name: hashicorp-traced, system: examples/hashicorp-traced.yaml}
+  - {name: etcdraft, system: ../etcdraft.yaml}
+  - {name: hashicorp-traced, system: ../hashicorp-traced.yaml}
 workloads: [register]
 faults:
   - [partition, kill, pause]
