@@ -212,6 +212,11 @@ func (r *recoveryCheck) judge(ctx context.Context, res *Result, s *service) (too
 			if last := r.lastError(s); last != "" {
 				f.Text += fmt.Sprintf(" The last operation ended with: %.200s", last)
 			}
+			if r.answered && s.f == "" && r.in.Promises.Serves != OnlyLeader &&
+				!slices.ContainsFunc(s.attempts, func(t attempt) bool { return t.succeeded }) {
+				f.Text += " This node never served a client; if only the leader does, the system's file " +
+					`needs "serves: leader".`
+			}
 		}
 		if r.stuck(s, &worst) {
 			f.Class = "stuck"

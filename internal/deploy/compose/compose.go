@@ -115,7 +115,7 @@ func (q Request) selectServices(p *types.Project) (*types.Project, error) {
 // Survey is what a Compose file suggests about its cluster.
 type Survey struct {
 	// Nodes is the largest group of services that have the same image or build, and no profile.
-	// Others are the remaining services without a profile.
+	// Others are the remaining services that have no profile and can be started.
 	Nodes, Others []string
 	// Ports has the first port that each node publishes or exposes; 0 for none.
 	Ports []int
@@ -153,7 +153,9 @@ func Examine(ctx context.Context, file string) (s Survey, err error) {
 		return s, errors.New("it has no service without a profile")
 	}
 	s.Nodes = withoutJobs(p, s.Nodes)
-	s.Others = slices.DeleteFunc(s.Others, func(n string) bool { return slices.Contains(s.Nodes, n) })
+	s.Others = slices.DeleteFunc(s.Others, func(n string) bool {
+		return slices.Contains(s.Nodes, n) || refusals(p.Services[n]) != nil
+	})
 	for _, name := range s.Nodes {
 		s.Ports = append(s.Ports, firstPort(p.Services[name]))
 		if err := refusals(p.Services[name]); err != nil && s.Refused == nil {

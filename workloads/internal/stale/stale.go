@@ -22,11 +22,16 @@ import (
 func finalRound(h *history.History) time.Duration {
 	began := history.Never
 	for op := range h.Ops.Others() {
-		if op.Process == history.Observer && op.F == "phase" && string(op.Value) == `"final"` {
+		if beginsRound(&op) {
 			began = op.Time
 		}
 	}
 	return began
+}
+
+// beginsRound reports whether op marks the beginning of a round of final reads.
+func beginsRound(op *history.Op) bool {
+	return op.Process == history.Observer && op.F == "phase" && string(op.Value) == `"final"`
 }
 
 // Without returns a checker that hides the reads that may be stale from c.
@@ -40,13 +45,14 @@ func (w without) Check(ctx context.Context, in *check.Input) check.Result {
 		return w.Checker.Check(ctx, in)
 	}
 	final := finalRound(in.History)
-	part, err := in.History.Part(func(begin *history.Op) bool {
-		return begin.F != "read" || begin.Time >= final
-	})
-	if err != nil {
-		return check.Result{Reason: err.Error()}
+	res := w.checkWithReadsFrom(ctx, in, final)
+	if res.Validity == check.Invalid && final-lastWrite(in.History) < in.Promises.RecoveryLimit {
+		// The run ended before its last round, so the final reads may only be stale.
+		if res = w.checkWithReadsFrom(ctx, in, history.Never); res.Validity != check.Invalid {
+			res.Validity, res.Reason = check.Unknown, "the run ended before the nodes had converged, "+
+				"and before their time to converge was over"
+		}
 	}
-	res := w.Checker.Check(ctx, &check.Input{History: part, Promises: in.Promises, Dir: in.Dir})
 	if w.Name() == "linearizability" {
 		res.Property = "linearizable writes and final reads"
 		res.Term = res.Property
@@ -59,6 +65,32 @@ func (w without) Check(ctx context.Context, in *check.Input) check.Result {
 		}
 	}
 	return res
+}
+
+// checkWithReadsFrom checks the history without the reads that began before a time.
+func (w without) checkWithReadsFrom(
+	ctx context.Context, in *check.Input, from time.Duration,
+) check.Result {
+	part, err := in.History.Part(func(begin *history.Op) bool {
+		return begin.F != "read" || begin.Time >= from
+	})
+	if err != nil {
+		return check.Result{Reason: err.Error()}
+	}
+	return w.Checker.Check(ctx, &check.Input{History: part, Promises: in.Promises, Dir: in.Dir})
+}
+
+// lastWrite returns when the last operation before the final reads began that is not a read.
+func lastWrite(h *history.History) (began time.Duration) {
+	for op := range h.Ops.All() {
+		if beginsRound(&op) {
+			break
+		}
+		if op.Process.IsClient() && op.Type == history.Invoke && op.F != "read" {
+			began = op.Time
+		}
+	}
+	return began
 }
 
 // lost is the class of findings in which a write, a compare-and-set or a final read shows a state
