@@ -22,6 +22,8 @@ import (
 func (r *run) boot(ctx context.Context, w *watcher) error {
 	ctx, cancel := context.WithTimeout(ctx, r.BootLimit)
 	defer cancel()
+	w.grace = statusTimeout / 2
+	defer func() { w.grace = 0 }()
 	var failed error
 	own := bootErrorWatch{run: r, began: r.now(), lastBusy: r.now(), logged: map[sut.NodeID]bool{}}
 	restarts := map[sut.NodeID]int{}
@@ -146,6 +148,9 @@ func (r *run) otherAnswers(id sut.NodeID, errs map[sut.NodeID]error) string {
 			all = append(all, string(n.ID)+" answered")
 		default:
 			first, _, _ := strings.Cut(err.Error(), "\n")
+			if !strings.Contains(first, " of "+string(n.ID)+":") {
+				first = string(n.ID) + ": " + first
+			}
 			all = append(all, first)
 		}
 	}

@@ -30,7 +30,10 @@ type watcher struct {
 	out          chan history.Op
 	lastLogLines func(sut.NodeID) []string // the last lines of a node's log; may be nil
 	alarms       <-chan timedAlarm         // may be nil
-	stop         func()                    // stops the goroutine of start, and waits for it
+	// grace lengthens the wait for a status, so that the client driver, which has the same timeout,
+	// can say why it got no answer. It is set only while the cluster boots.
+	grace time.Duration
+	stop  func() // stops the goroutine of start, and waits for it
 
 	mu         sync.Mutex // guards the fields below
 	nodes      []sut.Node // the members
@@ -209,7 +212,7 @@ func (w *watcher) ask(ctx context.Context) map[sut.NodeID]sut.Status {
 
 // askOne asks a node for its status, and remembers why it did not answer.
 func (w *watcher) askOne(ctx context.Context, id sut.NodeID) (sut.Status, error) {
-	asking, cancel := context.WithTimeout(ctx, statusTimeout)
+	asking, cancel := context.WithTimeout(ctx, statusTimeout+w.grace)
 	defer cancel()
 	st, err := w.clients.Status(asking, id)
 	if ctx.Err() == nil { // otherwise the request was cancelled by us
