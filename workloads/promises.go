@@ -3,7 +3,6 @@ package workloads
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -24,12 +23,13 @@ func (Counter) kindOf(string) stale.Kind  { return stale.Counter }
 // kindOf leaves out lists and the registers of transactions, since their checker judges every read
 // that is a part of a transaction.
 func (Mixed) kindOf(key string) stale.Kind {
-	for letters, kind := range map[string]stale.Kind{
-		"kdew": stale.Register, "sp": stale.Set, "c": stale.Counter,
-	} {
-		if key != "" && strings.Contains(letters, key[:1]) {
-			return kind
-		}
+	switch key[:min(len(key), 1)] {
+	case "k", "d", "e", "w":
+		return stale.Register
+	case "s", "p":
+		return stale.Set
+	case "c":
+		return stale.Counter
 	}
 	return stale.Other
 }

@@ -33,8 +33,8 @@ func KindOf(checker string) Kind {
 	return Safety
 }
 
-// Waives reports whether a list of checkers and kinds covers a checker.
-func Waives(waived []string, checker string) bool {
+// waives reports whether a list of checkers and kinds covers a checker.
+func waives(waived []string, checker string) bool {
 	return slices.Contains(waived, checker) || slices.Contains(waived, string(KindOf(checker)))
 }
 

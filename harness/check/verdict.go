@@ -67,7 +67,7 @@ func Judge(ctx context.Context, in *Input, checkers []Checker) *Verdict {
 	}
 	for i, c := range checkers {
 		v.Results[i] = await(ctx, c, done[i])
-		if Waives(in.Promises.Waived, c.Name()) {
+		if waives(in.Promises.Waived, c.Name()) {
 			v.Results[i].waive()
 		}
 	}

@@ -186,8 +186,8 @@ func (e *Engine) populate(ctx context.Context, id string, s deploy.Service, moun
 	return e.cli.CopyToContainer(ctx, id, "/", &buf, dockercontainer.CopyToContainerOptions{})
 }
 
-// idsOf returns the numbers of a user, given as USER or USER:GROUP, in a container. A group that is
-// given by its name is replaced by the user's own group, since only the owner matters.
+// idsOf returns the numbers of a user, given as USER or USER:GROUP, in a container. Only the owner
+// matters, so GROUP counts only if both are numbers.
 func (e *Engine) idsOf(ctx context.Context, id, user string) (uid, gid int, err error) {
 	name, group, _ := strings.Cut(user, ":")
 	if name == "" || name == "root" {

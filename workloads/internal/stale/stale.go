@@ -15,7 +15,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
 // finalRound returns when the last round of final reads began, or [history.Never].
@@ -34,16 +33,14 @@ func beginsRound(op *history.Op) bool {
 	return op.Process == history.Observer && op.F == "phase" && string(op.Value) == `"final"`
 }
 
-// Without returns a checker that hides the reads that may be stale from c.
+// Without returns a checker that hides the reads that may be stale from c. It is only for stores
+// whose reads may be stale.
 func Without(c check.Checker) check.Checker { return without{c} }
 
 type without struct{ check.Checker }
 
 // Check implements [check.Checker].
 func (w without) Check(ctx context.Context, in *check.Input) check.Result {
-	if !sut.Reads(in.Promises.Reads).MayBeStale() {
-		return w.Checker.Check(ctx, in)
-	}
 	final := finalRound(in.History)
 	res := w.checkWithReadsFrom(ctx, in, final)
 	if res.Validity == check.Invalid && final-lastWrite(in.History) < in.Promises.RecoveryLimit {

@@ -36,6 +36,14 @@ func (s *Spec) choosePromises() error {
 	if err := workloads.CanJudge(s.Workload, p); err != nil {
 		return mistake("workload", &UnfitError{hint.Add(err, "--workload mixed, or register")})
 	}
+	return s.validateWaived()
+}
+
+// validateWaived returns an error if a waived promise is neither a kind nor a checker.
+func (s *Spec) validateWaived() error {
+	if len(s.Promises.Waive) == 0 {
+		return nil
+	}
 	names := []string{string(check.Safety), string(check.Liveness), string(check.Conduct)}
 	for _, w := range s.catalog.Workloads() {
 		for _, c := range slices.Concat(workloads.CheckersFor(w, sut.Eventual), check.Stock(),
@@ -45,7 +53,7 @@ func (s *Spec) choosePromises() error {
 			}
 		}
 	}
-	for _, name := range p.Waive {
+	for _, name := range s.Promises.Waive {
 		if !slices.Contains(names, name) {
 			return mistake("waive", hint.Add(
 				fmt.Errorf("waive: there is no promise %q%s", name, suggest.Name(name, names)),
