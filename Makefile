@@ -11,7 +11,7 @@ VERSION       ?= $(shell git describe --tags --always --dirty 2>/dev/null || ech
 VERSION_VARIABLE := github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version.release
 
 .PHONY: all
-all: fmt-check vet vet-bench fix-check lint test test-trace
+all: fmt-check tidy-check vet vet-bench fix-check lint test test-trace
 
 .PHONY: help
 help: ## list the targets
@@ -42,8 +42,9 @@ fix-check: ## fail if go fix knows a newer, clearer way
 		test -z "$$out" || { echo "$$out"; exit 1; }
 
 .PHONY: tidy-check
-tidy-check: ## fail if go.mod or go.sum are not tidy
+tidy-check: ## fail if go.mod or go.sum are not tidy, also in the example that imports raftcheck
 	$(GO) mod tidy -diff
+	cd examples/ownstore && $(GO) mod tidy -diff
 
 .PHONY: api
 api: ## fail if a Go program that uses the released module would not compile any more
