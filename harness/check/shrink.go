@@ -164,7 +164,7 @@ const faultLeadTime = 2 * time.Second
 // outcomes.
 func (z *shrinker) historyOf(left, known []history.Call) *history.History {
 	out := &history.History{Header: z.original.Header, Complete: true}
-	out.Header.Functions, out.Header.Faults, out.Header.Config = nil, nil, nil
+	out.Header.Functions, out.Header.Faults, out.Header.Config, out.Header.Plan = nil, nil, nil, nil
 	out.Header.Restart, out.Header.LeaderChange, out.Header.MinOps = false, false, 0
 	out.Header.RecoveryLimit, out.Header.AvailabilityLimit = 0, 0
 	out.Header.Checker = z.checker.Name()

@@ -97,6 +97,8 @@ type Header struct {
 	Alarms json.RawMessage `json:"alarms,omitempty"`
 	// Config is the saved configuration of the run.
 	Config json.RawMessage `json:"config,omitempty"`
+	// Plan is the fault plan of the run. Older histories have none.
+	Plan json.RawMessage `json:"plan,omitempty"`
 	// Extra has the fields that this version does not know.
 	Extra map[string]json.RawMessage `json:"-"`
 }

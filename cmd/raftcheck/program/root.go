@@ -31,6 +31,9 @@ func ended(r run.Result) error {
 	if r.Interrupted && r.Report != nil { // the report says what went wrong
 		return exit.With(exit.Interrupted, nil)
 	}
+	if _, other := errors.AsType[*run.OtherBuildError](r.Failure); other {
+		return exit.With(exit.Usage, r.Failure)
+	}
 	return exit.With(exit.CodeFor(r.Outcome()), r.Failure)
 }
 
@@ -54,10 +57,11 @@ func untilSignal() context.Context {
 // catalogKey is the key under which the context of a command has the catalog of the program.
 type catalogKey struct{}
 
-// envOf returns the catalog and the output streams of a command.
+// envOf returns the catalog and the streams of a command.
 func envOf(cmd *cobra.Command) run.Env {
 	c, _ := cmd.Context().Value(catalogKey{}).(catalog.Catalog) // the zero value is ready for use
-	return run.Env{Catalog: c, Stdout: cmd.OutOrStdout(), Stderr: cmd.ErrOrStderr()}
+	return run.Env{Catalog: c, Stdin: cmd.InOrStdin(), Stdout: cmd.OutOrStdout(),
+		Stderr: cmd.ErrOrStderr()}
 }
 
 // execute runs the command that args name, and returns its exit code. The end of ctx interrupts it.

@@ -26,6 +26,7 @@ type testOptions struct {
 	configFile, known    string
 	json, quiet, verbose bool
 	failFast             bool
+	digests              []string
 }
 
 // flags returns the flags of `raftcheck test`.
@@ -40,6 +41,8 @@ func (o *testOptions) flags() *pflag.FlagSet {
 	f.StringVar(&o.known, "known", "",
 		"a file of known issues (YAML), which do not make the run fail; see docs/CI.md")
 	f.BoolVar(&o.failFast, "fail-fast", false, "end the run at the first anomaly (registers only)")
+	f.StringSliceVar(&o.digests, run.DigestFlag, nil,
+		"refuse to run unless the digest of the build begins like this, as reports show it")
 	f.BoolVar(&o.json, "json", false, "print the report as JSON, on stdout")
 	f.BoolVar(&o.quiet, "quiet", false, "print nothing but the report")
 	f.BoolVarP(&o.verbose, "verbose", "v", false,
@@ -75,6 +78,7 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 			"--fail-fast: the workload %s can only be checked after the run", spec.Workload.Name())
 	}
 	q = envOf(cmd).RequestFor(spec)
+	q.Digests = o.digests
 	q.FailFast, q.Commands, q.Answers = o.failFast, cmd.InOrStdin(), cmd.ErrOrStderr()
 	return q, nil
 }

@@ -31,7 +31,7 @@ func (j *Judged) describe() report.Run {
 	desc = report.Run{
 		ID: desc.ID, Dir: desc.Dir, Build: build(cfg),
 		Runtime: cfg.Runtime, Image: cfg.Image, TimeLimit: cfg.TimeLimit, Rate: cfg.Rate,
-		Concurrency: n, Repeat: settings.Command(drawn(cfg, j.History.Header)),
+		Concurrency: n, Repeat: repeatCommand(cfg, j.History.Header),
 		Versions: map[string]string{"raftcheck": j.History.Header.Raftcheck}, Test: j.test(cfg),
 	}
 	maps.Copy(desc.Versions, j.versions)
@@ -40,6 +40,7 @@ func (j *Judged) describe() report.Run {
 		path = j.Run.Dir()
 		desc.Plan, _ = fs.ReadFile(dir, store.ScheduleFile) // nil if it is missing
 	}
+	desc.Replay = "raftcheck replay " + settings.Quote(path)
 	desc.Recheck = "raftcheck check " + settings.Quote(path)
 	return desc
 }
@@ -125,4 +126,52 @@ func (j *Judged) test(cfg config.Config) string {
 		return own.Test
 	}
 	return fmt.Sprintf("%s.%d", own.Test, number)
+}
+
+// DigestFlag is the flag of raftcheck test that sets [Request.Digests].
+const DigestFlag = "expect-build"
+
+// repeatCommand returns the command that draws the plan of a run again. It has the digests of the
+// builds, since a path or a tag may soon mean another build.
+func repeatCommand(cfg config.Config, h history.Header) string {
+	const length = len("sha256:") + 12 // as reports show it
+	var digests []string
+	for _, b := range h.Builds {
+		digests = append(digests, b.Digest[:min(len(b.Digest), length)])
+	}
+	command := settings.Command(drawn(cfg, h))
+	if len(digests) == 0 || slices.Contains(digests, "") {
+		return command
+	}
+	return command + " --" + DigestFlag + " " + settings.Quote(strings.Join(digests, ","))
+}
+
+// OtherBuildError says that a build does not have the digest that the request asks for.
+type OtherBuildError struct {
+	Want string
+	Got  history.Build
+}
+
+func (e *OtherBuildError) Error() string {
+	return fmt.Sprintf("the build is %s, not %s", cmp.Or(e.Got.String(), "unknown"), e.Want)
+}
+
+// Hint says how to get either build.
+func (e *OtherBuildError) Hint() string {
+	return "raftcheck replay RUN uses a copy of the run's own build; omit --" + DigestFlag +
+		" to test this build"
+}
+
+// checkDigests returns an [OtherBuildError] if a build is not the build that the request asks for.
+func (r *running) checkDigests() error {
+	for i, want := range r.Digests {
+		var got history.Build
+		if i < len(r.nodes.Builds) {
+			got = r.nodes.Builds[i]
+		}
+		if !strings.HasPrefix(got.Digest, "sha256:"+strings.TrimPrefix(want, "sha256:")) {
+			return &OtherBuildError{want, got}
+		}
+	}
+	return nil
 }

@@ -14,6 +14,8 @@ import (
 type Env struct {
 	// Catalog has the systems, workloads and faults of the program.
 	Catalog catalog.Catalog
+	// Stdin has the user's answers to questions; it may be nil.
+	Stdin io.Reader
 	// Stdout receives what the user asked for, and Stderr progress and errors.
 	Stdout, Stderr io.Writer
 }

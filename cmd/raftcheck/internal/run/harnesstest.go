@@ -207,6 +207,12 @@ func (s *Spec) header() (history.Header, error) {
 		Seed: cfg.Seed, Functions: s.Workload.Functions(), Config: raw,
 		Restart: s.Plan.Uses("kill"), Drawn: s.drawn, Waived: s.Promises.Waive,
 	}
+	if h.Plan, err = json.Marshal(s.Plan); err != nil {
+		return history.Header{}, fmt.Errorf("save the plan: %w", err)
+	}
+	if len(h.Plan) > history.MaxLine/4 { // a replay finds the faults in the other lines
+		h.Plan = nil
+	}
 	if s.Promises.Reads.MayBeStale() {
 		h.Reads = string(s.Promises.Reads)
 	}

@@ -32,6 +32,8 @@ type Request struct {
 	// Hurry shortens the run: it waits only half of the time limit for late faults, except for faults
 	// that the run must show, and more clients make the final reads.
 	Hurry bool
+	// Digests are the beginnings of the digests that the builds must have, in order; nil for any.
+	Digests []string
 	// Common is what the run shares with other runs of the same campaign, or nil.
 	Common *provision.Common
 	// Commands are the lines that drive external faults, and Answers gets an answer to each.
@@ -135,6 +137,10 @@ func (r *running) work(ctx context.Context) (err error) {
 		return err
 	}
 	defer r.nodes.Close()
+	if err := r.checkDigests(); err != nil {
+		return err
+	}
+	r.nameGivenPlan()
 	dropped, err := r.Draw(r.missing())
 	if err != nil {
 		return err
@@ -154,6 +160,18 @@ func (r *running) work(ctx context.Context) (err error) {
 		r.say("could not remove everything: %v; raftcheck cleanup tries again", down)
 	}
 	return err
+}
+
+// nameGivenPlan makes the settings name the plan of a run that was given its plan, as a replay is.
+// Otherwise the command that repeats the run would draw another plan.
+func (r *running) nameGivenPlan() {
+	switch {
+	case r.Plan == nil || r.Config.Plan != "" || r.external():
+	case len(r.Plan.Steps) == 0:
+		r.Config.Faults = []string{"none"}
+	default:
+		r.Config.Plan = r.dir.Path(store.ScheduleFile)
+	}
 }
 
 // open creates the directory of the run, and opens raftcheck.log in it.

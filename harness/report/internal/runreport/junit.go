@@ -46,7 +46,7 @@ func (r *Report) WriteJUnit(w io.Writer) error {
 	if o == render.RunFailed {
 		c = render.NewCase(s.Name, "verdict", o, "harness", r.Failure, "")
 	}
-	c.Out = r.Run.Repeat
+	c.Out = cmp.Or(r.Run.Replay, r.Run.Repeat)
 	s.Add(c)
 	return render.WriteJUnit(w, s)
 }

@@ -52,7 +52,9 @@ type Run struct {
 	Concurrency int `json:"concurrency,omitempty"`
 	// Versions has the versions of "raftcheck", "go", "engine" and "kernel".
 	Versions map[string]string `json:"versions,omitempty"`
-	// Repeat is the command that runs the same plan again; Recheck checks the history again.
+	// Replay is the command that runs the saved plan again on the same build. Repeat is a command
+	// that draws the same plan without the saved run. Recheck checks the history again.
+	Replay  string `json:"replay,omitempty"`
 	Repeat  string `json:"repeat,omitempty"`
 	Recheck string `json:"recheck,omitempty"`
 	// Dir is the run directory.

@@ -253,7 +253,7 @@ func (t *textWriter) faultReasons(fs []Fault) {
 func (t *textWriter) end(r *Report) {
 	t.line("")
 	t.fact("build", render.Plain(BuildsOf(r.Run.Builds)))
-	t.fact("rerun", render.Copyable(r.Run.Repeat))
+	t.fact("rerun", render.Copyable(cmp.Or(r.Run.Replay, r.Run.Repeat)))
 	t.fact("recheck", render.Copyable(r.Run.Recheck))
 	if r.Run.Dir != "" {
 		t.fact("report", render.Copyable(filepath.Join(r.Run.Dir, "report.html")))

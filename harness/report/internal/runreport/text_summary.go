@@ -62,7 +62,7 @@ func (t *textWriter) summary(r *Report, opt Options) {
 	t.fact("outage", r.outage())
 	if VerdictWord(r) != "VALID" {
 		t.fact("build", render.Plain(BuildsOf(r.Run.Builds)))
-		t.fact("rerun", render.Copyable(r.Run.Repeat))
+		t.fact("rerun", render.Copyable(cmp.Or(r.Run.Replay, r.Run.Repeat)))
 	}
 	if r.Run.Dir != "" {
 		t.fact("report", render.Copyable(filepath.Join(r.Run.Dir, "report.html")))
