@@ -102,9 +102,18 @@ func (c Catalog) parsePlan(
 	if err != nil {
 		return s, err
 	}
+	return c.DecodeSteps(doc.At("steps"), file.KeepMajority, limit, n, system)
+}
+
+// DecodeSteps is like [Catalog.ReadPlanFile] for the list of steps in a file that has been parsed.
+// keepMajority is the default of [Step.KeepMajority].
+func (c Catalog) DecodeSteps(
+	list document.Value, keepMajority bool, limit time.Duration, n int, system sut.System,
+) (s Schedule, err error) {
+	steps := list.List()
 	var errs []error
-	for i, v := range file.Steps {
-		step := Step{ID: i + 1, KeepMajority: file.KeepMajority}
+	for i, v := range steps {
+		step := Step{ID: i + 1, KeepMajority: keepMajority}
 		err := v.Decode(&step)
 		if err == nil {
 			err = step.validateAndFill(c, v, limit, n, system)
@@ -121,7 +130,7 @@ func (c Catalog) parsePlan(
 	nodes := n + s.Spares(n)
 	for i, step := range s.Steps {
 		if !step.Target.exists(nodes) {
-			errs = append(errs, file.Steps[i].At("target").Errorf(
+			errs = append(errs, steps[i].At("target").Errorf(
 				"%q: there are n1 to n%d, and the roles %s", step.Target, nodes, joinTargets(roles())))
 		}
 	}

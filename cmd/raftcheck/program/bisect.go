@@ -12,7 +12,7 @@ import (
 func bisectCmd() *cobra.Command {
 	var opts bisection.Options
 	cmd := &cobra.Command{
-		Use:   "bisect RUN|latest --good REV --build COMMAND",
+		Use:   "bisect RUN|FILE|latest --good REV --build COMMAND",
 		Short: "Find the commit that introduced a failure",
 		Long: "Find the commit that introduced the failure of a saved run. Call it in the git " +
 			"repository of the\nstore. It builds revisions in a clone of its own and runs the plan of " +
@@ -32,9 +32,8 @@ func bisectCmd() *cobra.Command {
 	f.StringVar(&opts.Build, "build", "", "the shell command that builds the store")
 	f.StringVar(&opts.Binary, "binary", "",
 		"the executable that the command creates, in the repository (default: that of the run)")
-	f.IntVar(&opts.Jobs, "jobs", 0, "clusters at once (default: as many as the CPUs allow)")
 	f.IntVarP(&opts.Runs, "runs", "n", 1000, "maximum number of runs")
-	storeFlag(f, &opts.Store)
+	savedPlanFlags(f, &opts.Options)
 	f.StringVar(&opts.Out, "out", "", "directory of the builds (default: bisect/RUN in the store)")
 	return cmd
 }

@@ -81,8 +81,8 @@ func runExplore(cmd *cobra.Command, flags exploreFlags) error {
 	}
 	env := envOf(cmd)
 	flags.Shrink = func(ctx context.Context, judged *run.Judged, budget time.Duration) error {
-		return reproduce.Shrink(ctx, env, judged, reproduce.ShrinkOptions{Faults: true,
-			Store: flags.cfg.Store, Budget: budget, Jobs: flags.Jobs, Fake: flags.cfg.Fake})
+		return reproduce.Shrink(ctx, env, judged, reproduce.ShrinkOptions{Faults: true, Budget: budget,
+			Options: campaign.Options{Store: flags.cfg.Store, Jobs: flags.Jobs, Fake: flags.cfg.Fake}})
 	}
 	return explore.Explore(cmd.Context(), env, space, flags.Options)
 }

@@ -2,6 +2,8 @@ package program
 
 import (
 	"encoding/json"
+	"errors"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -88,7 +90,7 @@ func TestReleasedRunKeepsItsVerdict(t *testing.T) {
 func TestAReleasedSeedDrawsItsPlan(t *testing.T) {
 	for _, name := range []string{"valid.zip", "invalid.zip"} {
 		saved := openReleased(t, name)
-		r, err := campaign.OpenPlan(catalog.Catalog{}, saved, "store")
+		r, err := campaign.OpenPlan(t.Context(), run.Env{}, saved, campaign.Options{Store: "store"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -101,6 +103,31 @@ func TestAReleasedSeedDrawsItsPlan(t *testing.T) {
 		}
 		if d := cmp.Diff(&r.Schedule, drawn.Plan); d != "" || len(drawn.Plan.Steps) == 0 {
 			t.Errorf("%s (-then +today)\n%s", name, d)
+		}
+	}
+}
+
+func TestAReleasedHistoryAloneHasItsFaults(t *testing.T) {
+	for _, name := range []string{"valid.zip", "invalid.zip"} {
+		whole, env := openReleased(t, name), run.Env{Stderr: io.Discard}
+		alone := filepath.Join(t.TempDir(), "history.jsonl")
+		raw, err := os.ReadFile(whole.HistoryPath())
+		if err := errors.Join(err, os.WriteFile(alone, raw, 0o644)); err != nil {
+			t.Fatal(err)
+		}
+		saved, err := store.Open("", alone)
+		if err != nil {
+			t.Fatal(err)
+		}
+		want, wantErr := campaign.OpenPlan(t.Context(), env, whole, campaign.Options{Store: "store"})
+		got, err := campaign.OpenPlan(t.Context(), env, saved, campaign.Options{Store: "store"})
+		if err := errors.Join(wantErr, err); err != nil {
+			t.Fatal(err)
+		}
+		near := cmp.Comparer(func(a, b time.Duration) bool { return (a - b).Abs() < 20*time.Millisecond })
+		if d := cmp.Diff([]any{want.Schedule, want.Config, want.Broken},
+			[]any{got.Schedule, got.Config, got.Broken}, near); d != "" {
+			t.Errorf("%s (-from the run +from its history)\n%s", name, d)
 		}
 	}
 }

@@ -1,27 +1,31 @@
 package program
 
 import (
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/reproduce"
 )
 
 func replayCmd() *cobra.Command {
 	var opts reproduce.ReplayOptions
 	cmd := &cobra.Command{
-		Use:   "replay RUN|latest",
-		Short: "Run the plan of a saved run again to measure its failure rate",
-		Long: "Run the plan of a saved run again: the same operations are drawn, and the same\n" +
-			"faults start at the same times, with newly selected targets. Real processes\n" +
-			"never behave exactly the same twice, so the result is a rate: how many of n runs\n" +
-			"broke a promise, with the 95 % confidence interval of the true rate (Clopper and\n" +
-			"Pearson).\n\n" +
+		Use:   "replay RUN|FILE|DIR|latest",
+		Short: "Run the plan of a saved run again, or run regression files",
+		Long: "Run the plan of a saved run again, from its directory, its bundle or its history\n" +
+			"file. The same operations are drawn, and the same faults start at the same times,\n" +
+			"with newly selected targets. Real processes never behave exactly the same twice, so\n" +
+			"the result is a rate: how many of n runs broke a promise, with the 95 % confidence\n" +
+			"interval of the true rate (Clopper and Pearson).\n\n" +
 			"The runs use the build of the saved run, of which raftcheck keeps a copy, even if there\n" +
-			"is now a different build at its path. If the copy is gone, replay says what it uses.\n\n" +
+			"is now a different build at its path. If the copy is gone, replay says what it uses.\n" +
+			"It asks before it starts a program that only a history file names, see --trust.\n\n" +
 			"It ends early when more runs would not change the conclusion. On the same build that\n" +
 			"is when the first six runs all broke a promise. On another build (--image, --binary)\n" +
 			"it is when one run did, since the bug is not fixed then, or when enough clean runs\n" +
@@ -30,42 +34,91 @@ func replayCmd() *cobra.Command {
 			"If the plan of a failed run does not fail again, replay tries other plans: denser\n" +
 			"ones, with other seeds, and with short timeouts of the store. With -n it only does\n" +
 			"so if --search is set.\n\n" +
+			"Regression files, which shrink --keep-as writes, are named by their paths or by\n" +
+			"their directory. Each runs until a run is invalid or enough runs were valid.\n\n" +
 			"Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if any run\n" +
 			"was unknown, else 0.",
-		Example: "  raftcheck replay latest -n 20\n  raftcheck replay latest -n 90 --image store:fixed",
-		Args:    wantArgs(1, "raftcheck replay latest", "replay requires one run or \"latest\""),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if cmd.Flags().Changed("runs") && !cmd.Flags().Changed("search") {
-				opts.Search = 0
+		Example: "  raftcheck replay latest -n 20\n  raftcheck replay history.jsonl --binary bin/store\n" +
+			"  raftcheck replay regressions/ --binary bin/store",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 1 && !slices.ContainsFunc(args, isRun) {
+				return nil
 			}
-			return runReplay(cmd, args[0], opts)
+			return wantArgs(1, "raftcheck replay latest",
+				"replay requires one run or \"latest\", or regression files")(cmd, args)
 		},
+		RunE: func(cmd *cobra.Command, args []string) error { return runReplay(cmd, args, opts) },
 	}
 	f := cmd.Flags()
-	f.IntVarP(&opts.Runs, "runs", "n", 20, "maximum number of runs")
+	f.IntVarP(&opts.Runs, "runs", "n", 20,
+		"maximum number of runs; a regression file has its own default")
 	f.DurationVar(&opts.Search, "search", 5*time.Minute,
 		"time to search for another plan, if this one does not fail again")
-	f.IntVar(&opts.Jobs, "jobs", 0, "clusters at once (default: as many as the CPUs allow)")
-	f.StringVar(&opts.Image, "image", "", "another build (default: that of the run)")
-	f.StringVar(&opts.Binary, "binary", "", "another build, a static Linux executable")
 	f.BoolVar(&opts.ExactTargets, "exact-targets", false,
 		"hit the same nodes as before, whatever their roles are now")
 	f.BoolVar(&opts.All, "all", false, "do not end early")
-	storeFlag(f, &opts.Store)
-	fakeFlag(f, &opts.Fake)
+	buildFlags(f, &opts.Options)
+	savedPlanFlags(f, &opts.Options)
 	return cmd
 }
 
+// isRun reports whether an argument of replay names a saved run.
+func isRun(arg string) bool { return !regression.Names(arg) }
+
+// buildFlags adds the flags that name the build on which a saved plan runs.
+func buildFlags(f *pflag.FlagSet, opts *campaign.Options) {
+	f.StringVar(&opts.Image, "image", "", "the build to run, an image (default: that of the run)")
+	f.StringVar(&opts.Binary, "binary", "", "the build to run, a static Linux executable")
+}
+
+// savedPlanFlags adds the flags of all commands that run a saved plan.
+func savedPlanFlags(f *pflag.FlagSet, opts *campaign.Options) {
+	f.StringVar(&opts.UpgradeTo, "upgrade-to", "",
+		"the build to upgrade to, if the plan has an upgrade (default: that of the run)")
+	f.StringVar(&opts.System, "system", "",
+		"the system's file on this machine (default: the copy in the run)")
+	f.StringVar(&opts.Runtime, "runtime", "", "where nodes run (default: as in the run)")
+	f.BoolVar(&opts.Trust, "trust", false,
+		"start the programs and images that a history file names, without asking")
+	f.IntVar(&opts.Jobs, "jobs", 0, "clusters at once (default: as many as the CPUs allow)")
+	storeFlag(f, &opts.Store)
+	fakeFlag(f, &opts.Fake)
+}
+
+// checkBuildFlags returns an error if the flags name two builds.
+func checkBuildFlags(opts campaign.Options) error {
+	if opts.Image != "" && opts.Binary != "" {
+		return exit.Usagef("use only one of them", "--image and --binary contradict each other")
+	}
+	return nil
+}
+
 // runReplay is `raftcheck replay` with parsed arguments.
-func runReplay(cmd *cobra.Command, ref string, opts reproduce.ReplayOptions) error {
+func runReplay(cmd *cobra.Command, args []string, opts reproduce.ReplayOptions) error {
+	changed := cmd.Flags().Changed
 	switch {
 	case opts.Runs < 1 || opts.Runs > campaign.MaxRuns:
 		return exit.Usagef("-n 20", "-n %d: want 1 to %d", opts.Runs, campaign.MaxRuns)
 	case opts.Search < 0 || opts.Jobs < 0:
 		return exit.Usagef("raftcheck replay --help", "--search %v, --jobs %d: want 0 or more",
 			opts.Search, opts.Jobs)
-	case opts.Image != "" && opts.Binary != "":
-		return exit.Usagef("use only one of them", "--image and --binary contradict each other")
 	}
-	return reproduce.Replay(cmd.Context(), envOf(cmd), ref, opts)
+	if err := checkBuildFlags(opts.Options); err != nil {
+		return err
+	}
+	if isRun(args[0]) {
+		if changed("runs") && !changed("search") {
+			opts.Search = 0
+		}
+		return reproduce.Replay(cmd.Context(), envOf(cmd), args[0], opts)
+	}
+	for _, name := range []string{"search", "exact-targets", "all"} {
+		if changed(name) {
+			return exit.Usagef("omit --"+name, "--%s is for a saved run, not for regression files", name)
+		}
+	}
+	if !changed("runs") {
+		opts.Runs = 0
+	}
+	return regression.Check(cmd.Context(), envOf(cmd), args, opts.Options, opts.Runs)
 }

@@ -18,17 +18,24 @@ func shrinkCmd() *cobra.Command {
 		Short: "Reduce a failure to a few operations and faults",
 		Long: "Reduce the history of a run that broke a promise to the few operations that prove\n" +
 			"it, and write them to a file. raftcheck check finds the same violation in that file.\n\n" +
-			"With --faults, also reduce the plan: run it again and again with fewer and shorter\n" +
-			"faults, as long as the same promise is broken in the same way in one of two runs.\n" +
-			"When --budget is spent, the remaining plan is written to a file for raftcheck test\n" +
-			"--plan, with its failure rate.",
-		Example: "  raftcheck shrink latest\n  raftcheck shrink latest --faults --budget 15m",
-		Args:    wantArgs(1, "raftcheck shrink latest", "shrink requires one run, file or \"latest\""),
+			"With --faults, also reduce the plan. Parts of it run again and again, repeated within\n" +
+			"each run, until a part shows the same failure often; that part then gets fewer and\n" +
+			"shorter faults. The result is written to a file for raftcheck test --plan, with its\n" +
+			"failure rate.\n\n" +
+			"--keep-as reduces the plan in the same way, and writes a regression file for the\n" +
+			"repository of the store, which raftcheck replay, a suite and raftchecktest run. Ten\n" +
+			"runs measure its failure rate, even if --budget is spent.",
+		Example: "  raftcheck shrink latest\n  raftcheck shrink latest --faults --budget 15m\n" +
+			"  raftcheck shrink history.jsonl --binary bin/store --keep-as regressions/stale-read.yaml",
+		Args: wantArgs(1, "raftcheck shrink latest", "shrink requires one run, file or \"latest\""),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if opts.Budget <= 0 || opts.Jobs < 0 {
 				return exit.Usagef("--budget 10m",
 					"--budget %v, --jobs %d: want a positive budget and 0 or more jobs",
 					opts.Budget, opts.Jobs)
+			}
+			if err := checkBuildFlags(opts.Options); err != nil {
+				return err
 			}
 			j, err := openAndJudge(cmd, opts.Store, args, how)
 			if err != nil {
@@ -45,8 +52,8 @@ func shrinkCmd() *cobra.Command {
 	f.StringVar(&opts.OutPlan, "out-plan", "",
 		"file for the plan (default: core-plan.yaml in the run)")
 	f.DurationVar(&opts.Budget, "budget", 10*time.Minute, "time limit for shrinking the plan")
-	f.IntVar(&opts.Jobs, "jobs", 0, "clusters at once (default: as many as the CPUs allow)")
-	storeFlag(f, &opts.Store)
-	fakeFlag(f, &opts.Fake)
+	f.StringVar(&opts.KeepAs, "keep-as", "", "shrink the plan, and write it to this regression file")
+	buildFlags(f, &opts.Options)
+	savedPlanFlags(f, &opts.Options)
 	return cmd
 }

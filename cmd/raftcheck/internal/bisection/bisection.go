@@ -16,12 +16,11 @@ import (
 
 // Options are the options of [Run].
 type Options struct {
+	// Options.Binary is the executable that Build creates; by default the executable of the saved run.
+	campaign.Options
 	Good, Bad string // a revision without the failure, and a later revision with it
 	Build     string // the shell command that builds the store
-	Binary    string // the executable that Build creates; by default the executable of the saved run
-	Jobs      int    // clusters at once; 0 means as many as the CPUs allow
 	Runs      int    // maximum number of runs
-	Store     string // directory of the runs
 	Out       string // directory of the builds; by default bisect/RUN in Store
 }
 
@@ -41,17 +40,16 @@ func Run(ctx context.Context, env run.Env, ref string, opts Options) (found Resu
 		return found, exit.With(exit.Usage, err)
 	}
 	defer saved.Close()
-	plan, err := campaign.OpenPlan(env.Catalog, saved, opts.Store)
+	plan, err := campaign.OpenPlan(ctx, env, saved, opts.Options)
 	if err != nil {
 		return found, exit.With(exit.Usage, err)
 	}
 	if len(plan.Broken) == 0 {
-		return found, exit.Usagef("name a run that is INVALID", "%s broke no promise", saved.ID())
+		return found, campaign.NotInvalid(saved)
 	}
 	b := &commitSearch{Plan: plan, env: env, limit: opts.Runs}
-	plan.Jobs = opts.Jobs
 	plan.Cut(plan.Until)
-	if err := b.open(ctx, opts, saved.ID()); err != nil {
+	if err := b.open(ctx, opts, plan.Name(saved)); err != nil {
 		if ctx.Err() != nil { // git was ended, so its failure means nothing
 			return found, exit.With(exit.Interrupted, nil)
 		}
@@ -63,5 +61,11 @@ func Run(ctx context.Context, env run.Env, ref string, opts Options) (found Resu
 			err = exit.With(code, errors.Join(why, down))
 		}
 	}()
+	// The nodes run what the user's command builds, whatever the saved run names.
+	plan.Options.Binary = b.builds.Binary
+	plan.Config.Image, plan.Config.Binary, plan.Config.Dockerfile = "", b.builds.Binary, ""
+	if err := plan.Announce(ctx, env); err != nil {
+		return found, err
+	}
 	return b.find(ctx)
 }

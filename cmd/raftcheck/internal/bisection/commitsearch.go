@@ -201,7 +201,7 @@ func (b *commitSearch) next(ctx context.Context) (at int, q run.Request, err err
 		}
 		cfg := b.Config
 		cfg.Store = b.builds.Dir // keeps "latest" pointing to the run under investigation
-		cfg.Image, cfg.Binary, cfg.Dockerfile = "", program, ""
+		cfg.Binary = program
 		if cfg.Runtime == "fake" { // its programs are lists of planted bugs
 			bugs, err := os.ReadFile(program)
 			if err != nil {

@@ -8,82 +8,101 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// UseBuild makes the plan run on src instead of the build of the saved run.
-func (p *Plan) UseBuild(src sut.Source) {
-	p.Config.Image, p.Config.Binary, p.Config.Dockerfile = src.Image, src.Binary, src.Dockerfile
-	p.OtherBuild = true
+// source returns the build that the settings or the system name. It is empty if the nodes are
+// compiled from source code, or come from a Compose file.
+func source(cfg config.Config, system sut.System) sut.Source {
+	src := sut.Source{Image: cfg.Image, Binary: cfg.Binary, Dockerfile: cfg.Dockerfile}
+	if s, ok := system.(sut.Sourced); ok && src == (sut.Source{}) {
+		return s.Source()
+	}
+	return src
 }
 
-// FindBuild makes the plan run on the build of the saved run, of which raftcheck keeps a copy. If
-// the copy is gone, the plan runs on the build that the settings name, which may have changed.
-// FindBuild calls notify with a message for each choice of a build that may surprise the user.
+// FindBuild makes the plan run on the builds of the saved run, of which raftcheck keeps copies,
+// unless the options name other builds. If a copy is gone, the plan runs on the build that the
+// settings name, which may have changed. FindBuild calls notify with a message for each choice of a
+// build that may surprise the user.
 func (p *Plan) FindBuild(ctx context.Context, notify func(string)) error {
-	cfg := &p.Config
-	src := sut.Source{Image: cfg.Image, Binary: cfg.Binary, Dockerfile: cfg.Dockerfile}
-	if s, ok := p.System.(sut.Sourced); ok && src == (sut.Source{}) {
-		src = s.Source()
-	}
-	ran := append(slices.Clone(p.ran), history.Build{}, history.Build{}) // earlier releases saved none
-	if !p.OtherBuild {
-		kept, err := p.findCopy(ctx, src, ran[0], notify)
-		if err != nil {
-			return err
-		}
-		if kept != (sut.Source{}) {
-			cfg.Image, cfg.Binary, cfg.Dockerfile = kept.Image, kept.Binary, ""
-		}
+	cfg, src := &p.Config, source(p.Config, p.System)
+	// Earlier releases saved no builds.
+	ran := append(slices.Clone(p.History.Header.Builds), history.Build{}, history.Build{})
+	if p.Options.namesBuild() {
+		p.OtherBuild = !p.isBuild(ctx, src, ran[0])
+	} else if kept, err := p.findCopy(ctx, src, ran[0], "--binary", notify); err != nil {
+		return err
+	} else if kept != (sut.Source{}) {
+		cfg.Image, cfg.Binary, cfg.Dockerfile = kept.Image, kept.Binary, ""
 	}
 	if cfg.UpgradeTo == "" || cfg.Runtime == "fake" {
 		return nil
 	}
 	next, err := provision.Named(cfg.UpgradeTo, cfg.Runtime)
+	if p.Options.UpgradeTo != "" {
+		p.OtherBuild = p.OtherBuild || !p.isBuild(ctx, next, ran[1])
+		return err
+	}
 	if err != nil {
 		next.Binary = cfg.UpgradeTo // the file no longer exists
 	}
-	kept, err := p.findCopy(ctx, next, ran[1], notify)
+	kept, err := p.findCopy(ctx, next, ran[1], "--upgrade-to", notify)
 	cfg.UpgradeTo = cmp.Or(kept.Binary, kept.Image, cfg.UpgradeTo)
 	return err
 }
 
+// isBuild reports whether src is known to hold the build b.
+func (p *Plan) isBuild(ctx context.Context, src sut.Source, b history.Build) bool {
+	if b.Digest == "" || src == (sut.Source{}) {
+		return false
+	}
+	current, err := provision.FindBuild(ctx, src, p.Config.Runtime)
+	return err == nil && current.Digest == b.Digest
+}
+
 // findCopy returns the copy of the build that ran, or an empty source if the copy is gone. src is
 // the source in the settings; it has neither an executable nor an image if the build was compiled
-// from source code.
+// from source code. flag is the flag that names another build.
 func (p *Plan) findCopy(
-	ctx context.Context, src sut.Source, ran history.Build, notify func(string),
+	ctx context.Context, src sut.Source, ran history.Build, flag string, notify func(string),
 ) (kept sut.Source, err error) {
 	if kept.Binary = ran.Kept; p.Config.Runtime == "docker" {
 		kept = sut.Source{Image: ran.Kept}
 	}
-	same := func(b history.Build, err error) bool { return err == nil && b.Digest == ran.Digest }
 	named, known := cmp.Or(src.Binary, src.Image), ran.Digest != ""
 	var current history.Build
 	var findErr error
 	if named != "" {
 		current, findErr = provision.FindBuild(ctx, src, p.Config.Runtime)
 	}
+	which := cmp.Or(ran.String(), "whose version and digest were not recorded")
+	changed := known && named != "" && findErr == nil && current.Digest != ran.Digest
 	switch {
-	case known && ran.Kept != "" && same(provision.FindBuild(ctx, kept, p.Config.Runtime)):
+	case p.isBuild(ctx, kept, ran):
 		if named == "" {
-			notify(fmt.Sprintf("using the build of the run, %v; --binary FILE tries another", ran))
-		} else if findErr == nil && !same(current, nil) {
+			notify(fmt.Sprintf("using the build of the run, %v; %s FILE tries another", ran, flag))
+		} else if changed {
 			notify(fmt.Sprintf("%s has changed since the run; using the build of the run, %v; "+
-				"--binary or --image %s tries the new one", named, ran, named))
+				"%s %s tries the new one", named, ran, flag, named))
 		}
 		return kept, nil
 	case findErr != nil && (src.Binary != "" || p.Config.Runtime == "local"):
-		return kept, hint.Add(fmt.Errorf("the build of the run is gone: %w", findErr),
-			"--binary FILE names the build to use")
+		return kept, hint.Add(fmt.Errorf("the build of the run is gone, %s: %w", which, findErr),
+			flag+" FILE names the build to use")
+	case findErr != nil:
+		notify(fmt.Sprintf("the image of the run, %s, is not on this machine; pulling %s; %s FILE "+
+			"names another build", which, named, flag))
 	case known && named == "":
 		p.OtherBuild = true
-		notify(fmt.Sprintf("the build of the run, %v, is gone; rebuilding the node", ran))
-	case known && findErr == nil && !same(current, nil):
+		notify(fmt.Sprintf("the build of the run, %v, is gone; rebuilding the node; %s FILE names "+
+			"another build", ran, flag))
+	case changed:
 		p.OtherBuild = true
 		notify(fmt.Sprintf("%s differs from the build of the run, which is gone: %v, not %v", named,
 			current, ran))
 	}
-	return sut.Source{}, nil // an image that is missing can be pulled
+	return sut.Source{}, nil
 }

@@ -60,8 +60,11 @@ func builtin(name string) func(map[string]string) (sut.System, error) {
 func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 	ref := sut.Ref{Name: cfg.System, Options: cfg.SystemOptions, Spec: cfg.SystemSpec,
 		Nodes: cfg.Nodes}
+	composeAdvice := "docs/SYSTEM_FILES.md says what is read from a Compose file"
 	if ref.Spec != "" {
 		ref.Files = cfg.SystemFiles
+		composeAdvice = "a run does not save its Compose file, which may hold passwords; " +
+			"--system FILE names the system's file in a checkout of the store"
 	}
 	if IsFile(cfg.System) {
 		path, err := filepath.Abs(cfg.System)
@@ -98,7 +101,7 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 	}
 	if described, ok := s.(*custom.System); ok && err == nil {
 		if err := described.ReadCompose(context.Background()); err != nil {
-			return ref, nil, hint.Add(err, "docs/SYSTEM_FILES.md says what is read from a Compose file")
+			return ref, nil, hint.Add(err, composeAdvice)
 		}
 		if d := described.Deployment(); d != nil {
 			cfg.Nodes, ref.Nodes = len(d.Nodes), len(d.Nodes)
@@ -169,11 +172,11 @@ func separateSecrets(cfg *config.Config, s withSecrets) (map[string]string, erro
 			}
 			value = config.Secret(text)
 		case kind == "file":
-			raw, err := os.ReadFile(where)
+			text, err := config.ReadText(where)
 			if err != nil {
 				return nil, fmt.Errorf("read the secret option %s: %w", name, err)
 			}
-			value = config.Secret(strings.TrimRight(string(raw), "\r\n"))
+			value = config.Secret(strings.TrimRight(text, "\r\n"))
 		case !given || place == "": // values in the system's file are not secret
 			continue
 		default:

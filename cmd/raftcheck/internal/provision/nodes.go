@@ -138,6 +138,9 @@ func (onLocal) BuildContext(context.Context, deploy.Build) (string, error) {
 }
 
 func (onLocal) BuildOf(_ context.Context, path string) (b history.Build, err error) {
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() { // it may have no end
+		return b, fmt.Errorf("%s is not a regular file", path)
+	}
 	f, err := os.Open(path)
 	if err != nil {
 		return b, err

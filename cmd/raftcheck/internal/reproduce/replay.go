@@ -5,34 +5,28 @@ package reproduce
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
 // ReplayOptions are the options of [Replay].
 type ReplayOptions struct {
+	campaign.Options
 	Runs int // maximum number of runs
-	Jobs int // clusters at once; 0 means as many as the CPUs allow
 	// Search is the time limit of the search for another plan, if the saved plan does not fail again.
 	// Zero means no search.
-	Search time.Duration
-	// Image or Binary names a build to use instead of the build of the saved run.
-	Image, Binary string
-	ExactTargets  bool   // faults hit the same nodes as in the saved run
-	All           bool   // do not end early
-	Store         string // directory of the runs
-	Fake          string // bugs to plant in the fake runtime
+	Search       time.Duration
+	ExactTargets bool // faults hit the same nodes as in the saved run
+	All          bool // do not end early
 }
 
 // Replay runs the plan of the saved run that ref names, and prints its failure rate. The error
@@ -43,21 +37,20 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 		return exit.With(exit.Usage, err)
 	}
 	defer saved.Close()
-	r, err := openReplay(ctx, env, saved, opts.Store, opts.Fake,
-		sut.Source{Image: opts.Image, Binary: opts.Binary})
+	r, err := openReplay(ctx, env, saved, opts.Options)
 	if err != nil {
 		return err
 	}
 	if opts.ExactTargets {
-		h, err := history.ReadFile(saved.HistoryPath())
-		if err != nil {
-			return exit.With(exit.Usage, err)
-		}
-		r.Schedule = r.Schedule.Exactly(h)
+		r.Schedule = r.Schedule.Exactly(r.History)
 	}
-	r.all, r.Jobs = opts.All, opts.Jobs
-	if err := saved.ReadJSON(ratesFile, &r.baseline); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	r.all = opts.All
+	if r.baseline, err = r.readRate(saved); err != nil {
 		return exit.With(exit.Usage, err)
+	}
+	if r.OtherBuild && r.baseline.Invalid == 0 {
+		terminal.PrintNotes(env.Stderr, []string{"how often the run's own build fails is not known, " +
+			"so valid runs will not prove a fix"})
 	}
 	until := r.Until
 	if r.OtherBuild && r.baseline.decided() > 0 { // the rate depends on the length of the plan
@@ -66,13 +59,14 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	until = r.Cut(until)
 	counts, err := r.run(ctx, opts.Runs)
 	if !r.OtherBuild && counts.decided() > 0 {
-		// If the run is read-only, its rate is not saved.
-		_ = saved.WriteJSON(ratesFile, rate{Invalid: counts[report.RunInvalid],
-			Valid: counts[report.RunValid], Until: until})
+		measured := rate{Invalid: counts[report.RunInvalid], Valid: counts[report.RunValid], Until: until}
+		if err := r.saveRate(saved, measured); err != nil {
+			terminal.PrintNotes(env.Stderr, []string{"the rate was not saved: " + err.Error()})
+		}
 	}
 	switch {
-	case r.OtherBuild || counts[report.RunInvalid] > 0 || len(r.Broken) == 0 ||
-		ctx.Err() != nil:
+	case r.OtherBuild || counts[report.RunInvalid] > 0 || counts.decided() == 0 ||
+		len(r.Broken) == 0 || ctx.Err() != nil:
 		return err
 	case opts.Search == 0:
 		fmt.Fprintln(env.Stdout, "--search 5m looks for another plan that reproduces the failure")
@@ -85,29 +79,27 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 type replay struct {
 	*campaign.Plan
 	env      run.Env
-	lastDir  string // directory of the run that ended last
-	all      bool   // do not end early
-	baseline rate   // failure rate of the saved run's build, from the last replay
+	named    config.Config // the settings before copies replaced the builds that they name
+	lastDir  string        // directory of the run that ended last
+	all      bool          // do not end early
+	baseline rate          // failure rate of the saved run's build, from the last replay
 }
 
-// openReplay opens the plan of a saved run. The plan runs on the build src or, if src is empty, on
-// the build of the saved run.
+// openReplay opens the plan of a saved run, finds its builds, and says what its runs start. The
+// error carries the exit code.
 func openReplay(
-	ctx context.Context, env run.Env, saved *store.Run, storeDir, fake string, src sut.Source,
+	ctx context.Context, env run.Env, saved *store.Run, opts campaign.Options,
 ) (*replay, error) {
-	plan, err := campaign.OpenPlan(env.Catalog, saved, storeDir)
+	plan, err := campaign.OpenPlan(ctx, env, saved, opts)
 	if err != nil {
 		return nil, exit.With(exit.Usage, err)
 	}
-	plan.Config.Fake = fake
-	if src != (sut.Source{}) {
-		plan.UseBuild(src)
-	}
-	err = plan.FindBuild(ctx, func(text string) { fmt.Fprintln(env.Stderr, text) })
+	r := &replay{Plan: plan, env: env, named: plan.Config}
+	err = plan.FindBuild(ctx, func(text string) { fmt.Fprintln(env.Stderr, terminal.Sanitize(text)) })
 	if err != nil {
 		return nil, exit.With(exit.Usage, err)
 	}
-	return &replay{Plan: plan, env: env}, nil
+	return r, plan.Announce(ctx, env)
 }
 
 // run runs the plan up to n times and prints the rate.
@@ -192,7 +184,7 @@ func (r *replay) printRate(out io.Writer, t tally) {
 		fmt.Fprintln(out, "not fixed")
 	case r.OtherBuild && r.baseline.Invalid == 0:
 		fmt.Fprintln(out, "cannot tell whether it is fixed: how often the run's own build fails "+
-			"is not\nknown; replay it without another build first")
+			"is not\nknown; replay it on that build first")
 	case r.OtherBuild && n < r.baseline.cleanRunsNeeded():
 		fmt.Fprintf(out, "not proven fixed yet: the run's own build failed in %d of %d, so it takes "+
 			"%d clean\nruns, %d more\n", r.baseline.Invalid, r.baseline.Invalid+r.baseline.Valid,

@@ -6,80 +6,109 @@ import (
 	"io"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
 )
 
 // ShrinkOptions are the options of [Shrink].
 type ShrinkOptions struct {
+	campaign.Options
 	// Out is the file for the operations, and OutPlan the file for the plan. By default both files
 	// are in the directory of the run.
 	Out, OutPlan string
-	Faults       bool          // also shrink the plan
+	Faults       bool          // also shrink the plan, and write it to OutPlan
+	KeepAs       string        // also shrink the plan, and write it to this regression file
 	Budget       time.Duration // time limit for shrinking the plan
-	Jobs         int           // clusters at once; 0 means as many as the CPUs allow
-	Store        string        // directory of the runs
-	Fake         string        // bugs to plant in the fake runtime
 }
 
-// Shrink reduces the history of an invalid run to its core and, with opts.Faults, its plan to the
-// faults that the failure needs. It writes both to files. The error carries the exit code.
-func Shrink(ctx context.Context, env run.Env, j *run.Judged, opts ShrinkOptions) error {
-	out := env.Stdout
+// Shrink reduces the history of an invalid run to its core and, with opts.Faults or opts.KeepAs,
+// its plan to the faults that the failure needs. It writes both to files. The error carries the exit
+// code.
+func Shrink(ctx context.Context, env run.Env, j *run.Judged, opts ShrinkOptions) (err error) {
 	terminal.PrintNotes(env.Stderr, j.Notes)
 	if j.Verdict.Validity != check.Invalid {
-		return exit.Usagef("name a run that is INVALID",
-			"run %s is %s: it broke no promise that could be reduced", j.Run.ID(),
-			report.Word(j.Verdict.Validity))
+		return campaign.NotInvalid(j.Run)
 	}
-	path := derivedPath(j.Run, opts.Out, "core.jsonl")
-	if err := checkReplaceable(path, coreSignature, "--out"); err != nil {
+	if err := opts.choosePaths(j.Run); err != nil {
 		return err
 	}
-	if opts.Faults {
-		opts.OutPlan = derivedPath(j.Run, opts.OutPlan, "core-plan.yaml")
-		if err := checkReplaceable(opts.OutPlan, corePlanSignature, "--out-plan"); err != nil {
+	var r *replay
+	if opts.Faults || opts.KeepAs != "" {
+		if r, err = openReplay(ctx, env, j.Run, opts.Options); err != nil {
 			return err
 		}
 	}
-	first := BrokenByCause(j.Verdict.Results)[0]
+	broken := BrokenByCause(j.Verdict.Results)
 	core, row, err := Core(ctx, j)
-	if ctx.Err() != nil {
+	switch {
+	case ctx.Err() != nil:
 		return exit.With(exit.Interrupted, nil)
-	}
-	if err != nil && !opts.Faults {
+	case err != nil && r == nil:
 		return exit.With(exit.Unknown, err)
-	}
-	if err != nil {
-		fmt.Fprintf(out, "could not shrink the history: %v\n", err)
-		row = first
-	} else {
-		err := output.Write(path, func(w io.Writer) error { return output.WriteHistory(w, core) })
-		if err != nil {
+	case err != nil:
+		fmt.Fprintf(env.Stdout, "could not shrink the history: %v\n", err)
+	default:
+		if err := writeCore(env.Stdout, j, core, row, opts.Out); err != nil || r == nil {
 			return err
 		}
-		if row.Checker != first.Checker {
-			fmt.Fprintf(out, "operations of clients alone do not prove the run's first finding, of %s; "+
-				"this is the next\n\n", first.Checker)
+	}
+	// A plan file goes with the core. A regression file is for the headline, which is the symptom
+	// that most runs show.
+	at := 0
+	if opts.KeepAs == "" {
+		at = max(slices.IndexFunc(broken, func(b check.Result) bool { return b.Checker == row.Checker }), 0)
+	}
+	return shrinkPlan(ctx, r, j.Run.Dir(), broken[at], opts)
+}
+
+// choosePaths sets the paths of the files to write, and checks that no file of the user is replaced.
+// OutPlan is empty if no plan file is wanted.
+func (opts *ShrinkOptions) choosePaths(saved *store.Run) error {
+	opts.Out = derivedPath(saved, opts.Out, "core.jsonl")
+	if err := checkReplaceable(opts.Out, coreSignature, "--out"); err != nil {
+		return err
+	}
+	if opts.KeepAs != "" {
+		if err := regression.CheckPath(opts.KeepAs); err != nil {
+			return err
 		}
-		text := strings.ReplaceAll(row.Findings[0].Text, ". ", ".\n  ") // a line for each sentence
-		fmt.Fprintf(out, "%s: %s\n\n", row.Checker, text)
-		fmt.Fprintf(out, "%d of %d operations prove it: raftcheck check %s\n", countOperations(core),
-			countOperations(j.History), path)
 	}
 	if !opts.Faults {
+		opts.OutPlan = ""
 		return nil
 	}
-	return shrinkPlan(ctx, env, j, row.Checker, opts)
+	opts.OutPlan = derivedPath(saved, opts.OutPlan, "core-plan.yaml")
+	return checkReplaceable(opts.OutPlan, corePlanSignature, "--out-plan")
+}
+
+// writeCore writes the core of a history to path, and prints its finding.
+func writeCore(
+	out io.Writer, j *run.Judged, core *history.History, row check.Result, path string,
+) error {
+	err := output.Write(path, func(w io.Writer) error { return output.WriteHistory(w, core) })
+	if err != nil {
+		return err
+	}
+	if first := BrokenByCause(j.Verdict.Results)[0]; row.Checker != first.Checker {
+		fmt.Fprintf(out, "operations of clients alone do not prove the run's first finding, of %s; "+
+			"this is the next\n\n", first.Checker)
+	}
+	text := strings.ReplaceAll(row.Findings[0].Text, ". ", ".\n  ") // a line for each sentence
+	fmt.Fprintf(out, "%s: %s\n\n", row.Checker, text)
+	fmt.Fprintf(out, "%d of %d operations prove it: raftcheck check %s\n", countOperations(core),
+		countOperations(j.History), path)
+	return nil
 }
 
 // derivedPath returns the path of a file that is derived from a run: the given path, if any, or

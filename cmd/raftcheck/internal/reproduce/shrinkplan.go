@@ -2,98 +2,91 @@ package reproduce
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"io"
+	"math"
 	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-const (
-	// maxFullPlanTries is the maximum number of runs of the whole plan before shrinking begins.
-	maxFullPlanTries = 20
-	// minTries is the lower bound for the number of runs that a smaller plan gets to fail.
-	minTries = 2
-	// rateRuns is the number of runs that measure the failure rate of the final plan.
-	rateRuns = 5
-)
-
-// planShrinker runs smaller and smaller plans.
+// planShrinker looks for a short plan that reproduces a failure often.
 type planShrinker struct {
-	env         run.Env
-	replay      *replay
-	campaign    campaign.Campaign
-	total       int          // number of faults in the whole plan
-	broken      check.Result // the broken promise and its findings
-	tries       int          // maximum number of runs for a plan
-	lastFailure string       // directory of the latest run that broke the promise
-	runs        int          // number of runs so far
-	err         error        // the error that ends the search
+	env      run.Env
+	opts     ShrinkOptions
+	replay   *replay
+	campaign campaign.Campaign
+	request  func(config.Config, *nemesis.Schedule) (run.Request, error)
+	failure  string // see [campaign.Shows]
+
+	tries       int    // maximum number of runs for a smaller plan
+	lastFailure string // directory of the latest run that showed the failure
+	runs        int    // number of runs so far
+	err         error  // the error that ends the search
 }
 
-// shrinkPlan reduces the plan of a run to the fewest and shortest faults that still break the
-// promise of this checker in the same way.
+// shrinkPlan reduces the plan of a run to the fewest and shortest faults that still cause the
+// failure in broken. It has three phases: a race finds a plan that fails often, that plan is
+// reduced, and new runs measure the failure rate of the result.
 func shrinkPlan(
-	ctx context.Context, env run.Env, j *run.Judged, checker string, opts ShrinkOptions,
+	ctx context.Context, r *replay, savedDir string, broken check.Result, opts ShrinkOptions,
 ) error {
-	at := slices.IndexFunc(j.Verdict.Results, func(row check.Result) bool {
-		return row.Checker == checker
-	})
-	broken := j.Verdict.Results[at]
-	r, err := openReplay(ctx, env, j.Run, opts.Store, opts.Fake, sut.Source{})
-	if err != nil {
-		return err
-	}
-	r.Jobs = opts.Jobs
-	planned := len(r.Schedule.Steps)
+	out, planned := r.env.Stdout, len(r.Schedule.Steps)
 	r.Cut(r.Until)
-	s := &planShrinker{env: env, replay: r, total: len(r.Schedule.Steps), broken: broken,
-		tries:    maxFullPlanTries,
-		campaign: r.Campaign(time.Now().Add(opts.Budget))}
+	s := &planShrinker{env: r.env, opts: opts, replay: r, failure: failureOf(broken),
+		request: explore.Requests(r.env), campaign: r.Campaign(time.Now().Add(opts.Budget))}
 	defer func() {
 		// An error affects only the link "latest".
-		_ = campaign.MarkLatest(r.Config.Store, s.lastFailure, j.Run.Dir())
+		_ = campaign.MarkLatest(opts.Store, s.lastFailure, savedDir)
 	}()
-	out, what := env.Stdout, broken.Checker
-	if len(broken.Findings) > 0 {
-		what += fmt.Sprintf(" finds %q", mostFrequentFinding(broken.Findings).Class)
-	} else {
-		what += " is INVALID"
-	}
-	if s.total < planned {
+	if later := planned - len(r.Schedule.Steps); later > 0 {
 		fmt.Fprintf(out, "\n%d of the run's %d faults began after the failure, and are left out",
-			planned-s.total, planned)
+			later, planned)
 	}
 	fmt.Fprintf(out, "\nshrinking the plan of %d faults for up to %v, %d clusters at once; a plan "+
-		"fails\nif %s again\n", s.total, opts.Budget.Round(time.Second), s.campaign.AtOnce, what)
-	if !s.fails(ctx, r.Schedule.Steps) && !s.findOtherPlan(ctx) {
-		if s.err != nil {
-			return s.err
-		}
-		return exit.With(exit.Unknown, hint.Add(
-			fmt.Errorf("the whole plan did not fail again in %d runs", s.runs),
-			"raftcheck replay measures how often it fails"))
+		"fails\nif a run shows %q again\n", len(r.Schedule.Steps), opts.Budget.Round(time.Second),
+		s.campaign.AtOnce, s.failure)
+	best := s.race(ctx, opts.Budget/2)
+	if best == nil && s.findOtherPlan(ctx) {
+		best = s.race(ctx, opts.Budget/4)
 	}
-	s.tries = min(max(2*s.runs, minTries), 2*s.campaign.AtOnce) // a rare failure needs more runs
-	steps := check.Fewest(s.replay.Schedule.Steps, func(steps []nemesis.Step) bool {
-		return s.fails(ctx, steps)
-	})
-	steps = s.shortenFaults(ctx, steps)
-	if s.err != nil {
+	switch {
+	case s.err != nil:
 		return s.err
+	case best == nil:
+		return exit.With(exit.Unknown, hint.Add(
+			fmt.Errorf("neither the whole plan nor a part of it failed again in %d runs", s.runs),
+			"a larger --budget gives a rare failure more runs"))
 	}
-	return s.writeResult(ctx, steps, opts.OutPlan)
+	return s.finish(ctx, best, s.reduce(ctx, best))
+}
+
+// failureOf returns the name of the most frequent failure in a result. A rare failure may not occur
+// in the next run: a stale read looks like a lost write if only nodes that were behind were read.
+func failureOf(broken check.Result) string {
+	if len(broken.Findings) == 0 {
+		return broken.Checker
+	}
+	count := func(f check.Finding) (n int) {
+		for _, o := range broken.Findings {
+			if f.Like(o) {
+				n++
+			}
+		}
+		return n
+	}
+	most := slices.MaxFunc(broken.Findings, func(a, b check.Finding) int { return count(a) - count(b) })
+	return (&report.Problem{Outcome: report.RunInvalid, Class: most.Class}).Failure()
 }
 
 // findOtherPlan searches for another plan that reproduces the failure, and makes that the plan to
@@ -110,173 +103,129 @@ func (s *planShrinker) findOtherPlan(ctx context.Context) bool {
 	if s.err != nil || len(search.Finds) == 0 {
 		return false
 	}
-	saved, err := store.Open(s.replay.Config.Store, search.Finds[0].First.Dir)
+	saved, err := store.Open(s.opts.Store, search.Finds[0].First.Dir)
 	if err != nil {
 		s.err = err
 		return false
 	}
 	defer saved.Close()
-	r := s.replay
-	s.replay, s.err = openReplay(ctx, s.env, saved, r.Config.Store, r.Config.Fake, sut.Source{})
-	if s.err != nil {
+	r, err := openReplay(ctx, s.env, saved, s.opts.Options)
+	if s.err = err; err != nil {
 		return false
 	}
-	s.replay.Jobs = r.Jobs
-	s.total = len(s.replay.Schedule.Steps)
-	fmt.Fprintf(s.env.Stdout, "shrinking that plan instead, which has %d faults\n", s.total)
+	r.named, s.replay = s.replay.named, r
+	fmt.Fprintf(s.env.Stdout, "shrinking that plan instead, which has %d faults\n",
+		len(r.Schedule.Steps))
 	return true
 }
 
-// reproduced reports whether a run broke the promise again.
-func (s *planShrinker) reproduced(res run.Result) bool {
-	return res.Report != nil && brokenAgain(res.Report.Properties, &s.broken)
+// reproduced reports whether a run showed the failure again.
+func (s *planShrinker) reproduced(res run.Result) bool { return campaign.Shows(res, s.failure) }
+
+// roundsOf returns how often the plan of a candidate has its steps.
+func (s *planShrinker) roundsOf(c candidate) int {
+	n, _ := c.rounds(s.replay.Config)
+	return n
 }
 
-// fails reports whether a plan of these steps breaks the promise again.
-func (s *planShrinker) fails(ctx context.Context, steps []nemesis.Step) bool {
-	if s.err != nil || s.runs > 0 && !s.campaign.Fits(0) {
+// reduce returns the winner of a race with short values, fewer faults, fewer rounds and shorter
+// faults.
+func (s *planShrinker) reduce(ctx context.Context, best *entrant) candidate {
+	const minDuration, minTries, maxTries = 500 * time.Millisecond, 3, 8
+	// A plan with the rate of the winner is likely to fail twice in that many runs.
+	s.tries = int(math.Round(2.5 * float64(best.ended) / float64(best.reproduced)))
+	s.tries = min(max(s.tries, minTries), maxTries)
+	c := best.candidate
+	if short := (candidate{c.steps, c.fill, true}); !c.shortValues &&
+		s.replay.Config.Load.ValueBytes > 0 && s.stillFails(ctx, short) {
+		c = short
+	}
+	c.steps = check.Fewest(c.steps, func(steps []nemesis.Step) bool {
+		return s.stillFails(ctx, c.with(steps))
+	})
+	for _, fewer := range []candidate{c.filling(0), c.filling(c.fill / 2)} {
+		if s.roundsOf(fewer) < s.roundsOf(c) && s.stillFails(ctx, fewer) {
+			c = fewer
+		}
+	}
+	for i := range c.steps {
+		for c.steps[i].For/2 >= minDuration {
+			shorter := slices.Clone(c.steps)
+			shorter[i].For = (shorter[i].For / 2).Round(10 * time.Millisecond)
+			if !s.stillFails(ctx, c.with(shorter)) {
+				break
+			}
+			c.steps = shorter
+		}
+	}
+	return c
+}
+
+// stillFails reports whether a candidate fails twice in s.tries runs; one failure may be luck. It
+// returns false without a run once only the time for measuring the result is left.
+func (s *planShrinker) stillFails(ctx context.Context, c candidate) bool {
+	const needed = 2
+	cfg, _ := c.plan(s.replay.Config)
+	if s.err != nil || !s.campaign.Fits(cfg.TimeLimit+s.opts.Budget/5) {
 		return false
 	}
-	failures, _ := s.runPlan(ctx, steps, s.tries, true)
-	return failures > 0
-}
-
-// runPlan runs a plan of the steps up to n times. It returns how many runs broke the promise again,
-// and how many runs ended. With stopAtFailure it stops after the first run that breaks the promise.
-// It makes at least one run, even if the time is up.
-func (s *planShrinker) runPlan(
-	ctx context.Context, steps []nemesis.Step, n int, stopAtFailure bool,
-) (failures, ended int) {
-	cfg, plan := s.planFor(steps)
-	attempts, stop := context.WithCancel(ctx)
-	defer stop()
-	begun := 0
-	err := s.campaign.Run(attempts, func() (*campaign.Job, error) {
-		if begun == n || begun > 0 && !s.campaign.Fits(cfg.TimeLimit) {
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	begun, ended, failures := 0, 0, 0
+	s.runAll(ctx, func() (*candidate, func(run.Result)) {
+		if begun == s.tries {
 			return nil, nil
 		}
 		begun++
-		q, err := s.env.Request(cfg, &plan)
-		return &campaign.Job{Request: q, Interrupted: removeRun, Ended: func(res run.Result) {
-			word, where := "passes", ""
-			if s.reproduced(res) {
-				word, where, s.lastFailure = "fails", res.Dir, res.Dir
+		return &c, func(res run.Result) {
+			if ended++; s.reproduced(res) {
 				failures++
-				if stopAtFailure {
-					stop()
-				}
-			} else if res.Failure == nil {
-				removeRun(res)
-			} else {
-				word = "error"
 			}
-			ended++
+			if failures >= needed || failures+s.tries-ended < needed {
+				stop(errDecided)
+			}
+		}
+	})
+	return failures >= needed
+}
+
+// runAll runs the candidates that next returns, and passes the result of each to the function that
+// came with it. It prints a line for each run, and removes the runs that did not show the failure.
+func (s *planShrinker) runAll(ctx context.Context, next func() (*candidate, func(run.Result))) {
+	if s.err != nil {
+		return
+	}
+	err := s.campaign.Run(ctx, func() (*campaign.Job, error) {
+		c, ended := next()
+		if c == nil {
+			return nil, nil
+		}
+		cfg, plan := c.plan(s.replay.Config)
+		q, err := s.request(cfg, &plan)
+		return &campaign.Job{Request: q, Interrupted: removeRun, Ended: func(res run.Result) {
+			ended(res)
+			word, where := "passes", ""
+			switch {
+			case s.reproduced(res):
+				word, where, s.lastFailure = "fails", res.Dir, res.Dir
+			case res.Failure != nil:
+				word = "error"
+			default:
+				removeRun(res)
+			}
 			s.runs++
-			fmt.Fprintf(s.env.Stdout, "%3d  %2d of %d faults  %-6s  %-8s %s\n", s.runs, len(steps),
-				s.total, word, res.Outcome(), where)
+			fmt.Fprintf(s.env.Stdout, "%3d  %2d faults x%-2d  %-6s  %-8s %s\n", s.runs, len(c.steps),
+				s.roundsOf(*c), word, res.Outcome(), where)
 		}}, err
 	})
 	switch {
+	case errors.Is(context.Cause(ctx), errDecided):
 	case ctx.Err() != nil:
 		s.err = exit.With(exit.Interrupted, nil)
 	case err != nil:
 		s.err = exit.With(exit.Usage, err)
 	}
-	return failures, ended
 }
 
-// brokenAgain reports whether a run broke the same promise with a finding of the same class.
-// Anything else is a different failure.
-func brokenAgain(rows []check.Result, broken *check.Result) bool {
-	return slices.ContainsFunc(rows, func(row check.Result) bool {
-		if row.Validity != check.Invalid || row.Checker != broken.Checker {
-			return false
-		}
-		return len(broken.Findings) == 0 ||
-			slices.ContainsFunc(row.Findings, mostFrequentFinding(broken.Findings).Like)
-	})
-}
-
-// mostFrequentFinding returns the first finding of the most frequent kind. A rare kind may not
-// occur in the next run: a stale read looks like a lost write if only nodes that were behind were
-// read.
-func mostFrequentFinding(all []check.Finding) check.Finding {
-	count := func(f check.Finding) (n int) {
-		for _, o := range all {
-			if f.Like(o) {
-				n++
-			}
-		}
-		return n
-	}
-	return slices.MaxFunc(all, func(a, b check.Finding) int { return count(a) - count(b) })
-}
-
-// planFor returns a plan of the steps, moved to the beginning of the run, and the settings for a
-// run that ends soon after the last step.
-func (s *planShrinker) planFor(steps []nemesis.Step) (config.Config, nemesis.Schedule) {
-	cfg := s.replay.Config
-	steps = slices.Clone(steps)
-	idle, end := cfg.TimeLimit, 3*campaign.AfterFaults
-	for _, step := range steps {
-		idle = min(idle, step.At)
-	}
-	for i := range steps {
-		steps[i].At = (steps[i].At - max(idle-cfg.Quiet, 0)).Round(time.Millisecond)
-		steps[i].For = steps[i].For.Round(time.Millisecond)
-		end = max(end, steps[i].At+steps[i].For+steps[i].Within+campaign.AfterFaults)
-		// The run may have been cut during a long fault, which a plan must not outlast.
-		cfg.TimeLimit = max(cfg.TimeLimit, steps[i].At+steps[i].For)
-	}
-	cfg.TimeLimit = min(end.Round(time.Second), cfg.TimeLimit)
-	plan := nemesis.Schedule{Steps: steps}.Number()
-	if !plan.Uses(nemesis.UpgradeFault) {
-		cfg.UpgradeTo = "" // the plan has no upgrade any more
-	}
-	return cfg, plan
-}
-
-// shortenFaults halves the duration of each fault as long as the plan still fails.
-func (s *planShrinker) shortenFaults(ctx context.Context, steps []nemesis.Step) []nemesis.Step {
-	const minDuration = 500 * time.Millisecond
-	for i := range steps {
-		for steps[i].For/2 >= minDuration {
-			shorter := slices.Clone(steps)
-			shorter[i].For = (shorter[i].For / 2).Round(10 * time.Millisecond)
-			if !s.fails(ctx, shorter) {
-				break
-			}
-			steps = shorter
-		}
-	}
-	return steps
-}
-
-// writeResult measures how often the remaining plan fails, and writes the plan to a file.
-func (s *planShrinker) writeResult(ctx context.Context, steps []nemesis.Step, path string) error {
-	failed, n := s.runPlan(ctx, steps, rateRuns, false)
-	if s.err != nil {
-		return s.err
-	}
-	out := s.env.Stdout
-	cfg, plan := s.planFor(steps)
-	low, high := clopperPearson(failed, n)
-	rateText := fmt.Sprintf("it broke the promise in %d of %d runs (rate between %.0f and %.0f %%)",
-		failed, n, 100*low, 100*high)
-	if len(steps) == 0 {
-		cfg.Faults = []string{"none"}
-		fmt.Fprintf(out, "\nthe failure occurs without faults, after %d runs; %s:\n  %s\n",
-			s.runs, rateText, settings.Command(cfg))
-		return nil
-	}
-	cfg.Plan = path
-	command := settings.Command(cfg)
-	if err := output.Write(path, func(w io.Writer) error {
-		return plan.WritePlan(w, command, rateText)
-	}); err != nil {
-		return err
-	}
-	fmt.Fprintf(out, "\n%d of %d faults are left after %d runs; %s:\n  %s\n", len(steps), s.total,
-		s.runs, rateText, command)
-	return nil
-}
+// errDecided ends the runs of a candidate whose further results would change nothing.
+var errDecided = errors.New("the candidate is decided")

@@ -200,8 +200,28 @@ func (s *Spec) readPlan() error {
 	if err != nil {
 		return hint.Add(err, "raftcheck list shows the faults")
 	}
-	if cfg.UpgradeTo != "" && !plan.Uses(nemesis.UpgradeFault) {
-		return hint.Add(fmt.Errorf("%s upgrades no node", cfg.Plan),
+	return s.useWrittenPlan(plan, cfg.Plan)
+}
+
+// ReadSteps makes the list of steps in a file the plan of the run.
+func (s *Spec) ReadSteps(steps config.Setting) error {
+	cfg := s.Config
+	plan, err := s.catalog.Faults().DecodeSteps(steps, cfg.KeepMajority, cfg.TimeLimit, cfg.Nodes,
+		s.System)
+	if err != nil {
+		return hint.Add(err, "raftcheck list shows the faults")
+	}
+	s.Config.Plan = steps.Position() // the user has chosen these faults
+	if err := s.useWrittenPlan(plan, "the plan"); err != nil {
+		return steps.Wrong(err)
+	}
+	return nil
+}
+
+// useWrittenPlan makes a plan from a file the plan of the run, if the run can have its faults.
+func (s *Spec) useWrittenPlan(plan nemesis.Schedule, name string) error {
+	if s.Config.UpgradeTo != "" && !plan.Uses(nemesis.UpgradeFault) {
+		return hint.Add(fmt.Errorf("%s upgrades no node", name),
 			"a step with fault: upgrade, or no --upgrade-to")
 	}
 	s.Plan, s.Faults = &plan, plan.Faults()

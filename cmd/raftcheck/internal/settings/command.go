@@ -3,6 +3,8 @@ package settings
 import (
 	"encoding/csv"
 	"fmt"
+	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,14 +34,8 @@ func Command(cfg config.Config) string {
 		named = slices.Concat(seedSettings, planSettings)
 	}
 	words := []string{"raftcheck", "test", "--seed", strconv.FormatUint(cfg.Seed, 10)}
-	def := config.Default()
-	defaults, flags := Flags(&def), Flags(&cfg)
-	flags.VisitAll(func(f *pflag.Flag) {
-		texts := textsOf(f.Value)
-		same := slices.Equal(texts, textsOf(defaults.Lookup(f.Name).Value))
-		switch {
-		case f.Name == "seed", f.Name == "faults" && cfg.Plan != "",
-			same && !slices.Contains(named, f.Name):
+	visitSettings(cfg, named, func(f *pflag.Flag, texts []string) {
+		if f.Name == "seed" || f.Name == "faults" && cfg.Plan != "" {
 			return
 		}
 		for _, text := range texts {
@@ -54,6 +50,49 @@ func Command(cfg config.Config) string {
 		}
 	})
 	return strings.Join(words, " ")
+}
+
+// File returns the lines of a settings file for a run with the same configuration. It has no faults
+// if cfg has none.
+func File(cfg config.Config) string {
+	var b strings.Builder
+	visitSettings(cfg, append([]string{"seed"}, seedSettings...), func(f *pflag.Flag, texts []string) {
+		switch {
+		case f.Name == "faults" && len(cfg.Faults) == 0:
+		case f.Name == "system-option":
+			b.WriteString("system_options:\n")
+			for _, name := range slices.Sorted(maps.Keys(cfg.SystemOptions)) {
+				fmt.Fprintf(&b, "  %s: %s\n", Scalar(name), Scalar(cfg.SystemOptions[name]))
+			}
+		default:
+			fmt.Fprintf(&b, "%s: %s\n", strings.ReplaceAll(f.Name, "-", "_"), Scalar(texts[0]))
+		}
+	})
+	return b.String()
+}
+
+// plainScalar matches text that needs no quotes in YAML.
+var plainScalar = regexp.MustCompile(`^[\w./][\w./=,+-]*( [\w./=,+-]+)*$`)
+
+// Scalar returns s as a value in a YAML file, on one line.
+func Scalar(s string) string {
+	if plainScalar.MatchString(s) && !strings.EqualFold(s, "null") {
+		return s
+	}
+	return strconv.Quote(s)
+}
+
+// visitSettings calls visit for each setting that is named or differs from its default, with the
+// arguments that set its flag.
+func visitSettings(cfg config.Config, named []string, visit func(f *pflag.Flag, texts []string)) {
+	defaults := Flags(new(config.Default()))
+	Flags(&cfg).VisitAll(func(f *pflag.Flag) {
+		texts := textsOf(f.Value)
+		if slices.Contains(named, f.Name) ||
+			!slices.Equal(texts, textsOf(defaults.Lookup(f.Name).Value)) {
+			visit(f, texts)
+		}
+	})
 }
 
 // textsOf returns the arguments that set a flag to this value.

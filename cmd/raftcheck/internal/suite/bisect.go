@@ -54,8 +54,8 @@ func (s *suite) bisectNewFailures(ctx context.Context) {
 	if b.Good == "" || s.summary.Interrupted {
 		return
 	}
-	opts := bisection.Options{Good: b.Good, Bad: "HEAD", Build: b.Build, Binary: b.Binary,
-		Runs: campaign.MaxRuns, Store: s.opts.Store}
+	opts := bisection.Options{Good: b.Good, Bad: "HEAD", Build: b.Build, Runs: campaign.MaxRuns,
+		Options: campaign.Options{Binary: b.Binary, Store: s.opts.Store}}
 	ctx, cancel := context.WithDeadline(ctx, s.began.Add(s.opts.Budget))
 	defer cancel()
 	env := s.env

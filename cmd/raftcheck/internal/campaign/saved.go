@@ -1,0 +1,194 @@
+package campaign
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// Options say where and on which build a saved plan runs. Empty fields keep the saved settings.
+type Options struct {
+	Store string // directory of the new runs
+	Jobs  int    // clusters at once; 0 means as many as the processors can run
+	// Image, Binary or Dockerfile names the build of the nodes, and UpgradeTo the build that they are
+	// upgraded to.
+	Image, Binary, Dockerfile, UpgradeTo string
+	// System names the system, or its file on this machine.
+	System  string
+	Runtime string
+	// Trust allows programs to start that only a history file names, see [Plan.Announce].
+	Trust bool
+	Fake  string // bugs to plant in the fake runtime
+}
+
+// namesBuild reports whether the user has chosen the build of the nodes.
+func (o Options) namesBuild() bool { return cmp.Or(o.Image, o.Binary, o.Dockerfile) != "" }
+
+// Apply replaces the settings in cfg that the options name.
+func (o Options) Apply(cfg *config.Config) {
+	cfg.Store, cfg.Fake, cfg.Runtime = o.Store, o.Fake, cmp.Or(o.Runtime, cfg.Runtime)
+	if o.namesBuild() {
+		cfg.Image, cfg.Binary, cfg.Dockerfile = o.Image, o.Binary, o.Dockerfile
+	}
+	if cfg.UpgradeTo != "" {
+		cfg.UpgradeTo = cmp.Or(o.UpgradeTo, cfg.UpgradeTo)
+	}
+	if o.System != "" {
+		cfg.System, cfg.SystemSpec, cfg.SystemFiles = o.System, "", nil
+	}
+}
+
+// OpenPlan reads the settings and the plan of a saved run: a directory, an archive or a single
+// history file. Settings that are missing in runs of an earlier version get their defaults. It
+// starts nothing; call [Plan.Announce] before the first run.
+func OpenPlan(ctx context.Context, env run.Env, saved *store.Run, opts Options) (*Plan, error) {
+	h, err := history.ReadFile(saved.HistoryPath())
+	if err != nil {
+		return nil, hint.Add(fmt.Errorf("read the history of %s: %w", saved.ID(), err),
+			"name a run of raftcheck: its directory, its bundle or its history.jsonl")
+	}
+	p := &Plan{Options: opts, History: h, onlyHistory: saved.FS() == nil}
+	if p.Config, err = savedSettings(saved, h); err != nil {
+		return nil, err
+	}
+	opts.Apply(&p.Config)
+	plan, err := savedPlan(saved, h)
+	if err != nil {
+		return nil, hint.Add(err, "this command draws the same plan again: "+settings.Command(p.Config))
+	}
+	if plan == nil || slices.Contains(p.Config.Faults, run.ExternalFaults) {
+		plan = new(Recorded(h, redraw(env, p.Config)))
+		p.Config.TimeLimit = max(p.Config.TimeLimit, End(plan.Steps)) // faults may have come late
+		terminal.PrintNotes(env.Stderr, []string{"the run saved no plan; repeating the faults that " +
+			"its history records"})
+		p.Config.Faults = slices.DeleteFunc(p.Config.Faults,
+			func(name string) bool { return name == run.ExternalFaults })
+	}
+	p.Config.Plan, p.Config.Keep = "", false
+	if err := p.resolve(env, plan); err != nil {
+		return nil, fmt.Errorf("%s: %w", saved.ID(), err)
+	}
+	v, err := savedVerdict(ctx, env, saved)
+	p.Results = v.Results
+	p.Broken, p.Until = broken(v)
+	return p, err
+}
+
+// savedSettings returns the settings of a run. A single history file has them in its header.
+func savedSettings(saved *store.Run, h *history.History) (config.Config, error) {
+	cfg := config.Default()
+	cfg.Load = config.Load{} // earlier versions had none of these settings
+	switch {
+	case saved.FS() != nil:
+		if err := saved.ReadJSON(store.ConfigFile, &cfg); err != nil {
+			return cfg, hint.Add(err, "a copy of its history.jsonl in another directory can be replayed")
+		}
+	case h.Header.Config == nil:
+		return cfg, hint.Add(fmt.Errorf("%s does not have the settings of a run: it was shrunk, or "+
+			"another tool recorded it", saved.ID()), "name the whole history of a run of raftcheck")
+	default:
+		if err := json.Unmarshal(h.Header.Config, &cfg); err != nil {
+			return cfg, fmt.Errorf("%s:1: the settings are damaged: %w", saved.HistoryPath(), err)
+		}
+	}
+	return cfg, nil
+}
+
+// savedPlan returns the plan of a run, or nil for a history file that has none.
+func savedPlan(saved *store.Run, h *history.History) (plan *nemesis.Schedule, err error) {
+	if saved.FS() != nil {
+		err = saved.ReadJSON(store.ScheduleFile, &plan)
+	} else if h.Header.Plan != nil {
+		if err = json.Unmarshal(h.Header.Plan, &plan); err != nil {
+			err = fmt.Errorf("%s:1: the plan is damaged: %w", saved.HistoryPath(), err)
+		}
+	}
+	return plan, err
+}
+
+// redraw returns the plan that the settings draw, or an empty plan if they draw none.
+func redraw(env run.Env, cfg config.Config) nemesis.Schedule {
+	if cfg.Plan != "" || cfg.Validate() != nil {
+		return nemesis.Schedule{}
+	}
+	if cfg.UpgradeTo != "" {
+		cfg.UpgradeTo, cfg.Runtime = "next", "docker" // any image will do, and the build may be gone
+	}
+	spec, err := run.Resolve(env.Catalog, cfg, nil)
+	if err == nil {
+		_, err = spec.Draw(nil)
+	}
+	if err != nil {
+		return nemesis.Schedule{}
+	}
+	return *spec.Plan
+}
+
+// resolve validates the settings, and finds the system and the faults of the plan.
+func (p *Plan) resolve(env run.Env, plan *nemesis.Schedule) error {
+	if err := p.Config.Validate(); err != nil {
+		return err
+	}
+	next := p.Config.UpgradeTo
+	p.Config.UpgradeTo = "" // FindBuild looks for that build
+	spec, err := run.Resolve(env.Catalog, p.Config, plan)
+	if err != nil {
+		return err
+	}
+	p.Config, p.System, p.Schedule = spec.Config, spec.System, spec.Plan.Repeat(p.History)
+	p.Config.UpgradeTo = next
+	return nil
+}
+
+// savedVerdict returns the verdict of a run, which is empty if the run was never judged. It judges
+// a single history file.
+func savedVerdict(ctx context.Context, env run.Env, saved *store.Run) (v check.Verdict, err error) {
+	if saved.FS() != nil {
+		if err = saved.ReadJSON(store.VerdictFile, &v); errors.Is(err, fs.ErrNotExist) {
+			err = nil
+		}
+		return v, err
+	}
+	j, err := run.Judge(ctx, saved, run.How{Catalog: env.Catalog, Limit: config.Default().CheckLimit})
+	if err != nil {
+		return v, err
+	}
+	return *j.Verdict, nil
+}
+
+// NotInvalid returns the error for a saved run that shows no failure. It carries the exit code.
+func NotInvalid(saved *store.Run) error {
+	advice := "name a run that is INVALID"
+	if saved.FS() == nil {
+		advice = "if only the logs or traces of its nodes showed the failure, raftcheck replay " +
+			settings.Quote(saved.HistoryPath()) + " makes runs that have them; name one of those"
+	}
+	return exit.Usagef(advice, "%s is not INVALID: it broke no promise", saved.ID())
+}
+
+// Name returns a name for the saved run of the plan that is valid as the name of a file. All single
+// history files may have the same file name, so their names are digests.
+func (p *Plan) Name(saved *store.Run) string {
+	if !p.onlyHistory {
+		return saved.ID()
+	}
+	h := p.History
+	return fmt.Sprintf("history-%.8x", sha256.Sum256(
+		fmt.Appendf(nil, "%s %s %d", h.Header.Run, h.Header.Config, h.Ops.End())))
+}

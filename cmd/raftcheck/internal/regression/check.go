@@ -1,0 +1,153 @@
+package regression
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+// Check runs the regression files that paths name, and prints the result of each. It reads all
+// files before the first run. runs replaces the number of runs in the files, unless it is 0. The
+// error carries the exit code.
+func Check(ctx context.Context, env run.Env, paths []string, opts campaign.Options, runs int) error {
+	tests, err := prepareAll(env, paths, opts)
+	if err != nil {
+		return exit.With(exit.Usage, err)
+	}
+	common, outcomes := &provision.Common{}, map[report.Outcome]int{}
+	var lines, dirs []string
+	for _, t := range tests {
+		t.Runs = cmp.Or(runs, t.Runs)
+		fmt.Fprintf(env.Stdout, "%s: %s\n", settings.Quote(t.Path), countRuns(t.Runs))
+		r := &result{Test: t}
+		r.err = r.run(ctx, env, opts.Campaign(t.Config.Nodes, time.Time{}), common)
+		if ctx.Err() != nil {
+			return exit.With(exit.Interrupted, nil)
+		}
+		outcome, text := r.conclusion()
+		outcomes[outcome]++
+		lines = append(lines, fmt.Sprintf("%-8s %s: %s", outcome, settings.Quote(t.Path), text))
+		if r.failed != nil {
+			dirs = append(dirs, r.failed.Dir)
+		}
+		err = cmp.Or(err, r.err)
+	}
+	fmt.Fprintln(env.Stdout)
+	for _, line := range lines {
+		fmt.Fprintln(env.Stdout, terminal.Sanitize(line))
+	}
+	worst := (&report.NightGroup{Runs: outcomes}).Worst()
+	return exit.With(exit.CodeFor(worst), errors.Join(err, campaign.MarkLatest(opts.Store, dirs...)))
+}
+
+// prepareAll reads and prepares the files that paths name. The error has the mistakes of all files.
+func prepareAll(env run.Env, paths []string, opts campaign.Options) (tests []*Test, err error) {
+	files, err := Find(paths...)
+	if err != nil {
+		return nil, err
+	}
+	var errs []error
+	for _, path := range files {
+		t, err := Read(path)
+		if err == nil {
+			err = t.Prepare(env.Catalog, opts)
+		}
+		tests, errs = append(tests, t), append(errs, err)
+	}
+	if err = errors.Join(errs...); err != nil && hint.Of(err) == "" {
+		err = hint.Add(err, "docs/REGRESSIONS.md describes a regression file")
+	}
+	return tests, err
+}
+
+// result is what the runs of a test have shown.
+type result struct {
+	*Test
+	valid, ended int
+	build        string      // of the valid runs
+	failed       *run.Result // the first invalid run
+	err          error       // why raftcheck could not go on
+}
+
+// run makes runs until enough of them were valid, or a run is invalid. A run without a verdict is
+// replaced by another run, but the number of runs at most doubles.
+func (r *result) run(
+	ctx context.Context, env run.Env, c campaign.Campaign, common *provision.Common,
+) error {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	begun := 0
+	return c.Run(ctx, func() (*campaign.Job, error) {
+		const spare = 2 // for a test with very few runs
+		if running := begun - r.ended; r.valid+running >= r.Runs || begun >= 2*r.Runs+spare {
+			return nil, nil
+		}
+		begun++
+		spec, err := r.Spec(begun)
+		q := env.RequestFor(spec)
+		q.Hurry, q.Common = true, common
+		return &campaign.Job{Request: q,
+			Ended: func(res run.Result) {
+				r.ended++
+				campaign.PrintResult(env.Stdout, fmt.Sprintf("%5d", r.ended), res)
+				if res.Outcome() == report.RunValid {
+					r.valid++
+					r.build = buildOf(res)
+				} else if res.Outcome() == report.RunInvalid && r.failed == nil {
+					r.failed = &res
+					stop()
+				}
+			},
+			Interrupted: func(res run.Result) { _ = os.RemoveAll(res.Dir) }, // it shows nothing
+		}, err
+	})
+}
+
+// buildOf describes the last build of a run, as the end of a sentence.
+func buildOf(res run.Result) string {
+	builds := res.Report.Run.Builds
+	if len(builds) == 0 {
+		return ""
+	}
+	return "; build " + builds[len(builds)-1].String()
+}
+
+// conclusion returns the outcome of the test, and a sentence about it.
+func (r *result) conclusion() (report.Outcome, string) {
+	switch {
+	case r.failed != nil:
+		what := "a promise is broken"
+		if campaign.Shows(*r.failed, r.Failure) {
+			what = fmt.Sprintf("the failure %q is back", r.Failure)
+		} else if r.Failure != "" {
+			what += fmt.Sprintf(", though not by the failure %q", r.Failure)
+		}
+		return report.RunInvalid, fmt.Sprintf("%s%s\n         raftcheck show %s", what,
+			buildOf(*r.failed), settings.Quote(r.failed.Dir))
+	case r.err != nil:
+		return report.RunFailed, "raftcheck could not make its runs"
+	case r.valid < r.Runs:
+		return report.RunUnknown, fmt.Sprintf("only %d of %d runs had a verdict, and it takes %d",
+			r.valid, r.ended, r.Runs)
+	}
+	return report.RunValid, fmt.Sprintf("no failure in %s%s", countRuns(r.valid), r.build)
+}
+
+func countRuns(n int) string {
+	if n == 1 {
+		return "1 run"
+	}
+	return fmt.Sprintf("%d runs", n)
+}

@@ -1,0 +1,236 @@
+// Package regression reads, writes and runs regression files. Such a file belongs in the repository
+// of a store: it has the settings and the fault plan with which a bug showed, and says how many runs
+// it takes to notice that the bug is back. docs/REGRESSIONS.md describes the format.
+package regression
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// Test is the content of a regression file.
+type Test struct {
+	Path string
+	// Failure names the failure that the test guards against, see [campaign.Shows]; it may be empty.
+	Failure string
+	// Rate is how often the build with the bug failed. Runs is the number of valid runs with which a
+	// build passes.
+	Rate Rate
+	Runs int
+
+	Config config.Config
+	Plan   *nemesis.Schedule // nil if the settings draw the plan
+
+	steps   config.Setting // has no key if the file has no steps
+	places  settings.Places
+	catalog catalog.Catalog
+}
+
+// ownKeys are the keys of a regression file that are not settings of a run.
+var ownKeys = []string{"failure", "failure_rate", "runs", "steps"}
+
+// defaultRuns is the number of runs for a file that has neither runs nor a failure rate.
+const defaultRuns = 5
+
+// Read reads a regression file. Call [Test.Prepare] before the first run. Every error names the
+// line and the key.
+func Read(path string) (*Test, error) {
+	all, err := config.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	t := &Test{Path: path, Config: config.Default(), places: settings.Places{}}
+	flags := settings.Flags(&t.Config)
+	var errs []error
+	for _, s := range all {
+		switch flag := settings.Lookup(flags, s.Key); {
+		case slices.Contains(ownKeys, s.Key):
+			errs = append(errs, t.readOwnKey(s))
+		case flag == nil:
+			errs = append(errs, settings.Unknown(s, flags, ownKeys...))
+		default:
+			t.places[flag.Name] = s
+			errs = append(errs, settings.Set(flag, s))
+		}
+	}
+	for _, name := range []string{"faults", "plan"} {
+		if s, ok := t.places[name]; ok && t.steps.Key != "" {
+			errs = append(errs, s.Errorf("it contradicts steps; keep only one of them"))
+		}
+	}
+	if len(errs) == 0 {
+		errs = append(errs, fmt.Errorf("%s: it has no keys", path))
+	}
+	settings.Derive(&t.Config, flags)
+	t.Config.Paced = t.Config.Paced && t.steps.Key == "" // steps have their own times
+	t.resolvePaths()
+	t.Runs = cmp.Or(t.Runs, t.Rate.RunsNeeded(), defaultRuns)
+	return t, errors.Join(errs...)
+}
+
+func (t *Test) readOwnKey(s config.Setting) (err error) {
+	switch s.Key {
+	case "failure":
+		err = s.Decode(&t.Failure)
+	case "failure_rate":
+		err = t.Rate.read(s)
+	case "runs":
+		if err = s.Decode(&t.Runs); err == nil && (t.Runs < 1 || t.Runs > campaign.MaxRuns) {
+			err = s.Errorf("%d: want 1 to %d", t.Runs, campaign.MaxRuns)
+		}
+	case "steps":
+		if t.steps = s; len(s.List()) == 0 {
+			err = s.Errorf("the list is empty; write faults: none for runs without faults")
+		}
+	}
+	return err
+}
+
+// resolvePaths makes the paths in the settings relative to the directory of the file.
+func (t *Test) resolvePaths() {
+	cfg, dir := &t.Config, filepath.Dir(t.Path)
+	paths := []*string{&cfg.Binary, &cfg.Dockerfile, &cfg.Plan}
+	if catalog.IsFile(cfg.System) {
+		paths = append(paths, &cfg.System)
+	}
+	if _, err := os.Stat(filepath.Join(dir, cfg.UpgradeTo)); err == nil { // or else it is an image
+		paths = append(paths, &cfg.UpgradeTo)
+	}
+	for _, path := range paths {
+		if *path != "" && !filepath.IsAbs(*path) {
+			*path = filepath.Join(dir, *path)
+		}
+	}
+}
+
+// IsFor reports whether the test is for a system, given by its name or the path of its file. A file
+// that names no system is for every system.
+func (t *Test) IsFor(system string) bool {
+	own, ownErr := os.Stat(t.Config.System)
+	other, otherErr := os.Stat(system)
+	return !t.sets("system") || t.Config.System == system ||
+		ownErr == nil && otherErr == nil && os.SameFile(own, other)
+}
+
+// sets reports whether the file has the setting with this flag name.
+func (t *Test) sets(flag string) bool {
+	_, ok := t.places[flag]
+	return ok
+}
+
+// Prepare applies the options, finds the system, and reads the steps. In a test of an upgrade, the
+// build in the options is the build that the nodes are upgraded to.
+func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
+	if t.Config.UpgradeTo != "" && opts.UpgradeTo == "" {
+		opts.UpgradeTo, opts.Binary, opts.Image = cmp.Or(opts.Binary, opts.Image), "", ""
+	}
+	opts.Apply(&t.Config)
+	if err := t.Config.Validate(); err != nil {
+		return t.locate(err)
+	}
+	var plan *nemesis.Schedule
+	if t.steps.Key != "" {
+		plan = &nemesis.Schedule{}
+	}
+	spec, err := run.Resolve(c, t.Config, plan)
+	if err != nil {
+		return t.locate(err)
+	}
+	if slices.Contains(spec.Config.Faults, run.ExternalFaults) {
+		return t.places["faults"].Errorf("no program controls the faults of a regression file")
+	}
+	if t.catalog, t.Config = c, spec.Config; plan == nil {
+		return nil
+	}
+	if !t.sets("time-limit") {
+		spec.Config.TimeLimit = 24 * time.Hour // the steps decide
+	}
+	if err := spec.ReadSteps(t.steps); err != nil {
+		return err
+	}
+	if t.Plan = spec.Plan; !t.sets("time-limit") {
+		t.Config.TimeLimit = campaign.End(t.Plan.Steps) + campaign.AfterFaults
+	}
+	return nil
+}
+
+// locate adds the line of the setting that an error is about, or else the name of the file.
+func (t *Test) locate(err error) error {
+	if located := t.places.Locate(err); located.Error() != err.Error() {
+		return located
+	}
+	return fmt.Errorf("%s: %w", t.Path, err)
+}
+
+// Spec returns the nth run of a prepared test. Its seed is n, unless the file has a seed.
+func (t *Test) Spec(n int) (run.Spec, error) {
+	cfg := t.Config
+	if !t.sets("seed") {
+		cfg.Seed = uint64(n)
+	}
+	return run.Resolve(t.catalog, cfg, t.Plan)
+}
+
+// isYAML reports whether a file has the extension of a regression file.
+func isYAML(path string) bool {
+	return slices.Contains([]string{".yaml", ".yml"}, strings.ToLower(filepath.Ext(path)))
+}
+
+// Find returns the regression files that paths name: each file, and the YAML files in each
+// directory. A directory without such files is an error, since it would pass without a run.
+func Find(paths ...string) (files []string, err error) {
+	for _, path := range paths {
+		if info, err := os.Stat(path); err != nil {
+			return nil, err
+		} else if !info.IsDir() {
+			files = append(files, path)
+			continue
+		}
+		entries, err := os.ReadDir(path)
+		if err != nil {
+			return nil, err
+		}
+		before := len(files)
+		for _, e := range entries {
+			if isYAML(e.Name()) && !e.IsDir() && !strings.HasPrefix(e.Name(), ".") {
+				files = append(files, filepath.Join(path, e.Name()))
+			}
+		}
+		if len(files) == before {
+			return nil, hint.Add(fmt.Errorf("%s has no regression files (*.yaml)", path),
+				"raftcheck shrink RUN --keep-as "+settings.Quote(filepath.Join(path, "NAME.yaml")))
+		}
+	}
+	return files, nil
+}
+
+// Names reports whether path is meant to name regression files: it is a YAML file, or a directory
+// that is neither a run nor a store of runs.
+func Names(path string) bool {
+	if info, err := os.Stat(path); err != nil || !info.IsDir() {
+		return isYAML(path)
+	}
+	runs, _ := store.List(path) // if the directory cannot be read, Find says so
+	for _, pattern := range []string{store.HistoryFile + "*", store.ConfigFile, store.LogFile} {
+		if found, _ := fs.Glob(os.DirFS(path), pattern); found != nil { // the pattern is valid
+			return false
+		}
+	}
+	return runs == nil
+}

@@ -1,0 +1,127 @@
+package regression
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/harness/config"
+)
+
+// CheckPath returns an error if [Test.Write] must not write to path. An existing file is never
+// replaced, since it may guard against another bug. The error carries the exit code.
+func CheckPath(path string) error {
+	if !isYAML(path) {
+		return exit.Usagef("--keep-as regressions/stale-read.yaml", "%s: want a name that ends in .yaml",
+			path)
+	}
+	switch _, err := os.Lstat(path); {
+	case err == nil:
+		return exit.Usagef("choose another name, or remove the file", "%s already exists", path)
+	case !errors.Is(err, fs.ErrNotExist):
+		return exit.With(exit.Usage, err)
+	}
+	return nil
+}
+
+// Write creates the file of a test with a plan, and its directory. The comments come first. If the
+// file of the system is not on this machine, Write restores it from the settings, and returns its
+// path.
+func (t *Test) Write(comments ...string) (restored string, err error) {
+	dir := filepath.Dir(t.Path)
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return "", err
+	}
+	cfg := t.essentials()
+	if catalog.IsFile(cfg.System) {
+		if _, err := os.Stat(cfg.System); err != nil {
+			if restored, err = restoreSystem(cfg, filepath.Join(dir, "systems")); err != nil {
+				return "", err
+			}
+			cfg.System = restored
+		}
+		cfg.System = relative(dir, cfg.System)
+	}
+	cfg.Binary, cfg.Dockerfile = relative(dir, cfg.Binary), relative(dir, cfg.Dockerfile)
+	if _, err := os.Stat(cfg.UpgradeTo); err == nil {
+		cfg.UpgradeTo = relative(dir, cfg.UpgradeTo)
+	}
+	return restored, output.Write(t.Path, func(w io.Writer) error {
+		for _, line := range comments {
+			fmt.Fprintf(w, "# %s\n", line)
+		}
+		_, err := fmt.Fprintf(w, "failure: %s\nfailure_rate: %v\nruns: %d\n%s",
+			settings.Scalar(t.Failure), t.Rate, t.Runs, settings.File(cfg))
+		if err != nil || len(t.Plan.Steps) == 0 {
+			return err
+		}
+		return t.Plan.WritePlan(w)
+	})
+}
+
+// essentials returns the settings without those that draw a plan, and without those that belong to
+// a machine or to the build with the bug.
+func (t *Test) essentials() config.Config {
+	cfg, def := t.Config, config.Default()
+	cfg.Faults, cfg.Plan, cfg.Store, cfg.Keep = nil, "", def.Store, false
+	cfg.Quiet, cfg.FaultInterval, cfg.FaultDuration = def.Quiet, def.FaultInterval, def.FaultDuration
+	cfg.LongFault, cfg.Overlap, cfg.OnEvents, cfg.Event, cfg.KeepMajority = 0, 0, 0, "", false
+	if len(t.Plan.Steps) == 0 {
+		cfg.Faults = []string{"none"}
+	}
+	if cfg.Runtime != "fake" { // which is a store, too
+		cfg.Runtime = ""
+	}
+	if cfg.UpgradeTo == "" { // an upgrade keeps the build from which it starts
+		cfg.Image, cfg.Binary, cfg.Dockerfile = "", "", ""
+	}
+	return cfg
+}
+
+// relative returns path as seen from dir. It keeps an empty path empty.
+func relative(dir, path string) string {
+	from, fromErr := filepath.Abs(dir)
+	to, toErr := filepath.Abs(path)
+	rel, err := filepath.Rel(from, to)
+	if path == "" || errors.Join(fromErr, toErr, err) != nil {
+		return path
+	}
+	return rel
+}
+
+// restoreSystem writes the saved file of the system to dir, with the files that it refers to, and
+// returns its path. It replaces no file.
+func restoreSystem(cfg config.Config, dir string) (string, error) {
+	name := filepath.Base(cfg.System)
+	files := map[string]string{name: cfg.SystemSpec}
+	maps.Copy(files, cfg.SystemFiles)
+	for name, text := range files {
+		if !filepath.IsLocal(name) {
+			continue // the user is told that paths in the file may need a change
+		}
+		path := filepath.Join(dir, name)
+		if old, err := os.ReadFile(path); err == nil && string(old) != text {
+			return "", exit.Usagef("--system FILE names the file of the system",
+				"%s already exists, and differs from the file that the run saved", path)
+		}
+		err := os.MkdirAll(filepath.Dir(path), 0o755)
+		if err == nil {
+			err = output.Write(path, func(w io.Writer) error {
+				_, err := io.WriteString(w, text)
+				return err
+			})
+		}
+		if err != nil {
+			return "", err
+		}
+	}
+	return filepath.Join(dir, name), nil
+}

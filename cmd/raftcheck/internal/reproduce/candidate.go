@@ -1,0 +1,99 @@
+package reproduce
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// candidate is a plan that may reproduce a failure.
+type candidate struct {
+	steps []nemesis.Step
+	// fill is the time that rounds of the steps fill; 0 for a single round. Each round is another
+	// chance for a rare failure, and costs less than another run.
+	fill time.Duration
+	// shortValues drops the padding of values, which makes runs slow and which few bugs need.
+	shortValues bool
+}
+
+// with returns the candidate with other steps.
+func (c candidate) with(steps []nemesis.Step) candidate {
+	c.steps = steps
+	return c
+}
+
+// filling returns the candidate with another time for its rounds.
+func (c candidate) filling(fill time.Duration) candidate {
+	c.fill = fill
+	return c
+}
+
+// maxRounds bounds how often a plan repeats its steps, so that people can still read it.
+const maxRounds = 12
+
+// pause returns the time without faults between two rounds, in which the cluster recovers.
+func pause(cfg config.Config) time.Duration {
+	return min(max(cfg.FaultInterval-cfg.FaultDuration, 300*time.Millisecond), 2*time.Second)
+}
+
+// rounds returns how often the plan has the steps, and the time between the starts of two rounds.
+func (c candidate) rounds(cfg config.Config) (n int, period time.Duration) {
+	period = campaign.End(moved(c.steps, 0)) + pause(cfg)
+	if len(c.steps) == 0 || (nemesis.Schedule{Steps: c.steps}).Uses(nemesis.UpgradeFault) {
+		return 1, period // nodes are upgraded only once
+	}
+	return min(max(int(c.fill/period), 1), maxRounds), period
+}
+
+// plan returns the rounds of the candidate, moved to the beginning of the run, and the settings for
+// a run that ends soon after the last step.
+func (c candidate) plan(cfg config.Config) (config.Config, nemesis.Schedule) {
+	n, period := c.rounds(cfg)
+	start := cfg.Quiet
+	for _, step := range c.steps {
+		start = min(start, step.At)
+	}
+	var steps []nemesis.Step
+	for round := range n {
+		for _, step := range moved(c.steps, start+time.Duration(round)*period) {
+			if round < n-1 { // the step would wait until all others are over
+				step.Params = maps.Clone(step.Params)
+				delete(step.Params, "when")
+			}
+			steps = append(steps, step)
+		}
+	}
+	end := campaign.End(steps)
+	limit := max(end+campaign.AfterFaults, 3*campaign.AfterFaults).Round(time.Second)
+	if n == 1 { // the run may have been cut during a long fault, which a plan must not outlast
+		limit = min(limit, max(cfg.TimeLimit.Round(time.Millisecond), end))
+	}
+	cfg.TimeLimit, cfg.LongFault = limit, 0
+	if c.shortValues {
+		cfg.Load.ValueBytes = 0
+	}
+	plan := nemesis.Schedule{Steps: steps}.Number()
+	if !plan.Uses(nemesis.UpgradeFault) {
+		cfg.UpgradeTo = "" // the plan has no upgrade any more
+	}
+	return cfg, plan
+}
+
+// moved returns the steps with the first step at start, and with their times in milliseconds.
+func moved(steps []nemesis.Step, start time.Duration) []nemesis.Step {
+	steps = slices.Clone(steps)
+	first := time.Duration(math.MaxInt64)
+	for _, step := range steps {
+		first = min(first, step.At)
+	}
+	for i := range steps {
+		steps[i].At = (steps[i].At - first + start).Round(time.Millisecond)
+		steps[i].For = max(steps[i].For.Round(time.Millisecond), time.Millisecond)
+	}
+	return steps
+}
