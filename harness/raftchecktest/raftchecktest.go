@@ -13,11 +13,13 @@ package raftchecktest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -54,22 +56,8 @@ type Config struct {
 // HTML report. The run is kept in the test's artifact directory, see [testing.T.ArtifactDir].
 func Run(t testing.TB, c Config) *Report {
 	t.Helper()
-	//nolint:usetesting // it is kept with the test's artifacts
-	store, err := os.MkdirTemp(t.ArtifactDir(), "raftcheck-")
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := beforeDeadline(t)
-	defer cancel()
-	words := append(c.command(ctx, t), c.args(store)...)
-	log := &lines{log: t.Log}
-	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
-	cmd.Stderr = log
-	// On an interrupt raftcheck heals the faults, checks the history so far and stops the cluster.
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
-	cmd.WaitDelay = grace
-	failed := cmd.Run()
-	log.flush()
+	store := newStore(t)
+	failed := c.run(t, nil, c.args("test", store))
 	raw, err := os.ReadFile(filepath.Join(store, "latest", "report.json"))
 	if err != nil {
 		t.Fatalf("raftcheck did not start a run: %v; see its log", failed)
@@ -82,6 +70,47 @@ func Run(t testing.TB, c Config) *Report {
 		t.Errorf("%s", rep.explain(failed))
 	}
 	return rep
+}
+
+// Replay runs the regression files that paths name, as `raftcheck replay` does: a path is a file that
+// `raftcheck shrink --keep-as` wrote, or a directory of such files. The test fails if a failure is
+// back, or if too few runs had a verdict.
+//
+// The files say what the runs do. So c sets only System, Binary, Image, Flags and Command, and its
+// Flags are those of `raftcheck replay`.
+func Replay(t testing.TB, c Config, paths ...string) {
+	t.Helper()
+	var out bytes.Buffer
+	if failed := c.run(t, &out, append(c.args("replay", newStore(t)), paths...)); failed != nil {
+		t.Errorf("raftcheck replay: %v\n%s%s", failed, bytes.TrimSpace(out.Bytes()), artifactsHint())
+	}
+}
+
+// newStore creates a directory for runs among the artifacts of the test.
+func newStore(t testing.TB) string {
+	t.Helper()
+	//nolint:usetesting // it is kept with the test's artifacts
+	store, err := os.MkdirTemp(t.ArtifactDir(), "raftcheck-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return store
+}
+
+// run runs raftcheck, and writes its progress to the test's log. stdout may be nil.
+func (c Config) run(t testing.TB, stdout io.Writer, args []string) error {
+	t.Helper()
+	ctx, cancel := beforeDeadline(t)
+	defer cancel()
+	words := append(c.command(ctx, t), args...)
+	log := &lines{log: t.Log}
+	defer log.flush()
+	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
+	cmd.Stdout, cmd.Stderr = stdout, log
+	// On an interrupt raftcheck heals the faults, checks the history so far and stops the cluster.
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+	cmd.WaitDelay = grace
+	return cmd.Run()
 }
 
 // grace is how long a run may take to end after an interrupt.
@@ -128,9 +157,9 @@ func (c Config) command(ctx context.Context, t testing.TB) []string {
 	return []string{path}
 }
 
-// args returns the arguments for raftcheck.
-func (c Config) args(store string) []string {
-	args := []string{"test", "--store", store}
+// args returns the arguments for a command of raftcheck.
+func (c Config) args(command, store string) []string {
+	args := []string{command, "--store", store}
 	add := func(flag, value string) {
 		if value != "" && value != "0" && value != "0s" {
 			args = append(args, "--"+flag, value)
@@ -170,11 +199,20 @@ func (r *Report) explain(failed error) string {
 			fmt.Fprintf(&b, "\n  %s", strings.ReplaceAll(p.Findings[0].Text, ". ", ".\n  "))
 		}
 	}
-	fmt.Fprintf(&b, "\n\npage:  %s\nrerun: %s", filepath.Join(r.Run.Dir, "report.html"), r.Run.Repeat)
-	if kept := flag.Lookup("test.artifacts"); kept != nil && kept.Value.String() == "false" {
-		b.WriteString("\nhint:  go test -artifacts keeps the page")
+	rerun := r.Run.Repeat // which needs no saved run
+	if artifactsHint() == "" {
+		rerun = cmp.Or(r.Run.Replay, rerun)
 	}
-	return b.String()
+	fmt.Fprintf(&b, "\n\npage:  %s\nrerun: %s", filepath.Join(r.Run.Dir, "report.html"), rerun)
+	return b.String() + artifactsHint()
+}
+
+// artifactsHint returns a line that says how to keep the runs, or "" if they are kept.
+func artifactsHint() string {
+	if kept := flag.Lookup("test.artifacts"); kept != nil && kept.Value.String() == "false" {
+		return "\nhint:  go test -artifacts keeps the page"
+	}
+	return ""
 }
 
 // lines is a writer that logs each line.

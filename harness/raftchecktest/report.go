@@ -42,8 +42,9 @@ type Made struct {
 	Faults   []string `json:"faults"`
 	Nodes    []string `json:"nodes"`
 	Seed     uint64   `json:"seed"`
-	// Repeat is the command that draws the same plan again, and Recheck is the command that checks the
-	// same history again.
+	// Replay is the command that runs the saved plan again, Repeat the command that draws the same plan
+	// without the saved run, and Recheck the command that checks the same history again.
+	Replay  string `json:"replay"`
 	Repeat  string `json:"repeat"`
 	Recheck string `json:"recheck"`
 	// Dir is the run directory, with the HTML report, the history and the logs of the nodes.

@@ -72,6 +72,23 @@ func TestFaultyStoreFailsTheTestWithProof(t *testing.T) {
 	assertTyped(t, filepath.Join(rep.Run.Dir, "report.json"), rep)
 }
 
+func TestARegressionFileFailsTheTestIfItsFailureIsBack(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	text := "{failure: stale read, runs: 2, workload: register, rate: 1000, runtime: fake,\n" +
+		" steps: [{at: 500ms, for: 1s, fault: partition-leader}]}"
+	if err := os.WriteFile(filepath.Join(dir, "stale.yaml"), []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	raftchecktest.Replay(t, raftchecktest.Config{Command: virtualRaftcheck(t)}, dir)
+	f := &failing{TB: t}
+	raftchecktest.Replay(f, raftchecktest.Config{Flags: []string{"--fake", "local-reads"},
+		Command: virtualRaftcheck(t)}, dir)
+	if len(f.errors) != 1 || !strings.Contains(f.errors[0], `the failure "stale read" is back`) {
+		t.Errorf("errors %q", f.errors)
+	}
+}
+
 // assertTyped checks that every field of the types appears in report.json under the same name.
 func assertTyped(t *testing.T, path string, rep *raftchecktest.Report) {
 	t.Helper()

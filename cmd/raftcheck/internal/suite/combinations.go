@@ -14,14 +14,15 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
-// runs returns a run for each combination and seed. It resolves all names, so that a mistake shows
-// before the first run starts. Combinations that a system does not support are left out and listed
-// in skipped. drawn are random seeds, used in addition to the seeds in the file, and overrides are
-// the settings that override the file.
+// runs returns the runs of the regression files, and a run for each combination and seed. It
+// resolves all names, so that a mistake shows before the first run starts. Combinations that a
+// system does not support are left out and listed in skipped. drawn are random seeds, used in
+// addition to the seeds in the file, and overrides are the settings that override the file.
 func (s *suiteFile) runs(
 	drawn []uint64, overrides *pflag.FlagSet,
 ) (all []*suiteRun, skipped []string, err error) {
-	var errs []error
+	all, err = s.regressionRuns(overrides)
+	errs := []error{err}
 	reported := map[string]bool{}
 	order, why := s.order()
 	for i, seed := range slices.Concat(s.seeds, drawn) {
@@ -47,7 +48,7 @@ func (s *suiteFile) runs(
 			}
 		}
 	}
-	if len(all) == 0 && len(errs) == 0 {
+	if len(all) == 0 && errors.Join(errs...) == nil {
 		errs = append(errs, fmt.Errorf("%s: no run is left: %s", s.path, strings.Join(skipped, "; ")))
 	}
 	return all, skipped, errors.Join(errs...)
@@ -58,23 +59,47 @@ func (s *suiteFile) runs(
 func (s *suiteFile) assemble(
 	pick [3]int, seed uint64, overrides *pflag.FlagSet,
 ) (*suiteRun, error) {
-	r, cfg := &suiteRun{}, config.Default()
-	flags := settings.Flags(&cfg)
-	from := settings.Places{}
+	r := &suiteRun{}
 	var names []string
-	given := s.common
+	var entries []entry
 	for i, at := range pick {
-		names = append(names, s.axes[i][at].name)
-		given = slices.Concat(given, s.axes[i][at].settings)
+		names, entries = append(names, s.axes[i][at].name), append(entries, s.axes[i][at])
 	}
 	r.System, r.Workload, r.FaultSet = names[0], names[1], names[2]
 	r.Group, r.Seed = strings.Join(names, " "), seed
 	r.Name = fmt.Sprintf("%s seed %d", r.Group, seed)
+	cfg, from, err := s.settingsOf(overrides, entries...)
+	if err != nil {
+		return nil, err
+	}
+	cfg.Seed, cfg.SeedDrawn = seed, !slices.Contains(s.seeds, seed)
+	r.TimeLimit = cfg.TimeLimit
+	err = cfg.Validate()
+	if err == nil {
+		r.spec, err = run.Resolve(s.catalog, cfg, nil)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", r.Group, from.Locate(err))
+	}
+	return r, nil
+}
+
+// settingsOf returns the settings that the file, some of its entries and the overrides give, and
+// where each is set.
+func (s *suiteFile) settingsOf(
+	overrides *pflag.FlagSet, entries ...entry,
+) (config.Config, settings.Places, error) {
+	cfg, from := config.Default(), settings.Places{}
+	flags := settings.Flags(&cfg)
+	given := s.common
+	for _, e := range entries {
+		given = slices.Concat(given, e.settings)
+	}
 	for _, setting := range given {
 		flag := settings.Lookup(flags, setting.Key)
 		from[flag.Name] = setting
 		if err := settings.Set(flag, setting); err != nil {
-			return nil, err
+			return cfg, nil, err
 		}
 	}
 	overrides.VisitAll(func(f *pflag.Flag) {
@@ -83,19 +108,10 @@ func (s *suiteFile) assemble(
 			_ = flags.Set(f.Name, f.Value.String()) // the value was parsed before
 		}
 	})
-	cfg.Seed, cfg.SeedDrawn = seed, !slices.Contains(s.seeds, seed)
 	cfg.Fake = s.fake
 	s.resolvePaths(&cfg)
 	settings.Derive(&cfg, flags)
-	r.TimeLimit = cfg.TimeLimit
-	err := cfg.Validate()
-	if err == nil {
-		r.spec, err = run.Resolve(s.catalog, cfg, nil)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", r.Group, from.Locate(err))
-	}
-	return r, nil
+	return cfg, from, nil
 }
 
 // order returns the combinations in greedy order of coverage: each combination adds as many

@@ -31,6 +31,8 @@ type suiteFile struct {
 	newSeeds int
 	fake     string // see [config.Config]
 	owners   []report.Owner
+	// regressions are the paths of the regression files to run.
+	regressions []string
 }
 
 // axisKeys are the keys of the lists whose entries are combined. primarySettings has for each list
@@ -69,6 +71,8 @@ func readSuiteFile(path string) (*suiteFile, error) {
 			}
 		case key == "owners":
 			errs = append(errs, s.readOwners(setting))
+		case key == "regressions":
+			errs = append(errs, s.readRegressions(setting))
 		case axis >= 0:
 			errs = append(errs, s.readAxis(axis, setting))
 		case key == "system", key == "workload", key == "seed", key == "plan":
@@ -76,17 +80,18 @@ func readSuiteFile(path string) (*suiteFile, error) {
 				errors.New("a suite takes a list here: use systems, workloads, seeds, and faults for plans")))
 		case settings.Lookup(known, key) == nil:
 			errs = append(errs, settings.Unknown(setting, known, "systems", "workloads", "seeds",
-				"new_seeds", "owners"))
+				"new_seeds", "owners", "regressions"))
 		default:
 			s.common = append(s.common, setting)
 		}
 	}
+	onlyRegressions := s.regressions != nil && s.axes[1] == nil && s.axes[2] == nil
 	for i, def := range []string{d.System, d.Workload, strings.Join(d.Faults, ",")} {
 		if s.axes[i] == nil {
 			s.axes[i] = []entry{{name: def}}
 		}
 	}
-	if s.seeds == nil && s.newSeeds == 0 {
+	if s.seeds == nil && s.newSeeds == 0 && !onlyRegressions {
 		s.newSeeds = 1
 	}
 	return s, errors.Join(errs...)

@@ -16,11 +16,17 @@ func (s *suiteFile) resolvePaths(cfg *config.Config) {
 		paths = append(paths, &cfg.System)
 	}
 	for _, path := range paths {
-		beside := filepath.Join(filepath.Dir(s.path), *path)
-		if *path != "" && !filepath.IsAbs(*path) && !exists(*path) && exists(beside) {
-			*path = beside
-		}
+		*path = s.resolve(*path)
 	}
+}
+
+// resolve is [suiteFile.resolvePaths] for one path.
+func (s *suiteFile) resolve(path string) string {
+	beside := filepath.Join(filepath.Dir(s.path), path)
+	if path != "" && !filepath.IsAbs(path) && !exists(path) && exists(beside) {
+		return beside
+	}
+	return path
 }
 
 func exists(path string) bool {
