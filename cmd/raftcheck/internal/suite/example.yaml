@@ -22,6 +22,9 @@ faults:
 seeds: [1]
 new_seeds: 1
 
+# Files that `raftcheck shrink --keep-as` wrote, or their directory. They run first.
+#regressions: regressions/
+
 # Everything else that `raftcheck test --init` shows can be set for all runs.
 time_limit: 30s
 #runtime: docker
