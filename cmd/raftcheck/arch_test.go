@@ -131,7 +131,8 @@ var layout = []rule{
 		"=harness/internal/cause", "=harness/internal/timeline", "=harness/internal/usage",
 		"=harness/report/internal/render", "=harness/stats", "=internal/tail"}, nil},
 	{"harness/report/internal/suite", []string{"=harness/history", "=harness/check",
-		"=harness/report/internal/render", "=harness/report/internal/runreport", "=harness/stats"}, nil},
+		"=harness/internal/cause", "=harness/report/internal/render",
+		"=harness/report/internal/runreport", "=harness/stats"}, nil},
 	{"harness/report/internal/site", []string{"=harness/history", "=harness/check",
 		"=harness/internal/timeline", "harness/report/internal"}, nil},
 

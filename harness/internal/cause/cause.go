@@ -75,12 +75,24 @@ var unlisted = slices.IndexFunc(symptomGroups,
 	func(s symptomGroup) bool { return s.failure == "refused but done" })
 
 // Explains reports whether one failure may cause another that is farther from the cause. A node
-// that crashes may make a cluster unavailable, but gives no wrong answers.
+// that crashes may make a cluster unavailable, but gives no wrong answers. A stale read
+// returns a value that was written, so it has nothing to do with a value that was not.
 func Explains(failure, effect string) bool {
+	if isPair(failure, effect, "stale read", "phantom value") {
+		return false
+	}
 	_, far := Of(effect)
 	return failure != "node crashed" || far < unlisted*perGroup ||
 		far >= (len(symptomGroups)-1)*perGroup
 }
+
+// Confusable reports whether one bug may show as either of two failures, depending on the workload
+// and on chance. A write that is lost shows as a stale read, unless the run also proves that the
+// write never comes back.
+func Confusable(a, b string) bool { return isPair(a, b, "stale read", "lost update") }
+
+// isPair reports whether a and b are x and y, in any order.
+func isPair(a, b, x, y string) bool { return a == x && b == y || a == y && b == x }
 
 // wrongMajority is the failure of a store that neither commits nor reads with a majority: it counts
 // majorities wrongly. Other failures concern only one of the two.

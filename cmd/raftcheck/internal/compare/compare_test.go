@@ -189,3 +189,20 @@ func TestComparisonMakesTheRunsItNeeds(t *testing.T) {
 		}
 	}
 }
+
+// TestFailureCountsWhereItIsASymptom has stale reads in both builds. In NEW they come with lost
+// updates, which name the failure.
+func TestFailureCountsWhereItIsASymptom(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 1))
+	c := &comparer{runs: [2][]run.Result{runsOf(rng, 1, 1, 1), runsOf(rng, 1, 1, 1)}}
+	c.runs[0][0].Report.Properties[0].Findings = []check.Finding{{Class: "stale read"}}
+	c.runs[1][0].Report.Properties[0].Findings = []check.Finding{{Class: "stale read"},
+		{Class: "lost update"}}
+	var got []string
+	for _, f := range c.result().Failures {
+		got = append(got, fmt.Sprintf("%s %d %d", f.Name, f.OldShown, f.NewShown))
+	}
+	if got, want := strings.Join(got, ", "), "lost update 0 1, stale read 1 1"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -157,7 +157,24 @@ func (c *comparer) failures(promises []promiseChange) (all []failureChange) {
 			change.Worse = slices.ContainsFunc(f.Runs, func(run string) bool { return worse[run] })
 		}
 	}
+	for i := range all { // in one build, a failure may be only a symptom of another failure
+		f := &all[i]
+		f.OldShown = cmp.Or(f.OldShown, runsWithSymptom(s, sideNames[0], f.Name))
+		f.NewShown = cmp.Or(f.NewShown, runsWithSymptom(s, sideNames[1], f.Name))
+	}
 	return all
+}
+
+// runsWithSymptom counts the runs of a side that have a symptom of the named failure.
+func runsWithSymptom(s *report.Suite, side, failure string) (n int) {
+	for _, r := range s.Runs {
+		if r.System == side && slices.ContainsFunc(r.Problems, func(p report.Problem) bool {
+			return p.Failure() == failure
+		}) {
+			n++
+		}
+	}
+	return n
 }
 
 // promises compares how often each promise was broken. If only NEW breaks a promise, NEW is worse

@@ -33,7 +33,8 @@ func (f *Failure) isSymptom(o render.Outcome, name string) bool {
 }
 
 // distinctFailures returns the distinct failures of all nights, which are given tonight first. A
-// failure that is only a secondary effect of another failure is merged into that failure.
+// failure that is only a secondary effect of another failure is merged into that failure, and so
+// are failures that the nights do not tell apart.
 func distinctFailures(nights []Night) (kept []*Failure) {
 	var all []*Failure
 	for i := range nights {
@@ -64,6 +65,7 @@ func distinctFailures(nights []Night) (kept []*Failure) {
 			kept = append(kept, f)
 		}
 	}
+	kept = mergeConfusable(kept, nights)
 	for _, f := range kept {
 		f.countNights(nights, true)
 		began := len(f.nights) - 1
@@ -155,28 +157,35 @@ func (f *Failure) effectOf(causes []*Failure) (of *Failure) {
 		if c.System != f.System || c.Outcome != f.Outcome {
 			continue
 		}
-		together := 0
-		for i := range f.nights {
-			for _, name := range c.names {
-				together += f.nights[i].hidden[name]
-			}
-		}
-		if together > most {
+		if together := f.runsUnder(c); together > most {
 			of, most = c, together
 		}
 	}
-	if of == nil {
+	if of == nil || f.totalShown()*effectRatio > most || f.outgrows(of) {
 		return nil
-	}
-	alone, all := f.totalShown(), f.totalShown()+of.totalShown()
-	if alone*effectRatio > most {
-		return nil
-	}
-	for i := range f.nights {
-		here, of := f.nights[i].shown, f.nights[i].shown+of.nights[i].shown
-		if stats.Fisher(alone-here, all-of, here, of) < chanceLimit/float64(len(f.nights)) {
-			return nil
-		}
 	}
 	return of
+}
+
+// runsUnder counts the runs of all nights in which c explains a symptom of f.
+func (f *Failure) runsUnder(c *Failure) (runs int) {
+	for i := range f.nights {
+		for _, name := range c.names {
+			runs += f.nights[i].hidden[name]
+		}
+	}
+	return runs
+}
+
+// outgrows reports whether on some night f occurred alone more often, compared with o, than chance
+// explains. The two then have different causes.
+func (f *Failure) outgrows(o *Failure) bool {
+	alone, all := f.totalShown(), f.totalShown()+o.totalShown()
+	for i := range f.nights {
+		here, of := f.nights[i].shown, f.nights[i].shown+o.nights[i].shown
+		if stats.Fisher(alone-here, all-of, here, of) < chanceLimit/float64(len(f.nights)) {
+			return true
+		}
+	}
+	return false
 }

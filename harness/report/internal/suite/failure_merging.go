@@ -1,0 +1,102 @@
+package suite
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/internal/cause"
+	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/harness/stats"
+)
+
+// mergeConfusable merges the failures that are probably one bug. The failure that occurred first
+// gives its name, or else the failure that is nearer to the root cause. How often each occurred
+// does not count, since the name would then change from night to night.
+func mergeConfusable(all []*Failure, nights []Night) []*Failure {
+	oldestFirst := slices.Clone(all)
+	slices.SortStableFunc(oldestFirst, func(a, b *Failure) int {
+		return cmp.Or(cmp.Compare(b.earliestNight(), a.earliestNight()),
+			cmp.Compare(runreport.Distance(a.Title), runreport.Distance(b.Title)))
+	})
+	for i, f := range oldestFirst {
+		at := slices.IndexFunc(oldestFirst[:i], func(o *Failure) bool { return f.isSameBug(o, nights) })
+		if at >= 0 {
+			into := oldestFirst[at]
+			into.names = append(into.names, f.names...)
+			into.countNights(nights, false)
+			all = slices.DeleteFunc(all, func(o *Failure) bool { return o == f })
+		}
+	}
+	return all
+}
+
+// isSameBug reports whether one bug may show as both f and o, and the nights do not tell the two
+// apart: they overlap, they began on the same night or in the same build, and neither has outgrown
+// or outlasted the other.
+func (f *Failure) isSameBug(o *Failure, nights []Night) bool {
+	if f.System != o.System || f.Outcome != o.Outcome || !cause.Confusable(f.Title, o.Title) {
+		return false
+	}
+	a, b := f.earliestNight(), o.earliestNight()
+	return (f.overlaps(o, nights) || o.overlaps(f, nights)) &&
+		(a == b || sameBuilds(f.nights[a].builds, o.nights[b].builds)) &&
+		!f.outgrows(o) && !o.outgrows(f) && !f.outlasts(o, nights) && !o.outlasts(f, nights)
+}
+
+// overlaps reports whether a checker or a combination showed f both by itself and as an effect of
+// o. If f occurs by itself only where o has never caused it, nothing suggests that o is the cause.
+func (f *Failure) overlaps(o *Failure, nights []Night) bool {
+	type source struct{ group, checker string }
+	var alone, under []source
+	for i := range nights {
+		for _, g := range nights[i].Groups {
+			for _, p := range g.Problems {
+				if g.System != f.System || !f.isSymptom(p.Outcome, p.Failure) {
+					continue
+				}
+				if p.unexplainedRuns() > 0 {
+					alone = append(alone, source{g.Group, p.Checker})
+				}
+				if slices.ContainsFunc(o.names, func(name string) bool { return p.under()[name] > 0 }) {
+					under = append(under, source{g.Group, p.Checker})
+				}
+			}
+		}
+	}
+	return slices.ContainsFunc(alone, func(a source) bool {
+		return slices.ContainsFunc(under, func(u source) bool {
+			return a.group == u.group || a.checker == u.checker
+		})
+	})
+}
+
+// outlasts reports whether f went on after o had ended: o has been absent from so many runs of
+// other builds that chance is an unlikely explanation.
+func (f *Failure) outlasts(o *Failure, nights []Night) bool {
+	alone := *o
+	alone.countNights(nights, true)
+	last := slices.IndexFunc(alone.nights, func(n nightCount) bool { return n.shown > 0 })
+	if last < 0 || !slices.ContainsFunc(f.nights[:last], func(n nightCount) bool {
+		return n.shown > 0
+	}) {
+		return false
+	}
+	var without, shown, ran int
+	for i, n := range alone.nights[:alone.earliestNight()+1] {
+		if i >= last {
+			shown, ran = shown+n.shown, ran+n.ran
+		} else if !sameBuilds(n.builds, alone.nights[last].builds) {
+			without += n.ran
+		}
+	}
+	return stats.Fisher(0, without, shown, ran) < chanceLimit
+}
+
+// earliestNight returns the index of the earliest night with a symptom of the failure.
+func (f *Failure) earliestNight() int {
+	i := len(f.nights) - 1
+	for i > 0 && f.nights[i].shown == 0 && len(f.nights[i].hidden) == 0 {
+		i--
+	}
+	return i
+}
