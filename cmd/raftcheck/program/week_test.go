@@ -93,7 +93,7 @@ func testWeek(t *testing.T, work string, week []morning) {
 			t.Fatal(err)
 		}
 		var got []string
-		for _, f := range s.Failures {
+		for _, f := range s.Sum() {
 			got = append(got, fmt.Sprintf("%s %s, for %s, since %s, last good %s", f.State, f.Name(),
 				f.Owner, programOf(f.SinceBuild), programOf(f.GoodBuild)))
 			got[len(got)-1] = strings.ReplaceAll(got[len(got)-1], ", for ,", ",")

@@ -15,17 +15,17 @@ func (s *Suite) WriteAnnotations(w io.Writer) error {
 	for _, f := range s.failing() {
 		level := "error"
 		switch {
-		case f.Known != "":
+		case f.Known != "" && len(f.newSymptoms) == 0:
 			level = "notice"
-		case f.Outcome == render.RunUnknown:
+		case f.Known != "", f.Outcome == render.RunUnknown:
 			level = "warning"
 		}
-		title := f.Label()
-		if f.State == New {
-			title += ", new"
+		lines := []string{fmt.Sprintf("%s: %s (%s)", f.Runs[0], f.Text, f.Facts()), f.Repeat}
+		for _, n := range f.newSymptoms {
+			lines = append(lines, "new symptom in "+n.Run+": "+n.Text)
 		}
-		annotate(&b, level, title+": "+f.Name(), fmt.Sprintf("%s: %s (%s)\n%s", f.Runs[0], f.Text,
-			f.Facts(), f.Repeat))
+		annotate(&b, level, f.Label()+render.Prefixed(", ", f.news())+": "+f.Name(),
+			strings.Join(lines, "\n"))
 	}
 	var leftOut []render.Reason
 	for i := range s.Runs {

@@ -38,7 +38,8 @@ type Failure struct {
 	State   State          `json:"state,omitempty"`
 	Outcome render.Outcome `json:"outcome"`
 	System  string         `json:"system,omitempty"`
-	// Title names the failure. Also lists the other problems of the same runs.
+	// Title names the failure. Also lists the other problems of the same runs, unless they are
+	// listed as another failure.
 	Title string   `json:"title"`
 	Also  []string `json:"also,omitempty"`
 	// Owner is the person or team that is responsible for the failure.
@@ -86,6 +87,10 @@ type Failure struct {
 	// planned reports that tonight's suite has at least one of the groups.
 	planned bool
 	nights  []nightCount // tonight first
+	// newSymptoms are the symptoms that a failure of earlier nights showed for the first time.
+	newSymptoms []newSymptom
+	// goodBuildFailed reports that GoodBuild had another failure.
+	goodBuildFailed bool
 }
 
 // Owner says who is responsible for the failures that match a pattern.
@@ -112,7 +117,7 @@ func (s *Suite) Sum() []Failure {
 			f.addRun(&s.Runs[i])
 		}
 		if f.setState(nights) {
-			f.Owner = s.owner(f)
+			f.Owner, f.goodBuildFailed = s.owner(f), hadFailure(nights, f.System, f.GoodBuild)
 			for _, c := range s.Commits {
 				if c.System == f.System && slices.Contains(f.names, c.Failure) {
 					f.Commit = c.Commit
@@ -121,8 +126,21 @@ func (s *Suite) Sum() []Failure {
 			all = append(all, *f)
 		}
 	}
+	for i := range all {
+		all[i].describeSymptoms(s, all)
+	}
 	slices.SortStableFunc(all, func(a, b Failure) int { return a.compareForReport(&b) })
 	return all
+}
+
+// hadFailure reports whether a build of a system broke a promise on any of the nights.
+func hadFailure(nights []Night, system, build string) bool {
+	return build != "" && slices.ContainsFunc(nights, func(n Night) bool {
+		return slices.ContainsFunc(n.Groups, func(g NightGroup) bool {
+			return g.System == system && runreport.BuildsOf(g.Builds) == build &&
+				g.Runs[render.RunInvalid]+g.Runs[render.RunKnown] > 0
+		})
+	})
 }
 
 // owner returns the first owner whose pattern matches the system or the name of the failure.
@@ -136,19 +154,23 @@ func (s *Suite) owner(f *Failure) string {
 	return ""
 }
 
-// addRun adds a run to f.Runs if the run has a symptom of the failure.
-func (f *Failure) addRun(r *SuiteRun) {
-	all := r.problems()
-	at := slices.IndexFunc(all, func(p runreport.Problem) bool {
+// find returns the problems of a run, and the index of the first symptom of the failure. The index
+// is -1 if the run does not count for the failure.
+func (f *Failure) find(r *SuiteRun) (all []runreport.Problem, at int) {
+	if r.System != f.System || !f.groups[r.Group] {
+		return nil, -1
+	}
+	all = r.problems()
+	return all, slices.IndexFunc(all, func(p runreport.Problem) bool {
 		return f.isSymptom(p.Outcome, p.Failure())
 	})
-	if r.System != f.System || !f.groups[r.Group] || at < 0 {
+}
+
+// addRun adds a run to f.Runs if the run has a symptom of the failure.
+func (f *Failure) addRun(r *SuiteRun) {
+	all, at := f.find(r)
+	if at < 0 {
 		return
-	}
-	for i, p := range all {
-		if i != at {
-			f.Also = render.AppendUnique(f.Also, runreport.ProblemTitle(&p))
-		}
 	}
 	p := &all[at]
 	if len(f.Runs) == 0 || p.Known == "" {
@@ -296,5 +318,5 @@ func (f *Failure) compareForReport(o *Failure) int {
 	}
 	return cmp.Or(cmp.Compare(gone(f), gone(o)), cmp.Compare(worse(f), worse(o)),
 		cmp.Compare(slices.Index(states, f.State), slices.Index(states, o.State)),
-		cmp.Compare(o.Shown, f.Shown))
+		cmp.Compare(len(o.newSymptoms), len(f.newSymptoms)), cmp.Compare(o.Shown, f.Shown))
 }

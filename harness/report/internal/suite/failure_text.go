@@ -25,13 +25,16 @@ func (s *Suite) sections() []section {
 		last = " (" + s.Nights[0].Began.UTC().Format("2006-01-02 15:04") + " UTC)"
 	}
 	all := []section{{Title: "Failing; no earlier night is known"},
-		{Title: "New since last night" + last}, {Title: "Still failing"},
-		{Title: "Fixed"}, {Title: "Not seen tonight, which may be chance"},
+		{Title: "New since last night" + last}, {Title: "Still failing, with a new symptom"},
+		{Title: "Still failing"}, {Title: "Fixed"}, {Title: "Not seen tonight, which may be chance"},
 		{Title: "Runs that raftcheck could not complete"}}
 	for _, f := range s.Sum() {
-		at := map[State]int{"": 0, New: 1, Still: 2, Fixed: 3, Unseen: 4}[f.State]
-		if f.Outcome == render.RunFailed {
-			at = 5
+		at := map[State]int{"": 0, New: 1, Still: 3, Fixed: 4, Unseen: 5}[f.State]
+		switch {
+		case f.Outcome == render.RunFailed:
+			at = 6
+		case len(f.newSymptoms) > 0:
+			at = 2
 		}
 		all[at].Failures = append(all[at].Failures, f)
 	}
@@ -66,23 +69,43 @@ func (s *Suite) NewsLine() string {
 	if len(s.Nights) == 0 {
 		return ""
 	}
-	count := map[State]int{}
+	count, changed := map[State]int{}, 0
 	for _, f := range s.Sum() {
 		count[f.State]++
+		changed += min(len(f.newSymptoms), 1)
 	}
-	text := fmt.Sprintf("%d new since last night, %d still failing, %d fixed", count[New],
-		count[Still], count[Fixed])
+	text := fmt.Sprintf("%d new since last night, %d still failing", count[New], count[Still])
+	if changed > 0 {
+		text += fmt.Sprintf(" (%d with a new symptom)", changed)
+	}
+	text += fmt.Sprintf(", %d fixed", count[Fixed])
 	if n := count[Unseen]; n > 0 {
 		text += fmt.Sprintf(", %d not seen", n)
 	}
 	return text
 }
 
-// Facts says how often the failure occurred, since which night, build and commit, and who is
-// responsible for it.
+// Facts says how often the failure occurred, since which night, build and commit, who is
+// responsible for it, and which of its symptoms are new.
 func (f *Failure) Facts() string {
+	var fresh []string
+	for _, symptom := range f.newSymptoms {
+		fresh = append(fresh, symptom.Name)
+	}
 	return f.describeOccurrences() + render.Prefixed("; first bad commit ", f.Commit) +
-		render.Prefixed("; for ", f.Owner)
+		render.Prefixed("; for ", f.Owner) +
+		render.Prefixed("; new "+render.Plural(len(fresh), "symptom")+": ", strings.Join(fresh, ", "))
+}
+
+// news returns the words that mark a failure as news, or "".
+func (f *Failure) news() string {
+	switch {
+	case f.State == New:
+		return string(New)
+	case len(f.newSymptoms) > 0:
+		return "new symptom"
+	}
+	return ""
 }
 
 func (f *Failure) describeOccurrences() string {
@@ -116,6 +139,9 @@ func (f *Failure) describeOccurrences() string {
 	text += render.Prefixed(", since ", strings.Join(since, " and "))
 	if f.SameBuild {
 		text += "; build " + f.SinceBuild + " did not show it before"
+	}
+	if f.goodBuildFailed {
+		return text + "; last good build for this failure: " + f.GoodBuild
 	}
 	return text + render.Prefixed("; last good build ", f.GoodBuild)
 }

@@ -24,7 +24,8 @@ type suitePage struct {
 func (s *Suite) WriteHTML(w io.Writer) error {
 	return render.RenderPage(w, template.FuncMap{
 		"about": (*Suite).describe, "failing": (*Suite).failing, "brief": (*SuiteRun).brief,
-		"pageOf": runreport.PageOf, "cells": cellsOf,
+		"pageOf": runreport.PageOf, "cells": cellsOf, "news": (*Failure).news,
+		"newSymptoms": func(f *Failure) []newSymptom { return f.newSymptoms },
 	}, &suitePage{s, NewNightTable(s), s.latestNights(), s.worstFirst()}, NightsHTML, suiteHTML)
 }
 

@@ -12,9 +12,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 )
 
-// WriteJUnit writes one test case for each run and each failure. Outcomes other than valid and
-// invalid are errors, never passes. These are skipped cases with a message: a known failure, a
-// failure that may be absent by chance, and, if BudgetOK is set, a run for which there was no time.
+// WriteJUnit writes one test case for each run, each failure and each new symptom. Outcomes other
+// than valid and invalid are errors, never passes. These are skipped cases with a message: a known
+// failure, a failure that may be absent by chance, and, if BudgetOK is set, a run for which there
+// was no time.
 //
 // A case has the same name each night, so that a build server can see what is new: the seed is a
 // property. One job may run several suites, which have different classes.
@@ -30,6 +31,10 @@ func (s *Suite) WriteJUnit(w io.Writer) error {
 	}
 	for _, f := range s.Sum() {
 		x.Add(f.junitCase(class + ".failures"))
+		for _, n := range f.newSymptoms { // a server shows a case as new only if its name is new
+			x.Add(render.TextCase(class+".failures", f.Name()+", new symptom: "+n.Name, f.junitOutcome(),
+				f.Label(), n.Run+": "+n.Text+render.Prefixed("\ndirectory: ", n.Dir)))
+		}
 	}
 	for _, part := range s.Missing {
 		x.Add(render.NewCase(class, "part "+part, render.NotRun, "MISSING", "part "+part+
@@ -61,15 +66,18 @@ func junitName(file string) string {
 	return strings.ReplaceAll(strings.Trim(file, "./"), "/", ".")
 }
 
-func (f *Failure) junitCase(class string) render.JUnitCase {
-	outcome := f.Outcome
+func (f *Failure) junitOutcome() render.Outcome {
 	switch {
 	case f.State == Fixed:
-		outcome = render.RunValid
+		return render.RunValid
 	case f.State == Unseen, f.Known != "":
-		outcome = render.RunKnown
+		return render.RunKnown
 	}
-	return render.TextCase(class, f.Name(), outcome, f.Label(),
+	return f.Outcome
+}
+
+func (f *Failure) junitCase(class string) render.JUnitCase {
+	return render.TextCase(class, f.Name(), f.junitOutcome(), f.Label(),
 		f.Facts()+render.Prefixed("\n", f.Text)+
 			render.Prefixed("\nknown: ", f.Known)+render.Prefixed("\nrepeat: ", f.Repeat))
 }

@@ -68,6 +68,9 @@ func NewNightTable(s *Suite) *NightTable {
 		if f.Known != "" {
 			row.Chip = f.Label()
 		}
+		if len(f.newSymptoms) > 0 {
+			row.Chip += ", " + f.news()
+		}
 		for i, n := range nights {
 			row.Cells = append(row.Cells, f.cell(&f.nights[len(nights)-1-i], n.Began))
 		}

@@ -209,13 +209,40 @@ func (r *SuiteRun) reasons() []string {
 	if r.Outcome == render.NotRun && len(r.Why) == 0 {
 		return []string{"it was not run yet, or the suite ended before it"}
 	}
-	return slices.Concat(r.Known, r.Why)
+	return slices.Concat(r.Known, r.findings())
+}
+
+// findings returns Why, with the name of the checker in place of a promise that is a sentence. "No
+// element is lost: 3 elements are lost" would contradict itself.
+func (r *SuiteRun) findings() []string {
+	all := slices.Clone(r.Why)
+	for i, why := range all {
+		for _, p := range r.Problems {
+			if found, ok := strings.CutPrefix(why, p.Property+": "); ok && p.Checker != "" {
+				all[i] = p.Checker + ": " + found
+			}
+		}
+	}
+	return all
+}
+
+// failureJSON is a failure in suite.json.
+type failureJSON struct {
+	Failure
+	NewSymptoms     []newSymptom `json:"new_symptoms,omitempty"`
+	GoodBuildFailed bool         `json:"good_build_failed,omitempty"`
 }
 
 // WriteJSON writes suite.json.
 func (s *Suite) WriteJSON(w io.Writer) error {
-	whole := *s
-	whole.Verdict, whole.Failures, whole.Notes = s.Judge(), s.Sum(), s.AllNotes()
+	whole := struct {
+		Suite
+		Failures []failureJSON `json:"failures,omitempty"`
+	}{Suite: *s}
+	whole.Verdict, whole.Notes = s.Judge(), s.AllNotes()
+	for _, f := range s.Sum() {
+		whole.Failures = append(whole.Failures, failureJSON{f, f.newSymptoms, f.goodBuildFailed})
+	}
 	enc := json.NewEncoder(w)
 	enc.SetEscapeHTML(false)
 	enc.SetIndent("", " ")

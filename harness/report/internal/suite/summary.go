@@ -111,17 +111,23 @@ func (b *summary) failure(f *Failure) {
 	b.WriteString("\n")
 }
 
-// details describes an example of the failure.
+// details describes an example of each new symptom, and an example of the failure.
 func (f *Failure) details() []render.Fact {
 	if len(f.Runs) == 0 {
 		return nil
 	}
-	return render.WithValues([]render.Fact{
+	var fresh []render.Fact
+	for _, n := range f.newSymptoms {
+		fresh = append(fresh,
+			render.Fact{"new", n.Run + render.Prefixed(": ", render.Truncate(n.Text, 200))},
+			render.Fact{"look", render.Prefixed("raftcheck show ", n.Dir)})
+	}
+	return render.WithValues(append(fresh, []render.Fact{
 		{"known", f.Known}, {"example", f.Runs[0] + render.Prefixed(": ", render.Truncate(f.Text, 200))},
 		{"repeat", f.Repeat}, {"look", render.Prefixed("raftcheck show ", f.Dir)},
 		{"others", render.List(f.Examples())},
 		{"also", render.Truncate(strings.Join(f.Also, "; "), 400)},
-	})
+	}...))
 }
 
 // runs writes a row for each run, the worst first.
@@ -139,7 +145,7 @@ func (b *summary) runs(s *Suite) {
 		}
 		why := r.brief()
 		if b.markdown && r.Anomaly != "" { // there is room for all reasons
-			why += "; " + render.Truncate(strings.Join(r.Why, "; "), 300)
+			why += "; " + render.Truncate(strings.Join(r.findings(), "; "), 300)
 		}
 		render.AddRow(&t, r.Outcome, r.Name, signs, r.Ops, r.Faults, r.Dir, why)
 	}

@@ -6,6 +6,9 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 )
 
 // listed returns the state, the title and the number of runs of each failure.
@@ -74,6 +77,117 @@ func TestOneBugIsOneFailure(t *testing.T) {
 		got := listed(nightsOf(t, strings.Fields(c.builds), c.nights...))
 		if d := cmp.Diff([]string{c.want}, got); d != "" {
 			t.Errorf("%s (-want +got)\n%s", c.why, d)
+		}
+	}
+}
+
+// formats returns the suite in each format, by the name of the format.
+func formats(t *testing.T, s *Suite) map[string]string {
+	t.Helper()
+	return map[string]string{"page": written(t, s.WriteHTML), "text": written(t, s.WriteText),
+		"summary": written(t, s.WriteMarkdown), "annotations": written(t, s.WriteAnnotations),
+		"junit.xml": written(t, s.WriteJUnit), "suite.json": written(t, s.WriteJSON)}
+}
+
+func TestANewSymptomIsNews(t *testing.T) {
+	s := nightsOf(t, nil, "replicas_differ,stale_read ok", "replicas_differ replicas_differ,garbage")
+	all := formats(t, s)
+	const news = "0 new since last night, 1 still failing (1 with a new symptom), 0 fixed"
+	for format, wants := range map[string][]string{
+		"text":        {news, "Still failing, with a new symptom\n", "new      run 1: garbage\n"},
+		"summary":     {news, "#### Still failing, with a new symptom\n", "new: run 1: garbage\n"},
+		"page":        {news, ">new symptom<", `href="../2-1/report.html#checker-of-garbage-garbage"`},
+		"annotations": {"title=INVALID%2C new symptom%3A store", "run 1: garbage"},
+		"junit.xml":   {`name="store: replicas differ, new symptom: phantom value"`},
+		"suite.json":  {`"new_symptoms": [`, `"symptom": "phantom value"`, `"run": "run 1"`},
+	} {
+		if format != "suite.json" {
+			wants = append(wants, "new symptom: phantom value")
+		}
+		for _, want := range wants {
+			if !strings.Contains(all[format], want) {
+				t.Errorf("%s: want %q in\n%.3000s", format, want, all[format])
+			}
+		}
+	}
+}
+
+func TestWhichSymptomsAreNew(t *testing.T) {
+	const cause, both = "replicas_differ", "replicas_differ,garbage"
+	for _, c := range []struct {
+		why    string
+		nights []string
+		want   bool
+	}{
+		{"it is an effect, though one run has it alone",
+			[]string{cause, strings.Repeat(both+" ", 5) + "garbage"}, true},
+		{"the failure showed it two nights ago", []string{both, cause, both}, false},
+		{"it is another word for an old symptom", []string{"replicas_differ,phantom", both}, false},
+		{"it is another word for the failure", []string{cause, "two_entries_applied"}, false},
+		{"the failure itself is new", []string{"ok", both}, false},
+		{"there is no earlier night", []string{both}, false},
+		{"it is listed as a new failure", []string{cause, both + " garbage"}, false},
+	} {
+		text := written(t, nightsOf(t, nil, c.nights...).WriteText)
+		if got := strings.Contains(text, "new symptom"); got != c.want {
+			t.Errorf("%s: new is %v in\n%s", c.why, got, text)
+		}
+	}
+}
+
+func TestAFailureIsNotListedAsASymptomOfAnother(t *testing.T) {
+	for _, f := range nightsOf(t, nil, "stale_read,garbage garbage").Sum() {
+		if len(f.Also) > 0 {
+			t.Errorf("%s also has %q, which is listed by itself", f.Title, f.Also)
+		}
+	}
+}
+
+func TestLastGoodBuildMayHaveHadAnotherFailure(t *testing.T) {
+	ok, crashed := strings.Repeat("ok ", 8), strings.Repeat("ok ", 7)+"node_died"
+	stale := strings.Repeat("stale_read ", 8)
+	for _, c := range []struct {
+		why, builds string
+		nights      []string
+		want        string
+	}{
+		{"it had no failure", "v1 v2", []string{ok, stale}, "last good build v1"},
+		{"it had another", "v1 v2", []string{crashed, stale}, "last good build for this failure: v1"},
+		{"it had another on an earlier night", "v1 v1 v2", []string{crashed, ok, stale},
+			"last good build for this failure: v1"},
+		{"an earlier build had another", "v0 v1 v2", []string{crashed, ok, stale}, "last good build v1"},
+	} {
+		for format, text := range formats(t, nightsOf(t, strings.Fields(c.builds), c.nights...)) {
+			if format == "suite.json" {
+				if got := strings.Contains(text, `"good_build_failed": true`); got !=
+					strings.Contains(c.want, "for this") {
+					t.Errorf("%s: good_build_failed is %v", c.why, got)
+				}
+			} else if !strings.Contains(text, c.want) {
+				t.Errorf("%s: %s does not say %q", c.why, format, c.want)
+			}
+		}
+	}
+}
+
+func TestAFindingIsNotWordedAsItsPromise(t *testing.T) {
+	const promise = "no acknowledged element is lost"
+	s := &Suite{Runs: []SuiteRun{{Name: "run", Outcome: render.RunInvalid, Anomaly: "stale read",
+		Why: []string{"linearizability: 1 key", promise + ": 3 stale reads"},
+		Problems: []runreport.Problem{
+			{Checker: "linearizability", Class: "stale read", Outcome: render.RunInvalid},
+			{Checker: "set", Property: promise, Class: "stale read", Outcome: render.RunInvalid}}}}}
+	all := formats(t, s)
+	delete(all, "suite.json") // its runs name the promises
+	for format, text := range all {
+		if strings.Contains(text, promise) {
+			t.Errorf("%s has the promise:\n%s", format, text)
+		}
+	}
+	for format, want := range map[string]string{"text": "also     stale read (set)\n",
+		"junit.xml": "linearizability: 1 key; set: 3 stale reads"} {
+		if !strings.Contains(all[format], want) {
+			t.Errorf("%s: want %q in\n%s", format, want, all[format])
 		}
 	}
 }
