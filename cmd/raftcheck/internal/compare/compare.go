@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
@@ -28,6 +29,8 @@ type Options struct {
 	Pairs int
 	// AllPairs runs all pairs, even if the answer is clear earlier.
 	AllPairs bool
+	// Budget is the time after which no run should end; 0 means no limit.
+	Budget time.Duration
 	// Tolerance is how much slower NEW may be: 0.1 is 10 %.
 	Tolerance float64
 	// JSON prints the comparison as JSON instead of text.
@@ -93,6 +96,10 @@ type comparer struct {
 	startErr          error // why a build did not start its first run
 	// early reports that the answer was clear before all pairs ran.
 	early bool
+	// fits reports whether a run whose clients work for limit would end within the budget. It is only
+	// called if there is a budget. outOfBudget reports that a run did not fit.
+	fits        func(limit time.Duration) bool
+	outOfBudget bool
 }
 
 // hasVerdict reports whether a run was valid or invalid.
@@ -103,7 +110,14 @@ func hasVerdict(r run.Result) bool {
 // Run compares the two builds, OLD first, prints the result, and writes it to the store. Its error
 // has the exit code.
 func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, opts Options) error {
-	c := &comparer{env: env, opts: opts, seed: cfg.Seed}
+	// The two runs of a pair run in parallel if there is enough CPU for both. That also gives both
+	// runs the same conditions.
+	all := campaign.Campaign{AtOnce: maxAtOnce(), InOrder: true}
+	within := ""
+	if opts.Budget > 0 {
+		all.Until, within = time.Now().Add(opts.Budget), fmt.Sprintf(" within %v", opts.Budget)
+	}
+	c := &comparer{env: env, opts: opts, seed: cfg.Seed, fits: all.Fits}
 	var err error
 	for i, name := range builds {
 		if i == 1 {
@@ -113,11 +127,8 @@ func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, o
 			return exit.With(exit.Usage, err)
 		}
 	}
-	fmt.Fprintf(env.Stderr, "up to %d pairs of runs, from seed %d on; clients work for %v in "+
-		"each run\n", opts.Pairs, cfg.Seed, cfg.TimeLimit)
-	// The two runs of a pair run in parallel if there is enough CPU for both. That also gives both
-	// runs the same conditions.
-	all := campaign.Campaign{AtOnce: maxAtOnce(), InOrder: true}
+	fmt.Fprintf(env.Stderr, "up to %d pairs of runs%s, from seed %d on; clients work for %v in "+
+		"each run\n", opts.Pairs, within, cfg.Seed, cfg.TimeLimit)
 	if err := all.Run(ctx, c.next); err != nil {
 		return err
 	}

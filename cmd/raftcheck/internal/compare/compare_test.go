@@ -206,3 +206,52 @@ func TestFailureCountsWhereItIsASymptom(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+// TestBudgetEndsTheComparison has a budget with time for a number of runs.
+func TestBudgetEndsTheComparison(t *testing.T) {
+	for _, c := range []struct {
+		why                 string
+		pairs, runs, broken int
+		want                int
+		says                []string
+	}{
+		{"too few pairs are no pass", 20, 6, 0, exit.Unknown,
+			[]string{"left time for 3 of 20 pairs", "needed; use a larger --budget"}},
+		{"half a pair does not count", 20, 7, 0, exit.Unknown, []string{"for 3 of 20 pairs"}},
+		{"more time alone would not help", 3, 2, 0, exit.Unknown, []string{"--pairs 6, and a larger"}},
+		{"enough pairs decide", 20, 16, 0, exit.Valid, []string{"no worse", "for 8 of 20 pairs"}},
+		{"a broken promise counts without extra runs", 20, 2, 1, exit.Invalid,
+			[]string{"(OLD: 0 of 1)", "for 1 of 20 pairs"}},
+		{"the last pair just fits", 8, 16, 0, exit.Valid, nil},
+	} {
+		cfg := config.Default()
+		cfg.Runtime, cfg.Faults = "fake", []string{"none"}
+		made := 0
+		x := &comparer{env: run.Env{Stderr: io.Discard}, sides: [2]build{{cfg: cfg}, {cfg: cfg}},
+			opts: Options{Tolerance: 0.1, Pairs: c.pairs, AllPairs: true, Budget: time.Hour},
+			fits: func(time.Duration) bool { return made < c.runs }}
+		rng := rand.New(rand.NewPCG(1, 2))
+		for ; ; made++ {
+			job, err := x.next()
+			if err != nil {
+				t.Fatal(err)
+			}
+			if job == nil {
+				break
+			}
+			job.Ended(runsOf(rng, 1, c.broken*(made%2), time.Millisecond)[0])
+		}
+		var text strings.Builder
+		r := x.result()
+		r.writeText(&text)
+		if made != c.runs || r.exitCode() != c.want || r.OutOfBudget != (c.says != nil) {
+			t.Errorf("%s: %d runs and exit code %d, want %d and %d\n%s", c.why, made, r.exitCode(),
+				c.runs, c.want, &text)
+		}
+		for _, want := range c.says {
+			if !strings.Contains(text.String(), want) {
+				t.Errorf("%s: want %q in\n%s", c.why, want, &text)
+			}
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -31,6 +32,10 @@ type comparison struct {
 	// Early reports that the answer was clear before all pairs ran.
 	Early     bool    `json:"early,omitempty"`
 	Tolerance float64 `json:"tolerance"`
+	// Planned is the maximum number of pairs. OutOfBudget reports that Budget left no time for a run.
+	Planned     int           `json:"planned"`
+	Budget      time.Duration `json:"budget_ns,omitempty"`
+	OutOfBudget bool          `json:"out_of_budget,omitempty"`
 	// Worse lists what NEW does worse. Verdict is "no worse", "worse" or "too few runs".
 	Verdict  string          `json:"verdict"`
 	Worse    []string        `json:"worse"`
@@ -71,7 +76,7 @@ type promiseChange struct {
 func (c *comparer) result() *comparison {
 	r := &comparison{Schema: 1, Old: c.sides[0].name, New: c.sides[1].name, Worse: []string{},
 		Tolerance: c.opts.Tolerance, Promises: c.promises(), Figures: []figureChange{},
-		Early: c.early}
+		Early: c.early, Planned: c.opts.Pairs, Budget: c.opts.Budget, OutOfBudget: c.outOfBudget}
 	r.Failures = c.failures(r.Promises)
 	for _, p := range r.Promises {
 		switch {

@@ -21,6 +21,9 @@ func (c *comparer) next() (*campaign.Job, error) {
 	if c.startErr != nil {
 		return nil, c.startErr
 	}
+	if c.outOfBudget {
+		return nil, nil
+	}
 	if side == 1 {
 		return c.job(pair, side)
 	}
@@ -44,9 +47,17 @@ func (c *comparer) next() (*campaign.Job, error) {
 // extraRun is passed as the side of a pair to request an extra run of OLD.
 const extraRun = -1
 
-// job returns a run of the plan of a pair. side is 0 for OLD, 1 for NEW, or extraRun.
+// job returns a run of the plan of a pair. side is 0 for OLD, 1 for NEW, or extraRun. If the
+// budget has no time for the run, job returns nil and the comparison ends.
 func (c *comparer) job(pair, side int) (*campaign.Job, error) {
 	s := c.sides[max(side, 0)]
+	limit := s.cfg.TimeLimit
+	if side == 0 { // half a pair is of no use
+		limit = max(limit, c.sides[1].cfg.TimeLimit)
+	}
+	if c.outOfBudget = c.opts.Budget > 0 && !c.fits(limit); c.outOfBudget {
+		return nil, nil
+	}
 	s.cfg.Seed = c.seed + uint64(pair)
 	q, err := c.env.Request(s.cfg, nil) // a new request: a fake runtime serves one run
 	if err != nil {

@@ -39,9 +39,30 @@ func (r *comparison) writeText(out io.Writer) {
 	if r.Early {
 		fmt.Fprintln(out, "The other pairs were skipped, since the answer was clear; --pairs runs all.")
 	}
+	if r.OutOfBudget {
+		fmt.Fprintln(out, r.budgetNote())
+	}
 	if r.Undecided > 0 {
 		fmt.Fprintf(out, "%d pairs do not count, since one of their runs had no verdict.\n", r.Undecided)
 	}
+}
+
+// budgetNote says how many pairs were made before the budget ended the comparison.
+func (r *comparison) budgetNote() string {
+	return fmt.Sprintf("The budget of %v left time for %d of %d pairs.", r.Budget, r.Pairs+r.Undecided,
+		r.Planned)
+}
+
+// remedy returns the flags that give a comparison with too few runs enough of them.
+func (r *comparison) remedy() string {
+	pairs := r.Needed + r.Undecided
+	switch {
+	case !r.OutOfBudget:
+		return fmt.Sprintf("--pairs %d", pairs)
+	case r.Planned < pairs:
+		return fmt.Sprintf("--pairs %d, and a larger --budget or a shorter --time-limit", pairs)
+	}
+	return "use a larger --budget or a shorter --time-limit"
 }
 
 // remark returns the note beside a change in the table; "" if the change is within the tolerance.
@@ -62,8 +83,8 @@ func (r *comparison) conclusion() string {
 	case "worse":
 		return "NEW is WORSE: " + r.whatIsWorse()
 	case tooFew:
-		return fmt.Sprintf("TOO FEW RUNS to tell: %d pairs, and at least %d are needed; --pairs %d",
-			r.Pairs, r.Needed, r.Needed+r.Undecided)
+		return fmt.Sprintf("TOO FEW RUNS to tell: %d pairs, and at least %d are needed; %s",
+			r.Pairs, r.Needed, r.remedy())
 	}
 	return fmt.Sprintf("NEW is no worse: it breaks no promise more often than OLD, and is not found "+
 		"to be slower by more than %g %%", 100*r.Tolerance)
@@ -125,6 +146,9 @@ func (r *comparison) writeJUnit(w io.Writer) error {
 			100*f.Change))
 	}
 	add("NEW is no worse than OLD", r.Verdict == "worse", r.conclusion())
+	if r.OutOfBudget {
+		all[len(all)-1].Text += ". " + r.budgetNote()
+	}
 	if r.Verdict == tooFew {
 		all[len(all)-1].Outcome = report.RunUnknown
 	}
