@@ -58,6 +58,9 @@ type NightProblem struct {
 	// The key is the name of that failure. Under is a pointer so that problems can be compared with
 	// ==.
 	Under *map[string]int `json:"under,omitempty"`
+	// Checkers are all checkers that reported the symptom. It is missing in suites of earlier
+	// versions, and a pointer for the same reason as Under.
+	Checkers *[]string `json:"checkers,omitempty"`
 	// Link leads from the page of the suite to a run that had the symptom.
 	Link string `json:"link,omitempty"`
 }
@@ -164,6 +167,7 @@ func (g *NightGroup) summarize(runs []*SuiteRun) {
 				counted[name] = true
 				g.addProblem(&all[i], runreport.ExplainedBy(all, i), r.Link)
 			}
+			g.addChecker(&all[i])
 		}
 	}
 	g.Beside, g.Rate, g.P99 = stats.Median(beside), stats.Median(rate), stats.Median(p99)
@@ -185,6 +189,15 @@ func (g *NightGroup) addProblem(p *runreport.Problem, nearest, link string) {
 			n.Under = &map[string]int{}
 		}
 		(*n.Under)[nearest]++
+	}
+}
+
+// addChecker records the checker of a problem whose failure has been counted.
+func (g *NightGroup) addChecker(p *runreport.Problem) {
+	for i := range g.Problems {
+		if n := &g.Problems[i]; n.Failure == p.Failure() && p.Checker != "" {
+			n.Checkers = new(render.AppendUnique(n.checkers(), p.Checker))
+		}
 	}
 }
 
@@ -231,6 +244,13 @@ func (n *NightProblem) under() map[string]int {
 		return nil
 	}
 	return *n.Under
+}
+
+func (n *NightProblem) checkers() []string {
+	if n.Checkers == nil {
+		return []string{n.Checker}
+	}
+	return *n.Checkers
 }
 
 func (n *NightProblem) problem() *runreport.Problem {

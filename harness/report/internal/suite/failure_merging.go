@@ -43,11 +43,10 @@ func (f *Failure) isSameBug(o *Failure, nights []Night) bool {
 		!f.outgrows(o) && !o.outgrows(f) && !f.outlasts(o, nights) && !o.outlasts(f, nights)
 }
 
-// overlaps reports whether a checker or a combination showed f both by itself and as an effect of
-// o. If f occurs by itself only where o has never caused it, nothing suggests that o is the cause.
+// overlaps reports whether a checker reported f both by itself and as an effect of o. If f occurs
+// by itself only where o has never caused it, nothing suggests that o is the cause.
 func (f *Failure) overlaps(o *Failure, nights []Night) bool {
-	type source struct{ group, checker string }
-	var alone, under []source
+	var alone, under []string // checkers
 	for i := range nights {
 		for _, g := range nights[i].Groups {
 			for _, p := range g.Problems {
@@ -55,19 +54,15 @@ func (f *Failure) overlaps(o *Failure, nights []Night) bool {
 					continue
 				}
 				if p.unexplainedRuns() > 0 {
-					alone = append(alone, source{g.Group, p.Checker})
+					alone = append(alone, p.checkers()...)
 				}
 				if slices.ContainsFunc(o.names, func(name string) bool { return p.under()[name] > 0 }) {
-					under = append(under, source{g.Group, p.Checker})
+					under = append(under, p.checkers()...)
 				}
 			}
 		}
 	}
-	return slices.ContainsFunc(alone, func(a source) bool {
-		return slices.ContainsFunc(under, func(u source) bool {
-			return a.group == u.group || a.checker == u.checker
-		})
-	})
+	return slices.ContainsFunc(alone, func(c string) bool { return slices.Contains(under, c) })
 }
 
 // outlasts reports whether f went on after o had ended: o has been absent from so many runs of

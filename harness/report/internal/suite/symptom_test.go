@@ -191,3 +191,31 @@ func TestAFindingIsNotWordedAsItsPromise(t *testing.T) {
 		}
 	}
 }
+
+// TestOneBugInTwoWorkloadsIsOneFailure has stale reads by themselves in one workload. In the other,
+// the same checker is not the first that reports them.
+func TestOneBugInTwoWorkloadsIsOneFailure(t *testing.T) {
+	for checker, want := range map[string][]string{
+		"set":     {"still failing lost update in 2"},
+		"counter": {"still failing lost update in 1", "still failing stale read in 1"},
+	} {
+		found := func(checker, class string) runreport.Problem {
+			return runreport.Problem{Checker: checker, Class: class, Outcome: render.RunInvalid}
+		}
+		s := &Suite{Schema: runreport.Schema, Runs: []SuiteRun{
+			{Name: "1", Group: "mixed", Outcome: render.RunInvalid, Problems: []runreport.Problem{
+				found("versions", "lost update"), found("linearizability", "stale read"),
+				found("set", "stale read")}},
+			{Name: "2", Group: "other", Outcome: render.RunInvalid,
+				Problems: []runreport.Problem{found(checker, "stale read")}}}}
+		last, err := ReadSuite(strings.NewReader(written(t, s.WriteJSON)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.Remember(last)
+		s.Runs[0].Problems = s.Runs[0].Problems[:1] // only last night has the two together
+		if d := cmp.Diff(want, listed(s)); d != "" {
+			t.Errorf("%s (-want +got)\n%s", checker, d)
+		}
+	}
+}
