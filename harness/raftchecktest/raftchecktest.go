@@ -194,7 +194,7 @@ func (r *Report) explain(failed error) string {
 		if p.Verdict != Invalid {
 			continue
 		}
-		fmt.Fprintf(&b, "\n\n%s: %s", p.Property, p.Reason)
+		fmt.Fprintf(&b, "\n\nbroken promise %q: %s", p.Property, p.Reason)
 		if len(p.Findings) > 0 {
 			fmt.Fprintf(&b, "\n  %s", strings.ReplaceAll(p.Findings[0].Text, ". ", ".\n  "))
 		}

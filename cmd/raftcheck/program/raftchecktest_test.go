@@ -60,8 +60,8 @@ func TestFaultyStoreFailsTheTestWithProof(t *testing.T) {
 	if _, err := os.Stat(page); err != nil {
 		t.Error(err)
 	}
-	for _, want := range []string{"INVALID: ", "linearizable reads and writes: ", " was acknowledged",
-		"page:  " + page, "rerun: raftcheck test --seed 7 "} {
+	for _, want := range []string{"INVALID: ", `broken promise "linearizable reads and writes": `,
+		" was acknowledged", "page:  " + page, "rerun: raftcheck test --seed 7 "} {
 		if !strings.Contains(f.errors[0], want) {
 			t.Errorf("it does not say %q:\n%s", want, f.errors[0])
 		}

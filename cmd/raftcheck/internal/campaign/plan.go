@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -91,6 +92,21 @@ func End(steps []nemesis.Step) (end time.Duration) {
 		end = max(end, step.At+max(step.For, step.Within))
 	}
 	return end
+}
+
+// Repeated returns a plan that has the steps n times, each time a period later.
+func Repeated(steps []nemesis.Step, n int, period time.Duration) (plan nemesis.Schedule) {
+	for round := range n {
+		for _, step := range steps {
+			step.At += time.Duration(round) * period
+			if round < n-1 { // the step would wait until all others are over
+				step.Params = maps.Clone(step.Params)
+				delete(step.Params, "when")
+			}
+			plan.Steps = append(plan.Steps, step)
+		}
+	}
+	return plan.Number()
 }
 
 // AfterFaults is how long clients continue after the last fault.

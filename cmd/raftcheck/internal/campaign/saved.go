@@ -176,8 +176,8 @@ func savedVerdict(ctx context.Context, env run.Env, saved *store.Run) (v check.V
 func NotInvalid(saved *store.Run) error {
 	advice := "name a run that is INVALID"
 	if saved.FS() == nil {
-		advice = "if only the logs or traces of its nodes showed the failure, raftcheck replay " +
-			settings.Quote(saved.HistoryPath()) + " makes runs that have them; name one of those"
+		advice = "if only the logs or traces of its nodes showed the failure, " +
+			run.ReplayCommand(saved.HistoryPath()) + " makes runs that have them; name one of those"
 	}
 	return exit.Usagef(advice, "%s is not INVALID: it broke no promise", saved.ID())
 }

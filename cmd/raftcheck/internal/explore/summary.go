@@ -42,8 +42,8 @@ func (x *explorer) finish(ctx context.Context) error {
 		if f.Tried > 0 {
 			repeated = fmt.Sprintf("its plan failed again in %d of %d", f.Again, f.Tried)
 		}
-		fmt.Fprintf(out, "%s\n  seen in %d of %d runs; %s\n  raftcheck replay %s\n", f.Name(), f.Seen,
-			x.drawnRuns(), repeated, f.First.Dir)
+		fmt.Fprintf(out, "%s\n  seen in %d of %d runs; %s\n  %s\n", f.Name(), f.Seen, x.drawnRuns(),
+			repeated, run.ReplayCommand(f.First.Dir))
 		stopAtOnce := x.opts.FailFast && x.opts.Replays == 0
 		if !interrupted && !stopAtOnce && x.diskFull == nil {
 			x.shrink(ctx, f)

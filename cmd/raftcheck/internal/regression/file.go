@@ -35,18 +35,26 @@ type Test struct {
 	Runs int
 
 	Config config.Config
-	Plan   *nemesis.Schedule // nil if the settings draw the plan
+	// A run has Steps Repeat times, each time a Period later. Without Steps the settings give the plan.
+	Steps  []nemesis.Step
+	Repeat int
+	Period time.Duration
 
 	steps   config.Setting // has no key if the file has no steps
+	repeat  config.Setting // has no key if the file repeats nothing
 	places  settings.Places
 	catalog catalog.Catalog
 }
 
 // ownKeys are the keys of a regression file that are not settings of a run.
-var ownKeys = []string{"failure", "failure_rate", "runs", "steps"}
+var ownKeys = []string{"failure", "failure_rate", "runs", "steps", "repeat", "repeat_every"}
 
-// defaultRuns is the number of runs for a file that has neither runs nor a failure rate.
-const defaultRuns = 5
+const (
+	// defaultRuns is the number of runs for a file that has neither runs nor a failure rate.
+	defaultRuns = 5
+	// maxTime bounds the steps of a file without a time limit.
+	maxTime = 24 * time.Hour
+)
 
 // Read reads a regression file. Call [Test.Prepare] before the first run. Every error names the
 // line and the key.
@@ -55,7 +63,7 @@ func Read(path string) (*Test, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Test{Path: path, Config: config.Default(), places: settings.Places{}}
+	t := &Test{Path: path, Config: config.Default(), Repeat: 1, places: settings.Places{}}
 	flags := settings.Flags(&t.Config)
 	var errs []error
 	for _, s := range all {
@@ -74,7 +82,10 @@ func Read(path string) (*Test, error) {
 			errs = append(errs, s.Errorf("it contradicts steps; keep only one of them"))
 		}
 	}
-	if len(errs) == 0 {
+	if t.repeat.Key != "" && t.steps.Key == "" {
+		errs = append(errs, t.repeat.Errorf("there are no steps to repeat"))
+	}
+	if len(all) == 0 {
 		errs = append(errs, fmt.Errorf("%s: it has no keys", path))
 	}
 	settings.Derive(&t.Config, flags)
@@ -91,13 +102,25 @@ func (t *Test) readOwnKey(s config.Setting) (err error) {
 	case "failure_rate":
 		err = t.Rate.read(s)
 	case "runs":
-		if err = s.Decode(&t.Runs); err == nil && (t.Runs < 1 || t.Runs > campaign.MaxRuns) {
-			err = s.Errorf("%d: want 1 to %d", t.Runs, campaign.MaxRuns)
+		err = readCount(s, &t.Runs)
+	case "repeat":
+		t.repeat, err = s, readCount(s, &t.Repeat)
+	case "repeat_every":
+		if t.repeat, err = s, s.Decode(&t.Period); err == nil && (t.Period <= 0 || t.Period > maxTime) {
+			err = s.Errorf("%v: want a positive duration of at most %v", t.Period, maxTime)
 		}
 	case "steps":
 		if t.steps = s; len(s.List()) == 0 {
 			err = s.Errorf("the list is empty; write faults: none for runs without faults")
 		}
+	}
+	return err
+}
+
+func readCount(s config.Setting, n *int) error {
+	err := s.Decode(n)
+	if err == nil && (*n < 1 || *n > campaign.MaxRuns) {
+		err = s.Errorf("%d: want 1 to %d", *n, campaign.MaxRuns)
 	}
 	return err
 }
@@ -158,14 +181,28 @@ func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
 	if t.catalog, t.Config = c, spec.Config; plan == nil {
 		return nil
 	}
+	return t.readSteps(spec)
+}
+
+// readSteps reads the steps for a run, and gives them enough time unless the file has a limit.
+func (t *Test) readSteps(spec run.Spec) error {
 	if !t.sets("time-limit") {
-		spec.Config.TimeLimit = 24 * time.Hour // the steps decide
+		spec.Config.TimeLimit = maxTime
 	}
 	if err := spec.ReadSteps(t.steps); err != nil {
 		return err
 	}
-	if t.Plan = spec.Plan; !t.sets("time-limit") {
-		t.Config.TimeLimit = campaign.End(t.Plan.Steps) + campaign.AfterFaults
+	t.Steps = spec.Plan.Steps
+	t.Period = cmp.Or(t.Period, campaign.End(t.Steps))
+	later := time.Duration(t.Repeat-1) * t.Period
+	for _, step := range t.Steps {
+		if end := later + step.At + step.For; end > spec.Config.TimeLimit {
+			return t.repeat.Errorf("the last fault ends at %v, after the time limit of %v", end,
+				spec.Config.TimeLimit)
+		}
+	}
+	if !t.sets("time-limit") {
+		t.Config.TimeLimit = later + campaign.End(t.Steps) + campaign.AfterFaults
 	}
 	return nil
 }
@@ -184,7 +221,10 @@ func (t *Test) Spec(n int) (run.Spec, error) {
 	if !t.sets("seed") {
 		cfg.Seed = uint64(n)
 	}
-	return run.Resolve(t.catalog, cfg, t.Plan)
+	if t.Steps == nil {
+		return run.Resolve(t.catalog, cfg, nil)
+	}
+	return run.Resolve(t.catalog, cfg, new(campaign.Repeated(t.Steps, t.Repeat, t.Period)))
 }
 
 // isYAML reports whether a file has the extension of a regression file.

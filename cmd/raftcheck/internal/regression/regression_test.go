@@ -49,14 +49,18 @@ func TestAWrittenFileHasTheRunWithoutItsBuild(t *testing.T) {
 	plan := nemesis.Schedule{Steps: []nemesis.Step{{ID: 1, Fault: "kill", Target: nemesis.Struck,
 		At: time.Second, For: time.Second, Seed: 9, On: "leader_changed", Within: time.Second}}}
 	written := Test{Path: filepath.Join(t.TempDir(), "new", "a.yaml"), Failure: "null",
-		Rate: Rate{7, 10}, Runs: 6, Config: cfg, Plan: &plan}
+		Rate: Rate{7, 10}, Runs: 6, Config: cfg, Steps: plan.Steps, Repeat: 3, Period: 3 * time.Second}
 	if _, err := written.Write("a comment"); err != nil {
 		t.Fatal(err)
 	}
 	got := prepared(t, written.Path, campaign.Options{})
-	want.Overlap = 1
+	spec, err := got.Spec(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want.Overlap, plan = 1, campaign.Repeated(plan.Steps, 3, 3*time.Second)
 	if d := cmp.Diff([]any{want, &plan, "null", Rate{7, 10}, 6},
-		[]any{got.Config, got.Plan, got.Failure, got.Rate, got.Runs}); d != "" {
+		[]any{spec.Config, spec.Plan, got.Failure, got.Rate, got.Runs}); d != "" {
 		t.Errorf("(-want +got)\n%s", d)
 	}
 }
@@ -68,7 +72,7 @@ func TestASystemFileThatIsGoneIsRestored(t *testing.T) {
 	}
 	dir := t.TempDir()
 	written := Test{Path: filepath.Join(dir, "a.yaml"), Failure: "x", Rate: Rate{1, 1}, Runs: 1,
-		Config: config.Default(), Plan: &nemesis.Schedule{}}
+		Config: config.Default()}
 	written.Config.System, written.Config.SystemSpec = "../gone/store.yaml", string(text)
 	written.Config.SystemFiles = map[string]string{"../outside.proto": "x"}
 	if _, err := written.Write(); err != nil {

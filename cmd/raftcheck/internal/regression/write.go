@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // CheckPath returns an error if [Test.Write] must not write to path. An existing file is never
@@ -32,7 +33,7 @@ func CheckPath(path string) error {
 	return nil
 }
 
-// Write creates the file of a test with a plan, and its directory. The comments come first. If the
+// Write creates the file of a test, and its directory. The comments come first. If the
 // file of the system is not on this machine, Write restores it from the settings, and returns its
 // path.
 func (t *Test) Write(comments ...string) (restored string, err error) {
@@ -58,12 +59,15 @@ func (t *Test) Write(comments ...string) (restored string, err error) {
 		for _, line := range comments {
 			fmt.Fprintf(w, "# %s\n", line)
 		}
-		_, err := fmt.Fprintf(w, "failure: %s\nfailure_rate: %v\nruns: %d\n%s",
-			settings.Scalar(t.Failure), t.Rate, t.Runs, settings.File(cfg))
-		if err != nil || len(t.Plan.Steps) == 0 {
+		text := fmt.Sprintf("failure: %s\nfailure_rate: %v\nruns: %d\n%s", settings.Scalar(t.Failure),
+			t.Rate, t.Runs, settings.File(cfg))
+		if t.Repeat > 1 {
+			text += fmt.Sprintf("repeat: %d\nrepeat_every: %v\n", t.Repeat, t.Period)
+		}
+		if _, err := io.WriteString(w, text); err != nil || len(t.Steps) == 0 {
 			return err
 		}
-		return t.Plan.WritePlan(w)
+		return nemesis.Schedule{Steps: t.Steps}.WritePlan(w)
 	})
 }
 
@@ -74,7 +78,7 @@ func (t *Test) essentials() config.Config {
 	cfg.Faults, cfg.Plan, cfg.Store, cfg.Keep = nil, "", def.Store, false
 	cfg.Quiet, cfg.FaultInterval, cfg.FaultDuration = def.Quiet, def.FaultInterval, def.FaultDuration
 	cfg.LongFault, cfg.Overlap, cfg.OnEvents, cfg.Event, cfg.KeepMajority = 0, 0, 0, "", false
-	if len(t.Plan.Steps) == 0 {
+	if len(t.Steps) == 0 {
 		cfg.Faults = []string{"none"}
 	}
 	if cfg.Runtime != "fake" { // which is a store, too

@@ -1,7 +1,6 @@
 package reproduce
 
 import (
-	"maps"
 	"math"
 	"slices"
 	"time"
@@ -33,8 +32,8 @@ func (c candidate) filling(fill time.Duration) candidate {
 	return c
 }
 
-// maxRounds bounds how often a plan repeats its steps, so that people can still read it.
-const maxRounds = 12
+// maxRounds bounds how often a plan repeats its steps.
+const maxRounds = 20
 
 // pause returns the time without faults between two rounds, in which the cluster recovers.
 func pause(cfg config.Config) time.Duration {
@@ -43,32 +42,27 @@ func pause(cfg config.Config) time.Duration {
 
 // rounds returns how often the plan has the steps, and the time between the starts of two rounds.
 func (c candidate) rounds(cfg config.Config) (n int, period time.Duration) {
-	period = campaign.End(moved(c.steps, 0)) + pause(cfg)
+	period = (campaign.End(moved(c.steps, 0)) + pause(cfg)).Round(time.Millisecond)
 	if len(c.steps) == 0 || (nemesis.Schedule{Steps: c.steps}).Uses(nemesis.UpgradeFault) {
 		return 1, period // nodes are upgraded only once
 	}
 	return min(max(int(c.fill/period), 1), maxRounds), period
 }
 
-// plan returns the rounds of the candidate, moved to the beginning of the run, and the settings for
-// a run that ends soon after the last step.
-func (c candidate) plan(cfg config.Config) (config.Config, nemesis.Schedule) {
-	n, period := c.rounds(cfg)
+// firstRound returns the steps, moved to the beginning of the run.
+func (c candidate) firstRound(cfg config.Config) []nemesis.Step {
 	start := cfg.Quiet
 	for _, step := range c.steps {
 		start = min(start, step.At)
 	}
-	var steps []nemesis.Step
-	for round := range n {
-		for _, step := range moved(c.steps, start+time.Duration(round)*period) {
-			if round < n-1 { // the step would wait until all others are over
-				step.Params = maps.Clone(step.Params)
-				delete(step.Params, "when")
-			}
-			steps = append(steps, step)
-		}
-	}
-	end := campaign.End(steps)
+	return moved(c.steps, start)
+}
+
+// plan returns all rounds of the candidate, and the settings for a run that ends soon after them.
+func (c candidate) plan(cfg config.Config) (config.Config, nemesis.Schedule) {
+	n, period := c.rounds(cfg)
+	plan := campaign.Repeated(c.firstRound(cfg), n, period)
+	end := campaign.End(plan.Steps)
 	limit := max(end+campaign.AfterFaults, 3*campaign.AfterFaults).Round(time.Second)
 	if n == 1 { // the run may have been cut during a long fault, which a plan must not outlast
 		limit = min(limit, max(cfg.TimeLimit.Round(time.Millisecond), end))
@@ -77,7 +71,6 @@ func (c candidate) plan(cfg config.Config) (config.Config, nemesis.Schedule) {
 	if c.shortValues {
 		cfg.Load.ValueBytes = 0
 	}
-	plan := nemesis.Schedule{Steps: steps}.Number()
 	if !plan.Uses(nemesis.UpgradeFault) {
 		cfg.UpgradeTo = "" // the plan has no upgrade any more
 	}

@@ -129,14 +129,15 @@ func (s *planShrinker) writeRegression(m measured) error {
 			"runs, so %s was not written", m.Runs, s.opts.KeepAs),
 			"a larger --budget gives a rare failure more runs"))
 	}
-	cfg, plan := m.plan(s.replay.Config)
+	cfg, _ := m.plan(s.replay.Config)
 	if named := s.replay.named; cfg.UpgradeTo != "" { // name the builds, and not their copies
 		cfg.Image, cfg.Binary, cfg.Dockerfile = named.Image, named.Binary, named.Dockerfile
 		cfg.UpgradeTo = named.UpgradeTo
 	}
 	t := regression.Test{Path: s.opts.KeepAs, Failure: s.failure, Rate: m.Rate, Runs: m.RunsNeeded(),
-		Config: cfg, Plan: &plan}
-	command := "raftcheck replay " + settings.Quote(t.Path) + " --binary FILE"
+		Config: cfg, Steps: m.firstRound(s.replay.Config)}
+	t.Repeat, t.Period = m.rounds(s.replay.Config)
+	command := run.ReplayCommand(t.Path) + " --binary FILE"
 	restored, err := t.Write(command, "The failure rate was measured with "+m.build+".")
 	if err != nil {
 		return err

@@ -11,7 +11,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -66,7 +65,7 @@ func (r *replay) printFound(best *explore.Find) {
 			best.Again,
 			best.Tried, 100*low, 100*high)
 	}
-	fmt.Fprintf(out, "\n  raftcheck replay %s\n", settings.Quote(best.First.Dir))
+	fmt.Fprintf(out, "\n  %s\n", run.ReplayCommand(best.First.Dir))
 	if saved, err := store.Open(r.Config.Store, best.First.Dir); err == nil {
 		_ = saved.WriteJSON(ratesFile, rate{Invalid: best.Again, Valid: best.Tried - best.Again})
 		_ = saved.Close()

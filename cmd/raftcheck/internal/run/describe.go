@@ -40,7 +40,7 @@ func (j *Judged) describe() report.Run {
 		path = j.Run.Dir()
 		desc.Plan, _ = fs.ReadFile(dir, store.ScheduleFile) // nil if it is missing
 	}
-	desc.Replay = "raftcheck replay " + settings.Quote(path)
+	desc.Replay = ReplayCommand(path)
 	desc.Recheck = "raftcheck check " + settings.Quote(path)
 	return desc
 }
@@ -127,6 +127,9 @@ func (j *Judged) test(cfg config.Config) string {
 	}
 	return fmt.Sprintf("%s.%d", own.Test, number)
 }
+
+// ReplayCommand returns the command that replays the saved run or the regression file at path.
+func ReplayCommand(path string) string { return "raftcheck replay " + settings.Quote(path) }
 
 // DigestFlag is the flag of raftcheck test that sets [Request.Digests].
 const DigestFlag = "expect-build"

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
 )
 
@@ -17,7 +18,7 @@ func rebaseLinks(s *report.Suite, from, to string) {
 		if r.Link != "" {
 			dir := filepath.Join(from, filepath.FromSlash(r.Link))
 			if r.Link = rebaseLink(r.Link, from, to); r.Link != "" {
-				r.Dir = dir
+				r.Dir, r.Replay = dir, run.ReplayCommand(dir)
 			}
 		}
 	}

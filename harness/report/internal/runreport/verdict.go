@@ -45,7 +45,9 @@ func VerdictReasons(r *Report) []string {
 	var all []string
 	for _, res := range byCause(r.Properties) {
 		if res.Validity == r.Verdict {
-			all = append(all, name(res)+": "+cmp.Or(res.Reason, res.Summary))
+			// The words of a promise would say the opposite of the finding that follows them.
+			name := cmp.Or(res.Term, res.Checker, res.Property)
+			all = append(all, name+": "+cmp.Or(res.Reason, res.Summary))
 		}
 	}
 	if len(all) == 0 && r.Why != "" {

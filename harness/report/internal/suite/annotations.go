@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -20,7 +21,8 @@ func (s *Suite) WriteAnnotations(w io.Writer) error {
 		case f.Known != "", f.Outcome == render.RunUnknown:
 			level = "warning"
 		}
-		lines := []string{fmt.Sprintf("%s: %s (%s)", f.Runs[0], f.Text, f.Facts()), f.Repeat}
+		lines := []string{fmt.Sprintf("%s: %s (%s)", f.Runs[0], f.Text, f.Facts()),
+			cmp.Or(f.Replay, f.Repeat)}
 		for _, n := range f.newSymptoms {
 			lines = append(lines, "new symptom in "+n.Run+": "+n.Text)
 		}

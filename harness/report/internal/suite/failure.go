@@ -71,10 +71,11 @@ type Failure struct {
 	// chance.
 	Chance float64 `json:"chance,omitempty"`
 	// Runs names the runs in which the failure occurred, the easiest to understand first. Text
-	// describes the failure in that first run, Repeat is the command that draws the run's plan again,
-	// and Dir is the run's directory.
+	// describes the failure in that first run, Replay and Repeat are its commands, see
+	// [runreport.Run], and Dir is its directory.
 	Runs   []string `json:"runs,omitempty"`
 	Text   string   `json:"text,omitempty"`
+	Replay string   `json:"replay,omitempty"`
 	Repeat string   `json:"repeat,omitempty"`
 	Dir    string   `json:"dir,omitempty"`
 	Link   string   `json:"link,omitempty"`
@@ -184,7 +185,7 @@ func (f *Failure) addRun(r *SuiteRun) {
 	}
 	f.Runs = slices.Insert(f.Runs, 0, r.Name)
 	f.Problem, f.Text = *p, p.Text
-	f.Repeat, f.Dir, f.Link = r.Repeat, r.Dir, r.Link
+	f.Replay, f.Repeat, f.Dir, f.Link = r.Replay, r.Repeat, r.Dir, r.Link
 }
 
 // setState sets the state of the failure from all nights, tonight first, and reports whether the

@@ -79,7 +79,7 @@ func (f *Failure) junitOutcome() render.Outcome {
 func (f *Failure) junitCase(class string) render.JUnitCase {
 	return render.TextCase(class, f.Name(), f.junitOutcome(), f.Label(),
 		f.Facts()+render.Prefixed("\n", f.Text)+
-			render.Prefixed("\nknown: ", f.Known)+render.Prefixed("\nrepeat: ", f.Repeat))
+			render.Prefixed("\nknown: ", f.Known)+render.Prefixed("\nrepeat: ", cmp.Or(f.Replay, f.Repeat)))
 }
 
 func (s *Suite) junitCase(class string, r *SuiteRun) render.JUnitCase {
@@ -88,14 +88,15 @@ func (s *Suite) junitCase(class string, r *SuiteRun) render.JUnitCase {
 		outcome = render.RunKnown
 	}
 	c := render.NewCase(class, r.Title(), outcome, r.Outcome.String(), strings.Join(r.reasons(), "; "),
-		render.Prefixed("\nfirst anomaly: ", r.Anomaly)+render.Prefixed("\nrepeat: ", r.Repeat)+
+		render.Prefixed("\nfirst anomaly: ", r.Anomaly)+
+			render.Prefixed("\nrepeat: ", cmp.Or(r.Replay, r.Repeat))+
 			render.Prefixed("\ndirectory: ", r.Dir))
 	c.Time = render.Seconds(r.Took)
 	if r.Seed != 0 {
 		c.Properties = &render.JUnitProperties{All: []render.Fact{{"seed", fmt.Sprint(r.Seed)}}}
 	}
 	if r.Dir != "" {
-		c.Out = r.Dir + "\n" + r.Repeat
+		c.Out = r.Dir + "\n" + cmp.Or(r.Replay, r.Repeat)
 	}
 	return c
 }

@@ -90,8 +90,10 @@ type SuiteRun struct {
 	// Anomaly is the first violation of a promise in the run.
 	Anomaly string `json:"anomaly,omitempty"`
 	// Dir is the run directory, Link the link to it from the page of the suite.
-	Dir    string        `json:"dir,omitempty"`
-	Link   string        `json:"link,omitempty"`
+	Dir  string `json:"dir,omitempty"`
+	Link string `json:"link,omitempty"`
+	// Replay and Repeat are the commands in [runreport.Run].
+	Replay string        `json:"replay,omitempty"`
 	Repeat string        `json:"repeat,omitempty"`
 	Took   time.Duration `json:"took_ns,omitempty"`
 	// TimeLimit is how long the clients were meant to work. First reports that this was the first run
@@ -103,7 +105,7 @@ type SuiteRun struct {
 // Tell fills the row from the report of the run.
 func (r *SuiteRun) Tell(rep *runreport.Report) {
 	r.Why, r.Ops, r.Repeat = runreport.VerdictReasons(rep), rep.Figures.Total.All(), rep.Run.Repeat
-	r.Rate, r.P99 = rep.Figures.Rate, rep.Figures.Total.P99
+	r.Rate, r.P99, r.Replay = rep.Figures.Rate, rep.Figures.Total.P99, rep.Run.Replay
 	r.Problems, r.Faults, r.Builds = runreport.ProblemsOf(rep), 0, rep.Run.Builds
 	for _, f := range rep.Figures.Faults {
 		r.Faults += f.Installed
@@ -209,21 +211,7 @@ func (r *SuiteRun) reasons() []string {
 	if r.Outcome == render.NotRun && len(r.Why) == 0 {
 		return []string{"it was not run yet, or the suite ended before it"}
 	}
-	return slices.Concat(r.Known, r.findings())
-}
-
-// findings returns Why, with the name of the checker in place of a promise that is a sentence. "No
-// element is lost: 3 elements are lost" would contradict itself.
-func (r *SuiteRun) findings() []string {
-	all := slices.Clone(r.Why)
-	for i, why := range all {
-		for _, p := range r.Problems {
-			if found, ok := strings.CutPrefix(why, p.Property+": "); ok && p.Checker != "" {
-				all[i] = p.Checker + ": " + found
-			}
-		}
-	}
-	return all
+	return slices.Concat(r.Known, r.Why)
 }
 
 // failureJSON is a failure in suite.json.

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -124,7 +125,7 @@ func (f *Failure) details() []render.Fact {
 	}
 	return render.WithValues(append(fresh, []render.Fact{
 		{"known", f.Known}, {"example", f.Runs[0] + render.Prefixed(": ", render.Truncate(f.Text, 200))},
-		{"repeat", f.Repeat}, {"look", render.Prefixed("raftcheck show ", f.Dir)},
+		{"repeat", cmp.Or(f.Replay, f.Repeat)}, {"look", render.Prefixed("raftcheck show ", f.Dir)},
 		{"others", render.List(f.Examples())},
 		{"also", render.Truncate(strings.Join(f.Also, "; "), 400)},
 	}...))
@@ -145,7 +146,7 @@ func (b *summary) runs(s *Suite) {
 		}
 		why := r.brief()
 		if b.markdown && r.Anomaly != "" { // there is room for all reasons
-			why += "; " + render.Truncate(strings.Join(r.findings(), "; "), 300)
+			why += "; " + render.Truncate(strings.Join(r.Why, "; "), 300)
 		}
 		render.AddRow(&t, r.Outcome, r.Name, signs, r.Ops, r.Faults, r.Dir, why)
 	}

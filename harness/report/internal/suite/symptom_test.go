@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 )
@@ -172,13 +173,14 @@ func TestLastGoodBuildMayHaveHadAnotherFailure(t *testing.T) {
 
 func TestAFindingIsNotWordedAsItsPromise(t *testing.T) {
 	const promise = "no acknowledged element is lost"
-	s := &Suite{Runs: []SuiteRun{{Name: "run", Outcome: render.RunInvalid, Anomaly: "stale read",
-		Why: []string{"linearizability: 1 key", promise + ": 3 stale reads"},
-		Problems: []runreport.Problem{
-			{Checker: "linearizability", Class: "stale read", Outcome: render.RunInvalid},
-			{Checker: "set", Property: promise, Class: "stale read", Outcome: render.RunInvalid}}}}}
-	all := formats(t, s)
-	delete(all, "suite.json") // its runs name the promises
+	stale := []check.Finding{{Class: "stale read"}}
+	row := SuiteRun{Name: "run", Outcome: render.RunInvalid}
+	row.Tell(&runreport.Report{Verdict: check.Invalid, Properties: []check.Result{
+		{Checker: "linearizability", Validity: check.Invalid, Reason: "1 key", Findings: stale},
+		{Checker: "set", Property: promise, Validity: check.Invalid, Reason: "3 stale reads",
+			Findings: stale}}})
+	all := formats(t, &Suite{Runs: []SuiteRun{row}})
+	delete(all, "suite.json") // its problems name their promises
 	for format, text := range all {
 		if strings.Contains(text, promise) {
 			t.Errorf("%s has the promise:\n%s", format, text)
