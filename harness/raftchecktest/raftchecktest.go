@@ -72,9 +72,9 @@ func Run(t testing.TB, c Config) *Report {
 	return rep
 }
 
-// Replay runs the regression files that paths name, as `raftcheck replay` does: a path is a file that
-// `raftcheck shrink --keep-as` wrote, or a directory of such files. The test fails if a failure is
-// back, or if too few runs had a verdict.
+// Replay runs the regression files that paths name, as `raftcheck replay` does: a path is a file
+// that `raftcheck shrink --keep-as` wrote, or a directory of such files. The test fails if a
+// failure is back, or if too few runs had a verdict.
 //
 // The files say what the runs do. So c sets only System, Binary, Image, Flags and Command, and its
 // Flags are those of `raftcheck replay`.

@@ -42,8 +42,8 @@ type Made struct {
 	Faults   []string `json:"faults"`
 	Nodes    []string `json:"nodes"`
 	Seed     uint64   `json:"seed"`
-	// Replay is the command that runs the saved plan again, Repeat the command that draws the same plan
-	// without the saved run, and Recheck the command that checks the same history again.
+	// Replay is the command that runs the saved plan again, Repeat the command that draws the same
+	// plan without the saved run, and Recheck the command that checks the same history again.
 	Replay  string `json:"replay"`
 	Repeat  string `json:"repeat"`
 	Recheck string `json:"recheck"`

@@ -1,6 +1,7 @@
 package program
 
 import (
+	"os"
 	"slices"
 	"time"
 
@@ -38,7 +39,8 @@ func replayCmd() *cobra.Command {
 			"their directory. Each runs until a run is invalid or enough runs were valid.\n\n" +
 			"Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if any run\n" +
 			"was unknown, else 0.",
-		Example: "  raftcheck replay latest -n 20\n  raftcheck replay history.jsonl --binary bin/store\n" +
+		Example: "  raftcheck replay latest -n 20\n" +
+			"  raftcheck replay history.jsonl --binary bin/store\n" +
 			"  raftcheck replay regressions/ --binary bin/store",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 1 && !slices.ContainsFunc(args, isRun) {
@@ -85,10 +87,13 @@ func savedPlanFlags(f *pflag.FlagSet, opts *campaign.Options) {
 	fakeFlag(f, &opts.Fake)
 }
 
-// checkBuildFlags returns an error if the flags name two builds.
+// checkBuildFlags returns an error if the flags name two builds, or an executable that is missing.
 func checkBuildFlags(opts campaign.Options) error {
 	if opts.Image != "" && opts.Binary != "" {
 		return exit.Usagef("use only one of them", "--image and --binary contradict each other")
+	}
+	if _, err := os.Stat(opts.Binary); opts.Binary != "" && err != nil {
+		return exit.Usagef("correct its path", "--binary: %w", err)
 	}
 	return nil
 }

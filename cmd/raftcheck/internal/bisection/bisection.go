@@ -64,6 +64,9 @@ func Run(ctx context.Context, env run.Env, ref string, opts Options) (found Resu
 	// The nodes run what the user's command builds, whatever the saved run names.
 	plan.Options.Binary = b.builds.Binary
 	plan.Config.Image, plan.Config.Binary, plan.Config.Dockerfile = "", b.builds.Binary, ""
+	if err := plan.FindBuild(ctx, env.Stderr); err != nil {
+		return found, exit.With(exit.Usage, err)
+	}
 	if err := plan.Announce(ctx, env); err != nil {
 		return found, err
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -22,15 +23,22 @@ type started struct {
 }
 
 // Announce prints what the runs of the plan start. A history file may come from anybody, so if only
-// such a file names a program, an argument or a variable, Announce asks the user, unless the options
-// trust the file. The error carries the exit code.
+// such a file names a program, an argument or a variable, Announce asks the user, unless the
+// options trust the file. The error carries the exit code.
 func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 	all, err := p.starts()
 	if err != nil || len(all) == 0 {
 		return err
 	}
-	untrusted := p.onlyHistory && !p.Options.Trust &&
-		slices.ContainsFunc(all, func(s started) bool { return s.saved })
+	var foreign []string
+	for _, s := range all {
+		if s.saved {
+			foreign = append(foreign, s.what)
+		}
+	}
+	untrusted := p.OnlyHistory && !p.Options.Trust && foreign != nil
+	warning := "only the history names the " + strings.Join(foreign, " and the ") +
+		", and a history can name any program"
 	fmt.Fprintln(env.Stderr, "the runs start:")
 	for _, s := range all {
 		const width = 140
@@ -44,8 +52,8 @@ func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 		return nil
 	case !terminal.CanAsk(env.Stdin):
 		return exit.Usagef("read the lines above, and pass --trust if they may run on this machine",
-			"a history file can name any program, so nothing was started")
-	case terminal.Confirm(ctx, env.Stdin, env.Stderr, "A history file can name any program. Start?"):
+			"%s; nothing was started", warning)
+	case terminal.Confirm(ctx, env.Stdin, env.Stderr, warning+". Start?"):
 		return nil
 	case ctx.Err() != nil:
 		return exit.With(exit.Interrupted, nil)

@@ -43,7 +43,7 @@ func TestOnlyAHistoryNeedsTrust(t *testing.T) {
 	} {
 		for _, onlyHistory := range []bool{true, false} {
 			var said bytes.Buffer
-			p := Plan{Config: c.cfg, Options: c.opts, System: raftkv.System{}, onlyHistory: onlyHistory}
+			p := Plan{Config: c.cfg, Options: c.opts, System: raftkv.System{}, OnlyHistory: onlyHistory}
 			err := p.Announce(t.Context(), run.Env{Stdin: strings.NewReader("y\n"), Stderr: &said})
 			if want := c.refused && onlyHistory; (err != nil) != want {
 				t.Errorf("%s, only a history: %v: got %v, want a refusal: %v", c.why, onlyHistory, err, want)

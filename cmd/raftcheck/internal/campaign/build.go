@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -25,9 +27,10 @@ func source(cfg config.Config, system sut.System) sut.Source {
 
 // FindBuild makes the plan run on the builds of the saved run, of which raftcheck keeps copies,
 // unless the options name other builds. If a copy is gone, the plan runs on the build that the
-// settings name, which may have changed. FindBuild calls notify with a message for each choice of a
+// settings name, which may have changed. FindBuild writes a line to notes for each choice of a
 // build that may surprise the user.
-func (p *Plan) FindBuild(ctx context.Context, notify func(string)) error {
+func (p *Plan) FindBuild(ctx context.Context, notes io.Writer) error {
+	notify := func(text string) { fmt.Fprintln(notes, terminal.Sanitize(text)) }
 	cfg, src := &p.Config, source(p.Config, p.System)
 	// Earlier releases saved no builds.
 	ran := append(slices.Clone(p.History.Header.Builds), history.Build{}, history.Build{})

@@ -30,8 +30,8 @@ type Plan struct {
 	// OtherBuild reports that the plan does not run on the build of the saved run, see
 	// [Plan.FindBuild].
 	OtherBuild bool
-
-	onlyHistory bool // the saved run is a single history file
+	// OnlyHistory reports that everything comes from the history file of the run.
+	OnlyHistory bool
 }
 
 // broken returns the values of [Plan.Broken] and [Plan.Until] for a verdict.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
@@ -58,12 +59,13 @@ func (o Options) Apply(cfg *config.Config) {
 // history file. Settings that are missing in runs of an earlier version get their defaults. It
 // starts nothing; call [Plan.Announce] before the first run.
 func OpenPlan(ctx context.Context, env run.Env, saved *store.Run, opts Options) (*Plan, error) {
-	h, err := history.ReadFile(saved.HistoryPath())
+	read, err := run.ReadHistory(saved.HistoryPath(), run.How{})
 	if err != nil {
 		return nil, hint.Add(fmt.Errorf("read the history of %s: %w", saved.ID(), err),
 			"name a run of raftcheck: its directory, its bundle or its history.jsonl")
 	}
-	p := &Plan{Options: opts, History: h, onlyHistory: saved.FS() == nil}
+	h := read.History
+	p := &Plan{Options: opts, History: h, OnlyHistory: isOnlyHistory(saved)}
 	if p.Config, err = savedSettings(saved, h); err != nil {
 		return nil, err
 	}
@@ -75,8 +77,12 @@ func OpenPlan(ctx context.Context, env run.Env, saved *store.Run, opts Options) 
 	if plan == nil || slices.Contains(p.Config.Faults, run.ExternalFaults) {
 		plan = new(Recorded(h, redraw(env, p.Config)))
 		p.Config.TimeLimit = max(p.Config.TimeLimit, End(plan.Steps)) // faults may have come late
-		terminal.PrintNotes(env.Stderr, []string{"the run saved no plan; repeating the faults that " +
-			"its history records"})
+		note := "the run saved no plan; repeating the faults that its history records"
+		if !h.Complete {
+			note += fmt.Sprintf("; the history ends early, at %v, so later faults are missing",
+				h.Ops.End().Round(time.Millisecond))
+		}
+		terminal.PrintNotes(env.Stderr, []string{note})
 		p.Config.Faults = slices.DeleteFunc(p.Config.Faults,
 			func(name string) bool { return name == run.ExternalFaults })
 	}
@@ -90,12 +96,22 @@ func OpenPlan(ctx context.Context, env run.Env, saved *store.Run, opts Options) 
 	return p, err
 }
 
+// isOnlyHistory reports whether a saved run lacks its settings or its plan as files. A history may
+// have been copied into a directory that has some other config.json.
+func isOnlyHistory(saved *store.Run) bool {
+	return saved.FS() == nil ||
+		slices.ContainsFunc([]string{store.ConfigFile, store.ScheduleFile}, func(name string) bool {
+			_, err := fs.Stat(saved.FS(), name)
+			return errors.Is(err, fs.ErrNotExist)
+		})
+}
+
 // savedSettings returns the settings of a run. A single history file has them in its header.
 func savedSettings(saved *store.Run, h *history.History) (config.Config, error) {
 	cfg := config.Default()
 	cfg.Load = config.Load{} // earlier versions had none of these settings
 	switch {
-	case saved.FS() != nil:
+	case !isOnlyHistory(saved):
 		if err := saved.ReadJSON(store.ConfigFile, &cfg); err != nil {
 			return cfg, hint.Add(err, "a copy of its history.jsonl in another directory can be replayed")
 		}
@@ -112,7 +128,7 @@ func savedSettings(saved *store.Run, h *history.History) (config.Config, error) 
 
 // savedPlan returns the plan of a run, or nil for a history file that has none.
 func savedPlan(saved *store.Run, h *history.History) (plan *nemesis.Schedule, err error) {
-	if saved.FS() != nil {
+	if !isOnlyHistory(saved) {
 		err = saved.ReadJSON(store.ScheduleFile, &plan)
 	} else if h.Header.Plan != nil {
 		if err = json.Unmarshal(h.Header.Plan, &plan); err != nil {
@@ -159,7 +175,7 @@ func (p *Plan) resolve(env run.Env, plan *nemesis.Schedule) error {
 // savedVerdict returns the verdict of a run, which is empty if the run was never judged. It judges
 // a single history file.
 func savedVerdict(ctx context.Context, env run.Env, saved *store.Run) (v check.Verdict, err error) {
-	if saved.FS() != nil {
+	if !isOnlyHistory(saved) {
 		if err = saved.ReadJSON(store.VerdictFile, &v); errors.Is(err, fs.ErrNotExist) {
 			err = nil
 		}
@@ -175,7 +191,7 @@ func savedVerdict(ctx context.Context, env run.Env, saved *store.Run) (v check.V
 // NotInvalid returns the error for a saved run that shows no failure. It carries the exit code.
 func NotInvalid(saved *store.Run) error {
 	advice := "name a run that is INVALID"
-	if saved.FS() == nil {
+	if isOnlyHistory(saved) {
 		advice = "if only the logs or traces of its nodes showed the failure, " +
 			run.ReplayCommand(saved.HistoryPath()) + " makes runs that have them; name one of those"
 	}
@@ -185,7 +201,7 @@ func NotInvalid(saved *store.Run) error {
 // Name returns a name for the saved run of the plan that is valid as the name of a file. All single
 // history files may have the same file name, so their names are digests.
 func (p *Plan) Name(saved *store.Run) string {
-	if !p.onlyHistory {
+	if !p.OnlyHistory {
 		return saved.ID()
 	}
 	h := p.History

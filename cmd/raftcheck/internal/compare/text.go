@@ -36,7 +36,9 @@ func (r *comparison) writeText(out io.Writer) {
 	fmt.Fprintf(out, "%s.\n\n%s", report.Printable(r.conclusion()), t.Text())
 	fmt.Fprintf(out, "\nBoth builds kept %d promises. Pairs of runs: %d; figures are medians.\n", kept,
 		r.Pairs)
-	if r.Early {
+	if r.Early && r.Verdict == "worse" { // which ends a comparison even with --pairs
+		fmt.Fprintln(out, "The other pairs were skipped, since the answer was clear.")
+	} else if r.Early {
 		fmt.Fprintln(out, "The other pairs were skipped, since the answer was clear; --pairs runs all.")
 	}
 	if r.OutOfBudget {

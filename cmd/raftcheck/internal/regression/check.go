@@ -21,7 +21,9 @@ import (
 // Check runs the regression files that paths name, and prints the result of each. It reads all
 // files before the first run. runs replaces the number of runs in the files, unless it is 0. The
 // error carries the exit code.
-func Check(ctx context.Context, env run.Env, paths []string, opts campaign.Options, runs int) error {
+func Check(
+	ctx context.Context, env run.Env, paths []string, opts campaign.Options, runs int,
+) error {
 	tests, err := prepareAll(env, paths, opts)
 	if err != nil {
 		return exit.With(exit.Usage, err)
@@ -34,7 +36,7 @@ func Check(ctx context.Context, env run.Env, paths []string, opts campaign.Optio
 		r := &result{Test: t}
 		r.err = r.run(ctx, env, opts.Campaign(t.Config.Nodes, time.Time{}), common)
 		if ctx.Err() != nil {
-			return exit.With(exit.Interrupted, nil)
+			return exit.With(exit.Interrupted, errors.New("interrupted"))
 		}
 		outcome, text := r.conclusion()
 		outcomes[outcome]++
@@ -142,7 +144,12 @@ func (r *result) conclusion() (report.Outcome, string) {
 		return report.RunUnknown, fmt.Sprintf("only %d of %d runs had a verdict, and it takes %d",
 			r.valid, r.ended, r.Runs)
 	}
-	return report.RunValid, fmt.Sprintf("no failure in %s%s", countRuns(r.valid), r.build)
+	text := fmt.Sprintf("no failure in %s%s", countRuns(r.valid), r.build)
+	if needed := r.Rate.RunsNeeded(); r.valid < needed {
+		text += fmt.Sprintf("\n         a failure that shows in %v runs needs %d to be ruled out", r.Rate,
+			needed)
+	}
+	return report.RunValid, text
 }
 
 func countRuns(n int) string {

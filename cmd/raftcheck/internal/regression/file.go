@@ -1,26 +1,22 @@
 // Package regression reads, writes and runs regression files. Such a file belongs in the repository
-// of a store: it has the settings and the fault plan with which a bug showed, and says how many runs
-// it takes to notice that the bug is back. docs/REGRESSIONS.md describes the format.
+// of a store: it has the settings and the fault plan with which a bug showed, and says how many
+// runs it takes to notice that the bug is back. docs/REGRESSIONS.md describes the format.
 package regression
 
 import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -35,7 +31,8 @@ type Test struct {
 	Runs int
 
 	Config config.Config
-	// A run has Steps Repeat times, each time a Period later. Without Steps the settings give the plan.
+	// A run has Steps Repeat times, each time a Period later. Without Steps the settings give the
+	// plan.
 	Steps  []nemesis.Step
 	Repeat int
 	Period time.Duration
@@ -142,13 +139,25 @@ func (t *Test) resolvePaths() {
 	}
 }
 
-// IsFor reports whether the test is for a system, given by its name or the path of its file. A file
-// that names no system is for every system.
+// IsFor reports whether the test is for a system, given by its name or the path of its file. Two
+// files describe the same system if they give it the same name. A test that names no system is for
+// every system.
 func (t *Test) IsFor(system string) bool {
-	own, ownErr := os.Stat(t.Config.System)
-	other, otherErr := os.Stat(system)
-	return !t.sets("system") || t.Config.System == system ||
-		ownErr == nil && otherErr == nil && os.SameFile(own, other)
+	return !t.sets("system") || nameOf(t.Config.System) == nameOf(system)
+}
+
+// nameOf returns the name in the file of a system, or else system itself.
+func nameOf(system string) string {
+	if !catalog.IsFile(system) {
+		return system
+	}
+	all, _ := config.ReadFile(system) // a run reports what is wrong with the file
+	for _, s := range all {
+		if name, err := s.Text(); s.Key == "name" && err == nil {
+			return "file of " + name
+		}
+	}
+	return system
 }
 
 // sets reports whether the file has the setting with this flag name.
@@ -225,52 +234,4 @@ func (t *Test) Spec(n int) (run.Spec, error) {
 		return run.Resolve(t.catalog, cfg, nil)
 	}
 	return run.Resolve(t.catalog, cfg, new(campaign.Repeated(t.Steps, t.Repeat, t.Period)))
-}
-
-// isYAML reports whether a file has the extension of a regression file.
-func isYAML(path string) bool {
-	return slices.Contains([]string{".yaml", ".yml"}, strings.ToLower(filepath.Ext(path)))
-}
-
-// Find returns the regression files that paths name: each file, and the YAML files in each
-// directory. A directory without such files is an error, since it would pass without a run.
-func Find(paths ...string) (files []string, err error) {
-	for _, path := range paths {
-		if info, err := os.Stat(path); err != nil {
-			return nil, err
-		} else if !info.IsDir() {
-			files = append(files, path)
-			continue
-		}
-		entries, err := os.ReadDir(path)
-		if err != nil {
-			return nil, err
-		}
-		before := len(files)
-		for _, e := range entries {
-			if isYAML(e.Name()) && !e.IsDir() && !strings.HasPrefix(e.Name(), ".") {
-				files = append(files, filepath.Join(path, e.Name()))
-			}
-		}
-		if len(files) == before {
-			return nil, hint.Add(fmt.Errorf("%s has no regression files (*.yaml)", path),
-				"raftcheck shrink RUN --keep-as "+settings.Quote(filepath.Join(path, "NAME.yaml")))
-		}
-	}
-	return files, nil
-}
-
-// Names reports whether path is meant to name regression files: it is a YAML file, or a directory
-// that is neither a run nor a store of runs.
-func Names(path string) bool {
-	if info, err := os.Stat(path); err != nil || !info.IsDir() {
-		return isYAML(path)
-	}
-	runs, _ := store.List(path) // if the directory cannot be read, Find says so
-	for _, pattern := range []string{store.HistoryFile + "*", store.ConfigFile, store.LogFile} {
-		if found, _ := fs.Glob(os.DirFS(path), pattern); found != nil { // the pattern is valid
-			return false
-		}
-	}
-	return runs == nil
 }

@@ -66,7 +66,8 @@ func TestAWrittenFileHasTheRunWithoutItsBuild(t *testing.T) {
 }
 
 func TestASystemFileThatIsGoneIsRestored(t *testing.T) {
-	text, err := os.ReadFile("../../../../examples/raftnode.yaml")
+	const original = "../../../../examples/raftnode.yaml"
+	text, err := os.ReadFile(original)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,8 +79,12 @@ func TestASystemFileThatIsGoneIsRestored(t *testing.T) {
 	if _, err := written.Write(); err != nil {
 		t.Fatal(err)
 	}
-	if got := prepared(t, written.Path, campaign.Options{}); got.Config.SystemSpec != string(text) {
+	got := prepared(t, written.Path, campaign.Options{})
+	if got.Config.SystemSpec != string(text) {
 		t.Errorf("the system is %s, with the text %.40q", got.Config.System, got.Config.SystemSpec)
+	}
+	if !got.IsFor(original) || got.IsFor("raftkv") {
+		t.Errorf("the test is not for %s, or is also for the built-in system", original)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "outside.proto")); err == nil {
 		t.Error("a file was written outside of the directory of the systems")
@@ -87,6 +92,10 @@ func TestASystemFileThatIsGoneIsRestored(t *testing.T) {
 	written.Config.SystemSpec += "# another system"
 	if _, err := written.Write(); err == nil {
 		t.Error("the file of another system was replaced")
+	}
+	written.Path, written.Config.System = filepath.Join(t.TempDir(), "b.yaml"), original
+	if restored, err := written.Write(); restored == "" || err != nil {
+		t.Errorf("the test names a file that has changed since the run; error: %v", err)
 	}
 }
 

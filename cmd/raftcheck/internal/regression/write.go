@@ -33,9 +33,12 @@ func CheckPath(path string) error {
 	return nil
 }
 
-// Write creates the file of a test, and its directory. The comments come first. If the
-// file of the system is not on this machine, Write restores it from the settings, and returns its
-// path.
+// systemsDir is the directory beside a regression file that holds restored files of systems.
+const systemsDir = "systems"
+
+// Write creates the file of a test, and its directory. The comments come first. If the file of the
+// system is not on this machine, or differs from the text in the settings, Write restores that text
+// in another file, and returns its path.
 func (t *Test) Write(comments ...string) (restored string, err error) {
 	dir := filepath.Dir(t.Path)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -43,8 +46,8 @@ func (t *Test) Write(comments ...string) (restored string, err error) {
 	}
 	cfg := t.essentials()
 	if catalog.IsFile(cfg.System) {
-		if _, err := os.Stat(cfg.System); err != nil {
-			if restored, err = restoreSystem(cfg, filepath.Join(dir, "systems")); err != nil {
+		if text, err := config.ReadText(cfg.System); err != nil || text != cfg.SystemSpec {
+			if restored, err = restoreSystem(cfg, filepath.Join(dir, systemsDir)); err != nil {
 				return "", err
 			}
 			cfg.System = restored

@@ -58,8 +58,8 @@ const (
 	minRuns, maxRuns, wantedFailures = 10, 100, 6
 )
 
-// measure measures how often a candidate fails. It makes at least one run. Runs without a verdict do
-// not count, just as they do not count when a regression file is run.
+// measure measures how often a candidate fails. It makes at least one run. Runs without a verdict
+// do not count, just as they do not count when a regression file is run.
 func (s *planShrinker) measure(ctx context.Context, c candidate) measured {
 	m, begun := measured{candidate: c}, 0
 	cfg, _ := c.plan(s.replay.Config)
@@ -143,8 +143,9 @@ func (s *planShrinker) writeRegression(m measured) error {
 		return err
 	}
 	if restored != "" {
-		terminal.PrintNotes(s.env.Stderr, []string{terminal.Sanitize(fmt.Sprintf("%s is not here, so "+
-			"the saved copy is now in %s; check the paths in it", cfg.System, restored))})
+		terminal.PrintNotes(s.env.Stderr, []string{terminal.Sanitize(fmt.Sprintf("%s is not here or "+
+			"has changed, so the test uses the run's copy, now in %s; check the paths in it",
+			cfg.System, restored))})
 	}
 	fmt.Fprintf(s.env.Stdout, "\n%s\n%q showed in %v runs of %v; %d runs miss it less than once in "+
 		"100 times:\n  %s\n", s.describe(m.candidate), t.Failure, t.Rate, cfg.TimeLimit, t.Runs, command)

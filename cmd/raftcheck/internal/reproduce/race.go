@@ -94,7 +94,9 @@ func (r *race) best() *entrant {
 func (s *planShrinker) race(ctx context.Context, reserve time.Duration) *entrant {
 	p := s.replay
 	r, fill := &race{}, max(minFill, p.Config.TimeLimit)
-	addSuspects := func(like candidate, h *history.History, plan nemesis.Schedule, rows []check.Result) {
+	addSuspects := func(
+		like candidate, h *history.History, plan nemesis.Schedule, rows []check.Result,
+	) {
 		for _, steps := range suspects(h, plan, campaign.FindingsOf(rows, s.failure)) {
 			r.add(like.with(steps).filling(fill))
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 )
 
-// ratesFile is the file in a saved run that holds the failure rate from its last replay.
+// ratesFile is the file in a saved run that holds the failure rate from its longest replay.
 const ratesFile = "replays.json"
 
 // rate counts the runs of a plan that were valid or invalid.
@@ -30,22 +30,22 @@ func (r rate) cleanRunsNeeded() int {
 	return cleanRuns(low)
 }
 
-// rateInStore returns the file in the store for the rate of a run that cannot keep it: an archive, a
-// single history file, or a read-only directory.
+// rateInStore returns the file in the store for the rate of a run that cannot keep it: an archive,
+// a single history file, or a read-only directory.
 func (r *replay) rateInStore(saved *store.Run) string {
 	return filepath.Join(r.Options.Store, "replays", r.Name(saved)+".json")
 }
 
 // saveRate saves the failure rate of the run's own build, for a later replay of another build.
 func (r *replay) saveRate(saved *store.Run, measured rate) error {
-	if !saved.Packed() && saved.WriteJSON(ratesFile, measured) == nil {
+	if !saved.Packed() && !r.OnlyHistory && saved.WriteJSON(ratesFile, measured) == nil {
 		return nil
 	}
 	return output.SaveState(r.rateInStore(saved), measured)
 }
 
-// readRate returns the rate from the run or from the store, whichever rests on more runs. It is zero
-// if no rate was saved.
+// readRate returns the rate from the run or from the store, whichever rests on more runs. It is
+// zero if no rate was saved.
 func (r *replay) readRate(saved *store.Run) (rate, error) {
 	var own, stored rate
 	if err := saved.ReadJSON(ratesFile, &own); err != nil && !errors.Is(err, fs.ErrNotExist) {

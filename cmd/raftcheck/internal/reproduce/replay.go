@@ -58,7 +58,7 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	}
 	until = r.Cut(until)
 	counts, err := r.run(ctx, opts.Runs)
-	if !r.OtherBuild && counts.decided() > 0 {
+	if !r.OtherBuild && counts.decided() >= max(r.baseline.decided(), 1) { // keep the better rate
 		measured := rate{Invalid: counts[report.RunInvalid], Valid: counts[report.RunValid], Until: until}
 		if err := r.saveRate(saved, measured); err != nil {
 			terminal.PrintNotes(env.Stderr, []string{"the rate was not saved: " + err.Error()})
@@ -82,7 +82,7 @@ type replay struct {
 	named    config.Config // the settings before copies replaced the builds that they name
 	lastDir  string        // directory of the run that ended last
 	all      bool          // do not end early
-	baseline rate          // failure rate of the saved run's build, from the last replay
+	baseline rate          // failure rate of the saved run's build, from its longest replay
 }
 
 // openReplay opens the plan of a saved run, finds its builds, and says what its runs start. The
@@ -95,8 +95,7 @@ func openReplay(
 		return nil, exit.With(exit.Usage, err)
 	}
 	r := &replay{Plan: plan, env: env, named: plan.Config}
-	err = plan.FindBuild(ctx, func(text string) { fmt.Fprintln(env.Stderr, terminal.Sanitize(text)) })
-	if err != nil {
+	if err := plan.FindBuild(ctx, env.Stderr); err != nil {
 		return nil, exit.With(exit.Usage, err)
 	}
 	return r, plan.Announce(ctx, env)

@@ -33,8 +33,8 @@ type ShrinkOptions struct {
 }
 
 // Shrink reduces the history of an invalid run to its core and, with opts.Faults or opts.KeepAs,
-// its plan to the faults that the failure needs. It writes both to files. The error carries the exit
-// code.
+// its plan to the faults that the failure needs. It writes both to files. The error carries the
+// exit code.
 func Shrink(ctx context.Context, env run.Env, j *run.Judged, opts ShrinkOptions) (err error) {
 	terminal.PrintNotes(env.Stderr, j.Notes)
 	if j.Verdict.Validity != check.Invalid {
@@ -65,15 +65,15 @@ func Shrink(ctx context.Context, env run.Env, j *run.Judged, opts ShrinkOptions)
 	}
 	// A plan file goes with the core. A regression file is for the headline, which is the symptom
 	// that most runs show.
-	at := 0
-	if opts.KeepAs == "" {
-		at = max(slices.IndexFunc(broken, func(b check.Result) bool { return b.Checker == row.Checker }), 0)
+	at := slices.IndexFunc(broken, func(b check.Result) bool { return b.Checker == row.Checker })
+	if at < 0 || opts.KeepAs != "" {
+		at = 0
 	}
 	return shrinkPlan(ctx, r, j.Run.Dir(), broken[at], opts)
 }
 
-// choosePaths sets the paths of the files to write, and checks that no file of the user is replaced.
-// OutPlan is empty if no plan file is wanted.
+// choosePaths sets the paths of the files to write, and checks that no file of the user is
+// replaced. OutPlan is empty if no plan file is wanted.
 func (opts *ShrinkOptions) choosePaths(saved *store.Run) error {
 	opts.Out = derivedPath(saved, opts.Out, "core.jsonl")
 	if err := checkReplaceable(opts.Out, coreSignature, "--out"); err != nil {

@@ -53,8 +53,8 @@ func shrinkPlan(
 		fmt.Fprintf(out, "\n%d of the run's %d faults began after the failure, and are left out",
 			later, planned)
 	}
-	fmt.Fprintf(out, "\nshrinking the plan of %d faults for up to %v, %d clusters at once; a plan "+
-		"fails\nif a run shows %q again\n", len(r.Schedule.Steps), opts.Budget.Round(time.Second),
+	fmt.Fprintf(out, "\nshrinking the plan for up to %v, with up to %d clusters at once; a plan "+
+		"fails\nif a run shows %q again\n\nrun  faults  rounds\n", opts.Budget.Round(time.Second),
 		s.campaign.AtOnce, s.failure)
 	best := s.race(ctx, opts.Budget/2)
 	if best == nil && s.findOtherPlan(ctx) {
@@ -85,7 +85,9 @@ func failureOf(broken check.Result) string {
 		}
 		return n
 	}
-	most := slices.MaxFunc(broken.Findings, func(a, b check.Finding) int { return count(a) - count(b) })
+	most := slices.MaxFunc(broken.Findings, func(a, b check.Finding) int {
+		return count(a) - count(b)
+	})
 	return (&report.Problem{Outcome: report.RunInvalid, Class: most.Class}).Failure()
 }
 
@@ -214,7 +216,7 @@ func (s *planShrinker) runAll(ctx context.Context, next func() (*candidate, func
 				removeRun(res)
 			}
 			s.runs++
-			fmt.Fprintf(s.env.Stdout, "%3d  %2d faults x%-2d  %-6s  %-8s %s\n", s.runs, len(c.steps),
+			fmt.Fprintf(s.env.Stdout, "%3d  %6d  %6d  %-6s  %-8s %s\n", s.runs, len(c.steps),
 				s.roundsOf(*c), word, res.Outcome(), where)
 		}}, err
 	})

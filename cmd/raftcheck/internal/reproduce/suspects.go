@@ -84,8 +84,9 @@ func elections(h *history.History, began time.Duration) (times []time.Duration) 
 // so an election may be seen only after a fault that followed it.
 const nearElection = 400 * time.Millisecond
 
-// tieToElections makes the steps that began near an election wait for the next change of the leader.
-// The first step keeps its time, since it causes the election. ok is false if no step has changed.
+// tieToElections makes the steps that began near an election wait for the next change of the
+// leader. The first step keeps its time, since it causes the election. ok is false if no step has
+// changed.
 func tieToElections(steps []nemesis.Step, elections []time.Duration) (_ []nemesis.Step, ok bool) {
 	steps = slices.Clone(steps)
 	for i := 1; i < len(steps); i++ {

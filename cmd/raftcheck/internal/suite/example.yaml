@@ -22,7 +22,7 @@ faults:
 seeds: [1]
 new_seeds: 1
 
-# Files that `raftcheck shrink --keep-as` wrote, or their directory. They run first.
+# Files that `raftcheck shrink --keep-as` wrote, or their directory.
 #regressions: regressions/
 
 # Everything else that `raftcheck test --init` shows can be set for all runs.

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 )
@@ -32,53 +34,60 @@ func (s *suiteFile) readRegressions(setting config.Setting) error {
 	return nil
 }
 
-// regressionRuns returns the runs of each regression file, on each system of the suite that the file
-// is for.
+// regressionRuns returns the runs of each regression file, on each system of the suite that the
+// file is for.
 func (s *suiteFile) regressionRuns(overrides *pflag.FlagSet) (all []*suiteRun, err error) {
 	var errs []error
 	for _, path := range s.regressions {
-		var runs []*suiteRun
-		var err error
-		for _, system := range s.axes[0] {
-			var more []*suiteRun
-			if more, err = s.runsOfRegression(path, system, overrides); err != nil {
-				break
-			}
-			runs = append(runs, more...)
-		}
-		if err == nil && runs == nil {
-			err = fmt.Errorf("%s is for a system that %s does not list; add the system to systems", path,
-				s.path)
-		}
+		runs, err := s.runsOfRegression(path, overrides)
 		all, errs = append(all, runs...), append(errs, err)
 	}
 	return all, errors.Join(errs...)
 }
 
-// runsOfRegression returns the runs of a regression file on a system of the suite, or nil if the file
-// is for another system. The suite says which build runs where, and the file says all the rest.
+// runsOfRegression is [suiteFile.regressionRuns] for one file.
 func (s *suiteFile) runsOfRegression(
-	path string, system entry, overrides *pflag.FlagSet,
+	path string, overrides *pflag.FlagSet,
 ) (all []*suiteRun, err error) {
-	cfg, _, err := s.settingsOf(overrides, system)
+	t, err := regression.Read(path)
 	if err != nil {
 		return nil, err
 	}
-	t, err := regression.Read(path)
-	if err != nil || !t.IsFor(cfg.System) {
-		return nil, err
+	for _, system := range s.axes[0] {
+		cfg, _, err := s.settingsOf(overrides, system)
+		if err != nil {
+			return nil, err
+		}
+		if !t.IsFor(cfg.System) {
+			continue
+		}
+		runs, err := s.runsOn(system.name, cfg, *t)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, runs...)
 	}
-	if t.Config.SystemOptions == nil {
-		t.Config.SystemOptions = cfg.SystemOptions // which may include a password
+	if all == nil {
+		return nil, fmt.Errorf("%s is for the system %s, which %s does not list in systems", path,
+			t.Config.System, s.path)
 	}
+	return all, nil
+}
+
+// runsOn returns the runs of a test on the named system of the suite. cfg says which build runs
+// where, and the test says all the rest.
+func (s *suiteFile) runsOn(
+	system string, cfg config.Config, t regression.Test,
+) (all []*suiteRun, err error) {
 	if err := t.Prepare(s.catalog, campaign.Options{Store: cfg.Store, System: cfg.System,
 		Image: cfg.Image, Binary: cfg.Binary, Dockerfile: cfg.Dockerfile, UpgradeTo: cfg.UpgradeTo,
 		Runtime: cfg.Runtime, Fake: cfg.Fake,
 	}); err != nil {
 		return nil, err
 	}
-	name := filepath.ToSlash(filepath.Join(filepath.Base(filepath.Dir(path)), filepath.Base(path)))
-	group := system.name + " " + name
+	// The name is the same wherever the suite is started.
+	name := cmp.Or(results.RelativeLink(filepath.Dir(s.path), t.Path), t.Path)
+	group := system + " " + name
 	for n := 1; n <= t.Runs; n++ {
 		spec, err := t.Spec(n)
 		if err != nil {
@@ -86,7 +95,7 @@ func (s *suiteFile) runsOfRegression(
 		}
 		all = append(all, &suiteRun{spec: spec, SuiteRun: report.SuiteRun{
 			Name: fmt.Sprintf("%s run %d", group, n), Group: group, Number: n, Place: "a regression test",
-			System: system.name, Workload: spec.Config.Workload, FaultSet: name, Seed: spec.Config.Seed,
+			System: system, Workload: spec.Config.Workload, FaultSet: name, Seed: spec.Config.Seed,
 			TimeLimit: spec.Config.TimeLimit,
 		}})
 	}
