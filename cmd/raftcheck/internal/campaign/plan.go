@@ -68,22 +68,10 @@ func Shows(res run.Result, failure string) bool {
 	if res.Report == nil {
 		return false
 	}
-	rows := res.Report.Properties
-	return FindingsOf(rows, failure) != nil || slices.ContainsFunc(rows, func(row check.Result) bool {
-		return row.Validity == check.Invalid && row.Checker == failure
+	return slices.ContainsFunc(res.Report.Properties, func(row check.Result) bool {
+		return row.Validity == check.Invalid && (row.Checker == failure ||
+			slices.ContainsFunc(row.Findings, check.Finding{Class: failure}.Like))
 	})
-}
-
-// FindingsOf returns the findings of broken promises that are symptoms of the named failure.
-func FindingsOf(rows []check.Result, failure string) (all []check.Finding) {
-	for _, row := range rows {
-		for _, f := range row.Findings {
-			if row.Validity == check.Invalid && f.Like(check.Finding{Class: failure}) {
-				all = append(all, f)
-			}
-		}
-	}
-	return all
 }
 
 // End returns the time at which the last of the steps ends, even if it waits long for its event.

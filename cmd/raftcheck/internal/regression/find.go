@@ -13,8 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 )
 
-// Find returns the regression files that paths name: each file, and the YAML files in and below each
-// directory. A directory without such files is an error, since it would pass without a run.
+// Find returns the regression files that paths name: each file, and the YAML files in and below
+// each directory. A directory without such files is an error, since it would pass without a run.
 func Find(paths ...string) (files []string, err error) {
 	for _, path := range paths {
 		if info, err := os.Stat(path); err != nil {

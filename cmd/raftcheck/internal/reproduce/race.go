@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -97,7 +96,7 @@ func (s *planShrinker) race(ctx context.Context, reserve time.Duration) *entrant
 	addSuspects := func(
 		like candidate, h *history.History, plan nemesis.Schedule, rows []check.Result,
 	) {
-		for _, steps := range suspects(h, plan, campaign.FindingsOf(rows, s.failure)) {
+		for _, steps := range suspects(h, plan, rows) {
 			r.add(like.with(steps).filling(fill))
 		}
 	}

@@ -1,6 +1,7 @@
 package reproduce
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,7 +59,9 @@ func shrinkPlan(
 		s.campaign.AtOnce, s.failure)
 	best := s.race(ctx, opts.Budget/2)
 	if best == nil && s.findOtherPlan(ctx) {
-		best = s.race(ctx, opts.Budget/4)
+		// That plan has just failed, so it is worth measuring even if no time is left for a race.
+		found := &entrant{candidate: candidate{steps: s.replay.Schedule.Steps}, ended: 1, reproduced: 1}
+		best = cmp.Or(s.race(ctx, opts.Budget/4), found)
 	}
 	switch {
 	case s.err != nil:
@@ -134,19 +137,21 @@ func (s *planShrinker) roundsOf(c candidate) int {
 // faults.
 func (s *planShrinker) reduce(ctx context.Context, best *entrant) candidate {
 	const minDuration, minTries, maxTries = 500 * time.Millisecond, 3, 8
+	const twice = 2 // one failure may be luck
 	// A plan with the rate of the winner is likely to fail twice in that many runs.
 	s.tries = int(math.Round(2.5 * float64(best.ended) / float64(best.reproduced)))
 	s.tries = min(max(s.tries, minTries), maxTries)
 	c := best.candidate
 	if short := (candidate{c.steps, c.fill, true}); !c.shortValues &&
-		s.replay.Config.Load.ValueBytes > 0 && s.stillFails(ctx, short) {
+		s.replay.Config.Load.ValueBytes > 0 && s.stillFails(ctx, short, twice) {
 		c = short
 	}
 	c.steps = check.Fewest(c.steps, func(steps []nemesis.Step) bool {
-		return s.stillFails(ctx, c.with(steps))
+		return s.stillFails(ctx, c.with(steps), twice)
 	})
+	// Fewer rounds always make a failure rarer, so they are only for a plan that fails every time.
 	for _, fewer := range []candidate{c.filling(0), c.filling(c.fill / 2)} {
-		if s.roundsOf(fewer) < s.roundsOf(c) && s.stillFails(ctx, fewer) {
+		if s.roundsOf(fewer) < s.roundsOf(c) && s.stillFails(ctx, fewer, s.tries) {
 			c = fewer
 		}
 	}
@@ -154,7 +159,7 @@ func (s *planShrinker) reduce(ctx context.Context, best *entrant) candidate {
 		for c.steps[i].For/2 >= minDuration {
 			shorter := slices.Clone(c.steps)
 			shorter[i].For = (shorter[i].For / 2).Round(10 * time.Millisecond)
-			if !s.stillFails(ctx, c.with(shorter)) {
+			if !s.stillFails(ctx, c.with(shorter), twice) {
 				break
 			}
 			c.steps = shorter
@@ -163,10 +168,9 @@ func (s *planShrinker) reduce(ctx context.Context, best *entrant) candidate {
 	return c
 }
 
-// stillFails reports whether a candidate fails twice in s.tries runs; one failure may be luck. It
-// returns false without a run once only the time for measuring the result is left.
-func (s *planShrinker) stillFails(ctx context.Context, c candidate) bool {
-	const needed = 2
+// stillFails reports whether a candidate fails needed times in s.tries runs. It returns false
+// without a run once only the time for measuring the result is left.
+func (s *planShrinker) stillFails(ctx context.Context, c candidate, needed int) bool {
 	cfg, _ := c.plan(s.replay.Config)
 	if s.err != nil || !s.campaign.Fits(cfg.TimeLimit+s.opts.Budget/5) {
 		return false

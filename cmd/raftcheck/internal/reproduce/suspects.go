@@ -15,13 +15,14 @@ import (
 
 // suspects returns parts of the plan of a failed run that may have caused the failure, the most
 // likely first: the last faults before the failure, the same faults tied to an election that they
-// followed by chance, and the last fault of each kind. Their times are those of the run.
+// followed by chance, the last fault of each kind, and the last of each kind and target. Their
+// times are those of the run.
 func suspects(
-	h *history.History, plan nemesis.Schedule, findings []check.Finding,
+	h *history.History, plan nemesis.Schedule, rows []check.Result,
 ) (all [][]nemesis.Step) {
 	began := campaign.WorkBegan(h)
 	steps := campaign.Recorded(h, plan).Repeat(h).Steps
-	if at := firstTime(findings); at > 0 {
+	if at := firstTime(rows); at > 0 {
 		steps = slices.DeleteFunc(steps, func(s nemesis.Step) bool { return s.At >= at-began })
 	}
 	for _, n := range []int{2, 1, 3, 5} {
@@ -35,20 +36,27 @@ func suspects(
 		}
 	}
 	seen := map[string]bool{}
-	for _, step := range slices.Backward(steps) {
-		if !seen[step.Fault] && step.On == "" { // an event needs the fault that causes it
-			seen[step.Fault] = true
-			all = append(all, []nemesis.Step{step})
+	for _, byTarget := range []bool{false, true} {
+		for _, step := range slices.Backward(steps) {
+			kind, aimed := step.Fault, step.Fault+" "+string(step.Target)
+			// An event needs the fault that causes it.
+			if step.On == "" && !seen[aimed] && (byTarget || !seen[kind]) {
+				seen[kind], seen[aimed] = true, true
+				all = append(all, []nemesis.Step{step})
+			}
 		}
 	}
 	return all
 }
 
-// firstTime returns the time of the earliest finding, or 0 if no finding has a time.
-func firstTime(findings []check.Finding) (first time.Duration) {
-	for _, f := range findings {
-		if f.Time > 0 && (first == 0 || f.Time < first) {
-			first = f.Time
+// firstTime returns the time of the earliest violation, or 0 if no finding has a time. Findings in
+// traces have none, but their later symptoms often have.
+func firstTime(rows []check.Result) (first time.Duration) {
+	for _, row := range rows {
+		for _, f := range row.Findings {
+			if row.Validity == check.Invalid && f.Time > 0 && (first == 0 || f.Time < first) {
+				first = f.Time
+			}
 		}
 	}
 	return first
