@@ -31,9 +31,6 @@ func ended(r run.Result) error {
 	if r.Interrupted && r.Report != nil { // the report says what went wrong
 		return exit.With(exit.Interrupted, nil)
 	}
-	if _, other := errors.AsType[*run.OtherBuildError](r.Failure); other {
-		return exit.With(exit.Usage, r.Failure)
-	}
 	return exit.With(exit.CodeFor(r.Outcome()), r.Failure)
 }
 

@@ -3,6 +3,7 @@ package program
 import (
 	"crypto/rand"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"log/slog"
 	"time"
@@ -159,6 +160,9 @@ func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
 	q.Watch = live.watch(level)
 	res := run.Do(cmd.Context(), q)
 	live.stop()
+	if _, other := errors.AsType[*run.OtherBuildError](res.Failure); other {
+		return exit.With(exit.Usage, res.Failure)
+	}
 	if res.Outcome() == report.RunFailed {
 		results.RetractLatest(q.Config.Store, res.Dir)
 	}
