@@ -72,7 +72,7 @@ func (p *Plan) starts() (all []started, err error) {
 			all = append(all, started{what, settings.Quote(text), saved})
 		}
 	}
-	src := source(cfg, p.System)
+	src := p.source()
 	inSettings := cmp.Or(cfg.Image, cfg.Binary, cfg.Dockerfile) != ""
 	saved := !opts.namesBuild() && (inSettings || opts.System == "")
 	add("executable", src.Binary, saved)

@@ -10,19 +10,15 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
-	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// source returns the build that the settings or the system name. It is empty if the nodes are
-// compiled from source code, or come from a Compose file.
-func source(cfg config.Config, system sut.System) sut.Source {
-	src := sut.Source{Image: cfg.Image, Binary: cfg.Binary, Dockerfile: cfg.Dockerfile}
-	if s, ok := system.(sut.Sourced); ok && src == (sut.Source{}) {
-		return s.Source()
-	}
-	return src
+// source returns the build that the settings or the system name.
+func (p *Plan) source() sut.Source {
+	cfg := p.Config
+	return provision.SourceOf(
+		sut.Source{Image: cfg.Image, Binary: cfg.Binary, Dockerfile: cfg.Dockerfile}, p.System)
 }
 
 // FindBuild makes the plan run on the builds of the saved run, of which raftcheck keeps copies,
@@ -31,7 +27,7 @@ func source(cfg config.Config, system sut.System) sut.Source {
 // build that may surprise the user.
 func (p *Plan) FindBuild(ctx context.Context, notes io.Writer) error {
 	notify := func(text string) { fmt.Fprintln(notes, terminal.Sanitize(text)) }
-	cfg, src := &p.Config, source(p.Config, p.System)
+	cfg, src := &p.Config, p.source()
 	// Earlier releases saved no builds.
 	ran := append(slices.Clone(p.History.Header.Builds), history.Build{}, history.Build{})
 	if p.Options.namesBuild() {

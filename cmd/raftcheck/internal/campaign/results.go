@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -23,6 +24,13 @@ func PrintResult(out io.Writer, label string, res run.Result) {
 		why = res.Report.Why
 	}
 	fmt.Fprintf(out, "             %s\n", terminal.Clip(why, 90))
+}
+
+// RemoveRun deletes the directory of a run that is not worth keeping.
+func RemoveRun(res run.Result) {
+	if res.Dir != "" {
+		_ = os.RemoveAll(res.Dir)
+	}
 }
 
 // MarkLatest makes "latest" point to the first of runs that is in the store. Call it after removing

@@ -18,7 +18,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -66,11 +65,11 @@ func OpenPlan(ctx context.Context, env run.Env, saved *store.Run, opts Options) 
 	}
 	h := read.History
 	p := &Plan{Options: opts, History: h, OnlyHistory: isOnlyHistory(saved)}
-	if p.Config, err = savedSettings(saved, h); err != nil {
+	if p.Config, err = p.savedSettings(saved); err != nil {
 		return nil, err
 	}
 	opts.Apply(&p.Config)
-	plan, err := savedPlan(saved, h)
+	plan, err := p.savedPlan(saved)
 	if err != nil {
 		return nil, hint.Add(err, "this command draws the same plan again: "+settings.Command(p.Config))
 	}
@@ -90,7 +89,7 @@ func OpenPlan(ctx context.Context, env run.Env, saved *store.Run, opts Options) 
 	if err := p.resolve(env, plan); err != nil {
 		return nil, fmt.Errorf("%s: %w", saved.ID(), err)
 	}
-	v, err := savedVerdict(ctx, env, saved)
+	v, err := p.savedVerdict(ctx, env, saved)
 	p.Results = v.Results
 	p.Broken, p.Until = broken(v)
 	return p, err
@@ -107,11 +106,11 @@ func isOnlyHistory(saved *store.Run) bool {
 }
 
 // savedSettings returns the settings of a run. A single history file has them in its header.
-func savedSettings(saved *store.Run, h *history.History) (config.Config, error) {
-	cfg := config.Default()
+func (p *Plan) savedSettings(saved *store.Run) (config.Config, error) {
+	cfg, h := config.Default(), p.History
 	cfg.Load = config.Load{} // earlier versions had none of these settings
 	switch {
-	case !isOnlyHistory(saved):
+	case !p.OnlyHistory:
 		if err := saved.ReadJSON(store.ConfigFile, &cfg); err != nil {
 			return cfg, hint.Add(err, "a copy of its history.jsonl in another directory can be replayed")
 		}
@@ -127,11 +126,11 @@ func savedSettings(saved *store.Run, h *history.History) (config.Config, error) 
 }
 
 // savedPlan returns the plan of a run, or nil for a history file that has none.
-func savedPlan(saved *store.Run, h *history.History) (plan *nemesis.Schedule, err error) {
-	if !isOnlyHistory(saved) {
+func (p *Plan) savedPlan(saved *store.Run) (plan *nemesis.Schedule, err error) {
+	if !p.OnlyHistory {
 		err = saved.ReadJSON(store.ScheduleFile, &plan)
-	} else if h.Header.Plan != nil {
-		if err = json.Unmarshal(h.Header.Plan, &plan); err != nil {
+	} else if raw := p.History.Header.Plan; raw != nil {
+		if err = json.Unmarshal(raw, &plan); err != nil {
 			err = fmt.Errorf("%s:1: the plan is damaged: %w", saved.HistoryPath(), err)
 		}
 	}
@@ -174,8 +173,10 @@ func (p *Plan) resolve(env run.Env, plan *nemesis.Schedule) error {
 
 // savedVerdict returns the verdict of a run, which is empty if the run was never judged. It judges
 // a single history file.
-func savedVerdict(ctx context.Context, env run.Env, saved *store.Run) (v check.Verdict, err error) {
-	if !isOnlyHistory(saved) {
+func (p *Plan) savedVerdict(
+	ctx context.Context, env run.Env, saved *store.Run,
+) (v check.Verdict, err error) {
+	if !p.OnlyHistory {
 		if err = saved.ReadJSON(store.VerdictFile, &v); errors.Is(err, fs.ErrNotExist) {
 			err = nil
 		}

@@ -130,14 +130,16 @@ func Named(build, runtime string) (sut.Source, error) {
 	return sut.Source{Image: build}, nil
 }
 
-// source returns where nodes come from: the source in the request, or else that of the system; it
-// may be empty.
-func (q Request) source() sut.Source {
-	src := q.Source
-	if sourced, ok := q.System.(sut.Sourced); ok && src == (sut.Source{}) {
-		src = sourced.Source()
+// source returns where the nodes of the request come from, see [SourceOf].
+func (q Request) source() sut.Source { return SourceOf(q.Source, q.System) }
+
+// SourceOf returns where nodes come from: the named source, or else that of the system. It is empty
+// if the nodes are compiled from source code, or come from a Compose file.
+func SourceOf(named sut.Source, system sut.System) sut.Source {
+	if sourced, ok := system.(sut.Sourced); ok && named == (sut.Source{}) {
+		return sourced.Source()
 	}
-	return src
+	return named
 }
 
 // Brief returns the reason why Docker does not work, without the details of the failed request.

@@ -5,17 +5,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
+	"io"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // Check runs the regression files that paths name, and prints the result of each. It reads all
@@ -28,13 +30,13 @@ func Check(
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
-	common, outcomes := &provision.Common{}, map[report.Outcome]int{}
+	request, outcomes := explore.Requests(env), map[report.Outcome]int{}
 	var lines, dirs []string
 	for _, t := range tests {
 		t.Runs = cmp.Or(runs, t.Runs)
 		fmt.Fprintf(env.Stdout, "%s: %s\n", settings.Quote(t.Path), countRuns(t.Runs))
 		r := &result{Test: t}
-		r.err = r.run(ctx, env, opts.Campaign(t.Config.Nodes, time.Time{}), common)
+		r.err = r.run(ctx, env.Stdout, opts.Campaign(t.Config.Nodes, time.Time{}), request)
 		if ctx.Err() != nil {
 			return exit.With(exit.Interrupted, errors.New("interrupted"))
 		}
@@ -86,7 +88,8 @@ type result struct {
 // run makes runs until enough of them were valid, or a run is invalid. A run without a verdict is
 // replaced by another run, but the number of runs at most doubles.
 func (r *result) run(
-	ctx context.Context, env run.Env, c campaign.Campaign, common *provision.Common,
+	ctx context.Context, out io.Writer, c campaign.Campaign,
+	request func(config.Config, *nemesis.Schedule) (run.Request, error),
 ) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -97,13 +100,11 @@ func (r *result) run(
 			return nil, nil
 		}
 		begun++
-		spec, err := r.Spec(begun)
-		q := env.RequestFor(spec)
-		q.Hurry, q.Common = true, common
+		q, err := request(r.Draw(begun))
 		return &campaign.Job{Request: q,
 			Ended: func(res run.Result) {
 				r.ended++
-				campaign.PrintResult(env.Stdout, fmt.Sprintf("%5d", r.ended), res)
+				campaign.PrintResult(out, fmt.Sprintf("%5d", r.ended), res)
 				if res.Outcome() == report.RunValid {
 					r.valid++
 					r.build = buildOf(res)
@@ -112,7 +113,7 @@ func (r *result) run(
 					stop()
 				}
 			},
-			Interrupted: func(res run.Result) { _ = os.RemoveAll(res.Dir) }, // it shows nothing
+			Interrupted: campaign.RemoveRun,
 		}, err
 	})
 }

@@ -37,10 +37,9 @@ type Test struct {
 	Repeat int
 	Period time.Duration
 
-	steps   config.Setting // has no key if the file has no steps
-	repeat  config.Setting // has no key if the file repeats nothing
-	places  settings.Places
-	catalog catalog.Catalog
+	steps  config.Setting // has no key if the file has no steps
+	repeat config.Setting // has no key if the file repeats nothing
+	places settings.Places
 }
 
 // ownKeys are the keys of a regression file that are not settings of a run.
@@ -187,7 +186,7 @@ func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
 	if slices.Contains(spec.Config.Faults, run.ExternalFaults) {
 		return t.places["faults"].Errorf("no program controls the faults of a regression file")
 	}
-	if t.catalog, t.Config = c, spec.Config; plan == nil {
+	if t.Config = spec.Config; plan == nil {
 		return nil
 	}
 	return t.readSteps(spec)
@@ -224,14 +223,15 @@ func (t *Test) locate(err error) error {
 	return fmt.Errorf("%s: %w", t.Path, err)
 }
 
-// Spec returns the nth run of a prepared test. Its seed is n, unless the file has a seed.
-func (t *Test) Spec(n int) (run.Spec, error) {
+// Draw returns the settings and the plan of the nth run of a prepared test. The plan is nil if the
+// settings give it. The seed is n, unless the file has a seed.
+func (t *Test) Draw(n int) (config.Config, *nemesis.Schedule) {
 	cfg := t.Config
 	if !t.sets("seed") {
 		cfg.Seed = uint64(n)
 	}
 	if t.Steps == nil {
-		return run.Resolve(t.catalog, cfg, nil)
+		return cfg, nil
 	}
-	return run.Resolve(t.catalog, cfg, new(campaign.Repeated(t.Steps, t.Repeat, t.Period)))
+	return cfg, new(campaign.Repeated(t.Steps, t.Repeat, t.Period))
 }

@@ -54,13 +54,10 @@ func TestAWrittenFileHasTheRunWithoutItsBuild(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := prepared(t, written.Path, campaign.Options{})
-	spec, err := got.Spec(1)
-	if err != nil {
-		t.Fatal(err)
-	}
+	gotConfig, gotPlan := got.Draw(1)
 	want.Overlap, plan = 1, campaign.Repeated(plan.Steps, 3, 3*time.Second)
 	if d := cmp.Diff([]any{want, &plan, "null", Rate{7, 10}, 6},
-		[]any{spec.Config, spec.Plan, got.Failure, got.Rate, got.Runs}); d != "" {
+		[]any{gotConfig, gotPlan, got.Failure, got.Rate, got.Runs}); d != "" {
 		t.Errorf("(-want +got)\n%s", d)
 	}
 }

@@ -1,6 +1,7 @@
 package regression
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -95,13 +97,10 @@ func (t *Test) essentials() config.Config {
 
 // relative returns path as seen from dir. It keeps an empty path empty.
 func relative(dir, path string) string {
-	from, fromErr := filepath.Abs(dir)
-	to, toErr := filepath.Abs(path)
-	rel, err := filepath.Rel(from, to)
-	if path == "" || errors.Join(fromErr, toErr, err) != nil {
-		return path
+	if path == "" {
+		return ""
 	}
-	return rel
+	return cmp.Or(results.RelativeLink(dir, path), path)
 }
 
 // restoreSystem writes the saved file of the system to dir, with the files that it refers to, and

@@ -3,7 +3,6 @@ package reproduce
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 	"time"
 
@@ -48,13 +47,6 @@ func (r *replay) search(ctx context.Context, budget time.Duration, notFound erro
 	return exit.With(exit.Invalid, nil)
 }
 
-// removeRun deletes the directory of a run that did not reproduce the failure.
-func removeRun(res run.Result) {
-	if res.Dir != "" {
-		_ = os.RemoveAll(res.Dir)
-	}
-}
-
 // printFound prints the plan that fails most often, and saves its rate.
 func (r *replay) printFound(best *explore.Find) {
 	out := r.env.Stdout
@@ -83,7 +75,7 @@ func (r *replay) searchPlans(
 	}
 	out := r.env.Stdout
 	s := &explore.Search{Fails: fails, Replays: foundPlanRuns, Drive: r.Campaign(until),
-		Draw: near.Draw, Space: explore.Space{Base: r.Config}, Interrupted: removeRun,
+		Draw: near.Draw, Space: explore.Space{Base: r.Config}, Interrupted: campaign.RemoveRun,
 		Request: r.env.Request,
 		Ended: func(res explore.Run) {
 			switch {
@@ -92,7 +84,7 @@ func (r *replay) searchPlans(
 			case res.Failure != nil:
 				fmt.Fprintf(out, "  failed %s\n         %s\n", res.Dir, terminal.Clip(res.Failure.Error(), 90))
 			default:
-				removeRun(res.Result)
+				campaign.RemoveRun(res.Result)
 			}
 		},
 	}

@@ -121,9 +121,11 @@ func (s *planShrinker) race(ctx context.Context, reserve time.Duration) *entrant
 			if e.ended++; !s.reproduced(res) {
 				return
 			}
-			e.reproduced++
-			h, err := history.ReadFile(filepath.Join(res.Dir, store.HistoryFile))
-			if _, plan := e.plan(p.Config); err == nil && e.reproduced == 1 {
+			if e.reproduced++; e.reproduced > 1 {
+				return
+			}
+			if h, err := history.ReadFile(filepath.Join(res.Dir, store.HistoryFile)); err == nil {
+				_, plan := e.plan(p.Config)
 				addSuspects(e.candidate, h, plan, res.Report.Properties)
 			}
 		}

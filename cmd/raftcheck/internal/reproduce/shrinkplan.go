@@ -208,7 +208,7 @@ func (s *planShrinker) runAll(ctx context.Context, next func() (*candidate, func
 		}
 		cfg, plan := c.plan(s.replay.Config)
 		q, err := s.request(cfg, &plan)
-		return &campaign.Job{Request: q, Interrupted: removeRun, Ended: func(res run.Result) {
+		return &campaign.Job{Request: q, Interrupted: campaign.RemoveRun, Ended: func(res run.Result) {
 			ended(res)
 			word, where := "passes", ""
 			switch {
@@ -217,7 +217,7 @@ func (s *planShrinker) runAll(ctx context.Context, next func() (*candidate, func
 			case res.Failure != nil:
 				word = "error"
 			default:
-				removeRun(res)
+				campaign.RemoveRun(res)
 			}
 			s.runs++
 			fmt.Fprintf(s.env.Stdout, "%3d  %6d  %6d  %-6s  %-8s %s\n", s.runs, len(c.steps),

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 )
@@ -89,7 +90,8 @@ func (s *suiteFile) runsOn(
 	name := cmp.Or(results.RelativeLink(filepath.Dir(s.path), t.Path), t.Path)
 	group := system + " " + name
 	for n := 1; n <= t.Runs; n++ {
-		spec, err := t.Spec(n)
+		cfg, plan := t.Draw(n)
+		spec, err := run.Resolve(s.catalog, cfg, plan)
 		if err != nil {
 			return nil, err
 		}
