@@ -43,12 +43,17 @@ func (c *readOnlyPeriod) faultEnds(now time.Duration) {
 }
 
 // isReadOnly reports whether only the read-only clients may work now. The period ends when reads
-// succeed again on the nodes as they did in the baseline, or at its deadline.
+// succeed again on the nodes as they did in the baseline, or at its deadline. While another fault is
+// in force, some nodes cannot answer, and a read on any node ends the period.
 func (in *interpreter) isReadOnly(now time.Duration) bool {
-	if in.readOnly.until == 0 || in.readers.Rate == 0 {
+	if in.readOnly.until == 0 || len(in.readers.ops) == 0 { // the readers may have nothing to read
 		return false
 	}
-	answered := in.service.sinceFault.Reads().Includes(in.service.baseline.Reads(), in.memberNames())
+	var nodes []string
+	if len(in.counts.Broken) == 0 {
+		nodes = in.memberNames()
+	}
+	answered := in.service.sinceFault.Reads().Includes(in.service.baseline.Reads(), nodes)
 	if in.nemesisBusy == 0 && answered || now >= in.readOnly.until {
 		in.readOnly.until = 0
 	}

@@ -12,7 +12,7 @@ import (
 func TestOnlyReadersRunUntilEveryNodeAnswers(t *testing.T) {
 	const limit = time.Minute
 	in := &interpreter{readOnly: readOnlyPeriod{limit: limit}}
-	in.readers.Rate = 1
+	in.readers.ops = []history.Op{{F: "read"}}
 	in.counts.Nodes = []sut.Node{{ID: "n1"}, {ID: "n2"}}
 	now := time.Duration(0)
 	read := func(node string) {
@@ -57,4 +57,20 @@ func TestOnlyReadersRunUntilEveryNodeAnswers(t *testing.T) {
 	}
 	now += limit
 	want(false, "after the limit")
+
+	in.counts.Broken = []string{"kill n2"}
+	for range healsPerReadOnlyPeriod {
+		fault("heal", true)
+		fault("heal", false)
+	}
+	want(true, "after a heal while another node is dead")
+	read("n1")
+	want(false, "when the node that is alive answers")
+
+	in.readers.ops = nil
+	for range healsPerReadOnlyPeriod {
+		fault("heal", true)
+		fault("heal", false)
+		want(false, "when the readers have nothing to read")
+	}
 }
