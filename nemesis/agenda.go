@@ -36,7 +36,7 @@ type agenda struct {
 	works     func() bool
 	holdLimit time.Duration
 	// recovered reports whether the cluster has recovered from earlier faults. Until then, and for at
-	// most holdLimit, a step with when=last does not begin.
+	// most holdLimit, some steps do not begin, see [agenda.waitsForRecovery].
 	recovered func() bool
 	// down says that the cluster did not work within holdLimit. No step begins after that.
 	down bool
@@ -44,6 +44,10 @@ type agenda struct {
 	// latest step was healed.
 	paced  bool
 	healed time.Duration
+	// delay is how far the steps of scenarios are behind their planned times. hasStruck reports
+	// whether a step no longer waits for its window.
+	delay     time.Duration
+	hasStruck func(step int) bool
 }
 
 // planned is a step and the next action for it.
@@ -82,15 +86,16 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 		if !p.open && a.isTooLate(p, now) {
 			p.over = true
 		}
-		switch {
+		switch at := a.timeOf(p); {
 		case p.over || p.busy:
-		case p.at > now:
-			if p.at < onRequest && (wake == 0 || p.at < wake) {
-				wake = p.at
+		case at > now:
+			if at < onRequest && (wake == 0 || at < wake) {
+				wake = at
 			}
 		case !p.heal && a.mustWait(p):
-		case p.heal && a.waitsForService(p, p.at, now),
-			!p.heal && a.paced && a.waitsForService(p, a.healed, now),
+		case a.waitsForTurn(p),
+			p.heal && a.waitsForService(p, at, now),
+			!p.heal && a.paced && !p.inScenario() && a.waitsForService(p, a.healed, now),
 			!p.heal && a.waitsForRecovery(p, now):
 			wake = now + holdPause
 		case due == nil || p.at < due.at:
@@ -101,10 +106,10 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 		return nil, wake
 	}
 	due.busy, due.open = true, true
-	if !due.heal && a.paced {
+	if !due.heal && a.paced && !due.inScenario() {
 		due.until = now + due.step.For
 	}
-	if !due.heal && due.step.On != "" && a.hurry > 0 && (now > a.hurry || due.again) {
+	if !due.heal && due.step.On != "" && a.hurry > 0 && (a.isHurried(due, now) || due.again) {
 		due.step.On = "" // there is no time to wait for an event
 		if due.step.Target == Struck {
 			due.step.Target = Leader
@@ -118,9 +123,7 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 // effect, and the cluster has not had holdLimit since the given time. Once that limit has passed,
 // no other step begins: the cluster has shown that it does not serve.
 func (a *agenda) waitsForService(p *planned, since, now time.Duration) bool {
-	if a.works == nil || slices.ContainsFunc(a.steps, func(q *planned) bool {
-		return q != p && q.open
-	}) || a.works() {
+	if a.works == nil || !a.isAlone(p) || a.works() {
 		return false
 	}
 	if now >= since+a.holdLimit {
@@ -130,11 +133,13 @@ func (a *agenda) waitsForService(p *planned, since, now time.Duration) bool {
 	return true
 }
 
-// waitsForRecovery reports whether p has when=last, and the cluster has neither recovered from the
+// waitsForRecovery reports whether p has to wait because the cluster has neither recovered from the
 // other faults nor had holdLimit to do so. A restart by p would cure a node that is stuck, and so
-// hide the failure.
+// hide the failure. That applies to a step with when=last, and to a step of a scenario that comes
+// when everything is healed, unless it is to strike during a window.
 func (a *agenda) waitsForRecovery(p *planned, now time.Duration) bool {
-	return p.fault.when == last && a.recovered != nil && now < a.healed+a.holdLimit && !a.recovered()
+	waits := p.fault.when == last || p.inScenario() && p.step.During == "" && a.isAlone(p)
+	return waits && a.recovered != nil && now < a.healed+a.holdLimit && !a.recovered()
 }
 
 // isTooLate reports whether a step that is not open should no longer begin. Faults that could not
@@ -149,7 +154,12 @@ func (a *agenda) isTooLate(p *planned, now time.Duration) bool {
 	case a.latest > 0 && now >= a.latest:
 		return true
 	}
-	return a.hurry > 0 && now > a.hurry && a.tested[p.step.Fault] && (a.deposed || !p.deposes)
+	return a.isHurried(p, now) && a.tested[p.step.Fault] && (a.deposed || !p.deposes)
+}
+
+// isHurried reports whether [Nemesis.HurryAfter] applies to p now.
+func (a *agenda) isHurried(p *planned, now time.Duration) bool {
+	return a.hurry > 0 && now > a.hurry && !p.inScenario()
 }
 
 // mustWait reports whether p has to wait although its time has come. No more faults are open than
@@ -185,8 +195,13 @@ func (a *agenda) ended(v Value, now time.Duration, retry bool) {
 	}
 	p := a.steps[at]
 	p.busy, p.injected = false, v.Action == "inject" && v.Outcome != SkippedFault
+	if p.inScenario() {
+		a.delay = max(a.delay, now-p.at)
+	}
 	if v.Action == "inject" {
-		p.heal, p.at = true, max(p.until, now+min(minDuration, p.step.For/2))
+		if p.heal, p.at = true, p.until; !p.inScenario() {
+			p.at = max(p.until, now+min(minDuration, p.step.For/2))
+		}
 		if v.Outcome == Installed {
 			a.tested[p.step.Fault] = true
 			a.deposed = a.deposed || p.deposes
@@ -206,6 +221,7 @@ func (a *agenda) ended(v Value, now time.Duration, retry bool) {
 		return
 	}
 	p.over, p.again = false, true
+	p.leaveScenario()
 	p.tries++
 }
 

@@ -77,7 +77,8 @@ func (s Schedule) Repeat(h *history.History) Schedule { return s.repeat(h, false
 
 // Exactly is [Schedule.Repeat] with the same nodes, whatever their roles are now. If the history of
 // an older version contains no choices, the targets are written as leader=n3 or minority=n1+n4.
-// Faults that wait for an event or change members resolve their nodes again in any case.
+// Steps of scenarios, and faults that wait for something or change members, resolve their nodes
+// again in any case.
 func (s Schedule) Exactly(h *history.History) Schedule { return s.repeat(h, true) }
 
 func (s Schedule) repeat(h *history.History, exactly bool) Schedule {
@@ -94,7 +95,8 @@ func (s Schedule) repeat(h *history.History, exactly bool) Schedule {
 		was := injected[step.ID]
 		f, err := step.configured()
 		data := dataOf(f)
-		aim := exactly && err == nil && step.On == "" && !data.reacts && !data.changesMembers
+		aim := exactly && err == nil && step.On == "" && step.During == "" && step.Scenario == "" &&
+			!data.reacts && !data.changesMembers
 		step.Chosen = was.Chosen.without(!aim)
 		if aim && was.Chosen == nil && isRole(step.Target) && len(was.Nodes) > 0 {
 			step.Target = step.Target.exactly(was.Nodes)

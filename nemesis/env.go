@@ -32,6 +32,11 @@ type Env struct {
 	members members
 	choices choiceLog
 	waiting sync.Mutex // see leaderDuringFault
+
+	// The fields below are for scenarios.
+	focus    focus
+	activity activity
+	struck   sync.Map // the IDs of the steps that no longer wait for their windows
 }
 
 // Admin reads the status of nodes and changes the members for a fault. Its errors have the same
@@ -181,6 +186,10 @@ func (e *Env) resolve(ctx context.Context, c *chooser) (nodes []sut.NodeID, err 
 	if !subset(chosen, e.all()) {
 		return nil, Skip("some of the nodes %v do not exist", chosen)
 	}
+	if c.step.Scenario != "" && c.step.During == "" && (t == Leader || t == Follower) && err == nil &&
+		len(chosen) > 0 {
+		e.focus.set(chosen[0])
+	}
 	return append(nodes, without(chosen, nodes)...), err
 }
 
@@ -193,6 +202,8 @@ func (e *Env) withRole(ctx context.Context, t Target, rng *rand.Rand) ([]sut.Nod
 		return draw(ids, few, rng, t)
 	case Majority:
 		return draw(ids, few+1, rng, t)
+	case subject, third, others:
+		return e.aroundSubject(ctx, t, rng)
 	}
 	leader, err := e.leader(ctx)
 	if err != nil {
@@ -206,16 +217,12 @@ func (e *Env) withRole(ctx context.Context, t Target, rng *rand.Rand) ([]sut.Nod
 		if few == 1 {
 			return []sut.NodeID{leader}, nil
 		}
-		others, err := draw(ids, few-1, rng, t)
-		return append(others, leader), err
+		followers, err := draw(ids, few-1, rng, t)
+		return append(followers, leader), err
 	case FollowerMinority:
 		return draw(ids, few, rng, t)
 	}
-	held := func(n sut.NodeID) bool { return e.ledger.of(n).isHeld() } // such a node is not a follower
-	if up := slices.DeleteFunc(slices.Clone(ids), held); len(up) > 0 {
-		ids = up
-	}
-	return draw(ids, 1, rng, t)
+	return e.drawMemberExcept(rng, t, leader)
 }
 
 // StartExited starts the nodes of ids that have exited although no fault stops them. A process may,

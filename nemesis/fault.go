@@ -41,7 +41,8 @@ const (
 
 // roles lists the targets that are not names of nodes.
 func roles() []Target {
-	return []Target{Leader, Follower, Minority, Majority, LeaderMinority, FollowerMinority, All}
+	return []Target{Leader, Follower, Minority, Majority, LeaderMinority, FollowerMinority, All,
+		subject, third, others}
 }
 
 // exists reports whether t names only roles and nodes from n1 to n<nodes>. A role

@@ -58,8 +58,7 @@ func disks() []fault {
 		disk("full", "writes fail with ENOSPC; then the node is restarted", // some stores need a restart
 			history.FailsDisk|history.LosesData|history.FillsDisk,
 			fixed(breakDisk(badDisk{draw: full, restart: true})), some...),
-		disk("slow", "each fsync takes 20 to 300 ms longer", history.SlowsDisk,
-			fixed(breakDisk(badDisk{draw: slowSync})), some...),
+		disk("slow", "each fsync takes 20 to 300 ms longer", history.SlowsDisk, slowDisk, some...),
 		stall,
 		damaged("flip", "a bit in a stopped node's files flips; it is started alone, then repaired",
 			history.FailsDisk, fixed(damage(inFiles("flip")))),
@@ -197,8 +196,13 @@ func full(rng *rand.Rand) cluster.DiskFaults {
 	return cluster.DiskFaults{Full: true, Copies: rng.IntN(2) == 0}
 }
 
-func slowSync(rng *rand.Rand) cluster.DiskFaults {
-	return cluster.DiskFaults{SyncDelay: time.Duration(20+rng.IntN(281)) * time.Millisecond}
+// slowDisk reads the parameters of a slow disk.
+func slowDisk(s *settings) injector {
+	delay, _ := s.duration("delay", "of each fsync", time.Millisecond, time.Second)
+	return breakDisk(badDisk{draw: func(rng *rand.Rand) cluster.DiskFaults {
+		drawn := time.Duration(20+rng.IntN(281)) * time.Millisecond
+		return cluster.DiskFaults{SyncDelay: cmp.Or(delay, drawn)}
+	}})
 }
 
 func stalled(*rand.Rand) cluster.DiskFaults { return cluster.DiskFaults{SyncDelay: wire.Stall} }

@@ -59,7 +59,9 @@ func maintain(work string) strike {
 				strings.Join(all, ", "))
 		}
 		done, err := gather(nodes, func(id sut.NodeID) (any, error) {
-			if err := admin.Maintain(ctx, id, work); err != nil {
+			err := env.activity.send(request{maintenanceRequest, id},
+				func() error { return admin.Maintain(ctx, id, work) })
+			if err != nil {
 				return nil, fmt.Errorf("start maintenance work %s on %s: %w", work, id, err)
 			}
 			return nil, nil

@@ -421,5 +421,7 @@ func transferLeader(
 	if via == target[0] {
 		return eff, Skip("%s leads already", via)
 	}
+	ctx, cancel := env.within(ctx, defaultRetry.try) // a leader that gives up may never answer
+	defer cancel()
 	return eff, env.transfer(ctx, via, target[0])
 }

@@ -174,6 +174,7 @@ func revive(ctx context.Context, env *Env, id sut.NodeID) error {
 			return true
 		case st == cluster.Gone:
 			err = host.Start(ctx)
+			env.activity.restarted(id)
 		default:
 			err = resume(ctx, host)
 		}

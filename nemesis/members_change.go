@@ -154,7 +154,8 @@ func (e *Env) recordChange(via sut.NodeID, op MemberOp, do func() error) error {
 // transfer asks the leader via to transfer leadership to another node.
 func (e *Env) transfer(ctx context.Context, via, to sut.NodeID) error {
 	err := e.recordChange(via, MemberOp{Op: "transfer", To: to}, func() error {
-		return e.Admin.Transfer(ctx, via, to)
+		return e.activity.send(request{transferRequest, to},
+			func() error { return e.Admin.Transfer(ctx, via, to) })
 	})
 	if errors.Is(err, errors.ErrUnsupported) {
 		return Skip("%v", err)

@@ -66,7 +66,7 @@ func New(env *Env, s Schedule, start time.Duration, log *slog.Logger) (*Nemesis,
 	}
 	n := &Nemesis{env: env, catalog: catalog, log: log, tasks: map[int]*task{}}
 	n.agenda = agenda{atOnce: s.AtOnce(), tested: map[string]bool{}, deposes: n.deposes,
-		healed: start}
+		healed: start, hasStruck: env.hasStruck}
 	for _, step := range s.Steps {
 		f, err := n.add(step)
 		if err != nil {
@@ -82,6 +82,9 @@ func (n *Nemesis) add(step Step) (fault, error) {
 	f, err := step.configured()
 	if err != nil {
 		return fault{}, err
+	}
+	if step.During != "" && !slices.Contains(windowNames(), step.During) {
+		return fault{}, fmt.Errorf("there is no window %q", step.During)
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -109,7 +112,7 @@ func (n *Nemesis) FollowPace() { n.agenda.paced = true }
 
 // HurryAfter limits the faults that start after t to the faults that the run still needs: kinds of
 // fault that were never in effect, and the first fault that deposes a leader. These faults do not
-// wait for events, and neither do faults that are retried before t.
+// wait for events, and neither do faults that are retried before t. Scenarios are not hurried.
 func (n *Nemesis) HurryAfter(t time.Duration) { n.agenda.hurry = t }
 
 // deposes reports whether another leader must be elected because of a step.
@@ -140,7 +143,7 @@ func (n *Nemesis) Next(now time.Duration, _ int) (history.Op, generator.State) {
 // working during the fault.
 func (n *Nemesis) invocation(p *planned) Value {
 	v := Value{Step: p.step.ID, Target: p.step.Target, Action: "inject", Harms: p.fault.harms,
-		Custom: p.fault.custom != nil}
+		Custom: p.fault.custom != nil, Scenario: p.step.Scenario, Window: p.step.During}
 	if p.heal {
 		v.Action = "heal"
 	}
@@ -170,7 +173,7 @@ func (n *Nemesis) Update(done history.Op) {
 // inject, such as restarts in turn.
 func (n *Nemesis) Active() (names []string) {
 	for _, p := range n.agenda.steps {
-		if p.open && (p.injected || !p.heal && p.step.On == "") {
+		if p.open && (p.injected || !p.heal && p.step.On == "" && p.step.During == "") {
 			names = append(names, fmt.Sprintf("%s %s", p.step.Fault, p.step.Target))
 		}
 	}
@@ -186,6 +189,9 @@ type Value struct {
 	Step   int    `json:"step"`
 	Action string `json:"action"` // "inject" or "heal"
 	Target Target `json:"target,omitempty"`
+	// Scenario is [Step.Scenario], and Window is [Step.During].
+	Scenario string `json:"scenario,omitempty"`
+	Window   string `json:"window,omitempty"`
 	// The fields below are set when the operation has finished.
 	Outcome Outcome      `json:"outcome,omitempty"`
 	Reason  string       `json:"reason,omitempty"`
@@ -292,6 +298,8 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	case err != nil:
 	case t.step.On != "":
 		eff, err = n.env.injectOn(ctx, inject, t.step)
+	case t.step.During != "":
+		eff, err = n.env.injectDuring(ctx, t, inject)
 	default:
 		eff, err = inject(ctx, n.env, t.step)
 	}

@@ -33,6 +33,12 @@ type Step struct {
 	// Of several events, joined by "+", the first that happens counts.
 	On     string        `json:"on,omitempty"`
 	Within time.Duration `json:"within_ns,omitempty"`
+	// During is the window that the fault waits for, such as "catch_up", starting at At and for at
+	// most Within; empty for none. Unlike an event, a window lasts for some time.
+	During string `json:"during,omitempty"`
+	// Scenario names the scenario that the step is a part of; empty for none. The injections and heals
+	// of all such steps keep the order of their times: each waits for the earlier ones.
+	Scenario string `json:"scenario,omitempty"`
 	// KeepMajority skips the fault if, together with the other faults, it would leave no majority of
 	// the members working.
 	KeepMajority bool `json:"keep_majority,omitempty"`

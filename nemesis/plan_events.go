@@ -48,7 +48,7 @@ func (s Schedule) On(events []string, share float64, rng *rand.Rand) Schedule {
 		f, err := step.configured()
 		data := dataOf(f)
 		if err != nil || rng.Float64() >= share || data.reacts || data.changesMembers ||
-			data.when != "" {
+			data.when != "" || step.Scenario != "" || step.During != "" {
 			continue
 		}
 		step.On, step.Within = events[rng.IntN(len(events))], eventWait

@@ -23,6 +23,7 @@ import (
 // A step has the fields of a [Step], so that the schedule.json of a run is a plan, too. A step with
 // on: waits for this event in any node (become_leader, config, …), starting at the time at and for
 // at most within. Without a target it affects the node of the event, which is the target "event".
+// A step with during: waits for a window instead, and its default target is "subject".
 //
 // The default target is the first target of the fault. Steps may overlap. keep_majority: true, for
 // the file or for a step, skips faults that would leave no working majority.
@@ -169,7 +170,7 @@ func (s *Step) validateAndFill(
 	case s.At+s.For > limit:
 		return v.At("for").Errorf("the fault ends at %v, after the time limit of %v", s.At+s.For, limit)
 	}
-	if err := s.validateEvent(v, system); err != nil {
+	if err := s.validateWait(v, system); err != nil {
 		return err
 	}
 	if s.Target == "" {
@@ -178,18 +179,44 @@ func (s *Step) validateAndFill(
 	return nil
 }
 
-// validateEvent checks the event that a step waits for.
-func (s *Step) validateEvent(v document.Value, system sut.System) error {
+// validateWait checks the event or the window that a step waits for.
+func (s *Step) validateWait(v document.Value, system sut.System) error {
 	switch {
-	case s.On == "" && s.Within == 0 && s.Target != Struck:
+	case s.On != "" && s.During != "":
+		return v.At("during").Errorf("a step waits for an event or for a window, not for both")
+	case s.On == "" && s.Target == Struck:
+		return v.Errorf("the target %s can be used only with on", Struck)
+	case s.On == "" && s.During == "" && s.Within != 0:
+		return v.Errorf("within can be used only with on or during")
+	case s.On == "" && s.During == "":
 		return nil
-	case s.On == "":
-		return v.Errorf("within and the target %s can be used only with on", Struck)
 	case s.Within < 0 || s.Within > maxWithin:
 		return v.At("within").Errorf("%v: want a duration of at most %v", s.Within, maxWithin)
 	case s.Within == 0:
 		s.Within = reactLimit
 	}
+	if s.During != "" {
+		return s.validateWindow(v.At("during"), system)
+	}
+	return s.validateEvent(v, system)
+}
+
+// validateWindow checks the window that a step waits for.
+func (s *Step) validateWindow(v document.Value, system sut.System) error {
+	switch {
+	case !slices.Contains(windowNames(), s.During):
+		return v.Unknown(fmt.Sprintf("there is no window %q", s.During), s.During, windowNames())
+	case s.During == snapshotWindow && system != nil && len(snapshotEvents(system)) == 0:
+		return v.Errorf("%q: the nodes of %s write no trace, and the system has no pattern for the "+
+			"event installing or snapshot_sent in their logs", s.During, system.Name())
+	case s.Target == "":
+		s.Target = subject
+	}
+	return nil
+}
+
+// validateEvent checks the event that a step waits for.
+func (s *Step) validateEvent(v document.Value, system sut.System) error {
 	for name := range strings.SplitSeq(s.On, "+") {
 		if !slices.Contains(eventNames(), name) {
 			return v.At("on").Unknown(fmt.Sprintf("there is no event %q", name), name, eventNames())

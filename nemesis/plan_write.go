@@ -38,6 +38,12 @@ func (s Schedule) WritePlan(w io.Writer, head ...string) error {
 		if step.On != "" {
 			fields = append(fields, "on: "+step.On, "within: "+step.Within.String())
 		}
+		if step.During != "" {
+			fields = append(fields, "during: "+step.During, "within: "+step.Within.String())
+		}
+		if step.Scenario != "" {
+			fields = append(fields, "scenario: "+yamlScalar(step.Scenario))
+		}
 		if step.KeepMajority {
 			fields = append(fields, "keep_majority: true")
 		}

@@ -46,7 +46,7 @@ func IsTentative(f Fault, s sut.System) bool {
 // needsNoLeader reports whether a target can be resolved without knowing who leads.
 func needsNoLeader(t Target) bool {
 	switch t {
-	case Leader, Follower, LeaderMinority, FollowerMinority:
+	case Leader, Follower, LeaderMinority, FollowerMinority, subject, third, others:
 		return false
 	}
 	return true

@@ -20,7 +20,7 @@ func WorkBegan(h *history.History) time.Duration {
 	return 0
 }
 
-// eventWait is how long a recorded step waits for its event, at least.
+// eventWait is how long a recorded step waits for its event or its window, at least.
 const eventWait = 1500 * time.Millisecond
 
 // Recorded returns the faults of a history as they happened: at the times at which they began, for
@@ -70,9 +70,12 @@ func recordedStep(asked history.Op, done nemesis.Value, planned nemesis.Step) ne
 		step = planned
 	}
 	step.At, step.Target, step.On, step.Within = asked.Time, done.Target, "", 0
+	step.Scenario, step.During = done.Scenario, done.Window
 	evidence, _ := done.Evidence.(map[string]any)
 	if event, ok := evidence["event"].(string); ok {
 		step.On, step.Within = event, max(planned.Within, eventWait)
+	} else if step.During != "" {
+		step.Within = max(planned.Within, eventWait)
 	} else if step.Target == nemesis.Struck { // the event is not known
 		step.Target = nemesis.Leader
 	}

@@ -56,7 +56,7 @@ func (r *race) add(c candidate) {
 	var key strings.Builder
 	fmt.Fprint(&key, c.fill, c.shortValues)
 	for _, step := range c.steps {
-		fmt.Fprintln(&key, step.Fault, step.Target, step.On)
+		fmt.Fprintln(&key, step.Fault, step.Target, step.On, step.During)
 	}
 	similar := func(e *entrant) bool { return e.key == key.String() }
 	if len(r.entrants) < maxEntrants && !slices.ContainsFunc(r.entrants, similar) {

@@ -14,9 +14,9 @@ import (
 )
 
 // suspects returns parts of the plan of a failed run that may have caused the failure, the most
-// likely first: the last faults before the failure, the same faults tied to an election that they
-// followed by chance, the last fault of each kind, and the last of each kind and target. Their
-// times are those of the run.
+// likely first: each scenario, the last faults before the failure, the same faults tied to an
+// election that they followed by chance, the last fault of each kind, and the last of each kind and
+// target. Their times are those of the run.
 func suspects(
 	h *history.History, plan nemesis.Schedule, rows []check.Result,
 ) (all [][]nemesis.Step) {
@@ -25,6 +25,7 @@ func suspects(
 	if at := firstTime(rows); at > 0 {
 		steps = slices.DeleteFunc(steps, func(s nemesis.Step) bool { return s.At >= at-began })
 	}
+	all = lastScenarios(steps)
 	for _, n := range []int{2, 1, 3, 5} {
 		if n <= len(steps) {
 			all = append(all, lastSteps(steps, n))
@@ -39,11 +40,24 @@ func suspects(
 	for _, byTarget := range []bool{false, true} {
 		for _, step := range slices.Backward(steps) {
 			kind, aimed := step.Fault, step.Fault+" "+string(step.Target)
-			// An event needs the fault that causes it.
-			if step.On == "" && !seen[aimed] && (byTarget || !seen[kind]) {
+			// An event or a window needs the fault that causes it.
+			if step.On == "" && step.During == "" && !seen[aimed] && (byTarget || !seen[kind]) {
 				seen[kind], seen[aimed] = true, true
 				all = append(all, []nemesis.Step{step})
 			}
+		}
+	}
+	return all
+}
+
+// lastScenarios returns the steps of each scenario, the last scenario first.
+func lastScenarios(steps []nemesis.Step) (all [][]nemesis.Step) {
+	seen := map[string]bool{"": true}
+	for _, last := range slices.Backward(steps) {
+		if !seen[last.Scenario] {
+			seen[last.Scenario] = true
+			all = append(all, slices.DeleteFunc(slices.Clone(steps),
+				func(s nemesis.Step) bool { return s.Scenario != last.Scenario }))
 		}
 	}
 	return all

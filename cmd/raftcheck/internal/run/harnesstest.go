@@ -148,6 +148,9 @@ func (r *running) addFaults(test *harness.Test, events *nemesis.Events) {
 		overtime := maxOvertime
 		if r.Hurry {
 			overtime = max(limit/2, minOvertime)
+			if slices.ContainsFunc(r.Plan.Steps, func(s nemesis.Step) bool { return s.Scenario != "" }) {
+				overtime = r.pace.Extend(max(5*limit, minOvertime)) // each step waits for the cluster
+			}
 		}
 		if !r.external() { // external faults have no end
 			test.Overtime = overtime + lastFaultTime

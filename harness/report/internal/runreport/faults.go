@@ -28,6 +28,11 @@ type Fault struct {
 	Nodes  []string `json:"nodes"`
 	// Event is the event that triggered the fault, if the fault waited for an event.
 	Event string `json:"event,omitempty"`
+	// Scenario names the scenario that the fault is a part of. Window is the window that the fault
+	// waited for, and Missed says why the fault does not count as inside that window, if it does not.
+	Scenario string `json:"scenario,omitempty"`
+	Window   string `json:"window,omitempty"`
+	Missed   string `json:"missed,omitempty"`
 	// Outcome is installed, skipped or indeterminate. Reason says why a fault was skipped or is
 	// indeterminate.
 	Outcome string `json:"outcome"`
@@ -86,21 +91,24 @@ func countFaults(fs []Fault) []FaultCount {
 
 // faultValue is the value that the nemesis records in the history; see nemesis.Value.
 type faultValue struct {
-	Step    int      `json:"step"`
-	Action  string   `json:"action"`
-	Target  string   `json:"target"`
-	Outcome string   `json:"outcome"`
-	Reason  string   `json:"reason"`
-	Nodes   []string `json:"nodes"`
+	Step     int      `json:"step"`
+	Scenario string   `json:"scenario"`
+	Window   string   `json:"window"`
+	Action   string   `json:"action"`
+	Target   string   `json:"target"`
+	Outcome  string   `json:"outcome"`
+	Reason   string   `json:"reason"`
+	Nodes    []string `json:"nodes"`
 	// Evidence has another form for each fault.
 	Evidence json.RawMessage `json:"evidence"`
 }
 
-// event returns the event at which the fault began, or "".
-func (v faultValue) event() string {
-	var e struct{ Event string }
-	_ = json.Unmarshal(v.Evidence, &e) // evidence of another form names no event
-	return e.Event
+// awaited returns the event at which the fault began, and why the fault missed the window that it
+// waited for. Each is "" if there is none.
+func (v faultValue) awaited() (event, missed string) {
+	var e struct{ Event, Missed string }
+	_ = json.Unmarshal(v.Evidence, &e) // evidence of another form names neither
+	return e.Event, e.Missed
 }
 
 // healAll is the name of the operation with which the nemesis heals all faults.
@@ -135,11 +143,13 @@ func Faults(h *history.History) []Fault {
 			fs = append(fs, Fault{
 				Name: op.F, Target: v.Target, Nodes: []string{}, Outcome: Indeterminate,
 				Reason: "the history does not tell", From: op.Time, To: h.Ops.End(), Op: op.Index,
+				Scenario: v.Scenario, Window: v.Window,
 			})
 		}
 		if f := &fs[at]; ends {
 			f.Outcome, f.Reason = cmp.Or(v.Outcome, Indeterminate), cmp.Or(v.Reason, op.Error)
-			f.Nodes, f.Event, f.Op = nonNil(v.Nodes), v.event(), op.Index
+			f.Nodes, f.Op = nonNil(v.Nodes), op.Index
+			f.Event, f.Missed = v.awaited()
 			if f.Outcome == Skipped {
 				f.To = op.Time
 			}

@@ -1,0 +1,204 @@
+package nemesis
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/wait"
+)
+
+// window is a short-lived state of one node during which a step can strike, see [Step.During].
+// Other steps open the window and hold it open.
+type window struct {
+	name string
+	// length is how long the window usually stays open if it is held. A strike comes at a random
+	// moment of that time.
+	length time.Duration
+	// watch returns a probe for the window. It is called before the window opens.
+	watch func(ctx context.Context, e *Env, subject sut.NodeID) (probe, error)
+}
+
+// probe looks at a window once, and returns its state and the node that it is about.
+type probe func(ctx context.Context) (windowState, sut.NodeID)
+
+// windowState is what a [probe] sees.
+type windowState int
+
+const (
+	windowUnseen windowState = iota // it has not opened yet, or the node does not answer
+	windowOpen
+	windowClosed
+)
+
+// openIf returns windowOpen if open is set, and otherwise windowClosed.
+func openIf(open bool) windowState {
+	if open {
+		return windowOpen
+	}
+	return windowClosed
+}
+
+const (
+	// probePause is the pause between two probes.
+	probePause = 10 * time.Millisecond
+	// windowSlack is the longest time from the last probe that saw a window open until a strike is in
+	// force, for a strike that counts as inside. No later probe can ask a node that was killed.
+	windowSlack = 50 * time.Millisecond
+)
+
+// sightings holds the results of the probes for a window.
+type sightings struct {
+	mu sync.Mutex // guards the fields below
+	// firstOpen and lastOpen are when probes began that saw the window open, and closed is when the
+	// probe began that saw it closed. Each is zero until then.
+	firstOpen, lastOpen, closed time.Time
+	node                        sut.NodeID // in which the window was seen open
+}
+
+// follow probes a window until it closes or ctx ends. It calls due when the window has been open
+// for the time lag, and when it returns.
+func (s *sightings) follow(ctx context.Context, look probe, lag time.Duration, due func()) {
+	defer due()
+	for ctx.Err() == nil {
+		asked := time.Now()
+		state, node := look(ctx)
+		if s.add(state, node, asked) >= lag {
+			due()
+		}
+		if state == windowClosed {
+			return
+		}
+		wait.Sleep(ctx, probePause)
+	}
+}
+
+// add records the result of a probe. It returns for how long the window has been open, or a
+// negative time if the probe did not see it open.
+func (s *sightings) add(state windowState, node sut.NodeID, asked time.Time) time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch state {
+	case windowOpen:
+		if s.firstOpen.IsZero() {
+			s.firstOpen = asked
+		}
+		s.lastOpen, s.node = asked, node
+		return asked.Sub(s.firstOpen)
+	case windowClosed:
+		s.closed = asked
+	case windowUnseen:
+	}
+	return -1
+}
+
+// openIn returns the node in which the window was seen open, or "".
+func (s *sightings) openIn() sut.NodeID {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.node
+}
+
+// windowEvidence is the evidence of a step that waited for a window.
+type windowEvidence struct {
+	Node sut.NodeID `json:"open_in,omitempty"`
+	// Missed says why the fault does not count as inside the window; it is empty if the fault does.
+	Missed string `json:"missed,omitempty"`
+	// SeenOpen is how long before the fault was in force the window was last seen open, in
+	// microseconds. It is 0 if the window was still open afterwards.
+	SeenOpen *int64 `json:"seen_open_before_us,omitempty"`
+	Struck   any    `json:"struck"`
+}
+
+// judge returns the evidence for a strike that began and was in force at the given times.
+func (s *sightings) judge(began, inForce time.Time, slack time.Duration) windowEvidence {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.firstOpen.IsZero() || s.firstOpen.After(began) {
+		return windowEvidence{Missed: "the window was not seen open"}
+	}
+	age := max(inForce.Sub(s.lastOpen), 0)
+	seen := windowEvidence{Node: s.node, SeenOpen: new(age.Microseconds())}
+	switch {
+	case !s.closed.IsZero() && s.closed.Before(inForce):
+		seen.Missed = "the window had closed before the fault was in force"
+	case age > slack:
+		seen.Missed = fmt.Sprintf("the window was last seen open more than %v before the fault",
+			slack.Round(time.Millisecond))
+	}
+	return seen
+}
+
+// injectDuring waits until the window of step is open, and then calls inject. If the window closes
+// first or does not open in time, the fault is injected all the same, since the later steps of its
+// scenario still test something. The evidence says whether the fault came inside the window.
+func (e *Env) injectDuring(ctx context.Context, t task, inject injector) (Effect, error) {
+	step, w := t.step, windowNamed(t.step.During)
+	defer e.struck.Store(step.ID, true)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	watch, stop := context.WithCancel(ctx)
+	defer stop()
+	look, err := w.watch(watch, e, e.focus.get())
+	if err != nil {
+		return Effect{}, err
+	}
+	lag := choose(e.chooser(step), "lag", func(rng *rand.Rand) time.Duration {
+		return max(between(rng, -w.length/2, w.length), 0).Round(time.Millisecond)
+	})
+	waiting, due := e.within(ctx, step.Within)
+	defer due()
+	var seen sightings
+	watching.Go(func() { seen.follow(watch, look, lag, due) })
+	leader := e.currentLeader(ctx) // there is no time to ask once the window is open
+	<-waiting.Done()
+	if step.Target, err = e.aim(step, seen.openIn(), leader); err != nil {
+		return Effect{}, err
+	}
+	e.struck.Store(step.ID, true)
+	began := time.Now()
+	eff, err := inject(ctx, e, step)
+	if err != nil {
+		return eff, err
+	}
+	inForce := eff.InForce
+	if t.fault.changesMembers { // the request is what strikes
+		inForce = began
+	} else if inForce.IsZero() {
+		inForce = time.Now()
+	}
+	evidence := seen.judge(began, inForce, windowSlack)
+	evidence.Struck = eff.Evidence
+	eff.Evidence = evidence
+	return eff, nil
+}
+
+// aim makes the node of an open window the subject, and returns the target of step without asking
+// any node. leader is the node that led before the window opened. Either node may be unknown, "".
+func (e *Env) aim(step Step, open, leader sut.NodeID) (Target, error) {
+	if open != "" {
+		e.focus.set(open)
+	}
+	switch {
+	case step.Target == subject && open != "":
+		return Target(open), nil
+	case step.Target == Leader && leader != "":
+		return Target(leader), nil
+	case step.Target == third:
+		ids, err := e.drawMemberExcept(step.rng(), third, e.focus.get(), leader)
+		if err != nil {
+			return "", err
+		}
+		return Target(ids[0]), nil
+	}
+	return step.Target, nil
+}
+
+// hasStruck reports whether the step with this ID has ended its wait for a window.
+func (e *Env) hasStruck(step int) bool {
+	_, ok := e.struck.Load(step)
+	return ok
+}
