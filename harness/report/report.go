@@ -83,6 +83,9 @@ type Suite = suite.Suite
 // SuiteRun is one run of a suite.
 type SuiteRun = suite.SuiteRun
 
+// Scenario is a cell of the table that a search goes through.
+type Scenario = suite.Scenario
+
 // KnownIssue summarizes how often a known issue occurred in a suite.
 type KnownIssue = suite.KnownIssue
 

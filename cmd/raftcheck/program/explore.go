@@ -37,9 +37,12 @@ func exploreCmd() *cobra.Command {
 		Short: "Search for bugs with many short, varied runs",
 		Long: "Make many short runs, several at once. Each run draws its own workload, kinds,\n" +
 			"density and overlap of faults, load, and settings of the store; values that a flag\n" +
-			"sets stay fixed. When a run breaks a promise in a new way, explore runs its plan\n" +
-			"again to measure the failure rate, and shrinks the plan. At the end it writes a\n" +
-			"table and a page, like a suite.\n\n" +
+			"sets stay fixed. Half of the time goes to scenarios: they open a window in which\n" +
+			"Raft is weak, strike during it, and then make the cluster depend on the node. Each\n" +
+			"search begins with the scenarios that earlier searches have tried least.\n\n" +
+			"When a run breaks a promise in a new way, explore runs its plan again to measure\n" +
+			"the failure rate, and shrinks the plan. At the end it writes a table and a page,\n" +
+			"like a suite.\n\n" +
 			"Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if no run\n" +
 			"was valid, else 0; 130 if interrupted.",
 		Example: "  raftcheck explore --budget 30m\n" +
@@ -51,6 +54,8 @@ func exploreCmd() *cobra.Command {
 	f.DurationVar(&flags.Budget, "budget", 10*time.Minute, "time limit for the whole search")
 	f.IntVar(&flags.Jobs, "jobs", campaign.Carried(explore.Nodes),
 		"maximum number of clusters at once; fewer while the processors are busy")
+	f.Float64Var(&flags.Scenarios, "scenarios", explore.ScenarioShare,
+		"share of the time for scenarios, from 0 to 1; the other runs are random")
 	f.IntVar(&flags.Replays, "replays", 5, "number of further runs of a plan that fails in a new way")
 	f.BoolVar(&flags.FailFast, "fail-fast", false,
 		"start no new run after an invalid one; with --replays 0,\n"+
@@ -95,6 +100,9 @@ func (f *exploreFlags) space(cmd *cobra.Command) (space explore.Space, err error
 		return space, exit.Usagef("raftcheck explore --help",
 			"--budget %v, --jobs %d, --replays %d: want a positive budget, 1 or more jobs, and 0 or "+
 				"more replays", f.Budget, f.Jobs, f.Replays)
+	case !(f.Scenarios >= 0 && f.Scenarios <= 1):
+		return space, exit.Usagef("--scenarios 0.5", "--scenarios %v: want a share from 0 to 1",
+			f.Scenarios)
 	case err != nil:
 		return space, err
 	case f.cfg.Plan != "":

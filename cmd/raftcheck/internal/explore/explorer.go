@@ -26,6 +26,8 @@ type Options struct {
 	Budget time.Duration
 	// Jobs is the maximum number of clusters at once.
 	Jobs int
+	// Scenarios is [Scenarios.Share].
+	Scenarios float64
 	// Replays and FailFast are as in [Search].
 	Replays  int
 	FailFast bool
@@ -57,10 +59,10 @@ func newExplorer(env run.Env, space Space, opts Options) *explorer {
 	x.summary = &report.Suite{Schema: report.Schema, File: "explore", Seed: space.Base.Seed,
 		Began: x.lastStatus}
 	x.search = &Search{Space: space, Replays: opts.Replays, Reserve: opts.Budget / 5,
-		FailFast: opts.FailFast,
-		Drive:    campaign.Campaign{AtOnce: opts.Jobs, Until: x.lastStatus.Add(opts.Budget)},
-		Request:  Requests(env),
-		Ended:    x.ended,
+		FailFast: opts.FailFast, Scenarios: Scenarios{Share: opts.Scenarios},
+		Drive:   campaign.Campaign{AtOnce: opts.Jobs, Until: x.lastStatus.Add(opts.Budget)},
+		Request: Requests(env),
+		Ended:   x.ended,
 	}
 	return x
 }
@@ -70,6 +72,9 @@ func (x *explorer) run(ctx context.Context) error {
 	fmt.Fprintf(x.env.Stderr, "searching for %v, up to %d clusters at once, seed %d\n",
 		x.opts.Budget, x.opts.Jobs, x.base.Seed)
 	if err := x.dropUnsupported(ctx); err != nil {
+		return exit.With(exit.Usage, err)
+	}
+	if err := x.search.Scenarios.Load(x.base.Store, x.search.Space.System.Name()); err != nil {
 		return exit.With(exit.Usage, err)
 	}
 	err := x.search.Run(ctx)
@@ -157,7 +162,9 @@ func (x *explorer) printStatus() {
 	for _, f := range x.search.Finds {
 		runs += f.Tried
 	}
+	tried, hit := x.search.Scenarios.Covered()
 	fmt.Fprintf(x.env.Stderr, "%d runs, %.1f a minute; %d situations, %d pairs of event and "+
-		"fault; %d kinds of failure\n", runs, float64(runs)/time.Since(x.summary.Began).Minutes(),
-		len(x.search.Situations), x.search.Aims.Covered(), len(x.search.Finds))
+		"fault; %d scenarios, %d hit; %d kinds of failure\n", runs,
+		float64(runs)/time.Since(x.summary.Began).Minutes(), len(x.search.Situations),
+		x.search.Aims.Covered(), tried, hit, len(x.search.Finds))
 }

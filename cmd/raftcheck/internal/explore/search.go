@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/scenario"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
@@ -25,6 +26,8 @@ type Search struct {
 	// Draw returns the settings of the nth run and its plan. The plan is nil if the settings draw it.
 	// If Draw is nil, the settings are drawn from Space.
 	Draw func(n int) (config.Config, *nemesis.Schedule)
+	// Scenarios gives a share of the runs that are drawn from Space a plan of scenarios.
+	Scenarios Scenarios
 	// Fails reports whether a run shows the only failure that is looked for. If Fails is nil, every
 	// failure counts. If Fails is set, each plan that fails is repeated, and the search ends when a
 	// plan has failed again: a plan that fails once may never fail again, and then does not help to
@@ -64,6 +67,7 @@ type Search struct {
 	// Aims counts the faults that began at an event.
 	Aims Aims
 
+	random   int     // how many settings of random runs were drawn
 	toReplay []*Find // each failure as often as its first run is still to be repeated
 	stop     func()  // interrupts all runs
 }
@@ -131,10 +135,14 @@ func (s *Search) next() (*campaign.Job, error) {
 	if s.FailFast && len(s.Finds) > 0 {
 		return nil, nil
 	}
-	q, err := s.draw()
+	q, scenarios, err := s.draw()
+	counted := s.Scenarios.began(scenarios, q.Config.TimeLimit)
 	f := Find{Number: s.Drawn, Config: q.Config, Plan: q.Plan} // used if the run shows a new failure
 	return &campaign.Job{Request: q, Interrupted: s.Interrupted,
-		Ended: func(res run.Result) { s.ended(f, res) }}, err
+		Ended: func(res run.Result) {
+			counted(res)
+			s.ended(f, res)
+		}}, err
 }
 
 // hasTime reports whether there is time for another run. The first run is always made.
@@ -149,16 +157,32 @@ func (s *Search) hasTime() bool {
 // maxRedraws bounds how many drawn settings in a row may be unusable.
 const maxRedraws = 100
 
-// draw returns the request for a new run. It draws again if the settings are unusable.
-func (s *Search) draw() (q run.Request, err error) {
+// draw returns the request for a new run, and its scenarios, which are nil for a random run.
+func (s *Search) draw() (run.Request, *scenario.Run, error) {
+	if s.Scenarios.isDue() {
+		if cfg, r := s.Scenarios.draw(s.Space); r != nil {
+			if q, err := s.Request(cfg, &r.Plan); err == nil {
+				s.Drawn++
+				return q, r, nil
+			}
+			s.Scenarios.End(*r, nil) // the drawn settings conflict with the fixed settings
+		}
+	}
+	q, err := s.drawRandom()
+	return q, nil, err
+}
+
+// drawRandom returns the request for a random run. It draws again if the settings are unusable.
+func (s *Search) drawRandom() (q run.Request, err error) {
 	for range maxRedraws {
 		s.Drawn++
+		s.random++
 		var cfg config.Config
 		var plan *nemesis.Schedule
 		if s.Draw != nil {
-			cfg, plan = s.Draw(s.Drawn)
+			cfg, plan = s.Draw(s.random)
 		} else {
-			cfg = s.Space.Draw(s.Drawn)
+			cfg = s.Space.Draw(s.random)
 		}
 		if cfg.TimeLimit > s.Space.Base.TimeLimit && !s.Drive.Fits(cfg.TimeLimit) {
 			continue // the run was made longer, and would end too late

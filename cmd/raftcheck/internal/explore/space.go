@@ -2,9 +2,8 @@
 // run, and [Search] groups the failures that the runs find. [Explore] is the command: it prints the
 // results of a search, and writes its page.
 //
-// Earlier runs decide only which events the faults of a run wait for, see [Aims]. Frequent faults,
-// short timeouts of the store and varied work find more in the same time than whole plans that are
-// derived from what runs have covered.
+// Some runs go through a table of [Scenarios]. The other runs are random: earlier runs decide only
+// which events their faults wait for, see [Aims].
 package explore
 
 import (
@@ -17,6 +16,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 	"github.com/raftcheck/raftcheck/workloads"
@@ -32,6 +32,10 @@ type Space struct {
 	// drawn twice as often.
 	Faults            []nemesis.Fault
 	Workloads, Events []string
+	// System is the system with the options of Base. Lacks says, by the name of a fault, why the
+	// system or the machine does not support the fault.
+	System sut.System
+	Lacks  map[string]string
 	// Catalog has the Workloads.
 	Catalog catalog.Catalog
 	// Quick holds options of the system for short timeouts and frequent snapshots, if it has any.
@@ -72,8 +76,17 @@ func (s Space) Draw(n int) config.Config {
 	rng := rand.New(rand.NewPCG(s.Base.Seed, uint64(n)))
 	c := s.Base
 	c.Seed = uint64(rng.Uint32()) // short enough to type
-	choices, common := intervals, s.Faults
 	long := n%2 == 0 && rng.IntN(5) == 0 && !slices.ContainsFunc(longRunSettings, s.fixed)
+	c, s.Faults = s.drawSettings(c, n, rng)
+	return s.fitWorkload(s.shape(c, n, long, rng))
+}
+
+// drawSettings draws each setting of c that is not fixed. It also returns the faults that the
+// system supports with the drawn options.
+func (s Space) drawSettings(
+	c config.Config, n int, rng *rand.Rand,
+) (config.Config, []nemesis.Fault) {
+	choices, common := intervals, s.Faults
 	for _, d := range []struct {
 		setting string
 		draw    func()
@@ -135,11 +148,11 @@ func (s Space) Draw(n int) config.Config {
 			d.draw()
 		}
 	}
-	return s.shape(c, n, long, rng)
+	return c, s.Faults
 }
 
-// shape makes some runs longer, adds faults that would rarely come at the right moment by chance,
-// and removes settings that have no effect.
+// shape makes some runs longer, ends some runs with a restart of all nodes, and removes settings
+// that have no effect.
 func (s Space) shape(c config.Config, n int, long bool, rng *rand.Rand) config.Config {
 	switch {
 	case n%outagePeriod == outagePeriod/5 && !slices.ContainsFunc(longRunSettings, s.fixed) &&
@@ -155,21 +168,18 @@ func (s Space) shape(c config.Config, n int, long bool, rng *rand.Rand) config.C
 		c.TimeLimit *= 3
 		c.LongFault, c.Overlap, c.OnEvents = c.TimeLimit*2/3, 1, 0
 	}
-	extra := func(oneIn int, fault, params string) {
-		if rng.IntN(oneIn) == 0 && s.has(fault, c) {
-			c.Faults = append(slices.Clip(c.Faults), fault+":"+params)
-		}
-	}
 	// Many bugs leave data from which a node cannot start.
-	extra(2, "kill-all", "for=20ms:when=last")
-	// Other bugs need a fault during a compaction or a snapshot. Long runs get no maintenance: they
-	// need a working majority to show an outage, and busy nodes do not count towards it.
-	if c.TimeLimit == s.Base.TimeLimit && !c.KeepMajority {
-		extra(4, "maintenance", "when=throughout")
+	if rng.IntN(2) == 0 && s.has("kill-all", c) {
+		c.Faults = append(slices.Clip(c.Faults), "kill-all:for=20ms:when=last")
 	}
 	if c.OnEvents == 0 {
 		c.Event = ""
 	}
+	return c
+}
+
+// fitWorkload replaces a workload that is about changes of members in a run without such changes.
+func (s Space) fitWorkload(c config.Config) config.Config {
 	if w, err := s.Catalog.Workload(c.Workload); err == nil && !s.fixed("workload") {
 		if other := workloads.TraitsOf(w).WithoutMemberChanges; other != nil && !s.changesMembers(c) {
 			c.Workload = other.Name()
@@ -178,9 +188,18 @@ func (s Space) shape(c config.Config, n int, long bool, rng *rand.Rand) config.C
 	return c
 }
 
-// DropFaults removes the faults for which drop returns true.
+// DropFaults removes the faults for which drop reports that the machine cannot inject them.
 func (s *Space) DropFaults(drop func(nemesis.Fault) bool) {
-	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults), drop)
+	lacks := map[string]string{}
+	maps.Copy(lacks, s.Lacks)
+	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
+		dropped := drop(f)
+		if dropped {
+			lacks[f.Name()] = "this machine cannot inject " + f.Name() + " into these nodes"
+		}
+		return dropped
+	})
+	s.Lacks = lacks
 	s.Variants = slices.Clone(s.Variants)
 	for i, v := range s.Variants {
 		s.Variants[i].Faults = slices.DeleteFunc(slices.Clone(v.Faults), drop)

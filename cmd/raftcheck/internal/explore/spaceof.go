@@ -41,6 +41,7 @@ func SpaceOf(
 	}
 	space := Space{Base: cfg, Faults: spec.Faults, Events: nemesis.EventsOf(spec.System),
 		Workloads: catalog.Names(workloadsOf(c, spec)), Catalog: c,
+		System: spec.System, Lacks: lacking(spec),
 		Fixed: func(setting string) bool { return setting != "faults" && changed(setting) }}
 	if quick, ok := spec.System.(sut.Quick); ok {
 		space.Quick = quick.Quick()

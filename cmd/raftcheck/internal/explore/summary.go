@@ -31,9 +31,14 @@ func (x *explorer) finish(ctx context.Context) error {
 			Name: fmt.Sprintf("%d runs that broke no promise", valid), Group: "runs that broke no promise",
 			Number: 1, Ops: x.search.Ops, Faults: x.search.Faults})
 	}
+	space, scenarios := x.search.Space, &x.search.Scenarios
+	if scenarios.Share > 0 {
+		x.summary.Scenarios = scenarios.Table(space.clusters())
+	}
+	notSaved := scenarios.Save(x.base.Store, space.System.Name())
 	x.printUndecided()
 	if len(x.summary.Runs) == 0 {
-		return exit.With(exit.Unknown, errors.New("no run reached a verdict"))
+		return exit.With(exit.Unknown, errors.Join(errors.New("no run reached a verdict"), notSaved))
 	}
 	var firstRuns []string
 	for _, f := range x.search.Finds {
@@ -51,7 +56,7 @@ func (x *explorer) finish(ctx context.Context) error {
 	}
 	save := func() error { return results.WriteSuite(x.opts.Out, x.summary) }
 	// Most runs were removed, so "latest" must be made to point to a run that was kept.
-	failed := errors.Join(x.diskFull, campaign.MarkLatest(x.base.Store, firstRuns...),
+	failed := errors.Join(x.diskFull, notSaved, campaign.MarkLatest(x.base.Store, firstRuns...),
 		results.Publish(out, x.opts.Out, x.summary, save))
 	if interrupted {
 		return exit.With(exit.Interrupted, failed)

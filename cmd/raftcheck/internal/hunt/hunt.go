@@ -207,7 +207,8 @@ func (h *hunter) search(ctx context.Context, s *searchResult) error {
 	if err != nil {
 		return err
 	}
-	search := &explore.Search{Space: space, Request: explore.Requests(h.env)}
+	search := &explore.Search{Space: space, Request: explore.Requests(h.env),
+		Scenarios: explore.Scenarios{Share: explore.ScenarioShare}}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	began := time.Now()

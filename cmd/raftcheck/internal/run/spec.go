@@ -156,7 +156,7 @@ func (s *Spec) chooseFaults() (err error) {
 		}
 		return s.usePlan(nemesis.Schedule{})
 	default:
-		if s.Faults, err = faults.SelectFor(s.faultNames(), cfg.Nodes, s.allows); err != nil {
+		if s.Faults, err = faults.SelectFor(s.faultNames(), cfg.Nodes, s.Allows); err != nil {
 			return mistake("faults", hint.Add(err, "raftcheck list"))
 		}
 		if err := s.wishes(s.fewest(1)).Check(); err != nil {
@@ -226,15 +226,15 @@ func (s *Spec) useWrittenPlan(plan nemesis.Schedule, name string) error {
 	}
 	s.Plan, s.Faults = &plan, plan.Faults()
 	for _, f := range s.Faults {
-		if err := s.allows(f); err != nil {
+		if err := s.Allows(f); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// allows returns nil if the run can have a fault, and otherwise the reason why it cannot.
-func (s *Spec) allows(f nemesis.Fault) error {
+// Allows returns nil if the run can have a fault, and otherwise the reason why it cannot.
+func (s *Spec) Allows(f nemesis.Fault) error {
 	cfg := s.Config
 	if f.Name() == nemesis.UpgradeFault && cfg.UpgradeTo == "" {
 		return hint.Add(errors.New("nothing says what nodes are upgraded to"), "--upgrade-to BUILD")

@@ -18,6 +18,7 @@ type suitePage struct {
 	Table  *NightTable
 	Latest []Night
 	Lines  []SuiteRun
+	Grid   *scenarioGrid
 }
 
 // WriteHTML writes a page about all runs of the suite, with links to their own pages.
@@ -26,7 +27,8 @@ func (s *Suite) WriteHTML(w io.Writer) error {
 		"about": (*Suite).describe, "failing": (*Suite).failing, "brief": (*SuiteRun).brief,
 		"pageOf": runreport.PageOf, "cells": cellsOf, "news": (*Failure).news,
 		"newSymptoms": func(f *Failure) []newSymptom { return f.newSymptoms },
-	}, &suitePage{s, NewNightTable(s), s.latestNights(), s.worstFirst()}, NightsHTML, suiteHTML)
+	}, &suitePage{s, NewNightTable(s), s.latestNights(), s.worstFirst(), gridOf(s.Scenarios)},
+		NightsHTML, scenariosHTML, suiteHTML)
 }
 
 // PageOf returns the link to the page of a run, by its name.

@@ -53,6 +53,8 @@ type Suite struct {
 	Known []KnownIssue `json:"known_issues,omitempty"`
 	// Nights are the remembered earlier nights, the latest first.
 	Nights []Night `json:"nights,omitempty"`
+	// Scenarios is the table that a search goes through. A suite has none.
+	Scenarios []Scenario `json:"scenarios,omitempty"`
 }
 
 // SuiteRun is one run of a suite.

@@ -1,0 +1,62 @@
+package scenario
+
+import (
+	"fmt"
+	"path/filepath"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
+)
+
+// memoryFile is the file in the directory of runs that holds a [memory].
+const memoryFile = "scenarios.json"
+
+// memorySchema is the version of the format of memoryFile.
+const memorySchema = 1
+
+// memory holds the counts of all earlier searches, by the names of the system and of the cell.
+type memory struct {
+	Schema  int                         `json:"schema"`
+	Systems map[string]map[string]Count `json:"systems"`
+}
+
+func readMemory(store string) (memory, error) {
+	path, m := filepath.Join(store, memoryFile), memory{Schema: memorySchema}
+	if err := output.ReadState(path, &m); err != nil {
+		return m, err
+	}
+	if m.Schema != memorySchema {
+		return m, hint.Add(fmt.Errorf("%s has the schema %d; this raftcheck reads %d", path, m.Schema,
+			memorySchema), "remove the file to start over")
+	}
+	return m, nil
+}
+
+// Load reads what earlier searches of a system have tried from the directory of runs.
+func (p *Progress) Load(store, system string) error {
+	m, err := readMemory(store)
+	p.earlier = m.Systems[system]
+	return err
+}
+
+// Save adds the counts of this search to the directory of runs. It reads the file again, since
+// another search may have ended meanwhile.
+func (p *Progress) Save(store, system string) error {
+	if len(p.current) == 0 {
+		return nil
+	}
+	m, err := readMemory(store)
+	if err != nil {
+		return err
+	}
+	if m.Systems == nil {
+		m.Systems = map[string]map[string]Count{}
+	}
+	if m.Systems[system] == nil {
+		m.Systems[system] = map[string]Count{}
+	}
+	for name, count := range p.current {
+		m.Systems[system][name] = m.Systems[system][name].plus(count)
+	}
+	return output.SaveState(filepath.Join(store, memoryFile), m)
+}

@@ -1,0 +1,115 @@
+package scenario
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+const (
+	// quiet is the time before the first scenario, in which a run learns what the cluster serves.
+	quiet = 600 * time.Millisecond
+	// gap is the planned time between two actions of which the second waits for the first. The run
+	// takes as much longer as the actions do.
+	gap = 20 * time.Millisecond
+	// windowWait is how long a strike waits for its window, which may open only after an election.
+	// promptWait replaces it for a window that opens at once or never.
+	windowWait, promptWait = 3 * time.Second, 500 * time.Millisecond
+)
+
+// builder writes scenarios as the steps of a plan, in the order of their actions.
+type builder struct {
+	Cluster
+	rng      *rand.Rand
+	steps    []nemesis.Step
+	now      time.Duration // time of the next action
+	scenario string        // name of the current scenario
+}
+
+// step is an index into the steps of a builder.
+type step int
+
+// add plans a scenario.
+func (b *builder) add(c Cell) {
+	b.scenario = c.Name()
+	o := c.window.open(b)
+	strike := b.begin(c.strike.fault, c.aim)
+	b.steps[strike].During, b.steps[strike].Within = c.window.during, windowWait
+	if c.window.prompt {
+		b.steps[strike].Within = promptWait
+	}
+	b.end(o.holds...)
+	b.wait(50*time.Millisecond, 500*time.Millisecond)
+	struck := append([]step{strike}, o.requests...)
+	// Requests and changes of the members need a majority to end.
+	needsMajority := len(o.requests)+len(o.newcomers) > 0 || c.strike.fault == remove
+	if !c.demand.mayOverlap || c.aim != subject || needsMajority {
+		b.end(struck...)
+		struck = nil
+	}
+	demand := c.demand.begin(b)
+	b.end(struck...)
+	b.wait(100*time.Millisecond, 300*time.Millisecond)
+	b.end(demand)
+	b.end(o.newcomers...)
+}
+
+// finish restarts all nodes at the end of the run, since many bugs leave data from which a node
+// cannot start.
+func (b *builder) finish() {
+	b.scenario = ""
+	b.end(b.hold(killAll, nemesis.All, "when", "last")...)
+}
+
+// begin plans the injection of a fault. params alternates keys and values.
+func (b *builder) begin(fault string, target nemesis.Target, params ...string) step {
+	s := nemesis.Step{ID: len(b.steps) + 1, Fault: fault, Target: target, At: b.now,
+		Seed: b.rng.Uint64(), Scenario: b.scenario}
+	for pair := range slices.Chunk(params, 2) {
+		if s.Params == nil {
+			s.Params = nemesis.Params{}
+		}
+		s.Params[pair[0]] = pair[1]
+	}
+	b.steps, b.now = append(b.steps, s), b.now+gap
+	return step(len(b.steps) - 1)
+}
+
+// hold is begin for a fault that a scenario can do without. It returns no step if the cluster lacks
+// the fault.
+func (b *builder) hold(fault string, target nemesis.Target, params ...string) []step {
+	if !b.has(fault) {
+		return nil
+	}
+	return []step{b.begin(fault, target, params...)}
+}
+
+// end plans the healing of steps, one after the other.
+func (b *builder) end(steps ...step) {
+	for _, i := range steps {
+		b.steps[i].For, b.now = b.now-b.steps[i].At, b.now+gap
+	}
+}
+
+// together makes the next action begin at the same time as the previous action.
+func (b *builder) together() { b.now -= gap }
+
+// wait plans a pause of a random length.
+func (b *builder) wait(least, most time.Duration) {
+	b.now += (least + time.Duration(b.rng.Int64N(int64(most-least)))).Round(time.Millisecond)
+}
+
+// anyRole returns the leader or a follower.
+func (b *builder) anyRole() nemesis.Target {
+	return []nemesis.Target{nemesis.Leader, nemesis.Follower}[b.rng.IntN(2)]
+}
+
+// killOr returns the fault kill or, half of the time, another fault that the cluster has.
+func (b *builder) killOr(fault string) string {
+	if b.rng.IntN(2) == 0 && b.has(fault) {
+		return fault
+	}
+	return kill
+}

@@ -1,0 +1,143 @@
+package scenario
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// Count says how often a cell was tried, and how often its strike came inside its window.
+type Count struct {
+	Tried int `json:"tried"`
+	Hit   int `json:"hit"`
+	// Missed says why the latest strike that did not count came outside the window.
+	Missed string `json:"missed,omitempty"`
+}
+
+// plus returns the sum of c and a later count.
+func (c Count) plus(later Count) Count {
+	return Count{c.Tried + later.Tried, c.Hit + later.Hit, cmp.Or(later.Missed, c.Missed)}
+}
+
+// Progress is how far a search has come through the table. The zero value has tried nothing.
+type Progress struct {
+	// earlier holds the counts of earlier searches and current the counts of this search, by the name
+	// of the cell.
+	earlier, current map[string]Count
+	running          []Cell // in runs that have not ended
+}
+
+// Run is the part of a run that scenarios determine.
+type Run struct {
+	Plan nemesis.Schedule
+	// OneClient says that the run must have a single client.
+	OneClient bool
+	cells     []Cell
+}
+
+// Next returns a run with the least tried cells that are possible in a cluster, as many as fit into
+// a time limit; ok is false if there is no such cell. The caller passes the run to [Progress.End].
+func (p *Progress) Next(k Cluster, limit time.Duration, rng *rand.Rand) (r Run, ok bool) {
+	left := slices.DeleteFunc(Cells(), func(c Cell) bool { return c.Obstacle(k) != "" })
+	rng.Shuffle(len(left), func(i, j int) { left[i], left[j] = left[j], left[i] })
+	b := builder{Cluster: k, rng: rng, now: quiet}
+	for len(left) > 0 {
+		next, longer := p.leastTried(left), b
+		longer.add(next)
+		if longer.now+2*gap > limit { // finish needs that time
+			break
+		}
+		b, r.OneClient = longer, next.demand.oneClient
+		r.cells, p.running = append(r.cells, next), append(p.running, next)
+		left = slices.DeleteFunc(left,
+			func(c Cell) bool { return c == next || c.demand.oneClient != r.OneClient })
+	}
+	b.finish()
+	r.Plan.Steps = b.steps
+	return r, len(r.cells) > 0
+}
+
+// leastTried returns the cell that was tried least often. Among such cells it prefers a strike that
+// is new to its window, then a strike at the subject, and then a demand that is new to the window,
+// so that a short search sees some of everything.
+func (p *Progress) leastTried(cells []Cell) Cell {
+	// A cell with some parts left out stands for all cells that have the other parts.
+	groups := func(c Cell) []Cell {
+		return []Cell{c, {c.window, c.strike, c.aim, nil}, {window: c.window},
+			{window: c.window, demand: c.demand}, {strike: c.strike}}
+	}
+	tried := map[Cell]int{}
+	for _, c := range Cells() {
+		for _, g := range groups(c) {
+			tried[g] += p.total(c).Tried
+		}
+	}
+	for _, c := range p.running {
+		for _, g := range groups(c) {
+			tried[g]++
+		}
+	}
+	rank := func(c Cell) []int {
+		g := groups(c)
+		return []int{tried[g[0]], tried[g[1]], min(slices.Index(aims, c.aim), 1), tried[g[2]],
+			tried[g[3]], tried[g[4]]}
+	}
+	return slices.MinFunc(cells, func(a, b Cell) int { return slices.Compare(rank(a), rank(b)) })
+}
+
+func (p *Progress) total(c Cell) Count { return p.earlier[c.Name()].plus(p.current[c.Name()]) }
+
+// End counts the scenarios of a run by the faults in its report. A scenario whose strike the run
+// did not reach is not counted.
+func (p *Progress) End(r Run, faults []report.Fault) {
+	if p.current == nil {
+		p.current = map[string]Count{}
+	}
+	for _, c := range r.cells {
+		at := slices.Index(p.running, c)
+		p.running = slices.Delete(p.running, at, at+1)
+		for _, f := range faults {
+			if f.Scenario == c.Name() && f.Window != "" {
+				p.current[f.Scenario] = p.current[f.Scenario].plus(countOf(f))
+			}
+		}
+	}
+}
+
+// countOf returns the count of a single strike.
+func countOf(strike report.Fault) Count {
+	switch {
+	case strike.Outcome != report.Installed:
+		return Count{Tried: 1, Missed: "the strike was " + strike.Outcome + ": " + strike.Reason}
+	case strike.Missed != "":
+		return Count{Tried: 1, Missed: strike.Missed}
+	}
+	return Count{Tried: 1, Hit: 1}
+}
+
+// Covered returns the number of cells that this search has tried, and how many of them it has hit.
+func (p *Progress) Covered() (tried, hit int) {
+	for _, c := range p.current {
+		hit += min(c.Hit, 1)
+	}
+	return len(p.current), hit
+}
+
+// Table returns all cells for the page of a search. A cell is possible if one of the clusters allows
+// it.
+func (p *Progress) Table(clusters []Cluster) (table []report.Scenario) {
+	for _, c := range Cells() {
+		n := p.total(c)
+		cell := report.Scenario{Name: c.Name(), Window: c.window.title, Strike: c.strike.name,
+			Aim: string(c.aim), Demand: c.demand.title, Tried: n.Tried, Hit: n.Hit, Missed: n.Missed}
+		if !slices.ContainsFunc(clusters, func(k Cluster) bool { return c.Obstacle(k) == "" }) {
+			cell.NotPossible = c.Obstacle(clusters[0])
+		}
+		table = append(table, cell)
+	}
+	return table
+}

@@ -1,0 +1,119 @@
+// Package scenario constructs the coincidences that a random search would wait for. A scenario
+// opens a window in which Raft is weak, strikes a node during the window, and then makes a demand
+// on the node that the window was about, the subject.
+//
+// [Cells] lists all scenarios. [Progress] chooses the least tried cells, writes them as an ordinary
+// plan, and reads from the report of the run whether each strike came inside its window.
+package scenario
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// The roles that plans have for scenarios.
+const (
+	subject nemesis.Target = "subject"
+	third   nemesis.Target = "third"
+	others  nemesis.Target = "others"
+)
+
+// The faults that scenarios consist of.
+const (
+	kill        = "kill"
+	killAll     = "kill-all"
+	pause       = "pause"
+	cut         = "partition-halves" // cuts off its target
+	slowLinks   = "network-slow"
+	powerLoss   = "disk-power"
+	tornWrite   = "disk-torn"
+	failingDisk = "disk-eio"
+	slowDisk    = "disk-slow"
+	add         = "membership-add"
+	remove      = "membership-remove"
+	transfer    = "membership-transfer"
+	maintenance = "maintenance"
+)
+
+// strike is the fault that comes during a window.
+type strike struct{ name, fault string }
+
+var strikes = []strike{
+	{"kill", kill}, {"power", powerLoss}, {"pause", pause}, {"cut", cut}, {"disk", failingDisk},
+	{"change", remove},
+}
+
+// aims are the nodes that a strike can hit.
+var aims = []nemesis.Target{subject, nemesis.Leader, third}
+
+// Cell is a scenario.
+type Cell struct {
+	window *window
+	strike strike
+	aim    nemesis.Target
+	demand *demand
+}
+
+// Cells returns all scenarios, including the scenarios that no store allows.
+func Cells() (all []Cell) {
+	for _, w := range windows {
+		for _, aim := range aims {
+			for _, s := range strikes {
+				for _, d := range demands {
+					all = append(all, Cell{w, s, aim, d})
+				}
+			}
+		}
+	}
+	return all
+}
+
+// Name returns the name that the cell has in plans, histories and the directory of runs.
+func (c Cell) Name() string {
+	return strings.Join([]string{c.window.name, c.strike.name, string(c.aim), c.demand.name}, "/")
+}
+
+// Cluster says what the cluster of a run allows.
+type Cluster struct {
+	Nodes int
+	// Lacks returns why the run cannot have a fault, or "" if it can.
+	Lacks func(fault string) string
+	// Leaderless says that the nodes do not report who leads.
+	Leaderless bool
+	// Snapshots says that the nodes report when a follower gets a snapshot.
+	Snapshots bool
+	// Quick says that the nodes have short timeouts.
+	Quick bool
+	// Clients is the number of clients that the user has set, or 0.
+	Clients int
+}
+
+func (k Cluster) has(fault string) bool { return k.Lacks(fault) == "" }
+
+// Obstacle returns why the scenario is not possible in a cluster, or "" if it is possible.
+func (c Cell) Obstacle(k Cluster) string {
+	if c.window.excludes != nil {
+		if why := c.window.excludes(c); why != "" {
+			return why
+		}
+	}
+	switch {
+	case k.Nodes < 3:
+		return "a scenario needs three nodes or more"
+	case k.Leaderless:
+		return "the nodes do not report who leads"
+	case c.window.needsSnapshots && !k.Snapshots:
+		return "the nodes do not report snapshots: the system has no pattern for the event " +
+			"installing or snapshot_sent in their logs"
+	case c.demand.oneClient && k.Clients > 1, c.demand.manyClients && k.Clients == 1:
+		return "--concurrency sets the number of clients"
+	}
+	for _, fault := range slices.Concat(c.window.needs, []string{c.strike.fault, c.demand.fault}) {
+		if why := k.Lacks(fault); why != "" {
+			return why
+		}
+	}
+	return ""
+}

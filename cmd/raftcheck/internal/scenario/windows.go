@@ -1,0 +1,169 @@
+package scenario
+
+import (
+	"time"
+
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// window is a short-lived state of the subject, and the way to bring it about.
+type window struct {
+	name, title string
+	// during is what the strike waits for, see [nemesis.Step.During].
+	during string
+	// prompt says that the window opens at once or never, so that the strike does not wait for long.
+	prompt bool
+	// needs lists the faults without which the window does not open. Faults that only hold it open
+	// are left out where a cluster lacks them.
+	needs          []string
+	needsSnapshots bool
+	// open plans everything up to the strike.
+	open func(b *builder) opening
+	// excludes returns why a cell makes no sense with this window, or "". It may be nil.
+	excludes func(Cell) string
+}
+
+// opening lists the steps that are still in force when a window has opened, by when they end.
+type opening struct {
+	// holds end as soon as the strike is in force.
+	holds []step
+	// requests may be waiting for the struck node, and end after the strike.
+	requests []step
+	// newcomers leave after the demand.
+	newcomers []step
+}
+
+var windows = []*window{
+	{name: "catch-up", title: "a follower catches up", during: "catch_up", needs: []string{kill},
+		open: func(b *builder) opening { return b.leaveBehind(false) }},
+	{name: "snapshot", title: "a follower receives a snapshot", during: "snapshot_transfer",
+		needs: []string{kill}, needsSnapshots: true,
+		open: func(b *builder) opening { return b.leaveBehind(true) }},
+	{name: "joining", title: "a node is being added", during: "joining", needs: []string{add},
+		open: (*builder).addMember, excludes: secondChange},
+	{name: "leaving", title: "a member is being removed", during: "leaving", needs: []string{remove},
+		open: (*builder).removeMember, excludes: secondChange},
+	{name: "unheard-change", title: "a node has not heard of a change of members",
+		during: "unheard_change", needs: []string{cut, add},
+		open: (*builder).hideChange, excludes: cutTwice},
+	{name: "new-leader", title: "a new leader has not committed yet", during: "new_leader",
+		needs: []string{kill}, open: (*builder).forceElection, excludes: leaderTwice},
+	{name: "transfer", title: "a transfer of leadership is pending", during: "transfer",
+		prompt: true, needs: []string{transfer}, open: (*builder).beginTransfer},
+	recovery("after-crash", "a crash", kill),
+	recovery("after-torn-write", "a torn write", tornWrite),
+	recovery("after-failed-disk", "a failed disk", failingDisk),
+	{name: "maintenance", title: "a node compacts its log or does other maintenance work",
+		during: "maintenance", prompt: true, needs: []string{maintenance}, open: (*builder).maintain},
+}
+
+func secondChange(c Cell) string {
+	if c.strike.fault == remove {
+		return "raftcheck asks for one change of members at a time; the fault membership-race asks for two"
+	}
+	return ""
+}
+
+func cutTwice(c Cell) string {
+	if c.strike.fault == cut && c.aim == subject {
+		return "the subject is cut off already"
+	}
+	return ""
+}
+
+func leaderTwice(c Cell) string {
+	if c.aim == nemesis.Leader {
+		return "the leader is the subject"
+	}
+	return ""
+}
+
+// recovery returns the window after a node has recovered from a fault.
+func recovery(name, from, fault string) *window {
+	return &window{name: name, title: "a node has just recovered from " + from, during: "recovery",
+		needs: []string{fault}, open: func(b *builder) opening {
+			down := b.begin(fault, b.anyRole())
+			b.wait(100*time.Millisecond, 300*time.Millisecond)
+			b.end(down)
+			return opening{}
+		}}
+}
+
+// leaveBehind keeps a follower away while the log grows, and brings it back over a slow link. If
+// the follower is to need a snapshot, it stays away for longer, and the leader compacts its log.
+func (b *builder) leaveBehind(far bool) opening {
+	holds := b.slowFollower()
+	away := b.begin(b.killOr(cut), sameNode(holds, nemesis.Follower))
+	b.wait(200*time.Millisecond, 500*time.Millisecond)
+	if far {
+		compacting := b.hold(maintenance, third)
+		b.wait(600*time.Millisecond, 900*time.Millisecond)
+		b.end(compacting...)
+	}
+	b.end(away)
+	b.together()
+	return opening{holds: holds}
+}
+
+func (b *builder) addMember() opening {
+	o := opening{holds: b.slowCommits(nemesis.Leader), newcomers: []step{b.begin(add, nemesis.All)}}
+	b.together()
+	return o
+}
+
+func (b *builder) removeMember() opening {
+	o := opening{holds: b.slowCommits(nemesis.Leader), requests: []step{b.begin(remove, b.anyRole())}}
+	b.together()
+	return o
+}
+
+// hideChange adds a member while a follower is cut off.
+func (b *builder) hideChange() opening {
+	o := opening{holds: []step{b.begin(cut, nemesis.Follower)},
+		newcomers: []step{b.begin(add, nemesis.All)}}
+	b.together()
+	return o
+}
+
+func (b *builder) forceElection() opening {
+	o := opening{holds: append(b.slowCommits(nemesis.All), b.begin(b.killOr(cut), nemesis.Leader))}
+	b.together()
+	return o
+}
+
+func (b *builder) beginTransfer() opening {
+	holds := b.slowFollower()
+	heir := sameNode(holds, nemesis.Follower)
+	o := opening{holds: holds, requests: []step{b.begin(transfer, heir)}}
+	b.together()
+	return o
+}
+
+func (b *builder) maintain() opening {
+	role := b.anyRole()
+	holds := b.hold(slowDisk, role, "delay", "100ms")
+	return opening{holds: holds, requests: []step{b.begin(maintenance, sameNode(holds, role))}}
+}
+
+// slowFollower delays what a follower hears, by less than the shortest usual election timeout.
+func (b *builder) slowFollower() []step {
+	return b.hold(slowLinks, nemesis.Follower, "delay", "100ms", "jitter", "0s", "way", "hear")
+}
+
+// slowCommits delays the packets of the target so little that elections still succeed.
+func (b *builder) slowCommits(target nemesis.Target) []step {
+	delay := "40ms"
+	if b.Quick {
+		delay = "10ms"
+	}
+	return b.hold(slowLinks, target, "delay", delay, "jitter", "0s")
+}
+
+// sameNode returns the target of a step that must hit the same node as holds. Without holds that
+// is any node with the role.
+func sameNode(holds []step, role nemesis.Target) nemesis.Target {
+	if len(holds) > 0 {
+		return subject
+	}
+	return role
+}
