@@ -43,8 +43,8 @@ func (c *readOnlyPeriod) faultEnds(now time.Duration) {
 }
 
 // isReadOnly reports whether only the read-only clients may work now. The period ends when reads
-// succeed again on the nodes as they did in the baseline, or at its deadline. While another fault is
-// in force, some nodes cannot answer, and a read on any node ends the period.
+// succeed again on the nodes as they did in the baseline, or at its deadline. While another fault
+// is in force, some nodes cannot answer, and a read on any node ends the period.
 func (in *interpreter) isReadOnly(now time.Duration) bool {
 	if in.readOnly.until == 0 || len(in.readers.ops) == 0 { // the readers may have nothing to read
 		return false

@@ -43,7 +43,7 @@ func (a *agenda) waitsForTurn(p *planned) bool {
 	return p.inScenario() && slices.ContainsFunc(a.steps, func(q *planned) bool {
 		changing := q.fault.changesMembers && q.busy && !q.heal &&
 			(q.step.During == "" || a.hasStruck(q.step.ID))
-		return q.inScenario() && !q.over && q.at < p.at-sameTime && !(p.heal && changing)
+		return q.inScenario() && !q.over && q.at < p.at-sameTime && (!p.heal || !changing)
 	})
 }
 

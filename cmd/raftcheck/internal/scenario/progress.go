@@ -127,8 +127,8 @@ func (p *Progress) Covered() (tried, hit int) {
 	return len(p.current), hit
 }
 
-// Table returns all cells for the page of a search. A cell is possible if one of the clusters allows
-// it.
+// Table returns all cells for the page of a search. A cell is possible if one of the clusters
+// allows it.
 func (p *Progress) Table(clusters []Cluster) (table []report.Scenario) {
 	for _, c := range Cells() {
 		n := p.total(c)

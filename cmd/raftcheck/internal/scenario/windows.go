@@ -59,7 +59,8 @@ var windows = []*window{
 
 func secondChange(c Cell) string {
 	if c.strike.fault == remove {
-		return "raftcheck asks for one change of members at a time; the fault membership-race asks for two"
+		return "raftcheck asks for one change of members at a time; " +
+			"the fault membership-race asks for two"
 	}
 	return ""
 }
