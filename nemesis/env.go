@@ -154,6 +154,7 @@ func (e *Env) currentLeader(ctx context.Context) sut.NodeID {
 func (e *Env) resolve(ctx context.Context, c *chooser) (nodes []sut.NodeID, err error) {
 	_ = e.StartExited(ctx, e.ids()) // a node that does not start again is reported through its exit
 	t := c.step.Target
+	defer func() { e.focus.follow(c.step, nodes) }()
 	if role, names, named := strings.Cut(string(t), "="); named {
 		return e.exactly(Target(role), names, c.rng)
 	}
@@ -185,10 +186,6 @@ func (e *Env) resolve(ctx context.Context, c *chooser) (nodes []sut.NodeID, err 
 	})
 	if !subset(chosen, e.all()) {
 		return nil, Skip("some of the nodes %v do not exist", chosen)
-	}
-	if c.step.Scenario != "" && c.step.During == "" && (t == Leader || t == Follower) && err == nil &&
-		len(chosen) > 0 {
-		e.focus.set(chosen[0])
 	}
 	return append(nodes, without(chosen, nodes)...), err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -30,6 +31,17 @@ func (f *focus) set(id sut.NodeID) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.id = id
+}
+
+// follow makes the node that a step of a scenario has hit the subject, if the step was aimed at the
+// leader, a follower or the subject, with or without the name of the node. A strike does not change
+// the subject.
+func (f *focus) follow(step Step, hit []sut.NodeID) {
+	role, _, _ := strings.Cut(string(step.Target), "=")
+	if step.Scenario != "" && step.During == "" && len(hit) > 0 &&
+		slices.Contains([]Target{Leader, Follower, subject}, Target(role)) {
+		f.set(hit[0])
+	}
 }
 
 func (f *focus) get() sut.NodeID {
