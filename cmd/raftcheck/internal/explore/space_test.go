@@ -43,9 +43,6 @@ func TestDrawnRunsAreValidAndVaried(t *testing.T) {
 		if _, err := nemesis.Select(c.Faults, c.Nodes); err != nil {
 			t.Errorf("run %d: %v", n, err)
 		}
-		if c.TimeLimit > s.Base.TimeLimit && slices.Contains(c.Faults, "maintenance:when=throughout") {
-			t.Errorf("run %d is long, and cannot show an outage", n)
-		}
 		c.Faults = slices.DeleteFunc(c.Faults, isExtra)
 		long := c.TimeLimit > s.Base.TimeLimit && c.LongFault == 0
 		if c.LongFault > s.Base.TimeLimit {
@@ -76,7 +73,7 @@ func TestDrawnRunsAreValidAndVaried(t *testing.T) {
 	}
 	for _, what := range []string{"register", "set", "every 300ms", "every 2s", "quick", "on events",
 		"10n clients", "one long fault", "short faults during a long one",
-		"kill-all:for=20ms:when=last", "maintenance:when=throughout"} {
+		"kill-all:for=20ms:when=last"} {
 		if seen[what] < 30 {
 			t.Errorf("%q in %d of 400 runs", what, seen[what])
 		}

@@ -32,10 +32,11 @@ func (x *explorer) finish(ctx context.Context) error {
 			Number: 1, Ops: x.search.Ops, Faults: x.search.Faults})
 	}
 	space, scenarios := x.search.Space, &x.search.Scenarios
+	var notSaved error
 	if scenarios.Share > 0 {
 		x.summary.Scenarios = scenarios.Table(space.clusters())
+		notSaved = scenarios.Save(x.base.Store, space.System.Name())
 	}
-	notSaved := scenarios.Save(x.base.Store, space.System.Name())
 	x.printUndecided()
 	if len(x.summary.Runs) == 0 {
 		return exit.With(exit.Unknown, errors.Join(errors.New("no run reached a verdict"), notSaved))
