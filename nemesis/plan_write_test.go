@@ -22,7 +22,8 @@ func TestWritePlanRoundTrip(t *testing.T) {
 	}
 	plan.Steps[1].Target = "minority=n1+n4"
 	plan.Steps[2].On, plan.Steps[2].Within = "become_leader", time.Second
-	plan.Steps[4].During, plan.Steps[4].Within, plan.Steps[4].Scenario = "catch_up", time.Second, "a: b"
+	plan.Steps[4].During, plan.Steps[4].Within = "catch_up", time.Second
+	plan.Steps[4].Scenario = "a: b"
 	plan.Steps[3].Chosen = Choices{"nodes": []byte(`["n2"]`),
 		"0/link": []byte(`{"delay_ns":137000000,"loss":0.25}`)}
 	var file bytes.Buffer
