@@ -59,6 +59,10 @@ func (s *Scenarios) began(r *scenario.Run, limit time.Duration) (ended func(run.
 // oneClientTimeout is how long a single client waits for an answer. The run sees nothing meanwhile.
 const oneClientTimeout = 500 * time.Millisecond
 
+// scenarioStretch is how many times its time limit a run with scenarios usually lasts at most: its
+// steps wait for the cluster.
+const scenarioStretch = 3
+
 // draw returns the settings and the scenarios of the next run. The run is nil if these settings
 // allow no scenario.
 func (s *Scenarios) draw(space Space) (config.Config, *scenario.Run) {
@@ -87,7 +91,7 @@ func (s *Scenarios) draw(space Space) (config.Config, *scenario.Run) {
 			c.OpTimeout = oneClientTimeout
 		}
 	}
-	return space.fitWorkload(c), &r
+	return space.fitValues(space.fitWorkload(c), scenarioStretch*c.TimeLimit), &r
 }
 
 // timingSettings lists the settings that say when faults come. A scenario cannot follow them.

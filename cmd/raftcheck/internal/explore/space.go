@@ -78,7 +78,8 @@ func (s Space) Draw(n int) config.Config {
 	c.Seed = uint64(rng.Uint32()) // short enough to type
 	long := n%2 == 0 && rng.IntN(5) == 0 && !slices.ContainsFunc(longRunSettings, s.fixed)
 	c, s.Faults = s.drawSettings(c, n, rng)
-	return s.fitWorkload(s.shape(c, n, long, rng))
+	c = s.shape(c, n, long, rng)
+	return s.fitValues(s.fitWorkload(c), c.TimeLimit)
 }
 
 // drawSettings draws each setting of c that is not fixed. It also returns the faults that the
@@ -184,6 +185,19 @@ func (s Space) fitWorkload(c config.Config) config.Config {
 		if other := workloads.TraitsOf(w).WithoutMemberChanges; other != nil && !s.changesMembers(c) {
 			c.Workload = other.Name()
 		}
+	}
+	return c
+}
+
+// fitValues makes the drawn values of a run so small that a trace of them stays within the limit of
+// a node's log, since a run whose trace is cut has no verdict. The clients work for the time lasts.
+func (s Space) fitValues(c config.Config, lasts time.Duration) config.Config {
+	if t, ok := s.System.(sut.Traced); !ok || !t.Traced() || c.NodeLogLimit == 0 || s.fixed("load") {
+		return c
+	}
+	room := float64(c.NodeLogLimit<<20) / 2 // a node that restarts prints its entries again
+	for float64(c.Load.ValueBytes)*c.Rate*lasts.Seconds() > room {
+		c.Load.ValueBytes /= 2
 	}
 	return c
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/sut/raftkv"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -184,6 +185,34 @@ func TestFixedSettingsAreKept(t *testing.T) {
 			t.Fatalf("run %d has the workload %s, %d nodes, and a fault each %v: %v", n, c.Workload,
 				c.Nodes, c.FaultInterval, err)
 		}
+	}
+}
+
+func TestLargeValuesFitIntoTheLogOfATracedNode(t *testing.T) {
+	// mostWritten returns the most MiB of values that a random run or a run with scenarios may write.
+	mostWritten := func(s Space) (random, inScenarios float64) {
+		written := func(c config.Config, lasts time.Duration) float64 {
+			return float64(c.Load.ValueBytes) * c.Rate * lasts.Seconds() / (1 << 20)
+		}
+		var scenarios Scenarios
+		for n := range 100 {
+			c := s.Draw(n)
+			random = max(random, written(c, c.TimeLimit))
+			c, _ = scenarios.draw(s)
+			inScenarios = max(inScenarios, written(c, 15*time.Second))
+		}
+		return random, inScenarios
+	}
+	s := testSpace()
+	if random, inScenarios := mostWritten(s); min(random, inScenarios) <= 100 {
+		t.Errorf("without a trace, runs write up to %.0f and %.0f MiB; want more than 100",
+			random, inScenarios)
+	}
+	s.System = raftkv.System{}
+	random, inScenarios := mostWritten(s)
+	if min(random, inScenarios) <= 25 || max(random, inScenarios) > 50 {
+		t.Errorf("with a trace, runs write up to %.0f and %.0f MiB; want 25 to 50",
+			random, inScenarios)
 	}
 }
 
