@@ -143,15 +143,7 @@ func (r *running) addFaults(test *harness.Test, events *nemesis.Events) {
 		test.FaultsAtOnce = config.MaxNodes
 	}
 	test.Nemesis = func(at harness.Site) (harness.Nemesis, error) {
-		limit := r.Config.TimeLimit
-		// On a busy machine faults come late. Clients continue until each kind was in force.
-		overtime := maxOvertime
-		if r.Hurry {
-			overtime = max(limit/2, minOvertime)
-			if slices.ContainsFunc(r.Plan.Steps, func(s nemesis.Step) bool { return s.Scenario != "" }) {
-				overtime = r.pace.Extend(max(5*limit, minOvertime)) // each step waits for the cluster
-			}
-		}
+		limit, overtime := r.Config.TimeLimit, r.overtime(r.pace)
 		if !r.external() { // external faults have no end
 			test.Overtime = overtime + lastFaultTime
 		}
@@ -170,6 +162,21 @@ func (r *running) addFaults(test *harness.Test, events *nemesis.Events) {
 			n.FollowPace()
 		}
 		return n, nil
+	}
+}
+
+// overtime returns how long after the time limit a fault may still begin. On a busy machine faults
+// come late, and clients continue until each kind was in force.
+func (q *Request) overtime(pace cluster.Pace) time.Duration {
+	switch limit := q.Config.TimeLimit; {
+	case !q.Hurry:
+		return maxOvertime
+	case slices.ContainsFunc(q.Plan.Steps, func(s nemesis.Step) bool { return s.Scenario != "" }):
+		// Each step waits for the cluster, which makes a run of etcd up to eight times as long. If a
+		// node is gone for good, each wait reaches its limit, and the run would take minutes.
+		return pace.Extend(max(12*limit, minOvertime))
+	default:
+		return max(limit/2, minOvertime)
 	}
 }
 

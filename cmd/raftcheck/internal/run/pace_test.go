@@ -144,3 +144,14 @@ func derived(t *testing.T, args ...string) config.Config {
 	settings.Derive(&cfg, f)
 	return cfg
 }
+
+func TestAHurriedRunWaitsForItsScenarios(t *testing.T) {
+	for scenario, want := range map[string]time.Duration{"": 10 * time.Second, "a": time.Minute} {
+		q := Request{Hurry: true}
+		q.Config.TimeLimit = 5 * time.Second
+		q.Plan = &nemesis.Schedule{Steps: []nemesis.Step{{Fault: "kill", Scenario: scenario}}}
+		if got := q.overtime(0); got != want {
+			t.Errorf("overtime with the scenario %q = %v, want %v", scenario, got, want)
+		}
+	}
+}
