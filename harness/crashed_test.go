@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -50,14 +51,33 @@ func TestExitsDuringACustomFaultDoNotEndTheWork(t *testing.T) {
 	in := &interpreter{crashed: map[string]bool{}}
 	in.counts.Nodes = []sut.Node{{ID: "n1"}}
 	exit := observation(0, "exit", "n1", exitValue(cluster.Exit{Code: 1}))
-	in.noteCustomFault(&history.Op{Type: history.Invoke, Value: []byte(fault + `"action":"inject"}`)})
+	in.noteEndingFault(&history.Op{Type: history.Invoke, Value: []byte(fault + `"action":"inject"}`)})
 	if in.noteCrash(&exit); in.tooManyCrashed() {
 		t.Error("the work ended although the heal of the fault starts the node again")
 	}
-	in.noteCustomFault(&history.Op{
+	in.noteEndingFault(&history.Op{
 		Type: history.Info, Value: []byte(fault + `"action":"heal","outcome":"healed"}`),
 	})
 	if in.noteCrash(&exit); !in.tooManyCrashed() {
 		t.Error("the work goes on although the only node crashed after the heal")
+	}
+}
+
+// The nemesis waits for the survivors to recover. If it did not wait for a member that exited when
+// it was removed, it would kill the others before that member has joined again.
+func TestARemovedMemberThatExitsIsASurvivor(t *testing.T) {
+	in := &interpreter{crashed: map[string]bool{}}
+	in.counts.Nodes = []sut.Node{{ID: "n1"}, {ID: "n2"}}
+	const step = `{"step":1,"harms":["changes_members"],`
+	exit := func(node string) {
+		op := observation(0, "exit", node, exitValue(cluster.Exit{}))
+		in.noteCrash(&op)
+	}
+	in.noteEndingFault(&history.Op{Type: history.Invoke, Value: []byte(step + `"action":"inject"}`)})
+	exit("n1")
+	in.noteEndingFault(&history.Op{Type: history.Info, Value: []byte(step + `"outcome":"healed"}`)})
+	exit("n2")
+	if got := in.survivors(); !slices.Equal(got, []string{"n1"}) {
+		t.Errorf("survivors() = %v, want [n1]", got)
 	}
 }

@@ -53,7 +53,7 @@ type interpreter struct {
 	healed      bool // all faults are healed, and no fault follows
 
 	crashed      map[string]bool // nodes that exited by themselves and have not answered since
-	endingSteps  []int           // the steps of custom faults that may be ending processes
+	endingSteps  []int           // the steps of faults during which processes may exit unasked
 	named        func([]sut.NodeID) []sut.Node
 	onMembers    func([]sut.Node) // called when the members change
 	observed     <-chan history.Op
@@ -495,7 +495,7 @@ func (in *interpreter) healAndRecord(heal func() history.Op) (history.Op, error)
 }
 
 // noteCrash updates in.crashed from an observation: an exit that raftcheck did not ask for marks
-// the node as crashed, unless a custom fault may have caused the exit. A status clears the mark.
+// the node as crashed, unless a fault may have caused the exit. A status clears the mark.
 func (in *interpreter) noteCrash(op *history.Op) {
 	switch op.F {
 	case "status":
@@ -507,9 +507,9 @@ func (in *interpreter) noteCrash(op *history.Op) {
 	}
 }
 
-// noteCustomFault updates in.endingSteps from an operation of the nemesis. The heal of such a fault
-// starts the processes again.
-func (in *interpreter) noteCustomFault(op *history.Op) {
+// noteEndingFault updates in.endingSteps from an operation of the nemesis. Custom faults may end
+// processes, and a member that is removed may exit. The heal of such a fault starts them again.
+func (in *interpreter) noteEndingFault(op *history.Op) {
 	var v struct {
 		Step            int
 		Action, Outcome string
@@ -521,7 +521,8 @@ func (in *interpreter) noteCustomFault(op *history.Op) {
 	case op.F == "heal":
 		in.endingSteps = nil
 	case op.Type == history.Invoke && v.Action == "inject":
-		if v.Custom && v.Harms.Any(history.EndsProcess|history.RestartsProcess) {
+		if v.Custom && v.Harms.Any(history.EndsProcess|history.RestartsProcess) ||
+			v.Harms.Any(history.ChangesMembers) {
 			in.endingSteps = append(in.endingSteps, v.Step)
 		}
 	case v.Outcome == "healed" || v.Outcome == "skipped":
@@ -547,7 +548,7 @@ func (in *interpreter) record(op history.Op) error {
 		in.noteCrash(&op)
 	}
 	if op.Process == history.Nemesis {
-		in.noteCustomFault(&op)
+		in.noteEndingFault(&op)
 	}
 	if err := in.rec.Append(op); err != nil {
 		return fmt.Errorf("write the history: %w", err)
