@@ -155,7 +155,7 @@
     --plan examples/plans/nats-6888.yaml
   affected: {2.10.22: 4 of 6}
   control: {2.10.23: 0 of 1}
-  search: not in 8 min
+  search: after 2 min of a second search
 
 - bug: nats refusal
   about: a conditional write is stored although it was refused, while the leader's disk hangs
