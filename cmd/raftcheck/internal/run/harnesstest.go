@@ -168,22 +168,25 @@ func (r *running) addFaults(test *harness.Test, events *nemesis.Events) {
 // overtime returns how long after the time limit a fault may still begin. On a busy machine faults
 // come late, and clients continue until each kind was in force.
 func (q *Request) overtime(pace cluster.Pace) time.Duration {
-	switch limit := q.Config.TimeLimit; {
-	case !q.Hurry:
+	if !q.Hurry {
 		return maxOvertime
-	case slices.ContainsFunc(q.Plan.Steps, func(s nemesis.Step) bool { return s.Scenario != "" }):
-		// Each step waits for the cluster, which makes a run of etcd up to eight times as long. If a
-		// node is gone for good, each wait reaches its limit, and the run would take minutes.
-		return pace.Extend(max(12*limit, minOvertime))
-	default:
-		return max(limit/2, minOvertime)
 	}
+	overtime := max(q.Config.TimeLimit/2, minOvertime)
+	for _, step := range q.Plan.Steps {
+		if step.Scenario != "" {
+			overtime += pace.Extend(scenarioStepTime)
+		}
+	}
+	return overtime
 }
 
 const (
 	// maxOvertime bounds the additional time for kinds of fault that were not in force yet.
 	// minOvertime suffices to try such a fault again and to heal it.
 	maxOvertime, minOvertime = 5 * time.Minute, 10 * time.Second
+	// scenarioStepTime is more than a step of a scenario waits for etcd on average. It is far less
+	// than the limit of such a wait, which each step reaches if a node is gone for good.
+	scenarioStepTime = 4 * time.Second
 	// lastFaultTime suffices to inject, verify and heal a fault that began at the last moment.
 	lastFaultTime = time.Minute
 	// finalReadersPerNode is the number of clients for each node that make the final reads if

@@ -145,13 +145,16 @@ func derived(t *testing.T, args ...string) config.Config {
 	return cfg
 }
 
-func TestAHurriedRunWaitsForItsScenarios(t *testing.T) {
-	for scenario, want := range map[string]time.Duration{"": 10 * time.Second, "a": time.Minute} {
+func TestAHurriedRunWaitsForEachStepOfAScenario(t *testing.T) {
+	for steps, want := range map[int]time.Duration{0: 10 * time.Second, 25: 110 * time.Second} {
 		q := Request{Hurry: true}
 		q.Config.TimeLimit = 5 * time.Second
-		q.Plan = &nemesis.Schedule{Steps: []nemesis.Step{{Fault: "kill", Scenario: scenario}}}
+		q.Plan = &nemesis.Schedule{Steps: []nemesis.Step{{Fault: "pause"}}}
+		for range steps {
+			q.Plan.Steps = append(q.Plan.Steps, nemesis.Step{Fault: "kill", Scenario: "a"})
+		}
 		if got := q.overtime(0); got != want {
-			t.Errorf("overtime with the scenario %q = %v, want %v", scenario, got, want)
+			t.Errorf("overtime with %d steps of scenarios = %v, want %v", steps, got, want)
 		}
 	}
 }
