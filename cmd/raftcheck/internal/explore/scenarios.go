@@ -59,8 +59,8 @@ func (s *Scenarios) began(r *scenario.Run, limit time.Duration) (ended func(run.
 // oneClientTimeout is how long a single client waits for an answer. The run sees nothing meanwhile.
 const oneClientTimeout = 500 * time.Millisecond
 
-// scenarioStretch is how many times its time limit a run with scenarios usually lasts at most: its
-// steps wait for the cluster.
+// scenarioStretch estimates the duration of a run with scenarios, as a multiple of its time limit.
+// The steps wait for the cluster, so a store that is slower than raftnode takes longer.
 const scenarioStretch = 3
 
 // draw returns the settings and the scenarios of the next run. The run is nil if these settings

@@ -189,14 +189,14 @@ func (s Space) fitWorkload(c config.Config) config.Config {
 	return c
 }
 
-// fitValues makes the drawn values of a run so small that a trace of them stays within the limit of
-// a node's log, since a run whose trace is cut has no verdict. The clients work for the time lasts.
-func (s Space) fitValues(c config.Config, lasts time.Duration) config.Config {
+// fitValues shrinks the drawn values until the trace of a run of the given duration should fit into
+// a node's log. A run whose trace is cut has no verdict.
+func (s Space) fitValues(c config.Config, duration time.Duration) config.Config {
 	if t, ok := s.System.(sut.Traced); !ok || !t.Traced() || c.NodeLogLimit == 0 || s.fixed("load") {
 		return c
 	}
 	room := float64(c.NodeLogLimit<<20) / 2 // a node that restarts prints its entries again
-	for float64(c.Load.ValueBytes)*c.Rate*lasts.Seconds() > room {
+	for float64(c.Load.ValueBytes)*c.Rate*duration.Seconds() > room {
 		c.Load.ValueBytes /= 2
 	}
 	return c
