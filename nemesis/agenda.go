@@ -26,6 +26,9 @@ type agenda struct {
 	// latest is the time after which no step may begin, and hurry the time after which only steps
 	// begin that the run still needs, see [Nemesis.HurryAfter]; 0 for no limit.
 	latest, hurry time.Duration
+	// stallLimit is how long the plan may make no progress, see [Nemesis.EndWhenStalled]; 0 for no
+	// limit. progressed is when a fault that took effect was last injected or healed.
+	stallLimit, progressed time.Duration
 	// tested is the set of faults that have been in effect. deposed says that such a fault has deposed
 	// the leader; deposes reports whether a step deposes the leader.
 	tested  map[string]bool
@@ -63,7 +66,8 @@ type planned struct {
 	again bool          // this is another attempt
 	tries int
 	// injected says that the fault may be in effect: its injection has ended, and was not skipped.
-	injected bool
+	// installed says that the latest injection was seen to take effect.
+	injected, installed bool
 	// deposes: another leader must be elected because of it.
 	deposes bool
 }
@@ -151,10 +155,16 @@ func (a *agenda) isTooLate(p *planned, now time.Duration) bool {
 		return true
 	case p.fault.when == last:
 		return false
-	case a.latest > 0 && now >= a.latest:
+	case a.latest > 0 && now >= a.latest, a.isStalled(p, now):
 		return true
 	}
 	return a.isHurried(p, now) && a.tested[p.step.Fault] && (a.deposed || !p.deposes)
+}
+
+// isStalled reports whether [Nemesis.EndWhenStalled] applies to p now. While p waits for another
+// fault, that fault may still make progress.
+func (a *agenda) isStalled(p *planned, now time.Duration) bool {
+	return a.stallLimit > 0 && now >= max(a.hurry, a.progressed)+a.stallLimit && a.isAlone(p)
 }
 
 // isHurried reports whether [Nemesis.HurryAfter] applies to p now.
@@ -202,13 +212,16 @@ func (a *agenda) ended(v Value, now time.Duration, retry bool) {
 		if p.heal, p.at = true, p.until; !p.inScenario() {
 			p.at = max(p.until, now+min(minDuration, p.step.For/2))
 		}
-		if v.Outcome == Installed {
-			a.tested[p.step.Fault] = true
+		if p.installed = v.Outcome == Installed; p.installed {
+			a.tested[p.step.Fault], a.progressed = true, now
 			a.deposed = a.deposed || p.deposes
 		}
 		return
 	}
 	p.open, p.over, a.healed = false, true, now
+	if p.installed {
+		a.progressed = now
+	}
 	if !retry || p.tries >= maxTries {
 		return
 	}

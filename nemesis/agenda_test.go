@@ -355,3 +355,31 @@ func TestALastFaultDoesNotHideAStuckNode(t *testing.T) {
 		}
 	}
 }
+
+// The kill has to wait for a change of the members that takes much longer than the stall limit.
+func TestAPlanEndsOnlyWhenItHasStalled(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		outcome Outcome       // of the change
+		idle    time.Duration // after its heal
+		begins  bool
+	}{
+		{"slow fault", Installed, 9 * time.Second, true},
+		{"nothing happens", Installed, 10 * time.Second, false},
+		{"failed fault", Indeterminate, 0, false},
+		{"skipped fault", SkippedFault, 0, false},
+	} {
+		a := agenda{deposes: func(Step) bool { return false }, tested: map[string]bool{},
+			atOnce: 1, hurry: 5 * time.Second, stallLimit: 10 * time.Second}
+		a.add(Step{ID: 1, Fault: "membership-rotate"}, fault{}, 0, time.Second)
+		a.add(Step{ID: 2, Fault: "kill"}, fault{}, 2*time.Second, 3*time.Second)
+		a.next(0)
+		a.next(20 * time.Second)
+		a.ended(Value{Step: 1, Action: "inject", Outcome: c.outcome}, 30*time.Second, false)
+		a.next(30 * time.Second)
+		a.ended(Value{Step: 1, Action: "heal", Outcome: Healed}, time.Minute, false)
+		if p, _ := a.next(time.Minute + c.idle); (p != nil) != c.begins {
+			t.Errorf("%s: the kill begins: %v, want %v", c.name, p != nil, c.begins)
+		}
+	}
+}

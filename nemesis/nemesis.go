@@ -115,6 +115,11 @@ func (n *Nemesis) FollowPace() { n.agenda.paced = true }
 // wait for events, and neither do faults that are retried before t. Scenarios are not hurried.
 func (n *Nemesis) HurryAfter(t time.Duration) { n.agenda.hurry = t }
 
+// EndWhenStalled ends the plan early on a cluster on which faults no longer take effect. No further
+// fault starts once limit has passed since the time of [Nemesis.HurryAfter], and since a fault that
+// took effect was last injected or healed. Faults with when=last start nevertheless.
+func (n *Nemesis) EndWhenStalled(limit time.Duration) { n.agenda.stallLimit = limit }
+
 // deposes reports whether another leader must be elected because of a step.
 func (n *Nemesis) deposes(step Step) bool {
 	timing, ok := n.env.System.(sut.Timing)

@@ -143,9 +143,9 @@ func (r *running) addFaults(test *harness.Test, events *nemesis.Events) {
 		test.FaultsAtOnce = config.MaxNodes
 	}
 	test.Nemesis = func(at harness.Site) (harness.Nemesis, error) {
-		limit, overtime := r.Config.TimeLimit, r.overtime(r.pace)
+		limit, holdLimit := r.Config.TimeLimit, test.RecoverLimit*3/2
 		if !r.external() { // external faults have no end
-			test.Overtime = overtime + lastFaultTime
+			test.Overtime = maxOvertime + lastFaultTime
 		}
 		env := &nemesis.Env{Cluster: at.Cluster, System: r.System, Admin: at.Clients,
 			Events: events, Note: at.Note, Pace: r.pace}
@@ -154,8 +154,11 @@ func (r *running) addFaults(test *harness.Test, events *nemesis.Events) {
 			return nil, err
 		}
 		n.HurryAfter(at.Start + limit*3/2)
-		n.EndAt(at.Start + limit + overtime)
-		n.HoldUntil(at.Works, at.Recovered, test.RecoverLimit*3/2)
+		n.EndAt(at.Start + limit + maxOvertime)
+		n.HoldUntil(at.Works, at.Recovered, holdLimit)
+		if r.Hurry {
+			n.EndWhenStalled(max(holdLimit, minStallLimit))
+		}
 		if r.external() {
 			n.Drive(r.Commands, r.Answers)
 		} else if r.Config.Paced && !r.Hurry {
@@ -165,28 +168,12 @@ func (r *running) addFaults(test *harness.Test, events *nemesis.Events) {
 	}
 }
 
-// overtime returns how long after the time limit a fault may still begin. On a busy machine faults
-// come late, and clients continue until each kind was in force.
-func (q *Request) overtime(pace cluster.Pace) time.Duration {
-	if !q.Hurry {
-		return maxOvertime
-	}
-	overtime := max(q.Config.TimeLimit/2, minOvertime)
-	for _, step := range q.Plan.Steps {
-		if step.Scenario != "" {
-			overtime += pace.Extend(scenarioStepTime)
-		}
-	}
-	return overtime
-}
-
 const (
-	// maxOvertime bounds the additional time for kinds of fault that were not in force yet.
-	// minOvertime suffices to try such a fault again and to heal it.
-	maxOvertime, minOvertime = 5 * time.Minute, 10 * time.Second
-	// scenarioStepTime is more than a step of a scenario waits for etcd on average. It is far less
-	// than the limit of such a wait, which each step reaches if a node is gone for good.
-	scenarioStepTime = 4 * time.Second
+	// maxOvertime is how long after the time limit a fault may still begin. On a busy machine faults
+	// come late, and clients continue until each kind was in force.
+	maxOvertime = 5 * time.Minute
+	// minStallLimit suffices to try a fault again that did not take effect, and to heal it.
+	minStallLimit = 10 * time.Second
 	// lastFaultTime suffices to inject, verify and heal a fault that began at the last moment.
 	lastFaultTime = time.Minute
 	// finalReadersPerNode is the number of clients for each node that make the final reads if

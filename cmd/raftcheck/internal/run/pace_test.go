@@ -144,17 +144,3 @@ func derived(t *testing.T, args ...string) config.Config {
 	settings.Derive(&cfg, f)
 	return cfg
 }
-
-func TestAHurriedRunWaitsForEachStepOfAScenario(t *testing.T) {
-	for steps, want := range map[int]time.Duration{0: 10 * time.Second, 25: 110 * time.Second} {
-		q := Request{Hurry: true}
-		q.Config.TimeLimit = 5 * time.Second
-		q.Plan = &nemesis.Schedule{Steps: []nemesis.Step{{Fault: "pause"}}}
-		for range steps {
-			q.Plan.Steps = append(q.Plan.Steps, nemesis.Step{Fault: "kill", Scenario: "a"})
-		}
-		if got := q.overtime(0); got != want {
-			t.Errorf("overtime with %d steps of scenarios = %v, want %v", steps, got, want)
-		}
-	}
-}

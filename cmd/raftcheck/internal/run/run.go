@@ -29,8 +29,8 @@ type Request struct {
 	Spec
 	// FailFast ends the run at the first anomaly, if the workload [CanFailFast].
 	FailFast bool
-	// Hurry shortens the run: it waits only half of the time limit for late faults, except for faults
-	// that the run must show and for scenarios, and more clients make the final reads.
+	// Hurry shortens the run: it waits for late faults only as long as faults keep taking effect,
+	// and more clients make the final reads.
 	Hurry bool
 	// Digests are the beginnings of the digests that the builds must have, in order; nil for any.
 	Digests []string
