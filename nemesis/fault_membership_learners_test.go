@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 
@@ -78,6 +79,34 @@ func TestLearners(t *testing.T) {
 		default:
 		}
 	})
+}
+
+// listing is a system whose newcomers get the names of the members as arguments.
+type listing struct {
+	*fake.Store
+	addFirst bool
+}
+
+func (s listing) Joining(_ sut.Node, members, _ []sut.Node) sut.Joining {
+	how := sut.Joining{AddFirst: s.addFirst}
+	for _, n := range members {
+		how.Args = append(how.Args, string(n.ID))
+	}
+	return how
+}
+
+func TestANodeThatIsAddedFirstIsToldOfLearners(t *testing.T) {
+	for addFirst, want := range map[bool][]string{true: {"n3", "n1"}, false: {"n3"}} {
+		synctest.Test(t, func(t *testing.T) {
+			env := up(t, 3)
+			env.System = listing{env.System.(*fake.Store), addFirst}
+			env.members.setLearner("n1", true)
+			env.members.setLearner("n2", true)
+			if got := env.joining("n2", []sut.NodeID{"n3"}).Args; !slices.Equal(got, want) {
+				t.Errorf("with AddFirst %v, n2 is told of %v, want %v", addFirst, got, want)
+			}
+		})
+	}
 }
 
 // Overlapping faults may leave a single member. No fault requests an empty membership.

@@ -209,16 +209,21 @@ func (e *Env) start(ctx context.Context, id sut.NodeID, members []sut.NodeID) er
 	return nil
 }
 
-func (e *Env) joining(id sut.NodeID, members []sut.NodeID) sut.Joining {
-	var self sut.Node
-	var among []sut.Node
-	for _, n := range e.nodes() {
-		if n.ID == id { // it may have just become a member
-			self = n
-		} else if slices.Contains(members, n.ID) {
-			among = append(among, n)
-		}
+// joining returns how id joins a cluster whose voting members are voters. A node that is added
+// before it starts is also told of the learners: etcd refuses to start with an incomplete list.
+func (e *Env) joining(id sut.NodeID, voters []sut.NodeID) sut.Joining {
+	among := func(ids []sut.NodeID) []sut.Node {
+		return slices.DeleteFunc(slices.Clone(e.nodes()),
+			func(n sut.Node) bool { return !slices.Contains(ids, n.ID) })
 	}
+	one := []sut.NodeID{id} // it may have just become a member
+	self, members := among(one)[0], among(without(voters, one))
 	m, _ := e.System.(sut.Membership) // guaranteed by the lacks function of these faults
-	return m.Joining(self, among, e.nodes())
+	if how := m.Joining(self, members, e.nodes()); !how.AddFirst {
+		return how
+	}
+	e.members.mu.Lock()
+	learners := without(e.members.learners, union(voters, one))
+	e.members.mu.Unlock()
+	return m.Joining(self, append(members, among(learners)...), e.nodes())
 }

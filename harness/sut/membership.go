@@ -7,7 +7,8 @@ import "context"
 // retry: a node that is not the leader refuses.
 type Membership interface {
 	// Joining returns how self, which is not a member, joins the cluster of members. all includes
-	// every node of the run: the members, self, and those that may join later.
+	// every node of the run: the members, self, and those that may join later. members are the
+	// voting members, followed by the learners if [Joining.AddFirst] is set.
 	Joining(self Node, members, all []Node) Joining
 	// Members asks n for the voting members that it knows. While a change is under way, it returns
 	// both the old and the new members.
