@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -107,6 +108,35 @@ func TestANodeThatIsAddedFirstIsToldOfLearners(t *testing.T) {
 			}
 		})
 	}
+}
+
+// bootingAdmin is an Admin for which a node answers only from a certain time on.
+type bootingAdmin struct {
+	Admin
+	node  sut.NodeID
+	until time.Time
+}
+
+func (a bootingAdmin) Status(ctx context.Context, id sut.NodeID) (sut.Status, error) {
+	if id == a.node && time.Now().Before(a.until) {
+		return sut.Status{}, errors.New("connection refused")
+	}
+	return a.Admin.Status(ctx, id)
+}
+
+// The next change must not outdate the list of members with which the newcomer starts.
+func TestAChangeLastsUntilANodeThatIsAddedFirstAnswers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		env, come, _ := withNewcomer(t, 3)
+		booted := time.Now().Add(5 * time.Second)
+		env.Admin = bootingAdmin{env.Admin, come[0], booted}
+		if err := env.change(t.Context(), come, nil); err != nil {
+			t.Fatal(err)
+		}
+		if after := time.Since(booted); after < 0 || after > time.Second {
+			t.Errorf("the change ended %v after the newcomer answered", after)
+		}
+	})
 }
 
 // Overlapping faults may leave a single member. No fault requests an empty membership.
