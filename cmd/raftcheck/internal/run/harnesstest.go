@@ -157,7 +157,7 @@ func (r *running) addFaults(test *harness.Test, events *nemesis.Events) {
 		n.EndAt(at.Start + limit + maxOvertime)
 		n.HoldUntil(at.Works, at.Recovered, holdLimit)
 		if r.Hurry {
-			n.EndWhenStalled(max(holdLimit, minStallLimit))
+			n.EndWhenStalled(holdLimit + retryTime)
 		}
 		if r.external() {
 			n.Drive(r.Commands, r.Answers)
@@ -172,8 +172,8 @@ const (
 	// maxOvertime is how long after the time limit a fault may still begin. On a busy machine faults
 	// come late, and clients continue until each kind was in force.
 	maxOvertime = 5 * time.Minute
-	// minStallLimit suffices to try a fault again that did not take effect, and to heal it.
-	minStallLimit = 10 * time.Second
+	// retryTime suffices to try a fault again that did not take effect, and to heal it.
+	retryTime = 10 * time.Second
 	// lastFaultTime suffices to inject, verify and heal a fault that began at the last moment.
 	lastFaultTime = time.Minute
 	// finalReadersPerNode is the number of clients for each node that make the final reads if
