@@ -183,9 +183,19 @@ func (e *Env) newcomers(n int, fresh bool) ([]sut.NodeID, error) {
 	return all[:n], nil
 }
 
-// start starts the process of a newcomer that joins members.
+// start starts the process of a newcomer that joins members. If the newcomer was added first, start
+// waits until it answers: it may exit if the members change again before it has seen them.
 func (e *Env) start(ctx context.Context, id sut.NodeID, members []sut.NodeID) error {
 	how := e.joining(id, members)
+	err := e.startProcess(ctx, id, how)
+	if err == nil && how.AddFirst {
+		_ = e.ready(ctx, id) // the checkers report a node that never answers
+	}
+	return err
+}
+
+// startProcess restarts a former member that keeps its disk, and starts any other node as how says.
+func (e *Env) startProcess(ctx context.Context, id sut.NodeID, how sut.Joining) error {
 	host := e.Cluster.Host(id)
 	e.members.mu.Lock()
 	known := e.members.joined[id]

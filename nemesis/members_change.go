@@ -76,14 +76,9 @@ func (e *Env) startAndAdd(ctx context.Context, come []sut.NodeID, add func() err
 		now := e.ids()
 		return each(come, func(id sut.NodeID) error { return e.start(ctx, id, now) })
 	}
-	// A node that was added first may exit if the members change again before it has seen them.
-	answer := func() error {
-		_ = e.ready(ctx, come[0]) // the checkers report a node that never answers
-		return nil
-	}
 	steps := []func() error{start, add}
 	if e.addFirst(come) {
-		steps = []func() error{add, start, answer}
+		steps = []func() error{add, start}
 	}
 	for _, step := range steps {
 		if err := step(); err != nil {
