@@ -57,7 +57,8 @@ func (Append) Checkers() []check.Checker { return []check.Checker{models.Transac
 
 // Operations implements [Workload].
 func (Append) Operations(rng *rand.Rand, load Load) Operations {
-	return newAppendOps(rng, load)
+	g := newAppendOps(rng, load)
+	return beginWith(g, g.firstAppend, g.txnAfter)
 }
 
 func newAppendOps(rng *rand.Rand, load Load) *appendOps {
@@ -132,6 +133,18 @@ func (g *appendOps) Next(time.Duration, int) (history.Op, generator.State) {
 			payload.Step{F: payload.StepIncrement, Key: key})
 	}
 	return history.Op{F: "txn", Value: payload.JSON(steps)}, generator.Ready
+}
+
+func (g *appendOps) firstAppend(history.Op) history.Op {
+	key, v := g.element()
+	return history.Op{F: "append", Key: key, Value: v}
+}
+
+// txnAfter returns a transaction that reads the list of an append, and appends to some list.
+func (g *appendOps) txnAfter(appended history.Op) history.Op {
+	key, v := g.element()
+	steps := []payload.Step{{F: "r", Key: appended.Key}, {F: "append", Key: key, Value: v}}
+	return history.Op{F: "txn", Value: payload.JSON(steps)}
 }
 
 func registerKey(i int) string { return "r" + strconv.Itoa(i) }

@@ -56,7 +56,9 @@ func (Bank) Operations(rng *rand.Rand, load Load) Operations {
 	if load.Keys == 1 {
 		load.Keys = 2 // a transfer needs two accounts
 	}
-	return &bankOps{workingSet: load.workingSet(rng, "b", accounts, 0.4)}
+	g := &bankOps{workingSet: load.workingSet(rng, "b", accounts, 0.4)}
+	return beginWith(g, func(history.Op) history.Op { return g.transfer() },
+		func(history.Op) history.Op { return g.read() })
 }
 
 // Deeds implements [Workload].
@@ -95,10 +97,15 @@ func (g *bankOps) Next(time.Duration, int) (history.Op, generator.State) {
 	if g.rng.Float64() < g.reads {
 		return g.read(), generator.Ready
 	}
+	return g.transfer(), generator.Ready
+}
+
+// transfer returns a transfer between two random accounts.
+func (g *bankOps) transfer() history.Op {
 	from := g.pick()
 	to := (from + 1 + g.rng.IntN(g.n-1)) % g.n
 	t := transfer{int(g.number()), g.key(from), g.key(to), 1 + g.rng.IntN(20)}
-	return history.Op{F: "transfer", Value: payload.JSON(t)}, generator.Ready
+	return history.Op{F: "transfer", Value: payload.JSON(t)}
 }
 
 // read returns an operation that reads all accounts.

@@ -83,7 +83,8 @@ func (Counter) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, 
 
 // Operations implements [Workload].
 func (Counter) Operations(rng *rand.Rand, load Load) Operations {
-	return newCounterOps(rng, load, "add")
+	g := newCounterOps(rng, load, "add")
+	return beginWith(g, g.firstAdd)
 }
 
 // Do implements [Workload].
@@ -217,7 +218,7 @@ func (Retry) Needs() []sut.Ability {
 func (Retry) Operations(rng *rand.Rand, load Load) Operations {
 	g := newCounterOps(rng, load, "add-once")
 	g.delays = rand.New(rand.NewPCG(rng.Uint64(), 0))
-	return g
+	return beginWith(g, g.firstAdd)
 }
 
 func newCounterOps(rng *rand.Rand, load Load, add string) *counterOps {
@@ -231,6 +232,10 @@ type counterOps struct {
 	delays  *rand.Rand // a separate source, since its use depends on when operations end
 	node    string     // the node that carried out the latest increment
 	repeats []pendingRepeat
+}
+
+func (g *counterOps) firstAdd(history.Op) history.Op {
+	return history.Op{F: g.add, Key: g.key(g.pick())}
 }
 
 // pendingRepeat is an answered increment that will be sent again.

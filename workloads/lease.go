@@ -61,7 +61,8 @@ func (Lease) Checkers() []check.Checker { return []check.Checker{leaseChecker} }
 
 // Operations implements [Workload].
 func (Lease) Operations(rng *rand.Rand, load Load) Operations {
-	return &leaseOps{workingSet: load.workingSet(rng, "l", leasesAtOnce, 0.4)}
+	g := &leaseOps{workingSet: load.workingSet(rng, "l", leasesAtOnce, 0.4)}
+	return beginWith(g, func(history.Op) history.Op { return g.newGrant() }, renewAfter)
 }
 
 // Deeds implements [Workload]. The store also changes these keys by itself, so its log cannot be
@@ -97,9 +98,7 @@ type heldLease struct {
 func (g *leaseOps) Next(now time.Duration, _ int) (history.Op, generator.State) {
 	if len(g.held) < g.n && now >= g.nextGrant {
 		g.nextGrant = now + grantPause
-		request := grant{Millis: 1000 * (1 + g.rng.Int64N(longestTTL))}
-		return history.Op{F: "grant", Key: g.key(int(g.number() - 1)), Value: payload.JSON(request)},
-			generator.Ready
+		return g.newGrant(), generator.Ready
 	}
 	if len(g.held) > 0 && g.rng.Float64() >= g.reads {
 		if op, ok := g.dueOp(g.held[g.pick()%len(g.held)], now); ok {
@@ -110,6 +109,19 @@ func (g *leaseOps) Next(now time.Duration, _ int) (history.Op, generator.State) 
 	// ended.
 	back := g.rng.IntN(min(2*g.n, int(g.last)))
 	return history.Op{F: "read", Key: g.key(int(g.last) - 1 - back)}, generator.Ready
+}
+
+// newGrant returns a grant for the next key.
+func (g *leaseOps) newGrant() history.Op {
+	request := grant{Millis: 1000 * (1 + g.rng.Int64N(longestTTL))}
+	return history.Op{F: "grant", Key: g.key(int(g.number() - 1)), Value: payload.JSON(request)}
+}
+
+// renewAfter returns a renewal of a lease that was granted.
+func renewAfter(granted history.Op) history.Op {
+	var answer grant
+	_ = json.Unmarshal(granted.Value, &answer) // the checker reports an answer that is no grant
+	return history.Op{F: "renew", Key: granted.Key, Value: payload.JSON(answer.ID)}
 }
 
 // dueOp returns the next operation on a lease, if one is due.

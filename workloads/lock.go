@@ -61,7 +61,8 @@ func (Lock) Checkers() []check.Checker { return []check.Checker{lockChecker} }
 
 // Operations implements [Workload].
 func (Lock) Operations(rng *rand.Rand, load Load) Operations {
-	return &lockOps{workingSet: load.workingSet(rng, lockKeys[0], locks, 0.3)}
+	g := &lockOps{workingSet: load.workingSet(rng, lockKeys[0], locks, 0.3)}
+	return beginWith(g, g.withNumber("hold"))
 }
 
 // Deeds implements [Workload].

@@ -132,7 +132,7 @@ func (m Mixed) Checkers() []check.Checker {
 func (m Mixed) Operations(rng *rand.Rand, load Load) Operations {
 	g := &mixedOps{rng: rng, parts: m.parts()}
 	for i := range g.parts {
-		g.all = append(g.all, g.parts[i].Operations(rng, load))
+		g.all = append(g.all, g.parts[i].Operations(rng, load).(*requiredFirst))
 		for range g.parts[i].share {
 			g.turns = append(g.turns, i)
 		}
@@ -143,12 +143,24 @@ func (m Mixed) Operations(rng *rand.Rand, load Load) Operations {
 type mixedOps struct {
 	rng   *rand.Rand
 	parts []part
-	all   []Operations // of each part
-	turns []int        // indexes of parts, each as often as its share
+	all   []*requiredFirst // of each part
+	turns []int            // indexes of parts, each as often as its share
+	next  int              // the part that is asked first for a required operation
 }
 
-// Next implements [generator.Generator].
+// HasRequired reports whether the next operation is required; see [Operations].
+func (g *mixedOps) HasRequired() bool {
+	return slices.ContainsFunc(g.all, (*requiredFirst).HasRequired)
+}
+
+// Next implements [generator.Generator]. Parts with required operations take turns.
 func (g *mixedOps) Next(now time.Duration, idle int) (history.Op, generator.State) {
+	for range g.all {
+		ops := g.all[g.next]
+		if g.next = (g.next + 1) % len(g.all); ops.HasRequired() {
+			return ops.Next(now, idle)
+		}
+	}
 	return g.all[g.turns[g.rng.IntN(len(g.turns))]].Next(now, idle)
 }
 

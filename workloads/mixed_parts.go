@@ -44,7 +44,7 @@ func (largeRegister) Operations(rng *rand.Rand, load Load) Operations {
 			return hugeSize
 		}
 	}
-	return g
+	return beginWith(g, g.withNumber("write"), g.casAfter)
 }
 
 // deletedRegister is [Register] with keys that are deleted as well. A delete answers whether the
@@ -61,7 +61,7 @@ func (deletedRegister) Needs() []sut.Ability { return []sut.Ability{sut.AbleKV, 
 func (deletedRegister) Operations(rng *rand.Rand, load Load) Operations {
 	g := newRegisterOps(rng, load)
 	g.prefix, g.deletes = "d", true
-	return g
+	return beginWith(g, g.withNumber("write"))
 }
 
 // Do implements [Workload].
@@ -97,7 +97,7 @@ func (r retriedRegister) Needs() []sut.Ability {
 func (retriedRegister) Operations(rng *rand.Rand, load Load) Operations {
 	g := newRegisterOps(rng, load)
 	g.prefix, g.deletes, g.eager = "e", true, true
-	return g
+	return beginWith(g, g.withNumber("write"))
 }
 
 // Do implements [Workload].
@@ -140,7 +140,7 @@ func (r rewrittenRegister) Needs() []sut.Ability {
 func (rewrittenRegister) Operations(rng *rand.Rand, load Load) Operations {
 	g := newRegisterOps(rng, load)
 	g.prefix, g.rewrites = "w", true
-	return g
+	return beginWith(g, g.withNumber("write"))
 }
 
 // Deeds implements [Workload]. Equal writes cannot be matched with the changes in the log.
@@ -161,7 +161,7 @@ func (p pagedSet) Needs() []sut.Ability { return append(p.Set.Needs(), sut.AbleP
 func (pagedSet) Operations(rng *rand.Rand, load Load) Operations {
 	g := newSetOps(rng, load)
 	g.prefix = "p"
-	return g
+	return beginWith(g, g.firstAdd)
 }
 
 // Do implements [Workload].
@@ -184,5 +184,5 @@ func (f failingTxns) Needs() []sut.Ability { return append(f.Append.Needs(), sut
 func (failingTxns) Operations(rng *rand.Rand, load Load) Operations {
 	g := newAppendOps(rng, load)
 	g.failing = true
-	return g
+	return beginWith(g, g.firstAppend, g.txnAfter)
 }

@@ -33,7 +33,7 @@ func TestMixedUsesSupportedOperations(t *testing.T) {
 			ops := w.Operations(rand.New(rand.NewPCG(1, 1)), Load{})
 			drawn, large, failing, removed := map[string]int{}, 0, 0, 0
 			written := map[string]bool{} // keys with a value
-			for range 5000 {
+			for range 10_000 {
 				op, state := ops.Next(0, 0)
 				if state != generator.Ready {
 					t.Fatal(state)

@@ -63,7 +63,7 @@ func (q Queue) Operations(rng *rand.Rand, load Load) Operations {
 	if q.drain {
 		g.final = "dequeue"
 	}
-	return g
+	return beginWith(g, g.withNumber("enqueue"), onSameKey("dequeue"))
 }
 
 type queueOps struct {

@@ -54,7 +54,8 @@ func (Register) Traits() Traits { return Traits{Live: func(*history.Op) bool { r
 
 // Operations implements [Workload].
 func (Register) Operations(rng *rand.Rand, load Load) Operations {
-	return newRegisterOps(rng, load)
+	g := newRegisterOps(rng, load)
+	return beginWith(g, g.withNumber("write"), g.casAfter)
 }
 
 func newRegisterOps(rng *rand.Rand, load Load) *registerOps {
@@ -138,6 +139,12 @@ func (g *registerOps) Next(time.Duration, int) (history.Op, generator.State) {
 		op.Value = strconv.AppendInt(nil, g.value(op.Key), 10)
 	}
 	return op, generator.Ready
+}
+
+// casAfter returns a compare-and-set from the value of a write.
+func (g *registerOps) casAfter(write history.Op) history.Op {
+	return history.Op{F: "cas", Key: write.Key,
+		Value: fmt.Appendf(nil, "[%s,%d]", write.Value, g.value(write.Key))}
 }
 
 // value returns an unused value for a key.

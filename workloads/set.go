@@ -56,7 +56,8 @@ func (Set) Checkers() []check.Checker { return []check.Checker{models.Sets("")} 
 
 // Operations implements [Workload].
 func (Set) Operations(rng *rand.Rand, load Load) Operations {
-	return newSetOps(rng, load)
+	g := newSetOps(rng, load)
+	return beginWith(g, g.firstAdd)
 }
 
 func newSetOps(rng *rand.Rand, load Load) *setOps {
@@ -97,14 +98,19 @@ func (Set) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool
 
 func (g *setOps) Next(time.Duration, int) (history.Op, generator.State) {
 	i := g.pick()
-	op := history.Op{F: "read", Key: g.key(g.now[i])}
 	if g.rng.Float64() < g.reads {
-		return op, generator.Ready
+		return history.Op{F: "read", Key: g.key(g.now[i])}, generator.Ready
 	}
-	op.F, op.Value = "add", strconv.AppendInt(nil, sized(scatter(g.number()), g.sizes()), 10)
-	g.grow(i)
-	return op, generator.Ready
+	return g.add(i), generator.Ready
 }
+
+// add returns an add to the i-th growing set.
+func (g *setOps) add(i int) history.Op {
+	return history.Op{F: "add", Key: g.key(g.grow(i)),
+		Value: strconv.AppendInt(nil, sized(scatter(g.number()), g.sizes()), 10)}
+}
+
+func (g *setOps) firstAdd(history.Op) history.Op { return g.add(g.pick()) }
 
 // scatter returns n with a digit in front. Stores list keys in text order, so consecutive elements
 // end up in different places of a list.

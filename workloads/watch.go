@@ -81,7 +81,7 @@ func (w Watch) Operations(rng *rand.Rand, load Load) Operations {
 	if !w.oldReads {
 		g.reads = 0
 	}
-	return g
+	return beginWith(g, g.withNumber("write"), onSameKey("delete"))
 }
 
 // Deeds implements [Workload]. A watch has no effects: it reports changes of many moments.

@@ -57,6 +57,9 @@ type Fitted interface {
 
 // Operations generates the operations of one run. It never ends; the caller limits the number of
 // operations.
+//
+// If it has a method HasRequired() bool, that reports whether the checkers still need the next
+// operation to succeed. A run goes on briefly after its time limit for such operations.
 type Operations interface {
 	generator.Generator
 	// Final lists the reads at the end of a run, each of which must succeed on every node. The reads

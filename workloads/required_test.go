@@ -1,0 +1,66 @@
+package workloads
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+// firstSuccesses returns the first n successful operations of a single client, two thirds of whose
+// operations are refused. The load makes it unlikely that chance draws a write.
+func firstSuccesses(w Workload, keys, n int) (done []history.Op, ops Operations) {
+	ops = w.Operations(rand.New(rand.NewPCG(1, 2)), Load{Keys: keys, Reads: 0.999})
+	for i := 1; len(done) < n; i++ {
+		op, _ := ops.Next(0, 0)
+		if op.Type = history.Fail; i%3 == 0 {
+			op.Type = history.Ok
+			done = append(done, op)
+		}
+		ops.Update(op)
+	}
+	return done, ops
+}
+
+func TestShortRunHasEveryFunction(t *testing.T) {
+	for _, w := range All() {
+		for _, keys := range []int{1, 1000} {
+			n := 2
+			if w.Name() == "mixed" {
+				n = 6
+			}
+			done, ops := firstSuccesses(w, keys, n)
+			done = append(done, ops.Final()...)
+			for _, f := range w.Functions() {
+				if !slices.ContainsFunc(done, func(op history.Op) bool { return op.F == f }) {
+					t.Errorf("%s with %d keys has no %s", w.Name(), keys, f)
+				}
+			}
+		}
+	}
+}
+
+func TestEachPartOfMixedGetsItsTurn(t *testing.T) {
+	done, _ := firstSuccesses(Mixed{}, 1000, 10)
+	parts := Mixed{}.parts()
+	for i := range parts {
+		if !slices.ContainsFunc(done, func(op history.Op) bool {
+			return !op.OnlyReads() && partOf(parts, &op) == &parts[i]
+		}) {
+			t.Errorf("the part %s has no write", parts[i].letters)
+		}
+	}
+}
+
+func TestRequiredOperationIsGivenUp(t *testing.T) {
+	ops := Counter{}.Operations(rand.New(rand.NewPCG(1, 2)), Load{Reads: 0.999})
+	for i := range maxRequiredAttempts + 1 {
+		op, _ := ops.Next(0, 0)
+		if required := i < maxRequiredAttempts; required != (op.F == "add") {
+			t.Fatalf("after %d failures comes a %s", i, op.F)
+		}
+		op.Type = history.Fail
+		ops.Update(op)
+	}
+}
