@@ -252,9 +252,6 @@ func (c call) carryStream(ctx context.Context, in *stream, out io.Writer) error 
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if errors.Is(in.err, io.EOF) { // in the middle of a message
-		return io.ErrUnexpectedEOF
-	}
 	return in.err
 }
 

@@ -69,7 +69,11 @@ func (f frames) opening() ([]byte, error) {
 	return head.Bytes(), nil
 }
 
-// next reads the next message, including its header.
+// maxPreallocated bounds the memory that a message gets before its bytes arrive. With a wrong
+// framing, its length is arbitrary.
+const maxPreallocated = 1 << 20
+
+// next reads the next message, including its header. It returns [io.EOF] only between messages.
 func (f frames) next() ([]byte, error) {
 	if f.Lines {
 		return f.line()
@@ -82,10 +86,23 @@ func (f frames) next() ([]byte, error) {
 	if length > maxMessage {
 		return nil, fmt.Errorf("a message of %d bytes: the framing of the system is wrong", length)
 	}
-	text := make([]byte, len(head)+int(length))
-	copy(text, head)
-	_, err := io.ReadFull(f.r, text[len(head):])
-	return text, err
+	text := head
+	for left := int(length); left > 0; left -= maxPreallocated {
+		read := len(text)
+		text = append(text, make([]byte, min(left, maxPreallocated))...)
+		if _, err := io.ReadFull(f.r, text[read:]); err != nil {
+			return nil, withinMessage(err)
+		}
+	}
+	return text, nil
+}
+
+// withinMessage converts an error of reading to the error for a message that has begun.
+func withinMessage(err error) error {
+	if errors.Is(err, io.EOF) {
+		return io.ErrUnexpectedEOF
+	}
+	return err
 }
 
 func (f frames) length(b []byte) uint64 {
@@ -105,9 +122,11 @@ const maxLine = 64 << 20
 func (f frames) line() (text []byte, err error) {
 	for len(text) <= maxLine {
 		part, err := f.r.ReadSlice('\n')
-		text = append(text, part...)
+		if text = append(text, part...); len(text) == 0 {
+			return nil, err
+		}
 		if !errors.Is(err, bufio.ErrBufferFull) {
-			return text, err
+			return text, withinMessage(err)
 		}
 	}
 	return nil, fmt.Errorf("a line of over %d bytes: the framing of the system is wrong", maxLine)

@@ -255,7 +255,7 @@ func checkFraming(f wire.Framing) error {
 	case f.Lines && (f.HeaderSize != 0 || f.LengthAt != 0 || f.LengthSize != 0):
 		return wire.Errorf(wire.Refused, "framing: lines have no header and no length")
 	case !slices.Contains([]int{0, 1, 2, 4, 8}, f.LengthSize) || f.LengthAt < 0 ||
-		!f.Lines && f.HeaderSize < max(1, f.LengthAt+f.LengthSize) || f.HeaderSize > 1<<10:
+		!f.Lines && f.HeaderSize < 1 || f.LengthAt > f.HeaderSize-f.LengthSize || f.HeaderSize > 1<<10:
 		return wire.Errorf(wire.Refused,
 			"framing: a length of %d bytes at offset %d of a header of %d bytes", f.LengthSize,
 			f.LengthAt, f.HeaderSize)
