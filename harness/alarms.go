@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"maps"
 	"sync"
 	"time"
 
@@ -37,13 +38,14 @@ type alarmReader struct {
 	next     func(sut.NodeID, []byte) // also receives each line; may be nil
 	found    chan timedAlarm          // the watcher receives from it
 
-	mu   sync.Mutex // guards last
-	last map[alarmSource]time.Time
+	mu      sync.Mutex // guards the fields below
+	last    map[alarmSource]time.Time
+	crashes map[sut.NodeID]int // alarms of the kind [alarm.Crash] so far
 }
 
 func newAlarmReader(patterns *alarm.Set, next func(sut.NodeID, []byte)) *alarmReader {
 	return &alarmReader{
-		patterns: patterns, next: next,
+		patterns: patterns, next: next, crashes: map[sut.NodeID]int{},
 		found: make(chan timedAlarm, maxWaitingAlarms), last: map[alarmSource]time.Time{},
 	}
 }
@@ -54,11 +56,15 @@ func (r *alarmReader) read(id sut.NodeID, line []byte) {
 		r.next(id, line)
 	}
 	p := r.patterns.Match(line)
-	if p == nil || !p.Kind.Timed() {
+	if p == nil || p.Kind == alarm.Certain {
 		return
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if p.Kind == alarm.Crash {
+		r.crashes[id]++
+		return
+	}
 	now, source := time.Now(), alarmSource{id, p.Name}
 	if now.Sub(r.last[source]) < alarmInterval {
 		return
@@ -68,4 +74,13 @@ func (r *alarmReader) read(id sut.NodeID, line []byte) {
 		r.last[source] = now
 	default:
 	}
+}
+
+// endProcess returns how many crashes a node has printed so far. The first alarms of its next
+// process are recorded however soon they follow.
+func (r *alarmReader) endProcess(id sut.NodeID) (crashes int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	maps.DeleteFunc(r.last, func(s alarmSource, _ time.Time) bool { return s.node == id })
+	return r.crashes[id]
 }

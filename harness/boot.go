@@ -31,7 +31,10 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 	all, ok := w.await(ctx, func(all map[sut.NodeID]sut.Status) bool {
 		select {
 		case e, open := <-r.cluster.Exits():
-			if open && !r.restart(ctx, e, restarts) {
+			if open && r.restart(ctx, w, e, restarts) {
+				return false // an answer of the node came from the process that exited
+			}
+			if open {
 				failed = r.diedAtBoot(e)
 				cancel()
 			}
@@ -72,7 +75,9 @@ const (
 
 // restart starts a node again that exited while the cluster boots, if its Compose file asks for
 // that: nodes that join by a flag often exit until another node leads. It reports whether it did.
-func (r *run) restart(ctx context.Context, e cluster.Exit, restarts map[sut.NodeID]int) bool {
+func (r *run) restart(
+	ctx context.Context, w *watcher, e cluster.Exit, restarts map[sut.NodeID]int,
+) bool {
 	d := deploy.Of(r.Spec.System)
 	for i, n := range r.cluster.Nodes() {
 		if d == nil || n.ID != e.Node || !d.Nodes[i].Restarts || restarts[n.ID] == maxBootRestarts {
@@ -81,6 +86,11 @@ func (r *run) restart(ctx context.Context, e cluster.Exit, restarts map[sut.Node
 		restarts[n.ID]++
 		r.Log.Info("restarting a node that exited while it booted", "node", n.ID, "code", e.Code)
 		wait.Sleep(ctx, time.Duration(restarts[n.ID])*restartPause)
+		if err := r.collect(ctx); err != nil { // the last output of the process may not have arrived
+			r.Log.Warn("complete the log of a node that exited", "node", n.ID, "error", err)
+		}
+		w.send(ctx, observation(r.now(), alarm.BootRestart, string(n.ID),
+			map[string]int{"code": e.Code, "crashes": r.alarms.endProcess(n.ID)}))
 		if err := r.cluster.Host(n.ID).Start(ctx); err != nil { // if it exited again, that comes next
 			r.Log.Debug("restart a node", "node", n.ID, "error", err)
 		}

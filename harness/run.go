@@ -50,7 +50,7 @@ func Run(ctx context.Context, t *Test) (*Outcome, error) {
 		return &Outcome{Interrupted: ctx.Err() != nil, TornDown: closed()},
 			blameCrash(err, spec, patterns)
 	}
-	r := &run{Test: t, cluster: c, patterns: patterns, alarms: alarms.found, began: time.Now()}
+	r := &run{Test: t, cluster: c, patterns: patterns, alarms: alarms, began: time.Now()}
 	err = recovered(t.Log, func() error { return r.drive(ctx) })
 	r.out.Interrupted = ctx.Err() != nil
 	r.out.TornDown = r.tearDown(ctx)
@@ -80,7 +80,7 @@ type run struct {
 	*Test
 	cluster  cluster.Cluster
 	patterns *alarm.Set
-	alarms   <-chan timedAlarm
+	alarms   *alarmReader
 	began    time.Time
 	out      Outcome
 }
@@ -120,7 +120,7 @@ func (r *run) drive(ctx context.Context) error {
 	defer abort(nil)
 	defer r.watchHelpers(ctx, clients, abort)()
 	w := newWatcher(clients, nodes, r.now)
-	w.lastLogLines, w.alarms = r.lastLogLines, r.alarms
+	w.lastLogLines, w.alarms = r.lastLogLines, r.alarms.found
 	if err := r.boot(ctx, w); err != nil {
 		if incomplete := r.collect(ctx); incomplete != nil {
 			r.Log.Warn("keep the logs of a failed boot", "error", incomplete)
@@ -129,7 +129,7 @@ func (r *run) drive(ctx context.Context) error {
 	}
 	rec, err := r.Begin(nodes)
 	if err != nil {
-		return fmt.Errorf("begin the history: %w", err)
+		return fmt.Errorf("begin the run: %w", err)
 	}
 	in := newInterpreter(r.Test, rec, clients, nodes, r.now)
 	in.observed, in.latestLeader = w.out, w.latestLeader

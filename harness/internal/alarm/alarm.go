@@ -159,6 +159,10 @@ func Quote(line []byte) string {
 // Observation is the name of the observation in a history that a node printed a timed alarm.
 const Observation = "alarm"
 
+// BootRestart is the name of the observation that a node was started again while the cluster
+// booted. Its earlier processes were allowed to exit, so only their [Certain] alarms count.
+const BootRestart = "boot_restart"
+
 // Kept is a part of the notice that replaces the middle of a large log. It says that the alarms of
 // the missing part were kept, right before the notice. Timed alarms are in the history instead.
 const Kept = `"alarms":"kept"`

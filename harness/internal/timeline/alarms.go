@@ -16,10 +16,24 @@ const (
 	longestShutdown = 30 * time.Second
 )
 
-// ExcusesAlarm reports whether a fault excuses a timed alarm that was read from a node at a time.
+// ExcusesAlarm reports whether a fault, or a restart during the boot, excuses a timed alarm that
+// was read from a node at a time.
 func (t *Timeline) ExcusesAlarm(node string, kind alarm.Kind, at time.Duration) bool {
+	if restart := t.lastBootRestart(node); restart != nil && at < restart.Op.Time {
+		return true
+	}
 	return t.Lost != nil && at >= t.Lost.Op.Time-agentSlack || t.damaged(node, at) ||
 		kind == alarm.UnlessStopping && t.stopping(node, at)
+}
+
+// lastBootRestart returns the last [alarm.BootRestart] of a node, or nil.
+func (t *Timeline) lastBootRestart(node string) *Observation {
+	for _, o := range slices.Backward(t.restarts) {
+		if o.Op.Node == node {
+			return &o
+		}
+	}
+	return nil
 }
 
 // damaged reports whether a node had wrong settings or little memory, or a process whose disk had

@@ -16,21 +16,31 @@ const (
 	NotExcused Excuse = iota
 	// PerhapsExcused: several processes may have crashed this way, and only some had an excuse.
 	PerhapsExcused
-	// Excused: the process had a broken disk, or a custom fault made it crash.
+	// Excused: the process had a broken disk, a custom fault made it crash, or it was allowed to exit
+	// during the boot.
 	Excused
 )
 
 // crashCode is the exit code of a Go program after a panic or a fatal error.
 const crashCode = 2
 
-// ExcuseCrashes says for each crash of a node whether the fault that was in force at its time
-// excuses it. crashes are the lines of the node's log that report them, in order.
+// ExcuseCrashes says for each crash of a node whether it is excused. crashes are the lines of the
+// node's log that report them, in order.
+func (t *Timeline) ExcuseCrashes(node string, crashes []string) []Excuse {
+	atBoot := 0
+	if restart := t.lastBootRestart(node); restart != nil {
+		atBoot = min(max(restart.Crashes, 0), len(crashes))
+	}
+	return append(slices.Repeat([]Excuse{Excused}, atBoot), t.excuseByExits(node, crashes[atBoot:])...)
+}
+
+// excuseByExits says for each crash whether the fault that was in force at its time excuses it.
 //
 // A log does not say which process printed a line. But each crash ended a process of its own, and
 // crashes and exits are in the same order. Crashes are matched with exits by the strongest evidence
 // that leaves an exit for every crash: first by the last lines of the process, then also by its
 // exit code, and finally by their order alone.
-func (t *Timeline) ExcuseCrashes(node string, crashes []string) []Excuse {
+func (t *Timeline) excuseByExits(node string, crashes []string) []Excuse {
 	exits := slices.DeleteFunc(slices.Clone(t.Exits), func(x Exit) bool { return x.Op.Node != node })
 	printed := func(x *Exit, crash string) bool {
 		return slices.ContainsFunc(x.Lines, func(line string) bool {
@@ -49,7 +59,7 @@ func (t *Timeline) ExcuseCrashes(node string, crashes []string) []Excuse {
 	}
 	excuses := make([]Excuse, len(crashes))
 	if owners == nil { // there are more crashes than exits, so the last crashes have no excuse
-		copy(excuses, t.ExcuseCrashes(node, crashes[:len(exits)]))
+		copy(excuses, t.excuseByExits(node, crashes[:len(exits)]))
 	}
 	for i, possible := range owners {
 		excused := func(x *Exit) bool { return t.excuses(x, crashes[i]) }

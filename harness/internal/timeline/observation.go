@@ -42,6 +42,8 @@ type Observation struct {
 	// Of "alarm": the name of the pattern, and the line that matched it.
 	Pattern string `json:"pattern"`
 	Line    string `json:"line"`
+	// Of "boot_restart": how many crashes the node had printed.
+	Crashes int `json:"crashes"`
 	// Of [history.Starved]: how long the node was watched, and how long its threads waited.
 	For    time.Duration `json:"for_ns"`
 	Waited time.Duration `json:"waited_ns"`

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 )
 
 // State is the state of a node. If several states hold at once, the last state in this list takes
@@ -85,6 +86,7 @@ type Timeline struct {
 	Lost *Observation
 
 	troubles map[string][]Span // by node, in order of From; spans may overlap
+	restarts []Observation     // during the boot of the cluster
 	starved  []Observation
 	changes  []change
 	unknown  time.Duration // from when on the states of the nodes are not known
@@ -97,6 +99,7 @@ type Timeline struct {
 func New(h *history.History) *Timeline {
 	t := &Timeline{Faults: faultsOf(h), troubles: map[string][]Span{}, end: h.Ops.End(),
 		starved: Observed(h, history.Starved), changes: changes(h), Reigns: reigns(h)}
+	t.restarts = Observed(h, alarm.BootRestart)
 	t.Nodes, t.final = t.nodes(h), Phase(h, "final")
 	if t.boot = Phase(h, "work"); t.boot == history.Never {
 		t.boot = 0
