@@ -2,6 +2,7 @@ package nemesis
 
 import (
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -86,14 +87,29 @@ func (e *Env) within(
 
 // leader waits until a node leads.
 func (e *Env) leader(ctx context.Context) (sut.NodeID, error) {
-	ctx, cancel := e.within(ctx, leaderLimit)
+	waiting, cancel := e.within(ctx, leaderLimit)
 	defer cancel()
 	var id sut.NodeID
-	err := poll(ctx, func() bool { id = e.currentLeader(ctx); return id != "" })
+	err := poll(waiting, func() bool { id = e.currentLeader(waiting); return id != "" })
 	if err != nil {
-		return "", Skip("no node led for %v", e.Pace.Extend(leaderLimit))
+		return "", Skip("no node led for %v%s", e.Pace.Extend(leaderLimit), e.describeUnknownLeader(ctx))
 	}
 	return id, nil
+}
+
+// describeUnknownLeader returns a clause about a leader that a member names, but that is none of
+// the nodes; "" if no member names such a leader.
+func (e *Env) describeUnknownLeader(ctx context.Context) string {
+	ctx, cancel := context.WithTimeout(ctx, askGrace)
+	defer cancel()
+	for _, id := range e.ids() {
+		st, err := e.Admin.Status(ctx, id)
+		if err == nil && st.Leader != "" && !slices.Contains(e.all(), st.Leader) {
+			return fmt.Sprintf(": %s names the leader %.80q, which is none of the nodes; "+
+				"correct status.leader, or add status.role", id, st.Leader)
+		}
+	}
+	return ""
 }
 
 // leaderDuringFault is [Env.leader] for a fault that is already in effect. Only one such fault

@@ -79,11 +79,18 @@ type diskCounts map[sut.NodeID]cluster.DiskCounts
 // onDisks returns an injector that resolves the target to the nodes to which h can be applied, and
 // reads the counters of their disks. Reading them fails if disk faults are not supported, before
 // anything is changed.
+//
+// A fault does not count if none of its nodes uses its disk. It is injected nevertheless, since it
+// exposes a store that should have written.
 func onDisks(h impact, do func(
 	ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID, before diskCounts,
 ) (Effect, error)) injector {
 	return aimed(func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 		before, err := env.readDisks(ctx, nodes)
+		if err != nil {
+			return Effect{}, asSkip(err)
+		}
+		used, err := env.awaitDiskUse(ctx, nodes, before)
 		if err != nil {
 			return Effect{}, asSkip(err)
 		}
@@ -93,8 +100,39 @@ func onDisks(h impact, do func(
 		if err != nil {
 			return Effect{}, err
 		}
-		return do(ctx, env, c, nodes, before)
+		eff, err := do(ctx, env, c, nodes, before)
+		switch {
+		case used:
+			return eff, err
+		case err == nil:
+			return eff, errUnusedDisk
+		}
+		return eff, fmt.Errorf("%w (%w)", errUnusedDisk, err)
 	})
+}
+
+var errUnusedDisk = errors.New("the store writes no data to the disk under test; set node.data " +
+	"to the directory in which it keeps its data, with no other volume below it, or choose " +
+	"--faults without disk faults")
+
+// awaitDiskUse reports whether any of the nodes keeps data on its disk: it has written and synced,
+// or it writes soon. An earlier write alone proves nothing, since it may be that of a PID file.
+func (e *Env) awaitDiskUse(
+	ctx context.Context, nodes []sut.NodeID, before diskCounts,
+) (used bool, err error) {
+	limited, cancel := e.within(ctx, verifyLimit)
+	defer cancel()
+	now := before
+	_ = poll(limited, func() bool { // reaching the limit is a valid result
+		for id, n := range now {
+			used = used || n.Writes > 0 && n.Syncs > 0 || n.Writes > before[id].Writes
+		}
+		if !used {
+			now, err = e.readDisks(ctx, nodes)
+		}
+		return used || err != nil
+	})
+	return used, err
 }
 
 func (e *Env) readDisks(ctx context.Context, nodes []sut.NodeID) (diskCounts, error) {

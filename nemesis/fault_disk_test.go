@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -28,7 +29,7 @@ func (damageableHost) DamageDisk(context.Context, string, uint64) (cluster.Damag
 }
 
 func (damageableHost) DiskCounts(context.Context) (cluster.DiskCounts, error) {
-	return cluster.DiskCounts{}, nil
+	return cluster.DiskCounts{Writes: 1, Syncs: 1}, nil
 }
 
 func (damageableHost) RestoreDisk(context.Context) error { return nil }
@@ -120,4 +121,62 @@ func TestUnsupportedDiskFaultIsSkipped(t *testing.T) {
 			}
 		}
 	})
+}
+
+// counting is a cluster whose disks have the given counters, and accept every fault.
+type counting struct {
+	damageable
+	counts func() cluster.DiskCounts
+}
+
+type countingHost struct {
+	damageableHost
+	counts func() cluster.DiskCounts
+}
+
+func (c counting) Host(id sut.NodeID) cluster.Host {
+	return countingHost{c.damageable.Host(id).(damageableHost), c.counts}
+}
+
+func (h countingHost) DiskCounts(context.Context) (cluster.DiskCounts, error) {
+	return h.counts(), nil
+}
+
+func (h countingHost) BreakDisk(context.Context, cluster.DiskFaults) (cluster.DiskCounts, error) {
+	return h.counts(), nil
+}
+
+func (h countingHost) FailPower(
+	ctx context.Context, _ cluster.PowerFailure,
+) (cluster.PowerLost, error) {
+	return cluster.PowerLost{}, h.Signal(ctx, cluster.Kill)
+}
+
+func TestNoFaultCountsOnAnUnusedDisk(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		atBoot cluster.DiskCounts
+		pause  time.Duration // between later writes
+		unused bool
+	}{
+		{"nothing is written", cluster.DiskCounts{}, time.Hour, true},
+		{"only a PID file is written", cluster.DiskCounts{Writes: 1}, time.Hour, true},
+		{"an idle store has saved its term", cluster.DiskCounts{Writes: 1, Syncs: 1}, time.Hour, false},
+		{"a slow store never syncs", cluster.DiskCounts{}, 2 * time.Second, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			for _, f := range disks() {
+				env, began := up(t, 3), time.Now()
+				env.Cluster = counting{damageable{env.Cluster.(present)}, func() cluster.DiskCounts {
+					n := c.atBoot
+					n.Writes += uint64(time.Since(began) / c.pause)
+					return n
+				}}
+				eff, err := f.Inject(t.Context(), env, Step{ID: 1, Fault: f.Name(), Target: "n2"})
+				if errors.Is(err, errUnusedDisk) != c.unused || eff.Undo == nil {
+					t.Errorf("%s, %s: got %v, %v", c.name, f.Name(), eff, err)
+				}
+			}
+		})
+	}
 }

@@ -106,15 +106,18 @@ func (Coverage) faults(in *Input, calls []history.Call, missing *findings) (whol
 				})
 			}
 		}
-		switch {
-		case !installed && !tried(in.History, name):
+		switch missed := missedLeader(in, calls, name); {
+		case !installed && len(nemesisOps(in.History, name)) == 0:
 			if some && slices.Contains(in.Promises.Drawn, name) {
 				whole = false
 				continue
 			}
 			missing.add("", "fault not tested", "There was no time for a %s.", name)
 		case !installed:
-			missing.add("", "fault not tested", "No %s was ever seen to take effect.", name)
+			missing.add("", "fault not tested", "No %s was ever seen to take effect%s.", name,
+				whyNotInstalled(in.History, name))
+		case missed != "":
+			missing.add("", "fault not tested", "%s", missed)
 		case !met:
 			missing.add("", "fault not tested", "No operation ran while a %s was in force.", name)
 		}
@@ -130,16 +133,6 @@ func (Coverage) faults(in *Input, calls []history.Call, missing *findings) (whol
 		}
 	}
 	return whole
-}
-
-// tried reports whether the nemesis began to inject a fault.
-func tried(h *history.History, fault string) bool {
-	for op := range h.Ops.Others() {
-		if op.Process == history.Nemesis && op.F == fault {
-			return true
-		}
-	}
-	return false
 }
 
 // answers looks for answers that could not be read. Either the store or its client is wrong, so the

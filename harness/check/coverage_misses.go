@@ -1,0 +1,116 @@
+package check
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+)
+
+// nemesisOp is an operation of the nemesis, with the fields that [history.Fault] lacks.
+type nemesisOp struct {
+	Step                   int
+	Action, Target, Reason string
+	op                     history.Op
+}
+
+// nemesisOps returns the operations that inject or heal the faults with a name.
+func nemesisOps(h *history.History, name string) (all []nemesisOp) {
+	for op := range h.Ops.Others() {
+		n := nemesisOp{op: op}
+		if op.Process == history.Nemesis && op.F == name && json.Unmarshal(op.Value, &n) == nil {
+			all = append(all, n)
+		}
+	}
+	return all
+}
+
+// whyNotInstalled returns a clause with the reason why the last attempt to inject a fault failed,
+// or "" if the history has no reason.
+func whyNotInstalled(h *history.History, name string) string {
+	for _, n := range slices.Backward(nemesisOps(h, name)) {
+		if n.Action == "inject" && n.Reason != "" {
+			return fmt.Sprintf(": %.400s", strings.ReplaceAll(n.Reason, "\n", "; "))
+		}
+	}
+	return ""
+}
+
+// missedLeader returns an explanation if a fault was aimed at the leader, and hit a follower each
+// time because the status of the nodes names the wrong node. Otherwise it returns "".
+func missedLeader(in *Input, calls []history.Call, name string) (why string) {
+	ops := nemesisOps(in.History, name)
+	for _, f := range in.timeline().Faults {
+		heal := slices.IndexFunc(ops, func(n nemesisOp) bool {
+			return n.Step == f.Step && n.op.Index > f.Index && n.Action == "heal"
+		})
+		if !f.Installed || heal < 0 || !strings.HasPrefix(ops[heal].Target, "leader") {
+			continue
+		}
+		leader := in.timeline().Leader(f.Asked)
+		write := firstWrite(in.History, calls, leader, gap{From: f.From, To: ops[heal].op.Time})
+		if write == nil || !silences(f, leader, in.Promises.Nodes) {
+			return ""
+		}
+		server := in.History.Invocation(write).Node
+		watched := gap{From: f.Asked, To: max(ops[heal].op.Time, write.To+statusLag)}
+		if !stillNamed(in.History, leader, server, watched) {
+			return ""
+		}
+		why = fmt.Sprintf("No %s hit the leader. The nodes named %s as their leader, but while %[2]s "+
+			"was unreachable, %s acknowledged a write at %s, and no other leader was elected. Correct "+
+			"status.leader, add status.role, or list compose.nodes in the order of the store's IDs.",
+			name, leader, server, phrase.Time(write.To))
+	}
+	return why
+}
+
+// statusLag is how long it may take until the status of any node shows an election.
+const statusLag = time.Second
+
+// silences reports whether, throughout a fault, no node outside of its target can hear a node.
+func silences(f history.Fault, node string, nodes []string) bool {
+	if e := f.Effects[node]; e.Process != "" {
+		return !e.Repeated
+	}
+	return slices.Contains(f.Nodes, node) && 2*len(f.Nodes) < len(nodes) &&
+		!slices.ContainsFunc(nodes, func(other string) bool {
+			e := f.Effects[other]
+			return !slices.Contains(f.Nodes, other) && (e.Repeated || !slices.Contains(e.CutFrom, node))
+		})
+}
+
+// firstWrite returns the first write that began and succeeded within a stretch, on another node
+// than except; nil if there is none. A transaction or a dequeue may have changed nothing.
+func firstWrite(h *history.History, calls []history.Call, except string, within gap) *history.Call {
+	for i, c := range calls {
+		if c.Outcome != history.Ok || c.From < within.From || c.To > within.To {
+			continue
+		}
+		op := h.Invocation(&c)
+		if op.Node != except && !op.OnlyReads() && op.F != "txn" && op.F != "dequeue" {
+			return &calls[i]
+		}
+	}
+	return nil
+}
+
+// stillNamed reports whether witness named leader before a stretch, and no node but leader changed
+// its status or exited during the stretch. The history records only changes of a status.
+func stillNamed(h *history.History, leader, witness string, during gap) (named bool) {
+	for _, o := range timeline.Observed(h, "status", "exit") {
+		switch {
+		case o.Op.Node == leader || o.Op.Time > during.To:
+		case o.Op.Time >= during.From:
+			return false
+		case o.Op.Node == witness:
+			named = o.Leader == leader
+		}
+	}
+	return named
+}

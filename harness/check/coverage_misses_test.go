@@ -1,0 +1,52 @@
+package check
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+func TestAFaultWithoutEffectDoesNotCount(t *testing.T) {
+	const (
+		paused   = `"outcome":"installed","effects":{"n1":{"process":"paused"}}`
+		isolated = `"outcome":"installed","effects":{"n2":{"cut_from":["n1"]},"n3":{"cut_from":["n1"]}}`
+		bridged  = `"outcome":"installed","effects":{"n2":{"cut_from":["n1"]}}`
+	)
+	// strike injects a fault into the leader n1 for each function of during.
+	strike := func(result string, during ...func(*run)) func(*run) {
+		return func(r *run) {
+			r.see("status", "n1", `{"role":"leader","leader":"n1"}`).see("status", "n2", `{"leader":"n1"}`)
+			for step, work := range during {
+				act := func(action, result string) {
+					for _, typ := range []history.Type{history.Invoke, history.Info} {
+						r.add(history.Op{Process: history.Nemesis, Type: typ, F: "pause", Value: fmt.Appendf(nil,
+							`{"step":%d,"action":%q,"target":"leader","nodes":["n1"],%s}`, step, action, result)})
+					}
+				}
+				r.ask(0, "n1", "write", "k", history.Ok).wait(5000)
+				act("inject", result)
+				work(r.wait(10))
+				act("heal", `"outcome":"healed"`)
+			}
+		}
+	}
+	writes := func(r *run) { r.ask(0, "n2", "write", "k", history.Ok) }
+	elects := func(r *run) { r.see("status", "n3", `{"role":"leader","leader":"n3"}`) }
+	p := Promises{Nodes: []string{"n1", "n2", "n3"}, Faults: []string{"pause"}}
+	testChecker(t, Coverage{}, []checkCase{
+		{name: "the cluster writes without its paused leader", promises: p, run: strike(paused, writes),
+			want: Unknown, says: "while n1 was unreachable, n2 acknowledged a write"},
+		{name: "the cluster writes without its isolated leader", promises: p, want: Unknown,
+			run: strike(isolated, writes), says: "status.role"},
+		{name: "the leader keeps a majority", promises: p, run: strike(bridged, writes), want: Valid},
+		{name: "an election is seen only after the heal", promises: p, want: Valid,
+			run: func(r *run) { strike(paused, writes)(r); elects(r.wait(500)) }},
+		{name: "another attempt hits the leader", promises: p, want: Valid,
+			run: strike(paused, writes, func(r *run) { elects(r); writes(r) })},
+		{name: "a follower answers a read", promises: p, want: Valid,
+			run: strike(paused, func(r *run) { r.ask(0, "n2", "read", "k", history.Ok) })},
+		{name: "the reason of the nemesis is shown", promises: p, want: Unknown, says: "effect: no data.",
+			run: strike(`"outcome":"indeterminate","reason":"no data"`, writes)},
+	})
+}
