@@ -41,8 +41,9 @@ type traceChecker struct {
 
 func (c traceChecker) Name() string { return c.name }
 
-// Check implements [Checker]. If raftcheck cut a part out of a trace, a violation may have been in
-// that part, so any result but Invalid becomes Unknown.
+// Check implements [Checker]. If raftcheck cut a part out of a trace, or had to drop a trace, a
+// violation may have been in that part, so any result but Invalid becomes Unknown. Such a result
+// has a finding for each dropped trace.
 func (c traceChecker) Check(_ context.Context, in *Input) Result {
 	traces, err := in.traceSet()
 	switch {
@@ -53,21 +54,29 @@ func (c traceChecker) Check(_ context.Context, in *Input) Result {
 	}
 	shown, err := c.judge(in, traces)
 	switch {
+	case len(traces.Dropped) > 0 && len(shown.Findings) == 0:
+		res := unknown(c.property, "%s", traces.Dropped[0].Text)
+		res.Findings = fromTraces(traces.Dropped)
+		return res
 	case len(traces.Cut) > 0 && len(shown.Findings) == 0:
 		return unknown(c.property, "%s", logsWereCut(traces.Cut))
 	case err != nil:
 		return unknown(c.property, "%v", err)
 	}
-	var found []Finding
-	for _, f := range shown.Findings {
-		found = append(found,
-			Finding{Class: f.Class, Key: f.Key, Node: f.Node, Text: f.Text, Ops: f.Ops, Time: f.Time})
-	}
-	res := judged(c.property, shown.Summary, found)
+	res := judged(c.property, shown.Summary, fromTraces(shown.Findings))
 	if shown.NotObservable != "" {
 		res.Validity, res.Reason = NotObservable, shown.NotObservable
 	}
 	return res
+}
+
+// fromTraces converts the findings of package trace.
+func fromTraces(shown []trace.Finding) (found []Finding) {
+	for _, f := range shown {
+		found = append(found,
+			Finding{Class: f.Class, Key: f.Key, Node: f.Node, Text: f.Text, Ops: f.Ops, Time: f.Time})
+	}
+	return found
 }
 
 // traceSet returns the traces of the nodes. Checkers share them and must not change them.

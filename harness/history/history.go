@@ -73,6 +73,8 @@ type Header struct {
 	MinOps int `json:"min_ops,omitempty"`
 	// Serves says which nodes serve clients: "leader", or "" for all.
 	Serves string `json:"serves,omitempty"`
+	// Traced says that each node must print a trace.
+	Traced bool `json:"traced,omitempty"`
 	// AtomicRanges says that a range read is atomic.
 	AtomicRanges bool `json:"atomic_ranges,omitempty"`
 	// Reads is "sequential" or "eventual" if reads may be stale, and Consistency is the isolation of

@@ -31,6 +31,9 @@ func ended(r run.Result) error {
 	if r.Interrupted && r.Report != nil { // the report says what went wrong
 		return exit.With(exit.Interrupted, nil)
 	}
+	if code, _ := exit.CodeOf(r.Failure); code == exit.Usage { // the boot has shown a wrong setting
+		return exit.With(code, r.Failure)
+	}
 	return exit.With(exit.CodeFor(r.Outcome()), r.Failure)
 }
 

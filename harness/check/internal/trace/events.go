@@ -84,6 +84,8 @@ type Set struct {
 	upgraded bool // a node was upgraded to another build
 	// Cut are the nodes from whose traces raftcheck cut a part.
 	Cut []string
+	// Dropped says for each node whose trace cannot be used, wholly or in part, what the cause is.
+	Dropped []Finding
 	// runLength is how long the run took if its faults set wall clocks and no monotonic ones;
 	// otherwise 0.
 	runLength time.Duration
@@ -100,7 +102,7 @@ func Read(dir fs.FS, nodes []string, h *history.History) (*Set, error) {
 	if dir == nil {
 		return nil, ErrNoLogs
 	}
-	tried := timeline.Attempted(h)
+	tried, declared := timeline.Attempted(h), declaredTraces(h)
 	r := &traceReader{filesTruncated: tried.ShortenFiles,
 		kinds: [2]map[string]bool{{}, {}},
 		all:   &Set{applied: appliedLog{entries: map[uint64]*appliedEntry{}}}}
@@ -108,11 +110,11 @@ func Read(dir fs.FS, nodes []string, h *history.History) (*Set, error) {
 		if _, err := fs.Stat(dir, nodelog.Path(id)); errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		if err := r.read(dir, id); err != nil {
+		if err := r.read(dir, id, declared[id]); err != nil {
 			return nil, err
 		}
 	}
-	if len(r.all.traces) == 0 {
+	if len(r.all.traces) == 0 && len(r.all.Dropped) == 0 {
 		return nil, ErrNoTrace
 	}
 	r.all.applied.finish(r.all.traces)
@@ -160,19 +162,28 @@ type traceReader struct {
 	build int
 }
 
-func (r *traceReader) read(dir fs.FS, id string) error {
+func (r *traceReader) read(dir fs.FS, id string, declared bool) error {
 	t := nodeTrace{node: id}
 	r.build, r.damaged = 0, false
 	r.all.applied.begin(id)
 	var seq uint64
-	err := nodelog.Read(context.Background(), dir, id, func(_ int, text []byte) bool {
-		if l, ok := parseLine(text); ok && l.Node == id {
+	var skipped skippedLines
+	err := nodelog.Read(context.Background(), dir, id, func(n int, text []byte) bool {
+		switch l, ok := parseLine(text); {
+		case ok && l.Node == id:
 			seq = r.add(&t, &l, seq)
+		case ok:
+			skipped.noteName(&l)
+		case declared:
+			skipped.noteMalformed(n, text)
 		}
 		return true
 	})
 	if err != nil {
 		return err
+	}
+	if cause := skipped.cause(&t, declared); cause != "" {
+		r.all.Dropped = append(r.all.Dropped, Finding{Class: "trace dropped", Node: id, Text: cause})
 	}
 	if t.lines > 0 {
 		if !r.filesTruncated {
