@@ -180,7 +180,7 @@ func TestMistakesInAbilitiesAreRefused(t *testing.T) {
 	for _, c := range [][2]string{
 		{file + "operations: {delet: {" + ok + "}}", `34:14: delet: there is no such operation`},
 		{file + "operations: {delete: {" + ok + "}}", "want answers, one of which is absent"},
-		{file + "operations: {append: {path: /, answers: [{is: ok}]}}", "a GET may be sent twice"},
+		{file + "operations: {append: {path: /, answers: [{is: ok}]}}", "want the method"},
 		{file + "operations: {append: {" + ok + ", lease: x}}", "the answer to append has no lease"},
 		{file + "operations: {append: }", "want answers"},
 		{file + "operations: {append: {answers: [{is: ok}]}}", "want a path, or grpc, or resp"},

@@ -114,8 +114,8 @@ func (o answerOutcome) positive() (bool, error) {
 func (o answerOutcome) has(name string) bool { return o.templates[o.scope+name].Template != nil }
 
 func (o answerOutcome) result(name string) (string, error) {
-	if name == "value" && o.answer.Null {
-		return "", errNullReply
+	if name == "value" && o.answer.noValue != nil {
+		return "", o.answer.noValue
 	}
 	if name == "value" && !o.has(name) {
 		return o.answer.Body, nil

@@ -73,21 +73,33 @@ func (c *httpConn) CAS(ctx context.Context, key, old, new string) (sut.CASResult
 		return sut.CASResult{Swapped: err == nil}, err
 	}
 	// The answer may be to a request before the cas.
-	if a.request.Value.Template == nil || a.Null {
+	if a.request.Value.Template == nil || a.noValue != nil {
 		return sut.CASResult{}, nil
 	}
 	found, err := a.request.value(a)
 	return sut.CASResult{Found: &found}, err
 }
 
-// errNullReply is the error for a value that is taken from a null reply of RESP.
-var errNullReply = sut.Unreadable(errors.New(
-	`the reply is null; add the rule {when: "{{.Null}}", is: absent}`))
+// whyNoValue returns an error if no value can be taken from an answer to r.
+func (s *spec) whyNoValue(r *opSpec, a transport.Answer) error {
+	switch {
+	case a.Null:
+		return sut.Unreadable(errors.New(
+			`the reply is null; add the rule {when: "{{.Null}}", is: absent}`))
+	case s.has("append") || s.has("grant"): // queues and leases have empty values
+	case a.EndsAtClose && len(a.Body) == 0:
+		// A node that is killed after it has sent the headers leaves such an answer.
+		if value, _ := r.Value.fill(answer{Headers: a.Headers}); value == "" {
+			return errors.New("the connection ended after the headers of an answer without a length")
+		}
+	}
+	return nil
+}
 
 // value returns the value in an answer.
 func (o *opSpec) value(a answer) (sut.Value, error) {
-	if a.Null {
-		return sut.Value{}, errNullReply
+	if a.noValue != nil {
+		return sut.Value{}, a.noValue
 	}
 	if o.Value.Template == nil {
 		return sut.Value{Data: a.Body, Present: true}, nil

@@ -222,7 +222,7 @@ func TestInvalidFileErrors(t *testing.T) {
 		{"no name", change("name: store", "name: ''"), "name: want a name"},
 		{"two images", file + "image: a\nbinary: b\n", "set at most one of them"},
 		{"no port", change("port: 80", ""), "port: want"},
-		{"a write by GET", change("method: PUT", "method: GET"), "a GET may be sent twice"},
+		{"a write without a method", change("method: PUT", ""), "want the method"},
 		{"a template that does not end", change("{{.JSON.value}}", "{{.JSON"),
 			`store.yaml:14:3: value: "{{.JSON": unclosed`},
 		{"a template of a command with an unknown field", change("{{.Node.Number}}", "{{.Node.Age}}"),

@@ -190,7 +190,7 @@ func TestMistakesInTheMembers(t *testing.T) {
 		changed("    voters:", "    #"):            "want voters",
 		changed("    learners:", "    #"):          "want learners",
 		changed(".Member.Addr", ".Member.Adr"):     "there is no .Member.Adr",
-		changed("add: {method: POST,", "add: {"):   "a GET may be sent twice",
+		changed("add: {method: POST,", "add: {"):   "want the method",
 		changed("  leader:", "  #"):                "want a status with role or leader",
 		file + "members: {functions: [set]}":       "it requires a client program",
 		program + "members: {functions: [set, x]}": `"x": want add,`,

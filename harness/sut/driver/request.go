@@ -42,7 +42,8 @@ func (c *httpConn) send(
 	} else {
 		o = c.spec.judge(r, answer{
 			question: q, Status: got.Status, Headers: got.Headers, Body: string(got.Body),
-			JSON: decode(got.JSON), Null: got.Null, isError: got.Error, request: r,
+			JSON: markQuotedZeros(decode(got.JSON), decode(got.Sparse)), Null: got.Null,
+			isError: got.Error, noValue: c.spec.whyNoValue(r, got), request: r,
 		})
 	}
 	if observe := exchange.Observer(ctx); observe != nil {
@@ -178,16 +179,13 @@ func firstMatch(rules []rule, a answer) (rule, error) {
 			len(r.Status) == 0 && a.isError && r.Is != isFail && r.Is != isUnknown {
 			continue
 		}
-		if r.When.Template != nil {
-			holds, err := r.When.fillOptional(a)
-			if err != nil {
-				return r, fmt.Errorf("judge the answer %.100q: %w", a.Body, err)
-			}
-			if holds != "true" {
-				continue
-			}
+		holds, err := r.When.holds(a)
+		if err != nil {
+			return r, fmt.Errorf("judge the answer %.100q: %w", a.Body, err)
 		}
-		return r, nil
+		if holds {
+			return r, nil
+		}
 	}
 	return rule{Is: isUnknown}, nil
 }

@@ -167,7 +167,7 @@ func (s *spec) validateStep(wrong *mistakes, r *opSpec, results ...meaning) {
 	for _, rule := range r.Answers {
 		wrong.add(!slices.Contains(words, string(rule.Is)), rule.From.At("is"), "%q: want one of %s",
 			rule.Is, strings.Join(words, ", "))
-		s.validateTemplates(wrong, answer{}, rule.When)
+		s.validateTemplates(wrong, answer{}, rule.When.text)
 	}
 	for header, t := range r.Headers {
 		wrong.add(badHeader(header), r.From.At("headers").At(header), "want a name like If-Match")

@@ -3,7 +3,6 @@ package driver
 import (
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"text/template"
@@ -140,13 +139,13 @@ func (p *programSpec) serves(workload string) bool {
 }
 
 // rule gives the meaning of some answers. A rule matches an answer if the answer has one of the
-// statuses and the template When prints "true"; a condition that is not set always holds. The first
-// rule that matches applies.
+// statuses and When holds; what is not set matches every answer. The first rule that matches
+// applies.
 type rule struct {
 	From   document.Value
-	Status []int   `json:"status"`
-	When   text    `json:"when"`
-	Is     meaning `json:"is"`
+	Status []int     `json:"status"`
+	When   predicate `json:"when"`
+	Is     meaning   `json:"is"`
 	// Redirect gives the node at which a failed operation is tried again.
 	Redirect text `json:"redirect"`
 }
@@ -300,10 +299,7 @@ func (s *spec) validateHTTP(wrong *mistakes) {
 		answers(op.Answers, means...)
 	}
 	for _, op := range append(s.furtherWrites(), s.Put, s.CAS) {
-		if op != nil && op.Path.Template != nil {
-			wrong.add(slices.Contains([]string{"", http.MethodGet, http.MethodHead}, op.Method),
-				op.From.At("method"), "%q: want POST, PUT or the like; a GET may be sent twice", op.Method)
-		}
+		validateMethod(wrong, op)
 	}
 	check(s.Get, isAbsent)
 	check(s.Put)

@@ -54,6 +54,7 @@ type answer struct {
 	Null    bool // the answer is RESP's null reply
 
 	isError bool    // gRPC or RESP marks the answer as an error
+	noValue error   // why no value can be taken from the answer, or nil
 	request *opSpec // the request that was answered
 }
 
@@ -67,10 +68,12 @@ func (s *spec) nodeOf(n sut.Node, all []sut.Node) node {
 	return node{string(n.ID), n.Addr.String(), s.nameOf(string(n.ID), number), number}
 }
 
-// functions returns the template functions in addition to Go's own.
+// functions returns the template functions that add to Go's own, or replace them.
 func functions() template.FuncMap {
 	return template.FuncMap{
-		"b64": func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) },
+		"eq": equality(), "ne": comparison("ne"), "lt": comparison("lt"), "le": comparison("le"),
+		"gt": comparison("gt"), "ge": comparison("ge"),
+		"b64": onText(func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }),
 		"unb64": func(s any) (string, error) {
 			raw, err := base64.StdEncoding.DecodeString(fmt.Sprint(s))
 			return string(raw), err
@@ -79,7 +82,7 @@ func functions() template.FuncMap {
 			raw, err := json.Marshal(v)
 			return string(raw), err
 		},
-		"path": url.PathEscape,
+		"path": onText(url.PathEscape),
 		"find": findPattern,
 		"nodes": func(layout, sep string, all []node) string {
 			var parts []string
@@ -194,15 +197,4 @@ func (t text) number(data any) (uint64, error) {
 		return 0, err
 	}
 	return strconv.ParseUint(s, 10, 64)
-}
-
-// decode decodes a JSON body and keeps its numbers as text. It returns nil if the body is not JSON.
-func decode(body []byte) any {
-	dec := json.NewDecoder(bytes.NewReader(body))
-	dec.UseNumber()
-	var v any
-	if dec.Decode(&v) != nil {
-		return nil
-	}
-	return v
 }

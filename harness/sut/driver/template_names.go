@@ -150,7 +150,7 @@ func (s *spec) checkNames() (errs []error) {
 		check(question{}, op.Path, op.Body)
 		check(question{}, slices.Collect(maps.Values(op.Headers))...)
 		for _, r := range op.Answers {
-			check(answer{}, r.When)
+			check(answer{}, r.When.text)
 		}
 		check(answer{}, op.Value)
 	}
@@ -168,7 +168,7 @@ func (s *spec) checkNames() (errs []error) {
 	}
 	check(answer{}, s.resultTemplates()...)
 	for _, r := range s.Errors {
-		check(answer{}, r.When)
+		check(answer{}, r.When.text)
 	}
 	if st := s.Status; st != nil {
 		request(&st.opSpec)

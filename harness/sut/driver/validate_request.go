@@ -1,10 +1,5 @@
 package driver
 
-import (
-	"net/http"
-	"slices"
-)
-
 // validateRequest checks a request whose answers mean ok, fail or unknown. op may be nil.
 func (s *spec) validateRequest(wrong *mistakes, op *opSpec) {
 	if op != nil {
@@ -12,11 +7,17 @@ func (s *spec) validateRequest(wrong *mistakes, op *opSpec) {
 	}
 }
 
-// validateChange is like [spec.validateRequest] for a request that must not be sent twice.
+// validateChange is like [spec.validateRequest] for a request that changes something.
 func (s *spec) validateChange(wrong *mistakes, op *opSpec) {
 	s.validateRequest(wrong, op)
+	validateMethod(wrong, op)
+}
+
+// validateMethod checks that a request which changes something names its method. If the method was
+// only forgotten, the store would answer a GET, and be blamed for a change that it never got.
+func validateMethod(wrong *mistakes, op *opSpec) {
 	if op != nil && op.Path.Template != nil {
-		wrong.add(slices.Contains([]string{"", http.MethodGet, http.MethodHead}, op.Method),
-			op.From.At("method"), "%q: want POST, PUT or the like; a GET may be sent twice", op.Method)
+		wrong.add(op.Method == "", op.From.At("method"),
+			"want the method of this change, such as POST, PUT or GET")
 	}
 }

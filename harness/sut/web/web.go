@@ -16,15 +16,12 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/internal/httpbody"
 )
 
-const (
-	// dialTimeout is shorter than any operation may take, so that a node which does not even
-	// accept a connection gives a definite error.
-	dialTimeout = 500 * time.Millisecond
-	// maxAnswer is the largest number of bytes that are read of an answer.
-	maxAnswer = 64 << 20
-)
+// dialTimeout is shorter than any operation may take, so that a node which does not even accept a
+// connection gives a definite error.
+const dialTimeout = 500 * time.Millisecond
 
 // Client talks to one node, with one request at a time.
 type Client struct {
@@ -57,28 +54,40 @@ type Request struct {
 }
 
 // Do sends a request and returns the answer, whatever its status. The error is definite if the node
-// could not be reached; after any other error the request may have been processed.
+// could not be reached; after any other error the request may have been processed. A compressed
+// answer is decoded.
 func (c *Client) Do(ctx context.Context, r Request) (status int, body []byte, err error) {
-	status, stream, err := c.Stream(ctx, r)
+	resp, err := c.send(ctx, r)
 	if err != nil {
 		return 0, nil, err
 	}
-	defer stream.Close()
-	if body, err = io.ReadAll(io.LimitReader(stream, maxAnswer+1)); err != nil {
-		return 0, nil, fmt.Errorf("read the answer: %w", err)
+	defer resp.Body.Close()
+	if body, err = httpbody.Read(resp); err != nil {
+		return 0, nil, err
 	}
-	if len(body) > maxAnswer {
-		return 0, nil, fmt.Errorf("the answer has more than %d MiB", maxAnswer>>20)
-	}
-	return status, body, nil
+	return resp.StatusCode, body, nil
 }
 
 // Stream is like [Client.Do], but returns the body as a stream. The caller must close it.
 func (c *Client) Stream(ctx context.Context, r Request) (int, io.ReadCloser, error) {
+	resp, err := c.send(ctx, r)
+	if err != nil {
+		return 0, nil, err
+	}
+	content, err := httpbody.Stream(resp)
+	if err != nil {
+		_ = resp.Body.Close()
+		return 0, nil, err
+	}
+	return resp.StatusCode, content, nil
+}
+
+func (c *Client) send(ctx context.Context, r Request) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, r.Method, c.base+r.Path, bytes.NewReader(r.Body))
 	if err != nil {
-		return 0, nil, sut.Failed(fmt.Errorf("%s %s: %w", r.Method, r.Path, err))
+		return nil, sut.Failed(fmt.Errorf("%s %s: %w", r.Method, r.Path, err))
 	}
+	httpbody.AskForPlain(req)
 	if r.Type != "" {
 		req.Header.Set("Content-Type", r.Type)
 	}
@@ -91,11 +100,11 @@ func (c *Client) Stream(ctx context.Context, r Request) (int, io.ReadCloser, err
 	resp, err := c.client.Do(req)
 	if err != nil {
 		if dial, ok := errors.AsType[*net.OpError](err); ok && dial.Op == "dial" {
-			return 0, nil, sut.Failed(dial)
+			return nil, sut.Failed(dial)
 		}
-		return 0, nil, err
+		return nil, err
 	}
-	return resp.StatusCode, resp.Body, nil
+	return resp, nil
 }
 
 // sendOnce keeps net/http from sending a write a second time. If that attempt could not connect,

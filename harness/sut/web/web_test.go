@@ -1,6 +1,8 @@
 package web
 
 import (
+	"compress/gzip"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -8,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/internal/httpbody"
 )
 
 func TestAWriteIsSentOnceWhateverHappens(t *testing.T) {
@@ -60,9 +63,32 @@ func TestNoRedirectIsFollowed(t *testing.T) {
 	}
 }
 
+func TestACompressedAnswerIsDecoded(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Encoding", "gzip")
+		packed := gzip.NewWriter(w)
+		defer packed.Close()
+		_, _ = io.WriteString(packed, r.Header.Get("Accept-Encoding"))
+	}))
+	defer server.Close()
+	c := New(netip.MustParseAddrPort(server.Listener.Addr().String()))
+	defer c.Close()
+	if _, body, err := c.Do(t.Context(), Request{Path: "/"}); string(body) != "identity" {
+		t.Errorf("Do: got %q, %v", body, err)
+	}
+	_, stream, err := c.Stream(t.Context(), Request{Path: "/"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stream.Close()
+	if body, err := io.ReadAll(stream); string(body) != "identity" {
+		t.Errorf("Stream: got %q, %v", body, err)
+	}
+}
+
 func TestAnAnswerIsNeverCutShort(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = w.Write(make([]byte, maxAnswer+1))
+		_, _ = w.Write(make([]byte, httpbody.Max+1))
 	}))
 	defer server.Close()
 	c := New(netip.MustParseAddrPort(server.Listener.Addr().String()))

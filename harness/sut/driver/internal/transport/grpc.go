@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/types/dynamicpb"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/internal/httpbody"
 )
 
 // The gRPC codes that this package distinguishes.
@@ -64,7 +65,11 @@ func (c *GRPC) Call(
 	if err != nil || a.Error {
 		return a, err
 	}
-	if a.Body, err = m.decode(a.Body); err != nil {
+	wire := a.Body
+	if a.Body, err = m.decode(wire, true); bytes.Contains(a.Body, []byte(`"0"`)) {
+		a.Sparse, err = m.decode(wire, false)
+	}
+	if err != nil {
 		return Answer{}, sut.Unreadable(
 			fmt.Errorf("the answer is not a valid %s: %w", m.Output().FullName(), err))
 	}
@@ -99,12 +104,19 @@ func (c *GRPC) call(
 		a.Body = []byte(text)
 		return a, nil
 	}
-	if len(got.Body) < prefixSize || got.Body[0] != 0 ||
+	if len(got.Body) < prefixSize || got.Body[0] > 1 ||
 		int(binary.BigEndian.Uint32(got.Body[1:])) != len(got.Body)-prefixSize {
-		return Answer{}, sut.Unreadable(errors.New("the answer is not one uncompressed message"))
+		return Answer{}, sut.Unreadable(errors.New("the answer is not exactly one message"))
 	}
-	a.Body = got.Body[prefixSize:]
-	return a, nil
+	if a.Body = got.Body[prefixSize:]; got.Body[0] == 0 {
+		return a, nil
+	}
+	coding := got.Headers["grpc-encoding"]
+	if coding == "" || coding == "identity" {
+		return Answer{}, sut.Unreadable(errors.New("the answer is compressed, but names no encoding"))
+	}
+	a.Body, err = httpbody.Decode(coding, a.Body)
+	return a, sut.Unreadable(err)
 }
 
 // encode converts a request from JSON to the wire format. An empty body is an empty message.
@@ -118,15 +130,15 @@ func (m method) encode(body []byte) ([]byte, error) {
 	return proto.Marshal(message)
 }
 
-// decode converts an answer from the wire format to JSON. Fields with default values are included,
-// so that a template can tell an empty value from a misspelled name.
-func (m method) decode(wire []byte) ([]byte, error) {
+// decode converts an answer from the wire format to JSON. With defaults, it includes fields with
+// default values, so that a template can tell an empty value from a misspelled name.
+func (m method) decode(wire []byte, defaults bool) ([]byte, error) {
 	message := dynamicpb.NewMessage(m.Output())
 	if err := (proto.UnmarshalOptions{Resolver: m.types}).Unmarshal(wire, message); err != nil {
 		return nil, err
 	}
 	options := protojson.MarshalOptions{
-		Resolver: m.types, UseProtoNames: true, EmitDefaultValues: true,
+		Resolver: m.types, UseProtoNames: true, EmitDefaultValues: defaults,
 	}
 	text, err := options.Marshal(message)
 	if err != nil {

@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/internal/httpbody"
 )
 
 // HTTP is a client of an HTTP server. It uses an [http.ClientConn] directly, because an
@@ -68,6 +68,7 @@ func (c *HTTP) newRequest(ctx context.Context, r Request) (*http.Request, error)
 	if err != nil {
 		return nil, err
 	}
+	httpbody.AskForPlain(req)
 	if r.Type != "" {
 		req.Header.Set("Content-Type", r.Type)
 	}
@@ -106,17 +107,17 @@ func (c *HTTP) roundTrip(req *http.Request) (Answer, error) {
 		return Answer{}, err
 	}
 	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
+	body, err := httpbody.Read(resp)
 	if err != nil {
-		return Answer{}, fmt.Errorf("read the answer: %w", err)
+		return Answer{}, err
 	}
-	if len(body) > maxAnswer {
-		return Answer{}, errTooLarge
-	}
-	a := Answer{Status: resp.StatusCode, Headers: map[string]string{}, Body: body, JSON: body}
+	a := Answer{Status: resp.StatusCode, Headers: map[string]string{}, Body: body, JSON: body,
+		EndsAtClose: httpbody.EndsAtClose(resp)}
 	for _, all := range []http.Header{resp.Header, resp.Trailer} {
-		for name := range all {
-			a.Headers[strings.ToLower(name)] = all.Get(name)
+		for name, values := range all {
+			if len(values) > 0 { // a trailer may be announced and not sent
+				a.Headers[strings.ToLower(name)] = values[0]
+			}
 		}
 	}
 	return a, nil

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/internal/httpbody"
 )
 
 // The statuses of RESP replies that are not 0. They differ from all statuses of HTTP and gRPC, so
@@ -21,7 +22,7 @@ const (
 	RESPNestedError = -2 // the reply is an array that contains an error, as EXEC may return
 )
 
-// Limits of a reply, in addition to maxAnswer.
+// Limits of a reply, in addition to [httpbody.Max].
 const (
 	maxDepth    = 32
 	maxElements = 1 << 20
@@ -151,16 +152,9 @@ type replyParser struct {
 }
 
 func (p *replyParser) value(depth int) (any, error) {
-	raw, err := p.in.ReadSlice('\n')
+	line, err := p.line()
 	if err != nil {
 		return nil, err
-	}
-	if p.size += len(raw); p.size > maxAnswer {
-		return nil, errTooLarge
-	}
-	line, complete := strings.CutSuffix(string(raw), "\r\n")
-	if !complete || line == "" {
-		return nil, fmt.Errorf("the answer is not RESP2: %.100q", raw)
 	}
 	kind, text := line[0], line[1:]
 	n, err := strconv.ParseInt(text, 10, 64)
@@ -180,12 +174,36 @@ func (p *replyParser) value(depth int) (any, error) {
 	case kind == '*' && n >= 0:
 		return p.array(n, depth)
 	}
-	return nil, fmt.Errorf("the answer is not RESP2: %.100q", line)
+	return nil, notRESP(line)
+}
+
+// line returns the next line, which is not empty, without its end.
+func (p *replyParser) line() (string, error) {
+	var raw []byte
+	for more := true; more; {
+		part, err := p.in.ReadSlice('\n')
+		if more = errors.Is(err, bufio.ErrBufferFull); err != nil && !more {
+			return "", err
+		}
+		if p.size += len(part); p.size > httpbody.Max {
+			return "", httpbody.ErrTooLarge
+		}
+		raw = append(raw, part...)
+	}
+	line, complete := strings.CutSuffix(string(raw), "\r\n")
+	if !complete || line == "" {
+		return "", notRESP(string(raw))
+	}
+	return line, nil
+}
+
+func notRESP(text string) error {
+	return sut.Unreadable(fmt.Errorf("the answer is not RESP2: %.100q", text))
 }
 
 func (p *replyParser) bulk(size int64) (string, error) {
-	if size > int64(maxAnswer-p.size) {
-		return "", errTooLarge
+	if size > int64(httpbody.Max-p.size) {
+		return "", httpbody.ErrTooLarge
 	}
 	p.size += int(size)
 	raw := make([]byte, size+2)
@@ -193,7 +211,8 @@ func (p *replyParser) bulk(size int64) (string, error) {
 		return "", err
 	}
 	if string(raw[size:]) != "\r\n" {
-		return "", errors.New("the answer is not RESP2: a string is longer than its stated length")
+		return "", sut.Unreadable(
+			errors.New("the answer is not RESP2: a string is longer than its stated length"))
 	}
 	return string(raw[:size]), nil
 }

@@ -17,15 +17,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-const (
-	// dialTimeout is shorter than any operation may take, so that a node which does not even
-	// accept a connection gives a definite error.
-	dialTimeout = 500 * time.Millisecond
-	// maxAnswer is the largest number of bytes that are read of an answer.
-	maxAnswer = 64 << 20
-)
-
-var errTooLarge = fmt.Errorf("the answer has more than %d MiB", maxAnswer>>20)
+// dialTimeout is shorter than any operation may take, so that a node which does not even accept a
+// connection gives a definite error.
+const dialTimeout = 500 * time.Millisecond
 
 // Endpoint is a port of a node.
 type Endpoint struct {
@@ -48,6 +42,11 @@ type Answer struct {
 	Headers map[string]string
 	// Body is the answer as text. JSON is the answer as JSON, if it has that form.
 	Body, JSON []byte
+	// Sparse is JSON without the fields that have their default values. It is set for gRPC messages
+	// that contain "0", where it tells a 64-bit number from a text.
+	Sparse []byte
+	// EndsAtClose is set if only the end of the connection marked the end of an HTTP body.
+	EndsAtClose bool
 }
 
 // dial connects to the endpoint, and offers protocols in the TLS handshake.

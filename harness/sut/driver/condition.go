@@ -1,0 +1,80 @@
+package driver
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	syntax "text/template/parse"
+
+	"github.com/raftcheck/raftcheck/internal/document"
+)
+
+// predicate is the template of a condition. As in the action "if" of Go's templates, false,
+// 0, and what is missing or empty do not hold, and everything else does.
+type predicate struct {
+	text
+	// otherwise lists the words that the template has beside the word "true", such as "no" in
+	// {{if .Null}}true{{else}}no{{end}}. They do not hold.
+	otherwise []string
+}
+
+// falseOutput matches what templates print for values that are false. Several actions, or a range,
+// may print several values.
+var falseOutput = regexp.MustCompile(`^(?i:false|0|null|<nil>|<no value>|""|\{\}|(map)?\[\]|\s)*$`)
+
+// FromDocument implements [document.Decoder].
+func (c *predicate) FromDocument(v document.Value) error {
+	if err := c.text.FromDocument(v); err != nil {
+		return err
+	}
+	words, always := wordsOf(c.Root)
+	switch {
+	case slices.Contains(words, "true"):
+		c.otherwise = slices.DeleteFunc(words, func(word string) bool { return word == "true" })
+	case always:
+		return v.Errorf("the condition always holds, since it prints text such as %q: "+
+			"put all of it between {{ and }}, as in {{eq .Status 200}}", words[0])
+	}
+	return nil
+}
+
+// wordsOf returns the texts between the actions of a template, except for texts that are false.
+// always reports whether every execution prints such a text.
+func wordsOf(list *syntax.ListNode) (words []string, always bool) {
+	if list == nil {
+		return nil, false
+	}
+	branch := func(b *syntax.BranchNode) {
+		first, inFirst := wordsOf(b.List)
+		second, inSecond := wordsOf(b.ElseList)
+		words, always = append(append(words, first...), second...), always || inFirst && inSecond
+	}
+	for _, part := range list.Nodes {
+		switch p := part.(type) {
+		case *syntax.TextNode:
+			if !falseOutput.Match(p.Text) {
+				words, always = append(words, strings.TrimSpace(string(p.Text))), true
+			}
+		case *syntax.IfNode:
+			branch(&p.BranchNode)
+		case *syntax.WithNode:
+			branch(&p.BranchNode)
+		case *syntax.RangeNode:
+			branch(&p.BranchNode)
+		}
+	}
+	return words, always
+}
+
+// holds reports whether the condition holds for an answer. A condition that is not set holds.
+func (c predicate) holds(a answer) (bool, error) {
+	if c.Template == nil {
+		return true, nil
+	}
+	var out strings.Builder
+	if err := c.Execute(&out, a); err != nil {
+		return false, err
+	}
+	printed := strings.TrimSpace(out.String())
+	return !falseOutput.MatchString(printed) && !slices.Contains(c.otherwise, printed), nil
+}
