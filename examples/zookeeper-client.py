@@ -37,7 +37,7 @@ def carry_out(op):
         return {}
     value, version = read(path)
     if value != op["old"]:
-        return {"swapped": False, "value": value}
+        return {"swapped": False, "value": value, "from_read": True}
     zk.set(path, op["new"].encode(), version)
     return {"swapped": True}
 

@@ -35,7 +35,7 @@ func (s *explainer) finding(
 ) check.Finding {
 	step := &s.calls[call(p.step)]
 	f := a.Finding
-	f.Time, f.Node = step.From, s.h.Invocation(step).Node
+	f.Time, f.Node = step.From, s.h.Served(step).Node
 	for _, i := range a.ops {
 		f.Ops = append(f.Ops, int64(s.calls[call(i)].Invoke))
 	}
@@ -100,7 +100,7 @@ func (s *explainer) converged(changed, read int64) bool {
 // sentence describes one operation.
 func (s *explainer) sentence(k *keyOps, o *register.Op) string {
 	c := &s.calls[o.ID]
-	begin := s.h.Invocation(c)
+	begin := s.h.Served(c)
 	who := clientOf(&begin)
 	v := func(n register.Value) string { return k.text(n) }
 	switch {
@@ -129,7 +129,7 @@ func (s *explainer) sentence(k *keyOps, o *register.Op) string {
 // refusal describes a write, delete or cas that was reported as failed.
 func (s *explainer) refusal(k *keyOps, o *register.Op) string {
 	c := &s.calls[o.ID]
-	begin := s.h.Invocation(c)
+	begin := s.h.Served(c)
 	return fmt.Sprintf("%s was told that its %s had failed (%s).", capitalize(clientOf(&begin)),
 		k.change(o, begin.F), span(c))
 }

@@ -22,7 +22,7 @@ func (s *explainer) contradiction(k *keyOps, p *provenCore, v classification) st
 			s.action(k, x, alone))
 	case v.failed >= 0:
 		failed := &s.calls[k.failed[v.failed].ID]
-		begin := s.h.Invocation(failed)
+		begin := s.h.Served(failed)
 		return fmt.Sprintf("The %s by process %v had failed, yet %s.",
 			k.change(&k.failed[v.failed], begin.F), begin.Process, s.action(k, x, alone))
 	case v.class == classPhantom:
@@ -58,7 +58,7 @@ func (s *explainer) contradiction(k *keyOps, p *provenCore, v classification) st
 // action returns a clause that says what an operation did and when it was answered.
 func (s *explainer) action(k *keyOps, o *register.Op, at func(time.Duration) string) string {
 	c := &s.calls[o.ID]
-	begin := s.h.Invocation(c)
+	begin := s.h.Served(c)
 	when := " at " + at(c.To)
 	switch {
 	case o.Kind == register.CAS:

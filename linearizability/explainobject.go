@@ -70,7 +70,7 @@ func (s *explainer) objectAction(o *generalOp, at func(time.Duration) string) st
 		at(time.Duration(o.ret)))
 }
 
-func (s *explainer) begin(o *generalOp) history.Op { return s.h.Invocation(&s.calls[o.id]) }
+func (s *explainer) begin(o *generalOp) history.Op { return s.h.Served(&s.calls[o.id]) }
 
 // objectSentence describes one operation.
 func (s *explainer) objectSentence(o *generalOp) string {

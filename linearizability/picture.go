@@ -107,7 +107,7 @@ func (p *picture) row(label, text, colour, more string, from, to time.Duration) 
 
 // call draws an operation. The impossible step gets a red border.
 func (p *picture) call(h *history.History, c *history.Call, wrong bool) {
-	begin, answer := h.Invocation(c), h.Completion(c).Value
+	begin, answer := h.Served(c), h.Completion(c).Value
 	text := begin.F
 	if len(begin.Value) > 0 {
 		text += " " + short(begin.Value)

@@ -34,10 +34,19 @@ func (Mixed) kindOf(key string) stale.Kind {
 	return stale.Other
 }
 
+// acceptsStaleReads reports whether the checkers of w can do without the reads that may be stale.
+func acceptsStaleReads(w Workload) bool {
+	switch w.(type) {
+	case readsObjects, Queue:
+		return true
+	}
+	return false
+}
+
 // CanJudge returns an error unless the checkers of w can judge a store that makes only these
 // promises.
 func CanJudge(w Workload, p sut.Promises) error {
-	if _, ok := w.(readsObjects); !ok && p.Reads.MayBeStale() {
+	if !acceptsStaleReads(w) && p.Reads.MayBeStale() {
 		return fmt.Errorf("workload %q needs linearizable reads, but reads are %s", w.Name(), p.Reads)
 	}
 	switch w.(type) {
@@ -55,12 +64,14 @@ func CanJudge(w Workload, p sut.Promises) error {
 // only the final reads, and a further checker judges the other reads.
 func CheckersFor(w Workload, reads sut.Reads) []check.Checker {
 	all := append(slices.Clone(w.Checkers()), check.Reexecution(w.Deeds))
-	objects, ok := w.(readsObjects)
-	if !ok || !reads.MayBeStale() {
+	if !acceptsStaleReads(w) || !reads.MayBeStale() {
 		return all
 	}
 	for i, c := range all {
 		all[i] = stale.Without(c)
 	}
-	return slices.Insert(all, len(all)-1, stale.Checker(objects.kindOf))
+	if objects, ok := w.(readsObjects); ok {
+		all = slices.Insert(all, len(all)-1, stale.Checker(objects.kindOf))
+	}
+	return all
 }

@@ -20,6 +20,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
 // Do runs an operation over a connection and returns it with its outcome.
@@ -86,8 +87,12 @@ func (l *Local) Do(ctx context.Context, op history.Op) Done {
 	start := l.now()
 	opCtx, cancel := context.WithTimeout(ctx, l.timeout)
 	defer cancel()
+	opCtx, origin := exchange.WithOrigin(opCtx, op.Node)
 	done := l.do(opCtx, conn.Conn, op)
 	done.Start, done.Time = start, l.now()
+	if done.Type == history.Ok {
+		done.ServedBy, done.FromRead = origin.Node, origin.Read
+	}
 	d := Done{Op: done}
 	if hint, ok := conn.Conn.(LeaderHint); ok {
 		d.Leader = hint.Leader()

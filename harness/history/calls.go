@@ -32,6 +32,16 @@ func (c *Call) IsAmong(indices []int64) bool {
 // Invocation returns the operation that began c.
 func (h *History) Invocation(c *Call) Op { return h.Ops.At(int(c.Invoke)) }
 
+// Served is like [History.Invocation], but its Node is the node that served c. That node answers
+// for the result; the node that was asked answers for whether clients get a result at all.
+func (h *History) Served(c *Call) Op {
+	op := h.Invocation(c)
+	if node := h.Completion(c).ServedBy; node != "" {
+		op.Node = node
+	}
+	return op
+}
+
 // Completion returns the operation that ended c, or the zero Op if there is none.
 func (h *History) Completion(c *Call) Op {
 	if c.Done < 0 {

@@ -102,6 +102,10 @@ func (d *decoder) field(op *Op, name string, raw []byte) error {
 		return json.Unmarshal(raw, &op.Type)
 	case "version":
 		return json.Unmarshal(raw, &op.Version)
+	case "served_by":
+		return json.Unmarshal(raw, &op.ServedBy)
+	case "from_read":
+		return json.Unmarshal(raw, &op.FromRead)
 	case "value":
 		op.Value = d.keep(raw)
 	case "f", "key", "node", "error":

@@ -55,6 +55,10 @@ func appendOp(b []byte, op *Op) ([]byte, error) {
 		b = strconv.AppendInt(b, int64(op.Start), 10)
 	}
 	b = appendField(b, `,"node":`, op.Node)
+	b = appendField(b, `,"served_by":`, op.ServedBy)
+	if op.FromRead {
+		b = append(b, `,"from_read":true`...)
+	}
 	b = appendField(b, `,"error":`, op.Error)
 	if len(op.Extra) > 0 {
 		var err error

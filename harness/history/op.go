@@ -141,6 +141,12 @@ type Op struct {
 	Start time.Duration `json:"start_ns,omitempty"`
 	// Node is the node that received the request, was hit by the fault, or was observed.
 	Node string `json:"node,omitempty"`
+	// ServedBy, on an Ok, is the node that served the operation after a redirect. It is empty if Node
+	// served the operation.
+	ServedBy string `json:"served_by,omitempty"`
+	// FromRead, on an Ok, says that a read decided the answer and nothing was changed, as when a cas
+	// first reads and finds another value. The answer is only as strong as the store's reads.
+	FromRead bool `json:"from_read,omitempty"`
 	// Error says why the operation ended in Fail or Info.
 	Error string `json:"error,omitempty"`
 	// Extra has the fields that this version does not know. They are written as they were read.

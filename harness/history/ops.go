@@ -42,7 +42,7 @@ const (
 	hasVer    = 0x10
 	hasError  = 0x20
 	hasValue  = 0x40
-	hasExtras = 0x80
+	hasExtras = 0x80 // Extra, ServedBy or FromRead
 )
 
 // List returns a list of these operations.
@@ -106,7 +106,7 @@ func (o *Ops) pack(b []byte, op *Op) []byte {
 	if op.Error != "" {
 		flags |= hasError
 	}
-	if op.Extra != nil {
+	if op.Extra != nil || op.ServedBy != "" || op.FromRead {
 		flags |= hasExtras
 	}
 	b = binary.LittleEndian.AppendUint64(append(b, flags), uint64(op.Time))
@@ -122,6 +122,13 @@ func (o *Ops) pack(b []byte, op *Op) []byte {
 	}
 	if op.Error != "" {
 		b = binary.AppendUvarint(b, o.texts.number(op.Error))
+	}
+	if flags&hasExtras != 0 {
+		origin := o.texts.number(op.ServedBy) << 1
+		if op.FromRead {
+			origin |= 1
+		}
+		b = binary.AppendUvarint(b, origin)
 	}
 	return append(b, op.Value...)
 }
@@ -165,6 +172,8 @@ func (o *Ops) rare(op *Op, flags byte, p *packed) {
 		op.Error = o.texts.all[p.next()]
 	}
 	if flags&hasExtras != 0 {
+		origin := p.next()
+		op.ServedBy, op.FromRead = o.texts.all[origin>>1], origin&1 != 0
 		op.Extra = o.extra[int(op.Index)]
 	}
 }

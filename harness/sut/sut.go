@@ -48,7 +48,8 @@ type System interface {
 	// Command returns how to start self as a member of the cluster all, which includes self.
 	Command(self Node, all []Node) Command
 	// Dial returns a client that talks only to n: it never follows redirects and never retries. The
-	// client may put off connecting until its first request.
+	// client may put off connecting until its first request. (The client of a system's file follows
+	// redirects if the file asks for that, and the history records where they led.)
 	Dial(ctx context.Context, n Node) (Conn, error)
 	// Status asks n for its status. An error means only that the node did not answer.
 	Status(ctx context.Context, n Node) (Status, error)
@@ -102,7 +103,8 @@ type KV interface {
 	Get(ctx context.Context, key string) (Value, error)
 	// Put sets the value of key.
 	Put(ctx context.Context, key, value string) error
-	// CAS writes new if the value is old. It is not an error if the value differs.
+	// CAS writes new if the value is old. It is not an error if the value differs. If only a read
+	// that may be stale says that it differs, return an error marked by [Failed].
 	CAS(ctx context.Context, key, old, new string) (CASResult, error)
 }
 

@@ -1,5 +1,6 @@
 // Package exchange lets a command observe the requests that a system sends to its nodes, with their
-// answers and how the answers were understood.
+// answers and how the answers were understood. It also lets a client say where the answer to an
+// operation came from, and lets a test replace the network.
 package exchange
 
 import "context"

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
 // client implements each ability once, for the requests of a file and for a client program alike.
@@ -18,9 +19,10 @@ type client struct {
 	abilities  []sut.Ability
 	operations map[string]operation
 
-	leader   *sut.NodeID // named by the latest answer; set by the backend
-	sessions *sessions   // shared with views
-	identity identity    // of the request of a view, see [client.Once]
+	leader   *sut.NodeID      // named by the latest answer; set by the backend
+	sessions *sessions        // shared with views
+	identity identity         // of the request of a view, see [client.Once]
+	first    *exchange.Origin // of the first answer to that request
 }
 
 // backend carries operations to a node.
@@ -74,9 +76,19 @@ func (c *client) send(ctx context.Context, name string, q question) (outcome, bo
 	if id := c.identity; id.seq > 0 {
 		q.Session, q.Seq, q.Ack = id.session, id.seq, id.ack
 	}
-	o, err := c.call(ctx, op, q)
+	if c.first != nil && c.first.Read {
+		return nil, false, sut.Failed(errors.New("a change that was never sent cannot be repeated"))
+	}
+	attempt, origin := exchange.WithOrigin(ctx, "")
+	o, err := c.call(attempt, op, q)
 	if err != nil {
 		return nil, false, err
+	}
+	if c.first == nil { // the history has the first answer
+		exchange.NoteOrigin(ctx, *origin)
+		if c.identity.seq > 0 {
+			c.first = origin
+		}
 	}
 	positive, err := o.positive()
 	return o, positive, err

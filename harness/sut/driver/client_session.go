@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
 // identity identifies a request that may be sent again; see [arguments].
@@ -67,6 +68,7 @@ func (c *client) Repeat(request string) (sut.Conn, error) {
 
 // advance moves id on to the next request, in a new session if its session has had limit requests.
 func (c *client) advance(ctx context.Context, id *identity, limit uint64) error {
+	ctx, _ = exchange.WithOrigin(ctx, "") // these answers are not the answer to the operation
 	if id.seq >= limit {
 		// A session that stays open does no harm, so the answer does not matter.
 		_, _, _ = c.send(ctx, "close_session", question{arguments: arguments{Session: id.session}})

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
 // ProgramPath is the path of a client executable in the container of the client driver.
@@ -62,11 +63,12 @@ type (
 	reply struct {
 		ID uint64 `json:"id"`
 		// Value is raw to tell null, which means an absent key, from a missing field.
-		Value   json.RawMessage `json:"value,omitempty"`
-		Swapped *bool           `json:"swapped,omitempty"`
-		Status  *sut.Status     `json:"status,omitempty"`
-		Error   *replyError     `json:"error,omitempty"`
-		line    []byte          // the whole reply, see [replyOutcome]
+		Value    json.RawMessage `json:"value,omitempty"`
+		Swapped  *bool           `json:"swapped,omitempty"`
+		FromRead bool            `json:"from_read,omitempty"` // see [exchange.Origin]
+		Status   *sut.Status     `json:"status,omitempty"`
+		Error    *replyError     `json:"error,omitempty"`
+		line     []byte          // the whole reply, see [replyOutcome]
 	}
 	replyError struct {
 		Code     int    `json:"code"`
@@ -185,7 +187,10 @@ func (c *programConn) start() error {
 // do sends a request and waits for its reply until ctx is done. The error is definite if nothing
 // was sent, or if the program says so.
 func (c *programConn) do(ctx context.Context, a request) (t reply, err error) {
-	defer func() { c.report(ctx, a, t, err) }()
+	defer func() {
+		exchange.NoteOrigin(ctx, exchange.Origin{Read: t.FromRead && (t.Swapped == nil || !*t.Swapped)})
+		c.report(ctx, a, t, err)
+	}()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err := c.start(); err != nil {

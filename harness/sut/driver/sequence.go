@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
 // maxRedirects is the number of redirects that an operation follows.
@@ -30,6 +31,9 @@ func (c *httpConn) operate(ctx context.Context, op *opSpec, q question, at node)
 	paths := map[*opSpec]string{} // the paths that redirects have named
 	for redirects := 0; ; redirects++ {
 		o := c.sequence(ctx, op, q, at, paths)
+		if o.err == nil {
+			exchange.NoteOrigin(ctx, exchange.Origin{Node: at.ID, Read: o.request != op})
+		}
 		if o.is != isFail || o.rule.Redirect.Template == nil {
 			return o
 		}

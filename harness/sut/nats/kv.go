@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
 const (
@@ -162,6 +163,7 @@ func (c *Conn) CASVersioned(
 		return sut.CASResult{}, 0, sut.Failed(err)
 	}
 	if !found.Present || found.Data != old {
+		exchange.NoteOrigin(ctx, exchange.Origin{Read: true})
 		return sut.CASResult{Found: &found}, 0, nil
 	}
 	m := &nats.Msg{Subject: prefix + key, Data: []byte(new), Header: nats.Header{}}

@@ -34,14 +34,14 @@ type Judgement struct {
 // Operation is a client operation with its invocation and its answer.
 type Operation struct {
 	history.Call
-	Begin  history.Op
+	Begin  history.Op      // with the node that served it
 	Answer json.RawMessage // nil if there is none
 }
 
 // Operation returns the operation at index i of Calls.
 func (j *Judgement) Operation(i int32) *Operation {
 	c := &j.Calls[i]
-	return &Operation{*c, j.History.Invocation(c), j.History.Completion(c).Value}
+	return &Operation{*c, j.History.Served(c), j.History.Completion(c).Value}
 }
 
 // All returns the calls in order of invocation.

@@ -3,6 +3,7 @@ package stale
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -26,6 +27,11 @@ func Checker(kindOf func(key string) Kind) check.Checker {
 
 func judgeReads(ctx context.Context, j *judge.Judgement, kindOf func(string) Kind) (string, error) {
 	all := slices.Collect(j.All())
+	for _, op := range all {
+		if j.History.Completion(&op.Call).FromRead {
+			reduceToRead(op)
+		}
+	}
 	objects, err := objectsOf(all, kindOf)
 	if err != nil {
 		return "", err
@@ -36,7 +42,7 @@ func judgeReads(ctx context.Context, j *judge.Judgement, kindOf func(string) Kin
 		if ctx.Err() != nil {
 			return "", errors.New(check.OutOfTime(context.Cause(ctx)))
 		}
-		s, o := sessions.next(op), objects[op.Begin.Key]
+		s, o := sessions.next(op, j.History.Invocation(&op.Call).Node), objects[op.Begin.Key]
 		if op.Outcome != history.Ok || o == nil {
 			continue
 		}
@@ -62,6 +68,18 @@ func judgeReads(ctx context.Context, j *judge.Judgement, kindOf func(string) Kin
 		s.see(v.shows, op)
 	}
 	return summarize(j, ages), nil
+}
+
+// reduceToRead replaces an operation whose answer was derived from a read by that read, if the
+// answer shows what was read.
+func reduceToRead(op *judge.Operation) {
+	var cas struct{ Found json.RawMessage }
+	switch {
+	case op.Begin.F == "delete":
+		op.Begin.F, op.Answer = "read", json.RawMessage(absent)
+	case op.Begin.F == "cas" && json.Unmarshal(op.Answer, &cas) == nil && cas.Found != nil:
+		op.Begin.F, op.Answer = "read", cas.Found
+	}
 }
 
 // objectsOf returns the objects of all keys that have a kind.

@@ -11,7 +11,8 @@ import (
 
 // session is what a client has seen through one connection.
 type session struct {
-	node   string
+	asked  string              // the node that the client turned to
+	node   string              // the node that served it
 	last   time.Duration       // the beginning of its latest operation
 	newest sighting            // the change that began last
 	byKey  map[string]sighting // the change of each key that it saw last
@@ -43,14 +44,15 @@ func exitsOf(h *history.History) map[string][]time.Duration {
 const exitDelay = time.Second
 
 // next returns the session of the next operation of a client. A session ends when the client may
-// have got another connection: it changes its node, an operation fails, or the node exits.
-func (all sessions) next(op *judge.Operation) *session {
+// have got another connection: it asks another node, another node serves it, an operation fails, or
+// the node exits.
+func (all sessions) next(op *judge.Operation, asked string) *session {
 	s, node := all.of[op.Begin.Process], op.Begin.Node
-	if s == nil || s.node != node || op.Outcome != history.Ok ||
+	if s == nil || s.asked != asked || s.node != node || op.Outcome != history.Ok ||
 		slices.ContainsFunc(all.exits[node], func(at time.Duration) bool {
 			return s.last-exitDelay <= at && at <= op.To+exitDelay
 		}) {
-		s = &session{node: node, byKey: map[string]sighting{}}
+		s = &session{asked: asked, node: node, byKey: map[string]sighting{}}
 		all.of[op.Begin.Process] = s
 	}
 	s.last = op.From

@@ -68,13 +68,27 @@ func (w without) Check(ctx context.Context, in *check.Input) check.Result {
 func (w without) checkWithReadsFrom(
 	ctx context.Context, in *check.Input, from time.Duration,
 ) check.Result {
-	part, err := in.History.Part(func(begin *history.Op) bool {
-		return begin.F != "read" || begin.Time >= from
-	})
+	calls, err := in.History.Calls()
+	if err != nil {
+		return check.Result{Reason: err.Error()}
+	}
+	hidden := map[int64]bool{}
+	for i := range calls {
+		begin, end := in.History.Invocation(&calls[i]), in.History.Completion(&calls[i])
+		if begin.Time < from && isRead(&begin, &end) {
+			hidden[begin.Index] = true
+		}
+	}
+	part, err := in.History.Part(func(begin *history.Op) bool { return !hidden[begin.Index] })
 	if err != nil {
 		return check.Result{Reason: err.Error()}
 	}
 	return w.Checker.Check(ctx, &check.Input{History: part, Promises: in.Promises, Dir: in.Dir})
+}
+
+// isRead reports whether an operation is a read, or has an answer that was derived from a read.
+func isRead(begin, end *history.Op) bool {
+	return begin.OnlyReads() || end.FromRead || begin.F == "dequeue" && end.IsLast()
 }
 
 // lastWrite returns when the last operation before the final reads began that is not a read.
@@ -83,7 +97,7 @@ func lastWrite(h *history.History) (began time.Duration) {
 		if beginsRound(&op) {
 			break
 		}
-		if op.Process.IsClient() && op.Type == history.Invoke && op.F != "read" {
+		if op.Process.IsClient() && op.Type == history.Invoke && !op.OnlyReads() {
 			began = op.Time
 		}
 	}

@@ -1,6 +1,8 @@
 package run
 
 import (
+	"cmp"
+
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -40,6 +42,10 @@ func (w *watched) Append(op history.Op) error {
 	w.next++
 	if w.judge == nil || w.found != nil || op.Process.IsClient() && !w.isLive(&op) {
 		return nil
+	}
+	op.Node = cmp.Or(op.ServedBy, op.Node)
+	if op.FromRead { // it changed nothing, and the checkers after the run know whether it may be stale
+		op.Type = history.Fail
 	}
 	if w.found = w.judge.Append(op); w.found != nil && w.tell != nil {
 		w.tell(w.found)

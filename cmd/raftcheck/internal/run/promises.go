@@ -121,11 +121,11 @@ func withoutEarlyFinalReads(h *history.History) (*history.History, error) {
 	var lastWrite time.Duration
 	written := map[string]time.Duration{}
 	for i := range calls {
-		if op := h.Invocation(&calls[i]); op.F != "read" {
+		if op := h.Invocation(&calls[i]); !op.OnlyReads() {
 			lastWrite, written[op.Key] = max(lastWrite, op.Time), max(written[op.Key], h.Ended(&calls[i]))
 		}
 	}
 	return h.Part(func(op *history.Op) bool {
-		return op.F != "read" || op.Time < lastWrite || in.HadTimeToConverge(written[op.Key], op.Time)
+		return !op.OnlyReads() || op.Time < lastWrite || in.HadTimeToConverge(written[op.Key], op.Time)
 	})
 }

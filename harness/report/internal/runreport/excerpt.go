@@ -172,7 +172,7 @@ func closest[T any](calls []T, most int, of func(T) (rank int, far time.Duration
 }
 
 func newCall(h *history.History, c history.Call, evidence bool) Call {
-	op := h.Invocation(&c)
+	op := h.Served(&c)
 	s := Call{
 		Index: op.Index, Done: -1, Process: op.Process, Node: op.Node, Key: op.Key,
 		Outcome: c.Outcome, From: c.From, To: endOf(h, &c), Evidence: evidence,

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
 // dialTimeout is shorter than any operation may take, so that a node which does not even accept a
@@ -51,7 +52,7 @@ type Answer struct {
 
 // dial connects to the endpoint, and offers protocols in the TLS handshake.
 func (e Endpoint) dial(ctx context.Context, protocols ...string) (net.Conn, error) {
-	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", e.Addr.String())
+	conn, err := exchange.Dial(ctx, e.Addr, dialTimeout)
 	if err != nil || e.CA == nil {
 		return conn, err
 	}
