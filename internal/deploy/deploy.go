@@ -37,6 +37,8 @@ type Service struct {
 	Entrypoint, Command []string
 	Env                 map[string]string
 	User, WorkDir       string
+	// FromEnvFile names the variables in Env that come from an env_file. They are not saved.
+	FromEnvFile []string
 
 	Hostname string
 	// Aliases are all names under which other services find this service.
@@ -55,6 +57,8 @@ type Service struct {
 	Tmpfs map[string]string
 	// Files are copied into the container before it starts.
 	Files []File
+	// Copies are the paths on the host from which Files were read.
+	Copies []string
 
 	// ReadOnly makes the root file system read-only.
 	ReadOnly        bool

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
+	"strings"
 
 	"github.com/containerd/errdefs"
 	dockercontainer "github.com/docker/docker/api/types/container"
@@ -283,6 +285,11 @@ func (n *node) collect(ctx context.Context, dir string) error {
 	errs := []error{n.SaveLastWords(dir), n.logs.drain(ctx)}
 	info, err := n.c.engine.cli.ContainerInspect(ctx, n.containerID())
 	if err == nil {
+		for i, variable := range info.Config.Env {
+			if name, _, _ := strings.Cut(variable, "="); slices.Contains(n.service.FromEnvFile, name) {
+				info.Config.Env[i] = name + "=[secret]"
+			}
+		}
 		var text []byte
 		if text, err = json.MarshalIndent(info, "", "  "); err == nil {
 			err = n.Save(dir, ".inspect.json", text)

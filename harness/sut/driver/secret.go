@@ -5,15 +5,11 @@ import (
 	"regexp"
 )
 
-// Secrets returns the options whose values must not be shown, with their current values. The file
-// lists these options; if it does not, they are the options used in headers with credentials.
+// Secrets returns the options whose values must not be shown, with their current values: the
+// options used in headers with credentials, and the options that the file lists.
 func (s *System) Secrets() map[string]string {
-	names := s.spec.Secret
-	if names == nil {
-		names = s.spec.credentials()
-	}
 	secrets := map[string]string{}
-	for _, name := range names {
+	for _, name := range append(s.spec.credentials(), s.spec.Secret...) {
 		secrets[name] = s.options[name]
 	}
 	return secrets

@@ -41,10 +41,15 @@ func Read(ctx context.Context, q Request) (*deploy.Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
+	written := project
+	if project, err = project.WithServicesEnvironmentResolved(true); err != nil {
+		return nil, err
+	}
 	c := &deploy.Cluster{}
 	var errs []error
 	add := func(to *[]deploy.Service, name string, isNode bool) {
 		s, err := convert(project, project.Services[name], isNode, q.Data)
+		s.FromEnvFile = fromEnvFile(written, s)
 		if *to = append(*to, s); err != nil {
 			errs = append(errs, fmt.Errorf("service %s: %w", name, err))
 		}
@@ -105,11 +110,26 @@ func (q Request) selectServices(p *types.Project) (*types.Project, error) {
 			return nil, fmt.Errorf("no service has the profile %q", profile)
 		}
 	}
-	p, err := p.WithSelectedServices(names)
-	if err != nil {
-		return nil, err
+	return p.WithSelectedServices(names)
+}
+
+// fromEnvFile returns the names of the variables of s that have a value from its env_file. written
+// is the project before those files were read.
+func fromEnvFile(written *types.Project, s deploy.Service) (names []string) {
+	service := written.Services[s.Name]
+	// The key environment may repeat a value, as it does with ${NAME} if the file is .env.
+	onlyFiles := service
+	onlyFiles.Environment = nil
+	alone, err := types.Project{Environment: written.Environment, Services: types.Services{
+		s.Name: onlyFiles}}.WithServicesEnvironmentResolved(true)
+	for _, name := range slices.Sorted(maps.Keys(s.Env)) {
+		_, declared := service.Environment[name]
+		if !declared || err != nil || // the file depends on the key environment
+			reflect.DeepEqual(alone.Services[s.Name].Environment[name], new(s.Env[name])) {
+			names = append(names, name)
+		}
 	}
-	return p.WithServicesEnvironmentResolved(true)
+	return names
 }
 
 // Survey is what a Compose file suggests about its cluster.

@@ -70,6 +70,7 @@ func TestReadsAFileAsPeopleSaveIt(t *testing.T) {
 			Name: "a", Image: "store:7", Command: []string{"serve", "--name", "a b"}, User: "70",
 			Env: map[string]string{"A": "1"}, Hostname: "a", Aliases: []string{"a", "first", "seed"},
 			Addrs: []netip.Addr{netip.MustParseAddr("172.20.0.2")}, Restarts: true,
+			FromEnvFile: []string{"A"}, Copies: []string{filepath.Join(filepath.Dir(file), "a.env")},
 			Data: "/data", DataVolume: filepath.Join(filepath.Dir(file), "old"),
 			Volumes: []deploy.Volume{{Name: "logs", Path: "/logs"}},
 			Tmpfs:   map[string]string{"/run": "size=1m"},
@@ -104,5 +105,23 @@ func TestRefusesByName(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", keys, err, want)
 		}
+	}
+}
+
+func TestValuesOfEnvFileAreSecretUnlessTheyArePlainSettings(t *testing.T) {
+	file := project(t, map[string]string{
+		"compose.yml": `services: {first-node: {image: x, env_file: .env, volumes: [/data],
+  environment: {DB_PASS: "${DB_PASS}", OWN: written-in-the-file}}}`,
+		".env": "DB_PASS=tiger\nDSN=db://u:p@h\nROLE=follower\nSEED=first-node\nTOKEN_TTL=3600\n" +
+			"USE_TOKEN=true\nOWN=replaced",
+	})
+	c, err := Read(t.Context(), Request{Files: []string{file}, Nodes: []string{"first-node"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := [][]string{{"DB_PASS", "DSN", "ROLE", "SEED", "TOKEN_TTL", "USE_TOKEN"},
+		{"tiger", "db://u:p@h"}}
+	if d := cmp.Diff([][]string{c.Nodes[0].FromEnvFile, c.Secrets()}, want); d != "" {
+		t.Errorf("(-got +want)\n%s", d)
 	}
 }

@@ -90,6 +90,7 @@ func addCopy(s *deploy.Service, source, at string) error {
 	if err != nil {
 		return err
 	}
+	s.Copies = append(s.Copies, source)
 	var size int64
 	return filepath.WalkDir(root, func(name string, d fs.DirEntry, err error) error {
 		var info fs.FileInfo

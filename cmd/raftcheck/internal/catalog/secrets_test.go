@@ -42,7 +42,7 @@ func TestSecretOptionsAreNotInTheSettings(t *testing.T) {
 	if err := os.WriteFile(file, []byte("s3cret\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, secret := range []string{"", "secret: [token, user]"} { // by the header, or declared
+	for _, secret := range []string{"", "secret: [user]", "secret: []", "secret: [token, user]"} {
 		for given, saved := range map[string]string{
 			"s3cret": "env:RAFTCHECK_OPTION_TOKEN", "env:STORE_TOKEN": "env:STORE_TOKEN",
 			"file:" + file: "file:" + file,

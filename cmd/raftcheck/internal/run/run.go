@@ -111,7 +111,7 @@ type running struct {
 // Do makes a run, from its directory to its reports. If ctx ends early, Do still heals, saves and
 // judges everything, and removes the cluster.
 func Do(ctx context.Context, q Request) (res Result) {
-	r := &running{Request: q, secrets: newFilter(q.Config.Secrets), began: time.Now()}
+	r := &running{Request: q, secrets: newFilter(q.secretValues()...), began: time.Now()}
 	defer func() { res.Took = time.Since(r.began) }()
 	if err := r.open(); err != nil {
 		return Result{Failure: err}

@@ -2,100 +2,94 @@ package run
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"encoding/base64"
-	"fmt"
 	"io"
 	"regexp"
 	"slices"
-	"strings"
-	"unicode"
-	"unicode/utf16"
-	"unicode/utf8"
 
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
-// filter takes the values of secret options out of text: what nodes write, what is logged, and the
+// filter takes secret values out of text: what nodes write, what is logged, and the
 // history. Everything that raftcheck saves or prints of a run comes from these three sources or
 // from the settings, which hold no secrets.
-type filter []*regexp.Regexp
+type filter []*secretPattern
 
 // shortestSecret is the length of the shortest value that is looked for. A shorter one would be
 // found in words and numbers that have nothing to do with it.
 const shortestSecret = 4
 
-func newFilter(secrets map[string]config.Secret) (f filter) {
+func newFilter(secrets ...string) (f filter) {
 	var forms []string
 	for _, secret := range secrets {
 		if len(secret) >= shortestSecret {
-			forms = append(forms, formsOf(string(secret))...)
+			forms = append(forms, formsOf(secret)...)
 		}
 	}
-	// The longest comes first, since one secret may be a part of another.
-	slices.SortFunc(forms, func(a, b string) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) })
+	slices.Sort(forms)
+	chars := map[rune]charPattern{}
 	for _, form := range slices.Compact(forms) {
-		var pattern strings.Builder
-		for _, r := range form {
-			pattern.WriteString(spellings(r))
-		}
-		f = append(f, regexp.MustCompile(pattern.String()))
+		f = append(f, newSecretPattern(form, chars))
 	}
 	return f
 }
 
-// formsOf returns a text as it is and in Base64, where it looks different at each of three offsets.
-func formsOf(text string) []string {
-	forms := []string{text}
-	for offset := range 3 {
-		padded := append(make([]byte, offset), text...)
-		from, to := (offset*8+5)/6, len(padded)*8/6 // the digits that depend on the text alone
-		forms = append(forms, base64.StdEncoding.EncodeToString(padded)[from:to],
-			base64.URLEncoding.EncodeToString(padded)[from:to])
+// secretValues returns the values of the secret options, and the secrets of a Compose file.
+func (s *Spec) secretValues() (values []string) {
+	if d := deploy.Of(s.System); d != nil {
+		values = d.Secrets()
 	}
-	return forms
+	for _, secret := range s.Config.Secrets {
+		values = append(values, string(secret))
+	}
+	return values
 }
 
-// spellings returns a pattern for a character, as it is or escaped for a string literal, a URL or
-// HTML. Programs differ in which characters they escape, except for ASCII letters and digits.
-func spellings(r rune) string {
-	if r < utf8.RuneSelf && (unicode.IsLetter(r) || unicode.IsDigit(r)) {
-		return string(r)
-	}
-	var units, octets string
-	for _, u := range utf16.Encode([]rune{r}) {
-		units += fmt.Sprintf(`\\+u%04x`, u)
-	}
-	for _, b := range []byte(string(r)) {
-		octets += fmt.Sprintf(`(?:%%|\\+x)%02x`, b)
-	}
-	escapes := []string{units, octets, fmt.Sprintf(`&#0*%d;|&#x0*%[1]x;`, r)}
-	if name, ok := escapeNames[r]; ok {
-		escapes = append(escapes, name)
-	}
-	return `(?:(?i:` + strings.Join(escapes, "|") + `)|\\*` + regexp.QuoteMeta(string(r)) + `)`
-}
+// bytes returns whole lines or values without secrets. Checkers read the result, so words that
+// merely occur in a secret stay.
+func (f filter) bytes(b []byte) []byte { return hide(b, f.find(b)) }
 
-// escapeNames has patterns for the escapes that are not made of a character's code.
-var escapeNames = map[rune]string{' ': `\+`, '\n': `\\+n`, '\r': `\\+r`, '\t': `\\+t`,
-	'&': "&amp;", '<': "&lt;", '>': "&gt;", '"': "&quot;", '\'': "&apos;"}
-
-// bytes returns b without secrets.
-func (f filter) bytes(b []byte) []byte {
+// text returns a message without secrets, and without their beginnings and endings. A message may
+// quote text that was cut where the secrets are not known: in an adapter, an agent or the store.
+func (f filter) text(s string) string {
+	if len(f) == 0 {
+		return s
+	}
+	b := []byte(s)
+	spans := f.find(b)
 	for _, secret := range f {
-		if secret.Match(b) {
-			b = secret.ReplaceAllLiteral(b, []byte(config.Hidden))
-		}
+		spans = append(append(spans, secret.beginnings(b)...), secret.endings(b)...)
 	}
-	return b
+	return string(hide(b, spans))
 }
 
-// text returns s without secrets.
-func (f filter) text(s string) string { return string(f.bytes([]byte(s))) }
+// find returns the start and end offsets of the whole secrets in b.
+func (f filter) find(b []byte) (spans [][]int) {
+	for _, secret := range f {
+		spans = append(spans, secret.FindAllIndex(b, -1)...)
+	}
+	return spans
+}
+
+// hide returns b with [config.Hidden] in place of the spans, which may overlap.
+func hide(b []byte, spans [][]int) (hidden []byte) {
+	if len(spans) == 0 {
+		return b
+	}
+	slices.SortFunc(spans, slices.Compare)
+	done := 0
+	for _, span := range spans {
+		if span[0] >= done {
+			hidden = append(append(hidden, b[done:span[0]]...), config.Hidden...)
+		}
+		done = max(done, span[1])
+	}
+	return append(hidden, b[done:]...)
+}
 
 // error returns err without secrets in its text.
 func (f filter) error(err error) error {
@@ -135,7 +129,7 @@ type filteredWriter struct {
 }
 
 func (w filteredWriter) Write(p []byte) (int, error) {
-	if _, err := w.w.Write(w.bytes(p)); err != nil {
+	if _, err := io.WriteString(w.w, w.text(string(p))); err != nil {
 		return 0, err
 	}
 	return len(p), nil
@@ -147,12 +141,12 @@ func (w filteredWriter) Write(p []byte) (int, error) {
 type filteredRecorder struct {
 	harness.Recorder
 	secrets  filter
-	byChance map[*regexp.Regexp]bool // of the secrets that were in a client's operation
+	byChance map[*secretPattern]bool // of the secrets that were in a client's operation
 }
 
 // recorder records to rec without secrets.
 func (f filter) recorder(rec harness.Recorder) harness.Recorder {
-	return filteredRecorder{rec, f, map[*regexp.Regexp]bool{}}
+	return filteredRecorder{rec, f, map[*secretPattern]bool{}}
 }
 
 // toHide returns the secrets in the value of op that must not be recorded.

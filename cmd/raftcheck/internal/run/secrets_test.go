@@ -19,7 +19,7 @@ import (
 
 func TestSecretsAreFoundHoweverTheyAreWritten(t *testing.T) {
 	const secret = `p4ss"wörd&/+`
-	f := newFilter(map[string]config.Secret{"env:A": secret})
+	f := newFilter(secret)
 	quoted, _ := json.Marshal(secret)
 	for _, text := range []string{
 		secret, string(quoted), url.QueryEscape(secret), url.PathEscape(secret),
@@ -41,6 +41,37 @@ func TestSecretsAreFoundHoweverTheyAreWritten(t *testing.T) {
 	}
 }
 
+func TestNoCutLeavesAPieceOfASecret(t *testing.T) {
+	const secret = `Zq7<hé/W9=xK2&mVb81`
+	f, chars, filler := newFilter(secret, "W9=x"), []rune(secret), strings.Repeat(".", 100)
+	for n := shortestSecret; n <= len(chars); n++ {
+		head, tail := string(chars[:n]), string(chars[len(chars)-n:])
+		for _, format := range []string{"status 500: %q", "it said: %s", "%s: timeout"} {
+			for text, want := range map[string]string{
+				filler + head:                  filler + config.Hidden,
+				filler + url.QueryEscape(head): filler + config.Hidden,
+				tail + filler:                  config.Hidden + filler,
+			} {
+				if got, want := f.text(fmt.Sprintf(format, text)), fmt.Sprintf(format, want); got != want {
+					t.Errorf("%s: got %s, want %s", text, got, want)
+				}
+			}
+		}
+	}
+}
+
+func TestOutputLosesTheLinesOfASecretButNotItsWords(t *testing.T) {
+	f := newFilter("{\r\n  first-line\r\n  second-line\r\n}", "snapshot-password")
+	for line, want := range map[string]string{
+		"12:00 second-line\n": "12:00 [secret]\n",
+		`{"ev":"snapshot"}`:   `{"ev":"snapshot"}`,
+	} {
+		if got := string(f.bytes([]byte(line))); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 type kept struct{ ops []history.Op }
 
 func (k *kept) Append(op history.Op) error { k.ops = append(k.ops, op); return nil }
@@ -48,7 +79,7 @@ func (*kept) Flush() error                 { return nil }
 
 func TestHistoryRedactsSecretsButKeepsValues(t *testing.T) {
 	var got kept
-	rec := newFilter(map[string]config.Secret{"env:A": "1234", "env:B": `s3cr\`}).recorder(&got)
+	rec := newFilter("1234", `s3cr\`).recorder(&got)
 	for _, op := range []history.Op{
 		{Process: 1, Type: history.Invoke, Value: json.RawMessage(`"1234"`)},
 		{Process: 2, Type: history.Ok, Value: json.RawMessage(`["is s3cr\\" ,"1234"]`)},

@@ -1,0 +1,136 @@
+package run
+
+import (
+	"bytes"
+	"encoding/base64"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+// secretPattern finds one form of a secret, whichever of its characters are escaped.
+type secretPattern struct {
+	*regexp.Regexp
+	// first and last find the first and the last shortestSecret characters.
+	first, last *regexp.Regexp
+	chars       []charPattern
+}
+
+// charPattern finds a character at the start and at the end of a text.
+type charPattern struct{ atStart, atEnd *regexp.Regexp }
+
+// newSecretPattern returns the pattern of a form. compiled caches the patterns of characters.
+func newSecretPattern(form string, compiled map[rune]charPattern) *secretPattern {
+	p := &secretPattern{}
+	var each []string
+	for _, r := range form {
+		spelled := spellings(r)
+		if _, found := compiled[r]; !found {
+			compiled[r] = charPattern{regexp.MustCompile("^" + spelled), regexp.MustCompile(spelled + "$")}
+		}
+		each, p.chars = append(each, spelled), append(p.chars, compiled[r])
+	}
+	join := func(parts []string) *regexp.Regexp { return regexp.MustCompile(strings.Join(parts, "")) }
+	n := min(shortestSecret, len(each))
+	p.Regexp, p.first, p.last = join(each), join(each[:n]), join(each[len(each)-n:])
+	return p
+}
+
+const (
+	// certainPiece is the length from which a piece of a secret is hidden anywhere in a message. A
+	// shorter piece may be an ordinary word, and is hidden only where a quotation may have been cut.
+	certainPiece = 8
+	// shortestQuotation is the smallest length to which messages cut the text that they quote.
+	shortestQuotation = 40
+	// longestSpelling bounds the bytes of an escaped character.
+	longestSpelling = 64
+)
+
+// beginnings returns the offsets of the secret in text, also where its end is cut off.
+func (p *secretPattern) beginnings(text []byte) (spans [][]int) {
+	for _, at := range p.first.FindAllIndex(text, -1) {
+		end, n := at[0], 0
+		for _, c := range p.chars {
+			found := c.atStart.Find(text[end:min(len(text), end+longestSpelling)])
+			if found == nil {
+				break
+			}
+			end, n = end+len(found), n+1
+		}
+		atCut := end >= shortestQuotation &&
+			(end == len(text) || bytes.ContainsAny(text[end:end+1], `"\:`))
+		if n >= certainPiece || atCut {
+			spans = append(spans, []int{at[0], end})
+		}
+	}
+	return spans
+}
+
+// endings returns the offsets of the secret in text, also where its start is cut off.
+func (p *secretPattern) endings(text []byte) (spans [][]int) {
+	for _, at := range p.last.FindAllIndex(text, -1) {
+		start, n := at[1], 0
+		for _, c := range slices.Backward(p.chars) {
+			found := c.atEnd.Find(text[max(0, start-longestSpelling):start])
+			if found == nil {
+				break
+			}
+			start, n = start-len(found), n+1
+		}
+		atCut := len(text)-start >= shortestQuotation &&
+			quotationStart.Match(text[max(0, start-2):start])
+		if n >= certainPiece || atCut {
+			spans = append(spans, []int{start, at[1]})
+		}
+	}
+	return spans
+}
+
+// quotationStart matches what messages put before the last output of a program.
+var quotationStart = regexp.MustCompile(`(?:^|"|\n|: |  )$`)
+
+// formsOf returns a text as it is and in Base64, where it looks different at each of three offsets.
+// Each line of the text is a form too, since output arrives line by line.
+func formsOf(text string) []string {
+	forms := []string{text}
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); len(line) >= shortestSecret {
+			forms = append(forms, line)
+		}
+	}
+	for offset := range 3 {
+		padded := append(make([]byte, offset), text...)
+		from, to := (offset*8+5)/6, len(padded)*8/6 // the digits that depend on the text alone
+		forms = append(forms, base64.StdEncoding.EncodeToString(padded)[from:to],
+			base64.URLEncoding.EncodeToString(padded)[from:to])
+	}
+	return forms
+}
+
+// spellings returns a pattern for a character, as it is or escaped for a string literal, a URL or
+// HTML. Programs differ in which characters they escape, except for ASCII letters and digits.
+func spellings(r rune) string {
+	if r < utf8.RuneSelf && (unicode.IsLetter(r) || unicode.IsDigit(r)) {
+		return string(r)
+	}
+	var units, octets string
+	for _, u := range utf16.Encode([]rune{r}) {
+		units += fmt.Sprintf(`\\+u%04x`, u)
+	}
+	for _, b := range []byte(string(r)) {
+		octets += fmt.Sprintf(`(?:%%|\\+x)%02x`, b)
+	}
+	escapes := []string{units, octets, fmt.Sprintf(`&#0*%d;|&#x0*%[1]x;`, r)}
+	if name, ok := escapeNames[r]; ok {
+		escapes = append(escapes, name)
+	}
+	return `(?:(?i:` + strings.Join(escapes, "|") + `)|\\*` + regexp.QuoteMeta(string(r)) + `)`
+}
+
+// escapeNames has patterns for the escapes that are not made of a character's code.
+var escapeNames = map[rune]string{' ': `\+`, '\n': `\\+n`, '\r': `\\+r`, '\t': `\\+t`,
+	'&': "&amp;", '<': "&lt;", '>': "&gt;", '"': "&quot;", '\'': "&apos;"}
