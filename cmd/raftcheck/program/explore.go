@@ -86,7 +86,8 @@ func runExplore(cmd *cobra.Command, flags exploreFlags) error {
 	}
 	env := envOf(cmd)
 	flags.Shrink = func(ctx context.Context, judged *run.Judged, budget time.Duration) error {
-		return reproduce.Shrink(ctx, env, judged, reproduce.ShrinkOptions{Faults: true, Budget: budget,
+		return reproduce.Shrink(ctx, env, judged, judged.Run.Dir(), reproduce.ShrinkOptions{
+			Faults: true, Budget: budget,
 			Options: campaign.Options{Store: flags.cfg.Store, Jobs: flags.Jobs, Fake: flags.cfg.Fake}})
 	}
 	return explore.Explore(cmd.Context(), env, space, flags.Options)

@@ -42,7 +42,7 @@ func shrinkCmd() *cobra.Command {
 				return err
 			}
 			defer j.Run.Close()
-			return reproduce.Shrink(cmd.Context(), envOf(cmd), j, opts)
+			return reproduce.Shrink(cmd.Context(), envOf(cmd), j, args[0], opts)
 		},
 	}
 	readingFlags(cmd, &how)

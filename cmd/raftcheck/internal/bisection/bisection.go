@@ -40,7 +40,7 @@ func Run(ctx context.Context, env run.Env, ref string, opts Options) (found Resu
 		return found, exit.With(exit.Usage, err)
 	}
 	defer saved.Close()
-	plan, err := campaign.OpenPlan(ctx, env, saved, opts.Options)
+	plan, err := campaign.OpenPlan(ctx, env, saved, ref, opts.Options)
 	if err != nil {
 		return found, exit.With(exit.Usage, err)
 	}
@@ -67,6 +67,7 @@ func Run(ctx context.Context, env run.Env, ref string, opts Options) (found Resu
 	if err := plan.FindBuild(ctx, env.Stderr); err != nil {
 		return found, exit.With(exit.Usage, err)
 	}
+	plan.Options.Binary = opts.Binary // without the flag, the saved run chose the file
 	if err := plan.Announce(ctx, env); err != nil {
 		return found, err
 	}

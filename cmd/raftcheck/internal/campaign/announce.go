@@ -1,30 +1,23 @@
 package campaign
 
 import (
-	"cmp"
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
-	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/document"
+	"github.com/raftcheck/raftcheck/harness/store"
 )
 
-// started is something that decides which programs the runs of a plan start.
-type started struct {
-	what, text string
-	// saved reports that the saved run names it, and not the user.
-	saved bool
-}
-
-// Announce prints what the runs of the plan start. A history file may come from anybody, so if only
-// such a file names a program, an argument or a variable, Announce asks the user, unless the
-// options trust the file. The error carries the exit code.
+// Announce prints what the runs of the plan start, and returns nil if they may start. It is the
+// only place that decides this for a saved file. Such a file may come from anybody, so unless the
+// plan or the options trust the file, Announce asks the user about everything that only the file
+// names. The error carries the exit code.
 func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 	all, err := p.starts()
 	if err != nil || len(all) == 0 {
@@ -32,20 +25,24 @@ func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 	}
 	var foreign []string
 	for _, s := range all {
-		if s.saved {
+		if s.saved && !slices.Contains(foreign, s.what) {
 			foreign = append(foreign, s.what)
 		}
 	}
-	untrusted := p.OnlyHistory && !p.Options.Trust && foreign != nil
+	untrusted := !p.Trusted && !p.Options.Trust && foreign != nil
 	warning := "only the history names the " + strings.Join(foreign, " and the ") +
 		", and a history can name any program"
 	fmt.Fprintln(env.Stderr, "the runs start:")
 	for _, s := range all {
 		const width = 140
 		if !untrusted {
+			if s.detail {
+				continue
+			}
 			s.text = terminal.Clip(s.text, width)
 		}
-		fmt.Fprintln(env.Stderr, terminal.Sanitize(fmt.Sprintf("  %-11s %s", s.what, s.text)))
+		line := strings.ReplaceAll(fmt.Sprintf("  %-11s %s", s.what, s.text), "\n", `\n`)
+		fmt.Fprintln(env.Stderr, terminal.Sanitize(line))
 	}
 	switch {
 	case !untrusted:
@@ -58,56 +55,28 @@ func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 	case ctx.Err() != nil:
 		return exit.With(exit.Interrupted, nil)
 	}
-	return exit.Usagef("--binary and --system replace what the history names", "nothing was started")
+	return exit.Usagef("--binary, --system and --runtime replace what the history names",
+		"nothing was started")
 }
 
-// starts lists the builds, the options of the system, and the commands in the system's file.
-func (p *Plan) starts() (all []started, err error) {
-	cfg, opts := p.Config, p.Options
-	if cfg.Runtime == "fake" { // which starts no program
-		return nil, nil
+// isTrusted reports whether the user, who named a run by ref, has asked for a whole run with its
+// programs: a bundle, a directory, or a run in the user's store. The name must say so, since the
+// sender of a file chooses its content, and the files beside it.
+func isTrusted(saved *store.Run, ref, storeDir string) bool {
+	switch {
+	case isOnlyHistory(saved):
+		return false
+	case saved.Packed():
+		return strings.EqualFold(filepath.Ext(ref), ".zip") && !NamesHistory(ref)
+	case !NamesHistory(ref):
+		return true
 	}
-	add := func(what, text string, saved bool) {
-		if text != "" {
-			all = append(all, started{what, settings.Quote(text), saved})
-		}
-	}
-	src := p.source()
-	inSettings := cmp.Or(cfg.Image, cfg.Binary, cfg.Dockerfile) != ""
-	saved := !opts.namesBuild() && (inSettings || opts.System == "")
-	add("executable", src.Binary, saved)
-	add("image", src.Image, saved)
-	add("Dockerfile", src.Dockerfile, saved)
-	if b, ok := p.System.(sut.Builder); ok && src == (sut.Source{}) {
-		add("package", b.MainPackage(), false)
-	}
-	add("upgrade", cfg.UpgradeTo, opts.UpgradeTo == "")
-	add("options", settings.Options(cfg.SystemOptions), true)
-	if cfg.SystemSpec == "" {
-		return all, nil
-	}
-	add("system", cfg.System, opts.System == "")
-	file, err := document.Parse(cfg.System, cfg.SystemSpec)
-	if err != nil {
-		return nil, err
-	}
-	return append(all, commandsIn(file, "")...), nil
+	parent, parentErr := os.Stat(filepath.Join(saved.Dir(), ".."))
+	own, err := os.Stat(storeDir)
+	return parentErr == nil && err == nil && os.SameFile(parent, own)
 }
 
-// startingKeys are the keys of a system's file, at any depth, that say how a program is started.
-var startingKeys = []string{"compose", "options", "node", "program", "command"}
-
-// commandsIn returns the values of the startingKeys in a map of a system's file. They are shown as
-// they are written, since a template may give each node another command.
-func commandsIn(v document.Value, path string) (all []started) {
-	fields, _ := v.Map() // other values have no keys
-	for _, f := range fields {
-		if !slices.Contains(startingKeys, f.Key) {
-			all = append(all, commandsIn(f, path+settings.Quote(f.Key)+".")...)
-			continue
-		}
-		text, _ := f.MarshalJSON() // it never fails
-		all = append(all, started{what: path + f.Key, text: string(text)})
-	}
-	return all
+// NamesHistory reports whether a path reads like that of a history file, perhaps a compressed file.
+func NamesHistory(path string) bool {
+	return strings.Contains(strings.ToLower(filepath.Base(path)), ".json")
 }

@@ -87,6 +87,7 @@ func (p *Plan) findCopy(
 			notify(fmt.Sprintf("%s has changed since the run; using the build of the run, %v; "+
 				"%s %s tries the new one", named, ran, flag, named))
 		}
+		p.copied = append(p.copied, cmp.Or(named, src.Dockerfile))
 		return kept, nil
 	case findErr != nil && (src.Binary != "" || p.Config.Runtime == "local"):
 		return kept, hint.Add(fmt.Errorf("the build of the run is gone, %s: %w", which, findErr),

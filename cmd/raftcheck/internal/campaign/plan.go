@@ -32,6 +32,11 @@ type Plan struct {
 	OtherBuild bool
 	// OnlyHistory reports that everything comes from the history file of the run.
 	OnlyHistory bool
+	// Trusted reports that the user has named the saved file as something that starts programs, such
+	// as a bundle; see [Plan.Announce].
+	Trusted bool
+
+	copied []string // the builds in the settings that [Plan.FindBuild] has replaced by copies
 }
 
 // broken returns the values of [Plan.Broken] and [Plan.Until] for a verdict.

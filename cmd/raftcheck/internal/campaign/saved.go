@@ -56,15 +56,18 @@ func (o Options) Apply(cfg *config.Config) {
 
 // OpenPlan reads the settings and the plan of a saved run: a directory, an archive or a single
 // history file. Settings that are missing in runs of an earlier version get their defaults. It
-// starts nothing; call [Plan.Announce] before the first run.
-func OpenPlan(ctx context.Context, env run.Env, saved *store.Run, opts Options) (*Plan, error) {
+// starts nothing; call [Plan.Announce] before the first run. ref is how the user named the run.
+func OpenPlan(
+	ctx context.Context, env run.Env, saved *store.Run, ref string, opts Options,
+) (*Plan, error) {
 	read, err := run.ReadHistory(saved.HistoryPath(), run.How{})
 	if err != nil {
 		return nil, hint.Add(fmt.Errorf("read the history of %s: %w", saved.ID(), err),
 			"name a run of raftcheck: its directory, its bundle or its history.jsonl")
 	}
 	h := read.History
-	p := &Plan{Options: opts, History: h, OnlyHistory: isOnlyHistory(saved)}
+	p := &Plan{Options: opts, History: h, OnlyHistory: isOnlyHistory(saved),
+		Trusted: isTrusted(saved, ref, opts.Store)}
 	if p.Config, err = p.savedSettings(saved); err != nil {
 		return nil, err
 	}

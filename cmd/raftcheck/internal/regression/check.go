@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
@@ -30,11 +31,20 @@ func Check(
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
+	// The user has asked for regression files, unless their directory has the name of a history.
+	trusted := !slices.ContainsFunc(paths, func(path string) bool {
+		return !isYAML(path) && campaign.NamesHistory(path)
+	})
 	request, outcomes := explore.Requests(env), map[report.Outcome]int{}
 	var lines, dirs []string
 	for _, t := range tests {
 		t.Runs = cmp.Or(runs, t.Runs)
 		fmt.Fprintf(env.Stdout, "%s: %s\n", settings.Quote(t.Path), countRuns(t.Runs))
+		plan := campaign.Plan{Config: t.Config, System: t.system, Trusted: trusted,
+			Options: campaign.Options{Trust: opts.Trust}}
+		if err := plan.Announce(ctx, env); err != nil {
+			return err
+		}
 		r := &result{Test: t}
 		r.err = r.run(ctx, env.Stdout, opts.Campaign(t.Config.Nodes, time.Time{}), request)
 		if ctx.Err() != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -37,6 +38,7 @@ type Test struct {
 	Repeat int
 	Period time.Duration
 
+	system sut.System     // set by [Test.Prepare]
 	steps  config.Setting // has no key if the file has no steps
 	repeat config.Setting // has no key if the file repeats nothing
 	places settings.Places
@@ -186,7 +188,7 @@ func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
 	if slices.Contains(spec.Config.Faults, run.ExternalFaults) {
 		return t.places["faults"].Errorf("no program controls the faults of a regression file")
 	}
-	if t.Config = spec.Config; plan == nil {
+	if t.Config, t.system = spec.Config, spec.System; plan == nil {
 		return nil
 	}
 	return t.readSteps(spec)

@@ -35,7 +35,10 @@ type ShrinkOptions struct {
 // Shrink reduces the history of an invalid run to its core and, with opts.Faults or opts.KeepAs,
 // its plan to the faults that the failure needs. It writes both to files. The error carries the
 // exit code.
-func Shrink(ctx context.Context, env run.Env, j *run.Judged, opts ShrinkOptions) (err error) {
+// ref is how the user named the run.
+func Shrink(
+	ctx context.Context, env run.Env, j *run.Judged, ref string, opts ShrinkOptions,
+) (err error) {
 	terminal.PrintNotes(env.Stderr, j.Notes)
 	if j.Verdict.Validity != check.Invalid {
 		return campaign.NotInvalid(j.Run)
@@ -45,7 +48,7 @@ func Shrink(ctx context.Context, env run.Env, j *run.Judged, opts ShrinkOptions)
 	}
 	var r *replay
 	if opts.Faults || opts.KeepAs != "" {
-		if r, err = openReplay(ctx, env, j.Run, opts.Options); err != nil {
+		if r, err = openReplay(ctx, env, j.Run, ref, opts.Options); err != nil {
 			return err
 		}
 	}

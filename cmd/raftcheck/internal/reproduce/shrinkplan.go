@@ -114,7 +114,7 @@ func (s *planShrinker) findOtherPlan(ctx context.Context) bool {
 		return false
 	}
 	defer saved.Close()
-	r, err := openReplay(ctx, s.env, saved, s.opts.Options)
+	r, err := openReplay(ctx, s.env, saved, saved.Dir(), s.opts.Options)
 	if s.err = err; err != nil {
 		return false
 	}

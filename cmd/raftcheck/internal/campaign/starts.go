@@ -1,0 +1,141 @@
+package campaign
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/deploy"
+	"github.com/raftcheck/raftcheck/internal/document"
+)
+
+// started is something that decides which programs the runs of a plan start, or where.
+type started struct {
+	what, text string
+	// saved reports that the saved file names it, and not the user, so that it needs trust.
+	saved bool
+	// detail reports that only a question shows it.
+	detail bool
+}
+
+// The fields of the settings, by name. A field that is in neither list needs trust if it is set.
+var (
+	// describedSettings have their own lines in [Plan.starts].
+	describedSettings = []string{"Runtime", "Image", "Binary", "Dockerfile", "UpgradeTo", "System",
+		"SystemOptions", "SystemSpec", "SystemFiles"}
+	// harmlessSettings choose only what raftcheck's own code does, or never come from a saved run.
+	harmlessSettings = []string{"Nodes", "Workload", "Reads", "Consistency", "Waive", "Faults",
+		"TimeLimit", "Rate", "Load", "Concurrency", "Seed", "SeedDrawn", "Quiet", "FaultInterval",
+		"FaultDuration", "LongFault", "Overlap", "KeepMajority", "Paced", "OnEvents", "Event",
+		"OpTimeout", "BootLimit", "RecoveryLimit", "AvailabilityLimit", "CheckLimit", "NodeLogLimit",
+		"Secrets", "Store", "Fake"}
+)
+
+// starts lists the runtime, the builds, and the system with its options and files.
+func (p *Plan) starts() (all []started, err error) {
+	cfg, opts := p.Config, p.Options
+	if cfg.Runtime == "fake" { // which starts no program
+		return nil, nil
+	}
+	file, err := p.systemFile()
+	if err != nil {
+		return nil, err
+	}
+	add := func(what, text string, saved bool) {
+		if text != "" {
+			all = append(all, started{what: what, text: settings.Quote(text), saved: saved})
+		}
+	}
+	src := p.source()
+	// Without containers, an image is a path, and the commands of a system see this machine's files.
+	onHost := cfg.Runtime == "local" && (src.Image != "" || hasCommand(file))
+	add("runtime", cmp.Or(cfg.Runtime, "default"), onHost && opts.Runtime == "")
+	inSettings := cmp.Or(cfg.Image, cfg.Binary, cfg.Dockerfile) != ""
+	saved := !opts.namesBuild() && (inSettings || opts.System == "")
+	add("executable", src.Binary, saved)
+	add("image", src.Image, saved)
+	add("Dockerfile", src.Dockerfile, saved)
+	if b, ok := p.System.(sut.Builder); ok && src == (sut.Source{}) {
+		add("package", b.MainPackage(), false)
+	}
+	add("upgrade", cfg.UpgradeTo, opts.UpgradeTo == "")
+	for _, name := range p.copied {
+		add("copy of", name, false)
+	}
+	add("options", settings.Options(cfg.SystemOptions), true)
+	add("system", cmp.Or(cfg.System, "without a name"), cfg.SystemSpec != "" && opts.System == "")
+	for _, name := range slices.Sorted(maps.Keys(cfg.SystemFiles)) {
+		add("file", name, opts.System == "")
+	}
+	return slices.Concat(all, keysIn(file, ""), servicesOf(p.System), unlistedFields(cfg)), nil
+}
+
+// systemFile returns the file of the system. It has no keys if the system is built in.
+func (p *Plan) systemFile() (document.Value, error) {
+	if p.Config.SystemSpec == "" {
+		return document.Value{}, nil
+	}
+	return document.Parse(p.Config.System, p.Config.SystemSpec)
+}
+
+// unlistedFields returns the fields of a struct that are set, and neither described nor harmless.
+func unlistedFields(cfg any) (all []started) {
+	for f, value := range reflect.ValueOf(cfg).Fields() {
+		if !value.IsZero() && !slices.Contains(describedSettings, f.Name) &&
+			!slices.Contains(harmlessSettings, f.Name) {
+			all = append(all, started{what: f.Name, text: fmt.Sprint(value), saved: true, detail: true})
+		}
+	}
+	return all
+}
+
+// startingKeys are the keys of a system's file, at any depth, that say how a program is started.
+var startingKeys = []string{"compose", "options", "node", "program", "command"}
+
+// keysIn returns all keys of a map in a system's file; all but the startingKeys are details. Values
+// are shown as they are written, since a template may give each node another command.
+func keysIn(v document.Value, path string) (all []started) {
+	fields, _ := v.Map() // other values have no keys
+	for _, f := range fields {
+		key, starting := path+settings.Quote(f.Key), slices.Contains(startingKeys, f.Key)
+		if !starting && hasCommand(f) {
+			all = append(all, keysIn(f, key+".")...)
+			continue
+		}
+		text, _ := f.MarshalJSON() // it never fails
+		all = append(all, started{what: key, text: string(text), detail: !starting})
+	}
+	return all
+}
+
+// hasCommand reports whether a map in a system's file has the key command, at any depth.
+func hasCommand(v document.Value) bool {
+	fields, _ := v.Map() // other values have no keys
+	return slices.ContainsFunc(fields, func(f document.Value) bool {
+		return f.Key == "command" || hasCommand(f)
+	})
+}
+
+// servicesOf returns the services of a system's Compose file. It omits their commands and
+// variables, which may hold passwords and are in a file on this machine.
+func servicesOf(system sut.System) (all []started) {
+	d := deploy.Of(system)
+	if d == nil {
+		return nil
+	}
+	for _, s := range slices.Concat(d.Nodes, d.Others) {
+		text := s.Name + ": image " + s.Image
+		if b := s.Build; b != nil {
+			text = fmt.Sprintf("%s: builds %s in %s", s.Name, b.Dockerfile, b.Context)
+		}
+		for _, path := range s.Copies {
+			text += ", copies " + path
+		}
+		all = append(all, started{what: "service", text: text, detail: true})
+	}
+	return all
+}
