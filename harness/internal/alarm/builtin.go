@@ -78,7 +78,8 @@ func builtIn() []Pattern {
 			return containing("Sanitizer: ", sanitizerCrash)(line) && !addressError.Match(line)
 		}},
 		{"rust-panic", panicked, UnlessStopping, containing(" panicked at ", rustPanic)},
-		{"java-exception", "uncaught exception", UnlessStopping, containing(`in thread "`, javaException)},
+		{"java-exception", "uncaught exception", UnlessStopping,
+			containing(`in thread "`, javaException)},
 		// Stores assert that their writes to disk succeed.
 		{"antithesis", "assertion failed", UnlessDamaged, func(line []byte) bool {
 			_, failed := failedAssertion(line)
