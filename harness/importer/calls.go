@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
@@ -43,6 +44,11 @@ type call struct {
 	version       uint64
 	ended         outcome
 	process       history.Process
+
+	// recorded is the call before it was changed for a model, or nil. startMargin and endMargin say
+	// how much earlier from is, and how much later to is, than the rounded times in the file.
+	recorded               *call
+	startMargin, endMargin time.Duration
 }
 
 // isWhole reports whether a record has both the start and the end of an operation.

@@ -104,21 +104,23 @@ func (r *reader) secondsSince1970() {
 	}
 }
 
-// duration parses how long an operation took: "12ms", or 12 in a field such as elapsed_ms. It
-// rounds the result up by the resolution of the duration and the resolution of the times, since
+// duration parses how long an operation took: "12ms", or 12 in a field such as elapsed_ms.
+// margin is the resolution of the duration plus that of the times. The caller must add it, since
 // both may have been rounded down, and an operation that seems to end too early could cause a false
 // violation.
-func (c *clock) duration(name string, value []byte, unit time.Duration) (time.Duration, error) {
+func (c *clock) duration(
+	name string, value []byte, unit time.Duration,
+) (took, margin time.Duration, err error) {
 	text := textOf(value)
 	if n, err := strconv.ParseFloat(text, 64); err == nil && n >= 0 && unit > 0 {
 		_, part, _ := strings.Cut(text, ".")
 		step := float64(unit) / math.Pow10(len(part))
-		return time.Duration(n*float64(unit)+step) + c.step(), nil
+		return time.Duration(math.Round(n * float64(unit))), time.Duration(step) + c.step(), nil
 	}
-	took, err := time.ParseDuration(text)
+	took, err = time.ParseDuration(text)
 	last := strings.LastIndexAny(text, "0123456789")
 	if err != nil || took < 0 || last < 0 {
-		return 0, fmt.Errorf("the field %.40q: %.60s is not understood as a duration", name, value)
+		return 0, 0, fmt.Errorf("the field %.40q: %.60s is not understood as a duration", name, value)
 	}
 	zeros := strings.Map(func(r rune) rune {
 		if r >= '1' && r <= '9' {
@@ -127,7 +129,7 @@ func (c *clock) duration(name string, value []byte, unit time.Duration) (time.Du
 		return r
 	}, text[:last])
 	step, err := time.ParseDuration(zeros + "1" + text[last+1:])
-	return took + step + c.step(), err
+	return took, step + c.step(), err
 }
 
 // step returns the resolution of the times.

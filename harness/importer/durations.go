@@ -59,11 +59,11 @@ func (r *reader) applyDurations() error {
 		if ends[i] = c.from; isNull(f.value) {
 			continue
 		}
-		took, err := r.clock.duration(f.field.path, f.value, unit)
+		took, margin, err := r.clock.duration(f.field.path, f.value, unit)
 		if err != nil {
 			return inLine(c.line, err)
 		}
-		ends[i] += int64(took)
+		ends[i], c.endMargin = c.from+int64(took+margin), margin
 	}
 	atEnd := r.areEndTimes(all, ends)
 	for i, c := range all {
@@ -73,6 +73,7 @@ func (r *reader) applyDurations() error {
 			r.lacksTimes = true
 		case atEnd:
 			c.from, c.to = c.from-took, c.from
+			c.startMargin, c.endMargin = c.endMargin, 0
 		case !isNull(c.facts.fact(partDuration).value):
 			c.to = ends[i]
 		}
@@ -110,23 +111,31 @@ func (r *reader) areEndTimes(all []*call, ends []int64) bool {
 	const often = 4 // loggers sometimes swap adjacent lines
 	begins, finishes := falls > often*endsFall, endsFall > often*falls
 	explicit, source := time.part != partMoment, r.source(time.field)
-	atEnd := time.part == partEnd
-	switch {
-	case explicit && (!time.field.given || begins == finishes || finishes == atEnd):
-		return atEnd
-	case !explicit && begins:
-		return false
-	case !explicit && finishes && r.isLog:
-		return true
-	}
-	rule := "end=" + source
+	atEnd := time.part == partEnd || !explicit && finishes && r.isLog
+	chosen, other := "start="+source, "end="+source
 	if atEnd {
-		rule = "start=" + source
+		chosen, other = other, chosen
 	}
-	r.out.ask(Question{Else: r.opts.with(rule, "start", "end", "time"), Invalid: explicit,
+	q := Question{Else: r.opts.with(other, "start", "end", "time"),
 		Text: fmt.Sprintf("%s: whether %s is when an operation began or when it ended is "+
 			"not certain", r.out.where(all[0].line), source),
-		Hint: "--map 'start=…' and 'end=…' set both times explicitly"})
+		Hint: fmt.Sprintf("--map 'end=%s' if lines are written when operations end, as in most logs, "+
+			"or else --map 'start=%[1]s'", source)}
+	switch {
+	case explicit && !time.field.given: // the name of the field says it
+	case explicit && begins != finishes && finishes != atEnd:
+		q.Invalid = true
+		q.Hint = fmt.Sprintf("the order of the lines suggests --map '%s'; 'start=…' together with "+
+			"'end=…' sets both times", other)
+		r.out.ask(q)
+	case explicit || begins || atEnd:
+		q.Text = fmt.Sprintf("the verdict depends on whether %s is when an operation began or when it "+
+			"ended", source)
+		q.Hint = fmt.Sprintf("it was read as %s, and --map '%s' gives another verdict", chosen, other)
+		r.out.Remarks = append(r.out.Remarks, q)
+	default:
+		r.out.ask(q)
+	}
 	return atEnd
 }
 

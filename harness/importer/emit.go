@@ -34,8 +34,8 @@ func (r *reader) emitHistory(all []*call, moments []moment) {
 			"operations apart")
 	}
 	if slices.ContainsFunc(all, func(c *call) bool { return c.f == "drain" }) {
-		r.note("a drain is shown as concurrent dequeues: one for each element that it took or may have " +
-			"taken, and one that found nothing if it ended")
+		r.note("a drain is judged as concurrent dequeues: one for each element that it took or may " +
+			"have taken, and one that found nothing if it ended")
 	}
 }
 
@@ -46,6 +46,7 @@ func (e *emitter) emit(m *moment) {
 		Value: orNull(c.arg), Node: nameOf(c.facts.find(partNode, m.ends && c.until.line > 0))}
 	if !m.ends {
 		e.countCall(c)
+		op.Extra = e.finalMark(c)
 	}
 	switch {
 	case !c.isClient():
@@ -61,11 +62,13 @@ func (e *emitter) emit(m *moment) {
 		op.Process = c.process
 		e.end(c, &op)
 	}
+	first := e.out.History.Ops.Len()
 	if c.f == "drain" {
 		e.drain(m, op)
 	} else {
 		e.append(m, op)
 	}
+	e.keepRecorded(m, op, first)
 }
 
 // append appends an operation to the history.

@@ -42,6 +42,8 @@ func (r *reader) open(in io.Reader) (records, error) {
 		r.out.Form = "a history of raftcheck"
 		r.out.History, err = history.Read(text)
 		return nil, err
+	case r.out.fields == "" && isJepsenJSONLog(head):
+		r.out.Form, from = "Jepsen's log as JSON", newJepsenJSONLogReader(text, r.skipLine)
 	case json:
 		var path []string
 		if r.out.fields == "" {

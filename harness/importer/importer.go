@@ -44,6 +44,9 @@ type Options struct {
 	// Map defines the meaning of the file's fields with jq expressions. If it is empty, only the
 	// built-in tables are used.
 	Map string
+	// Reads is "sequential" or "eventual" if the model judges reads that may be stale. The history
+	// then has all reads, and the extra field "final" wherever the file says which are final.
+	Reads string
 
 	// unknownOutcomes says how to treat outcomes that are not understood, and incrementAnswer what
 	// increments return. They select the alternative readings of a [Question].
@@ -86,14 +89,16 @@ type Reading struct {
 	// Doubts lists what was not understood, and Questions what can be read in two ways.
 	Doubts    []Doubt
 	Questions []Question
-	// Remarks lists what was decided in favour of the store. A VALID verdict stands with either
-	// answer, but the report mentions the remark if the other answer changes the result.
+	// Remarks lists what was decided by the user, by evidence or in favour of the store. The verdict
+	// stands, but the report mentions the remark if the other answer changes the result.
 	Remarks []Question
 
 	complete bool
 	places   []place // where each operation of History is in the file
 	files    []sourceFile
 	fields   string // the map rule that finds the fields of operations in the current file
+	// recorded has the operations that History has in another form than the file, by position.
+	recorded map[int]recordedOp
 	// unknownFields names the unrecognised fields.
 	unknownFields string
 }

@@ -79,6 +79,8 @@ func (r *jepsenLogReader) Next() ([]forms.Entry, int, error) {
 		}
 	}
 	switch {
+	case errors.Is(r.lines.Err(), forms.ErrCut):
+		return nil, r.line, forms.ErrCut
 	case r.lines.Err() != nil:
 		return nil, r.line, inLine(r.line, r.lines.Err())
 	case r.text == nil:

@@ -25,7 +25,7 @@ import (
 // The rule "fields" is not in the list: it produces whole records, for example by matching a
 // pattern against text or by selecting nested objects.
 var mapFields = []string{"f", "key", "value", "answer", "old", "new", "process", "type", "time",
-	"start", "end", "duration", "index", "id", "error", "version", "node"}
+	"start", "end", "duration", "index", "id", "error", "version", "node", "final"}
 
 // mapOutcomes lists the outcome conditions, each with its word in the tables. The first true
 // condition wins, because a call without an error may still have been refused.

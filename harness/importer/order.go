@@ -234,13 +234,16 @@ func nearestSorted(times []int64) []int64 {
 	return late
 }
 
-// shiftToZero shifts times to start at zero if any is negative or if they are wall-clock times.
+// shiftToZero shifts times to start at zero unless their clock started with the test. Other clocks
+// count from 1970, from the boot of a machine, or from any point.
 func shiftToZero(times []int64) {
 	const never = int64(11 * 24 * time.Hour)
-	if first := slices.Min(times); first < 0 || first >= never {
-		for i := range times {
-			times[i] -= first
-		}
+	first := slices.Min(times)
+	if first >= 0 && first < min(never, max(int64(time.Minute), slices.Max(times)-first)) {
+		return
+	}
+	for i := range times {
+		times[i] -= first
 	}
 }
 

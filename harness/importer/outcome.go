@@ -271,7 +271,7 @@ func (d *outcomeDecider) askOutcome() {
 			"error may have happened, such as that of %s", d.out.where(d.firstError.line)),
 			Hint: fmt.Sprintf("--map 'fail=%s==%.60s' says that it did not", d.source(d.firstError.field),
 				d.firstError.value)}
-		q.Else.unknownOutcomes = assumeErrorsFailed
+		q.Valid, q.Else.unknownOutcomes = true, assumeErrorsFailed
 		d.out.Remarks = append(d.out.Remarks, q)
 	}
 	if d.sparseFields != nil {

@@ -23,7 +23,7 @@ func TestSources(t *testing.T) {
 				"1 ok dequeue 7\n2 ok dequeue 8\n3 ok dequeue null\n",
 			says: "what 1 does at the same time is 2"},
 		{name: "Jepsen: a drain with an unknown result",
-			says: "a drain is shown as concurrent dequeues",
+			says: "a drain is judged as concurrent dequeues",
 			file: lines("0 invoke enqueue 7", "0 ok enqueue 7", "1 invoke drain nil",
 				"1 info drain :timed-out"),
 			want: "0 invoke enqueue 7\n0 ok enqueue 7\n1 invoke dequeue null\n" +
@@ -129,7 +129,7 @@ time=10:00:02 level=info msg="done" op=get key=x value="a b" client=7 start=3 en
 			says: "the written values are numbers, but the read values are other values"},
 
 		{name: "MIT's lab: writes that name the version that they replace",
-			says: "is shown as a cas",
+			says: "is judged as a cas",
 			file: `{"ClientId":4,"Input":{"Op":1,"Key":"k","Value":"a","Version":0},"Call":1,
 "Output":{"Value":"","Version":0,"Err":"OK"},"Return":2}
 {"ClientId":5,"Input":{"Op":1,"Key":"k","Value":"b","Version":1},"Call":3,

@@ -52,6 +52,7 @@ func (r *reader) interpret(all []*call) error {
 	}
 	evidence := r.decideOutcomes(all, l)
 	r.keepFinalReads(all)
+	r.doubtSessions(all)
 	format, err := r.detectFormat(all, l, evidence)
 	if err != nil {
 		return err
@@ -71,26 +72,10 @@ func (r *reader) interpret(all []*call) error {
 		for _, c := range all {
 			g.apply(c)
 		}
-		r.note("a write that names a version is shown as a cas of that version")
+		r.note("a write that names a version is judged as a cas of that version")
 	}
 	r.reportFields(len(all), leftovers)
 	return nil
-}
-
-// keepFinalReads discards non-final reads if any read is marked final. Maelstrom checks only the
-// final reads of an eventually consistent store.
-func (r *reader) keepFinalReads(all []*call) {
-	isFinal := func(c *call) bool { return string(c.facts.inEither(partFinal)) == "true" }
-	if !slices.ContainsFunc(all, isFinal) {
-		return
-	}
-	r.note("some reads are final: the others may be stale and are not checked")
-	r.out.History.Header.FinalReads = true
-	for _, c := range all {
-		if c.f == "read" && !isFinal(c) {
-			c.ended, c.answer = unsure, nil
-		}
-	}
 }
 
 // note records something that the user needs to know along with the verdict.

@@ -103,6 +103,7 @@ func (n *normalizer) checkValueTypes(all []*call) {
 		n.note("reads answer lists of what was written: a write is taken for an add to a set")
 		for _, c := range all {
 			if c.f == "write" || c.f == "put" {
+				c.rewrite()
 				c.f = "add"
 			}
 		}

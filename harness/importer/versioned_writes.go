@@ -72,6 +72,7 @@ func (g versionedValues) apply(c *call) {
 	case roleNoArg:
 		c.answer = withVersion(c.answer, c.facts.inReply(partVersion))
 	case roleWrite:
+		c.rewrite()
 		old := g[[2]string{c.key, string(version)}].value
 		c.f, c.arg = "cas", fmt.Appendf(nil, "[%s,%s]", withVersion(old, version),
 			withVersion(c.arg, nextVersion(version)))

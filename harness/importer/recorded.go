@@ -1,0 +1,84 @@
+package importer
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+// Models need some operations in another form than the file has: a drain becomes dequeues, a write
+// that names a version becomes a cas, a read that is not checked loses its answer, and an operation
+// whose times were rounded becomes longer. This file keeps the recorded form for reports.
+
+// rewrite must be called before c is changed for the sake of a model.
+func (c *call) rewrite() {
+	if c.recorded == nil {
+		c.recorded = new(*c)
+	}
+}
+
+// recordedOp is the recorded form of an operation of the history.
+type recordedOp struct {
+	// index is the position of the operation that stands for the record. It is an earlier position if
+	// the record was split into several operations.
+	index int
+	f     string
+	kind  history.Type
+	value json.RawMessage
+	shift time.Duration // from the time in the history to the recorded time
+}
+
+// keepRecorded keeps the recorded form of the operations that m has added to the history, from the
+// position first on. op is the operation before it was split.
+func (e *emitter) keepRecorded(m *moment, op history.Op, first int) {
+	c, shift := m.call, m.startMargin
+	if m.ends {
+		shift = -m.endMargin
+	}
+	switch {
+	case c.recorded != nil:
+		if op.F, op.Value = c.recorded.f, orNull(c.recorded.arg); m.ends {
+			e.end(c.recorded, &op)
+		}
+	case m.ends && c.ended == failed && op.Type != history.Fail: // see [Options.Refused]
+		op.Type, op.Value = history.Fail, nil
+	case shift == 0 && c.f != "drain":
+		return
+	}
+	if e.out.recorded == nil {
+		e.out.recorded = map[int]recordedOp{}
+	}
+	for i := first; i < e.out.History.Ops.Len(); i++ {
+		e.out.recorded[i] = recordedOp{first, op.F, op.Type, op.Value, shift}
+	}
+}
+
+// Recorded returns the history with its operations as they were recorded. It is for reports, not
+// for checkers. position maps an index in r.History to the index of the recorded operation.
+func (r *Reading) Recorded() (h *history.History, position func(int64) int64, err error) {
+	before := r.before()
+	position = func(index int64) int64 {
+		if op, ok := r.recorded[int(index)-before]; ok {
+			return int64(op.index + before)
+		}
+		return index
+	}
+	if len(r.recorded) == 0 {
+		return r.History, position, nil
+	}
+	h = &history.History{Header: r.History.Header, Complete: r.History.Complete}
+	began := map[history.Process]time.Duration{}
+	for op := range r.History.Ops.All() {
+		if as, ok := r.recorded[int(op.Index)-before]; ok {
+			op.F, op.Type, op.Value, op.Time = as.f, as.kind, as.value, op.Time+as.shift
+		}
+		if op.Type == history.Invoke {
+			began[op.Process] = op.Time
+		}
+		op.Time = max(op.Time, began[op.Process]) // equal times were moved apart by nanoseconds
+		h.Ops.Append(op)
+	}
+	h, err = h.Part(func(begin *history.Op) bool { return position(begin.Index) == begin.Index })
+	return h, position, err
+}
