@@ -1,12 +1,14 @@
 package models
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
@@ -24,34 +26,80 @@ func ConstantSum(overdraft bool) judge.Checker {
 }
 
 func judgeSums(j *judge.Judgement, overdraft bool) (untested string, err error) {
+	total, err := trueSum(j)
+	if err != nil {
+		return "", err
+	}
 	reads := 0
-	var before balances
-	var first []*judge.Operation // the read that determined the sum
 	for c := range j.All() {
-		if c.Begin.F != "read" || c.Outcome != history.Ok {
+		if c.Begin.F != "read" || c.Outcome != history.Ok || c.Begin.Process == history.Initial {
 			continue
 		}
 		held, err := accountsOf(c.Answer)
 		if err != nil {
 			return "", c.Errorf("%w", err)
 		}
-		if reads++; reads == 1 {
-			if before = held; held.initial > 0 {
-				before.sum = held.initial
-			} else {
-				first = []*judge.Operation{c}
+		reads++
+		if class, text := held.judge(total, overdraft); class != "" {
+			proof := []*judge.Operation{c}
+			if class == wrongSum && total.read != nil {
+				proof = []*judge.Operation{total.read, c}
 			}
-		}
-		if class, text := held.judge(before.sum, overdraft); class != "" {
-			j.Found(class, c, append(slices.Clone(first), c), "Process %v read all accounts%s (%s): %s",
+			j.Found(class, c, proof, "Process %v read all accounts%s (%s): %s",
 				c.Begin.Process, judge.OnNode(c.Begin.Node), judge.Span(c.Call), text)
 		}
 	}
 	j.Result.Summary = fmt.Sprintf("%d reads of all accounts, each by itself", reads)
+	if total.guess != "" {
+		j.Result.Summary += fmt.Sprintf("; the true sum is taken to be %d, and --initial sets it",
+			total.sum)
+	}
 	if reads == 0 {
 		untested = "nobody read the accounts"
 	}
 	return untested, nil
+}
+
+const wrongSum = "wrong sum"
+
+// expectedSum is the sum that every read must show.
+type expectedSum struct {
+	sum   int64
+	read  *judge.Operation // shows the sum; nil if the workload defines it
+	guess string           // why the read is trusted; empty if the sum is known
+}
+
+// trueSum returns the sum of the accounts. If the history does not state it, trueSum trusts the
+// first read that no transfer can have torn, or else the sum that most reads show.
+func trueSum(j *judge.Judgement) (common expectedSum, err error) {
+	var candidate expectedSum // the first read that no transfer has overlapped so far
+	votes, busyUntil := map[int64]int{}, time.Duration(-1)
+	for c := range j.All() {
+		if candidate.read != nil && candidate.read.To < c.From {
+			break
+		}
+		if c.Begin.F != "read" && c.Outcome != history.Fail {
+			candidate, busyUntil = expectedSum{}, max(busyUntil, c.To)
+		}
+		if c.Begin.F != "read" || c.Outcome != history.Ok {
+			continue
+		}
+		held, err := accountsOf(c.Answer)
+		switch {
+		case err != nil:
+			return common, c.Errorf("%w", err)
+		case held.initial > 0:
+			return expectedSum{sum: held.initial}, nil
+		case c.Begin.Process == history.Initial:
+			return expectedSum{sum: held.sum, read: c}, nil
+		case busyUntil < c.From && (candidate.read == nil || c.To < candidate.read.To):
+			candidate = expectedSum{held.sum, c, "it is the first read that overlaps no transfer"}
+		}
+		if votes[held.sum]++; common.read == nil || votes[held.sum] > votes[common.sum] {
+			common = expectedSum{held.sum, c, "no other sum was read more often"}
+		}
+	}
+	return cmp.Or(candidate, common), nil
 }
 
 // balances is the result of a read of all accounts.
@@ -93,7 +141,7 @@ func accountsOf(raw json.RawMessage) (l balances, err error) {
 
 // judge reports what is wrong with a read, given the expected total. class is "" if the read is
 // correct.
-func (l *balances) judge(before int64, overdraft bool) (class, text string) {
+func (l *balances) judge(total expectedSum, overdraft bool) (class, text string) {
 	if l.garbage != "" {
 		return "garbage", l.garbage
 	}
@@ -103,8 +151,13 @@ func (l *balances) judge(before int64, overdraft bool) (class, text string) {
 				name, n)
 		}
 	}
-	if l.sum != before {
-		return "wrong sum", fmt.Sprintf("they hold %d together, and held %d before.", l.sum, before)
+	switch {
+	case l.sum == total.sum:
+		return "", ""
+	case total.guess == "":
+		return wrongSum, fmt.Sprintf("they hold %d together, and held %d before.", l.sum, total.sum)
 	}
-	return "", ""
+	return wrongSum, fmt.Sprintf("they hold %d together, but %d in the read by process %v (%s). "+
+		"That read is taken to be right, since %s; --initial sets the true sum.", l.sum, total.sum,
+		total.read.Begin.Process, judge.Span(total.read.Call), total.guess)
 }

@@ -154,8 +154,7 @@ func counterDelta(op *history.Op) int64 {
 func isRead(f string) bool { return f == "read" || f == "get" }
 
 // finalReads returns the completions of the final reads of each key, which began after all changes
-// had ended. Only the last such read counts, unless the header of the history says that all reads
-// are final.
+// had ended. Only the last such read counts, unless the history marks its final reads.
 func finalReads(h *history.History, calls []history.Call) map[string][]int32 {
 	settled := map[string]int64{} // the end of the last change
 	for i := range calls {
@@ -164,20 +163,34 @@ func finalReads(h *history.History, calls []history.Call) map[string][]int32 {
 		}
 	}
 	finals, last := map[string][]int32{}, map[string]int64{}
+	marked := marksFinalReads(h, calls)
 	for i := range calls {
 		c := &calls[i]
 		op := h.Invocation(c)
-		if !isRead(op.F) || c.Outcome != history.Ok || int64(c.From) < settled[op.Key] {
+		if !isRead(op.F) || c.Outcome != history.Ok || int64(c.From) < settled[op.Key] ||
+			marked && !isMarkedFinal(h, &op) {
 			continue
 		}
 		switch {
-		case h.Header.FinalReads:
+		case marked:
 			finals[op.Key] = append(finals[op.Key], c.Done)
 		case finals[op.Key] == nil || int64(c.From) >= last[op.Key]:
 			finals[op.Key], last[op.Key] = []int32{c.Done}, int64(c.From)
 		}
 	}
 	return finals
+}
+
+// marksFinalReads reports whether a history says which of its reads are final.
+func marksFinalReads(h *history.History, calls []history.Call) bool {
+	return h.Header.FinalReads || slices.ContainsFunc(calls, func(c history.Call) bool {
+		return h.Invocation(&c).Extra["final"] != nil
+	})
+}
+
+// isMarkedFinal reports whether the history says that a read is final.
+func isMarkedFinal(h *history.History, read *history.Op) bool {
+	return h.Header.FinalReads || string(read.Extra["final"]) == "true"
 }
 
 // describeFinals counts the final reads. untested is the reason if there are none.

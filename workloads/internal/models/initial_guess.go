@@ -16,7 +16,7 @@ import (
 // before any write of them began. Each is in the form that [WithInitial] takes. There are several
 // if the history is ambiguous, as when a counter is read while others add to it, and no state if
 // every value that was read had been written.
-func Initials(h *history.History, model string) (all []string) {
+func Initials(h *history.History, model string) []string {
 	byKey := map[string][]json.RawMessage{}
 	switch base, _, _ := strings.Cut(model, "/"); {
 	case strings.HasSuffix(base, "register"):
@@ -34,6 +34,11 @@ func Initials(h *history.History, model string) (all []string) {
 	case base == "kv":
 		byKey = initialTexts(h)
 	}
+	return combineInitials(byKey)
+}
+
+// combineInitials returns initial states in which each possible value of each key occurs.
+func combineInitials(byKey map[string][]json.RawMessage) (all []string) {
 	most := 0
 	for _, values := range byKey {
 		most = max(most, len(values))

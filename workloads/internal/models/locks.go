@@ -3,6 +3,7 @@ package models
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -106,6 +107,11 @@ func (r reentrant) Check(ctx context.Context, in *check.Input) check.Result {
 		})})
 	for i := range res.Findings {
 		f := &res.Findings[i]
+		for _, index := range f.Ops {
+			if op := h.Ops.At(int(index)); vanished[int32(index)] {
+				f.Text = strings.ReplaceAll(f.Text, fmt.Sprintf("vanish of %d by", op.Process), op.F+" by")
+			}
+		}
 		f.Text = clientArgument.ReplaceAllString(f.Text, "$1 by")
 	}
 	return res

@@ -14,6 +14,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/suggest"
 	"github.com/raftcheck/raftcheck/linearizability"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
@@ -61,7 +62,8 @@ func Models() []Model {
 
 // ModelNamed returns a model by its name. The error lists the existing models. The name of a model
 // for transactions may be followed by a weaker consistency, see [txn.Consistency]:
-// "rw-register/serializable".
+// "rw-register/serializable". The name of a model for registers, sets or counters may be followed
+// by a promise about reads, see [sut.Reads]: "register/sequential".
 func ModelNamed(name string) (Model, error) {
 	if base, weaker, found := strings.Cut(name, "/"); found {
 		m, err := ModelNamed(base)
@@ -82,6 +84,9 @@ func ModelNamed(name string) (Model, error) {
 
 // withConsistency returns the model with another consistency.
 func (m Model) withConsistency(name string) (Model, error) {
+	if reads := sut.Reads(name); reads.MayBeStale() {
+		return m.withReads(reads)
+	}
 	c, ok := m.checker.(Transactions)
 	if !ok {
 		return m, fmt.Errorf("the model %s is not for transactions, so it cannot be %s", m.Name,
@@ -99,7 +104,11 @@ func (m Model) withConsistency(name string) (Model, error) {
 // Checkers returns the checkers of the model. If no operation of a history succeeded, the result is
 // Unknown.
 func (m Model) Checkers() []check.Checker {
-	return []check.Checker{needsSuccess{m.checker, m.Name}}
+	all := []check.Checker{needsSuccess{m.checker, m.Name}}
+	if both, ok := m.checker.(staleCheckers); ok && both.reads != nil {
+		all = append(all, both.reads)
+	}
+	return all
 }
 
 // needsSuccess makes a result Unknown if no operation succeeded.

@@ -123,6 +123,9 @@ func (o *object) view(read *judge.Operation) (v view, class, why string) {
 		class, why = o.unwritten(value)
 		return v, class, why
 	}
+	if len(sources) == 0 && len(o.changes) > 0 && o.changes[0].Begin.Process == history.Initial {
+		return v, "phantom value", "the register had a value from the start, and nobody had deleted it"
+	}
 	end := history.Never // by then, every operation that may have written the value had ended
 	if !slices.ContainsFunc(sources, func(c *change) bool { return c.Outcome != history.Ok }) {
 		end = -1
@@ -131,7 +134,7 @@ func (o *object) view(read *judge.Operation) (v view, class, why string) {
 		}
 	}
 	unique := len(o.writers[value]) == 1 && value != absent
-	if unique {
+	if len(sources) == 1 && value != absent {
 		v.shows = sources[0]
 	}
 	v.lacks = func(c *change) bool {

@@ -1,0 +1,144 @@
+package models
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/limit"
+	"github.com/raftcheck/raftcheck/workloads/internal/payload"
+)
+
+// Initials is like the function [Initials], but it also tries the values that a write only seems to
+// explain. Tests of registers use few values, so a failed write may well have the initial value.
+// Elements of collections are unique, so a failed add of an element that is read is no coincidence.
+func (m Model) Initials(ctx context.Context, h *history.History) []string {
+	switch base, _, _ := strings.Cut(m.Name, "/"); base {
+	case "register", "cas-register":
+		return combineInitials(m.initialRegisters(ctx, h))
+	case "rw-register", "multi-register":
+		if readsZero(h) && m.fits(ctx, h, zero) {
+			return []string{zero}
+		}
+	case "kv", "counter", "eventual-counter":
+		h = withoutFailed(h)
+	}
+	return Initials(h, m.Name)
+}
+
+// zero is the usual initial value of a register, so it is tried even if a client also wrote it.
+const zero = "0"
+
+// fits reports whether a history is not known to be invalid with an initial state.
+func (m Model) fits(ctx context.Context, h *history.History, initial string) bool {
+	with, err := WithInitial(h, m.Name, initial)
+	if err != nil {
+		return false
+	}
+	in := &check.Input{History: with, Promises: check.PromisesOf(with)}
+	return check.Judge(ctx, in, m.Checkers()).Validity != check.Invalid
+}
+
+// initialRegisters returns an initial value for each register that needs one: a value that fits, or
+// else the first value that was read before any write of it began.
+func (m Model) initialRegisters(
+	ctx context.Context, h *history.History,
+) map[string][]json.RawMessage {
+	registers := map[string][]int{} // the positions of their operations
+	for op := range h.Ops.All() {
+		if op.Process.IsClient() {
+			registers[op.Key] = append(registers[op.Key], int(op.Index))
+		}
+	}
+	byKey := map[string][]json.RawMessage{}
+	for key, positions := range registers {
+		register := &history.History{Header: h.Header, Complete: h.Complete}
+		for _, i := range positions {
+			op := h.Ops.At(i)
+			op.Key = ""
+			register.Ops.Append(op)
+		}
+		values := unexplainedValues(register)
+		if len(values) == 0 || m.fits(ctx, register, "null") && ctx.Err() == nil {
+			continue
+		}
+		fits := func(value string) bool { return m.fits(ctx, register, value) }
+		if i := slices.IndexFunc(values, fits); i >= 0 {
+			byKey[key] = []json.RawMessage{json.RawMessage(values[i])}
+		} else if found := readBeforeWritten(register, false)[""]; found != nil &&
+			!startsAbsent(register) {
+			byKey[key] = found[:1]
+		}
+	}
+	return byKey
+}
+
+// startsAbsent reports whether the first read of a register found nothing. A proof that assumed an
+// initial value would blame that read.
+func startsAbsent(register *history.History) bool {
+	for op := range register.Ops.All() {
+		if isRead(op.F) && op.Type == history.Ok {
+			return string(op.Value) == "null"
+		}
+	}
+	return false
+}
+
+// unexplainedValues returns the first few values that were found in a register before a write of
+// them began, and [zero] if it was found at all. A failed write does not count, and a cas counts
+// only if it is known to have swapped.
+func unexplainedValues(register *history.History) (values []string) {
+	effective := selectOps(register, func(c *history.Call) bool {
+		if register.Invocation(c).F != "cas" {
+			return c.Outcome != history.Fail
+		}
+		var answer payload.CASAnswer
+		return json.Unmarshal(register.Completion(c).Value, &answer) == nil && answer.Swapped
+	})
+	found := readBeforeWritten(effective, false)[""]
+	for _, v := range found[:min(len(found), max(limit.InitialCounts.Value(), 1))] {
+		values = append(values, string(v))
+	}
+	if !slices.Contains(values, zero) && readsZero(effective) {
+		values = append(values, zero)
+	}
+	return values
+}
+
+// readsZero reports whether an operation found or expected [zero].
+func readsZero(h *history.History) bool {
+	for op := range h.Ops.All() {
+		for _, s := range writesAndReads(&op, nil) {
+			if s.F == "r" && string(s.Value) == zero {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// withoutFailed returns a copy of h without the operations that did not happen.
+func withoutFailed(h *history.History) *history.History {
+	return selectOps(h, func(c *history.Call) bool { return c.Outcome != history.Fail })
+}
+
+// selectOps returns a copy of h with only the client operations that keep selects.
+func selectOps(h *history.History, keep func(*history.Call) bool) *history.History {
+	calls, _ := h.Calls() // empty if the history is malformed; checkers say why
+	kept := map[int32]bool{}
+	for i := range calls {
+		if c := &calls[i]; keep(c) {
+			kept[c.Invoke], kept[c.Done] = true, true
+		}
+	}
+	out := &history.History{Header: h.Header, Complete: h.Complete}
+	for op := range h.Ops.All() {
+		if kept[int32(op.Index)] {
+			out.Ops.Append(op)
+		}
+	}
+	return out
+}

@@ -1,0 +1,139 @@
+package models
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/stale"
+)
+
+// withReads returns the model for a store whose reads may be stale. As in a run, one checker judges
+// the changes and the final reads, and another checker judges all reads.
+func (m Model) withReads(reads sut.Reads) (Model, error) {
+	var both staleCheckers
+	switch m.Name {
+	case "register", "cas-register":
+		both = staleCheckers{convergedRegisters{m.checker},
+			newStaleReads(stale.Register, reads, "write", "put", "cas", "delete")}
+	case "set", "set-full", "eventual-set":
+		both = staleCheckers{eventualSet, newStaleReads(stale.Set, reads, "add")}
+	case "counter", "eventual-counter":
+		if both.Checker = m.checker; m.Name == "counter" {
+			both.Checker = eventualCounter{m.checker}
+		}
+		if reads == sut.Sequential {
+			both.reads = sequentialCounts
+		}
+	default:
+		return m, fmt.Errorf("the model %s cannot judge %s reads: --reads is for registers, sets and "+
+			"counters, and --consistency for transactions", m.Name, reads)
+	}
+	m.Name, m.checker = m.Name+"/"+string(reads), both
+	return m, nil
+}
+
+// staleCheckers is the checker of changes and final reads, together with the checker of all reads.
+// reads is nil if the first checker does both.
+type staleCheckers struct {
+	check.Checker
+	reads check.Checker
+}
+
+// staleReads applies [stale.Checker] to a history that any tool may have recorded.
+type staleReads struct {
+	check.Checker
+	promise   sut.Reads
+	functions []string // that change the kind of object
+}
+
+func newStaleReads(kind stale.Kind, promise sut.Reads, functions ...string) *staleReads {
+	return &staleReads{stale.Checker(func(string) stale.Kind { return kind }), promise, functions}
+}
+
+// Check implements [check.Checker].
+func (s *staleReads) Check(ctx context.Context, in *check.Input) check.Result {
+	unknown := ""
+	h := editOps(in.History, func(_ int32, op *history.Op) {
+		switch {
+		case isRead(op.F):
+			op.F = "read"
+		case !slices.Contains(s.functions, op.F):
+			unknown = op.F
+		case op.F == "cas" && op.Type == history.Fail && op.Error == "":
+			// The store has answered, so the client still has its connection.
+			op.Type, op.Value = history.Ok, json.RawMessage(`{"swapped":false}`)
+		}
+	})
+	if unknown != "" {
+		return check.Result{Property: string(s.promise) + " reads",
+			Reason: fmt.Sprintf("the model has no function %q", unknown)}
+	}
+	promises := in.Promises
+	promises.Reads = string(s.promise)
+	return s.Checker.Check(ctx, &check.Input{History: h, Promises: promises})
+}
+
+// sequentialCounts checks that a read of a counter includes what its client has read and added
+// before. [stale.Checker] needs increments by one that return the new count, which other tools do
+// not record. The check is sound: it allows for every decrement that had begun.
+var sequentialCounts = judge.Checker{ID: "reads", Property: "no client sees a counter go back",
+	Judge: judgeSequentialCounts}
+
+func judgeSequentialCounts(_ context.Context, j *judge.Judgement) (untested string, err error) {
+	type session struct {
+		process   history.Process
+		node, key string
+	}
+	type seen struct {
+		count int64
+		by    []*judge.Operation
+	}
+	sessions, decrements, reads := map[session]seen{}, decrementsByRead(j.History), 0
+	for c := range j.All() {
+		at := session{c.Begin.Process, c.Begin.Node, c.Begin.Key}
+		s := sessions[at]
+		switch {
+		case c.Outcome != history.Ok:
+			delete(sessions, at)
+		case !isRead(c.Begin.F):
+			sessions[at] = seen{s.count + max(counterDelta(&c.Begin), 0), append(s.by, c)}
+		default:
+			n, err := strconv.ParseInt(string(c.Answer), 10, 64)
+			if err != nil && string(c.Answer) != "null" {
+				return "", c.Errorf("%.60s is not a count", c.Answer)
+			}
+			if least := s.count + decrements[c.Done]; n < least && s.by != nil {
+				j.Found("non-monotonic read", c, append(s.by, c), "Process %v read %d (%s), but what it "+
+					"had read and added before makes at least %d.", at.process, n, judge.Span(c.Call), least)
+			}
+			sessions[at] = seen{n, []*judge.Operation{c}}
+			reads++
+		}
+	}
+	if j.Result.Summary = fmt.Sprintf("%d reads, by client", reads); reads == 0 {
+		untested = "no read succeeded"
+	}
+	return untested, nil
+}
+
+// decrementsByRead returns, for the completion of each read, the sum of the negative changes of its
+// counter that had begun.
+func decrementsByRead(h *history.History) map[int32]int64 {
+	byKey, byRead := map[string]int64{}, map[int32]int64{}
+	for op := range h.Ops.All() {
+		switch {
+		case isRead(op.F) && op.Type == history.Ok:
+			byRead[int32(op.Index)] = byKey[op.Key]
+		case !isRead(op.F) && op.Type == history.Invoke:
+			byKey[op.Key] += min(counterDelta(&op), 0)
+		}
+	}
+	return byRead
+}
