@@ -55,7 +55,7 @@ func checkCmd() *cobra.Command {
 	cmd.Flags().BoolVar(&explain, "explain-import", false,
 		"first show how the first operations were understood")
 	storeFlag(cmd.Flags(), &storeDir)
-	readingFlags(cmd, &how)
+	judgingFlags(cmd, &how)
 	cmd.Flags().DurationVar(&how.Limit, "limit", how.Limit, "time limit for checking")
 	return cmd
 }

@@ -44,6 +44,13 @@ func readingFlags(cmd *cobra.Command, how *run.How) {
 		"in Jepsen's format, a cas that failed without an error found another value")
 }
 
+// judgingFlags adds the flags of the commands that read histories and judge them.
+func judgingFlags(cmd *cobra.Command, how *run.How) {
+	readingFlags(cmd, how)
+	cmd.Flags().StringVar((*string)(&how.Reads), "reads", "",
+		"what the store promises about reads: linearizable, sequential or eventual")
+}
+
 // mapFlag is a mapping of fields, or the path of a file that contains the mapping.
 type mapFlag string
 

@@ -45,7 +45,7 @@ func showCmd() *cobra.Command {
 			return write(j.Report(), cmd.OutOrStdout())
 		},
 	}
-	readingFlags(cmd, &how)
+	judgingFlags(cmd, &how)
 	cmd.Flags().BoolVar(&all, "all", false, "show all findings instead of the first few")
 	cmd.Flags().StringVar(&as, "format", as, "text, html, json or junit, on stdout")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "the same as --format json")

@@ -1,9 +1,9 @@
 package run
 
 import (
-	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -19,7 +19,7 @@ func doubtAssumptions(
 	ctx context.Context, v *check.Verdict, r *importer.Reading, how *How,
 ) (err error) {
 	header := &r.History.Header
-	strict := cmp.Or(how.Model, header.Model, workloads.Register{}.Model())
+	strict := how.modelOf(header)
 	promises := []workloads.Promise{{Model: strict}}
 	if how.suggested || header.FinalReads {
 		promises = append(promises, workloads.Weaker(strict)...)
@@ -60,8 +60,22 @@ func doubtAssumptions(
 	}
 	if begun != nil { // this proof is stronger than one that only shows a value without a write
 		*v, r.History = *begun.verdict, begun.history
+		nameGuess(v, r.History)
 	}
 	return nil
+}
+
+// nameGuess says in each finding that cites an initial value that the value is a guess.
+func nameGuess(v *check.Verdict, h *history.History) {
+	isInitial := func(index int64) bool { return h.Ops.At(int(index)).Process == history.Initial }
+	for _, res := range v.Results {
+		for i := range res.Findings {
+			if f := &res.Findings[i]; slices.ContainsFunc(f.Ops, isInitial) {
+				f.Text += " The initial value is a guess, from what was read before anybody wrote it; " +
+					"--initial sets it."
+			}
+		}
+	}
 }
 
 // withInitialValues is an invalid history with initial values that do not explain it, and its
@@ -83,9 +97,13 @@ func findInitialValues(
 ) (initial, then string, last *withInitialValues, err error) {
 	ctx, cancel := context.WithTimeout(ctx, how.Limit)
 	defer cancel()
+	m, err := workloads.ModelNamed(model)
+	if err != nil {
+		return "", "", nil, err
+	}
 	var impossible map[string]bool // the keys that no initial value has explained so far
 	note := ""
-	for i, initial := range workloads.Initials(r.History, model) {
+	for i, initial := range m.Initials(ctx, r.History) {
 		with, err := workloads.WithInitial(r.History, model, initial)
 		if err != nil {
 			return "", "", nil, err

@@ -32,6 +32,7 @@ type Judged struct {
 	name        string // of the run, or of the files
 	catalog     catalog.Catalog
 	keptReads   sut.Reads // see [weakerReads]
+	recorded    recording
 	interrupted bool
 	failure     string
 	versions    map[string]string // of the programs that took part, except raftcheck
@@ -54,6 +55,9 @@ func Judge(ctx context.Context, run *store.Run, how How) (*Judged, error) {
 	if r, _, err = judgeAlternatives(ctx, v, r, how, run, map[importer.Options]bool{}); err != nil {
 		return nil, err
 	}
+	if err := noteRemarks(ctx, v, r, how, run); err != nil {
+		return nil, err
+	}
 	if v.Validity == check.Unknown { // initial values that were only tried are not a part of it
 		r.History = original
 		r.Notes = slices.DeleteFunc(r.Notes, func(note string) bool {
@@ -63,12 +67,15 @@ func Judge(ctx context.Context, run *store.Run, how How) (*Judged, error) {
 	if err := quote(v, r); err != nil {
 		return nil, err
 	}
+	j := &Judged{Run: run, History: r.History, Verdict: v, Model: how.Model, Notes: r.Notes,
+		name: how.name(run.ID()), catalog: how.Catalog}
 	if r.History.Header.Imported {
-		v.Notes = r.Notes
+		v.Notes, j.keptReads = r.Notes, weakerReadsOfModel(ctx, original, v, how)
+	} else {
+		j.keptReads = weakerReads(ctx, r.History, v, run.FS(), how)
 	}
-	return &Judged{Run: run, History: r.History, Verdict: v, Model: how.Model, Notes: r.Notes,
-		name: how.name(run.ID()), catalog: how.Catalog,
-		keptReads: weakerReads(ctx, r.History, v, run.FS(), how)}, nil
+	j.recorded.history, j.recorded.position, err = r.Recorded()
+	return j, err
 }
 
 // judgeReading judges a history as it was read. If the history names no model, it
@@ -87,9 +94,11 @@ func judgeReading(
 			how.Model = suggested
 		}
 	}
+	if err := applyReads(&r.History.Header, how); err != nil {
+		return nil, err
+	}
 	if how.Consistency != "" {
-		how.Model = cmp.Or(how.Model, r.History.Header.Model, workloads.Register{}.Model()) + "/" +
-			how.Consistency
+		how.Model = how.modelOf(&r.History.Header) + "/" + how.Consistency
 		how.Consistency = "" // it is in the name of the model now
 	}
 	if err := addInitialValues(r, *how); err != nil {
@@ -111,9 +120,10 @@ func judgeReading(
 // Report returns the report.
 func (j *Judged) Report() *report.Report {
 	return report.Build(report.Input{
-		Run: j.describe(), History: j.History,
-		Verdict: j.Verdict.Validity, Why: j.Verdict.Reason, Results: j.Verdict.Results,
-		Notes: j.Verdict.Notes, KeptReads: string(j.keptReads),
+		Run: j.describe(), History: j.recorded.history,
+		Verdict: j.Verdict.Validity, Why: j.Verdict.Reason,
+		Results: j.recorded.results(j.History, j.Verdict.Results),
+		Notes:   j.Verdict.Notes, KeptReads: string(j.keptReads),
 		Interrupted: j.interrupted, Failure: j.failure, Dir: j.Run.FS(),
 	})
 }

@@ -1,7 +1,6 @@
 package run
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -14,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/importer"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -30,8 +30,7 @@ func judgeAlternatives(
 		if v.Validity == check.Unknown {
 			return r, nil, nil
 		}
-		if q.Invalid && v.Validity == check.Valid || q.Valid && v.Validity == check.Invalid ||
-			tried[q.Else] {
+		if !canChange(q, v) || tried[q.Else] {
 			continue
 		}
 		tried[q.Else] = true
@@ -59,9 +58,24 @@ func judgeAlternatives(
 			*v, least = *judged, other
 		}
 	}
+	if open != nil {
+		doubt(v, "the verdict depends on this: "+strings.Join(open, "; "))
+	}
+	return least, open, nil
+}
+
+// canChange reports whether the other answer to a question can change a verdict.
+func canChange(q importer.Question, v *check.Verdict) bool {
+	return v.Validity == check.Valid && !q.Invalid || v.Validity == check.Invalid && !q.Valid
+}
+
+// noteRemarks adds a note for each decision about the file on which the verdict depends.
+func noteRemarks(
+	ctx context.Context, v *check.Verdict, r *importer.Reading, how How, run *store.Run,
+) error {
 	for _, q := range r.Remarks {
-		if v.Validity != check.Valid {
-			break
+		if !canChange(q, v) {
+			continue
 		}
 		other, err := how.read(run.HistoryPath(), q.Else)
 		if err != nil {
@@ -70,16 +84,13 @@ func judgeAlternatives(
 		how := how
 		judged, err := judgeReading(ctx, other, &how, run.FS())
 		if err != nil {
-			return nil, nil, err
+			return err
 		}
-		if judged.Validity != check.Valid {
+		if judged.Validity != v.Validity {
 			r.Notes = append(r.Notes, q.Text+"; "+q.Hint)
 		}
 	}
-	if open != nil {
-		doubt(v, "the verdict depends on this: "+strings.Join(open, "; "))
-	}
-	return least, open, nil
+	return nil
 }
 
 // quote adds to each finding the lines of the file that hold its operations.
@@ -138,6 +149,8 @@ type How struct {
 	// Consistency is the isolation level for a model of transactions; empty for strict
 	// serializability.
 	Consistency string
+	// Reads is what the store promises about reads; empty for what the history says.
+	Reads sut.Reads
 	// Refused treats a cas of Jepsen that is :fail without an :error as having found a value other
 	// than the expected value.
 	Refused bool
@@ -167,7 +180,10 @@ func ReadHistory(path string, how How) (*importer.Reading, error) {
 		return nil, hint.Add(fmt.Errorf("--keyed %s: want auto, yes or no", how.Keyed),
 			"raftcheck check --help")
 	}
-	r, err := how.read(path, importer.Options{Model: how.Model, Keyed: keyed,
+	if err := how.Reads.Validate(); err != nil {
+		return nil, fmt.Errorf("--reads %w", err)
+	}
+	r, err := how.read(path, importer.Options{Model: how.Model, Keyed: keyed, Reads: how.staleReads(),
 		Refused: how.Refused, Map: how.Map, Paced: how.paced, Initial: how.Initial})
 	if err != nil {
 		return nil, err
@@ -199,8 +215,7 @@ func addInitialValues(r *importer.Reading, how How) error {
 	if how.Initial == "" {
 		return nil
 	}
-	model := cmp.Or(how.Model, r.History.Header.Model, workloads.Register{}.Model())
-	with, err := workloads.WithInitial(r.History, model, how.Initial)
+	with, err := workloads.WithInitial(r.History, how.modelOf(&r.History.Header), how.Initial)
 	if err != nil {
 		return hint.Add(err, `--initial 0, or --initial '{"x":0,"y":1}' for single keys`)
 	}

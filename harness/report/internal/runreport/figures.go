@@ -35,6 +35,8 @@ type Figures struct {
 	Faults        []FaultCount `json:"faults"`
 	Terms         int          `json:"terms"`
 	LeaderChanges int          `json:"leader_changes"`
+
+	began time.Duration // the time of the first operation, if another tool's clock measured it
 }
 
 // Count counts the outcomes of a function's operations, and has the latency of the successful
@@ -71,12 +73,15 @@ func OverallFacts(f *Figures) []render.Fact {
 	}
 	return []render.Fact{{"throughput", fmt.Sprint(f.Rate) + " ok a second"},
 		{"longest time without a success", outage}, {"terms with a leader seen", fmt.Sprint(f.Terms)},
-		{"whole run", render.Duration(f.Duration)}}
+		{"whole run", render.Duration(f.measuredDuration())}}
 }
 
 func figures(h *history.History, calls []history.Call, fs []Fault) Figures {
 	f := Figures{Duration: h.Ops.End(), Functions: []Count{}, Faults: countFaults(fs),
 		Times: h.Header.Times}
+	if h.Header.Imported && len(calls) > 0 {
+		f.began = calls[0].From
+	}
 	var total tally
 	functions := map[string]*tally{}
 	for _, c := range calls {

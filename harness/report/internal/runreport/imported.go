@@ -32,5 +32,5 @@ func (f *Figures) measuredDuration() time.Duration {
 	if f.Times != "" {
 		return 0
 	}
-	return f.Duration
+	return f.Duration - f.began
 }

@@ -196,7 +196,7 @@ func (t *textWriter) figures(r *Report) {
 	f := &r.Figures
 	t.section(OperationTable(f))
 	if f.Times == "" {
-		t.linef("  %.1f ok a second; %s in all", f.Rate, render.Duration(f.Duration))
+		t.linef("  %.1f ok a second; %s in all", f.Rate, render.Duration(f.measuredDuration()))
 	}
 	if u := f.Unavailable; u.Length() > 0 {
 		t.linef("  longest time without a success: %s, from %s s", render.Duration(u.Length()),

@@ -79,8 +79,12 @@ func (r *Report) onlyStaleReads() string {
 	if r.KeptReads == "" {
 		return ""
 	}
-	return fmt.Sprintf("Only stale reads broke promises. If the store promises no more than %[1]s "+
-		"reads, pass --reads %[1]s, or add \"reads: %[1]s\" to its file.", r.KeptReads)
+	advice := "pass --reads " + r.KeptReads
+	if !r.Imported {
+		advice += fmt.Sprintf(", or add \"reads: %s\" to its file", r.KeptReads)
+	}
+	return fmt.Sprintf("Only stale reads broke promises. If the store promises no more than %s "+
+		"reads, %s.", r.KeptReads, advice)
 }
 
 // outage describes the longest time without any success. It returns "" if a checker found an

@@ -1,0 +1,168 @@
+package run
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+// reportCase is a history with its verdict, and a phrase that its notes or its report must have.
+type reportCase struct {
+	name, text string
+	how        How
+	want       check.Validity
+	says       string
+}
+
+func expectReports(t *testing.T, cases []reportCase) {
+	t.Helper()
+	for _, tc := range cases {
+		t.Run(tc.name, func(t *testing.T) {
+			j := judgeText(t, tc.text, tc.how)
+			var out strings.Builder
+			fmt.Fprintln(&out, j.Notes)
+			if err := j.Report().WriteText(&out, report.Options{All: true, Timeline: true}); err != nil {
+				t.Fatal(err)
+			}
+			t.Log(out.String())
+			if j.Verdict.Validity != tc.want {
+				t.Errorf("got %v, want %v", j.Verdict.Validity, tc.want)
+			}
+			if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), tc.says) {
+				t.Errorf("the report does not say %q", tc.says)
+			}
+		})
+	}
+}
+
+// unanswered makes the failed operations of a history from [jepsen] end without an answer.
+func unanswered(text string) string { return strings.ReplaceAll(text, ":fail", ":info") }
+
+// finalRead returns a read by process 7 that is marked as final.
+func finalRead(answer string) string {
+	return "{:process 7 :type :invoke :f :read :value nil :final? true}\n" +
+		"{:process 7 :type :ok :f :read :value " + answer + " :final? true}\n"
+}
+
+func TestGuessesAreNamed(t *testing.T) {
+	const valid, invalid, unknown = check.Valid, check.Invalid, check.Unknown
+	const transfer = "transfer {:from 0 :to 1 :amount 2}"
+	const log = "client,op,value,ts,took_ms\n1,put,7,1.101,5\n1,put,8,2.101,5\n2,get,7,2.401,900\n"
+	expectReports(t, []reportCase{
+		{"a failed cas has the initial value", jepsen("cas [1 4] !\nread nil -> 4"), How{},
+			unknown, "--initial '4'"},
+		{"a refused cas has it", jepsen("cas [1 4] !\nread nil -> 4"), How{Refused: true},
+			unknown, "--initial '4'"},
+		{"a cas without an answer has it", unanswered(jepsen("cas [1 4] !\n1:read nil -> 4")), How{},
+			unknown, "--initial '4'"},
+		{"a failed write of one key has it",
+			jepsen("write [1 4] !\nread [1 nil] -> [1 4]\nwrite [2 5]\nread [2 nil] -> [2 5]"), How{},
+			unknown, `--initial '{"1":4}'`},
+		{"a failed transaction has it", jepsen("txn [[:w 1 0]] !\ntxn [[:r 1 nil]] -> [[:r 1 0]]"),
+			How{}, unknown, "--initial '0'"},
+		{"zero is also written",
+			unanswered(jepsen("1:write 0 !\nread nil -> 0\nwrite 1\nread nil -> 0")), How{},
+			unknown, "--initial '0'"},
+		{"a failed add hides the initial count", jepsen("add 90 !\nread nil -> 50"), How{},
+			unknown, "--initial '50'"},
+		{"the flag settles the initial value", jepsen("write 4 !\nread nil -> 4"), How{Initial: "null"},
+			invalid, "aborted read"},
+		{"a proof assumes it", jepsen("write 1\nread nil -> 4"), How{}, invalid, "value is a guess"},
+		{"no initial value helps", jepsen("write 1\nwrite 4 !\nread nil -> 4"), How{},
+			invalid, "aborted read"},
+		{"the first read overlaps a transfer",
+			"{:process 5 :type :invoke :f :read}\n" + jepsen(transfer) +
+				"{:process 5 :type :ok :f :read :value [3 5]}\n" + jepsen("read nil -> [3 7]"), How{},
+			invalid, "hold 8 together, but 10 in the read by process 0"},
+		{"all reads overlap a transfer", unanswered(jepsen("1:" + transfer +
+			" !\nread nil -> [3 5]\nread nil -> [3 7]\nread nil -> [3 7]")), How{},
+			invalid, "hold 8 together, but 10"},
+		{"money stays lost",
+			jepsen("read nil -> [5 5]\n" + transfer + "\nread nil -> [3 5]\nread nil -> [3 5]"), How{},
+			invalid, "wrong sum: 2"},
+		{"all reads agree", jepsen(transfer + "\nread nil -> [3 5]"), How{},
+			valid, "taken to be 8, and --initial"},
+		{"the true sum is no read", jepsen(transfer), How{Initial: "10"}, unknown, "nobody read"},
+		{"a time may be a start or an end", log, How{}, unknown, "--map 'end=.ts'"},
+		{"it is said to be a start", log, How{Map: "start=.ts"}, invalid, "--map 'end=.ts' gives"},
+		{"it is said to be an end", log, How{Map: "end=.ts"}, valid, "--map 'start=.ts' gives"},
+	})
+}
+
+func TestStaleReadsOfOtherTools(t *testing.T) {
+	const valid, invalid, unknown = check.Valid, check.Invalid, check.Unknown
+	sequential, eventual := How{Reads: sut.Sequential}, How{Reads: sut.Eventual}
+	const writes = "write 5\nwrite 6\n"
+	const late = "client,op,value,start_ms,end_ms\n1,put,5,1,2\n1,put,6,3,4\n2,get,5,9000,9001\n"
+	behind, back := jepsen(writes+"1:read nil -> 5"), jepsen(writes+"1:read nil -> 6\n1:read nil -> 5")
+	expectReports(t, []reportCase{
+		{"the flag is suggested", behind, How{}, invalid, "pass --reads sequential."},
+		{"another client is behind", behind, sequential, valid, "1 of 1 reads were stale"},
+		{"a client goes back", back, sequential, invalid, "had seen the write 6"},
+		{"the value is written again later", back + jepsen("write 6"), sequential, invalid, "monotonic"},
+		{"it may go back", back, eventual, valid, "no read is marked as final"},
+		{"a failed cas keeps the connection", jepsen(writes + "cas [1 2] !\nread nil -> 5"), sequential,
+			invalid, "non-monotonic read"},
+		{"a cas is never stale", jepsen(writes + "1:cas [5 7]"), eventual, invalid, "cas from 5 to 7"},
+		{"nobody wrote the value", jepsen(writes + "1:read nil -> nil\n1:read nil -> 9"), eventual,
+			invalid, "nobody has ever written 9"},
+		{"a stale initial value", jepsen(writes + "1:read nil -> 0\n1:read nil -> 6"), sequential,
+			unknown, "--initial '0'"},
+		{"no write is ever seen", jepsen(writes + "1:read nil -> nil"), eventual, unknown, "may be lost"},
+		{"a final read is stale", behind + finalRead("5"), eventual, invalid, "Process 7 read 5"},
+		{"final reads hide no others", back + finalRead("6"), sequential, invalid, "non-monotonic"},
+		{"a late read may be final", late, eventual, unknown, "final=false"},
+		{"it is final", late, How{Reads: sut.Eventual, Map: "final=.client==2"}, invalid, "read 5"},
+		{"it is not", late, How{Reads: sut.Eventual, Map: "final=false"}, valid, "were stale"},
+		{"clients are not known", table("op,value", "put,5", "put,6", "get,5"), sequential,
+			unknown, "process=.NAME"},
+		{"a set is behind", jepsen("add 1\n1:read nil -> #{}\n1:read nil -> #{1}"), sequential,
+			valid, "1 of 2 reads were stale"},
+		{"a set goes back", jepsen("add 1\nread nil -> #{}\nread nil -> #{1}"), sequential,
+			invalid, "non-monotonic"},
+		{"a set loses an element", jepsen("add 1\nadd 2") + finalRead("#{2}") + finalRead("#{1 2}"),
+			eventual, invalid, "missing element"},
+		{"a counter is behind", jepsen("add 3\nadd -1\n1:read nil -> 3\n1:read nil -> 2"), sequential,
+			valid, "2 reads"},
+		{"a counter goes back", jepsen("add 3\nread nil -> 0\nread nil -> 3"), sequential,
+			invalid, "at least 3"},
+	})
+}
+
+func TestReportsShowWhatWasRecorded(t *testing.T) {
+	const valid, invalid = check.Valid, check.Invalid
+	drained := jepsen("enqueue 1\nenqueue 2\n1:drain nil -> [1 2 2]")
+	timed := func(from int) string {
+		return fmt.Sprintf("op,value,start_ms,end_ms\nput,1,%d,%d\n", from, from+2000)
+	}
+	expectReports(t, []reportCase{
+		{"a drain in the table", drained, How{}, invalid, "drain 1 0 0"},
+		{"a drain in the finding", drained, How{}, invalid, "drain by process 1"},
+		{"reads that are not final", jepsen("add 1\nread nil -> #{}") + finalRead("#{1}"), How{},
+			valid, "read 2 0 0"},
+		{"writes to a set", jepsen("write 1\nwrite 2\nread nil -> #{1}"), How{}, invalid, "The write of 2"},
+		{"a refused cas", jepsen("write 1\ncas [2 3] !"), How{Refused: true}, valid, "cas 0 1 0"},
+		{"a duration beside a rounded time", "op,value,start,took_ms\nput,1,10:00:00,7\n", How{},
+			valid, "put 1 0 0 7"},
+		{"a clock that began a little earlier", timed(30_000), How{}, valid, "; 2.00 s in all"},
+		{"a clock that began at boot", timed(9_000_000), How{}, valid, "2.00 s, from 0.000 s"},
+	})
+}
+
+func TestJepsenLogAsJSON(t *testing.T) {
+	line := func(message string) string {
+		return fmt.Sprintf(`{"logger_name":"jepsen.print","message":%q}`+"\n", message)
+	}
+	write := line("3\t:invoke\t:write\t8") + line("3\t:ok\t:write\t8")
+	read := line("4\t:invoke\t:read\tnil") + line("4\t:ok\t:read\tnil")
+	expectReports(t, []reportCase{
+		{"a long setup", strings.Repeat(line("installing\nthe store"), 2000) + write + read, How{},
+			check.Invalid, "line 2004: 4 :ok :read nil"},
+		{"plain text first", "WARNING: an option is deprecated\n" + write, How{}, check.Valid, "write 1"},
+		{"a last line that is cut short", write + read[:len(read)-6], How{}, check.Valid, "read 0 0 1"},
+	})
+}

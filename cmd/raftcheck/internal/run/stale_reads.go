@@ -1,0 +1,75 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/importer"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/workloads"
+)
+
+// staleReads returns the promise about reads if it lets them be stale, or "".
+func (how How) staleReads() string {
+	if how.Reads.MayBeStale() {
+		return string(how.Reads)
+	}
+	return ""
+}
+
+// modelOf returns the name of the model for a history.
+func (how How) modelOf(h *history.Header) string {
+	return cmp.Or(how.Model, h.Model, workloads.Register{}.Model())
+}
+
+// applyReads selects the checkers for how.Reads. The promise becomes a part of the header if a
+// workload judges the history, and of the model's name otherwise.
+func applyReads(h *history.Header, how *How) error {
+	switch {
+	case sut.Reads(how.Consistency).MayBeStale():
+		return hint.Add(fmt.Errorf("--consistency %s: that is not an isolation level of transactions",
+			how.Consistency), "--reads "+how.Consistency)
+	case how.Reads == "":
+		return nil
+	case how.Model == "" && h.Workload != "":
+		w, err := how.Catalog.Workload(h.Workload)
+		if err != nil {
+			return err
+		}
+		h.Reads = how.staleReads()
+		return workloads.CanJudge(w, sut.Promises{Reads: how.Reads})
+	}
+	base, level, _ := strings.Cut(how.modelOf(h), "/")
+	if how.Reads.MayBeStale() {
+		how.Model = base + "/" + string(how.Reads)
+	} else if sut.Reads(level).MayBeStale() {
+		how.Model = base
+	}
+	return nil
+}
+
+// weakerReadsOfModel is like [weakerReads], for a history of another tool as it was read.
+func weakerReadsOfModel(
+	ctx context.Context, h *history.History, v *check.Verdict, how How,
+) sut.Reads {
+	r := &importer.Reading{History: h}
+	if v.Validity != check.Invalid || addInitialValues(r, how) != nil {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, how.Limit)
+	defer cancel()
+	base, _, _ := strings.Cut(how.modelOf(&h.Header), "/")
+	for _, reads := range []sut.Reads{sut.Sequential, sut.Eventual} {
+		// An error means that the model has no such reads.
+		weaker, err := judge(ctx, r.History, base+"/"+string(reads), nil, &how)
+		if err == nil && weaker.Validity == check.Valid {
+			return reads
+		}
+	}
+	return ""
+}
