@@ -45,7 +45,7 @@ func shrinkCmd() *cobra.Command {
 			return reproduce.Shrink(cmd.Context(), envOf(cmd), j, args[0], opts)
 		},
 	}
-	readingFlags(cmd, &how)
+	judgingFlags(cmd, &how)
 	f := cmd.Flags()
 	f.StringVar(&opts.Out, "out", "", "file for the operations (default: core.jsonl in the run)")
 	f.BoolVar(&opts.Faults, "faults", false, "also shrink the plan, which takes many runs")

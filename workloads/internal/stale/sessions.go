@@ -88,9 +88,9 @@ func (s *session) check(j *judge.Judgement, read *judge.Operation, v view, misse
 	}
 	j.Found("non-monotonic read", read,
 		slices.Compact([]*judge.Operation{missed, seen.change, seen.by, read}),
-		"By %s, process %v%s had seen the %s.%s Then it read %.60s from %s (%s), which lacks that "+
+		"By %s, process %v%s had seen the %s.%s Then it read %.60s%s (%s), which lacks that "+
 			"change.", judge.Time(seen.by.To), read.Begin.Process, judge.OnNode(s.node),
-		describe(seen.change), earlier, read.Answer, read.Begin.Key, judge.Span(read.Call))
+		describe(seen.change), earlier, read.Answer, withKey(" from ", read), judge.Span(read.Call))
 }
 
 func describe(c *change) string {
@@ -98,5 +98,16 @@ func describe(c *change) string {
 	if len(c.Begin.Value) > 0 {
 		value = fmt.Sprintf(" %.40s", c.Begin.Value)
 	}
-	return fmt.Sprintf("%s%s on %s (%s)", c.Begin.F, value, c.Begin.Key, judge.Span(c.Call))
+	if c.Begin.Process == history.Initial {
+		return "initial value" + value + withKey(" of ", c)
+	}
+	return fmt.Sprintf("%s%s%s (%s)", c.Begin.F, value, withKey(" on ", c), judge.Span(c.Call))
+}
+
+// withKey returns a preposition and the key of op, or "" if op has no key.
+func withKey(preposition string, op *judge.Operation) string {
+	if op.Begin.Key == "" {
+		return ""
+	}
+	return preposition + op.Begin.Key
 }

@@ -102,7 +102,7 @@ func TestStaleReadsOfOtherTools(t *testing.T) {
 	expectReports(t, []reportCase{
 		{"the flag is suggested", behind, How{}, invalid, "pass --reads sequential."},
 		{"another client is behind", behind, sequential, valid, "1 of 1 reads were stale"},
-		{"a client goes back", back, sequential, invalid, "had seen the write 6"},
+		{"a client goes back", back, sequential, invalid, "had seen the write 6 (from"},
 		{"the value is written again later", back + jepsen("write 6"), sequential, invalid, "monotonic"},
 		{"it may go back", back, eventual, valid, "no read is marked as final"},
 		{"a failed cas keeps the connection", jepsen(writes + "cas [1 2] !\nread nil -> 5"), sequential,
