@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -36,13 +37,16 @@ func (in *interpreter) finalWaitLimit(limit time.Duration) time.Duration {
 // last round.
 func (r *run) readFinally(ctx context.Context, in *interpreter) error {
 	in.addFinalWorkers()
-	end := r.now() + r.RecoverLimit
+	end := r.now() + cmp.Or(r.RecoverLimit, quiescenceLimit)
 	for pause := retryPause; ; pause *= 2 {
 		last := r.Converged == nil || r.now() >= end
 		if err := in.phase("final"); err != nil {
 			return err
 		}
-		reads := generator.Unless(in.tooManyCrashed, r.finalReads(in, r.Final()))
+		reads := generator.Unless(in.tooManyCrashed, &untilStalled{
+			Generator: r.finalReads(in, r.Final()),
+			limit:     in.finalWaitLimit(cmp.Or(r.retryLimit(), quiescenceLimit)),
+		})
 		if err := in.run(ctx, reads, false); err != nil || last || ctx.Err() != nil {
 			return err
 		}
@@ -55,9 +59,8 @@ func (r *run) readFinally(ctx context.Context, in *interpreter) error {
 
 // finalReads returns a generator that carries out reads on every member that serves.
 func (r *run) finalReads(in *interpreter, reads []history.Op) generator.Generator {
-	end := r.now() + in.finalWaitLimit(r.retryLimit())
 	if r.onlyLeader() {
-		return &toLeader{Generator: generator.EachUntilOk(reads, end, retryPause), in: in}
+		return &toLeader{Generator: generator.EachUntilOk(reads, history.Never, retryPause), in: in}
 	}
 	var ops []history.Op
 	for _, op := range reads {
@@ -65,7 +68,29 @@ func (r *run) finalReads(in *interpreter, reads []history.Op) generator.Generato
 			ops = append(ops, op)
 		}
 	}
-	return generator.EachUntilOk(ops, end, retryPause)
+	return generator.EachUntilOk(ops, history.Never, retryPause)
+}
+
+// untilStalled ends the final reads when none has been completed for the time limit. A fixed
+// deadline would cut off the reads of a correct store that is slow or has many keys.
+type untilStalled struct {
+	generator.Generator
+	limit time.Duration
+	end   time.Duration // 0 at first, and after progress
+}
+
+// Next implements [generator.Generator].
+func (u *untilStalled) Next(now time.Duration, worker int) (history.Op, generator.State) {
+	u.end = cmp.Or(u.end, now+u.limit)
+	return generator.Until(u.end, u.Generator).Next(now, worker)
+}
+
+// Update implements [generator.Generator].
+func (u *untilStalled) Update(done history.Op) {
+	if done.IsLast() {
+		u.end = 0
+	}
+	u.Generator.Update(done)
 }
 
 // toLeader sends operations to the leader. While no leader is known or operations fail, it tries

@@ -2,7 +2,6 @@ package harness
 
 import (
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/generator"
@@ -22,13 +21,14 @@ type Readers struct {
 // readers is the state of the workers that only read.
 type readers struct {
 	Readers
-	final       func() []history.Op
-	count       int
-	idle        []int // indexes of the idle workers
-	next        time.Duration
-	ops         []history.Op
-	listedAt    time.Duration // when ops was last updated
-	lastWritten string        // the key of the latest successful write
+	final    func() []history.Op
+	count    int
+	idle     []int // indexes of the idle workers
+	next     time.Duration
+	ops      []history.Op
+	listedAt time.Duration  // when ops was last updated
+	byKey    map[string]int // indexes of ops
+	recent   []history.Op   // reads of the keys of the latest successful writes, the newest last
 }
 
 // addReaders adds read-only workers until each member has one.
@@ -38,36 +38,43 @@ func (in *interpreter) addReaders() {
 	}
 }
 
+const (
+	// The list of available reads is reused for relistPerRead times its length, and for at most
+	// relistInterval. So a list that has just begun to grow is soon updated.
+	relistPerRead, relistInterval = 10 * time.Millisecond, time.Second
+	// recentWrites is how many writes count as recent.
+	recentWrites = 64
+)
+
 // done remembers the key of another client's successful operation, if that was a write.
 func (r *readers) done(op *history.Op) {
-	reads := func(read history.Op) bool { return read.F == op.F }
-	if op.Key != "" && !slices.ContainsFunc(r.ops, reads) {
-		r.lastWritten = op.Key
+	if i, ok := r.byKey[op.Key]; ok && !op.OnlyReads() {
+		r.recent = append(r.recent[max(0, len(r.recent)+1-recentWrites):], r.ops[i])
 	}
 }
 
-// relistInterval is how long the list of available reads is reused.
-const relistInterval = time.Second
-
 // choose draws one of the final reads that take no argument. Half of the time it reads the key that
-// was written last, which reveals even a node that is only milliseconds behind.
+// was written last, which reveals even a node that is only milliseconds behind. Most other reads go
+// to keys that were written recently, since a key that no longer changes cannot be stale.
 func (r *readers) choose(now time.Duration) (history.Op, bool) {
-	if r.ops == nil || now-r.listedAt >= relistInterval {
-		r.ops, r.listedAt = nil, now
+	if now-r.listedAt >= min(time.Duration(len(r.ops))*relistPerRead, relistInterval) {
+		r.ops, r.byKey, r.listedAt = nil, map[string]int{}, now
 		for _, op := range r.final() {
 			if op.Value == nil && op.OnlyReads() {
+				r.byKey[op.Key] = len(r.ops)
 				r.ops = append(r.ops, op)
 			}
 		}
 	}
-	if len(r.ops) == 0 {
+	switch draw := r.Rand.IntN(6); {
+	case len(r.ops) == 0:
 		return history.Op{}, false
+	case len(r.recent) == 0 || draw == 0:
+		return r.ops[r.Rand.IntN(len(r.ops))], true
+	case draw <= 2:
+		return r.recent[r.Rand.IntN(len(r.recent))], true
 	}
-	fresh := slices.IndexFunc(r.ops, func(op history.Op) bool { return op.Key == r.lastWritten })
-	if r.Rand.IntN(2) == 0 && fresh >= 0 {
-		return r.ops[fresh], true
-	}
-	return r.ops[r.Rand.IntN(len(r.ops))], true
+	return r.recent[len(r.recent)-1], true
 }
 
 // read starts the next read if one is due. The duration is the time at which to ask again.

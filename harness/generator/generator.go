@@ -8,7 +8,6 @@ package generator
 import (
 	"math"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -183,12 +182,22 @@ func (s *stagger) Next(now time.Duration, worker int) (history.Op, State) {
 // retried after at least pause. A worker stays with a node that answers as long as there are
 // operations for it, since each change of the node needs a new connection.
 func EachUntilOk(ops []history.Op, end, pause time.Duration) Generator {
-	return &each{todo: slices.Clone(ops), end: end, pause: pause,
+	e := &each{todo: map[string][]history.Op{}, end: end, pause: pause,
 		running: map[[3]string]tried{}, at: map[int]string{}}
+	for _, op := range ops {
+		if e.todo[op.Node] == nil {
+			e.nodes = append(e.nodes, op.Node)
+		}
+		e.todo[op.Node] = append(e.todo[op.Node], op)
+	}
+	return e
 }
 
 type each struct {
-	todo       []history.Op // Time is the earliest time of the next attempt
+	// todo has a queue for each node. Time is the earliest time of the next attempt.
+	todo       map[string][]history.Op
+	nodes      []string
+	turn       int // the index of the node for the next worker that needs a node
 	end, pause time.Duration
 	now        time.Duration
 	running    map[[3]string]tried
@@ -208,36 +217,37 @@ func (e *each) Next(now time.Duration, worker int) (history.Op, State) {
 	if now >= e.end {
 		return history.Op{}, Done
 	}
-	next := -1
-	for i, op := range e.todo {
-		if op.Time > now {
-			continue
-		}
-		if next < 0 {
-			next = i
-		}
-		if op.Node == e.at[worker] {
-			next = i
-			break
-		}
-	}
-	if next >= 0 {
-		op := e.todo[next]
-		e.todo = slices.Delete(e.todo, next, next+1)
-		e.running[id(op)], e.at[worker] = tried{op, worker}, op.Node
+	if node, ok := e.nodeFor(worker); ok {
+		op := e.todo[node][0]
+		e.todo[node] = e.todo[node][1:]
+		e.running[id(op)], e.at[worker] = tried{op, worker}, node
 		return op, Ready
 	}
-	if len(e.todo) == 0 {
-		if len(e.running) == 0 {
-			return history.Op{}, Done
+	first, left := e.end, len(e.running)
+	for _, queue := range e.todo {
+		if left += len(queue); len(queue) > 0 {
+			first = min(first, queue[0].Time)
 		}
-		return history.Op{Time: e.end}, Wait
 	}
-	first := e.end
-	for _, op := range e.todo {
-		first = min(first, op.Time)
+	if left == 0 {
+		return history.Op{}, Done
 	}
 	return history.Op{Time: first}, Wait
+}
+
+// nodeFor returns a node with an operation that is due: the worker's node, or else the next in turn.
+func (e *each) nodeFor(worker int) (node string, ok bool) {
+	due := func(node string) bool { return len(e.todo[node]) > 0 && e.todo[node][0].Time <= e.now }
+	if node, ok = e.at[worker]; ok && due(node) {
+		return node, true
+	}
+	for range e.nodes {
+		node, e.turn = e.nodes[e.turn], (e.turn+1)%len(e.nodes)
+		if due(node) {
+			return node, true
+		}
+	}
+	return "", false
 }
 
 func (e *each) Update(done history.Op) {
@@ -249,10 +259,10 @@ func (e *each) Update(done history.Op) {
 	switch {
 	case done.IsLast():
 	case done.Type == history.Ok:
-		e.todo = append(e.todo, op.Op)
+		e.todo[op.Node] = append(e.todo[op.Node], op.Op)
 	default:
 		op.Time = e.now + e.pause
-		e.todo = append(e.todo, op.Op)
+		e.todo[op.Node] = append(e.todo[op.Node], op.Op)
 		delete(e.at, op.worker) // otherwise all workers may wait for the same node
 	}
 }
