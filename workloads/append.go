@@ -64,7 +64,7 @@ func (Append) Operations(rng *rand.Rand, load Load) Operations {
 func newAppendOps(rng *rand.Rand, load Load) *appendOps {
 	w := load.workingSet(rng, "a", listsAtOnce, 0.5)
 	return &appendOps{workingSet: w, growingObjects: newGrowingObjects(w.n, listLength),
-		registers: max(w.n/2, 1)}
+		registers: Load{}.workingSet(rng, "r", max(w.n/2, 1), 0)}
 }
 
 // Deeds implements [Workload].
@@ -94,7 +94,7 @@ func (Append) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, b
 type appendOps struct {
 	workingSet
 	growingObjects // the lists that are growing
-	registers      int
+	registers      workingSet
 	failing        bool // some transactions end with a step that must fail
 }
 
@@ -112,7 +112,7 @@ func (g *appendOps) Next(time.Duration, int) (history.Op, generator.State) {
 		read := g.rng.Float64() < g.reads
 		switch register := g.rng.IntN(4) == 0; {
 		case register:
-			key := registerKey(g.rng.IntN(g.registers))
+			key := g.registers.key(g.registers.pick())
 			steps = append(steps, payload.Step{F: "r", Key: key})
 			if !read {
 				steps = append(steps, payload.Step{F: "w", Key: key, Value: g.next()})
@@ -147,8 +147,6 @@ func (g *appendOps) txnAfter(appended history.Op) history.Op {
 	return history.Op{F: "txn", Value: payload.JSON(steps)}
 }
 
-func registerKey(i int) string { return "r" + strconv.Itoa(i) }
-
 func (g *appendOps) list() string { return g.key(g.now[g.pick()]) }
 
 // element returns a new element and the key of the list to append it to.
@@ -158,7 +156,7 @@ func (g *appendOps) element() (key string, v json.RawMessage) {
 
 // Final implements [Operations].
 func (g *appendOps) Final() []history.Op {
-	return append(opsOnEach(g.used, "read", g.key), opsOnEach(g.registers, "read", registerKey)...)
+	return append(g.workingSet.Final(), g.registers.Final()...)
 }
 
 // Do implements [Workload].

@@ -119,7 +119,7 @@ func (g *bankOps) read() history.Op {
 
 // Final implements [Operations]. It reads each account separately, since not every node can run a
 // transaction.
-func (g *bankOps) Final() []history.Op { return opsOnEach(g.n, "balance", g.key) }
+func (g *bankOps) Final() []history.Op { return g.onEachKey("balance") }
 
 // Do implements [Workload].
 func (Bank) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {

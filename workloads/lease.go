@@ -162,9 +162,6 @@ func (g *leaseOps) Update(done history.Op) {
 	}
 }
 
-// Final implements [Operations].
-func (g *leaseOps) Final() []history.Op { return opsOnEach(int(g.last), "read", g.key) }
-
 // Do implements [Workload].
 func (Lease) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	if client, ok := doerOf(conn, "lease"); ok {

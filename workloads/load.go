@@ -43,6 +43,7 @@ type workingSet struct {
 
 	prefix string // begins the key of each object
 	last   int64  // the last number that was drawn
+	used   []bool // by number, whether an operation was drawn for an object
 }
 
 // workingSet returns the objects of a run, whose keys begin with prefix. n and reads are the
@@ -54,10 +55,17 @@ func (l Load) workingSet(rng *rand.Rand, prefix string, n int, reads float64) wo
 	if l.Reads > 0 {
 		reads = l.Reads
 	}
-	return workingSet{rng, n, l.picker(rng, n), reads, prefix, 0}
+	return workingSet{rng, n, l.picker(rng, n), reads, prefix, 0, nil}
 }
 
-func (w *workingSet) key(i int) string { return w.prefix + strconv.Itoa(i) }
+// key returns the key of object i, and adds the object to the final reads.
+func (w *workingSet) key(i int) string {
+	for len(w.used) <= i {
+		w.used = append(w.used, false)
+	}
+	w.used[i] = true
+	return w.prefix + strconv.Itoa(i)
+}
 
 // number returns the next number. Each operation gets a unique number.
 func (w *workingSet) number() int64 {
@@ -72,13 +80,14 @@ func (w *workingSet) next() json.RawMessage { return strconv.AppendInt(nil, w.nu
 func (workingSet) Update(history.Op) {}
 
 // Final implements [Operations] for workloads whose objects are all read with "read".
-func (w *workingSet) Final() []history.Op { return opsOnEach(w.n, "read", w.key) }
+func (w *workingSet) Final() []history.Op { return w.onEachKey("read") }
 
-// opsOnEach returns an operation with function f on each of n objects; key returns the key of an
-// object.
-func opsOnEach(n int, f string, key func(i int) string) (ops []history.Op) {
-	for i := range n {
-		ops = append(ops, history.Op{F: f, Key: key(i)})
+// onEachKey returns an operation with function f on each object that was used.
+func (w *workingSet) onEachKey(f string) (ops []history.Op) {
+	for i, used := range w.used {
+		if used {
+			ops = append(ops, history.Op{F: f, Key: w.key(i)})
+		}
 	}
 	return ops
 }
@@ -86,12 +95,12 @@ func opsOnEach(n int, f string, key func(i int) string) (ops []history.Op) {
 // growingObjects numbers the lists or sets that grow at the same time. A new object replaces each
 // object that is full.
 type growingObjects struct {
-	now, size  []int // the numbers of the objects, and how many elements each has
-	used, full int   // how many objects there are, and how many elements each gets
+	now, size   []int // the numbers of the objects, and how many elements each has
+	count, full int   // how many objects there are, and how many elements each gets
 }
 
 func newGrowingObjects(n, full int) growingObjects {
-	g := growingObjects{now: make([]int, n), size: make([]int, n), used: n, full: full}
+	g := growingObjects{now: make([]int, n), size: make([]int, n), count: n, full: full}
 	for i := range n {
 		g.now[i] = i
 	}
@@ -102,8 +111,8 @@ func newGrowingObjects(n, full int) growingObjects {
 func (g *growingObjects) grow(i int) (number int) {
 	number = g.now[i]
 	if g.size[i]++; g.size[i] == g.full {
-		g.now[i], g.size[i] = g.used, 0
-		g.used++
+		g.now[i], g.size[i] = g.count, 0
+		g.count++
 	}
 	return number
 }

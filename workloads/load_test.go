@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"maps"
 	"math/rand/v2"
 	"strconv"
 	"testing"
@@ -46,6 +47,7 @@ func TestEveryWorkloadHonoursLoad(t *testing.T) {
 			}
 			_, even := countOps(w, Load{Keys: 6})
 			_, hot := countOps(w, Load{Keys: 6, Skew: 3})
+			maps.DeleteFunc(even, func(_ string, n int) bool { return n == 1 }) // written only once
 			if len(even) > 6*len(lockKeys) {
 				t.Errorf("six keys: %v", even)
 			}
@@ -66,7 +68,7 @@ func TestPaddedValuesRoundTrip(t *testing.T) {
 	store := newMapStore()
 	ops := Register{}.Operations(rand.New(rand.NewPCG(1, 2)), Load{ValueBytes: 1000, Reads: 0.01})
 	sizes := map[int]int{}
-	for range 300 {
+	for range 450 {
 		op, _ := ops.Next(0, 0)
 		if op.F != "write" {
 			continue

@@ -121,7 +121,7 @@ var lockKeys = [...]string{"lock", "fenced", "open"}
 
 // Next implements [generator.Generator].
 func (g *lockOps) Next(time.Duration, int) (history.Op, generator.State) {
-	i := strconv.Itoa(g.pick())
+	i := strings.TrimPrefix(g.key(g.pick()), g.prefix)
 	if g.rng.Float64() < g.reads {
 		key := lockKeys[g.rng.IntN(len(lockKeys))] + i
 		return history.Op{F: "read", Key: key}, generator.Ready
@@ -131,9 +131,9 @@ func (g *lockOps) Next(time.Duration, int) (history.Op, generator.State) {
 
 // Final implements [Operations].
 func (g *lockOps) Final() (ops []history.Op) {
-	for i := range g.n {
+	for _, lock := range g.workingSet.Final() {
 		for _, key := range lockKeys {
-			ops = append(ops, history.Op{F: "read", Key: key + strconv.Itoa(i)})
+			ops = append(ops, history.Op{F: "read", Key: key + strings.TrimPrefix(lock.Key, g.prefix)})
 		}
 	}
 	return ops

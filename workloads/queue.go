@@ -107,7 +107,7 @@ func (g *queueOps) Next(time.Duration, int) (history.Op, generator.State) {
 }
 
 // Final implements [Operations].
-func (g *queueOps) Final() []history.Op { return opsOnEach(g.n, g.final, g.key) }
+func (g *queueOps) Final() []history.Op { return g.onEachKey(g.final) }
 
 // Do implements [Workload].
 func (Queue) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {

@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -24,7 +25,8 @@ import (
 const registerKeys = 20
 
 // Register reads, writes and compare-and-sets many independent registers. No value is written
-// twice, so a read shows which write it saw, and indeterminate writes are cheap to check.
+// twice, so a read shows which write it saw, and indeterminate writes are cheap to check. Some writes go
+// to a key that is never written again, so that the final reads show whether they were lost.
 //
 // Values are JSON integers. A read answers a value, or null if the key is absent; a cas takes
 // [old,new] and answers {"swapped":bool} and, if it was not swapped and the store returns the value
@@ -118,6 +120,10 @@ type registerOps struct {
 	// eager uses a value for a cas as soon as a write of it is generated. So the cas may come too
 	// early and fail, although it would succeed a moment later.
 	eager bool
+
+	once onceKeys
+	// toDelete is a key of once for the next delete, so that a lost delete stays visible too.
+	toDelete string
 }
 
 func (g *registerOps) Next(time.Duration, int) (history.Op, generator.State) {
@@ -130,15 +136,28 @@ func (g *registerOps) Next(time.Duration, int) (history.Op, generator.State) {
 		op.F = "cas"
 		op.Value = fmt.Appendf(nil, "[%d,%d]", old, g.value(op.Key))
 	case g.deletes && g.rng.IntN(3) == 0:
-		op.F = "delete"
+		op.F, op.Key, g.toDelete = "delete", cmp.Or(g.toDelete, op.Key), ""
 	case g.rewrites && known && g.rng.IntN(2) == 0:
 		op.F = "write"
 		op.Value = strconv.AppendInt(nil, old, 10)
 	default:
-		op.F = "write"
-		op.Value = strconv.AppendInt(nil, g.value(op.Key), 10)
+		op = g.write(op.Key)
 	}
 	return op, generator.Ready
+}
+
+// write returns a write of a new value, to key or to a key of its own. The values of such keys are
+// short, since the store has to keep them all. There are no such keys if the load has a single key,
+// which may be all that the store has, or if only versions are checked.
+func (g *registerOps) write(key string) history.Op {
+	i, once := g.once.next()
+	if !once || g.n == 1 || g.rewrites {
+		return history.Op{F: "write", Key: key, Value: strconv.AppendInt(nil, g.value(key), 10)}
+	}
+	if key = g.key(g.n + i); i%2 == 0 {
+		g.toDelete = key
+	}
+	return history.Op{F: "write", Key: key, Value: g.next()}
 }
 
 // casAfter returns a compare-and-set from the value of a write.

@@ -122,9 +122,6 @@ func scatter(n int64) int64 {
 	return (n%9+1)*front + n
 }
 
-// Final implements [Operations].
-func (g *setOps) Final() []history.Op { return opsOnEach(g.used, "read", g.key) }
-
 // Do implements [Workload].
 func (Set) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	if client, ok := doerOf(conn, "set"); ok {
