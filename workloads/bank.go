@@ -48,7 +48,9 @@ func (Bank) Needs() []sut.Ability { return []sut.Ability{sut.AbleKV, sut.AbleTxn
 
 // Checkers implements [Workload].
 func (Bank) Checkers() []check.Checker {
-	return []check.Checker{models.ConstantSum(false), bankOrder}
+	sum := models.ConstantSum(false)
+	sum.Evidence = check.AnyWrite
+	return []check.Checker{sum, bankOrder}
 }
 
 // Operations implements [Workload].

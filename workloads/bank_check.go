@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/models"
@@ -16,7 +17,7 @@ import (
 // names the transfer that wrote it, and each transfer reads what it overwrites, so the check is
 // exact. The completion of an unanswered transfer says what it would have written. If the run was
 // cut short and there is no completion, the writes are inferred from the reads that returned them.
-var bankOrder = judge.Checker{ID: "snapshots",
+var bankOrder = judge.Checker{ID: "snapshots", Evidence: check.FinalReads,
 	Property: "transfers and snapshots of all accounts are linearizable", Judge: judgeTransfers}
 
 func judgeTransfers(_ context.Context, j *judge.Judgement) (untested string, err error) {

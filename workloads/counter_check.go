@@ -29,7 +29,7 @@ import (
 //
 // An increment without an answer may take effect at any later moment, so there is no other
 // constraint on it. The check is exact; the tests compare it with trying every order.
-var counterChecker = judge.Checker{ID: "counter",
+var counterChecker = judge.Checker{ID: "counter", Evidence: check.FinalReads,
 	Property: "every increment is applied once, and counters never lie", Judge: judgeCounters}
 
 // observation is an operation and the value that it returned.

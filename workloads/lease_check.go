@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
@@ -21,7 +22,7 @@ import (
 //
 // The check is sound. A store may let a lease last longer, and many do after an election, so a
 // lease that does not expire makes the result Unknown.
-var leaseChecker = judge.Checker{ID: "lease",
+var leaseChecker = judge.Checker{ID: "lease", Evidence: check.FinalReads,
 	Property: "a lease lasts as long as promised, and ends for good",
 	Judge:    judgeLeases}
 

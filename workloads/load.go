@@ -43,7 +43,9 @@ type workingSet struct {
 
 	prefix string // begins the key of each object
 	last   int64  // the last number that was drawn
-	used   []bool // by number, whether an operation was drawn for an object
+	// used says by number whether an operation was drawn for an object. The first object always
+	// counts, so that the history also shows a part of [Mixed] for which there was no time.
+	used []bool
 }
 
 // workingSet returns the objects of a run, whose keys begin with prefix. n and reads are the
@@ -55,7 +57,7 @@ func (l Load) workingSet(rng *rand.Rand, prefix string, n int, reads float64) wo
 	if l.Reads > 0 {
 		reads = l.Reads
 	}
-	return workingSet{rng, n, l.picker(rng, n), reads, prefix, 0, nil}
+	return workingSet{rng, n, l.picker(rng, n), reads, prefix, 0, []bool{true}}
 }
 
 // key returns the key of object i, and adds the object to the final reads.

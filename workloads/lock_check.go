@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
@@ -20,8 +21,9 @@ import (
 //
 // The store promises nothing about the guarded key that does not check tokens. The result only
 // counts how often a holder whose lease had ended replaced a newer write there.
-var lockChecker = judge.Checker{ID: "lock", Property: "a token protects what a lock guards",
-	Judge: judgeLocks}
+var lockChecker = judge.Checker{ID: "lock", Evidence: check.FinalReads,
+	Property: "a token protects what a lock guards",
+	Judge:    judgeLocks}
 
 // lockJudge collects the transactions and the violations.
 type lockJudge struct {

@@ -45,8 +45,9 @@ func (m Membership) Checkers() []check.Checker {
 // changeCostChecker reports what changes of the membership cost. It is Unknown if there was no
 // change, or if no operation succeeded around a change. It is never Invalid: the availability
 // checker decides which outage is too long.
-var changeCostChecker = judge.Checker{ID: "rotation", Property: "work goes on while members change",
-	Judge: measureChanges}
+var changeCostChecker = judge.Checker{ID: "rotation", Evidence: check.AnyWrite,
+	Property: "work goes on while members change",
+	Judge:    measureChanges}
 
 // changeCost is what one kind of change costs. Latencies are those of operations that began within
 // a second after the start of a change, or before its end if it took longer.

@@ -2,7 +2,6 @@ package workloads
 
 import (
 	"context"
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -12,7 +11,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/linearizability"
 	"github.com/raftcheck/raftcheck/workloads/internal/models"
 )
 
@@ -101,8 +99,7 @@ func (Mixed) Doc() string {
 // Model implements [Workload].
 func (Mixed) Model() string { return "mixed" }
 
-// Functions implements [Workload]. The other functions are too rare for a short run to require each
-// of them; see [partChecker].
+// Functions implements [Workload]. The checker of each part asks for its own evidence.
 func (m Mixed) Functions() []string { return []string{"read", "write"} }
 
 // Needs implements [Workload].
@@ -121,7 +118,7 @@ func (m Mixed) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, 
 // Checkers implements [Workload].
 func (m Mixed) Checkers() []check.Checker {
 	return []check.Checker{
-		partChecker{linearizability.NewChecker(linearizability.Options{}), "kde"},
+		partChecker{newRegisterChecker(), "kde"},
 		partChecker{models.Versions, "kw"}, // versions may restart after a delete
 		partChecker{counterChecker, "c"}, partChecker{models.Sets("p"), "sp"},
 		partChecker{models.Transactions{}, "ar"},
@@ -157,7 +154,7 @@ func (g *mixedOps) HasRequired() bool {
 func (g *mixedOps) Next(now time.Duration, idle int) (history.Op, generator.State) {
 	for range g.all {
 		ops := g.all[g.next]
-		if g.next = (g.next + 1) % len(g.all); ops.HasRequired() {
+		if g.next = (g.next + 1) % len(g.all); ops.isDue(now) {
 			return ops.Next(now, idle)
 		}
 	}
@@ -181,10 +178,6 @@ func (g *mixedOps) Final() (ops []history.Op) {
 	return ops
 }
 
-// minAttempts is the number of operations from which a part must have at least one success. A part
-// with fewer operations and no success is not observable.
-const minAttempts = 50
-
 // partChecker checks only the operations on keys that begin with one of its letters. Operations
 // without a key are transactions.
 type partChecker struct {
@@ -192,24 +185,37 @@ type partChecker struct {
 	letters string
 }
 
-// Check implements [check.Checker].
-func (p partChecker) Check(ctx context.Context, in *check.Input) check.Result {
-	part, err := in.History.Part(func(begin *history.Op) bool {
+// part returns the checker's part of a history.
+func (p partChecker) part(h *history.History) (*history.History, error) {
+	return h.Part(func(begin *history.Op) bool {
 		if begin.Key == "" {
 			return strings.Contains(p.letters, "a")
 		}
 		return strings.IndexByte(p.letters, begin.Key[0]) >= 0
 	})
+}
+
+// Needs returns the checker's [check.Evidence], which must come from its own part.
+func (p partChecker) Needs() check.Evidence {
+	return func(h *history.History) string {
+		part, err := p.part(h)
+		if err != nil {
+			return err.Error()
+		}
+		return check.EvidenceOf(p.Checker)(part)
+	}
+}
+
+// Check implements [check.Checker]. A part that the system does not support has no operations, and
+// is not observable.
+func (p partChecker) Check(ctx context.Context, in *check.Input) check.Result {
+	part, err := p.part(in.History)
 	if err != nil {
 		return check.Result{Reason: err.Error()}
 	}
 	res := p.Checker.Check(ctx, &check.Input{History: part, Promises: in.Promises, Dir: in.Dir})
-	calls, _ := part.Calls()
-	succeeded := func(c history.Call) bool { return c.Outcome == history.Ok }
-	if len(calls) < minAttempts && !slices.ContainsFunc(calls, succeeded) {
-		res.Validity = check.NotObservable
-		res.Reason = fmt.Sprintf("clients tried %d operations of the kind, and none succeeded",
-			len(calls))
+	if calls, _ := part.Calls(); len(calls) == 0 {
+		res.Validity, res.Reason = check.NotObservable, "the run has no operations of this kind"
 	}
 	return res
 }

@@ -30,7 +30,7 @@ import (
 // A list of the remaining elements is checked for elements that must or must not be in it, and its
 // order is compared with the order of enqueues that did not overlap. This part is sound but not
 // complete.
-var queueChecker = judge.Checker{ID: "queue",
+var queueChecker = judge.Checker{ID: "queue", Evidence: check.FinalReads,
 	Property: "nothing is lost in a queue, nothing comes twice or out of order", Judge: judgeQueues}
 
 // queueElement is an element with its enqueue and its dequeue.

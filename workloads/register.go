@@ -67,8 +67,18 @@ func newRegisterOps(rng *rand.Rand, load Load) *registerOps {
 
 // Checkers implements [Workload].
 func (Register) Checkers() []check.Checker {
-	return []check.Checker{linearizability.NewChecker(linearizability.Options{}), models.Versions}
+	return []check.Checker{newRegisterChecker(), models.Versions}
 }
+
+// registerChecker checks the linearizability of registers that are all read at the end.
+type registerChecker struct{ *linearizability.Checker }
+
+func newRegisterChecker() registerChecker {
+	return registerChecker{linearizability.NewChecker(linearizability.Options{})}
+}
+
+// Needs returns the checker's [check.Evidence].
+func (registerChecker) Needs() check.Evidence { return check.FinalReads }
 
 // Deeds implements [Workload].
 func (Register) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool) {

@@ -20,10 +20,11 @@ type requiredOp func(previous history.Op) history.Op
 // is under way, other clients get random operations.
 type requiredFirst struct {
 	Operations
-	todo     []requiredOp
-	previous history.Op
-	running  *history.Op // the attempt of todo[0] that is under way, or nil
-	attempts int
+	todo      []requiredOp
+	previous  history.Op
+	running   *history.Op // the attempt of todo[0] that is under way, or nil
+	attempts  int
+	notBefore time.Duration // the earliest time of the next attempt
 }
 
 func beginWith(ops Operations, required ...requiredOp) *requiredFirst {
@@ -35,13 +36,16 @@ func (r *requiredFirst) HasRequired() bool {
 	return len(r.todo) > 0 && r.running == nil && r.attempts < maxRequiredAttempts
 }
 
+func (r *requiredFirst) isDue(now time.Duration) bool {
+	return r.HasRequired() && now >= r.notBefore
+}
+
 // Next implements [generator.Generator].
 func (r *requiredFirst) Next(now time.Duration, worker int) (history.Op, generator.State) {
-	if !r.HasRequired() {
+	if !r.isDue(now) {
 		return r.Operations.Next(now, worker)
 	}
 	r.running = new(r.todo[0](r.previous))
-	r.attempts++
 	return *r.running, generator.Ready
 }
 
@@ -53,8 +57,13 @@ func (r *requiredFirst) Update(done history.Op) {
 		return
 	}
 	r.running = nil
-	if done.Type == history.Ok {
+	switch {
+	case done.Type == history.Ok:
 		r.todo, r.previous, r.attempts = r.todo[1:], done, 0
+	case done.Node == "": // it was never sent: for now the caller wants another function
+		r.notBefore = done.Time + 1
+	default:
+		r.attempts++
 	}
 }
 

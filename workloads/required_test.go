@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 )
@@ -14,7 +15,7 @@ func firstSuccesses(w Workload, keys, n int) (done []history.Op, ops Operations)
 	ops = w.Operations(rand.New(rand.NewPCG(1, 2)), Load{Keys: keys, Reads: 0.999})
 	for i := 1; len(done) < n; i++ {
 		op, _ := ops.Next(0, 0)
-		if op.Type = history.Fail; i%3 == 0 {
+		if op.Type, op.Node = history.Fail, "n1"; i%3 == 0 {
 			op.Type = history.Ok
 			done = append(done, op)
 		}
@@ -60,7 +61,21 @@ func TestRequiredOperationIsGivenUp(t *testing.T) {
 		if required := i < maxRequiredAttempts; required != (op.F == "add") {
 			t.Fatalf("after %d failures comes a %s", i, op.F)
 		}
-		op.Type = history.Fail
+		op.Type, op.Node = history.Fail, "n1"
 		ops.Update(op)
+	}
+}
+
+func TestSkippedRequiredOperationComesLater(t *testing.T) {
+	ops := Counter{}.Operations(rand.New(rand.NewPCG(1, 2)), Load{Reads: 0.999999})
+	for now := range time.Duration(2 * maxRequiredAttempts) {
+		for _, want := range []string{"add", "read"} {
+			op, _ := ops.Next(now, 0)
+			if op.F != want {
+				t.Fatalf("at %v: got %s, want %s", now, op.F, want)
+			}
+			op.Type, op.Time = history.Fail, now
+			ops.Update(op)
+		}
 	}
 }

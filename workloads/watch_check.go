@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
@@ -17,7 +18,7 @@ import (
 // watcher must receive a contiguous part of that sequence that starts after the version it asked
 // for. Delivery time is not checked, but if the newest writes reached no watcher by the end, the
 // result is Unknown.
-var watchChecker = judge.Checker{ID: "watch",
+var watchChecker = judge.Checker{ID: "watch", Evidence: check.FinalReads,
 	Property: "every watcher sees every change once, in order",
 	Judge:    judgeWatches}
 

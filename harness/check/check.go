@@ -6,9 +6,9 @@
 // combines their results. [Stock] and [Traces] return the checkers that raftcheck adds to every
 // run.
 //
-// There are three verdicts: a run is [Valid] if every promise was tested and kept, [Invalid] if a
-// promise was broken, and [Unknown] if that is not known. Invalid outranks Unknown, and Unknown
-// outranks Valid.
+// There are three verdicts: a run is [Valid] if it kept every promise that is observable and not
+// waived, [Invalid] if a promise was broken, and [Unknown] if that is not known. Invalid outranks
+// Unknown, and Unknown outranks Valid.
 package check
 
 import (
@@ -175,7 +175,8 @@ func (in *Input) timeline() *timeline.Timeline {
 }
 
 // Checker judges a history. Check may be called from several goroutines on different inputs. It
-// obeys ctx and must be deterministic: the same input gives the same Result.
+// obeys ctx and must be deterministic: the same input gives the same Result. It should also declare
+// its [Evidence].
 type Checker interface {
 	// Name is short, unique and stable: it goes into files.
 	Name() string

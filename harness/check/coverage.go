@@ -28,13 +28,14 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	if err != nil {
 		return unknown(property, "%v", err)
 	}
-	ok := map[string]int{}
+	ok, attempts := map[string]int{}, map[string]int{}
 	total := 0
 	// Writes of the final phase only show that the cluster serves again, so they do not count.
 	over := timeline.Phase(in.History, "final")
 	atEnd, answered := 0, false
 	for _, call := range calls {
 		op := in.History.Invocation(&call)
+		attempts[op.F]++
 		if op.Time >= over {
 			atEnd++
 			answered = answered || call.Outcome == history.Ok
@@ -46,7 +47,11 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	}
 	var missing findings
 	for _, f := range in.Promises.Functions {
-		if ok[f] == 0 {
+		switch {
+		case ok[f] > 0:
+		case attempts[f] < fewAttempts:
+			missing.add("", "function not tested", "No %s ever succeeded; %s.", f, moreAttempts)
+		default:
 			missing.add("", "function not tested", "No %s ever succeeded.", f)
 		}
 	}
@@ -54,7 +59,8 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 		missing.add("", "too few operations", "%s succeeded; there should have been at least %d.",
 			phrase.Count(total, "operation"), max(in.Promises.MinOps, 1))
 	}
-	if atEnd > 0 && !answered {
+	// A workload may have no final reads. They are also left out if too many nodes have crashed.
+	if !answered && (atEnd > 0 || over != history.Never && c.lostMajority(in)) {
 		missing.add("", "last state not read", "No operation succeeded at the end, so it is not known "+
 			"what the store had kept.")
 	}
@@ -79,6 +85,17 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 		}
 	}
 	return res
+}
+
+// lostMajority reports whether so many members exited for good that no majority was left.
+func (Coverage) lostMajority(in *Input) bool {
+	members, exited := in.membersAtTheEnd(), 0
+	for _, node := range members {
+		if x := in.timeline().LastExit(node); x != nil && x.Back == history.Never {
+			exited++
+		}
+	}
+	return exited > 0 && 2*exited >= len(members)
 }
 
 // A fault that lasts less than momentary, or less than its injection took, did its harm during the
@@ -112,14 +129,15 @@ func (Coverage) faults(in *Input, calls []history.Call, missing *findings) (whol
 				whole = false
 				continue
 			}
-			missing.add("", "fault not tested", "There was no time for a %s.", name)
+			missing.add("", "fault not tested", "There was no time for a %s; raise --time-limit.", name)
 		case !installed:
 			missing.add("", "fault not tested", "No %s was ever seen to take effect%s.", name,
 				whyNotInstalled(in.History, name))
 		case missed != "":
 			missing.add("", "fault not tested", "%s", missed)
 		case !met:
-			missing.add("", "fault not tested", "No operation ran while a %s was in force.", name)
+			missing.add("", "fault not tested", "No operation ran while a %s was in force; raise --rate "+
+				"or --fault-duration.", name)
 		}
 	}
 	// After a fault that could not be healed, the cluster was broken.

@@ -57,7 +57,7 @@ func Merge(all ...Validity) Validity {
 const grace = 5 * time.Second
 
 // Judge runs all checkers concurrently and combines their results. The deadline of ctx is their
-// budget. A checker that exceeds it, or panics, returns Unknown.
+// budget. A checker that exceeds it, panics, or lacks its [Evidence], returns Unknown.
 func Judge(ctx context.Context, in *Input, checkers []Checker) *Verdict {
 	v := &Verdict{Schema: Schema, Results: make([]Result, len(checkers))}
 	done := make([]chan Result, len(checkers))
@@ -109,7 +109,9 @@ func judgeOne(ctx context.Context, in *Input, c Checker) (res Result) {
 	if err := context.Cause(ctx); err != nil {
 		return Result{Reason: OutOfTime(err)}
 	}
-	return c.Check(ctx, in)
+	res = c.Check(ctx, in)
+	res.require(EvidenceOf(c), in.History)
+	return res
 }
 
 // panicLocation finds the position of a panic in a stack trace. The rest of the trace differs

@@ -18,6 +18,8 @@ import (
 // promise in words.
 type Checker struct {
 	ID, Property string
+	// Evidence is required of the checkers of workloads.
+	Evidence check.Evidence
 	// Judge adds the violations to j. untested says why the operations do not test the promise, or is
 	// empty. After an error the result is Unknown.
 	Judge func(ctx context.Context, j *Judgement) (untested string, err error)
@@ -110,6 +112,9 @@ func FindingOf(
 
 // Name implements [check.Checker].
 func (c Checker) Name() string { return c.ID }
+
+// Needs returns the checker's [check.Evidence].
+func (c Checker) Needs() check.Evidence { return c.Evidence }
 
 // Check implements [check.Checker].
 func (c Checker) Check(ctx context.Context, in *check.Input) check.Result {

@@ -25,7 +25,7 @@ import (
 // pages is the key prefix of the sets that are read in several requests, so that a read does not
 // see one moment; "" if there are none.
 func Sets(pages string) judge.Checker {
-	return judge.Checker{ID: "set",
+	return judge.Checker{ID: "set", Evidence: check.FinalReads,
 		Property: "no acknowledged element is lost, none appears from nowhere",
 		Judge: func(ctx context.Context, j *judge.Judgement) (untested string, err error) {
 			return judgeSets(ctx, j, pages)

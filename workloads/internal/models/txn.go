@@ -32,6 +32,9 @@ func (c Transactions) Name() string {
 	return string(c.consistency)
 }
 
+// Needs returns the checker's [check.Evidence].
+func (Transactions) Needs() check.Evidence { return check.FinalReads }
+
 // Check implements [check.Checker].
 func (c Transactions) Check(ctx context.Context, in *check.Input) check.Result {
 	if c.consistency == "" {

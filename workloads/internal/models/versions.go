@@ -19,8 +19,9 @@ import (
 //
 // The check is sound: an operation without an answer may have created any version, or none. It is
 // not complete, since not every version is seen.
-var Versions = judge.Checker{ID: "versions", Property: "versions count up with each write of a key",
-	Judge: judgeVersions}
+var Versions = judge.Checker{ID: "versions", Evidence: check.AnyWrite,
+	Property: "versions count up with each write of a key",
+	Judge:    judgeVersions}
 
 // versionSeen is a version from an answer, with the value that was written or read.
 type versionSeen struct {

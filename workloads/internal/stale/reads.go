@@ -19,7 +19,8 @@ import (
 // Checker returns the checker of reads that may be stale. It also measures how stale they were.
 // kindOf says what is stored under a key.
 func Checker(kindOf func(key string) Kind) check.Checker {
-	return judge.Checker{ID: "reads", Property: "reads return what was written",
+	return judge.Checker{ID: "reads", Evidence: check.AnyWrite,
+		Property: "reads return what was written",
 		Judge: func(ctx context.Context, j *judge.Judgement) (string, error) {
 			return judgeReads(ctx, j, kindOf)
 		}}

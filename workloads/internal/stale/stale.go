@@ -39,6 +39,9 @@ func Without(c check.Checker) check.Checker { return without{c} }
 
 type without struct{ check.Checker }
 
+// Needs returns the checker's [check.Evidence].
+func (w without) Needs() check.Evidence { return check.EvidenceOf(w.Checker) }
+
 // Check implements [check.Checker].
 func (w without) Check(ctx context.Context, in *check.Input) check.Result {
 	final := finalRound(in.History)

@@ -101,6 +101,9 @@ func weakerReads(
 		}) {
 			return "" // a promise is broken that does not depend on reads
 		}
+		for i, c := range checkers {
+			checkers[i] = struct{ check.Checker }{c} // without its evidence: final reads were removed
+		}
 		in := &check.Input{History: h, Promises: check.PromisesOf(h), Dir: dir}
 		if in.Promises.Reads = string(reads); check.Judge(ctx, in, checkers).Validity == check.Valid {
 			return reads
