@@ -52,8 +52,8 @@ type Config struct {
 }
 
 // Run tests a store as configured by c, and reports progress in the test's log. The test fails
-// unless every promise was tested and kept; the error names the broken promises and the path of the
-// HTML report. The run is kept in the test's artifact directory, see [testing.T.ArtifactDir].
+// unless the run is valid; the error names the broken promises and the path of the HTML report. The
+// run is kept in the test's artifact directory, see [testing.T.ArtifactDir].
 func Run(t testing.TB, c Config) *Report {
 	t.Helper()
 	store := newStore(t)

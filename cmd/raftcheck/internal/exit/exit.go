@@ -21,7 +21,7 @@ const (
 
 // Help explains the exit codes to users.
 const Help = `Exit codes:
-  0    valid: every promise was tested and kept
+  0    valid: every promise that could be observed was kept, except for waivers and known issues
   1    invalid: a promise was broken, and there is proof
   2    unknown: it could not be decided, or the run did not test everything it should
   130  interrupted
