@@ -92,6 +92,8 @@ type File struct {
 	Mode fs.FileMode
 	// Content is the content of a regular file, or the target of a link.
 	Content string
+	// Copied reports that the file comes from [Service.Copies], and not from the Compose file itself.
+	Copied bool
 }
 
 // Condition is a state of a service.

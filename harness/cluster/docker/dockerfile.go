@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -15,9 +14,9 @@ import (
 	"github.com/docker/docker/api/types/build"
 	"github.com/docker/docker/pkg/jsonmessage"
 	goarchive "github.com/moby/go-archive"
-	"github.com/moby/patternmatcher/ignorefile"
 
 	"github.com/raftcheck/raftcheck/internal/deploy"
+	"github.com/raftcheck/raftcheck/internal/deploy/tree"
 )
 
 // BuildDockerfile builds an image from a Dockerfile. The context is its directory without the files
@@ -46,7 +45,7 @@ func (e *Engine) BuildContext(ctx context.Context, b deploy.Build) (string, erro
 	if _, err := os.Stat(path); err != nil {
 		return "", &Error{Problem: "read the Dockerfile", Err: err, Advice: "correct its path"}
 	}
-	ignored, err := ignoredIn(dir, file)
+	ignored, err := tree.Ignored(dir, file)
 	if err != nil {
 		return "", fmt.Errorf("build from %s: %w", path, err)
 	}
@@ -102,24 +101,6 @@ func (e *Engine) buildContext(ctx context.Context, files io.Reader, opts build.I
 		err = errors.New("the engine did not report the ID of the image")
 	}
 	return id, text.String(), err
-}
-
-// ignoredIn returns the patterns of files that a build in dir excludes. The Dockerfile itself is
-// always included.
-func ignoredIn(dir, dockerfile string) ([]string, error) {
-	f, err := os.Open(filepath.Join(dir, dockerfile+".dockerignore"))
-	if errors.Is(err, fs.ErrNotExist) {
-		f, err = os.Open(filepath.Join(dir, ".dockerignore"))
-	}
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	patterns, err := ignorefile.ReadAll(f)
-	return append(patterns, "!"+dockerfile), err
 }
 
 // builtID returns the image ID in a message of a build, or before if there is none.

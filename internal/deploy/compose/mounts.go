@@ -100,7 +100,8 @@ func addCopy(s *deploy.Service, source, at string) error {
 		if err != nil {
 			return err
 		}
-		f := deploy.File{Path: path.Join(at, filepath.ToSlash(name[len(root):])), Mode: info.Mode()}
+		f := deploy.File{Path: path.Join(at, filepath.ToSlash(name[len(root):])), Mode: info.Mode(),
+			Copied: true}
 		if size += info.Size(); size > maxCopyBytes || len(s.Files) >= maxCopyFiles {
 			return fmt.Errorf("it has more than %d MiB or %d files; if it holds the data of the store, "+
 				"set node.data to %s", maxCopyBytes>>20, maxCopyFiles, at)

@@ -80,11 +80,10 @@ func (q Request) node(ctx context.Context, m maker, src sut.Source) (string, err
 	}
 	if d := deploy.Of(q.System); d != nil {
 		node := d.Nodes[0]
-		if node.Build == nil {
-			return m.HaveImage(ctx, node.Image)
+		if node.Build != nil {
+			q.Say("building the service %s", node.Name)
 		}
-		q.Say("building the service %s", node.Name)
-		return m.BuildContext(ctx, *node.Build)
+		return serviceImage(ctx, m, node)
 	}
 	builder, ok := q.System.(sut.Builder)
 	if !ok {
@@ -101,6 +100,14 @@ func (q Request) node(ctx context.Context, m maker, src sut.Source) (string, err
 	}
 	q.Say("building the node from the checkout %s", checkout)
 	return m.compile(ctx, builder.MainPackage(), "")
+}
+
+// serviceImage prepares the image of a service in a Compose file.
+func serviceImage(ctx context.Context, m maker, s deploy.Service) (string, error) {
+	if s.Build == nil {
+		return m.HaveImage(ctx, s.Image)
+	}
+	return m.BuildContext(ctx, *s.Build)
 }
 
 // onDocker makes images.

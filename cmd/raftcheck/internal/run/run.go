@@ -22,6 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
 // Request asks for a run.
@@ -34,6 +35,8 @@ type Request struct {
 	Hurry bool
 	// Digests are the beginnings of the digests that the builds must have, in order; nil for any.
 	Digests []string
+	// Identify asks for [Result.Inputs].
+	Identify bool
 	// Common is what the run shares with other runs of the same campaign, or nil.
 	Common *provision.Common
 	// Commands are the lines that drive external faults, and Answers gets an answer to each.
@@ -70,6 +73,8 @@ type Result struct {
 	// Failure is an error of the harness. It says nothing about the system, and does not change the
 	// verdict.
 	Failure error
+	// Inputs identify what the run tested, if the request asked for that.
+	Inputs []tested.Input
 	// Took is the time from the beginning of the run until its reports were written.
 	Took time.Duration
 }
@@ -100,6 +105,7 @@ type running struct {
 	logFile *os.File
 	usage   *os.File // what each node uses
 	nodes   *provision.Ready
+	inputs  []tested.Input
 
 	// pace extends the limits for which the run waits. It includes the time that the runtime took,
 	// since restarts of nodes take that time, too.
@@ -112,7 +118,7 @@ type running struct {
 // judges everything, and removes the cluster.
 func Do(ctx context.Context, q Request) (res Result) {
 	r := &running{Request: q, secrets: newFilter(q.secretValues()...), began: time.Now()}
-	defer func() { res.Took = time.Since(r.began) }()
+	defer func() { res.Took, res.Inputs = time.Since(r.began), r.inputs }()
 	if err := r.open(); err != nil {
 		return Result{Failure: err}
 	}
@@ -139,6 +145,11 @@ func (r *running) work(ctx context.Context) (err error) {
 	defer r.nodes.Close()
 	if err := r.checkDigests(); err != nil {
 		return err
+	}
+	if r.Identify {
+		if r.inputs, err = r.identify(ctx); err != nil {
+			return err
+		}
 	}
 	r.nameGivenPlan()
 	dropped, err := r.Draw(r.missing())

@@ -43,6 +43,11 @@ func (s *Spec) secretValues() (values []string) {
 	if d := deploy.Of(s.System); d != nil {
 		values = d.Secrets()
 	}
+	return append(values, s.secretOptions()...)
+}
+
+// secretOptions returns the values of the secret options.
+func (s *Spec) secretOptions() (values []string) {
 	for _, secret := range s.Config.Secrets {
 		values = append(values, string(secret))
 	}

@@ -2,6 +2,7 @@ package suite
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
@@ -33,11 +34,11 @@ func drawSeeds(seed uint64, n int) []uint64 {
 
 // plan sets the runs to make, the most informative first. last is the previous suite in the output
 // directory, or nil. If the suite is resumed, only the runs that last has not completed are made.
-func (s *suite) plan(path string, all []*suiteRun, last *report.Suite) error {
+func (s *suite) plan(ctx context.Context, path string, all []*suiteRun, last *report.Suite) error {
 	s.summary = &report.Suite{Schema: report.Schema, File: path, Shard: s.opts.Shard.String(),
 		Seed: s.opts.Seed, Began: s.began, BudgetOK: s.opts.BudgetExhausted == "ok"}
 	if s.opts.Resume {
-		return s.planResume(path, all, last)
+		return s.planResume(ctx, path, all, last)
 	}
 	if last != nil {
 		s.summary.Remember(last)
@@ -52,10 +53,13 @@ func (s *suite) plan(path string, all []*suiteRun, last *report.Suite) error {
 }
 
 // planResume plans the rest of an interrupted suite, and repeats the runs in which raftcheck
-// failed. It applies the known issues to the saved runs again, since the file of known issues may
-// have changed.
-func (s *suite) planResume(path string, all []*suiteRun, last *report.Suite) error {
+// failed or that tested another build. It applies the known issues to the saved runs again, since
+// the file of known issues may have changed.
+func (s *suite) planResume(
+	ctx context.Context, path string, all []*suiteRun, last *report.Suite,
+) error {
 	s.summary.Began, s.summary.Nights = last.Began, last.Nights
+	current := currentInputs{}
 	for _, r := range all {
 		i := slices.IndexFunc(last.Runs, func(old report.SuiteRun) bool { return old.Name == r.Name })
 		if i < 0 {
@@ -63,7 +67,11 @@ func (s *suite) planResume(path string, all []*suiteRun, last *report.Suite) err
 				"%s has changed since the suite began, when it had no run %q", path, r.Name)
 		}
 		old := last.Runs[i]
-		if old.Outcome == report.NotRun || old.Outcome == report.RunFailed {
+		repeat, err := s.mustRepeat(ctx, current, r, &old)
+		if err != nil {
+			return err
+		}
+		if repeat {
 			r.Place = cmp.Or(old.Place, r.Place)
 			old = r.SuiteRun
 			s.todo = append(s.todo, r)
@@ -76,6 +84,35 @@ func (s *suite) planResume(path string, all []*suiteRun, last *report.Suite) err
 		return exit.Usagef("omit --resume to start over", "the suite in %s is complete", s.opts.Out)
 	}
 	return nil
+}
+
+// mustRepeat reports whether the earlier result of r does not count, and adds a note if a changed
+// input is the reason. The error carries the exit code.
+func (s *suite) mustRepeat(
+	ctx context.Context, current currentInputs, r *suiteRun, old *report.SuiteRun,
+) (bool, error) {
+	if old.Outcome == report.NotRun || old.Outcome == report.RunFailed {
+		return true, nil
+	}
+	kind, err := current.changed(ctx, r, old)
+	switch {
+	case ctx.Err() != nil:
+		return false, exit.With(exit.Interrupted, nil)
+	case err != nil:
+		return false, fmt.Errorf("find out whether the build of %s has changed: %w", r.System, err)
+	case kind == "":
+		return false, nil
+	}
+	why := fmt.Sprintf("the %s has changed", kind)
+	if old.Inputs == nil {
+		why = "an earlier release made them, perhaps on another build"
+	}
+	note := fmt.Sprintf("repeating the earlier runs of %s: %s", r.System, why)
+	if !slices.Contains(s.summary.Notes, note) {
+		s.summary.Notes = append(s.summary.Notes, note)
+		fmt.Fprintln(s.env.Stderr, report.Printable(note))
+	}
+	return true, nil
 }
 
 // reapplyKnown applies the known issues to a saved run. If the report of the run is gone, the row

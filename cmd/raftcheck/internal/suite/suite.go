@@ -29,8 +29,8 @@ type suite struct {
 	dir   *directory
 	known knownIssues
 	began time.Time
-	// todo are the runs to make, in order.
-	todo []*suiteRun
+	// whole has the runs of all parts, and todo the runs to make, in order.
+	whole, todo []*suiteRun
 
 	// summary has a row for each run, and the results of earlier nights.
 	summary *report.Suite
@@ -62,11 +62,12 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
+	s.whole = slices.Clone(all)
 	all = opts.Shard.pick(all)
 	if len(all) == 0 {
 		return exit.Usagef("use fewer parts", "no run falls into part %v", opts.Shard.String())
 	}
-	if err := s.plan(path, all, last); err != nil {
+	if err := s.plan(ctx, path, all, last); err != nil {
 		return err
 	}
 	s.summary.Owners = file.owners
@@ -115,8 +116,9 @@ func (s *suite) runAll(ctx context.Context) error {
 				return o.System == r.System && o.Outcome != report.NotRun
 			})
 			ended := func(res run.Result) { s.ended(r, res, first) }
-			return &campaign.Job{Request: s.env.RequestFor(r.spec), Ended: ended,
-				Interrupted: ended}, nil
+			q := s.env.RequestFor(r.spec)
+			q.Identify = true
+			return &campaign.Job{Request: q, Ended: ended, Interrupted: ended}, nil
 		}
 		return nil, nil
 	})
@@ -172,7 +174,7 @@ func (s *suite) rowOf(name string) *report.SuiteRun {
 // the run was the first of its system, and so had to wait until the system was built.
 func (s *suite) ended(r *suiteRun, res run.Result, first bool) {
 	row := r.SuiteRun
-	row.First = first
+	row.First, row.Inputs = first, s.withGroups(r, res.Inputs)
 	results.FillRow(&row, res, s.opts.Out)
 	if res.Report != nil {
 		s.known.apply(&row, res.Report)

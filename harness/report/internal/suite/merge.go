@@ -8,11 +8,12 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
 // Merge combines the parts of a suite that ran on several machines, or in parallel. If a part ran
-// twice, the last run counts. If a part is missing, the result is unknown. A single part is
-// returned as it is.
+// twice, the last run counts. If a part is missing, or tested another build than a later part, the
+// result is unknown. A single part is returned as it is.
 func Merge(parts []*Suite) (*Suite, error) {
 	if len(parts) == 0 {
 		return nil, errors.New("no parts were given")
@@ -68,13 +69,65 @@ func (s *Suite) join(parts []*Suite) {
 	for _, p := range parts {
 		s.Took = max(s.Took, p.Began.Add(p.Took).Sub(s.Began))
 	}
+	latest := latestInputs(parts)
 	for j := range most { // part i has every N-th run, the most valuable first
 		for _, p := range parts {
 			if j < len(p.Runs) {
-				s.Runs = append(s.Runs, p.Runs[j])
+				s.Runs = append(s.Runs, p.Runs[j].countedFor(latest))
 			}
 		}
 	}
+}
+
+// partInput is an input with the part that tested it.
+type partInput struct {
+	tested.Input
+	part string
+}
+
+// inputKey identifies the inputs that must be the same.
+type inputKey struct {
+	kind  tested.Kind
+	group string
+}
+
+// latestInputs returns each input as the part that ended last has tested it.
+func latestInputs(parts []*Suite) map[inputKey]partInput {
+	latest := map[inputKey]partInput{}
+	for _, p := range slices.SortedStableFunc(slices.Values(parts), func(a, b *Suite) int {
+		return a.Began.Add(a.Took).Compare(b.Began.Add(b.Took))
+	}) {
+		for i := range p.Runs {
+			for _, in := range p.Runs[i].inputs() {
+				latest[inputKey{in.Kind, in.Group}] = partInput{in, p.Shard}
+			}
+		}
+	}
+	return latest
+}
+
+// inputs returns what the run is known to have tested.
+func (r *SuiteRun) inputs() []tested.Input {
+	if r.Inputs == nil {
+		return tested.OfBuilds(r.Group, r.Builds)
+	}
+	return r.Inputs
+}
+
+// countedFor returns the run, which counts as not run if it passed with other inputs. A failure
+// stays, since it is not known which build the user meant to test.
+func (r *SuiteRun) countedFor(latest map[inputKey]partInput) SuiteRun {
+	row := *r
+	passed := r.Outcome == render.RunValid || r.Outcome == render.RunKnown
+	for _, in := range r.inputs() {
+		if other := latest[inputKey{in.Kind, in.Group}]; passed && in.Contradicts(other.Input) {
+			row.Outcome, row.Problems, row.Known = render.NotRun, nil, nil
+			row.Why = []string{fmt.Sprintf("its result does not count: part %s tested another %s "+
+				"(%.19s, not %.19s); give all parts the same", other.part, in.Kind, other.Digest, in.Digest)}
+			break
+		}
+	}
+	return row
 }
 
 // mergeNotes adds the notes, commits and known issues of a part. An issue that did not occur in one

@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
 // Suite is the result of a suite of runs. As JSON it is suite.json.
@@ -82,6 +83,8 @@ type SuiteRun struct {
 	Problems []runreport.Problem `json:"problems,omitempty"`
 	// Builds identifies the builds that were tested, as [runreport.Run] does.
 	Builds []history.Build `json:"builds,omitempty"`
+	// Inputs identify all that was tested. Earlier releases and searches have none.
+	Inputs []tested.Input `json:"inputs,omitempty"`
 	// Ops is the number of operations, and Faults is the number of installed faults.
 	Ops    int `json:"ops,omitempty"`
 	Faults int `json:"faults,omitempty"`

@@ -1,0 +1,48 @@
+// Package tested identifies what a run has tested, so that its result never counts for another
+// build.
+package tested
+
+import "github.com/raftcheck/raftcheck/harness/history"
+
+// Kind is a kind of [Input], as messages name it.
+type Kind string
+
+// The kinds of input. Each service of a Compose file that has its own image is a further kind.
+const (
+	Build   Kind = "build"
+	Upgrade Kind = "build of the upgrade"
+	// SystemFile includes the .proto files and certificates that it names.
+	SystemFile Kind = "system's file"
+	Client     Kind = "client program"
+	// Setup is the options, the services of a Compose file with the files that they get, and scripts.
+	Setup Kind = "setup of the nodes"
+)
+
+// Input is a part of what a run has tested.
+type Input struct {
+	Kind Kind `json:"kind"`
+	// Group names the first combination of the suite whose settings name the same input. Unlike a
+	// path, it is the same on all machines.
+	Group  string `json:"group"`
+	Digest string `json:"digest"`
+	// Sources is the digest of the files from which raftcheck built an image; empty for other inputs.
+	// Each machine gives such an image another Digest.
+	Sources string `json:"sources,omitempty"`
+}
+
+// Contradicts reports whether two inputs, perhaps of different machines, should be the same but
+// are not.
+func (in Input) Contradicts(other Input) bool {
+	return in.Kind == other.Kind && in.Group == other.Group && in.Digest != other.Digest &&
+		(in.Sources == "" || in.Sources != other.Sources)
+}
+
+// OfBuilds returns the inputs of a run of an earlier release, which saved only its builds.
+func OfBuilds(group string, builds []history.Build) (all []Input) {
+	for i, kind := range []Kind{Build, Upgrade} {
+		if i < len(builds) && builds[i].Digest != "" {
+			all = append(all, Input{Kind: kind, Group: group, Digest: builds[i].Digest})
+		}
+	}
+	return all
+}
