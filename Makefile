@@ -180,6 +180,18 @@ mutants: build ## plant each of MUTANTS in the node and show that it is found wi
 		else echo "$$name: NOT FOUND in $(TRIES) runs"; missed="$$missed $$name"; fi; \
 	done; test -z "$$missed" || { echo "missed:$$missed"; exit 1; }
 
+SWEEP_RUNS    ?= 300
+SWEEP_SEED    ?= 1
+SWEEP_JOBS    ?= 4
+SWEEP_RUNTIME ?= local
+
+.PHONY: sweep
+sweep: ## SWEEP_RUNS runs of the clean node with flags drawn at random; none may be invalid
+	mkdir -p store/sweep
+	CGO_ENABLED=0 $(GO) test -count=1 -v -timeout 0 -parallel $(SWEEP_JOBS) -run 'TestSweep$$' \
+		-artifacts -outputdir $(CURDIR)/store/sweep ./cmd/raftcheck/program \
+		-sweep.runs $(SWEEP_RUNS) -sweep.seed $(SWEEP_SEED) -sweep.runtime $(SWEEP_RUNTIME)
+
 RUNS ?= 3
 JOBS ?= 1
 

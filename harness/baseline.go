@@ -14,6 +14,7 @@ import (
 // has succeeded again since the latest fault was injected or healed.
 type serviceTracker struct {
 	baseline, sinceFault timeline.Work
+	whole                timeline.Work // the service of the whole run
 	faultSeen            bool          // a fault has ended the baseline
 	lastFaultChange      time.Duration // when a fault was last injected or healed
 }
@@ -31,6 +32,7 @@ func (s *serviceTracker) noteFaultChange(now time.Duration) {
 // add records the outcome of an operation that began at the time began. An operation that began
 // before the latest injection or heal does not count as recovery.
 func (s *serviceTracker) add(op *history.Op, began time.Duration) {
+	s.whole.Add(op.F, op.Node, op.Type)
 	switch {
 	case !s.faultSeen:
 		s.baseline.Add(op.F, op.Node, op.Type)
@@ -39,19 +41,30 @@ func (s *serviceTracker) add(op *history.Op, began time.Duration) {
 	}
 }
 
-// works reports whether every function of the baseline has succeeded again, on any node. While the
-// baseline is still being measured, it reports whether any operation has succeeded.
+// awaitService records that a fault was injected or healed. The usual functions must succeed again,
+// and are probed if no client calls them soon.
+func (in *interpreter) awaitService(now time.Duration) {
+	in.service.noteFaultChange(now)
+	in.prober.await(anyFunction, now)
+	for _, f := range append(in.service.whole.Usual(), in.service.baseline.Usual()...) {
+		in.prober.await(f, now)
+	}
+}
+
+// works reports whether every usual function has succeeded again, on any node. The whole run shows
+// what is usual, since at a low rate the baseline has only a few operations. While the baseline is
+// still being measured, works reports whether the functions have succeeded at all.
 func (in *interpreter) works() bool {
 	if !in.service.faultSeen {
-		return !in.service.baseline.IsEmpty()
+		return !in.service.baseline.IsEmpty() && in.service.baseline.Includes(&in.service.whole, nil)
 	}
-	return in.service.sinceFault.Includes(&in.service.baseline, nil)
+	return in.service.sinceFault.Includes(&in.service.whole, nil)
 }
 
 // worksOnEveryNode is like [interpreter.works], but a function that succeeded on every node in the
 // baseline must have succeeded again on every surviving node.
 func (in *interpreter) worksOnEveryNode() bool {
-	return in.service.sinceFault.Includes(&in.service.baseline, in.survivors())
+	return in.works() && in.service.sinceFault.Includes(&in.service.baseline, in.survivors())
 }
 
 func (in *interpreter) memberNames() (names []string) {

@@ -77,9 +77,8 @@ type Test struct {
 
 	// Operations generates the operations of the clients. It must not end before the time limit.
 	Operations generator.Generator
-	// Unpaced has no effect.
-	//
-	// Deprecated: clients go on with Operations until the cluster has recovered.
+	// Unpaced is Operations without its rate. When a function has stopped succeeding, operations from
+	// Unpaced try it on every node. Unpaced may be nil.
 	Unpaced generator.Generator
 	// Final returns the reads for every node once all faults are healed.
 	Final func() []history.Op
@@ -103,6 +102,8 @@ type Test struct {
 	// may take to recover after the last heal; the limits of the final reads and the final status
 	// follow from it.
 	BootLimit, RecoverLimit time.Duration
+	// AvailabilityLimit is the longest outage that the cluster may have; 0 for no limit.
+	AvailabilityLimit time.Duration
 
 	// Usage receives a line of JSON about once a second for each node, with the node's resource usage.
 	// Usage may be nil.
@@ -159,13 +160,15 @@ const (
 	RoamAll  Roaming = "roaming"
 )
 
-// roams reports whether client i of a cluster of n nodes roams.
-func (r Roaming) roams(i, n int) bool {
+// roams reports whether client i roams. By default, as many clients stay as there are nodes, as
+// many roam, and so on. With few clients the groups are smaller, and a single client roams.
+func (r Roaming) roams(i, clients, nodes int) bool {
 	switch r {
 	case RoamNone:
 		return false
 	case RoamAll:
 		return true
 	}
-	return (i/n)%2 == 1
+	group := min(nodes, clients/2)
+	return group == 0 || (i/group)%2 == 1
 }

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -39,6 +40,7 @@ type interpreter struct {
 	finalWorkers []int // workers that start when all faults are healed
 	busy         int   // how many workers have an operation
 	readers      readers
+	prober       prober
 	next         history.Process
 	ended        chan workerResult
 	startWorker  func(i int) // nil until the workers run
@@ -88,6 +90,8 @@ type worker struct {
 	process history.Process
 	began   time.Duration // when its latest operation began
 	reads   bool          // it only reads
+	probes  bool          // it only carries out probes
+	busy    bool          // it has an operation
 	// seat is the worker's number among the pinned, the roaming or the read-only workers. It spreads
 	// the workers of each kind over the nodes.
 	seat  int
@@ -107,11 +111,13 @@ func newInterpreter(
 		nemesisMax:  max(t.FaultsAtOnce, 1),
 		nemesisDone: make(chan faultResult, max(t.FaultsAtOnce, 1)),
 		readOnly:    readOnlyPeriod{limit: t.RecoverLimit * 5 / 4},
+		prober: prober{ops: t.Unpaced, workers: map[string][]int{},
+			interval: cmp.Or(t.AvailabilityLimit, t.RecoverLimit) / probesPerLimit},
 	}
 	in.counts.Nodes = nodes
 	seats := map[bool]int{} // the next seat of roaming and of pinned workers
 	for i := range all {
-		roams := t.Roaming.roams(i, len(nodes))
+		roams := t.Roaming.roams(i, t.Concurrency, len(nodes))
 		in.addWorker(&worker{seat: seats[roams], roams: roams})
 		seats[roams]++
 		if i < t.Concurrency {
@@ -218,7 +224,7 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, faults
 			wake = min(wake, at)
 		}
 		if !genDone && faults { // the final phase reads everything anyway
-			state, at, err := in.read()
+			state, at, err := in.readOrProbe()
 			if err != nil {
 				return err
 			}
@@ -246,6 +252,17 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, faults
 			return err
 		}
 	}
+}
+
+// readOrProbe starts the next operation that does not come from the ordinary clients, if one is
+// due. The duration is the time at which to ask again.
+func (in *interpreter) readOrProbe() (generator.State, time.Duration, error) {
+	state, nextRead, err := in.read()
+	if state == generator.Ready {
+		return state, 0, err
+	}
+	state, nextProbe, err := in.probe()
+	return state, min(nextRead, nextProbe), err
 }
 
 // waitOne waits for the next event and handles it.
@@ -339,11 +356,12 @@ func (in *interpreter) offer(gen generator.Generator) (generator.State, time.Dur
 func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 	w := in.workers[i]
 	op.Process, op.Type, op.Time = w.process, history.Invoke, now
-	w.began = now
+	w.began, w.busy = now, true
 	if op.Node == "" {
 		op.Node = string(in.counts.Nodes[w.at].ID)
 	}
 	in.busy++
+	in.prober.invoked(&op)
 	if err := in.record(op); err != nil {
 		in.release(i, false)
 		return err
@@ -355,11 +373,14 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 // release puts a worker back into the queue of free workers.
 func (in *interpreter) release(i int, refused bool) {
 	in.busy--
-	if in.workers[i].reads {
+	w := in.workers[i]
+	w.busy = false
+	switch {
+	case w.reads:
 		in.readers.idle = append(in.readers.idle, i)
-		return
+	case !w.probes:
+		in.free.add(i, refused)
 	}
-	in.free.add(i, refused)
 }
 
 // completed records how an operation ended. After an indeterminate operation the worker goes on as
@@ -380,6 +401,7 @@ func (in *interpreter) completed(e workerResult, gen generator.Generator) error 
 	switch e.Op.Type {
 	case history.Ok:
 		in.counts.Ok++
+		in.prober.settle(e.Op.F)
 		if !w.reads {
 			in.readers.done(&e.Op)
 		}
@@ -448,7 +470,7 @@ func (in *interpreter) recordFault(s faultResult) error {
 		return s.err
 	}
 	in.nemesis.Update(s.op)
-	in.service.noteFaultChange(s.op.Time)
+	in.awaitService(s.op.Time)
 	in.readOnly.faultEnds(s.op.Time)
 	in.counts.Broken = in.nemesis.Active()
 	return in.record(s.op)

@@ -14,7 +14,7 @@ func TestRoamingClientsFollowTheLeaderAndPinnedOnesStay(t *testing.T) {
 	for who, want := range map[Roaming]int{RoamNone: 0, "": 3, RoamHalf: 3, RoamAll: 6} {
 		n := 0
 		for i := range 6 {
-			if who.roams(i, 3) {
+			if who.roams(i, 6, 3) {
 				n++
 			}
 		}

@@ -226,7 +226,7 @@ func (r *run) heal(ctx context.Context, in *interpreter) error {
 	err := in.record(invoke)
 	done, failed := in.healAndRecord(func() history.Op { return in.nemesis.Heal(ctx) })
 	in.follow(in.nemesis.Members())
-	in.service.noteFaultChange(r.now())
+	in.awaitService(r.now())
 	in.healed = true
 	done.Process, done.Type, done.Time = history.Nemesis, history.Info, r.now()
 	return errors.Join(err, failed, in.record(done), in.rec.Flush())

@@ -7,6 +7,10 @@ import "time"
 // would get most of the operations.
 const refusedPause = 20 * time.Millisecond
 
+// servedPerRefused is the number of operations that other free workers get after each operation of
+// a refused worker. At a low rate the pause alone would hold no worker back.
+const servedPerRefused = 3
+
 // workerQueue holds the workers that have no operation. Workers whose node refused them wait in a
 // queue of their own, so that they can be throttled.
 type workerQueue struct {
@@ -14,6 +18,7 @@ type workerQueue struct {
 	served      []int
 	refused     []int         // workers that stay with a node that refused them
 	nextRefused time.Duration // when the next refused worker may get an operation
+	owed        int           // operations that served workers get before the next refused worker
 }
 
 // add puts a worker at the end of a queue.
@@ -29,6 +34,8 @@ func (q *workerQueue) add(i int, refused bool) {
 // and the time at which to ask again.
 func (q *workerQueue) first(now time.Duration) (worker int, at time.Duration) {
 	switch {
+	case len(q.served) > 0 && q.owed > 0:
+		return q.served[0], now
 	case len(q.refused) > 0 && (now >= q.nextRefused || len(q.refused) == q.all):
 		return q.refused[0], now
 	case len(q.served) > 0:
@@ -42,8 +49,8 @@ func (q *workerQueue) first(now time.Duration) (worker int, at time.Duration) {
 // take removes a worker that [workerQueue.first] returned from its queue.
 func (q *workerQueue) take(i int, now time.Duration) {
 	if len(q.refused) > 0 && q.refused[0] == i {
-		q.refused, q.nextRefused = q.refused[1:], now+refusedPause
+		q.refused, q.nextRefused, q.owed = q.refused[1:], now+refusedPause, servedPerRefused
 		return
 	}
-	q.served = q.served[1:]
+	q.served, q.owed = q.served[1:], max(q.owed-1, 0)
 }

@@ -34,9 +34,10 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		return notObservable(property, "there was no operation while a majority could communicate")
 	}
 	limit := in.Promises.AvailabilityLimit
-	worst, what := longestOutage(in, all, stretches, limit), "operation"
-	if limit > 0 && worst.Length() <= limit {
-		if one, of := longestOfFunctions(in, calls, all, stretches, limit); of != "" {
+	worst, what := longestOutage(in, all, stretches, limit, ofCluster), "operation"
+	if limit > 0 && worst.explained(limit) {
+		one, of := longestOfFunctions(in, calls, all, stretches, limit)
+		if of != "" && (worst.Length() <= limit || !one.explained(limit)) {
 			worst, what = one, of
 		}
 	}
@@ -55,7 +56,7 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		if worst.explained(limit) {
 			return unknown(property, "for %.3f s from %s no %s succeeded although a majority could "+
 				"communicate; %s",
-				worst.Length().Seconds(), phrase.Time(worst.From), what, worst.describeWait())
+				worst.Length().Seconds(), phrase.Time(worst.From), what, worst.explanation())
 		}
 		res.Validity = Invalid
 		res.Reason = fmt.Sprintf("for %.3f s no %s succeeded although a majority could communicate; "+
@@ -91,13 +92,16 @@ func longestOfFunctions(
 	of := byFunction(in, calls, all)
 	var out []string
 	for _, f := range slices.Sorted(maps.Keys(of)) {
-		o := longestOutage(in, of[f], stretches, limit)
-		if o.Length() > limit {
+		o := longestOutage(in, of[f], stretches, limit, ofCluster)
+		if o.Length() > limit && o.doubt == "" {
 			out = append(out, f)
 		}
 		if o.worse(&worst, limit) {
-			worst = o
+			worst, names = o, f
 		}
+	}
+	if worst.doubt != "" {
+		return worst, names
 	}
 	return worst, strings.Join(out, " or ")
 }
@@ -129,7 +133,9 @@ func clusterAttempts(in *Input, calls []history.Call) []attempt {
 	for i := range all {
 		t := &all[i]
 		if !t.succeeded {
-			t.To = in.timeline().UpTo(in.History.Invocation(&calls[t.call]).Node, t.gap)
+			node := in.History.Invocation(&calls[t.call]).Node
+			t.To = in.timeline().UpTo(node, t.gap)
+			t.declined = t.declined && !in.timeline().Follows(node, t.From) // followers may refuse anything
 		} else if t.From >= final {
 			if at, known := first[about(t)]; !known || t.To < at {
 				first[about(t)] = t.To

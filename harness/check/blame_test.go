@@ -30,6 +30,14 @@ func TestAvailabilityBlamesOnlyTheCluster(t *testing.T) {
 			r.ask(0, node, "read", "a", history.Fail).wait(90)
 		}
 	}
+	failOnAll := func(r *run, n int) {
+		for range n {
+			for _, node := range r.h.Header.Nodes {
+				r.ask(0, node, "read", "a", history.Fail)
+			}
+			r.wait(70)
+		}
+	}
 	addFault := func(r *run, format string, args ...any) {
 		r.add(history.Op{Process: history.Nemesis, Type: history.Info, F: "pause",
 			Value: fmt.Appendf(nil, format, args...)})
@@ -50,48 +58,48 @@ func TestAvailabilityBlamesOnlyTheCluster(t *testing.T) {
 		}},
 		{name: "the client driver was gone", want: Valid, promises: p, run: func(r *run) {
 			three(r)
-			fail(r, "n1", 12)
+			failOnAll(r, 12)
 			r.see(history.HelperLost, "", `{"helper":"client driver"}`)
-			fail(r, "n1", 12)
+			failOnAll(r, 12)
 		}},
 		{name: "an outage before the driver was lost", want: Invalid, promises: p, run: func(r *run) {
 			three(r)
-			fail(r, "n1", 12)
+			failOnAll(r, 12)
 			r.ask(0, "n1", "read", "a", history.Ok)
 			r.see(history.HelperLost, "", `{"helper":"client driver"}`)
 		}},
 		{name: "two of three had died by themselves", want: Valid, promises: p, run: func(r *run) {
 			three(r).see("exit", "n1", `{"code":2}`).see("exit", "n2", `{"code":2}`)
-			fail(r, "n3", 30)
+			failOnAll(r, 30)
 		}},
 		{name: "two were terminated and restarted", want: Invalid, promises: p,
 			run: func(r *run) {
 				three(r).see("exit", "n1", `{"code":0,"asked":true,"terminated":true}`)
 				r.see("exit", "n2", `{"code":143,"asked":true,"terminated":true}`)
-				fail(r, "n3", 30)
+				failOnAll(r, 30)
 			}},
 		{name: "one had died, and a fault was on another", want: Valid, promises: p,
 			run: func(r *run) {
 				three(r).see("exit", "n1", `{"code":2}`)
 				r.add(history.Op{Process: history.Nemesis, Type: history.Info, F: "pause", Value: []byte(
 					`{"step":1,"action":"inject","outcome":"installed","majority":true,"nodes":["n2"]}`)})
-				fail(r, "n3", 30)
+				failOnAll(r, 30)
 			}},
 		{name: "one of three had died", want: Invalid, promises: p, run: func(r *run) {
 			three(r).see("exit", "n1", `{"code":2}`)
-			fail(r, "n3", 30)
+			failOnAll(r, 30)
 		}},
 		{name: "two had died, and are back", want: Invalid, promises: p, run: func(r *run) {
 			three(r).see("exit", "n1", `{"code":2}`).see("exit", "n2", `{"code":2}`)
 			r.status("status", "n1", "follower", 2, 1, "")
-			fail(r, "n3", 30)
+			failOnAll(r, 30)
 		}},
-		{name: "another node was paused again and again", want: Invalid, promises: p, says: "for 1.510 s",
+		{name: "another node was paused again and again", want: Invalid, promises: p, says: "for 1.520 s",
 			run: func(r *run) {
 				three(r).status("status", "n1", "leader", 1, 1, "")
 				for step := range 4 {
 					pause(r, "n3", step)
-					fail(r, "n2", 4)
+					failOnAll(r, 4)
 				}
 			}},
 		{name: "a fault waited for a leader the whole time", want: Invalid, promises: p,
@@ -101,7 +109,7 @@ func TestAvailabilityBlamesOnlyTheCluster(t *testing.T) {
 				inject := `{"step":2,"action":"inject"`
 				r.add(history.Op{Process: history.Nemesis, Type: history.Invoke, F: "kill",
 					Value: []byte(inject + "}")})
-				fail(r, "n2", 14)
+				failOnAll(r, 14)
 				r.add(history.Op{Process: history.Nemesis, Type: history.Info, F: "kill",
 					Value: []byte(inject + `,"outcome":"skipped","majority":true}`)})
 			}},
@@ -110,7 +118,7 @@ func TestAvailabilityBlamesOnlyTheCluster(t *testing.T) {
 			for step, leader := range []string{"n1", "n3", "n1", "n3"} {
 				r.status("status", leader, "leader", step+1, 1, "")
 				pause(r, leader, step)
-				fail(r, "n2", 4)
+				failOnAll(r, 4)
 			}
 		}},
 		{name: "only clients of a paused node asked", want: Valid, promises: p, run: func(r *run) {
@@ -134,9 +142,49 @@ func TestAvailabilityBlamesOnlyTheCluster(t *testing.T) {
 			}},
 		{name: "at the end no node serves", want: Invalid, promises: p, run: func(r *run) {
 			three(r).see("phase", "", `"final"`)
-			fail(r, "n1", 15)
-			fail(r, "n2", 15)
+			failOnAll(r, 30)
 		}},
+		{name: "one node was never asked", want: Unknown, promises: p, says: "n1 was not asked",
+			run: func(r *run) {
+				three(r)
+				for range 15 {
+					fail(r, "n2", 1)
+					fail(r, "n3", 1)
+				}
+			}},
+		{name: "the nodes were asked one after the other", want: Unknown, promises: p,
+			says: "--rate", run: func(r *run) {
+				for _, node := range three(r).h.Header.Nodes {
+					fail(r, node, 15)
+				}
+			}},
+		{name: "all nodes were asked in a part that is long enough", want: Invalid, promises: p,
+			says: "for 1.410 s", run: func(r *run) {
+				fail(three(r), "n2", 15)
+				failOnAll(r, 15)
+			}},
+		{name: "only the node that is down was not asked", want: Invalid, promises: p,
+			run: func(r *run) {
+				pause(three(r), "n1", 0)
+				for range 15 {
+					fail(r, "n2", 1)
+					fail(r, "n3", 1)
+				}
+			}},
+		{name: "the requests were too large", want: Unknown, promises: p, says: "value-bytes",
+			run: func(r *run) {
+				failOnAll(three(r), 15)
+				r.change(func(ops []history.Op) {
+					for i := range ops {
+						if ops[i].Type == history.Fail && ops[i].Node == "n1" {
+							ops[i].Error = "413 Content Too Large"
+						}
+					}
+				})
+			}},
+		{name: "clients hardly waited for answers", want: Unknown, says: "--op-timeout",
+			promises: Promises{AvailabilityLimit: time.Second, Config: []byte(`{"op_timeout_ns":12000000}`)},
+			run:      func(r *run) { failOnAll(three(r), 15) }},
 	})
 }
 

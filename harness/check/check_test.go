@@ -613,6 +613,20 @@ func TestRecovery(t *testing.T) {
 				}
 				r.ask(0, "n1", "read", "b", history.Ok)
 			}},
+		{name: "followers never serve", want: Unknown, promises: p, says: `"serves: leader"`,
+			run: func(r *run) {
+				broken(r.status("status", "n1", "leader", 1, 1, "")).ask(0, "n1", "read", "a", history.Ok)
+				r.ask(0, "n1", "read", "b", history.Ok).askAndFail("n2", "read", "b", 30)
+			}},
+		{name: "a key is written only on a follower for long", want: Valid, promises: p,
+			run: func(r *run) {
+				r.h.Header.Nodes = p.Nodes
+				broken(r)
+				for range 12 {
+					r.ask(0, "n2", "read", "a", history.Ok).askAndFail("n2", "write", "b", 1)
+				}
+				r.ask(0, "n1", "read", "b", history.Ok)
+			}},
 		{name: "too slow", want: Invalid, promises: p, says: "it should have worked within 1.000 s",
 			run: func(r *run) {
 				broken(r).ask(0, "n1", "read", "a", history.Ok)
@@ -669,7 +683,9 @@ func TestAvailability(t *testing.T) {
 		op.Type = history.Fail
 		r.add(op)
 	}
+	served := func(r *run, f string) *run { return r.ask(0, "n1", f, "a", history.Ok) }
 	refuse := func(r *run, f string) {
+		served(r, f)
 		for range 12 {
 			r.ask(0, "n1", "read", "a", history.Ok).ask(0, "n1", f, "a", history.Fail).wait(90)
 		}
@@ -724,7 +740,10 @@ func TestAvailability(t *testing.T) {
 		{name: "an outage while one node after the other was starved", want: Unknown, promises: p,
 			says: "0.800 s of them", run: func(r *run) {
 				for _, node := range []string{"n1", "n2"} {
-					fail(r, 8)
+					for range 4 {
+						r.askAndFail("n1", "read", "a", 1).ask(0, "n2", "read", "a", history.Fail)
+						r.ask(0, "n3", "read", "a", history.Fail).wait(80)
+					}
 					r.see("starved", node, `{"for_ns":800000000,"waited_ns":400000000}`)
 					r.see("starved", "n3", `{"for_ns":800000000,"waited_ns":100000000}`)
 				}
@@ -744,7 +763,10 @@ func TestAvailability(t *testing.T) {
 				fail(r, 11)
 				r.ask(0, "n1", "read", "a", history.Ok)
 			}},
-		{name: "an outage to the end", want: Invalid, promises: p, run: func(r *run) { fail(r, 12) }},
+		{name: "an outage to the end", want: Invalid, promises: p,
+			run: func(r *run) { fail(served(r, "read"), 12) }},
+		{name: "a request that never succeeds", want: Unknown, promises: p, says: "check --load",
+			run: func(r *run) { fail(served(r, "write"), 12) }},
 		{name: "an outage without a majority", want: Valid, promises: p, run: func(r *run) {
 			r.fault("cut", 1, "inject", "installed", false)
 			fail(r, 30)
@@ -783,6 +805,7 @@ func TestAvailability(t *testing.T) {
 		}},
 		{name: "very many cas operations fail in a row", want: Invalid, promises: p,
 			says: "no cas succeeded", run: func(r *run) {
+				served(r, "cas")
 				for range 60 {
 					r.ask(0, "n1", "read", "a", history.Ok).ask(0, "n1", "cas", "a", history.Fail)
 				}
@@ -793,11 +816,11 @@ func TestAvailability(t *testing.T) {
 			r.fault("disk-full", 1, "heal", "healed", true)
 		}},
 		{name: "a request that an election may have lost", want: Valid, promises: p,
-			run: func(r *run) { hang(r) }},
+			run: func(r *run) { hang(served(r, "read")) }},
 		{name: "the next request hangs too", want: Invalid, promises: p,
-			run: func(r *run) { hang(r); hang(r) }},
+			run: func(r *run) { hang(served(r, "read")); hang(r) }},
 		{name: "a request hangs long after the last success", want: Invalid, promises: p,
-			run: func(r *run) { fail(r, 6); hang(r) }},
+			run: func(r *run) { fail(served(r, "read"), 6); hang(r) }},
 	})
 }
 

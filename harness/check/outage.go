@@ -49,13 +49,17 @@ type outage struct {
 	gap
 	waited time.Duration // how long a node waited for a processor during the outage
 	disk   bool          // the node also waited for raftcheck's disk
+	doubt  string        // why the requests do not prove the outage, as the end of a sentence
 }
 
-// explained reports whether the outage may have been within the limit on an idle machine.
-func (o *outage) explained(limit time.Duration) bool { return o.Length()-o.waited <= limit }
+// explained reports whether the store may have kept the limit if it had been asked properly, on an
+// idle machine.
+func (o *outage) explained(limit time.Duration) bool {
+	return o.doubt != "" || o.Length()-o.waited <= limit
+}
 
-// worse reports whether o is stronger evidence than other: a busy machine explains only other, or
-// else o is longer.
+// worse reports whether o is stronger evidence than other: only other is explained, or else o is
+// longer.
 func (o *outage) worse(other *outage, limit time.Duration) bool {
 	if explained := o.explained(limit); explained != other.explained(limit) {
 		return !explained
@@ -63,8 +67,11 @@ func (o *outage) worse(other *outage, limit time.Duration) bool {
 	return o.Length() > other.Length()
 }
 
-// describeWait describes how long the nodes waited for a processor or for raftcheck's disk.
-func (o *outage) describeWait() string {
+// explanation says why an outage that exceeds the limit is explained.
+func (o *outage) explanation() string {
+	if o.doubt != "" {
+		return o.doubt
+	}
 	if o.disk {
 		return fmt.Sprintf(busyDisk, o.waited.Seconds())
 	}
@@ -75,13 +82,14 @@ func (o *outage) describeWait() string {
 // worked, some client would have got the lock or changed the value.
 const manyDeclined = 50
 
-// longestOutage returns the longest outage within the stretches, preferably an outage that a busy
-// machine does not explain. limit is the longest allowed outage; 0 if that is not known.
+// longestOutage returns the longest outage within the stretches, preferably an outage that is not
+// explained. limit is the longest allowed outage; 0 if that is not known. prove is nil if the
+// attempts concern a single node.
 func longestOutage(
-	in *Input, tries []attempt, stretches []timeline.Stretch, limit time.Duration,
+	in *Input, tries []attempt, stretches []timeline.Stretch, limit time.Duration, prove proof,
 ) outage {
 	worst := longestWithoutSuccess(in, tries, func(t *attempt) bool { return t.succeeded }, stretches,
-		limit)
+		limit, prove)
 	declined := 0
 	for i := range tries {
 		if t := &tries[i]; t.declined && worst.From <= t.From && t.To <= worst.To {
@@ -92,22 +100,21 @@ func longestOutage(
 		return worst
 	}
 	served := func(t *attempt) bool { return t.succeeded || t.declined }
-	return longestWithoutSuccess(in, tries, served, stretches, limit)
+	return longestWithoutSuccess(in, tries, served, stretches, limit, prove)
 }
 
 // longestWithoutSuccess returns the longest time without a success.
 func longestWithoutSuccess(
 	in *Input, tries []attempt, ok func(*attempt) bool, stretches []timeline.Stretch,
-	limit time.Duration,
+	limit time.Duration, prove proof,
 ) (worst outage) {
-	pause := limit / 4
-	if limit == 0 {
-		pause = history.Never
-	}
 	of := func(t *attempt) (gap, bool) { return t.gap, ok(t) }
-	for _, g := range timeline.Outages(tries, of, stretches, pause) {
+	for _, g := range timeline.Outages(tries, of, stretches, longestPause(limit)) {
 		o := outage{gap: g}
 		if limit > 0 && o.Length() > limit {
+			if o.doubt = impatience(in); o.doubt == "" && prove != nil {
+				prove(in, &o, tries, limit)
+			}
 			o.waited = in.timeline().WaitedMost(o.From, o.To)
 			o.disk = in.timeline().WaitedForDisk(o.From, o.To)
 		}
@@ -116,6 +123,15 @@ func longestWithoutSuccess(
 		}
 	}
 	return worst
+}
+
+// longestPause returns the longest time between two requests in which clients still count as
+// trying.
+func longestPause(limit time.Duration) time.Duration {
+	if limit == 0 {
+		return history.Never
+	}
+	return limit / 4
 }
 
 // busyMachine ends a sentence about a store that was too slow.

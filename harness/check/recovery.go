@@ -62,6 +62,9 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 	case r.ownTrouble:
 		return unknown(property, "raftcheck itself failed after the heal at %s, so it is not known "+
 			"when everything answered again", phrase.Time(healed))
+	case r.answered && in.Promises.Serves != OnlyLeader && followersRefuse(in, calls):
+		return unknown(property, "no follower ever served a client; if only the leader does, the "+
+			`system's file needs "serves: leader"`)
 	case slices.ContainsFunc(res.Findings, func(f Finding) bool {
 		return f.Class == "slow" || f.Class == "stuck"
 	}):
@@ -195,10 +198,12 @@ func (r *recoveryCheck) judge(ctx context.Context, res *Result, s *service) (too
 			first = min(first, t.To)
 		}
 	}
-	if s.key != "" { // it only has to be served once
+	var prove proof
+	if s.key != "" { // it only has to be served once, by any node
+		prove = onEveryNode
 		s.attempts = slices.DeleteFunc(s.attempts, func(t attempt) bool { return t.From > first })
 	}
-	worst := longestOutage(r.in, s.attempts, nodes.Healthy(s.node), limit)
+	worst := longestOutage(r.in, s.attempts, nodes.Healthy(s.node), limit, prove)
 	f := Finding{Time: r.healed, Key: s.key, Node: s.node}
 	switch {
 	case first == history.Never && s.f != "" && !r.stuck(s, &worst):
@@ -221,14 +226,14 @@ func (r *recoveryCheck) judge(ctx context.Context, res *Result, s *service) (too
 		if r.stuck(s, &worst) {
 			f.Class = "stuck"
 		}
-	case limit > 0 && worst.Length() > limit:
+	case limit > 0 && worst.Length() > limit && (s.key == "" || worst.doubt == ""):
 		f.Class, f.Time, f.Until = "slow", worst.From, worst.To
 		f.Text = fmt.Sprintf("From %s to %s no %s succeeded, although nothing was broken; it should "+
 			"have worked within %.3f s", phrase.Time(worst.From), phrase.Time(worst.To), s.what,
 			limit.Seconds())
 		if worst.explained(limit) {
 			f.Class = "busy machine"
-			f.Text += "; " + worst.describeWait()
+			f.Text += "; " + worst.explanation()
 		}
 		f.Text += "."
 		took = first - r.healed
@@ -267,6 +272,7 @@ func (r *recoveryCheck) lastError(s *service) (text string) {
 // services did. The node must have had a processor for a third of that time.
 func (r *recoveryCheck) stuck(s *service, o *outage) bool {
 	limit := r.in.Promises.RecoveryLimit
-	return limit > 0 && r.answered && o.Length() > limit && o.Length()-o.waited >= limit/3 &&
+	return limit > 0 && r.answered && o.doubt == "" && o.Length() > limit &&
+		o.Length()-o.waited >= limit/3 &&
 		!r.in.timeline().EndedSince(s.node, r.healed) // the checker of node health judges that
 }

@@ -53,15 +53,35 @@ func (w Work) Everywhere() map[string]bool {
 	return all
 }
 
-// Includes reports whether w has all functions that worked in the baseline before, except for rare
-// functions. If every node served a function in the baseline, each of the members must serve that
-// function in w; without members, any node suffices.
+// Usual returns the functions that show whether a cluster works: the functions that succeeded and
+// are not rare, and in any case a function that writes. That is the most frequent unconditional
+// write if there is any, since other functions may succeed without a change.
+func (w *Work) Usual() (usual []string) {
+	write, best := "", 0
+	for _, f := range slices.Sorted(maps.Keys(w.asked)) {
+		if len(w.done[f]) > 0 && rare*w.asked[f] >= w.all {
+			usual = append(usual, f)
+		}
+		op, rank := history.Op{F: f}, w.asked[f]
+		if isUnconditional(op) {
+			rank += w.all
+		}
+		if !op.OnlyReads() && rank > best {
+			write, best = f, rank
+		}
+	}
+	if write != "" && !slices.Contains(usual, write) {
+		usual = append(usual, write)
+	}
+	return usual
+}
+
+// Includes reports whether w has the usual functions of the baseline before. If every node served a
+// function in the baseline, each of the members must serve that function in w; without members, any
+// node suffices.
 func (w *Work) Includes(before *Work, members []string) bool {
 	everywhere := before.Everywhere()
-	for f := range before.done {
-		if rare*before.asked[f] < before.all {
-			continue
-		}
+	for _, f := range before.Usual() {
 		if len(w.done[f]) == 0 || everywhere[f] && slices.ContainsFunc(members,
 			func(n string) bool { return !w.done[f][n] }) {
 			return false

@@ -20,6 +20,10 @@ func Declined(h *history.History, calls []history.Call) func(*history.Call) bool
 	}
 	delete(refusals, "") // histories of other tools may have no errors
 	return func(c *history.Call) bool {
+		if h.Invocation(c).F == "hold" && h.Header.Workload == "lock" { // it has no plain writes
+			return slices.Contains([]string{"the lock is held", "what it read has changed"},
+				h.Completion(c).Error)
+		}
 		return c.Outcome == history.Fail && !isUnconditional(h.Invocation(c)) &&
 			!refusals[cause(h.Completion(c))]
 	}

@@ -50,3 +50,9 @@ func (t *Timeline) reign(at time.Duration) (last Reign) {
 	}
 	return last
 }
+
+// Follows reports whether another node was seen to be the leader at a time.
+func (t *Timeline) Follows(node string, at time.Duration) bool {
+	r := t.reign(at)
+	return r.Node != "" && r.Node != node && at <= r.To
+}

@@ -48,10 +48,7 @@ func Outages[T any](
 			return cmp.Compare(s.To, from+1) // the first that ends later
 		})
 		for ; i < len(between) && between[i].From < t.To; i++ {
-			from, to := max(t.From, between[i].From), min(t.To, between[i].To)
-			if start := between[i].From; (from-start)/2 < pause && (to-start)/2 > pause {
-				to = start + 2*pause
-			}
+			from, to := trying(t, between[i], pause)
 			if now[i].To == 0 || from-now[i].To > pause {
 				now[i].From = from
 			}
@@ -62,4 +59,57 @@ func Outages[T any](
 		}
 	}
 	return slices.DeleteFunc(all, func(s Stretch) bool { return s.Length() <= 0 })
+}
+
+// trying returns the part of a try that counts as trying within an interval; see [Outages].
+func trying(try, within Stretch, pause time.Duration) (from, to time.Duration) {
+	from, to = max(try.From, within.From), min(try.To, within.To)
+	if (from-within.From)/2 < pause && (to-within.From)/2 > pause {
+		to = within.From + 2*pause
+	}
+	return from, to
+}
+
+// AskedThroughout returns the longest part of an outage in which no node that was up went without a
+// try for longer than pause. tries has the tries during the outage, by node. If the part is not the
+// whole outage, untried is the node with the longest time without a try.
+func (t *Timeline) AskedThroughout(
+	outage Stretch, tries map[string][]Stretch, pause time.Duration,
+) (part Stretch, untried string) {
+	var unasked []Stretch
+	longest := pause
+	for _, node := range t.Nodes {
+		covered := slices.Collect(t.downtimes(node))
+		for _, try := range tries[node] {
+			from, to := trying(try, outage, pause)
+			covered = append(covered, Stretch{from, to})
+		}
+		for _, s := range uncovered(outage, covered) {
+			if s.Length() > pause {
+				unasked = append(unasked, s)
+			}
+			if s.Length() > longest {
+				longest, untried = s.Length(), node
+			}
+		}
+	}
+	for _, s := range uncovered(outage, unasked) {
+		if s.Length() > part.Length() {
+			part = s
+		}
+	}
+	return part, untried
+}
+
+// uncovered returns the parts of whole that no stretch of by covers. It sorts by.
+func uncovered(whole Stretch, by []Stretch) (rest []Stretch) {
+	slices.SortFunc(by, func(a, b Stretch) int { return cmp.Compare(a.From, b.From) })
+	from := whole.From
+	for _, s := range append(by, Stretch{whole.To, whole.To}) {
+		if to := min(s.From, whole.To); from < to {
+			rest = append(rest, Stretch{from, to})
+		}
+		from = max(from, s.To)
+	}
+	return rest
 }

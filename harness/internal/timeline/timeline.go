@@ -5,6 +5,7 @@ package timeline
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"time"
 
@@ -223,15 +224,26 @@ func worst(all []Span) Span {
 // before s begins; otherwise the end of s.
 func (t *Timeline) UpTo(node string, s Stretch) time.Duration {
 	up := s.To
-	for _, x := range t.troubles[node] {
-		switch x.State {
-		case Cut, BadDisk, Booting, Paused, Stopped, Exited, Outside:
-			if x.From <= s.To && s.From < t.downUntil(&x) {
-				up = min(up, x.From-1)
-			}
+	for down := range t.downtimes(node) {
+		if down.From <= s.To && s.From < down.To {
+			up = min(up, down.From-1)
 		}
 	}
 	return up
+}
+
+// downtimes yields the times in which a node's answers say nothing about the cluster.
+func (t *Timeline) downtimes(node string) iter.Seq[Stretch] {
+	return func(yield func(Stretch) bool) {
+		for _, s := range t.troubles[node] {
+			switch s.State {
+			case Cut, BadDisk, Booting, Paused, Stopped, Exited, Outside:
+				if !yield(Stretch{s.From, t.downUntil(&s)}) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // At returns the state of a node at a time.

@@ -57,6 +57,7 @@ func (r *running) test(h history.Header) *harness.Test {
 		},
 		Operations: generator.Unless(
 			func() bool { return r.FailFast && r.watched.found != nil }, paced),
+		Unpaced:   possible,
 		Final:     ops.Final,
 		TimeLimit: c.TimeLimit, Concurrency: clients, Roaming: harness.Roaming(c.Load.Clients),
 		Readers:   readers(c),
@@ -81,7 +82,7 @@ func (r *running) test(h history.Header) *harness.Test {
 		usual := config.Default()
 		h.RecoveryLimit = r.limit(c.RecoveryLimit, usual.RecoveryLimit, r.pace)
 		h.AvailabilityLimit = r.limit(c.AvailabilityLimit, usual.AvailabilityLimit, r.pace)
-		test.RecoverLimit = h.RecoveryLimit
+		test.RecoverLimit, test.AvailabilityLimit = h.RecoveryLimit, h.AvailabilityLimit
 		return r.begin(h, nodes)
 	}
 	if r.Promises.Reads.MayBeStale() {
