@@ -40,14 +40,20 @@ type Nemesis struct {
 	mu    sync.Mutex
 	tasks map[int]*task // by step, guarded by mu
 	risky int           // calls of Do that may stop a majority, guarded by mu
+	// unusedDisks counts the faults that found no disk in use, guarded by mu.
+	unusedDisks int
 }
+
+// maxUnusedDisks is how many faults must find no disk in use until such faults are not retried.
+// The first of them may have come before the first write.
+const maxUnusedDisks = 3
 
 // task is what a [Nemesis] needs to inject and heal a step.
 type task struct {
 	step   Step
 	fault  fault
 	effect Effect // what was injected and not yet healed
-	// impossible says that the step was skipped, and that another attempt would be skipped, too.
+	// impossible says that the step did not take effect, and that another attempt would not either.
 	impossible bool
 	// unhealed says that the last attempt to heal the step failed.
 	unhealed bool
@@ -319,6 +325,10 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 		}
 	}
 	n.mu.Lock()
+	if errors.Is(err, errUnusedDisk) {
+		n.unusedDisks++
+		s.permanent = n.unusedDisks >= maxUnusedDisks
+	}
 	n.tasks[v.Step].effect, n.tasks[v.Step].impossible = eff, s.permanent
 	n.mu.Unlock()
 	switch {
