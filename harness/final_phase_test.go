@@ -1,0 +1,39 @@
+package harness_test
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/cluster/fake"
+	"github.com/raftcheck/raftcheck/harness/driver"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/workloads"
+)
+
+func TestFinalReadsOfASlowStoreFinish(t *testing.T) {
+	slowly := func(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
+		time.Sleep(500 * time.Millisecond)
+		return workloads.Register{}.Do(ctx, conn, op)
+	}
+	for _, limit := range []time.Duration{0, time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			dir := t.TempDir()
+			test, closeHistory := newTest(t, dir, fake.Behaviour{}, 1)
+			test.TimeLimit, test.Overtime, test.Nemesis, test.RecoverLimit = 20*time.Second, 0, nil, limit
+			test.Clients = func(
+				_ context.Context, c cluster.Cluster, now func() time.Duration,
+			) (harness.Clients, error) {
+				return driver.NewLocal(test.Spec.System, c.Nodes(), slowly, time.Second, now), nil
+			}
+			if missing := check.FinalReads(recorded(t, dir, test, closeHistory)); missing != "" {
+				t.Errorf("with a recovery limit of %v: %s", limit, missing)
+			}
+		})
+	}
+}
