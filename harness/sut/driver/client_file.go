@@ -120,7 +120,7 @@ func (o answerOutcome) result(name string) (string, error) {
 	if name == "value" && !o.has(name) {
 		return o.answer.Body, nil
 	}
-	s, err := o.templates[o.scope+name].fill(o.answer)
+	s, err := o.templates[o.scope+name].fillResult(o.answer)
 	if err != nil {
 		return "", fmt.Errorf("find %s in %.100q: %w", o.scope+name, o.answer.Body, err)
 	}

@@ -57,6 +57,16 @@ func TestAConditionThatAlwaysPrintsTextIsRefused(t *testing.T) {
 	}
 }
 
+func TestAValueWithADefaultKeepsAZero(t *testing.T) {
+	s := open(t, strings.Replace(file, `"{{.JSON.value}}"`, `'{{or .JSON.value ""}}'`, 1), nil)
+	for body, want := range map[string]string{`{"value":0}`: "=0", `{}`: "="} {
+		n, _ := serve(t, s, 200, body)
+		if got := describeGet(dial(t, s, n).Get(t.Context(), "k")); got != want {
+			t.Errorf("%s: got %s, want %s", body, got, want)
+		}
+	}
+}
+
 func TestTextThatBeginsWithANumberIsNotJSON(t *testing.T) {
 	if got := decode([]byte("404 not found")); got != nil {
 		t.Errorf("got %v", got)

@@ -104,7 +104,7 @@ func (o *opSpec) value(a answer) (sut.Value, error) {
 	if o.Value.Template == nil {
 		return sut.Value{Data: a.Body, Present: true}, nil
 	}
-	data, err := o.Value.fill(a)
+	data, err := o.Value.fillResult(a)
 	if err != nil {
 		return sut.Value{}, fmt.Errorf("find the value in %.100q: %w", a.Body, err)
 	}

@@ -45,26 +45,36 @@ func decode(body []byte) any {
 			return nil
 		}
 	}
-	return markZeros(v)
+	return replaceScalars(v, markZero)
 }
 
-// markZeros replaces each number 0 in v by [zero].
-func markZeros(v any) any {
-	switch v := v.(type) {
-	case json.Number:
-		if f, err := v.Float64(); err == nil && f == 0 {
+// markZero replaces the number 0 by [zero].
+func markZero(v any) any {
+	if n, ok := v.(json.Number); ok {
+		if f, err := n.Float64(); err == nil && f == 0 {
 			return zero("")
-		}
-	case []any:
-		for i, element := range v {
-			v[i] = markZeros(element)
-		}
-	case map[string]any:
-		for name, field := range v {
-			v[name] = markZeros(field)
 		}
 	}
 	return v
+}
+
+// replaceScalars returns a copy of decoded JSON, with f applied to all but its lists and objects.
+func replaceScalars(v any, f func(any) any) any {
+	switch v := v.(type) {
+	case []any:
+		list := make([]any, len(v))
+		for i, element := range v {
+			list[i] = replaceScalars(element, f)
+		}
+		return list
+	case map[string]any:
+		object := make(map[string]any, len(v))
+		for name, field := range v {
+			object[name] = replaceScalars(field, f)
+		}
+		return object
+	}
+	return f(v)
 }
 
 // markQuotedZeros replaces the 64-bit numbers 0 in a gRPC message by [quotedZero]. They differ from
@@ -85,6 +95,17 @@ func markQuotedZeros(message, sparse any) any {
 		}
 	}
 	return message
+}
+
+// fillResult is like [text.fill] for a result of an operation. There, {{or .JSON.value ""}} allows
+// for a missing field, and must not drop a 0. So a template that gives nothing is executed again
+// with numbers that are text.
+func (t text) fillResult(a answer) (string, error) {
+	if s, err := t.fill(a); s != "" {
+		return s, err
+	}
+	a.JSON, a.Item = replaceScalars(a.JSON, numberAsText), replaceScalars(a.Item, numberAsText)
+	return t.fill(a)
 }
 
 // numberAsText returns a number of an answer as a string, and any other value as it is.
