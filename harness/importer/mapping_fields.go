@@ -63,6 +63,7 @@ func (r *reader) useOf(f *field) use {
 	for _, name := range mapFields {
 		switch expression := r.sources[name]; {
 		case !mentions(expression, f.source):
+		case name == "final" && f.part != partUnknown: // a condition, as in final=.client==9
 		case name == "duration" && len(pathsIn(expression)) == 1: // "\(.request_time)ms"
 			f.use = wholly
 		case pathOf(expression) == nil && isTime(partOf(name)) && isTime(f.part):

@@ -113,7 +113,7 @@ func summarize(j *judge.Judgement, ages []time.Duration) (untested string) {
 	j.Result.Term = j.Promises.Reads + " reads"
 	j.Result.Summary = fmt.Sprintf("%d of %d reads were stale", len(ages), reads)
 	figures := map[string]int64{"reads": int64(reads), "stale": int64(len(ages))}
-	if len(ages) > 0 {
+	if len(ages) > 0 && j.History.Header.Times == "" { // other times show only an order
 		median, most := ages[len(ages)/2], ages[len(ages)-1]
 		j.Result.Summary += fmt.Sprintf(", by %.3f s in the median and by %.3f s at most",
 			median.Seconds(), most.Seconds())

@@ -116,7 +116,7 @@ func TestStaleReadsOfOtherTools(t *testing.T) {
 		{"a final read is stale", behind + finalRead("5"), eventual, invalid, "Process 7 read 5"},
 		{"final reads hide no others", back + finalRead("6"), sequential, invalid, "non-monotonic"},
 		{"a late read may be final", late, eventual, unknown, "final=false"},
-		{"it is final", late, How{Reads: sut.Eventual, Map: "final=.client==2"}, invalid, "read 5"},
+		{"it is final", late, How{Reads: sut.Eventual, Map: "final=.client==2"}, invalid, "2 read 5"},
 		{"it is not", late, How{Reads: sut.Eventual, Map: "final=false"}, valid, "were stale"},
 		{"clients are not known", table("op,value", "put,5", "put,6", "get,5"), sequential,
 			unknown, "process=.NAME"},
@@ -144,7 +144,8 @@ func TestReportsShowWhatWasRecorded(t *testing.T) {
 		{"a drain in the finding", drained, How{}, invalid, "drain by process 1"},
 		{"reads that are not final", jepsen("add 1\nread nil -> #{}") + finalRead("#{1}"), How{},
 			valid, "read 2 0 0"},
-		{"writes to a set", jepsen("write 1\nwrite 2\nread nil -> #{1}"), How{}, invalid, "The write of 2"},
+		{"writes to a set", jepsen("write 1\nwrite 2\nread nil -> #{1}"), How{},
+			invalid, "The write of 2"},
 		{"a refused cas", jepsen("write 1\ncas [2 3] !"), How{Refused: true}, valid, "cas 0 1 0"},
 		{"a duration beside a rounded time", "op,value,start,took_ms\nput,1,10:00:00,7\n", How{},
 			valid, "put 1 0 0 7"},
@@ -162,7 +163,7 @@ func TestJepsenLogAsJSON(t *testing.T) {
 	expectReports(t, []reportCase{
 		{"a long setup", strings.Repeat(line("installing\nthe store"), 2000) + write + read, How{},
 			check.Invalid, "line 2004: 4 :ok :read nil"},
-		{"plain text first", "WARNING: an option is deprecated\n" + write, How{}, check.Valid, "write 1"},
-		{"a last line that is cut short", write + read[:len(read)-6], How{}, check.Valid, "read 0 0 1"},
+		{"text first", "WARNING: an option is deprecated\n" + write, How{}, check.Valid, "write 1"},
+		{"a last line is cut short", write + read[:len(read)-6], How{}, check.Valid, "read 0 0 1"},
 	})
 }
