@@ -74,7 +74,8 @@ func TestReadsAFileAsPeopleSaveIt(t *testing.T) {
 			Data: "/data", DataVolume: filepath.Join(filepath.Dir(file), "old"),
 			Volumes: []deploy.Volume{{Name: "logs", Path: "/logs"}},
 			Tmpfs:   map[string]string{"/run": "size=1m"},
-			Files: []deploy.File{{Path: "/etc/a.env", Mode: fs.FileMode(0o600), Content: "A=1", Copied: true},
+			Files: []deploy.File{
+				{Path: "/etc/a.env", Mode: fs.FileMode(0o600), Content: "A=1", Copied: true},
 				{Path: "/etc/conf", Mode: 0o444, Content: "peers=172.20.0.2"}},
 			Needs:  map[string]deploy.Condition{"job": deploy.Completed},
 			Health: &deploy.Health{Test: []string{"CMD-SHELL", "true"}, Limit: 4 * time.Second},

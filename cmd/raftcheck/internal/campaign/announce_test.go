@@ -50,7 +50,8 @@ func TestOnlyAHistoryNeedsTrust(t *testing.T) {
 			Options{Binary: "x"}, false, []string{"runtime     local"}},
 		{"the user's image, taken for a path", config.Config{Image: "x", Runtime: "local"},
 			Options{Image: "x"}, true, nil},
-		{"the user's commands, moved to the host", config.Config{SystemSpec: systemFile, Runtime: "local"},
+		{"the user's commands, moved to the host",
+			config.Config{SystemSpec: systemFile, Runtime: "local"},
 			Options{System: "s.yaml"}, true, nil},
 		{"the user's commands and runtime", config.Config{SystemSpec: systemFile, Runtime: "local"},
 			Options{System: "s.yaml", Runtime: "local"}, false, nil},
@@ -108,7 +109,7 @@ func TestEveryFieldOfTheHeaderIsAccountedFor(t *testing.T) {
 	const harmless = `Format Version Run Raftcheck Started Workload Model System Seed Nodes Images
 		Members Functions Faults Drawn Restart LeaderChange RecoveryLimit AvailabilityLimit MinOps
 		Serves AtomicRanges Reads Consistency Waived FinalReads Checker Imported Times Alarms Plan
-		Extra Revision Modified Digest`
+		Traced Extra Revision Modified Digest`
 	for _, of := range []any{history.Header{}, history.Build{}} {
 		for f := range reflect.TypeOf(of).Fields() {
 			if !slices.Contains(strings.Fields(announced+harmless), f.Name) {
