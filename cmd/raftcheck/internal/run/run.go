@@ -226,6 +226,10 @@ func (r *running) begin(h history.Header, nodes []sut.Node) (_ harness.Recorder,
 			h.Images[string(n.ID)] = r.nodes.Image
 		}
 	}
+	if err := r.refuseMisnamedNodes(h.Nodes); err != nil {
+		return nil, err
+	}
+	h.Traced = declaresTrace(r.System)
 	if r.recorder, err = history.Create(r.dir.HistoryPath(), h); err != nil {
 		return nil, err
 	}

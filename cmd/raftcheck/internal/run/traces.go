@@ -1,0 +1,42 @@
+package run
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/deploy"
+)
+
+// declaresTrace reports whether the file of a system says that its nodes print a trace. An adapter
+// cannot promise that for every build that speaks its protocol.
+func declaresTrace(s sut.System) bool {
+	_, isFile := s.(sut.Described)
+	t, ok := s.(sut.Traced)
+	return isFile && ok && t.Traced()
+}
+
+// refuseMisnamedNodes returns an error if the traces of the boot show that the store has other IDs
+// for its nodes than raftcheck. The run could not be valid, and faults would hit the wrong nodes.
+func (r *running) refuseMisnamedNodes(nodes []string) error {
+	// The empty history declares no trace, since a trace may begin after the boot.
+	in := &check.Input{History: &history.History{}, Promises: check.Promises{Nodes: nodes},
+		Dir: r.dir.FS()}
+	res := check.Traces()[0].Check(context.Background(), in) // each rule reports dropped traces
+	if res.Validity != check.Unknown || len(res.Findings) == 0 {
+		return nil
+	}
+	advice := "pass {{.ID}} to each node in node.args"
+	if d := deploy.Of(r.System); d != nil {
+		var order []string
+		for i, service := range d.Nodes {
+			order = append(order, fmt.Sprintf("%s is n%d", service.Name, i+1))
+		}
+		advice = "list compose.nodes in the order of the store's IDs; now " + strings.Join(order, ", ")
+	}
+	return exit.Usagef(advice, "%s", res.Reason)
+}
