@@ -52,14 +52,14 @@ func missedLeader(in *Input, calls []history.Call, name string) (why string) {
 		if !f.Installed || heal < 0 || !strings.HasPrefix(ops[heal].Target, "leader") {
 			continue
 		}
-		leader := in.timeline().Leader(f.Asked)
-		write := firstWrite(in.History, calls, leader, gap{From: f.From, To: ops[heal].op.Time})
-		if write == nil || !silences(f, leader, in.Promises.Nodes) {
+		inForce := gap{From: f.From, To: ops[heal].op.Time}
+		write := firstWrite(in.History, calls, f.Nodes, inForce)
+		if write == nil {
 			return ""
 		}
 		server := in.History.Invocation(write).Node
-		watched := gap{From: f.Asked, To: max(ops[heal].op.Time, write.To+statusLag)}
-		if !stillNamed(in.History, leader, server, watched) {
+		leader := unchallengedLeader(in.History, server, inForce, max(inForce.To, write.To+statusLag))
+		if !silences(f, leader, in.Promises.Nodes) {
 			return ""
 		}
 		why = fmt.Sprintf("No %s hit the leader. The nodes named %s as their leader, but while %[2]s "+
@@ -85,32 +85,38 @@ func silences(f history.Fault, node string, nodes []string) bool {
 		})
 }
 
-// firstWrite returns the first write that began and succeeded within a stretch, on another node
-// than except; nil if there is none. A transaction or a dequeue may have changed nothing.
-func firstWrite(h *history.History, calls []history.Call, except string, within gap) *history.Call {
+// firstWrite returns the first write that began and succeeded within a stretch, on a node that is
+// not in except; nil if there is none. A transaction or a dequeue may have changed nothing.
+func firstWrite(
+	h *history.History, calls []history.Call, except []string, within gap,
+) *history.Call {
 	for i, c := range calls {
 		if c.Outcome != history.Ok || c.From < within.From || c.To > within.To {
 			continue
 		}
 		op := h.Invocation(&c)
-		if op.Node != except && !op.OnlyReads() && op.F != "txn" && op.F != "dequeue" {
+		if !slices.Contains(except, op.Node) && !op.OnlyReads() && op.F != "txn" && op.F != "dequeue" {
 			return &calls[i]
 		}
 	}
 	return nil
 }
 
-// stillNamed reports whether witness named leader before a stretch, and no node but leader changed
-// its status or exited during the stretch. The history records only changes of a status.
-func stillNamed(h *history.History, leader, witness string, during gap) (named bool) {
-	for _, o := range timeline.Observed(h, "status", "exit") {
-		switch {
-		case o.Op.Node == leader || o.Op.Time > during.To:
-		case o.Op.Time >= during.From:
-			return false
-		case o.Op.Node == witness:
-			named = o.Leader == leader
+// unchallengedLeader returns the leader that witness named at the end of a stretch. It returns ""
+// if another node than that leader exited or named anything else from the beginning of the stretch
+// on, or changed its status between its end and until. The history records only changes.
+func unchallengedLeader(h *history.History, witness string, s gap, until time.Duration) string {
+	seen, leader := timeline.Observed(h, "status", "exit"), ""
+	for _, o := range seen {
+		if o.Op.Node == witness && o.Op.Time <= s.To {
+			leader = o.Leader
 		}
 	}
-	return named
+	for _, o := range seen {
+		at := o.Op.Time
+		if o.Op.Node != leader && s.From <= at && at <= until && (o.Leader != leader || at > s.To) {
+			return ""
+		}
+	}
+	return leader
 }

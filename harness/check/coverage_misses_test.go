@@ -39,6 +39,8 @@ func TestAFaultWithoutEffectDoesNotCount(t *testing.T) {
 			want: Unknown, says: "while n1 was unreachable, n2 acknowledged a write"},
 		{name: "the cluster writes without its isolated leader", promises: p, want: Unknown,
 			run: strike(isolated, writes), says: "status.role"},
+		{name: "a node names the same leader late", promises: p, want: Unknown,
+			run: strike(paused, func(r *run) { writes(r.see("status", "n3", `{"leader":"n1"}`)) })},
 		{name: "the leader keeps a majority", promises: p, run: strike(bridged, writes), want: Valid},
 		{name: "an election is seen only after the heal", promises: p, want: Valid,
 			run: func(r *run) { strike(paused, writes)(r); elects(r.wait(500)) }},
