@@ -53,7 +53,7 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 		slow = max(slow, r.judge(ctx, &res, s))
 	}
 	res.Details = details(map[string]int64{"slowest_ns": int64(slow)})
-	res.Summary = fmt.Sprintf("%s and %s; the last answered %.3f s after the heal",
+	res.Summary = fmt.Sprintf("%s and %s; the slowest took %.3f s to answer after the heal",
 		phrase.Count(r.keys, "key"), phrase.Count(r.nodes, "node"), slow.Seconds())
 	switch {
 	case len(res.Findings) == 0:
@@ -84,6 +84,7 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 type recoveryCheck struct {
 	in           *Input
 	healed       time.Duration
+	final        time.Duration // when the final reads began
 	services     []*service
 	keys, nodes  int               // how many of each the clients used
 	ownTrouble   bool              // raftcheck itself failed after the heal
@@ -123,7 +124,7 @@ func newRecoveryCheck(in *Input, calls []history.Call, healed time.Duration) *re
 	}
 	healthy := map[string][]timeline.Stretch{} // by node
 	everywhere := in.timeline().Baseline(in.History, calls).Everywhere()
-	final := timeline.Phase(in.History, "final") // when every node is asked for everything
+	r.final = timeline.Phase(in.History, "final") // when every node is asked for everything
 	for _, t := range clientAttempts(in, calls) {
 		op := in.History.Invocation(&calls[t.call])
 		if _, known := healthy[op.Node]; !known {
@@ -136,7 +137,7 @@ func newRecoveryCheck(in *Input, calls []history.Call, healed time.Duration) *re
 			add(op.Key, "", "", t)
 		}
 		if each && op.Node != "" && (members == nil || slices.Contains(members, op.Node)) {
-			if t.succeeded || everywhere[op.F] || t.From >= final {
+			if t.succeeded || everywhere[op.F] || t.From >= r.final {
 				add("", op.Node, "", t)
 			}
 			if everywhere[op.F] {
@@ -238,7 +239,7 @@ func (r *recoveryCheck) judge(ctx context.Context, res *Result, s *service) (too
 		f.Text += "."
 		took = first - r.healed
 	default:
-		return first - r.healed
+		return first - r.healed - r.queued(s)
 	}
 	if s.node != "" {
 		text, known := r.threadErrors[s.node]
@@ -250,6 +251,16 @@ func (r *recoveryCheck) judge(ctx context.Context, res *Result, s *service) (too
 	}
 	res.Findings = append(res.Findings, f)
 	return took
+}
+
+// queued returns how long a key waited for its turn in the final reads, if no client had used it
+// successfully since the heal. That time depends on the number of keys, not on the recovery.
+func (r *recoveryCheck) queued(s *service) time.Duration {
+	i := slices.IndexFunc(s.attempts, func(t attempt) bool { return t.From >= r.final })
+	if s.key == "" || i < 0 {
+		return 0
+	}
+	return s.attempts[i].From - r.final
 }
 
 // lastError returns the error of the last failed operation on the service's node.
