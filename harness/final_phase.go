@@ -32,10 +32,32 @@ func (in *interpreter) finalWaitLimit(limit time.Duration) time.Duration {
 	return limit
 }
 
+// maxLateOperations bounds the operations of [run.finishRequired].
+const maxLateOperations = 40
+
+// finishRequired carries out the required operations for which a run with a low rate had no time.
+// It at most doubles the time limit.
+func (r *run) finishRequired(ctx context.Context, in *interpreter) error {
+	if r.HasRequired == nil {
+		return nil
+	}
+	end := r.now() + min(r.TimeLimit, in.finalWaitLimit(r.TimeLimit))
+	ops := generator.Unless(in.tooManyCrashed, generator.Until(end, r.Operations))
+	for i := 0; i < maxLateOperations && r.HasRequired(); i++ {
+		if err := in.run(ctx, generator.Limit(1, ops), false); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // readFinally makes the final reads. If reads may be stale, it repeats them in rounds until the
 // cluster has converged, or until a round has begun after the recovery limit. Checkers judge the
 // last round.
 func (r *run) readFinally(ctx context.Context, in *interpreter) error {
+	if err := r.finishRequired(ctx, in); err != nil || ctx.Err() != nil {
+		return err
+	}
 	in.addFinalWorkers()
 	end := r.now() + cmp.Or(r.RecoverLimit, quiescenceLimit)
 	for pause := retryPause; ; pause *= 2 {

@@ -80,6 +80,9 @@ type Test struct {
 	// Unpaced is Operations without its rate. When a function has stopped succeeding, operations from
 	// Unpaced try it on every node. Unpaced may be nil.
 	Unpaced generator.Generator
+	// HasRequired reports whether the checkers need the next of the Operations to succeed. It may be
+	// nil.
+	HasRequired func() bool
 	// Final returns the reads for every node once all faults are healed.
 	Final func() []history.Op
 	// Converged is set if reads may be stale. It reports whether the latest round of final reads,

@@ -241,6 +241,12 @@ func TestCoverage(t *testing.T) {
 				r.see("phase", "", `"work"`).ask(0, "n1", "read", "k", history.Ok)
 				r.see("phase", "", `"final"`).ask(0, "n1", "read", "k", history.Fail)
 			}},
+		{name: "no node was left for the final reads", promises: Promises{Nodes: []string{"n1"}},
+			want: Unknown, says: "No operation succeeded at the end",
+			run: func(r *run) {
+				r.see("phase", "", `"work"`).ask(0, "n1", "read", "k", history.Ok)
+				r.see("exit", "n1", `{"code":1}`).see("phase", "", `"final"`)
+			}},
 		{name: "one node answered at the end", want: Valid, run: func(r *run) {
 			r.see("phase", "", `"work"`).ask(0, "n1", "read", "k", history.Ok)
 			r.see("phase", "", `"final"`).ask(0, "n1", "read", "k", history.Fail)

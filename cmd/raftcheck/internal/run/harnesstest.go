@@ -37,10 +37,7 @@ func (r *running) test(h history.Header) *harness.Test {
 		load.ValueBytes = 0
 	}
 	ops := r.Workload.Operations(source(c.Seed, "operations"), load)
-	possible := generator.Generator(ops)
-	if limited, ok := r.System.(sut.Limited); ok {
-		possible = generator.Without(func(op history.Op) bool { return limited.Lacks(op.F) }, ops)
-	}
+	possible := generator.Without(func(op history.Op) bool { return r.lacks(op.F) }, ops)
 	paced := generator.Waves(c.Rate, c.Load.Burst, c.Load.BurstEvery, source(c.Seed, "pace"), possible)
 	clients, _ := c.Clients() // Resolve has checked this
 	test := &harness.Test{
@@ -88,6 +85,9 @@ func (r *running) test(h history.Header) *harness.Test {
 	if r.Promises.Reads.MayBeStale() {
 		test.Converged = r.converged
 	}
+	if required, ok := ops.(interface{ HasRequired() bool }); ok {
+		test.HasRequired = required.HasRequired
+	}
 	if r.Hurry {
 		test.FinalConcurrency = finalReadersPerNode * c.Nodes
 	}
@@ -95,6 +95,13 @@ func (r *running) test(h history.Header) *harness.Test {
 		r.addFaults(test, events)
 	}
 	return test
+}
+
+// lacks reports whether the system lacks a function of the workload. A system that lacks "transfer"
+// cannot transfer the leadership, which says nothing about the transfers of a bank.
+func (s *Spec) lacks(function string) bool {
+	limited, ok := s.System.(sut.Limited)
+	return ok && function != "transfer" && limited.Lacks(function)
 }
 
 // followPace gives a slow store more time for everything, unless flags set the times. It saves the
@@ -220,9 +227,7 @@ func (s *Spec) header() (history.Header, error) {
 	if !txn.Consistency(s.Promises.Consistency).IsStrict() {
 		h.Consistency = s.Promises.Consistency
 	}
-	if limited, ok := s.System.(sut.Limited); ok {
-		h.Functions = slices.DeleteFunc(slices.Clone(h.Functions), limited.Lacks)
-	}
+	h.Functions = slices.DeleteFunc(slices.Clone(h.Functions), s.lacks)
 	for _, f := range s.Faults {
 		h.Faults = append(h.Faults, f.Name())
 	}

@@ -1,0 +1,19 @@
+package run
+
+import (
+	"testing"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+// lacksEverything is a system without compare-and-set and without a transfer of the leadership.
+type lacksEverything struct{ sut.System }
+
+func (lacksEverything) Lacks(string) bool { return true }
+
+func TestBankNeedsNoTransferOfLeadership(t *testing.T) {
+	s := &Spec{System: lacksEverything{}}
+	if cas, transfer := s.lacks("cas"), s.lacks("transfer"); !cas || transfer {
+		t.Errorf("lacks cas: %v, transfer: %v; want only cas", cas, transfer)
+	}
+}
