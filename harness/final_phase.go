@@ -59,7 +59,7 @@ func (r *run) readFinally(ctx context.Context, in *interpreter) error {
 		return err
 	}
 	in.addFinalWorkers()
-	end := r.now() + cmp.Or(r.RecoverLimit, quiescenceLimit)
+	end := r.now() + r.RecoverLimit
 	for pause := retryPause; ; pause *= 2 {
 		last := r.Converged == nil || r.now() >= end
 		if err := in.phase("final"); err != nil {
@@ -67,7 +67,7 @@ func (r *run) readFinally(ctx context.Context, in *interpreter) error {
 		}
 		reads := generator.Unless(in.tooManyCrashed, &untilStalled{
 			Generator: r.finalReads(in, r.Final()),
-			limit:     in.finalWaitLimit(cmp.Or(r.retryLimit(), quiescenceLimit)),
+			limit:     in.finalWaitLimit(r.retryLimit()),
 		})
 		if err := in.run(ctx, reads, false); err != nil || last || ctx.Err() != nil {
 			return err

@@ -21,19 +21,18 @@ func TestFinalReadsOfASlowStoreFinish(t *testing.T) {
 		time.Sleep(500 * time.Millisecond)
 		return workloads.Register{}.Do(ctx, conn, op)
 	}
-	for _, limit := range []time.Duration{0, time.Second} {
-		synctest.Test(t, func(t *testing.T) {
-			dir := t.TempDir()
-			test, closeHistory := newTest(t, dir, fake.Behaviour{}, 1)
-			test.TimeLimit, test.Overtime, test.Nemesis, test.RecoverLimit = 20*time.Second, 0, nil, limit
-			test.Clients = func(
-				_ context.Context, c cluster.Cluster, now func() time.Duration,
-			) (harness.Clients, error) {
-				return driver.NewLocal(test.Spec.System, c.Nodes(), slowly, time.Second, now), nil
-			}
-			if missing := check.FinalReads(recorded(t, dir, test, closeHistory)); missing != "" {
-				t.Errorf("with a recovery limit of %v: %s", limit, missing)
-			}
-		})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		test, closeHistory := newTest(t, dir, fake.Behaviour{}, 1)
+		test.TimeLimit, test.Overtime, test.Nemesis = 20*time.Second, 0, nil
+		test.RecoverLimit = time.Second
+		test.Clients = func(
+			_ context.Context, c cluster.Cluster, now func() time.Duration,
+		) (harness.Clients, error) {
+			return driver.NewLocal(test.Spec.System, c.Nodes(), slowly, time.Second, now), nil
+		}
+		if missing := check.FinalReads(recorded(t, dir, test, closeHistory)); missing != "" {
+			t.Error(missing)
+		}
+	})
 }

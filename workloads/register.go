@@ -25,8 +25,8 @@ import (
 const registerKeys = 20
 
 // Register reads, writes and compare-and-sets many independent registers. No value is written
-// twice, so a read shows which write it saw, and indeterminate writes are cheap to check. Some writes go
-// to a key that is never written again, so that the final reads show whether they were lost.
+// twice, so a read shows which write it saw, and indeterminate writes are cheap to check. Some
+// writes go to a key that is never written again, so that the final reads show if they were lost.
 //
 // Values are JSON integers. A read answers a value, or null if the key is absent; a cas takes
 // [old,new] and answers {"swapped":bool} and, if it was not swapped and the store returns the value

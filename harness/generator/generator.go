@@ -235,7 +235,7 @@ func (e *each) Next(now time.Duration, worker int) (history.Op, State) {
 	return history.Op{Time: first}, Wait
 }
 
-// nodeFor returns a node with an operation that is due: the worker's node, or else the next in turn.
+// nodeFor returns a node with an operation that is due: the worker's node, or the next in turn.
 func (e *each) nodeFor(worker int) (node string, ok bool) {
 	due := func(node string) bool { return len(e.todo[node]) > 0 && e.todo[node][0].Time <= e.now }
 	if node, ok = e.at[worker]; ok && due(node) {
