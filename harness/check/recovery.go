@@ -86,10 +86,11 @@ type recoveryCheck struct {
 	healed       time.Duration
 	final        time.Duration // when the final reads began
 	services     []*service
-	keys, nodes  int               // how many of each the clients used
-	ownTrouble   bool              // raftcheck itself failed after the heal
-	answered     bool              // something succeeded after the heal
-	threadErrors map[string]string // by node, what its log says of threads that ended
+	keys, nodes  int                           // how many of each the clients used
+	ownTrouble   bool                          // raftcheck itself failed after the heal
+	answered     bool                          // something succeeded after the heal
+	threadErrors map[string]string             // by node, what its log says of threads that ended
+	healthyTimes map[string][]timeline.Stretch // caches healthy
 }
 
 // service is something that the store does for clients.
@@ -100,7 +101,8 @@ type service struct {
 }
 
 func newRecoveryCheck(in *Input, calls []history.Call, healed time.Duration) *recoveryCheck {
-	r := &recoveryCheck{in: in, healed: healed, threadErrors: map[string]string{}}
+	r := &recoveryCheck{in: in, healed: healed, threadErrors: map[string]string{},
+		healthyTimes: map[string][]timeline.Stretch{}}
 	services := map[[3]string]*service{} // by key, node and function
 	add := func(key, node, f string, tries ...attempt) {
 		id := [3]string{key, node, f}
@@ -122,18 +124,14 @@ func newRecoveryCheck(in *Input, calls []history.Call, healed time.Duration) *re
 			services[[3]string{"", n, ""}] = statusService(in, n, healed)
 		}
 	}
-	healthy := map[string][]timeline.Stretch{} // by node
 	everywhere := in.timeline().Baseline(in.History, calls).Everywhere()
 	r.final = timeline.Phase(in.History, "final") // when every node is asked for everything
 	for _, t := range clientAttempts(in, calls) {
 		op := in.History.Invocation(&calls[t.call])
-		if _, known := healthy[op.Node]; !known {
-			healthy[op.Node] = in.timeline().Healthy(op.Node)
-		}
 		began := func(s timeline.Stretch) bool { return s.From <= t.From && t.From < s.To }
 		// A transaction over many keys has no key. A key that one node refuses may be available on other
 		// nodes.
-		if op.Key != "" && (t.succeeded || slices.ContainsFunc(healthy[op.Node], began)) {
+		if op.Key != "" && (t.succeeded || slices.ContainsFunc(r.healthy(op.Node), began)) {
 			add(op.Key, "", "", t)
 		}
 		if each && op.Node != "" && (members == nil || slices.Contains(members, op.Node)) {
@@ -163,6 +161,16 @@ func newRecoveryCheck(in *Input, calls []history.Call, healed time.Duration) *re
 		}
 	}
 	return r
+}
+
+// healthy is [timeline.Timeline.Healthy], which is too slow to call for each of thousands of keys.
+func (r *recoveryCheck) healthy(node string) []timeline.Stretch {
+	times, known := r.healthyTimes[node]
+	if !known {
+		times = r.in.timeline().Healthy(node)
+		r.healthyTimes[node] = times
+	}
+	return times
 }
 
 // statusService returns the service of a node that does not have to serve clients. raftcheck asks
@@ -204,7 +212,7 @@ func (r *recoveryCheck) judge(ctx context.Context, res *Result, s *service) (too
 		prove = onEveryNode
 		s.attempts = slices.DeleteFunc(s.attempts, func(t attempt) bool { return t.From > first })
 	}
-	worst := longestOutage(r.in, s.attempts, nodes.Healthy(s.node), limit, prove)
+	worst := longestOutage(r.in, s.attempts, r.healthy(s.node), limit, prove)
 	f := Finding{Time: r.healed, Key: s.key, Node: s.node}
 	switch {
 	case first == history.Never && s.f != "" && !r.stuck(s, &worst):
