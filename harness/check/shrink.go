@@ -63,7 +63,10 @@ func Core(
 			all = append(all, call)
 		}
 	}
-	z.whole = z.findings(all, all)
+	if z.whole = z.findings(all, all); !slices.ContainsFunc(z.whole, z.isFound) {
+		all = calls // transactions tie the key to other keys
+		z.whole = z.findings(all, all)
+	}
 	if !slices.ContainsFunc(z.whole, z.isFound) {
 		return nil, errors.New("what was found does not show in what clients did alone")
 	}
