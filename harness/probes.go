@@ -1,11 +1,13 @@
 package harness
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
 
 const (
@@ -128,7 +130,22 @@ func (in *interpreter) probeTime(o *overdue, node string) time.Duration {
 	if o.f == anyFunction {
 		return o.since + longestSilence
 	}
+	if pending == 0 && in.needsManyAnswers(o, node) {
+		return last + in.prober.interval*probesPerLimit/2/timeline.ManyDeclined
+	}
 	return last + in.prober.interval
+}
+
+// needsManyAnswers reports whether a node should be probed for o in quick succession. The leader
+// may answer no to a conditional function, so only many such answers show an outage. They are
+// collected from a third of the limit on. If no leader is known, the first node stands in.
+func (in *interpreter) needsManyAnswers(o *overdue, node string) bool {
+	if o.asked[node] < o.since+in.prober.interval*probesPerLimit/3 ||
+		timeline.IsUnconditional(history.Op{F: o.f}) {
+		return false
+	}
+	leader, _ := in.latestLeader()
+	return node == string(cmp.Or(leader, in.counts.Nodes[0].ID))
 }
 
 // probeWorker returns an idle worker for probes of a node, and adds a worker if necessary.

@@ -78,10 +78,6 @@ func (o *outage) explanation() string {
 	return fmt.Sprintf(busyMachine, o.waited.Seconds())
 }
 
-// manyDeclined is the number of declined operations in a row that rules out chance: if the store
-// worked, some client would have got the lock or changed the value.
-const manyDeclined = 50
-
 // longestOutage returns the longest outage within the stretches, preferably an outage that is not
 // explained. limit is the longest allowed outage; 0 if that is not known. prove is nil if the
 // attempts concern a single node.
@@ -96,7 +92,7 @@ func longestOutage(
 			declined++
 		}
 	}
-	if limit == 0 || worst.Length() <= limit || declined == 0 || declined >= manyDeclined {
+	if limit == 0 || worst.Length() <= limit || declined == 0 || declined >= timeline.ManyDeclined {
 		return worst
 	}
 	served := func(t *attempt) bool { return t.succeeded || t.declined }

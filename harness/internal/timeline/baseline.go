@@ -63,7 +63,7 @@ func (w *Work) Usual() (usual []string) {
 			usual = append(usual, f)
 		}
 		op, rank := history.Op{F: f}, w.asked[f]
-		if isUnconditional(op) {
+		if IsUnconditional(op) {
 			rank += w.all
 		}
 		if !op.OnlyReads() && rank > best {

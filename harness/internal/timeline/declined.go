@@ -7,6 +7,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
+// ManyDeclined is the number of declined operations in a row that rules out chance: if the store
+// worked, some client would have got the lock or changed the value.
+const ManyDeclined = 50
+
 // Declined returns a function that reports whether the store may have executed a failed call and
 // answered no, for example because a lock is held or a value has changed. A node that does not
 // serve clients also fails their operations. The errors distinguish the two cases: reads and plain
@@ -14,23 +18,19 @@ import (
 func Declined(h *history.History, calls []history.Call) func(*history.Call) bool {
 	refusals := map[string]bool{}
 	for i := range calls {
-		if c := &calls[i]; c.Outcome != history.Ok && isUnconditional(h.Invocation(c)) {
+		if c := &calls[i]; c.Outcome != history.Ok && IsUnconditional(h.Invocation(c)) {
 			refusals[cause(h.Completion(c))] = true
 		}
 	}
 	delete(refusals, "") // histories of other tools may have no errors
 	return func(c *history.Call) bool {
-		if h.Invocation(c).F == "hold" && h.Header.Workload == "lock" { // it has no plain writes
-			return slices.Contains([]string{"the lock is held", "what it read has changed"},
-				h.Completion(c).Error)
-		}
-		return c.Outcome == history.Fail && !isUnconditional(h.Invocation(c)) &&
+		return c.Outcome == history.Fail && !IsUnconditional(h.Invocation(c)) &&
 			!refusals[cause(h.Completion(c))]
 	}
 }
 
-// isUnconditional reports whether an operation can always be carried out, whatever the store holds.
-func isUnconditional(op history.Op) bool {
+// IsUnconditional reports whether an operation can always be carried out, whatever the store holds.
+func IsUnconditional(op history.Op) bool {
 	return op.OnlyReads() ||
 		slices.Contains([]string{"write", "append", "add", "add-once", "enqueue"}, op.F)
 }
