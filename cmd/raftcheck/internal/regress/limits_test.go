@@ -109,15 +109,16 @@ func cutLogs(t *testing.T, dir fs.FS, nodes []string) fs.FS {
 // notLimits are the constants of checkers that are named like limits, with the reason why they are
 // not in package limit.
 var notLimits = map[string]string{
-	"maxDescribed":  "it only shortens a text",
-	"maxVisualized": "it only shortens a picture",
-	"maxMessages":   "it only shortens the quotation in a finding",
-	"delaySteps":    "it is a setting of a generator",
-	"MaxIllegal":    "it is exported; beyond it a proof is not confirmed, and so not used",
-	"maxOverdue":    "it is the threshold of a rule",
-	"maxRefusals":   "it is the threshold of a rule",
-	"maxSlowdown":   "it is the threshold of a rule",
-	"maxTrips":      "it is the threshold of a rule",
+	"maxDescribed":        "it only shortens a text",
+	"maxVisualized":       "it only shortens a picture",
+	"maxMessages":         "it only shortens the quotation in a finding",
+	"delaySteps":          "it is a setting of a generator",
+	"maxRequiredAttempts": "it is a setting of a generator",
+	"MaxIllegal":          "it is exported; beyond it a proof is not confirmed, and so not used",
+	"maxOverdue":          "it is the threshold of a rule",
+	"maxRefusals":         "it is the threshold of a rule",
+	"maxSlowdown":         "it is the threshold of a rule",
+	"maxTrips":            "it is the threshold of a rule",
 }
 
 // TestEveryLimitIsListed looks for constants that would escape [TestNoLimitMakesARunValid].

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -225,5 +226,20 @@ func (r *running) tellDropped(d Dropped) {
 	if d.NoTime > 0 {
 		r.say("there is time for %d of %d kinds of fault, drawn by the seed: %s", len(r.Faults),
 			len(r.Faults)+d.NoTime, strings.Join(r.Config.Faults, ", "))
+	}
+}
+
+// tellUntestedWorkloads names the other workloads of a system on which a single workload stands in
+// for mixed.
+func (r *running) tellUntestedWorkloads() {
+	asked, chosen := r.Config.Workload, r.Workload.Name()
+	if asked == chosen {
+		return
+	}
+	others := slices.DeleteFunc(catalog.Names(r.catalog.WorkloadsFor(r.System)),
+		func(name string) bool { return name == asked || name == chosen })
+	if len(others) > 0 {
+		r.say("this run tests only the workload %s; test %s too, with --workload", chosen,
+			strings.Join(others, " and "))
 	}
 }

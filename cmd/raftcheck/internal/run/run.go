@@ -139,6 +139,7 @@ func (r *running) work(ctx context.Context) (err error) {
 	for _, text := range r.catalog.Suspicions(r.System) {
 		r.log.Warn(text)
 	}
+	r.tellUntestedWorkloads()
 	if r.nodes, err = r.provide(ctx); err != nil {
 		return err
 	}
