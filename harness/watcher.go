@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
@@ -227,14 +228,11 @@ func (w *watcher) askOne(ctx context.Context, id sut.NodeID) (sut.Status, error)
 func (w *watcher) latestLeader() (sut.NodeID, uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	var id sut.NodeID
-	var term uint64
-	for n, st := range w.last {
-		if st.Role == "leader" && (id == "" || st.Term > term) {
-			id, term = n, st.Term
-		}
+	var t topology.Topology[sut.NodeID]
+	for id, st := range w.last {
+		t.Observe(id, st.Role, st.Term)
 	}
-	return id, term
+	return t.Leader(), t.Term()
 }
 
 // agreement examines the statuses of a cluster of n nodes. agree reports whether every node

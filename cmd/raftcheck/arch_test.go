@@ -183,6 +183,9 @@ func within(path, dir string) bool { return path == dir || strings.HasPrefix(pat
 // that package, without the ones below it.
 func (r *rule) allows(path string) bool {
 	if inner, ok := strings.CutPrefix(path, module); ok {
+		if inner == "internal/topology" { // all layers use it; the node is a black box
+			return !within(r.path, "node") && !within(r.path, "cmd/raftnode")
+		}
 		return slices.ContainsFunc(r.ours, func(p string) bool {
 			if exact, ok := strings.CutPrefix(p, "="); ok {
 				return inner == exact
@@ -279,6 +282,7 @@ func TestTheRuleOfImportsCanFail(t *testing.T) {
 	}{
 		{"the node is a black box", "harness/driver", module + "node/raft", false},
 		{"the node knows no harness", "node/server", module + "harness/history", false},
+		{"the node counts its own majorities", "node/raft", module + "internal/topology", false},
 		{"the node may import its own", "node/server", module + "node/raft", true},
 		{"the harness knows no workload", "harness", module + "workloads", false},
 		{"the harness knows no specific system", "harness", module + "harness/sut/raftkv", false},

@@ -1,0 +1,60 @@
+package harness
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/topology"
+)
+
+// noteCrash updates in.crashed from an observation: an exit that raftcheck did not ask for marks
+// the node as crashed, unless a fault may have caused the exit. A status clears the mark.
+func (in *interpreter) noteCrash(op *history.Op) {
+	switch op.F {
+	case "status":
+		delete(in.crashed, op.Node)
+	case "exit":
+		var how struct{ Asked bool }
+		in.crashed[op.Node] = json.Unmarshal(op.Value, &how) == nil && !how.Asked &&
+			len(in.stepsThatExcuseExits) == 0
+	}
+}
+
+// noteEndingFault updates in.stepsThatExcuseExits from an operation of the nemesis. Custom faults
+// may end processes, and a member that is removed may exit. The heal of such a fault starts them
+// again.
+func (in *interpreter) noteEndingFault(op *history.Op) {
+	var v struct {
+		Step            int
+		Action, Outcome string
+		Harms           history.Harms
+		Custom          bool
+	}
+	switch {
+	case json.Unmarshal(op.Value, &v) != nil:
+	case op.F == "heal":
+		in.stepsThatExcuseExits = nil
+	case op.Type == history.Invoke && v.Action == "inject":
+		if v.Custom && v.Harms.Any(history.EndsProcess|history.RestartsProcess) ||
+			v.Harms.Any(history.ChangesMembers) {
+			in.stepsThatExcuseExits = append(in.stepsThatExcuseExits, v.Step)
+		}
+	case v.Outcome == "healed" || v.Outcome == "skipped":
+		in.stepsThatExcuseExits = slices.DeleteFunc(in.stepsThatExcuseExits,
+			func(step int) bool { return step == v.Step })
+	}
+}
+
+// survivors returns the members that have not crashed. Nothing restarts a crashed node after the
+// final heal, so the end of a run does not wait for it.
+func (in *interpreter) survivors() []string {
+	return slices.DeleteFunc(in.memberNames(), func(n string) bool { return in.crashed[n] })
+}
+
+// tooManyCrashed reports whether all nodes have crashed, or, after the final heal, so many that no
+// majority is left. Then there is nothing left to test.
+func (in *interpreter) tooManyCrashed() bool {
+	left := in.survivors()
+	return len(left) == 0 || in.healed && !topology.Of(in.memberNames()).IsMajority(left)
+}

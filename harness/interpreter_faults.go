@@ -1,0 +1,79 @@
+package harness
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/generator"
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+// faultResult is what a call of the nemesis returned. The error is a bug in raftcheck.
+type faultResult struct {
+	op  history.Op
+	err error
+}
+
+// startFault starts the next step of the nemesis, if it is due.
+func (in *interpreter) startFault(ctx context.Context) (generator.State, time.Duration, error) {
+	now := in.now()
+	op, state := in.nemesis.Next(now, 0)
+	if state != generator.Ready {
+		at := op.Time
+		if at == 0 {
+			at = time.Duration(1<<63 - 1)
+		}
+		return state, at, nil
+	}
+	op.Process, op.Type, op.Time = history.Nemesis, history.Invoke, now
+	if err := in.record(op); err != nil {
+		return state, 0, err
+	}
+	in.nemesisBusy++
+	in.service.noteFaultChange(now)
+	in.counts.Broken = in.nemesis.Active()
+	in.readOnly.faultBegins(&op)
+	go func() {
+		done := in.callNemesis(func() history.Op { return in.nemesis.Do(ctx, op) })
+		done.op.Process, done.op.Type, done.op.Time = history.Nemesis, history.Info, in.now()
+		in.nemesisDone <- done
+	}()
+	return state, time.Duration(1<<63 - 1), nil
+}
+
+// callNemesis turns a panic of the nemesis into an error.
+func (in *interpreter) callNemesis(do func() history.Op) (s faultResult) {
+	s.err = recovered(in.log, func() error {
+		s.op = do()
+		return nil
+	})
+	return s
+}
+
+func (in *interpreter) recordFault(s faultResult) error {
+	in.nemesisBusy--
+	if s.err != nil {
+		return s.err
+	}
+	in.nemesis.Update(s.op)
+	in.awaitService(s.op.Time)
+	in.readOnly.faultEnds(s.op.Time)
+	in.counts.Broken = in.nemesis.Active()
+	return in.record(s.op)
+}
+
+// healAndRecord calls heal and records observations until it returns.
+func (in *interpreter) healAndRecord(heal func() history.Op) (history.Op, error) {
+	healed := make(chan faultResult, 1)
+	go func() { healed <- in.callNemesis(heal) }()
+	var failed error
+	for {
+		select {
+		case op := <-in.observed:
+			failed = errors.Join(failed, in.record(op))
+		case s := <-healed:
+			return s.op, errors.Join(failed, s.err)
+		}
+	}
+}

@@ -1,0 +1,202 @@
+package harness
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/driver"
+	"github.com/raftcheck/raftcheck/harness/generator"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+// worker carries out one operation at a time, for one process after the other. Half of the workers
+// stay with their node, unless the test says otherwise, so that every node always gets requests;
+// the other workers follow the leader.
+type worker struct {
+	queue   chan history.Op // room for one
+	process history.Process
+	began   time.Duration // when its latest operation began
+	reads   bool          // it only reads
+	probes  bool          // it only carries out probes
+	busy    bool          // it has an operation
+	// seat is the worker's number among the pinned, the roaming or the read-only workers. It spreads
+	// the workers of each kind over the nodes.
+	seat  int
+	at    int // index of its current node
+	roams bool
+}
+
+// workerResult is the result of a worker's operation.
+type workerResult struct {
+	worker int
+	driver.Done
+}
+
+// addWorker gives w a process and a node, and returns its index.
+func (in *interpreter) addWorker(w *worker) int {
+	w.queue, w.process, w.at = make(chan history.Op, 1), in.next, w.seat%len(in.counts.Nodes)
+	in.next++
+	in.workers = append(in.workers, w)
+	i := len(in.workers) - 1
+	if in.startWorker != nil {
+		in.startWorker(i)
+	}
+	return i
+}
+
+// addFinalWorkers starts the workers that only work once all faults are healed.
+func (in *interpreter) addFinalWorkers() {
+	in.free.all += len(in.finalWorkers)
+	for _, i := range in.finalWorkers {
+		in.free.add(i, false)
+	}
+	in.finalWorkers = nil
+}
+
+// start starts the workers. The function that it returns stops them; no operation may be pending.
+func (in *interpreter) start(ctx context.Context) (stop func()) {
+	var running sync.WaitGroup
+	in.startWorker = func(i int) {
+		queue := in.workers[i].queue
+		running.Go(func() {
+			for op := range queue {
+				in.ended <- workerResult{i, in.clients.Do(ctx, op)}
+			}
+		})
+	}
+	for i := range in.workers {
+		in.startWorker(i)
+	}
+	return func() {
+		for _, w := range in.workers {
+			close(w.queue)
+		}
+		running.Wait()
+	}
+}
+
+// offer gives the generator's next operation to the next free worker. The duration is the time at
+// which to ask again.
+func (in *interpreter) offer(gen generator.Generator) (generator.State, time.Duration, error) {
+	forever := time.Duration(1<<63 - 1)
+	now := in.now()
+	i, at := in.free.first(now)
+	if i < 0 {
+		return generator.Wait, at, nil
+	}
+	op, state := gen.Next(now, i)
+	switch {
+	case state == generator.Done:
+		return state, forever, nil
+	case state == generator.Wait && op.Time == 0:
+		return state, forever, nil
+	case state == generator.Wait:
+		return state, op.Time, nil
+	}
+	in.free.take(i, now)
+	return state, 0, in.dispatch(i, op, now)
+}
+
+// dispatch records the invocation of op and gives it to a worker.
+func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
+	w := in.workers[i]
+	op.Process, op.Type, op.Time = w.process, history.Invoke, now
+	w.began, w.busy = now, true
+	if op.Node == "" {
+		op.Node = string(in.counts.Nodes[w.at].ID)
+	}
+	in.busy++
+	in.prober.invoked(&op)
+	if err := in.record(op); err != nil {
+		in.release(i, false)
+		return err
+	}
+	w.queue <- op
+	return nil
+}
+
+// release puts a worker back into the queue of free workers.
+func (in *interpreter) release(i int, refused bool) {
+	in.busy--
+	w := in.workers[i]
+	w.busy = false
+	switch {
+	case w.reads:
+		in.readers.idle = append(in.readers.idle, i)
+	case !w.probes:
+		in.free.add(i, refused)
+	}
+}
+
+// completed records how an operation ended. After an indeterminate operation the worker goes on as
+// a new process.
+func (in *interpreter) completed(e workerResult, gen generator.Generator) error {
+	w := in.workers[e.worker]
+	in.release(e.worker, e.Leader != "" && !w.roams) // a roaming worker goes to the leader instead
+	if !w.reads {
+		gen.Update(e.Op)
+	}
+	if e.Op.Type == history.Info {
+		w.process = in.next
+		in.next++
+	}
+	in.service.add(&e.Op, w.began)
+	in.move(w, e.Done)
+	in.watchOwnErrors(&e.Op)
+	switch e.Op.Type {
+	case history.Ok:
+		in.counts.Ok++
+		in.prober.settle(e.Op.F)
+		if !w.reads {
+			in.readers.done(&e.Op)
+		}
+	case history.Fail:
+		in.counts.Fail++
+	default:
+		in.counts.Info++
+	}
+	return in.record(e.Op)
+}
+
+// move sends a roaming worker to the leader that its node named, or to the next node after any
+// other error.
+func (in *interpreter) move(w *worker, d driver.Done) {
+	if !w.roams || d.Op.Type == history.Ok {
+		return
+	}
+	for i, n := range in.counts.Nodes {
+		if d.Leader != "" && n.ID == d.Leader {
+			w.at = i
+			return
+		}
+	}
+	w.at = (w.at + 1) % len(in.counts.Nodes)
+}
+
+// follow spreads the clients over the current members. A roaming client keeps its node, unless that
+// node has left.
+func (in *interpreter) follow(members []sut.NodeID) {
+	if len(members) == 0 {
+		return
+	}
+	before := in.counts.Nodes
+	same := func(n sut.Node, id sut.NodeID) bool { return n.ID == id }
+	if slices.EqualFunc(before, members, same) {
+		return
+	}
+	in.counts.Nodes = in.named(members)
+	for _, w := range in.workers {
+		at := slices.IndexFunc(in.counts.Nodes, func(n sut.Node) bool {
+			return n.ID == before[w.at].ID
+		})
+		if at < 0 || !w.roams {
+			at = w.seat % len(in.counts.Nodes)
+		}
+		w.at = at
+	}
+	in.addReaders()
+	in.onMembers(in.counts.Nodes)
+}

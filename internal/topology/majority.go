@@ -1,0 +1,59 @@
+package topology
+
+import "slices"
+
+// Majority returns the size of the smallest majority of a number of voters.
+func Majority(voters int) int { return voters/2 + 1 }
+
+// Minority returns how many voters may fail while the others are still a majority. Half of an even
+// number is neither a minority nor a majority.
+func Minority(voters int) int { return max(voters-Majority(voters), 0) }
+
+// IsMajority reports whether nodes include a majority of every set of voters.
+func (t *Topology[ID]) IsMajority(nodes []ID) bool {
+	_, lacks := t.LacksMajority(func(id ID) bool { return slices.Contains(nodes, id) })
+	return !lacks
+}
+
+// LacksMajority returns the first set of voters of which no majority satisfies ok.
+func (t *Topology[ID]) LacksMajority(ok func(ID) bool) (voters []ID, lacks bool) {
+	for _, voters := range t.VoterSets() {
+		n := 0
+		for _, id := range voters {
+			if ok(id) {
+				n++
+			}
+		}
+		if n < Majority(len(voters)) {
+			return voters, true
+		}
+	}
+	return nil, false
+}
+
+// HasConnectedMajority reports whether every set of voters has a majority in which no node is down
+// and no link is cut, in either direction.
+func (t *Topology[ID]) HasConnectedMajority(down func(ID) bool, cut func(from, to ID) bool) bool {
+	for _, voters := range t.VoterSets() {
+		if !hasClique(slices.DeleteFunc(slices.Clone(voters), down), Majority(len(voters)), cut) {
+			return false
+		}
+	}
+	return true
+}
+
+// hasClique reports whether size of the nodes can all talk to each other.
+func hasClique[ID any](nodes []ID, size int, cut func(from, to ID) bool) bool {
+	if size == 0 {
+		return true
+	}
+	for ; len(nodes) >= size; nodes = nodes[1:] {
+		peers := slices.DeleteFunc(slices.Clone(nodes[1:]), func(peer ID) bool {
+			return cut(nodes[0], peer) || cut(peer, nodes[0])
+		})
+		if hasClique(peers, size-1, cut) {
+			return true
+		}
+	}
+	return false
+}
