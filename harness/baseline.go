@@ -80,7 +80,8 @@ func (r *run) awaitRecovery(ctx context.Context, in *interpreter) error {
 	if in.nemesis == nil {
 		return nil
 	}
-	end := r.now() + r.retryLimit()
+	r.Stopwatch.Begin("recover")
+	end := r.now() + r.times().ServiceWait()
 	enough := func() bool { return in.worksOnEveryNode() || in.tooManyCrashed() || r.now() >= end }
 	return in.run(ctx, generator.Unless(enough, r.Operations), true)
 }

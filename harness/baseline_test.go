@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // TestClusterWorksWithoutABaseline injects the first fault before the first answer.
@@ -23,8 +24,8 @@ func TestClusterWorksWithoutABaseline(t *testing.T) {
 func TestFinalPhaseIsShortIfNothingSucceeds(t *testing.T) {
 	in := &interpreter{healed: true, service: serviceTracker{faultSeen: true}}
 	in.service.add(&history.Op{F: "dequeue", Node: "n1", Type: history.Fail}, time.Second)
-	if got := in.finalWaitLimit(time.Hour); got != quiescenceLimit {
-		t.Errorf("after a refusal it waits for %v, want %v", got, quiescenceLimit)
+	if got := in.finalWaitLimit(time.Hour); got != timing.ShortWait {
+		t.Errorf("after a refusal it waits for %v, want %v", got, timing.ShortWait)
 	}
 	in.service.add(&history.Op{F: "dequeue", Node: "n1", Type: history.Ok}, time.Second)
 	if got := in.finalWaitLimit(time.Hour); got != time.Hour {

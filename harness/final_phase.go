@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
@@ -18,16 +19,12 @@ func (r *run) onlyLeader() bool {
 	return ok && s.Serves() == "leader"
 }
 
-// retryLimit returns for how long final operations are retried. The limit is longer than recovery
-// may take, so that a cluster that never serves is judged as unavailable and not as undecided.
-func (r *run) retryLimit() time.Duration { return r.RecoverLimit * 3 / 2 }
-
 // finalWaitLimit returns how long the end of a run waits for the cluster. That is limit, unless no
 // operation has succeeded since all faults were healed: the history already proves that outage, so
 // a short wait is enough.
 func (in *interpreter) finalWaitLimit(limit time.Duration) time.Duration {
 	if in.healed && in.service.sinceFault.IsEmpty() {
-		return quiescenceLimit
+		return timing.ShortWait
 	}
 	return limit
 }
@@ -41,7 +38,7 @@ func (r *run) finishRequired(ctx context.Context, in *interpreter) error {
 	if r.HasRequired == nil {
 		return nil
 	}
-	end := r.now() + min(r.TimeLimit, in.finalWaitLimit(r.TimeLimit))
+	end := r.now() + min(r.times().Work, in.finalWaitLimit(r.times().Work))
 	ops := generator.Unless(in.tooManyCrashed, generator.Until(end, r.Operations))
 	for i := 0; i < maxLateOperations && r.HasRequired(); i++ {
 		if err := in.run(ctx, generator.Limit(1, ops), false); err != nil {
@@ -55,11 +52,12 @@ func (r *run) finishRequired(ctx context.Context, in *interpreter) error {
 // cluster has converged, or until a round has begun after the recovery limit. Checkers judge the
 // last round.
 func (r *run) readFinally(ctx context.Context, in *interpreter) error {
+	r.Stopwatch.Begin("final reads")
 	if err := r.finishRequired(ctx, in); err != nil || ctx.Err() != nil {
 		return err
 	}
 	in.addFinalWorkers()
-	end := r.now() + r.RecoverLimit
+	end := r.now() + r.times().RecoveryLimit
 	for pause := retryPause; ; pause *= 2 {
 		last := r.Converged == nil || r.now() >= end
 		if err := in.phase("final"); err != nil {
@@ -67,7 +65,7 @@ func (r *run) readFinally(ctx context.Context, in *interpreter) error {
 		}
 		reads := generator.Unless(in.tooManyCrashed, &untilStalled{
 			Generator: r.finalReads(in, r.Final()),
-			limit:     in.finalWaitLimit(r.retryLimit()),
+			limit:     in.finalWaitLimit(r.times().ServiceWait()),
 		})
 		if err := in.run(ctx, reads, false); err != nil || last || ctx.Err() != nil {
 			return err
@@ -149,7 +147,8 @@ func (l *toLeader) Update(done history.Op) {
 // limit, and records the status of every node. Then it stops the watcher and records the watcher's
 // remaining observations.
 func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) error {
-	limit := in.finalWaitLimit(max(quiescenceLimit, r.RecoverLimit))
+	r.Stopwatch.Begin("final status")
+	limit := in.finalWaitLimit(r.times().QuiescenceWait())
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	quiescentRounds := 0 // quiescent rounds in a row; some nodes report a digest only when idle

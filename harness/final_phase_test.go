@@ -2,6 +2,7 @@ package harness_test
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -33,6 +35,25 @@ func TestFinalReadsOfASlowStoreFinish(t *testing.T) {
 		}
 		if missing := check.FinalReads(recorded(t, dir, test, closeHistory)); missing != "" {
 			t.Error(missing)
+		}
+	})
+}
+
+func TestARunEndsAtItsDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		test, closeHistory := newTest(t, dir, fake.Behaviour{}, 1)
+		test.Nemesis = nil
+		test.Timing = func() timing.Timing {
+			return timing.Timing{Work: time.Minute, RecoveryLimit: time.Second, Deadline: 5 * time.Second}
+		}
+		h := recorded(t, dir, test, closeHistory)
+		if end := h.Ops.End(); end > 6*time.Second {
+			t.Errorf("the run ended after %v, want 5 s", end)
+		}
+		res := check.Coverage{}.Check(t.Context(), &check.Input{History: h})
+		if res.Validity != check.Unknown || !strings.Contains(res.Reason, "deadline") {
+			t.Errorf("got %v (%s), want unknown because of the deadline", res.Validity, res.Reason)
 		}
 	})
 }

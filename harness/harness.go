@@ -22,6 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // Clients carries out operations. [driver.Local] and [driver.Remote] implement it.
@@ -105,8 +106,11 @@ type Test struct {
 	// may take to recover after the last heal; the limits of the final reads and the final status
 	// follow from it.
 	BootLimit, RecoverLimit time.Duration
-	// AvailabilityLimit is the longest outage that the cluster may have; 0 for no limit.
-	AvailabilityLimit time.Duration
+	// Timing returns the times of the run; it is called after Begin. Unless it is nil, it replaces
+	// TimeLimit, Overtime and RecoverLimit.
+	Timing func() timing.Timing
+	// Stopwatch measures the phases of the run, and may be nil.
+	Stopwatch *timing.Stopwatch
 
 	// Usage receives a line of JSON about once a second for each node, with the node's resource usage.
 	// Usage may be nil.
@@ -114,6 +118,14 @@ type Test struct {
 	// Progress is called several times a second. It must not block, and may be nil.
 	Progress func(Progress)
 	Log      *slog.Logger
+}
+
+// times returns the times of a run whose cluster has booted.
+func (t *Test) times() timing.Timing {
+	if t.Timing != nil {
+		return t.Timing()
+	}
+	return timing.Timing{Work: t.TimeLimit, Overtime: t.Overtime, RecoveryLimit: t.RecoverLimit}
 }
 
 // Site is the running cluster as a nemesis sees it.

@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -77,9 +76,9 @@ func newInterpreter(
 		ended:       make(chan workerResult, all+len(nodes)),
 		nemesisMax:  max(t.FaultsAtOnce, 1),
 		nemesisDone: make(chan faultResult, max(t.FaultsAtOnce, 1)),
-		readOnly:    readOnlyPeriod{limit: t.RecoverLimit * 5 / 4},
+		readOnly:    readOnlyPeriod{limit: t.times().ReadOnlyWait()},
 		prober: prober{ops: t.Unpaced, workers: map[string][]int{},
-			interval: cmp.Or(t.AvailabilityLimit, t.RecoverLimit) / probesPerLimit},
+			interval: t.times().OutageLimit() / probesPerLimit},
 	}
 	in.counts.Nodes = nodes
 	seats := map[bool]int{} // the next seat of roaming and of pinned workers

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,20 +14,16 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/internal/usage"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 const (
-	// cleanupLimit bounds each step of the clean-up, which also runs after an interrupt. The final
-	// heal may take up to the recovery limit, if that is longer.
-	cleanupLimit = 30 * time.Second
 	// bootWarningAfter is the time after which a run logs why it is still waiting for the nodes to
 	// boot.
 	bootWarningAfter = 30 * time.Second
-	// quiescenceLimit bounds the wait until all nodes have applied the same entries. The wait may take
-	// up to the recovery limit, if that is longer.
-	quiescenceLimit = 10 * time.Second
 	// retryPause is the time between two attempts of a final read or write.
 	retryPause = 100 * time.Millisecond
 )
@@ -41,6 +38,7 @@ func Run(ctx context.Context, t *Test) (*Outcome, error) {
 	}
 	spec, alarms := t.Spec, newAlarmReader(patterns, t.Spec.Lines)
 	spec.Lines = alarms.read
+	t.Stopwatch.Begin("start")
 	var c cluster.Cluster
 	err = recovered(t.Log, func() (err error) {
 		c, err = t.Runtime.Up(ctx, spec)
@@ -53,6 +51,7 @@ func Run(ctx context.Context, t *Test) (*Outcome, error) {
 	r := &run{Test: t, cluster: c, patterns: patterns, alarms: alarms, began: time.Now()}
 	err = recovered(t.Log, func() error { return r.drive(ctx) })
 	r.out.Interrupted = ctx.Err() != nil
+	r.Stopwatch.Begin("remove")
 	r.out.TornDown = r.tearDown(ctx)
 	return &r.out, err
 }
@@ -96,7 +95,7 @@ func (r *run) leaderless() bool {
 func (r *run) tearDown(ctx context.Context) <-chan error {
 	done := make(chan error, 1)
 	go func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*cleanupLimit)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*timing.Cleanup)
 		defer cancel()
 		done <- r.cluster.Down(ctx)
 		close(done)
@@ -121,6 +120,7 @@ func (r *run) drive(ctx context.Context) error {
 	defer r.watchHelpers(ctx, clients, abort)()
 	w := newWatcher(clients, nodes, r.now)
 	w.lastLogLines, w.alarms = r.lastLogLines, r.alarms.found
+	r.Stopwatch.Begin("boot")
 	if err := r.boot(ctx, w); err != nil {
 		if incomplete := r.collect(ctx); incomplete != nil {
 			r.Log.Warn("keep the logs of a failed boot", "error", incomplete)
@@ -143,16 +143,33 @@ func (r *run) drive(ctx context.Context) error {
 		w.send(ctx, observation(b.Time, history.Starved, string(id), usage.WaitBetween(a, b)))
 	}
 	stopMeter := g.start(ctx)
-	err = r.phases(ctx, in, w)
+	err = r.phasesUntilDeadline(ctx, in, w)
+	r.Stopwatch.Begin("idle")
 	if stopMeter(); err == nil && ctx.Err() == nil {
 		g.watchIdle(ctx)
 	}
+	r.Stopwatch.Begin("collect")
 	return errors.Join(err, r.collect(ctx))
+}
+
+// phasesUntilDeadline carries out the phases. At the deadline it ends them as an interrupt does,
+// and records that, so that the run is not valid.
+func (r *run) phasesUntilDeadline(ctx context.Context, in *interpreter, w *watcher) error {
+	deadline := cmp.Or(r.times().Deadline, history.Never)
+	limited, cancel := context.WithCancel(ctx)
+	defer cancel()
+	timer := time.AfterFunc(deadline, cancel)
+	err := r.phases(limited, in, w)
+	if timer.Stop() {
+		return err
+	}
+	return errors.Join(err, in.observe(timeline.Deadline, "", struct{}{}))
 }
 
 // phases carries out the phases of a run: work with and without faults, heal, recovery, final
 // reads, final status.
 func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
+	r.Stopwatch.Begin("work")
 	if err := in.phase("work"); err != nil {
 		return err
 	}
@@ -170,11 +187,11 @@ func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
 		}
 		in.nemesis = nemesis
 	}
-	end := start + r.TimeLimit
-	in.counts.TimeLimit, in.counts.Leaderless = r.TimeLimit, r.leaderless()
+	end := start + r.times().Work
+	in.counts.TimeLimit, in.counts.Leaderless = r.times().Work, r.leaderless()
 	err := in.run(ctx, generator.Unless(
 		func() bool { return in.tooManyCrashed() || in.faultsOver && r.now() >= end },
-		generator.Until(end+r.Overtime, r.Operations)), true)
+		generator.Until(end+r.times().Overtime, r.Operations)), true)
 	err = errors.Join(err, r.ownFailure(ctx, in), r.heal(ctx, in))
 	if err != nil || ctx.Err() != nil {
 		return err
@@ -214,10 +231,11 @@ func (r *run) heal(ctx context.Context, in *interpreter) error {
 	if in.nemesis == nil {
 		return nil
 	}
+	r.Stopwatch.Begin("heal")
 	if err := in.phase("heal"); err != nil {
 		r.Log.Error("note the beginning of the heal", "error", err)
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(cleanupLimit, r.RecoverLimit))
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), r.times().HealWait())
 	defer cancel()
 	invoke := history.Op{
 		Process: history.Nemesis, Type: history.Invoke, F: "heal", Time: r.now(),
@@ -233,7 +251,7 @@ func (r *run) heal(ctx context.Context, in *interpreter) error {
 }
 
 func (r *run) collect(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupLimit)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timing.Cleanup)
 	defer cancel()
 	if err := r.cluster.Collect(ctx, r.Spec.LogDir); err != nil {
 		return fmt.Errorf("collect the logs: %w", err)

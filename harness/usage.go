@@ -158,7 +158,7 @@ func signed(n *uint64) *int64 {
 // or a note; see [usage.NeedsWatching].
 func (g *usageMeter) watchIdle(ctx context.Context) {
 	before, began := g.measureAll(ctx, false), g.run.now()
-	end := began + firstIdleWait + max(leastIdle, g.run.RecoverLimit+usageInterval)
+	end := began + firstIdleWait + max(leastIdle, g.run.times().RecoveryLimit+usageInterval)
 	for wait := firstIdleWait; g.run.now() < end && len(g.hosts) > 0; wait = usageInterval {
 		select {
 		case <-ctx.Done():

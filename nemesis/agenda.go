@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 const (
@@ -23,29 +25,24 @@ const (
 type agenda struct {
 	steps  []*planned
 	atOnce int // how many steps may be open; 0 for any number
-	// latest is the time after which no step may begin, and hurry the time after which only steps
-	// begin that the run still needs, see [Nemesis.HurryAfter]; 0 for no limit.
-	latest, hurry time.Duration
-	// stallLimit is how long the plan may make no progress, see [Nemesis.EndWhenStalled]; 0 for no
-	// limit. progressed is when a fault that took effect was last injected or healed.
-	stallLimit, progressed time.Duration
+	// times says what happens when the plan is late. HurryAfter and LastStart are on the run's clock.
+	times timing.Faults
+	// progressed is when a fault that took effect was last injected or healed.
+	progressed time.Duration
 	// tested is the set of faults that have been in effect. deposed says that such a fault has deposed
 	// the leader; deposes reports whether a step deposes the leader.
 	tested  map[string]bool
 	deposed bool
 	deposes func(Step) bool
-	// works reports whether the cluster serves clients. Until then, and for at most holdLimit, the
+	// works reports whether the cluster serves clients. Until then, and for at most times.Hold, the
 	// only fault in effect is not healed. If works is nil, healing never waits.
-	works     func() bool
-	holdLimit time.Duration
+	works func() bool
 	// recovered reports whether the cluster has recovered from earlier faults. Until then, and for at
-	// most holdLimit, some steps do not begin, see [agenda.waitsForRecovery].
+	// most times.Hold, some steps do not begin, see [agenda.waitsForRecovery].
 	recovered func() bool
-	// down says that the cluster did not work within holdLimit. No step begins after that.
+	// down says that the cluster did not work within times.Hold. No step begins after that.
 	down bool
-	// paced says that the plan follows the cluster, see [Nemesis.FollowPace]. healed is when the
-	// latest step was healed.
-	paced  bool
+	// healed is when the latest step was healed.
 	healed time.Duration
 	// delay is how far the steps of scenarios are behind their planned times. hasStruck reports
 	// whether a step no longer waits for its window.
@@ -99,7 +96,7 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 		case !p.heal && a.mustWait(p):
 		case a.waitsForTurn(p),
 			p.heal && a.waitsForService(p, at, now),
-			!p.heal && a.paced && !p.inScenario() && a.waitsForService(p, a.healed, now),
+			!p.heal && a.times.FollowStore && !p.inScenario() && a.waitsForService(p, a.healed, now),
 			!p.heal && a.waitsForRecovery(p, now):
 			wake = now + holdPause
 		case due == nil || p.at < due.at:
@@ -110,10 +107,11 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 		return nil, wake
 	}
 	due.busy, due.open = true, true
-	if !due.heal && a.paced && !due.inScenario() {
+	if !due.heal && a.times.FollowStore && !due.inScenario() {
 		due.until = now + due.step.For
 	}
-	if !due.heal && due.step.On != "" && a.hurry > 0 && (a.isHurried(due, now) || due.again) {
+	if !due.heal && due.step.On != "" && a.times.HurryAfter > 0 &&
+		(a.isHurried(due, now) || due.again) {
 		due.step.On = "" // there is no time to wait for an event
 		if due.step.Target == Struck {
 			due.step.Target = Leader
@@ -124,13 +122,13 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 }
 
 // waitsForService reports whether p has to wait until the cluster works: no other fault is in
-// effect, and the cluster has not had holdLimit since the given time. Once that limit has passed,
+// effect, and the cluster has not had times.Hold since the given time. Once that limit has passed,
 // no other step begins: the cluster has shown that it does not serve.
 func (a *agenda) waitsForService(p *planned, since, now time.Duration) bool {
 	if a.works == nil || !a.isAlone(p) || a.works() {
 		return false
 	}
-	if now >= since+a.holdLimit {
+	if now >= since+a.times.Hold {
 		a.works, a.down = nil, true
 		return !p.heal
 	}
@@ -138,12 +136,12 @@ func (a *agenda) waitsForService(p *planned, since, now time.Duration) bool {
 }
 
 // waitsForRecovery reports whether p has to wait because the cluster has neither recovered from the
-// other faults nor had holdLimit to do so. A restart by p would cure a node that is stuck, and so
+// other faults nor had times.Hold to do so. A restart by p would cure a node that is stuck, and so
 // hide the failure. That applies to a step with when=last, and to a step of a scenario that comes
 // when everything is healed, unless it is to strike during a window.
 func (a *agenda) waitsForRecovery(p *planned, now time.Duration) bool {
 	waits := p.fault.when == last || p.inScenario() && p.step.During == "" && a.isAlone(p)
-	return waits && a.recovered != nil && now < a.healed+a.holdLimit && !a.recovered()
+	return waits && a.recovered != nil && now < a.healed+a.times.Hold && !a.recovered()
 }
 
 // isTooLate reports whether a step that is not open should no longer begin. Faults that could not
@@ -155,21 +153,22 @@ func (a *agenda) isTooLate(p *planned, now time.Duration) bool {
 		return true
 	case p.fault.when == last:
 		return false
-	case a.latest > 0 && now >= a.latest, a.isStalled(p, now):
+	case a.times.LastStart > 0 && now >= a.times.LastStart, a.isStalled(p, now):
 		return true
 	}
 	return a.isHurried(p, now) && a.tested[p.step.Fault] && (a.deposed || !p.deposes)
 }
 
-// isStalled reports whether [Nemesis.EndWhenStalled] applies to p now. While p waits for another
+// isStalled reports whether times.Stall applies to p now. While p waits for another
 // fault, that fault may still make progress.
 func (a *agenda) isStalled(p *planned, now time.Duration) bool {
-	return a.stallLimit > 0 && now >= max(a.hurry, a.progressed)+a.stallLimit && a.isAlone(p)
+	return a.times.Stall > 0 && now >= max(a.times.HurryAfter, a.progressed)+a.times.Stall &&
+		a.isAlone(p)
 }
 
-// isHurried reports whether [Nemesis.HurryAfter] applies to p now.
+// isHurried reports whether times.HurryAfter applies to p now.
 func (a *agenda) isHurried(p *planned, now time.Duration) bool {
-	return a.hurry > 0 && now > a.hurry && !p.inScenario()
+	return a.times.HurryAfter > 0 && now > a.times.HurryAfter && !p.inScenario()
 }
 
 // mustWait reports whether p has to wait although its time has come. No more faults are open than

@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // flakyStart is a cluster in which the first starts of nodes fail; fails is their number.
@@ -235,7 +236,7 @@ func TestHurryAfterStopsWaitingForEvents(t *testing.T) {
 
 func TestNoFaultStartsAfterTheHoldLimitExpires(t *testing.T) {
 	a := agenda{atOnce: 1, tested: map[string]bool{}, deposes: func(Step) bool { return false },
-		works: func() bool { return false }, holdLimit: 10 * time.Second}
+		works: func() bool { return false }, times: timing.Faults{Hold: 10 * time.Second}}
 	a.add(Step{ID: 1, Fault: "pause"}, fault{}, 0, time.Second)
 	a.add(Step{ID: 2, Fault: "kill"}, fault{}, 2*time.Second, 3*time.Second)
 	for _, want := range []struct {
@@ -261,7 +262,7 @@ func TestAPlanFollowsASlowCluster(t *testing.T) {
 	const s = time.Second
 	works := true
 	a := agenda{tested: map[string]bool{}, deposes: func(Step) bool { return false }, atOnce: 1,
-		works: func() bool { return works }, holdLimit: 30 * s, paced: true}
+		works: func() bool { return works }, times: timing.Faults{Hold: 30 * s, FollowStore: true}}
 	for id := range time.Duration(3) {
 		a.add(Step{ID: int(id), Fault: "kill", For: 4 * s}, fault{}, id*5*s, id*5*s+4*s)
 	}
@@ -348,7 +349,7 @@ func TestALastFaultDoesNotHideAStuckNode(t *testing.T) {
 		{true, 3 * time.Second, true}, {false, 11 * time.Second, false}, {false, 12 * time.Second, true},
 	} {
 		a := agenda{deposes: func(Step) bool { return false }, healed: 2 * time.Second,
-			recovered: func() bool { return c.recovered }, holdLimit: 10 * time.Second}
+			recovered: func() bool { return c.recovered }, times: timing.Faults{Hold: 10 * time.Second}}
 		a.add(Step{ID: 1, Fault: "kill-all"}, fault{when: last}, 0, time.Second)
 		if p, wake := a.next(c.now); (p != nil) != c.begins || p == nil && wake <= c.now {
 			t.Errorf("%+v: got the step %v, and the next look at %v", c, p, wake)
@@ -370,7 +371,7 @@ func TestAPlanEndsOnlyWhenItHasStalled(t *testing.T) {
 		{"skipped fault", SkippedFault, 0, false},
 	} {
 		a := agenda{deposes: func(Step) bool { return false }, tested: map[string]bool{},
-			atOnce: 1, hurry: 5 * time.Second, stallLimit: 10 * time.Second}
+			atOnce: 1, times: timing.Faults{HurryAfter: 5 * time.Second, Stall: 10 * time.Second}}
 		a.add(Step{ID: 1, Fault: "membership-rotate"}, fault{}, 0, time.Second)
 		a.add(Step{ID: 2, Fault: "kill"}, fault{}, 2*time.Second, 3*time.Second)
 		a.next(0)

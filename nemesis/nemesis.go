@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // Outcome is the result of injecting or healing a fault.
@@ -34,8 +35,9 @@ type Nemesis struct {
 	env      *Env
 	catalog  Catalog // has the faults that [Nemesis.Drive] accepts
 	log      *slog.Logger
-	external *external // nil unless another program drives the faults
-	agenda   agenda    // belongs to Next, Update, Active and Heal
+	start    time.Duration // when the clients begin
+	external *external     // nil unless another program drives the faults
+	agenda   agenda        // belongs to Next, Update, Active and Heal
 
 	mu    sync.Mutex
 	tasks map[int]*task // by step, guarded by mu
@@ -70,7 +72,7 @@ func New(env *Env, s Schedule, start time.Duration, log *slog.Logger) (*Nemesis,
 			return nil, err
 		}
 	}
-	n := &Nemesis{env: env, catalog: catalog, log: log, tasks: map[int]*task{}}
+	n := &Nemesis{env: env, catalog: catalog, log: log, start: start, tasks: map[int]*task{}}
 	n.agenda = agenda{atOnce: s.AtOnce(), tested: map[string]bool{}, deposes: n.deposes,
 		healed: start, hasStruck: env.hasStruck}
 	for _, step := range s.Steps {
@@ -98,33 +100,14 @@ func (n *Nemesis) add(step Step) (fault, error) {
 	return dataOf(f), nil
 }
 
-// EndAt prevents faults from starting after t, except for faults with when=last. Faults in effect
-// at t are healed as planned.
-func (n *Nemesis) EndAt(t time.Duration) { n.agenda.latest = t }
-
-// HoldUntil delays the healing of a fault until works returns true, but for no longer than limit,
-// if no other fault is in effect and a majority can work. That exposes a cluster that needs all of
-// its nodes. A fault with when=last begins only when recovered returns true, or after the same
-// limit.
-func (n *Nemesis) HoldUntil(works, recovered func() bool, limit time.Duration) {
-	n.agenda.holdLimit, n.agenda.recovered = limit, recovered
-	n.agenda.works = func() bool { return !n.env.majorityWorks() || works() }
+// Follow says what to do when the cluster is slower than the plan. works and recovered are as for
+// [Nemesis.HoldUntil].
+func (n *Nemesis) Follow(times timing.Faults, works, recovered func() bool) {
+	times.HurryAfter += n.start
+	times.LastStart += n.start
+	n.agenda.times = times
+	n.HoldUntil(works, recovered, times.Hold)
 }
-
-// FollowPace delays the plan for a cluster that is slower than planned. After a heal, the next
-// fault waits until the cluster works as [Nemesis.HoldUntil] defines it, and a fault that begins
-// late lasts as long as planned.
-func (n *Nemesis) FollowPace() { n.agenda.paced = true }
-
-// HurryAfter limits the faults that start after t to the faults that the run still needs: kinds of
-// fault that were never in effect, and the first fault that deposes a leader. These faults do not
-// wait for events, and neither do faults that are retried before t. Scenarios are not hurried.
-func (n *Nemesis) HurryAfter(t time.Duration) { n.agenda.hurry = t }
-
-// EndWhenStalled ends the plan early on a cluster on which faults no longer take effect. No further
-// fault starts once limit has passed since the time of [Nemesis.HurryAfter], and since a fault that
-// took effect was last injected or healed. Faults with when=last start nevertheless.
-func (n *Nemesis) EndWhenStalled(limit time.Duration) { n.agenda.stallLimit = limit }
 
 // deposes reports whether another leader must be elected because of a step.
 func (n *Nemesis) deposes(step Step) bool {

@@ -69,6 +69,10 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	}
 	c.logs(in, &missing)
 	c.answers(in, calls, &missing)
+	for _, cut := range timeline.Observed(in.History, timeline.Deadline) {
+		missing.add("", "history cut short", "The run was cut at its deadline, at %s; lower --rate or "+
+			"the keys of --load, so that fewer final reads are needed.", phrase.Time(cut.Op.Time))
+	}
 	if !in.History.Complete {
 		missing.add("", "history cut short", "The history ends before the run did.")
 	}

@@ -97,6 +97,10 @@ type Config struct {
 	// connected. The defaults are reduced for a fast store. Zero turns the check off.
 	RecoveryLimit     time.Duration `json:"recovery_limit_ns"`
 	AvailabilityLimit time.Duration `json:"availability_limit_ns"`
+	// RecoveryLimitFixed and AvailabilityLimitFixed say that the user has set a limit to its default
+	// value, which is then not reduced.
+	RecoveryLimitFixed     bool `json:"recovery_limit_fixed,omitempty"`
+	AvailabilityLimitFixed bool `json:"availability_limit_fixed,omitempty"`
 	// CheckLimit bounds the time for checking the history. Checkers that do not finish return Unknown.
 	CheckLimit time.Duration `json:"check_limit_ns"`
 	// NodeLogLimit is how much of each node's log is kept, in MiB: the beginning and the end. 0 keeps

@@ -8,6 +8,7 @@
 //	    history.jsonl   the history, written as it happens
 //	    nodes/n1.log    the log of each node
 //	    usage.jsonl     what each node used of the machine
+//	    timing.json     the limits of the run, and how long its phases took
 //	    raftcheck.log   the log of the harness
 //	    verdict.json    the results of the checkers
 //	    report.json     the report, also as report.txt, report.html and junit.xml

@@ -8,6 +8,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
+// Deadline is the observation that the run was cut at its deadline.
+const Deadline = "deadline"
+
 // Observation is something that raftcheck noted of a node, or of itself, without asking a client.
 // Only the fields of its kind, which is Op.F, are set. FORMAT.md of the history describes them.
 type Observation struct {

@@ -13,7 +13,7 @@ func Requests(env run.Env) func(config.Config, *nemesis.Schedule) (run.Request, 
 	common := &provision.Common{}
 	return func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
 		q, err := env.Request(cfg, plan)
-		q.Hurry, q.Common = true, common
+		q.InSearch, q.Common = true, common
 		return q, err
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
@@ -54,9 +55,10 @@ func (r *running) test(h history.Header) *harness.Test {
 		},
 		Operations: generator.Unless(
 			func() bool { return r.FailFast && r.watched.found != nil }, paced),
-		Unpaced:   possible,
-		Final:     ops.Final,
-		TimeLimit: c.TimeLimit, Concurrency: clients, Roaming: harness.Roaming(c.Load.Clients),
+		Unpaced: possible,
+		Final:   ops.Final,
+		Timing:  func() timing.Timing { return r.timing }, Stopwatch: &r.stopwatch,
+		Concurrency: clients, Roaming: harness.Roaming(c.Load.Clients),
 		Readers:   readers(c),
 		BootLimit: c.BootLimit,
 		Usage:     r.usage, Progress: r.Watch.Progress, Log: r.log,
@@ -70,16 +72,11 @@ func (r *running) test(h history.Header) *harness.Test {
 		return clients, err
 	}
 	test.Begin = func(nodes []sut.Node) (harness.Recorder, error) {
-		r.pace = cluster.Pace(time.Since(began))
-		h, err := r.followPace(h, cluster.Pace(time.Since(started)))
+		h, err := r.setTiming(h, timing.Store{Start: time.Since(began), Boot: time.Since(started)})
 		if err != nil {
 			return nil, err
 		}
-		test.TimeLimit, h.Started = r.Config.TimeLimit, time.Now().Add(-clock()).UTC()
-		usual := config.Default()
-		h.RecoveryLimit = r.limit(c.RecoveryLimit, usual.RecoveryLimit, r.pace)
-		h.AvailabilityLimit = r.limit(c.AvailabilityLimit, usual.AvailabilityLimit, r.pace)
-		test.RecoverLimit, test.AvailabilityLimit = h.RecoveryLimit, h.AvailabilityLimit
+		h.Started = time.Now().Add(-clock()).UTC()
 		return r.begin(h, nodes)
 	}
 	if r.Promises.Reads.MayBeStale() {
@@ -88,7 +85,7 @@ func (r *running) test(h history.Header) *harness.Test {
 	if required, ok := ops.(interface{ HasRequired() bool }); ok {
 		test.HasRequired = required.HasRequired
 	}
-	if r.Hurry {
+	if r.InSearch {
 		test.FinalConcurrency = finalReadersPerNode * c.Nodes
 	}
 	if len(r.Plan.Steps) > 0 || r.external() {
@@ -104,46 +101,6 @@ func (s *Spec) lacks(function string) bool {
 	return ok && function != "transfer" && limited.Lacks(function)
 }
 
-// followPace gives a slow store more time for everything, unless flags set the times. It saves the
-// new settings, so that another run can repeat them. boot is how long the running nodes took to
-// serve, without the time that the runtime took to start them.
-func (r *running) followPace(h history.Header, boot cluster.Pace) (history.Header, error) {
-	by := boot.Stretch()
-	if by == 1 || !r.Config.Paced || len(r.Plan.Steps) == 0 {
-		return h, nil
-	}
-	r.say("the nodes served only %v after their start: work and faults last %v times as long",
-		time.Duration(boot).Round(time.Second/10), by)
-	plan := r.Plan.Stretch(by)
-	r.Plan = &plan
-	r.Config.Stretch(by)
-	return r.save()
-}
-
-const (
-	// minElections is the number of elections that every limit allows: the first ones may fail, as
-	// they do in ZooKeeper when nodes still follow a leader that was just suspended.
-	minElections = 4
-	// elections is the number of elections that a cluster may need until it serves again, unless the
-	// settings limit that time.
-	elections = 8
-)
-
-// limit returns how long a cluster of this pace may take to serve again. If the user has not
-// changed the setting from its usual value, the limit follows from the time that the cluster takes
-// to boot and to elect a leader, and is at most the usual value. Zero means no limit.
-func (s *Spec) limit(set, usual time.Duration, pace cluster.Pace) time.Duration {
-	timing, ok := s.System.(sut.Timing)
-	if !ok || set == 0 {
-		return pace.Extend(set)
-	}
-	limit := pace.Extend(max(set, minElections*timing.ElectionTimeout()))
-	if set == usual {
-		limit = min(limit, pace.Extend(elections*timing.ElectionTimeout())+time.Duration(pace))
-	}
-	return limit
-}
-
 // addFaults adds a nemesis that carries out the plan.
 func (r *running) addFaults(test *harness.Test, events *nemesis.Events) {
 	test.FaultsAtOnce = r.Plan.AtOnce()
@@ -151,41 +108,23 @@ func (r *running) addFaults(test *harness.Test, events *nemesis.Events) {
 		test.FaultsAtOnce = config.MaxNodes
 	}
 	test.Nemesis = func(at harness.Site) (harness.Nemesis, error) {
-		limit, holdLimit := r.Config.TimeLimit, test.RecoverLimit*3/2
-		if !r.external() { // external faults have no end
-			test.Overtime = maxOvertime + lastFaultTime
-		}
 		env := &nemesis.Env{Cluster: at.Cluster, System: r.System, Admin: at.Clients,
-			Events: events, Note: at.Note, Pace: r.pace}
+			Events: events, Note: at.Note, Pace: cluster.Pace(r.timing.Pace)}
 		n, err := nemesis.New(env, *r.Plan, at.Start, r.log)
 		if err != nil {
 			return nil, err
 		}
-		n.HurryAfter(at.Start + limit*3/2)
-		n.EndAt(at.Start + limit + maxOvertime)
-		n.HoldUntil(at.Works, at.Recovered, holdLimit)
-		if r.Hurry {
-			n.EndWhenStalled(holdLimit + retryTime)
-		}
+		n.Follow(r.timing.Faults, at.Works, at.Recovered)
 		if r.external() {
 			n.Drive(r.Commands, r.Answers)
-		} else if r.Config.Paced && !r.Hurry {
-			n.FollowPace()
 		}
 		return n, nil
 	}
 }
 
 const (
-	// maxOvertime is how long after the time limit a fault may still begin. On a busy machine faults
-	// come late, and clients continue until each kind was in force.
-	maxOvertime = 5 * time.Minute
-	// retryTime suffices to try a fault again that did not take effect, and to heal it.
-	retryTime = 10 * time.Second
-	// lastFaultTime suffices to inject, verify and heal a fault that began at the last moment.
-	lastFaultTime = time.Minute
-	// finalReadersPerNode is the number of clients for each node that make the final reads if
-	// [Request.Hurry] is set. Several are faster than one, since a read mostly waits for a heartbeat.
+	// finalReadersPerNode is the number of clients for each node that make the final reads in a
+	// search. Several are faster than one, since a read mostly waits for a heartbeat.
 	finalReadersPerNode = 5
 	// maxReadsPerSecond bounds the reads a second of one reader. With it, a partition of a second
 	// sees several reads, most of them of keys that were written meanwhile.

@@ -3,6 +3,7 @@ package run
 import (
 	"context"
 	"errors"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -15,6 +16,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -143,4 +146,43 @@ func derived(t *testing.T, args ...string) config.Config {
 	}
 	settings.Derive(&cfg, f)
 	return cfg
+}
+
+// fastStore elects its leader within half a second.
+type fastStore struct{ *fake.Store }
+
+func (fastStore) ElectionTimeout() time.Duration { return time.Second / 2 }
+
+func TestALimitThatIsSetToItsDefaultValueCounts(t *testing.T) {
+	for args, want := range map[string][2]time.Duration{
+		"--recovery-limit auto":    {4 * time.Second, 4 * time.Second},
+		"--recovery-limit 15s":     {15 * time.Second, 4 * time.Second},
+		"--availability-limit 10s": {4 * time.Second, 10 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			cfg := derived(t, strings.Fields(args+" --runtime fake --faults none --time-limit 1s")...)
+			cfg = derived(t, strings.Fields(settings.Command(cfg))[2:]...) // as a report repeats the run
+			cfg.Store = t.TempDir()
+			spec, err := Resolve(catalog.Catalog{}, cfg, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			spec.System = fastStore{spec.System.(*fake.Store)}
+			res := Do(t.Context(), Request{Spec: spec})
+			h, err := history.ReadFile(filepath.Join(res.Dir, "history.jsonl"))
+			if err != nil {
+				t.Fatal(err, res.Failure)
+			}
+			got := [2]time.Duration{h.Header.RecoveryLimit.Round(time.Second),
+				h.Header.AvailabilityLimit.Round(time.Second)}
+			if got != want {
+				t.Errorf("%s: got the limits %v, want %v", args, got, want)
+			}
+			var text strings.Builder
+			if err := res.Report.WriteText(&text, report.Options{}); err != nil ||
+				!strings.Contains(text.String(), "work 1") {
+				t.Errorf("the report does not say how long the work took: %v\n%s", err, &text)
+			}
+		})
+	}
 }

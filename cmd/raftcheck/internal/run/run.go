@@ -17,12 +17,12 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/tested"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // Request asks for a run.
@@ -30,9 +30,9 @@ type Request struct {
 	Spec
 	// FailFast ends the run at the first anomaly, if the workload [CanFailFast].
 	FailFast bool
-	// Hurry shortens the run: it waits for late faults only as long as faults keep taking effect,
+	// InSearch shortens the run: it waits for late faults only as long as faults keep taking effect,
 	// and more clients make the final reads.
-	Hurry bool
+	InSearch bool
 	// Digests are the beginnings of the digests that the builds must have, in order; nil for any.
 	Digests []string
 	// Identify asks for [Result.Inputs].
@@ -107,11 +107,10 @@ type running struct {
 	nodes   *provision.Ready
 	inputs  []tested.Input
 
-	// pace extends the limits for which the run waits. It includes the time that the runtime took,
-	// since restarts of nodes take that time, too.
-	pace     cluster.Pace
-	recorder *history.Recorder
-	watched  *watched // the recorder, with a checker that judges each operation
+	timing    timing.Timing // set once the cluster serves
+	stopwatch timing.Stopwatch
+	recorder  *history.Recorder
+	watched   *watched // the recorder, with a checker that judges each operation
 }
 
 // Do makes a run, from its directory to its reports. If ctx ends early, Do still heals, saves and
@@ -119,6 +118,7 @@ type running struct {
 func Do(ctx context.Context, q Request) (res Result) {
 	r := &running{Request: q, secrets: newFilter(q.secretValues()...), began: time.Now()}
 	defer func() { res.Took, res.Inputs = time.Since(r.began), r.inputs }()
+	r.stopwatch.Begin("prepare")
 	if err := r.open(); err != nil {
 		return Result{Failure: err}
 	}
@@ -247,6 +247,7 @@ func (r *running) begin(h history.Header, nodes []sut.Node) (_ harness.Recorder,
 func (r *running) judge(ctx context.Context, failed error) Result {
 	res := Result{Dir: r.dir.Dir(), Interrupted: ctx.Err() != nil, Failure: failed}
 	ctx = context.WithoutCancel(ctx)
+	r.stopwatch.Begin("judge")
 	r.say("judging %d lines of history", r.recorder.Len())
 	j, err := Judge(ctx, r.dir, How{Catalog: r.catalog, Limit: r.Config.CheckLimit})
 	if err != nil {
@@ -258,6 +259,7 @@ func (r *running) judge(ctx context.Context, failed error) Result {
 		j.failure = failed.Error()
 	}
 	j.writePictures(ctx, r.log) // before the report, which links to them
+	r.saveTiming()
 	j.versions = map[string]string{"go": runtime.Version()}
 	if r.nodes.Engine != "" {
 		j.versions["engine"] = r.nodes.Engine

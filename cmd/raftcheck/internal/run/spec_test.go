@@ -11,12 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
-	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/harness/sut/etcd"
-	"github.com/raftcheck/raftcheck/harness/sut/nats"
-	"github.com/raftcheck/raftcheck/harness/sut/raftkv"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -27,29 +22,6 @@ func resolveAndDraw(cfg config.Config) (Spec, error) {
 		_, err = s.Draw(nil)
 	}
 	return s, err
-}
-
-func TestALimitFollowsThePaceOfTheStore(t *testing.T) {
-	const usual = 10 * time.Second
-	for _, c := range []struct {
-		system          sut.System
-		set, boot, want time.Duration
-	}{
-		{raftkv.System{}, usual, time.Second, 5800 * time.Millisecond},
-		{&etcd.System{}, usual, time.Second, 9 * time.Second},
-		{&etcd.System{}, usual, 4 * time.Second, usual},
-		{&etcd.System{}, 12 * time.Second, time.Second, 12 * time.Second},
-		{&etcd.System{}, 12 * time.Second, 10 * time.Second, 24 * time.Second},
-		{&etcd.System{}, time.Second, time.Second, 4 * time.Second},
-		{&nats.System{}, usual, time.Second, 36 * time.Second},
-		{&nats.System{}, 0, time.Second, 0},
-	} {
-		s := Spec{System: c.system}
-		if got := s.limit(c.set, usual, cluster.Pace(c.boot)); got != c.want {
-			t.Errorf("%s that boots in %v, limit %v: got %v, want %v", c.system.Name(), c.boot, c.set, got,
-				c.want)
-		}
-	}
 }
 
 func TestGroupsOmitFaultsThatConflictWithOptions(t *testing.T) {

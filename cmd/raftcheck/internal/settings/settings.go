@@ -77,17 +77,15 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 	f.DurationVar(&cfg.OpTimeout, "op-timeout", cfg.OpTimeout, "how long a client waits for an answer")
 	f.DurationVar(&cfg.BootLimit, "boot-limit", cfg.BootLimit,
 		"how long nodes may take to start and to elect a leader")
-	f.DurationVar(&cfg.RecoveryLimit, "recovery-limit", cfg.RecoveryLimit,
-		"longest time from the last heal to a success on each node and key")
-	f.DurationVar(&cfg.AvailabilityLimit, "availability-limit", cfg.AvailabilityLimit,
-		"longest time without a success while a majority can communicate; 0 for no limit")
+	f.Var(recoveryFlag(cfg), "recovery-limit", "longest time from the last heal to a success on each "+
+		"node and key;\nauto is eight election timeouts plus the time to start, up to 15s")
+	f.Var(availabilityFlag(cfg), "availability-limit", "longest time without a success while a "+
+		"majority can communicate;\n0 for no limit; auto is as for --recovery-limit, up to 10s")
 	f.DurationVar(&cfg.CheckLimit, "check-limit", cfg.CheckLimit, "how long checking the history "+
 		"may take")
 	f.IntVar(&cfg.NodeLogLimit, "node-log-limit", cfg.NodeLogLimit,
 		"MiB of each node's log to keep, from its beginning and its end; 0 keeps all")
-	for _, name := range []string{"quiet-time", "recovery-limit", "availability-limit"} {
-		_ = f.MarkHidden(name) // the flag exists
-	}
+	_ = f.MarkHidden("quiet-time") // the flag exists
 	return f
 }
 

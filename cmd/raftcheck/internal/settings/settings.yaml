@@ -49,8 +49,8 @@ quiet_time: 1500ms # time without faults at the beginning and at the end
 # Time limits.
 op_timeout: 3s # how long a client waits for an answer
 boot_limit: 5m # until every node knows a leader
-recovery_limit: 15s # from the last heal until everything works; the default is less for fast stores
-availability_limit: 10s # without a success while a majority can communicate; likewise; 0s for no limit
+recovery_limit: auto # from the last heal until everything works; auto follows the store's pace
+availability_limit: auto # without a success while a majority can communicate; likewise; 0s for no limit
 check_limit: 1m # for checking the history; what is not checked in time is unknown
 
 # What is kept.

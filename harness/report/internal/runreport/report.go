@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // Schema is the version of report.json. New fields do not change it; it changes when a field is
@@ -114,6 +115,8 @@ type Report struct {
 	Leaders []Leader `json:"leaders,omitempty"`
 	// Usage is the resource usage of each node, if that was measured.
 	Usage []NodeUsage `json:"usage,omitempty"`
+	// Phases says how long each phase of the run took, if that was measured.
+	Phases []timing.Phase `json:"phases,omitempty"`
 	// Moments are excerpts of the history around the first violations.
 	Moments []Moment `json:"moments,omitempty"`
 
@@ -182,7 +185,7 @@ func Build(in Input) *Report {
 	r.logs = readLogs(in.Dir, r.Run.Nodes)
 	addLogs(in.Dir, r.Run, r.Moments)
 	r.pictures = pictures(in.Dir)
-	r.Usage = readUsage(in.Dir)
+	r.Usage, r.Phases = readUsage(in.Dir), readPhases(in.Dir)
 	r.addOutageLog(in.Dir)
 	return r
 }

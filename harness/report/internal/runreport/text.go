@@ -80,6 +80,7 @@ func (r *Report) WriteText(w io.Writer, opt Options) error {
 		}
 	}
 	t.leaders(r.Leaders)
+	t.phases(r.Phases)
 	t.end(r)
 	return t.w.Flush()
 }

@@ -1,0 +1,42 @@
+package run
+
+import (
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/timing"
+)
+
+// setTiming computes the times of the run once the cluster serves, and returns h with these times.
+// If a slow store gets more time, setTiming saves the new settings, so that another run can repeat
+// them.
+func (r *running) setTiming(h history.Header, store timing.Store) (_ history.Header, err error) {
+	if system, ok := r.System.(sut.Timing); ok {
+		store.Election = system.ElectionTimeout()
+	}
+	asked := timing.Settings{
+		Work: r.Config.TimeLimit, Nodes: r.Config.Nodes, Planned: len(r.Plan.Steps) > 0,
+		Adjustable: r.Config.Paced, Search: r.InSearch,
+	}
+	asked.Recovery, asked.Availability = settings.Limits(&r.Config)
+	r.timing = timing.New(asked, store)
+	if by := r.timing.Stretch; by != 1 {
+		r.say("the nodes served only %v after their start: work and faults last %v times as long",
+			store.Boot.Round(time.Second/10), by)
+		r.Plan = new(r.Plan.Stretch(by))
+		r.Config.Stretch(by)
+		h, err = r.save()
+	}
+	h.RecoveryLimit, h.AvailabilityLimit = r.timing.RecoveryLimit, r.timing.AvailabilityLimit
+	return h, err
+}
+
+// saveTiming saves the times of the run, and how long its phases took.
+func (r *running) saveTiming() {
+	saved := timing.Saved{Timing: r.timing, Phases: r.stopwatch.Phases()}
+	if err := r.dir.WriteJSON(timing.File, saved); err != nil {
+		r.log.Warn("save the times of the run", "error", err)
+	}
+}

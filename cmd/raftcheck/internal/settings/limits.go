@@ -1,0 +1,63 @@
+package settings
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/timing"
+)
+
+// Limits returns the settings that bound outages.
+func Limits(cfg *config.Config) (recovery, availability timing.Limit) {
+	return recoveryFlag(cfg).limit(), availabilityFlag(cfg).limit()
+}
+
+// autoLimit is the argument of a limitFlag for a limit that follows the pace of the store.
+const autoLimit = "auto"
+
+// limitFlag is a flag that bounds outages. Saved settings have the default value for an automatic
+// limit, so fixed marks a limit that the user has set to that same value.
+type limitFlag struct {
+	value        *time.Duration
+	fixed        *bool
+	defaultValue time.Duration
+}
+
+func recoveryFlag(cfg *config.Config) limitFlag {
+	return limitFlag{&cfg.RecoveryLimit, &cfg.RecoveryLimitFixed, config.Default().RecoveryLimit}
+}
+
+func availabilityFlag(cfg *config.Config) limitFlag {
+	return limitFlag{&cfg.AvailabilityLimit, &cfg.AvailabilityLimitFixed,
+		config.Default().AvailabilityLimit}
+}
+
+func (f limitFlag) limit() timing.Limit {
+	return timing.Limit{Value: *f.value, Auto: *f.value == f.defaultValue && !*f.fixed}
+}
+
+// String implements pflag.Value.
+func (f limitFlag) String() string {
+	if f.limit().Auto {
+		return autoLimit
+	}
+	return f.value.String()
+}
+
+// Type implements pflag.Value.
+func (limitFlag) Type() string { return "duration" }
+
+// Set implements pflag.Value.
+func (f limitFlag) Set(text string) error {
+	if text == autoLimit {
+		*f.value, *f.fixed = f.defaultValue, false
+		return nil
+	}
+	d, err := time.ParseDuration(text)
+	if err != nil {
+		return fmt.Errorf("want a duration such as 30s, or %s", autoLimit)
+	}
+	*f.value, *f.fixed = d, d == f.defaultValue
+	return nil
+}

@@ -1,0 +1,154 @@
+// Package timing decides how long a run works and waits. [New] computes all of that once, after the
+// cluster has booted, from the pace of the store and the settings of the user. [Stopwatch] measures
+// how long the phases of the run really took.
+package timing
+
+import (
+	"cmp"
+	"time"
+)
+
+// Settings is what the user and the command ask for.
+type Settings struct {
+	// Work is the time limit, and Nodes the size of the cluster.
+	Work  time.Duration
+	Nodes int
+	// Planned says that the run has a plan with faults. Faults that another program drives have no
+	// plan.
+	Planned bool
+	// Adjustable says that the user has set none of the plan's times, so they may follow the store.
+	Adjustable bool
+	// Search says that the run is one of many, and should not wait for faults that get nowhere.
+	Search                 bool
+	Recovery, Availability Limit
+}
+
+// Limit is a setting that bounds outages. A Value of zero means no limit.
+type Limit struct {
+	Value time.Duration
+	// Auto says that the user has not set the limit, so Value is only its cap.
+	Auto bool
+}
+
+// Store is how fast the store is on this machine.
+type Store struct {
+	// Start is the time from the request for the cluster until it served. Boot is the part of Start in
+	// which the nodes were running.
+	Start, Boot time.Duration
+	// Election is the store's election timeout; 0 if that is not known.
+	Election time.Duration
+}
+
+// Timing has the times of a run.
+type Timing struct {
+	// Pace is [Store.Start], since a restart of a node also takes the time of the runtime.
+	Pace Pace `json:"pace_ns"`
+	// Stretch is the factor by which the time limit and the times of the plan are multiplied.
+	Stretch float64 `json:"stretch"`
+	// Work is how long clients work, and Overtime how much longer they may go on for late faults.
+	Work     time.Duration `json:"work_ns"`
+	Overtime time.Duration `json:"overtime_ns"`
+	// RecoveryLimit and AvailabilityLimit are the limits that checkers apply; 0 for no limit.
+	RecoveryLimit     time.Duration `json:"recovery_limit_ns"`
+	AvailabilityLimit time.Duration `json:"availability_limit_ns"`
+	Faults            Faults        `json:"faults"`
+	// Deadline is the time after the start of the work at which the run is cut; 0 for never.
+	Deadline time.Duration `json:"deadline_ns"`
+}
+
+// Faults says what the nemesis does when it is behind its plan. Zero durations mean no limit.
+type Faults struct {
+	// After HurryAfter, only the faults begin that the run still needs. After LastStart, only faults
+	// with when=last begin. Both count from the start of the work.
+	HurryAfter time.Duration `json:"hurry_after_ns"`
+	LastStart  time.Duration `json:"last_start_ns"`
+	// Hold is how long a step may wait until the cluster serves.
+	Hold time.Duration `json:"hold_ns"`
+	// Stall ends the plan once that much time has passed since HurryAfter, and since a fault that took
+	// effect was last injected or healed.
+	Stall time.Duration `json:"stall_ns"`
+	// FollowStore says that each fault waits until the cluster serves again, and lasts as long as
+	// planned even if it began late.
+	FollowStore bool `json:"follow_store"`
+}
+
+const (
+	// minElections is the number of elections that every limit allows: the first elections may fail,
+	// as they do in ZooKeeper when nodes still follow a leader that was just suspended.
+	minElections = 4
+	// autoElections is the number of elections that an automatic limit allows.
+	autoElections = 8
+
+	// maxFaultDelay is how long after the time limit a fault may still begin. On a busy machine faults
+	// come late, and clients continue until each kind was in force.
+	maxFaultDelay = 5 * time.Minute
+	// lastFaultTime suffices to inject, verify and heal a fault that began at the last moment.
+	lastFaultTime = time.Minute
+	// retryTime suffices to try a fault again that did not take effect, and to heal it.
+	retryTime = 10 * time.Second
+	// minFinalReadTime is the least time that the deadline leaves for the final reads.
+	minFinalReadTime = 5 * time.Minute
+
+	// Cleanup bounds each step of the clean-up, which also runs after an interrupt.
+	Cleanup = 30 * time.Second
+	// ShortWait is how long the end of a run waits for a cluster that has shown that it is down.
+	ShortWait = 10 * time.Second
+)
+
+// New returns the times of a run.
+func New(s Settings, store Store) Timing {
+	t := Timing{
+		Pace: Pace(store.Start), Stretch: 1,
+		RecoveryLimit: s.Recovery.For(store), AvailabilityLimit: s.Availability.For(store),
+	}
+	if s.Planned {
+		t.Overtime = maxFaultDelay + lastFaultTime
+		if s.Adjustable {
+			t.Stretch = Pace(store.Boot).Stretch()
+		}
+	}
+	t.Work = time.Duration(float64(s.Work) * t.Stretch)
+	t.Faults = Faults{
+		HurryAfter: t.Work * 3 / 2, LastStart: t.Work + maxFaultDelay,
+		Hold:        max(t.RecoveryLimit, t.AvailabilityLimit) * 3 / 2, // long enough to prove an outage
+		FollowStore: s.Planned && s.Adjustable && !s.Search,
+	}
+	if s.Search {
+		t.Faults.Stall = t.Faults.Hold + retryTime
+	}
+	// Late required operations may double the work. Then each node may have to answer as many reads as
+	// the run had operations.
+	ending := t.Work + t.Pace.Extend(minFinalReadTime) + time.Duration(s.Nodes)*t.Work
+	waits := t.HealWait() + t.RecoveryLimit + 2*t.ServiceWait() + 2*t.QuiescenceWait()
+	t.Deadline = t.Work + t.Overtime + ending + waits
+	return t
+}
+
+// For returns how long a store may take to serve again.
+func (l Limit) For(store Store) time.Duration {
+	pace := Pace(store.Start)
+	if store.Election == 0 || l.Value == 0 {
+		return pace.Extend(l.Value)
+	}
+	limit := pace.Extend(max(l.Value, minElections*store.Election))
+	if l.Auto {
+		limit = min(limit, pace.Extend(autoElections*store.Election)+store.Start)
+	}
+	return limit
+}
+
+// ServiceWait returns how long a run waits for a cluster after the last heal. That is longer than
+// recovery may take, so that a cluster that never serves is unavailable and not undecided.
+func (t Timing) ServiceWait() time.Duration { return t.RecoveryLimit * 3 / 2 }
+
+// ReadOnlyWait returns how long only readers work after a heal, if a node does not answer them.
+func (t Timing) ReadOnlyWait() time.Duration { return t.RecoveryLimit * 5 / 4 }
+
+// OutageLimit returns the length of the outages that clients must be able to prove.
+func (t Timing) OutageLimit() time.Duration { return cmp.Or(t.AvailabilityLimit, t.RecoveryLimit) }
+
+// HealWait returns how long the final heal may take.
+func (t Timing) HealWait() time.Duration { return max(Cleanup, t.RecoveryLimit) }
+
+// QuiescenceWait returns how long the nodes may take to apply the same entries at the end.
+func (t Timing) QuiescenceWait() time.Duration { return max(ShortWait, t.RecoveryLimit) }
