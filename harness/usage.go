@@ -37,6 +37,7 @@ type usageMeter struct {
 	mu    sync.Mutex // guards the fields below
 	enc   *json.Encoder
 	first map[sut.NodeID][]usage.Sample // the first two samples of each node
+	load  usage.Load
 }
 
 // newUsageMeter finds the nodes that can be measured, spares included. There may be none.
@@ -62,6 +63,7 @@ func (r *run) newUsageMeter() *usageMeter {
 // returns stops the measurements.
 func (g *usageMeter) start(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
+	g.load = usage.Load{}
 	var all sync.WaitGroup
 	all.Go(func() { g.watchSelf(ctx) })
 	for id := range g.hosts {
@@ -71,7 +73,7 @@ func (g *usageMeter) start(ctx context.Context) (stop func()) {
 			var last usage.Sample
 			for ctx.Err() == nil {
 				now, ok := g.measure(ctx, id, false)
-				if ok && last.Node != "" && usage.Starved(last, now) {
+				if g.isStarved(last, now) {
 					g.starved(ctx, id, last, now)
 				}
 				if ok {
@@ -85,6 +87,18 @@ func (g *usageMeter) start(ctx context.Context) (stop func()) {
 		})
 	}
 	return func() { cancel(); all.Wait() }
+}
+
+// isStarved reports whether a node was starved between two samples. A sample is zero if the node
+// could not be measured.
+func (g *usageMeter) isStarved(last, now usage.Sample) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if last.Node == "" || now.Node == "" {
+		delete(g.load, last.Node)
+		return false
+	}
+	return g.load.Starved(last, now)
 }
 
 // watchSelf notes when raftcheck itself wakes up late: then the machine is too busy to say how fast
@@ -126,7 +140,7 @@ func (g *usageMeter) measure(ctx context.Context, id sut.NodeID, idle bool) (s u
 	}
 	s = usage.Sample{
 		Time: g.run.now(), Node: string(id), Idle: idle, CPU: u.CPU, Waited: u.Waited,
-		Memory:  int64(u.Memory),
+		Machine: u.Processors, Memory: int64(u.Memory),
 		Written: signed(u.Written), Syncs: signed(u.Syncs), DiskBusy: u.DiskBusy,
 		Received: int64(u.Received), Sent: int64(u.Sent),
 	}

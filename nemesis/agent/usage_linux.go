@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -51,7 +52,7 @@ func (m *meter) usage(context.Context, json.RawMessage) (any, error) {
 	}
 	m.waited += longestWait(m.seen, now)
 	m.seen = now
-	res := wire.UsageResult{CPU: m.gone, Waited: m.waited}
+	res := wire.UsageResult{CPU: m.gone, Waited: m.waited, Processors: runtime.NumCPU()}
 	for _, s := range now {
 		res.CPU += s.cpu
 		res.Memory += s.memory

@@ -25,6 +25,8 @@ type Sample struct {
 	CPU time.Duration `json:"cpu_ns"`
 	// Waited is how long a thread waited for a processor, see [cluster.Usage].
 	Waited time.Duration `json:"waited_ns,omitempty"`
+	// Machine is the number of processors of its machine; 0 if it is not known. It is not saved.
+	Machine int `json:"-"`
 	// Memory is the current memory of its processes in bytes, without mapped files.
 	Memory int64 `json:"memory_bytes"`
 	// Written is the number of bytes written to its disk, Syncs how often the disk was synced; each is
@@ -107,6 +109,22 @@ func WaitBetween(a, b Sample) Wait {
 func Starved(a, b Sample) bool {
 	w := WaitBetween(a, b)
 	return w.Waited >= w.For/2 && Processors(a, b) < 0.5
+}
+
+// Load is the number of processors that each node of a cluster has used lately.
+type Load map[string]float64
+
+// Starved adds two samples of a node to the load. It reports whether the node was [Starved] by
+// something other than the store: nodes that together use half of the machine, as in a livelock,
+// wait for each other.
+func (l Load) Starved(a, b Sample) bool {
+	l[b.Node] = Processors(a, b)
+	total := 0.0
+	for _, used := range l {
+		total += used
+	}
+	selfInflicted := b.Machine > 0 && total >= float64(b.Machine)/2 && !WaitBetween(a, b).Disk
+	return Starved(a, b) && !selfInflicted
 }
 
 // Busy reports whether an idle node went on working, or took more memory, between two samples. The

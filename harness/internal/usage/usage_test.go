@@ -90,3 +90,26 @@ func TestOnlyNodesThatMayBeRestlessAreWatched(t *testing.T) {
 		}
 	}
 }
+
+func TestNodesThatBurnTheProcessorsAreNotStarved(t *testing.T) {
+	const ms = time.Millisecond
+	for _, c := range []struct {
+		name   string
+		second Sample // what each of five nodes did in a second
+		want   bool
+	}{
+		{"they spin on two processors", Sample{Machine: 2, CPU: 390 * ms, Waited: 600 * ms}, false},
+		{"other programs use the machine", Sample{Machine: 2, CPU: 50 * ms, Waited: 600 * ms}, true},
+		{"the machine is large", Sample{Machine: 16, CPU: 390 * ms, Waited: 600 * ms}, true},
+		{"they wait for raftcheck's disk", Sample{Machine: 2, CPU: 390 * ms, DiskBusy: 600 * ms}, true},
+	} {
+		load, got := Load{}, false
+		for _, node := range []string{"n1", "n2", "n3", "n4", "n5"} {
+			c.second.Node, c.second.Time = node, time.Second
+			got = load.Starved(Sample{Node: node}, c.second)
+		}
+		if got != c.want {
+			t.Errorf("%s: starved is %v, want %v", c.name, got, c.want)
+		}
+	}
+}
