@@ -39,10 +39,10 @@ type Events struct {
 	// logged has the patterns for ordinary logs; it is nil if the system has none.
 	logged atomic.Pointer[logevent.Patterns]
 
-	mu        sync.Mutex              // guards the fields below
-	listeners map[chan Event][]string // the events that each listener waits for
-	leads     map[sut.NodeID]uint64   // the term in which a node leads, 0 if it does not
-	fresh     map[sut.NodeID]bool     // it leads and has committed nothing in its term
+	mu          sync.Mutex              // guards the fields below
+	listeners   map[chan Event][]string // the events that each listener waits for
+	leads       map[sut.NodeID]uint64   // the term in which a node leads, 0 if it does not
+	uncommitted map[sut.NodeID]bool     // it leads and has committed nothing in its term
 }
 
 // Feed processes a line of a node's trace or log.
@@ -54,14 +54,14 @@ func (e *Events) Feed(id sut.NodeID, line []byte) {
 		return
 	}
 	at := time.Now()
-	var said traceLine
+	var parsed traceLine
 	start := bytes.IndexByte(line, '{')
-	if start < 0 || json.Unmarshal(line[start:], &said) != nil {
+	if start < 0 || json.Unmarshal(line[start:], &parsed) != nil {
 		return
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.tell(id, e.eventsOf(id, said), at)
+	e.tell(id, e.eventsOf(id, parsed), at)
 }
 
 // tell passes events of a node to the listeners that wait for them. The caller holds mu.
@@ -91,23 +91,23 @@ func (e *Events) eventsOf(id sut.NodeID, s traceLine) []string {
 		return nil // written by raftcheck, also if the node has no trace
 	}
 	if e.leads == nil {
-		e.leads, e.fresh = map[sut.NodeID]uint64{}, map[sut.NodeID]bool{}
+		e.leads, e.uncommitted = map[sut.NodeID]uint64{}, map[sut.NodeID]bool{}
 	}
 	names := []string{s.Ev}
 	switch s.Ev {
 	case "become_leader":
-		e.leads[id], e.fresh[id] = s.Term, true
+		e.leads[id], e.uncommitted[id] = s.Term, true
 	case "become_follower":
 		if e.leads[id] > 0 {
 			names = append(names, "stepped_down")
 		}
-		e.leads[id], e.fresh[id] = 0, false
+		e.leads[id], e.uncommitted[id] = 0, false
 	case "start":
-		e.leads[id], e.fresh[id] = 0, false
+		e.leads[id], e.uncommitted[id] = 0, false
 	case "commit":
-		if e.fresh[id] && s.Term == e.leads[id] {
+		if e.uncommitted[id] && s.Term == e.leads[id] {
 			names = append(names, "first_commit")
-			e.fresh[id] = false
+			e.uncommitted[id] = false
 		}
 	case "config":
 		if strings.Contains(s.Detail, "(old ") {
@@ -162,33 +162,48 @@ const Struck Target = "event"
 
 // injectOn waits for one of the events of step, and then calls inject.
 func (e *Env) injectOn(ctx context.Context, inject injector, step Step) (Effect, error) {
-	wait, err := e.listen(ctx, strings.Split(step.On, "+")...)
+	t, err := e.eventTrigger(ctx, step.On, step.Within)
 	if err != nil {
 		return Effect{}, err
 	}
-	waiting, cancel := context.WithTimeout(ctx, step.Within)
-	defer cancel()
-	ev, ok := wait(waiting)
-	if !ok {
-		return Effect{}, Skip("no node reported %s within %v", step.On, step.Within)
-	}
-	if step.Target == Struck {
-		step.Target = Target(ev.Node)
-	}
-	began := time.Since(ev.At)
-	eff, err := inject(ctx, e, step)
-	if err == nil {
-		eff.Evidence = latency(ev, began, eff.Evidence)
-	}
-	return eff, err
+	return t.fire(ctx, e, step, inject)
 }
 
-// latency returns evidence together with how soon after the event the fault began and was in
-// effect. For an event seen by polling it adds how long before that the event may have happened.
-func latency(ev Event, began time.Duration, evidence any) any {
+// eventTrigger returns a trigger for the first event from now on that has one of the names, which
+// are joined by "+".
+func (e *Env) eventTrigger(
+	ctx context.Context, names string, limit time.Duration,
+) (trigger, error) {
+	events, err := e.listen(ctx, strings.Split(names, "+")...)
+	return trigger{name: names, moment: &eventMoment{next: events}, limit: limit}, err
+}
+
+// eventMoment is the [moment] at which a source sees an event.
+type eventMoment struct {
+	next source
+	seen Event
+}
+
+func (m *eventMoment) await(ctx context.Context) (came bool) {
+	m.seen, came = m.next(ctx)
+	return came
+}
+
+func (m *eventMoment) aim(step Step) (Target, error) {
+	if step.Target == Struck {
+		return Target(m.seen.Node), nil
+	}
+	return step.Target, nil
+}
+
+// evidence says how soon after the event the fault began and was in effect. For an event seen by
+// polling it adds how long before that the event may have happened.
+func (m *eventMoment) evidence(began time.Time, eff Effect) any {
+	ev := m.seen
 	all := map[string]any{
-		"event": ev.Name, "said_by": ev.Node, "struck": evidence,
-		"begun_after_us": began.Microseconds(), "seen_after_us": time.Since(ev.At).Microseconds(),
+		"event": ev.Name, "said_by": ev.Node, "struck": eff.Evidence,
+		"begun_after_us": began.Sub(ev.At).Microseconds(),
+		"seen_after_us":  time.Since(ev.At).Microseconds(),
 	}
 	if ev.Polled > 0 {
 		all["polled_within_us"] = ev.Polled.Microseconds()

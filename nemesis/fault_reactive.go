@@ -3,8 +3,6 @@ package nemesis
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -85,46 +83,12 @@ const reactLimit = 3 * time.Second
 // fail.
 func react(provoke injector, on string, strike injector, mayFail bool) injector {
 	return func(ctx context.Context, env *Env, step Step) (Effect, error) {
-		wait, err := env.listen(ctx, on)
+		t, err := env.eventTrigger(ctx, on, reactLimit)
 		if err != nil {
 			return Effect{}, err
 		}
-		type done struct {
-			eff Effect
-			err error
-		}
-		provoked := make(chan done, 1)
-		waiting, cancel := context.WithCancel(ctx)
-		defer cancel()
-		go func() { // the event may happen before the fault is verified
-			eff, err := provoke(ctx, env, step.part(0))
-			if Skipped(err) {
-				cancel() // nothing was provoked
-			}
-			time.AfterFunc(env.Pace.Extend(reactLimit), cancel)
-			provoked <- done{eff, err}
-		}()
-		ev, ok := wait(waiting)
-		if !ok {
-			d := <-provoked
-			if Skipped(d.err) {
-				return d.eff, d.err
-			}
-			return d.eff, errors.Join(d.err, fmt.Errorf("no node reported %s within %v", on,
-				env.Pace.Extend(reactLimit)))
-		}
-		began := time.Since(ev.At)
-		hit, err := strike(ctx, env, step.part(1).at(Target(ev.Node)))
-		seen := latency(ev, began, hit.Evidence)
-		d := <-provoked
-		both := together(d.eff, hit)
-		switch {
-		case err != nil:
-			return both, fmt.Errorf("inject a fault into %s after %s: %w", ev.Node, on, err)
-		case d.err != nil && !mayFail:
-			return both, d.err
-		}
-		both.Evidence = map[string]any{"provoked": d.eff.Evidence, "reaction": seen}
-		return both, nil
+		t.provoke = func() (Effect, error) { return provoke(ctx, env, step.part(0)) }
+		t.provokeMayFail = mayFail
+		return t.fire(ctx, env, step.part(1).at(Struck), strike)
 	}
 }

@@ -149,36 +149,39 @@ func (e *Env) injectDuring(ctx context.Context, t task, inject injector) (Effect
 	lag := choose(e.chooser(step), "lag", func(rng *rand.Rand) time.Duration {
 		return max(between(rng, -w.length/2, w.length), 0).Round(time.Millisecond)
 	})
-	waiting, due := e.within(ctx, step.Within)
+	ready, due := context.WithCancel(watch)
 	defer due()
-	var seen sightings
-	watching.Go(func() { seen.follow(watch, look, lag, due) })
-	leader := e.currentLeader(ctx) // there is no time to ask once the window is open
-	<-waiting.Done()
-	if step.Target, err = e.aim(step, seen.openIn(), leader); err != nil {
-		return Effect{}, err
-	}
-	e.struck.Store(step.ID, true)
-	began := time.Now()
-	eff, err := inject(ctx, e, step)
-	if err != nil {
-		return eff, err
-	}
-	inForce := eff.InForce
-	if t.fault.changesMembers { // the request is what strikes
-		inForce = began
-	} else if inForce.IsZero() {
-		inForce = time.Now()
-	}
-	evidence := seen.judge(began, inForce, windowSlack)
-	evidence.Struck = eff.Evidence
-	eff.Evidence = evidence
-	return eff, nil
+	m := &windowMoment{env: e, due: ready.Done(), strikesByRequest: t.fault.changesMembers,
+		findLeader: func() sut.NodeID { return e.currentLeader(ctx) }}
+	watching.Go(func() { m.seen.follow(watch, look, lag, due) })
+	during := trigger{name: w.name, moment: m, limit: step.Within, evenIfMissed: true}
+	return during.fire(ctx, e, step, inject)
 }
 
-// aim makes the node of an open window the subject, and returns the target of step without asking
-// any node. leader is the node that led before the window opened. Either node may be unknown, "".
-func (e *Env) aim(step Step, open, leader sut.NodeID) (Target, error) {
+// windowMoment is a [moment] at which a window is open.
+type windowMoment struct {
+	env        *Env
+	seen       sightings
+	due        <-chan struct{} // closed when the window has been open long enough, or has closed
+	findLeader func() sut.NodeID
+	leader     sut.NodeID // that led before the window opened; "" if unknown
+	// strikesByRequest says that the fault is in force as soon as it sends its request.
+	strikesByRequest bool
+}
+
+func (m *windowMoment) await(ctx context.Context) bool {
+	m.leader = m.findLeader() // there is no time to ask once the window is open
+	select {
+	case <-m.due:
+	case <-ctx.Done():
+	}
+	return m.seen.openIn() != ""
+}
+
+// aim also makes the node of the open window the subject, and lets the scenario go on.
+func (m *windowMoment) aim(step Step) (Target, error) {
+	e, open, leader := m.env, m.seen.openIn(), m.leader
+	defer e.struck.Store(step.ID, true)
 	if open != "" {
 		e.focus.set(open)
 	}
@@ -195,6 +198,18 @@ func (e *Env) aim(step Step, open, leader sut.NodeID) (Target, error) {
 		return Target(ids[0]), nil
 	}
 	return step.Target, nil
+}
+
+func (m *windowMoment) evidence(began time.Time, eff Effect) any {
+	inForce := eff.InForce
+	if m.strikesByRequest {
+		inForce = began
+	} else if inForce.IsZero() {
+		inForce = time.Now()
+	}
+	evidence := m.seen.judge(began, inForce, windowSlack)
+	evidence.Struck = eff.Evidence
+	return evidence
 }
 
 // hasStruck reports whether the step with this ID has ended its wait for a window.
