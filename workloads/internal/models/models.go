@@ -6,7 +6,6 @@ package models
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -104,59 +103,11 @@ func (m Model) withConsistency(name string) (Model, error) {
 // Checkers returns the checkers of the model. If no operation of a history succeeded, the result is
 // Unknown.
 func (m Model) Checkers() []check.Checker {
-	all := []check.Checker{needsSuccess{m.checker, m.Name}}
+	all := []check.Checker{wrap(m.checker, m.Name)}
 	if both, ok := m.checker.(staleCheckers); ok && both.reads != nil {
 		all = append(all, both.reads)
 	}
 	return all
-}
-
-// needsSuccess makes a result Unknown if no operation succeeded.
-type needsSuccess struct {
-	check.Checker
-	model string
-}
-
-// Proves implements [check.Prover].
-func (a needsSuccess) Proves(found check.Finding) bool {
-	p, ok := a.Checker.(check.Prover)
-	return ok && p.Proves(found)
-}
-
-// Check implements [check.Checker].
-func (a needsSuccess) Check(ctx context.Context, in *check.Input) check.Result {
-	ok := false
-	for op := range in.History.Ops.All() {
-		if op.Type == history.Ok && op.Process.IsClient() {
-			if ok = true; !strings.HasSuffix(a.model, "set") {
-				break
-			}
-			if err := checkSetRead(&op); err != nil {
-				return check.Result{Property: "linearizable reads and writes", Reason: err.Error()}
-			}
-		}
-	}
-	res := a.Checker.Check(ctx, in)
-	if res.Validity == check.Valid && strings.HasSuffix(a.model, "register") {
-		// The store's version numbers may show what values do not.
-		if v := Versions.Check(ctx, in); v.Validity == check.Invalid {
-			return v
-		}
-	}
-	if !ok && res.Validity != check.Invalid {
-		return check.Result{Property: res.Property, Reason: "no operation succeeded: there are no " +
-			"answers to check"}
-	}
-	return res
-}
-
-// checkSetRead returns an error if op is a read whose answer cannot come from a set.
-func checkSetRead(op *history.Op) error {
-	if op.F == "read" && len(op.Value) > 0 && op.Value[0] != '[' && string(op.Value) != "null" {
-		return fmt.Errorf("operation %d: the answer %.40s to a read of a set is not a list", op.Index,
-			op.Value)
-	}
-	return nil
 }
 
 // Suggest returns the name of the model that fits the functions of a history, or "".

@@ -62,7 +62,7 @@ func (c convergedRegisters) checkWithReads(
 		return check.Result{Reason: err.Error()}
 	}
 	in = &check.Input{History: part, Promises: in.Promises}
-	return needsSuccess{c.Checker, "register"}.Check(ctx, in)
+	return wrap(c.Checker, "register").Check(ctx, in)
 }
 
 // showsAnyWrite reports whether a read returned a value that a client wrote.
