@@ -55,7 +55,7 @@ func (e *emitter) emit(m *moment) {
 	case c.f == "":
 		return
 	case !m.ends:
-		c.process = e.clients.free(c.facts.client())
+		c.process = e.clients.acquire(c.facts.client())
 		op.Process = c.process
 	default:
 		delete(e.clients.busy, c.process)

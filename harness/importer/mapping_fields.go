@@ -14,11 +14,11 @@ import (
 type use uint8
 
 const (
-	notAsked use = iota
-	unused       // no rule mentions it
-	partly       // a rule extracts part of it, such as a value from a URL
-	answered     // a read result or cas operand; it may also hold written values
-	wholly       // a rule uses it unchanged
+	useNotComputed use = iota
+	useNone            // no rule mentions it
+	usePartial         // a rule extracts part of it, such as a value from a URL
+	useAsResult        // a read result or cas operand; it may also hold written values
+	useVerbatim        // a rule uses it unchanged
 )
 
 // Patterns for field names in expressions: .tags["kv.key"] is .tags."kv.key", and ."op" is .op.
@@ -56,24 +56,24 @@ func mentions(expression, source string) bool {
 
 // useOf returns how the map uses a field.
 func (r *reader) useOf(f *field) use {
-	if f.use != notAsked {
+	if f.use != useNotComputed {
 		return f.use
 	}
-	f.use = unused
+	f.use = useNone
 	for _, name := range mapFields {
 		switch expression := r.sources[name]; {
 		case !mentions(expression, f.source):
 		case name == "final" && f.part != partUnknown: // a condition, as in final=.client==9
 		case name == "duration" && len(pathsIn(expression)) == 1: // "\(.request_time)ms"
-			f.use = wholly
+			f.use = useVerbatim
 		case pathOf(expression) == nil && isTime(partOf(name)) && isTime(f.part):
 			// In end=.startTime+.duration, both fields keep the meaning of their names.
 		case pathOf(expression) == nil:
-			f.use = max(f.use, partly)
+			f.use = max(f.use, usePartial)
 		case name == "answer" || name == "old" || name == "new":
-			f.use = max(f.use, answered)
+			f.use = max(f.use, useAsResult)
 		default:
-			f.use = wholly
+			f.use = useVerbatim
 		}
 	}
 	return f.use
@@ -85,8 +85,8 @@ var equivalentPart = [numParts]part{partArgument: partValue, partContent: partVa
 	partWorker: partProcess}
 
 // mergeWithMap merges a record's own facts with those from the map. A field that the map uses is
-// not interpreted again by its name. A field whose part the map takes from elsewhere becomes
-// unrecognised.
+// not interpreted again by its name. If --map takes the key from field A, a field named key loses
+// that meaning; the same holds for the other parts.
 func (r *reader) mergeWithMap(record facts) facts {
 	if r.rules == nil {
 		return record
@@ -97,7 +97,7 @@ func (r *reader) mergeWithMap(record facts) facts {
 	}
 	n := 0
 	for _, f := range record {
-		use := unused
+		use := useNone
 		if !f.field.given {
 			use = r.useOf(f.field)
 		}
@@ -111,11 +111,11 @@ func (r *reader) mergeWithMap(record facts) facts {
 			f.part = partState // it gives both the phase and the outcome
 		case phase:
 			f.part = partUnknown
-		case use == wholly && f.part != partNode, use == answered && !isValue:
+		case use == useVerbatim && f.part != partNode, use == useAsResult && !isValue:
 			continue
-		case (use == partly || taken) && isAbout:
+		case (use == usePartial || taken) && isAbout:
 			f.part = partUnknown
-		case (use == partly || taken) && f.part != partUnknown:
+		case (use == usePartial || taken) && f.part != partUnknown:
 			f.part = irrelevant
 		}
 		record[n] = f

@@ -79,8 +79,8 @@ func (all *processes) concurrent(client []byte, k int) history.Process {
 		fmt.Sprintf("what %d does at the same time", first))
 }
 
-// free returns the first idle process of a client and marks it busy.
-func (all *processes) free(client []byte) history.Process {
+// acquire returns the first idle process of a client and marks it busy.
+func (all *processes) acquire(client []byte) history.Process {
 	for k := 1; ; k++ {
 		if p := all.concurrent(client, k); !all.busy[p] {
 			all.busy[p] = true

@@ -22,10 +22,10 @@ type Report struct {
 	Schema  int     `json:"schema"`
 	Verdict Verdict `json:"verdict"`
 	// Why gives the reasons for the verdict, and Failure describes a failure of raftcheck itself.
-	Why         string `json:"why"`
-	Failure     string `json:"failure"`
-	Interrupted bool   `json:"interrupted"`
-	Run         Made   `json:"run"`
+	Why         string  `json:"why"`
+	Failure     string  `json:"failure"`
+	Interrupted bool    `json:"interrupted"`
+	Run         RunInfo `json:"run"`
 	// Properties has a row for each promise.
 	Properties []Property `json:"properties"`
 	// Missing lists what the run was meant to test but did not.
@@ -34,8 +34,8 @@ type Report struct {
 	Faults  []Fault  `json:"faults"`
 }
 
-// Made describes the settings and the location of a run.
-type Made struct {
+// RunInfo describes the settings and the location of a run.
+type RunInfo struct {
 	ID       string   `json:"id"`
 	System   string   `json:"system"`
 	Workload string   `json:"workload"`
@@ -50,6 +50,11 @@ type Made struct {
 	// Dir is the run directory, with the HTML report, the history and the logs of the nodes.
 	Dir string `json:"dir"`
 }
+
+// Made is the former name of RunInfo.
+//
+// Deprecated: use [RunInfo].
+type Made = RunInfo
 
 // Property is a promise, and whether it was kept.
 type Property struct {

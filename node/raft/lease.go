@@ -6,7 +6,7 @@ package raft
 // timeout after the round was sent. That timeout runs on the fastest member's clock, and ours may
 // be slower:
 //
-//	       left          a quorum heard            earliest election
+//	       sent          a quorum heard            earliest election
 //	leader  │─────────────────│──────────────┄┄┄┄┄┄┄┄┄┄│
 //	        │◄──── lease = timeout · (1−ρ)/(1+ρ) ────►│
 //
@@ -17,13 +17,13 @@ package raft
 func (n *Node) nextRound() {
 	r := &n.reads
 	r.round++
-	r.left[r.round%uint64(len(r.left))] = roundTime{r.round, n.now}
+	r.sentAt[r.round%uint64(len(r.sentAt))] = roundTime{r.round, n.now}
 }
 
 // renewLease records when the newest round that p has answered was sent.
 func (n *Node) renewLease(p *progress) {
-	if left := &n.reads.left[p.readAck%uint64(len(n.reads.left))]; left.round == p.readAck {
-		p.leaseAt = left.at
+	if sent := &n.reads.sentAt[p.readAck%uint64(len(n.reads.sentAt))]; sent.round == p.readAck {
+		p.leaseAt = sent.at
 	}
 }
 

@@ -26,7 +26,7 @@ func (a *testNode) answerRound() {
 
 func TestLeaseCountsFromDepartureAndAllowsForDrift(t *testing.T) {
 	a := leaseholder(t)
-	left := a.now
+	sent := a.now
 	if a.hasLease() {
 		t.Error("a lease before anybody answered")
 	}
@@ -37,7 +37,7 @@ func TestLeaseCountsFromDepartureAndAllowsForDrift(t *testing.T) {
 		after Time
 		want  bool
 	}{{41, true}, {244, true}, {247, false}, {290, false}} {
-		a.Node.now = left + c.after*millisecond
+		a.Node.now = sent + c.after*millisecond
 		if got := a.hasLease(); got != c.want {
 			t.Errorf("%d ms after the heartbeats left: lease %t, want %t", c.after, got, c.want)
 		}

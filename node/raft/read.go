@@ -16,7 +16,7 @@ type readState struct {
 	waiting []waitingRead
 	round   uint64 // the newest; keeps increasing across terms
 	rounds  []readRound
-	left    [16]roundTime // when recent rounds' first heartbeats were sent, by round modulo 16
+	sentAt  [16]roundTime // when recent rounds' first heartbeats were sent, by round modulo 16
 
 	// On a follower: the requests sent to the leader, oldest first.
 	context uint64 // the newest; starts at random, as responses from before a restart may arrive

@@ -61,13 +61,14 @@ func (h *Host) Mail(
 ) error {
 	messages, err := byAddress(h, to)
 	if err == nil {
-		_, err = h.Agent.Mail(ctx, wire.MessageArgs{Framing: wire.Framing(f), To: messages, Seed: seed})
+		_, err = h.Agent.SetMessageFaults(ctx,
+			wire.MessageArgs{Framing: wire.Framing(f), To: messages, Seed: seed})
 	}
 	return h.failed("relay messages of", err)
 }
 
 // Mailed implements [cluster.MessageBreaker].
 func (h *Host) Mailed(ctx context.Context) (map[sut.NodeID]cluster.MessageCount, error) {
-	res, err := h.Agent.Mailed(ctx)
+	res, err := h.Agent.MessageCounts(ctx)
 	return byNode(h, res.Counts), h.failed("count messages of", err)
 }

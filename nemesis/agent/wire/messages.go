@@ -102,12 +102,24 @@ type MessageResult struct {
 // Deprecated: use [MessageResult].
 type MailResult = MessageResult
 
-// Mail replaces the faults of the node's messages.
-func (c *Client) Mail(ctx context.Context, args MessageArgs) (MessageResult, error) {
+// SetMessageFaults replaces the faults of the node's messages.
+func (c *Client) SetMessageFaults(ctx context.Context, args MessageArgs) (MessageResult, error) {
 	return call[MessageResult](ctx, c, OpMail, args)
 }
 
-// Mailed returns the message counts.
-func (c *Client) Mailed(ctx context.Context) (MessageResult, error) {
+// MessageCounts returns the message counts.
+func (c *Client) MessageCounts(ctx context.Context) (MessageResult, error) {
 	return call[MessageResult](ctx, c, OpMailed, nil)
 }
+
+// Mail is the former name of SetMessageFaults.
+//
+// Deprecated: use [Client.SetMessageFaults].
+func (c *Client) Mail(ctx context.Context, args MessageArgs) (MessageResult, error) {
+	return c.SetMessageFaults(ctx, args)
+}
+
+// Mailed is the former name of MessageCounts.
+//
+// Deprecated: use [Client.MessageCounts].
+func (c *Client) Mailed(ctx context.Context) (MessageResult, error) { return c.MessageCounts(ctx) }

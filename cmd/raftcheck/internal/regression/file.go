@@ -32,8 +32,8 @@ type Test struct {
 	Runs int
 
 	Config config.Config
-	// A run has Steps Repeat times, each time a Period later. Without Steps the settings give the
-	// plan.
+	// Steps is played Repeat times; repetitions start Period apart. Without Steps the settings give
+	// the plan.
 	Steps  []nemesis.Step
 	Repeat int
 	Period time.Duration

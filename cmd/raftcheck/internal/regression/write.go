@@ -86,7 +86,7 @@ func (t *Test) essentials() config.Config {
 	if len(t.Steps) == 0 {
 		cfg.Faults = []string{"none"}
 	}
-	if cfg.Runtime != "fake" { // which is a store, too
+	if cfg.Runtime != "fake" { // keep fake: it is also the system under test
 		cfg.Runtime = ""
 	}
 	if cfg.UpgradeTo == "" { // an upgrade keeps the build from which it starts
