@@ -5,26 +5,19 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/logevent"
 )
 
-// logEventsOf returns the description of the events in a system's ordinary logs.
-func logEventsOf(s sut.System) sut.LogEvents {
-	if l, ok := s.(sut.Logging); ok {
-		return l.LogEvents()
-	}
-	return sut.LogEvents{}
-}
-
 // logsEvent reports whether the ordinary logs of a system report an event.
 func logsEvent(s sut.System, event string) bool {
-	l := logEventsOf(s)
+	l := capability.Of(s).LogEvents
 	return logevent.Reports(l.Library, l.Patterns, event)
 }
 
 // readLogsOf makes e look for the events in the ordinary logs of a system.
 func (e *Events) readLogsOf(s sut.System) error {
-	l := logEventsOf(s)
+	l := capability.Of(s).LogEvents
 	if l.IsZero() {
 		return nil
 	}

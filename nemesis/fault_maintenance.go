@@ -12,6 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 )
 
 func maintenances() []fault {
@@ -28,7 +29,7 @@ func maintenances() []fault {
 
 // lacksMaintenance returns what the fault needs and s does not support.
 func lacksMaintenance(s sut.System) string {
-	if m, ok := s.(sut.Maintained); !ok || len(m.Maintenance()) == 0 {
+	if len(capability.Of(s).Maintenance) == 0 {
 		return string(sut.FeatureMaintenance)
 	}
 	return ""
@@ -49,7 +50,7 @@ func maintain(work string) strike {
 		if !able {
 			return Effect{}, Skip("this run cannot start maintenance work on nodes")
 		}
-		all := env.System.(sut.Maintained).Maintenance()
+		all := capability.Of(env.System).Maintenance
 		work := work
 		switch {
 		case work == "":

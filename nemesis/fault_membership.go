@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -72,40 +73,32 @@ func memberships() []fault {
 // onePerMember returns n, for faults that need a spare node for each member.
 func onePerMember(n int) int { return n }
 
-// needs returns a function for the field lacks of a fault. The function returns the feature if a
-// system does not offer T.
-func needs[T any](feature sut.Feature) func(sut.System) string {
-	return func(s sut.System) string {
-		if sut.Offers[T](s, feature) {
-			return ""
-		}
-		return string(feature)
+// missingUnless returns a result for the field lacks of a fault: nothing if the system offers the
+// feature, and otherwise the feature.
+func missingUnless(offered bool, feature sut.Feature) string {
+	if offered {
+		return ""
 	}
+	return string(feature)
 }
 
-var (
-	lacksMembership = needs[sut.Membership](sut.FeatureMembership)
-	lacksLearners   = needs[sut.Learning](sut.FeatureLearners)
-)
+func lacksMembership(s sut.System) string {
+	return missingUnless(capability.Of(s).Membership != nil, sut.FeatureMembership)
+}
 
-// lacksTransfer returns the missing feature for faults that transfer leadership, if s does not
-// support it.
+func lacksLearners(s sut.System) string {
+	return missingUnless(capability.Of(s).Learning != nil, sut.FeatureLearners)
+}
+
 func lacksTransfer(s sut.System) string {
-	if !sut.CanTransfer(s) {
-		return string(sut.FeatureTransfer)
-	}
-	return ""
+	return missingUnless(capability.Of(s).Transferring != nil, sut.FeatureTransfer)
 }
 
-// lacksJointChange returns the missing feature for faults that add several members in one change,
-// if s does not support it.
+// lacksJointChange is for faults that add several members in one change.
 func lacksJointChange(s sut.System) string {
-	self := sut.Node{ID: "n1"}
-	if !sut.Offers[sut.Membership](s, sut.FeatureJointChange) ||
-		s.(sut.Membership).Joining(self, nil, []sut.Node{self}).AddFirst {
-		return string(sut.FeatureJointChange)
-	}
-	return ""
+	has, self := capability.Of(s), sut.Node{ID: "n1"}
+	joint := has.JointChange && !has.Membership.Joining(self, nil, []sut.Node{self}).AddFirst
+	return missingUnless(joint, sut.FeatureJointChange)
 }
 
 // withMembers returns an injector whose evidence is the members before and after the fault.

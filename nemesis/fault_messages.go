@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -42,12 +43,7 @@ func messageFaults() []fault {
 }
 
 // framingOf returns the framing of a system, or the zero value if the system has no framing.
-func framingOf(s sut.System) sut.Framing {
-	if framed, ok := s.(sut.Framed); ok {
-		return framed.Framing()
-	}
-	return sut.Framing{}
-}
+func framingOf(s sut.System) sut.Framing { return capability.Of(s).Framing }
 
 func hasNoFraming(s sut.System) bool { return framingOf(s) == sut.Framing{} }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 )
 
 // members records the members of the cluster as faults change them.
@@ -228,7 +229,7 @@ func (e *Env) joining(id sut.NodeID, voters []sut.NodeID) sut.Joining {
 	}
 	one := []sut.NodeID{id} // it may have just become a member
 	self, members := among(one)[0], among(without(voters, one))
-	m, _ := e.System.(sut.Membership) // guaranteed by the lacks function of these faults
+	m := capability.Of(e.System).Membership // guaranteed by the lacks function of these faults
 	if how := m.Joining(self, members, e.nodes()); !how.AddFirst {
 		return how
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
@@ -66,7 +67,7 @@ func (e *Env) addFirst(come []sut.NodeID) bool {
 
 // changesSingly reports whether the file of the system can change only one member at a time.
 func (e *Env) changesSingly() bool {
-	return !sut.Offers[sut.Membership](e.System, sut.FeatureJointChange)
+	return !capability.Of(e.System).JointChange
 }
 
 // startAndAdd starts the processes of newcomers and calls add, which adds them, in the order that

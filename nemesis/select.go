@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 )
 
 // Needs returns the capabilities that a machine needs for f, by their names in package wire.
@@ -29,9 +30,9 @@ func Suits(f Fault, s sut.System) error {
 		return nil
 	}
 	feature, _, _ := strings.Cut(missing, withEvent)
-	if d, ok := s.(sut.Described); ok && d.KeysFor(sut.Feature(feature)) != "" {
+	if keys := capability.Of(s).KeysFor(sut.Feature(feature)); keys != "" {
 		return fmt.Errorf("the fault %s needs %s; for that, the file of %s needs %s", f.Name(), missing,
-			s.Name(), d.KeysFor(sut.Feature(feature)))
+			s.Name(), keys)
 	}
 	return fmt.Errorf("the fault %s needs %s; %s does not support that", f.Name(), missing, s.Name())
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/suggest"
 )
 
@@ -106,8 +107,8 @@ func Fits(w Workload, s sut.System) error {
 	}
 	err := fmt.Errorf("workload %q needs %s, which the system %q does not offer",
 		w.Name(), strings.Join(names, ", "), s.Name())
-	if d, ok := s.(sut.Described); ok && d.KeysForWorkload(w.Name(), missing) != "" {
-		return fmt.Errorf("%w; for that, its file needs %s", err, d.KeysForWorkload(w.Name(), missing))
+	if keys := capability.Of(s).KeysForWorkload(w.Name(), missing); keys != "" {
+		return fmt.Errorf("%w; for that, its file needs %s", err, keys)
 	}
 	return err
 }

@@ -63,6 +63,7 @@ var layout = []rule{
 	{"internal/deploy/compose", []string{"=internal/deploy", "=internal/suggest"},
 		[]string{"github.com/compose-spec/compose-go/v2/", "github.com/sirupsen/logrus"}},
 	{"internal/deploy/tree", nil, []string{"github.com/moby/patternmatcher"}},
+	{"internal/capability", []string{"=harness/sut"}, nil},
 	{"internal/tested", []string{"=harness/history"}, nil},
 	{"internal/document", []string{"=internal/suggest"},
 		[]string{"github.com/goccy/go-yaml", "golang.org/x/text/"}},
@@ -187,6 +188,9 @@ func (r *rule) allows(path string) bool {
 	if inner, ok := strings.CutPrefix(path, module); ok {
 		if inner == "internal/topology" { // all layers use it; the node is a black box
 			return !within(r.path, "node") && !within(r.path, "cmd/raftnode")
+		}
+		if inner == "internal/capability" { // the private part of package sut
+			inner = "harness/sut"
 		}
 		return slices.ContainsFunc(r.ours, func(p string) bool {
 			if exact, ok := strings.CutPrefix(p, "="); ok {

@@ -20,6 +20,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
@@ -38,6 +39,7 @@ type Done struct {
 type Local struct {
 	changes
 	system  sut.System
+	has     capability.Set
 	do      Do
 	timeout time.Duration
 	now     func() time.Duration
@@ -61,11 +63,12 @@ func NewLocal(
 	for _, n := range nodes {
 		byID[n.ID] = n
 	}
-	if a, ok := system.(sut.Acquainted); ok {
-		a.Acquaint(nodes)
+	has := capability.Of(system)
+	if has.Acquainted != nil {
+		has.Acquainted.Acquaint(nodes)
 	}
 	l := &Local{
-		system: system, do: do, timeout: timeout, now: now,
+		system: system, has: has, do: do, timeout: timeout, now: now,
 		nodes: byID, conns: map[history.Process]*boundConn{},
 	}
 	l.changes = l.change

@@ -75,8 +75,8 @@ func (l *Local) change(ctx context.Context, c change) ([]sut.NodeID, error) {
 	unable := sut.Failed(fmt.Errorf("%s does not support it: %w", l.system.Name(),
 		errors.ErrUnsupported))
 	if c.Transfer != "" {
-		t, ok := l.system.(sut.Transferring)
-		if !ok {
+		t := l.has.Transferring
+		if t == nil {
 			return nil, unable
 		}
 		to, err := l.named(c.Transfer)
@@ -86,14 +86,14 @@ func (l *Local) change(ctx context.Context, c change) ([]sut.NodeID, error) {
 		return nil, t.Transfer(ctx, via, to)
 	}
 	if c.Maintain != "" {
-		m, ok := l.system.(sut.Maintained)
-		if !ok {
+		m := l.has.Maintained
+		if m == nil {
 			return nil, unable
 		}
 		return nil, m.Maintain(ctx, via, c.Maintain)
 	}
-	m, ok := l.system.(sut.Membership)
-	if !ok {
+	m := l.has.Membership
+	if m == nil {
 		return nil, unable
 	}
 	if len(c.Members) == 0 {
@@ -107,8 +107,8 @@ func (l *Local) change(ctx context.Context, c change) ([]sut.NodeID, error) {
 	if len(learners) == 0 {
 		return nil, m.SetMembers(ctx, via, voters)
 	}
-	learning, ok := l.system.(sut.Learning)
-	if !ok {
+	learning := l.has.Learning
+	if learning == nil {
 		return nil, unable
 	}
 	return nil, learning.ChangeMembers(ctx, via, voters, learners)

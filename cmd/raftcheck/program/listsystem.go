@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -60,10 +61,8 @@ func openSystem(c catalog.Catalog, cfg config.Config) (catalog.Catalog, sut.Syst
 func summaryOf(c catalog.Catalog, s sut.System) *systemSummary {
 	sum := &systemSummary{Name: s.Name(), Abilities: sut.Abilities(s),
 		Capabilities: catalog.Capabilities(s), Warnings: c.Suspicions(s)}
-	_, sum.isFile = s.(sut.Described)
-	if limited, ok := s.(sut.Limited); ok {
-		sum.lacksCAS = limited.Lacks("cas")
-	}
+	has := capability.Of(s)
+	sum.isFile, sum.lacksCAS = has.Described, has.Lacks("cas")
 	for _, w := range c.Workloads() {
 		sum.Workloads = append(sum.Workloads, supportOf(w.Name(), workloads.Fits(w, s)))
 	}

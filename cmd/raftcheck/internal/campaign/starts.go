@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/document"
 )
@@ -59,7 +60,7 @@ func (p *Plan) starts() (all []started, err error) {
 	add("executable", src.Binary, saved)
 	add("image", src.Image, saved)
 	add("Dockerfile", src.Dockerfile, saved)
-	if b, ok := p.System.(sut.Builder); ok && src == (sut.Source{}) {
+	if b := capability.Of(p.System).Builder; b != nil && src == (sut.Source{}) {
 		add("package", b.MainPackage(), false)
 	}
 	add("upgrade", cfg.UpgradeTo, opts.UpgradeTo == "")

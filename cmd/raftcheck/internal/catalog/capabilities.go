@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/suggest"
 )
 
@@ -24,67 +25,49 @@ type Capability struct {
 type optional struct {
 	iface   reflect.Type
 	purpose string
-	has     func(sut.System) bool
+	enabled bool // false if the system turns the interface off
 }
 
-// optionalIf describes the interface T. on reports whether a system that implements T uses it; nil
-// means that every such system does.
-func optionalIf[T any](purpose string, on func(T) bool) optional {
-	return optional{reflect.TypeFor[T](), purpose, func(s sut.System) bool {
-		t, ok := s.(T)
-		return ok && (on == nil || on(t))
-	}}
+func optionalOf[T any](purpose string, enabled bool) optional {
+	return optional{reflect.TypeFor[T](), purpose, enabled}
 }
 
-// feature describes the interface T of a feature that the file of a system may leave out.
-func feature[T any](purpose string, f sut.Feature) optional {
-	return optional{reflect.TypeFor[T](), purpose, func(s sut.System) bool {
-		return sut.Offers[T](s, f)
-	}}
-}
-
-func optionals() []optional {
+// optionals returns all optional interfaces, for a system with the capabilities c.
+func optionals(c capability.Set) []optional {
+	p := c.Promises
+	promisesLess := p.Reads.MayBeStale() || p.Consistency != "" || len(p.Waive) > 0
 	return []optional{
-		optionalIf[sut.Able]("lists what its clients can do", nil),
-		optionalIf[sut.Acquainted]("its clients are told of all nodes", nil),
-		optionalIf("its own patterns for bugs in logs",
-			func(s sut.Alarming) bool { return !s.Alarms().IsZero() }),
-		optionalIf("a range read sees one moment", sut.AtomicRanger.AtomicRanges),
-		optionalIf("limits the number of nodes", func(s sut.Bounded) bool { return s.MaxNodes() > 0 }),
-		optionalIf[sut.Builder]("its node is built from raftcheck's sources", nil),
-		optionalIf("promises less under some faults",
-			func(s sut.Conditional) bool { return len(s.Without()) > 0 }),
-		optionalIf[sut.Described]("a file describes it", nil),
-		feature[sut.Framed]("faults of single messages", sut.FeatureFraming),
-		optionalIf("its nodes do not report the leader", sut.Leaderless.Leaderless),
-		feature[sut.Learning]("members that do not vote", sut.FeatureLearners),
-		optionalIf[sut.Limited]("may lack some functions of a workload", nil),
-		optionalIf("faults wait for events in ordinary logs",
-			func(s sut.Logging) bool { return !s.LogEvents().IsZero() }),
-		optionalIf("maintenance as a fault",
-			func(s sut.Maintained) bool { return len(s.Maintenance()) > 0 }),
-		feature[sut.Membership]("faults that change the members", sut.FeatureMembership),
-		optionalIf("promises less than the default", func(s sut.Promising) bool {
-			p := s.Promises()
-			return p.Reads.MayBeStale() || p.Consistency != "" || len(p.Waive) > 0
-		}),
-		optionalIf("short timeouts in searches", func(s sut.Quick) bool { return len(s.Quick()) > 0 }),
-		optionalIf("only the leader serves clients",
-			func(s sut.Serving) bool { return s.Serves() == "leader" }),
-		optionalIf("names the binary or image of its nodes",
-			func(s sut.Sourced) bool { return s.Source() != sut.Source{} }),
-		optionalIf[sut.Timing]("faults last long enough for an election", nil),
-		optionalIf("checks of Raft's rules in a trace", sut.Traced.Traced),
-		{reflect.TypeFor[sut.Transferring](), "transfers of leadership", sut.CanTransfer},
-		optionalIf("other settings in searches",
-			func(s sut.Varied) bool { return len(s.Variants()) > 0 }),
+		optionalOf[sut.Able]("lists what its clients can do", true),
+		optionalOf[sut.Acquainted]("its clients are told of all nodes", true),
+		optionalOf[sut.Alarming]("its own patterns for bugs in logs", !c.Alarms.IsZero()),
+		optionalOf[sut.AtomicRanger]("a range read sees one moment", c.AtomicRanges),
+		optionalOf[sut.Bounded]("limits the number of nodes", c.MaxNodes > 0),
+		optionalOf[sut.Builder]("its node is built from raftcheck's sources", true),
+		optionalOf[sut.Conditional]("promises less under some faults", len(c.Without) > 0),
+		optionalOf[sut.Described]("a file describes it", true),
+		optionalOf[sut.Framed]("faults of single messages", c.KeysFor(sut.FeatureFraming) == ""),
+		optionalOf[sut.Leaderless]("its nodes do not report the leader", c.Leaderless),
+		optionalOf[sut.Learning]("members that do not vote", c.Learning != nil),
+		optionalOf[sut.Limited]("may lack some functions of a workload", true),
+		optionalOf[sut.Logging]("faults wait for events in ordinary logs", !c.LogEvents.IsZero()),
+		optionalOf[sut.Maintained]("maintenance as a fault", len(c.Maintenance) > 0),
+		optionalOf[sut.Membership]("faults that change the members", c.Membership != nil),
+		optionalOf[sut.Promising]("promises less than the default", promisesLess),
+		optionalOf[sut.Quick]("short timeouts in searches", len(c.Quick) > 0),
+		optionalOf[sut.Serving]("only the leader serves clients", c.OnlyLeader),
+		optionalOf[sut.Sourced]("names the binary or image of its nodes", c.Source() != sut.Source{}),
+		optionalOf[sut.Timing]("faults last long enough for an election", true),
+		optionalOf[sut.Traced]("checks of Raft's rules in a trace", c.Traced),
+		optionalOf[sut.Transferring]("transfers of leadership", c.Transferring != nil),
+		optionalOf[sut.Varied]("other settings in searches", len(c.Variants()) > 0),
 	}
 }
 
 // Capabilities says which of the optional interfaces a system has.
 func Capabilities(s sut.System) (all []Capability) {
-	for _, o := range optionals() {
-		all = append(all, Capability{o.iface.String(), o.purpose, o.has(s)})
+	for _, o := range optionals(capability.Of(s)) {
+		found := o.enabled && reflect.TypeOf(s).Implements(o.iface)
+		all = append(all, Capability{o.iface.String(), o.purpose, found})
 	}
 	return all
 }
@@ -99,7 +82,7 @@ func (c Catalog) Suspicions(s sut.System) []string {
 		return nil
 	}
 	interfaces := []reflect.Type{reflect.TypeFor[sut.System]()}
-	for _, o := range optionals() {
+	for _, o := range optionals(capability.Set{}) {
 		interfaces = append(interfaces, o.iface)
 	}
 	all := nearMisses(reflect.TypeOf(s), interfaces)

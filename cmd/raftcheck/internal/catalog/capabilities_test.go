@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -75,7 +76,7 @@ func TestMistakesInAnAdapterAreNamed(t *testing.T) {
 // --system` would not look for.
 func TestEveryOptionalInterfaceIsKnown(t *testing.T) {
 	known := []string{"sut.System", "sut.Conn", "sut.Doer", "sut.Repeater", "sut.Selective"}
-	for _, o := range optionals() {
+	for _, o := range optionals(capability.Set{}) {
 		known = append(known, o.iface.String())
 	}
 	for field := range reflect.TypeFor[everyAbility]().Fields() {

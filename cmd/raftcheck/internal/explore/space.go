@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 	"github.com/raftcheck/raftcheck/workloads"
@@ -192,7 +193,7 @@ func (s Space) fitWorkload(c config.Config) config.Config {
 // fitValues shrinks the drawn values until the trace of a run of the given duration should fit into
 // a node's log. A run whose trace is cut has no verdict.
 func (s Space) fitValues(c config.Config, duration time.Duration) config.Config {
-	if t, ok := s.System.(sut.Traced); !ok || !t.Traced() || c.NodeLogLimit == 0 || s.fixed("load") {
+	if !capability.Of(s.System).Traced || c.NodeLogLimit == 0 || s.fixed("load") {
 		return c
 	}
 	room := float64(c.NodeLogLimit<<20) / 2 // a node that restarts prints its entries again

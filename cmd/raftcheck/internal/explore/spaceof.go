@@ -8,7 +8,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
@@ -25,8 +24,8 @@ func SpaceOf(
 	all := cfg
 	all.TimeLimit = ampleTimeLimit
 	spec, err := run.Resolve(c, all, nil)
-	if b, ok := spec.System.(sut.Bounded); ok && b.MaxNodes() > 0 && !changed("nodes") {
-		cfg.Nodes = min(cfg.Nodes, b.MaxNodes()) // larger clusters are refused, and drawn again
+	if most := spec.Capabilities.MaxNodes; most > 0 && !changed("nodes") {
+		cfg.Nodes = min(cfg.Nodes, most) // larger clusters are refused, and drawn again
 		all.Nodes = cfg.Nodes
 		spec, err = run.Resolve(c, all, nil)
 	}
@@ -41,16 +40,12 @@ func SpaceOf(
 	}
 	space := Space{Base: cfg, Faults: spec.Faults, Events: nemesis.EventsOf(spec.System),
 		Workloads: catalog.Names(workloadsOf(c, spec)), Catalog: c,
-		System: spec.System, Lacks: lacking(spec),
+		System: spec.System, Lacks: lacking(spec), Quick: spec.Capabilities.Quick,
 		Fixed: func(setting string) bool { return setting != "faults" && changed(setting) }}
-	if quick, ok := spec.System.(sut.Quick); ok {
-		space.Quick = quick.Quick()
-	}
-	varied, ok := spec.System.(sut.Varied)
-	if !ok || changed("faults") { // with other options these faults may break promises
+	if changed("faults") { // with other options these faults may break promises
 		return space, nil
 	}
-	for _, v := range varied.Variants() {
+	for _, v := range spec.Capabilities.Variants() {
 		if spec.Config.SystemSpec != "" { // the variants of a file name only the options they change
 			v.Options, v.Quick = over(cfg.SystemOptions, v.Options), over(cfg.SystemOptions, v.Quick)
 		}

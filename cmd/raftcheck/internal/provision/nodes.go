@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/local"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 )
 
@@ -85,8 +86,8 @@ func (q Request) node(ctx context.Context, m maker, src sut.Source) (string, err
 		}
 		return serviceImage(ctx, m, node)
 	}
-	builder, ok := q.System.(sut.Builder)
-	if !ok {
+	builder := capability.Of(q.System).Builder
+	if builder == nil {
 		return "", hint.Add(fmt.Errorf("no executable or image is set for the system %s",
 			q.System.Name()),
 			"--binary FILE, or on Docker --image NAME or --dockerfile FILE; examples/build.sh builds "+

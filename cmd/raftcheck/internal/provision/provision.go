@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/local"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -136,8 +137,8 @@ func (q Request) source() sut.Source { return SourceOf(q.Source, q.System) }
 // SourceOf returns where nodes come from: the named source, or else that of the system. It is empty
 // if the nodes are compiled from source code, or come from a Compose file.
 func SourceOf(named sut.Source, system sut.System) sut.Source {
-	if sourced, ok := system.(sut.Sourced); ok && named == (sut.Source{}) {
-		return sourced.Source()
+	if named == (sut.Source{}) {
+		return capability.Of(system).Source()
 	}
 	return named
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 )
 
 // foundPlanRuns is the number of runs that measure the failure rate of a plan that the search
@@ -69,10 +69,8 @@ func (r *replay) printFound(best *explore.Find) {
 func (r *replay) searchPlans(
 	ctx context.Context, until time.Time, fails func(run.Result) bool,
 ) (*explore.Search, error) {
-	near := explore.Near{Config: r.Config, Plan: r.Schedule, Short: explore.TimeLimit}
-	if quick, ok := r.System.(sut.Quick); ok {
-		near.Quick = quick.Quick()
-	}
+	near := explore.Near{Config: r.Config, Plan: r.Schedule, Short: explore.TimeLimit,
+		Quick: capability.Of(r.System).Quick}
 	out := r.env.Stdout
 	s := &explore.Search{Fails: fails, Replays: foundPlanRuns, Drive: r.Campaign(until),
 		Draw: near.Draw, Space: explore.Space{Base: r.Config}, Interrupted: campaign.RemoveRun,

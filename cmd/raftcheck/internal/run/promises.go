@@ -19,10 +19,7 @@ import (
 
 // choosePromises combines what the settings and the system say that the store promises.
 func (s *Spec) choosePromises() error {
-	var p sut.Promises
-	if promising, ok := s.System.(sut.Promising); ok {
-		p = promising.Promises()
-	}
+	p := s.Capabilities.Promises
 	p.Reads = cmp.Or(sut.Reads(s.Config.Reads), p.Reads)
 	p.Consistency = cmp.Or(s.Config.Consistency, p.Consistency)
 	p.Waive = slices.Concat(p.Waive, s.Config.Waive)

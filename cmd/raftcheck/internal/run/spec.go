@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/suggest"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
@@ -27,6 +28,8 @@ type Spec struct {
 	Config   config.Config
 	Workload workloads.Workload
 	System   sut.System
+	// Capabilities is what System says through its optional interfaces.
+	Capabilities capability.Set
 	// Promises is what the store promises, by the settings and by the system.
 	Promises sut.Promises
 	// Faults are the kinds of fault that the run has to show.
@@ -82,9 +85,10 @@ func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Sp
 		return s, mistake("runtime", hint.Add(fmt.Errorf(
 			"unknown runtime %q: there is docker, local, fake", cfg.Runtime), "raftcheck list"))
 	}
-	if b, ok := s.System.(sut.Bounded); ok && b.MaxNodes() > 0 && cfg.Nodes > b.MaxNodes() {
+	s.Capabilities = capability.Of(s.System)
+	if most := s.Capabilities.MaxNodes; most > 0 && cfg.Nodes > most {
 		return s, mistake("nodes", hint.Add(fmt.Errorf("%d nodes: %s supports at most %d", cfg.Nodes,
-			s.System.Name(), b.MaxNodes()), fmt.Sprintf("--nodes %d", b.MaxNodes())))
+			s.System.Name(), most), fmt.Sprintf("--nodes %d", most)))
 	}
 	if err := workloads.Fits(s.Workload, s.System); err != nil {
 		return s, mistake("workload", &UnfitError{hint.Add(err,
@@ -247,8 +251,7 @@ func (s *Spec) Allows(f nemesis.Fault) error {
 	if breaksDisks(f) && cfg.Runtime == "fake" {
 		return fmt.Errorf("%s needs a disk that can be broken; the fake runtime has none", f.Name())
 	}
-	c, ok := s.System.(sut.Conditional)
-	if ok && cfg.Plan == "" && !s.isNamed(f) && slices.Contains(c.Without(), f.Name()) {
+	if cfg.Plan == "" && !s.isNamed(f) && slices.Contains(s.Capabilities.Without, f.Name()) {
 		return fmt.Errorf("%s promises less under %s with these options", s.System.Name(), f.Name())
 	}
 	if nemesis.IsTentative(f, s.System) && cfg.Plan == "" && !s.isNamed(f) &&

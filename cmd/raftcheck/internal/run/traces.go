@@ -9,15 +9,15 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 )
 
 // declaresTrace reports whether the file of a system says that its nodes print a trace. An adapter
 // cannot promise that for every build that speaks its protocol.
 func declaresTrace(s sut.System) bool {
-	_, isFile := s.(sut.Described)
-	t, ok := s.(sut.Traced)
-	return isFile && ok && t.Traced()
+	c := capability.Of(s)
+	return c.Described && c.Traced
 }
 
 // refuseMisnamedNodes returns an error if the traces of the boot show that the store has other IDs
