@@ -47,9 +47,9 @@ type System interface {
 	Name() string
 	// Command returns how to start self as a member of the cluster all, which includes self.
 	Command(self Node, all []Node) Command
-	// Dial returns a client that talks only to n: it never follows redirects and never retries. The
-	// client may put off connecting until its first request. (The client of a system's file follows
-	// redirects if the file asks for that, and the history records where they led.)
+	// Dial returns a client of n, which never retries, and may put off connecting until its first
+	// request. The client of an adapter talks only to n. The client of a system's file follows
+	// redirects if the file asks for that, and the history records where they led.
 	Dial(ctx context.Context, n Node) (Conn, error)
 	// Status asks n for its status. An error means only that the node did not answer.
 	Status(ctx context.Context, n Node) (Status, error)

@@ -114,12 +114,11 @@ func (s *spec) wholeWorkloads() []string {
 	return slices.Sorted(maps.Keys(s.Workloads))
 }
 
-// extended reports whether the system needs a [client], because its connection alone does not
-// understand all that the file says.
-func (s *spec) extended() bool {
-	return len(s.Operations)+len(s.Workloads)+len(s.Features) > 0 || s.LeaderHint.Template != nil ||
-		s.Program != nil && (len(s.Program.Operations) > 0 || s.Program.LeaderHint) ||
-		s.CAS != nil && slices.ContainsFunc(s.CAS.Answers, func(r rule) bool { return r.Is == isAbsent })
+// wantsStringValues reports whether the values in a program's replies must be strings. Further
+// operations such as increment answer with numbers, so a program that uses any extension of the
+// basic protocol may leave out the quotes.
+func (s *spec) wantsStringValues() bool {
+	return len(s.Features)+len(s.Program.Operations) == 0 && !s.Program.LeaderHint
 }
 
 // validateAbilities checks the keys of [abilitySpec], and the operations of a program.

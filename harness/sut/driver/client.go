@@ -12,7 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
-// client implements each ability once, for the requests of a file and for a client program alike.
+// client is the [sut.Conn] of every file. It turns outcomes into the results of package sut, for
+// requests and for a client program alike.
 type client struct {
 	backend
 	spec       *spec
@@ -42,19 +43,28 @@ type outcome interface {
 	items() ([]outcome, error)
 }
 
-func (s *System) client(n sut.Node) *client {
-	c := &client{spec: s.spec, abilities: s.Abilities(), operations: map[string]operation{},
-		leader: new(sut.NodeID), sessions: &sessions{}}
+// requestClient returns a client that sends the requests of the file to n.
+func (s *System) requestClient(n sut.Node) *client {
+	leader := new(sut.NodeID)
+	return s.newClient(requestBackend{s.requestConn(n), leader}, leader)
+}
+
+// programClient returns a client that sends messages to a program.
+func (s *System) programClient(program *programConn) *client {
+	leader := new(sut.NodeID)
+	return s.newClient(programBackend{program, leader}, leader)
+}
+
+func (s *System) newClient(b backend, leader *sut.NodeID) *client {
+	c := &client{backend: b, spec: s.spec, abilities: s.Abilities(),
+		operations: map[string]operation{}, leader: leader, sessions: &sessions{}}
+	// [System.probe] sends get and put even to a program whose workloads have no keys.
+	keys := s.spec.hasKeys() || s.spec.Program != nil
+	basic := map[string]bool{"get": keys, "put": keys, "cas": !s.Lacks("cas")}
 	for _, op := range slices.Concat(basicOperations(), furtherOperations()) {
-		if s.spec.has(op.name) || op.name == "get" && s.spec.hasKeys() ||
-			op.name == "put" && s.spec.hasKeys() || op.name == "cas" && !s.Lacks("cas") {
+		if basic[op.name] || s.spec.has(op.name) {
 			c.operations[op.name] = op
 		}
-	}
-	if s.spec.Program != nil {
-		c.backend = programTransport{s.program(n), c.leader}
-	} else {
-		c.backend = fileTransport{s.http(n), s.spec, c.leader}
 	}
 	return c
 }
@@ -66,8 +76,8 @@ func (c *client) Offers(a sut.Ability) bool { return slices.Contains(c.abilities
 // can turn to that node.
 func (c *client) Leader() sut.NodeID { return *c.leader }
 
-// send carries out an operation, and returns its outcome and whether the outcome is positive.
-func (c *client) send(ctx context.Context, name string, q question) (outcome, bool, error) {
+// invoke carries out an operation, and returns its outcome and whether the outcome is positive.
+func (c *client) invoke(ctx context.Context, name string, q question) (outcome, bool, error) {
 	op, ok := c.operations[name]
 	if !ok {
 		return nil, false, sut.Failed(fmt.Errorf("the system %s has no %s: %w", c.spec.Name, name,
@@ -136,7 +146,7 @@ func (c *client) value(o outcome, needsVersion bool) (v sut.Value, err error) {
 }
 
 func (c *client) read(ctx context.Context, name string, q question) (sut.Value, error) {
-	o, found, err := c.send(ctx, name, q)
+	o, found, err := c.invoke(ctx, name, q)
 	if err != nil || !found {
 		return sut.Value{}, err
 	}
@@ -160,13 +170,13 @@ func (c *client) GetAt(ctx context.Context, key string, version uint64) (sut.Val
 
 // Put implements [sut.KV].
 func (c *client) Put(ctx context.Context, key, value string) error {
-	_, _, err := c.send(ctx, "put", question{Key: key, Value: value})
+	_, _, err := c.invoke(ctx, "put", question{Key: key, Value: value})
 	return err
 }
 
 // PutVersioned implements [sut.VersionedWriter].
 func (c *client) PutVersioned(ctx context.Context, key, value string) (uint64, error) {
-	o, _, err := c.send(ctx, "put", question{Key: key, Value: value})
+	o, _, err := c.invoke(ctx, "put", question{Key: key, Value: value})
 	if err != nil {
 		return 0, err
 	}
@@ -183,7 +193,7 @@ func (c *client) CAS(ctx context.Context, key, old, new string) (sut.CASResult, 
 func (c *client) CASVersioned(
 	ctx context.Context, key, old, new string,
 ) (sut.CASResult, uint64, error) {
-	o, swapped, err := c.send(ctx, "cas", question{Key: key, Old: old, New: new})
+	o, swapped, err := c.invoke(ctx, "cas", question{Key: key, Old: old, New: new})
 	switch {
 	case err != nil:
 		return sut.CASResult{}, 0, err
@@ -209,13 +219,13 @@ func (absentKey) items() ([]outcome, error)     { return nil, nil }
 
 // Delete implements [sut.Deleter].
 func (c *client) Delete(ctx context.Context, key string) (bool, error) {
-	_, existed, err := c.send(ctx, "delete", question{Key: key})
+	_, existed, err := c.invoke(ctx, "delete", question{Key: key})
 	return existed, err
 }
 
 // DeleteVersioned implements [sut.VersionedDeleter].
 func (c *client) DeleteVersioned(ctx context.Context, key string) (uint64, error) {
-	o, existed, err := c.send(ctx, "delete", question{Key: key})
+	o, existed, err := c.invoke(ctx, "delete", question{Key: key})
 	if err != nil || !existed {
 		return 0, err
 	}
@@ -224,13 +234,13 @@ func (c *client) DeleteVersioned(ctx context.Context, key string) (uint64, error
 
 // Append implements [sut.Appender].
 func (c *client) Append(ctx context.Context, key, text string) error {
-	_, _, err := c.send(ctx, "append", question{Key: key, Value: text})
+	_, _, err := c.invoke(ctx, "append", question{Key: key, Value: text})
 	return err
 }
 
 // Increment implements [sut.Incrementer].
 func (c *client) Increment(ctx context.Context, key string, delta int64) (int64, error) {
-	o, _, err := c.send(ctx, "increment", question{Key: key, arguments: arguments{Delta: delta}})
+	o, _, err := c.invoke(ctx, "increment", question{Key: key, arguments: arguments{Delta: delta}})
 	if err != nil {
 		return 0, err
 	}
@@ -239,14 +249,14 @@ func (c *client) Increment(ctx context.Context, key string, delta int64) (int64,
 
 // PutGuarded implements [sut.Guarder].
 func (c *client) PutGuarded(ctx context.Context, prefix, key, value string) (bool, error) {
-	_, applied, err := c.send(ctx, "put_guarded",
+	_, applied, err := c.invoke(ctx, "put_guarded",
 		question{Key: key, Value: value, arguments: prefixArguments(prefix)})
 	return applied, err
 }
 
 // Txn implements [sut.Transactor].
 func (c *client) Txn(ctx context.Context, t sut.Txn) (sut.TxnResult, error) {
-	o, succeeded, err := c.send(ctx, "txn", question{arguments: arguments{Txn: txnOf(t)}})
+	o, succeeded, err := c.invoke(ctx, "txn", question{arguments: arguments{Txn: txnOf(t)}})
 	if err != nil {
 		return sut.TxnResult{}, err
 	}
@@ -281,7 +291,7 @@ func (c *client) valueIfFound(item outcome) (sut.Value, error) {
 func (c *client) Grant(
 	ctx context.Context, key string, ttl time.Duration,
 ) (string, time.Duration, error) {
-	o, _, err := c.send(ctx, "grant", question{Key: key, arguments: ttlArguments(ttl)})
+	o, _, err := c.invoke(ctx, "grant", question{Key: key, arguments: ttlArguments(ttl)})
 	if err != nil {
 		return "", 0, err
 	}
@@ -304,12 +314,12 @@ func grantOf(o outcome) (g grant, err error) {
 
 // Renew implements [sut.Leaser].
 func (c *client) Renew(ctx context.Context, id string) (bool, error) {
-	_, existed, err := c.send(ctx, "renew", question{arguments: arguments{Lease: id}})
+	_, existed, err := c.invoke(ctx, "renew", question{arguments: arguments{Lease: id}})
 	return existed, err
 }
 
 // Revoke implements [sut.Leaser].
 func (c *client) Revoke(ctx context.Context, id string) (bool, error) {
-	_, existed, err := c.send(ctx, "revoke", question{arguments: arguments{Lease: id}})
+	_, existed, err := c.invoke(ctx, "revoke", question{arguments: arguments{Lease: id}})
 	return existed, err
 }

@@ -13,52 +13,63 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// fileTransport carries out operations with the requests of a file.
-type fileTransport struct {
-	requester
-	spec   *spec
+// requestBackend carries out operations with the requests of a file.
+type requestBackend struct {
+	*requestConn
 	leader *sut.NodeID
 }
 
-// requester is a connection that sends the requests of a file.
-type requester interface {
-	sut.Conn
-	ask(ctx context.Context, op *opSpec, q question) (answer, meaning, error)
-}
-
-func (t fileTransport) call(ctx context.Context, op operation, q question) (outcome, error) {
-	request, further := t.spec.Operations[op.name]
+func (b requestBackend) call(ctx context.Context, op operation, q question) (outcome, error) {
+	request, further := b.spec.Operations[op.name]
 	if !further {
-		basic := map[string]*opSpec{"get": t.spec.Get, "put": t.spec.Put, "cas": t.spec.CAS}
-		request = operationSpec{opSpec: *basic[op.name], Version: t.spec.Versions[op.name]}
+		basic := map[string]*opSpec{"get": b.spec.Get, "put": b.spec.Put, "cas": b.spec.CAS}
+		request = operationSpec{opSpec: *basic[op.name], Version: b.spec.Versions[op.name]}
 	}
-	return t.send(ctx, &request, q)
+	return b.callRequest(ctx, op.name, &request, q)
 }
 
-func (t fileTransport) send(ctx context.Context, op *operationSpec, q question) (outcome, error) {
-	a, is, err := t.ask(ctx, &op.opSpec, q)
-	*t.leader = ""
+func (b requestBackend) callRequest(
+	ctx context.Context, name string, op *operationSpec, q question,
+) (outcome, error) {
+	a, is, err := b.do(ctx, &op.opSpec, q)
+	*b.leader = ""
 	switch {
 	case err != nil:
-		hint, _ := t.spec.LeaderHint.fill(a) // most errors name no leader
-		*t.leader = sut.NodeID(hint)
+		hint, _ := b.spec.LeaderHint.fill(a) // most errors name no leader
+		*b.leader = sut.NodeID(hint)
 		return nil, err
 	case is == isAbsent:
 		return absentKey{}, nil
+	case is == isOther && name == "cas":
+		return failedCAS(op, a), nil
 	case is == isCompacted:
 		return nil, sut.CompactedError{Version: q.Version}
 	}
 	return answerOutcome{answer: a, is: is, templates: op.templates()}, nil
 }
 
+// failedCAS returns the outcome of a cas that found another value. The answer need not have that
+// value, and may belong to a request before the cas, which the templates of the cas do not fit.
+func failedCAS(cas *operationSpec, a answer) outcome {
+	o := answerOutcome{answer: a, is: isOther}
+	switch {
+	case a.noValue != nil:
+	case a.request == &cas.opSpec:
+		o.templates = cas.templates()
+	default:
+		o.templates = map[string]text{"value": a.request.Value}
+	}
+	return o
+}
+
 // Do implements [sut.Doer].
-func (t fileTransport) Do(
+func (b requestBackend) Do(
 	ctx context.Context, workload, f, key string, value json.RawMessage,
 ) (json.RawMessage, error) {
-	request, given := t.spec.Workloads[workload][f]
+	request, given := b.spec.Workloads[workload][f]
 	if !given {
 		return nil, sut.Failed(fmt.Errorf("the system %s has no %s in the workload %s: %w",
-			t.spec.Name, f, workload, errors.ErrUnsupported))
+			b.spec.Name, f, workload, errors.ErrUnsupported))
 	}
 	known := wholeOperations()[workload]
 	op := known[slices.Index(operationNames(known), f)]
@@ -71,7 +82,7 @@ func (t fileTransport) Do(
 	case json.Unmarshal(value, &g.ID) == nil:
 		q.Lease = g.ID
 	}
-	o, err := t.send(ctx, &request, q)
+	o, err := b.callRequest(ctx, op.name, &request, q)
 	switch {
 	case err != nil:
 		return nil, err
@@ -122,7 +133,7 @@ func (o answerOutcome) result(name string) (string, error) {
 	}
 	s, err := o.templates[o.scope+name].fillResult(o.answer)
 	if err != nil {
-		return "", fmt.Errorf("find %s in %.100q: %w", o.scope+name, o.answer.Body, err)
+		return "", fmt.Errorf("find the %s in %.100q: %w", o.scope+name, o.answer.Body, err)
 	}
 	return s, nil
 }

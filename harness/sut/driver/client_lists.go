@@ -44,7 +44,7 @@ func (c *client) Pages(ctx context.Context, prefix string, keys int) (all []sut.
 func (c *client) list(
 	ctx context.Context, name string, args arguments,
 ) (all []sut.Item, more *bool, _ error) {
-	o, _, err := c.send(ctx, name, question{arguments: args})
+	o, _, err := c.invoke(ctx, name, question{arguments: args})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -83,12 +83,12 @@ func (c *client) Watch(
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(watchGrace, cancel) })()
 	args := prefixArguments(prefix)
 	args.Version = after
-	if _, _, err := c.send(ctx, "watch", question{arguments: args}); err != nil {
+	if _, _, err := c.invoke(ctx, "watch", question{arguments: args}); err != nil {
 		return err
 	}
 	ready()
 	// An error does not matter: the next watch replaces this watch.
-	defer func() { _, _, _ = c.send(late, "unwatch", question{}) }()
+	defer func() { _, _, _ = c.invoke(late, "unwatch", question{}) }()
 	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
@@ -103,7 +103,7 @@ func (c *client) Watch(
 
 // events calls each for the events that the program has received since the last call.
 func (c *client) events(ctx context.Context, each func(sut.Event)) error {
-	o, _, err := c.send(ctx, "events", question{})
+	o, _, err := c.invoke(ctx, "events", question{})
 	if err != nil {
 		return err
 	}

@@ -3,38 +3,39 @@ package driver
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strconv"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// programTransport carries out operations with messages to a client program.
-type programTransport struct {
+// programBackend carries out operations with messages to a client program.
+type programBackend struct {
 	*programConn
 	leader *sut.NodeID
 }
 
-// send sends a message, and keeps the leader that an error names.
-func (t programTransport) send(ctx context.Context, message request) (reply, error) {
-	r, err := t.do(ctx, message)
+// doWithHint sends a message, and keeps the leader that an error names.
+func (b programBackend) doWithHint(ctx context.Context, message request) (reply, error) {
+	r, err := b.do(ctx, message)
 	var hint struct{ Error struct{ Leader sut.NodeID } }
-	if err != nil && t.spec.LeaderHint {
+	if err != nil && b.spec.LeaderHint {
 		_ = json.Unmarshal(r.line, &hint) // without a reply there is no hint
 	}
-	*t.leader = hint.Error.Leader
+	*b.leader = hint.Error.Leader
 	return r, err
 }
 
 // Do implements [sut.Doer].
-func (t programTransport) Do(
+func (b programBackend) Do(
 	ctx context.Context, workload, f, key string, value json.RawMessage,
 ) (json.RawMessage, error) {
-	r, err := t.send(ctx, request{Workload: workload, Function: f, Key: key, Value: value})
+	r, err := b.doWithHint(ctx, request{Workload: workload, Function: f, Key: key, Value: value})
 	return r.Value, err
 }
 
-func (t programTransport) call(ctx context.Context, op operation, q question) (outcome, error) {
+func (b programBackend) call(ctx context.Context, op operation, q question) (outcome, error) {
 	message := request{Function: op.name, Key: q.Key, arguments: q.arguments}
 	switch op.name {
 	case "cas":
@@ -42,7 +43,7 @@ func (t programTransport) call(ctx context.Context, op operation, q question) (o
 	case "put", "append", "put_guarded":
 		message.Value, _ = json.Marshal(q.Value) // encoding a string never fails
 	}
-	r, err := t.send(ctx, message)
+	r, err := b.doWithHint(ctx, message)
 	switch {
 	case hasCode(err, keyAbsent) && (op.no == isAbsent || op.name == "cas"):
 		return absentKey{}, nil
@@ -51,9 +52,14 @@ func (t programTransport) call(ctx context.Context, op operation, q question) (o
 	case err != nil:
 		return nil, err
 	}
-	o := replyOutcome{op: op}
+	o := replyOutcome{op: op, onlyStrings: b.system.spec.wantsStringValues()}
 	if err := json.Unmarshal(r.line, &o.fields); err != nil {
 		return nil, sut.Unreadable(err)
+	}
+	// The names of the fields of a [reply] may be in any case, such as "Value".
+	o.fields["value"] = r.Value
+	if r.Swapped != nil {
+		o.fields["swapped"] = strconv.AppendBool(nil, *r.Swapped)
 	}
 	if op.compacts && o.has("compacted") {
 		version, err := parsed(o, "compacted", parseUint)
@@ -78,8 +84,9 @@ func (s *System) askProgram(ctx context.Context, n sut.Node, message request) er
 
 // replyOutcome finds results in the fields of a program's reply.
 type replyOutcome struct {
-	op     operation
-	fields replyFields
+	op          operation
+	fields      replyFields
+	onlyStrings bool // a value must be a string
 }
 
 type replyFields = map[string]json.RawMessage
@@ -99,8 +106,12 @@ func (o replyOutcome) has(name string) bool { return o.fields[name] != nil && !o
 func (o replyOutcome) result(name string) (s string, _ error) {
 	raw := o.fields[name]
 	switch {
+	case name == "value" && !o.has(name):
+		return "", errors.New("the client program answered without a value")
 	case !o.has(name):
 		return "", fmt.Errorf("the client program answered without the field %s", name)
+	case name == "value" && o.onlyStrings && raw[0] != '"':
+		return "", fmt.Errorf("the client program answered a value that is not a string: %.100s", raw)
 	case raw[0] == '[' || raw[0] == '{':
 		return "", fmt.Errorf("the client program answered %.100s as %s", raw, name)
 	case raw[0] == '"':

@@ -71,11 +71,11 @@ func (c *client) advance(ctx context.Context, id *identity, limit uint64) error 
 	ctx, _ = exchange.WithOrigin(ctx, "") // these answers are not the answer to the operation
 	if id.seq >= limit {
 		// A session that stays open does no harm, so the answer does not matter.
-		_, _, _ = c.send(ctx, "close_session", question{arguments: arguments{Session: id.session}})
+		_, _, _ = c.invoke(ctx, "close_session", question{arguments: arguments{Session: id.session}})
 		*id = identity{}
 	}
 	if id.session == "" {
-		o, _, err := c.send(ctx, "open_session", question{})
+		o, _, err := c.invoke(ctx, "open_session", question{})
 		if err == nil {
 			id.session, err = parsed(o, "session", parseID)
 		}

@@ -204,7 +204,7 @@ func TestARefusalNamesTheLeader(t *testing.T) {
 
 func TestAProgramMaintainsAndTransfers(t *testing.T) {
 	c, messages := ableProgram(t, `"text":"done"`)
-	s, n := c.backend.(programTransport).system, sut.Node{ID: "n1"}
+	s, n := c.backend.(programBackend).system, sut.Node{ID: "n1"}
 	err := errors.Join(s.Maintain(t.Context(), n, "compact"),
 		s.Transfer(t.Context(), n, sut.Node{ID: "n2", Addr: netip.MustParseAddr("127.0.0.2")}))
 	want := []string{`{"id":1,"f":"maintain","task":"compact"}`,
@@ -251,6 +251,31 @@ workloads:
 		got, err := dial(t, s, n).(sut.Doer).Do(t.Context(), c.workload, c.f, "k", []byte(c.value))
 		if string(got) != c.want || (err != nil) != (c.want == "") || *request != c.request {
 			t.Errorf("%+v: got %s, %v after %q", c, got, err, *request)
+		}
+	}
+}
+
+func TestAFailedCASMeansTheSameWhateverElseTheFileHas(t *testing.T) {
+	const text = `
+name: s
+port: 1
+get: {path: /, answers: [{is: ok}]}
+put: {method: PUT, path: /, answers: [{is: ok}]}
+cas: {method: PUT, path: /, value: "{{.JSON.own}}", answers: [{is: other}], before: [%s]}
+%s`
+	const read = "path: /, prepares: true, answers: "
+	for before, want := range map[string]*sut.Value{
+		read + "[{is: ok}]":                             {Data: "1", Present: true},
+		read + "[{is: other}], value: '{{.JSON.read}}'": {Data: "2", Present: true},
+		read + "[{is: other}]":                          nil,
+	} {
+		for _, unrelated := range []string{"", "leader_hint: n1"} {
+			s := open(t, fmt.Sprintf(text, "{"+before+"}", unrelated), nil)
+			n, _ := serve(t, s, 200, `{"own":"1","read":"2"}`)
+			got, err := dial(t, s, n).CAS(t.Context(), "k", "3", "4")
+			if diff := cmp.Diff(sut.CASResult{Found: want}, got); err != nil || diff != "" {
+				t.Errorf("%s, with %q: %v\n%s", before, unrelated, err, diff)
+			}
 		}
 	}
 }

@@ -92,9 +92,9 @@ func (s *spec) actions() map[string]*actionSpec {
 // act carries out an action on n. The error of a command is definite only if it did not start.
 func (s *System) act(ctx context.Context, n sut.Node, a *actionSpec) error {
 	if a.Command == nil {
-		c := s.http(n)
+		c := s.requestConn(n)
 		defer c.Close()
-		_, _, err := c.ask(ctx, &a.opSpec, question{})
+		_, _, err := c.do(ctx, &a.opSpec, question{})
 		return err
 	}
 	at := s.placeOf(n)

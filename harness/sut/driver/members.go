@@ -169,13 +169,13 @@ func (s *System) sendChange(ctx context.Context, n sut.Node, name string, c memb
 	if s.spec.Program != nil {
 		_, err = s.askAboutMembers(ctx, n, name, c.forProgram())
 	} else {
-		conn := s.http(n)
+		conn := s.requestConn(n)
 		defer conn.Close()
 		op, q := s.spec.Members.requests()[name], question{memberChange: c}
 		if name == transferLeader {
 			op, q.To = s.spec.Transfer, c.Member
 		}
-		_, _, err = conn.ask(ctx, op, q)
+		_, _, err = conn.do(ctx, op, q)
 	}
 	if err != nil {
 		return fmt.Errorf("%s on %s: %w", name, n.ID, err)

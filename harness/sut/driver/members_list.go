@@ -63,9 +63,9 @@ func (s *System) askMembers(ctx context.Context, n sut.Node) (words memberWords,
 		}
 		return words, err
 	}
-	c, spec := s.http(n), s.spec.Members.List
+	c, spec := s.requestConn(n), s.spec.Members.List
 	defer c.Close()
-	a, _, err := c.ask(ctx, &spec.opSpec, question{})
+	a, _, err := c.do(ctx, &spec.opSpec, question{})
 	if err != nil {
 		return words, err
 	}
@@ -102,7 +102,7 @@ func (s *System) askAboutMembers(
 			return nil, sut.Failed(err)
 		}
 	}
-	c := s.program(n)
+	c := s.programClient(s.program(n))
 	defer c.Close()
 	return c.Do(ctx, "members", function, "", raw)
 }

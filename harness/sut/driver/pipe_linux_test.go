@@ -36,7 +36,7 @@ func TestAProgramWhoseFirstRequestHangsIsReplaced(t *testing.T) {
 	hang := func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 		defer cancel()
-		return c.Put(ctx, "hangs", "v")
+		return s.programClient(c).Put(ctx, "hangs", "v")
 	}
 	if err := hang(); err == nil {
 		t.Fatal("the request did not hang")
@@ -47,7 +47,7 @@ func TestAProgramWhoseFirstRequestHangsIsReplaced(t *testing.T) {
 	if err != nil {
 		t.Fatalf("the program still counts as starting: %v", err)
 	}
-	if _, err := c.Get(ctx, "there"); err != nil {
+	if _, err := s.programClient(c).Get(ctx, "there"); err != nil {
 		t.Errorf("the next request did not reach the node: %v", err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -283,76 +284,8 @@ type codedError struct {
 
 // hasCode reports whether err is definite and has one of the codes.
 func hasCode(err error, codes ...int) bool {
-	r, ok := errors.AsType[codedError](err)
-	for _, code := range codes {
-		if ok && r.code == code && sut.Definite(err) {
-			return true
-		}
-	}
-	return false
-}
-
-// Get implements [sut.KV].
-func (c *programConn) Get(ctx context.Context, key string) (sut.Value, error) {
-	t, err := c.do(ctx, request{Function: "get", Key: key})
-	switch {
-	case hasCode(err, keyAbsent):
-		return sut.Value{}, nil
-	case err != nil:
-		return sut.Value{}, err
-	case t.Value == nil:
-		return sut.Value{}, errors.New("the client program answered a get without a value")
-	}
-	return t.found()
-}
-
-// found returns the value of a reply; null means that the key is absent.
-func (t *reply) found() (sut.Value, error) {
-	var text *string
-	if err := json.Unmarshal(t.Value, &text); err != nil {
-		return sut.Value{}, fmt.Errorf("the client program answered a value that is not a string: %.100s",
-			t.Value)
-	}
-	if text == nil {
-		return sut.Value{}, nil
-	}
-	return sut.Value{Data: *text, Present: true}, nil
-}
-
-// Put implements [sut.KV].
-func (c *programConn) Put(ctx context.Context, key, value string) error {
-	text, err := json.Marshal(value)
-	if err == nil {
-		_, err = c.do(ctx, request{Function: "put", Key: key, Value: text})
-	}
-	return err
-}
-
-// Do implements [sut.Doer].
-func (c *programConn) Do(
-	ctx context.Context, workload, f, key string, value json.RawMessage,
-) (json.RawMessage, error) {
-	t, err := c.do(ctx, request{Workload: workload, Function: f, Key: key, Value: value})
-	return t.Value, err
-}
-
-// CAS implements [sut.KV].
-func (c *programConn) CAS(ctx context.Context, key, old, new string) (sut.CASResult, error) {
-	t, err := c.do(ctx, request{Function: "cas", Key: key, Old: &old, New: &new})
-	switch {
-	case hasCode(err, keyAbsent):
-		return sut.CASResult{Found: &sut.Value{}}, nil
-	case hasCode(err, preconditions):
-		return sut.CASResult{}, nil
-	case err != nil:
-		return sut.CASResult{}, err
-	case t.Swapped == nil: // whether it was swapped is unknown
-		return sut.CASResult{}, errors.New("the client program answered a cas without the field swapped")
-	case *t.Swapped || t.Value == nil:
-		return sut.CASResult{Swapped: *t.Swapped}, nil
-	}
-	found, err := t.found()
-	return sut.CASResult{Found: &found}, err
+	coded, ok := errors.AsType[codedError](err)
+	return ok && slices.Contains(codes, coded.code) && sut.Definite(err)
 }
 
 // status asks the program for the status of its node.

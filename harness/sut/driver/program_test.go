@@ -55,6 +55,7 @@ func clientProgram() {
 			"":          `"status":{"role":"leader","leader":"n1","term":3}`,
 			"null":      `"value":null`,
 			"number":    `"value":17`,
+			"capitals":  `"Swapped":false,"Value":"9"`,
 			"mute":      `"text":"done"`,
 			"pid":       fmt.Sprintf(`"value":"%d"`, os.Getpid()),
 		}
@@ -97,6 +98,7 @@ func TestAProgramAnswersReadsAndSwaps(t *testing.T) {
 	for key, want := range map[string]sut.CASResult{
 		"swaps": {Swapped: true}, "other": {Found: &sut.Value{Data: "9", Present: true}},
 		"differs": {}, "gone": {Found: &sut.Value{}},
+		"capitals": {Found: &sut.Value{Data: "9", Present: true}},
 	} {
 		got, err := c.CAS(t.Context(), key, "1", "2")
 		if diff := cmp.Diff(want, got); err != nil || diff != "" {
@@ -203,7 +205,7 @@ func TestAProgramThatBeginsSlowlyIsWaitedFor(t *testing.T) {
 	var started *process
 	for i := range 5 {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
-		v, err := c.Get(ctx, "there")
+		v, err := s.programClient(c).Get(ctx, "there")
 		cancel()
 		if !errors.Is(err, context.DeadlineExceeded) {
 			t.Fatalf("while it starts: got %v, %v", v, err)
@@ -213,7 +215,8 @@ func TestAProgramThatBeginsSlowlyIsWaitedFor(t *testing.T) {
 		}
 	}
 	ready()
-	if v, err := c.Get(t.Context(), "there"); err != nil || v.Data != "17" {
+	v, err := s.programClient(c).Get(t.Context(), "there")
+	if err != nil || v.Data != "17" {
 		t.Errorf("got %v, %v", v, err)
 	}
 	if c.proc != started {
@@ -227,7 +230,8 @@ func TestTheNextClientGetsAProgramThatIsStillStarting(t *testing.T) {
 	hasty := s.program(n)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 	defer cancel()
-	if _, err := hasty.Get(ctx, "there"); !errors.Is(err, context.DeadlineExceeded) {
+	_, err := s.programClient(hasty).Get(ctx, "there")
+	if !errors.Is(err, context.DeadlineExceeded) {
 		t.Fatalf("got %v, want no time to start", err)
 	}
 	started := hasty.proc
@@ -235,7 +239,8 @@ func TestTheNextClientGetsAProgramThatIsStillStarting(t *testing.T) {
 	ready()
 	next := s.program(n)
 	t.Cleanup(func() { _ = next.Close() })
-	if v, err := next.Get(t.Context(), "empty"); err != nil || !v.Present || v.Data != "" {
+	v, err := s.programClient(next).Get(t.Context(), "empty")
+	if err != nil || !v.Present || v.Data != "" {
 		t.Errorf("got %v, %v, want the answer to its own request", v, err)
 	}
 	if next.proc != started {

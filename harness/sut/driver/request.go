@@ -32,11 +32,11 @@ type judgedAnswer struct {
 	err  error
 }
 
-// send sends one request, judges its answer, and tells the observer of ctx.
-func (c *httpConn) send(
+// sendAndJudge sends one request, judges its answer, and tells the observer of ctx.
+func (c *requestConn) sendAndJudge(
 	ctx context.Context, name string, r *opSpec, q question, to destination,
 ) (o judgedAnswer) {
-	got, request, err := c.transmit(ctx, r, q, to)
+	got, request, err := c.roundTrip(ctx, r, q, to)
 	if err != nil {
 		o = judgedAnswer{is: meaningOfError(err), err: err}
 	} else {
@@ -62,8 +62,8 @@ func (c *httpConn) send(
 	return o
 }
 
-// transmit fills in a request and sends it. The function describe returns the request as text.
-func (c *httpConn) transmit(
+// roundTrip fills in a request and sends it. The function describe returns the request as text.
+func (c *requestConn) roundTrip(
 	ctx context.Context, r *opSpec, q question, to destination,
 ) (a transport.Answer, describe func() string, err error) {
 	path, badPath := r.Path.fill(q)
@@ -99,7 +99,7 @@ func (c *httpConn) transmit(
 }
 
 // endpoint returns the port of n that serves a request.
-func (c *httpConn) endpoint(r *opSpec, n node) (end transport.Endpoint, err error) {
+func (c *requestConn) endpoint(r *opSpec, n node) (end transport.Endpoint, err error) {
 	addr, err := netip.ParseAddr(n.Addr)
 	if err != nil {
 		return end, err

@@ -16,21 +16,21 @@ import (
 // maxRedirects is the number of redirects that an operation follows.
 const maxRedirects = 5
 
-// ask carries out an operation: it sends the requests in op.Before and then op itself, and returns
+// do carries out an operation: it sends the requests in op.Before and then op itself, and returns
 // the last answer and its meaning. The error is definite if the operation certainly did not happen.
-func (c *httpConn) ask(ctx context.Context, op *opSpec, q question) (answer, meaning, error) {
-	o := c.operate(ctx, op, q, c.at.Node)
+func (c *requestConn) do(ctx context.Context, op *opSpec, q question) (answer, meaning, error) {
+	o := c.doAt(ctx, op, q, c.at.Node)
 	return o.answer, o.is, o.err
 }
 
-// operate carries out an operation at a node. After a redirect it begins again at the other node.
-func (c *httpConn) operate(ctx context.Context, op *opSpec, q question, at node) judgedAnswer {
+// doAt carries out an operation at a node. After a redirect it begins again at the other node.
+func (c *requestConn) doAt(ctx context.Context, op *opSpec, q question, at node) judgedAnswer {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	q.place = c.at
 	paths := map[*opSpec]string{} // the paths that redirects have named
 	for redirects := 0; ; redirects++ {
-		o := c.sequence(ctx, op, q, at, paths)
+		o := c.sendSequence(ctx, op, q, at, paths)
 		if o.err == nil {
 			exchange.NoteOrigin(ctx, exchange.Origin{Node: at.ID, Read: o.request != op})
 		}
@@ -49,14 +49,14 @@ func (c *httpConn) operate(ctx context.Context, op *opSpec, q question, at node)
 	}
 }
 
-// sequence sends the requests of an operation until an answer is not ok. What that answer means for
-// the operation depends on the requests so far:
+// sendSequence sends the requests of an operation until an answer is not ok. What that answer means
+// for the operation depends on the requests so far:
 //
 //  1. If an earlier request has changed something, a part of the operation has happened: unknown.
 //  2. Otherwise, if the request only prepares, the operation cannot happen any more: an error is
 //     definite, even a timeout.
 //  3. Otherwise the meaning of the answer is the meaning of the operation.
-func (c *httpConn) sequence(
+func (c *requestConn) sendSequence(
 	ctx context.Context, op *opSpec, q question, at node, paths map[*opSpec]string,
 ) (o judgedAnswer) {
 	for _, client := range c.resp {
@@ -65,7 +65,7 @@ func (c *httpConn) sequence(
 	q.Kept = c.system.keptValues()
 	changed := false
 	for _, r := range append(slices.Clip(op.Before), op) {
-		if o = c.send(ctx, op.From.Key, r, q, destination{at, paths[r]}); o.is == isOK {
+		if o = c.sendAndJudge(ctx, op.From.Key, r, q, destination{at, paths[r]}); o.is == isOK {
 			maps.Copy(q.Kept, o.kept)
 			changed = changed || !r.Prepares
 			continue

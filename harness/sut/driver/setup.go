@@ -75,12 +75,12 @@ func (s *System) continueSetup(ctx context.Context, nodes []sut.Node, skip int) 
 			if skip--; skip >= 0 {
 				continue
 			}
-			c := s.http(n)
+			c := s.requestConn(n)
 			at := c.at.Node
 			if step.At == firstNode {
 				at = s.spec.nodeOf(nodes[0], nodes)
 			}
-			o := c.operate(ctx, &step.opSpec, question{}, at)
+			o := c.doAt(ctx, &step.opSpec, question{}, at)
 			_ = c.Close()
 			if o.err != nil {
 				return fmt.Errorf("initialise the cluster: %s, for %s: %w", step.From.Position(), n.ID, o.err)

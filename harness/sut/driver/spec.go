@@ -86,7 +86,7 @@ type opSpec struct {
 	Port      uint16 `json:"port"`      // overrides the port of the file
 	Plaintext bool   `json:"plaintext"` // the request does not use the file's TLS
 
-	// Before lists the requests that are sent first; see [httpConn.sequence].
+	// Before lists the requests that are sent first; see [requestConn.sendSequence].
 	Before []*opSpec `json:"before"`
 	// Keep names values of an ok answer, which later requests find in .Kept.
 	Keep map[string]text `json:"keep"`

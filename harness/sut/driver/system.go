@@ -204,9 +204,9 @@ func (s *System) Maintain(ctx context.Context, n sut.Node, work string) error {
 	if s.spec.Program != nil {
 		return s.askProgram(ctx, n, request{Function: "maintain", Task: work})
 	}
-	c := s.http(n)
+	c := s.requestConn(n)
 	defer c.Close()
-	_, _, err := c.ask(ctx, s.spec.Maintenance[work], question{})
+	_, _, err := c.do(ctx, s.spec.Maintenance[work], question{})
 	return err
 }
 
@@ -221,9 +221,9 @@ func (s *System) Transfer(ctx context.Context, n, to sut.Node) error {
 	if s.spec.Program != nil {
 		return s.askProgram(ctx, n, request{Function: "transfer", To: to})
 	}
-	c := s.http(n)
+	c := s.requestConn(n)
 	defer c.Close()
-	_, _, err := c.ask(ctx, s.spec.Transfer, question{To: s.placeOf(to).Node})
+	_, _, err := c.do(ctx, s.spec.Transfer, question{To: s.placeOf(to).Node})
 	return err
 }
 
@@ -265,13 +265,10 @@ func (s *System) place(self sut.Node, all []sut.Node) place {
 
 // Dial implements [sut.System]. The first operation connects, or starts the program.
 func (s *System) Dial(_ context.Context, n sut.Node) (sut.Conn, error) {
-	if s.spec.extended() {
-		return s.client(n), nil
-	}
 	if s.spec.Program != nil {
-		return s.program(n), nil
+		return s.programClient(s.program(n)), nil
 	}
-	return s.http(n), nil
+	return s.requestClient(n), nil
 }
 
 // Status implements [sut.System]. A node without a status is ready once it returns a probe value
@@ -286,7 +283,7 @@ func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 	case s.spec.Program != nil && !s.lacksStatus():
 		st, err = s.statusClient(n).status(ctx)
 	case s.spec.Program == nil && s.spec.Status != nil:
-		c := s.http(n)
+		c := s.requestConn(n)
 		defer c.Close()
 		st, err = c.status(ctx)
 	default:
@@ -345,11 +342,10 @@ const probeKey = "raftcheck_ready"
 func (s *System) probe(ctx context.Context, n sut.Node) error {
 	var kv sut.KV
 	if s.spec.Program != nil {
-		kv = s.statusClient(n)
+		kv = s.programClient(s.statusClient(n))
 	} else {
-		c := s.http(n)
-		defer c.Close()
-		kv = c
+		kv = s.requestClient(n)
+		defer kv.Close()
 	}
 	v, err := kv.Get(ctx, probeKey)
 	if err != nil {

@@ -3,16 +3,20 @@ package driver
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
 )
 
-// httpConn is a client of one node that sends the requests defined in the file, by HTTP, gRPC or
-// RESP. It talks to other nodes only if a rule follows a redirect.
-type httpConn struct {
+// requestConn sends the requests of a file to one node, by HTTP, gRPC or RESP. It talks to other
+// nodes only if a rule follows a redirect. An operation passes these methods:
+//
+//	do, doAt      follow redirects
+//	sendSequence  sends the requests under "before", and then the operation's own
+//	sendAndJudge  applies the rules to the answer to one request
+//	roundTrip     fills in the templates, and speaks the protocol
+type requestConn struct {
 	system *System
 	spec   *spec
 	at     place
@@ -23,8 +27,8 @@ type httpConn struct {
 	resp map[transport.Endpoint]*transport.RESP
 }
 
-func (s *System) http(n sut.Node) *httpConn {
-	return &httpConn{
+func (s *System) requestConn(n sut.Node) *requestConn {
+	return &requestConn{
 		system: s, spec: s.spec, at: s.placeOf(n),
 		http: map[transport.Endpoint]*transport.HTTP{},
 		grpc: map[transport.Endpoint]*transport.GRPC{},
@@ -33,7 +37,7 @@ func (s *System) http(n sut.Node) *httpConn {
 }
 
 // Close implements [sut.Conn].
-func (c *httpConn) Close() error {
+func (c *requestConn) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, client := range c.http {
@@ -46,38 +50,6 @@ func (c *httpConn) Close() error {
 		client.Close()
 	}
 	return nil
-}
-
-// Get implements [sut.KV].
-func (c *httpConn) Get(ctx context.Context, key string) (sut.Value, error) {
-	a, is, err := c.ask(ctx, c.spec.Get, question{Key: key})
-	if err != nil || is == isAbsent {
-		return sut.Value{}, err
-	}
-	return c.spec.Get.value(a)
-}
-
-// Put implements [sut.KV].
-func (c *httpConn) Put(ctx context.Context, key, value string) error {
-	_, _, err := c.ask(ctx, c.spec.Put, question{Key: key, Value: value})
-	return err
-}
-
-// CAS implements [sut.KV].
-func (c *httpConn) CAS(ctx context.Context, key, old, new string) (sut.CASResult, error) {
-	if c.spec.CAS == nil {
-		return sut.CASResult{}, sut.Failed(fmt.Errorf("the system %s has no cas", c.spec.Name))
-	}
-	a, is, err := c.ask(ctx, c.spec.CAS, question{Key: key, Old: old, New: new})
-	if err != nil || is == isOK {
-		return sut.CASResult{Swapped: err == nil}, err
-	}
-	// The answer may be to a request before the cas.
-	if a.request.Value.Template == nil || a.noValue != nil {
-		return sut.CASResult{}, nil
-	}
-	found, err := a.request.value(a)
-	return sut.CASResult{Found: &found}, err
 }
 
 // whyNoValue returns an error if no value can be taken from an answer to r.
@@ -96,25 +68,10 @@ func (s *spec) whyNoValue(r *opSpec, a transport.Answer) error {
 	return nil
 }
 
-// value returns the value in an answer.
-func (o *opSpec) value(a answer) (sut.Value, error) {
-	if a.noValue != nil {
-		return sut.Value{}, a.noValue
-	}
-	if o.Value.Template == nil {
-		return sut.Value{Data: a.Body, Present: true}, nil
-	}
-	data, err := o.Value.fillResult(a)
-	if err != nil {
-		return sut.Value{}, fmt.Errorf("find the value in %.100q: %w", a.Body, err)
-	}
-	return sut.Value{Data: data, Present: true}, nil
-}
-
 // status asks the node for its status.
-func (c *httpConn) status(ctx context.Context) (st sut.Status, err error) {
+func (c *requestConn) status(ctx context.Context) (st sut.Status, err error) {
 	spec := c.spec.Status
-	a, is, err := c.ask(ctx, &spec.opSpec, question{})
+	a, is, err := c.do(ctx, &spec.opSpec, question{})
 	if err != nil || is == isFollows {
 		return sut.Status{Role: follower}, err
 	}
