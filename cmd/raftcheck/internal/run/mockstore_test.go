@@ -2,6 +2,7 @@ package run
 
 import (
 	"bufio"
+	"encoding/base64"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
@@ -26,10 +27,17 @@ type mockStore struct {
 	features
 	loses bool // every third change is acknowledged and dropped
 
-	mu      sync.Mutex  // guards the fields below
-	states  []mockState // after each change
-	applied map[int]int // by node, the index of its state
-	changes int
+	mu       sync.Mutex  // guards the fields below
+	states   []mockState // after each change
+	applied  map[int]int // by node, the index of its state
+	changes  int
+	sessions int
+	answers  map[string]mockAnswer // by the identity of the request
+}
+
+type mockAnswer struct {
+	value string
+	hit   int
 }
 
 type mockState struct {
@@ -47,14 +55,15 @@ const (
 
 func newMockStore(f features, loses bool) *mockStore {
 	return &mockStore{features: f, loses: loses, applied: map[int]int{},
-		states: []mockState{{data: map[string]string{}}}}
+		answers: map[string]mockAnswer{}, states: []mockState{{data: map[string]string{}}}}
 }
 
 // do answers a command, whose words are separated by commas. hit is 0 for a negative answer, and
-// otherwise 1.
+// otherwise 1. A change that ends with "@" and an identity is carried out only once.
 func (s *mockStore) do(node int, command string) (value string, hit int, refused bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	command, identity, _ := strings.Cut(command, "@")
 	args, strong := strings.Split(command, ","), s.reads == "linearizable"
 	if command == "status" {
 		return mockLeaderID, 1, false
@@ -71,12 +80,22 @@ func (s *mockStore) do(node int, command string) (value string, hit int, refused
 		(strong || !reads) {
 		return "", 0, true
 	}
+	if command == "open_session" {
+		s.sessions++
+		return strconv.Itoa(s.sessions), 1, false
+	}
+	if first, repeated := s.answers[identity]; repeated {
+		return first.value, first.hit, false
+	}
 	if !reads {
 		data = maps.Clone(s.states[len(s.states)-1].data)
 	}
 	value, ok := executeCommand(data, args)
 	if ok {
 		hit = 1
+	}
+	if identity != "" && !reads {
+		s.answers[identity] = mockAnswer{value, hit}
 	}
 	if ok && !reads {
 		if s.changes++; !s.loses || s.changes%3 != 0 {
@@ -113,6 +132,8 @@ func executeCommand(data map[string]string, args []string) (value string, ok boo
 		if ok = value != ""; ok {
 			value, data[key], _ = strings.Cut(value, " ")
 		}
+	case "txn":
+		return executeTxn(data, args[1])
 	case "range":
 		var items [][2]string
 		for _, k := range slices.Sorted(maps.Keys(data)) {
@@ -124,6 +145,31 @@ func executeCommand(data map[string]string, args []string) (value string, ok boo
 		return string(list), items != nil
 	}
 	return value, ok
+}
+
+// executeTxn carries out a transaction in Base64 of JSON, and returns the results of its steps.
+func executeTxn(data map[string]string, encoded string) (results string, succeeded bool) {
+	var txn struct {
+		If, Then, Else []struct{ Is, Op, Key, Value string }
+	}
+	text := base64.NewDecoder(base64.StdEncoding, strings.NewReader(encoded))
+	if err := json.NewDecoder(text).Decode(&txn); err != nil {
+		panic(err)
+	}
+	steps, succeeded := txn.Then, true
+	for _, c := range txn.If {
+		value, found := data[c.Key]
+		if found == (c.Is == "absent") || c.Is == "value" && value != c.Value {
+			steps, succeeded = txn.Else, false
+		}
+	}
+	items := [][2]any{}
+	for _, step := range steps {
+		value, found := executeCommand(data, []string{step.Op, step.Key, step.Value})
+		items = append(items, [2]any{found, value})
+	}
+	list, _ := json.Marshal(items)
+	return string(list), succeeded
 }
 
 // listen serves clients until the test ends, and returns the function that connects to a node.

@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
@@ -24,13 +25,17 @@ func (f features) values() []string {
 	return []string{f.protocol, f.reads, f.redirects, f.serves, f.workload, f.waiver}
 }
 
-// featureValues lists the values of each feature. It has only workloads that accept all reads.
+// txnWorkloads use transactions, and need linearizable reads.
+var txnWorkloads = []string{"append", "bank", "lock"}
+
+// featureValues lists the values of each feature.
 var featureValues = [][]string{
 	{"http", "grpc", "resp"},
 	{"linearizable", "sequential", "eventual"},
 	{"followed", "none"},
 	{"all", "leader"},
-	{"mixed", "register", "set", "counter", "queue", "native-queue"},
+	{"mixed", "register", "set", "counter", "queue", "native-queue", "counter-retry",
+		"append", "bank", "lock"},
 	{"", "liveness", "conduct"},
 }
 
@@ -53,6 +58,18 @@ var featureTable = []features{
 	{"http", "linearizable", "none", "leader", "native-queue", "conduct"},
 	{"grpc", "sequential", "followed", "all", "native-queue", "liveness"},
 	{"resp", "eventual", "none", "all", "native-queue", ""},
+	{"http", "sequential", "followed", "all", "counter-retry", "liveness"},
+	{"grpc", "eventual", "followed", "leader", "counter-retry", ""},
+	{"resp", "linearizable", "none", "all", "counter-retry", "conduct"},
+	{"http", "linearizable", "followed", "all", "append", ""},
+	{"grpc", "linearizable", "none", "leader", "append", "liveness"},
+	{"resp", "linearizable", "followed", "leader", "append", "conduct"},
+	{"grpc", "linearizable", "followed", "all", "bank", ""},
+	{"resp", "linearizable", "none", "leader", "bank", "liveness"},
+	{"http", "linearizable", "followed", "leader", "bank", "conduct"},
+	{"resp", "linearizable", "followed", "all", "lock", ""},
+	{"http", "linearizable", "none", "leader", "lock", "liveness"},
+	{"grpc", "linearizable", "followed", "leader", "lock", "conduct"},
 }
 
 func TestTheTableHasEveryPairOfFeatures(t *testing.T) {
@@ -61,7 +78,8 @@ func TestTheTableHasEveryPairOfFeatures(t *testing.T) {
 			for _, a := range featureValues[i] {
 				for _, b := range featureValues[j] {
 					has := func(f features) bool { return f.values()[i] == a && f.values()[j] == b }
-					if !slices.ContainsFunc(featureTable, has) {
+					refused := slices.Contains(txnWorkloads, a) && sut.Reads(b).MayBeStale()
+					if !refused && !slices.ContainsFunc(featureTable, has) {
 						t.Errorf("no row has both %q and %q", a, b)
 					}
 				}
@@ -109,6 +127,10 @@ func runAgainst(t *testing.T, store *mockStore) Result {
 	return Do(exchange.WithNetwork(t.Context(), store.listen(t)), Request{Spec: spec})
 }
 
+func (f features) hasSessions() bool {
+	return f.workload == "counter-retry" || f.workload == "append"
+}
+
 // file returns the system's file of a [mockStore].
 func (f features) file() string {
 	fields, refused := `method: GET, path: /, body: "%s"`, 307
@@ -124,6 +146,9 @@ func (f features) file() string {
 		redirect := ""
 		if f.redirects == "followed" && command != "status" {
 			redirect = `, redirect: "{{.Body}}"`
+		}
+		if f.hasSessions() {
+			command += "{{if .Seq}}@{{.Session}}/{{.Seq}}{{end}}"
 		}
 		return fmt.Sprintf(fields+`, answers: [{status: [%d], is: fail%s}, {when: "{{not %s}}", is: %s}, {is: ok}]`,
 			command, refused, redirect, hit, miss)
@@ -148,6 +173,14 @@ operations:
   range: {` + request("range,{{.Prefix}}", "absent") + `, items: ` + value + `,
     item: {key: "{{index .Item 0}}", value: "{{index .Item 1}}"}}
 `
+	if f.hasSessions() {
+		text += `  open_session: {` + request("open_session", "unknown") + `, session: ` + value + "}\n"
+	}
+	if slices.Contains(txnWorkloads, f.workload) {
+		text += `  txn: {` + request("txn,{{b64 (json .Txn)}}", "other") + `, items: ` + value + `,
+    item: {found: "{{index .Item 0}}", value: "{{index .Item 1}}"}}
+`
+	}
 	if f.workload == "native-queue" {
 		text += `workloads:
   queue:
