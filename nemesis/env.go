@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
@@ -137,7 +138,8 @@ const (
 func (e *Env) currentLeader(ctx context.Context) sut.NodeID {
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
-	ids := union(slices.Concat(e.members.configurations(e)...), nil)
+	t := e.topology()
+	ids := union(slices.Concat(t.VoterSets()...), nil)
 	answers, admin := make(chan sut.Status, len(ids)), e.Admin
 	for _, id := range ids {
 		go func() { // may outlive this call
@@ -148,20 +150,17 @@ func (e *Env) currentLeader(ctx context.Context) sut.NodeID {
 			answers <- st
 		}()
 	}
-	var best sut.Status
 	enough := time.After(askGrace)
-	for waited, heard := false, 0; heard < len(ids) && (best.ID == "" || !waited); {
+	for waited, heard := false, 0; heard < len(ids) && (t.Leader() == "" || !waited); {
 		select {
 		case st := <-answers:
 			heard++
-			if st.Role == "leader" && (best.ID == "" || st.Term > best.Term) {
-				best = st
-			}
+			t.Observe(st.ID, st.Role, st.Term)
 		case <-enough:
 			waited = true
 		}
 	}
-	return best.ID
+	return t.Leader()
 }
 
 // resolve returns the nodes that a step is aimed at: the nodes that its target names, and the
@@ -209,12 +208,12 @@ func (e *Env) resolve(ctx context.Context, c *chooser) (nodes []sut.NodeID, err 
 // withRole finds the members that have a role.
 func (e *Env) withRole(ctx context.Context, t Target, rng *rand.Rand) ([]sut.NodeID, error) {
 	ids := e.ids()
-	few := (len(ids) - 1) / 2
+	few := topology.Minority(len(ids))
 	switch t {
 	case Minority:
 		return draw(ids, few, rng, t)
 	case Majority:
-		return draw(ids, few+1, rng, t)
+		return draw(ids, few+1, rng, t) // the fewest nodes that leave the others no majority
 	case subject, third, others:
 		return e.aroundSubject(ctx, t, rng)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/logevent"
+	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -162,7 +163,7 @@ func (r *poller) ask(ctx context.Context, id sut.NodeID) (nodeView, error) {
 // eventNode returns the node in which an event happened between two answers of node id, or "" if it
 // did not happen.
 func eventNode(event string, id sut.NodeID, was, is nodeView) sut.NodeID {
-	led, leads := was.Role == "leader", is.Role == "leader"
+	led, leads := topology.Leads(was.Role), topology.Leads(is.Role)
 	switch {
 	case event == "become_leader" && leads && (!led || is.Term > was.Term),
 		event == "stepped_down" && led && !leads,

@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
@@ -39,7 +40,7 @@ func damage(do fileDamager) injector {
 		_ diskCounts,
 	) (Effect, error) {
 		step := c.step
-		if len(nodes) > (len(env.ids())-1)/2 {
+		if len(nodes) > topology.Minority(len(env.ids())) {
 			return Effect{}, Skip("damage to %d nodes would leave no majority", len(nodes))
 		}
 		alone := dropPackets(linksAround(env.all(), nodes))

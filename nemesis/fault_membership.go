@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -49,7 +50,7 @@ func memberships() []fault {
 	exchange := change("exchange", "a minority of the members is replaced by other nodes in one "+
 		"change, and later changed back", 5, onMembers(exchangeMembers),
 		LeaderMinority, FollowerMinority)
-	exchange.lacks, exchange.spares = lacksJointChange, func(n int) int { return (n - 1) / 2 }
+	exchange.lacks, exchange.spares = lacksJointChange, topology.Minority
 	crash := change("crash", "a node crashes while it joins: it restarts, is given up, or another "+
 		"joins instead; and a node joins while a member is down", 3, onMembers(crashNewcomer), Follower)
 	crash.lacks, crash.spares = lacksJointChange, func(int) int { return 2 }
@@ -126,48 +127,48 @@ func onMembers(do strike) injector {
 
 func subset(part, whole []sut.NodeID) bool { return len(without(part, whole)) == 0 }
 
-// addMember returns an injector that adds a newcomer, first as a learner if learns is set. Healing
-// removes it and ends its process.
-func addMember(learns bool) injector {
+// addMember returns an injector that adds a newcomer, first as a learner if asLearner is set.
+// Healing removes it and ends its process.
+func addMember(asLearner bool) injector {
 	return func(ctx context.Context, env *Env, _ Step) (eff Effect, err error) {
-		come, err := env.newcomers(1, false)
+		newcomers, err := env.newcomers(1, false)
 		if err != nil {
 			return eff, err
 		}
-		eff = Effect{Nodes: come, Undo: env.removeNewcomer(come, learns)}
-		if learns {
-			return eff, env.makeLearner(ctx, come[0], true)
+		eff = Effect{Nodes: newcomers, Undo: env.removeNewcomer(newcomers, asLearner)}
+		if asLearner {
+			return eff, env.makeLearner(ctx, newcomers[0], true)
 		}
-		return eff, env.admit(ctx, come, nil)
+		return eff, env.admit(ctx, newcomers, nil)
 	}
 }
 
-// removeNewcomer returns a function that removes a newcomer and ends its process. If learns is set,
-// the newcomer is a learner, and becomes a voting member first.
+// removeNewcomer returns a function that removes a newcomer and ends its process. If asLearner is
+// set, the newcomer is a learner, and becomes a voting member first.
 func (e *Env) removeNewcomer(
-	come []sut.NodeID, learns bool,
+	newcomers []sut.NodeID, asLearner bool,
 ) func(ctx context.Context) (any, error) {
 	return func(ctx context.Context) (any, error) {
-		if learns && !slices.Contains(e.ids(), come[0]) {
-			if err := e.change(ctx, come, nil); err != nil {
+		if asLearner && !slices.Contains(e.ids(), newcomers[0]) {
+			if err := e.change(ctx, newcomers, nil); err != nil {
 				return nil, err
 			}
 		}
-		now, leave := e.ids(), come
-		if !slices.Contains(now, come[0]) {
-			leave = nil
+		now, leaving := e.ids(), newcomers
+		if !slices.Contains(now, newcomers[0]) {
+			leaving = nil
 			if len(now) > len(e.Cluster.Nodes()) { // another fault has replaced it
-				leave = now[:1]
+				leaving = now[:1]
 			}
 		}
-		return e.restoreMembers(ctx, nil, leave, come)
+		return e.restoreMembers(ctx, nil, leaving, newcomers)
 	}
 }
 
 // removeMember returns a strike that removes a member while its process keeps running. The node may
-// not know that it was removed, and may ask for votes. If learns is set, it stays as a learner.
+// not know that it was removed, and may ask for votes. If asLearner is set, it stays as a learner.
 // Healing makes it a voting member again.
-func removeMember(learns bool) strike {
+func removeMember(asLearner bool) strike {
 	return func(
 		ctx context.Context, env *Env, _ *chooser, target []sut.NodeID,
 	) (Effect, error) {
@@ -176,7 +177,7 @@ func removeMember(learns bool) strike {
 			return env.restoreMembers(ctx, env.removedMembers(held), nil, held)
 		}}
 		var err error
-		if learns {
+		if asLearner {
 			err = env.makeLearner(ctx, target[0], false)
 		} else {
 			err = env.change(ctx, nil, target)
@@ -195,14 +196,14 @@ func replaceMember(
 ) (Effect, error) {
 	eff := Effect{Nodes: target}
 	wipe := env.joining(target[0], env.ids()).Wipe
-	come := target
+	newcomers := target
 	if !wipe {
 		fresh, err := env.newcomers(len(target), true)
 		if err != nil {
 			return eff, err
 		}
-		come = fresh
-		eff.Nodes = slices.Concat(target, come)
+		newcomers = fresh
+		eff.Nodes = slices.Concat(target, newcomers)
 	}
 	env.members.change.Lock() // no other fault may remove them after they are killed
 	defer env.members.change.Unlock()
@@ -215,15 +216,15 @@ func replaceMember(
 		err = Skip("some of %v have left or were killed meanwhile", target)
 	}
 	if err != nil {
-		env.members.reserve(come, false)
+		env.members.reserve(newcomers, false)
 		return eff, err
 	}
-	reserved := come
+	reserved := newcomers
 	eff.Undo = func(ctx context.Context) (any, error) {
 		// Finish the replacement: the killed nodes must not come back.
 		var err error
-		if gone := stillMembers(env, target, come); len(gone) > 0 {
-			err = env.admit(ctx, come, gone)
+		if gone := stillMembers(env, target, newcomers); len(gone) > 0 {
+			err = env.admit(ctx, newcomers, gone)
 		} else {
 			env.members.reserve(reserved, false)
 		}
@@ -239,8 +240,8 @@ func replaceMember(
 			return eff, asSkip(err)
 		}
 	}
-	err = env.changeNow(ctx, come, target, defaultRetry)
-	if env.members.reserve(come, err != nil); err != nil {
+	err = env.changeLocked(ctx, newcomers, target, defaultRetry)
+	if env.members.reserve(newcomers, err != nil); err != nil {
 		return eff, err
 	}
 	reserved = nil // from now on other faults may use them
@@ -256,9 +257,9 @@ func (e *Env) wipe(ctx context.Context, id sut.NodeID) error {
 	return joiner.Wipe(ctx)
 }
 
-// stillMembers returns the nodes of target that are still members and not in come.
-func stillMembers(env *Env, target, come []sut.NodeID) (still []sut.NodeID) {
-	for _, id := range without(target, come) {
+// stillMembers returns the nodes of target that are still members and not in newcomers.
+func stillMembers(env *Env, target, newcomers []sut.NodeID) (still []sut.NodeID) {
+	for _, id := range without(target, newcomers) {
 		if slices.Contains(env.ids(), id) {
 			still = append(still, id)
 		}
@@ -292,32 +293,32 @@ func rotateMembers(as string) strike {
 				return []string{"member", "learner"}[rng.IntN(2)]
 			})
 		}
-		var come, gone []sut.NodeID
+		var newcomers, gone []sut.NodeID
 		eff := Effect{Nodes: target, Undo: func(ctx context.Context) (any, error) {
-			return env.release(ctx, come, gone)
+			return env.release(ctx, newcomers, gone)
 		}}
 		for _, old := range target {
 			var err error
-			if come, err = env.newcomers(1, false); err != nil {
+			if newcomers, err = env.newcomers(1, false); err != nil {
 				return eff, err
 			}
-			leave := []sut.NodeID{old}
+			leaving := []sut.NodeID{old}
 			gone = append(gone, old)
 			if as == "learner" {
-				err = env.makeLearner(ctx, come[0], true)
+				err = env.makeLearner(ctx, newcomers[0], true)
 				if err == nil {
-					err = env.admit(ctx, come, nil)
+					err = env.admit(ctx, newcomers, nil)
 				}
 				if err == nil {
-					err = env.change(ctx, nil, leave)
+					err = env.change(ctx, nil, leaving)
 				}
 			} else {
-				err = env.admit(ctx, come, leave)
+				err = env.admit(ctx, newcomers, leaving)
 			}
 			if err != nil {
-				return eff, fmt.Errorf("replace %s by %s: %w", old, come[0], err)
+				return eff, fmt.Errorf("replace %s by %s: %w", old, newcomers[0], err)
 			}
-			come = nil // from now on other faults may use it
+			newcomers = nil // from now on other faults may use it
 		}
 		return eff, nil
 	}
@@ -325,15 +326,16 @@ func rotateMembers(as string) strike {
 
 // swapMembers replaces all members at once.
 func swapMembers(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) (Effect, error) {
-	come, err := env.newcomers(len(target), false)
+	newcomers, err := env.newcomers(len(target), false)
 	if err != nil {
 		return Effect{}, err
 	}
-	held := come
-	eff := Effect{Nodes: slices.Concat(target, come), Undo: func(ctx context.Context) (any, error) {
+	held := newcomers
+	eff := Effect{Nodes: slices.Concat(target, newcomers)}
+	eff.Undo = func(ctx context.Context) (any, error) {
 		return env.release(ctx, held, target)
-	}}
-	if err := env.admit(ctx, come, target); err != nil {
+	}
+	if err := env.admit(ctx, newcomers, target); err != nil {
 		return eff, err
 	}
 	held = nil // from now on other faults may use them
@@ -345,18 +347,19 @@ func swapMembers(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID)
 func exchangeMembers(
 	ctx context.Context, env *Env, _ *chooser, target []sut.NodeID,
 ) (Effect, error) {
-	come, err := env.newcomers(len(target), false)
+	newcomers, err := env.newcomers(len(target), false)
 	if err != nil {
 		return Effect{}, err
 	}
-	held := slices.Concat(come, env.members.hold(target))
-	eff := Effect{Nodes: slices.Concat(target, come), Undo: func(ctx context.Context) (any, error) {
+	held := slices.Concat(newcomers, env.members.hold(target))
+	eff := Effect{Nodes: slices.Concat(target, newcomers)}
+	eff.Undo = func(ctx context.Context) (any, error) {
 		// Other faults may have changed the members meanwhile; keep the number of members.
-		back, leave := env.removedMembers(target), stillMembers(env, come, nil)
-		n := min(len(back), len(leave))
-		return env.restoreMembers(ctx, back[:n], leave[:n], held)
-	}}
-	err = env.change(ctx, come, target)
+		back, leaving := env.removedMembers(target), stillMembers(env, newcomers, nil)
+		n := min(len(back), len(leaving))
+		return env.restoreMembers(ctx, back[:n], leaving[:n], held)
+	}
+	err = env.change(ctx, newcomers, target)
 	if Skipped(err) { // other faults use these nodes
 		env.members.reserve(held, false)
 	}
@@ -364,14 +367,14 @@ func exchangeMembers(
 }
 
 // restoreMembers heals a temporary membership change: it adds the nodes in back again and removes
-// the nodes in leave. Then it releases the nodes in held.
-func (e *Env) restoreMembers(ctx context.Context, back, leave, held []sut.NodeID) (any, error) {
-	if len(back)+len(leave) > 0 {
-		if err := e.change(ctx, back, leave); err != nil {
+// the nodes in leaving. Then it releases the nodes in held.
+func (e *Env) restoreMembers(ctx context.Context, back, leaving, held []sut.NodeID) (any, error) {
+	if len(back)+len(leaving) > 0 {
+		if err := e.change(ctx, back, leaving); err != nil {
 			return nil, err
 		}
 	}
-	return e.release(ctx, held, leave)
+	return e.release(ctx, held, leaving)
 }
 
 // release ends the processes of the nodes in held and gone that are not members, and lets other
@@ -395,7 +398,7 @@ func (e *Env) removedMembers(ids []sut.NodeID) (absent []sut.NodeID) {
 // endRemoved kills the processes of the nodes of ids that are certainly not members.
 func (e *Env) endRemoved(ctx context.Context, ids []sut.NodeID) error {
 	return each(ids, func(id sut.NodeID) error {
-		if e.mayBeMember(id) {
+		if e.topology().IsMember(id) {
 			return nil
 		}
 		return e.Cluster.Host(id).Signal(ctx, cluster.Kill)

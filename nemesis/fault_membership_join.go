@@ -29,34 +29,35 @@ var (
 func crashNewcomer(
 	ctx context.Context, env *Env, c *chooser, target []sut.NodeID,
 ) (Effect, error) {
-	come, err := env.newcomers(2, false)
+	newcomers, err := env.newcomers(2, false)
 	if err != nil {
 		return Effect{}, err
 	}
-	come = sorted(come)
-	eff := Effect{Nodes: slices.Concat(target, come), Undo: func(ctx context.Context) (any, error) {
+	newcomers = sorted(newcomers)
+	eff := Effect{Nodes: slices.Concat(target, newcomers)}
+	eff.Undo = func(ctx context.Context) (any, error) {
 		err := env.impose(ctx, c.step.piece(), nil)
-		if leave := stillMembers(env, come, nil); err == nil && len(leave) > 0 {
-			err = env.change(ctx, nil, leave)
+		if leaving := stillMembers(env, newcomers, nil); err == nil && len(leaving) > 0 {
+			err = env.change(ctx, nil, leaving)
 		}
 		if err != nil {
 			return nil, err
 		}
-		env.members.reserve(come, false)
-		return map[string]any{"members": env.ids()}, env.endRemoved(ctx, come)
-	}}
+		env.members.reserve(newcomers, false)
+		return map[string]any{"members": env.ids()}, env.endRemoved(ctx, newcomers)
+	}
 	env.members.change.Lock()
 	defer env.members.change.Unlock()
-	j := join{env: env, step: c.step, members: env.ids(), id: come[0]}
+	j := join{env: env, step: c.step, members: env.ids(), id: newcomers[0]}
 	trials := []func(context.Context) error{
 		j.restartAndAdd,
 		j.killAndAdd, // then the old members are restored
-		func(ctx context.Context) error { return j.addAnother(ctx, come[1], target[0]) },
+		func(ctx context.Context) error { return j.addAnother(ctx, newcomers[1], target[0]) },
 		func(ctx context.Context) error { return j.addWhileDown(ctx, target[0]) },
 	}
 	began := time.Now()
 	order := choose(c, "order", func(rng *rand.Rand) []int { return rng.Perm(len(trials)) })
-	j.lives = choose(c, "lives", func(rng *rand.Rand) time.Duration {
+	j.killDelay = choose(c, "lives", func(rng *rand.Rand) time.Duration {
 		return time.Duration(rng.IntN(50)) * time.Millisecond
 	})
 	for _, n := range order {
@@ -69,7 +70,7 @@ func crashNewcomer(
 		if err := env.setMembers(ctx, j.members, longRetry); err != nil {
 			return eff, err
 		}
-		if err := env.endRemoved(ctx, come); err != nil {
+		if err := env.endRemoved(ctx, newcomers); err != nil {
 			return eff, err
 		}
 	}
@@ -81,27 +82,27 @@ func crashNewcomer(
 func addWithMemberDown(
 	ctx context.Context, env *Env, c *chooser, target []sut.NodeID,
 ) (Effect, error) {
-	come, err := env.newcomers(1, false)
+	newcomers, err := env.newcomers(1, false)
 	if err != nil {
 		return Effect{}, err
 	}
-	eff := Effect{Nodes: slices.Concat(target, come), Undo: env.removeNewcomer(come, false)}
+	eff := Effect{Nodes: slices.Concat(target, newcomers), Undo: env.removeNewcomer(newcomers, false)}
 	env.members.change.Lock()
 	defer env.members.change.Unlock()
 	err = env.restart(ctx, c.step, target, func() error {
-		return env.changeNow(ctx, come, nil, longRetry)
+		return env.changeLocked(ctx, newcomers, nil, longRetry)
 	})
-	env.members.reserve(come, err != nil)
+	env.members.reserve(newcomers, err != nil)
 	return eff, err
 }
 
 // join is the attempt of a newcomer to become a member.
 type join struct {
-	env     *Env
-	step    Step
-	members []sut.NodeID
-	id      sut.NodeID
-	lives   time.Duration // from its first answer until it is killed
+	env       *Env
+	step      Step
+	members   []sut.NodeID
+	id        sut.NodeID
+	killDelay time.Duration // from its first answer until it is killed
 }
 
 func (j *join) with(id sut.NodeID) []sut.NodeID { return append(slices.Clone(j.members), id) }
@@ -157,7 +158,7 @@ func (j *join) killAndAdd(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%s does not answer: %w", j.id, err)
 	}
-	wait.Sleep(ctx, j.lives)
+	wait.Sleep(ctx, j.killDelay)
 	if err := j.env.Cluster.Host(j.id).Signal(ctx, cluster.Kill); err != nil {
 		return err
 	}

@@ -175,7 +175,8 @@ func TestARefusedLearnerIsNoMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env, come, _ := withNewcomer(t, 3)
 		env.Admin = withoutLearners{env.Admin}
-		if err := env.makeLearner(t.Context(), come[0], true); err == nil || env.mayBeMember(come[0]) {
+		if err := env.makeLearner(t.Context(), come[0], true); err == nil ||
+			env.topology().IsMember(come[0]) {
 			t.Errorf("got the error %v, and the learners %v", err, env.members.learners)
 		}
 	})

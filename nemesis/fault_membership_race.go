@@ -12,32 +12,34 @@ import (
 // who do not know of each other: one adds a node, the other removes the target. The system may
 // carry out both changes, one change or none, in any order. Healing restores the members.
 func raceAdmins(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) (Effect, error) {
-	come, err := env.newcomers(1, false)
+	newcomers, err := env.newcomers(1, false)
 	if err != nil {
 		return Effect{}, err
 	}
-	held := slices.Concat(come, env.members.hold(target))
-	eff := Effect{Nodes: slices.Concat(target, come), Undo: func(ctx context.Context) (any, error) {
+	held := slices.Concat(newcomers, env.members.hold(target))
+	eff := Effect{Nodes: slices.Concat(target, newcomers)}
+	eff.Undo = func(ctx context.Context) (any, error) {
 		env.members.change.Lock()
 		err := env.refresh(ctx)
 		env.members.change.Unlock()
 		if err != nil {
 			return nil, err
 		}
-		return env.restoreMembers(ctx, env.removedMembers(target), stillMembers(env, come, nil), held)
-	}}
+		leaving := stillMembers(env, newcomers, nil)
+		return env.restoreMembers(ctx, env.removedMembers(target), leaving, held)
+	}
 	env.members.change.Lock()
 	defer env.members.change.Unlock()
 	now := env.ids()
-	addFirst := env.addFirst(come)
+	addFirst := env.addFirst(newcomers)
 	_, err = env.leader(ctx)
 	if err == nil && !addFirst {
-		err = env.start(ctx, come[0], now)
+		err = env.start(ctx, newcomers[0], now)
 	}
 	if err != nil {
 		return eff, err
 	}
-	added, removed := sorted(union(now, come)), without(now, target)
+	added, removed := sorted(union(now, newcomers)), without(now, target)
 	for _, possible := range [][]sut.NodeID{added, removed, without(added, target)} {
 		env.members.begin(possible)
 	}
@@ -53,8 +55,8 @@ func raceAdmins(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) 
 		return eff, nil // a change may still happen; healing finds out
 	}
 	err = env.refresh(ctx)
-	if err == nil && addFirst && slices.Contains(env.ids(), come[0]) {
-		err = env.start(ctx, come[0], env.ids())
+	if err == nil && addFirst && slices.Contains(env.ids(), newcomers[0]) {
+		err = env.start(ctx, newcomers[0], env.ids())
 	}
 	return eff, err
 }

@@ -325,12 +325,12 @@ func TestHealResolvesChangeWithUnknownOutcome(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 			defer cancel()
 			n.Do(ctx, op)
-			if sets := env.members.configurations(env); len(sets) != 2 {
+			if sets := env.topology().VoterSets(); len(sets) != 2 {
 				t.Fatalf("a change has an unknown outcome, but the member sets are %v", sets)
 			}
 			doubt.effect, env.Admin = true, doubt.Admin // changes return their real result again
 			n.Heal(t.Context())
-			if got := len(env.members.configurations(env)); got != 1 {
+			if got := len(env.topology().VoterSets()); got != 1 {
 				t.Errorf("effect %v: after the heal the outcome is still unknown", effect)
 			}
 			want := []sut.NodeID{"n1", "n2", "n3"} // the added member was removed

@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -142,7 +143,7 @@ func everyLink(ids []sut.NodeID) []link {
 // neighbours, which together with it are a majority. No two nodes see the same majority.
 func majorityRing(ring []sut.NodeID) []link {
 	n := len(ring)
-	side := (n/2 + 1) / 2 // neighbours on each side, rounded up
+	side := topology.Majority(n) / 2 // neighbours on each side, rounded up
 	var links []link
 	for i, a := range ring {
 		for j, b := range ring {

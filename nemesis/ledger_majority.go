@@ -39,12 +39,9 @@ func (e *Env) majorityWith(more impacts) bool {
 			cut[l] = true
 		}
 	}
-	for _, ids := range e.members.configurations(e) {
-		if !majorityOf(ids, down, cut) {
-			return false
-		}
-	}
-	return true
+	return e.topology().HasConnectedMajority(
+		func(id sut.NodeID) bool { return down[id] },
+		func(from, to sut.NodeID) bool { return cut[link{from, to}] })
 }
 
 // cutLinks returns the links to a node that h cuts, for all packets or only for data.
@@ -65,26 +62,4 @@ func (h impact) degradedLinks(id sut.NodeID) (links []link) {
 		links = append(links, link{id, to})
 	}
 	return links
-}
-
-// majorityOf reports whether more than half of ids are up and can all talk to each other.
-func majorityOf(ids []sut.NodeID, down map[sut.NodeID]bool, cut map[link]bool) bool {
-	var grow func(chosen []sut.NodeID, rest []sut.NodeID) bool
-	grow = func(chosen, rest []sut.NodeID) bool {
-		if len(chosen) > len(ids)/2 {
-			return true
-		}
-		if len(chosen)+len(rest) <= len(ids)/2 {
-			return false
-		}
-		id := rest[0]
-		apart := slices.ContainsFunc(chosen, func(o sut.NodeID) bool {
-			return cut[link{id, o}] || cut[link{o, id}]
-		})
-		if !down[id] && !apart && grow(append(chosen[:len(chosen):len(chosen)], id), rest[1:]) {
-			return true
-		}
-		return grow(chosen, rest[1:])
-	}
-	return grow(nil, ids)
 }

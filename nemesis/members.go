@@ -11,16 +11,17 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // members records the members of the cluster as faults change them.
 type members struct {
 	change longMutex // one change at a time
 
-	mu  sync.Mutex // guards the fields below
-	now []sut.NodeID
-	// next holds the member sets of changes that are in progress or whose outcome is unknown.
-	next [][]sut.NodeID
+	mu     sync.Mutex // guards the fields below
+	voters []sut.NodeID
+	// pending holds the voter sets of changes that are in progress or whose outcome is unknown.
+	pending [][]sut.NodeID
 	// learners are the members that do not vote.
 	learners []sut.NodeID
 	joined   map[sut.NodeID]bool // was started as a newcomer, or was a member from the start
@@ -28,7 +29,7 @@ type members struct {
 	// reserved nodes belong to a fault that adds them now or will add them back later. Other faults
 	// must not use them as newcomers.
 	reserved map[sut.NodeID]bool
-	moved    bool // the members have changed at least once
+	changed  bool // the members have changed at least once
 }
 
 // list returns the members. The caller owns the slice.
@@ -36,37 +37,30 @@ func (m *members) list(e *Env) []sut.NodeID {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.init(e)
-	return slices.Clone(m.now)
+	return slices.Clone(m.voters)
 }
 
 // init sets the members to the nodes of the cluster on first use. The caller holds mu.
 func (m *members) init(e *Env) {
-	if m.now != nil {
+	if m.voters != nil {
 		return
 	}
 	m.joined, m.lost, m.reserved =
 		map[sut.NodeID]bool{}, map[sut.NodeID]bool{}, map[sut.NodeID]bool{}
 	for _, n := range e.Cluster.Nodes() {
-		m.now = append(m.now, n.ID)
+		m.voters = append(m.voters, n.ID)
 		m.joined[n.ID] = true
 	}
 }
 
-// configurations returns the member sets that may be in force; a majority of each must agree.
-func (m *members) configurations(e *Env) [][]sut.NodeID {
-	now := m.list(e)
+// topology returns the current members. It includes the voters of changes that are in progress or
+// whose outcome is unknown. The caller must not modify its slices.
+func (e *Env) topology() *topology.Topology[sut.NodeID] {
+	m := &e.members
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return append([][]sut.NodeID{now}, m.next...)
-}
-
-// mayBeMember reports whether id is a member with or without a vote, or would be a member if a
-// change with unknown outcome has happened.
-func (e *Env) mayBeMember(id sut.NodeID) bool {
-	voters := slices.Concat(e.members.configurations(e)...)
-	e.members.mu.Lock()
-	defer e.members.mu.Unlock()
-	return slices.Contains(voters, id) || slices.Contains(e.members.learners, id)
+	m.init(e)
+	return &topology.Topology[sut.NodeID]{Voters: m.voters, Joint: m.pending, Learners: m.learners}
 }
 
 // set records that the members are ids, and that no change is in progress or has an unknown
@@ -74,15 +68,15 @@ func (e *Env) mayBeMember(id sut.NodeID) bool {
 func (m *members) set(ids []sut.NodeID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.now, m.next = sorted(ids), nil
+	m.voters, m.pending = sorted(ids), nil
 	m.learners = without(m.learners, ids)
 }
 
 // setLearner records whether id is a learner.
-func (m *members) setLearner(id sut.NodeID, is bool) {
+func (m *members) setLearner(id sut.NodeID, learner bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if one := []sut.NodeID{id}; is {
+	if one := []sut.NodeID{id}; learner {
 		m.learners = union(m.learners, one)
 	} else {
 		m.learners = without(m.learners, one)
@@ -94,12 +88,12 @@ func (m *members) setLearner(id sut.NodeID, is bool) {
 func (m *members) begin(next []sut.NodeID) (rollback func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	before := m.next
-	m.next = append(slices.Clip(before), next)
+	before := m.pending
+	m.pending = append(slices.Clip(before), next)
 	return func() {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		m.next = before
+		m.pending = before
 	}
 }
 
@@ -121,18 +115,18 @@ func (e *Env) changedMembers() []sut.NodeID {
 	}
 	e.members.mu.Lock()
 	defer e.members.mu.Unlock()
-	if e.members.moved = e.members.moved || !slices.Equal(now, first); !e.members.moved {
+	if e.members.changed = e.members.changed || !slices.Equal(now, first); !e.members.changed {
 		return nil
 	}
 	return now
 }
 
-// reserve reserves ids if on is set, and releases them otherwise.
-func (m *members) reserve(ids []sut.NodeID, on bool) {
+// reserve reserves ids if reserved is set, and releases them otherwise.
+func (m *members) reserve(ids []sut.NodeID, reserved bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, id := range ids {
-		m.reserved[id] = on
+		m.reserved[id] = reserved
 	}
 }
 
@@ -163,18 +157,18 @@ func (e *Env) newcomers(n int, fresh bool) ([]sut.NodeID, error) {
 	now := e.ids()
 	e.members.mu.Lock()
 	defer e.members.mu.Unlock()
-	var first, last []sut.NodeID
+	var preferred, others []sut.NodeID
 	for _, id := range e.all() {
 		switch {
 		case slices.Contains(now, id), e.members.lost[id], e.members.reserved[id],
 			e.ledger.of(id).isHeld():
 		case e.members.joined[id] != fresh:
-			first = append(first, id)
+			preferred = append(preferred, id)
 		default:
-			last = append(last, id)
+			others = append(others, id)
 		}
 	}
-	all := append(first, last...)
+	all := append(preferred, others...)
 	if len(all) < n {
 		return nil, Skip("%d nodes could join, but %d are needed", len(all), n)
 	}
@@ -233,8 +227,6 @@ func (e *Env) joining(id sut.NodeID, voters []sut.NodeID) sut.Joining {
 	if how := m.Joining(self, members, e.nodes()); !how.AddFirst {
 		return how
 	}
-	e.members.mu.Lock()
-	learners := without(e.members.learners, union(voters, one))
-	e.members.mu.Unlock()
+	learners := without(e.topology().Learners, union(voters, one))
 	return m.Joining(self, append(members, among(learners)...), e.nodes())
 }

@@ -9,60 +9,59 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // admit calls change for reserved newcomers, and releases them once they have certainly become
 // members.
-func (e *Env) admit(ctx context.Context, come, leave []sut.NodeID) error {
-	err := e.change(ctx, come, leave)
-	e.members.reserve(come, err != nil)
+func (e *Env) admit(ctx context.Context, newcomers, leaving []sut.NodeID) error {
+	err := e.change(ctx, newcomers, leaving)
+	e.members.reserve(newcomers, err != nil)
 	return err
 }
 
-// change makes the nodes in come voting members and removes the nodes in leave. That takes one
+// change makes newcomers voting members and removes the nodes in leaving. That takes one
 // membership change, or two if the system must add a newcomer before its process starts, or changes
 // only one member at a time.
-func (e *Env) change(ctx context.Context, come, leave []sut.NodeID) error {
+func (e *Env) change(ctx context.Context, newcomers, leaving []sut.NodeID) error {
 	e.members.change.Lock()
 	defer e.members.change.Unlock()
-	return e.changeNow(ctx, come, leave, defaultRetry)
+	return e.changeLocked(ctx, newcomers, leaving, defaultRetry)
 }
 
-// changeNow is change for a caller that holds members.change. Each request is repeated as p says.
-func (e *Env) changeNow(ctx context.Context, come, leave []sut.NodeID, p retry) error {
+// changeLocked is change for a caller that holds members.change. It repeats requests as p says.
+func (e *Env) changeLocked(ctx context.Context, newcomers, leaving []sut.NodeID, p retry) error {
 	now := e.ids()
 	// The nodes were chosen before the caller held the lock.
-	for _, id := range come {
-		if slices.Contains(now, id) && !slices.Contains(leave, id) {
+	for _, id := range newcomers {
+		if slices.Contains(now, id) && !slices.Contains(leaving, id) {
 			return Skip("%s has become a member meanwhile", id)
 		}
 	}
-	if !subset(leave, now) {
-		return Skip("some of %v have left meanwhile", leave)
+	if !subset(leaving, now) {
+		return Skip("some of %v have left meanwhile", leaving)
 	}
-	want := without(now, leave)
-	e.members.mu.Lock()
-	fresh := without(come, e.members.learners) // learners are running
-	e.members.mu.Unlock()
-	if e.addFirst(fresh) || len(come) > 0 && e.changesSingly() {
-		if len(come) > 1 {
+	want := without(now, leaving)
+	fresh := without(newcomers, e.topology().Learners) // learners are running
+	if e.addFirst(fresh) || len(newcomers) > 0 && e.changesSingly() {
+		if len(newcomers) > 1 {
 			return Skip("this system adds only one member at a time")
 		}
-		if len(leave) > 0 {
+		if len(leaving) > 0 {
 			if err := e.setMembers(ctx, want, p); err != nil {
 				return err
 			}
 		}
 	}
 	return e.startAndAdd(ctx, fresh, func() error {
-		return e.setMembers(ctx, append(want, come...), p)
+		return e.setMembers(ctx, append(want, newcomers...), p)
 	})
 }
 
 // addFirst reports whether the system must add newcomers before their processes start.
-func (e *Env) addFirst(come []sut.NodeID) bool {
-	return len(come) > 0 && e.joining(come[0], e.ids()).AddFirst
+func (e *Env) addFirst(newcomers []sut.NodeID) bool {
+	return len(newcomers) > 0 && e.joining(newcomers[0], e.ids()).AddFirst
 }
 
 // changesSingly reports whether the file of the system can change only one member at a time.
@@ -72,13 +71,13 @@ func (e *Env) changesSingly() bool {
 
 // startAndAdd starts the processes of newcomers and calls add, which adds them, in the order that
 // the system needs.
-func (e *Env) startAndAdd(ctx context.Context, come []sut.NodeID, add func() error) error {
+func (e *Env) startAndAdd(ctx context.Context, newcomers []sut.NodeID, add func() error) error {
 	start := func() error {
 		now := e.ids()
-		return each(come, func(id sut.NodeID) error { return e.start(ctx, id, now) })
+		return each(newcomers, func(id sut.NodeID) error { return e.start(ctx, id, now) })
 	}
 	steps := []func() error{start, add}
-	if e.addFirst(come) {
+	if e.addFirst(newcomers) {
 		steps = []func() error{add, start}
 	}
 	for _, step := range steps {
@@ -205,14 +204,12 @@ func (e *Env) setMembers(ctx context.Context, want []sut.NodeID, p retry) error 
 	}
 	want = sorted(want)
 	rollback := e.members.begin(want)
-	e.members.mu.Lock()
-	learners := without(e.members.learners, want)
-	e.members.mu.Unlock()
+	learners := without(e.topology().Learners, want)
 	via, unknown, err := e.requestMembers(ctx, want, learners, p)
 	switch {
 	case err == nil:
 		e.members.set(want)
-		e.confirm(ctx, via)
+		e.recordMembers(ctx, via)
 	case !unknown:
 		rollback()
 	}
@@ -232,7 +229,7 @@ func (e *Env) requestMembers(
 		via = leader
 		op := MemberOp{Op: "set-members", Members: want, Learners: learners}
 		err = e.recordChange(via, op, func() error {
-			ctx, cancel := e.whileLeads(ctx, via, p.try)
+			ctx, cancel := e.whileLeader(ctx, via, p.try)
 			defer cancel()
 			err := e.askForMembers(ctx, via, want, learners)
 			if err != nil && errors.Is(context.Cause(ctx), errDeposed) {
@@ -264,9 +261,9 @@ func (e *Env) askLeader(ctx context.Context, ask func(leader sut.NodeID) bool) e
 	return context.Cause(ctx)
 }
 
-// whileLeads returns a context that ends after limit, or soon after via has stopped being the
+// whileLeader returns a context that ends after limit, or soon after via has stopped being the
 // leader: a former leader may never answer a request that only a leader can serve.
-func (e *Env) whileLeads(
+func (e *Env) whileLeader(
 	ctx context.Context, via sut.NodeID, limit time.Duration,
 ) (context.Context, context.CancelFunc) {
 	ctx, lost := context.WithCancelCause(ctx)
@@ -276,7 +273,7 @@ func (e *Env) whileLeads(
 		var term uint64
 		for ctx.Err() == nil {
 			st, err := e.Admin.Status(ctx, via)
-			if err == nil && (st.Role != "leader" || term > 0 && st.Term != term) {
+			if err == nil && (!topology.Leads(st.Role) || term > 0 && st.Term != term) {
 				lost(errDeposed)
 			}
 			term = st.Term
@@ -286,15 +283,15 @@ func (e *Env) whileLeads(
 	return ctx, cancel
 }
 
-// confirmLimit bounds the request for the list of members.
-const confirmLimit = 300 * time.Millisecond
+// listMembersLimit bounds the request for the list of members.
+const listMembersLimit = 300 * time.Millisecond
 
-// confirm records the members according to via, which has just completed a change.
-func (e *Env) confirm(ctx context.Context, via sut.NodeID) {
+// recordMembers records the members according to via, which has just completed a change.
+func (e *Env) recordMembers(ctx context.Context, via sut.NodeID) {
 	if e.Note == nil {
 		return
 	}
-	ctx, cancel := e.within(ctx, confirmLimit)
+	ctx, cancel := e.within(ctx, listMembersLimit)
 	defer cancel()
 	if ids, err := e.Admin.Members(ctx, via); err == nil {
 		e.Note("membership", via, MemberOp{Op: "members", Members: sorted(ids), Type: "ok"})
@@ -304,15 +301,12 @@ func (e *Env) confirm(ctx context.Context, via sut.NodeID) {
 // refresh reads the members from the leader if the outcome of a change is unknown. It is called
 // when everything else is healed.
 func (e *Env) refresh(ctx context.Context) error {
-	e.members.mu.Lock()
-	open := len(e.members.next) > 0
-	e.members.mu.Unlock()
-	if !open {
+	if len(e.topology().Joint) == 0 {
 		return nil
 	}
 	ctx, cancel := e.within(ctx, changeLimit)
 	defer cancel()
-	sets := e.members.configurations(e)
+	sets := e.topology().VoterSets()
 	var last error
 	err := e.askLeader(ctx, func(leader sut.NodeID) bool {
 		var ids []sut.NodeID

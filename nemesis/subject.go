@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // The roles that are relative to the node that a scenario is about.
@@ -52,7 +53,7 @@ func (f *focus) get() sut.NodeID {
 
 // subject returns the node with the role [subject].
 func (e *Env) subject(ctx context.Context, rng *rand.Rand) (sut.NodeID, error) {
-	if id := e.focus.get(); id != "" && e.mayBeMember(id) {
+	if id := e.focus.get(); id != "" && e.topology().IsMember(id) {
 		return id, nil
 	}
 	ids, err := e.withRole(ctx, Follower, rng)
@@ -71,7 +72,7 @@ func (e *Env) aroundSubject(ctx context.Context, t Target, rng *rand.Rand) ([]su
 	}
 	switch ids := e.ids(); t {
 	case others:
-		return draw(without(ids, []sut.NodeID{id}), (len(ids)-1)/2, rng, t)
+		return draw(without(ids, []sut.NodeID{id}), topology.Minority(len(ids)), rng, t)
 	case third:
 		leader, err := e.leader(ctx)
 		if err != nil {

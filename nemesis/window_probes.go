@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/logevent"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // Probes use what any store can offer: the status of its nodes, events in its logs, and what the
@@ -133,15 +134,15 @@ func watchJoining(ctx context.Context, e *Env, _ sut.NodeID) (probe, error) {
 	before := e.ids()
 	goal := e.highestApplied(ctx)
 	return func(ctx context.Context) (windowState, sut.NodeID) {
-		come := without(slices.Concat(e.members.configurations(e)...), before)
-		if len(come) == 0 {
+		newcomers := without(slices.Concat(e.topology().VoterSets()...), before)
+		if len(newcomers) == 0 {
 			return windowUnseen, ""
 		}
-		st, ok := e.status(ctx, come[0])
+		st, ok := e.status(ctx, newcomers[0])
 		if !ok {
 			return windowUnseen, ""
 		}
-		return openIf(!slices.Contains(e.ids(), come[0]) || st.Applied < goal), come[0]
+		return openIf(!slices.Contains(e.ids(), newcomers[0]) || st.Applied < goal), newcomers[0]
 	}, nil
 }
 
@@ -149,7 +150,7 @@ func watchJoining(ctx context.Context, e *Env, _ sut.NodeID) (probe, error) {
 func watchLeaving(_ context.Context, e *Env, _ sut.NodeID) (probe, error) {
 	before := e.ids()
 	return func(context.Context) (windowState, sut.NodeID) {
-		for i, members := range e.members.configurations(e) {
+		for i, members := range e.topology().VoterSets() {
 			if gone := without(before, members); len(gone) > 0 {
 				return openIf(i > 0), gone[0] // the first configuration is the current one
 			}
@@ -181,7 +182,7 @@ func watchNewLeader(_ context.Context, e *Env, _ sut.NodeID) (probe, error) {
 		}
 		for id, st := range e.statuses(ctx, ids) {
 			commit, followed := commits[id]
-			switch leads := st.Role == "leader"; {
+			switch leads := topology.Leads(st.Role); {
 			case id == leader || leads && followed:
 				leader = id
 				return openIf(leads && commit > 0 && st.Commit == commit), id
