@@ -70,6 +70,8 @@ type Ref struct {
 	// Files holds the texts of the files that Spec refers to, such as .proto files, by the paths that
 	// Spec gives them. If it is empty, they are read from the disk.
 	Files map[string]string `json:"files,omitempty"`
+	// Aliases holds the host names that a Compose file gives to each node, in the order of the nodes.
+	Aliases [][]string `json:"aliases,omitempty"`
 }
 
 // Status is what a node reports about itself. Empty and zero fields were not reported.

@@ -27,6 +27,14 @@ func Of(system any) *Cluster {
 	return nil
 }
 
+// NodeAliases returns [Service.Aliases] for each node.
+func (c *Cluster) NodeAliases() (aliases [][]string) {
+	for _, n := range c.Nodes {
+		aliases = append(aliases, n.Aliases)
+	}
+	return aliases
+}
+
 // Service describes a container.
 type Service struct {
 	Name string

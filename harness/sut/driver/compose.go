@@ -3,11 +3,9 @@ package driver
 import (
 	"context"
 	"maps"
-	"net"
 	"path"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/deploy/compose"
 	"github.com/raftcheck/raftcheck/internal/document"
@@ -45,7 +43,7 @@ func (s *spec) validateCompose(wrong *mistakes) {
 }
 
 // ReadCompose reads the Compose file that the system names, if it names one. Only the process that
-// starts the nodes calls it: clients need no more than the system's file.
+// starts the nodes calls it: clients get the names of the nodes from [sut.Ref.Aliases].
 func (s *System) ReadCompose(ctx context.Context) (err error) {
 	c := s.spec.Compose
 	if c == nil {
@@ -62,6 +60,7 @@ func (s *System) ReadCompose(ctx context.Context) (err error) {
 	if s.deployment, err = compose.Read(ctx, q); err != nil {
 		return c.From.Wrong(err)
 	}
+	s.aliases = s.deployment.NodeAliases()
 	return nil
 }
 
@@ -91,19 +90,3 @@ func (s *spec) port() uint16 {
 	}
 	return s.Ports[0]
 }
-
-// leaderID returns the ID of the node that a status names as the leader. A store from a Compose
-// file knows nothing of IDs, and names a service or an address, perhaps with a port.
-func (p place) leaderID(name string) sut.NodeID {
-	host := name
-	if h, _, err := net.SplitHostPort(name); err == nil {
-		host = h
-	}
-	if i := slices.IndexFunc(p.Nodes, func(n node) bool { return n.is(host) }); i >= 0 {
-		return sut.NodeID(p.Nodes[i].ID)
-	}
-	return sut.NodeID(name)
-}
-
-// is reports whether host is the name or the address of the node.
-func (n node) is(host string) bool { return host == n.Name || host == n.Addr }

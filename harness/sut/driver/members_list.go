@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,7 +24,7 @@ func indexOf(list []member, id sut.NodeID) int {
 	return slices.IndexFunc(list, func(m member) bool { return m.ID == id })
 }
 
-// memberWords has a word for each member, see [parseMember].
+// memberWords has a word for each member, see [System.parseMember].
 type memberWords struct {
 	Voters   []string `json:"voters"`
 	Learners []string `json:"learners"`
@@ -43,7 +41,7 @@ func (s *System) listMembers(ctx context.Context, n sut.Node) (list []member, er
 		return nil, fmt.Errorf("list the members on %s: %w", n.ID, err)
 	}
 	for i, word := range slices.Concat(words.Voters, words.Learners) {
-		m, known := parseMember(word, s.acquaintances())
+		m, known := s.parseMember(word)
 		if !known {
 			return nil, fmt.Errorf("list the members on %s: %.100q is not the ID, number or address "+
 				"of a node", n.ID, word)
@@ -76,18 +74,16 @@ func (s *System) askMembers(ctx context.Context, n sut.Node) (words memberWords,
 }
 
 // parseMember parses a word of the form NODE or NODE=ID. NODE is the ID, the number or the address
-// of a node in all; an address may have a port or be part of a URL. ID is the store's own ID.
-func parseMember(word string, all []sut.Node) (m member, known bool) {
+// of a node; an address may have a port or be part of a URL. ID is the store's own ID.
+func (s *System) parseMember(word string) (m member, known bool) {
 	name, storeID, _ := strings.Cut(word, "=")
-	if u, err := url.Parse(name); err == nil && u.Host != "" {
-		name = u.Hostname()
-	} else if host, _, err := net.SplitHostPort(name); err == nil {
-		name = host
+	all := s.acquaintances()
+	t := s.topologyOf(s.spec.nodesOf(all, all))
+	for i := range t.Nodes {
+		t.Nodes[i].StoreID = strconv.Itoa(i + 1)
 	}
-	for i, n := range all {
-		if name == string(n.ID) || name == n.Addr.String() || name == strconv.Itoa(i+1) {
-			return member{Node: n, storeID: storeID}, true
-		}
+	if i := t.Find(name); i >= 0 {
+		return member{Node: all[i], storeID: storeID}, true
 	}
 	return member{}, false
 }

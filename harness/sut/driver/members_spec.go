@@ -31,7 +31,7 @@ type membersSpec struct {
 }
 
 // listSpec is the request for the members. Its templates print a word for each member, see
-// [parseMember].
+// [System.parseMember].
 type listSpec struct {
 	opSpec
 	Voters   text `json:"voters"`

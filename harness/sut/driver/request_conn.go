@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // requestConn sends the requests of a file to one node, by HTTP, gRPC or RESP. It talks to other
@@ -73,12 +74,12 @@ func (c *requestConn) status(ctx context.Context) (st sut.Status, err error) {
 	spec := c.spec.Status
 	a, is, err := c.do(ctx, &spec.opSpec, question{})
 	if err != nil || is == isFollows {
-		return sut.Status{Role: follower}, err
+		return sut.Status{Role: topology.Follower}, err
 	}
 	var bad [7]error
 	var leader string
 	leader, bad[0] = spec.Leader.fillOptional(a)
-	st.Leader = c.at.leaderID(leader)
+	st.Leader = c.system.leaderID(leader, c.at.Nodes)
 	st.Role, bad[1] = spec.Role.fillOptional(a)
 	st.Digest, bad[2] = spec.Digest.fillOptional(a)
 	st.Term, bad[3] = spec.Term.number(a)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net"
 	"net/url"
 	"slices"
 	"strings"
@@ -37,7 +36,7 @@ func (c *requestConn) doAt(ctx context.Context, op *opSpec, q question, at node)
 		if o.is != isFail || o.rule.Redirect.Template == nil {
 			return o
 		}
-		to, err := o.redirect(at, c.at.Nodes)
+		to, err := c.system.redirect(o, at, c.at.Nodes)
 		if err == nil && redirects == maxRedirects {
 			err = fmt.Errorf("there were already %d redirects", redirects)
 		}
@@ -114,7 +113,7 @@ func partlyDone(o judgedAnswer) error {
 
 // redirect returns the destination that the rule finds in an answer of the node from. The
 // destination is always a node of the cluster, and a port in the answer is ignored.
-func (o judgedAnswer) redirect(from node, nodes []node) (destination, error) {
+func (s *System) redirect(o judgedAnswer, from node, nodes []node) (destination, error) {
 	target, err := o.rule.Redirect.fillOptional(o.answer)
 	if err != nil {
 		return destination{}, err
@@ -124,17 +123,11 @@ func (o judgedAnswer) redirect(from node, nodes []node) (destination, error) {
 		if u.Path != "" {
 			to.path = u.RequestURI()
 		}
-		if host = u.Hostname(); u.Host == "" {
+		if u.Host == "" {
 			return to, nil
 		}
-	} else if name, _, err := net.SplitHostPort(host); err == nil {
-		host = name
 	}
-	i := slices.IndexFunc(nodes, func(n node) bool { return n.is(host) })
-	if i < 0 {
-		i = slices.IndexFunc(nodes, func(n node) bool { return n.ID == host })
-	}
-	if i >= 0 {
+	if i := s.topologyOf(nodes).Find(host); i >= 0 {
 		to.node = nodes[i]
 		return to, nil
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/suggest"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // System is a system described by a file. Use [New] to make one.
@@ -38,6 +39,7 @@ type System struct {
 	schema     *transport.Schema
 	ca         *x509.CertPool  // nil without TLS
 	deployment *deploy.Cluster // nil without a Compose file, and in the process of the clients
+	aliases    [][]string      // see [sut.Ref.Aliases]
 
 	answered atomic.Bool // a client program has answered once
 
@@ -64,8 +66,8 @@ func New(ref sut.Ref) (*System, error) {
 		return nil, err
 	}
 	s := &System{
-		founders: ref.Nodes,
-		spec:     spec, dir: filepath.Dir(ref.Name), options: maps.Clone(spec.Options),
+		founders: ref.Nodes, aliases: ref.Aliases,
+		spec: spec, dir: filepath.Dir(ref.Name), options: maps.Clone(spec.Options),
 		ready: map[sut.NodeID]bool{}, statusClients: map[sut.NodeID]*programConn{},
 		reported: map[sut.NodeID]bool{},
 		busy:     map[string][]*process{}, lastAnswer: map[string]time.Time{},
@@ -300,35 +302,26 @@ func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 // it does not lead follows the node that last reported being the leader.
 func (s *System) complete(st sut.Status) sut.Status {
 	if s.spec.reportsOnlyRole() {
-		st.Role = cmp.Or(strings.ToLower(st.Role), follower)
+		st.Role = cmp.Or(strings.ToLower(st.Role), topology.Follower)
 	}
-	switch {
-	case st.Role != "" || st.Leader == "":
-	case st.Leader == st.ID:
-		st.Role = leader
-	default:
-		st.Role = follower
-	}
+	st.Role = cmp.Or(st.Role, topology.RoleOf(st.ID, st.Leader))
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.reported[st.ID] = true
 	switch {
-	case st.Role == leader:
+	case topology.Leads(st.Role):
 		st.Leader = cmp.Or(st.Leader, st.ID)
 		s.leads = st
 	case st.ID == s.leads.ID:
 		s.leads = sut.Status{} // the leader has stepped down
 	case st.Term != 0 && s.leads.Term != 0 && st.Term != s.leads.Term:
 		// The leader of one term says nothing about the leader of another term.
-	case st.Role == follower && st.Leader == "" && s.spec.followersReportOnlyRole(),
-		st.Role != candidate && s.spec.reportsOnlyRole():
+	case st.Role == topology.Follower && st.Leader == "" && s.spec.followersReportOnlyRole(),
+		st.Role != topology.Candidate && s.spec.reportsOnlyRole():
 		st.Leader, st.Term = s.leads.Leader, cmp.Or(st.Term, s.leads.Term)
 	}
 	return st
 }
-
-// The roles that the harness distinguishes.
-const leader, follower, candidate = "leader", "follower", "candidate"
 
 // reportsOnlyRole reports whether the status request gives the role of a node, but not the leader.
 func (s *spec) reportsOnlyRole() bool {

@@ -105,6 +105,7 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 		}
 		if d := described.Deployment(); d != nil {
 			cfg.Nodes, ref.Nodes = len(d.Nodes), len(d.Nodes)
+			ref.Aliases = d.NodeAliases()
 		}
 	}
 	return ref, s, err
