@@ -68,7 +68,7 @@ func (in *interpreter) worksOnEveryNode() bool {
 }
 
 func (in *interpreter) memberNames() (names []string) {
-	for _, n := range in.counts.Nodes {
+	for _, n := range in.members {
 		names = append(names, string(n.ID))
 	}
 	return names

@@ -128,7 +128,7 @@ func (l *toLeader) Next(now time.Duration, worker int) (history.Op, generator.St
 	if state == generator.Ready {
 		leader, _ := l.in.latestLeader()
 		if leader == "" || l.failed {
-			leader = l.in.counts.Nodes[l.turn%len(l.in.counts.Nodes)].ID
+			leader = l.in.members[l.turn%len(l.in.members)].ID
 			l.turn++
 		}
 		op.Node, l.failed = string(leader), false

@@ -51,7 +51,8 @@ type interpreter struct {
 
 	crashed              map[string]bool // nodes that exited unasked and have not answered since
 	stepsThatExcuseExits []int           // steps during which processes may exit unasked
-	named                func([]sut.NodeID) []sut.Node
+	members              []sut.Node
+	lookupNodes          func([]sut.NodeID) []sut.Node
 	onMembers            func([]sut.Node) // called when the members change
 	observed             <-chan history.Op
 	latestLeader         func() (leader sut.NodeID, term uint64)
@@ -80,7 +81,7 @@ func newInterpreter(
 		prober: prober{ops: t.Unpaced, workers: map[string][]int{},
 			interval: t.times().OutageLimit() / probesPerLimit},
 	}
-	in.counts.Nodes = nodes
+	in.members = nodes
 	seats := map[bool]int{} // the next seat of roaming and of pinned workers
 	for i := range all {
 		roams := t.Roaming.roams(i, t.Concurrency, len(nodes))
@@ -238,11 +239,11 @@ func (in *interpreter) tick() error {
 	now := in.now()
 	if in.nemesis != nil && now-in.lastMemberCheck >= 50*time.Millisecond {
 		in.lastMemberCheck = now
-		in.follow(in.nemesis.Members())
+		in.setMembers(in.nemesis.Members())
 	}
 	if in.progress != nil && now-in.lastProgress >= 250*time.Millisecond {
 		in.lastProgress = now
-		in.counts.At = now
+		in.counts.At, in.counts.Nodes = now, in.members
 		in.counts.Leader, in.counts.Term = in.latestLeader()
 		in.progress(in.counts)
 	}

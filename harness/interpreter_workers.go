@@ -37,7 +37,7 @@ type workerResult struct {
 
 // addWorker gives w a process and a node, and returns its index.
 func (in *interpreter) addWorker(w *worker) int {
-	w.queue, w.process, w.at = make(chan history.Op, 1), in.next, w.seat%len(in.counts.Nodes)
+	w.queue, w.process, w.at = make(chan history.Op, 1), in.next, w.seat%len(in.members)
 	in.next++
 	in.workers = append(in.workers, w)
 	i := len(in.workers) - 1
@@ -106,7 +106,7 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 	op.Process, op.Type, op.Time = w.process, history.Invoke, now
 	w.began, w.busy = now, true
 	if op.Node == "" {
-		op.Node = string(in.counts.Nodes[w.at].ID)
+		op.Node = string(in.members[w.at].ID)
 	}
 	in.busy++
 	in.prober.invoked(&op)
@@ -167,36 +167,36 @@ func (in *interpreter) move(w *worker, d driver.Done) {
 	if !w.roams || d.Op.Type == history.Ok {
 		return
 	}
-	for i, n := range in.counts.Nodes {
+	for i, n := range in.members {
 		if d.Leader != "" && n.ID == d.Leader {
 			w.at = i
 			return
 		}
 	}
-	w.at = (w.at + 1) % len(in.counts.Nodes)
+	w.at = (w.at + 1) % len(in.members)
 }
 
-// follow spreads the clients over the current members. A roaming client keeps its node, unless that
-// node has left.
-func (in *interpreter) follow(members []sut.NodeID) {
+// setMembers spreads the clients over the current members. A roaming client keeps its node, unless
+// that node has left.
+func (in *interpreter) setMembers(members []sut.NodeID) {
 	if len(members) == 0 {
 		return
 	}
-	before := in.counts.Nodes
+	before := in.members
 	same := func(n sut.Node, id sut.NodeID) bool { return n.ID == id }
 	if slices.EqualFunc(before, members, same) {
 		return
 	}
-	in.counts.Nodes = in.named(members)
+	in.members = in.lookupNodes(members)
 	for _, w := range in.workers {
-		at := slices.IndexFunc(in.counts.Nodes, func(n sut.Node) bool {
+		at := slices.IndexFunc(in.members, func(n sut.Node) bool {
 			return n.ID == before[w.at].ID
 		})
 		if at < 0 || !w.roams {
-			at = w.seat % len(in.counts.Nodes)
+			at = w.seat % len(in.members)
 		}
 		w.at = at
 	}
 	in.addReaders()
-	in.onMembers(in.counts.Nodes)
+	in.onMembers(in.members)
 }

@@ -94,7 +94,7 @@ func (in *interpreter) probe() (generator.State, time.Duration, error) {
 		if in.readOnly.until > 0 && !(&history.Op{F: o.f}).OnlyReads() {
 			continue
 		}
-		for _, n := range in.counts.Nodes {
+		for _, n := range in.members {
 			node := string(n.ID)
 			if due := in.probeTime(o, node); due > now {
 				wake = min(wake, due)
@@ -145,7 +145,7 @@ func (in *interpreter) needsManyAnswers(o *overdue, node string) bool {
 		return false
 	}
 	leader, _ := in.latestLeader()
-	return node == string(cmp.Or(leader, in.counts.Nodes[0].ID))
+	return node == string(cmp.Or(leader, in.members[0].ID))
 }
 
 // probeWorker returns an idle worker for probes of a node, and adds a worker if necessary.

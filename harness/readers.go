@@ -33,7 +33,7 @@ type readers struct {
 
 // addReaders adds read-only workers until each member has one.
 func (in *interpreter) addReaders() {
-	for r := &in.readers; r.Rate > 0 && r.count < len(in.counts.Nodes); r.count++ {
+	for r := &in.readers; r.Rate > 0 && r.count < len(in.members); r.count++ {
 		r.idle = append(r.idle, in.addWorker(&worker{seat: r.count, reads: true}))
 	}
 }
@@ -87,7 +87,7 @@ func (in *interpreter) read() (generator.State, time.Duration, error) {
 	if now < r.next {
 		return generator.Wait, r.next, nil
 	}
-	gap := r.Rand.ExpFloat64() / (r.Rate * float64(len(in.counts.Nodes)))
+	gap := r.Rand.ExpFloat64() / (r.Rate * float64(len(in.members)))
 	r.next = now + time.Duration(min(gap, 1)*float64(time.Second))
 	op, ok := r.choose(now)
 	if !ok {

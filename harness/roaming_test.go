@@ -23,7 +23,7 @@ func TestRoamingClientsFollowTheLeaderAndPinnedOnesStay(t *testing.T) {
 		}
 	}
 	in := &interpreter{}
-	in.counts.Nodes = []sut.Node{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}
+	in.members = []sut.Node{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}
 	for _, c := range []struct {
 		name   string
 		roams  bool
@@ -54,10 +54,10 @@ func TestANewMemberGetsAReaderAndClients(t *testing.T) {
 	nodes := []sut.Node{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}, {ID: "n4"}}
 	test := &Test{Concurrency: 12, Readers: Readers{Rate: 1}}
 	in := newInterpreter(test, nil, echoClients{}, nodes[:3], nil)
-	in.named = func(ids []sut.NodeID) []sut.Node { return nodes[:len(ids)] }
+	in.lookupNodes = func(ids []sut.NodeID) []sut.Node { return nodes[:len(ids)] }
 	in.onMembers = func([]sut.Node) {}
 	defer in.start(t.Context())()
-	in.follow([]sut.NodeID{"n1", "n2", "n3", "n4"})
+	in.setMembers([]sut.NodeID{"n1", "n2", "n3", "n4"})
 
 	readers, pinned := make([]int, len(nodes)), make([]int, len(nodes))
 	processes := map[history.Process]bool{}

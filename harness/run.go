@@ -133,7 +133,7 @@ func (r *run) drive(ctx context.Context) error {
 	}
 	in := newInterpreter(r.Test, rec, clients, nodes, r.now)
 	in.observed, in.latestLeader = w.out, w.latestLeader
-	in.named, in.onMembers, in.abort = r.named, w.follow, abort
+	in.lookupNodes, in.onMembers, in.abort = r.lookupNodes, w.follow, abort
 	w.start(ctx, r.cluster.Exits(), r.began)
 	defer w.stop()
 	stop := in.start(context.WithoutCancel(ctx))
@@ -217,8 +217,8 @@ func (r *run) ownFailure(ctx context.Context, in *interpreter) error {
 	return nil
 }
 
-// named returns the nodes with these names, spares included.
-func (r *run) named(ids []sut.NodeID) []sut.Node {
+// lookupNodes returns the nodes with these names, spares included.
+func (r *run) lookupNodes(ids []sut.NodeID) []sut.Node {
 	all := r.cluster.Nodes()
 	if reserve, ok := r.cluster.(cluster.Reserve); ok {
 		all = append(all, reserve.Spares()...)
@@ -243,7 +243,7 @@ func (r *run) heal(ctx context.Context, in *interpreter) error {
 	clear(in.crashed) // the heal restarts crashed nodes
 	err := in.record(invoke)
 	done, failed := in.healAndRecord(func() history.Op { return in.nemesis.Heal(ctx) })
-	in.follow(in.nemesis.Members())
+	in.setMembers(in.nemesis.Members())
 	in.awaitService(r.now())
 	in.healed = true
 	done.Process, done.Type, done.Time = history.Nemesis, history.Info, r.now()

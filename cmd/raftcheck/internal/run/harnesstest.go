@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
@@ -182,7 +183,7 @@ func (s *Spec) header() (history.Header, error) {
 		}
 	}
 	if timing, ok := s.System.(sut.Timing); ok {
-		h.LeaderChange = !s.leaderless() && cfg.Nodes-1 > cfg.Nodes/2 && // the others can elect one
+		h.LeaderChange = !s.leaderless() && topology.Minority(cfg.Nodes) > 0 &&
 			s.Plan.DeposesLeader(timing.ElectionTimeout())
 	}
 	return h, nil
