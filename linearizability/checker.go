@@ -43,6 +43,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/limit"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
@@ -170,9 +171,10 @@ func (s *subject) explainAmong(ctx context.Context, n int) (check.Finding, bool)
 	}
 	f, confirmed := s.explain(ctx)
 	if f.Class == "" {
-		f = check.Finding{Class: "not linearizable", Key: s.key, Text: fmt.Sprintf("No order explains "+
-			"all %d operations. Finding a small proof took too long; raise --limit to allow more time.",
-			s.operations)}
+		f = check.Finding{Class: string(class.NotLinearizable),
+			Key: s.key, Text: fmt.Sprintf("No order explains "+
+				"all %d operations. Finding a small proof took too long; raise --limit to allow more time.",
+				s.operations)}
 	}
 	return f, confirmed
 }

@@ -4,37 +4,15 @@ import (
 	"math"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/linearizability/internal/proof"
 	"github.com/raftcheck/raftcheck/linearizability/register"
-)
-
-// The classes of violations on a register. A class is a name for readers and proves nothing.
-const (
-	// classSpurious: a cas failed although the key held the expected value all the time.
-	classSpurious = "spurious cas failure"
-	// classPhantom: the value that was found had not been written yet.
-	classPhantom = "phantom value"
-	// classAborted: the value that was found is from a write that was reported as failed.
-	classAborted = "aborted read"
-	// classConflict: two cas replaced the same value, which can happen with two leaders.
-	classConflict = "conflicting cas"
-	// classStale: an old value was found, and other clients could see the newer one, or may have.
-	classStale = "stale read"
-	// classLost: the newer value never showed up, although the cluster had time to converge.
-	classLost = "lost write"
-	// classUpdate: a cas replaced the old value and overwrote the newer one, as if that had never
-	// existed.
-	classUpdate = "lost update"
-	// classNonMonotonic: an earlier read had returned a newer value, whose write was not acknowledged.
-	classNonMonotonic = "non-monotonic read"
-	// classNone: it takes several operations to show the violation, and none of the names above fits.
-	classNone = "not linearizable"
 )
 
 // classification is the class of violation that a core shows, and the operations that show the
 // class. The operations are indexes into the history that the core was taken from, or -1.
 type classification struct {
-	class string
+	class class.Class
 	// by is the operation that had replaced what the step found, or that had found another value.
 	by int32
 	// failed is the index of the write that was reported as failed, among the failed writes.
@@ -47,22 +25,22 @@ type classification struct {
 }
 
 // formerNames returns the former names of a whole class.
-func formerNames(class string) []string {
-	switch class {
-	case classSpurious:
-		return []string{"refused cas"}
-	case classAborted:
-		return []string{"phantom value"}
-	case classConflict:
-		return []string{"two lineages"}
-	case classNonMonotonic:
-		return []string{"time travel"}
-	case classStale: // a different core may have led to another class
-		return []string{"lost write", "time travel"}
-	case classLost:
-		return []string{"stale read", "time travel"}
-	case classUpdate: // it depended on the other operations in the finding
-		return []string{"not linearizable", "lost write", "stale read", "time travel"}
+func formerNames(kind class.Class) []string {
+	switch kind {
+	case class.SpuriousCASFailure:
+		return class.Names(class.RefusedCAS)
+	case class.AbortedRead:
+		return class.Names(class.PhantomValue)
+	case class.ConflictingCAS:
+		return class.Names(class.TwoLineages)
+	case class.NonMonotonicRead:
+		return class.Names(class.TimeTravel)
+	case class.StaleRead: // a different core may have led to another class
+		return class.Names(class.LostWrite, class.TimeTravel)
+	case class.LostWrite:
+		return class.Names(class.StaleRead, class.TimeTravel)
+	case class.LostUpdate: // it depended on the other operations in the finding
+		return class.Names(class.NotLinearizable, class.LostWrite, class.StaleRead, class.TimeTravel)
 	}
 	return nil
 }
@@ -82,25 +60,25 @@ type convergence func(changed, read int64) bool
 func determineClass(
 	all, failed []register.Op, p *provenCore, converged convergence,
 ) classification {
-	v := classification{class: classNone, by: -1, failed: -1, witness: -1}
+	v := classification{class: class.NotLinearizable, by: -1, failed: -1, witness: -1}
 	x := &all[p.step]
 	switch x.Kind {
 	case register.Impossible, register.Miss:
-		v.class = classSpurious
+		v.class = class.SpuriousCASFailure
 		return v
 	case register.Write:
 		return v
 	}
 	if v.failed = abortedWrite(all, failed, p); v.failed >= 0 {
-		v.class = classAborted
+		v.class = class.AbortedRead
 		return v
 	}
 	if !hasWriter(all, p.step) {
-		v.class = classPhantom
+		v.class = class.PhantomValue
 		return v
 	}
 	if v.by = conflicting(all, p); v.by >= 0 {
-		v.class = classConflict
+		v.class = class.ConflictingCAS
 		return v
 	}
 	if v.by = supersededBy(all, p); v.by < 0 {
@@ -218,37 +196,37 @@ func firstReplacing(all []register.Op, x *register.Op, among []int32, since int6
 //   - Otherwise the replica may only have been behind.
 func classOfStale(
 	all []register.Op, late *register.Op, newer register.Value, converged convergence,
-) (class string, witness int32) {
+) (kind class.Class, witness int32) {
 	written := acknowledged(all, late, newer)
 	if written == register.Never {
-		return classNonMonotonic, -1
+		return class.NonMonotonicRead, -1
 	}
 	if w := newerStaysVisible(all, late); w >= 0 {
-		return classStale, w
+		return class.StaleRead, w
 	}
 	if late.Kind == register.CAS {
-		return classUpdate, -1
+		return class.LostUpdate, -1
 	}
 	after := func(o *register.Op) bool { return o.Call > late.Ret }
 	for _, rule := range []struct {
-		class string
+		class class.Class
 		like  func(o *register.Op) bool
 	}{
-		{classStale, func(o *register.Op) bool { return o.A == newer && o.Call > late.Call }},
-		{classLost, func(o *register.Op) bool {
+		{class.StaleRead, func(o *register.Op) bool { return o.A == newer && o.Call > late.Call }},
+		{class.LostWrite, func(o *register.Op) bool {
 			return after(o) && o.A == late.A && converged(written, o.Call)
 		}},
-		{classStale, func(o *register.Op) bool { return o.A == newer }},
-		{classStale, func(o *register.Op) bool { return after(o) && o.A != late.A }},
+		{class.StaleRead, func(o *register.Op) bool { return o.A == newer }},
+		{class.StaleRead, func(o *register.Op) bool { return after(o) && o.A != late.A }},
 	} {
 		if w := firstObserver(all, rule.like); w >= 0 {
 			return rule.class, w
 		}
 	}
 	if converged(written, late.Call) {
-		return classLost, -1
+		return class.LostWrite, -1
 	}
-	return classStale, -1
+	return class.StaleRead, -1
 }
 
 // acknowledged returns when the last write of newer was acknowledged before late was called, or

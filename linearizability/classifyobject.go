@@ -7,31 +7,24 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
-// The classes of violations that only locks, queues, sets and counters have.
-const (
-	classAcquire     = "double acquire"
-	classDequeue     = "duplicate dequeue"
-	classOrder       = "dequeue out of order"
-	classElement     = "phantom element"
-	classMissing     = "missing element"
-	classLostElement = "lost element"
-	classCount       = "wrong count"
-)
-
 // classifyObject returns the class of the contradiction between x and b, the last operation that
-// had returned before, and a sentence that states it. The class is [classNone] if these two
-// operations alone do not show it.
-func (s *explainer) classifyObject(ops []generalOp, x, b *generalOp) (class, point string) {
+// had returned before, and a sentence that states it. The class is [class.NotLinearizable] if
+// these two operations alone do not show it.
+func (s *explainer) classifyObject(
+	ops []generalOp, x, b *generalOp,
+) (kind class.Class, point string) {
 	at := timeFormatter(time.Duration(b.ret), time.Duration(x.ret))
 	then, now := at(time.Duration(b.ret)), at(time.Duration(x.ret))
 	other, process := s.begin(b).Process, s.begin(x).Process
 	switch {
 	case x.F == "acquire" && b.F == "acquire":
-		return classAcquire, fmt.Sprintf("%s, and nobody had released it, yet process %v acquired it "+
-			"at %s.", s.orInitial(b, "Process %v had acquired it at %s", other, then), process, now)
+		return class.DoubleAcquire,
+			fmt.Sprintf("%s, and nobody had released it, yet process %v acquired it "+
+				"at %s.", s.orInitial(b, "Process %v had acquired it at %s", other, then), process, now)
 	case x.F == "dequeue" && x.Answer == "null":
 		for i := range ops {
 			if o := &ops[i]; o.F == "enqueue" && o.ret < x.call && !maybeDequeued(ops, o.Arg, x.ret) {
@@ -43,26 +36,29 @@ func (s *explainer) classifyObject(ops []generalOp, x, b *generalOp) (class, poi
 	case x.F == "dequeue" && !slices.ContainsFunc(ops, func(o generalOp) bool {
 		return o.F == "enqueue" && o.Arg == x.Answer && o.call <= x.ret
 	}):
-		return classElement, fmt.Sprintf("Nobody had begun to enqueue %.200s when process %v dequeued "+
-			"it at %s.", x.Answer, process, now)
+		return class.PhantomElement,
+			fmt.Sprintf("Nobody had begun to enqueue %.200s when process %v dequeued "+
+				"it at %s.", x.Answer, process, now)
 	case x.F == "dequeue" && b.F == "dequeue" && b.Answer == x.Answer:
-		return classDequeue, fmt.Sprintf("Process %v had dequeued %.200s at %s; process %v dequeued it "+
-			"once more at %s.", other, x.Answer, then, process, now)
+		return class.DuplicateDequeue,
+			fmt.Sprintf("Process %v had dequeued %.200s at %s; process %v dequeued it "+
+				"once more at %s.", other, x.Answer, then, process, now)
 	case x.F == "dequeue" && b.F == "dequeue" && enqueuedBefore(ops, x.Answer, b.Answer):
-		return classOrder, overtaken(x.Answer, b.Answer, then)
+		return class.DequeueOutOfOrder, overtaken(x.Answer, b.Answer, then)
 	case x.F == "dequeue" && b.F == "enqueue" && enqueuedBefore(ops, b.Arg, x.Answer):
-		return classOrder, overtaken(b.Arg, x.Answer, now)
+		return class.DequeueOutOfOrder, overtaken(b.Arg, x.Answer, now)
 	case x.F == "read" && b.F == "add" && isList([]byte(x.Answer)):
 		if !slices.Contains(x.sorted(), b.Arg) {
-			return classMissing, fmt.Sprintf("%s; the read by process %v did not have it at %s.",
+			return class.MissingElement, fmt.Sprintf("%s; the read by process %v did not have it at %s.",
 				s.orInitial(b, "%.200s had been added at %s", b.Arg, then), process, now)
 		}
 	case x.F == "read" && b.F == "read" && isList([]byte(x.Answer)):
 		has := x.sorted()
 		for _, e := range b.sorted() {
 			if _, found := slices.BinarySearch(has, e); !found {
-				return classMissing, fmt.Sprintf("Process %v had read %.200s at %s; the read by process %v "+
-					"did not have it at %s.", other, e, then, process, now)
+				return class.MissingElement,
+					fmt.Sprintf("Process %v had read %.200s at %s; the read by process %v "+
+						"did not have it at %s.", other, e, then, process, now)
 			}
 		}
 	case (x.F == "read" || x.F == "get") && (b.F == "add" || b.F == "increment"):
@@ -71,11 +67,12 @@ func (s *explainer) classifyObject(ops []generalOp, x, b *generalOp) (class, poi
 			if most > least {
 				sum = fmt.Sprintf("From %d to %d", least, most)
 			}
-			return classCount, fmt.Sprintf("%s had been added by then; the read by process %v gave %s "+
-				"at %s.", sum, process, x.Answer, now)
+			return class.WrongCount,
+				fmt.Sprintf("%s had been added by then; the read by process %v gave %s "+
+					"at %s.", sum, process, x.Answer, now)
 		}
 	}
-	return classNone, ""
+	return class.NotLinearizable, ""
 }
 
 // orInitial formats a clause about an operation, unless the operation stands for the initial state.
@@ -88,18 +85,18 @@ func (s *explainer) orInitial(o *generalOp, format string, args ...any) string {
 
 // lostOrMissing returns the class for an enqueued element that a dequeue did not find. It is lost
 // if it was never dequeued, and the queue was still empty after the cluster had time to converge.
-func (s *explainer) lostOrMissing(ops []generalOp, enqueue *generalOp) string {
-	class := classMissing
+func (s *explainer) lostOrMissing(ops []generalOp, enqueue *generalOp) class.Class {
+	kind := class.MissingElement
 	for i := range ops {
 		switch o := &ops[i]; {
 		case o.F != "dequeue" || !o.Answered:
 		case o.Answer == enqueue.Arg:
-			return classMissing
+			return class.MissingElement
 		case o.Answer == "null" && s.converged(enqueue.ret, o.call):
-			class = classLostElement
+			kind = class.LostElement
 		}
 	}
-	return class
+	return kind
 }
 
 // maybeDequeued reports whether a dequeue that began by then may have returned element.

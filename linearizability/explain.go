@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
@@ -74,12 +75,12 @@ func (s *explainer) explain(
 	v := classify(k.ops, k.failed, &p, s.converged)
 	if v.by >= 0 {
 		worse := r.lostUpdate(ctx, p, v.by)
-		if w := classify(k.ops, k.failed, &worse, s.converged); w.class == classUpdate {
+		if w := classify(k.ops, k.failed, &worse, s.converged); w.class == class.LostUpdate {
 			p, v = worse, w
 		}
 	}
 	a := explanation{
-		Finding:       check.Finding{Class: v.class, Formerly: v.formerly, Key: k.key},
+		Finding:       check.Finding{Class: string(v.class), Formerly: v.formerly, Key: k.key},
 		ops:           v.coreWithWitness(k.ops, p.core),
 		sentence:      func(i int32) string { return s.sentence(k, &k.ops[i]) },
 		contradiction: s.contradiction(k, &p, v),

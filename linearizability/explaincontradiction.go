@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
@@ -17,7 +18,7 @@ func (s *explainer) contradiction(k *keyOps, p *provenCore, v classification) st
 	now := s.calls[x.ID].To
 	alone := timeFormatter(now, now)
 	switch {
-	case v.class == classSpurious:
+	case v.class == class.SpuriousCASFailure:
 		return fmt.Sprintf("%s was there all the time, yet %s.", capitalize(value),
 			s.action(k, x, alone))
 	case v.failed >= 0:
@@ -25,7 +26,7 @@ func (s *explainer) contradiction(k *keyOps, p *provenCore, v classification) st
 		begin := s.h.Served(failed)
 		return fmt.Sprintf("The %s by process %v had failed, yet %s.",
 			k.change(&k.failed[v.failed], begin.F), begin.Process, s.action(k, x, alone))
-	case v.class == classPhantom:
+	case v.class == class.PhantomValue:
 		return fmt.Sprintf("Nobody had begun to write %s when %s.", value, s.action(k, x, alone))
 	case v.by < 0:
 		return fmt.Sprintf("No order explains these operations from the moment when %s.",

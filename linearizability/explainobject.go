@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
@@ -17,18 +18,22 @@ func (s *explainer) explainObject(o *objectOps, r *invalidObject, p provenCore) 
 		ops:      p.core,
 		sentence: func(i int32) string { return s.objectSentence(&o.ops[i]) },
 	}
-	if a.Class, a.contradiction = s.objectContradiction(o, &p); a.Class != classNone {
-		a.Formerly = []string{classNone}
+	kind, point := s.objectContradiction(o, &p)
+	a.Class, a.contradiction = string(kind), point
+	if kind != class.NotLinearizable {
+		a.Formerly = class.Names(class.NotLinearizable)
 	}
-	if a.Class == classMissing && o.ops[p.step].F == "dequeue" {
-		a.Formerly = append(a.Formerly, classLostElement)
+	if kind == class.MissingElement && o.ops[p.step].F == "dequeue" {
+		a.Formerly = append(a.Formerly, string(class.LostElement))
 	}
 	return s.finding(a, &p, r.highlights(&p), func(i int32) int { return o.ops[i].id })
 }
 
 // objectContradiction returns the class of the violation and a sentence that states the
 // contradiction between two operations: the step, and the last operation that contradicts it.
-func (s *explainer) objectContradiction(o *objectOps, p *provenCore) (class, point string) {
+func (s *explainer) objectContradiction(
+	o *objectOps, p *provenCore,
+) (kind class.Class, point string) {
 	x := &o.ops[p.step]
 	before := int32(-1)
 	for _, i := range p.pivots {
@@ -37,19 +42,20 @@ func (s *explainer) objectContradiction(o *objectOps, p *provenCore) (class, poi
 		}
 	}
 	if before < 0 || o.ops[before].ret == register.Never {
-		class, point = s.classifyObject(o.ops, x, x)
-		if class == classElement || class == classLostElement || class == classMissing {
-			return class, point
+		kind, point = s.classifyObject(o.ops, x, x)
+		if kind == class.PhantomElement || kind == class.LostElement || kind == class.MissingElement {
+			return kind, point
 		}
-		return classNone, fmt.Sprintf("Whatever the other operations did, it is impossible that %s.",
-			s.objectAction(x, timeFormatter(0, 0)))
+		return class.NotLinearizable,
+			fmt.Sprintf("Whatever the other operations did, it is impossible that %s.",
+				s.objectAction(x, timeFormatter(0, 0)))
 	}
 	b := &o.ops[before]
-	if class, point = s.classifyObject(o.ops, x, b); class != classNone {
-		return class, point
+	if kind, point = s.classifyObject(o.ops, x, b); kind != class.NotLinearizable {
+		return kind, point
 	}
 	at := timeFormatter(time.Duration(b.ret), time.Duration(x.ret))
-	return classNone, fmt.Sprintf("%s; after that it is impossible that %s.",
+	return class.NotLinearizable, fmt.Sprintf("%s; after that it is impossible that %s.",
 		capitalize(s.objectAction(b, at)), s.objectAction(x, at))
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -108,16 +109,17 @@ func (k *counter) add(j *judge.Judgement, c *judge.Operation, f *counterStats) e
 		f.Retries++
 	}
 	if json.Unmarshal(c.Answer, into) != nil {
-		j.Found("garbage", c, nil, "The counter was not a number any more: %.60s.", c.Answer)
+		j.Found(class.Garbage, c, nil, "The counter was not a number any more: %.60s.", c.Answer)
 		return nil //nolint:nilerr // it is a finding
 	}
 	if answer.Again != nil {
-		j.Found("applied twice", c, nil, "An increment returned %d, and a retry of the same "+
+		j.Found(class.AppliedTwice, c, nil, "An increment returned %d, and a retry of the same "+
 			"request returned %d: it was executed twice.", answer.Value, *answer.Again)
 	}
 	if answer.Garbage != "" {
-		j.Found("garbage", c, nil, "An increment answered %d, and the answer to the repeated request "+
-			"could not be parsed: %.100s.", answer.Value, answer.Garbage)
+		j.Found(class.Garbage,
+			c, nil, "An increment answered %d, and the answer to the repeated request "+
+				"could not be parsed: %.100s.", answer.Value, answer.Garbage)
 	}
 	if s.isIncrement {
 		f.Increments++
@@ -134,7 +136,7 @@ func checkAgain(j *judge.Judgement, c *judge.Operation) error {
 		return err
 	}
 	if got := string(c.Answer); got != strconv.FormatInt(first.Value, 10) {
-		j.Found("applied twice", c, nil, "An increment returned %d, and a much later retry of the "+
+		j.Found(class.AppliedTwice, c, nil, "An increment returned %d, and a much later retry of the "+
 			"same request through %s returned %.60s: it was executed twice.", first.Value,
 			c.Begin.Node, got)
 	}
@@ -153,16 +155,17 @@ func (k *counter) judge(j *judge.Judgement, f *counterStats) {
 	for i := range k.observed {
 		s := &k.observed[i]
 		if s.value < 0 || s.isIncrement && s.value < 1 {
-			j.Found("phantom value", s.Operation, nil, "The counter was %d, which it never can be.", s.value)
+			j.Found(class.PhantomValue,
+				s.Operation, nil, "The counter was %d, which it never can be.", s.value)
 			continue
 		}
 		if s.isIncrement && made[s.value] {
-			j.Found("applied over", s.Operation, nil, "Two increments made %d: one of them was lost.",
+			j.Found(class.AppliedOver, s.Operation, nil, "Two increments made %d: one of them was lost.",
 				s.value)
 		}
 		made[s.value] = made[s.value] || s.isIncrement
 		if latest != nil && s.To < latest.From {
-			j.Found("out of order", latest.Operation, nil, "%s %s before %s %s.",
+			j.Found(class.OutOfOrder, latest.Operation, nil, "%s %s before %s %s.",
 				judge.Capitalized(describe(s)),
 				judge.Span(s.Call), describe(latest), judge.Span(latest.Call))
 		}
@@ -217,7 +220,7 @@ func (k *counter) assignGaps(made map[int64]bool, j *judge.Judgement, f *counter
 			s := first[i]
 			if used == len(k.open) || k.open[used].From > s.at {
 				missing := k.observed[i].value - value
-				j.Found("applied twice or from nowhere", s.by.Operation, nil,
+				j.Found(class.AppliedTwiceOrFromNowhere, s.by.Operation, nil,
 					"%s by %s, and no increment that "+
 						"was under way can have made %d: %d more were counted than were asked for.",
 					judge.Capitalized(describe(s.by)), judge.Time(s.at), value+1, missing)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -132,10 +133,10 @@ func (l *leaseHistory) judge(j *judge.Judgement, end *judge.Operation) {
 	for _, c := range l.found {
 		switch {
 		case l.grant == nil || c.To < l.grant.From:
-			j.Found("phantom", c, nil, "%s, although no lease had been granted for it.", leaseAnswer(c))
+			j.Found(class.Phantom, c, nil, "%s, although no lease had been granted for it.", leaseAnswer(c))
 			return
 		case end != nil && c.From > end.To:
-			j.Found("lease came back", c, []*judge.Operation{end, c}, "%s. Later: %s.", leaseAnswer(end),
+			j.Found(class.LeaseCameBack, c, []*judge.Operation{end, c}, "%s. Later: %s.", leaseAnswer(end),
 				leaseAnswer(c))
 			return
 		}
@@ -152,7 +153,7 @@ func (l *leaseHistory) judge(j *judge.Judgement, end *judge.Operation) {
 	}
 	// Stores count time in ticks, so a tenth may be missing.
 	if lasted := end.To - last.From; lasted < l.ttl*9/10 {
-		j.Found("lease ended early", end, []*judge.Operation{last, end},
+		j.Found(class.LeaseEndedEarly, end, []*judge.Operation{last, end},
 			"%s, with a time to live of %v. %s: at "+
 				"most %.3f s later, and no client had revoked it.", leaseAnswer(last), l.ttl,
 			leaseAnswer(end), lasted.Seconds())

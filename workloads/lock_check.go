@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/models"
@@ -125,7 +126,7 @@ func (j *lockJudge) hold(c *judge.Operation, a *holdResult) {
 	token := [2]string{c.Begin.Key, fmt.Sprint(a.Token)}
 	if _, twice := j.tokens[token]; twice {
 		j.Result.Findings = append(j.Result.Findings,
-			judge.FindingOf("one token for two", c, nil, "Process %v on "+
+			judge.FindingOf(class.OneTokenForTwo, c, nil, "Process %v on "+
 				"%s took lock %s with token %d (%s), which another holder already had.", c.Begin.Process,
 				c.Begin.Node, c.Begin.Key, a.Token, judge.Span(c.Call)))
 	}
@@ -135,7 +136,7 @@ func (j *lockJudge) hold(c *judge.Operation, a *holdResult) {
 		switch {
 		case a.Fenced.Outcome == "written" && found > a.Token:
 			j.Result.Findings = append(j.Result.Findings,
-				judge.FindingOf("old token accepted", c, nil, "Process %v "+
+				judge.FindingOf(class.OldTokenAccepted, c, nil, "Process %v "+
 					"on %s wrote with token %d over %d (%s).", c.Begin.Process, c.Begin.Node, a.Token, found,
 					judge.Span(c.Call)))
 		case a.Fenced.Outcome == "refused" && found > a.Token:

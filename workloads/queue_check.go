@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/linearizability/unique"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
@@ -171,11 +172,11 @@ func (j *queueJudge) dequeued(c *judge.Operation, value string) {
 	case it == nil && !sure:
 		return
 	case it == nil, it.enqueue.From > c.To, it.enqueue.Outcome == history.Fail && sure:
-		j.Found("phantom", c, nil, "Process %v got %s from %s (%s), which nobody had enqueued.",
+		j.Found(class.Phantom, c, nil, "Process %v got %s from %s (%s), which nobody had enqueued.",
 			c.Begin.Process, value, c.Begin.Node, judge.Span(c.Call))
 		return
 	case sure && it.dequeueAcked:
-		j.Found("dequeued twice", c, []*judge.Operation{it.dequeue, c},
+		j.Found(class.DequeuedTwice, c, []*judge.Operation{it.dequeue, c},
 			"%s was dequeued %s and again, by process %v "+
 				"on %s, %s.", value, judge.Span(it.dequeue.Call), c.Begin.Process, c.Begin.Node,
 			judge.Span(c.Call))

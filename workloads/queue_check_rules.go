@@ -6,6 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/linearizability/unique"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
@@ -31,7 +32,7 @@ func (j *queueJudge) judge() {
 	neverEmpty := unique.NeverEmpty(stays)
 	for _, e := range j.empties {
 		if neverEmpty(int64(e.From), int64(e.To)) {
-			j.Found("empty", e, nil, "Process %v was told by %s that the queue was empty (%s). At each "+
+			j.Found(class.Empty, e, nil, "Process %v was told by %s that the queue was empty (%s). At each "+
 				"moment then an element was certainly in it.", e.Begin.Process, e.Begin.Node,
 				judge.Span(e.Call))
 		}
@@ -66,7 +67,7 @@ func (j *queueJudge) overtaken(a, b *queueElement) {
 		fate = "was never returned; no dequeue without an answer can have taken it before " +
 			judge.Time(a.dequeue.From)
 	}
-	f := judge.FindingOf("out of order", b.dequeue,
+	f := judge.FindingOf(class.OutOfOrder, b.dequeue,
 		[]*judge.Operation{a.enqueue, b.enqueue, b.dequeue},
 		"%s was enqueued (%s) before %s was (%s). But %s was dequeued first (%s), and %s %s.",
 		a.value, judge.Span(a.enqueue.Call), b.value, judge.Span(b.enqueue.Call), b.value,
@@ -84,8 +85,9 @@ func (j *queueJudge) addMissing(f check.Finding, it *queueElement, c *judge.Oper
 			latest, showsUp = max(latest, r.From), showsUp || slices.Contains(r.values, it.value)
 		}
 	}
-	if f.Formerly = []string{"lost element"}; !showsUp && j.HadTimeToConverge(it.enqueue.To, latest) {
-		f.Class, f.Formerly = "lost element", nil
+	f.Formerly = class.Names(class.LostElement)
+	if !showsUp && j.HadTimeToConverge(it.enqueue.To, latest) {
+		f.Class, f.Formerly = string(class.LostElement), nil
 	}
 	j.Add(f)
 }
@@ -97,15 +99,15 @@ func (j *queueJudge) list(r queueList) {
 		it := j.byValue[v]
 		switch {
 		case it == nil, it.enqueue.From > r.To, it.enqueue.Outcome == history.Fail:
-			j.Found("phantom", r.Operation, nil, "%s lists %s (%s), which nobody had enqueued.",
+			j.Found(class.Phantom, r.Operation, nil, "%s lists %s (%s), which nobody had enqueued.",
 				r.Begin.Node,
 				v, judge.Span(r.Call))
 			continue
 		case at[v]:
-			j.Found("duplicated", r.Operation, nil, "%s lists %s twice (%s).", r.Begin.Node, v,
+			j.Found(class.Duplicated, r.Operation, nil, "%s lists %s twice (%s).", r.Begin.Node, v,
 				judge.Span(r.Call))
 		case it.dequeueAcked && it.dequeue.To < r.From:
-			j.Found("not gone", r.Operation, nil, "%s lists %s (%s), which had been dequeued (%s).",
+			j.Found(class.NotGone, r.Operation, nil, "%s lists %s (%s), which had been dequeued (%s).",
 				r.Begin.Node, v, judge.Span(r.Call), judge.Span(it.dequeue.Call))
 		}
 		at[v] = true
@@ -114,7 +116,7 @@ func (j *queueJudge) list(r queueList) {
 	for _, it := range j.items {
 		if it.enqueue.Outcome == history.Ok && it.enqueue.To < r.From && !at[it.value] &&
 			(it.dequeue == nil || it.dequeue.From > r.To) {
-			f := judge.FindingOf("stale read", r.Operation, []*judge.Operation{r.Operation, it.enqueue},
+			f := judge.FindingOf(class.StaleRead, r.Operation, []*judge.Operation{r.Operation, it.enqueue},
 				"%s was enqueued (%s) and nobody "+
 					"had dequeued it, but %s does not list it (%s).", it.value, judge.Span(it.enqueue.Call),
 				r.Begin.Node,
@@ -134,7 +136,8 @@ func (j *queueJudge) listOrder(r queueList) {
 			continue
 		}
 		if first != nil && first.enqueue.To < it.enqueue.From {
-			j.Found("out of order", r.Operation, []*judge.Operation{r.Operation, it.enqueue, first.enqueue},
+			j.Found(class.OutOfOrder,
+				r.Operation, []*judge.Operation{r.Operation, it.enqueue, first.enqueue},
 				"%s lists %s before %s, "+
 					"which had been enqueued (%s) before it (%s).", r.Begin.Node, v, first.value,
 				judge.Span(first.enqueue.Call), judge.Span(it.enqueue.Call))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -57,8 +58,8 @@ type watchJudge struct {
 	events    int
 }
 
-func (j *watchJudge) found(class string, s *watchResult, key, format string, args ...any) {
-	f := judge.FindingOf(class, s.Operation, nil, format, args...)
+func (j *watchJudge) found(kind class.Class, s *watchResult, key, format string, args ...any) {
+	f := judge.FindingOf(kind, s.Operation, nil, format, args...)
 	f.Key = key
 	j.Add(f)
 }
@@ -180,13 +181,13 @@ func (j *watchJudge) checkEvents(s *watchResult) {
 	for _, e := range s.Events {
 		switch {
 		case e.version == last && last != s.After:
-			j.found("told twice", s, e.key, "The watcher of process %v on %s received version %d "+
+			j.found(class.ToldTwice, s, e.key, "The watcher of process %v on %s received version %d "+
 				"twice.", s.Begin.Process, s.Begin.Node, e.version)
 		case e.version <= s.After:
-			j.found("too old", s, e.key, "The watcher of process %v on %s asked for changes after "+
+			j.found(class.TooOld, s, e.key, "The watcher of process %v on %s asked for changes after "+
 				"version %d, and received version %d.", s.Begin.Process, s.Begin.Node, s.After, e.version)
 		case e.version < last:
-			j.found("out of order", s, e.key, "The watcher of process %v on %s received version %d "+
+			j.found(class.OutOfOrder, s, e.key, "The watcher of process %v on %s received version %d "+
 				"after %d.", s.Begin.Process, s.Begin.Node, e.version, last)
 		}
 		last = max(last, e.version)
@@ -222,14 +223,14 @@ func (j *watchJudge) checkRead(s *watchResult) {
 	}
 	switch stale := newest != nil && newest.version > e.version; {
 	case s.At > 0 && e.version > s.At:
-		j.found("wrong old version", s, e.key, "Process %v on %s read %s at version %d, and found "+
+		j.found(class.WrongOldVersion, s, e.key, "Process %v on %s read %s at version %d, and found "+
 			"version %d (%s).", s.Begin.Process, s.Begin.Node, e.key, s.At, e.version, judge.Span(s.Call))
 	case s.At > 0 && stale:
-		j.found("wrong old version", s, e.key, "Process %v on %s read %s at version %d, and found %s "+
+		j.found(class.WrongOldVersion, s, e.key, "Process %v on %s read %s at version %d, and found %s "+
 			"(%s), although the %v has version %d.", s.Begin.Process, s.Begin.Node, e.key, s.At, e.value,
 			judge.Span(s.Call), newest, newest.version)
 	case stale:
-		j.found("stale read", s, e.key, "Process %v on %s read version %d (%s), and version %d had "+
+		j.found(class.StaleRead, s, e.key, "Process %v on %s read version %d (%s), and version %d had "+
 			"been acknowledged (%s).", s.Begin.Process, s.Begin.Node, e.version, judge.Span(s.Call),
 			newest.version, judge.Span(newest.Call))
 	}
@@ -260,23 +261,23 @@ func (j *watchJudge) checkChange(s *watchResult, e event) {
 	w := j.causeOf(e)
 	switch {
 	case w == nil || w.From > s.To:
-		j.found("phantom", s, e.key, "The watcher of process %v on %s saw (%s) that %s became %s, "+
+		j.found(class.Phantom, s, e.key, "The watcher of process %v on %s saw (%s) that %s became %s, "+
 			"which nobody had written.", s.Begin.Process, s.Begin.Node, judge.Span(s.Call), e.key, e.value)
 		return
 	case w.Outcome == history.Fail:
-		j.found("phantom", s, e.key, "The watcher of process %v on %s saw that %s became %s, "+
+		j.found(class.Phantom, s, e.key, "The watcher of process %v on %s saw that %s became %s, "+
 			"which was refused.", s.Begin.Process, s.Begin.Node, e.key, e.value)
 		return
 	case w.version == 0 && !w.deletes():
 		w.version = e.version // the write got no answer, but it took effect
 	case w.version != e.version && !w.deletes():
-		j.found("two versions", s, e.key, "The write of %s to %s has version %d, and the watcher of "+
+		j.found(class.TwoVersions, s, e.key, "The write of %s to %s has version %d, and the watcher of "+
 			"process %v on %s received version %d.", e.value, e.key, w.version, s.Begin.Process,
 			s.Begin.Node, e.version)
 	}
 	old, known := j.byVersion[e.version]
 	if known && (old.key != e.key || string(old.value) != string(e.value)) {
-		j.found("two changes", s, e.key, "In version %d, %s became %s, and the watcher of process "+
+		j.found(class.TwoChanges, s, e.key, "In version %d, %s became %s, and the watcher of process "+
 			"%v on %s saw that %s became %s.", e.version, old.key, old.value, s.Begin.Process,
 			s.Begin.Node, e.key, e.value)
 		return
@@ -303,7 +304,7 @@ func (j *watchJudge) checkGaps(s *watchResult, versions []uint64) {
 		}
 		if !received[v] {
 			e := j.byVersion[v]
-			j.found("gap", s, e.key, "The watcher of process %v on %s received the changes after "+
+			j.found(class.Gap, s, e.key, "The watcher of process %v on %s received the changes after "+
 				"version %d, up to %d, but not version %d: that %s became %s.", s.Begin.Process, s.Begin.Node,
 				s.After, last, v, e.key, e.value)
 			return
@@ -321,7 +322,7 @@ func (j *watchJudge) checkVersionOrder() {
 	var latest *keyWrite // of the writes with smaller versions, the last to begin
 	for _, w := range known {
 		if latest != nil && w.To < latest.From {
-			j.found("versions out of order", &watchResult{Operation: latest.Operation}, latest.Begin.Key,
+			j.found(class.VersionsOutOfOrder, &watchResult{Operation: latest.Operation}, latest.Begin.Key,
 				"The %v (%s) has version %d, and the %v, which began after it had ended (%s), has version "+
 					"%d.", w, judge.Span(w.Call), w.version, latest, judge.Span(latest.Call), latest.version)
 		}

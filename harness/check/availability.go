@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // Availability measures how long clients went without a success while the same majority of the
@@ -62,7 +63,7 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		res.Reason = fmt.Sprintf("for %.3f s no %s succeeded although a majority could communicate; "+
 			"the limit is %.3f s", worst.Length().Seconds(), what, limit.Seconds())
 		res.Findings = []Finding{{
-			Class: "unavailable", Time: worst.From, Until: worst.To,
+			Class: string(class.Unavailable), Time: worst.From, Until: worst.To,
 			Text: fmt.Sprintf("From %s to %s no %s succeeded, although clients kept trying, and a "+
 				"majority of the nodes was up and could communicate.", phrase.Time(worst.From),
 				phrase.Time(worst.To), what) +

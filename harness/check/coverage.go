@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // Coverage judges whether the run tested what it intended to test. It is never Invalid: if
@@ -50,18 +51,18 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 		switch {
 		case ok[f] > 0:
 		case attempts[f] < fewAttempts:
-			missing.add("", "function not tested", "No %s ever succeeded; %s.", f, moreAttempts)
+			missing.add("", class.FunctionNotTested, "No %s ever succeeded; %s.", f, moreAttempts)
 		default:
-			missing.add("", "function not tested", "No %s ever succeeded.", f)
+			missing.add("", class.FunctionNotTested, "No %s ever succeeded.", f)
 		}
 	}
 	if total < max(in.Promises.MinOps, 1) {
-		missing.add("", "too few operations", "%s succeeded; there should have been at least %d.",
+		missing.add("", class.TooFewOperations, "%s succeeded; there should have been at least %d.",
 			phrase.Count(total, "operation"), max(in.Promises.MinOps, 1))
 	}
 	// A workload may have no final reads. They are also left out if too many nodes have crashed.
 	if !answered && (atEnd > 0 || over != history.Never && c.lostMajority(in)) {
-		missing.add("", "last state not read", "No operation succeeded at the end, so it is not known "+
+		missing.add("", class.LastStateNotRead, "No operation succeeded at the end, so it is not known "+
 			"what the store had kept.")
 	}
 	if whole := c.faults(in, calls, &missing); whole {
@@ -70,11 +71,11 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	c.logs(in, &missing)
 	c.answers(in, calls, &missing)
 	for _, cut := range timeline.Observed(in.History, timeline.Deadline) {
-		missing.add("", "history cut short", "The run was cut at its deadline, at %s; lower --rate or "+
+		missing.add("", class.HistoryCutShort, "The run was cut at its deadline, at %s; lower --rate or "+
 			"the keys of --load, so that fewer final reads are needed.", phrase.Time(cut.Op.Time))
 	}
 	if !in.History.Complete {
-		missing.add("", "history cut short", "The history ends before the run did.")
+		missing.add("", class.HistoryCutShort, "The history ends before the run did.")
 	}
 	res := Result{
 		Property: property, Validity: Valid, Findings: missing,
@@ -133,14 +134,14 @@ func (Coverage) faults(in *Input, calls []history.Call, missing *findings) (whol
 				whole = false
 				continue
 			}
-			missing.add("", "fault not tested", "There was no time for a %s; raise --time-limit.", name)
+			missing.add("", class.FaultNotTested, "There was no time for a %s; raise --time-limit.", name)
 		case !installed:
-			missing.add("", "fault not tested", "No %s was ever seen to take effect%s.", name,
+			missing.add("", class.FaultNotTested, "No %s was ever seen to take effect%s.", name,
 				whyNotInstalled(in.History, name))
 		case missed != "":
-			missing.add("", "fault not tested", "%s", missed)
+			missing.add("", class.FaultNotTested, "%s", missed)
 		case !met:
-			missing.add("", "fault not tested", "No operation ran while a %s was in force; raise --rate "+
+			missing.add("", class.FaultNotTested, "No operation ran while a %s was in force; raise --rate "+
 				"or --fault-duration.", name)
 		}
 	}
@@ -150,7 +151,7 @@ func (Coverage) faults(in *Input, calls []history.Call, missing *findings) (whol
 	}
 	for _, f := range faults {
 		if f.To == history.Never {
-			missing.add("", "fault not healed", "A %s on %s could not be healed.", f.Name,
+			missing.add("", class.FaultNotHealed, "A %s on %s could not be healed.", f.Name,
 				strings.Join(f.Nodes, ", "))
 		}
 	}
@@ -169,8 +170,9 @@ func (Coverage) answers(in *Input, calls []history.Call, missing *findings) {
 		}
 	}
 	if n > 0 {
-		missing.add(first.Node, "unreadable answer", "%s could not be read, the first of them to the %s "+
-			"at %s: %s.", phrase.Count(n, "answer"), phrase.Operation(&first), phrase.Time(first.Time),
+		missing.add(first.Node, class.UnreadableAnswer,
+			"%s could not be read, the first of them to the %s "+
+				"at %s: %s.", phrase.Count(n, "answer"), phrase.Operation(&first), phrase.Time(first.Time),
 			first.Error)
 	}
 }
@@ -179,11 +181,11 @@ func (Coverage) answers(in *Input, calls []history.Call, missing *findings) {
 func (Coverage) changes(in *Input, missing *findings) {
 	if in.Promises.Restart && !slices.ContainsFunc(in.timeline().Exits,
 		func(x timeline.Exit) bool { return x.Back != history.Never }) {
-		missing.add("", "no restart", "No node was seen to come back after its process had ended.")
+		missing.add("", class.NoRestart, "No node was seen to come back after its process had ended.")
 	}
 	if reigns := in.timeline().Reigns; in.Promises.LeaderChange && !slices.ContainsFunc(reigns,
 		func(r timeline.Reign) bool { return r.Node != reigns[0].Node }) {
-		missing.add("", "no leader change", "The leader was never seen to change.")
+		missing.add("", class.NoLeaderChange, "The leader was never seen to change.")
 	}
 }
 
@@ -194,7 +196,7 @@ func (Coverage) logs(in *Input, missing *findings) {
 	}
 	for _, node := range in.Promises.Nodes {
 		if _, err := fs.Stat(in.Dir, nodelog.Path(node)); err != nil {
-			missing.add(node, "log missing", "There is no log of %s.", node)
+			missing.add(node, class.LogMissing, "There is no log of %s.", node)
 		}
 	}
 }

@@ -1,6 +1,9 @@
 package check
 
-import "github.com/raftcheck/raftcheck/harness/internal/cause"
+import (
+	"github.com/raftcheck/raftcheck/harness/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/class"
+)
 
 // Headline names the finding in a few words: "stale read of k3 on n1", "k11 is not linearizable",
 // "k0 on n2: version went back", "node died on n2".
@@ -9,23 +12,24 @@ func (f Finding) Headline() string {
 	if f.Node != "" {
 		where = " on " + f.Node
 	}
-	what := f.Class
-	switch what {
-	case "never":
+	what, kind := f.Class, class.Class(f.Class)
+	switch kind {
+	case class.Never:
 		what = "no answer"
-	case "slow":
+	case class.Slow:
 		what = "slow answer"
 	}
 	if f.Key == "" {
 		return what + where
 	}
-	switch what {
-	case "not linearizable":
+	switch kind {
+	case class.NotLinearizable:
 		return f.Key + " is not linearizable"
-	case "stale read", "non-monotonic read", "aborted read", "lost write", "lost update",
-		"lost element", "phantom value", "phantom", "spurious cas failure", "conflicting cas",
-		"two versions", "two changes", "no answer", "slow answer", "double acquire",
-		"duplicate dequeue", "phantom element", "missing element", "wrong count":
+	case class.StaleRead, class.NonMonotonicRead, class.AbortedRead, class.LostWrite,
+		class.LostUpdate, class.LostElement, class.PhantomValue, class.Phantom,
+		class.SpuriousCASFailure, class.ConflictingCAS, class.TwoVersions, class.TwoChanges,
+		class.Never, class.Slow, class.DoubleAcquire, class.DuplicateDequeue, class.PhantomElement,
+		class.MissingElement, class.WrongCount:
 		return what + " of " + f.Key + where
 	}
 	return f.Key + where + ": " + what // the class is an event, not a thing
@@ -43,7 +47,7 @@ func (f Finding) Headlines() []string {
 		switch {
 		case f.Key == "":
 			all = append(all, was+where[1:])
-		case was == "not linearizable":
+		case was == string(class.NotLinearizable):
 			all = append(all, "no order explains"+where)
 		default:
 			all = append(all, was+" of"+where)

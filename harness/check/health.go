@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
@@ -122,7 +123,8 @@ func deathFinding(in *Input, x timeline.Exit) Finding {
 		text += " The last lines of its log then:\n  " + strings.Join(x.Lines, "\n  ")
 	}
 	return Finding{
-		Class: "node died", Node: x.Op.Node, Text: text, Ops: []int64{x.Op.Index}, Time: x.Op.Time,
+		Class: string(class.NodeDied),
+		Node:  x.Op.Node, Text: text, Ops: []int64{x.Op.Index}, Time: x.Op.Time,
 	}
 }
 

@@ -20,7 +20,7 @@ func timedAlarms(
 			continue
 		}
 		found = append(found, Finding{
-			Class: p.Class, Node: node, Ops: []int64{o.Op.Index}, Time: at,
+			Class: string(p.Class), Node: node, Ops: []int64{o.Op.Index}, Time: at,
 			Text: fmt.Sprintf("%s printed at %s: %s%s\n  No injected fault excuses this match of the "+
 				"pattern %s. %s", node, phrase.Time(at), o.Line, messages[o.Line], p.Name,
 				describeFaultsInForce(in, at)),

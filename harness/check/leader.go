@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // OneLeader judges whether at most one node led in each term, by the status of the nodes.
@@ -36,7 +37,7 @@ func (OneLeader) Check(_ context.Context, in *Input) Result {
 			continue
 		}
 		if f.Op.Node != s.Op.Node {
-			found.addPair(f, s, "two leaders", "%s said at %s that it was the leader of term %d, and %s "+
+			found.addPair(f, s, class.TwoLeaders, "%s said at %s that it was the leader of term %d, and %s "+
 				"said the same at %s.%s", f.Op.Node, phrase.Time(f.Op.Time), s.Term, s.Op.Node,
 				phrase.Time(s.Op.Time),
 				describeTermRegression(wentBack, f))

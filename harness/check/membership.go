@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // Changes judges membership changes. A change must be in force when a node reports that it is done;
@@ -32,7 +33,7 @@ func (Changes) Check(_ context.Context, in *Input) Result {
 			want := slices.Sorted(slices.Values(before.Members))
 			have := slices.Sorted(slices.Values(s.Members))
 			if !slices.Equal(want, have) {
-				found.add(s.Op.Node, "change not in force", "Node %s reported at %s that the members are "+
+				found.add(s.Op.Node, class.ChangeNotInForce, "Node %s reported at %s that the members are "+
 					"now %s; asked immediately, it answered %s.", s.Op.Node, phrase.Time(before.Op.Time),
 					phrase.List(want),
 					phrase.List(have)).Time = s.Op.Time
@@ -43,7 +44,7 @@ func (Changes) Check(_ context.Context, in *Input) Result {
 	limit := in.Promises.AvailabilityLimit
 	if c := longestStalledChange(in); limit > 0 && c.Length() > limit {
 		asked++
-		found.add("", "change never done", "From %s to %s the members did not change to %s, although "+
+		found.add("", class.ChangeNeverDone, "From %s to %s the members did not change to %s, although "+
 			"clients were served and nothing else was broken.", phrase.Time(c.From), phrase.Time(c.To),
 			phrase.List(c.want)).Time = c.From
 	}

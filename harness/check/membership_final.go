@@ -6,10 +6,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
-
-// wrongMembers is the class of findings about a node that names other voters than it should.
-const wrongMembers = "wrong members"
 
 // judgeFinalMembers checks the voters that the nodes name at the end of a run, and returns how many
 // nodes named them. The voters must be the members that were asked for. A request without an answer
@@ -33,13 +31,14 @@ func judgeFinalMembers(in *Input) (found findings, answered int) {
 		})
 		switch {
 		case len(certain) > 0:
-			f := found.add(s.Op.Node, wrongMembers, "At the end, when all faults were healed and all "+
+			f := found.add(s.Op.Node, class.WrongMembers, "At the end, when all faults were healed and all "+
 				"nodes had caught up, %s named %s as the voters. They should have been %s.", s.Op.Node,
 				votersOf(s), phrase.List(want))
 			f.Time, f.Ops = s.Op.Time, []int64{s.Op.Index}
 		case len(found) == 0 && len(symmetricDifference(s.Members, first.Members)) > 0:
-			found.addPair(first, s, wrongMembers, "At the end, when all faults were healed and all nodes "+
-				"had caught up, %s named %s as the voters, but %s named %s.", first.Op.Node,
+			found.addPair(first, s, class.WrongMembers,
+				"At the end, when all faults were healed and all nodes "+
+					"had caught up, %s named %s as the voters, but %s named %s.", first.Op.Node,
 				votersOf(first), s.Op.Node, votersOf(s))
 		}
 	}

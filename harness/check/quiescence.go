@@ -5,6 +5,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/internal/usage"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // Rest judges quiescence: whether every node becomes idle once all faults are healed and clients
@@ -42,7 +43,7 @@ func (Rest) Check(_ context.Context, in *Input) Result {
 	var found findings
 	for _, node := range in.membersAtTheEnd() {
 		for _, what := range usage.Restless(of[node], limit) {
-			found.add(node, "never rests", "Node %s %s. Before the first fault, while clients worked, "+
+			found.add(node, class.NeverRests, "Node %s %s. Before the first fault, while clients worked, "+
 				"it did less than half of that.", node, what)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // Recovery judges whether everything that worked before works again soon enough whenever all faults
@@ -66,11 +67,11 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 		return unknown(property, "no follower ever served a client; if only the leader does, the "+
 			`system's file needs "serves: leader"`)
 	case slices.ContainsFunc(res.Findings, func(f Finding) bool {
-		return f.Class == "slow" || f.Class == "stuck"
+		return f.Class == string(class.Slow) || f.Class == string(class.Stuck)
 	}):
 		res.Validity = Invalid
 		res.Findings = slices.DeleteFunc(res.Findings, func(f Finding) bool {
-			return f.Class == "busy machine" // a reader would take it for a failure of the store
+			return f.Class == string(class.BusyMachine) // a reader would take it for a failure of the store
 		})
 	}
 	slices.SortStableFunc(res.Findings, func(a, b Finding) int {
@@ -218,7 +219,7 @@ func (r *recoveryCheck) judge(ctx context.Context, res *Result, s *service) (too
 	case first == history.Never && s.f != "" && !r.stuck(s, &worst):
 		return 0 // there may have been no attempts
 	case first == history.Never:
-		f.Class = "never"
+		f.Class = string(class.Never)
 		f.Text = fmt.Sprintf("No %s succeeded after the heal at %s.", s.what, phrase.Time(r.healed))
 		if s.node != "" {
 			f.Text += describeLastFault(r.in, s.node, r.healed+1,
@@ -233,15 +234,15 @@ func (r *recoveryCheck) judge(ctx context.Context, res *Result, s *service) (too
 			}
 		}
 		if r.stuck(s, &worst) {
-			f.Class = "stuck"
+			f.Class = string(class.Stuck)
 		}
 	case limit > 0 && worst.Length() > limit && (s.key == "" || worst.doubt == ""):
-		f.Class, f.Time, f.Until = "slow", worst.From, worst.To
+		f.Class, f.Time, f.Until = string(class.Slow), worst.From, worst.To
 		f.Text = fmt.Sprintf("From %s to %s no %s succeeded, although nothing was broken; it should "+
 			"have worked within %.3f s", phrase.Time(worst.From), phrase.Time(worst.To), s.what,
 			limit.Seconds())
 		if worst.explained(limit) {
-			f.Class = "busy machine"
+			f.Class = string(class.BusyMachine)
 			f.Text += "; " + worst.explanation()
 		}
 		f.Text += "."

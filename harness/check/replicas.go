@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check/internal/digest"
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // ReplicasAgree judges whether nodes that had applied the same entries had the same state, by
@@ -75,9 +76,10 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 	for _, d := range order {
 		if d.unsteady != nil {
 			a, b := d.unsteady[0], d.unsteady[1]
-			unsteady.addPair(a, b, "digest not steady", "%s reported two digests of its state at %s: %s at "+
-				"%s, and %s at %s. That is not a difference between replicas; more likely the digest belongs "+
-				"to another state than assumed.", b.Op.Node, d.state, a.Digest, phrase.Time(a.Op.Time),
+			unsteady.addPair(a, b, class.DigestNotSteady,
+				"%s reported two digests of its state at %s: %s at "+
+					"%s, and %s at %s. That is not a difference between replicas; more likely the digest belongs "+
+					"to another state than assumed.", b.Op.Node, d.state, a.Digest, phrase.Time(a.Op.Time),
 				b.Digest,
 				phrase.Time(b.Op.Time))
 			continue
@@ -125,7 +127,7 @@ func (in *Input) deviations(d *stateDigests) (all findings) {
 		if s.Digest == right.Digest {
 			continue
 		}
-		f := all.addPair(right, s, digest.Differ, "%s and %s %s, but their states differ: %s had "+
+		f := all.addPair(right, s, class.ReplicasDiffer, "%s and %s %s, but their states differ: %s had "+
 			"digest %s at %s, %s had %s at %s.", right.Op.Node, s.Op.Node, both, right.Op.Node, right.Digest,
 			phrase.Time(right.Op.Time), s.Op.Node, s.Digest, phrase.Time(s.Op.Time))
 		if most != nil && len(most.Nodes) > 1 {

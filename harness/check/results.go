@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // unknown returns a result without a decision.
@@ -39,15 +40,17 @@ func details(v any) json.RawMessage {
 type findings []Finding
 
 // add adds a finding. The caller may set its other fields until it adds the next finding.
-func (f *findings) add(node, class, format string, args ...any) *Finding {
-	*f = append(*f, Finding{Class: class, Node: node, Text: fmt.Sprintf(format, args...)})
+func (f *findings) add(node string, kind class.Class, format string, args ...any) *Finding {
+	*f = append(*f, Finding{Class: string(kind), Node: node, Text: fmt.Sprintf(format, args...)})
 	return &(*f)[len(*f)-1]
 }
 
 // addPair adds a finding about two observations. The finding has the node and the time of the
 // second observation.
-func (f *findings) addPair(a, b observation, class, format string, args ...any) *Finding {
-	pair := f.add(b.Op.Node, class, format, args...)
+func (f *findings) addPair(
+	a, b observation, kind class.Class, format string, args ...any,
+) *Finding {
+	pair := f.add(b.Op.Node, kind, format, args...)
 	pair.Time, pair.Ops = b.Op.Time, []int64{a.Op.Index, b.Op.Index}
 	return pair
 }

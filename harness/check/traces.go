@@ -74,7 +74,8 @@ func (c traceChecker) Check(_ context.Context, in *Input) Result {
 func fromTraces(shown []trace.Finding) (found []Finding) {
 	for _, f := range shown {
 		found = append(found,
-			Finding{Class: f.Class, Key: f.Key, Node: f.Node, Text: f.Text, Ops: f.Ops, Time: f.Time})
+			Finding{Class: string(f.Class), Key: f.Key, Node: f.Node, Text: f.Text, Ops: f.Ops,
+				Time: f.Time})
 	}
 	return found
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // Schema is the version of the format of verdict.json. New fields do not change it.
@@ -97,7 +98,7 @@ func judgeOne(ctx context.Context, in *Input, c Checker) (res Result) {
 			res = Result{
 				Reason: fmt.Sprintf("the checker panicked: %v", p),
 				Findings: []Finding{{
-					Class: "checker panicked", Text: panicLocation(string(debug.Stack())),
+					Class: string(class.CheckerPanicked), Text: panicLocation(string(debug.Stack())),
 				}},
 			}
 		}

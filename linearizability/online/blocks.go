@@ -1,13 +1,17 @@
 package online
 
-import "math"
+import (
+	"math"
+
+	"github.com/raftcheck/raftcheck/internal/class"
+)
 
 // see records that v was found by an operation with these times. follows marks a compare-and-set,
 // whose times belong to the cluster that it begins.
 func (c *Checker) see(v Value, call, ret, id int64, follows bool) *cluster {
 	k := c.clusters[v]
 	if k == nil {
-		c.fail("stale read", v, id) // forgotten, or never written
+		c.fail(class.StaleRead, v, id) // forgotten, or never written
 		return nil
 	}
 	if !c.happened(k, id) {
@@ -17,7 +21,7 @@ func (c *Checker) see(v Value, call, ret, id int64, follows bool) *cluster {
 		return k
 	}
 	if ret < k.call {
-		c.fail("phantom value", v, id)
+		c.fail(class.PhantomValue, v, id)
 		return nil
 	}
 	k.first = min(k.first, ret)
@@ -29,7 +33,7 @@ func (c *Checker) see(v Value, call, ret, id int64, follows bool) *cluster {
 func (c *Checker) wrote(o *Op, call, ret int64) {
 	k := c.clusters[o.b]
 	if k == nil {
-		c.fail("stale read", o.b, o.id)
+		c.fail(class.StaleRead, o.b, o.id)
 		return
 	}
 	k.call = max(k.call, call)
@@ -40,7 +44,7 @@ func (c *Checker) wrote(o *Op, call, ret int64) {
 		return // it may take effect at any later time
 	}
 	if k.first < k.call {
-		c.fail("phantom value", o.b, o.id)
+		c.fail(class.PhantomValue, o.b, o.id)
 		return
 	}
 	c.note(k, k.call, ret, o.id)
@@ -61,7 +65,7 @@ func (c *Checker) happened(k *cluster, id int64) bool {
 		return true
 	}
 	if k.asked {
-		c.fail("phantom value", k.value, id) // a cycle of compare-and-sets
+		c.fail(class.PhantomValue, k.value, id) // a cycle of compare-and-sets
 		return false
 	}
 	k.asked = true
@@ -70,7 +74,7 @@ func (c *Checker) happened(k *cluster, id int64) bool {
 		return false
 	}
 	if from.after != nil || from.block.tail != from {
-		c.fail("conflicting cas", k.from, id)
+		c.fail(class.ConflictingCAS, k.from, id)
 		return false
 	}
 	k.block, k.before, k.late = from.block, from, k.call
@@ -84,7 +88,7 @@ func (c *Checker) note(k *cluster, call, ret, id int64) {
 	b := k.block
 	for p := k.after; p != nil; p = p.after {
 		if p.early < call {
-			c.fail("stale read", k.value, id)
+			c.fail(class.StaleRead, k.value, id)
 			return
 		}
 	}
@@ -93,7 +97,7 @@ func (c *Checker) note(k *cluster, call, ret, id int64) {
 		earlier = max(earlier, p.late)
 	}
 	if ret < earlier {
-		c.fail("non-monotonic read", k.value, id)
+		c.fail(class.NonMonotonicRead, k.value, id)
 		return
 	}
 	k.early, k.late = min(k.early, ret), max(k.late, call)
@@ -112,12 +116,12 @@ func (c *Checker) raise(b *block, call, id int64) bool {
 		others = c.first.s
 	}
 	if others > b.f {
-		c.fail("stale read", b.tail.value, id)
+		c.fail(class.StaleRead, b.tail.value, id)
 		return false
 	}
 	for _, o := range c.unsettled {
 		if o != b && o.f < b.s && b.f < o.s {
-			c.fail("stale read", b.tail.value, id)
+			c.fail(class.StaleRead, b.tail.value, id)
 			return false
 		}
 	}

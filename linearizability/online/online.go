@@ -24,6 +24,7 @@ package online
 import (
 	"math"
 
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
@@ -178,7 +179,7 @@ func (c *Checker) Refused(o *Op, told bool, found Value, call, ret int64) *Viola
 	case !told:
 		c.undecided = "a cas was refused, and what it found is not known"
 	case found == o.a:
-		c.fail("spurious cas failure", found, o.id)
+		c.fail(class.SpuriousCASFailure, found, o.id)
 	default:
 		c.see(found, call, ret, o.id, false)
 	}
@@ -189,7 +190,7 @@ func (c *Checker) Refused(o *Op, told bool, found Value, call, ret int64) *Viola
 // Fail ends o, which certainly had no effect.
 func (c *Checker) Fail(o *Op) *Violation {
 	if k := c.forget(o); k != nil && k.block != nil {
-		c.fail("phantom value", o.b, o.id) // but its value was read
+		c.fail(class.PhantomValue, o.b, o.id) // but its value was read
 	}
 	c.remove(o)
 	return c.violation
@@ -236,8 +237,8 @@ func (c *Checker) remove(o *Op) {
 	}
 }
 
-func (c *Checker) fail(class string, v Value, at int64) {
+func (c *Checker) fail(kind class.Class, v Value, at int64) {
 	if c.violation == nil && !c.blind {
-		c.violation = &Violation{Class: class, Value: v, At: at}
+		c.violation = &Violation{Class: string(kind), Value: v, At: at}
 	}
 }

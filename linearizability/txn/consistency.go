@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // Consistency is what a store promises about its transactions, by its usual name. The zero value
@@ -41,14 +43,14 @@ func ConsistencyNamed(name string) (Consistency, error) {
 // weakest maps an anomaly to the weakest model that excludes it, by Adya's definitions and Cerone
 // and Gotsman, Analysing Snapshot Isolation (PODC 2016). Every model excludes the anomalies that
 // are not listed: values that were never written, and lists that lose or repeat elements.
-var weakest = map[string]Consistency{
-	"G1a": ReadCommitted, "G1b": ReadCommitted, "G1c": ReadCommitted,
-	"future read": ReadCommitted,
-	"internal":    SnapshotIsolation, "lost update": SnapshotIsolation,
-	"G-single": SnapshotIsolation, "G-nonadjacent": SnapshotIsolation,
-	"G2-item":     Serializable,
-	"G0-realtime": StrictSerializable, "G1c-realtime": StrictSerializable,
-	"G-single-realtime": StrictSerializable, "G2-item-realtime": StrictSerializable,
+var weakest = map[class.Class]Consistency{
+	class.G1a: ReadCommitted, class.G1b: ReadCommitted, class.G1c: ReadCommitted,
+	class.FutureRead: ReadCommitted,
+	class.Internal:   SnapshotIsolation, class.LostUpdate: SnapshotIsolation,
+	class.GSingle: SnapshotIsolation, class.GNonadjacent: SnapshotIsolation,
+	class.G2Item:     Serializable,
+	class.G0Realtime: StrictSerializable, class.G1cRealtime: StrictSerializable,
+	class.GSingleRealtime: StrictSerializable, class.G2ItemRealtime: StrictSerializable,
 }
 
 // IsStrict reports whether c is strict serializability.
@@ -69,7 +71,7 @@ func (c Consistency) promises(other Consistency) bool {
 func (c Consistency) DependsOnOrder() bool { return c.promises(SnapshotIsolation) }
 
 // excludes reports whether c rules out an anomaly.
-func (c Consistency) excludes(anomaly string) bool { return c.promises(weakest[anomaly]) }
+func (c Consistency) excludes(anomaly class.Class) bool { return c.promises(weakest[anomaly]) }
 
 // Repeated returns a value that two steps write to the same key, and the transactions of these
 // steps. Then a read does not show which write it saw, and [Check] must not be used. Aborted

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
@@ -22,15 +23,15 @@ func (s kinds) has(k EdgeKind) bool { return s&(1<<k) != 0 }
 // stages are the anomalies, the most severe first, each with the kinds of edges in its cycles. With
 // rw edges, the name depends on whether the cycle has one rw edge or several.
 var stages = [...]struct {
-	name, many string
+	name, many class.Class
 	kinds      kinds
 }{
-	{"G0", "G0", of(WW)},
-	{"G1c", "G1c", of(WW, WR)},
-	{"G-single", "G2-item", of(WW, WR, RW)},
-	{"G0-realtime", "G0-realtime", of(WW, RT)},
-	{"G1c-realtime", "G1c-realtime", of(WW, WR, RT)},
-	{"G-single-realtime", "G2-item-realtime", of(WW, WR, RW, RT)},
+	{class.G0, class.G0, of(WW)},
+	{class.G1c, class.G1c, of(WW, WR)},
+	{class.GSingle, class.G2Item, of(WW, WR, RW)},
+	{class.G0Realtime, class.G0Realtime, of(WW, RT)},
+	{class.G1cRealtime, class.G1cRealtime, of(WW, WR, RT)},
+	{class.GSingleRealtime, class.G2ItemRealtime, of(WW, WR, RW, RT)},
 }
 
 // cycles looks for cycles, in which transactions would have to come before themselves.
@@ -49,13 +50,13 @@ func (a *analysis) cycles() {
 		parts := a.graph.components(s.kinds, cyclic.of)
 		many, apart := s.many, []int(nil)
 		if !a.consistency.excludes(many) {
-			many, apart = "G-nonadjacent", a.graph.componentsOfSpots(s.kinds, parts.of)
+			many, apart = class.GNonadjacent, a.graph.componentsOfSpots(s.kinds, parts.of)
 		}
 		for _, members := range parts.members {
 			c := search{g: &a.graph, kinds: s.kinds, within: parts.of, comp: parts.of[members[0]]}
 			if x, ok := c.shortest(members, apart); ok {
-				if x.Name = s.name; countRW(x.Edges) > 1 {
-					x.Name = many
+				if x.Name = string(s.name); countRW(x.Edges) > 1 {
+					x.Name = string(many)
 				}
 				x.Shown = a.shown(&x)
 				a.report(x)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
@@ -50,7 +51,7 @@ func newAnalysis(txns []Txn) *analysis {
 
 // report records an anomaly if the consistency excludes it.
 func (a *analysis) report(x Anomaly) {
-	if !a.consistency.excludes(x.Name) {
+	if !a.consistency.excludes(class.Class(x.Name)) {
 		return
 	}
 	if a.count[x.Name]++; a.count[x.Name] <= limit.FindingsOfClass.Value() {
@@ -59,8 +60,8 @@ func (a *analysis) report(x Anomaly) {
 }
 
 // reportf records an anomaly that is not a cycle.
-func (a *analysis) reportf(name, key string, txns []int, format string, args ...any) {
-	a.report(Anomaly{Name: name, Key: key, Txns: txns, Text: fmt.Sprintf(format, args...)})
+func (a *analysis) reportf(kind class.Class, key string, txns []int, format string, args ...any) {
+	a.report(Anomaly{Name: string(kind), Key: key, Txns: txns, Text: fmt.Sprintf(format, args...)})
 }
 
 func (a *analysis) object(key string) *object {
@@ -117,7 +118,7 @@ func (a *analysis) checkInternal() {
 			case readBefore && (a.isolated() || slices.Equal(before, s.Values)):
 				if !slices.Equal(before, s.Values) {
 					at, found, want := difference(s.Values, before)
-					a.reportf("internal", s.Key, []int{i}, "At place %d it found %s, and by what it had "+
+					a.reportf(class.Internal, s.Key, []int{i}, "At place %d it found %s, and by what it had "+
 						"read and written itself it should have found %s.", at, found, want)
 				} else if o := a.object(s.Key); o.list && a.isolated() {
 					a.updateLongest(o, i, s.Values)
@@ -136,7 +137,7 @@ func (a *analysis) checkInternal() {
 func (a *analysis) firstRead(i int, s Step, own []string) {
 	n := len(s.Values) - len(own)
 	if n < 0 || !slices.Equal(s.Values[n:], own) {
-		a.reportf("internal", s.Key, []int{i}, "It found %s, which does not end with what it had "+
+		a.reportf(class.Internal, s.Key, []int{i}, "It found %s, which does not end with what it had "+
 			"appended itself, %s.", show(s.Values), show(own))
 		return
 	}
@@ -179,19 +180,19 @@ func (a *analysis) checkWritten(o *object, r read) bool {
 	for _, v := range r.values {
 		w, written := o.writers[v]
 		if times[v]++; times[v] == 2 {
-			a.reportf("duplicate", o.key, []int{r.txn}, "It found %s twice in %s.", v, show(r.values))
+			a.reportf(class.Duplicate, o.key, []int{r.txn}, "It found %s twice in %s.", v, show(r.values))
 			good = false
 		}
 		switch {
 		case !written:
-			a.reportf("phantom", o.key, []int{r.txn}, "It found %s in %s, which nobody wrote.", v,
+			a.reportf(class.Phantom, o.key, []int{r.txn}, "It found %s in %s, which nobody wrote.", v,
 				show(r.values))
 			good = false
 		case w.txn == r.txn:
-			a.reportf("future read", o.key, []int{r.txn}, "It found %s before it wrote it itself.", v)
+			a.reportf(class.FutureRead, o.key, []int{r.txn}, "It found %s before it wrote it itself.", v)
 			good = false
 		case a.txns[w.txn].Fate == Aborted:
-			a.reportf("G1a", o.key, []int{r.txn, w.txn}, "It found %s, which was written by a "+
+			a.reportf(class.G1a, o.key, []int{r.txn, w.txn}, "It found %s, which was written by a "+
 				"transaction that was refused.", v)
 			good = false
 		default:
@@ -208,7 +209,7 @@ func (a *analysis) checkLast(o *object, r read) bool {
 	}
 	v := r.values[len(r.values)-1]
 	if w := o.writers[v]; !w.last {
-		a.reportf("G1b", o.key, []int{r.txn, w.txn}, "It found %s as the newest, which is not the "+
+		a.reportf(class.G1b, o.key, []int{r.txn, w.txn}, "It found %s as the newest, which is not the "+
 			"last that its transaction wrote to the key.", v)
 		return false
 	}
@@ -224,7 +225,7 @@ func (a *analysis) checkLists() {
 		for _, r := range o.reads {
 			if n := len(r.values); !slices.Equal(r.values, o.longest.values[:n]) {
 				at, found, other := difference(r.values, o.longest.values)
-				a.reportf("incompatible order", o.key, []int{r.txn, o.longest.txn}, "At place %d of %s "+
+				a.reportf(class.IncompatibleOrder, o.key, []int{r.txn, o.longest.txn}, "At place %d of %s "+
 					"T1 found %s, and T2 %s: neither list grew out of the other.", at, o.key, found, other)
 				break
 			}
@@ -246,7 +247,7 @@ func (a *analysis) checkLostUpdates() {
 				v = "=" + r.values[n-1]
 			}
 			if first, twice := over[v]; twice && first != r.txn {
-				a.reportf("lost update", o.key, []int{first, r.txn}, "Both found %s and wrote over it.",
+				a.reportf(class.LostUpdate, o.key, []int{first, r.txn}, "Both found %s and wrote over it.",
 					show(r.values))
 				continue
 			}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/tail"
 )
 
@@ -38,9 +39,10 @@ func (k Kind) Timed() bool { return k == UnlessDamaged || k == UnlessStopping }
 // Pattern describes the lines of one kind of alarm.
 type Pattern struct {
 	// Name identifies the pattern in settings and histories. Class is the class of its findings.
-	Name, Class string
-	Kind        Kind
-	matches     func(line []byte) bool
+	Name    string
+	Class   class.Class
+	Kind    Kind
+	matches func(line []byte) bool
 }
 
 // Set is the patterns that apply to a system. Its methods may be called concurrently.
@@ -94,7 +96,7 @@ func New(changes sut.Alarms) (*Set, error) {
 		names = append(names, own.Name)
 		expr, err := compile(own.Match)
 		errs = append(errs, err)
-		p := Pattern{Name: own.Name, Class: "logged " + own.Name, matches: func(line []byte) bool {
+		p := Pattern{Name: own.Name, Class: class.Logged(own.Name), matches: func(line []byte) bool {
 			return expr.Match(line) && !notice.Match(line)
 		}}
 		if own.Excusable {

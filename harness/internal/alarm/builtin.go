@@ -4,19 +4,15 @@ import (
 	"bytes"
 	"regexp"
 
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/tail"
 )
 
-// RuntimeError begins the panics that Go itself raises. Their text does not say what failed.
-const RuntimeError = "panic: runtime error: "
+// Panic begins the first line of a panic of Go. The message follows.
+const Panic = "panic: "
 
-// The classes of findings that several patterns share.
-const (
-	panicked    = "node panicked"
-	crashed     = "node crashed"
-	dataRace    = "data race"
-	memoryError = "memory error"
-)
+// RuntimeError begins the panics that Go itself raises. Their text does not say what failed.
+const RuntimeError = Panic + "runtime error: "
 
 // The reports of sanitizers. Each report has exactly one such line. Leaks of memory and threads are
 // left out, since they are reported only at exit, and so are inversions of the order of locks,
@@ -65,23 +61,23 @@ var javaException = regexp.MustCompile(
 func builtIn() []Pattern {
 	isUndefined := containing(" runtime error: ", undefined)
 	return []Pattern{
-		{"go-panic", panicked, Crash, beginning("panic: ")},
-		{"go-fatal", crashed, Crash, beginning("fatal error: ")},
-		{"go-race", dataRace, Certain, beginning("WARNING: DATA RACE")},
-		{"asan", memoryError, Certain, containing("Sanitizer: ", addressError)},
-		{"tsan-race", dataRace, Certain, containing("Sanitizer: ", threadRace)},
-		{"tsan-memory", memoryError, Certain, containing("Sanitizer: ", threadError)},
-		{"ubsan", "undefined behaviour", Certain, func(line []byte) bool {
+		{"go-panic", class.NodePanicked, Crash, beginning(Panic)},
+		{"go-fatal", class.NodeCrashed, Crash, beginning("fatal error: ")},
+		{"go-race", class.DataRace, Certain, beginning("WARNING: DATA RACE")},
+		{"asan", class.MemoryError, Certain, containing("Sanitizer: ", addressError)},
+		{"tsan-race", class.DataRace, Certain, containing("Sanitizer: ", threadRace)},
+		{"tsan-memory", class.MemoryError, Certain, containing("Sanitizer: ", threadError)},
+		{"ubsan", class.UndefinedBehaviour, Certain, func(line []byte) bool {
 			return isUndefined(line) && !containing(" runtime error: ", wellDefined)(line)
 		}},
-		{"sanitizer-crash", crashed, UnlessStopping, func(line []byte) bool {
+		{"sanitizer-crash", class.NodeCrashed, UnlessStopping, func(line []byte) bool {
 			return containing("Sanitizer: ", sanitizerCrash)(line) && !addressError.Match(line)
 		}},
-		{"rust-panic", panicked, UnlessStopping, containing(" panicked at ", rustPanic)},
-		{"java-exception", "uncaught exception", UnlessStopping,
+		{"rust-panic", class.NodePanicked, UnlessStopping, containing(" panicked at ", rustPanic)},
+		{"java-exception", class.UncaughtException, UnlessStopping,
 			containing(`in thread "`, javaException)},
 		// Stores assert that their writes to disk succeed.
-		{"antithesis", "assertion failed", UnlessDamaged, func(line []byte) bool {
+		{"antithesis", class.AssertionFailed, UnlessDamaged, func(line []byte) bool {
 			_, failed := failedAssertion(line)
 			return failed
 		}},

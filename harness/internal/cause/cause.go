@@ -6,93 +6,110 @@
 // every run, while the later symptoms depend on chance.
 package cause
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/raftcheck/raftcheck/internal/class"
+)
 
 // symptomGroup is a failure with the classes of findings that are its symptoms. If failure is
 // empty, each class is a failure of its own.
 type symptomGroup struct {
 	failure string
-	classes []string
+	classes []class.Class
 }
 
 // symptomGroups are ordered by their distance from the cause. A class that several failures share
 // comes after the classes that distinguish them.
 var symptomGroups = []symptomGroup{
 	// A node broke a rule of Raft.
-	{"", []string{"voted before it was saved", "acknowledged before it was saved", "term forgotten",
-		"acknowledged entries lost", "saved entries lost", "entries behind a snapshot lost",
-		"membership forgotten by a restart", "membership not taken from a snapshot"}},
-	{"", []string{"two votes in a term", "vote that was not cast", "vote for a shorter log",
-		"change before the last was committed", "discarded membership in force",
-		"majorities without a common node", "voter that has nothing", "old term committed",
-		"committed without a majority", "elected without a majority", "committed before its leader",
-		"committed what its leader does not have", "leader discarded entries",
-		"snapshot of uncommitted entries", "snapshot went back"}},
-	{"", []string{"lease kept during a transfer", "read before an entry of the term"}},
-	{"read without a majority", []string{"read without a majority", "read after its lease"}},
-	{"", []string{"request carried out twice",
-		"entry applied twice", "writes taken during a transfer", "transfer never given up",
-		"leads without a majority", "leads without a vote", "working leader stepped down",
-		"order of another term obeyed", "stood without asking", "vote against a leader that is heard",
-		"old leader not told", "equal election timeouts", "timeouts go by the wall clock"}},
+	{"", []class.Class{class.VotedBeforeItWasSaved, class.AcknowledgedBeforeItWasSaved,
+		class.TermForgotten, class.AcknowledgedEntriesLost, class.SavedEntriesLost,
+		class.EntriesBehindSnapshotLost, class.MembershipForgottenByRestart,
+		class.MembershipNotTakenFromSnapshot}},
+	{"", []class.Class{class.TwoVotesInTerm, class.VoteThatWasNotCast, class.VoteForShorterLog,
+		class.ChangeBeforeLastWasCommitted, class.DiscardedMembershipInForce,
+		class.MajoritiesWithoutCommonNode, class.VoterThatHasNothing, class.OldTermCommitted,
+		class.CommittedWithoutMajority, class.ElectedWithoutMajority, class.CommittedBeforeItsLeader,
+		class.CommittedWhatItsLeaderDoesNotHave, class.LeaderDiscardedEntries,
+		class.SnapshotOfUncommittedEntries, class.SnapshotWentBack}},
+	{"", []class.Class{class.LeaseKeptDuringTransfer, class.ReadBeforeEntryOfTerm}},
+	{string(class.ReadWithoutMajority), []class.Class{class.ReadWithoutMajority,
+		class.ReadAfterItsLease}},
+	{"", []class.Class{class.RequestCarriedOutTwice, class.EntryAppliedTwice,
+		class.WritesTakenDuringTransfer, class.TransferNeverGivenUp, class.LeadsWithoutMajority,
+		class.LeadsWithoutVote, class.WorkingLeaderSteppedDown, class.OrderOfAnotherTermObeyed,
+		class.StoodWithoutAsking, class.VoteAgainstLeaderThatIsHeard, class.OldLeaderNotTold,
+		class.EqualElectionTimeouts, class.TimeoutsGoByWallClock}},
 	// Logs or states differ.
-	{"", []string{"two leaders in a term", "term went back", "entry that no leader made",
-		"hole in a log", "logs differ before the same entry", "committed entry discarded",
-		"committed entry missing", "two entries committed", "snapshot of another log"}},
-	{"two leaders in a term", []string{"two leaders"}},
-	{"replicas differ", []string{"two entries applied", "replicas differ"}},
+	{"", []class.Class{class.TwoLeadersInTerm, class.TermWentBack, class.EntryThatNoLeaderMade,
+		class.HoleInLog, class.LogsDifferBeforeSameEntry, class.CommittedEntryDiscarded,
+		class.CommittedEntryMissing, class.TwoEntriesCommitted, class.SnapshotOfAnotherLog}},
+	{string(class.TwoLeadersInTerm), []class.Class{class.TwoLeaders}},
+	{string(class.ReplicasDiffer), []class.Class{class.TwoEntriesApplied, class.ReplicasDiffer}},
 	// A process ended by itself.
-	{"", []string{"data race", "memory error", "undefined behaviour", "assertion failed"}},
-	{"node crashed", []string{"node panicked", "node crashed", "uncaught exception", "node died"}},
-	{"", []string{"vote refused without a reason"}},
+	{"", []class.Class{class.DataRace, class.MemoryError, class.UndefinedBehaviour,
+		class.AssertionFailed}},
+	{string(class.NodeCrashed), []class.Class{class.NodePanicked, class.NodeCrashed,
+		class.UncaughtException, class.NodeDied}},
+	{"", []class.Class{class.VoteRefusedWithoutReason}},
 	// Clients saw an anomaly.
-	{"refused but done", []string{"refused but done", "failed but in the log"}},
-	{"applied twice", []string{"applied twice", "applied twice or from nowhere", "executed twice",
-		"answered twice", "written twice", "dequeued twice", "duplicate dequeue", "duplicated",
-		"duplicate", "told twice"}},
-	{"torn transaction", []string{"internal", "wrong sum", "G-single", "G-nonadjacent", "G2-item",
-		"G2", "G1b", "done in part", "long fork"}},
-	{"lost update", []string{"lost update", "conflicting cas", "incompatible order",
-		"one version for two values", "one token for two", "two versions", "two changes",
-		"version did not grow", "swapped before it was written", "applied over", "G0", "G1c",
-		"acknowledged but not in the log"}},
-	{"stale read", []string{"stale read", "non-monotonic read", "version went back",
-		"against real time", "G-single-realtime", "G2-item-realtime", "G2-realtime", "G1c-realtime",
-		"G0-realtime",
-		"lost on a node", "not gone", "too old", "wrong old version"}},
-	{"lost update", []string{"lost write", "lost element", "missing element", "lost", "gap"}},
-	{"stale read", []string{"out of order", "versions out of order", "empty", "wrong count"}},
-	{"torn transaction", []string{"torn read"}},
-	{"refused but done", []string{"aborted read", "G1a"}},
-	{"phantom value", []string{"phantom value", "phantom", "phantom element", "garbage"}},
-	{"", []string{"another answer than the log's", "not linearizable"}},
+	{string(class.RefusedButDone), []class.Class{class.RefusedButDone, class.FailedButInLog}},
+	{string(class.AppliedTwice), []class.Class{class.AppliedTwice, class.AppliedTwiceOrFromNowhere,
+		class.ExecutedTwice, class.AnsweredTwice, class.WrittenTwice, class.DequeuedTwice,
+		class.DuplicateDequeue, class.Duplicated, class.Duplicate, class.ToldTwice}},
+	{tornTransaction, []class.Class{class.Internal, class.WrongSum, class.GSingle,
+		class.GNonadjacent, class.G2Item, class.G2, class.G1b, class.DoneInPart, class.LongFork}},
+	{string(class.LostUpdate), []class.Class{class.LostUpdate, class.ConflictingCAS,
+		class.IncompatibleOrder, class.OneVersionForTwoValues, class.OneTokenForTwo, class.TwoVersions,
+		class.TwoChanges, class.VersionDidNotGrow, class.SwappedBeforeItWasWritten, class.AppliedOver,
+		class.G0, class.G1c, class.AcknowledgedButNotInLog}},
+	{string(class.StaleRead), []class.Class{class.StaleRead, class.NonMonotonicRead,
+		class.VersionWentBack, class.AgainstRealTime, class.GSingleRealtime, class.G2ItemRealtime,
+		class.G2Realtime, class.G1cRealtime, class.G0Realtime, class.LostOnNode, class.NotGone,
+		class.TooOld, class.WrongOldVersion}},
+	{string(class.LostUpdate), []class.Class{class.LostWrite, class.LostElement,
+		class.MissingElement, class.Gap}},
+	{string(class.StaleRead), []class.Class{class.OutOfOrder, class.VersionsOutOfOrder, class.Empty,
+		class.WrongCount}},
+	{tornTransaction, []class.Class{class.TornRead}},
+	{string(class.RefusedButDone), []class.Class{class.AbortedRead, class.G1a}},
+	{string(class.PhantomValue), []class.Class{class.PhantomValue, class.Phantom,
+		class.PhantomElement, class.Garbage}},
+	{"", []class.Class{class.AnotherAnswerThanLog, class.NotLinearizable}},
 	// The store is correct but too slow.
-	{"unavailable", []string{"no progress", "never", "stuck", "unavailable", "slow"}},
+	{string(class.Unavailable), []class.Class{class.NoProgress, class.Never, class.Stuck,
+		class.Unavailable, class.Slow}},
 }
 
 // unlisted is the rank of a class that is in no list: the same as for anomalies that clients see.
 var unlisted = slices.IndexFunc(symptomGroups,
-	func(s symptomGroup) bool { return s.failure == "refused but done" })
+	func(s symptomGroup) bool { return s.failure == string(class.RefusedButDone) })
 
 // Explains reports whether one failure may cause another that is farther from the cause. A node
 // that crashes may make a cluster unavailable, but gives no wrong answers. A stale read
 // returns a value that was written, so it has nothing to do with a value that was not.
 func Explains(failure, effect string) bool {
-	if isPair(failure, effect, "stale read", "phantom value") {
+	if isPair(failure, effect, class.StaleRead, class.PhantomValue) {
 		return false
 	}
 	_, far := Of(effect)
-	return failure != "node crashed" || far < unlisted*perGroup ||
+	return failure != string(class.NodeCrashed) || far < unlisted*perGroup ||
 		far >= (len(symptomGroups)-1)*perGroup
 }
 
 // Confusable reports whether one bug may show as either of two failures, depending on the workload
 // and on chance. A write that is lost shows as a stale read, unless the run also proves that the
 // write never comes back.
-func Confusable(a, b string) bool { return isPair(a, b, "stale read", "lost update") }
+func Confusable(a, b string) bool { return isPair(a, b, class.StaleRead, class.LostUpdate) }
 
 // isPair reports whether a and b are x and y, in any order.
-func isPair(a, b, x, y string) bool { return a == x && b == y || a == y && b == x }
+func isPair(a, b string, x, y class.Class) bool {
+	return a == string(x) && b == string(y) || a == string(y) && b == string(x)
+}
+
+// tornTransaction is the failure of a store whose transactions are not atomic or not isolated.
+const tornTransaction = "torn transaction"
 
 // wrongMajority is the failure of a store that neither commits nor reads with a majority: it counts
 // majorities wrongly. Other failures concern only one of the two.
@@ -102,8 +119,8 @@ const wrongMajority = "majority counted wrongly"
 // show nothing beyond their individual failures. symptoms are the classes that the failure
 // explains.
 func Together(classes []string) (failure string, symptoms []string) {
-	symptoms = []string{"committed without a majority", "read without a majority",
-		"read after its lease", "elected without a majority"}
+	symptoms = class.Names(class.CommittedWithoutMajority, class.ReadWithoutMajority,
+		class.ReadAfterItsLease, class.ElectedWithoutMajority)
 	if slices.Contains(classes, symptoms[0]) &&
 		(slices.Contains(classes, symptoms[1]) || slices.Contains(classes, symptoms[2])) {
 		return wrongMajority, symptoms
@@ -112,17 +129,24 @@ func Together(classes []string) (failure string, symptoms []string) {
 }
 
 // Of returns the name of the failure that a class of findings shows, and its distance from the
-// cause: of two findings in a run, the finding with the smaller distance names the failure.
-func Of(class string) (failure string, distance int) {
+// cause: of two findings in a run, the finding with the smaller distance names the failure. The
+// class is given by its name, since it may come from a stored file or from a user's checker.
+func Of(name string) (failure string, distance int) {
 	for i, s := range symptomGroups {
-		if at := slices.Index(s.classes, class); at >= 0 {
+		if at := slices.Index(s.classes, class.Class(name)); at >= 0 {
 			if s.failure == "" {
-				return class, i*perGroup + at
+				return name, i*perGroup + at
 			}
 			return s.failure, i * perGroup
 		}
 	}
-	return class, unlisted * perGroup
+	return name, unlisted * perGroup
+}
+
+// IsOutage reports whether the findings of the named class show that the store was unavailable.
+func IsOutage(name string) bool {
+	failure, _ := Of(name)
+	return failure == string(class.Unavailable)
 }
 
 // perGroup is greater than the number of classes of any group.

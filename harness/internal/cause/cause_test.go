@@ -44,10 +44,10 @@ func TestEachClassIsListedOnce(t *testing.T) {
 	seen := map[string]bool{}
 	for _, s := range symptomGroups {
 		for _, class := range s.classes {
-			if seen[class] {
+			if seen[string(class)] {
 				t.Errorf("%q is listed twice", class)
 			}
-			seen[class] = true
+			seen[string(class)] = true
 		}
 		if name, _ := Of(s.failure); name != s.failure {
 			t.Errorf("the failure %q is a sign of %q", s.failure, name)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
@@ -89,17 +90,17 @@ func (j *Judgement) Add(f check.Finding) {
 
 // Found adds a violation that c shows, alone or together with the calls in proof.
 func (j *Judgement) Found(
-	class string, c *Operation, proof []*Operation, format string, args ...any,
+	kind class.Class, c *Operation, proof []*Operation, format string, args ...any,
 ) {
-	j.Add(FindingOf(class, c, proof, format, args...))
+	j.Add(FindingOf(kind, c, proof, format, args...))
 }
 
 // FindingOf returns a finding with the key, node and time of c. It cites the operations in proof,
 // or c if proof is nil.
 func FindingOf(
-	class string, c *Operation, proof []*Operation, format string, args ...any,
+	kind class.Class, c *Operation, proof []*Operation, format string, args ...any,
 ) check.Finding {
-	f := check.Finding{Class: class, Key: c.Begin.Key, Node: c.Begin.Node, Time: c.From,
+	f := check.Finding{Class: string(kind), Key: c.Begin.Key, Node: c.Begin.Node, Time: c.From,
 		Text: fmt.Sprintf(format, args...)}
 	if proof == nil {
 		proof = []*Operation{c}

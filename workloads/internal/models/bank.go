@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -40,12 +41,12 @@ func judgeSums(j *judge.Judgement, overdraft bool) (untested string, err error) 
 			return "", c.Errorf("%w", err)
 		}
 		reads++
-		if class, text := held.judge(total, overdraft); class != "" {
+		if kind, text := held.judge(total, overdraft); kind != "" {
 			proof := []*judge.Operation{c}
-			if class == wrongSum && total.read != nil {
+			if kind == class.WrongSum && total.read != nil {
 				proof = []*judge.Operation{total.read, c}
 			}
-			j.Found(class, c, proof, "Process %v read all accounts%s (%s): %s",
+			j.Found(kind, c, proof, "Process %v read all accounts%s (%s): %s",
 				c.Begin.Process, judge.OnNode(c.Begin.Node), judge.Span(c.Call), text)
 		}
 	}
@@ -59,8 +60,6 @@ func judgeSums(j *judge.Judgement, overdraft bool) (untested string, err error) 
 	}
 	return untested, nil
 }
-
-const wrongSum = "wrong sum"
 
 // expectedSum is the sum that every read must show.
 type expectedSum struct {
@@ -139,15 +138,15 @@ func accountsOf(raw json.RawMessage) (l balances, err error) {
 	return l, nil
 }
 
-// judge reports what is wrong with a read, given the expected total. class is "" if the read is
+// judge reports what is wrong with a read, given the expected total. kind is "" if the read is
 // correct.
-func (l *balances) judge(total expectedSum, overdraft bool) (class, text string) {
+func (l *balances) judge(total expectedSum, overdraft bool) (kind class.Class, text string) {
 	if l.garbage != "" {
-		return "garbage", l.garbage
+		return class.Garbage, l.garbage
 	}
 	for _, name := range slices.Sorted(maps.Keys(l.held)) {
 		if n := l.held[name]; n < 0 && !overdraft {
-			return "overdrawn", fmt.Sprintf("%s holds %d, and no transfer takes more than there is.",
+			return class.Overdrawn, fmt.Sprintf("%s holds %d, and no transfer takes more than there is.",
 				name, n)
 		}
 	}
@@ -155,9 +154,10 @@ func (l *balances) judge(total expectedSum, overdraft bool) (class, text string)
 	case l.sum == total.sum:
 		return "", ""
 	case total.guess == "":
-		return wrongSum, fmt.Sprintf("they hold %d together, and held %d before.", l.sum, total.sum)
+		return class.WrongSum, fmt.Sprintf("they hold %d together, and held %d before.", l.sum, total.sum)
 	}
-	return wrongSum, fmt.Sprintf("they hold %d together, but %d in the read by process %v (%s). "+
-		"That read is taken to be right, since %s; --initial sets the true sum.", l.sum, total.sum,
-		total.read.Begin.Process, judge.Span(total.read.Call), total.guess)
+	return class.WrongSum,
+		fmt.Sprintf("they hold %d together, but %d in the read by process %v (%s). "+
+			"That read is taken to be right, since %s; --initial sets the true sum.", l.sum, total.sum,
+			total.read.Begin.Process, judge.Span(total.read.Call), total.guess)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
 
@@ -46,7 +47,7 @@ func (s *setHistory) checkFinalRead(r *setRead, t *setTally) {
 		if e.add.Outcome != history.Ok || r.elements[e.value] > 0 {
 			continue
 		}
-		t.j.Found("missing element", r.Operation, []*judge.Operation{e.add, r.Operation},
+		t.j.Found(class.MissingElement, r.Operation, []*judge.Operation{e.add, r.Operation},
 			"%s, and the final read by "+
 				"process %v (%s) does not have it.", e.acknowledged(), r.Begin.Process, judge.Span(r.Call))
 	}
@@ -127,7 +128,8 @@ func impossibleCount(h *history.History, calls []history.Call) (f check.Finding,
 		n, err := strconv.ParseInt(string(op.Value), 10, 64)
 		switch {
 		case isRead(op.F) && op.Type == history.Ok && err == nil && (n < b.least || n > b.most):
-			return check.Finding{Class: "impossible count", Key: op.Key, Node: op.Node, Time: op.Time,
+			return check.Finding{Class: string(class.ImpossibleCount),
+				Key: op.Key, Node: op.Node, Time: op.Time,
 				Ops: []int64{op.Index}, Text: fmt.Sprintf("Process %v read %d, but all adds that had begun "+
 					"make at least %d and at most %d.", op.Process, n, b.least, b.most)}, true
 		case isRead(op.F) || op.Type != history.Invoke || refused[int32(op.Index)]:

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -70,7 +71,7 @@ func judgeForks(_ context.Context, j *judge.Judgement) (untested string, err err
 			if key == "" {
 				continue
 			}
-			f := judge.FindingOf("long fork", b.Operation, []*judge.Operation{a.Operation, b.Operation},
+			f := judge.FindingOf(class.LongFork, b.Operation, []*judge.Operation{a.Operation, b.Operation},
 				"%s, and %s. The first saw %s "+
 					"without %s, the second %s without %s.", judge.Capitalized(a.describe()), b.describe(), key,
 				other,

@@ -13,6 +13,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
 
@@ -152,19 +153,21 @@ func (s *setHistory) checkPresent(r *setRead, t *setTally) {
 			judge.Span(r.Call))
 		switch {
 		case e == nil:
-			t.j.Found("phantom", r.Operation, nil, "Nobody has ever added %s, but %s.", value, where)
+			t.j.Found(class.Phantom, r.Operation, nil, "Nobody has ever added %s, but %s.", value, where)
 		case e.add.From > r.To:
-			t.j.Found("phantom", r.Operation, nil,
+			t.j.Found(class.Phantom, r.Operation, nil,
 				"%s was read before anybody had begun to add it: %s, the "+
 					"add began at %s.", value, where, judge.Time(e.add.From))
 		case e.add.Outcome == history.Fail:
-			t.j.Found("refused but done", r.Operation, nil, "The add of %s was refused for certain at %s, "+
-				"but %s.", value, judge.Time(e.add.To), where)
+			t.j.Found(class.RefusedButDone,
+				r.Operation, nil, "The add of %s was refused for certain at %s, "+
+					"but %s.", value, judge.Time(e.add.To), where)
 		default:
 			e.known, e.seen = min(e.known, r.To), true
 		}
 		if times > 1 {
-			t.j.Found("duplicated", r.Operation, nil, "%s was added once and is there %d times: %s.", value,
+			t.j.Found(class.Duplicated,
+				r.Operation, nil, "%s was added once and is there %d times: %s.", value,
 				times, where)
 		}
 	}
@@ -234,23 +237,23 @@ func (e *element) missingFinding(
 			behind = append(behind, node)
 		}
 	}
-	class, formerly := "stale read", []string(nil)
+	kind, formerly := class.StaleRead, []string(nil)
 	switch {
 	case len(lost) > 0 && len(with) == 0:
-		class = "lost element"
+		kind = class.LostElement
 		text += fmt.Sprintf(" It was still missing at %s, when the cluster had had time to converge.",
 			judge.Time(last[lost[0]].From))
 	case len(lost) > 0:
-		class = "lost on a node"
+		kind = class.LostOnNode
 		text += fmt.Sprintf(" The last read has it on %s, and not on %s, which had had time to catch up.",
 			strings.Join(with, ", "), strings.Join(lost, ", "))
 	case len(behind) > 0:
-		formerly = []string{"lost element", "lost on a node"}
+		formerly = class.Names(class.LostElement, class.LostOnNode)
 		text += " Only a read after the cluster has had time to converge could show that it is lost."
 	default:
 		text += " It was seen again later."
 	}
-	f := judge.FindingOf(class, first.Operation, nil, "%s", text)
+	f := judge.FindingOf(kind, first.Operation, nil, "%s", text)
 	f.Formerly = formerly
 	return f
 }

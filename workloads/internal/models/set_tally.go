@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -27,8 +28,8 @@ type setTally struct {
 }
 
 // severity lists the classes of violations, permanent losses first.
-var severity = []string{"lost element", "lost on a node", "phantom", "refused but done",
-	"duplicated", "stale read", "torn read"}
+var severity = class.Names(class.LostElement, class.LostOnNode, class.Phantom, class.RefusedButDone,
+	class.Duplicated, class.StaleRead, class.TornRead)
 
 // result completes the result, and returns the reason if the reads do not show enough.
 func (t *setTally) result(sets int) (untested string) {

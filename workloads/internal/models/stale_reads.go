@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/stale"
 )
@@ -110,7 +111,7 @@ func judgeSequentialCounts(_ context.Context, j *judge.Judgement) (untested stri
 				return "", c.Errorf("%.60s is not a count", c.Answer)
 			}
 			if least := s.count + decrements[c.Done]; n < least && s.by != nil {
-				j.Found("non-monotonic read", c, append(s.by, c), "Process %v read %d (%s), but what it "+
+				j.Found(class.NonMonotonicRead, c, append(s.by, c), "Process %v read %d (%s), but what it "+
 					"had read and added before makes at least %d.", at.process, n, judge.Span(c.Call), least)
 			}
 			sessions[at] = seen{n, []*judge.Operation{c}}

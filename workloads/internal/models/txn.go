@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
@@ -81,7 +82,7 @@ func (c Transactions) judge(ctx context.Context, j *judge.Judgement) (untested s
 	}
 	if len(impossible) > 0 {
 		j.Result.Reason = "transactions were committed that cannot be carried out"
-		x := txn.Anomaly{Name: "impossible commit", Txns: impossible[:1],
+		x := txn.Anomaly{Name: string(class.ImpossibleCommit), Txns: impossible[:1],
 			Text: "A transaction was committed although one of its steps cannot be carried out."}
 		j.Result.Findings = append(j.Result.Findings, describeAnomaly(j, j.Calls, txns, x))
 	}
@@ -218,11 +219,13 @@ func describeAnomaly(
 	j *judge.Judgement, calls []history.Call, txns []txn.Txn, x txn.Anomaly,
 ) check.Finding {
 	f := check.Finding{Class: x.Name, Key: x.Key}
-	switch x.Name {
-	case "future read":
-		f.Formerly = []string{"internal"}
-	case "G2-item", "G2-item-realtime":
-		f.Formerly = []string{strings.Replace(x.Name, "-item", "", 1)}
+	switch class.Class(x.Name) {
+	case class.FutureRead:
+		f.Formerly = class.Names(class.Internal)
+	case class.G2Item:
+		f.Formerly = class.Names(class.G2)
+	case class.G2ItemRealtime:
+		f.Formerly = class.Names(class.G2Realtime)
 	}
 	keys := map[string]bool{x.Key: true}
 	for _, e := range x.Edges {

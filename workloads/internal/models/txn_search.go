@@ -6,6 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/linearizability"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
@@ -62,7 +63,7 @@ func (c Transactions) withoutOrder(
 		return check.Result{Reason: "they are not serializable, but the model does not require that"}
 	}
 	for i, f := range res.Findings {
-		x := txn.Anomaly{Name: "not serializable", Text: "No order explains what they found."}
+		x := txn.Anomaly{Name: string(class.NotSerializable), Text: "No order explains what they found."}
 		for _, op := range f.Ops {
 			x.Txns = append(x.Txns, int(op)) // invocations come first, so this is the index of the call
 		}

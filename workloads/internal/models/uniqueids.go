@@ -6,6 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
 
@@ -29,7 +30,7 @@ func judgeIDs(_ context.Context, j *judge.Judgement) (untested string, err error
 			continue
 		}
 		before := j.History.Ops.At(int(earlier))
-		j.Add(check.Finding{Class: "duplicate id", Key: op.Key,
+		j.Add(check.Finding{Class: string(class.DuplicateID), Key: op.Key,
 			Node: op.Node, Time: op.Time, Ops: []int64{earlier, op.Index},
 			Text: fmt.Sprintf("Process %v got the id %.200s at %s, and process %v got it again at %s.",
 				before.Process, op.Value, judge.Time(before.Time), op.Process, judge.Time(op.Time))})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -68,8 +69,8 @@ type versionsJudge struct {
 	count int
 }
 
-func (j *versionsJudge) found(class string, a, b *versionSeen, but string) {
-	f := judge.FindingOf(class, b.Operation, nil, "Of %s, %s, and %s: %s.", b.Begin.Key, a.describe(),
+func (j *versionsJudge) found(kind class.Class, a, b *versionSeen, but string) {
+	f := judge.FindingOf(kind, b.Operation, nil, "Of %s, %s, and %s: %s.", b.Begin.Key, a.describe(),
 		b.describe(), but)
 	f.Ops = []int64{int64(a.Done), int64(b.Done)}
 	j.Add(f)
@@ -104,13 +105,13 @@ func (j *versionsJudge) judge(of []int32) error {
 	first := map[string]*versionSeen{} // by value
 	for i, s := range seen {
 		if i > 0 && seen[i-1].version == s.version && seen[i-1].value != s.value {
-			j.found("one version for two values", seen[i-1], s, "each version belongs to one change")
+			j.found(class.OneVersionForTwoValues, seen[i-1], s, "each version belongs to one change")
 		}
 		switch f := first[s.value]; {
 		case f == nil:
 			first[s.value] = s
 		case f.version != s.version && written[s.value] < 2:
-			j.found("written twice", f, s, "only one operation wrote that value")
+			j.found(class.WrittenTwice, f, s, "only one operation wrote that value")
 			written[s.value]++ // report it only once
 		}
 	}
@@ -144,9 +145,9 @@ func (j *versionsJudge) checkTime(seen []*versionSeen) {
 		switch {
 		case newest == nil || newest.version < s.version:
 		case newest.version > s.version:
-			j.found("version went back", newest, s, "the second began when the first had ended")
+			j.found(class.VersionWentBack, newest, s, "the second began when the first had ended")
 		case s.wrote && newest.value != s.value: // a store may ignore a write of the same value
-			j.found("version did not grow", newest, s, "the second began when the first had ended")
+			j.found(class.VersionDidNotGrow, newest, s, "the second began when the first had ended")
 		}
 	}
 }
@@ -156,12 +157,12 @@ func (j *versionsJudge) checkTime(seen []*versionSeen) {
 // version.
 func (j *versionsJudge) checkCAS(before []*versionSeen, old, s *versionSeen) {
 	if old.version > s.version {
-		j.found("swapped before it was written", old, s, "it replaced what was written later")
+		j.found(class.SwappedBeforeItWasWritten, old, s, "it replaced what was written later")
 		return
 	}
 	for i := len(before) - 1; i >= 0 && before[i].version > old.version; i-- {
 		if b := before[i]; b.version < s.version && b.value != s.old {
-			j.found("lost update", b, s, "it replaced "+s.old+" of version "+
+			j.found(class.LostUpdate, b, s, "it replaced "+s.old+" of version "+
 				fmt.Sprint(old.version)+", which was no longer there")
 			return
 		}

@@ -1,13 +1,15 @@
 package mvcc
 
-import "fmt"
+import (
+	"fmt"
 
-const classSkipped = "skipped revision"
+	"github.com/raftcheck/raftcheck/internal/class"
+)
 
 // report records a problem, unless a problem at a higher revision is known.
-func (s *search) report(revision int64, class string, ops []int32, format string, args ...any) {
+func (s *search) report(revision int64, kind class.Class, ops []int32, format string, args ...any) {
 	if revision > s.problem.revision {
-		s.problem = problem{revision, class, fmt.Sprintf(format, args...), ops}
+		s.problem = problem{revision, kind, fmt.Sprintf(format, args...), ops}
 	}
 }
 
@@ -27,18 +29,19 @@ func (s *search) reportMismatch(o *op, w mismatch, changed bool) {
 	ops := []int32{o.id}
 	if w.what == noDiff { // the answer matches, but the change is impossible
 		if !changed {
-			s.report(o.revision, "wrong revision", ops,
+			s.report(o.revision, class.WrongRevision, ops,
 				"%s was answered at revision %d, but changes nothing "+
 					"there, and no other request created this revision.", s.name(o), o.revision)
 			return
 		}
 		by := s.creatorOf(o.revision)
 		if by == nil {
-			s.report(o.revision, "wrong revision", ops, "%s changed a new store, and was answered at its "+
-				"first revision.", s.name(o))
+			s.report(o.revision, class.WrongRevision,
+				ops, "%s changed a new store, and was answered at its "+
+					"first revision.", s.name(o))
 			return
 		}
-		s.report(o.revision, "one revision for two changes", append(ops, by.id),
+		s.report(o.revision, class.OneRevisionForTwoChanges, append(ops, by.id),
 			"%s and %s both changed the store at revision %d.", s.name(by), s.name(o), o.revision)
 		return
 	}
@@ -50,7 +53,7 @@ func (s *search) reportMismatch(o *op, w mismatch, changed bool) {
 	if o.old != 0 {
 		text = fmt.Sprintf("%s asked for revision %d.", s.name(o), o.old)
 	}
-	class := "wrong answer"
+	kind := class.WrongAnswer
 	if w.key == "" {
 		text += " The number of keys in the answer is not that in the store."
 	} else {
@@ -74,7 +77,7 @@ func (s *search) reportMismatch(o *op, w mismatch, changed bool) {
 			text += "; the answer has " +
 				s.content(cell{w.observed.value, w.observed.revision, w.observed.version, 0})
 			if w.observed.revision < held.revision {
-				class = "stale read"
+				kind = class.StaleRead
 			}
 		case w.what == countDiff:
 			text += "; the answer says otherwise"
@@ -83,7 +86,7 @@ func (s *search) reportMismatch(o *op, w mismatch, changed bool) {
 		}
 		text += "."
 	}
-	s.report(max(o.revision, o.old), class, ops, "%s", text)
+	s.report(max(o.revision, o.old), kind, ops, "%s", text)
 }
 
 func (s *search) content(c cell) string {
@@ -98,7 +101,7 @@ func (s *search) content(c cell) string {
 
 // reportOutdated reports an operation that began after another had seen a later revision.
 func (s *search) reportOutdated(early, o *op) {
-	s.report(o.revision, "revision went back", []int32{early.id, o.id},
+	s.report(o.revision, class.RevisionWentBack, []int32{early.id, o.id},
 		"%s was answered at revision %d. %s began after that, and was answered at revision %d.",
 		s.name(early), early.revision, s.name(o), o.revision)
 }
@@ -119,5 +122,5 @@ func (s *search) reportSkipped(revision int64) {
 		ops = append(ops, by.id)
 		text += fmt.Sprintf(". Revision %d was made by %s", revision-1, s.name(by))
 	}
-	s.report(revision, classSkipped, ops, "%s.", text)
+	s.report(revision, class.SkippedRevision, ops, "%s.", text)
 }

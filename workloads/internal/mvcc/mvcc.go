@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // Function is the name of the only function. Its argument is a request in the format of etcd's
@@ -62,7 +63,7 @@ func (Checker) Check(ctx context.Context, in *check.Input) check.Result {
 	}
 	p := &s.problem
 	res.Validity, res.Reason = check.Invalid, fmt.Sprintf("%s at revision %d", p.class, p.revision)
-	f := check.Finding{Class: p.class, Text: capitalize(p.text)}
+	f := check.Finding{Class: string(p.class), Text: capitalize(p.text)}
 	for _, id := range p.ops {
 		f.Ops = append(f.Ops, int64(calls[id].Invoke))
 		f.Time = max(f.Time, calls[id].From)
@@ -90,7 +91,7 @@ func (s *search) checkWatches() bool {
 		if by := s.creatorOf(revision); by != nil {
 			ops = append(ops, by.id)
 		}
-		s.problem = problem{revision, "wrong event",
+		s.problem = problem{revision, class.WrongEvent,
 			fmt.Sprintf("A watch of %s from revision %d on is wrong at revision %d: %s.", w.key, w.from,
 				revision, text), ops}
 		return false
@@ -112,7 +113,7 @@ type compaction struct {
 // readable.
 func (s *search) checkCompactions() bool {
 	wrong := func(c *compaction, other int32, format string, args ...any) bool {
-		s.problem = problem{c.revision, "wrong compaction", fmt.Sprintf(format, args...),
+		s.problem = problem{c.revision, class.WrongCompaction, fmt.Sprintf(format, args...),
 			[]int32{c.id, other}}
 		return false
 	}

@@ -110,7 +110,7 @@ func TestHistories(t *testing.T) {
 		{"all is well", []call{empty, first, second, {7, 8, get("a", 0), found(3, kv("a", "2", 3, 2))}},
 			""},
 		{"a revision that no request created", []call{empty, {3, 4, txn(put("a", "1")), changed(3)}},
-			classSkipped},
+			"skipped revision"},
 		{"a change that raises no revision", []call{empty, {3, 4, txn(put("a", "1")), changed(1)}},
 			"wrong revision"},
 		{"two changes of one revision", []call{empty, first, {5, 6, txn(put("b", "2")), changed(2)}},

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
@@ -46,7 +47,7 @@ type level struct {
 // revision.
 type problem struct {
 	revision int64
-	class    string
+	class    class.Class
 	text     string
 	ops      []int32
 }
@@ -148,7 +149,7 @@ func (s *search) run(ctx context.Context) (bool, error) {
 		}
 		for !ok {
 			if len(s.levels) == 0 {
-				if s.problem.class == classSkipped && s.problem.revision <= seen && seen > 1 {
+				if s.problem.class == class.SkippedRevision && s.problem.revision <= seen && seen > 1 {
 					return false, errNotEmpty
 				}
 				return false, nil
@@ -350,7 +351,7 @@ func (s *search) observe() bool {
 			return false
 		}
 		if o.old > s.revision {
-			s.report(s.revision, "answer from the future", []int32{o.id},
+			s.report(s.revision, class.AnswerFromFuture, []int32{o.id},
 				"%s asked for revision %d, and was answered at revision %d.",
 				s.name(o), o.old, s.revision)
 			return false

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -108,9 +109,9 @@ func (o *object) oldestMissed(v view, read *judge.Operation) *change {
 	return nil
 }
 
-// view returns the state that a read found. If no state of the object explains the answer, class is
-// the class of the finding, and why ends its sentence.
-func (o *object) view(read *judge.Operation) (v view, class, why string) {
+// view returns the state that a read found. If no state of the object explains the answer, anomaly
+// is the class of the finding, and why ends its sentence.
+func (o *object) view(read *judge.Operation) (v view, anomaly class.Class, why string) {
 	switch o.kind {
 	case Set:
 		return o.setView(read)
@@ -120,11 +121,11 @@ func (o *object) view(read *judge.Operation) (v view, class, why string) {
 	value := cmp.Or(string(read.Answer), absent)
 	sources := begunBy(o.writers[value], read)
 	if len(sources) == 0 && value != absent {
-		class, why = o.unwritten(value)
-		return v, class, why
+		anomaly, why = o.unwritten(value)
+		return v, anomaly, why
 	}
 	if len(sources) == 0 && len(o.changes) > 0 && o.changes[0].Begin.Process == history.Initial {
-		return v, "phantom value", "the register had a value from the start, and nobody had deleted it"
+		return v, class.PhantomValue, "the register had a value from the start, and nobody had deleted it"
 	}
 	end := history.Never // by then, every operation that may have written the value had ended
 	if !slices.ContainsFunc(sources, func(c *change) bool { return c.Outcome != history.Ok }) {
@@ -155,20 +156,20 @@ func begunBy(changes []*change, read *judge.Operation) []*change {
 }
 
 // unwritten explains why a value cannot have been read.
-func (o *object) unwritten(value string) (class, why string) {
+func (o *object) unwritten(value string) (anomaly class.Class, why string) {
 	switch {
 	case len(o.writers[value]) > 0:
-		return "phantom value", fmt.Sprintf("nobody had begun to write %.60s", value)
+		return class.PhantomValue, fmt.Sprintf("nobody had begun to write %.60s", value)
 	case o.refused[value]:
-		return "refused but done", fmt.Sprintf("the write of %.60s was refused for certain", value)
+		return class.RefusedButDone, fmt.Sprintf("the write of %.60s was refused for certain", value)
 	}
-	return "phantom value", fmt.Sprintf("nobody has ever written %.60s", value)
+	return class.PhantomValue, fmt.Sprintf("nobody has ever written %.60s", value)
 }
 
-func (o *object) setView(read *judge.Operation) (v view, class, why string) {
+func (o *object) setView(read *judge.Operation) (v view, anomaly class.Class, why string) {
 	var elements []json.RawMessage
 	if json.Unmarshal(read.Answer, &elements) != nil {
-		return v, "garbage", "that is not a list"
+		return v, class.Garbage, "that is not a list"
 	}
 	has := make(map[string]bool, len(elements))
 	for _, raw := range elements {
@@ -176,10 +177,10 @@ func (o *object) setView(read *judge.Operation) (v view, class, why string) {
 		adds := begunBy(o.writers[e], read)
 		switch {
 		case len(adds) == 0:
-			class, why = o.unwritten(e)
-			return v, class, why
+			anomaly, why = o.unwritten(e)
+			return v, anomaly, why
 		case has[e]:
-			return v, "duplicated", fmt.Sprintf("%.60s was added only once", e)
+			return v, class.Duplicated, fmt.Sprintf("%.60s was added only once", e)
 		case v.shows == nil || adds[0].From > v.shows.From:
 			v.shows = adds[0]
 		}
@@ -189,14 +190,14 @@ func (o *object) setView(read *judge.Operation) (v view, class, why string) {
 	return v, "", ""
 }
 
-func (o *object) counterView(read *judge.Operation) (v view, class, why string) {
+func (o *object) counterView(read *judge.Operation) (v view, anomaly class.Class, why string) {
 	n, err := strconv.Atoi(string(read.Answer))
 	begun := len(begunBy(o.changes, read))
 	switch {
 	case err != nil || n < 0:
-		return v, "garbage", "a counter never has that value"
+		return v, class.Garbage, "a counter never has that value"
 	case n > begun:
-		return v, "phantom value", fmt.Sprintf("only %d increments had begun", begun)
+		return v, class.PhantomValue, fmt.Sprintf("only %d increments had begun", begun)
 	}
 	if made := begunBy(o.writers[string(read.Answer)], read); len(made) > 0 {
 		v.shows = made[0]

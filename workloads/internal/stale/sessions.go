@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
 
@@ -86,7 +87,7 @@ func (s *session) check(j *judge.Judgement, read *judge.Operation, v view, misse
 	if missed != seen.change {
 		earlier = " That state includes the earlier " + describe(missed) + "."
 	}
-	j.Found("non-monotonic read", read,
+	j.Found(class.NonMonotonicRead, read,
 		slices.Compact([]*judge.Operation{missed, seen.change, seen.by, read}),
 		"By %s, process %v%s had seen the %s.%s Then it read %.60s%s (%s), which lacks that "+
 			"change.", judge.Time(seen.by.To), read.Begin.Process, judge.OnNode(s.node),

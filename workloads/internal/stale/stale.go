@@ -15,6 +15,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // finalRound returns when the last round of final reads began, or [history.Never].
@@ -59,9 +60,9 @@ func (w without) Check(ctx context.Context, in *check.Input) check.Result {
 	}
 	for i, f := range res.Findings {
 		// No read that is left may be stale, so a write was missing where it had to be.
-		if f.Like(check.Finding{Class: "stale read"}) {
-			res.Findings[i].Class = lost
-			res.Reason = strings.Replace(res.Reason, f.Class, lost, 1)
+		if f.Like(check.Finding{Class: string(class.StaleRead)}) {
+			res.Findings[i].Class = string(class.LostWrite)
+			res.Reason = strings.Replace(res.Reason, f.Class, string(class.LostWrite), 1)
 		}
 	}
 	return res
@@ -106,7 +107,3 @@ func lastWrite(h *history.History) (began time.Duration) {
 	}
 	return began
 }
-
-// lost is the class of findings in which a write, a compare-and-set or a final read shows a state
-// without an earlier write.
-const lost = "lost write"

@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -91,7 +92,7 @@ type Find struct {
 func whyUndecided(rep *report.Report, p report.Problem) string {
 	for _, row := range rep.Properties {
 		for _, f := range row.Findings {
-			if row.Checker == p.Checker && f.Class == p.Class && strings.HasSuffix(f.Class, " not tested") {
+			if row.Checker == p.Checker && f.Class == p.Class && class.Class(f.Class).NamesUntested() {
 				return p.Checker + ": " + f.Text
 			}
 		}

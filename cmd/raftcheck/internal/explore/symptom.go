@@ -3,10 +3,10 @@ package explore
 import (
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // Symptom is how a failure shows in a run.
@@ -36,16 +36,15 @@ func (s Symptom) same(o Symptom) bool {
 
 // symptomsOf returns the symptoms for the problems of a run. A crash has a symptom for each panic.
 func symptomsOf(res run.Result, problems []report.Problem) (symptoms []Symptom) {
-	const panicked = "node panicked"
 	var panics []string
 	for _, row := range res.Report.Properties {
 		for _, f := range row.Findings {
-			if _, message, ok := strings.Cut(f.Text, "panic: "); ok && f.Class == panicked {
-				panics = append(panics, message)
+			if f.Class == string(class.NodePanicked) && f.Panic != "" {
+				panics = append(panics, f.Panic)
 			}
 		}
 	}
-	crash := report.Problem{Outcome: report.RunInvalid, Class: panicked}
+	crash := report.Problem{Outcome: report.RunInvalid, Class: string(class.NodePanicked)}
 	for _, p := range problems {
 		if p.Failure() != crash.Failure() || len(panics) == 0 {
 			symptoms = append(symptoms, Symptom{Problem: p})

@@ -15,8 +15,7 @@ func crashedRun(panics ...string) run.Result {
 	res := invalidRun("node-health", "node died")
 	row := &res.Report.Properties[0]
 	for _, message := range panics {
-		row.Findings = append(row.Findings, check.Finding{Class: "node panicked",
-			Text: "n1 printed in line 7 of its log: panic: " + message})
+		row.Findings = append(row.Findings, check.Finding{Class: "node panicked", Panic: message})
 	}
 	return res
 }

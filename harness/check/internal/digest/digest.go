@@ -32,6 +32,3 @@ func Majority(groups []Group) *Group {
 	}
 	return &groups[at]
 }
-
-// Differ is the class of findings about nodes that should be in the same state.
-const Differ = "replicas differ"

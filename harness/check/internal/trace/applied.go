@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/digest"
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
@@ -51,7 +52,7 @@ func (l *appliedLog) add(node string, at int, e *eventLine) {
 		return // further differences are symptoms of the first
 	}
 	if e.Index <= l.last {
-		l.findings.add(node, "entry applied twice",
+		l.findings.add(node, class.EntryAppliedTwice,
 			"Node %s applied index %d (event %d of its trace) after it had applied index %d.",
 			node, e.Index, at, l.last)
 		return
@@ -86,7 +87,7 @@ func (l *appliedLog) differs(a *appliedEntry, b *eventLine, at int) bool {
 	where := fmt.Sprintf("At index %d %s applied %s (event %d of its trace), and %s %s (event %d)",
 		b.Index, a.Node, a.describe(), a.at, b.Node, b.describe(), at)
 	if !same {
-		l.findings.add(strings.Clone(b.Node), "two entries applied", "%s.", where)
+		l.findings.add(strings.Clone(b.Node), class.TwoEntriesApplied, "%s.", where)
 		return true
 	}
 	d := l.differ[b.Index]
@@ -116,7 +117,7 @@ func (l *appliedLog) finish(traces []nodeTrace) {
 		groups := digest.Add(d.others, first.Digest, same...)
 		most := digest.Majority(groups)
 		if most == nil {
-			l.findings.add(d.others[0].Nodes[0], digest.Differ, "%s", d.pair)
+			l.findings.add(d.others[0].Nodes[0], class.ReplicasDiffer, "%s", d.pair)
 			continue
 		}
 		for _, c := range groups {
@@ -128,8 +129,9 @@ func (l *appliedLog) finish(traces []nodeTrace) {
 				if at := slices.IndexFunc(traces, func(t nodeTrace) bool { return t.node == node }); at >= 0 {
 					restart = traces[at].lastRestart(index)
 				}
-				l.findings.add(node, digest.Differ, "After index %d %s had another state than %s: digest %s, "+
-					"not %s.%s", index, node, phrase.List(most.Nodes), c.Digest, most.Digest, restart)
+				l.findings.add(node, class.ReplicasDiffer,
+					"After index %d %s had another state than %s: digest %s, "+
+						"not %s.%s", index, node, phrase.List(most.Nodes), c.Digest, most.Digest, restart)
 			}
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check/internal/nodelog"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // event is an event in a node's trace, except for applied entries.
@@ -183,7 +184,7 @@ func (r *traceReader) read(dir fs.FS, id string, declared bool) error {
 		return err
 	}
 	if cause := skipped.cause(&t, declared); cause != "" {
-		r.all.Dropped = append(r.all.Dropped, Finding{Class: "trace dropped", Node: id, Text: cause})
+		r.all.Dropped = append(r.all.Dropped, Finding{Class: class.TraceDropped, Node: id, Text: cause})
 	}
 	if t.lines > 0 {
 		if !r.filesTruncated {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
@@ -185,25 +186,25 @@ func (j *comparison) judgeChanges(c history.Call, d *Effect, from uint64) (uint6
 	switch {
 	case times == 0:
 		if did && c.To < j.latest {
-			j.found("acknowledged but not in the log", c, "%v was acknowledged, but is not in the log.", m)
+			j.found(class.AcknowledgedButNotInLog, c, "%v was acknowledged, but is not in the log.", m)
 		}
 		return from, !did
 	case d.Outcome == history.Fail:
 		if times > s.made+s.maybe {
-			j.found("failed but in the log", c, "%v was refused, but is in the log at index %d.", m, s.from)
+			j.found(class.FailedButInLog, c, "%v was refused, but is in the log at index %d.", m, s.from)
 		}
 		return from, true
 	case times > s.made+s.maybe && s.failed == 0:
-		j.found("executed twice", c, "%v is in the log %d times, at index %d first.", m, times, s.from)
+		j.found(class.ExecutedTwice, c, "%v is in the log %d times, at index %d first.", m, times, s.from)
 		return from, false
 	case did && s.made > times:
-		j.found("answered twice", c, "%v was acknowledged to %d operations, but is in the log once, "+
+		j.found(class.AnsweredTwice, c, "%v was acknowledged to %d operations, but is in the log once, "+
 			"at index %d.", m, s.made, s.from)
 		return from, false
 	case s.made+s.maybe > 1 || times > 1: // it is not known which entry belongs to which operation
 		return from, !did
 	case s.from <= from:
-		j.found("against real time", c, "%v is in the log at index %d, although %s had already seen "+
+		j.found(class.AgainstRealTime, c, "%v is in the log at index %d, although %s had already seen "+
 			"index %d.", m, s.from, j.describeWitness(from), from)
 		return from, false
 	case !did:
@@ -218,13 +219,13 @@ func (j *comparison) judgeChanges(c history.Call, d *Effect, from uint64) (uint6
 func (j *comparison) compareRest(c history.Call, d *Effect, index uint64) {
 	for _, m := range d.Made[1:] {
 		if s, _ := j.change(m); s.from != index {
-			j.found("done in part", c, "%v is in the log at index %d, and %v is not.", d.Made[0], index, m)
+			j.found(class.DoneInPart, c, "%v is in the log at index %d, and %v is not.", d.Made[0], index, m)
 			return
 		}
 	}
 	for _, t := range d.Saw {
 		if s, known := j.findState(t, index-1); !known || s.from >= index || s.ended(index-1) {
-			j.found("another answer than the log's", c, "%v is in the log at index %d, but it also saw "+
+			j.found(class.AnotherAnswerThanLog, c, "%v is in the log at index %d, but it also saw "+
 				"%v, which was not there then.", d.Made[0], index, t)
 			return
 		}
@@ -283,12 +284,12 @@ func (j *comparison) findSeen(c history.Call, t Text, from, place uint64) (*stat
 		return s, true
 	case late && !known && j.missing[t.Key], late && t.Text == "" && j.taken[t.Key]:
 	case !known:
-		j.found("phantom value", c, "it saw %v, which is never there by the log.", t)
+		j.found(class.PhantomValue, c, "it saw %v, which is never there by the log.", t)
 	case s.ended(from):
-		j.found("stale read", c, "it saw %v, which was there from index %d to index %d, although %s "+
+		j.found(class.StaleRead, c, "it saw %v, which was there from index %d to index %d, although %s "+
 			"had already seen index %d.", t, s.from, s.to-1, j.describeWitness(from), from)
 	default:
-		j.found("torn read", c, "it saw %v, which was there up to index %d, together with the change "+
+		j.found(class.TornRead, c, "it saw %v, which was there up to index %d, together with the change "+
 			"at index %d.", t, s.to-1, place)
 	}
 	return s, false
@@ -306,20 +307,20 @@ func (j *comparison) judgeCounts() {
 		if open[s.Key]++; open[s.Key] != t.maybe+1 {
 			continue
 		}
-		class := "executed twice"
+		kind := class.ExecutedTwice
 		if t.failed > 0 {
-			class = "failed but in the log"
+			kind = class.FailedButInLog
 		}
-		j.findings.add("", class, "Up to index %d the log has %s of key %s without an acknowledged "+
+		j.findings.add("", kind, "Up to index %d the log has %s of key %s without an acknowledged "+
 			"operation, but only %d operations had an unknown outcome.", s.from,
 			phrase.Count(int(open[s.Key]), "change"), s.Key, t.maybe).Key = s.Key
 	}
 }
 
 // found adds a finding about an operation.
-func (j *comparison) found(class string, c history.Call, format string, args ...any) {
+func (j *comparison) found(kind class.Class, c history.Call, format string, args ...any) {
 	op := j.h.Invocation(&c)
-	f := j.findings.add(op.Node, class, "The %s that began at %s on node %s: %s",
+	f := j.findings.add(op.Node, kind, "The %s that began at %s on node %s: %s",
 		phrase.Operation(&op),
 		phrase.Time(c.From), op.Node, fmt.Sprintf(format, args...))
 	f.Key, f.Time, f.Ops = op.Key, c.From, []int64{op.Index}

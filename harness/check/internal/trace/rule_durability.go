@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // judgeQuorums checks that a leader commits an entry only after a majority, of both memberships
@@ -33,7 +34,7 @@ func judgeQuorums(all *Set) (string, []Finding) {
 				has[node] = saved
 				half := n.members.lackingMajority(func(id string) bool { return has[id] >= e.Index })
 				if half != nil {
-					found.add(node, "committed without a majority", "Node %s, leader of term %d, committed "+
+					found.add(node, class.CommittedWithoutMajority, "Node %s, leader of term %d, committed "+
 						"index %d before a majority of %s had it on disk: %s.", node, n.leads, e.Index,
 						phrase.List(half), describeAcks(half, has))
 				}
@@ -140,7 +141,7 @@ func (p *durabilityState) checkTerm(e *event) {
 	if e.Term >= p.termAtStart {
 		return
 	}
-	p.found.add(p.node, "term forgotten", "Node %s was in term %d after a restart, although it "+
+	p.found.add(p.node, class.TermForgotten, "Node %s was in term %d after a restart, although it "+
 		"had taken part in term %d before.", p.node, e.Term, p.termAtStart)
 	p.termAtStart = 0
 }
@@ -167,7 +168,7 @@ func (p *durabilityState) acks(e *event) {
 		return // it was on disk before the next term began
 	}
 	if p.known && e.Index > p.saved.index {
-		p.found.add(p.node, "acknowledged before it was saved", "Node %s acknowledged its log up to "+
+		p.found.add(p.node, class.AcknowledgedBeforeItWasSaved, "Node %s acknowledged its log up to "+
 			"index %d when it was on disk only up to index %d.", p.node, e.Index, p.saved.index)
 		return
 	}
@@ -183,7 +184,7 @@ func (p *durabilityState) checkLost() {
 	if p.lost.index == 0 {
 		return
 	}
-	p.found.add(p.node, "acknowledged entries lost", "Node %s had acknowledged its log up to "+
+	p.found.add(p.node, class.AcknowledgedEntriesLost, "Node %s had acknowledged its log up to "+
 		"index %d, lost the end of it in a restart, and still took part.", p.node, p.lost.index)
 	p.lost = entryID{}
 }
@@ -204,7 +205,7 @@ func (p *durabilityState) votes(e *event) {
 }
 
 func (p *durabilityState) unsavedVote(v ballot) {
-	p.found.add(p.node, "voted before it was saved",
+	p.found.add(p.node, class.VotedBeforeItWasSaved,
 		"Node %s told others of its vote for %s in term %d before the vote was on disk.",
 		p.node, v.to, v.term)
 }

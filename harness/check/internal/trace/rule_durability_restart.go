@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 const (
@@ -39,7 +41,7 @@ func entriesLostAtRestart(node string, events []event) *Finding {
 		case "start":
 			n := len(saved) - 1 - lastWrites
 			if n >= 0 && e.Index < saved[n].index && e.Term <= saved[n].term {
-				return &Finding{Class: "saved entries lost", Node: node, Text: fmt.Sprintf("Node %s had its "+
+				return &Finding{Class: class.SavedEntriesLost, Node: node, Text: fmt.Sprintf("Node %s had its "+
 					"log on disk up to index %d. %d writes later it was restarted, with a log up to index %d.",
 					node, saved[n].index, lastWrites, e.Index)}
 			}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // ballot is a vote of a node in a term.
@@ -27,7 +28,7 @@ func judgeElections(all *Set) (string, []Finding) {
 			switch e.Ev {
 			case "become_leader":
 				if other, ok := leaders[e.Term]; ok && other != node {
-					found.add(node, "two leaders in a term",
+					found.add(node, class.TwoLeadersInTerm,
 						"In term %d both %s and %s became leader.", e.Term, other, node)
 				}
 				leaders[e.Term] = node
@@ -37,7 +38,7 @@ func judgeElections(all *Set) (string, []Finding) {
 				// A vote in the trace may not have reached the disk before a crash. Then it does not count,
 				// unless another node heard of it.
 				if ok && v.to != e.Peer && (v.process == n.process || heard[ballot{node, e.Term, v.to}]) {
-					found.add(node, "two votes in a term",
+					found.add(node, class.TwoVotesInTerm,
 						"In term %d node %s voted for %s and for %s.", e.Term, node, v.to, e.Peer)
 				}
 				voted[e.Term] = vote{e.Peer, n.process}
@@ -88,13 +89,13 @@ func judgeVotes(all *Set) (string, []Finding) {
 			case "vote_granted":
 				given[ballot{node, e.Term, e.Peer}] = true
 				if c, ok := logs[ballot{by: e.Peer, term: e.Term}]; ok && n.log.known && n.log.newer(c) {
-					found.add(node, "vote for a shorter log", "Node %s, whose log ended at index %d of term %d, "+
+					found.add(node, class.VoteForShorterLog, "Node %s, whose log ended at index %d of term %d, "+
 						"voted in term %d for %s, whose log ended at index %d of term %d.", node, n.log.index,
 						n.log.entryID.term, e.Term, e.Peer, c.index, c.term)
 				}
 			case "send vote_resp":
 				if !incomplete && e.Detail == "" && !given[ballot{node, e.Term, e.Peer}] {
-					found.add(node, "vote that was not cast", "Node %s told %s that it voted for it in term "+
+					found.add(node, class.VoteThatWasNotCast, "Node %s told %s that it voted for it in term "+
 						"%d, but had not.", node, e.Peer, e.Term)
 				}
 			case "recv vote_resp":
@@ -111,7 +112,7 @@ func judgeVotes(all *Set) (string, []Finding) {
 					return given[ballot{id, e.Term, node}]
 				})
 				if campaigning && half != nil {
-					found.add(node, "elected without a majority", "Node %s became leader of term %d without a "+
+					found.add(node, class.ElectedWithoutMajority, "Node %s became leader of term %d without a "+
 						"majority of %s.", node, e.Term, phrase.List(half))
 				}
 			}

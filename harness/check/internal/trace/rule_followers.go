@@ -5,6 +5,8 @@ import (
 	"maps"
 	"math"
 	"slices"
+
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // judgeFollowers checks that a follower commits only entries that its leader has, and only after a
@@ -22,11 +24,11 @@ func judgeFollowers(all *Set) (string, []Finding) {
 			commits++
 			leaders := entryID{math.MaxUint64, n.follows} // however long its log is
 			if theirs, known := all.lineage.term(leaders, e.Index); known && theirs != e.Term {
-				found.add(node, "committed what its leader does not have", "Node %s committed the entry of "+
+				found.add(node, class.CommittedWhatItsLeaderDoesNotHave, "Node %s committed the entry of "+
 					"term %d at index %d, where the leader of term %d has one of term %d.", node, e.Term,
 					e.Index, n.follows, theirs)
 			} else if limit, known := limits[n.follows]; known && e.Index > limit {
-				found.add(node, "committed before its leader", "Node %s committed index %d in term %d, "+
+				found.add(node, class.CommittedBeforeItsLeader, "Node %s committed index %d in term %d, "+
 					"when no leader had committed more than index %d.", node, e.Index, n.follows, limit)
 			}
 		}

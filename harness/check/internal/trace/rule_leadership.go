@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // judgeLeadership checks that a leader steps down if no majority answers it (thesis, §6.2).
@@ -80,7 +81,7 @@ func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
 		}
 		if r.overdue == maxOverdue {
 			r.overdue++ // report it once
-			found.add(n.node, "transfer never given up", "Node %s was still handing leadership to %s "+
+			found.add(n.node, class.TransferNeverGivenUp, "Node %s was still handing leadership to %s "+
 				"after %v, and accepted no writes. An election takes about %v.", n.node, r.transferee,
 				(e.Time - r.transferAt).Round(time.Millisecond), patience)
 			return true
@@ -89,17 +90,17 @@ func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
 		if half == nil || e.Time-r.changed < 2*patience {
 			return false
 		}
-		found.add(n.node, "leads without a majority", "Node %s still led in term %d although no "+
+		found.add(n.node, class.LeadsWithoutMajority, "Node %s still led in term %d although no "+
 			"majority of %s had answered it for %v. It should step down after %v.", n.node, n.leads,
 			phrase.List(half), 2*patience, patience)
 		r.since = e.Time // report it once
 	case "append":
 		switch {
 		case r.transferee != "":
-			found.add(n.node, "writes taken during a transfer", "Node %s accepted entries up to index %d "+
+			found.add(n.node, class.WritesTakenDuringTransfer, "Node %s accepted entries up to index %d "+
 				"while it was handing leadership to %s.", n.node, e.Index, r.transferee)
 		case n.isRemoved() && n.members.index > 0:
-			found.add(n.node, "leads without a vote", "Node %s accepted entries up to index %d as leader "+
+			found.add(n.node, class.LeadsWithoutVote, "Node %s accepted entries up to index %d as leader "+
 				"of term %d, although it knew that the voters were %s.", n.node, e.Index, n.leads, &n.members)
 		default:
 			return false
@@ -109,8 +110,9 @@ func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
 			r.silent(n, e.Time-patience/2) != nil {
 			return false
 		}
-		found.add(n.node, "working leader stepped down", "Node %s stopped leading in term %d although a "+
-			"majority answered it.", n.node, n.leads)
+		found.add(n.node, class.WorkingLeaderSteppedDown,
+			"Node %s stopped leading in term %d although a "+
+				"majority answered it.", n.node, n.leads)
 	default:
 		return false
 	}

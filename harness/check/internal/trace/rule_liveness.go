@@ -3,6 +3,8 @@ package trace
 import (
 	"slices"
 	"time"
+
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // judgeRefusals checks that a node votes for any candidate if it has not voted in the term, hears
@@ -33,7 +35,7 @@ func judgeRefusals(all *Set, logs map[ballot]entryID) []Finding {
 				delete(asked, e.Peer)
 				if e.Detail != "" && term == e.Term && v.mustGrant(n, e) && !done {
 					c := logs[ballot{by: e.Peer, term: e.Term}]
-					found.add(node, "vote refused without a reason", "Node %s, whose log ended at index %d of "+
+					found.add(node, class.VoteRefusedWithoutReason, "Node %s, whose log ended at index %d of "+
 						"term %d, refused to vote in term %d for %s, whose log ended at index %d of term %d. It "+
 						"had not voted for another node.", node, n.log.index, n.log.entryID.term, e.Term, e.Peer,
 						c.index,
@@ -90,7 +92,7 @@ func judgeStaleLeaders(all *Set) []Finding {
 	for _, t := range all.traces {
 		n := staleLeaderNotice{}
 		if i := slices.IndexFunc(t.events, func(e event) bool { return n.update(&e) }); i >= 0 {
-			found.add(t.node, "old leader not told", "Node %s, in term %d, heard from %s, the leader of "+
+			found.add(t.node, class.OldLeaderNotTold, "Node %s, in term %d, heard from %s, the leader of "+
 				"an earlier term, and did not tell it of the new one.", t.node, n.term, n.staleLeader)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // judgeLogs checks that two logs with the same entry are equal up to that entry, and logs have no
@@ -35,14 +37,14 @@ func (all *Set) judgeAppend(found *findings, n *nodeState, e *event) {
 	mine, theirs, shown := l.terms(old, entryID{e.Index, e.Term}, e.First-1)
 	switch {
 	case led && e.Index < b.first:
-		found.add(n.node, "entry that no leader made", "Node %s appended an entry of term %d at "+
+		found.add(n.node, class.EntryThatNoLeaderMade, "Node %s appended an entry of term %d at "+
 			"index %d, but the first entry of that term's leader is at index %d.", n.node, e.Term, e.Index,
 			b.first)
 	case known && e.First > n.log.index+1 && all.kinds["snapshot"]: // or a snapshot might explain it
-		found.add(n.node, "hole in a log", "Node %s, whose log ended at index %d, appended entries "+
+		found.add(n.node, class.HoleInLog, "Node %s, whose log ended at index %d, appended entries "+
 			"from index %d on.", n.node, n.log.index, e.First)
 	case known && shown && mine != theirs:
-		found.add(n.node, "logs differ before the same entry", "Node %s appended the entry of term "+
+		found.add(n.node, class.LogsDifferBeforeSameEntry, "Node %s appended the entry of term "+
 			"%d at index %d. At index %d its own log has an entry of term %d, and the leader's log "+
 			"has one of term %d.", n.node, e.Term, e.Index, e.First-1, mine, theirs)
 	}
@@ -73,7 +75,7 @@ func judgeProgress(all *Set) []Finding {
 				r.times++
 			}
 			if refused[e.Peer] = r; r.times == maxRefusals {
-				found.add(node, "no progress", "Node %s, leader of term %d, was told %d times in a row by "+
+				found.add(node, class.NoProgress, "Node %s, leader of term %d, was told %d times in a row by "+
 					"%s that its log does not match at index %d, and sent the same again.", node, n.leads,
 					r.times, e.Peer, e.Index)
 			}
@@ -107,7 +109,7 @@ func judgeCommits(all *Set) (string, []Finding) {
 				mine, its, shown := all.lineage.terms(before.log.entryID, ever, e.Index)
 				if e.Index <= before.committed ||
 					e.Index <= ever.index && before.log.known && shown && mine == its {
-					found.add(node, "committed entry discarded", "Node %s discarded its log from index %d on, "+
+					found.add(node, class.CommittedEntryDiscarded, "Node %s discarded its log from index %d on, "+
 						"after it had committed everything up to %d.", node, e.Index, ever.index)
 				}
 			case "commit":
@@ -135,8 +137,9 @@ func judgeCommits(all *Set) (string, []Finding) {
 }
 
 func (f *findings) twoCommitted(d committedEntry, other string, term uint64) {
-	f.add(other, "two entries committed", "At index %d node %s committed an entry of term %d, and %s "+
-		"committed one of term %d.", d.index, d.node, d.term, other, term)
+	f.add(other, class.TwoEntriesCommitted,
+		"At index %d node %s committed an entry of term %d, and %s "+
+			"committed one of term %d.", d.index, d.node, d.term, other, term)
 }
 
 // judgeLeaders checks that a new leader has every entry that leaders of earlier terms committed
@@ -159,9 +162,10 @@ func judgeLeaders(all *Set) (string, []Finding) {
 				if e.Index >= m.index && (!n.log.known || !known || term == m.term) {
 					continue
 				}
-				found.add(node, "committed entry missing", "Node %s became leader of term %d with a log up to "+
-					"index %d, without the entry of term %d at index %d, which %s had committed as leader of "+
-					"term %d.", node, e.Term, e.Index, m.term, m.index, m.node, m.term)
+				found.add(node, class.CommittedEntryMissing,
+					"Node %s became leader of term %d with a log up to "+
+						"index %d, without the entry of term %d at index %d, which %s had committed as leader of "+
+						"term %d.", node, e.Term, e.Index, m.term, m.index, m.node, m.term)
 			}
 		}
 	})
@@ -203,16 +207,16 @@ func judgeAppends(all *Set) (string, []Finding) {
 			switch {
 			case e.Ev == "become_leader":
 				if e.Term < led {
-					found.add(node, "term went back", "Node %s became leader of term %d, after it had led in "+
+					found.add(node, class.TermWentBack, "Node %s became leader of term %d, after it had led in "+
 						"term %d.", node, e.Term, led)
 				}
 				leaders++
 				led = max(led, e.Term)
 			case e.Ev == "truncate" && n.leads > 0:
-				found.add(node, "leader discarded entries", "Node %s discarded its log from index %d on "+
+				found.add(node, class.LeaderDiscardedEntries, "Node %s discarded its log from index %d on "+
 					"while it led in term %d.", node, e.Index, n.leads)
 			case e.Ev == "commit" && n.leads > 0 && e.Term != n.leads:
-				found.add(node, "old term committed", "Node %s, leader of term %d, advanced its commit "+
+				found.add(node, class.OldTermCommitted, "Node %s, leader of term %d, advanced its commit "+
 					"index to %d, an entry of term %d.", node, n.leads, e.Index, e.Term)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // parseMembers reads a membership as traces have it: "n1 n2 n3", during a change "n4 n5 (old n1 n2
@@ -58,7 +59,7 @@ func judgeMemberships(all *Set) (string, []Finding) {
 				}
 			case "append":
 				if stale > 0 {
-					found.add(node, "discarded membership in force", "Node %s discarded the membership at "+
+					found.add(node, class.DiscardedMembershipInForce, "Node %s discarded the membership at "+
 						"index %d and still used it.", node, stale)
 				}
 				stale = 0
@@ -70,17 +71,17 @@ func judgeMemberships(all *Set) (string, []Finding) {
 				changes++
 				for _, id := range was.learners {
 					if all.kinds["recv append_resp"] && now.votes(id) && !has[id] {
-						found.add(node, "voter that has nothing", "Node %s, leader of term %d, made %s a voter "+
+						found.add(node, class.VoterThatHasNothing, "Node %s, leader of term %d, made %s a voter "+
 							"at index %d before that node had acknowledged any entry.", node, n.leads, id, e.Index)
 					}
 				}
 				if was.index > n.committed {
-					found.add(node, "change before the last was committed", "Node %s, leader of term %d, "+
+					found.add(node, class.ChangeBeforeLastWasCommitted, "Node %s, leader of term %d, "+
 						"changed the members at index %d before the change at index %d was committed.", node, n.leads,
 						e.Index, was.index)
 				}
 				if !overlap(was, now) {
-					found.add(node, "majorities without a common node", "Node %s, leader of term %d, replaced "+
+					found.add(node, class.MajoritiesWithoutCommonNode, "Node %s, leader of term %d, replaced "+
 						"the members %s by %s at index %d: a majority of one need not overlap with a majority of "+
 						"the other.", node,
 						n.leads, was.String(), now.String(), e.Index)
@@ -119,7 +120,7 @@ func judgeJointEnds(all *Set) []Finding {
 				commits++
 			}
 			if commits >= jointCommits && e.Time-since >= jointTime {
-				found.add(node, "change of members never ends", "Node %s, leader of term %d, committed "+
+				found.add(node, class.ChangeOfMembersNeverEnds, "Node %s, leader of term %d, committed "+
 					"entries for %v under the joint membership %s, and did not proceed to the new one.", node,
 					n.leads,
 					(e.Time - since).Round(time.Millisecond), n.members.String())

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"sort"
+
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // judgeRestoredMembers checks that after a restart a node uses the last membership in its log, and
@@ -18,7 +20,7 @@ func judgeRestoredMembers(all *Set) []Finding {
 			e := &t.events[i]
 			if e.Ev == "start" && i > 0 {
 				if want, differs := k.restarted(e); differs && k.complete(e) {
-					found.add(t.node, "membership forgotten by a restart",
+					found.add(t.node, class.MembershipForgottenByRestart,
 						"Node %s used the members %s, from index %d of its log, but %s after a restart.", t.node,
 						want.String(), want.index, e.Detail)
 				} else if differs {
@@ -55,7 +57,7 @@ func judgeInstalled(all *Set, changes map[uint64]members) []Finding {
 				return // they are the first members, which are not in the log
 			}
 			if want := changes[places[covered-1]]; !want.same(&n.members) {
-				found.add(node, "membership not taken from a snapshot",
+				found.add(node, class.MembershipNotTakenFromSnapshot,
 					"Node %s installed a snapshot up to index %d and used the members %s; since index %d they "+
 						"were %s.", node, e.Index, n.members.String(), want.index, want.String())
 			}

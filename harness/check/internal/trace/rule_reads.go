@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // judgeReads checks that before it answers a read, a leader has heard from a majority since the
@@ -98,7 +99,7 @@ func (j *readJudge) judge(i int, n *nodeState, e *event, q *pendingRead) {
 	}
 	j.reads++
 	if b, led := j.all.lineage[n.term]; led && e.Index < b.first {
-		j.findings.add(n.node, "read before an entry of the term", "Node %s answered a read in term "+
+		j.findings.add(n.node, class.ReadBeforeEntryOfTerm, "Node %s answered a read in term "+
 			"%d from the state at index %d. The first entry of that term is at index %d; until it is "+
 			"committed, a leader does not know what is committed.", n.node, n.term, e.Index, b.first)
 		return
@@ -125,10 +126,10 @@ func (j *readJudge) judge(i int, n *nodeState, e *event, q *pendingRead) {
 	}
 	switch {
 	case !leads || n.guarantees.lease == 0:
-		j.findings.add(n.node, "read without a majority", "Node %s answered a read in term %d when no "+
+		j.findings.add(n.node, class.ReadWithoutMajority, "Node %s answered a read in term %d when no "+
 			"majority of %s had answered it since the read arrived.", n.node, n.term, phrase.List(half))
 	case r.timeoutNowAt > 0 && r.timeoutNowAt < e.Time:
-		j.findings.add(n.node, "lease kept during a transfer", "Node %s, leader of term %d, answered a "+
+		j.findings.add(n.node, class.LeaseKeptDuringTransfer, "Node %s, leader of term %d, answered a "+
 			"read by its lease after it had told another node to campaign.", n.node, n.term)
 	default:
 		j.leased(i, n, e, sets)
@@ -148,7 +149,7 @@ func (j *readJudge) leased(i int, n *nodeState, e *event, sets []members) {
 			return
 		}
 	}
-	j.findings.add(n.node, "read after its lease", "Node %s, leader of term %d, answered a read by "+
+	j.findings.add(n.node, class.ReadAfterItsLease, "Node %s, leader of term %d, answered a read by "+
 		"its lease although no majority of %s had answered it for %v.", n.node, n.term, phrase.List(half),
 		n.guarantees.lease)
 }

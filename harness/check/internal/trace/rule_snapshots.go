@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // judgeSnapshots checks that a snapshot contains only committed entries, and never replaces a newer
@@ -30,18 +31,18 @@ func judgeSnapshots(all *Set) (string, []Finding) {
 			}
 			snapshots++
 			if e.Detail == "" && e.Index > committed && !blind {
-				found.add(node, "snapshot of uncommitted entries", "Node %s made a snapshot up to index %d "+
+				found.add(node, class.SnapshotOfUncommittedEntries, "Node %s made a snapshot up to index %d "+
 					"when it had committed only up to index %d.", node, e.Index, committed)
 			}
 			log := &before.log
 			if term, known := all.lineage.term(log.entryID, e.Index); e.Detail == "installed" && log.known &&
 				known && term == e.Term && log.index > e.Index {
-				found.add(node, "entries behind a snapshot lost", "Node %s replaced its log up to index "+
+				found.add(node, class.EntriesBehindSnapshotLost, "Node %s replaced its log up to index "+
 					"%d by a snapshot up to index %d, although both have the same entry there.", node,
 					log.index, e.Index)
 			}
 			if e.Index < last {
-				found.add(node, "snapshot went back", "Node %s replaced a snapshot up to index %d by "+
+				found.add(node, class.SnapshotWentBack, "Node %s replaced a snapshot up to index %d by "+
 					"one up to index %d.", node, last, e.Index)
 			}
 			last, committed = max(last, e.Index), max(committed, e.Index)
@@ -50,8 +51,9 @@ func judgeSnapshots(all *Set) (string, []Finding) {
 				return
 			}
 			if term, known := all.lineage.term(decided[i], e.Index); known && term != e.Term {
-				found.add(node, "snapshot of another log", "Node %s has a snapshot up to the entry of term %d "+
-					"at index %d, where an entry of term %d was committed.", node, e.Term, e.Index, term)
+				found.add(node, class.SnapshotOfAnotherLog,
+					"Node %s has a snapshot up to the entry of term %d "+
+						"at index %d, where an entry of term %d was committed.", node, e.Term, e.Index, term)
 			}
 		}
 	})
@@ -94,7 +96,7 @@ func judgeSessions(all *Set) (string, []Finding) {
 		}
 		again++
 		if f.changed() && a.changed() {
-			found.add(a.Node, "request carried out twice",
+			found.add(a.Node, class.RequestCarriedOutTwice,
 				"Request %d of session %d is in the log at index %d and at index %d, and changed the "+
 					"state both times.", a.Request, a.Session, f.Index, a.Index)
 		}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // judgeStickiness checks that nodes do not disturb a leader that they hear. A node that just heard
@@ -84,7 +85,7 @@ func (f *follower) judgePreVote(n *nodeState, e *event) {
 		heard = f.before
 	}
 	if e.Detail == "" && e.Time-heard < n.guarantees.patience {
-		f.found.add(n.node, "vote against a leader that is heard", "Node %s granted %s a pre-vote "+
+		f.found.add(n.node, class.VoteAgainstLeaderThatIsHeard, "Node %s granted %s a pre-vote "+
 			"for term %d, %v after it had heard from a leader. It should wait %v.", n.node,
 			e.Peer, e.Term, e.Time-heard, n.guarantees.patience)
 	}
@@ -95,10 +96,10 @@ func (f *follower) judgeCandidacy(n *nodeState, e *event) {
 	switch {
 	case n.guarantees.patience == 0 || f.hadGap || e.Detail == "transfer" && !f.tracesTimeoutNow:
 	case e.Detail == "transfer" && f.timeoutNowTerm+1 != e.Term:
-		f.found.add(n.node, "order of another term obeyed", "Node %s became a candidate in term %d "+
+		f.found.add(n.node, class.OrderOfAnotherTermObeyed, "Node %s became a candidate in term %d "+
 			"because the leader of term %d had told it to campaign.", n.node, e.Term, f.timeoutNowTerm)
 	case e.Detail != "transfer" && n.role != "become_precandidate":
-		f.found.add(n.node, "stood without asking", "Node %s became a candidate in term %d without a "+
+		f.found.add(n.node, class.StoodWithoutAsking, "Node %s became a candidate in term %d without a "+
 			"pre-vote.", n.node, e.Term)
 	}
 }

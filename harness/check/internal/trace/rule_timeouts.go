@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // judgeTimeouts checks that election timeouts are random, or candidates would keep interrupting
@@ -38,7 +39,7 @@ func judgeTimeouts(all *Set) (string, []Finding) {
 			}
 			if ran := e.Time - began; !reported && all.runLength > 0 && ran > all.runLength+leeway {
 				reported = true
-				findings.add(node, "timeouts go by the wall clock", "Node %s counted %v since its start, in "+
+				findings.add(node, class.TimeoutsGoByWallClock, "Node %s counted %v since its start, in "+
 					"a run of %v in which wall clocks were set.", node,
 					ran.Round(time.Millisecond), all.runLength.Round(time.Millisecond))
 			}
@@ -59,7 +60,7 @@ func judgeTimeouts(all *Set) (string, []Finding) {
 	if coincidenceBound(most, len(drawn)) > significance {
 		return summary, findings
 	}
-	findings.add("", "equal election timeouts", "%d of %d election timeouts are between %v and %v. "+
+	findings.add("", class.EqualElectionTimeouts, "%d of %d election timeouts are between %v and %v. "+
 		"Random timeouts from a range of %v would do so once in 10^%.0f runs.", most, len(drawn), from,
 		from+patience/closeness, patience, -math.Log10(coincidenceBound(most, len(drawn))))
 	return summary, findings

@@ -13,6 +13,8 @@ package trace
 import (
 	"fmt"
 	"time"
+
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // Result is what the traces show about one promise. The promise was kept if there are no findings
@@ -29,16 +31,17 @@ type Result struct {
 // Finding is a violation of a promise. Its fields mean the same as those of a finding of package
 // check, which imports this package.
 type Finding struct {
-	Class, Key, Node, Text string
-	Ops                    []int64
-	Time                   time.Duration
+	Class           class.Class
+	Key, Node, Text string
+	Ops             []int64
+	Time            time.Duration
 }
 
 // findings collects findings about nodes.
 type findings []Finding
 
 // add adds a finding. The caller may set its other fields until it adds the next finding.
-func (f *findings) add(node, class, format string, args ...any) *Finding {
-	*f = append(*f, Finding{Class: class, Node: node, Text: fmt.Sprintf(format, args...)})
+func (f *findings) add(node string, kind class.Class, format string, args ...any) *Finding {
+	*f = append(*f, Finding{Class: kind, Node: node, Text: fmt.Sprintf(format, args...)})
 	return &(*f)[len(*f)-1]
 }

@@ -36,10 +36,7 @@ type loggedLines struct {
 // has time stamps, so the sizes of the logs in the samples of usage say which lines these are.
 func (r *Report) addOutageLog(dir fs.FS) {
 	all := r.findings()
-	at := slices.IndexFunc(all, func(f finding) bool {
-		failure, _ := cause.Of(f.Class)
-		return failure == "unavailable"
-	})
+	at := slices.IndexFunc(all, func(f finding) bool { return cause.IsOutage(f.Class) })
 	if at < 0 {
 		return
 	}

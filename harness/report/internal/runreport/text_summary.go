@@ -92,8 +92,7 @@ func (r *Report) onlyStaleReads() string {
 func (r *Report) outage() string {
 	u := r.Figures.Unavailable
 	if u.Length() == 0 || slices.ContainsFunc(r.findings(), func(f finding) bool {
-		failure, _ := cause.Of(f.Class)
-		return failure == "unavailable"
+		return cause.IsOutage(f.Class)
 	}) {
 		return ""
 	}

@@ -1,0 +1,25 @@
+// Package class names the classes of findings that the built-in checkers report.
+//
+// The text of a class is stored in reports, nights and lists of known issues, so it must not
+// change. If a finding gets another class, it lists the old class in its field Formerly.
+package class
+
+// Class is the kind of a finding. It is a name for readers and proves nothing. The set is open:
+// users' checkers have classes of their own, so exported fields hold a class as a string.
+type Class string
+
+// Logged returns the class of the log lines that match a system's own alarm pattern.
+func Logged(pattern string) Class { return Class("logged " + pattern) }
+
+// NamesUntested reports whether a finding of the class names a function or a fault that the run
+// did not test.
+func (c Class) NamesUntested() bool { return c == FunctionNotTested || c == FaultNotTested }
+
+// Names returns the classes as strings.
+func Names(classes ...Class) []string {
+	names := make([]string, len(classes))
+	for i, c := range classes {
+		names[i] = string(c)
+	}
+	return names
+}
