@@ -44,7 +44,7 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 			failed = err
 			cancel()
 		}
-		agree, _ := agreement(all, len(w.members()), r.leaderless())
+		agree, _ := agreement(all, len(w.members()), r.system.Leaderless)
 		if !agree && r.now() > late {
 			late = history.Never
 			why := r.notReady(all, w.statusErrors(), bootWarningAfter)
@@ -138,7 +138,7 @@ func (r *run) notReady(
 		switch st, answered := all[n.ID]; {
 		case !answered:
 			text = fmt.Sprintf("node %s did not answer within %v: %v", n.ID, limit, errs[n.ID])
-		case st.Leader == "" && !r.leaderless():
+		case st.Leader == "" && !r.system.Leaderless:
 			text = fmt.Sprintf("node %s knew no leader after %v", n.ID, limit)
 		default:
 			continue

@@ -13,12 +13,6 @@ import (
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
-// onlyLeader reports whether only the leader serves clients.
-func (r *run) onlyLeader() bool {
-	s, ok := r.Spec.System.(sut.Serving)
-	return ok && s.Serves() == "leader"
-}
-
 // finalWaitLimit returns how long the end of a run waits for the cluster. That is limit, unless no
 // operation has succeeded since all faults were healed: the history already proves that outage, so
 // a short wait is enough.
@@ -79,7 +73,7 @@ func (r *run) readFinally(ctx context.Context, in *interpreter) error {
 
 // finalReads returns a generator that carries out reads on every member that serves.
 func (r *run) finalReads(in *interpreter, reads []history.Op) generator.Generator {
-	if r.onlyLeader() {
+	if r.system.OnlyLeader {
 		return &toLeader{Generator: generator.EachUntilOk(reads, history.Never, retryPause), in: in}
 	}
 	var ops []history.Op
@@ -158,7 +152,7 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 			return true
 		}
 		quiescentRounds++
-		if _, quiescent := agreement(all, len(in.survivors()), r.leaderless()); !quiescent {
+		if _, quiescent := agreement(all, len(in.survivors()), r.system.Leaderless); !quiescent {
 			quiescentRounds = 0
 		}
 		return quiescentRounds == 2
@@ -173,7 +167,7 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 			}
 		}
 	}
-	if quiescent && sut.Offers[sut.Membership](r.Spec.System, sut.FeatureMembership) {
+	if quiescent && r.system.Membership != nil {
 		if err := finalMembers(ctx, in, limit); err != nil {
 			return err
 		}

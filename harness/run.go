@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/internal/usage"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -48,7 +49,8 @@ func Run(ctx context.Context, t *Test) (*Outcome, error) {
 		return &Outcome{Interrupted: ctx.Err() != nil, TornDown: closed()},
 			blameCrash(err, spec, patterns)
 	}
-	r := &run{Test: t, cluster: c, patterns: patterns, alarms: alarms, began: time.Now()}
+	r := &run{Test: t, cluster: c, patterns: patterns, alarms: alarms, began: time.Now(),
+		system: capability.Of(t.Spec.System)}
 	err = recovered(t.Log, func() error { return r.drive(ctx) })
 	r.out.Interrupted = ctx.Err() != nil
 	r.Stopwatch.Begin("remove")
@@ -77,6 +79,7 @@ func closed() <-chan error {
 // run is a Test with a running cluster.
 type run struct {
 	*Test
+	system   capability.Set
 	cluster  cluster.Cluster
 	patterns *alarm.Set
 	alarms   *alarmReader
@@ -85,11 +88,6 @@ type run struct {
 }
 
 func (r *run) now() time.Duration { return time.Since(r.began) }
-
-func (r *run) leaderless() bool {
-	s, ok := r.Spec.System.(sut.Leaderless)
-	return ok && s.Leaderless()
-}
 
 // tearDown takes the cluster down in the background.
 func (r *run) tearDown(ctx context.Context) <-chan error {
@@ -188,7 +186,7 @@ func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
 		in.nemesis = nemesis
 	}
 	end := start + r.times().Work
-	in.counts.TimeLimit, in.counts.Leaderless = r.times().Work, r.leaderless()
+	in.counts.TimeLimit, in.counts.Leaderless = r.times().Work, r.system.Leaderless
 	err := in.run(ctx, generator.Unless(
 		func() bool { return in.tooManyCrashed() || in.faultsOver && r.now() >= end },
 		generator.Until(end+r.times().Overtime, r.Operations)), true)

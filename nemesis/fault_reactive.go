@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/logevent"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -70,8 +71,7 @@ func lacksEvent(event string) func(sut.System) string {
 // reportsEvent reports whether an event can be seen in a system: in the traces or logs of its
 // nodes, by polling them, or by the agents.
 func reportsEvent(s sut.System, event string) bool {
-	t, ok := s.(sut.Traced)
-	return ok && t.Traced() && event != logevent.SnapshotSent || logsEvent(s, event) ||
+	return capability.Of(s).Traced && event != logevent.SnapshotSent || logsEvent(s, event) ||
 		slices.Contains(polledEvents(), event) || slices.Contains(observedEvents(), event)
 }
 

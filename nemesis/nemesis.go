@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -111,8 +112,8 @@ func (n *Nemesis) Follow(times timing.Faults, works, recovered func() bool) {
 
 // deposes reports whether another leader must be elected because of a step.
 func (n *Nemesis) deposes(step Step) bool {
-	timing, ok := n.env.System.(sut.Timing)
-	return ok && Schedule{Steps: []Step{step}}.DeposesLeader(timing.ElectionTimeout())
+	has := capability.Of(n.env.System)
+	return has.Timed && Schedule{Steps: []Step{step}}.DeposesLeader(has.ElectionTimeout)
 }
 
 // Next implements [generator.Generator].

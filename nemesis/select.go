@@ -21,8 +21,8 @@ func Suits(f Fault, s sut.System) error {
 	if data.lacks != nil {
 		missing = data.lacks(s)
 	}
-	l, ok := s.(sut.Leaderless)
-	if missing == "" && ok && l.Leaderless() &&
+	has := capability.Of(s)
+	if missing == "" && has.Leaderless &&
 		(data.reacts || !slices.ContainsFunc(f.Targets(), needsNoLeader)) {
 		missing = string(sut.FeatureLeader)
 	}
@@ -30,7 +30,7 @@ func Suits(f Fault, s sut.System) error {
 		return nil
 	}
 	feature, _, _ := strings.Cut(missing, withEvent)
-	if keys := capability.Of(s).KeysFor(sut.Feature(feature)); keys != "" {
+	if keys := has.KeysFor(sut.Feature(feature)); keys != "" {
 		return fmt.Errorf("the fault %s needs %s; for that, the file of %s needs %s", f.Name(), missing,
 			s.Name(), keys)
 	}

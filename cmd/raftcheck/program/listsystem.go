@@ -60,7 +60,7 @@ func openSystem(c catalog.Catalog, cfg config.Config) (catalog.Catalog, sut.Syst
 // summaryOf describes a system. It starts no node.
 func summaryOf(c catalog.Catalog, s sut.System) *systemSummary {
 	sum := &systemSummary{Name: s.Name(), Abilities: sut.Abilities(s),
-		Capabilities: catalog.Capabilities(s), Warnings: c.Suspicions(s)}
+		Capabilities: catalog.Capabilities(s), Warnings: c.AdapterWarnings(s)}
 	has := capability.Of(s)
 	sum.isFile, sum.lacksCAS = has.Described, has.Lacks("cas")
 	for _, w := range c.Workloads() {

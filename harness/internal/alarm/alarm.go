@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/tail"
 )
@@ -52,13 +53,7 @@ type Set struct {
 }
 
 // Of returns the patterns of a system, which may be nil.
-func Of(system sut.System) (*Set, error) {
-	var changes sut.Alarms
-	if a, ok := system.(sut.Alarming); ok {
-		changes = a.Alarms()
-	}
-	return New(changes)
-}
+func Of(system sut.System) (*Set, error) { return New(capability.Of(system).Alarms) }
 
 // Parse returns the patterns that the header of a history records; raw may be empty.
 func Parse(raw json.RawMessage) (*Set, error) {

@@ -72,12 +72,12 @@ func Capabilities(s sut.System) (all []Capability) {
 	return all
 }
 
-// Suspicions returns a sentence for each sign that the adapter of a system of the program was meant
-// to implement an interface, but does not. It returns nothing for other systems.
+// AdapterWarnings lists the interfaces that a user's adapter almost implements, in a sentence each.
+// It returns nothing for built-in systems and files.
 //
 // To see the type of a connection it calls Dial, with a node that has no address and a context that
 // has ended. If that fails, only the methods of the system are examined.
-func (c Catalog) Suspicions(s sut.System) []string {
+func (c Catalog) AdapterWarnings(s sut.System) []string {
 	if !slices.ContainsFunc(c.systems, func(own System) bool { return own.Name == s.Name() }) {
 		return nil
 	}

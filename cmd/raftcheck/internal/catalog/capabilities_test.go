@@ -65,7 +65,7 @@ func TestMistakesInAnAdapterAreNamed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := strings.Join(c.Suspicions(tc.system), "\n")
+		got := strings.Join(c.AdapterWarnings(tc.system), "\n")
 		if !strings.Contains(got, tc.want) || tc.want == "" && got != "" {
 			t.Errorf("%T: got %q, want %q", tc.system, got, tc.want)
 		}

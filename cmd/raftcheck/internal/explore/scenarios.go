@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -102,9 +102,7 @@ var timingSettings = []string{"fault-interval", "fault-duration", "max-concurren
 func (s Space) cluster(c config.Config) scenario.Cluster {
 	k := scenario.Cluster{Nodes: c.Nodes, Quick: s.isQuick(c.SystemOptions),
 		Snapshots: slices.Contains(s.Events, "installing") || slices.Contains(s.Events, "snapshot_sent")}
-	if l, ok := s.System.(sut.Leaderless); ok {
-		k.Leaderless = l.Leaderless()
-	}
+	k.Leaderless = capability.Of(s.System).Leaderless
 	if s.fixed("concurrency") {
 		k.Clients, _ = c.Clients() // SpaceOf has checked this
 	}

@@ -109,14 +109,8 @@ func (s *Spec) wishes(faults []nemesis.Fault) nemesis.Wishes {
 		Faults: faults, Nodes: cfg.Nodes, TimeLimit: cfg.TimeLimit, Quiet: cfg.Quiet,
 		Interval: cfg.FaultInterval, Duration: cfg.FaultDuration, Long: cfg.LongFault,
 		Overlap: cfg.Overlap, KeepMajority: cfg.KeepMajority,
-		Leaderless: s.leaderless(),
+		Leaderless: s.Capabilities.Leaderless,
 	}
-}
-
-// leaderless reports whether the system's nodes do not say which of them is the leader.
-func (s *Spec) leaderless() bool {
-	l, ok := s.System.(sut.Leaderless)
-	return ok && l.Leaderless()
 }
 
 // fewest chooses n kinds of fault, and at least one. It takes all faults that the settings name,

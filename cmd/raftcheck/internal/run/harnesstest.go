@@ -98,8 +98,7 @@ func (r *running) test(h history.Header) *harness.Test {
 // lacks reports whether the system lacks a function of the workload. A system that lacks "transfer"
 // cannot transfer the leadership, which says nothing about the transfers of a bank.
 func (s *Spec) lacks(function string) bool {
-	limited, ok := s.System.(sut.Limited)
-	return ok && function != "transfer" && limited.Lacks(function)
+	return function != "transfer" && s.Capabilities.Lacks(function)
 }
 
 // addFaults adds a nemesis that carries out the plan.
@@ -171,20 +170,19 @@ func (s *Spec) header() (history.Header, error) {
 	for _, f := range s.Faults {
 		h.Faults = append(h.Faults, f.Name())
 	}
-	if serving, ok := s.System.(sut.Serving); ok && serving.Serves() == check.OnlyLeader {
+	has := s.Capabilities
+	if has.OnlyLeader {
 		h.Serves = check.OnlyLeader
 	}
-	if a, ok := s.System.(sut.AtomicRanger); ok {
-		h.AtomicRanges = a.AtomicRanges()
-	}
-	if a, ok := s.System.(sut.Alarming); ok && !a.Alarms().IsZero() {
-		if h.Alarms, err = json.Marshal(a.Alarms()); err != nil {
+	h.AtomicRanges = has.AtomicRanges
+	if !has.Alarms.IsZero() {
+		if h.Alarms, err = json.Marshal(has.Alarms); err != nil {
 			return history.Header{}, fmt.Errorf("save the alarms: %w", err)
 		}
 	}
-	if timing, ok := s.System.(sut.Timing); ok {
-		h.LeaderChange = !s.leaderless() && topology.Minority(cfg.Nodes) > 0 &&
-			s.Plan.DeposesLeader(timing.ElectionTimeout())
+	if has.Timed {
+		h.LeaderChange = !has.Leaderless && topology.Minority(cfg.Nodes) > 0 &&
+			s.Plan.DeposesLeader(has.ElectionTimeout)
 	}
 	return h, nil
 }
@@ -223,7 +221,7 @@ func breaksDisks(f nemesis.Fault) bool { return slices.Contains(nemesis.Needs(f)
 
 // spares returns the number of nodes that may become members later.
 func (s *Spec) spares() int {
-	if !sut.Offers[sut.Membership](s.System, sut.FeatureMembership) {
+	if s.Capabilities.Membership == nil {
 		return 0
 	}
 	if s.external() {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 )
 
 // lacksEverything is a system without compare-and-set and without a transfer of the leadership.
@@ -12,7 +13,7 @@ type lacksEverything struct{ sut.System }
 func (lacksEverything) Lacks(string) bool { return true }
 
 func TestBankNeedsNoTransferOfLeadership(t *testing.T) {
-	s := &Spec{System: lacksEverything{}}
+	s := &Spec{Capabilities: capability.Of(lacksEverything{})}
 	if cas, transfer := s.lacks("cas"), s.lacks("transfer"); !cas || transfer {
 		t.Errorf("lacks cas: %v, transfer: %v; want only cas", cas, transfer)
 	}

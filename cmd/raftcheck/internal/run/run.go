@@ -136,7 +136,7 @@ func Do(ctx context.Context, q Request) (res Result) {
 // closes the history.
 func (r *running) work(ctx context.Context) (err error) {
 	r.say("run %s, seed %d", r.dir.ID(), r.Config.Seed)
-	for _, text := range r.catalog.Suspicions(r.System) {
+	for _, text := range r.catalog.AdapterWarnings(r.System) {
 		r.log.Warn(text)
 	}
 	r.tellUntestedWorkloads()
@@ -230,7 +230,7 @@ func (r *running) begin(h history.Header, nodes []sut.Node) (_ harness.Recorder,
 	if err := r.refuseMisnamedNodes(h.Nodes); err != nil {
 		return nil, err
 	}
-	h.Traced = declaresTrace(r.System)
+	h.Traced = declaresTrace(r.Capabilities)
 	if r.recorder, err = history.Create(r.dir.HistoryPath(), h); err != nil {
 		return nil, err
 	}

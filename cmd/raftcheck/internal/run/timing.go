@@ -5,7 +5,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -13,9 +12,7 @@ import (
 // If a slow store gets more time, setTiming saves the new settings, so that another run can repeat
 // them.
 func (r *running) setTiming(h history.Header, store timing.Store) (_ history.Header, err error) {
-	if system, ok := r.System.(sut.Timing); ok {
-		store.Election = system.ElectionTimeout()
-	}
+	store.Election = r.Capabilities.ElectionTimeout
 	asked := timing.Settings{
 		Work: r.Config.TimeLimit, Nodes: r.Config.Nodes, Planned: len(r.Plan.Steps) > 0,
 		Adjustable: r.Config.Paced, Search: r.InSearch,

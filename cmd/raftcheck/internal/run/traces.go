@@ -8,17 +8,13 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 )
 
 // declaresTrace reports whether the file of a system says that its nodes print a trace. An adapter
 // cannot promise that for every build that speaks its protocol.
-func declaresTrace(s sut.System) bool {
-	c := capability.Of(s)
-	return c.Described && c.Traced
-}
+func declaresTrace(c capability.Set) bool { return c.Described && c.Traced }
 
 // refuseMisnamedNodes returns an error if the traces of the boot show that the store has other IDs
 // for its nodes than raftcheck. The run could not be valid, and faults would hit the wrong nodes.
