@@ -22,6 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // Validity is the answer of a checker. The zero value is Unknown, and Unknown is not success.
@@ -127,7 +128,7 @@ func PromisesOf(hist *history.History) Promises {
 
 // OnlyLeader is the value of [history.Header.Serves] for stores in which only the leader serves
 // clients.
-const OnlyLeader = "leader"
+const OnlyLeader = topology.Leader
 
 // membersAtTheEnd lists the nodes that are members when the run ends.
 func (in *Input) membersAtTheEnd() []string {

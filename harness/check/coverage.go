@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // Coverage judges whether the run tested what it intended to test. It is never Invalid: if
@@ -94,13 +95,12 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 
 // lostMajority reports whether so many members exited for good that no majority was left.
 func (Coverage) lostMajority(in *Input) bool {
-	members, exited := in.membersAtTheEnd(), 0
-	for _, node := range members {
-		if x := in.timeline().LastExit(node); x != nil && x.Back == history.Never {
-			exited++
-		}
-	}
-	return exited > 0 && 2*exited >= len(members)
+	members := in.membersAtTheEnd()
+	_, lost := topology.Of(members).LacksMajority(func(node string) bool {
+		x := in.timeline().LastExit(node)
+		return x == nil || x.Back != history.Never
+	})
+	return lost && len(members) > 0
 }
 
 // A fault that lasts less than momentary, or less than its injection took, did its harm during the

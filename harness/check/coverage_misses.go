@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // nemesisOp is an operation of the nemesis, with the fields that [history.Fault] lacks.
@@ -78,7 +79,7 @@ func silences(f history.Fault, node string, nodes []string) bool {
 	if e := f.Effects[node]; e.Process != "" {
 		return !e.Repeated
 	}
-	return slices.Contains(f.Nodes, node) && 2*len(f.Nodes) < len(nodes) &&
+	return slices.Contains(f.Nodes, node) && len(f.Nodes) <= topology.Minority(len(nodes)) &&
 		!slices.ContainsFunc(nodes, func(other string) bool {
 			e := f.Effects[other]
 			return !slices.Contains(f.Nodes, other) && (e.Repeated || !slices.Contains(e.CutFrom, node))

@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // OneLeader judges whether at most one node led in each term, by the status of the nodes.
@@ -28,7 +29,7 @@ func (OneLeader) Check(_ context.Context, in *Input) Result {
 			wentBack = append(wentBack, s)
 		}
 		latest[s.Op.Node] = s.Term
-		if s.Role != "leader" || s.Term == 0 {
+		if !topology.Leads(s.Role) || s.Term == 0 {
 			continue
 		}
 		f, known := first[s.Term]

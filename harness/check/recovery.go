@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // Recovery judges whether everything that worked before works again soon enough whenever all faults
@@ -117,9 +118,10 @@ func newRecoveryCheck(in *Input, calls []history.Call, healed time.Duration) *re
 		services[id].attempts = append(services[id].attempts, tries...)
 	}
 	members := in.membersAtTheEnd()
-	each := in.Promises.Serves != OnlyLeader // otherwise no particular node has to serve clients
+	end := topology.Of(members)
+	end.OnlyLeaderServes = in.Promises.Serves == OnlyLeader
 	for _, n := range members {
-		if each {
+		if end.MustServe(n) {
 			add("", n, "")
 		} else {
 			services[[3]string{"", n, ""}] = statusService(in, n, healed)
@@ -135,7 +137,7 @@ func newRecoveryCheck(in *Input, calls []history.Call, healed time.Duration) *re
 		if op.Key != "" && (t.succeeded || slices.ContainsFunc(r.healthy(op.Node), began)) {
 			add(op.Key, "", "", t)
 		}
-		if each && op.Node != "" && (members == nil || slices.Contains(members, op.Node)) {
+		if op.Node != "" && (end.MustServe(op.Node) || members == nil && !end.OnlyLeaderServes) {
 			if t.succeeded || everywhere[op.F] || t.From >= r.final {
 				add("", op.Node, "", t)
 			}

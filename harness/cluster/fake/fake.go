@@ -20,6 +20,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // Behaviour is how the store behaves. The zero value is correct.
@@ -252,7 +253,7 @@ func (m *memory) majority(n *node, is func(*node) bool) bool {
 			}
 		}
 	}
-	return n.member && with > of/2
+	return n.member && with >= topology.Majority(of)
 }
 
 // elect updates the leader after a change: a leader without a majority is replaced by the electable

@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 var (
@@ -74,7 +75,7 @@ func (s *Store) SetMembers(ctx context.Context, via sut.Node, want []sut.Node) e
 				with++
 			}
 		}
-		if with <= len(want)/2 {
+		if with < topology.Majority(len(want)) {
 			return sut.Failed(errors.New("no majority of the new members is reachable"))
 		}
 		for _, o := range n.nodes {

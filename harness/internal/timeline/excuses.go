@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // This file decides what faults excuse. Checkers query it, since they cannot see what a fault does.
@@ -61,8 +62,8 @@ func (t *Timeline) SlowMinorities(n int, before time.Duration) []history.Fault {
 			}
 		}
 		leader := t.Leader(f.From)
-		return !f.Installed || f.To == history.Never || len(f.Nodes) == 0 || 2*len(f.Nodes) >= n ||
-			leader == "" || slices.Contains(f.Nodes, leader) ||
+		return !f.Installed || f.To == history.Never || len(f.Nodes) == 0 ||
+			len(f.Nodes) > topology.Minority(n) || leader == "" || slices.Contains(f.Nodes, leader) ||
 			!only(f.Harms, history.EndsProcess|history.PausesProcess|history.SlowsNode|history.SlowsDisk)
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // During returns the faults that may have been in force at some moment of s, as causes.
@@ -51,7 +52,7 @@ func (t *Timeline) stateOf(f *history.Fault, node string) (State, []string) {
 				peers = append(peers, other)
 			}
 		}
-		if !named && len(peers) < (len(t.Nodes)+1)/2 {
+		if !named && len(peers) <= topology.Minority(len(t.Nodes)) {
 			return nil
 		}
 		slices.Sort(peers)

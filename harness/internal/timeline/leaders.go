@@ -1,9 +1,11 @@
 package timeline
 
 import (
+	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // Reign is one node's time as a leader, as far as it was observed. Two may overlap: a leader that
@@ -23,14 +25,14 @@ func reigns(h *history.History) (all []Reign) {
 	for _, o := range Observed(h, "status", "final_status", "exit") {
 		node := o.Op.Node
 		at, leading := leads[node]
-		if leading && o.Role == "leader" && o.Term == all[at].Term {
+		if leading && topology.Leads(o.Role) && o.Term == all[at].Term {
 			continue
 		}
 		if leading {
 			all[at].To = o.Op.Time
 			delete(leads, node)
 		}
-		if o.Role == "leader" && node != "" {
+		if topology.Leads(o.Role) && node != "" {
 			leads[node] = len(all)
 			all = append(all, Reign{node, o.Term, o.Op.Time, h.Ops.End()})
 		}
@@ -43,8 +45,9 @@ func (t *Timeline) Leader(at time.Duration) string { return t.reign(at).Node }
 
 // reign returns the last reign that had begun by a time. It may be over.
 func (t *Timeline) reign(at time.Duration) (last Reign) {
-	for _, r := range t.Reigns {
-		if r.From <= at && r.Term >= last.Term {
+	var seen topology.Topology[string]
+	for _, r := range slices.Backward(t.Reigns) { // within a term, the later reign counts
+		if r.From <= at && seen.Observe(r.Node, topology.Leader, r.Term) {
 			last = r
 		}
 	}

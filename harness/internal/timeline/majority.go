@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // change is a time at which the nemesis begins or ends an operation.
@@ -183,7 +184,7 @@ func (t *Timeline) stretches(also condition) (all []Stretch) {
 				since = append(since, spared[node])
 			}
 			slices.Sort(since)
-			begin = min(max(first, since[n/2]), i)
+			begin = min(max(first, since[topology.Majority(n)-1]), i)
 		}
 		if from := moments[begin].From; len(all) == 0 || all[len(all)-1].From != from {
 			all = append(all, Stretch{From: from})
@@ -216,9 +217,10 @@ func (t *Timeline) moments(also condition) (all []moment) {
 			return t.isDown(now[n], at)
 		})
 		m.spared = t.spared(&c, m.up, at)
-		m.serves = c.majority && (2*len(m.up) > len(m.members) || !t.nemesisMissed(c.members, at, now))
+		voters := topology.Of(m.members)
+		m.serves = c.majority && (voters.IsMajority(m.up) || !t.nemesisMissed(c.members, at, now))
 		if c.running {
-			m.serves = 2*len(m.spared) > len(m.members)
+			m.serves = voters.IsMajority(m.spared)
 		}
 		m.serves = m.serves && at < t.unknown && also(at, now)
 		changed := next > before

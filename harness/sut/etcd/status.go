@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/web"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 type answerHeader struct {
@@ -47,7 +48,7 @@ func (s *System) status(ctx context.Context, n sut.Node, c *Conn) (sut.Status, e
 		Commit: uint64(a.RaftIndex), Applied: uint64(a.AppliedIndex),
 		Version: a.Version,
 	}
-	if st.Role == "leader" && !s.leads(ctx, n.ID, c, a) {
+	if topology.Leads(st.Role) && !s.leads(ctx, n.ID, c, a) {
 		st.Role = "candidate"
 	}
 	var err error

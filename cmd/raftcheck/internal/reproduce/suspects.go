@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -91,7 +92,8 @@ func elections(h *history.History, began time.Duration) (times []time.Duration) 
 	for op := range h.Ops.Others() {
 		var status sut.Status
 		if op.Process != history.Observer || op.F != "status" ||
-			json.Unmarshal(op.Value, &status) != nil || string(status.Leader) != op.Node {
+			json.Unmarshal(op.Value, &status) != nil ||
+			!topology.Leads(topology.RoleOf(op.Node, string(status.Leader))) {
 			continue
 		}
 		if leader != "" && leader != op.Node {

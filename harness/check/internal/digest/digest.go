@@ -1,7 +1,11 @@
 // Package digest groups nodes by the digest of their state, to find the nodes that deviate.
 package digest
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/raftcheck/raftcheck/internal/topology"
+)
 
 // Group is a set of nodes that reported the same state digest.
 type Group struct {
@@ -26,7 +30,8 @@ func Majority(groups []Group) *Group {
 	for _, c := range groups {
 		all += len(c.Nodes)
 	}
-	at := slices.IndexFunc(groups, func(c Group) bool { return 2*len(c.Nodes) > all })
+	needed := topology.Majority(all)
+	at := slices.IndexFunc(groups, func(c Group) bool { return len(c.Nodes) >= needed })
 	if at < 0 {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // ballot is a vote of a node in a term.
@@ -171,34 +172,26 @@ func (m *members) update(e *event) {
 // lackingMajority returns the voters of the membership if no majority of them satisfies has, and
 // nil otherwise. During a change it checks both the old and the new membership.
 func (m *members) lackingMajority(has func(string) bool) []string {
-	switch {
-	case !m.known:
+	if !m.known {
 		return nil
-	case !majority(m.voters, has):
-		return m.voters
-	case len(m.old) > 0 && !majority(m.old, has):
-		return m.old
 	}
-	return nil
+	voters, _ := m.topology().LacksMajority(has)
+	return voters
 }
 
-func majority(voters []string, has func(string) bool) bool {
-	n := 0
-	for _, id := range voters {
-		if has(id) {
-			n++
-		}
+func (m *members) topology() *topology.Topology[string] {
+	t := &topology.Topology[string]{Voters: m.voters, Learners: m.learners}
+	if len(m.old) > 0 {
+		t.Joint = [][]string{m.old}
 	}
-	return n > len(voters)/2
+	return t
 }
 
 // votes reports whether a node is a voter, of the old membership or the new one.
-func (m *members) votes(id string) bool {
-	return slices.Contains(m.voters, id) || slices.Contains(m.old, id)
-}
+func (m *members) votes(id string) bool { return m.topology().Votes(id) }
 
 // has reports whether a node is a member.
-func (m *members) has(id string) bool { return m.votes(id) || slices.Contains(m.learners, id) }
+func (m *members) has(id string) bool { return m.topology().IsMember(id) }
 
 // same reports whether o has the same voters.
 func (m *members) same(o *members) bool {

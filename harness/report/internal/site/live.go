@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 //go:embed live.html
@@ -109,7 +110,7 @@ func (l *liveRun) read(text string) (complete bool) {
 			var st timeline.Observation
 			if op.Node != "" && json.Unmarshal(op.Value, &st) == nil {
 				delete(leads, op.Node)
-				if st.Role == "leader" {
+				if topology.Leads(st.Role) {
 					leads[op.Node] = op.Node + runreport.InTerm(st.Term)
 				}
 			}
