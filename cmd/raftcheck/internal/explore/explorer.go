@@ -60,9 +60,9 @@ func newExplorer(env run.Env, space Space, opts Options) *explorer {
 		Began: x.lastStatus}
 	x.search = &Search{Space: space, Replays: opts.Replays, Reserve: opts.Budget / 5,
 		FailFast: opts.FailFast, Scenarios: Scenarios{Share: opts.Scenarios},
-		Drive:   campaign.Campaign{AtOnce: opts.Jobs, Until: x.lastStatus.Add(opts.Budget)},
-		Request: Requests(env),
-		Ended:   x.ended,
+		Campaign: campaign.Campaign{AtOnce: opts.Jobs, Until: x.lastStatus.Add(opts.Budget)},
+		Request:  Requests(env),
+		Ended:    x.ended,
 	}
 	return x
 }
@@ -159,12 +159,12 @@ func (x *explorer) drawnRuns() (runs int) {
 // printStatus prints the progress of the search.
 func (x *explorer) printStatus() {
 	runs := x.drawnRuns()
-	for _, f := range x.search.Finds {
+	for _, f := range x.search.Failures {
 		runs += f.Tried
 	}
 	tried, hit := x.search.Scenarios.Covered()
 	fmt.Fprintf(x.env.Stderr, "%d runs, %.1f a minute; %d situations, %d pairs of event and "+
 		"fault; %d scenarios, %d hit; %d kinds of failure\n", runs,
 		float64(runs)/time.Since(x.summary.Began).Minutes(), len(x.search.Situations),
-		x.search.Aims.Covered(), tried, hit, len(x.search.Finds))
+		x.search.EventCoverage.Covered(), tried, hit, len(x.search.Failures))
 }

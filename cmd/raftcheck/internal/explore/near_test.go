@@ -44,8 +44,9 @@ func TestSearchContinuesUntilAFailureReproduces(t *testing.T) {
 		t.Error("the search ended before the rate of the plan was known")
 	}
 	end(valid)
-	if !over || len(s.Finds) != 2 || s.Finds[0].Again != 0 || s.Finds[1].Again != 1 {
-		t.Errorf("over: %v, found %v", over, s.Finds)
+	if !over || len(s.Failures) != 2 ||
+		s.Failures[0].Reproduced != 0 || s.Failures[1].Reproduced != 1 {
+		t.Errorf("over: %v, found %v", over, s.Failures)
 	}
 	if want := []uint64{1, 2, 2, 2, 3, 3, 3}; !slices.Equal(made, want) {
 		t.Errorf("plans %v were run, want %v", made, want)

@@ -34,8 +34,8 @@ type Search struct {
 	// plan has failed again: a plan that fails once may never fail again, and then does not help to
 	// find the cause.
 	Fails func(run.Result) bool
-	// Drive makes the runs, and has the time limit of the whole search.
-	Drive campaign.Campaign
+	// Campaign makes the runs, and has the time limit of the whole search.
+	Campaign campaign.Campaign
 	// Request returns the run for some settings and a plan or nil; the same arguments give the same
 	// run. After an error the search draws other settings, since drawn settings may conflict with the
 	// fixed settings, or need more time.
@@ -54,8 +54,8 @@ type Search struct {
 
 	// Drawn is how many settings were drawn.
 	Drawn int
-	// Finds lists the failures in the order in which they were found.
-	Finds []*Find
+	// Failures lists the failures in the order in which they were found.
+	Failures []*Find
 	// Outcomes counts the drawn runs by outcome. Undecided counts the runs without a verdict by
 	// reason.
 	Outcomes  map[report.Outcome]int
@@ -65,8 +65,8 @@ type Search struct {
 	// Situations counts how often each situation occurred. A situation is a fault, its target, and the
 	// other faults that were in force when the fault began.
 	Situations map[string]int
-	// Aims counts the faults that began at an event.
-	Aims Aims
+	// EventCoverage counts the faults that began at an event.
+	EventCoverage EventCoverage
 
 	random   int     // how many settings of random runs were drawn
 	toReplay []*Find // each failure as often as its first run is still to be repeated
@@ -84,8 +84,8 @@ type Find struct {
 	Config config.Config
 	Plan   *nemesis.Schedule // nil if the settings draw it
 	// Seen counts the drawn runs that showed the failure. Tried counts the repetitions of First, and
-	// Again the repetitions that showed the failure.
-	Seen, Tried, Again int
+	// Reproduced the repetitions that showed the failure.
+	Seen, Tried, Reproduced int
 }
 
 // whyUndecided returns why a run has no verdict, and names what was not tested.
@@ -118,7 +118,7 @@ func (s *Search) Run(ctx context.Context) error {
 	s.Undecided = map[string]int{}
 	ctx, s.stop = context.WithCancel(ctx)
 	defer s.stop()
-	return s.Drive.Run(ctx, s.next)
+	return s.Campaign.Run(ctx, s.next)
 }
 
 // next returns the next run: a repetition of a failed run, or else a newly drawn run.
@@ -133,7 +133,7 @@ func (s *Search) next() (*campaign.Job, error) {
 		return &campaign.Job{Request: q, Interrupted: s.Interrupted,
 			Ended: func(res run.Result) { s.replayed(f, res) }}, err
 	}
-	if s.FailFast && len(s.Finds) > 0 {
+	if s.FailFast && len(s.Failures) > 0 {
 		return nil, nil
 	}
 	q, scenarios, err := s.draw()
@@ -149,10 +149,10 @@ func (s *Search) next() (*campaign.Job, error) {
 // hasTime reports whether there is time for another run. The first run is always made.
 func (s *Search) hasTime() bool {
 	limit := s.Space.Base.TimeLimit
-	if len(s.Finds) > 0 {
+	if len(s.Failures) > 0 {
 		limit += s.Reserve
 	}
-	return s.Drawn == 0 || s.Drive.Fits(limit)
+	return s.Drawn == 0 || s.Campaign.Fits(limit)
 }
 
 // maxRedraws bounds how many drawn settings in a row may be unusable.
@@ -185,11 +185,11 @@ func (s *Search) drawRandom() (q run.Request, err error) {
 		} else {
 			cfg = s.Space.Draw(s.random)
 		}
-		if cfg.TimeLimit > s.Space.Base.TimeLimit && !s.Drive.Fits(cfg.TimeLimit) {
+		if cfg.TimeLimit > s.Space.Base.TimeLimit && !s.Campaign.Fits(cfg.TimeLimit) {
 			continue // the run was made longer, and would end too late
 		}
 		if events := s.Space.events(); cfg.OnEvents > 0 && cfg.Event == "" && len(events) > 0 {
-			cfg.Event = s.Aims.choose(cfg, events)
+			cfg.Event = s.EventCoverage.choose(cfg, events)
 		}
 		if q, err = s.Request(cfg, plan); err == nil {
 			break
@@ -221,7 +221,7 @@ func (s *Search) ended(f Find, res run.Result) {
 		if r.Find = s.find(symptom); r.Find == nil || s.Fails != nil {
 			f.Symptom, f.First = symptom, res
 			r.Find, r.New = &f, true
-			s.Finds = append(s.Finds, r.Find)
+			s.Failures = append(s.Failures, r.Find)
 			s.toReplay = append(s.toReplay, slices.Repeat([]*Find{r.Find}, s.Replays)...)
 			if s.FailFast && s.Replays == 0 {
 				s.stop()
@@ -236,17 +236,17 @@ func (s *Search) ended(f Find, res run.Result) {
 func (s *Search) replayed(f *Find, res run.Result) {
 	f.Tried++
 	if s.Fails != nil && s.Fails(res) || s.Fails == nil && shows(res, f.Symptom) {
-		f.Again++
+		f.Reproduced++
 	}
 	s.Ended(Run{Result: res, Find: f, Replay: true})
-	if s.Fails != nil && f.Again > 0 && f.Tried == s.Replays {
+	if s.Fails != nil && f.Reproduced > 0 && f.Tried == s.Replays {
 		s.stop()
 	}
 }
 
 // find returns the known failure that has this symptom, or nil.
 func (s *Search) find(symptom Symptom) *Find {
-	for _, f := range s.Finds {
+	for _, f := range s.Failures {
 		if f.same(symptom) {
 			return f
 		}
@@ -270,7 +270,7 @@ func (s *Search) countSituations(rep *report.Report) {
 	if rep == nil {
 		return
 	}
-	s.Aims.add(rep.Faults)
+	s.EventCoverage.add(rep.Faults)
 	for i, f := range rep.Faults {
 		if f.Outcome != report.Installed {
 			continue

@@ -37,17 +37,17 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 	if diff := cmp.Diff([]string{"stale read", "lost update"}, fresh); diff != "" {
 		t.Error(diff)
 	}
-	if s.Finds[0].Seen != 2 || len(s.toReplay) != 4 || s.Outcomes[report.RunInvalid] != 3 {
-		t.Errorf("seen %d times, %d replays queued, outcomes %v", s.Finds[0].Seen, len(s.toReplay),
+	if s.Failures[0].Seen != 2 || len(s.toReplay) != 4 || s.Outcomes[report.RunInvalid] != 3 {
+		t.Errorf("seen %d times, %d replays queued, outcomes %v", s.Failures[0].Seen, len(s.toReplay),
 			s.Outcomes)
 	}
 	for _, res := range []run.Result{invalidRun("set", "version went back"),
 		invalidRun("set", "lost")} {
-		s.replayed(s.Finds[0], res)
+		s.replayed(s.Failures[0], res)
 	}
-	if f := s.Finds[0]; f.Tried != 2 || f.Again != 1 {
+	if f := s.Failures[0]; f.Tried != 2 || f.Reproduced != 1 {
 		t.Errorf("failed again in %d of %d runs, want 1 of 2: the other is another failure",
-			f.Again, f.Tried)
+			f.Reproduced, f.Tried)
 	}
 }
 
@@ -62,7 +62,7 @@ func TestACrashDoesNotHideAnotherFailure(t *testing.T) {
 		s.ended(Find{}, res)
 	}
 	var names []string
-	for _, f := range s.Finds {
+	for _, f := range s.Failures {
 		names = append(names, f.Name())
 	}
 	if diff := cmp.Diff([]string{"node crashed", "stale read"}, names); diff != "" {

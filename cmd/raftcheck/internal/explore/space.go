@@ -3,7 +3,7 @@
 // results of a search, and writes its page.
 //
 // Some runs go through a table of [Scenarios]. The other runs are random: earlier runs decide only
-// which events their faults wait for, see [Aims].
+// which events their faults wait for, see [EventCoverage].
 package explore
 
 import (

@@ -42,11 +42,11 @@ func (x *explorer) finish(ctx context.Context) error {
 		return exit.With(exit.Unknown, errors.Join(errors.New("no run reached a verdict"), notSaved))
 	}
 	var firstRuns []string
-	for _, f := range x.search.Finds {
+	for _, f := range x.search.Failures {
 		firstRuns = append(firstRuns, f.First.Dir)
 		repeated := "its plan was not repeated"
 		if f.Tried > 0 {
-			repeated = fmt.Sprintf("its plan failed again in %d of %d", f.Again, f.Tried)
+			repeated = fmt.Sprintf("its plan failed again in %d of %d", f.Reproduced, f.Tried)
 		}
 		fmt.Fprintf(out, "%s\n  seen in %d of %d runs; %s\n  %s\n", f.Name(), f.Seen, x.drawnRuns(),
 			repeated, run.ReplayCommand(f.First.Dir))
@@ -80,7 +80,7 @@ func (x *explorer) printUndecided() {
 
 // shrink shrinks the history and the plan of a failure, if there is time left.
 func (x *explorer) shrink(ctx context.Context, f *Find) {
-	left := time.Until(x.summary.Began.Add(x.opts.Budget)) / time.Duration(len(x.search.Finds))
+	left := time.Until(x.summary.Began.Add(x.opts.Budget)) / time.Duration(len(x.search.Failures))
 	if left < f.First.Took || len(f.Config.Faults) == 0 {
 		return
 	}

@@ -27,7 +27,7 @@ func TestAFrequentCrashDoesNotHideARareOne(t *testing.T) {
 		s.ended(Find{}, res)
 	}
 	seen := map[string]int{}
-	for _, f := range s.Finds {
+	for _, f := range s.Failures {
 		seen[f.Name()] = f.Seen
 	}
 	want := map[string]int{"node crashed: no member 8ca9e7": 2, "node crashed": 1,
@@ -35,10 +35,10 @@ func TestAFrequentCrashDoesNotHideARareOne(t *testing.T) {
 	if diff := cmp.Diff(want, seen); diff != "" {
 		t.Fatal(diff)
 	}
-	f := s.Finds[0]
+	f := s.Failures[0]
 	s.replayed(f, crashedRun("torn log"))
 	s.replayed(f, crashedRun("torn log", "no member 3"))
-	if f.Again != 1 {
-		t.Errorf("failed again in %d of %d runs, want 1", f.Again, f.Tried)
+	if f.Reproduced != 1 {
+		t.Errorf("failed again in %d of %d runs, want 1", f.Reproduced, f.Tried)
 	}
 }

@@ -220,7 +220,7 @@ func (h *hunter) search(ctx context.Context, s *searchResult) error {
 		}
 	}
 	started, notStarted := 0, 0
-	search.Drive = campaign.Campaign{AtOnce: h.Jobs, Until: began.Add(h.Budget)}
+	search.Campaign = campaign.Campaign{AtOnce: h.Jobs, Until: began.Add(h.Budget)}
 	search.Ended = func(r explore.Run) {
 		if _, boot := errors.AsType[*harness.BootError](r.Failure); boot {
 			notStarted++

@@ -29,11 +29,11 @@ func (r *replay) search(ctx context.Context, budget time.Duration, notFound erro
 		return exit.With(exit.Usage, err)
 	}
 	latest := r.lastDir
-	if len(s.Finds) == 0 {
+	if len(s.Failures) == 0 {
 		fmt.Fprintf(out, "none of %d did\n", s.Drawn)
 	} else {
-		latest = s.Finds[0].First.Dir
-		r.printFound(s.Finds[0])
+		latest = s.Failures[0].First.Dir
+		r.printFound(s.Failures[0])
 	}
 	if err := campaign.MarkLatest(r.Config.Store, latest); err != nil {
 		return err
@@ -41,7 +41,7 @@ func (r *replay) search(ctx context.Context, budget time.Duration, notFound erro
 	switch {
 	case ctx.Err() != nil:
 		return exit.With(exit.Interrupted, nil)
-	case len(s.Finds) == 0:
+	case len(s.Failures) == 0:
 		return notFound
 	}
 	return exit.With(exit.Invalid, nil)
@@ -52,14 +52,14 @@ func (r *replay) printFound(best *explore.Find) {
 	out := r.env.Stdout
 	fmt.Fprintf(out, "plan %d reproduces the failure", best.Number)
 	if best.Tried > 0 {
-		low, high := clopperPearson(best.Again, best.Tried)
+		low, high := clopperPearson(best.Reproduced, best.Tried)
 		fmt.Fprintf(out, ", and failed again in %d of %d runs (rate between %.1f and %.1f %%)",
-			best.Again,
-			best.Tried, 100*low, 100*high)
+			best.Reproduced, best.Tried, 100*low, 100*high)
 	}
 	fmt.Fprintf(out, "\n  %s\n", run.ReplayCommand(best.First.Dir))
 	if saved, err := store.Open(r.Config.Store, best.First.Dir); err == nil {
-		_ = saved.WriteJSON(ratesFile, rate{Invalid: best.Again, Valid: best.Tried - best.Again})
+		_ = saved.WriteJSON(ratesFile,
+			rate{Invalid: best.Reproduced, Valid: best.Tried - best.Reproduced})
 		_ = saved.Close()
 	}
 }
@@ -72,7 +72,7 @@ func (r *replay) searchPlans(
 	near := explore.Near{Config: r.Config, Plan: r.Schedule, Short: explore.TimeLimit,
 		Quick: capability.Of(r.System).Quick}
 	out := r.env.Stdout
-	s := &explore.Search{Fails: fails, Replays: foundPlanRuns, Drive: r.Campaign(until),
+	s := &explore.Search{Fails: fails, Replays: foundPlanRuns, Campaign: r.Campaign(until),
 		Draw: near.Draw, Space: explore.Space{Base: r.Config}, Interrupted: campaign.RemoveRun,
 		Request: r.env.Request,
 		Ended: func(res explore.Run) {
@@ -87,6 +87,7 @@ func (r *replay) searchPlans(
 		},
 	}
 	err := s.Run(ctx)
-	slices.SortStableFunc(s.Finds, func(a, b *explore.Find) int { return b.Again - a.Again })
+	slices.SortStableFunc(s.Failures,
+		func(a, b *explore.Find) int { return b.Reproduced - a.Reproduced })
 	return s, err
 }

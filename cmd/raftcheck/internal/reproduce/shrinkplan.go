@@ -105,10 +105,10 @@ func (s *planShrinker) findOtherPlan(ctx context.Context) bool {
 	if s.err = err; ctx.Err() != nil {
 		s.err = exit.With(exit.Interrupted, nil)
 	}
-	if s.err != nil || len(search.Finds) == 0 {
+	if s.err != nil || len(search.Failures) == 0 {
 		return false
 	}
-	saved, err := store.Open(s.opts.Store, search.Finds[0].First.Dir)
+	saved, err := store.Open(s.opts.Store, search.Failures[0].First.Dir)
 	if err != nil {
 		s.err = err
 		return false

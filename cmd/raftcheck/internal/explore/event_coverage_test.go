@@ -9,7 +9,7 @@ import (
 
 func TestUncoveredPairsOfEventAndFaultComeFirst(t *testing.T) {
 	events := []string{"disk_sync", "become_leader", "snapshot", "truncate"}
-	var a Aims
+	var a EventCoverage
 	for _, step := range []struct{ hit, want string }{
 		{"", "disk_sync+become_leader+snapshot+truncate"},
 		{"disk_sync", "become_leader+snapshot+truncate"},
