@@ -29,7 +29,7 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 			}
 		}}
 	for _, res := range []run.Result{invalidRun("linearizability", "stale read"),
-		invalidRun("set", "lost"),
+		invalidRun("set", "lost element"),
 		invalidRun("linearizability", "non-monotonic read"),
 		{Verdict: check.Valid, Report: &report.Report{}}} {
 		s.ended(Find{}, res)
@@ -42,7 +42,7 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 			s.Outcomes)
 	}
 	for _, res := range []run.Result{invalidRun("set", "version went back"),
-		invalidRun("set", "lost")} {
+		invalidRun("set", "lost element")} {
 		s.replayed(s.Failures[0], res)
 	}
 	if f := s.Failures[0]; f.Tried != 2 || f.Reproduced != 1 {
