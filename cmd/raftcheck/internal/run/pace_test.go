@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -168,6 +169,7 @@ func TestALimitThatIsSetToItsDefaultValueCounts(t *testing.T) {
 				t.Fatal(err)
 			}
 			spec.System = fastStore{spec.System.(*fake.Store)}
+			spec.Capabilities = capability.Of(spec.System)
 			res := Do(t.Context(), Request{Spec: spec})
 			h, err := history.ReadFile(filepath.Join(res.Dir, "history.jsonl"))
 			if err != nil {
