@@ -1,4 +1,4 @@
-package capability
+package capability_test
 
 import (
 	"reflect"
@@ -6,11 +6,12 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver"
+	"github.com/raftcheck/raftcheck/internal/capability"
 )
 
 func TestASystemWithoutOptionalInterfacesHasTheZeroSet(t *testing.T) {
 	for _, s := range []sut.System{nil, struct{ sut.System }{}} {
-		c := Of(s)
+		c := capability.Of(s)
 		if !reflect.ValueOf(c).IsZero() || c.Lacks("cas") || c.Source() != (sut.Source{}) ||
 			c.Variants() != nil || c.KeysFor(sut.FeatureTrace)+c.KeysForWorkload("set", nil) != "" {
 			t.Errorf("%T: got %+v, want nothing", s, c)
@@ -28,7 +29,7 @@ func TestAFileHasOnlyTheFeaturesThatItDescribes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := Of(s)
+		c := capability.Of(s)
 		got := [3]bool{c.Transferring != nil, c.Membership != nil, c.Learning != nil}
 		if got != want {
 			t.Errorf("%s: transfers, members and learners: got %v, want %v", text, got, want)
