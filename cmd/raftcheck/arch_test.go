@@ -35,7 +35,7 @@ var layout = []rule{
 	// nothing but its main function, and the bugs that can be planted in it.
 	{"cmd/raftcheck", []string{"=cmd/raftcheck/program"}, nil},
 	{"cmd/raftcheck/program", []string{"cmd/raftcheck/internal", "=cmd/raftnode/program",
-		"=node/mutants",
+		"=node/mutants", "=internal/handover",
 		"harness", "=internal/suggest", "nemesis", "workloads", "linearizability"},
 		[]string{"github.com/spf13/", "golang.org/x/"}},
 	// Packages for commands neither parse flags nor exit.
@@ -107,7 +107,7 @@ var layout = []rule{
 		[]string{"golang.org/x/"}},
 	{"harness/cluster/docker", []string{"=harness/cluster", "=harness/cluster/beside",
 		"=harness/cluster/dynamic", "=harness/cluster/internal/pod", "=harness/scratch",
-		"=internal/deploy", "=internal/deploy/tree",
+		"=internal/deploy", "=internal/deploy/tree", "=internal/handover",
 		"=harness/history", "=harness/sut", "=internal/tail", "=internal/wait", "=nemesis/agent/wire"},
 		[]string{"github.com/containerd/errdefs", "github.com/distribution/reference",
 			"github.com/docker/", "github.com/magiconair/properties",
@@ -119,7 +119,8 @@ var layout = []rule{
 		"=internal/thread", "=nemesis/agent/wire"},
 		[]string{"golang.org/x/", "github.com/vishvananda/"}},
 	// The node of the conformance suite is a program of its own, which also contains the agent.
-	{"harness/cluster/clustertest/testnode", []string{"nemesis/agent"}, []string{"golang.org/x/"}},
+	{"harness/cluster/clustertest/testnode", []string{"nemesis/agent", "=internal/handover"},
+		[]string{"golang.org/x/"}},
 	{"harness/generator", []string{"=harness/history"}, nil},
 	{"harness/history", []string{"=harness/internal/scan"}, []string{"github.com/klauspost/compress"}},
 	{"harness/importer", []string{"=harness/history", "=harness/internal/scan", "harness/importer",
@@ -152,7 +153,8 @@ var layout = []rule{
 		"=harness/sut", "=internal/document", "=internal/suggest", "=internal/wait",
 		"=internal/logevent", "=nemesis/agent/wire", "=internal/timing"}, nil},
 	{"internal/thread", nil, []string{"golang.org/x/sys"}},
-	{"nemesis/agent", []string{"nemesis/agent", "=internal/tail", "=internal/thread"},
+	{"nemesis/agent", []string{"nemesis/agent", "=internal/handover", "=internal/tail",
+		"=internal/thread"},
 		[]string{"github.com/google/nftables", "github.com/hanwen/go-fuse/v2", "github.com/vishvananda/",
 			"golang.org/x/"}},
 	{"workloads", []string{"=harness/check", "=harness/generator", "=harness/history",

@@ -11,12 +11,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/internal/handover"
 	"github.com/raftcheck/raftcheck/nemesis/agent/crashfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
@@ -99,8 +99,8 @@ func (d *disks) opened() (*crashfs.Disk, error) {
 	return d.disk, nil
 }
 
-// open creates the disk and, unless the node shares the agent's mount namespace, copies this
-// program next to it as the gate.
+// open creates the disk and, unless the node shares the agent's mount namespace or has a gate,
+// copies this program next to it as the gate.
 func (d *disks) open(_ context.Context, args wire.DiskArgs) (any, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -119,6 +119,8 @@ func (d *disks) open(_ context.Context, args wire.DiskArgs) (any, error) {
 		if err := d.listen(); err != nil {
 			return nil, fmt.Errorf("open the gate: %w", err)
 		}
+	}
+	if !args.Here && !args.HasGate {
 		if err := copyGate(args.Backing, args.Libraries); err != nil {
 			return nil, fmt.Errorf("copy the gate to %s: %w", args.Backing, err)
 		}
@@ -153,37 +155,11 @@ func wipe(dir string) error {
 
 // copyGate copies this program into the node's data directory, with its loader and libraries if it
 // is not static; see [wire.DiskArgs].
-func copyGate(backing, libraries string) error {
-	const self = "/proc/self/exe"
-	gate := filepath.Join(backing, wire.GateFile)
-	if libraries == "" {
-		return copyProgram(gate, self)
-	}
-	files := strings.Split(libraries, ":")
-	err := errors.Join(copyProgram(filepath.Join(backing, wire.GateProgram), self),
-		copyProgram(gate, files[0]))
-	for _, library := range files[1:] {
-		err = errors.Join(err, copyProgram(filepath.Join(filepath.Dir(gate), filepath.Base(library)),
-			library))
+func copyGate(backing, libraries string) (err error) {
+	for name, source := range handover.GateFiles("/proc/self/exe", filepath.SplitList(libraries)) {
+		err = errors.Join(err, handover.CopyProgram(filepath.Join(backing, name), source))
 	}
 	return err
-}
-
-func copyProgram(path, source string) (err error) {
-	from, err := os.Open(source)
-	if err != nil {
-		return err
-	}
-	defer from.Close()
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return err
-	}
-	to, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o755)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(to, from)
-	return errors.Join(err, to.Close(), os.Chmod(path, 0o755))
 }
 
 func (d *disks) mount(ctx context.Context, args wire.DiskArgs) (any, error) {

@@ -7,17 +7,30 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"runtime"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/internal/handover"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// Gate waits until the agent has mounted the node's disk, and then executes the program args. A
-// node's container starts it instead of the node's own program; on success it does not return.
+// Gate takes the harness's pipes if it offers any, waits until the agent has mounted the node's
+// disk, and then executes the program args. A node's container starts it instead of the node's own
+// program; on success it does not return.
 func Gate(args []string) error {
+	if err := handover.Take(); err != nil {
+		return err
+	}
+	hasDisk := len(args) == 0 || args[0] != handover.NoDisk
+	if !hasDisk {
+		args = args[1:]
+	}
 	if len(args) == 0 {
 		return errors.New("the gate was given no program to start")
+	}
+	if !hasDisk {
+		return execute(args)
 	}
 	wd, err := os.Getwd()
 	if err != nil {
@@ -27,12 +40,18 @@ func Gate(args []string) error {
 	if err != nil {
 		return fmt.Errorf("connect to the fault agent at the gate: %w", err)
 	}
+	defer runtime.KeepAlive(conn) // its end tells the agent that the program has started
 	if _, err := bufio.NewReader(conn).ReadString('\n'); err != nil {
 		return fmt.Errorf("wait for the fault agent to mount the disk: %w", err)
 	}
 	if err := os.Chdir(wd); err != nil { // the directory may be on the disk that was just mounted
 		return err
 	}
+	return execute(args)
+}
+
+// execute replaces this program. It returns only if that fails.
+func execute(args []string) error {
 	path, err := exec.LookPath(args[0])
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/local"
 	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/handover"
 	"github.com/raftcheck/raftcheck/nemesis/agent"
 )
 
@@ -21,7 +22,7 @@ func hiddenCmds() []*cobra.Command {
 		run func(*cobra.Command, []string) error) *cobra.Command {
 		return &cobra.Command{Use: use, Short: short, Args: args, Hidden: true, RunE: run}
 	}
-	// The gate is the first program in a node's container if faults may affect the disk.
+	// The gate is the first program in a node's container, see [agent.Gate].
 	gate := hidden("gate PROGRAM ARG...", "start a node once its disk is mounted",
 		cobra.MinimumNArgs(1), func(_ *cobra.Command, args []string) error { return agent.Gate(args) })
 	gate.DisableFlagParsing = true // the flags are those of the program
@@ -65,6 +66,9 @@ func runAgent(cmd *cobra.Command, _ []string) error {
 
 // runDriver runs the client driver, in the network of the cluster.
 func runDriver(cmd *cobra.Command, _ []string) error {
+	if err := handover.Take(); err != nil {
+		return fmt.Errorf("driver: %w", err)
+	}
 	c := envOf(cmd).Catalog
 	err := driver.Serve(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout(),
 		func(system sut.Ref, workload string) (sut.System, driver.Do, error) {

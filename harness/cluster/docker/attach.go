@@ -17,7 +17,8 @@ import (
 // It does not use the network under test, and works with any engine that supports the API.
 type attachment struct {
 	hijacked types.HijackedResponse
-	out      *io.PipeReader
+	in       io.WriteCloser
+	out      io.ReadCloser
 	errs     tail.Buffer
 
 	closeOnce sync.Once
@@ -37,7 +38,7 @@ func (e *Engine) attach(ctx context.Context, id string) (*attachment, error) {
 		return nil, fmt.Errorf("attach to container %.12s: %w", id, err)
 	}
 	r, w := io.Pipe()
-	a := &attachment{hijacked: hijacked, out: r, done: make(chan struct{})}
+	a := &attachment{hijacked: hijacked, in: hijacked.Conn, out: r, done: make(chan struct{})}
 	go func() {
 		defer close(a.done)
 		_, err := stdcopy.StdCopy(w, &a.errs, hijacked.Reader)
@@ -55,15 +56,13 @@ func (e *Engine) startContainer(ctx context.Context, id string) error {
 func (a *attachment) Read(p []byte) (int, error) { return a.out.Read(p) }
 
 // Write writes to its standard input.
-func (a *attachment) Write(p []byte) (int, error) { return a.hijacked.Conn.Write(p) }
-
-// CloseWrite closes its standard input; its output stays open.
-func (a *attachment) CloseWrite() error { return a.hijacked.CloseWrite() }
+func (a *attachment) Write(p []byte) (int, error) { return a.in.Write(p) }
 
 // Close detaches. It is idempotent.
 func (a *attachment) Close() error {
 	a.closeOnce.Do(func() {
 		a.hijacked.Close()
+		a.in.Close()
 		a.out.Close()
 		<-a.done
 	})

@@ -38,7 +38,8 @@ type dockerCluster struct {
 	guardians []*pod.Guardian
 	guarded   bool // by a guardian on the engine
 
-	libraries []string // of the agents' program, which is also the gate for disk faults
+	libraries []string   // of the agents' program, which is also the gate
+	shared    *sharedDir // nil if all streams pass through the engine
 
 	network string
 	subnet  netip.Prefix
@@ -97,8 +98,11 @@ func (c *dockerCluster) up(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if c.spec.Disk {
-		if c.libraries, err = c.engine.librariesIn(making, c.cfg.ToolImage); err != nil {
+	if c.libraries, err = c.engine.librariesIn(making, c.cfg.ToolImage); err != nil {
+		return err
+	}
+	if c.cfg.ToolBinary != "" && !c.spec.Keep { // nodes that are kept would outlive their pipes
+		if c.shared, err = newSharedDir(c.cfg.ToolBinary, c.libraries); err != nil {
 			return err
 		}
 	}
@@ -185,6 +189,10 @@ func (c *dockerCluster) Down(ctx context.Context) error {
 	}
 	errs = append(errs, c.each(func(n *node) error { return n.disconnect(ctx) }))
 	c.waiting.Wait()
+	if c.shared != nil {
+		c.shared.remove()
+		c.shared = nil
+	}
 	if !c.spec.Keep {
 		removed, err := c.engine.reap(ctx, c.spec.Run, func(l labelled) bool {
 			return l.labels[LabelRole] == roleGuardian // removed last

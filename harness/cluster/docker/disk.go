@@ -11,14 +11,15 @@ import (
 	"github.com/moby/moby/api/types/container"
 
 	"github.com/raftcheck/raftcheck/internal/deploy"
+	"github.com/raftcheck/raftcheck/internal/handover"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // The node's volume is mounted twice: in the node's container at its data directory, and in the
-// agent's container. The node's container first runs the gate, a program in the volume. The agent
-// then mounts a file system that supports faults over the volume, in the node's mount namespace,
-// and lets the gate execute the node's program. So the mount exists only in that namespace, and
-// disappears with its last process.
+// agent's container. The node's container first runs the gate, which is in the volume unless the
+// cluster has a [sharedDir]. The agent then mounts a file system that supports faults over the
+// volume, in the node's mount namespace, and lets the gate execute the node's program. So the mount
+// exists only in that namespace, and disappears with its last process.
 
 // backingDir is the path of the node's volume in the agent's container.
 const backingDir = "/disk"
@@ -46,9 +47,9 @@ func (n *node) createVolume(ctx context.Context) error {
 	return nil
 }
 
-// gated returns a service that runs the gate before s, if the disk must support faults.
+// gated returns a service that runs the gate before s, if the node gets a disk or pipes there.
 func (n *node) gated(ctx context.Context, s deploy.Service, image string) (deploy.Service, error) {
-	if !n.hasDisk() {
+	if !n.hasDisk() && n.c.shared == nil {
 		return s, nil
 	}
 	if s.Entrypoint == nil {
@@ -63,8 +64,15 @@ func (n *node) gated(ctx context.Context, s deploy.Service, image string) (deplo
 			}
 		}
 	}
-	s.Command = slices.Concat([]string{"gate"}, s.Entrypoint, s.Command)
-	s.Entrypoint = wire.GateCommand(s.Data, n.c.libraries)
+	args, dir := []string{"gate"}, s.Data
+	if !n.hasDisk() {
+		args = append(args, handover.NoDisk)
+	}
+	if n.c.shared != nil {
+		dir = "/"
+	}
+	s.Command = slices.Concat(args, s.Entrypoint, s.Command)
+	s.Entrypoint = wire.GateCommand(dir, n.c.libraries)
 	return s, nil
 }
 
@@ -76,7 +84,7 @@ func (n *node) openDisk(ctx context.Context, wipe bool) error {
 		return nil
 	}
 	err := n.Agent.DiskOpen(ctx, wire.DiskArgs{Backing: backingDir, Wipe: wipe,
-		Libraries: strings.Join(n.c.libraries, ":")})
+		Libraries: strings.Join(n.c.libraries, ":"), HasGate: n.c.shared != nil})
 	if err != nil {
 		return fmt.Errorf("prepare its disk for faults: %w", n.Explain(err))
 	}

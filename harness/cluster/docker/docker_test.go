@@ -82,14 +82,23 @@ func (e *Engine) left(ctx context.Context, run string) ([]string, error) {
 	return names, err
 }
 
+// TestRuntime passes all streams through the engine, as a remote engine requires.
 func TestRuntime(t *testing.T) {
+	testConformance(t, func(e *Engine) (*Runtime, string) {
+		image := testImage(t, e)
+		return testRuntime(t, e, image), image
+	})
+}
+
+// testConformance runs the suite of all runtimes. open returns a runtime and the nodes' image.
+func testConformance(t *testing.T, open func(*Engine) (*Runtime, string)) {
 	if !allOfDocker() { // the whole suite measures times, and runs alone
 		t.Parallel()
 	}
 	e := testEngine(t)
-	image := testImage(t, e)
+	rt, image := open(e)
 	clustertest.Run(t, clustertest.Config{
-		New:   func(t *testing.T) cluster.Runtime { return testRuntime(t, e, image) },
+		New:   func(*testing.T) cluster.Runtime { return rt },
 		Image: image,
 		Next:  testImageAs(t, e, "nextnode"),
 		Left:  e.left,

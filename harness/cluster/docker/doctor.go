@@ -9,9 +9,7 @@ import (
 	"strings"
 
 	"github.com/docker/docker/api/types/system"
-	"github.com/moby/moby/api/types/container"
 
-	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -167,39 +165,4 @@ func leftBehind(runs []Run) Finding {
 		f.Hint = "raftcheck cleanup"
 	}
 	return f
-}
-
-// probe starts an agent without a network, with the same privileges as beside a node, and returns
-// its abilities.
-func (e *Engine) probe(ctx context.Context, image string) ([]wire.Ability, error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	h := &container.HostConfig{NetworkMode: "none"}
-	restrict(h)
-	e.agentPrivileges(h)
-	e.diskPrivileges(h)
-	id, err := e.createContainer(ctx, "", &container.Config{Image: image,
-		Cmd: []string{"agent"}, Labels: labels(doctorRun, "", "agent", false),
-		OpenStdin: true, AttachStdin: true, AttachStdout: true, AttachStderr: true}, h)
-	if err != nil {
-		return nil, err
-	}
-	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
-		defer cancel()
-		_ = e.removeContainer(ctx, id)
-	}()
-	stream, err := e.attach(ctx, id)
-	if err != nil {
-		return nil, err
-	}
-	defer stream.Close()
-	if err := e.startContainer(ctx, id); err != nil {
-		return nil, err
-	}
-	abilities, err := wire.NewClient(stream, stream).Probe(ctx)
-	if err != nil {
-		return nil, beside.WithLastWords(err, stream.errs.String())
-	}
-	return abilities, nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"time"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/testcontainers/testcontainers-go"
@@ -30,6 +31,14 @@ func (c *dockerCluster) startDriver(ctx context.Context, i int) (*driver, error)
 	defer cancel()
 	self := sut.Node{ID: sut.NodeID(fmt.Sprintf("driver%d", i+1)),
 		Addr: pod.Address(c.subnet, pod.FirstDriver+i)}
+	var socket streamSocket
+	if c.shared != nil {
+		var err error
+		if socket, err = c.shared.listen(string(self.ID)); err != nil {
+			return nil, err
+		}
+		defer socket.Close()
+	}
 	ctr, err := c.provider.CreateContainer(making, testcontainers.ContainerRequest{
 		Image:  c.cfg.DriverImage,
 		Name:   c.network + "-" + string(self.ID),
@@ -47,6 +56,9 @@ func (c *dockerCluster) startDriver(ctx context.Context, i int) (*driver, error)
 			h.Tmpfs = map[string]string{"/tmp": ""}
 			h.LogConfig = container.LogConfig{Type: "none"}
 			h.Sysctls = c.engine.sysctls()
+			if c.shared != nil {
+				h.Mounts = append(h.Mounts, socket.mount())
+			}
 		},
 		EndpointSettingsModifier: c.endpoint(self.Addr, string(self.ID)),
 	})
@@ -57,7 +69,10 @@ func (c *dockerCluster) startDriver(ctx context.Context, i int) (*driver, error)
 	if d.attachment, err = c.engine.attach(ctx, d.id); err != nil {
 		return nil, err
 	}
-	if err := start(ctx, ctr); err != nil {
+	if err = start(ctx, ctr); err == nil && c.shared != nil {
+		err = socket.bypass(d.attachment)
+	}
+	if err != nil {
 		d.attachment.Close()
 		return nil, err
 	}
@@ -68,7 +83,14 @@ func (c *dockerCluster) startDriver(ctx context.Context, i int) (*driver, error)
 // output.
 func (d *driver) Read(p []byte) (int, error) {
 	n, err := d.attachment.Read(p)
-	if errors.Is(err, io.EOF) && d.errs.String() != "" {
+	if !errors.Is(err, io.EOF) {
+		return n, err
+	}
+	select {
+	case <-d.done: // standard error always passes through the engine, and may end later
+	case <-time.After(engineLag):
+	}
+	if d.errs.String() != "" {
 		err = beside.WithLastWords(fmt.Errorf("the client driver ended: %w", io.ErrUnexpectedEOF),
 			d.errs.String())
 	}

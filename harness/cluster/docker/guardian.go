@@ -91,11 +91,11 @@ func (c *dockerCluster) guardOnEngine(ctx context.Context, mounts []mount.Mount,
 	making, cancel := uninterruptible(ctx)
 	defer cancel()
 	e := c.engine
-	h := &container.HostConfig{NetworkMode: "none", AutoRemove: true, UsernsMode: "host",
+	h := &container.HostConfig{AutoRemove: true, UsernsMode: "host",
 		Mounts: mounts, LogConfig: container.LogConfig{Type: "none"}}
 	restrict(h)
 	h.SecurityOpt = append(h.SecurityOpt, "label=disable") // SELinux would deny the socket
-	id, err := e.createContainer(making, c.network+"-guardian", &container.Config{
+	id, err := e.createOffline(making, c.network+"-guardian", &container.Config{
 		Image:  c.cfg.ToolImage,
 		Cmd:    append(c.cfg.GuardianArgs[:len(c.cfg.GuardianArgs):len(c.cfg.GuardianArgs)], c.spec.Run),
 		Env:    []string{client.EnvOverrideHost + "=unix://" + engineSocket},

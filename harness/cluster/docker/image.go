@@ -51,15 +51,16 @@ func (e *Engine) BuildImage(ctx context.Context, spec ImageSpec) (string, error)
 	if err := e.CanRun(spec.Binary); err != nil {
 		return "", err
 	}
-	binary, err := os.ReadFile(spec.Binary)
+	file, err := os.Open(spec.Binary)
 	if err != nil {
 		return "", err
 	}
+	defer file.Close()
 	libs, err := librariesOf(spec)
 	if err != nil {
 		return "", err
 	}
-	program, err := history.ReadBuild(bytes.NewReader(binary))
+	program, err := history.ReadBuild(file)
 	if err != nil {
 		return "", err
 	}
@@ -85,6 +86,10 @@ func (e *Engine) BuildImage(ctx context.Context, spec ImageSpec) (string, error)
 		return "", fmt.Errorf("look for image %s: %w", ref, err)
 	}
 	begin := time.Now()
+	binary, err := io.ReadAll(file)
+	if err != nil {
+		return "", err
+	}
 	libs.files["/"+spec.Program] = binary
 	if err := e.makeImage(ctx, ref, base, libs.files, lines); err != nil {
 		return "", fmt.Errorf("build image %s: %w", ref, err)

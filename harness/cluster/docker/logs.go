@@ -68,18 +68,16 @@ func newFollower(e *Engine, container string, log io.Writer) *follower {
 	return f
 }
 
-// follow tells the follower that the container was started.
-func (f *follower) follow() {
+func (f *follower) follow(<-chan struct{}) error {
 	select {
 	case f.started <- struct{}{}:
 	default: // there is already a token
 	}
+	return nil
 }
 
-// drain copies everything that the node has written so far.
 func (f *follower) drain(ctx context.Context) error { return f.copy(ctx, false) }
 
-// stop ends the copying. It is idempotent.
 func (f *follower) stop() {
 	f.cancel()
 	f.ended.Wait()

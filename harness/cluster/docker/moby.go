@@ -42,6 +42,15 @@ func (e *Engine) createContainer(
 	return created.ID, err
 }
 
+// createOffline is createContainer for a container without a network.
+func (e *Engine) createOffline(
+	ctx context.Context, name string, cfg *container.Config, h *container.HostConfig,
+) (string, error) {
+	// With the mode alone, Docker still starts a copy of itself to set up the empty network.
+	h.NetworkMode, cfg.NetworkDisabled = "none", true
+	return e.createContainer(ctx, name, cfg, h)
+}
+
 // sharedClient is the client that the engine shares with testcontainers.
 type sharedClient struct {
 	moby.APIClient

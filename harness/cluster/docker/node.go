@@ -33,6 +33,7 @@ type node struct {
 	stream  *attachment // to the agent
 	agentID string
 	log     *pod.Log
+	socket  streamSocket // zero unless the cluster has a shared directory
 
 	// The fields below are about the node's own container. [pod.Pod.Hold] guards them.
 
@@ -41,7 +42,7 @@ type node struct {
 	command   sut.Command              // the command of the container
 	data      string                   // the path of its data; empty for none
 	limits    container.Resources      // resource limits; zero for none
-	logs      *follower                // copies its output
+	logs      output                   // copies its output
 	wiped     bool                     // it must start with an empty disk
 }
 
@@ -59,6 +60,11 @@ func (n *node) labels(role string) map[string]string {
 func (n *node) up(ctx context.Context, member bool) (err error) {
 	if n.log, err = pod.OpenLog(n.c.spec, n.ID()); err != nil {
 		return err
+	}
+	if n.c.shared != nil {
+		if n.socket, err = n.c.shared.listen(string(n.ID())); err != nil {
+			return err
+		}
 	}
 	agent, err := n.createAgent(ctx)
 	if err != nil {
@@ -151,12 +157,19 @@ func (n *node) createNode(ctx context.Context, cmd sut.Command, image string) er
 			h.NetworkMode = container.NetworkMode("container:" + n.agentID)
 			h.PidMode = container.PidMode("container:" + n.agentID)
 			h.Resources = n.limits
+			if n.c.shared != nil {
+				h.Mounts = append(h.Mounts, n.c.shared.gateMount(), n.socket.mount())
+			}
 		})
 	if err != nil {
 		return err
 	}
 	n.container, n.image = ctr, image
-	n.logs = newFollower(n.c.engine, ctr.GetContainerID(), n.log)
+	if n.c.shared != nil {
+		n.logs = newPipedOutput(n.socket, n.log)
+	} else {
+		n.logs = newFollower(n.c.engine, ctr.GetContainerID(), n.log)
+	}
 	return nil
 }
 
@@ -186,6 +199,9 @@ func (n *node) Start(ctx context.Context, s pod.Start) (runs bool, err error) {
 	if err := n.prepare(ctx, s); err != nil {
 		return false, err
 	}
+	if piped, ok := n.logs.(*pipedOutput); ok {
+		piped.pipes.Drain() // the last process's lines come first
+	}
 	if _, err := n.log.Write([]byte(s.Preface)); err != nil {
 		return false, err
 	}
@@ -193,8 +209,12 @@ func (n *node) Start(ctx context.Context, s pod.Start) (runs bool, err error) {
 	err = start(ctx, n.container)
 	runs = err == nil
 	if runs { // even if the disk could not be mounted
-		n.logs.follow()
-		n.c.awaitEnd(n.containerID(), s.Ended)
+		ended := make(chan struct{})
+		n.c.awaitEnd(n.containerID(), func(e pod.End) {
+			close(ended)
+			s.Ended(e)
+		})
+		err = n.logs.follow(ended)
 	}
 	if err := errors.Join(err, mounted(runs)); err != nil {
 		return runs, beside.WithLastWords(err, n.lastWords(ctx))
@@ -211,9 +231,8 @@ func (n *node) mustRun(ctx context.Context) error {
 	code := "with an unknown code"
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	info, err := n.c.engine.cli.ContainerInspect(ctx, n.containerID())
-	if err == nil {
-		code = fmt.Sprintf("with code %d", info.State.ExitCode)
+	if end, err := n.c.engine.end(ctx, n.containerID()); err == nil {
+		code = fmt.Sprintf("with code %d", end.Code)
 	}
 	ended := fmt.Errorf("its process ended %s as soon as it was started", code)
 	return endedError{&Error{Problem: beside.WithLastWords(ended, n.lastWords(ctx)).Error(),
@@ -222,9 +241,10 @@ func (n *node) mustRun(ctx context.Context) error {
 
 // lastWords returns the last lines of the node's output.
 func (n *node) lastWords(ctx context.Context) string {
-	lines, err := n.c.engine.lastLines(ctx, n.containerID(), 10)
-	if err != nil {
-		return ""
+	const count = 10
+	lines, _ := n.c.engine.lastLines(ctx, n.containerID(), count) // errors are useful without them
+	if piped, ok := n.logs.(*pipedOutput); ok {                   // the engine has only the errors of the gate
+		lines = strings.TrimSpace(piped.lastLines(count) + "\n" + lines)
 	}
 	return lines
 }
@@ -298,13 +318,16 @@ func (n *node) collect(ctx context.Context, dir string) error {
 	return errors.Join(append(errs, err)...)
 }
 
-// disconnect closes the harness's connections to the pod, which keeps running. It completes the log
-// first, even of a node that never worked.
+// disconnect closes the harness's connections to the pod. It completes the log first,
+// even of a node that never worked.
 func (n *node) disconnect(ctx context.Context) error {
 	var errs []error
 	if n.logs != nil {
 		errs = append(errs, ignoreGone(n.logs.drain(ctx)))
 		n.logs.stop()
+	}
+	if n.socket.UnixListener != nil {
+		n.socket.Close()
 	}
 	if n.stream != nil {
 		n.stream.Close()

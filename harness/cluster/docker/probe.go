@@ -4,6 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/moby/moby/api/types/container"
+
+	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -19,4 +22,49 @@ func (r *Runtime) Probe(ctx context.Context) ([]wire.Ability, error) {
 		return nil, fmt.Errorf("read the abilities of the engine: %w", err)
 	}
 	return append(found, groupAbilities(info)...), nil
+}
+
+// probe starts an agent with the same privileges as beside a node, and returns its abilities.
+func (e *Engine) probe(ctx context.Context, image string) (abilities []wire.Ability, err error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	h := &container.HostConfig{}
+	restrict(h)
+	e.agentPrivileges(h)
+	e.diskPrivileges(h)
+	cfg := &container.Config{Image: image, Cmd: []string{"agent"}}
+	err = e.withTrialAgent(ctx, cfg, h, func(stream *attachment) (err error) {
+		if abilities, err = wire.NewClient(stream, stream).Probe(ctx); err != nil {
+			return beside.WithLastWords(err, stream.errs.String())
+		}
+		return nil
+	})
+	return abilities, err
+}
+
+// withTrialAgent starts a container without a network, calls use with its streams, and removes it.
+func (e *Engine) withTrialAgent(
+	ctx context.Context, cfg *container.Config, h *container.HostConfig, use func(*attachment) error,
+) error {
+	cfg.Labels = labels(doctorRun, "", "agent", false)
+	cfg.OpenStdin, cfg.AttachStdin, cfg.AttachStdout, cfg.AttachStderr = true, true, true, true
+	h.LogConfig = container.LogConfig{Type: "none"}
+	id, err := e.createOffline(ctx, "", cfg, h)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		ctx, cancel := uninterruptible(ctx)
+		defer cancel()
+		_ = e.removeContainer(ctx, id)
+	}()
+	stream, err := e.attach(ctx, id)
+	if err != nil {
+		return err
+	}
+	defer stream.Close()
+	if err := e.startContainer(ctx, id); err != nil {
+		return err
+	}
+	return use(stream)
 }

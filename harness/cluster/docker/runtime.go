@@ -19,6 +19,10 @@ import (
 type Config struct {
 	// ToolImage is the image with the agent and the client driver; see [Engine.BuildImage].
 	ToolImage string
+	// ToolBinary is the path of the program in ToolImage on this machine. If it is set, the streams
+	// of nodes and of the client driver bypass the engine, except in clusters that are kept. Set it
+	// only if [Engine.CanShare] accepts it.
+	ToolBinary string
 	// DriverImage is the image with the client driver and everything it needs; empty means ToolImage.
 	DriverImage string
 	// AgentArgs and DriverArgs are the arguments of the entry point; nil means "agent" and "driver".

@@ -141,7 +141,7 @@ func (c *localCluster) Collect(_ context.Context, dir string) error {
 	var errs []error
 	for _, n := range c.all {
 		if n.log != nil {
-			n.log.drain()
+			n.pipes.Drain()
 		}
 		errs = append(errs, n.SaveLastWords(dir))
 	}
@@ -189,7 +189,8 @@ func (c *localCluster) tearDown() error {
 	}
 	for _, n := range c.all {
 		if n.log != nil {
-			errs = append(errs, n.log.stop())
+			n.pipes.Close()
+			errs = append(errs, n.log.Close())
 		}
 	}
 	errs = append(errs, c.home.remove())

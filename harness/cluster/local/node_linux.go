@@ -22,7 +22,8 @@ type node struct {
 	group group
 
 	stream *streams // to the agent
-	log    *nodeLog
+	log    *pod.Log
+	pipes  *pod.Pipes
 }
 
 var _ pod.Runner = (*node)(nil)
@@ -33,7 +34,7 @@ func (n *node) up(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.log = newLog(log)
+	n.log, n.pipes = log, pod.NewPipes(log)
 	s, theirs, err := newStreams()
 	if err != nil {
 		return err
@@ -62,12 +63,12 @@ func (n *node) Start(ctx context.Context, s pod.Start) (runs bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	out, err := n.log.pipe()
+	out, err := n.pipes.Open()
 	if err != nil {
 		return false, err
 	}
 	defer out.Close()
-	errs, err := n.log.pipe()
+	errs, err := n.pipes.Open()
 	if err != nil {
 		return false, err
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"path"
 	"time"
+
+	"github.com/raftcheck/raftcheck/internal/handover"
 )
 
 // GateSocket is an abstract socket in the network namespace that a node shares with its agent. A
@@ -13,8 +15,8 @@ const GateSocket = "@raftcheck-gate"
 // GateFile is the path of the gate in the node's data directory, until the mounted disk hides it.
 // If the gate is not a static program, GateFile is its loader, and GateProgram is the gate.
 const (
-	GateFile    = ".raftcheck/gate"
-	GateProgram = ".raftcheck/raftcheck"
+	GateFile    = handover.GateFile
+	GateProgram = handover.GateProgram
 )
 
 // GateCommand returns the command with which a node's container starts the gate. libraries lists
@@ -41,6 +43,8 @@ type DiskArgs struct {
 	// Here mounts the disk in the agent's own mount namespace, for a node that starts in a copy of
 	// it. Otherwise the node has its own mount namespace and waits at the gate.
 	Here bool `json:"here,omitempty"`
+	// HasGate says that the node's container has the gate already, so that Backing needs no copy.
+	HasGate bool `json:"has_gate,omitempty"`
 }
 
 // DiskFaults is the set of faults of a disk. The zero value is a healthy disk.

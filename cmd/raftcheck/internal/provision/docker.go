@@ -34,14 +34,22 @@ func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
 	if reapErr != nil {
 		q.Log.Warn("could not remove all leftovers of dead runs", "error", reapErr)
 	}
-	r, tools, abilities := &Ready{}, "", []wire.Ability(nil)
+	r, cfg, abilities := &Ready{}, docker.Config{Log: q.Log}, []wire.Ability(nil)
 	g, making := errgroup.WithContext(ctx)
 	g.Go(func() (err error) {
-		if tools, err = ToolImage(making, engine, ""); err == nil {
-			// An agent finds out which faults work.
-			abilities = q.probe(making, docker.New(engine, docker.Config{ToolImage: tools}))
+		cfg.ToolImage, err = once(q.Common, "tool image", func() (string, error) {
+			return ToolImage(making, engine, "")
+		})
+		if err != nil {
+			return err
 		}
-		return err
+		prober := docker.New(engine, cfg)
+		g.Go(func() (err error) {
+			cfg.ToolBinary, err = q.toolBinary(making, engine, cfg.ToolImage)
+			return err
+		})
+		abilities = q.probe(making, prober)
+		return nil
 	})
 	g.Go(func() (err error) {
 		r, err = q.prepare(making, onDocker{engine})
@@ -50,18 +58,29 @@ func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	drivers, err := q.driverImage(ctx, engine, tools)
-	if err != nil {
+	if cfg.DriverImage, err = q.driverImage(ctx, engine, cfg.ToolImage); err != nil {
 		return nil, err
 	}
 	r.Engine = fmt.Sprintf("Docker %s, API %s", engine.Version, engine.Speaks)
 	r.Abilities, r.engine = abilities, engine
-	cfg := docker.Config{ToolImage: tools, DriverImage: drivers, Log: q.Log}
 	if own, err := os.Executable(); err == nil { // otherwise there is no guardian
 		cfg.Guardian = []string{own, "guardian"}
 	}
 	r.Runtime = docker.New(engine, cfg)
 	return r, nil
+}
+
+// toolBinary returns the path of this program if the engine's containers can use it to bypass the
+// engine, and otherwise "".
+func (q Request) toolBinary(ctx context.Context, e *docker.Engine, tools string) (string, error) {
+	const self = "/proc/self/exe" // still this program after its file was replaced
+	return once(q.Common, "tool binary", func() (string, error) {
+		if err := e.CanShare(ctx, tools, self); err != nil {
+			q.Log.Info("logs and operations pass through the engine, which is slower", "reason", err)
+			return "", nil
+		}
+		return self, nil
+	})
 }
 
 // withClientProgram is a system with a client program of its own, which runs beside the client

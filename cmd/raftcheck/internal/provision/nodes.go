@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"sync"
 
 	"github.com/raftcheck/raftcheck"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
@@ -43,13 +42,16 @@ type maker interface {
 // prepare prepares the builds that the request names, and identifies them.
 func (q Request) prepare(ctx context.Context, m maker) (r *Ready, err error) {
 	r = &Ready{}
-	if r.Image, err = q.node(ctx, m, q.source()); err != nil {
+	node := func(src sut.Source) (string, error) {
+		return once(q.Common, q.keyOf(src), func() (string, error) { return q.node(ctx, m, src) })
+	}
+	if r.Image, err = node(q.source()); err != nil {
 		return nil, err
 	}
 	if q.Next != "" {
 		src, err := Named(q.Next, q.Runtime)
 		if err == nil {
-			r.Next, err = q.node(ctx, m, src)
+			r.Next, err = node(src)
 		}
 		if err != nil {
 			return nil, err
@@ -209,42 +211,4 @@ func FindBuild(ctx context.Context, src sut.Source, runtime string) (b history.B
 	}
 	defer func() { _ = engine.Close() }() // only connections
 	return engine.BuildOf(ctx, src.Image)
-}
-
-// Common is the state that runs without Docker share, so that the check that clusters can be
-// created and the preparation of programs happen only once. The zero value is ready, and may be
-// used concurrently.
-type Common struct {
-	mu    sync.Mutex
-	found map[buildKey]*Ready
-}
-
-// buildKey is the key of prepared programs.
-type buildKey struct {
-	system string
-	source sut.Source
-	next   string
-}
-
-// once returns the earlier result of find for such a request. Concurrent callers wait for the first
-// one.
-func (c *Common) once(q Request, find func() (*Ready, error)) (*Ready, error) {
-	if c == nil {
-		return find()
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	key := buildKey{q.System.Name(), q.source(), q.Next}
-	n, ok := c.found[key]
-	if ok {
-		return n, nil
-	}
-	n, err := find()
-	if err == nil {
-		if c.found == nil {
-			c.found = map[buildKey]*Ready{}
-		}
-		c.found[key] = n
-	}
-	return n, err
 }

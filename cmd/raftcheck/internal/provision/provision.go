@@ -94,7 +94,9 @@ func (q Request) probe(ctx context.Context, r prober) []wire.Ability {
 	if !q.Probe {
 		return nil
 	}
-	found, err := r.Probe(ctx)
+	found, err := once(q.Common, "abilities of "+q.Runtime, func() ([]wire.Ability, error) {
+		return r.Probe(ctx)
+	})
 	if err != nil {
 		q.Log.Warn("could not detect which faults are supported", "error", err)
 		return nil
@@ -161,7 +163,8 @@ func (q Request) openLocal(ctx context.Context) (*Ready, error) {
 		q.Log.Warn("could not remove all leftovers of dead runs", "error", err)
 	}
 	rt := local.New(LocalConfig(q.Log))
-	r, err := q.Common.once(q, func() (*Ready, error) {
+	key := [2]buildKey{q.keyOf(q.source()), q.keyOf(sut.Source{Binary: q.Next})}
+	r, err := once(q.Common, key, func() (*Ready, error) {
 		if err := rt.Check(ctx); err != nil { // clusters cannot be created here
 			return nil, err
 		}

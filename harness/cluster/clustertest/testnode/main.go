@@ -14,6 +14,7 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/raftcheck/raftcheck/internal/handover"
 	"github.com/raftcheck/raftcheck/nemesis/agent"
 )
 
@@ -35,6 +36,9 @@ func run() error {
 	case "node":
 		return runNode(ctx, os.Args[2:])
 	case "driver":
+		if err := handover.Take(); err != nil {
+			return err
+		}
 		return runDriver(ctx, os.Stdin, os.Stdout)
 	case "agent":
 		return agent.Run(ctx, os.Stdin, os.Stdout, agent.Options{

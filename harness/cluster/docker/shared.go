@@ -1,0 +1,200 @@
+package docker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
+
+	"github.com/raftcheck/raftcheck/harness/cluster/beside"
+	"github.com/raftcheck/raftcheck/harness/scratch"
+	"github.com/raftcheck/raftcheck/internal/handover"
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+)
+
+// sharedDir is a temporary directory whose files are mounted into the containers of a cluster: the
+// gate, and the sockets of package [handover]. With them nodes and the client driver write to pipes
+// of the harness. An engine needs more processor time to pass on a trace than the nodes need for
+// their work. Other users of this machine cannot enter the directory.
+type sharedDir struct {
+	path   string
+	remove func()
+}
+
+// newSharedDir creates a directory with binary as the gate. libraries are its loader and libraries.
+func newSharedDir(binary string, libraries []string) (*sharedDir, error) {
+	dir, remove, err := scratch.Dir("shared")
+	if err != nil {
+		return nil, err
+	}
+	d := &sharedDir{dir, remove}
+	gateDir := d.gateMount().Source
+	err = errors.Join(os.Mkdir(gateDir, 0o755), os.Chmod(gateDir, 0o755)) // whatever the umask
+	for name, source := range handover.GateFiles(binary, libraries) {
+		err = errors.Join(err, linkProgram(filepath.Join(dir, name), source))
+	}
+	if err != nil {
+		remove()
+		return nil, fmt.Errorf("copy the gate: %w", err)
+	}
+	return d, nil
+}
+
+// linkProgram makes a program available at another path, for all users. It copies the program only
+// if a hard link will not do.
+func linkProgram(to, source string) error {
+	if file, err := filepath.EvalSymlinks(source); err == nil {
+		info, err := os.Stat(file)
+		if err == nil && info.Mode()&0o555 == 0o555 && os.Link(file, to) == nil {
+			return nil
+		}
+	}
+	return handover.CopyProgram(to, source)
+}
+
+// gateMount returns the mount that puts the gate below the root directory of a container.
+func (d *sharedDir) gateMount() mount.Mount {
+	dir := path.Dir(wire.GateFile)
+	return mount.Mount{Type: mount.TypeBind, Source: filepath.Join(d.path, dir), Target: "/" + dir,
+		ReadOnly: true}
+}
+
+// streamSocket hands pipes to the processes of one container.
+type streamSocket struct{ *net.UnixListener }
+
+// listen creates a socket, which must be closed.
+func (d *sharedDir) listen(name string) (streamSocket, error) {
+	addr := &net.UnixAddr{Net: "unix", Name: filepath.Join(d.path, name)}
+	l, err := net.ListenUnix(addr.Net, addr)
+	if err != nil {
+		return streamSocket{}, err
+	}
+	if err := os.Chmod(addr.Name, 0o666); err != nil { // a container may have any user
+		return streamSocket{}, errors.Join(err, l.Close())
+	}
+	return streamSocket{l}, nil
+}
+
+func (s streamSocket) mount() mount.Mount {
+	return mount.Mount{Type: mount.TypeBind, Source: s.Addr().String(), Target: handover.Socket,
+		ReadOnly: true}
+}
+
+// errEnded says that a process ended before it had its pipes.
+var errEnded = errors.New("the process has ended")
+
+// give waits for a process, and gives it files; see [handover.Give]. It returns errEnded if ended
+// is closed before. With untilExec it also waits until the process has executed another program.
+func (s streamSocket) give(files map[byte]*os.File, ended <-chan struct{}, untilExec bool) error {
+	deadline := time.Now().Add(callTimeout)
+	if err := s.SetDeadline(deadline); err != nil {
+		return err
+	}
+	result := make(chan error, 1)
+	go func() {
+		conn, err := s.accept(files)
+		if err == nil {
+			defer conn.Close()
+			if err = conn.SetDeadline(deadline); err == nil && untilExec {
+				_, err = io.Copy(io.Discard, conn)
+			}
+		}
+		result <- err
+	}()
+	select {
+	case err := <-result:
+		if errors.Is(err, syscall.ECONNRESET) {
+			return errEnded
+		}
+		return err
+	case <-ended:
+		_ = s.SetDeadline(time.Now()) // if the socket is closed, accept fails too
+		_ = <-result
+		return errEnded
+	}
+}
+
+// accept gives files to the next process. It skips processes that were killed while they waited.
+func (s streamSocket) accept(files map[byte]*os.File) (*net.UnixConn, error) {
+	for {
+		conn, err := s.AcceptUnix()
+		if err != nil {
+			return nil, err
+		}
+		if err = handover.Give(conn, files); err == nil {
+			return conn, nil
+		}
+		conn.Close()
+		if !errors.Is(err, syscall.EPIPE) {
+			return nil, err
+		}
+	}
+}
+
+// bypass replaces the standard input and output of an attachment with pipes to the process, which
+// has just been started.
+func (s streamSocket) bypass(a *attachment) error {
+	stdin, in, err := os.Pipe()
+	if err != nil {
+		return err
+	}
+	defer stdin.Close()
+	out, stdout, err := os.Pipe()
+	if err != nil {
+		return errors.Join(err, in.Close())
+	}
+	defer stdout.Close()
+	if err := s.give(map[byte]*os.File{0: stdin, 1: stdout}, a.done, false); err != nil {
+		return errors.Join(beside.WithLastWords(err, a.errs.String()), in.Close(), out.Close())
+	}
+	a.out.Close()
+	a.in, a.out = in, out
+	return nil
+}
+
+// CanShare returns why binary, the program in toolImage, cannot be the [Config.ToolBinary] on this
+// engine. It tries that in a container, since much can prevent it: a harness that is in a container
+// itself, an engine in a virtual machine, SELinux, or a temporary directory that is mounted noexec.
+func (e *Engine) CanShare(ctx context.Context, toolImage, binary string) error {
+	if !e.isLocal() || e.podman { // Podman would create the missing source of a mount
+		return errors.New("the engine is not Docker on this machine")
+	}
+	ctx, cancel := uninterruptible(ctx)
+	defer cancel()
+	libraries, err := e.librariesIn(ctx, toolImage)
+	if err != nil {
+		return err
+	}
+	dir, err := newSharedDir(binary, libraries)
+	if err != nil {
+		return err
+	}
+	defer dir.remove()
+	socket, err := dir.listen("longer-than-any-name") // the length of a socket's path is limited
+	if err != nil {
+		return err
+	}
+	defer socket.Close()
+	h := &container.HostConfig{Mounts: []mount.Mount{dir.gateMount(), socket.mount()}}
+	restrict(h)
+	gate := wire.GateCommand("/", libraries)
+	cfg := &container.Config{Image: toolImage, User: "65534", Entrypoint: gate,
+		Cmd: slices.Concat([]string{"gate", handover.NoDisk}, gate, []string{"agent"})}
+	return e.withTrialAgent(ctx, cfg, h, func(stream *attachment) error {
+		if err := socket.bypass(stream); err != nil {
+			return err
+		}
+		_, err := wire.NewClient(stream, stream).Ping(ctx)
+		return err
+	})
+}

@@ -1,0 +1,66 @@
+package handover
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"os"
+	"syscall"
+)
+
+// Give sends files to the process at the other end of conn, by the descriptors that they replace.
+func Give(conn *net.UnixConn, files map[byte]*os.File) error {
+	var targets []byte
+	var fds []int
+	for target, f := range files {
+		// The process may belong to another user, and open the pipe again as /dev/stdout.
+		if err := f.Chmod(0o666); err != nil {
+			return err
+		}
+		targets, fds = append(targets, target), append(fds, int(f.Fd()))
+	}
+	_, _, err := conn.WriteMsgUnix(targets, syscall.UnixRights(fds...), nil)
+	return err
+}
+
+// Take replaces the standard streams of this process, if [Socket] exists. The connection stays
+// open, so that the harness sees when this process exits or executes another program.
+func Take() error {
+	if _, err := os.Stat(Socket); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err := take(); err != nil {
+		return fmt.Errorf("take the standard streams from %s: %w", Socket, err)
+	}
+	return nil
+}
+
+func take() error {
+	conn, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return err
+	}
+	if err := syscall.Connect(conn, &syscall.SockaddrUnix{Name: Socket}); err != nil {
+		return err
+	}
+	const streams, fdSize = 3, 4
+	targets, control := make([]byte, streams), make([]byte, syscall.CmsgSpace(streams*fdSize))
+	n, size, _, _, err := syscall.Recvmsg(conn, targets, control, 0)
+	if err != nil {
+		return err
+	}
+	messages, err := syscall.ParseSocketControlMessage(control[:size])
+	if err != nil || len(messages) != 1 {
+		return errors.Join(io.ErrUnexpectedEOF, err)
+	}
+	fds, err := syscall.ParseUnixRights(&messages[0])
+	if err != nil || len(fds) != n {
+		return errors.Join(fmt.Errorf("got %d of %d pipes", len(fds), n), err)
+	}
+	for i, fd := range fds {
+		err = errors.Join(err, syscall.Dup3(fd, int(targets[i]), 0), syscall.Close(fd))
+	}
+	return err
+}
