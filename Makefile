@@ -92,6 +92,12 @@ bench-node: node ## the node beside etcd and hashicorp/raft, in alternating roun
 bench-disk: ## Badger, Pebble, bbolt and SQLite on crashfs and on the plain disk; needs root and sqlite3
 	cd nemesis/agent/crashfs/bench && CGO_ENABLED=0 $(GO) run . $(FLAGS)
 
+SEARCH ?= 3m
+
+.PHONY: bench-runtimes
+bench-runtimes: build ## Docker beside namespaces: the default run, and a search of SEARCH=3m; needs an idle machine
+	$(GO) run ./harness/cluster/bench -raftcheck bin/raftcheck -search $(SEARCH)
+
 .PHONY: bench-check
 bench-check: ## the checker beside plain porcupine, on the same histories; takes minutes
 	$(GO) run ./linearizability/bench

@@ -1,0 +1,109 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+// group is a kind of process.
+type group int
+
+const (
+	other group = iota
+	nodes
+	engine
+	harness
+)
+
+func groupOf(name string) group {
+	switch name {
+	case "raftnode":
+		return nodes
+	case "dockerd", "containerd", "containerd-shim", "fuse-overlayfs":
+		return engine
+	case "raftcheck", "exe": // without Docker, raftcheck starts itself as /proc/self/exe
+		return harness
+	}
+	return other
+}
+
+// cost is what the machine did during a command. Processor times are in seconds.
+type cost struct {
+	took       time.Duration
+	busy, idle float64
+	// by lacks what a process used between its last sample and its exit.
+	by map[group]float64
+}
+
+const (
+	sampleInterval = 500 * time.Millisecond
+	ticksPerSecond = 100 // the unit of times in /proc
+)
+
+// costOf measures the machine while do runs.
+func costOf(do func() error) (cost, error) {
+	busy, idle, err := machineTimes()
+	if err != nil {
+		return cost{}, err
+	}
+	c, last, began := cost{by: map[group]float64{}}, processes(), time.Now()
+	done := make(chan error)
+	go func() { done <- do() }()
+	for c.took == 0 {
+		select {
+		case err = <-done:
+			c.took = time.Since(began)
+		case <-time.After(sampleInterval):
+		}
+		now := processes()
+		for id, p := range now {
+			c.by[p.group] += max(0, p.seconds-last[id].seconds)
+		}
+		last = now
+	}
+	busyAfter, idleAfter, readErr := machineTimes()
+	c.busy, c.idle = busyAfter-busy, idleAfter-idle
+	return c, errors.Join(err, readErr)
+}
+
+// machineTimes returns the seconds of all processors since the machine started.
+func machineTimes() (busy, idle float64, err error) {
+	text, err := os.ReadFile("/proc/stat")
+	if err != nil {
+		return 0, 0, err
+	}
+	var user, nice, system, disk, irq, softIRQ float64
+	_, err = fmt.Sscanf(string(text), "cpu %f %f %f %f %f %f %f",
+		&user, &nice, &system, &idle, &disk, &irq, &softIRQ)
+	return (user + nice + system + irq + softIRQ) / ticksPerSecond, (idle + disk) / ticksPerSecond, err
+}
+
+type process struct {
+	group   group
+	seconds float64
+}
+
+// processes returns all processes, by their IDs.
+func processes() map[string]process {
+	all := map[string]process{}
+	entries, _ := os.ReadDir("/proc") // machineTimes reports that it is missing
+	for _, e := range entries {
+		if e.Name()[0] > '9' {
+			continue
+		}
+		text, _ := os.ReadFile(filepath.Join("/proc", e.Name(), "stat")) // it may have exited
+		_, rest, _ := strings.Cut(string(text), "(")
+		name, rest, _ := strings.Cut(rest, ") ")
+		var user, system float64
+		if fields := strings.Fields(rest); len(fields) > 12 {
+			if _, err := fmt.Sscan(fields[11]+" "+fields[12], &user, &system); err == nil {
+				all[e.Name()] = process{groupOf(name), (user + system) / ticksPerSecond}
+			}
+		}
+	}
+	return all
+}
