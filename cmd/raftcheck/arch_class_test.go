@@ -195,7 +195,7 @@ func TestClassesOfFindings(t *testing.T) {
 			if !ok {
 				continue
 			}
-			if !emitted[c] {
+			if !emitted[c] && name != "Lost" { // which only users emit
 				t.Errorf("no checker emits class.%s, not even as a former name", name)
 			}
 			text := constant.StringVal(c.Val())

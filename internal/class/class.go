@@ -8,6 +8,9 @@ package class
 // users' checkers have classes of their own, so exported fields hold a class as a string.
 type Class string
 
+// Lost is a class that only users' checkers and known issues have. It means a lost update.
+const Lost Class = "lost"
+
 // Logged returns the class of the log lines that match a system's own alarm pattern.
 func Logged(pattern string) Class { return Class("logged " + pattern) }
 

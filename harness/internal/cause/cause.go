@@ -69,7 +69,7 @@ var symptomGroups = []symptomGroup{
 		class.G2Realtime, class.G1cRealtime, class.G0Realtime, class.LostOnNode, class.NotGone,
 		class.TooOld, class.WrongOldVersion}},
 	{string(class.LostUpdate), []class.Class{class.LostWrite, class.LostElement,
-		class.MissingElement, lost, class.Gap}},
+		class.MissingElement, class.Lost, class.Gap}},
 	{string(class.StaleRead), []class.Class{class.OutOfOrder, class.VersionsOutOfOrder, class.Empty,
 		class.WrongCount}},
 	{tornTransaction, []class.Class{class.TornRead}},
@@ -107,9 +107,6 @@ func Confusable(a, b string) bool { return isPair(a, b, class.StaleRead, class.L
 func isPair(a, b string, x, y class.Class) bool {
 	return a == string(x) && b == string(y) || a == string(y) && b == string(x)
 }
-
-// lost is a class that only users' checkers and known issues have.
-const lost class.Class = "lost"
 
 // tornTransaction is the failure of a store whose transactions are not atomic or not isolated.
 const tornTransaction = "torn transaction"
