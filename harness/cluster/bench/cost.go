@@ -21,7 +21,7 @@ const (
 
 func groupOf(name string) group {
 	switch name {
-	case "raftnode":
+	case "raftnode", "node": // on Docker, and without it
 		return nodes
 	case "dockerd", "containerd", "containerd-shim", "fuse-overlayfs":
 		return engine
