@@ -51,7 +51,7 @@ func writeTable(w io.Writer, docker, local result, search time.Duration) {
 	share("of that, the nodes", func(c cost) float64 { return c.by[nodes] })
 	share("the engine and its shims", func(c cost) float64 { return c.by[engine] })
 	share("raftcheck, its agents and clients", func(c cost) float64 { return c.by[harness] })
-	share("short-lived processes such as runc, and the kernel", func(c cost) float64 {
+	share("the rest: runc, the kernel, other programs", func(c cost) float64 {
 		return max(0, c.busy-c.by[nodes]-c.by[engine]-c.by[harness])
 	})
 	row("processor time", "%.1f s", func(r result) float64 { return r.run.busy })

@@ -47,21 +47,32 @@ func (n *node) createVolume(ctx context.Context) error {
 	return nil
 }
 
-// gated returns a service that runs the gate before s, if the node gets a disk or pipes there.
-func (n *node) gated(ctx context.Context, s deploy.Service, image string) (deploy.Service, error) {
-	if !n.hasDisk() && n.c.shared == nil {
-		return s, nil
+// passesGate reports whether the node starts through the gate, to get its disk or its pipes there.
+// env is the environment of its image.
+func (n *node) passesGate(s deploy.Service, env []string) bool {
+	// The loader of a gate that is not static may fail on a library of the image.
+	preloads := s.Env["LD_PRELOAD"] != "" ||
+		slices.ContainsFunc(env, func(v string) bool { return strings.HasPrefix(v, "LD_PRELOAD=") })
+	return n.hasDisk() || n.c.shared != nil && (len(n.c.libraries) == 0 || !preloads)
+}
+
+// addGate makes s run the gate before its program if the node passes the gate, and reports that.
+func (n *node) addGate(ctx context.Context, s *deploy.Service, image string) (bool, error) {
+	info, err := n.c.engine.cli.ImageInspect(ctx, image)
+	if err != nil {
+		return false, fmt.Errorf("read the entry point of %s: %w", image, err)
+	}
+	var env, entrypoint, command []string
+	if cfg := info.Config; cfg != nil {
+		env, entrypoint, command = cfg.Env, cfg.Entrypoint, cfg.Cmd
+	}
+	if !n.passesGate(*s, env) {
+		return false, nil
 	}
 	if s.Entrypoint == nil {
-		info, err := n.c.engine.cli.ImageInspect(ctx, image)
-		if err != nil {
-			return s, fmt.Errorf("read the entry point of %s: %w", image, err)
-		}
-		if info.Config != nil {
-			s.Entrypoint = info.Config.Entrypoint
-			if len(s.Command) == 0 {
-				s.Command = info.Config.Cmd
-			}
+		s.Entrypoint = entrypoint
+		if len(s.Command) == 0 {
+			s.Command = command
 		}
 	}
 	args, dir := []string{"gate"}, s.Data
@@ -73,7 +84,7 @@ func (n *node) gated(ctx context.Context, s deploy.Service, image string) (deplo
 	}
 	s.Command = slices.Concat(args, s.Entrypoint, s.Command)
 	s.Entrypoint = wire.GateCommand(dir, n.c.libraries)
-	return s, nil
+	return true, nil
 }
 
 func (n *node) hasDisk() bool { return n.c.spec.Disk && n.data != "" }

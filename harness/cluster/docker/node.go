@@ -147,17 +147,18 @@ func (n *node) createNode(ctx context.Context, cmd sut.Command, image string) er
 	defer cancel()
 	s := n.c.relocate(withCommand(n.service, cmd))
 	n.command, n.data = cmd, s.Data
-	s, err := n.gated(ctx, s, image)
+	gated, err := n.addGate(ctx, &s, image)
 	if err != nil {
 		return err
 	}
+	piped := gated && n.c.shared != nil
 	ctr, err := n.c.create(ctx, s,
 		testcontainers.ContainerRequest{Image: image, Name: n.name(""), Labels: n.labels("node")},
 		func(h *container.HostConfig) {
 			h.NetworkMode = container.NetworkMode("container:" + n.agentID)
 			h.PidMode = container.PidMode("container:" + n.agentID)
 			h.Resources = n.limits
-			if n.c.shared != nil {
+			if piped {
 				h.Mounts = append(h.Mounts, n.c.shared.gateMount(), n.socket.mount())
 			}
 		})
@@ -165,7 +166,7 @@ func (n *node) createNode(ctx context.Context, cmd sut.Command, image string) er
 		return err
 	}
 	n.container, n.image = ctr, image
-	if n.c.shared != nil {
+	if piped {
 		n.logs = newPipedOutput(n.socket, n.log)
 	} else {
 		n.logs = newFollower(n.c.engine, ctr.GetContainerID(), n.log)
@@ -243,7 +244,8 @@ func (n *node) mustRun(ctx context.Context) error {
 func (n *node) lastWords(ctx context.Context) string {
 	const count = 10
 	lines, _ := n.c.engine.lastLines(ctx, n.containerID(), count) // errors are useful without them
-	if piped, ok := n.logs.(*pipedOutput); ok {                   // the engine has only the errors of the gate
+	// With pipes, the engine has only the errors of the gate.
+	if piped, ok := n.logs.(*pipedOutput); ok {
 		lines = strings.TrimSpace(piped.lastLines(count) + "\n" + lines)
 	}
 	return lines

@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/handover"
 )
 
@@ -112,6 +113,26 @@ func TestLastLinesAreWhole(t *testing.T) {
 		must(t, errors.Join(err, w.Close()))
 		if got := o.lastLines(2); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
+
+func TestPreloadingNodeAvoidsADynamicGate(t *testing.T) {
+	loader, preload := []string{"/lib/ld.so"}, []string{"LD_PRELOAD=jemalloc.so"}
+	for _, c := range []struct {
+		name           string
+		libraries, env []string
+		service        map[string]string
+		want           bool
+	}{
+		{"nothing is preloaded", loader, nil, nil, true},
+		{"the gate is static", nil, preload, nil, true},
+		{"the image preloads", loader, preload, nil, false},
+		{"the service preloads", loader, nil, map[string]string{"LD_PRELOAD": "jemalloc.so"}, false},
+	} {
+		n := &node{c: &dockerCluster{shared: &sharedDir{}, libraries: c.libraries}}
+		if got := n.passesGate(deploy.Service{Env: c.service}, c.env); got != c.want {
+			t.Errorf("%s: got %v, want %v", c.name, got, c.want)
 		}
 	}
 }
