@@ -46,7 +46,7 @@ const (
 
 // costOf measures the machine while do runs.
 func costOf(do func() error) (cost, error) {
-	busy, idle, err := machineTimes()
+	idle, processors, err := idleTime()
 	if err != nil {
 		return cost{}, err
 	}
@@ -65,21 +65,22 @@ func costOf(do func() error) (cost, error) {
 		}
 		last = now
 	}
-	busyAfter, idleAfter, readErr := machineTimes()
-	c.busy, c.idle = busyAfter-busy, idleAfter-idle
+	idleAfter, _, readErr := idleTime()
+	// The kernel measures idle time, but only samples busy time, and misses short bursts of work.
+	c.idle = idleAfter - idle
+	c.busy = float64(processors)*c.took.Seconds() - c.idle
 	return c, errors.Join(err, readErr)
 }
 
-// machineTimes returns the seconds of all processors since the machine started.
-func machineTimes() (busy, idle float64, err error) {
+// idleTime returns the idle seconds of all processors since the machine started, and their number.
+func idleTime() (seconds float64, processors int, err error) {
 	text, err := os.ReadFile("/proc/stat")
 	if err != nil {
 		return 0, 0, err
 	}
-	var user, nice, system, disk, irq, softIRQ float64
-	_, err = fmt.Sscanf(string(text), "cpu %f %f %f %f %f %f %f",
-		&user, &nice, &system, &idle, &disk, &irq, &softIRQ)
-	return (user + nice + system + irq + softIRQ) / ticksPerSecond, (idle + disk) / ticksPerSecond, err
+	var busy, idle, disk float64
+	_, err = fmt.Sscanf(string(text), "cpu %f %f %f %f %f", &busy, &busy, &busy, &idle, &disk)
+	return (idle + disk) / ticksPerSecond, strings.Count(string(text), "\ncpu"), err
 }
 
 type process struct {
@@ -90,7 +91,7 @@ type process struct {
 // processes returns all processes, by their IDs.
 func processes() map[string]process {
 	all := map[string]process{}
-	entries, _ := os.ReadDir("/proc") // machineTimes reports that it is missing
+	entries, _ := os.ReadDir("/proc") // idleTime reports that it is missing
 	for _, e := range entries {
 		if e.Name()[0] > '9' {
 			continue
