@@ -149,6 +149,10 @@ type Input struct {
 		once sync.Once
 		all  *timeline.Timeline
 	}
+	timeout struct {
+		once  sync.Once
+		doubt string
+	}
 	traces struct {
 		once sync.Once
 		all  *trace.Set

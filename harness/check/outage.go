@@ -108,7 +108,7 @@ func longestWithoutSuccess(
 	for _, g := range timeline.Outages(tries, of, stretches, longestPause(limit)) {
 		o := outage{gap: g}
 		if limit > 0 && o.Length() > limit {
-			if o.doubt = impatience(in); o.doubt == "" && prove != nil {
+			if o.doubt = in.timeoutDoubt(); o.doubt == "" && prove != nil {
 				prove(in, &o, tries, limit)
 			}
 			o.waited = in.timeline().WaitedMost(o.From, o.To)

@@ -83,9 +83,15 @@ func leadersError(in *Input, tries []attempt) string {
 	return in.History.Completion(&calls[tries[max(first, 0)].call]).Error
 }
 
-// impatience says that clients did not wait long enough to show an outage, if most successes of the
-// run took more than a quarter of the timeout. Otherwise it returns "".
-func impatience(in *Input) string {
+// timeoutDoubt is [describeShortTimeout], computed once for all outages of a run.
+func (in *Input) timeoutDoubt() string {
+	in.timeout.once.Do(func() { in.timeout.doubt = describeShortTimeout(in) })
+	return in.timeout.doubt
+}
+
+// describeShortTimeout says that clients did not wait long enough to show an outage, if most
+// successes of the run took more than a quarter of the timeout. Otherwise it returns "".
+func describeShortTimeout(in *Input) string {
 	var config struct {
 		Timeout time.Duration `json:"op_timeout_ns"`
 	}
@@ -109,15 +115,14 @@ func impatience(in *Input) string {
 
 // followersRefuse reports whether followers were asked to read, and never served any request.
 func followersRefuse(in *Input, calls []history.Call) (asked bool) {
-	const statusDelay = time.Second // a new leader serves before its status is seen
 	t := in.timeline()
 	for i := range calls {
 		c := &calls[i]
 		op := in.History.Invocation(c)
-		if !t.Follows(op.Node, c.From) || !t.Follows(op.Node, c.From+statusDelay) {
+		if !t.Follows(op.Node, c.From) || !t.Follows(op.Node, c.From+statusLag) {
 			continue
 		}
-		if c.Outcome == history.Ok && t.Follows(op.Node, c.To+statusDelay) {
+		if c.Outcome == history.Ok && t.Follows(op.Node, c.To+statusLag) {
 			return false
 		}
 		asked = asked || op.OnlyReads()
