@@ -12,10 +12,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/known"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/suite"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
@@ -147,7 +147,7 @@ func newSeed() uint64 {
 
 // runTest is `raftcheck test` with parsed arguments.
 func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
-	withoutKnown, err := suite.Known(opts.known, time.Now())
+	withoutKnown, err := known.ForRun(opts.known, time.Now())
 	if err != nil {
 		return exit.Usagef("docs/CI.md describes such a file", "%w", err)
 	}

@@ -67,18 +67,6 @@ func (p *Plan) FailsAgain(res run.Result) bool {
 	})
 }
 
-// Shows reports whether a run broke a promise with the named failure. The name is that of a failure
-// as reports give it, of a class of findings, or of a checker.
-func Shows(res run.Result, failure string) bool {
-	if res.Report == nil {
-		return false
-	}
-	return slices.ContainsFunc(res.Report.Properties, func(row check.Result) bool {
-		return row.Validity == check.Invalid && (row.Checker == failure ||
-			slices.ContainsFunc(row.Findings, check.Finding{Class: failure}.Like))
-	})
-}
-
 // End returns the time at which the last of the steps ends, even if it waits long for its event.
 func End(steps []nemesis.Step) (end time.Duration) {
 	for _, step := range steps {

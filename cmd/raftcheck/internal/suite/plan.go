@@ -127,7 +127,7 @@ func (s *suite) reapplyKnown(old *report.SuiteRun) error {
 		return err
 	}
 	old.Tell(&rep)
-	s.known.apply(old, &rep)
+	s.known.Apply(old, &rep)
 	return nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/pflag"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/known"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
@@ -51,7 +52,7 @@ func TestAReleasedSuiteHasTheSameRuns(t *testing.T) {
 }
 
 func TestReleasedKnownIssuesAreFound(t *testing.T) {
-	known, err := readKnown(released("known.yaml"), time.Now())
+	withoutKnown, err := known.ForRun(released("known.yaml"), time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +65,7 @@ func TestReleasedKnownIssuesAreFound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	outcome, by := known.outcomeWithout(judged.Report(), &report.SuiteRun{})
+	outcome, by := withoutKnown(judged.Report())
 	if outcome != report.RunKnown || len(by) != 3 {
 		t.Errorf("the run is %s, known as %q, want all three", outcome, by)
 	}

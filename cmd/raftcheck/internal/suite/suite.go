@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/known"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
@@ -27,7 +28,7 @@ type suite struct {
 	env   run.Env
 	opts  Options
 	dir   *directory
-	known knownIssues
+	known known.Issues
 	began time.Time
 	// whole has the runs of all parts, and todo the runs to make, in order.
 	whole, todo []*suiteRun
@@ -93,7 +94,7 @@ func (s *suite) read(path string, opts Options) (*suiteFile, error) {
 	if err != nil {
 		return nil, exit.Usagef("raftcheck suite --init prints a valid file", "%w", err)
 	}
-	if s.known, err = readKnown(opts.Known, s.began); err != nil {
+	if s.known, err = known.Read(opts.Known, s.began); err != nil {
 		return nil, exit.Usagef("docs/CI.md shows such a file", "%w", err)
 	}
 	return file, nil
@@ -177,7 +178,7 @@ func (s *suite) ended(r *suiteRun, res run.Result, first bool) {
 	row.First, row.Inputs = first, s.withGroups(r, res.Inputs)
 	results.FillRow(&row, res, s.opts.Out)
 	if res.Report != nil {
-		s.known.apply(&row, res.Report)
+		s.known.Apply(&row, res.Report)
 	}
 	if row.Outcome == report.NotRun { // partial results say nothing about the whole run
 		row.Why, row.Problems = []string{"it was interrupted, and must be repeated"}, nil
@@ -197,9 +198,7 @@ func (s *suite) ended(r *suiteRun, res run.Result, first bool) {
 func (s *suite) finish(ctx context.Context, diskFull error) error {
 	interrupted := ctx.Err() != nil
 	s.summary.Interrupted = interrupted
-	for _, issue := range s.known {
-		s.summary.Known = append(s.summary.Known, issue.tally)
-	}
+	s.summary.Known = append(s.summary.Known, s.known.Tally()...)
 	if diskFull == nil {
 		s.bisectNewFailures(ctx)
 	}

@@ -1,4 +1,5 @@
-package suite
+// Package known reads files of known issues, finds the issues in runs, and writes new entries.
+package known
 
 import (
 	"errors"
@@ -11,8 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 )
 
-// knownIssue is a known failure, and how to recognize it.
-type knownIssue struct {
+// issue is a known failure, and how to recognize it.
+type issue struct {
 	Name string `json:"name"`
 	// Property, Workload and System restrict the issue; an empty field matches everything. Property
 	// matches the term, the description or the checker of a promise.
@@ -30,10 +31,10 @@ type knownIssue struct {
 	tally    report.KnownIssue // how often the issue occurred in this suite
 }
 
-// knownIssues are the issues of a file.
-type knownIssues []*knownIssue
+// Issues are the issues of a file.
+type Issues []*issue
 
-// readKnown reads a file of known issues; an empty path means no issues:
+// Read reads a file of known issues; an empty path means no issues:
 //
 //	known:
 //	  - name: "#123: a paused leader answers reads"
@@ -42,7 +43,7 @@ type knownIssues []*knownIssue
 //	    evidence: 'stale read of k\d+'
 //	    until: 2027-01-31
 //	  - {name: "#124", failure: node crashed, until: 2027-01-31}
-func readKnown(path string, now time.Time) (k knownIssues, err error) {
+func Read(path string, now time.Time) (k Issues, err error) {
 	if path == "" {
 		return nil, nil
 	}
@@ -67,7 +68,7 @@ func readKnown(path string, now time.Time) (k knownIssues, err error) {
 }
 
 // parse checks the issue, and parses Evidence and Until.
-func (i *knownIssue) parse(now time.Time) (err error) {
+func (i *issue) parse(now time.Time) (err error) {
 	if i.Name == "" || i.Failure == "" && i.Evidence == "" || i.Until == "" {
 		return i.In.Errorf("want at least name, failure or evidence (a pattern), and until (a day): " +
 			"without an end it would hide later failures")
@@ -88,10 +89,10 @@ func (i *knownIssue) parse(now time.Time) (err error) {
 // outcomeWithout returns the outcome that a run has without its known issues, and the names of
 // those issues. The issues excuse a broken promise only if they explain every finding: one new
 // finding makes the promise count as broken.
-func (k knownIssues) outcomeWithout(
+func (k Issues) outcomeWithout(
 	r *report.Report, runRow *report.SuiteRun,
 ) (report.Outcome, []string) {
-	var used []*knownIssue
+	var used []*issue
 	rest := []check.Validity{}
 	explained := map[string]string{}
 	for _, row := range r.Properties {
@@ -121,9 +122,9 @@ func (k knownIssues) outcomeWithout(
 }
 
 // explain returns the issues that explain all findings of a broken promise, or nil.
-func (k knownIssues) explain(
+func (k Issues) explain(
 	r *report.Report, runRow *report.SuiteRun, row check.Result,
-) []*knownIssue {
+) []*issue {
 	if row.Validity != check.Invalid {
 		return nil
 	}
@@ -131,9 +132,9 @@ func (k knownIssues) explain(
 	if len(all) == 0 {
 		all = []check.Finding{{Class: row.Reason}}
 	}
-	var by []*knownIssue
+	var by []*issue
 	for _, f := range all {
-		i := slices.IndexFunc(k, func(issue *knownIssue) bool {
+		i := slices.IndexFunc(k, func(issue *issue) bool {
 			return issue.tally.Ended.IsZero() && issue.appliesTo(r, runRow) && issue.isAbout(row) &&
 				(issue.Failure == "" || r.SignOf(f, issue.Failure)) && issue.matchesEvidence(f)
 		})
@@ -147,14 +148,14 @@ func (k knownIssues) explain(
 
 // appliesTo reports whether the issue could occur in the run. System and Workload may also be the
 // names of entries in the suite file, which distinguish two builds of one system.
-func (i *knownIssue) appliesTo(r *report.Report, runRow *report.SuiteRun) bool {
+func (i *issue) appliesTo(r *report.Report, runRow *report.SuiteRun) bool {
 	return (i.Workload == "" || i.Workload == r.Run.Workload || i.Workload == runRow.Workload) &&
 		(i.System == "" || i.System == r.Run.System || i.System == runRow.System)
 }
 
 // matchesEvidence reports whether Evidence matches the finding, in the wording of this or an
 // earlier version of raftcheck.
-func (i *knownIssue) matchesEvidence(f check.Finding) bool {
+func (i *issue) matchesEvidence(f check.Finding) bool {
 	return i.evidence == nil || slices.ContainsFunc(f.Headlines(), func(headline string) bool {
 		return i.evidence.MatchString(headline + ": " + f.Text)
 	})
@@ -162,14 +163,14 @@ func (i *knownIssue) matchesEvidence(f check.Finding) bool {
 
 // isAbout reports whether the issue is about the promise of a row. Property may be any of the three
 // names of the promise.
-func (i *knownIssue) isAbout(row check.Result) bool {
+func (i *issue) isAbout(row check.Result) bool {
 	return i.Property == "" ||
 		slices.Contains([]string{row.Property, row.Term, row.Checker}, i.Property)
 }
 
-// apply counts the run for each issue that could occur in it, and marks the failures of the run
+// Apply counts the run for each issue that could occur in it, and marks the failures of the run
 // that are known. A broken promise counts even if the run was interrupted.
-func (k knownIssues) apply(runRow *report.SuiteRun, rep *report.Report) {
+func (k Issues) Apply(runRow *report.SuiteRun, rep *report.Report) {
 	for _, issue := range k {
 		if issue.appliesTo(rep, runRow) {
 			issue.tally.Possible++
@@ -180,10 +181,18 @@ func (k knownIssues) apply(runRow *report.SuiteRun, rep *report.Report) {
 	}
 }
 
-// Known reads a file of known issues for a single run. The function that it returns gives the
+// Tally returns how often each issue occurred in the runs that it was applied to.
+func (k Issues) Tally() (all []report.KnownIssue) {
+	for _, i := range k {
+		all = append(all, i.tally)
+	}
+	return all
+}
+
+// ForRun reads a file of known issues for a single run. The function that it returns gives the
 // outcome of a run without these issues, and the names of the issues that the run showed.
-func Known(path string, now time.Time) (func(*report.Report) (report.Outcome, []string), error) {
-	k, err := readKnown(path, now)
+func ForRun(path string, now time.Time) (func(*report.Report) (report.Outcome, []string), error) {
+	k, err := Read(path, now)
 	return func(r *report.Report) (report.Outcome, []string) {
 		return k.outcomeWithout(r, &report.SuiteRun{})
 	}, err

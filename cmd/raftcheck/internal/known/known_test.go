@@ -1,4 +1,4 @@
-package suite
+package known
 
 import (
 	"testing"
@@ -12,7 +12,7 @@ func TestAKnownIssueNamesItsPromiseByAnyOfItsNames(t *testing.T) {
 		Property: "the same entry has the same past in all logs"}
 	for property, want := range map[string]bool{"": true, row.Checker: true, row.Term: true,
 		row.Property: true, "leader completeness": false} {
-		if got := (&knownIssue{Property: property}).isAbout(row); got != want {
+		if got := (&issue{Property: property}).isAbout(row); got != want {
 			t.Errorf("an issue about %q: got %v, want %v", property, got, want)
 		}
 	}
@@ -41,7 +41,7 @@ func TestKnownFailureCoversAllItsFindings(t *testing.T) {
 		{"node crashed", []string{"node panicked", "never"}, report.RunKnown},
 		{"node crashed", []string{"node panicked", "stale read"}, report.RunInvalid},
 	} {
-		known := knownIssues{{Name: "#1", Failure: c.failure}}
+		known := Issues{{Name: "#1", Failure: c.failure}}
 		if got, _ := known.outcomeWithout(run(c.classes...), &report.SuiteRun{}); got != c.want {
 			t.Errorf("%s, %q: the run is %s, want %s", c.failure, c.classes, got, c.want)
 		}
