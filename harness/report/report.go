@@ -160,3 +160,6 @@ func Printable(s string) string { return render.Printable(s) }
 
 // Inert escapes commands that build servers execute when they find them in a line of a log.
 func Inert(line string) string { return render.Inert(line) }
+
+// SavedPlan is the plan of a failure, which later nights repeat until the failure is fixed.
+type SavedPlan = suite.SavedPlan

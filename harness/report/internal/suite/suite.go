@@ -42,7 +42,9 @@ type Suite struct {
 	Failures []Failure `json:"failures,omitempty"`
 	// Runs are in the order in which they were planned.
 	Runs []SuiteRun `json:"runs"`
-	// Totals counts the runs by outcome if Runs does not have a row for each, as in a search.
+	// Plans are the saved plans of the failures that were not fixed when the night began.
+	Plans []SavedPlan `json:"plans,omitempty"`
+	// Totals counts the runs by outcome if Runs does not have a row for each.
 	Totals map[render.Outcome]int `json:"-"`
 	// Notes are for the maintainer of the suite, for example about known issues that are out of date.
 	Notes []string `json:"notes,omitempty"`
@@ -54,7 +56,7 @@ type Suite struct {
 	Known []KnownIssue `json:"known_issues,omitempty"`
 	// Nights are the remembered earlier nights, the latest first.
 	Nights []Night `json:"nights,omitempty"`
-	// Scenarios is the table that a search goes through. A suite has none.
+	// Scenarios is the table that a search goes through.
 	Scenarios []Scenario `json:"scenarios,omitempty"`
 }
 
@@ -71,6 +73,10 @@ type SuiteRun struct {
 	FaultSet string `json:"fault_set,omitempty"`
 	Seed     uint64 `json:"seed,omitempty"`
 	Number   int    `json:"number,omitempty"`
+	// Search reports that a search drew the run. Most such runs have no Dir, since it was removed.
+	Search bool `json:"search,omitempty"`
+	// PlanOf is the [SavedPlan.Failure] of the plan that the run repeated, if any.
+	PlanOf string `json:"plan_of,omitempty"`
 	// Place says why the run has its position in the order.
 	Place   string         `json:"place,omitempty"`
 	Outcome render.Outcome `json:"outcome"`
@@ -83,7 +89,7 @@ type SuiteRun struct {
 	Problems []runreport.Problem `json:"problems,omitempty"`
 	// Builds identifies the builds that were tested, as [runreport.Run] does.
 	Builds []history.Build `json:"builds,omitempty"`
-	// Inputs identify all that was tested. Earlier releases and searches have none.
+	// Inputs identify all that was tested. Earlier releases have none.
 	Inputs []tested.Input `json:"inputs,omitempty"`
 	// Ops is the number of operations, and Faults is the number of installed faults.
 	Ops    int `json:"ops,omitempty"`
