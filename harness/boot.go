@@ -45,6 +45,9 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 			cancel()
 		}
 		agree, _ := agreement(all, len(w.members()), r.system.Leaderless)
+		if !agree {
+			r.Stopwatch.Doing(r.bootActivity(all))
+		}
 		if !agree && r.now() > late {
 			late = history.Never
 			why := r.notReady(all, w.statusErrors(), bootWarningAfter)
@@ -64,6 +67,20 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 		return r.notReady(all, w.statusErrors(), r.BootLimit)
 	}
 	return context.Cause(ctx)
+}
+
+// bootActivity says what a cluster that does not serve yet is waiting for.
+func (r *run) bootActivity(answers map[sut.NodeID]sut.Status) string {
+	var silent []string
+	for _, n := range r.cluster.Nodes() {
+		if _, answered := answers[n.ID]; !answered {
+			silent = append(silent, string(n.ID))
+		}
+	}
+	if silent == nil {
+		return "waiting for the nodes to agree on a leader"
+	}
+	return "waiting for " + strings.Join(silent, ", ") + " to serve"
 }
 
 const (

@@ -157,7 +157,7 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 		}
 		return quiescentRounds == 2
 	})
-	if failed != nil {
+	if failed != nil || ctx.Err() != nil { // the nodes did not get their time to catch up
 		return failed
 	}
 	for _, n := range w.members() {

@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // interpreter is the one goroutine that owns generators and recorder. It takes operations from the
@@ -29,6 +30,9 @@ type interpreter struct {
 	now      func() time.Duration
 	clients  Clients
 	progress func(Progress)
+
+	stopwatch *timing.Stopwatch
+	workEnds  time.Duration // when the time limit is reached; 0 outside of the work
 
 	workers      []*worker
 	free         workerQueue
@@ -251,7 +255,23 @@ func (in *interpreter) tick() error {
 		return nil
 	}
 	in.lastFlush = now
+	if in.workEnds > 0 && now > in.workEnds {
+		in.stopwatch.Doing(in.overtimeActivity())
+	}
 	return in.rec.Flush()
+}
+
+// overtimeActivity says why the work goes on after its time limit.
+func (in *interpreter) overtimeActivity() string {
+	switch {
+	case in.nemesisBusy > 0:
+		return "waiting for a fault to be injected or healed"
+	case in.faultsOver:
+		return "waiting for the last answers of the nodes"
+	case len(in.counts.Broken) == 0 && !in.works():
+		return "waiting for the cluster to serve before the next fault"
+	}
+	return "waiting for late faults"
 }
 
 func (in *interpreter) record(op history.Op) error {

@@ -134,7 +134,9 @@ func (r *run) drive(ctx context.Context) error {
 	in.lookupNodes, in.onMembers, in.abort = r.lookupNodes, w.follow, abort
 	w.start(ctx, r.cluster.Exits(), r.began)
 	defer w.stop()
-	stop := in.start(context.WithoutCancel(ctx))
+	answers, cancel := timing.Linger(ctx, timing.AnswersBy)
+	defer cancel()
+	stop := in.start(answers)
 	defer stop()
 	g := r.newUsageMeter()
 	g.starved = func(ctx context.Context, id sut.NodeID, a, b usage.Sample) {
@@ -147,7 +149,12 @@ func (r *run) drive(ctx context.Context) error {
 		g.watchIdle(ctx)
 	}
 	r.Stopwatch.Begin("collect")
-	return errors.Join(err, r.collect(ctx))
+	cut := timing.IsCut(ctx)
+	incomplete := r.collect(ctx)
+	if cut || incomplete != nil && timing.IsCut(ctx) {
+		err = errors.Join(err, in.observe(timing.CutObservation, "", struct{}{}))
+	}
+	return errors.Join(err, incomplete)
 }
 
 // phasesUntilDeadline carries out the phases. At the deadline it ends them as an interrupt does,
@@ -187,9 +194,11 @@ func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
 	}
 	end := start + r.times().Work
 	in.counts.TimeLimit, in.counts.Leaderless = r.times().Work, r.system.Leaderless
+	in.workEnds, in.stopwatch = end, r.Stopwatch
 	err := in.run(ctx, generator.Unless(
 		func() bool { return in.tooManyCrashed() || in.faultsOver && r.now() >= end },
 		generator.Until(end+r.times().Overtime, r.Operations)), true)
+	in.workEnds = 0
 	err = errors.Join(err, r.ownFailure(ctx, in), r.heal(ctx, in))
 	if err != nil || ctx.Err() != nil {
 		return err
@@ -233,7 +242,9 @@ func (r *run) heal(ctx context.Context, in *interpreter) error {
 	if err := in.phase("heal"); err != nil {
 		r.Log.Error("note the beginning of the heal", "error", err)
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), r.times().HealWait())
+	ctx, stop := timing.Linger(ctx, timing.HealedBy)
+	defer stop()
+	ctx, cancel := context.WithTimeout(ctx, r.times().HealWait())
 	defer cancel()
 	invoke := history.Op{
 		Process: history.Nemesis, Type: history.Invoke, F: "heal", Time: r.now(),
@@ -249,7 +260,9 @@ func (r *run) heal(ctx context.Context, in *interpreter) error {
 }
 
 func (r *run) collect(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timing.Cleanup)
+	ctx, stop := timing.Linger(ctx, timing.LogsBy)
+	defer stop()
+	ctx, cancel := context.WithTimeout(ctx, timing.Cleanup)
 	defer cancel()
 	if err := r.cluster.Collect(ctx, r.Spec.LogDir); err != nil {
 		return fmt.Errorf("collect the logs: %w", err)

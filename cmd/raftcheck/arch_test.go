@@ -127,6 +127,7 @@ var layout = []rule{
 		"=internal/document"},
 		[]string{"github.com/itchyny/gojq", "github.com/klauspost/compress", "golang.org/x/text"}},
 	{"harness/check", []string{"=harness/history", "=harness/internal/cause", "=harness/internal/scan",
+		"=internal/timing",
 		"=harness/internal/alarm", "=harness/stats", "=internal/limit", "harness/check/internal",
 		"=internal/tail",
 		"=internal/class", "=harness/internal/timeline", "=harness/internal/usage"}, nil},

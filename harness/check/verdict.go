@@ -11,10 +11,12 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // Schema is the version of the format of verdict.json. New fields do not change it.
@@ -54,11 +56,12 @@ func Merge(all ...Validity) Validity {
 	return Valid
 }
 
-// grace is how long a checker may continue after its context has ended.
+// grace is how long checkers may continue after their context has ended.
 const grace = 5 * time.Second
 
 // Judge runs all checkers concurrently and combines their results. The deadline of ctx is their
-// budget. A checker that exceeds it, panics, or lacks its [Evidence], returns Unknown.
+// budget. A checker that exceeds it, panics, or lacks its [Evidence], returns Unknown. A run that a
+// budget cut is judged only for safety and crashes, and is never Valid.
 func Judge(ctx context.Context, in *Input, checkers []Checker) *Verdict {
 	v := &Verdict{Schema: Schema, Results: make([]Result, len(checkers))}
 	done := make([]chan Result, len(checkers))
@@ -66,19 +69,24 @@ func Judge(ctx context.Context, in *Input, checkers []Checker) *Verdict {
 		done[i] = make(chan Result, 1)
 		go func() { done[i] <- judgeOne(ctx, in, c) }()
 	}
+	cut, graceEnds := in.wasCut(), sync.OnceValue(func() time.Time { return time.Now().Add(grace) })
 	for i, c := range checkers {
-		v.Results[i] = await(ctx, c, done[i])
+		if v.Results[i] = await(ctx, c, done[i], graceEnds); cut {
+			v.Results[i].excuseCut()
+		}
 		if waives(in.Promises.Waived, c.Name()) {
 			v.Results[i].waive()
 		}
 	}
-	v.summarise()
+	if v.summarise(); cut && v.Validity != Invalid {
+		v.Validity, v.Reason = Unknown, cutReason
+	}
 	return v
 }
 
 // await waits for a checker's result. If the checker ignores ctx, its goroutine is abandoned, and
 // its result is lost.
-func await(ctx context.Context, c Checker, done <-chan Result) Result {
+func await(ctx context.Context, c Checker, done <-chan Result, graceEnds func() time.Time) Result {
 	select {
 	case res := <-done:
 		return res
@@ -87,7 +95,10 @@ func await(ctx context.Context, c Checker, done <-chan Result) Result {
 	select {
 	case res := <-done:
 		return res
-	case <-time.After(grace):
+	case <-time.After(time.Until(graceEnds())):
+		if len(done) > 0 { // the grace ended while Judge waited for another checker
+			return <-done
+		}
 		return Result{Checker: c.Name(), Reason: "it did not end within its time"}
 	}
 }
@@ -103,6 +114,9 @@ func judgeOne(ctx context.Context, in *Input, c Checker) (res Result) {
 			}
 		}
 		res.Checker = c.Name()
+		if res.Validity == Unknown && timing.IsCut(ctx) {
+			res.Reason = "the budget left no time to decide; raftcheck check judges the run again"
+		}
 		if res.Validity == Unknown && res.Reason == "" {
 			res.Reason = "the checker gave no reason"
 		}

@@ -30,6 +30,10 @@ type live struct {
 	began time.Duration // start of the clients on the clock of the run
 	works bool          // clients have started
 	since map[string]time.Duration
+
+	activity      string // see [run.Watch]
+	activityBegan time.Time
+	silence       *time.Timer // fires when nothing was printed for a while; nil unless a run is watched
 }
 
 func newLive(out io.Writer, quiet bool, limit time.Duration) *live {
@@ -39,9 +43,43 @@ func newLive(out io.Writer, quiet bool, limit time.Duration) *live {
 
 // watch returns the callbacks for a run, and shows its log from level on.
 func (l *live) watch(level slog.Level) run.Watch {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.quiet {
+		l.silence = time.AfterFunc(longestSilence, l.breakSilence)
+	}
 	return run.Watch{
 		Say: func(text string) { l.say("%s", text) }, Progress: l.progress, Anomaly: l.anomaly,
-		Log: l, Level: level,
+		Activity: l.setActivity, Log: l, Level: level,
+	}
+}
+
+// longestSilence is the time without output after which a run says what it is doing.
+const longestSilence = plainProgressInterval * 3 / 2
+
+func (l *live) setActivity(text string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if text != l.activity {
+		l.activity, l.activityBegan = text, time.Now()
+	}
+}
+
+// breakSilence prints what the run is doing in a phase that reports no progress.
+func (l *live) breakSilence() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.silence != nil {
+		l.erase()
+		fmt.Fprintf(l.out, "%s (%v so far)\n", l.activity, time.Since(l.activityBegan).Round(time.Second))
+		l.notePrinted()
+	}
+}
+
+// notePrinted starts the wait for the next silence.
+func (l *live) notePrinted() {
+	if l.silence != nil {
+		l.silence.Reset(longestSilence)
 	}
 }
 
@@ -50,6 +88,7 @@ func (l *live) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.erase()
+	l.notePrinted()
 	return l.out.Write(b)
 }
 
@@ -94,6 +133,7 @@ func (l *live) progress(p harness.Progress) {
 		return
 	}
 	line := l.line(p)
+	l.notePrinted()
 	l.last, l.prev = p.At, p
 	if !l.terminal {
 		fmt.Fprintln(l.out, line)
@@ -124,12 +164,12 @@ func (l *live) line(p harness.Progress) string {
 func (l *live) stage(p harness.Progress) string {
 	worked := (p.At - l.began).Round(time.Second)
 	switch {
-	case p.Phase == "heal":
-		return "healing all faults"
+	case p.Phase == "heal": // which lasts until the cluster has recovered
+		return l.activity
 	case p.Phase == "final" || p.Phase == "done":
 		return "final reads"
 	case worked > l.limit:
-		return fmt.Sprintf("%v more for late faults", worked-l.limit)
+		return fmt.Sprintf("%v over the time limit, %s", worked-l.limit, l.activity)
 	case !l.terminal:
 		return fmt.Sprintf("%v of %v", worked, l.limit)
 	}
@@ -184,4 +224,8 @@ func (l *live) stop() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.erase()
+	if l.silence != nil {
+		l.silence.Stop()
+		l.silence = nil
+	}
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // commitSearch is a search for the commit that introduced the failure of a run.
@@ -133,6 +134,7 @@ func (b *commitSearch) find(ctx context.Context) (found Result, err error) {
 	begun := 0
 	var fatal error // ends the search
 	c := b.Campaign(time.Time{})
+	c.Progress = b.env.Stderr
 	err = c.Run(ctx, func() (*campaign.Job, error) {
 		_, _, p := b.search.Suspects()
 		if begun >= b.limit || fatal != nil || p >= confidence && b.anyFailed() {
@@ -140,11 +142,16 @@ func (b *commitSearch) find(ctx context.Context) (found Result, err error) {
 		}
 		begun++
 		at, q, err := b.next(ctx)
-		return &campaign.Job{Request: q, Ended: func(res run.Result) {
-			fatal = errors.Join(fatal, b.runEnded(at, res))
+		return &campaign.Job{Request: q, Interrupted: campaign.RemoveRun, Ended: func(res run.Result) {
+			if !res.Cut || b.FailsAgain(res) { // a cut run never clears a revision
+				fatal = errors.Join(fatal, b.runEnded(at, res))
+			}
 		}}, err
 	})
 	switch {
+	case timing.IsCut(ctx):
+		fmt.Fprintln(b.env.Stdout, "the budget ended the search")
+		return found, exit.With(exit.Unknown, nil)
 	case ctx.Err() != nil:
 		fmt.Fprintln(b.env.Stdout, "interrupted; run the same command to continue")
 		return found, exit.With(exit.Interrupted, nil)

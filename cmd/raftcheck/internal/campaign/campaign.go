@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"runtime"
 	"slices"
 	"syscall"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // Campaign makes runs until there are no more, the time is up, or it is interrupted. The zero value
@@ -22,8 +24,12 @@ type Campaign struct {
 	// AtOnce is the maximum number of concurrent runs; 0 means 1. Fewer runs are started while the
 	// machine is busy: otherwise timers fire late, which looks like faults.
 	AtOnce int
-	// Until is when the last run should end, see [Campaign.Fits]; zero means no limit.
+	// Until is the deadline: no run starts after it, and runs in progress are cut. Zero means no limit.
+	// [Campaign.Fits] says whether a run is worth starting.
 	Until time.Time
+	// Progress receives a line on what the runs are doing when none has ended for a while. It may be
+	// nil.
+	Progress io.Writer
 	// Patience is the number of successive runs that may fail because of raftcheck itself before
 	// [Campaign.Run] returns the last failure; 0 means any number.
 	Patience int
@@ -40,6 +46,16 @@ type Campaign struct {
 	overheads []time.Duration
 }
 
+// CleanupTime is how long after its budget a command may take to remove its clusters, judge the
+// runs that were cut, and write its reports.
+const CleanupTime = timing.EndedBy + 2*time.Second
+
+// WithBudget returns a context that ends at until, for work outside [Campaign.Run] such as builds
+// and probes. Runs under it are cut as by [Campaign.Until]. The zero time is no limit.
+func WithBudget(ctx context.Context, until time.Time) (context.Context, context.CancelFunc) {
+	return timing.WithBudget(ctx, until)
+}
+
 // MaxRuns is the largest number of repeated runs that a flag or setting may ask for.
 const MaxRuns = 10000
 
@@ -53,26 +69,30 @@ type Job struct {
 	Request run.Request
 	// Ended receives the result.
 	Ended func(run.Result)
-	// Interrupted receives the result instead of Ended if ctx ended before the run: such a run says
-	// nothing about its plan. It may be nil.
+	// Interrupted receives the result instead of Ended if ctx ended before the run, or if the run was
+	// cut and proved no violation: such a run says nothing about its plan. It may be nil.
 	Interrupted func(run.Result)
+}
+
+// ended is a job with its result.
+type ended struct {
+	n   int // position among the runs that began
+	job *Job
+	res run.Result
 }
 
 // Run makes the runs that next returns. A nil job means that there is nothing to do now; next is
 // called again soon. Run returns when there is nothing to do and no run is in progress. When ctx
 // ends, next returns an error, or a run finds a disk full, Run starts no more runs, and returns the
-// error once the runs in progress have ended.
+// error once the runs in progress have ended. Reaching c.Until is no error.
 //
 // One goroutine calls next and the functions of all jobs, so they may share variables.
 func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err error) {
-	do := c.do
+	ctx, cancel := WithBudget(ctx, c.Until)
+	defer cancel()
+	do, progress := c.do, newProgress(c.Progress)
 	if do == nil {
 		do = run.Do
-	}
-	type ended struct {
-		n   int // position among the runs that began
-		job *Job
-		res run.Result
 	}
 	measure := c.measure
 	if measure == nil {
@@ -90,13 +110,13 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 			if job, err = next(); err != nil || job == nil {
 				break
 			}
-			n := begun
+			n, q := begun, progress.watch(begun, job.Request)
 			begun++
 			running++
 			if !job.Request.InMemory() {
 				processes++
 			}
-			go func() { results <- ended{n, job, do(ctx, job.Request)} }()
+			go func() { results <- ended{n, job, do(ctx, q)} }()
 		}
 		if running == 0 {
 			return err
@@ -106,13 +126,15 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 		case e = <-results:
 		case <-ticker.C:
 			capacity = measure(processes)
+			progress.tell()
 			continue
 		}
 		running--
+		progress.ended(e.n)
 		if !e.job.Request.InMemory() {
 			processes--
 		}
-		if e.res.Failure == nil { // a failed run may have waited for a timeout
+		if e.res.Failure == nil && !e.res.Cut { // a failed run may have waited for a timeout
 			c.recordOverhead(e.res.Took - e.job.Request.Config.TimeLimit)
 		}
 		if DiskFull(e.res.Failure) {
@@ -139,7 +161,7 @@ func DiskFull(err error) bool {
 }
 
 func (j *Job) deliver(res run.Result) {
-	if !res.Interrupted {
+	if res.Outcome() != report.NotRun {
 		j.Ended(res)
 	} else if j.Interrupted != nil {
 		j.Interrupted(res)

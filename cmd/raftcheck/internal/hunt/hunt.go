@@ -215,12 +215,13 @@ func (h *hunter) search(ctx context.Context, s *searchResult) error {
 	s.Took = h.Budget
 	recordFind := func(what string) {
 		if s.Found == "" {
-			s.Took, s.Found = time.Since(began), what
+			s.Took, s.Found = min(time.Since(began), h.Budget), what
 			stop()
 		}
 	}
 	started, notStarted := 0, 0
-	search.Campaign = campaign.Campaign{AtOnce: h.Jobs, Until: began.Add(h.Budget)}
+	search.Campaign = campaign.Campaign{AtOnce: h.Jobs, Until: began.Add(h.Budget),
+		Progress: h.env.Stderr}
 	search.Ended = func(r explore.Run) {
 		if _, boot := errors.AsType[*harness.BootError](r.Failure); boot {
 			notStarted++

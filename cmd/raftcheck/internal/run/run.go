@@ -11,6 +11,7 @@ import (
 	"os"
 	"runtime"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
@@ -51,6 +52,8 @@ type Request struct {
 type Watch struct {
 	// Say receives a sentence at the start of each phase.
 	Say func(text string)
+	// Activity receives what the run does or waits for, in words that follow "the run is".
+	Activity func(text string)
 	// Progress receives the state of the clients' work, several times a second.
 	Progress func(harness.Progress)
 	// Anomaly receives the first violation that is found during the run.
@@ -68,8 +71,12 @@ type Result struct {
 	Report *report.Report
 	// Dir is the directory of the run, or "" if it was removed.
 	Dir string
-	// Interrupted says that the context ended before the run.
+	// Interrupted says that the context ended before the run, and not because of a budget.
 	Interrupted bool
+	// Cut says that a budget ended the run, which is then never valid. CutWhile says what the run was
+	// doing, such as "waiting for n1 to serve".
+	Cut      bool
+	CutWhile string
 	// Failure is an error of the harness. It says nothing about the system, and does not change the
 	// verdict.
 	Failure error
@@ -80,10 +87,10 @@ type Result struct {
 }
 
 // Outcome returns the result as one word. A broken promise outranks an error of the harness, since
-// it is proven. An interrupted run must be repeated.
+// it is proven. An interrupted run must be repeated, and so must a cut run that proved nothing.
 func (r Result) Outcome() report.Outcome {
 	switch {
-	case r.Interrupted:
+	case r.Interrupted, r.Cut && r.Verdict != check.Invalid:
 		return report.NotRun
 	case r.Verdict == check.Invalid:
 		return report.RunInvalid
@@ -107,6 +114,9 @@ type running struct {
 	nodes   *provision.Ready
 	inputs  []tested.Input
 
+	activity atomic.Pointer[string] // what the run is doing, or was doing when it was cut
+	tornDown <-chan error           // nil unless the cluster is being removed
+
 	timing    timing.Timing // set once the cluster serves
 	stopwatch timing.Stopwatch
 	recorder  *history.Recorder
@@ -114,17 +124,20 @@ type running struct {
 }
 
 // Do makes a run, from its directory to its reports. If ctx ends early, Do still heals, saves and
-// judges everything, and removes the cluster.
-func Do(ctx context.Context, q Request) (res Result) {
+// judges everything, and removes the cluster. If ctx has a budget, Do returns within
+// [timing.EndedBy] after it.
+func Do(ctx context.Context, q Request) Result {
 	r := &running{Request: q, secrets: newFilter(q.secretValues()...), began: time.Now()}
-	defer func() { res.Took, res.Inputs = time.Since(r.began), r.inputs }()
+	return r.withinBudget(ctx, r.do)
+}
+
+func (r *running) do(ctx context.Context) (res Result) {
+	defer func() { res.Inputs = r.inputs }()
 	r.stopwatch.Begin("prepare")
 	if err := r.open(); err != nil {
 		return Result{Failure: err}
 	}
-	defer func() { // at worst the end of a log is missing
-		_ = errors.Join(r.logFile.Close(), r.usage.Close(), r.dir.Close())
-	}()
+	defer r.close(ctx)
 	err := r.secrets.error(r.work(r.secrets.observed(ctx)))
 	if r.recorder == nil {
 		return r.notStarted(ctx, err)
@@ -140,10 +153,11 @@ func (r *running) work(ctx context.Context) (err error) {
 		r.log.Warn(text)
 	}
 	r.tellUntestedWorkloads()
-	if r.nodes, err = r.provide(ctx); err != nil {
+	nodes, err := r.provide(ctx)
+	if err != nil {
 		return err
 	}
-	defer r.nodes.Close()
+	r.nodes = nodes
 	if err := r.checkDigests(); err != nil {
 		return err
 	}
@@ -167,11 +181,20 @@ func (r *running) work(ctx context.Context) (err error) {
 	if r.recorder != nil {
 		err = errors.Join(err, r.recorder.Close())
 	}
-	if down := <-outcome.TornDown; down != nil {
-		r.log.Error("take the cluster down", "error", down)
-		r.say("could not remove everything: %v; raftcheck cleanup tries again", down)
-	}
+	r.tornDown = outcome.TornDown
+	r.awaitRemoval(ctx, timing.LogsBy) // a slow removal must not take the time for judging
 	return err
+}
+
+// close releases the runtime and the files of the run.
+func (r *running) close(ctx context.Context) {
+	if !r.awaitRemoval(ctx, timing.RemovedBy) {
+		r.log.Error("the budget left no time to remove the cluster; raftcheck cleanup removes the rest")
+	} else if r.nodes != nil {
+		r.nodes.Close()
+	}
+	// At worst the end of a log is missing.
+	_ = errors.Join(r.logFile.Close(), r.usage.Close(), r.dir.Close())
 }
 
 // nameGivenPlan makes the settings name the plan of a run that was given its plan, as a replay is.
@@ -245,8 +268,13 @@ func (r *running) begin(h history.Header, nodes []sut.Node) (_ harness.Recorder,
 
 // judge judges the history and writes the reports. failed is the error of the run itself, or nil.
 func (r *running) judge(ctx context.Context, failed error) Result {
-	res := Result{Dir: r.dir.Dir(), Interrupted: ctx.Err() != nil, Failure: failed}
-	ctx = context.WithoutCancel(ctx)
+	res := Result{Dir: r.dir.Dir(), Interrupted: isInterrupted(ctx), Failure: failed}
+	if comesFromCut(ctx, failed) {
+		r.log.Info("the budget ended a step of the run", "error", failed)
+		res.Failure, failed = nil, nil
+	}
+	ctx, cancel := timing.Linger(ctx, timing.JudgedBy)
+	defer cancel()
 	r.stopwatch.Begin("judge")
 	r.say("judging %d lines of history", r.recorder.Len())
 	j, err := Judge(ctx, r.dir, How{Catalog: r.catalog, Limit: r.Config.CheckLimit})
@@ -254,6 +282,7 @@ func (r *running) judge(ctx context.Context, failed error) Result {
 		res.Failure = errors.Join(failed, err)
 		return res
 	}
+	res.Cut = recordsCut(j.History) || timing.IsCut(ctx) && j.Verdict.Validity == check.Unknown
 	j.interrupted = res.Interrupted
 	if failed != nil {
 		j.failure = failed.Error()
@@ -277,13 +306,15 @@ func (r *running) judge(ctx context.Context, failed error) Result {
 
 // notStarted ends a run without a history. It removes the directory, unless that has logs of nodes.
 func (r *running) notStarted(ctx context.Context, failed error) Result {
-	res := Result{Dir: r.dir.Dir(), Interrupted: ctx.Err() != nil, Failure: failed}
-	if res.Interrupted {
+	res := Result{Dir: r.dir.Dir(), Interrupted: isInterrupted(ctx), Failure: failed}
+	if res.Cut = timing.IsCut(ctx); res.Cut {
+		res.Failure = r.cutError()
+	} else if res.Interrupted {
 		res.Failure = errors.New("interrupted before the first operation")
 	}
 	if logs := r.dir.Path(store.NodesDir); holdsText(logs) {
 		advice := "all logs are in " + logs
-		if first := hint.Of(failed); first != "" && !res.Interrupted {
+		if first := hint.Of(failed); first != "" && ctx.Err() == nil {
 			advice = first + "; " + advice
 		}
 		res.Failure = hint.Add(res.Failure, advice)

@@ -1,0 +1,29 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/timing"
+)
+
+// cutReason says why a run that a budget cut is not valid.
+const cutReason = "the budget cut the run before its end"
+
+// wasCut reports whether a budget cut the run.
+func (in *Input) wasCut() bool {
+	return in.History != nil && len(timeline.Observed(in.History, timing.CutObservation)) > 0
+}
+
+// excuseCut withdraws a result that may only be due to a cut: the store did not get its time to
+// recover, and pending operations were cancelled. Violations of safety stay, and so do the crashes
+// that the history records. A crash that only a log shows may have come after the cut, when nothing
+// recorded its excuse.
+func (r *Result) excuseCut() {
+	kind := KindOf(r.Checker)
+	crashed := r.Checker == NodeHealth{}.Name() &&
+		slices.ContainsFunc(r.Findings, func(f Finding) bool { return len(f.Ops) > 0 })
+	if (kind == Liveness || kind == Conduct) && r.Validity != NotObservable && !crashed {
+		*r = Result{Checker: r.Checker, Property: r.Property, Reason: cutReason}
+	}
+}

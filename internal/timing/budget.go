@@ -1,0 +1,65 @@
+package timing
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// ErrBudget is the cause of a context that a budget has ended.
+var ErrBudget = errors.New("the budget ended")
+
+// CutObservation is the observation in a history that a budget cut the run.
+const CutObservation = "budget_cut"
+
+// The steps that follow a cut must end by these times after the budget; see [Linger]. A step that
+// ends early leaves its time to the next.
+const (
+	AnswersBy = 1 * time.Second  // pending operations get their answers
+	HealedBy  = 4 * time.Second  // faults are healed
+	LogsBy    = 7 * time.Second  // the logs are complete, and judging begins
+	JudgedBy  = 12 * time.Second // checkers and pictures are told to stop
+	RemovedBy = 17 * time.Second // the cluster is removed
+	EndedBy   = 18 * time.Second // the run has its result, or is abandoned
+)
+
+// budgetKey is the key of the time at which the budget of a context ends.
+type budgetKey struct{}
+
+// WithBudget returns a context that ends at until with the cause [ErrBudget]. The zero time is no
+// limit, and an earlier budget of ctx stays in force.
+//
+// The context has no deadline, since code that sees [context.DeadlineExceeded] concludes that its
+// own limit has passed, and blames the node that it has waited for.
+func WithBudget(ctx context.Context, until time.Time) (context.Context, context.CancelFunc) {
+	if end, ok := ctx.Value(budgetKey{}).(time.Time); until.IsZero() || ok && end.Before(until) {
+		return context.WithCancel(ctx)
+	}
+	return cancelAt(context.WithValue(ctx, budgetKey{}, until), until)
+}
+
+// IsCut reports whether a budget has ended ctx.
+func IsCut(ctx context.Context) bool { return errors.Is(context.Cause(ctx), ErrBudget) }
+
+// Linger returns a context for clean-up. It outlives ctx, but outlives the budget of ctx only by
+// the given time.
+func Linger(ctx context.Context, by time.Duration) (context.Context, context.CancelFunc) {
+	ctx = context.WithoutCancel(ctx)
+	if end, ok := ctx.Value(budgetKey{}).(time.Time); ok {
+		return cancelAt(ctx, end.Add(by))
+	}
+	return context.WithCancel(ctx)
+}
+
+func cancelAt(ctx context.Context, at time.Time) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	left := time.Until(at)
+	if left <= 0 {
+		cancel(ErrBudget)
+	}
+	timer := time.AfterFunc(left, func() { cancel(ErrBudget) })
+	return ctx, func() {
+		timer.Stop()
+		cancel(nil)
+	}
+}
