@@ -115,7 +115,7 @@ func mutantsHunt() *cobra.Command {
 			"then, and the checker that did. Exit code 1 if a bug was never found.\n\n" +
 			"Each row is printed as soon as it is known, and each search is saved in the file of\n" +
 			"--results. The same command continues an interrupted hunt. It repeats searches if\n" +
-			"the node, the file of --system or raftcheck has changed.",
+			"the node, the file of --system or raftcheck has changed.\n\n" + deadlineHelp("--budget"),
 		Example: "  raftcheck mutants hunt E10 F04 --budget 5m --campaigns 3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if opts.Budget <= 0 || opts.Searches < 1 || opts.Jobs < 1 {

@@ -34,7 +34,7 @@ func replayCmd() *cobra.Command {
 			"the time at which the saved run broke its promise.\n\n" +
 			"If the plan of a failed run does not fail again, replay tries other plans: denser\n" +
 			"ones, with other seeds, and with short timeouts of the store. With -n it only does\n" +
-			"so if --search is set.\n\n" +
+			"so if --search is set.\n\n" + deadlineHelp("--search") + "\n\n" +
 			"Regression files, which shrink --keep-as writes, are named by their paths or by\n" +
 			"their directory. Each runs until a run is invalid or enough runs were valid.\n\n" +
 			"Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if any run\n" +

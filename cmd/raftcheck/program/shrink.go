@@ -1,14 +1,40 @@
 package program
 
 import (
+	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/reproduce"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 )
+
+// deadlineHelp returns the paragraph of a command's help about the flag that sets its budget.
+func deadlineHelp(flag string) string {
+	return flag + " is a deadline: runs in progress are cut, and judged for safety on what\n" +
+		"they recorded. Cleaning up and reporting take at most " + campaign.CleanupTime.String() + " more."
+}
+
+// judgeWithin is [openAndJudge] with a deadline.
+func judgeWithin(
+	cmd *cobra.Command, until time.Time, storeDir string, refs []string, how run.How,
+) (*run.Judged, error) {
+	whole := cmd.Context()
+	defer cmd.SetContext(whole)
+	ctx, cancel := campaign.WithBudget(whole, until)
+	defer cancel()
+	cmd.SetContext(ctx)
+	j, err := openAndJudge(cmd, storeDir, refs, how)
+	if err != nil && ctx.Err() != nil && whole.Err() == nil {
+		err = exit.With(exit.Unknown, hint.Add(
+			errors.New("the budget ended while the history was being judged"), "use a larger --budget"))
+	}
+	return j, err
+}
 
 func shrinkCmd() *cobra.Command {
 	var opts reproduce.ShrinkOptions
@@ -24,7 +50,7 @@ func shrinkCmd() *cobra.Command {
 			"failure rate.\n\n" +
 			"--keep-as reduces the plan in the same way, and writes a regression file for the\n" +
 			"repository of the store, which raftcheck replay, a suite and raftchecktest run. Ten\n" +
-			"runs measure its failure rate, even if --budget is spent.",
+			"or more runs measure its failure rate, if there is time.\n\n" + deadlineHelp("--budget"),
 		Example: "  raftcheck shrink latest\n  raftcheck shrink latest --faults --budget 15m\n" +
 			"  raftcheck shrink history.jsonl --binary bin/store --keep-as regressions/stale-read.yaml",
 		Args: wantArgs(1, "raftcheck shrink latest", "shrink requires one run, file or \"latest\""),
@@ -37,7 +63,8 @@ func shrinkCmd() *cobra.Command {
 			if err := checkBuildFlags(opts.Options); err != nil {
 				return err
 			}
-			j, err := openAndJudge(cmd, opts.Store, args, how)
+			opts.Began = time.Now()
+			j, err := judgeWithin(cmd, opts.Began.Add(opts.Budget), opts.Store, args, how)
 			if err != nil {
 				return err
 			}
@@ -51,7 +78,7 @@ func shrinkCmd() *cobra.Command {
 	f.BoolVar(&opts.Faults, "faults", false, "also shrink the plan, which takes many runs")
 	f.StringVar(&opts.OutPlan, "out-plan", "",
 		"file for the plan (default: core-plan.yaml in the run)")
-	f.DurationVar(&opts.Budget, "budget", 10*time.Minute, "time limit for shrinking the plan")
+	f.DurationVar(&opts.Budget, "budget", 10*time.Minute, "time limit for the whole command")
 	f.StringVar(&opts.KeepAs, "keep-as", "", "shrink the plan, and write it to this regression file")
 	buildFlags(f, &opts.Options)
 	savedPlanFlags(f, &opts.Options)

@@ -18,6 +18,8 @@ type candidate struct {
 	fill time.Duration
 	// shortValues drops the padding of values, which makes runs slow and which few bugs need.
 	shortValues bool
+	// asSaved keeps the times and the time limit of the saved run.
+	asSaved bool
 }
 
 // with returns the candidate with other steps.
@@ -52,6 +54,9 @@ func (c candidate) rounds(cfg config.Config) (n int, period time.Duration) {
 // firstRound returns the steps, moved to the beginning of the run.
 func (c candidate) firstRound(cfg config.Config) []nemesis.Step {
 	start := cfg.Quiet
+	if c.asSaved {
+		start = math.MaxInt64
+	}
 	for _, step := range c.steps {
 		start = min(start, step.At)
 	}
@@ -64,7 +69,9 @@ func (c candidate) plan(cfg config.Config) (config.Config, nemesis.Schedule) {
 	plan := campaign.Repeated(c.firstRound(cfg), n, period)
 	end := campaign.End(plan.Steps)
 	limit := max(end+campaign.AfterFaults, 3*campaign.AfterFaults).Round(time.Second)
-	if n == 1 { // the run may have been cut during a long fault, which a plan must not outlast
+	if c.asSaved {
+		limit = max(cfg.TimeLimit, end)
+	} else if n == 1 { // the run may have been cut during a long fault, which a plan must not outlast
 		limit = min(limit, max(cfg.TimeLimit.Round(time.Millisecond), end))
 	}
 	cfg.TimeLimit, cfg.LongFault = limit, 0

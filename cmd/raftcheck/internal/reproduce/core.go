@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
+	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // BrokenByCause returns the invalid results, and the findings of each, in the order of a report:
@@ -27,6 +30,34 @@ func BrokenByCause(rows []check.Result) (broken []check.Result) {
 		return a.Findings[0].Compare(b.Findings[0])
 	})
 	return broken
+}
+
+// coreNoticeAfter is the time after which the user is told that a history is still being shrunk.
+const coreNoticeAfter = 10 * time.Second
+
+// coreWithin is [Core] with a time limit, after which it returns the smallest proof so far.
+func coreWithin(
+	ctx context.Context, progress io.Writer, j *run.Judged, limit time.Duration,
+) (*history.History, check.Result, error) {
+	ctx, cancel := timing.WithBudget(ctx, time.Now().Add(limit))
+	defer cancel()
+	noticed := make(chan struct{})
+	notice := time.AfterFunc(coreNoticeAfter, func() {
+		fmt.Fprintf(progress, "shrinking the history, for up to %v\n", limit.Round(time.Second))
+		close(noticed)
+	})
+	core, row, err := Core(ctx, j)
+	if !notice.Stop() {
+		<-noticed
+	}
+	switch {
+	case !timing.IsCut(ctx):
+	case err != nil:
+		err = errors.New("the time for shrinking the history ended; use a larger --budget")
+	default:
+		fmt.Fprintln(progress, "the time for shrinking the history ended; fewer operations may suffice")
+	}
+	return core, row, err
 }
 
 // Core reduces the history to its core: the operations that prove the headline finding of the run.
@@ -53,7 +84,7 @@ func Core(ctx context.Context, j *run.Judged) (*history.History, check.Result, e
 		if j.Model != "" {
 			core.Header.Workload, core.Header.Model = "", j.Model
 		}
-		rechecked := c.Check(ctx, &check.Input{History: core, Promises: core.Header})
+		rechecked := recheck(ctx, c, core)
 		if rechecked.Validity != check.Invalid {
 			return nil, check.Result{}, fmt.Errorf("check the remaining operations: %s", rechecked.Reason)
 		}
@@ -61,4 +92,14 @@ func Core(ctx context.Context, j *run.Judged) (*history.History, check.Result, e
 		return core, BrokenByCause([]check.Result{rechecked})[0], nil
 	}
 	return nil, check.Result{}, lastErr
+}
+
+// recheck judges a core, even if the budget has ended the search for it.
+func recheck(ctx context.Context, c check.Checker, core *history.History) check.Result {
+	if timing.IsCut(ctx) {
+		var cancel context.CancelFunc
+		ctx, cancel = timing.Linger(ctx, timing.JudgedBy)
+		defer cancel()
+	}
+	return c.Check(ctx, &check.Input{History: core, Promises: core.Header})
 }

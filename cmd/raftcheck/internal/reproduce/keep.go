@@ -4,150 +4,95 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"reflect"
+	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
-	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/harness/scratch"
+	"github.com/raftcheck/raftcheck/harness/store"
 )
 
-// finish measures the failure rate of the reduced candidate, and writes its files. If the reduction
-// has made the failure much rarer, it measures the winner of the race, too, and keeps the better
-// plan.
-func (s *planShrinker) finish(ctx context.Context, best *entrant, reduced candidate) error {
-	m := s.measure(ctx, reduced)
-	if m.share() < best.evidence()/2 && !reflect.DeepEqual(reduced, best.candidate) {
-		fmt.Fprintln(s.env.Stdout, "the smallest plan fails rarely; measuring a larger plan")
-		if larger := s.measure(ctx, best.candidate); larger.share() > m.share() {
-			m = larger
-		}
-	}
-	if s.err != nil {
-		return s.err
-	}
-	if s.opts.KeepAs != "" {
-		if err := s.writeRegression(m); err != nil {
-			return err
-		}
-	}
-	if s.opts.OutPlan == "" {
-		return nil
-	}
-	return s.writePlan(m)
+// KeepOptions are the options of [Keep].
+type KeepOptions struct {
+	campaign.Options
+	// Failure names a failure of the run, see [campaign.Shows]. Path is the file to write.
+	Failure, Path string
+	// Until is the deadline. If it has passed or is zero, no run is made.
+	Until time.Time
 }
 
-// measured is a candidate with the results of runs that played no part in choosing it.
-type measured struct {
-	candidate
-	regression.Rate
-	build string // describes the build and the runtime of the runs
+// Kept describes the regression file that [Keep] wrote.
+type Kept struct {
+	// Replayed counts the new runs of the written plan; there may be none. Rate is what the file
+	// says: the same, but with the saved run if no new run failed.
+	Replayed, Rate regression.Rate
+	// Shrunk reports that the plan has fewer faults than the saved run.
+	Shrunk bool
 }
 
-func (m measured) share() float64 { return float64(m.Failed) / float64(max(m.Runs, 1)) }
-
-const (
-	// planRuns is the number of runs that measure the failure rate of a plan file, if there is time.
-	planRuns = 5
-	// A regression file gets minRuns runs in any case. While there is time, it gets up to maxRuns
-	// runs, until wantedFailures of them have failed.
-	minRuns, maxRuns, wantedFailures = 10, 100, 6
-)
-
-// measure measures how often a candidate fails. It makes at least one run. Runs without a verdict
-// do not count, just as they do not count when a regression file is run.
-func (s *planShrinker) measure(ctx context.Context, c candidate) measured {
-	m, begun := measured{candidate: c}, 0
-	cfg, _ := c.plan(s.replay.Config)
-	s.runAll(ctx, func() (*candidate, func(run.Result)) {
-		more := begun == 0 || begun < planRuns && s.campaign.Fits(cfg.TimeLimit)
-		if s.opts.KeepAs != "" {
-			more = begun < minRuns ||
-				begun < maxRuns && m.Failed < wantedFailures && s.campaign.Fits(cfg.TimeLimit)
-		}
-		if !more {
-			return nil, nil
-		}
-		begun++
-		return &c, func(res run.Result) {
-			if o := res.Outcome(); o != report.RunValid && o != report.RunInvalid {
-				return
-			}
-			if m.Runs++; s.reproduced(res) {
-				m.Failed++
-			}
-			m.build = "--runtime " + res.Report.Run.Runtime
-			for _, b := range res.Report.Run.Builds {
-				m.build += "; build " + report.Printable(b.String())
-			}
-		}
-	})
-	return m
-}
-
-// describe says what is left of the plan.
-func (s *planShrinker) describe(c candidate) string {
-	text := fmt.Sprintf("%d of %d faults are left after %d runs", len(c.steps),
-		len(s.replay.Schedule.Steps), s.runs)
-	switch n := s.roundsOf(c); {
-	case len(c.steps) == 0:
-		return fmt.Sprintf("the failure occurs without faults, after %d runs", s.runs)
-	case n > 1:
-		return fmt.Sprintf("%s, and come %d times in each run", text, n)
-	}
-	return text
-}
-
-// writePlan writes the plan to a file for raftcheck test --plan, and prints that command.
-func (s *planShrinker) writePlan(m measured) error {
-	cfg, plan := m.plan(s.replay.Config)
-	low, high := clopperPearson(m.Failed, m.Runs)
-	rateText := fmt.Sprintf("it broke the promise in %v runs (rate between %.0f and %.0f %%)",
-		m.Rate, 100*low, 100*high)
-	if cfg.Plan = s.opts.OutPlan; len(plan.Steps) == 0 {
-		cfg.Plan, cfg.Faults = "", []string{"none"}
-	}
-	command := settings.Command(cfg)
-	if cfg.Plan != "" {
-		write := func(w io.Writer) error { return plan.WritePlan(w, command, rateText) }
-		if err := output.Write(cfg.Plan, write); err != nil {
-			return err
-		}
-	}
-	fmt.Fprintf(s.env.Stdout, "\n%s; %s:\n  %s\n", s.describe(m.candidate), rateText, command)
-	return nil
-}
-
-// writeRegression writes the regression file, and prints how to use it.
-func (s *planShrinker) writeRegression(m measured) error {
-	if m.Failed == 0 {
-		return exit.With(exit.Unknown, hint.Add(fmt.Errorf("the best plan failed in none of %d further "+
-			"runs, so %s was not written", m.Runs, s.opts.KeepAs),
-			"a larger --budget gives a rare failure more runs"))
-	}
-	cfg, _ := m.plan(s.replay.Config)
-	if named := s.replay.named; cfg.UpgradeTo != "" { // name the builds, and not their copies
-		cfg.Image, cfg.Binary, cfg.Dockerfile = named.Image, named.Binary, named.Dockerfile
-		cfg.UpgradeTo = named.UpgradeTo
-	}
-	t := regression.Test{Path: s.opts.KeepAs, Failure: s.failure, Rate: m.Rate, Runs: m.RunsNeeded(),
-		Config: cfg, Steps: m.firstRound(s.replay.Config)}
-	t.Repeat, t.Period = m.rounds(s.replay.Config)
-	command := run.ReplayCommand(t.Path) + " --binary FILE"
-	restored, err := t.Write(command, "The failure rate was measured with "+m.build+".")
+// Keep writes a regression file for a failure of a run that this command has made. It first replays
+// the plan of the run, and then looks for a smaller plan while there is time. It writes the file
+// even if ctx has ended or no run can be made. It prints only to env.Stderr, and leaves no runs.
+func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Kept, error) {
+	saved, err := store.Open(opts.Store, runDir)
 	if err != nil {
-		return err
+		return Kept{}, err
 	}
-	if restored != "" {
-		terminal.PrintNotes(s.env.Stderr, []string{terminal.Sanitize(fmt.Sprintf("%s is not here or "+
-			"has changed, so the test uses the run's copy, now in %s; check the paths in it",
-			cfg.System, restored))})
+	defer saved.Close()
+	plan, err := campaign.OpenPlan(ctx, env, saved, runDir, opts.Options)
+	if err != nil {
+		return Kept{}, err
 	}
-	fmt.Fprintf(s.env.Stdout, "\n%s\n%q showed in %v runs of %v; %d runs miss it less than once in "+
-		"100 times:\n  %s\n", s.describe(m.candidate), t.Failure, t.Rate, cfg.TimeLimit, t.Runs, command)
-	return nil
+	env.Stdout = io.Discard
+	s := newPlanShrinker(&replay{Plan: plan, env: env, named: plan.Config}, opts.Failure, opts.Until,
+		ShrinkOptions{Options: opts.Options, KeepAs: opts.Path})
+	m := measured{candidate: candidate{steps: plan.Schedule.Steps, asSaved: true}}
+	if time.Until(opts.Until) > plan.Config.TimeLimit {
+		if m, err = s.improve(ctx, m); err != nil && ctx.Err() == nil {
+			terminal.PrintNotes(env.Stderr, []string{terminal.Sanitize(
+				fmt.Sprintf("the replays of %s ended early: %v", runDir, err))})
+		}
+	}
+	kept := Kept{Replayed: m.Rate, Shrunk: !m.asSaved}
+	if m.Failed == 0 {
+		m.Rate, m.biased = regression.Rate{Failed: 1, Runs: m.Runs + 1}, true
+	}
+	kept.Rate = m.Rate
+	return kept, s.writeRegression(m)
+}
+
+// firstReplays is the number of runs that the saved plan gets before any smaller plan.
+const firstReplays = 3
+
+// improve returns the saved plan with its rate, or a smaller plan whose rate is not much lower. The
+// result is usable even with an error.
+func (s *planShrinker) improve(ctx context.Context, own measured) (measured, error) {
+	limited, cancel := campaign.WithBudget(ctx, s.campaign.Until)
+	defer cancel()
+	if err := s.replay.FindBuild(limited, io.Discard); err != nil {
+		return own, err
+	}
+	dir, remove, err := scratch.Dir("keep")
+	if err != nil {
+		return own, err
+	}
+	defer remove()
+	s.replay.Config.Store = dir
+	s.sample(ctx, &own, func(begun int) bool { return begun < firstReplays })
+	// A few runs are unlikely to shrink a rare failure, and are better spent on its rate.
+	limit := s.replay.Config.TimeLimit
+	if len(own.steps) > 0 && (own.Failed > 0 || s.campaign.Fits(minRuns*limit)) {
+		// The reserve must suffice for a run even if the last run of the race ends late.
+		s.reserve = max(s.reserve, 2*limit)
+		if best := s.raceParts(ctx); best != nil {
+			small := s.measure(ctx, measured{candidate: s.reduce(ctx, best)})
+			if small.Failed > 0 && small.share() >= own.share()/2 {
+				return small, s.err
+			}
+		}
+	}
+	own = s.measure(ctx, own)
+	return own, s.err
 }

@@ -9,9 +9,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -36,6 +38,9 @@ func (e *entrant) evidence() float64 { return float64(e.reproduced) / float64(e.
 type race struct {
 	entrants []*entrant
 	begun    int
+	fill     time.Duration // the time that the rounds of a suspect fill
+	// below is a number of steps that every entrant must stay below; 0 means any number.
+	below int
 }
 
 const (
@@ -53,6 +58,9 @@ const (
 
 // add adds a candidate, unless the race is full or has a similar candidate.
 func (r *race) add(c candidate) {
+	if r.below > 0 && len(c.steps) >= r.below {
+		return
+	}
 	var key strings.Builder
 	fmt.Fprint(&key, c.fill, c.shortValues)
 	for _, step := range c.steps {
@@ -61,6 +69,15 @@ func (r *race) add(c candidate) {
 	similar := func(e *entrant) bool { return e.key == key.String() }
 	if len(r.entrants) < maxEntrants && !slices.ContainsFunc(r.entrants, similar) {
 		r.entrants = append(r.entrants, &entrant{candidate: c, key: key.String()})
+	}
+}
+
+// addSuspects adds the [suspects] of a failed run, with the other properties of like.
+func (r *race) addSuspects(
+	like candidate, h *history.History, plan nemesis.Schedule, rows []check.Result,
+) {
+	for _, steps := range suspects(h, plan, rows) {
+		r.add(like.with(steps).filling(r.fill))
 	}
 }
 
@@ -89,17 +106,11 @@ func (r *race) best() *entrant {
 }
 
 // race runs the whole plan and parts of it until one of them fails often, or only reserve is left
-// of the time. It returns nil if no run failed. It makes at least one run.
+// of the time. It returns nil if no run failed. Its first run may use the reserve.
 func (s *planShrinker) race(ctx context.Context, reserve time.Duration) *entrant {
 	p := s.replay
-	r, fill := &race{}, max(minFill, p.Config.TimeLimit)
-	addSuspects := func(
-		like candidate, h *history.History, plan nemesis.Schedule, rows []check.Result,
-	) {
-		for _, steps := range suspects(h, plan, rows) {
-			r.add(like.with(steps).filling(fill))
-		}
-	}
+	fill := max(minFill, p.Config.TimeLimit)
+	r := &race{fill: fill}
 	whole := candidate{steps: p.Schedule.Steps}
 	r.add(whole)
 	for _, whole.shortValues = range slices.Compact([]bool{p.Config.Load.ValueBytes > 0, false}) {
@@ -107,10 +118,35 @@ func (s *planShrinker) race(ctx context.Context, reserve time.Duration) *entrant
 			r.add(whole.filling(fill))
 		}
 		r.add(whole)
-		addSuspects(whole, p.History, p.Schedule, p.Results)
+		r.addSuspects(whole, p.History, p.Schedule, p.Results)
 	}
+	return s.runRace(ctx, r, reserve)
+}
+
+// raceParts is a race for little time: only parts of the plan enter, and their runs are about as
+// long as the saved run.
+func (s *planShrinker) raceParts(ctx context.Context) *entrant {
+	p := s.replay
+	r := &race{fill: p.Config.TimeLimit - campaign.AfterFaults, below: len(p.Schedule.Steps)}
+	if !s.campaign.Fits(p.Config.TimeLimit + s.reserve) {
+		return nil
+	}
+	r.addSuspects(candidate{}, p.History, p.Schedule, s.rowsWithFailure(p.Results))
+	r.add(candidate{})
+	return s.runRace(ctx, r, s.reserve+campaign.AfterFaults)
+}
+
+// rowsWithFailure returns the results that show the failure. Another failure may have come earlier.
+func (s *planShrinker) rowsWithFailure(rows []check.Result) []check.Result {
+	return slices.DeleteFunc(slices.Clone(rows), func(row check.Result) bool {
+		return !s.reproduced(run.Result{Report: &report.Report{Properties: []check.Result{row}}})
+	})
+}
+
+// runRace makes the runs of a race, and returns its winner or nil.
+func (s *planShrinker) runRace(ctx context.Context, r *race, reserve time.Duration) *entrant {
 	s.runAll(ctx, func() (*candidate, func(run.Result)) {
-		if r.begun > 0 && !s.campaign.Fits(fill+reserve) {
+		if r.begun > 0 && !s.campaign.Fits(r.fill+reserve) {
 			return nil, nil
 		}
 		e := r.next()
@@ -125,8 +161,8 @@ func (s *planShrinker) race(ctx context.Context, reserve time.Duration) *entrant
 				return
 			}
 			if h, err := history.ReadFile(filepath.Join(res.Dir, store.HistoryFile)); err == nil {
-				_, plan := e.plan(p.Config)
-				addSuspects(e.candidate, h, plan, res.Report.Properties)
+				_, plan := e.plan(s.replay.Config)
+				r.addSuspects(e.candidate, h, plan, res.Report.Properties)
 			}
 		}
 	})

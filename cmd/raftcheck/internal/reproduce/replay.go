@@ -101,6 +101,13 @@ func openReplay(
 	return r, plan.Announce(ctx, env)
 }
 
+// Campaign is [campaign.Plan.Campaign] for a campaign that says what it is waiting for.
+func (r *replay) Campaign(until time.Time) campaign.Campaign {
+	c := r.Plan.Campaign(until)
+	c.Progress = r.env.Stderr
+	return c
+}
+
 // run runs the plan up to n times and prints the rate.
 func (r *replay) run(ctx context.Context, n int) (tally, error) {
 	out, counts := r.env.Stdout, tally{}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -27,9 +28,12 @@ type ShrinkOptions struct {
 	// Out is the file for the operations, and OutPlan the file for the plan. By default both files
 	// are in the directory of the run.
 	Out, OutPlan string
-	Faults       bool          // also shrink the plan, and write it to OutPlan
-	KeepAs       string        // also shrink the plan, and write it to this regression file
-	Budget       time.Duration // time limit for shrinking the plan
+	Faults       bool   // also shrink the plan, and write it to OutPlan
+	KeepAs       string // also shrink the plan, and write it to this regression file
+	// Budget is the time limit for the history and the plan. It counts from Began, or from the call
+	// if Began is zero.
+	Budget time.Duration
+	Began  time.Time
 }
 
 // Shrink reduces the history of an invalid run to its core and, with opts.Faults or opts.KeepAs,
@@ -46,14 +50,26 @@ func Shrink(
 	if err := opts.choosePaths(j.Run); err != nil {
 		return err
 	}
+	if opts.Began.IsZero() {
+		opts.Began = time.Now()
+	}
 	var r *replay
 	if opts.Faults || opts.KeepAs != "" {
-		if r, err = openReplay(ctx, env, j.Run, ref, opts.Options); err != nil {
+		limited, cancel := campaign.WithBudget(ctx, opts.Began.Add(opts.Budget))
+		defer cancel()
+		r, err = openReplay(limited, env, j.Run, ref, opts.Options)
+		if limited.Err() != nil && ctx.Err() == nil {
+			return noTimeForRun(opts.Budget)
+		} else if err != nil {
 			return err
 		}
 	}
 	broken := BrokenByCause(j.Verdict.Results)
-	core, row, err := Core(ctx, j)
+	left := time.Until(opts.Began.Add(opts.Budget))
+	if r != nil {
+		left /= 4 // runs need most of the time
+	}
+	core, row, err := coreWithin(ctx, env.Stderr, j, left)
 	switch {
 	case ctx.Err() != nil:
 		return exit.With(exit.Interrupted, nil)
@@ -73,6 +89,12 @@ func Shrink(
 		at = 0
 	}
 	return shrinkPlan(ctx, r, j.Run.Dir(), broken[at], opts)
+}
+
+// noTimeForRun returns the error for a budget in which no run ended. It carries the exit code.
+func noTimeForRun(budget time.Duration) error {
+	return exit.With(exit.Unknown, hint.Add(
+		fmt.Errorf("the budget of %v ended before the first run did", budget), "use a larger --budget"))
 }
 
 // choosePaths sets the paths of the files to write, and checks that no file of the user is

@@ -28,12 +28,23 @@ type planShrinker struct {
 	replay   *replay
 	campaign campaign.Campaign
 	request  func(config.Config, *nemesis.Schedule) (run.Request, error)
-	failure  string // see [campaign.Shows]
+	failure  string        // see [campaign.Shows]
+	budget   time.Duration // the time that was left at the beginning
+	reserve  time.Duration // the part of the budget that is kept for measuring the result
 
 	tries       int    // maximum number of runs for a smaller plan
 	lastFailure string // directory of the latest run that showed the failure
 	runs        int    // number of runs so far
 	err         error  // the error that ends the search
+}
+
+func newPlanShrinker(r *replay, failure string, until time.Time, opts ShrinkOptions) *planShrinker {
+	s := &planShrinker{env: r.env, opts: opts, replay: r, failure: failure,
+		request: explore.Requests(r.env), campaign: r.Campaign(until), budget: max(time.Until(until), 0)}
+	if s.reserve = s.budget / 5; opts.KeepAs != "" {
+		s.reserve = s.budget / 3
+	}
+	return s
 }
 
 // shrinkPlan reduces the plan of a run to the fewest and shortest faults that still cause the
@@ -44,8 +55,7 @@ func shrinkPlan(
 ) error {
 	out, planned := r.env.Stdout, len(r.Schedule.Steps)
 	r.Cut(r.Until)
-	s := &planShrinker{env: r.env, opts: opts, replay: r, failure: failureOf(broken),
-		request: explore.Requests(r.env), campaign: r.Campaign(time.Now().Add(opts.Budget))}
+	s := newPlanShrinker(r, failureOf(broken), opts.Began.Add(opts.Budget), opts)
 	defer func() {
 		// An error affects only the link "latest".
 		_ = campaign.MarkLatest(opts.Store, s.lastFailure, savedDir)
@@ -55,17 +65,19 @@ func shrinkPlan(
 			later, planned)
 	}
 	fmt.Fprintf(out, "\nshrinking the plan for up to %v, with up to %d clusters at once; a plan "+
-		"fails\nif a run shows %q again\n\nrun  faults  rounds\n", opts.Budget.Round(time.Second),
+		"fails\nif a run shows %q again\n\nrun  faults  rounds\n", s.budget.Round(time.Second),
 		s.campaign.AtOnce, s.failure)
-	best := s.race(ctx, opts.Budget/2)
+	best := s.race(ctx, s.budget/2)
 	if best == nil && s.findOtherPlan(ctx) {
 		// That plan has just failed, so it is worth measuring even if no time is left for a race.
 		found := &entrant{candidate: candidate{steps: s.replay.Schedule.Steps}, ended: 1, reproduced: 1}
-		best = cmp.Or(s.race(ctx, opts.Budget/4), found)
+		best = cmp.Or(s.race(ctx, s.budget/4), found)
 	}
 	switch {
 	case s.err != nil:
 		return s.err
+	case best == nil && s.runs == 0:
+		return noTimeForRun(opts.Budget)
 	case best == nil:
 		return exit.With(exit.Unknown, hint.Add(
 			fmt.Errorf("neither the whole plan nor a part of it failed again in %d runs", s.runs),
@@ -142,7 +154,7 @@ func (s *planShrinker) reduce(ctx context.Context, best *entrant) candidate {
 	s.tries = int(math.Round(2.5 * float64(best.ended) / float64(best.reproduced)))
 	s.tries = min(max(s.tries, minTries), maxTries)
 	c := best.candidate
-	if short := (candidate{c.steps, c.fill, true}); !c.shortValues &&
+	if short := (candidate{steps: c.steps, fill: c.fill, shortValues: true}); !c.shortValues &&
 		s.replay.Config.Load.ValueBytes > 0 && s.stillFails(ctx, short, twice) {
 		c = short
 	}
@@ -168,18 +180,15 @@ func (s *planShrinker) reduce(ctx context.Context, best *entrant) candidate {
 	return c
 }
 
-// stillFails reports whether a candidate fails needed times in s.tries runs. It returns false
-// without a run once only the time for measuring the result is left.
+// stillFails reports whether a candidate fails needed times in s.tries runs. It starts no run
+// once only the time for measuring the result is left.
 func (s *planShrinker) stillFails(ctx context.Context, c candidate, needed int) bool {
 	cfg, _ := c.plan(s.replay.Config)
-	if s.err != nil || !s.campaign.Fits(cfg.TimeLimit+s.opts.Budget/5) {
-		return false
-	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	begun, ended, failures := 0, 0, 0
 	s.runAll(ctx, func() (*candidate, func(run.Result)) {
-		if begun == s.tries {
+		if begun == s.tries || !s.campaign.Fits(cfg.TimeLimit+s.reserve) {
 			return nil, nil
 		}
 		begun++
@@ -208,7 +217,11 @@ func (s *planShrinker) runAll(ctx context.Context, next func() (*candidate, func
 		}
 		cfg, plan := c.plan(s.replay.Config)
 		q, err := s.request(cfg, &plan)
-		return &campaign.Job{Request: q, Interrupted: campaign.RemoveRun, Ended: func(res run.Result) {
+		return &campaign.Job{Request: q, Interrupted: s.discard, Ended: func(res run.Result) {
+			if res.Cut && !s.reproduced(res) { // the failure might still have come
+				s.discard(res)
+				return
+			}
 			ended(res)
 			word, where := "passes", ""
 			switch {
@@ -231,6 +244,14 @@ func (s *planShrinker) runAll(ctx context.Context, next func() (*candidate, func
 	case err != nil:
 		s.err = exit.With(exit.Usage, err)
 	}
+}
+
+// discard removes a run that ended early and says nothing about its plan.
+func (s *planShrinker) discard(res run.Result) {
+	if res.Cut {
+		fmt.Fprintf(s.env.Stdout, "the budget cut a run that was %s\n", res.CutWhile)
+	}
+	campaign.RemoveRun(res)
 }
 
 // errDecided ends the runs of a candidate whose further results would change nothing.

@@ -1,0 +1,177 @@
+package reproduce
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"reflect"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+// finish measures the failure rate of the reduced candidate, and writes its files. If the reduction
+// has made the failure much rarer, it measures the winner of the race, too, and keeps the better
+// plan.
+func (s *planShrinker) finish(ctx context.Context, best *entrant, reduced candidate) error {
+	m := s.measure(ctx, measured{candidate: reduced})
+	winner := measured{candidate: best.candidate}
+	if reflect.DeepEqual(reduced, best.candidate) {
+		winner = m
+	} else if m.Runs > 0 && m.share() < best.evidence()/2 {
+		fmt.Fprintln(s.env.Stdout, "the smallest plan fails rarely; measuring a larger plan")
+		if winner = s.measure(ctx, winner); winner.share() > m.share() {
+			m = winner
+		}
+	}
+	if m.Failed == 0 && winner.Runs < planRuns { // too few runs to outweigh those of the race
+		m = measured{candidate: best.candidate, biased: true}
+		m.Rate = regression.Rate{Failed: best.reproduced, Runs: best.ended + winner.Runs}
+	}
+	if s.err != nil {
+		return s.err
+	}
+	if m.biased {
+		fmt.Fprintln(s.env.Stdout, biasedRate)
+	}
+	if s.opts.KeepAs != "" {
+		if err := s.writeRegression(m); err != nil {
+			return err
+		}
+	}
+	if s.opts.OutPlan == "" {
+		return nil
+	}
+	return s.writePlan(m)
+}
+
+// measured is a candidate with the results of runs that played no part in choosing it.
+type measured struct {
+	candidate
+	regression.Rate
+	build  string // describes the build and the runtime of the runs
+	biased bool   // no such run failed, so the rate includes the runs that chose the candidate
+}
+
+// biasedRate is the caveat for [measured.biased].
+const biasedRate = "The failure rate includes the runs that led to this plan, so it may be too high."
+
+func (m measured) share() float64 { return float64(m.Failed) / float64(max(m.Runs, 1)) }
+
+const (
+	// planRuns is the number of runs that measure the failure rate of a plan file, if there is time.
+	planRuns = 5
+	// While there is time, a regression file gets minRuns runs, and then up to maxRuns runs, until
+	// wantedFailures of them have failed.
+	minRuns, maxRuns, wantedFailures = 10, 100, 6
+)
+
+// measure returns m with as many further runs as its file needs, and as the time allows.
+func (s *planShrinker) measure(ctx context.Context, m measured) measured {
+	s.sample(ctx, &m, func(begun int) bool {
+		if s.opts.KeepAs == "" {
+			return begun < planRuns
+		}
+		return begun < minRuns || begun < maxRuns && m.Failed < wantedFailures
+	})
+	return m
+}
+
+// sample adds runs to m while there is time and more returns true. Runs without a verdict do not
+// count, just as they do not count when a regression file is run. Nor do runs that were cut, which
+// could only count as failures.
+func (s *planShrinker) sample(ctx context.Context, m *measured, more func(begun int) bool) {
+	begun := m.Runs
+	cfg, _ := m.plan(s.replay.Config)
+	s.runAll(ctx, func() (*candidate, func(run.Result)) {
+		if !more(begun) || !s.campaign.Fits(cfg.TimeLimit) {
+			return nil, nil
+		}
+		begun++
+		return &m.candidate, func(res run.Result) {
+			if o := res.Outcome(); res.Cut || o != report.RunValid && o != report.RunInvalid {
+				return
+			}
+			if m.Runs++; s.reproduced(res) {
+				m.Failed++
+			}
+			m.build = "--runtime " + res.Report.Run.Runtime
+			for _, b := range res.Report.Run.Builds {
+				m.build += "; build " + report.Printable(b.String())
+			}
+		}
+	})
+}
+
+// describe says what is left of the plan.
+func (s *planShrinker) describe(c candidate) string {
+	text := fmt.Sprintf("%d of %d faults are left after %d runs", len(c.steps),
+		len(s.replay.Schedule.Steps), s.runs)
+	switch n := s.roundsOf(c); {
+	case len(c.steps) == 0:
+		return fmt.Sprintf("the failure occurs without faults, after %d runs", s.runs)
+	case n > 1:
+		return fmt.Sprintf("%s, and come %d times in each run", text, n)
+	}
+	return text
+}
+
+// writePlan writes the plan to a file for raftcheck test --plan, and prints that command.
+func (s *planShrinker) writePlan(m measured) error {
+	cfg, plan := m.plan(s.replay.Config)
+	low, high := clopperPearson(m.Failed, m.Runs)
+	rateText := fmt.Sprintf("it broke the promise in %v runs (rate between %.0f and %.0f %%)",
+		m.Rate, 100*low, 100*high)
+	if cfg.Plan = s.opts.OutPlan; len(plan.Steps) == 0 {
+		cfg.Plan, cfg.Faults = "", []string{"none"}
+	}
+	command := settings.Command(cfg)
+	if cfg.Plan != "" {
+		write := func(w io.Writer) error { return plan.WritePlan(w, command, rateText) }
+		if err := output.Write(cfg.Plan, write); err != nil {
+			return err
+		}
+	}
+	fmt.Fprintf(s.env.Stdout, "\n%s; %s:\n  %s\n", s.describe(m.candidate), rateText, command)
+	return nil
+}
+
+// writeRegression writes the regression file, and prints how to use it.
+func (s *planShrinker) writeRegression(m measured) error {
+	if m.Failed == 0 {
+		return exit.With(exit.Unknown, hint.Add(fmt.Errorf("the best plan failed in none of %d further "+
+			"runs, so %s was not written", m.Runs, s.opts.KeepAs),
+			"a larger --budget gives a rare failure more runs"))
+	}
+	cfg, _ := m.plan(s.replay.Config)
+	if named := s.replay.named; cfg.UpgradeTo != "" { // name the builds, and not their copies
+		cfg.Image, cfg.Binary, cfg.Dockerfile = named.Image, named.Binary, named.Dockerfile
+		cfg.UpgradeTo = named.UpgradeTo
+	}
+	t := regression.Test{Path: s.opts.KeepAs, Failure: s.failure, Rate: m.Rate, Runs: m.RunsNeeded(),
+		Config: cfg, Steps: m.firstRound(s.replay.Config)}
+	t.Repeat, t.Period = m.rounds(s.replay.Config)
+	command := run.ReplayCommand(t.Path) + " --binary FILE"
+	origin := "The failure rate was measured with " + m.build + "."
+	if m.biased {
+		origin = biasedRate
+	}
+	restored, err := t.Write(command, origin)
+	if err != nil {
+		return err
+	}
+	if restored != "" {
+		terminal.PrintNotes(s.env.Stderr, []string{terminal.Sanitize(fmt.Sprintf("%s is not here or "+
+			"has changed, so the test uses the run's copy, now in %s; check the paths in it",
+			cfg.System, restored))})
+	}
+	fmt.Fprintf(s.env.Stdout, "\n%s\n%q showed in %v runs of %v; %d runs miss it less than once in "+
+		"100 times:\n  %s\n", s.describe(m.candidate), t.Failure, t.Rate, cfg.TimeLimit, t.Runs, command)
+	return nil
+}
