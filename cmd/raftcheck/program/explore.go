@@ -2,10 +2,8 @@ package program
 
 import (
 	"cmp"
-	"context"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,24 +12,21 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/dirlock"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/reproduce"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/suite"
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
 // exploreFlags are the flags of `raftcheck explore`.
 type exploreFlags struct {
-	explore.Options
+	suite.ExploreOptions
 	cfg        config.Config
 	configFile string
 }
 
 func exploreCmd() *cobra.Command {
-	flags := exploreFlags{cfg: config.Default()}
-	flags.cfg.TimeLimit, flags.cfg.Faults = explore.TimeLimit, []string{"all"}
-	flags.cfg.OnEvents = explore.OnEvents // so that --event works without --on-events
+	flags := exploreFlags{cfg: explore.Defaults(config.Default())}
 	cmd := &cobra.Command{
 		Use:   "explore",
 		Short: "Search for bugs with many short, varied runs",
@@ -41,10 +36,10 @@ func exploreCmd() *cobra.Command {
 			"Raft is weak, strike during it, and then make the cluster depend on the node. Each\n" +
 			"search begins with the scenarios that earlier searches have tried least.\n\n" +
 			"When a run breaks a promise in a new way, explore runs its plan again to measure\n" +
-			"the failure rate, and shrinks the plan. At the end it writes a table and a page,\n" +
-			"like a suite.\n\n" +
-			"Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if no run\n" +
-			"was valid, else 0; 130 if interrupted.",
+			"the failure rate, and shrinks the plan to a regression file. This is the search of\n" +
+			"a night (raftcheck suite), with the same reports, but without earlier nights.\n\n" +
+			"Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if most runs\n" +
+			"had no verdict, else 0; 130 if interrupted.",
 		Example: "  raftcheck explore --budget 30m\n" +
 			"  raftcheck explore --system etcd --binary bin/etcd-3.6.16 --workload register",
 		RunE: func(cmd *cobra.Command, _ []string) error { return runExplore(cmd, flags) },
@@ -60,6 +55,7 @@ func exploreCmd() *cobra.Command {
 	f.BoolVar(&flags.FailFast, "fail-fast", false,
 		"start no new run after an invalid one; with --replays 0,\n"+
 			"end there at once, without shrinking its plan")
+	f.StringVar(&flags.Known, "known", "", knownUsage)
 	f.StringVar(&flags.Out, "out", "", "directory of the page (default: explore in the store)")
 	f.StringVar(&flags.configFile, "config", "", "a settings file (YAML); flags take precedence")
 	f.AddFlagSet(settings.Flags(&flags.cfg))
@@ -84,13 +80,7 @@ func runExplore(cmd *cobra.Command, flags exploreFlags) error {
 	if err := cmp.Or(usageErr, results.RetractSuite(flags.Out)); err != nil {
 		return err
 	}
-	env := envOf(cmd)
-	flags.Shrink = func(ctx context.Context, judged *run.Judged, budget time.Duration) error {
-		return reproduce.Shrink(ctx, env, judged, judged.Run.Dir(), reproduce.ShrinkOptions{
-			Faults: true, Budget: budget,
-			Options: campaign.Options{Store: flags.cfg.Store, Jobs: flags.Jobs, Fake: flags.cfg.Fake}})
-	}
-	return explore.Explore(cmd.Context(), env, space, flags.Options)
+	return suite.Explore(cmd.Context(), envOf(cmd), space, flags.ExploreOptions)
 }
 
 // space reads the settings, and returns what the search varies. Every error is about the arguments.
@@ -106,12 +96,6 @@ func (f *exploreFlags) space(cmd *cobra.Command) (space explore.Space, err error
 			f.Scenarios)
 	case err != nil:
 		return space, err
-	case f.cfg.Plan != "":
-		return space, exit.Usagef("raftcheck replay runs one plan many times",
-			"--plan: explore draws its plans")
-	case slices.Contains(f.cfg.Faults, run.ExternalFaults):
-		return space, exit.Usagef("raftcheck test --faults external",
-			"--faults external: explore draws its faults")
 	}
 	if space, err = explore.SpaceOf(envOf(cmd).Catalog, f.cfg, cmd.Flags().Changed); err != nil {
 		return space, exit.With(exit.Usage, from.Locate(err))

@@ -3,83 +3,113 @@ package program
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/suite"
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
+const suiteHelp = `Test a store for a night. The budget goes, in this order, to regression files, to the
+plans of failures that are still open, to the grid (every combination of the systems,
+workloads, sets of faults and seeds in the file), and to a search for bugs. A file
+without the key search has only regression files and a grid.
+
+At the end it shows which failures are new, remaining or fixed, and writes index.html,
+junit.xml, summary.md and suite.json to --out. Keep suite.json between nights: it has
+the earlier results, and the plans of open failures.
+
+Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if the night
+proves too little or lacked time (see --budget-exhausted), else 0; 130 if interrupted.
+--resume continues an interrupted suite.`
+
+const knownUsage = "a file of known issues (YAML), which do not make it fail; see docs/CI.md"
+
+// suiteInitFlags are the flags that name the store for suite --init.
+var suiteInitFlags = []string{"system", "binary", "image", "dockerfile"}
+
 func suiteCmd() *cobra.Command {
 	var opts suite.Options
-	var printExample bool
-	overrides := config.Default()
-	all := settings.Flags(&overrides)
-	opts.Overrides = pflag.NewFlagSet("over", pflag.ContinueOnError)
-	for _, name := range []string{"store", "runtime", "time-limit"} {
-		opts.Overrides.AddFlag(all.Lookup(name))
-	}
+	var printFile bool
+	cfg := config.Default()
 	cmd := &cobra.Command{
 		Use:   "suite FILE",
-		Short: "Make many runs from a YAML file: systems, workloads, faults, seeds",
-		Long: "Run every combination of the systems, workloads, sets of faults and seeds in a YAML\n" +
-			"file. Runs that failed the last time come first, then those for which there was no\n" +
-			"time, then the combinations that add most. At the end it shows which failures are\n" +
-			"new, remaining or fixed, and writes index.html, junit.xml, summary.md and suite.json\n" +
-			"to --out. Keep suite.json between nights: it has the earlier results.\n\n" +
-			"Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if any run\n" +
-			"was unknown or there was no time for it (see --budget-exhausted), else 0; 130 if\n" +
-			"interrupted. --resume continues an interrupted suite.",
-		Example: "  raftcheck suite --init > nightly.yaml\n  raftcheck suite nightly.yaml --budget 2h\n" +
-			"  raftcheck suite nightly.yaml --shard 1/4 --known known.yaml\n" +
+		Short: "Run a night from a YAML file: regression files, a grid of runs, a search",
+		Long:  suiteHelp,
+		Example: "  raftcheck suite --init --system store.yaml > nightly.yaml\n" +
+			"  raftcheck suite nightly.yaml\n" +
+			"  raftcheck suite nightly.yaml --budget 2h --shard 1/4 --known known.yaml\n" +
 			"  raftcheck suite merge part-*/",
-		Args: func(_ *cobra.Command, args []string) error {
-			if printExample == (len(args) == 0) && len(args) <= 1 {
+		Args: func(cmd *cobra.Command, args []string) error {
+			if i := slices.IndexFunc(suiteInitFlags, cmd.Flags().Changed); i >= 0 && !printFile {
+				return exit.Usagef("set it under systems in the file", "--%s goes with --init",
+					suiteInitFlags[i])
+			}
+			if printFile == (len(args) == 0) && len(args) <= 1 {
 				return nil
 			}
 			return exit.Usagef("raftcheck suite --init > nightly.yaml", "suite requires one file, or --init")
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if printExample {
-				_, err := fmt.Fprint(cmd.OutOrStdout(), suite.Example)
-				return err
+			if printFile {
+				return suite.Init(envOf(cmd), cfg, opts.Budget)
 			}
-			opts.Store = overrides.Store
+			opts.Store, opts.SearchJobs = cfg.Store, opts.Jobs
 			if opts.Out == "" {
-				opts.Out = filepath.Join(overrides.Store, "suite")
+				opts.Out = filepath.Join(cfg.Store, "suite")
 			}
 			if !cmd.Flags().Changed("seed") {
 				opts.Seed = newSeed()
 			}
+			if !cmd.Flags().Changed("jobs") {
+				opts.Jobs, opts.SearchJobs = 1, campaign.Carried(explore.Nodes)
+			}
 			return suite.Run(cmd.Context(), envOf(cmd), args[0], opts)
 		},
 	}
-	f := cmd.Flags()
+	f, all := cmd.Flags(), settings.Flags(&cfg)
 	f.SortFlags = false
-	f.BoolVar(&printExample, "init", false, "print an example file")
-	f.DurationVar(&opts.Budget, "budget", 0, "start no run that would end later (default: no limit)")
+	f.BoolVar(&printFile, "init", false, "print the file of a night for a store")
+	for _, name := range suiteInitFlags {
+		flag := all.Lookup(name)
+		flag.Usage = "with --init: " + flag.Usage
+		f.AddFlag(flag)
+	}
+	opts.Overrides = pflag.NewFlagSet("over", pflag.ContinueOnError)
+	for _, name := range []string{"store", "runtime", "time-limit"} {
+		opts.Overrides.AddFlag(all.Lookup(name))
+	}
+	addSuiteFlags(f, &opts)
+	cmd.AddCommand(suiteMergeCmd())
+	return cmd
+}
+
+// addSuiteFlags adds the flags with which a night is run.
+func addSuiteFlags(f *pflag.FlagSet, opts *suite.Options) {
+	f.DurationVar(&opts.Budget, "budget", 0, fmt.Sprintf("time limit for the night; cleaning up "+
+		"takes at most %v more\n(default: the budget in the file)", campaign.CleanupTime))
 	f.StringVar(&opts.BudgetExhausted, "budget-exhausted", "unknown",
 		"what it means if the budget left no time for some runs and\n"+
 			"all others were valid: ok (exit code 0) or unknown (2)")
-	f.IntVar(&opts.Jobs, "jobs", 1, "maximum number of runs at once; each needs two "+
-		"processors,\nor speed cannot be compared")
+	f.IntVar(&opts.Jobs, "jobs", 0, "maximum number of runs at once (default: 1 in the grid, "+
+		"so that\nspeed can be compared, and in a search as many as the machine carries)")
 	f.BoolVar(&opts.FailFast, "fail-fast", false, "start no run after an invalid one")
 	f.Var(&opts.Shard, "shard", "run only part I of N, such as 1/4")
 	f.BoolVar(&opts.Resume, "resume", false, "continue the interrupted suite in --out")
-	f.Uint64Var(&opts.Seed, "seed", 0, "seed for the new seeds (default: random)")
-	f.StringVar(&opts.Known, "known", "", "a file of known issues (YAML), which do not make it "+
-		"fail; see docs/CI.md")
+	f.Uint64Var(&opts.Seed, "seed", 0, "seed for the new seeds and the search (default: random)")
+	f.StringVar(&opts.Known, "known", "", knownUsage)
 	f.IntVar(&opts.KeepLast, "keep-last", 0, "at the end, compress the valid runs of the store "+
 		"except the last N;\nthey can still be checked and shown (default: none)")
 	f.StringVar(&opts.Out, "out", "", "directory of the suite's files (default: suite in the store)")
 	addSuiteBisectFlags(f, &opts.Bisect)
 	f.AddFlagSet(opts.Overrides)
 	fakeFlag(f, &opts.Fake)
-	cmd.AddCommand(suiteMergeCmd())
-	return cmd
 }
 
 func suiteMergeCmd() *cobra.Command {

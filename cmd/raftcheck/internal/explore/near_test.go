@@ -27,7 +27,7 @@ func TestSearchContinuesUntilAFailureReproduces(t *testing.T) {
 		}}
 	end := func(res run.Result) {
 		t.Helper()
-		job, err := s.next()
+		job, err := s.Next()
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -119,8 +119,8 @@ func (s Space) cluster(c config.Config) scenario.Cluster {
 	return k
 }
 
-// clusters describes the clusters that the runs of a search can have, the usual cluster first.
-func (s Space) clusters() []scenario.Cluster {
+// Clusters describes the clusters that the runs of a search can have, the usual cluster first.
+func (s Space) Clusters() []scenario.Cluster {
 	c := s.Base
 	if !s.fixed("nodes") {
 		c.Nodes = max(c.Nodes, Nodes)

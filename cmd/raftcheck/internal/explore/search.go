@@ -8,12 +8,13 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/known"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/scenario"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -40,12 +41,16 @@ type Search struct {
 	// run. After an error the search draws other settings, since drawn settings may conflict with the
 	// fixed settings, or need more time.
 	Request func(config.Config, *nemesis.Schedule) (run.Request, error)
+	// Known are the failures that are neither listed in Failures nor repeated.
+	Known known.Issues
+	// System names the system in the rows of the runs. Their links start from the directory Out.
+	System, Out string
 	// Replays is how often the first run of each failure is repeated.
 	Replays int
 	// FailFast starts no new run after a failure. Without Replays it also interrupts the current
 	// runs.
 	FailFast bool
-	// Reserve is the time that is kept for shrinking plans if there are failures.
+	// Reserve is the time that is left unused at the end. Ended may change it.
 	Reserve time.Duration
 	// Ended is called with each run after it was counted.
 	Ended func(Run)
@@ -56,53 +61,47 @@ type Search struct {
 	Drawn int
 	// Failures lists the failures in the order in which they were found.
 	Failures []*Find
-	// Outcomes counts the drawn runs by outcome. Undecided counts the runs without a verdict by
-	// reason.
-	Outcomes  map[report.Outcome]int
-	Undecided map[string]int
-	// Ops and Faults count the operations and the installed faults of the valid runs.
-	Ops, Faults int
+	// Outcomes counts the drawn runs by outcome.
+	Outcomes map[report.Outcome]int
 	// Situations counts how often each situation occurred. A situation is a fault, its target, and the
 	// other faults that were in force when the fault began.
 	Situations map[string]int
 	// EventCoverage counts the faults that began at an event.
 	EventCoverage EventCoverage
 
-	random   int     // how many settings of random runs were drawn
-	toReplay []*Find // each failure as often as its first run is still to be repeated
-	stop     func()  // interrupts all runs
+	sets     map[string]int // how many runs had each set of failures
+	random   int            // how many settings of random runs were drawn
+	toReplay []*Find        // each failure as often as its first run is still to be repeated
+	stop     func()         // interrupts all runs
 }
 
 // Find is a failure that the search has found.
 type Find struct {
-	// Symptom is the first symptom of the failure.
-	Symptom
+	// Problem is how the failure first showed.
+	Problem report.Problem
 	// First is the first run that showed the failure. Number is the position of that run among the
 	// drawn runs, and Config and Plan are its settings and its plan.
 	First  run.Result
 	Number int
 	Config config.Config
 	Plan   *nemesis.Schedule // nil if the settings draw it
-	// Seen counts the drawn runs that showed the failure. Tried counts the repetitions of First, and
-	// Reproduced the repetitions that showed the failure.
-	Seen, Tried, Reproduced int
+	// Tried counts the repetitions of First, and Reproduced the repetitions that showed the failure.
+	Tried, Reproduced int
 }
 
-// whyUndecided returns why a run has no verdict, and names what was not tested.
-func whyUndecided(rep *report.Report, p report.Problem) string {
-	for _, row := range rep.Properties {
-		for _, f := range row.Findings {
-			if row.Checker == p.Checker && f.Class == p.Class && class.Class(f.Class).NamesUntested() {
-				return p.Checker + ": " + f.Text
-			}
-		}
-	}
-	return p.Checker + ": " + p.Class
-}
+// Name returns the name of the failure. It does not depend on the checker that found it.
+func (f *Find) Name() string { return f.Problem.Failure() }
 
 // Run is a run that has ended.
 type Run struct {
 	run.Result
+	// Config and Plan are the arguments of [Search.Request] that repeat the run.
+	Config config.Config
+	Plan   *nemesis.Schedule
+	// Row describes a drawn run, with the known issues applied.
+	Row report.SuiteRun
+	// Keep reports that the run is worth keeping, see [Search.IsExample].
+	Keep bool
 	// Find is the failure that the run showed, or nil. New reports that the run was the first to show
 	// the failure. Replay reports that the run repeated Find.First, whatever the run showed.
 	Find        *Find
@@ -112,28 +111,25 @@ type Run struct {
 	Refused map[string]string
 }
 
-// Run searches. It returns an error if the settings are invalid.
+// Run searches. It returns an error if the settings are invalid, or if the campaign gives up.
+// Another call continues the search.
 func (s *Search) Run(ctx context.Context) error {
-	s.Outcomes, s.Situations = map[report.Outcome]int{}, map[string]int{}
-	s.Undecided = map[string]int{}
 	ctx, s.stop = context.WithCancel(ctx)
 	defer s.stop()
-	return s.Campaign.Run(ctx, s.next)
+	return s.Campaign.Run(ctx, s.Next)
 }
 
-// next returns the next run: a repetition of a failed run, or else a newly drawn run.
-func (s *Search) next() (*campaign.Job, error) {
-	if !s.hasTime() {
-		return nil, nil
-	}
-	if len(s.toReplay) > 0 {
+// Next returns the next run: a repetition of a failed run, or else a newly drawn run. It is for
+// callers that run the campaign themselves, to make other runs in between.
+func (s *Search) Next() (*campaign.Job, error) {
+	if len(s.toReplay) > 0 && s.Campaign.Fits(s.toReplay[0].Config.TimeLimit) {
 		f := s.toReplay[0]
 		s.toReplay = s.toReplay[1:]
 		q, err := s.Request(f.Config, f.Plan)
 		return &campaign.Job{Request: q, Interrupted: s.Interrupted,
 			Ended: func(res run.Result) { s.replayed(f, res) }}, err
 	}
-	if s.FailFast && len(s.Failures) > 0 {
+	if !s.hasTime() || s.FailFast && len(s.Failures) > 0 {
 		return nil, nil
 	}
 	q, scenarios, err := s.draw()
@@ -148,11 +144,7 @@ func (s *Search) next() (*campaign.Job, error) {
 
 // hasTime reports whether there is time for another run. The first run is always made.
 func (s *Search) hasTime() bool {
-	limit := s.Space.Base.TimeLimit
-	if len(s.Failures) > 0 {
-		limit += s.Reserve
-	}
-	return s.Drawn == 0 || s.Campaign.Fits(limit)
+	return s.Drawn == 0 || s.Campaign.Fits(s.Space.Base.TimeLimit+s.Reserve)
 }
 
 // maxRedraws bounds how many drawn settings in a row may be unusable.
@@ -185,7 +177,7 @@ func (s *Search) drawRandom() (q run.Request, err error) {
 		} else {
 			cfg = s.Space.Draw(s.random)
 		}
-		if cfg.TimeLimit > s.Space.Base.TimeLimit && !s.Campaign.Fits(cfg.TimeLimit) {
+		if cfg.TimeLimit > s.Space.Base.TimeLimit && !s.Campaign.Fits(cfg.TimeLimit+s.Reserve) {
 			continue // the run was made longer, and would end too late
 		}
 		if events := s.Space.events(); cfg.OnEvents > 0 && cfg.Event == "" && len(events) > 0 {
@@ -198,36 +190,52 @@ func (s *Search) drawRandom() (q run.Request, err error) {
 	return q, err
 }
 
+// maxExamples is the number of runs that are kept for each set of failures.
+const maxExamples = 3
+
+// IsExample counts a run, and reports whether it is among the first with its set of failures. A
+// finding that is nearer to the cause may explain the others, but they may also be all that a rare
+// bug ever shows.
+func (s *Search) IsExample(row *report.SuiteRun) bool {
+	if s.sets == nil {
+		s.sets = map[string]int{}
+	}
+	set := row.Outcome.String() + row.FailureSet()
+	s.sets[set]++
+	return row.Outcome != report.RunValid && s.sets[set] <= maxExamples
+}
+
 // ended records the result of a drawn run. If the run shows a new failure, f is added to the finds.
 func (s *Search) ended(f Find, res run.Result) {
-	r := Run{Result: res}
+	r := Run{Result: res, Config: f.Config, Plan: f.Plan}
 	if boot, ok := errors.AsType[*harness.BootError](res.Failure); ok && boot.Ended &&
 		s.Space.refuse(f.Config.SystemOptions) {
 		r.Refused = f.Config.SystemOptions
 		s.Ended(r)
 		return
 	}
-	s.Outcomes[res.Outcome()]++
-	if res.Report != nil && res.Outcome() == report.RunValid {
-		row := rowOf(res)
-		s.Ops, s.Faults = s.Ops+row.Ops, s.Faults+row.Faults
+	if s.Outcomes == nil {
+		s.Outcomes, s.Situations = map[report.Outcome]int{}, map[string]int{}
 	}
+	r.Row = report.SuiteRun{Search: true, System: s.System, Workload: f.Config.Workload,
+		Seed: f.Config.Seed}
+	results.FillRow(&r.Row, res, s.Out)
+	if res.Report != nil {
+		s.Known.Apply(&r.Row, res.Report)
+	}
+	s.Outcomes[r.Row.Outcome]++
+	r.Keep = s.IsExample(&r.Row)
 	s.countSituations(res.Report)
-	switch symptom, ok := s.symptomOf(res); {
-	case !ok || s.Fails != nil && !s.Fails(res):
-	case symptom.Problem.Outcome == report.RunUnknown:
-		s.Undecided[whyUndecided(res.Report, symptom.Problem)]++
-	default:
-		if r.Find = s.find(symptom); r.Find == nil || s.Fails != nil {
-			f.Symptom, f.First = symptom, res
-			r.Find, r.New = &f, true
+	if cause, ok := s.causeOf(&r.Row); ok && (s.Fails == nil || s.Fails(res)) {
+		if r.Find = s.find(cause); r.Find == nil || s.Fails != nil {
+			f.Problem, f.First = cause, res
+			r.Find, r.New, r.Keep = &f, true, true
 			s.Failures = append(s.Failures, r.Find)
 			s.toReplay = append(s.toReplay, slices.Repeat([]*Find{r.Find}, s.Replays)...)
 			if s.FailFast && s.Replays == 0 {
 				s.stop()
 			}
 		}
-		r.Find.Seen++
 	}
 	s.Ended(r)
 }
@@ -235,34 +243,36 @@ func (s *Search) ended(f Find, res run.Result) {
 // replayed records the result of a repeated run.
 func (s *Search) replayed(f *Find, res run.Result) {
 	f.Tried++
-	if s.Fails != nil && s.Fails(res) || s.Fails == nil && shows(res, f.Symptom) {
+	if s.Fails != nil && s.Fails(res) || s.Fails == nil && campaign.Shows(res, f.Name()) {
 		f.Reproduced++
 	}
-	s.Ended(Run{Result: res, Find: f, Replay: true})
+	s.Ended(Run{Result: res, Config: f.Config, Plan: f.Plan, Find: f, Replay: true})
 	if s.Fails != nil && f.Reproduced > 0 && f.Tried == s.Replays {
 		s.stop()
 	}
 }
 
-// find returns the known failure that has this symptom, or nil.
-func (s *Search) find(symptom Symptom) *Find {
+// find returns the failure that the search has found for a problem, or nil.
+func (s *Search) find(p report.Problem) *Find {
 	for _, f := range s.Failures {
-		if f.same(symptom) {
+		if f.Name() == p.Failure() {
 			return f
 		}
 	}
 	return nil
 }
 
-// symptomOf returns the first symptom of a new failure in a run, or else the symptom that is
-// nearest to the cause; ok is false if the run shows no failure.
-func (s *Search) symptomOf(res run.Result) (symptom Symptom, ok bool) {
-	symptoms := causesOf(res)
-	if len(symptoms) == 0 {
-		return symptom, false
+// causeOf returns the problem of a run that shows a new failure, or else the problem that is
+// nearest to the cause; ok is false if the run shows no failure but known issues.
+func (s *Search) causeOf(row *report.SuiteRun) (cause report.Problem, ok bool) {
+	causes := slices.DeleteFunc(row.Causes(), func(p report.Problem) bool {
+		return p.Outcome != report.RunInvalid || p.Known != ""
+	})
+	if len(causes) == 0 {
+		return cause, false
 	}
-	isNew := func(symptom Symptom) bool { return s.find(symptom) == nil }
-	return symptoms[max(slices.IndexFunc(symptoms, isNew), 0)], true
+	isNew := func(p report.Problem) bool { return s.find(p) == nil }
+	return causes[max(slices.IndexFunc(causes, isNew), 0)], true
 }
 
 // countSituations counts the situations of a run, and the faults that began at an event.

@@ -37,9 +37,8 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 	if diff := cmp.Diff([]string{"stale read", "lost update"}, fresh); diff != "" {
 		t.Error(diff)
 	}
-	if s.Failures[0].Seen != 2 || len(s.toReplay) != 4 || s.Outcomes[report.RunInvalid] != 3 {
-		t.Errorf("seen %d times, %d replays queued, outcomes %v", s.Failures[0].Seen, len(s.toReplay),
-			s.Outcomes)
+	if len(s.toReplay) != 4 || s.Outcomes[report.RunInvalid] != 3 {
+		t.Errorf("%d replays queued, outcomes %v", len(s.toReplay), s.Outcomes)
 	}
 	for _, res := range []run.Result{invalidRun("set", "version went back"),
 		invalidRun("set", "lost element")} {
@@ -78,7 +77,7 @@ func TestFailFastDrawsNothingAfterAFind(t *testing.T) {
 		}}
 	next := func() bool {
 		t.Helper()
-		job, err := s.next()
+		job, err := s.Next()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -126,21 +125,6 @@ func TestSituationsListOverlappingFaults(t *testing.T) {
 	want := map[string]int{"kill on leader during cut": 1, "cut on all during ": 1}
 	if diff := cmp.Diff(want, s.Situations); diff != "" {
 		t.Error(diff)
-	}
-}
-
-func TestDoubtNamesWhatWasNotTested(t *testing.T) {
-	rep := &report.Report{Properties: []check.Result{
-		{Checker: "coverage", Findings: []check.Finding{{Class: "fault not tested", Text: "No kill."}}},
-		{Checker: "recovery", Findings: []check.Finding{{Class: "stuck", Text: "For 3.1 s."}}},
-	}}
-	for want, p := range map[string]report.Problem{
-		"coverage: No kill.": {Checker: "coverage", Class: "fault not tested"},
-		"recovery: stuck":    {Checker: "recovery", Class: "stuck"},
-	} {
-		if got := whyUndecided(rep, p); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
 	}
 }
 

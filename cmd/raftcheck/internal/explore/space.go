@@ -1,6 +1,6 @@
 // Package explore searches for bugs with many short runs. [Space] draws different settings for each
-// run, and [Search] groups the failures that the runs find. [Explore] is the command: it prints the
-// results of a search, and writes its page.
+// run, and [Search] groups the failures that the runs find. Nights, the command explore and the
+// release gate all search with it.
 //
 // Some runs go through a table of [Scenarios]. The other runs are random: earlier runs decide only
 // which events their faults wait for, see [EventCoverage].

@@ -1,11 +1,15 @@
 package explore
 
 import (
+	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/deploy"
@@ -16,11 +20,26 @@ import (
 // ampleTimeLimit is a time limit that is long enough for every kind of fault.
 const ampleTimeLimit = time.Hour
 
+// Defaults returns cfg with the defaults in which a search differs from a single run.
+func Defaults(cfg config.Config) config.Config {
+	cfg.TimeLimit, cfg.Faults = TimeLimit, []string{"all"}
+	cfg.OnEvents = OnEvents // so that an event can be set without it
+	return cfg
+}
+
 // SpaceOf returns what can be varied for the system in cfg. changed reports whether the user has
 // set a flag.
 func SpaceOf(
 	c catalog.Catalog, cfg config.Config, changed func(flag string) bool,
 ) (Space, error) {
+	switch {
+	case cfg.Plan != "":
+		return Space{}, hint.Add(errors.New("--plan: a search draws its plans"),
+			"raftcheck replay runs one plan many times")
+	case slices.Contains(cfg.Faults, run.ExternalFaults):
+		return Space{}, hint.Add(errors.New("--faults external: a search draws its faults"),
+			"raftcheck test --faults external")
+	}
 	all := cfg
 	all.TimeLimit = ampleTimeLimit
 	spec, err := run.Resolve(c, all, nil)
@@ -57,6 +76,30 @@ func SpaceOf(
 			Faults: spec.Faults, Nodes: v.Nodes})
 	}
 	return space, nil
+}
+
+// Spec resolves the settings that all runs share, with all faults that they may have.
+func (s *Space) Spec() (run.Spec, error) {
+	all := s.Base
+	all.TimeLimit = ampleTimeLimit
+	return run.Resolve(s.Catalog, all, nil)
+}
+
+// DropUnsupported removes the faults that this machine cannot inject into these nodes, and prints
+// them. Each run lists its faults by name, so a run would keep such a fault and end without a
+// verdict.
+func (s *Space) DropUnsupported(ctx context.Context, env run.Env) error {
+	spec, err := s.Spec()
+	if err != nil {
+		return err
+	}
+	q := env.RequestFor(spec)
+	missing, dropped := run.Probe(ctx, q), run.Dropped{}
+	s.DropFaults(func(f nemesis.Fault) bool { return q.Drops(f, missing, &dropped) })
+	for _, text := range dropped.Sentences() {
+		fmt.Fprintln(env.Stderr, text)
+	}
+	return nil
 }
 
 // over returns the options with some changes, or nil if there are no changes.

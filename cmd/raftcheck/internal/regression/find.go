@@ -23,7 +23,7 @@ func Find(paths ...string) (files []string, err error) {
 			files = append(files, path)
 			continue
 		}
-		found, err := filesBelow(path)
+		found, err := FilesBelow(path)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
@@ -36,8 +36,8 @@ func Find(paths ...string) (files []string, err error) {
 	return files, nil
 }
 
-// filesBelow returns the YAML files in and below dir, except hidden files and files of systems.
-func filesBelow(dir string) (files []string, err error) {
+// FilesBelow returns the YAML files in and below dir, except hidden files and files of systems.
+func FilesBelow(dir string) (files []string, err error) {
 	err = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
 		if err != nil || name == "." {
 			return err

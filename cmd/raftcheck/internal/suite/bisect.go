@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/bisection"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
@@ -47,20 +48,20 @@ func (b Bisect) check(ctx context.Context, stderr io.Writer) error {
 	return exit.With(exit.Usage, fmt.Errorf("--bisect-from: %w", err))
 }
 
-// bisectNewFailures searches for the commits that introduced the new failures, until the budget
-// ends. If it does not find the commit of a failure, a note of the suite says why.
-func (s *suite) bisectNewFailures(ctx context.Context) {
+// bisectNewFailures searches for the commits that introduced the new failures among all, until a
+// deadline. If it does not find the commit of a failure, a note of the suite says why.
+func (s *suite) bisectNewFailures(ctx context.Context, all []report.Failure, until time.Time) {
 	b := s.opts.Bisect
-	if b.Good == "" || s.summary.Interrupted {
+	if b.Good == "" || ctx.Err() != nil {
 		return
 	}
 	opts := bisection.Options{Good: b.Good, Bad: "HEAD", Build: b.Build, Runs: campaign.MaxRuns,
 		Options: campaign.Options{Binary: b.Binary, Store: s.opts.Store}}
-	ctx, cancel := context.WithDeadline(ctx, s.began.Add(s.opts.Budget))
+	ctx, cancel := context.WithDeadline(ctx, until)
 	defer cancel()
 	env := s.env
 	env.Stdout = env.Stderr
-	for _, f := range s.summary.Sum() {
+	for _, f := range all {
 		isNew := f.State == report.New || len(s.summary.Nights) == 0 && f.Known == ""
 		if !isNew || f.Outcome != report.RunInvalid || f.Dir == "" {
 			continue

@@ -48,7 +48,7 @@ func (s *suiteFile) runs(
 			}
 		}
 	}
-	if len(all) == 0 && errors.Join(errs...) == nil {
+	if len(all) == 0 && s.search == nil && errors.Join(errs...) == nil {
 		errs = append(errs, fmt.Errorf("%s: no run is left: %s", s.path, strings.Join(skipped, "; ")))
 	}
 	return all, skipped, errors.Join(errs...)
@@ -68,7 +68,7 @@ func (s *suiteFile) assemble(
 	r.System, r.Workload, r.FaultSet = names[0], names[1], names[2]
 	r.Group, r.Seed = strings.Join(names, " "), seed
 	r.Name = fmt.Sprintf("%s seed %d", r.Group, seed)
-	cfg, from, err := s.settingsOf(overrides, entries...)
+	cfg, from, err := s.settingsOf(config.Default(), overrides, entries...)
 	if err != nil {
 		return nil, err
 	}
@@ -84,12 +84,12 @@ func (s *suiteFile) assemble(
 	return r, nil
 }
 
-// settingsOf returns the settings that the file, some of its entries and the overrides give, and
-// where each is set.
+// settingsOf returns cfg with the settings that the file, some of its entries and the overrides
+// give, and where each is set.
 func (s *suiteFile) settingsOf(
-	overrides *pflag.FlagSet, entries ...entry,
+	cfg config.Config, overrides *pflag.FlagSet, entries ...entry,
 ) (config.Config, settings.Places, error) {
-	cfg, from := config.Default(), settings.Places{}
+	from := settings.Places{}
 	flags := settings.Flags(&cfg)
 	given := s.common
 	for _, e := range entries {

@@ -1,12 +1,13 @@
 package suite
 
 import (
-	_ "embed" // for the example
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
@@ -14,11 +15,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 )
-
-// Example is a suite file with comments that explain its keys.
-//
-//go:embed example.yaml
-var Example string
 
 // suiteFile is a parsed suite file. It has lists of systems, workloads, sets of faults and seeds,
 // of which every combination is run, and settings that all runs share.
@@ -33,6 +29,9 @@ type suiteFile struct {
 	owners   []report.Owner
 	// regressions are the paths of the regression files to run.
 	regressions []string
+	// search has the settings of the search; it is nil if the file asks for no search.
+	search *entry
+	budget time.Duration
 }
 
 // axisKeys are the keys of the lists whose entries are combined. primarySettings has for each list
@@ -73,6 +72,10 @@ func readSuiteFile(path string) (*suiteFile, error) {
 			errs = append(errs, s.readOwners(setting))
 		case key == "regressions":
 			errs = append(errs, s.readRegressions(setting))
+		case key == "search":
+			errs = append(errs, s.readSearch(setting))
+		case key == "budget":
+			errs = append(errs, s.readBudget(setting))
 		case axis >= 0:
 			errs = append(errs, s.readAxis(axis, setting))
 		case key == "system", key == "workload", key == "seed", key == "plan":
@@ -80,21 +83,64 @@ func readSuiteFile(path string) (*suiteFile, error) {
 				errors.New("a suite takes a list here: use systems, workloads, seeds, and faults for plans")))
 		case settings.Lookup(known, key) == nil:
 			errs = append(errs, settings.Unknown(setting, known, "systems", "workloads", "seeds",
-				"new_seeds", "owners", "regressions"))
+				"new_seeds", "owners", "regressions", "search", "budget"))
 		default:
 			s.common = append(s.common, setting)
 		}
 	}
-	onlyRegressions := s.regressions != nil && s.axes[1] == nil && s.axes[2] == nil
+	if s.search != nil {
+		s.budget = cmp.Or(s.budget, defaultBudget)
+		errs = append(errs, s.findDefaultRegressions())
+	}
+	noGrid := (s.regressions != nil || s.search != nil) && s.axes[1] == nil && s.axes[2] == nil
 	for i, def := range []string{d.System, d.Workload, strings.Join(d.Faults, ",")} {
 		if s.axes[i] == nil {
 			s.axes[i] = []entry{{name: def}}
 		}
 	}
-	if s.seeds == nil && s.newSeeds == 0 && !onlyRegressions {
+	if s.seeds == nil && s.newSeeds == 0 && !noGrid {
 		s.newSeeds = 1
 	}
 	return s, errors.Join(errs...)
+}
+
+// defaultBudget is how long a night with a search takes if neither its file nor a flag says so.
+const defaultBudget = time.Hour
+
+func (s *suiteFile) readBudget(setting config.Setting) error {
+	err := setting.Decode(&s.budget)
+	if err == nil && s.budget <= 0 {
+		err = setting.Errorf("%v: want a positive duration, such as 1h", s.budget)
+	}
+	return err
+}
+
+// readSearch reads the key search: true, false, or a map of settings that only the search has.
+func (s *suiteFile) readSearch(setting config.Setting) error {
+	if !setting.IsMap() {
+		var on bool
+		if setting.Decode(&on) != nil {
+			return setting.Errorf("want true, false, or settings such as {faults: [network]}")
+		}
+		if on {
+			s.search = &entry{}
+		}
+		return nil
+	}
+	fields, err := setting.Map()
+	s.search = &entry{settings: fields}
+	flags := settings.Flags(new(config.Default()))
+	for _, f := range fields {
+		switch {
+		case f.Key == "seed", f.Key == "plan":
+			return f.Errorf("a search draws its seeds and plans")
+		case slices.Contains([]string{"system", "binary", "image", "dockerfile"}, f.Key):
+			return f.Errorf("set it in an entry of systems")
+		case settings.Lookup(flags, f.Key) == nil:
+			return settings.Unknown(f, flags)
+		}
+	}
+	return err
 }
 
 // readOwners reads the owners of failures: a map from a pattern to the name of an owner. A pattern

@@ -22,6 +22,13 @@ func rebaseLinks(s *report.Suite, from, to string) {
 			}
 		}
 	}
+	for i := range s.Plans {
+		p := &s.Plans[i]
+		file := filepath.Join(from, filepath.FromSlash(p.Link))
+		if p.Link = rebaseLink(p.Link, from, to); p.Link != "" {
+			p.File = file
+		}
+	}
 	for _, night := range s.Nights {
 		for _, g := range night.Groups {
 			for i := range g.Problems {

@@ -16,12 +16,13 @@ type Options struct {
 	Known string
 	// Seed is the seed from which the new seeds are drawn.
 	Seed uint64
-	// Budget is the time after which no run should end; 0 means no limit.
+	// Budget is the time after which runs are cut; 0 leaves it to the file.
 	Budget time.Duration
 	// BudgetExhausted is the outcome of a suite whose budget ran out: "ok" or "unknown".
 	BudgetExhausted string
-	// Jobs is the maximum number of runs at once.
-	Jobs int
+	// Jobs is the maximum number of runs of the grid at once. SearchJobs is that number for the other
+	// runs of a night with a search, whose speed is not compared.
+	Jobs, SearchJobs int
 	// KeepLast is the number of valid runs in the store that stay uncompressed; 0 compresses no run.
 	KeepLast int
 	// Shard is the part of the suite to run.
@@ -45,6 +46,8 @@ func (opts *Options) check() error {
 	case opts.Jobs < 1 || opts.KeepLast < 0:
 		return exit.Usagef("", "--jobs %d, --keep-last %d: want 1 or more, and 0 or more",
 			opts.Jobs, opts.KeepLast)
+	case opts.Budget < 0:
+		return exit.Usagef("--budget 1h", "--budget %v: want a positive duration", opts.Budget)
 	case opts.BudgetExhausted != "ok" && opts.BudgetExhausted != "unknown":
 		return exit.Usagef("", "--budget-exhausted %q: want ok or unknown", opts.BudgetExhausted)
 	case (b.Good == "") != (b.Build == "") || b.Good != "" && opts.Budget == 0:

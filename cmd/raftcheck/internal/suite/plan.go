@@ -19,7 +19,8 @@ import (
 // suiteRun is one planned run of a suite, with its row in the report.
 type suiteRun struct {
 	report.SuiteRun
-	spec run.Spec
+	spec       run.Spec
+	regression bool // the run comes from a regression file
 }
 
 // drawSeeds draws n new seeds that are short enough to type.
@@ -49,6 +50,9 @@ func (s *suite) plan(ctx context.Context, path string, all []*suiteRun, last *re
 	for _, r := range all {
 		s.summary.Runs = append(s.summary.Runs, r.SuiteRun)
 	}
+	for _, x := range s.searches {
+		s.summary.Runs = append(s.summary.Runs, x.pending.SuiteRun)
+	}
 	return nil
 }
 
@@ -59,6 +63,7 @@ func (s *suite) planResume(
 	ctx context.Context, path string, all []*suiteRun, last *report.Suite,
 ) error {
 	s.summary.Began, s.summary.Nights = last.Began, last.Nights
+	s.summary.Plans, s.summary.Commits = last.Plans, last.Commits
 	current := currentInputs{}
 	for _, r := range all {
 		i := slices.IndexFunc(last.Runs, func(old report.SuiteRun) bool { return old.Name == r.Name })
@@ -80,7 +85,10 @@ func (s *suite) planResume(
 		}
 		s.summary.Runs = append(s.summary.Runs, old)
 	}
-	if len(s.todo) == 0 && s.opts.Known == "" {
+	if err := s.resumeSearches(ctx, current, last); err != nil {
+		return err
+	}
+	if len(s.todo)+len(s.searches) == 0 && s.opts.Known == "" {
 		return exit.Usagef("omit --resume to start over", "the suite in %s is complete", s.opts.Out)
 	}
 	return nil

@@ -35,6 +35,28 @@ func (s *suiteFile) readRegressions(setting config.Setting) error {
 	return nil
 }
 
+// regressionsFolder is the usual name of a directory of regression files.
+const regressionsFolder = "regressions"
+
+// findDefaultRegressions finds the regression files beside a suite file that names none. A store
+// has no such directory before its first bug.
+func (s *suiteFile) findDefaultRegressions() (err error) {
+	dir := filepath.Join(filepath.Dir(s.path), regressionsFolder)
+	if s.regressions != nil || !exists(dir) {
+		return nil
+	}
+	if s.regressions, err = regression.FilesBelow(dir); err != nil {
+		return fmt.Errorf("%s: %w", dir, err)
+	}
+	return nil
+}
+
+// buildOf returns the options with which a regression file runs on the build that cfg names.
+func buildOf(cfg config.Config) campaign.Options {
+	return campaign.Options{Store: cfg.Store, System: cfg.System, Image: cfg.Image, Binary: cfg.Binary,
+		Dockerfile: cfg.Dockerfile, UpgradeTo: cfg.UpgradeTo, Runtime: cfg.Runtime, Fake: cfg.Fake}
+}
+
 // regressionRuns returns the runs of each regression file, on each system of the suite that the
 // file is for.
 func (s *suiteFile) regressionRuns(overrides *pflag.FlagSet) (all []*suiteRun, err error) {
@@ -55,7 +77,7 @@ func (s *suiteFile) runsOfRegression(
 		return nil, err
 	}
 	for _, system := range s.axes[0] {
-		cfg, _, err := s.settingsOf(overrides, system)
+		cfg, _, err := s.settingsOf(config.Default(), overrides, system)
 		if err != nil {
 			return nil, err
 		}
@@ -80,10 +102,7 @@ func (s *suiteFile) runsOfRegression(
 func (s *suiteFile) runsOn(
 	system string, cfg config.Config, t regression.Test,
 ) (all []*suiteRun, err error) {
-	if err := t.Prepare(s.catalog, campaign.Options{Store: cfg.Store, System: cfg.System,
-		Image: cfg.Image, Binary: cfg.Binary, Dockerfile: cfg.Dockerfile, UpgradeTo: cfg.UpgradeTo,
-		Runtime: cfg.Runtime, Fake: cfg.Fake,
-	}); err != nil {
+	if err := t.Prepare(s.catalog, buildOf(cfg)); err != nil {
 		return nil, err
 	}
 	// The name is the same wherever the suite is started.
@@ -95,7 +114,7 @@ func (s *suiteFile) runsOn(
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, &suiteRun{spec: spec, SuiteRun: report.SuiteRun{
+		all = append(all, &suiteRun{spec: spec, regression: true, SuiteRun: report.SuiteRun{
 			Name: fmt.Sprintf("%s run %d", group, n), Group: group, Number: n, Place: "a regression test",
 			System: system, Workload: spec.Config.Workload, FaultSet: name, Seed: spec.Config.Seed,
 			TimeLimit: spec.Config.TimeLimit,

@@ -42,3 +42,12 @@ func (s Shard) pick(all []*suiteRun) (picked []*suiteRun) {
 	}
 	return picked
 }
+
+// number returns a number for the nth run of this part, counted from 1, that no other part uses.
+func (s Shard) number(n int) int { return (n-1)*max(s.total, 1) + max(s.part, 1) }
+
+// share returns how many of n runs a part makes, so that all parts together make at least n.
+func (s Shard) share(n int) int {
+	parts := max(s.total, 1)
+	return (n + parts - 1) / parts
+}

@@ -1,4 +1,7 @@
-// Package suite runs every combination of the systems, workloads, faults and seeds in a suite file.
+// Package suite makes the runs of a night, in this order: the regression files, the saved plans of
+// failures that are still open, the grid, and a search for the rest of the budget. The grid is every
+// combination of the systems, workloads, faults and seeds in the suite file. [Explore] is a night
+// that only searches.
 //
 // A suite usually runs once a night. It reads the results of earlier nights to decide which runs
 // come first, and to tell new failures from old failures. A suite can be resumed, and can be split
@@ -32,6 +35,8 @@ type suite struct {
 	began time.Time
 	// whole has the runs of all parts, and todo the runs to make, in order.
 	whole, todo []*suiteRun
+	// searches has the search of each system that is still to be made.
+	searches []*search
 
 	// summary has a row for each run, and the results of earlier nights.
 	summary *report.Suite
@@ -41,7 +46,7 @@ type suite struct {
 // error has the exit code.
 func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	s := &suite{env: env, began: time.Now()}
-	file, usageErr := s.read(path, opts)
+	file, usageErr := s.read(path, &opts)
 	if _, err := os.Stat(opts.Out); usageErr != nil && err != nil {
 		return usageErr // there are no results to retract
 	}
@@ -64,8 +69,11 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 		return exit.With(exit.Usage, err)
 	}
 	s.whole = slices.Clone(all)
+	if err := s.addSearchesOf(file); err != nil {
+		return exit.With(exit.Usage, err)
+	}
 	all = opts.Shard.pick(all)
-	if len(all) == 0 {
+	if len(all)+len(s.searches) == 0 {
 		return exit.Usagef("use fewer parts", "no run falls into part %v", opts.Shard.String())
 	}
 	if err := s.plan(ctx, path, all, last); err != nil {
@@ -85,27 +93,89 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	return s.finish(ctx, s.runAll(ctx))
 }
 
-// read checks the options, and reads the suite file and the known issues.
-func (s *suite) read(path string, opts Options) (*suiteFile, error) {
-	if err := opts.check(); err != nil {
-		return nil, err
-	}
+// read reads the suite file and the known issues, and completes and checks the options.
+func (s *suite) read(path string, opts *Options) (*suiteFile, error) {
 	file, err := readSuiteFile(path)
 	if err != nil {
 		return nil, exit.Usagef("raftcheck suite --init prints a valid file", "%w", err)
 	}
-	if s.known, err = known.Read(opts.Known, s.began); err != nil {
-		return nil, exit.Usagef("docs/CI.md shows such a file", "%w", err)
+	opts.Budget = cmp.Or(opts.Budget, file.budget)
+	if err := opts.check(); err != nil {
+		return nil, err
 	}
-	return file, nil
+	return file, s.readKnown(opts.Known)
 }
 
-// runAll makes the runs for which there is time. It returns an error only if a full disk ended the
-// suite.
-func (s *suite) runAll(ctx context.Context) error {
+// readKnown reads the known issues. The error carries the exit code.
+func (s *suite) readKnown(path string) (err error) {
+	if s.known, err = known.Read(path, s.began); err != nil {
+		return exit.Usagef("docs/CI.md shows such a file", "%w", err)
+	}
+	return nil
+}
+
+// deadline returns the end of the budget, or the zero time if there is no budget.
+func (s *suite) deadline() time.Time {
+	if s.opts.Budget == 0 {
+		return time.Time{}
+	}
+	return s.began.Add(s.opts.Budget)
+}
+
+// slice returns the end of the first of n equal slices of the time before until.
+func slice(until time.Time, n int) time.Time {
+	return time.Now().Add(time.Until(until) / time.Duration(n))
+}
+
+// failedFast reports whether --fail-fast forbids further runs.
+func (s *suite) failedFast() bool {
+	return s.opts.FailFast && s.summary.Count(report.RunInvalid) > 0
+}
+
+// note adds a note to the reports.
+func (s *suite) note(format string, args ...any) {
+	s.summary.Notes = append(s.summary.Notes, fmt.Sprintf(format, args...))
+}
+
+// runAll makes the runs for which there is time. It returns the error that ended the night early,
+// such as a full disk.
+func (s *suite) runAll(ctx context.Context) (err error) {
 	s.announce()
-	c := campaign.Campaign{AtOnce: s.opts.Jobs}
-	left := s.todo
+	if len(s.searches) == 0 {
+		if err = s.runListed(ctx, s.todo, s.opts.Jobs); err == nil {
+			s.bisectNewFailures(ctx, s.summary.Sum(), s.deadline())
+		}
+		return err
+	}
+	var regressions, grid []*suiteRun
+	for _, r := range s.todo {
+		if r.regression {
+			regressions = append(regressions, r)
+		} else {
+			grid = append(grid, r)
+		}
+	}
+	if err := s.runListed(ctx, regressions, s.opts.SearchJobs); err != nil {
+		return err
+	}
+	if err := s.runSavedPlans(ctx); err != nil {
+		return err
+	}
+	if err := s.runListed(ctx, grid, s.opts.Jobs); err != nil {
+		return err
+	}
+	for i, x := range s.searches {
+		if !campaign.DiskFull(err) {
+			err = errors.Join(err, x.run(ctx, slice(s.deadline(), len(s.searches)-i)))
+		}
+	}
+	return errors.Join(err, s.markLatest())
+}
+
+// runListed makes the runs of a list for which there is time. It returns an error only if a disk is
+// full.
+func (s *suite) runListed(ctx context.Context, left []*suiteRun, atOnce int) error {
+	c := campaign.Campaign{AtOnce: atOnce, Until: s.deadline(), Progress: s.env.Stderr}
 	diskFull := c.Run(ctx, func() (*campaign.Job, error) {
 		for len(left) > 0 {
 			r := left[0]
@@ -123,18 +193,22 @@ func (s *suite) runAll(ctx context.Context) error {
 		}
 		return nil, nil
 	})
-	why := "the suite was interrupted before this run"
-	if diskFull != nil {
-		why = "the suite ended before this run, since a disk was full"
-	}
 	for _, r := range left {
-		s.rowOf(r.Name).Why = []string{why}
+		switch {
+		case diskFull != nil:
+			s.rowOf(r.Name).Why = []string{"the suite ended before this run, since a disk was full"}
+		case ctx.Err() != nil || !s.skip(r):
+			s.rowOf(r.Name).Why = []string{"the suite was interrupted before this run"}
+		}
 	}
 	return diskFull
 }
 
 // announce prints the number of runs, and for the first runs the reason for their position.
 func (s *suite) announce() {
+	if len(s.todo) == 0 {
+		return
+	}
 	work := time.Duration(0)
 	for _, r := range s.todo {
 		work += r.TimeLimit
@@ -156,7 +230,7 @@ func (s *suite) announce() {
 func (s *suite) skip(r *suiteRun) bool {
 	row := s.rowOf(r.Name)
 	switch {
-	case s.opts.FailFast && s.summary.Count(report.RunInvalid) > 0:
+	case s.failedFast():
 		row.Why = []string{"an earlier run was invalid, and --fail-fast was given"}
 	case s.opts.Budget > 0 && time.Since(s.began)+s.expectedDuration(r) > s.opts.Budget:
 		row.Why = []string{fmt.Sprintf("the budget of %v left no time for it", s.opts.Budget)}
@@ -182,32 +256,54 @@ func (s *suite) ended(r *suiteRun, res run.Result, first bool) {
 	}
 	if row.Outcome == report.NotRun { // partial results say nothing about the whole run
 		row.Why, row.Problems = []string{"it was interrupted, and must be repeated"}, nil
+		if res.Cut {
+			row.Why = []string{s.whyCut(res)}
+			// A run that has taken far longer than usual may hang, which the budget must not excuse.
+			row.OutOfBudget = res.Took < 2*s.expectedDuration(r)
+		}
 	}
 	*s.rowOf(r.Name) = row
+	done, total := 0, 0
+	for i := range s.summary.Runs {
+		if o := &s.summary.Runs[i]; !o.Search && o.PlanOf == "" {
+			if total++; o.Outcome != report.NotRun {
+				done++
+			}
+		}
+	}
+	fmt.Fprintf(s.env.Stderr, "%3d of %d  %-8s %s  %v\n", done, total, row.Outcome,
+		report.Printable(r.Name), row.Took.Round(time.Second/10))
+	s.saveProgress()
+}
+
+// whyCut says why a run that was cut has no verdict.
+func (s *suite) whyCut(res run.Result) string {
+	return fmt.Sprintf("the budget of %v ended while the run was %s", s.opts.Budget, res.CutWhile)
+}
+
+// saveProgress writes the result files of the runs so far.
+func (s *suite) saveProgress() {
 	s.summary.Took = time.Since(s.summary.Began)
-	total := len(s.summary.Runs)
-	fmt.Fprintf(s.env.Stderr, "%3d of %d  %-8s %s  %v\n", total-s.summary.Count(report.NotRun),
-		total, row.Outcome, report.Printable(r.Name), row.Took.Round(time.Second/10))
 	if err := s.dir.write(s.summary); err != nil {
 		fmt.Fprintf(s.env.Stderr, "could not save the progress of the suite: %v\n", err)
 	}
 }
 
-// finish prints and saves the results, and returns the error with the exit code. diskFull is the
+// finish prints and saves the results, and returns the error with the exit code. failed is the
 // error of runAll.
-func (s *suite) finish(ctx context.Context, diskFull error) error {
+func (s *suite) finish(ctx context.Context, failed error) error {
 	interrupted := ctx.Err() != nil
-	s.summary.Interrupted = interrupted
+	s.summary.Interrupted, s.summary.Took = interrupted, time.Since(s.summary.Began)
 	s.summary.Known = append(s.summary.Known, s.known.Tally()...)
-	if diskFull == nil {
-		s.bisectNewFailures(ctx)
-	}
-	failed := errors.Join(diskFull, results.Publish(s.env.Stdout, s.opts.Out, s.summary,
+	failed = errors.Join(failed, results.Publish(s.env.Stdout, s.opts.Out, s.summary,
 		func() error { return s.dir.write(s.summary) }))
 	if s.opts.KeepLast > 0 && !interrupted {
 		failed = errors.Join(failed, compressValidRuns(s.opts.Store, s.opts.KeepLast))
 	}
-	if interrupted {
+	switch {
+	case interrupted && s.summary.File == exploreFile:
+		return exit.With(exit.Interrupted, failed)
+	case interrupted:
 		return exit.With(exit.Interrupted, hint.Add(errors.Join(errors.New("interrupted"), failed),
 			"add --resume to the same command to continue"))
 	}

@@ -1,0 +1,118 @@
+package suite
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/known"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/reproduce"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/harness/store"
+)
+
+// newFailures returns the failures of the system that are still to be followed up.
+func (x *search) newFailures() []report.Failure {
+	return slices.DeleteFunc(x.night.summary.Sum(), func(f report.Failure) bool {
+		return f.System != x.System || !x.night.summary.NeedsPlan(f) ||
+			slices.Contains(x.followedUp, f.Title)
+	})
+}
+
+// setReserve keeps a third of the search's time for shrinking new failures, if there are any, and
+// another third for bisecting them.
+func (x *search) setReserve() {
+	if x.Reserve = 0; len(x.newFailures()) > 0 {
+		x.Reserve = x.Campaign.Until.Sub(x.began) / 3 * time.Duration(x.followUpSteps())
+	}
+}
+
+// followUpSteps returns 2 if new failures are shrunk and bisected, and 1 if they are only shrunk.
+func (x *search) followUpSteps() int {
+	if x.night.opts.Bisect.Good != "" {
+		return 2
+	}
+	return 1
+}
+
+// followUp saves a plan for each new failure of the system, and looks for the commits that
+// introduced the failures. It reports whether there were any.
+func (x *search) followUp(ctx context.Context, until time.Time) bool {
+	s, all := x.night, x.newFailures()
+	shrinkUntil := slice(until, x.followUpSteps())
+	if x.noShrinking {
+		shrinkUntil = time.Now()
+	}
+	for i, f := range all {
+		x.followedUp = append(x.followedUp, f.Title)
+		err := x.savePlan(ctx, f, slice(shrinkUntil, len(all)-i))
+		if ctx.Err() != nil {
+			return false
+		}
+		if err != nil {
+			s.note("could not save the plan of %s: %v", f.Name(), err)
+		}
+		s.saveProgress()
+	}
+	s.bisectNewFailures(ctx, all, until)
+	return len(all) > 0
+}
+
+// savePlan shrinks the plan of a failure to a regression file, and adds the file and an entry for
+// the known issues to the results.
+func (x *search) savePlan(ctx context.Context, f report.Failure, until time.Time) error {
+	s, cfg := x.night, x.Space.Base
+	path := s.planPath(f.System, f.Title, f.Dir)
+	env := s.env
+	env.Stdout = env.Stderr
+	kept, err := reproduce.Keep(ctx, env, f.Dir, reproduce.KeepOptions{
+		Options: campaign.Options{Store: cfg.Store, Jobs: s.opts.SearchJobs, Fake: cfg.Fake},
+		Failure: f.Failure(), Path: path, Until: until})
+	if err != nil {
+		return err
+	}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	s.summary.Plans = append(s.summary.Plans, report.SavedPlan{System: f.System, Failure: f.Title,
+		Text: string(text), File: path, Link: results.RelativeLink(s.opts.Out, path),
+		Shrunk: kept.Shrunk, ReplaysFailed: kept.Replayed.Failed, Replays: kept.Replayed.Runs,
+		Needed: kept.Rate.RunsNeeded(), Entry: known.Entry(f.System, f.Title, s.reportsOf(f), s.began)})
+	return nil
+}
+
+// reportsOf returns the reports of the kept runs that show a failure.
+func (s *suite) reportsOf(f report.Failure) (all []*report.Report) {
+	for i := range s.summary.Runs {
+		if r := &s.summary.Runs[i]; r.Link != "" && slices.Contains(f.Runs, r.Name) {
+			var rep report.Report
+			if output.ReadState(filepath.Join(r.Dir, store.ReportJSON), &rep) == nil && rep.Schema != 0 {
+				all = append(all, &rep)
+			}
+		}
+	}
+	return all
+}
+
+// fileWords matches the parts of a name that are safe in the name of a file.
+var fileWords = regexp.MustCompile(`[a-z0-9]{1,20}`)
+
+// planPath returns the path for the regression file of a failure that the run in dir shows. The
+// name is unique, so that a copy of the file never replaces the file of an earlier bug.
+func (s *suite) planPath(system, failure, dir string) string {
+	const maxWords = 6
+	words := fileWords.FindAllString(strings.ToLower(failure), maxWords)
+	sum := sha256.Sum256([]byte(system + failure + dir))
+	name := fmt.Sprintf("%s-%x.yaml", strings.Join(words, "-"), sum[:3])
+	return filepath.Join(s.opts.Out, plansFolder, name)
+}

@@ -1,0 +1,255 @@
+package suite
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/tested"
+)
+
+// search is the search of one system in a night. Each drawn run gets a row, so that counts are
+// true, but only runs that show something new stay on the disk.
+type search struct {
+	explore.Search
+	night *suite
+	// pending stands for the search until it has ended, so that a night that is killed is not green.
+	pending *suiteRun
+	inputs  []tested.Input // see [search.identify]
+	// rows counts the rows of drawn runs and of saved plans, also from before a resumption.
+	rows int
+	// followedUp has the titles of the failures that [search.followUp] has dealt with.
+	followedUp  []string
+	noShrinking bool
+
+	began, lastStatus time.Time
+	// refused are the options of the system with which nodes did not start, and which were reported.
+	refused []string
+}
+
+// addSearchesOf adds a search for each system, if the file asks for searches.
+func (s *suite) addSearchesOf(file *suiteFile) error {
+	if file.search == nil {
+		return nil
+	}
+	for _, system := range file.axes[0] {
+		cfg, from, err := file.settingsOf(explore.Defaults(config.Default()), s.opts.Overrides, system,
+			*file.search)
+		if err != nil {
+			return err
+		}
+		if err := cfg.Validate(); err != nil {
+			return from.Locate(err)
+		}
+		space, err := explore.SpaceOf(s.env.Catalog, cfg, func(flag string) bool {
+			_, inFile := from[flag]
+			return inFile || s.opts.Overrides.Changed(flag)
+		})
+		if err == nil {
+			_, err = s.addSearch(system.name, space)
+		}
+		if err != nil {
+			return fmt.Errorf("the search of %s: %w", system.name, from.Locate(err))
+		}
+	}
+	return nil
+}
+
+// addSearch adds the search of the named system to the night.
+func (s *suite) addSearch(system string, space explore.Space) (*search, error) {
+	spec, err := space.Spec()
+	if err != nil {
+		return nil, err
+	}
+	group := system + " search"
+	x := &search{night: s, pending: &suiteRun{spec: spec, SuiteRun: report.SuiteRun{Search: true,
+		Name: strings.TrimSpace(group + " " + s.opts.Shard.String()), Group: group, System: system}}}
+	x.Search = explore.Search{Space: space, System: system, Out: s.opts.Out, Known: s.known,
+		FailFast: s.opts.FailFast, Scenarios: explore.Scenarios{Share: explore.ScenarioShare},
+		Request: explore.Requests(s.env), Ended: x.ended, Interrupted: x.interrupted}
+	s.searches, s.whole = append(s.searches, x), append(s.whole, x.pending)
+	return x, x.Scenarios.Load(space.Base.Store, space.System.Name())
+}
+
+// seed returns the seed of the search. Each part, and each resumption, draws other runs.
+func (x *search) seed() uint64 {
+	opts := x.night.opts
+	if first := opts.Shard.number(x.rows + 1); opts.Shard.total > 0 || opts.Resume {
+		return rand.NewPCG(opts.Seed, uint64(first)).Uint64()
+	}
+	return opts.Seed
+}
+
+// identify builds the system and sets x.inputs, unless that has been done. All runs of the search
+// count as runs of these inputs, whichever options they draw.
+func (x *search) identify(ctx context.Context) error {
+	if x.inputs != nil {
+		return nil
+	}
+	fmt.Fprintf(x.night.env.Stderr, "preparing the build of %s\n", report.Printable(x.System))
+	inputs, err := x.pending.spec.Inputs(ctx)
+	if err == nil {
+		x.inputs = append([]tested.Input{}, x.night.withGroups(x.pending, inputs)...)
+	}
+	return err
+}
+
+// prepare builds the system, finds out what the machine supports, and reports whether the search
+// can begin. If it cannot, the pending row says why.
+func (x *search) prepare(ctx context.Context, until time.Time) bool {
+	s := x.night
+	if ctx.Err() != nil || s.skip(x.pending) {
+		return false
+	}
+	limited, cancel := context.WithDeadline(ctx, until)
+	defer cancel()
+	err := x.identify(limited)
+	if err == nil {
+		err = x.Space.DropUnsupported(limited, s.env)
+	}
+	switch row := s.rowOf(x.pending.Name); {
+	case ctx.Err() != nil:
+	case limited.Err() != nil:
+		row.Why = []string{s.whyCut(run.Result{CutWhile: "preparing the build"})}
+	case err != nil:
+		results.FillRow(row, run.Result{Failure: err}, s.opts.Out)
+	default:
+		return true
+	}
+	return false
+}
+
+// patience is the number of successive runs of a search that raftcheck may fail to complete.
+const patience = 10
+
+// run searches until a deadline, and follows up the new failures of the system.
+func (x *search) run(ctx context.Context, until time.Time) (err error) {
+	s := x.night
+	if !x.prepare(ctx, until) {
+		x.followUp(ctx, until)
+		return nil
+	}
+	x.began, x.lastStatus, x.Space.Base.Seed = time.Now(), time.Now(), x.seed()
+	x.Campaign = campaign.Campaign{AtOnce: s.opts.SearchJobs, Until: until, Patience: patience,
+		Progress: s.env.Stderr}
+	fmt.Fprintf(s.env.Stderr, "searching for %v, up to %d clusters at once, seed %d\n",
+		time.Until(until).Round(time.Second), s.opts.SearchJobs, x.Space.Base.Seed)
+	for more := true; more; { // the search gets the time that following up leaves
+		x.setReserve()
+		err = x.Run(ctx)
+		more = !campaign.DiskFull(err) && x.followUp(ctx, until) && err == nil && !s.failedFast()
+	}
+	x.printStatus()
+	if err != nil && !campaign.DiskFull(err) && x.Outcomes[report.RunFailed] == 0 {
+		err = exit.With(exit.Usage, err) // no drawn settings go with the fixed settings
+	}
+	if err == nil && ctx.Err() == nil && len(x.Outcomes) > 0 {
+		s.summary.Runs = slices.DeleteFunc(s.summary.Runs,
+			func(r report.SuiteRun) bool { return r.Name == x.pending.Name })
+	}
+	if x.Scenarios.Share > 0 && len(s.searches) == 1 { // a page has one table
+		s.summary.Scenarios = x.Scenarios.Table(x.Space.Clusters())
+	}
+	return errors.Join(err, x.Scenarios.Save(x.Space.Base.Store, x.Space.System.Name()))
+}
+
+// statusInterval is how often a search prints and saves its progress.
+const statusInterval = 30 * time.Second
+
+// ended records a run of the search.
+func (x *search) ended(r explore.Run) {
+	stderr := x.night.env.Stderr
+	if text := settings.Options(r.Refused); r.Refused != nil && !slices.Contains(x.refused, text) {
+		x.refused = append(x.refused, text)
+		fmt.Fprintf(stderr, "dropping options with which nodes do not start: %s\n", text)
+		x.night.note("the nodes of %s do not start with the options %s", x.System, text)
+	}
+	switch {
+	case r.Refused != nil, r.Replay:
+		campaign.RemoveRun(r.Result)
+		return
+	case r.New:
+		fmt.Fprintf(stderr, "found   %s  %s\n", report.Printable(r.Find.Name()), r.Dir)
+	case r.Failure != nil:
+		fmt.Fprintf(stderr, "failed  %v\n", r.Failure)
+	}
+	x.addRow(x.pending.Group, r.Row, r.Keep)
+	due := time.Since(x.lastStatus) > statusInterval
+	if due {
+		x.printStatus()
+	}
+	if due || r.Keep {
+		x.setReserve()
+		x.night.saveProgress()
+	}
+}
+
+// interrupted removes a run that ended early. If the search has no other runs, its row says what
+// this run was waiting for, and the run stays for its logs.
+func (x *search) interrupted(res run.Result) {
+	if row := x.night.rowOf(x.pending.Name); res.Cut && len(x.Outcomes) == 0 && row.Why == nil {
+		row.Why, row.Dir = []string{x.night.whyCut(res)}, res.Dir
+		return
+	}
+	campaign.RemoveRun(res)
+}
+
+// addRow adds the row of a run to a group. It removes the run's directory unless keep is set.
+func (x *search) addRow(group string, row report.SuiteRun, keep bool) {
+	x.rows++
+	row.Group, row.Inputs, row.Number = group, x.inputs, x.night.opts.Shard.number(x.rows)
+	row.Name = fmt.Sprintf("%s run %d", group, row.Number)
+	if !keep {
+		campaign.RemoveRun(run.Result{Dir: row.Dir})
+		row.Dir, row.Link, row.Replay, row.Repeat = "", "", "", ""
+	}
+	x.night.summary.Runs = append(x.night.summary.Runs, row)
+}
+
+// printStatus prints the progress of the search.
+func (x *search) printStatus() {
+	x.lastStatus = time.Now()
+	runs := 0
+	for _, n := range x.Outcomes {
+		runs += n
+	}
+	for _, f := range x.Failures {
+		runs += f.Tried
+	}
+	tried, hit := x.Scenarios.Covered()
+	fmt.Fprintf(x.night.env.Stderr, "%d runs, %.1f a minute; %d situations, %d pairs of event and "+
+		"fault; %d scenarios, %d hit; %d kinds of failure\n", runs,
+		float64(runs)/time.Since(x.began).Minutes(), len(x.Situations), x.EventCoverage.Covered(),
+		tried, hit, len(x.Failures))
+}
+
+// markLatest makes "latest" point to the run of the worst failure, or else to any run that was
+// kept, since the run that ended last has usually been removed.
+func (s *suite) markLatest() error {
+	var dirs []string
+	for _, f := range s.summary.Sum() {
+		dirs = append(dirs, f.Dir)
+	}
+	for i := range s.summary.Runs {
+		if r := &s.summary.Runs[i]; r.Link != "" {
+			dirs = append(dirs, r.Dir)
+		}
+	}
+	return campaign.MarkLatest(s.opts.Store, slices.DeleteFunc(dirs, func(dir string) bool {
+		return !exists(filepath.Join(dir, store.ReportJSON))
+	})...)
+}

@@ -1,0 +1,71 @@
+package suite
+
+import (
+	"context"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+// resumeSearches takes over the rows of the searches of an interrupted night, and leaves in
+// s.searches the searches that have not ended.
+func (s *suite) resumeSearches(
+	ctx context.Context, current currentInputs, last *report.Suite,
+) error {
+	s.summary.Scenarios = last.Scenarios
+	var unfinished []*search
+	for _, x := range s.searches {
+		var rows []report.SuiteRun
+		searched, incomplete := false, false
+		for _, old := range last.Runs {
+			if old.System != x.System || !old.Search && old.PlanOf == "" {
+				continue
+			}
+			repeat, err := s.mustRepeat(ctx, current, x.pending, &old)
+			if err != nil {
+				return err
+			}
+			if !repeat {
+				rows = append(rows, old)
+			}
+			searched, incomplete = searched || old.Search, incomplete || repeat
+			x.rows = max(x.rows, s.opts.Shard.share(old.Number))
+		}
+		if err := s.reapplyKnownToSearch(rows); err != nil {
+			return err
+		}
+		if incomplete || !searched {
+			unfinished, rows = append(unfinished, x), append(rows, x.pending.SuiteRun)
+		}
+		s.summary.Runs = append(s.summary.Runs, rows...)
+	}
+	s.searches = unfinished
+	return nil
+}
+
+// reapplyKnownToSearch applies the known issues to the rows of a search. A run that was removed
+// follows the kept runs with its set of failures, if they all have one outcome.
+func (s *suite) reapplyKnownToSearch(rows []report.SuiteRun) error {
+	examples := map[string][]*report.SuiteRun{}
+	for i := range rows {
+		if r := &rows[i]; r.Link != "" {
+			examples[r.FailureSet()] = append(examples[r.FailureSet()], r)
+			if err := s.reapplyKnown(r); err != nil {
+				return err
+			}
+		}
+	}
+	for i := range rows {
+		r := &rows[i]
+		kept := examples[r.FailureSet()]
+		if r.Link != "" || r.FailureSet() == "" || len(kept) == 0 {
+			continue
+		}
+		if !slices.ContainsFunc(kept, func(o *report.SuiteRun) bool {
+			return o.Outcome != kept[0].Outcome || o.FailureSet() == r.FailureSet()
+		}) {
+			r.Outcome, r.Known, r.Problems = kept[0].Outcome, kept[0].Known, kept[0].Problems
+		}
+	}
+	return nil
+}
