@@ -145,7 +145,8 @@ var layout = []rule{
 		"=internal/timing"}, nil},
 	{"harness/report/internal/suite", []string{"=harness/history", "=harness/check",
 		"=harness/internal/cause", "=harness/report/internal/render",
-		"=harness/report/internal/runreport", "=harness/stats", "=internal/tested"}, nil},
+		"=harness/report/internal/runreport", "=harness/stats", "=internal/class",
+		"=internal/tested"}, nil},
 	{"harness/report/internal/site", []string{"=harness/history", "=harness/check",
 		"=harness/internal/timeline", "harness/report/internal"}, nil},
 

@@ -20,7 +20,7 @@ func TestTypesKeepTheirFieldsAndMethods(t *testing.T) {
 		report.KnownIssue{}, report.Moment{}, report.Night{}, report.NightGroup{},
 		report.NightProblem{}, report.NodeUsage{}, report.Options{}, report.Outcome(""),
 		report.Owner{}, report.Problem{}, report.Report{}, report.Run{}, report.Site{},
-		report.State(""), report.Suite{}, report.SuiteRun{}, report.Table{},
+		report.SavedPlan{}, report.State(""), report.Suite{}, report.SuiteRun{}, report.Table{},
 	} {
 		typ := reflect.TypeOf(v)
 		fmt.Fprintf(&b, "%s, comparable: %v\n", typ.Name(), typ.Comparable())

@@ -37,12 +37,19 @@ func MarkdownCell(s string) string {
 }
 
 // Fenced returns a text as a block of code, with a fence that does not occur in the text.
-func Fenced(s, indent string) string {
+func Fenced(s, indent string) string { return FencedLines([]string{s}, "sh", indent) }
+
+// FencedLines is like [Fenced] for several lines in a language.
+func FencedLines(lines []string, language, indent string) string {
+	var b strings.Builder
+	for _, line := range lines {
+		b.WriteString(indent + Visible(line) + "\n")
+	}
 	fence := "```"
-	for strings.Contains(s, fence) {
+	for strings.Contains(b.String(), fence) {
 		fence += "`"
 	}
-	return indent + fence + "sh\n" + indent + Visible(s) + "\n" + indent + fence + "\n"
+	return indent + fence + language + "\n" + b.String() + indent + fence + "\n"
 }
 
 // Visible returns a text on one line, with unprintable characters replaced.

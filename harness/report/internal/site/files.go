@@ -5,7 +5,10 @@ import (
 	"io/fs"
 	"net/http"
 	"path"
+	"slices"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/suite"
 )
 
 // siteFiles are the files of a run or a suite that the site serves, with their types. The browser
@@ -36,6 +39,18 @@ var sitePolicies = map[string]string{
 		"style-src 'unsafe-inline'; frame-ancestors 'none'",
 }
 
+// isSavedPlan reports whether name is a regression file that the suite in dir links to.
+func (s Site) isSavedPlan(dir, name string) bool {
+	f, err := s.Store.Open(path.Join(dir, suiteFile))
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	result, err := suite.ReadSuite(f)
+	return err == nil && fs.ValidPath(name) &&
+		slices.ContainsFunc(result.Plans, func(p suite.SavedPlan) bool { return p.Link == name })
+}
+
 // file serves a file of a run or a suite. If the request names no file, it serves the HTML report.
 func (s Site) file(w http.ResponseWriter, req *http.Request) {
 	name := req.PathValue("file")
@@ -46,7 +61,8 @@ func (s Site) file(w http.ResponseWriter, req *http.Request) {
 		}
 	}
 	kind, ok := siteFiles[name]
-	if dir, base := path.Split(name); dir == "nodes/" && strings.HasSuffix(base, ".log") {
+	if dir, base := path.Split(name); dir == "nodes/" && strings.HasSuffix(base, ".log") ||
+		!ok && s.isSavedPlan(req.PathValue("id"), name) {
 		kind, ok = "text/plain; charset=utf-8", true
 	}
 	full := path.Join(req.PathValue("id"), name)

@@ -14,6 +14,11 @@ import (
 func (s *Suite) WriteAnnotations(w io.Writer) error {
 	var b strings.Builder
 	for _, f := range s.failing() {
+		if f.isUnresolved() {
+			annotate(&b, "warning", f.Label()+", not shown to be fixed: "+f.Name(),
+				f.Facts()+f.searchDetails())
+			continue
+		}
 		level := "error"
 		switch {
 		case f.Known != "" && len(f.newSymptoms) == 0:
@@ -27,12 +32,16 @@ func (s *Suite) WriteAnnotations(w io.Writer) error {
 			lines = append(lines, "new symptom in "+n.Run+": "+n.Text)
 		}
 		annotate(&b, level, f.Label()+render.Prefixed(", ", f.news())+": "+f.Name(),
-			strings.Join(lines, "\n"))
+			strings.Join(lines, "\n")+f.searchDetails())
 	}
 	var leftOut []render.Reason
-	for i := range s.Runs {
-		if r := &s.Runs[i]; r.Outcome == render.NotRun {
-			leftOut = render.ByReason(leftOut, strings.Join(r.reasons(), "; "), r.Name)
+	for _, l := range s.lines() {
+		switch {
+		case l.Outcome == render.NotRun:
+			leftOut = render.ByReason(leftOut, strings.Join(l.reasons(), "; "), l.Name)
+		case l.Search && l.Outcome == render.RunUnknown:
+			annotate(&b, "warning", l.Outcome.String()+": "+l.Name,
+				l.brief()+"\n"+strings.Join(l.Undecided(), "\n"))
 		}
 	}
 	for _, r := range leftOut {

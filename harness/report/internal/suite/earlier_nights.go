@@ -2,6 +2,7 @@ package suite
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -27,6 +28,11 @@ type Night struct {
 type NightGroup struct {
 	Group  string `json:"group"`
 	System string `json:"system,omitempty"`
+	// Search and PlanOf are as in [SuiteRun]. Such groups have no Beside, Rate and P99, since their
+	// settings vary. Fixed reports that the plan showed on this night that its failure is fixed.
+	Search bool   `json:"search,omitempty"`
+	PlanOf string `json:"plan_of,omitempty"`
+	Fixed  bool   `json:"fixed,omitempty"`
 	// Builds identifies the builds that were tested, as [runreport.Run] does.
 	Builds []history.Build `json:"builds,omitempty"`
 	// Runs counts the runs by outcome.
@@ -54,6 +60,8 @@ type NightProblem struct {
 	Class    string         `json:"class,omitempty"`
 	Outcome  render.Outcome `json:"outcome"`
 	Runs     int            `json:"runs"`
+	// Known counts the runs in which a known issue explains the symptom.
+	Known int `json:"known,omitempty"`
 	// Under counts the runs in which another failure, nearer to the root cause, explains the symptom.
 	// The key is the name of that failure. Under is a pointer so that problems can be compared with
 	// ==.
@@ -66,16 +74,17 @@ type NightProblem struct {
 }
 
 // Remember takes over the history of the previous execution of the suite: its own results, the
-// nights that it remembered, and the commits of failures that are not fixed yet.
+// nights that it remembered, and the commits and plans of failures that are not fixed yet.
 func (s *Suite) Remember(last *Suite) {
 	for _, f := range last.Sum() {
 		if f.Commit != "" && f.State != Fixed {
 			s.Commits = append(s.Commits, Commit{f.System, f.Title, f.Commit})
 		}
 	}
-	s.Nights = last.Nights
+	night := last.night()
+	s.Nights, s.Plans = last.Nights, last.plansToCarry(&night)
 	if last.Count(render.NotRun) < len(last.Runs) {
-		s.Nights = slices.Concat([]Night{last.night()}, last.Nights)
+		s.Nights = slices.Concat([]Night{night}, last.Nights)
 	}
 	s.Nights = s.Nights[:min(len(s.Nights), NightsKept)]
 }
@@ -133,7 +142,8 @@ func NightOf(began time.Time, runs []SuiteRun) Night {
 	for i := range runs {
 		r := &runs[i]
 		if byGroup[r.Group] == nil {
-			n.Groups = append(n.Groups, NightGroup{Group: r.Group, System: r.System})
+			n.Groups = append(n.Groups, NightGroup{Group: r.Group, System: r.System, Search: r.Search,
+				PlanOf: r.PlanOf})
 		}
 		byGroup[r.Group] = append(byGroup[r.Group], r)
 	}
@@ -150,15 +160,17 @@ func (g *NightGroup) summarize(runs []*SuiteRun) {
 	var rate []float64
 	for _, r := range runs {
 		g.Runs[r.Outcome]++
-		if d := r.Beside(); d > 0 && !r.First {
+		if d := r.Beside(); d > 0 && !r.First && !r.isFolded() {
 			beside = append(beside, d)
 		}
-		if r.Rate > 0 && (r.Outcome == render.RunValid || r.Outcome == render.RunInvalid ||
-			r.Outcome == render.RunKnown) {
+		if r.Rate > 0 && r.hasVerdict() && !r.isFolded() {
 			rate, p99 = append(rate, r.Rate), append(p99, r.P99)
 		}
 		if len(r.Builds) > 0 {
 			g.Builds = r.Builds
+		}
+		if r.isFolded() && !r.hasVerdict() && r.Outcome != render.RunFailed {
+			continue // its line counts it by reason
 		}
 		all := r.problems()
 		counted := map[string]bool{}
@@ -183,6 +195,9 @@ func (g *NightGroup) addProblem(p *runreport.Problem, nearest, link string) {
 		return o.Failure == name && o.Outcome == p.Outcome
 	})
 	n.Runs++
+	if p.Known != "" {
+		n.Known++
+	}
 	n.Link = cmp.Or(n.Link, runreport.ProblemLink(p, link))
 	if name != nearest {
 		if n.Under == nil {
@@ -321,6 +336,20 @@ func (g *NightGroup) Worst() render.Outcome {
 		}
 	}
 	return render.NotRun
+}
+
+// isFolded reports whether the group is a search or a saved plan.
+func (g *NightGroup) isFolded() bool { return g.Search || g.PlanOf != "" }
+
+// outcome returns the outcome that tables show for the group.
+func (g *NightGroup) outcome() render.Outcome {
+	if !g.isFolded() {
+		return g.Worst()
+	}
+	l := line{SuiteRun: SuiteRun{Search: g.Search}, outcomes: maps.Clone(g.Runs)}
+	delete(l.outcomes, render.NotRun)
+	l.judge(false)
+	return l.Outcome
 }
 
 // runsThatCouldShow counts the runs in which a problem with that outcome could have been seen.

@@ -22,7 +22,7 @@ const (
 	// Still is a failure that also occurred on an earlier night, though maybe not on every night.
 	Still State = "still failing"
 	// Fixed failures have been absent from so many runs of another build that chance is an unlikely
-	// explanation.
+	// explanation. If the failure has a saved plan, only the runs of that plan count.
 	Fixed State = "fixed"
 	// Unseen failures did not occur tonight, which may be chance.
 	Unseen State = "not seen"
@@ -47,7 +47,7 @@ type Failure struct {
 	// Known names the known issue that explains every run with the failure, or is empty.
 	Known string `json:"known,omitempty"`
 	// Shown counts tonight's runs in which the failure occurred. Ran counts tonight's runs in which it
-	// could have occurred.
+	// could have occurred. Both leave out runs of saved plans, unless only these showed the failure.
 	Shown int `json:"shown"`
 	Ran   int `json:"ran"`
 	// First is the night on which the failure began, and Last is the latest earlier night on which it
@@ -92,6 +92,20 @@ type Failure struct {
 	newSymptoms []newSymptom
 	// goodBuildFailed reports that GoodBuild had another failure.
 	goodBuildFailed bool
+	// occurrences are tonight's runs with the failure. The last removed of Runs have no directory.
+	occurrences []occurrence
+	removed     int
+	// sets is empty in a suite without a search, which lists each run.
+	sets []findingSet
+	// plan is nil if the failure has no saved plan.
+	plan *planProgress
+}
+
+// occurrence is a run with its problems. at is the index of the first symptom of a failure.
+type occurrence struct {
+	run      *SuiteRun
+	problems []runreport.Problem
+	at       int
 }
 
 // Owner says who is responsible for the failures that match a pattern.
@@ -111,24 +125,44 @@ type Commit struct {
 // Sum returns the failures of tonight and of earlier nights, the worst first, and new failures
 // before older failures of the same severity.
 func (s *Suite) Sum() []Failure {
-	nights := append([]Night{s.night()}, s.Nights...)
-	var all []Failure
-	for _, f := range distinctFailures(nights) {
-		for i := range s.Runs {
-			f.addRun(&s.Runs[i])
-		}
-		if f.setState(nights) {
-			f.Owner, f.goodBuildFailed = s.owner(f), hadFailure(nights, f.System, f.GoodBuild)
-			for _, c := range s.Commits {
-				if c.System == f.System && slices.Contains(f.names, c.Failure) {
-					f.Commit = c.Commit
-				}
-			}
-			all = append(all, *f)
-		}
+	if !s.searches() {
+		return s.sum(nil)
 	}
+	return s.sum(s.currentPlans())
+}
+
+// sum is [Suite.Sum] for the given plans. Its result has a failure for each of them.
+func (s *Suite) sum(plans []SavedPlan) []Failure {
+	nights, heirs := nameOldCrashes(append([]Night{s.night()}, s.Nights...))
+	problems := make([][]runreport.Problem, len(s.Runs))
+	for i := range s.Runs {
+		problems[i] = s.Runs[i].problems()
+	}
+	var all []Failure
+	for _, f := range distinctFailures(nights, plans) {
+		f.addRuns(s.Runs, problems)
+		f.trackPlans(s, plans)
+		if listed := f.setState(nights); !listed && f.plan == nil {
+			continue
+		}
+		if f.plan != nil && (!f.plan.Last.IsZero() || len(f.Runs) == 0) {
+			f.setStateByPlan(s.Known)
+		}
+		f.Owner, f.goodBuildFailed = s.owner(f), hadFailure(nights, f.System, f.GoodBuild)
+		for _, c := range s.Commits {
+			if c.System == f.System && (slices.Contains(f.names, c.Failure) ||
+				c.Failure == anyCrash && f.Title == heirs[f.System]) {
+				f.Commit = c.Commit
+			}
+		}
+		all = append(all, *f)
+	}
+	searches := s.searches()
 	for i := range all {
-		all[i].describeSymptoms(s, all)
+		all[i].describeSymptoms(nights[1:], all)
+		if searches {
+			all[i].countSets()
+		}
 	}
 	slices.SortStableFunc(all, func(a, b Failure) int { return a.compareForReport(&b) })
 	return all
@@ -148,38 +182,53 @@ func hadFailure(nights []Night, system, build string) bool {
 func (s *Suite) owner(f *Failure) string {
 	for _, o := range s.Owners {
 		re, err := regexp.Compile(o.Pattern)
-		if err == nil && (re.MatchString(f.System) || re.MatchString(f.Title)) {
+		if err == nil && (re.MatchString(f.System) || re.MatchString(f.Title) ||
+			isNamedCrash(f.Title) && re.MatchString(anyCrash)) {
 			return o.Name
 		}
 	}
 	return ""
 }
 
-// find returns the problems of a run, and the index of the first symptom of the failure. The index
-// is -1 if the run does not count for the failure.
-func (f *Failure) find(r *SuiteRun) (all []runreport.Problem, at int) {
-	if r.System != f.System || !f.groups[r.Group] {
-		return nil, -1
+// find returns the index of the first symptom of the failure among the problems of a run, or -1 if
+// the run does not count for the failure.
+func (f *Failure) find(r *SuiteRun, problems []runreport.Problem) int {
+	if len(problems) == 0 || r.System != f.System || !f.groups[r.Group] ||
+		r.isFolded() && r.Outcome == render.NotRun {
+		return -1
 	}
-	all = r.problems()
-	return all, slices.IndexFunc(all, func(p runreport.Problem) bool {
+	return slices.IndexFunc(problems, func(p runreport.Problem) bool {
 		return f.isSymptom(p.Outcome, p.Failure())
 	})
 }
 
-// addRun adds a run to f.Runs if the run has a symptom of the failure.
-func (f *Failure) addRun(r *SuiteRun) {
-	all, at := f.find(r)
-	if at < 0 {
-		return
+// addRuns adds the runs that have a symptom of the failure, the removed runs last. problems has the
+// problems of each run.
+func (f *Failure) addRuns(runs []SuiteRun, problems [][]runreport.Problem) {
+	var removed []occurrence
+	for i := range runs {
+		switch o := (occurrence{&runs[i], problems[i], f.find(&runs[i], problems[i])}); {
+		case o.at < 0:
+		case o.run.isRemoved():
+			removed = append(removed, o)
+		default:
+			f.occurrences = append(f.occurrences, o)
+		}
 	}
-	p := &all[at]
+	f.occurrences, f.removed = append(f.occurrences, removed...), len(removed)
+	for _, o := range f.occurrences {
+		f.addRun(o.run, &o.problems[o.at])
+	}
+}
+
+// addRun adds a run with the symptom p to f.Runs.
+func (f *Failure) addRun(r *SuiteRun, p *runreport.Problem) {
 	if len(f.Runs) == 0 || p.Known == "" {
 		f.Known = p.Known
 	}
-	// The best example shows the symptom that is nearest to the root cause.
-	if len(f.Runs) > 0 && cmp.Or(runreport.CompareCauses(&f.Problem, p),
-		runreport.CompareExamples(&f.Problem, p)) <= 0 {
+	// The best example is not known, and shows the symptom that is nearest to the root cause.
+	if len(f.Runs) > 0 && (r.isRemoved() || cmp.Or(min(len(f.Problem.Known), 1)-min(len(p.Known), 1),
+		runreport.CompareCauses(&f.Problem, p), runreport.CompareExamples(&f.Problem, p)) <= 0) {
 		f.Runs = append(f.Runs, r.Name)
 		return
 	}
@@ -196,14 +245,8 @@ func (f *Failure) setState(nights []Night) bool {
 	if f.Outcome == render.RunFailed { // a failure of raftcheck is neither new nor fixed in a build
 		return f.Shown > 0
 	}
-	// rate counts the runs from night a to night b in which the failure occurred, and the runs in
-	// which it could have occurred.
-	rate := func(a, b int) (shown, ran int) {
-		for _, n := range all[a : b+1] {
-			shown, ran = shown+n.shown, ran+n.ran
-		}
-		return shown, ran
-	}
+	// Only the grid counts here: a search may miss a failure for many nights.
+	rate := func(a, b int) (shown, ran int) { return sumOf(all[a:b+1], (*nightCount).grid) }
 	// without counts the runs from night a to night b that did not show the failure. Runs of a build
 	// that showed the failure on any night do not count: that build has the bug, and the runs only
 	// missed it.
@@ -212,7 +255,7 @@ func (f *Failure) setState(nights []Night) bool {
 			if !slices.ContainsFunc(all, func(n nightCount) bool {
 				return n.shown > 0 && sameBuilds(n.builds, all[i].builds)
 			}) {
-				ran += all[i].ran
+				ran += all[i].grid().ran
 			}
 		}
 		return ran
@@ -224,7 +267,7 @@ func (f *Failure) setState(nights []Night) bool {
 	// first is the night on which the failure began: since then, chance explains every gap between its
 	// occurrences.
 	first := last
-	for i := last + 1; i < len(all); i++ {
+	for i := last + 1; i < len(all) && !all[i].fixed; i++ {
 		if !all[i].mayHaveOccurred() {
 			continue
 		}
@@ -245,7 +288,8 @@ func (f *Failure) setState(nights []Night) bool {
 		f.First, f.Last = nights[first].Began, nights[last].Began
 		f.LastBuild = runreport.BuildsOf(all[last].builds)
 	}
-	wasFixed := seen && chance(without(1, last-1)) < chanceLimit
+	wasFixed := seen && (chance(without(1, last-1)) < chanceLimit ||
+		slices.ContainsFunc(all[:last], func(n nightCount) bool { return n.fixed }))
 	switch {
 	case len(nights) == 1:
 	case f.Shown > 0 && (!seen || wasFixed):
@@ -255,7 +299,7 @@ func (f *Failure) setState(nights []Night) bool {
 	case !seen || !f.planned || wasFixed:
 		return false // the failure could not occur, or was reported as fixed before
 	case sameBuilds(all[0].builds, all[last].builds):
-		f.State, f.Chance = Unseen, chance(f.Ran)
+		f.State, f.Chance = Unseen, chance(all[0].grid().ran)
 	default:
 		f.State, f.Chance = Unseen, chance(without(0, last-1))
 		if f.Chance < chanceLimit {
@@ -265,14 +309,15 @@ func (f *Failure) setState(nights []Night) bool {
 	if f.Known != "" && f.State == New {
 		f.State = Still // a known issue is not news
 	}
-	f.setFirstBuild(first, rate)
+	f.setFirstBuild(first)
 	return true
 }
 
 // setFirstBuild sets SinceBuild to the build of night first, on which the failure began, and sets
 // GoodBuild or SameBuild from the nights before.
-func (f *Failure) setFirstBuild(first int, rate func(a, b int) (shown, ran int)) {
+func (f *Failure) setFirstBuild(first int) {
 	all := f.nights
+	rate := func(a, b int) (shown, ran int) { return sumOf(all[a:b+1], (*nightCount).drawn) }
 	if first >= len(all) {
 		return
 	}
@@ -300,6 +345,15 @@ func (f *Failure) setFirstBuild(first int, rate func(a, b int) (shown, ran int))
 	if shown, ran := rate(from, first); stats.Fisher(0, without, shown, ran) < chanceLimit {
 		f.GoodBuild = runreport.BuildsOf(all[before].builds)
 	}
+}
+
+// sumOf adds up a count of several nights.
+func sumOf(nights []nightCount, count func(*nightCount) tally) (shown, ran int) {
+	for i := range nights {
+		t := count(&nights[i])
+		shown, ran = shown+t.shown, ran+t.ran
+	}
+	return shown, ran
 }
 
 // sameBuilds reports whether two nights are known to have tested the same builds.

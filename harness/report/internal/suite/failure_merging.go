@@ -30,11 +30,28 @@ func mergeConfusable(all []*Failure, nights []Night) []*Failure {
 	return all
 }
 
+// mayMerge reports whether two failures may be listed as one. Different panics never are, nor are a
+// known failure and a failure that is not known.
+func (f *Failure) mayMerge(o *Failure) bool {
+	bothPanic := slices.ContainsFunc(f.names, isNamedCrash) &&
+		slices.ContainsFunc(o.names, isNamedCrash)
+	return f.System == o.System && f.Outcome == o.Outcome && !bothPanic &&
+		!f.isKnownWithout(o) && !o.isKnownWithout(f)
+}
+
+// isKnownWithout reports whether f is known, and already was when o last occurred and was not known.
+func (f *Failure) isKnownWithout(o *Failure) bool {
+	occurred := func(n nightCount) bool { return n.known || n.notKnown }
+	i, j := slices.IndexFunc(f.nights, occurred), slices.IndexFunc(o.nights, occurred)
+	return i >= 0 && j >= 0 && !f.nights[i].notKnown && o.nights[j].notKnown &&
+		slices.ContainsFunc(f.nights[j:], func(n nightCount) bool { return n.known })
+}
+
 // isSameBug reports whether one bug may show as both f and o, and the nights do not tell the two
 // apart: they overlap, they began on the same night or in the same build, and neither has outgrown
 // or outlasted the other.
 func (f *Failure) isSameBug(o *Failure, nights []Night) bool {
-	if f.System != o.System || f.Outcome != o.Outcome || !cause.Confusable(f.Title, o.Title) {
+	if !f.mayMerge(o) || !cause.Confusable(f.Title, o.Title) {
 		return false
 	}
 	a, b := f.earliestNight(), o.earliestNight()

@@ -27,11 +27,14 @@ func (s *Suite) sections() []section {
 	all := []section{{Title: "Failing; no earlier night is known"},
 		{Title: "New since last night" + last}, {Title: "Still failing, with a new symptom"},
 		{Title: "Still failing"}, {Title: "Fixed"}, {Title: "Not seen tonight, which may be chance"},
+		{Title: "Not seen tonight, but not shown to be fixed"},
 		{Title: "Runs that raftcheck could not complete"}}
 	for _, f := range s.Sum() {
 		at := map[State]int{"": 0, New: 1, Still: 3, Fixed: 4, Unseen: 5}[f.State]
 		switch {
 		case f.Outcome == render.RunFailed:
+			at = 7
+		case f.isUnresolved():
 			at = 6
 		case len(f.newSymptoms) > 0:
 			at = 2
@@ -41,9 +44,11 @@ func (s *Suite) sections() []section {
 	return slices.DeleteFunc(all, func(c section) bool { return len(c.Failures) == 0 })
 }
 
-// failing returns the failures that occurred tonight, the worst first.
+// failing returns the failures that occurred tonight or leave the night unknown, the worst first.
 func (s *Suite) failing() []Failure {
-	return slices.DeleteFunc(s.Sum(), func(f Failure) bool { return len(f.Runs) == 0 })
+	return slices.DeleteFunc(s.Sum(), func(f Failure) bool {
+		return len(f.Runs) == 0 && !f.isUnresolved()
+	})
 }
 
 // ID returns the anchor of the failure on the page of the suite.
@@ -112,12 +117,17 @@ func (f *Failure) describeOccurrences() string {
 	day := func(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 	in := func(build string) string { return render.Prefixed(" in build ", build) }
 	switch {
+	case f.plan != nil && len(f.Runs) == 0:
+		return f.describeAbsence()
 	case f.State == Unseen && f.Ran == 0:
 		return "none of its runs was made; it last showed on " + day(f.Last)
 	case f.State == Fixed:
 		return fmt.Sprintf("%d %s without it%s; it last showed on %s%s", f.Ran,
 			render.Plural(f.Ran, "run"),
 			in(f.Build), day(f.Last), in(f.LastBuild))
+	case f.State == Unseen && len(f.nights) > 0 && f.nights[0].grid().ran == 0:
+		return countOf(f.Ran, "run") + " without it, but a search may miss it, and it has no saved " +
+			"plan; it last showed on " + day(f.Last)
 	case f.State == Unseen && f.Chance < chanceLimit:
 		return fmt.Sprintf("%d %s without it, though the build is the same; it last showed on %s", f.Ran,
 			render.Plural(f.Ran, "run"), day(f.Last))
@@ -126,6 +136,9 @@ func (f *Failure) describeOccurrences() string {
 			"it last showed on %s", f.Ran, render.Plural(f.Ran, "run"), 100*f.Chance, day(f.Last))
 	}
 	text := fmt.Sprintf("%d of %d %s", f.Shown, f.Ran, render.Plural(f.Ran, "run"))
+	if len(f.nights) > 0 { // a failure that was read from a file has none
+		text = f.nights[0].describe()
+	}
 	var since []string
 	switch {
 	case f.State == New && !f.Last.IsZero():
@@ -149,6 +162,8 @@ func (f *Failure) describeOccurrences() string {
 // Label returns the outcome of the failure as tables show it.
 func (f *Failure) Label() string {
 	switch {
+	case f.isUnresolved():
+		return render.RunUnknown.String()
 	case f.State == Fixed || f.State == Unseen:
 		return string(f.State)
 	case f.Known != "":
@@ -157,13 +172,15 @@ func (f *Failure) Label() string {
 	return f.Outcome.String()
 }
 
-// Examples returns the other runs in which the failure occurred, up to a limit.
+// Examples returns the other runs in which the failure occurred, up to a limit. It names only runs
+// that were kept.
 func (f *Failure) Examples() []string {
-	if len(f.Runs) < 2 {
+	kept := len(f.Runs) - f.removed
+	if kept < 2 {
 		return nil
 	}
 	rest := f.Runs[1:]
-	const most = 5
+	most := min(kept-1, 5)
 	if len(rest) <= most {
 		return rest
 	}

@@ -2,6 +2,7 @@ package suite
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -20,6 +21,47 @@ type nightCount struct {
 	hidden                map[string]int
 	link                  string
 	builds                []history.Build
+	// Saved plans were chosen to fail, so the counts above leave out their runs, unless onlyInPlans
+	// is set: then the counts have only these runs, and missed counts the others.
+	plans       tally
+	onlyInPlans bool
+	missed      int
+	// searched counts the runs of searches among shown and ran.
+	searched tally
+	// known and notKnown report that a known issue explained the failure in some run, or did not.
+	known, notKnown bool
+	// fixed reports that the saved plan showed a fix.
+	fixed bool
+}
+
+// tally says that a failure occurred in shown of ran runs.
+type tally struct{ shown, ran int }
+
+func (t tally) String() string { return fmt.Sprintf("%d of %s", t.shown, countOf(t.ran, "run")) }
+
+// drawn returns the counts without the runs of saved plans.
+func (n *nightCount) drawn() tally {
+	if n.onlyInPlans {
+		return tally{0, n.missed}
+	}
+	return tally{n.shown, n.ran}
+}
+
+// grid returns the counts of the runs that are alike each night.
+func (n *nightCount) grid() tally {
+	t := n.drawn()
+	return tally{max(t.shown-n.searched.shown, 0), max(t.ran-n.searched.ran, 0)}
+}
+
+// describe says in how many runs the failure occurred.
+func (n *nightCount) describe() string {
+	switch {
+	case n.plans.ran == 0:
+		return n.drawn().String()
+	case n.drawn().ran == 0:
+		return n.plans.String() + " of saved plans"
+	}
+	return fmt.Sprintf("%v and %v of saved plans", n.drawn(), n.plans)
 }
 
 // mayHaveOccurred reports whether the failure occurred, or may have occurred because every run was
@@ -34,8 +76,9 @@ func (f *Failure) isSymptom(o render.Outcome, name string) bool {
 
 // distinctFailures returns the distinct failures of all nights, which are given tonight first. A
 // failure that is only a secondary effect of another failure is merged into that failure, and so
-// are failures that the nights do not tell apart.
-func distinctFailures(nights []Night) (kept []*Failure) {
+// are failures that the nights do not tell apart. Each plan has a failure, even if no night shows
+// it any longer.
+func distinctFailures(nights []Night, plans []SavedPlan) (kept []*Failure) {
 	var all []*Failure
 	for i := range nights {
 		for _, g := range nights[i].Groups {
@@ -66,10 +109,16 @@ func distinctFailures(nights []Night) (kept []*Failure) {
 		}
 	}
 	kept = mergeConfusable(kept, nights)
+	for _, p := range plans {
+		if !slices.ContainsFunc(kept, func(f *Failure) bool { return f.owns(&p) }) {
+			kept = append(kept, &Failure{System: p.System, Outcome: render.RunInvalid, Title: p.Failure,
+				names: []string{p.Failure}})
+		}
+	}
 	for _, f := range kept {
 		f.countNights(nights, true)
 		began := len(f.nights) - 1
-		for began >= 0 && f.nights[began].shown == 0 {
+		for f.totalShown() > 0 && f.nights[began].shown == 0 {
 			began--
 		}
 		for i := range f.nights[:began+1] {
@@ -90,12 +139,12 @@ func (f *Failure) totalShown() (n int) {
 
 // countNights counts the occurrences of the failure on each night. It counts only combinations that
 // had a symptom of the failure on some night. If alone is set, that must have been a symptom that
-// no other failure explains.
+// no other failure explains. The saved plan of the failure always counts.
 func (f *Failure) countNights(nights []Night, alone bool) {
 	f.nights, f.planned, f.groups = make([]nightCount, len(nights)), false, map[string]bool{}
 	for i := range nights {
 		for _, g := range nights[i].Groups {
-			if g.System == f.System && slices.ContainsFunc(g.Problems, func(p NightProblem) bool {
+			if f.isOwnPlan(&g) || g.System == f.System && slices.ContainsFunc(g.Problems, func(p NightProblem) bool {
 				return f.isSymptom(p.Outcome, p.Failure) && (!alone || p.unexplainedRuns() > 0)
 			}) {
 				f.groups[g.Group] = true
@@ -103,13 +152,41 @@ func (f *Failure) countNights(nights []Night, alone bool) {
 		}
 	}
 	for i := range nights {
-		for _, g := range nights[i].Groups {
-			if f.groups[g.Group] {
-				f.planned = f.planned || i == 0
-				f.nights[i].add(f, &g)
-			}
+		f.nights[i] = f.countNight(&nights[i])
+	}
+	f.planned = slices.ContainsFunc(nights[0].Groups, func(g NightGroup) bool {
+		return f.groups[g.Group]
+	})
+}
+
+// isOwnPlan reports whether a group has the runs of a saved plan of the failure.
+func (f *Failure) isOwnPlan(g *NightGroup) bool {
+	return g.System == f.System && f.isSymptom(render.RunInvalid, g.PlanOf)
+}
+
+// countNight counts the occurrences of the failure in its groups.
+func (f *Failure) countNight(night *Night) nightCount {
+	var n, plans nightCount
+	for _, g := range night.Groups {
+		switch {
+		case !f.groups[g.Group]:
+		case g.PlanOf != "":
+			plans.add(f, &g)
+			plans.fixed = plans.fixed || g.Fixed && f.isOwnPlan(&g)
+		default:
+			n.add(f, &g)
 		}
 	}
+	if n.shown == 0 && (plans.shown > 0 || n.ambiguous == 0 && plans.ambiguous > 0) {
+		plans.onlyInPlans, plans.missed, plans.searched = true, n.ran, n.searched
+		n = plans
+	}
+	n.plans, n.fixed = tally{plans.shown + plans.ambiguous, plans.ran + plans.ambiguous}, plans.fixed
+	n.known, n.notKnown = n.known || plans.known, n.notKnown || plans.notKnown
+	if n.builds == nil {
+		n.builds = plans.builds
+	}
+	return n
 }
 
 // add counts the runs of a combination.
@@ -132,13 +209,17 @@ func (n *nightCount) add(f *Failure, g *NightGroup) {
 			}
 		}
 		shown, hidden = shown+alone, max(hidden, others)
-		if n.link == "" || p.Failure == f.Title {
+		n.known, n.notKnown = n.known || p.Known > 0, n.notKnown || p.Known < p.Runs
+		if n.link == "" || p.Failure == f.Title && p.Link != "" {
 			n.link = p.Link
 		}
 	}
 	decided := max(g.runsThatCouldShow(f.Outcome), shown)
 	hidden = min(hidden, decided-shown)
 	n.shown, n.ambiguous, n.ran = n.shown+shown, n.ambiguous+hidden, n.ran+decided-hidden
+	if g.Search {
+		n.searched = tally{n.searched.shown + shown + hidden, n.searched.ran + decided}
+	}
 	if len(g.Builds) > 0 {
 		n.builds = g.Builds
 	}
@@ -154,7 +235,7 @@ const effectRatio = 4
 func (f *Failure) effectOf(causes []*Failure) (of *Failure) {
 	most := 0
 	for _, c := range causes {
-		if c.System != f.System || c.Outcome != f.Outcome {
+		if !f.mayMerge(c) {
 			continue
 		}
 		if together := f.runsUnder(c); together > most {

@@ -17,18 +17,24 @@ type suitePage struct {
 	*Suite
 	Table  *NightTable
 	Latest []Night
-	Lines  []SuiteRun
+	Lines  []*line
 	Grid   *scenarioGrid
+	// Judge and NewsLine hold the results of the suite's methods, which go through all runs.
+	Judge    render.Outcome
+	NewsLine string
 }
 
 // WriteHTML writes a page about all runs of the suite, with links to their own pages.
 func (s *Suite) WriteHTML(w io.Writer) error {
 	return render.RenderPage(w, template.FuncMap{
-		"about": (*Suite).describe, "failing": (*Suite).failing, "brief": (*SuiteRun).brief,
+		"about": (*Suite).describe, "failing": (*Suite).failing, "brief": (*line).brief,
 		"pageOf": runreport.PageOf, "cells": cellsOf, "news": (*Failure).news,
+		"doubts": (*Suite).doubts, "advice": (*Failure).advice, "plan": (*Failure).openPlan,
+		"listedSets":  func(f *Failure) []findingSet { listed, _ := f.splitSets(); return listed },
+		"otherSets":   func(f *Failure) []findingSet { _, rest := f.splitSets(); return rest },
 		"newSymptoms": func(f *Failure) []newSymptom { return f.newSymptoms },
-	}, &suitePage{s, NewNightTable(s), s.latestNights(), s.worstFirst(), gridOf(s.Scenarios)},
-		NightsHTML, scenariosHTML, suiteHTML)
+	}, &suitePage{s, NewNightTable(s), s.latestNights(), s.worstFirst(), gridOf(s.Scenarios),
+		s.Judge(), s.NewsLine()}, NightsHTML, scenariosHTML, suiteHTML)
 }
 
 // PageOf returns the link to the page of a run, by its name.
@@ -46,6 +52,8 @@ func (f *Failure) Tone() string {
 	switch {
 	case f.State == Fixed:
 		return "valid"
+	case f.isUnresolved():
+		return "unknown"
 	case f.State == Unseen, f.Known != "":
 		return "unseen"
 	}

@@ -12,10 +12,12 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 )
 
-// WriteJUnit writes one test case for each run, each failure and each new symptom. Outcomes other
-// than valid and invalid are errors, never passes. These are skipped cases with a message: a known
-// failure, a failure that may be absent by chance, and, if BudgetOK is set, a run for which there
-// was no time.
+// WriteJUnit writes one test case for each run of the grid, each search, each saved plan, each
+// failure and each new symptom.
+//
+// Outcomes other than valid and invalid are errors, never passes. These are skipped cases with a
+// message: a known failure, a failure without a plan that may be absent by chance, a saved plan
+// without a verdict, and, if BudgetOK is set, a run for which there was no time.
 //
 // A case has the same name each night, so that a build server can see what is new: the seed is a
 // property. One job may run several suites, which have different classes.
@@ -26,8 +28,12 @@ func (s *Suite) WriteJUnit(w io.Writer) error {
 		Properties: []render.Fact{{"file", s.File}, {"seed", fmt.Sprint(s.Seed)}},
 	}
 	class := s.junitClass()
-	for i := range s.Runs {
-		x.Add(s.junitCase(class, &s.Runs[i]))
+	for _, l := range s.lines() {
+		if l.isFolded() {
+			x.Add(l.junitCase(class))
+		} else {
+			x.Add(s.junitCase(class, &l.SuiteRun))
+		}
 	}
 	for _, f := range s.Sum() {
 		x.Add(f.junitCase(class + ".failures"))
@@ -70,6 +76,8 @@ func (f *Failure) junitOutcome() render.Outcome {
 	switch {
 	case f.State == Fixed:
 		return render.RunValid
+	case f.isUnresolved():
+		return render.RunUnknown
 	case f.State == Unseen, f.Known != "":
 		return render.RunKnown
 	}
@@ -78,8 +86,24 @@ func (f *Failure) junitOutcome() render.Outcome {
 
 func (f *Failure) junitCase(class string) render.JUnitCase {
 	return render.TextCase(class, f.Name(), f.junitOutcome(), f.Label(),
-		f.Facts()+render.Prefixed("\n", f.Text)+
-			render.Prefixed("\nknown: ", f.Known)+render.Prefixed("\nrepeat: ", cmp.Or(f.Replay, f.Repeat)))
+		f.Facts()+render.Prefixed("\n", f.Text)+render.Prefixed("\nknown: ", f.Known)+
+			render.Prefixed("\nrepeat: ", cmp.Or(f.Replay, f.Repeat))+f.searchDetails())
+}
+
+// junitCase returns the case of a search or of a saved plan.
+func (l *line) junitCase(class string) render.JUnitCase {
+	outcome := l.Outcome
+	if l.isUndecidedPlan() {
+		outcome = render.RunKnown
+	}
+	text := strings.Join(append([]string{l.brief()}, l.Undecided()...), "\n")
+	c := render.NewCase(class, l.Name, outcome, l.Outcome.String(), text, "")
+	out := []string{text}
+	for _, r := range l.Kept {
+		out = append(out, r.Dir)
+	}
+	c.Time, c.Out = render.Seconds(l.Took), strings.Join(out, "\n")
+	return c
 }
 
 func (s *Suite) junitCase(class string, r *SuiteRun) render.JUnitCase {

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -65,16 +66,68 @@ func (s *Suite) join(parts []*Suite) {
 			s.Nights = p.Nights
 		}
 		s.mergeNotes(p)
+		s.mergeScenarios(p)
+		s.Plans = append(s.Plans, p.Plans...)
 	}
 	for _, p := range parts {
 		s.Took = max(s.Took, p.Began.Add(p.Took).Sub(s.Began))
 	}
 	latest := latestInputs(parts)
+	names := map[string]bool{}
 	for j := range most { // part i has every N-th run, the most valuable first
 		for _, p := range parts {
 			if j < len(p.Runs) {
-				s.Runs = append(s.Runs, p.Runs[j].countedFor(latest))
+				row := p.Runs[j].countedFor(latest)
+				if row.isFolded() && names[row.Name] {
+					row.Name += " of part " + p.Shard
+				}
+				s.Runs, names[row.Name] = append(s.Runs, row), true
 			}
+		}
+	}
+	s.choosePlans()
+}
+
+// choosePlans leaves one plan for each failure: the plan of earlier nights, or else a shrunk plan
+// that fails often. Failures that were merged keep all their plans of earlier nights.
+func (s *Suite) choosePlans() {
+	all := s.Plans
+	if len(all) == 0 {
+		return
+	}
+	whole := map[bool]int{false: 1}
+	slices.SortStableFunc(all, func(a, b SavedPlan) int {
+		return cmp.Or(b.Last.Compare(a.Last), whole[a.Shrunk]-whole[b.Shrunk], a.Needed-b.Needed)
+	})
+	failures := s.sum(all)
+	s.Plans = nil
+	for _, p := range all {
+		f := ownerOf(&p, failures)
+		if !slices.ContainsFunc(s.Plans, func(o SavedPlan) bool {
+			return f.owns(&o) && (p.Last.IsZero() || p.Failure == o.Failure)
+		}) {
+			s.Plans = append(s.Plans, p)
+		}
+	}
+}
+
+// mergeScenarios adds the scenarios of a part. Its counts include earlier searches, which the parts
+// may share, so a scenario gets the highest counts and not their sum.
+func (s *Suite) mergeScenarios(p *Suite) {
+	index := map[string]int{}
+	for i, c := range s.Scenarios {
+		index[c.Name] = i
+	}
+	for _, c := range p.Scenarios {
+		i, ok := index[c.Name]
+		if !ok {
+			s.Scenarios = append(s.Scenarios, c)
+			continue
+		}
+		all := &s.Scenarios[i]
+		all.Tried, all.Hit = max(all.Tried, c.Tried), max(all.Hit, c.Hit)
+		if all.Missed = cmp.Or(all.Missed, c.Missed); c.NotPossible == "" {
+			all.NotPossible = ""
 		}
 	}
 }
@@ -106,12 +159,15 @@ func latestInputs(parts []*Suite) map[inputKey]partInput {
 	return latest
 }
 
-// inputs returns what the run is known to have tested.
+// inputs returns what the run is known to have tested, and other parts must test too. That leaves
+// out the setup of a search or a saved plan, which has drawn options.
 func (r *SuiteRun) inputs() []tested.Input {
 	if r.Inputs == nil {
 		return tested.OfBuilds(r.Group, r.Builds)
 	}
-	return r.Inputs
+	return slices.DeleteFunc(slices.Clone(r.Inputs), func(in tested.Input) bool {
+		return r.isFolded() && in.Kind == tested.Setup
+	})
 }
 
 // countedFor returns the run, which counts as not run if it passed with other inputs. A failure

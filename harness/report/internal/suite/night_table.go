@@ -87,6 +87,10 @@ func NewNightTable(s *Suite) *NightTable {
 func (f *Failure) cell(n *nightCount, began time.Time) nightCell {
 	day := began.UTC().Format(time.DateOnly)
 	switch {
+	case n.shown > 0 && n.onlyInPlans:
+		class, _ := render.Tone(f.Outcome)
+		return nightCell{class, fmt.Sprintf("plan %d/%d", n.shown, n.ran), day + ": in " + n.describe(),
+			n.link}
 	case n.shown > 0:
 		class, _ := render.Tone(f.Outcome)
 		return nightCell{class, fmt.Sprintf("%d/%d", n.shown, n.ran),
@@ -94,8 +98,8 @@ func (f *Failure) cell(n *nightCount, began time.Time) nightCell {
 	case n.mayHaveOccurred():
 		return nightCell{"unknown", "?", day + ": its signs occurred with those of another failure",
 			n.link}
-	case n.ran > 0:
-		return nightCell{"valid", "✓", fmt.Sprintf("%s: in none of %d runs", day, n.ran), ""}
+	case n.ran+n.plans.ran > 0:
+		return nightCell{"valid", "✓", fmt.Sprintf("%s: in none of %d runs", day, n.ran+n.plans.ran), ""}
 	}
 	return nightCell{"none", "·", day + ": no run could show it", ""}
 }
@@ -113,8 +117,8 @@ func cellsOf(nights []Night, group string) (all []nightCell) {
 		for _, n := range g.Runs {
 			runs += n
 		}
-		class, sign := render.Tone(g.Worst())
-		all = append(all, nightCell{class, sign, fmt.Sprintf("%s: %s, %d %s", day, g.Worst(), runs,
+		class, sign := render.Tone(g.outcome())
+		all = append(all, nightCell{class, sign, fmt.Sprintf("%s: %s, %d %s", day, g.outcome(), runs,
 			render.Plural(runs, "run")), ""})
 	}
 	return all

@@ -1,10 +1,14 @@
 package suite
 
 import (
+	"cmp"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
 // SavedPlan is the plan of a failure, which later nights repeat until the failure is fixed.
@@ -26,36 +30,120 @@ type SavedPlan struct {
 	Needed int `json:"needed"`
 	// Entry is the text that makes the failure a known issue.
 	Entry string `json:"entry,omitempty"`
+
+	// [Suite.Remember] sets the other fields. They describe the nights before tonight.
+
+	// Passed counts the passes since the failure last showed, with other inputs than FailedOn.
+	Passed int `json:"passed,omitempty"`
+	// FailedOn has the inputs with which the failure showed.
+	FailedOn []tested.Input `json:"failed_on,omitempty"`
+	// First, Last, SinceBuild, LastBuild and Known are as in [Failure].
+	First      time.Time `json:"first,omitzero"`
+	Last       time.Time `json:"last,omitzero"`
+	SinceBuild string    `json:"since_build,omitempty"`
+	LastBuild  string    `json:"last_build,omitempty"`
+	Known      string    `json:"known,omitempty"`
 }
 
 // NeedsPlan reports whether a failure of [Suite.Sum] broke a promise tonight, is not known, and has
 // no saved plan.
 func (s *Suite) NeedsPlan(f Failure) bool {
 	return f.Outcome == render.RunInvalid && len(f.Runs) > 0 && f.Known == "" &&
-		!slices.ContainsFunc(s.Plans, func(p SavedPlan) bool {
-			return p.System == f.System && slices.Contains(f.names, p.Failure)
+		!slices.ContainsFunc(s.Plans, func(p SavedPlan) bool { return f.owns(&p) })
+}
+
+// RunsWanted returns how many more runs of a plan could tell something tonight. That is 0 once the
+// failure has shown, or the plan has passed often enough, even with a build that has the failure.
+// Runs without a verdict may at most double the runs of a night.
+func (s *Suite) RunsWanted(plan SavedPlan) int {
+	f := ownerOf(&plan, s.sum([]SavedPlan{plan}))
+	if len(f.Runs) > 0 {
+		return 0
+	}
+	p := f.plan
+	return max(min(p.Needed-p.passes()-p.unchanged, 2*p.Needed-p.made), 0)
+}
+
+// owns reports whether the plan was saved for the failure, under any of its names.
+func (f *Failure) owns(p *SavedPlan) bool {
+	return f.System == p.System && f.isSymptom(render.RunInvalid, p.Failure)
+}
+
+// ownerOf returns the failure of a plan. all must come from [Suite.sum] with that plan.
+func ownerOf(p *SavedPlan, all []Failure) *Failure {
+	return &all[slices.IndexFunc(all, func(f Failure) bool { return f.owns(p) })]
+}
+
+// isPlanOf reports whether a run repeated the plan.
+func (p *SavedPlan) isPlanOf(r *SuiteRun) bool {
+	return r.System == p.System && r.PlanOf == p.Failure
+}
+
+// knownAs returns the name of the issue that excuses the failure although no run showed it, or "".
+// That is the issue which explained it last, or the issue of its entry, unless it has expired.
+func (p *SavedPlan) knownAs(issues []KnownIssue) string {
+	for _, k := range issues {
+		pasted := slices.ContainsFunc([]string{k.Name, strconv.Quote(k.Name),
+			"'" + strings.ReplaceAll(k.Name, "'", "''") + "'"}, func(name string) bool {
+			return strings.Contains(p.Entry, "name: "+name+"\n")
 		})
+		if k.Ended.IsZero() && (k.Name == p.Known || pasted) {
+			return k.Name
+		}
+	}
+	return ""
 }
 
-// RunsWanted returns how many more runs of a plan could tell something tonight.
-func (s *Suite) RunsWanted(p SavedPlan) int {
-	n := p.Needed
+// currentPlans returns the plans of the systems that are still in the suite.
+func (s *Suite) currentPlans() []SavedPlan {
+	return slices.DeleteFunc(slices.Clone(s.Plans), func(p SavedPlan) bool {
+		return len(s.Runs) > 0 && len(s.Missing) == 0 &&
+			!slices.ContainsFunc(s.Runs, func(r SuiteRun) bool { return r.System == p.System })
+	})
+}
+
+// plansToCarry returns the plans that the next night needs, updated with tonight's runs. It marks
+// the groups of the fixed plans in tonight, which is the summary of s.
+func (s *Suite) plansToCarry(tonight *Night) (open []SavedPlan) {
+	plans := s.currentPlans()
+	failures := s.sum(plans)
+	for _, p := range plans {
+		switch f := ownerOf(&p, failures); {
+		case f.State == Fixed:
+			for i := range tonight.Groups {
+				g := &tonight.Groups[i]
+				g.Fixed = g.Fixed || g.System == p.System && g.PlanOf == p.Failure
+			}
+			continue
+		case len(f.Runs) > 0:
+			p.recordFailure(s, f)
+		default:
+			p.Passed += f.progressOf(s, p).changed
+		}
+		open = append(open, p)
+	}
+	return open
+}
+
+// recordFailure records that f showed tonight. The inputs of the plan's own runs count even if these
+// passed, since they differ from those of a search only by drawn options.
+func (p *SavedPlan) recordFailure(s *Suite, f *Failure) {
+	p.Passed, p.Known, p.Last, p.LastBuild = 0, f.Known, s.Began, f.Build
+	p.First, p.SinceBuild = f.First, cmp.Or(f.SinceBuild, f.Build)
+	if f.State == New || f.First.IsZero() {
+		p.First = s.Began
+	}
+	p.FailedOn = slices.Clone(p.FailedOn)
+	failedOn := newInputSet(p.FailedOn)
 	for i := range s.Runs {
-		if r := &s.Runs[i]; r.System == p.System && r.PlanOf == p.Failure {
-			n--
+		r := &s.Runs[i]
+		if f.find(r, r.problems()) < 0 && !p.isPlanOf(r) {
+			continue
+		}
+		for _, in := range r.identity() {
+			if failedOn.add(in) {
+				p.FailedOn = append(p.FailedOn, in)
+			}
 		}
 	}
-	return max(n, 0)
-}
-
-// FailureSet returns a key that is the same for runs which broke promises in the same ways.
-func (r *SuiteRun) FailureSet() string {
-	var names []string
-	for _, p := range r.problems() {
-		if p.Outcome != render.RunUnknown {
-			names = append(names, p.Failure()+render.Prefixed(", known as ", p.Known))
-		}
-	}
-	slices.Sort(names)
-	return strings.Join(slices.Compact(names), "\n")
 }

@@ -44,7 +44,8 @@ type Suite struct {
 	Runs []SuiteRun `json:"runs"`
 	// Plans are the saved plans of the failures that were not fixed when the night began.
 	Plans []SavedPlan `json:"plans,omitempty"`
-	// Totals counts the runs by outcome if Runs does not have a row for each.
+	// Totals counts the runs by outcome if Runs does not have a row for each. raftcheck itself
+	// leaves it empty.
 	Totals map[render.Outcome]int `json:"-"`
 	// Notes are for the maintainer of the suite, for example about known issues that are out of date.
 	Notes []string `json:"notes,omitempty"`
@@ -161,20 +162,28 @@ func (s *Suite) Count(o render.Outcome) (n int) {
 
 // Judge returns the outcome of the suite: the worst outcome of its runs, ignoring known issues.
 // Runs that were not made leave the suite unknown, or [CutShort] if only the budget was the reason.
+//
+// A search counts as one run, which is unknown if most of its runs are. The suite is also unknown
+// while a failure with a saved plan is neither known nor shown to be fixed.
 func (s *Suite) Judge() render.Outcome {
-	cut := 0
-	for _, r := range s.Runs {
-		if r.Outcome == render.NotRun && r.OutOfBudget {
+	count, cut, lines := map[render.Outcome]int{}, 0, 0
+	for _, l := range s.lines() {
+		if l.isUndecidedPlan() {
+			continue
+		}
+		lines++
+		count[l.Outcome]++
+		if l.Outcome == render.NotRun && l.OutOfBudget {
 			cut++
 		}
 	}
 	switch {
-	case s.Count(render.RunInvalid) > 0:
+	case count[render.RunInvalid] > 0:
 		return render.RunInvalid
-	case s.Count(render.RunFailed) > 0:
+	case count[render.RunFailed] > 0:
 		return render.RunFailed
-	case s.Count(render.RunUnknown) > 0, s.Count(render.NotRun) > cut, len(s.Missing) > 0,
-		cut == len(s.Runs):
+	case count[render.RunUnknown] > 0, count[render.NotRun] > cut, len(s.Missing) > 0,
+		cut == lines, len(s.doubts()) > 0:
 		return render.RunUnknown
 	case cut > 0:
 		return render.CutShort
@@ -182,30 +191,50 @@ func (s *Suite) Judge() render.Outcome {
 	return render.RunValid
 }
 
-// Summary returns the number of runs with each outcome, in one line.
-func (s *Suite) Summary() string {
-	var all []string
-	for _, o := range []render.Outcome{render.RunValid, render.RunKnown, render.RunInvalid,
-		render.RunUnknown, render.RunFailed, render.NotRun} {
-		if n := max(s.Count(o), s.Totals[o]); n > 0 {
-			all = append(all, fmt.Sprintf("%d %s", n, strings.ToLower(o.String())))
+// doubts returns the reasons for which searches and saved plans leave the suite unknown.
+func (s *Suite) doubts() (all []string) {
+	for _, l := range s.lines() {
+		switch {
+		case l.Search && l.Outcome == render.NotRun:
+			all = append(all, l.Name+" made no run: "+l.brief())
+		case l.Search && l.Outcome == render.RunUnknown:
+			all = append(all, l.Name+" is unknown after "+l.brief())
 		}
 	}
-	return strings.Join(all, ", ")
+	if len(s.Plans) == 0 {
+		return all
+	}
+	for _, f := range s.Sum() {
+		if f.isUnresolved() {
+			all = append(all, f.Name()+" did not occur, but is not shown to be fixed")
+		}
+	}
+	return all
 }
 
-// worstFirst returns the runs in the order of the report, the runs that need attention first.
-func (s *Suite) worstFirst() []SuiteRun {
-	runs := slices.Clone(s.Runs)
-	slices.SortStableFunc(runs, func(a, b SuiteRun) int {
+// Summary returns the number of runs with each outcome, in one line.
+func (s *Suite) Summary() string {
+	count := map[render.Outcome]int{}
+	for _, o := range render.Worst {
+		count[o] = max(s.Count(o), s.Totals[o])
+	}
+	return listOutcomes(count)
+}
+
+// worstFirst returns the lines in the order of the report, those that need attention first.
+func (s *Suite) worstFirst() []*line {
+	lines := s.lines()
+	slices.SortStableFunc(lines, func(a, b *line) int {
 		return render.Rank(a.Outcome) - render.Rank(b.Outcome)
 	})
-	return runs
+	return lines
 }
 
-// brief describes the result of a run in one line. It returns "" for a valid run.
+// brief describes the result of a run in one line. It returns "" for a valid run of the grid.
 func (r *SuiteRun) brief() string {
 	switch {
+	case r.isFolded():
+		return strings.Join(r.Why, "; ")
 	case r.Outcome == render.RunValid:
 		return ""
 	case r.Outcome == render.RunKnown:
@@ -230,6 +259,11 @@ type failureJSON struct {
 	Failure
 	NewSymptoms     []newSymptom `json:"new_symptoms,omitempty"`
 	GoodBuildFailed bool         `json:"good_build_failed,omitempty"`
+	FindingSets     []findingSet `json:"finding_sets,omitempty"`
+	// Plan is the [SavedPlan.Failure] of its plan. PlanPassed includes tonight's passes.
+	Plan       string `json:"plan,omitempty"`
+	PlanPassed int    `json:"plan_passed,omitempty"`
+	ToDo       string `json:"to_do,omitempty"`
 }
 
 // WriteJSON writes suite.json.
@@ -240,7 +274,14 @@ func (s *Suite) WriteJSON(w io.Writer) error {
 	}{Suite: *s}
 	whole.Verdict, whole.Notes = s.Judge(), s.AllNotes()
 	for _, f := range s.Sum() {
-		whole.Failures = append(whole.Failures, failureJSON{f, f.newSymptoms, f.goodBuildFailed})
+		j := failureJSON{Failure: f, NewSymptoms: f.newSymptoms, GoodBuildFailed: f.goodBuildFailed,
+			FindingSets: f.sets, ToDo: f.advice()}
+		if f.plan != nil {
+			if j.Plan = f.plan.Failure; len(f.Runs) == 0 {
+				j.PlanPassed = f.plan.passes()
+			}
+		}
+		whole.Failures = append(whole.Failures, j)
 	}
 	enc := json.NewEncoder(w)
 	enc.SetEscapeHTML(false)
@@ -309,7 +350,7 @@ func (r *SuiteRun) Title() string {
 		return fmt.Sprintf("%s, run %d", r.Group, r.Number)
 	case r.Number == 1:
 		return r.Group
-	case r.System != "": // a search has no groups
+	case r.System != "": // a search of an earlier release has no groups
 		return strings.TrimSpace(r.System + " " + r.Workload)
 	}
 	return r.Name // a suite that the first release wrote

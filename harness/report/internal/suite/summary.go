@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
@@ -26,6 +27,10 @@ func (s *Suite) writeSummary(w io.Writer, b *summary) error {
 		b.markup("\n") // a paragraph, which a terminal shows on the next line
 		b.line(news)
 	}
+	for _, doubt := range s.doubts() {
+		b.markup("\n")
+		b.line(doubt)
+	}
 	b.line("")
 	for _, c := range s.sections() {
 		b.markup("#### ")
@@ -36,6 +41,7 @@ func (s *Suite) writeSummary(w io.Writer, b *summary) error {
 		}
 	}
 	b.runs(s)
+	b.undecided(s)
 	b.line("")
 	b.line(s.Summary())
 	for _, note := range s.AllNotes() {
@@ -97,7 +103,7 @@ func (b *summary) failure(f *Failure) {
 	b.line(f.Name())
 	b.WriteString(indent)
 	b.line(f.Facts())
-	for _, l := range f.details() {
+	for _, l := range slices.Concat(f.details(), f.setFacts(), f.planFacts()) {
 		switch {
 		case !b.markdown:
 			fmt.Fprintf(b, "%s%-*s", indent, render.RemarkIndent, l.Name)
@@ -109,7 +115,37 @@ func (b *summary) failure(f *Failure) {
 			b.line(l.Name + ": " + l.Value)
 		}
 	}
+	b.entry(f.entry(), indent)
 	b.WriteString("\n")
+}
+
+// entry writes the entry of a known issue so that a copy of it has the right indentation.
+func (b *summary) entry(lines []string, indent string) {
+	if len(lines) == 0 {
+		return
+	}
+	b.WriteString(indent)
+	b.line(entryHeading)
+	if b.markdown {
+		b.WriteString("\n" + render.FencedLines(lines, "yaml", ""))
+		return
+	}
+	for _, text := range lines {
+		b.WriteString(render.Inert(text) + "\n")
+	}
+}
+
+// undecided writes why runs of searches and saved plans had no verdict.
+func (b *summary) undecided(s *Suite) {
+	for _, l := range s.lines() {
+		for i, text := range l.Undecided() {
+			if i == 0 {
+				b.line("")
+			}
+			b.markup("- ")
+			b.line(l.Name + ": " + text)
+		}
+	}
 }
 
 // details describes an example of each new symptom, and an example of the failure.
@@ -131,7 +167,7 @@ func (f *Failure) details() []render.Fact {
 	}...))
 }
 
-// runs writes a row for each run, the worst first.
+// runs writes a row for each [line], the worst first.
 func (b *summary) runs(s *Suite) {
 	t := render.Table{Head: []string{"verdict", "run", "nights", "ops", "faults", "path", "why"},
 		Below: true}

@@ -22,14 +22,10 @@ type newSymptom struct {
 
 // describeSymptoms sets Also and newSymptoms from tonight's runs. It leaves out the problems that
 // count for another of the listed failures.
-func (f *Failure) describeSymptoms(s *Suite, listed []Failure) {
-	before := f.symptomsOn(s.Nights)
-	for i := range s.Runs {
-		r := &s.Runs[i]
-		all, at := f.find(r)
-		if at < 0 {
-			continue
-		}
+func (f *Failure) describeSymptoms(earlier []Night, listed []Failure) {
+	before := f.symptomsOn(earlier)
+	for _, occurred := range f.occurrences {
+		r, all, at := occurred.run, occurred.problems, occurred.at
 		for j := range all {
 			p, name := &all[j], all[j].Failure()
 			own := f.isSymptom(p.Outcome, name)
