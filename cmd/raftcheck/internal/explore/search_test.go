@@ -164,3 +164,20 @@ func TestOptionsThatPreventBootAreDropped(t *testing.T) {
 		t.Errorf("remaining variants: %v", s.Space.Variants)
 	}
 }
+
+func TestAFrequentFailureDoesNotHideARareSymptom(t *testing.T) {
+	var kept []bool
+	s := Search{Ended: func(r Run) { kept = append(kept, r.Keep) }}
+	frequent, both := invalidRun("leaders", "two leaders"), invalidRun("leaders", "two leaders")
+	both.Report.Properties = append(both.Report.Properties,
+		invalidRun("set", "lost element").Report.Properties...)
+	for _, res := range []run.Result{frequent, frequent, frequent, frequent, both} {
+		s.ended(Find{}, res)
+	}
+	if len(s.Failures) != 1 {
+		t.Fatalf("got %d failures, want two leaders to explain the loss", len(s.Failures))
+	}
+	if diff := cmp.Diff([]bool{true, true, true, false, true}, kept); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -24,6 +24,9 @@ import (
 // Test is the content of a regression file.
 type Test struct {
 	Path string
+	// Movable makes [Test.Write] give paths from the current directory, for a file that the user will
+	// copy to another directory.
+	Movable bool
 	// Failure names the failure that the test guards against, see [campaign.Shows]; it may be empty.
 	Failure string
 	// Rate is how often the build with the bug failed. Runs is the number of valid runs with which a
@@ -123,21 +126,28 @@ func readCount(s config.Setting, n *int) error {
 	return err
 }
 
-// resolvePaths makes the paths in the settings relative to the directory of the file.
+// resolvePaths makes the paths in the settings relative to the directory of the file. A path that
+// exists only relative to the current directory keeps that meaning, see [Test.Movable].
 func (t *Test) resolvePaths() {
 	cfg, dir := &t.Config, filepath.Dir(t.Path)
 	paths := []*string{&cfg.Binary, &cfg.Dockerfile, &cfg.Plan}
 	if catalog.IsFile(cfg.System) {
 		paths = append(paths, &cfg.System)
 	}
-	if _, err := os.Stat(filepath.Join(dir, cfg.UpgradeTo)); err == nil { // or else it is an image
+	if exists(filepath.Join(dir, cfg.UpgradeTo)) { // or else it is an image
 		paths = append(paths, &cfg.UpgradeTo)
 	}
 	for _, path := range paths {
-		if *path != "" && !filepath.IsAbs(*path) {
-			*path = filepath.Join(dir, *path)
+		beside := filepath.Join(dir, *path)
+		if *path != "" && !filepath.IsAbs(*path) && (exists(beside) || !exists(*path)) {
+			*path = beside
 		}
 	}
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
 }
 
 // IsFor reports whether the test is for a system, given by its name or the path of its file. Two

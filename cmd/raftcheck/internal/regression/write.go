@@ -46,7 +46,10 @@ func (t *Test) Write(comments ...string) (restored string, err error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}
-	cfg := t.essentials()
+	cfg, base := t.essentials(), dir
+	if t.Movable {
+		base = "."
+	}
 	if catalog.IsFile(cfg.System) {
 		if text, err := config.ReadText(cfg.System); err != nil || text != cfg.SystemSpec {
 			if restored, err = restoreSystem(cfg, filepath.Join(dir, systemsDir)); err != nil {
@@ -54,11 +57,11 @@ func (t *Test) Write(comments ...string) (restored string, err error) {
 			}
 			cfg.System = restored
 		}
-		cfg.System = relative(dir, cfg.System)
+		cfg.System = relative(base, cfg.System)
 	}
-	cfg.Binary, cfg.Dockerfile = relative(dir, cfg.Binary), relative(dir, cfg.Dockerfile)
-	if _, err := os.Stat(cfg.UpgradeTo); err == nil {
-		cfg.UpgradeTo = relative(dir, cfg.UpgradeTo)
+	cfg.Binary, cfg.Dockerfile = relative(base, cfg.Binary), relative(base, cfg.Dockerfile)
+	if exists(cfg.UpgradeTo) {
+		cfg.UpgradeTo = relative(base, cfg.UpgradeTo)
 	}
 	return restored, output.Write(t.Path, func(w io.Writer) error {
 		for _, line := range comments {

@@ -61,7 +61,7 @@ func TestSearches(t *testing.T) {
 func searchOnce(t *testing.T, command, store string) (search report.Suite) {
 	t.Helper()
 	results := filepath.Join(root, store, "explore", "suite.json")
-	if readJSON(results, &search) == nil && !search.Interrupted {
+	if readJSON(results, &search) == nil && search.Count(report.NotRun) == 0 {
 		return search
 	}
 	if err := os.RemoveAll(filepath.Join(root, store)); err != nil {
