@@ -88,13 +88,17 @@ var unlisted = slices.IndexFunc(symptomGroups,
 
 // Explains reports whether one failure may cause another that is farther from the cause. A node
 // that crashes may make a cluster unavailable, but gives no wrong answers. A stale read
-// returns a value that was written, so it has nothing to do with a value that was not.
+// returns a value that was written, so it has nothing to do with a value that was not. Two
+// crashes with different messages are two bugs.
 func Explains(failure, effect string) bool {
+	if failure != effect && Kind(failure) == Kind(effect) {
+		return false
+	}
 	if isPair(failure, effect, class.StaleRead, class.PhantomValue) {
 		return false
 	}
 	_, far := Of(effect)
-	return failure != string(class.NodeCrashed) || far < unlisted*perGroup ||
+	return Kind(failure) != string(class.NodeCrashed) || far < unlisted*perGroup ||
 		far >= (len(symptomGroups)-1)*perGroup
 }
 
@@ -115,12 +119,14 @@ const tornTransaction = "torn transaction"
 // majorities wrongly. Other failures concern only one of the two.
 const wrongMajority = "majority counted wrongly"
 
+var wrongMajoritySigns = []class.Class{class.CommittedWithoutMajority, class.ReadWithoutMajority,
+	class.ReadAfterItsLease, class.ElectedWithoutMajority}
+
 // Together returns the failure that findings of these classes show in combination, or "" if they
 // show nothing beyond their individual failures. symptoms are the classes that the failure
 // explains.
 func Together(classes []string) (failure string, symptoms []string) {
-	symptoms = class.Names(class.CommittedWithoutMajority, class.ReadWithoutMajority,
-		class.ReadAfterItsLease, class.ElectedWithoutMajority)
+	symptoms = class.Names(wrongMajoritySigns...)
 	if slices.Contains(classes, symptoms[0]) &&
 		(slices.Contains(classes, symptoms[1]) || slices.Contains(classes, symptoms[2])) {
 		return wrongMajority, symptoms
@@ -132,6 +138,10 @@ func Together(classes []string) (failure string, symptoms []string) {
 // cause: of two findings in a run, the finding with the smaller distance names the failure. The
 // class is given by its name, since it may come from a stored file or from a user's checker.
 func Of(name string) (failure string, distance int) {
+	if kind := Kind(name); kind != name {
+		_, distance = Of(kind)
+		return name, distance
+	}
 	for i, s := range symptomGroups {
 		if at := slices.Index(s.classes, class.Class(name)); at >= 0 {
 			if s.failure == "" {
@@ -141,6 +151,22 @@ func Of(name string) (failure string, distance int) {
 		}
 	}
 	return name, unlisted * perGroup
+}
+
+// Classes returns the classes of all findings that show the named failure.
+func Classes(failure string) (all []string) {
+	if failure = Kind(failure); failure == wrongMajority {
+		return class.Names(wrongMajoritySigns...)
+	}
+	for _, s := range symptomGroups {
+		if s.failure == failure {
+			all = append(all, class.Names(s.classes...)...)
+		}
+	}
+	if failure != tornTransaction && !slices.Contains(all, failure) {
+		all = append(all, failure)
+	}
+	return all
 }
 
 // IsOutage reports whether the findings of the named class show that the store was unavailable.

@@ -78,15 +78,36 @@ func byCause(rows []check.Result) []check.Result {
 }
 
 // SignOf reports whether a finding of this run is a symptom of the named failure, directly or as a
-// secondary effect. A class of findings may be given in place of the name of a failure.
+// secondary effect. A class of findings may be given in place of the name of a failure. A name
+// without a message, such as "node crashed", stands for that failure with any message.
 func (r *Report) SignOf(f check.Finding, failure string) bool {
 	failure, _ = cause.Of(failure)
 	if name, _ := cause.Of(f.Class); name == failure {
 		return true
 	}
 	all := ProblemsOf(r)
-	i := slices.IndexFunc(all, func(p Problem) bool { return p.Class == f.Class })
-	return i >= 0 && ExplainedBy(all, i) == failure
+	i := slices.IndexFunc(all, func(p Problem) bool {
+		if p.Class != f.Class {
+			return p.Text == f.Class // a reason in place of findings
+		}
+		return slices.ContainsFunc(r.FindingsOf(p), func(o check.Finding) bool {
+			return o.Text == f.Text
+		})
+	})
+	if i < 0 {
+		i = slices.IndexFunc(all, func(p Problem) bool { return p.Class == f.Class })
+	}
+	switch {
+	case i < 0:
+		return false
+	case all[i].Failure() == failure:
+		return true
+	case cause.Kind(failure) == failure:
+		return cause.Kind(ExplainedBy(all, i)) == failure
+	}
+	// Any of several crashes may have caused an effect, not only the first.
+	return cause.Explains(failure, all[i].Failure()) &&
+		slices.ContainsFunc(all[:i], func(p Problem) bool { return p.Failure() == failure })
 }
 
 // anchor names the first finding of a class in the page of a run.

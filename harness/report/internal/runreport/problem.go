@@ -12,7 +12,7 @@ import (
 )
 
 // Problem is one way in which a run failed. Two runs of a system have the same problem if checker,
-// class and outcome are equal.
+// class, message and outcome are equal.
 type Problem struct {
 	// Checker is the checker that reported the promise in Property. Both are empty if the harness
 	// failed.
@@ -21,6 +21,9 @@ type Problem struct {
 	// Class is the class of the findings, or the reason without the parts that differ from run to
 	// run.
 	Class string `json:"class,omitempty"`
+	// Message is what a node printed when it crashed or raised an alarm, with # for the words that
+	// differ from run to run.
+	Message string `json:"message,omitempty"`
 	// Outcome is invalid, unknown or failed.
 	Outcome render.Outcome `json:"outcome"`
 	// Text is the first finding or reason, Time the moment of the run to look at.
@@ -37,7 +40,7 @@ type Problem struct {
 }
 
 // Failure returns the name of the failure that the problem is a symptom of. The name depends on
-// neither the checker nor the workload.
+// neither the checker nor the workload. It ends with the message, if there is one.
 func (p *Problem) Failure() string {
 	switch {
 	case p.together != "":
@@ -46,8 +49,11 @@ func (p *Problem) Failure() string {
 		return ProblemTitle(p)
 	}
 	name, _ := cause.Of(p.Class)
-	return name
+	return name + render.Prefixed(": ", p.Message)
 }
+
+// Classes returns the classes of findings that show the problem's failure, in any workload.
+func (p *Problem) Classes() []string { return cause.Classes(p.Failure()) }
 
 // CompareCauses compares two problems by their distance from the root cause. Only problems of
 // invalid runs have such a distance; all other problems compare as equal.
@@ -94,7 +100,7 @@ func ProblemsOf(r *Report) (all []Problem) {
 	}
 	for _, row := range r.Properties {
 		if row.Validity == r.Verdict {
-			all = append(all, rowProblems(row, outcome)...)
+			all = append(all, r.rowProblems(row, outcome)...)
 		}
 	}
 	return InOrder(all)
@@ -122,26 +128,56 @@ func InOrder(all []Problem) []Problem {
 
 // ExplainedBy returns the name of the failure that explains problem i of a run. That is the first
 // earlier problem that can cause problem i, or else the failure of problem i itself. all must be
-// sorted by [InOrder].
+// sorted by [InOrder], so that a known problem never explains a problem that is not known.
 func ExplainedBy(all []Problem, i int) string {
 	name := all[i].Failure()
 	for _, p := range all[:i] {
-		if cause.Explains(p.Failure(), name) {
+		if CompareCauses(&p, &all[i]) <= 0 && cause.Explains(p.Failure(), name) {
 			return p.Failure()
 		}
 	}
 	return name
 }
 
-// rowProblems returns the problems of one promise: one for each class of findings.
-func rowProblems(row check.Result, outcome render.Outcome) (all []Problem) {
-	for _, f := range row.Findings {
-		class := f.Class
-		if slices.ContainsFunc(all, func(p Problem) bool { return p.Class == class }) {
+// FindingsOf returns the findings behind a problem of this run. If the checker gave only a reason,
+// that is the class of the only finding.
+func (r *Report) FindingsOf(p Problem) (found []check.Finding) {
+	for _, row := range r.Properties {
+		if row.Checker != p.Checker || row.Property != p.Property || row.Validity != r.Verdict {
 			continue
 		}
-		all = append(all, Problem{Checker: row.Checker, Property: row.Property, Class: class,
-			Outcome: outcome, Text: HeadlineOf(f), Time: f.Time, Evidence: len(f.Ops)})
+		if len(row.Findings) == 0 {
+			found = append(found, check.Finding{Class: row.Reason})
+		}
+		for i, message := range r.messages(row) {
+			if f := row.Findings[i]; f.Class == p.Class && message == p.Message {
+				found = append(found, f)
+			}
+		}
+	}
+	return found
+}
+
+// messages returns the [Problem.Message] of each finding of a promise.
+func (r *Report) messages(row check.Result) []string {
+	var all []cause.Finding
+	for _, f := range row.Findings {
+		all = append(all, cause.Finding{Class: f.Class, Node: f.Node, Text: f.Text})
+	}
+	return cause.Messages(all, r.Run.Nodes)
+}
+
+// rowProblems returns the problems of one promise: one for each class and message of findings.
+func (r *Report) rowProblems(row check.Result, outcome render.Outcome) (all []Problem) {
+	for i, message := range r.messages(row) {
+		f := row.Findings[i]
+		if slices.ContainsFunc(all, func(p Problem) bool {
+			return p.Class == f.Class && p.Message == message
+		}) {
+			continue
+		}
+		all = append(all, Problem{Checker: row.Checker, Property: row.Property, Class: f.Class,
+			Message: message, Outcome: outcome, Text: HeadlineOf(f), Time: f.Time, Evidence: len(f.Ops)})
 	}
 	if len(all) == 0 {
 		reason := cmp.Or(row.Reason, row.Summary)
