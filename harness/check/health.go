@@ -11,7 +11,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/limit"
 )
 
 // NodeHealth judges whether a node exited without having been killed, panicked, or printed another
@@ -50,7 +49,12 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 		log, err := scanLog(ctx, in.Dir, patterns, node)
 		found, doubt := unexcused(in, node, log.alarms)
 		found = append(found, timedAlarms(in, patterns, node, log.messages)...)
-		res.Findings = append(res.Findings, found[:min(len(found), limit.LogAlarms.Value())]...)
+		var quota alarmQuota
+		for _, f := range found {
+			if quota.admits(f) {
+				res.Findings = append(res.Findings, f)
+			}
+		}
 		if doubt != "" {
 			doubts = append(doubts, doubt)
 		}

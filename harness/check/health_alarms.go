@@ -2,31 +2,54 @@ package check
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/cause"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/limit"
 )
+
+// alarmQuota limits the findings about the alarms of one node. Beyond the limit it still admits the
+// first alarm with each message, so that a frequent alarm does not hide a rare one.
+type alarmQuota struct{ admitted []string }
+
+// maxAlarms bounds the findings of a node whose alarms all have different messages.
+const maxAlarms = 20
+
+// admits reports whether f should be reported, and counts it if so.
+func (q *alarmQuota) admits(f Finding) bool {
+	if len(q.admitted) >= maxAlarms {
+		return false
+	}
+	name := f.Class + cause.Finding{Class: f.Class, Text: f.Text}.Message()
+	if len(q.admitted) >= limit.LogAlarms.Value() && slices.Contains(q.admitted, name) {
+		return false
+	}
+	q.admitted = append(q.admitted, name)
+	return true
+}
 
 // timedAlarms returns the first alarms of a node in the history that no fault excuses. messages has
 // the lines that follow alarms in the node's log.
 func timedAlarms(
 	in *Input, patterns *alarm.Set, node string, messages map[string]string,
 ) (found []Finding) {
+	var quota alarmQuota
 	for _, o := range timeline.Observed(in.History, alarm.Observation) {
 		p, at := patterns.Named(o.Pattern), o.Op.Time
 		if o.Op.Node != node || p == nil || in.timeline().ExcusesAlarm(node, p.Kind, at) {
 			continue
 		}
-		found = append(found, Finding{
+		f := Finding{
 			Class: string(p.Class), Node: node, Ops: []int64{o.Op.Index}, Time: at,
 			Text: fmt.Sprintf("%s printed at %s: %s%s\n  No injected fault excuses this match of the "+
 				"pattern %s. %s", node, phrase.Time(at), o.Line, messages[o.Line], p.Name,
 				describeFaultsInForce(in, at)),
-		})
-		if len(found) == limit.LogAlarms.Value() {
-			break
+		}
+		if quota.admits(f) {
+			found = append(found, f)
 		}
 	}
 	return found

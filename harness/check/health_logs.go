@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check/internal/nodelog"
 	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
-	"github.com/raftcheck/raftcheck/internal/limit"
+	"github.com/raftcheck/raftcheck/harness/internal/cause"
 	"github.com/raftcheck/raftcheck/internal/tail"
 )
 
@@ -43,7 +43,8 @@ const maxMessages = 1000
 func scanLog(
 	ctx context.Context, dir fs.FS, patterns *alarm.Set, node string,
 ) (log scannedLog, err error) {
-	nameless, inHandler, certain, unfinished := false, false, 0, ""
+	nameless, inHandler, unfinished := false, false, ""
+	var certain alarmQuota
 	log.messages = map[string]string{}
 	cutNotice := fmt.Appendf(nil, `{"seq":1,"node":%q,"ev":%q`, node, nodelog.CutEvent)
 	err = nodelog.Read(ctx, dir, node, func(n int, line []byte) bool {
@@ -52,10 +53,9 @@ func scanLog(
 			log.addMessage(unfinished, alarm.Quote(line))
 			unfinished = ""
 		}
-		if p != nil && p.Kind == alarm.Certain {
-			if certain++; certain > limit.LogAlarms.Value() { // no fault excuses the earlier alarms
-				return true
-			}
+		if p != nil && p.Kind == alarm.Certain &&
+			!certain.admits(Finding{Class: string(p.Class), Text: quoteLogLine(node, n, line)}) {
+			return true // no fault excuses the earlier alarms
 		}
 		switch {
 		case p != nil && p.Kind.Timed():
@@ -84,18 +84,21 @@ func scanLog(
 		}
 		return true
 	})
-	if cause := context.Cause(ctx); cause != nil && errors.Is(err, cause) {
-		err = errors.New(OutOfTime(cause))
+	if why := context.Cause(ctx); why != nil && errors.Is(err, why) {
+		err = errors.New(OutOfTime(why))
 	}
 	return log, err
 }
 
 // addMessage notes the line that followed an alarm. If the same alarm had different messages, it is
-// not known which message belongs to an alarm in the history, so none is kept.
+// not known which message belongs to an alarm in the history, so only their common form is kept.
 func (l *scannedLog) addMessage(first, message string) {
 	switch earlier, known := l.messages[first]; {
 	case known && earlier != " "+message:
 		l.messages[first] = ""
+		if common := cause.Stable(message); common == cause.Stable(earlier) {
+			l.messages[first] = " " + common
+		}
 	case len(l.messages) < maxMessages:
 		l.messages[first] = " " + message
 	}

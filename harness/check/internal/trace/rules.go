@@ -66,6 +66,18 @@ type Rule struct {
 	certain bool
 }
 
+// firstFindings returns the findings up to the limit, and the first finding of each further class,
+// so that a frequent violation does not hide a rare one.
+func firstFindings(found []Finding) (first []Finding) {
+	for _, f := range found {
+		if len(first) < limit.TraceFindings.Value() ||
+			!slices.ContainsFunc(first, func(o Finding) bool { return o.Class == f.Class }) {
+			first = append(first, f)
+		}
+	}
+	return first
+}
+
 // Check judges the traces by the rule.
 func (r Rule) Check(all *Set) Result {
 	summary, found := r.judge(all)
@@ -76,7 +88,7 @@ func (r Rule) Check(all *Set) Result {
 	}
 	res := Result{
 		Summary:  fmt.Sprintf("%s, in %d events of %d traces", summary, events, len(all.traces)),
-		Findings: found[:min(len(found), limit.TraceFindings.Value())],
+		Findings: firstFindings(found),
 	}
 	if gaps > 0 {
 		res.Summary += fmt.Sprintf("; %d gaps", gaps)
