@@ -87,24 +87,27 @@ func (i *issue) parse(now time.Time) (err error) {
 }
 
 // outcomeWithout returns the outcome that a run has without its known issues, and the names of
-// those issues. The issues excuse a broken promise only if they explain every finding: one new
-// finding makes the promise count as broken.
+// those issues. It marks the problems of runRow that are known. One new finding makes its problem
+// new, and its promise count as broken.
 func (k Issues) outcomeWithout(
 	r *report.Report, runRow *report.SuiteRun,
 ) (report.Outcome, []string) {
 	var used []*issue
-	rest := []check.Validity{}
-	explained := map[string]string{}
+	var rest []check.Validity
+	runRow.Problems = problemsOf(r)
 	for _, row := range r.Properties {
-		by := k.explain(r, runRow, row)
-		if by == nil {
-			rest = append(rest, row.Validity)
-		} else {
-			explained[row.Checker] = by[0].Name
+		excused := row.Validity == check.Invalid && r.Verdict == check.Invalid
+		for i := range runRow.Problems {
+			p := &runRow.Problems[i]
+			if row.Validity == check.Invalid && p.Checker == row.Checker && p.Property == row.Property {
+				used = append(used, k.explain(r, runRow, row, p)...)
+				excused = excused && p.Known != ""
+			}
 		}
-		used = append(used, by...)
+		if !excused {
+			rest = append(rest, row.Validity)
+		}
 	}
-	runRow.Explain(func(checker string) string { return explained[checker] })
 	var names []string
 	for _, issue := range k {
 		if slices.Contains(used, issue) {
@@ -121,29 +124,40 @@ func (k Issues) outcomeWithout(
 	return report.RunUnknown, names
 }
 
-// explain returns the issues that explain all findings of a broken promise, or nil.
+// explain returns the issues that match findings of p, a problem of the promise in row. If all its
+// findings match, p becomes known. Otherwise p describes the first finding that does not.
 func (k Issues) explain(
-	r *report.Report, runRow *report.SuiteRun, row check.Result,
-) []*issue {
-	if row.Validity != check.Invalid {
-		return nil
-	}
-	all := row.Findings
-	if len(all) == 0 {
-		all = []check.Finding{{Class: row.Reason}}
-	}
-	var by []*issue
-	for _, f := range all {
+	r *report.Report, runRow *report.SuiteRun, row check.Result, p *report.Problem,
+) (by []*issue) {
+	var unmatched []check.Finding
+	for _, f := range r.FindingsOf(*p) {
 		i := slices.IndexFunc(k, func(issue *issue) bool {
 			return issue.tally.Ended.IsZero() && issue.appliesTo(r, runRow) && issue.isAbout(row) &&
 				(issue.Failure == "" || r.SignOf(f, issue.Failure)) && issue.matchesEvidence(f)
 		})
 		if i < 0 {
-			return nil
+			unmatched = append(unmatched, f)
+		} else {
+			by = append(by, k[i])
 		}
-		by = append(by, k[i])
+	}
+	switch {
+	case len(by) == 0:
+	case len(unmatched) == 0:
+		p.Known = by[0].Name
+	default:
+		row.Findings = unmatched[:1]
+		first := problemsOf(&report.Report{Verdict: check.Invalid, Properties: []check.Result{row}})[0]
+		p.Text, p.Time, p.Evidence = first.Text, first.Time, first.Evidence
 	}
 	return by
+}
+
+// problemsOf returns the problems of a run, the nearest to the root cause first.
+func problemsOf(r *report.Report) []report.Problem {
+	var row report.SuiteRun
+	row.Tell(r)
+	return row.Problems
 }
 
 // appliesTo reports whether the issue could occur in the run. System and Workload may also be the

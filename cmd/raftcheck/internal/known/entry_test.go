@@ -1,0 +1,202 @@
+package known
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/harness/store"
+)
+
+var today = time.Date(2027, 1, 1, 12, 0, 0, 0, time.Local)
+
+// paste reads the items as a file of known issues.
+func paste(t *testing.T, items string, now time.Time) Issues {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "known.yaml")
+	if err := os.WriteFile(path, []byte("known:\n"+items), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	k, err := Read(path, now)
+	if err != nil {
+		t.Fatalf("%v\n%s", err, items)
+	}
+	return k
+}
+
+// entryOf returns the entry for the first failure of a run.
+func entryOf(r *report.Report) string {
+	return Entry("", problemsOf(r)[0].Failure(), []*report.Report{r}, today)
+}
+
+// news returns the failures of a run that are neither known nor effects.
+func news(k Issues, r *report.Report) string {
+	var row report.SuiteRun
+	k.Apply(&row, r)
+	var names []string
+	for _, p := range row.Causes() {
+		if p.Known == "" {
+			names = append(names, p.Failure())
+		}
+	}
+	return strings.Join(names, "; ")
+}
+
+// stored returns a run with these findings of one checker, as it is read from report.json.
+func stored(t *testing.T, found ...[]check.Finding) (r *report.Report) {
+	t.Helper()
+	raw, err := json.Marshal(report.Report{Verdict: check.Invalid, Properties: []check.Result{
+		{Validity: check.Valid},
+		{Checker: "c", Validity: check.Invalid, Findings: slices.Concat(found...)}}})
+	if err == nil {
+		err = json.Unmarshal(raw, &r)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// logged returns the findings about a node with this log.
+func logged(t *testing.T, log string) []check.Finding {
+	t.Helper()
+	return check.NodeHealth{}.Check(t.Context(), &check.Input{History: &history.History{},
+		Promises: check.Promises{Nodes: []string{"n1"}},
+		Dir:      fstest.MapFS{"nodes/n1.log": {Data: []byte(log)}}}).Findings
+}
+
+func finding(class, node, text string) []check.Finding {
+	return []check.Finding{{Class: class, Node: node, Text: text}}
+}
+
+func stuck(node, err string) []check.Finding {
+	return finding("stuck", node, "No operation on node "+node+
+		" succeeded after the heal at 3.1 s. The last operation ended with: "+err)
+}
+
+func TestAnEntryIsNarrow(t *testing.T) {
+	died := func(line string) []check.Finding {
+		return finding("node died", "n1", "It ended with exit code 1, and so on:\n  "+line)
+	}
+	outage := func(of string) []check.Finding {
+		return finding("unavailable", "", "From 1 s to 9 s no "+of+" succeeded, although")
+	}
+	leaders, lost := finding("two leaders", "n1", ""), finding("lost write", "n2", "")
+	stale, down := finding("stale read", "n1", ""), stuck("n1", "n1 is unreachable")
+	torn := logged(t, "panic: torn log at 7\n")
+	odd := logged(t, "panic: '\"\\ \x1b[2J\xff\u2028 ##[error] {a: *b} (${HOME}\r x: 😀\n")
+	and := slices.Concat[[]check.Finding]
+	for name, c := range map[string]struct {
+		example, tomorrow []check.Finding
+		want              string
+	}{
+		"another node":      {down, stuck("n3", "n3 is unreachable"), ""},
+		"another error":     {down, and(down, stuck("n2", "no space left")), "unavailable"},
+		"the whole cluster": {down, outage("operation"), "unavailable"},
+		"other writes":      {outage("add"), outage("cas or write"), ""},
+		"reads, not writes": {outage("add"), outage("read"), "unavailable"},
+		"more than writes":  {outage("add"), outage("operation"), "unavailable"},
+		"another index":     {torn, logged(t, "up\npanic: torn log at 812\n"), ""},
+		"a rare panic after many": {torn,
+			logged(t, strings.Repeat("panic: torn log at 1\n", 30)+"panic: no vote\n"),
+			"node crashed: no vote"},
+		"two panics in the example": {and(torn, logged(t, "panic: no vote\n")),
+			logged(t, "panic: no vote\n"), "node crashed: no vote"},
+		"odd text":                    {odd, odd, ""},
+		"an odd error":                {stuck("n1", "\x1b(###'\\"), stuck("n2", "\x1b(###'\\"), ""},
+		"the same last line":          {died("bad term 3"), died("bad term 41"), ""},
+		"another last line":           {died("bad term 3"), died("no snapshot"), "node crashed"},
+		"a panic is no plain exit":    {died("bad term 3"), torn, "node crashed: torn log at #"},
+		"a new effect":                {leaders, and(leaders, lost), "lost update"},
+		"an effect of the example":    {and(leaders, lost), and(leaders, lost), ""},
+		"an effect without its cause": {and(leaders, lost), lost, "lost update"},
+		"an unrelated failure":        {and(torn, stale, down), and(torn, stale, down), "stale read"},
+		"another workload":            {stale, finding("G-single-realtime", "", ""), ""},
+	} {
+		items := entryOf(stored(t, c.example))
+		if got := news(paste(t, items, today), stored(t, c.tomorrow)); got != c.want {
+			t.Errorf("%s: new is %q, want %q, with\n%s", name, got, c.want, items)
+		}
+		if strings.ContainsAny(items, "\x1b\r") || strings.Contains(items, "##") {
+			t.Errorf("%s: the entry is not safe to print: %q", name, items)
+		}
+	}
+}
+
+func TestAnEntryCoversAnExampleWithAnotherName(t *testing.T) {
+	lost, stale := stored(t, finding("lost write", "", "")), stored(t, finding("stale read", "", ""))
+	k := paste(t, Entry("", "lost update", []*report.Report{stale, lost}, today), today)
+	if got := news(k, lost) + news(k, stale); got != "" || len(k) != 2 {
+		t.Errorf("new is %q with %d items, want nothing with 2 items", got, len(k))
+	}
+}
+
+func TestAnEntryExpires(t *testing.T) {
+	r := stored(t, finding("stale read", "n1", ""))
+	for days, want := range map[int]string{30: "", 31: "stale read"} {
+		if got := news(paste(t, entryOf(r), today.AddDate(0, 0, days)), r); got != want {
+			t.Errorf("after %d days: new is %q, want %q", days, got, want)
+		}
+	}
+}
+
+func TestAProblemDescribesItsNewFinding(t *testing.T) {
+	down := stuck("n1", "n1 is unreachable")
+	var row report.SuiteRun
+	paste(t, entryOf(stored(t, down)), today).Apply(&row, stored(t, down, stuck("n2", "disk full")))
+	if row.Outcome != report.RunInvalid || row.Problems[0].Text != "stuck on n2" {
+		t.Errorf("got %s with %+v, want an invalid run with the outage of n2", row.Outcome, row.Problems)
+	}
+}
+
+func TestNodeCrashedIsEveryCrash(t *testing.T) {
+	r := stored(t, logged(t, "panic: torn log\nfatal error: stack overflow\n"), stuck("n1", "down"))
+	if got, want := news(nil, r), "node crashed: torn log; node crashed: stack overflow"; got != want {
+		t.Errorf("got the failures %q, want %q", got, want)
+	}
+	if got := news(Issues{{Name: "#1", Failure: "node crashed"}}, r); got != "" {
+		t.Errorf("%q is not known", got)
+	}
+	for name, want := range map[string]bool{"node crashed": true, "node panicked": true,
+		"node crashed: stack overflow": true, "node crashed: no vote": false} {
+		if got := campaign.Shows(run.Result{Report: r}, name); got != want {
+			t.Errorf("the run shows %q: got %v, want %v", name, got, want)
+		}
+	}
+}
+
+func TestAnEntryMatchesOnlyItsOwnSavedRun(t *testing.T) {
+	runs := map[string]*report.Report{}
+	for _, name := range []string{"bug-B11-ack-before-fsync", "bug-B27-ack-before-commit",
+		"bug-F08-leave-joint-early", "bug-G01-retry-applied-twice", "fake-crash-mixed",
+		"fake-torn-reads-bank"} {
+		saved, err := store.Open("", filepath.Join("..", "regress", "testdata", name+".zip"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { saved.Close() })
+		judged, err := run.Judge(t.Context(), saved, run.How{Limit: time.Hour})
+		if err != nil {
+			t.Fatal(err)
+		}
+		runs[name] = judged.Report()
+	}
+	for from, example := range runs {
+		items := entryOf(example)
+		for name, r := range runs {
+			if got := news(paste(t, items, today), r); (got == "") != (name == from) {
+				t.Errorf("new in %s is %q, with the entry of %s:\n%s", name, got, from, items)
+			}
+		}
+	}
+}
