@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness"
@@ -36,6 +37,21 @@ func TestLogProgressEveryTenSeconds(t *testing.T) {
 	}
 }
 
+func TestASilentPhaseSaysWhatItWaitsFor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out bytes.Buffer
+		l := newLive(&out, false, time.Second)
+		l.watch(0).Activity("waiting for n1 to serve")
+		time.Sleep(40 * time.Second)
+		l.stop()
+		time.Sleep(time.Minute)
+		want := "waiting for n1 to serve (15s so far)\nwaiting for n1 to serve (30s so far)\n"
+		if got := out.String(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
+
 func TestProgressOmitsUnreportedLeader(t *testing.T) {
 	l := newLive(&bytes.Buffer{}, false, 30*time.Second)
 	got := l.line(harness.Progress{Phase: "work", At: time.Second, Ok: 7, Leaderless: true})
@@ -48,6 +64,7 @@ func TestATerminalHasOneLineOfProgress(t *testing.T) {
 	var out bytes.Buffer
 	l := newLive(&out, false, 30*time.Second)
 	l.terminal = true
+	l.setActivity("waiting for late faults")
 	progressOf(l)
 	l.say("judging")
 	lines := strings.Split(out.String(), "\n")
@@ -60,8 +77,8 @@ func TestATerminalHasOneLineOfProgress(t *testing.T) {
 		stage, _, _ := strings.Cut(shown, "  ")
 		seen[stage] = true
 	}
-	for _, stage := range []string{"[##########----------] 15s of 30s", "6s more for late faults",
-		"final reads"} {
+	for _, stage := range []string{"[##########----------] 15s of 30s",
+		"6s over the time limit, waiting for late faults", "final reads"} {
 		if !seen[stage] {
 			t.Errorf("it never says %q", stage)
 		}

@@ -28,6 +28,7 @@ func judgeWithin(
 	ctx, cancel := campaign.WithBudget(whole, until)
 	defer cancel()
 	cmd.SetContext(ctx)
+	defer campaign.Waiting(cmd.ErrOrStderr(), "judging the history")()
 	j, err := openAndJudge(cmd, storeDir, refs, how)
 	if err != nil && ctx.Err() != nil && whole.Err() == nil {
 		err = exit.With(exit.Unknown, hint.Add(

@@ -191,7 +191,9 @@ func (b *commitSearch) next(ctx context.Context) (at int, q run.Request, err err
 			at = b.search.Next()
 		}
 		c := b.commits[at]
+		stop := campaign.Waiting(b.env.Stderr, fmt.Sprintf("building %.10s", c.Hash))
 		program, err := b.builds.Build(ctx, c)
+		stop()
 		if notBuilt, ok := errors.AsType[*NotBuilt](err); ok {
 			if at == len(b.commits)-1 {
 				return 0, q, exit.With(exit.Usage, fmt.Errorf("the bad revision does not build: %w", notBuilt))

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -14,6 +15,32 @@ import (
 
 // longestSilence is the time without a result after which a campaign says what its runs do.
 const longestSilence = 20 * time.Second
+
+// pauseAfter returns the time between two lines about a wait. Lines get rarer as it gets longer.
+func pauseAfter(waited time.Duration) time.Duration {
+	return min(max(longestSilence, waited/4), 5*time.Minute)
+}
+
+// Waiting prints the activity now and then until stop is called, and nothing if that is soon. It is
+// for long work outside of runs, such as a build.
+func Waiting(out io.Writer, activity string) (stop func()) {
+	began, done := time.Now(), make(chan struct{})
+	var printer sync.WaitGroup
+	printer.Go(func() {
+		for {
+			select {
+			case <-done:
+				return
+			case <-time.After(pauseAfter(time.Since(began))):
+				fmt.Fprintf(out, "%s (%v so far)\n", activity, time.Since(began).Round(time.Second))
+			}
+		}
+	})
+	return func() {
+		close(done)
+		printer.Wait()
+	}
+}
 
 // progress knows what the runs of a campaign are doing. One goroutine calls its methods.
 type progress struct {
@@ -45,11 +72,10 @@ func (p *progress) ended(n int) {
 	p.lastEnd = time.Now()
 }
 
-// tell prints what the runs are doing, if that is due. Lines get rarer as a wait gets longer.
+// tell prints what the runs are doing, if that is due.
 func (p *progress) tell() {
 	waited := time.Since(p.lastEnd)
-	if p.out == nil || waited < longestSilence ||
-		time.Since(p.lastLine) < min(max(longestSilence, waited/4), 5*time.Minute) {
+	if p.out == nil || waited < longestSilence || time.Since(p.lastLine) < pauseAfter(waited) {
 		return
 	}
 	p.lastLine = time.Now()

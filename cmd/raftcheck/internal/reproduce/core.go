@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -32,24 +33,15 @@ func BrokenByCause(rows []check.Result) (broken []check.Result) {
 	return broken
 }
 
-// coreNoticeAfter is the time after which the user is told that a history is still being shrunk.
-const coreNoticeAfter = 10 * time.Second
-
 // coreWithin is [Core] with a time limit, after which it returns the smallest proof so far.
 func coreWithin(
 	ctx context.Context, progress io.Writer, j *run.Judged, limit time.Duration,
 ) (*history.History, check.Result, error) {
 	ctx, cancel := timing.WithBudget(ctx, time.Now().Add(limit))
 	defer cancel()
-	noticed := make(chan struct{})
-	notice := time.AfterFunc(coreNoticeAfter, func() {
-		fmt.Fprintf(progress, "shrinking the history, for up to %v\n", limit.Round(time.Second))
-		close(noticed)
-	})
+	stop := campaign.Waiting(progress, "shrinking the history")
 	core, row, err := Core(ctx, j)
-	if !notice.Stop() {
-		<-noticed
-	}
+	stop()
 	switch {
 	case !timing.IsCut(ctx):
 	case err != nil:

@@ -111,15 +111,22 @@ func (s *planShrinker) sample(ctx context.Context, m *measured, more func(begun 
 
 // describe says what is left of the plan.
 func (s *planShrinker) describe(c candidate) string {
-	text := fmt.Sprintf("%d of %d faults are left after %d runs", len(c.steps),
-		len(s.replay.Schedule.Steps), s.runs)
+	text := fmt.Sprintf("%d of %d faults are left after %s", len(c.steps),
+		len(s.replay.Schedule.Steps), countRuns(s.runs))
 	switch n := s.roundsOf(c); {
 	case len(c.steps) == 0:
-		return fmt.Sprintf("the failure occurs without faults, after %d runs", s.runs)
+		return "the failure occurs without faults, after " + countRuns(s.runs)
 	case n > 1:
 		return fmt.Sprintf("%s, and come %d times in each run", text, n)
 	}
 	return text
+}
+
+func countRuns(n int) string {
+	if n == 1 {
+		return "1 run"
+	}
+	return fmt.Sprintf("%d runs", n)
 }
 
 // writePlan writes the plan to a file for raftcheck test --plan, and prints that command.

@@ -80,7 +80,7 @@ func shrinkPlan(
 		return noTimeForRun(opts.Budget)
 	case best == nil:
 		return exit.With(exit.Unknown, hint.Add(
-			fmt.Errorf("neither the whole plan nor a part of it failed again in %d runs", s.runs),
+			fmt.Errorf("neither the whole plan nor a part of it failed again in %s", countRuns(s.runs)),
 			"a larger --budget gives a rare failure more runs"))
 	}
 	return s.finish(ctx, best, s.reduce(ctx, best))
