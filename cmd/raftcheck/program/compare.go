@@ -7,15 +7,38 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/compare"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 )
+
+const compareHelp = `Compare two builds. A build is a static executable, an image, or a settings file
+(YAML) with the differences, such as another version of a system.
+
+With --search, run the regression files on NEW and search it as explore does; some
+runs upgrade from OLD to NEW. Each failure is replayed on both builds until a
+sequential test finds it new in this build, more frequent, or in both, or until its
+time is up and it is too rare to tell. Speed is compared last, in short runs without
+faults. The first line says whether NEW may ship, and on what evidence.
+
+Without --search, run --pairs plans on both builds. If only NEW breaks a promise,
+that is proof. Fisher's exact test decides whether NEW breaks one more often.
+
+Figures are compared with Wilcoxon's signed-rank test over the pairs, at a level of
+5 % for all figures together. With a fixed --rate, throughput only shows losses;
+with a rate that is out of reach it shows the capacity of a build.
+
+Exit code 0 if NEW is no worse; 1 if a failure is new, more frequent or back, or NEW
+is slower by more than --tolerance; 2 if there were too few runs to tell; 130, 254
+and 255 as for other commands. The folder compare of the store has the result as
+compare.json, junit.xml and summary.md.`
 
 func compareCmd() *cobra.Command {
 	cfg := config.Default()
@@ -23,49 +46,38 @@ func compareCmd() *cobra.Command {
 	var configFile string
 	cmd := &cobra.Command{
 		Use:   "compare OLD NEW",
-		Short: "Compare two builds under the same fault plans",
-		Long: "Run the same plans on two builds, in parallel if there is enough CPU.\n" +
-			"A build is a static executable, an image, or a settings file (YAML) with the\n" +
-			"differences, such as another version of a system.\n\n" +
-			"If only NEW breaks a promise, that is proof. Fisher's exact test decides whether NEW\n" +
-			"breaks a promise more often than by chance. Figures are compared with Wilcoxon's\n" +
-			"signed-rank test over the pairs, at a level of 5 % for all figures together. With a\n" +
-			"fixed --rate, throughput only shows losses; with a rate that is out of reach it\n" +
-			"shows the capacity of a build.\n\n" +
-			"The comparison ends after --pairs pairs, or earlier if --budget has no time for\n" +
-			"another. To use a whole budget, pass a large number of pairs.\n\n" +
-			"Exit code 0 if NEW is no worse; 1 if it breaks a promise that OLD keeps, breaks one\n" +
-			"more often, or is slower by more than --tolerance; 2 if there were too few runs;\n" +
-			"130, 254 and 255 as for other commands. The folder compare of the store has the\n" +
-			"result as compare.json, junit.xml and summary.md.",
-		Example: "  raftcheck compare bin/store-1.4 bin/store-1.5\n" +
-			"  raftcheck compare store:1.4 store:1.5 --pairs 20 --faults partition,kill --json\n" +
-			"  raftcheck compare bin/store-1.4 bin/store-1.5 --pairs 200 --budget 1h\n" +
-			"  raftcheck compare etcd-3.5.yaml etcd-3.6.yaml --config nightly.yaml",
+		Short: "Decide whether a new build may ship, by comparing it with an old one",
+		Long:  compareHelp,
+		Example: "  raftcheck compare bin/store-1.4 bin/store-1.5 --search --budget 1h\n" +
+			"  raftcheck compare store:1.4 store:1.5 --search --known known.yaml --regressions tests/\n" +
+			"  raftcheck compare etcd-3.5.yaml etcd-3.6.yaml --search\n" +
+			"  raftcheck compare store:1.4 store:1.5 --pairs 20 --faults partition,kill --json",
 		Args: wantArgs(2, "raftcheck compare bin/old bin/new", "compare requires two builds"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if opts.Search {
+				useSearchDefaults(&cfg, cmd.Flags())
+			}
 			// The settings are read before the results are retracted, since they may name the store.
 			_, usageErr := readSettings(&cfg, configFile, cmd.Flags())
 			if err := cmp.Or(usageErr, compare.Retract(cfg.Store)); err != nil {
 				return err
 			}
-			if opts.Pairs < 1 || opts.Pairs > maxPairs {
-				return exit.Usagef("--pairs 8", "--pairs %d: want 1 to %d", opts.Pairs, maxPairs)
+			if err := completeCompare(&opts, cmd.Flags()); err != nil {
+				return err
 			}
-			if opts.Budget < 0 {
-				return exit.Usagef("--budget 30m", "--budget %v: want a positive duration, or 0 for no limit",
-					opts.Budget)
-			}
-			cfg.Paced = false // a slow build must not get more time than the other build
-			opts.AllPairs = cmd.Flags().Changed("pairs")
 			return compare.Run(cmd.Context(), envOf(cmd), args, cfg, opts)
 		},
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
+	f.BoolVar(&opts.Search, "search", false, "search NEW for failures, and replay them on both builds")
+	f.StringVar(&opts.Known, "known", "", "with --search, a file of known issues (YAML)")
+	f.StringArrayVar(&opts.Regressions, "regressions", nil,
+		"with --search, a regression file or a directory of them; may be given more than once")
 	f.IntVarP(&opts.Pairs, "pairs", "n", 8, "number of plans, each run on both builds; without\n"+
 		"this flag fewer are enough if the answer is clear")
-	f.DurationVar(&opts.Budget, "budget", 0, "start no run that would end later (default: no limit)")
+	f.DurationVar(&opts.Budget, "budget", 0,
+		"time limit for the whole comparison (default: 1h with --search, else no limit)")
 	f.Var((*percent)(&opts.Tolerance), "tolerance", "how much slower NEW may be")
 	f.BoolVar(&opts.JSON, "json", false, "print the comparison as JSON, on stdout; see docs/CI.md")
 	f.StringVar(&configFile, "config", "",
@@ -77,6 +89,41 @@ func compareCmd() *cobra.Command {
 	})
 	fakeFlag(f, &opts.Fake)
 	return cmd
+}
+
+// useSearchDefaults gives the settings that no flag has set the defaults of a search.
+func useSearchDefaults(cfg *config.Config, flags *pflag.FlagSet) {
+	given := *cfg
+	*cfg = explore.Defaults(given)
+	if flags.Changed("time-limit") {
+		cfg.TimeLimit = given.TimeLimit
+	}
+	if flags.Changed("faults") {
+		cfg.Faults = given.Faults
+	}
+	if flags.Changed("on-events") {
+		cfg.OnEvents = given.OnEvents
+	}
+}
+
+// completeCompare sets the options that depend on which flags were given, and checks all options.
+func completeCompare(opts *compare.Options, flags *pflag.FlagSet) error {
+	opts.AllPairs, opts.Changed = flags.Changed("pairs"), flags.Changed
+	if opts.Search && !flags.Changed("budget") {
+		opts.Budget = time.Hour
+	}
+	switch {
+	case opts.Pairs < 1 || opts.Pairs > maxPairs:
+		return exit.Usagef("--pairs 8", "--pairs %d: want 1 to %d", opts.Pairs, maxPairs)
+	case opts.Search && opts.Budget <= 0:
+		return exit.Usagef("--budget 1h", "--budget %v: want a positive duration", opts.Budget)
+	case opts.Budget < 0:
+		return exit.Usagef("--budget 30m", "--budget %v: want a positive duration, or 0 for no limit",
+			opts.Budget)
+	case !opts.Search && (opts.Known != "" || opts.Regressions != nil):
+		return exit.Usagef("add --search", "--known and --regressions require --search")
+	}
+	return nil
 }
 
 // maxPairs is the largest value of --pairs.

@@ -1,24 +1,22 @@
 // Package compare runs the same fault plans on two builds, OLD and NEW, and decides whether NEW is
 // worse: whether it breaks a promise that OLD keeps, breaks a promise more often, or is slower.
+// With [Options.Search] it is a release gate, whose plans come from a search of NEW.
 package compare
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 )
@@ -29,7 +27,7 @@ type Options struct {
 	Pairs int
 	// AllPairs runs all pairs, even if the answer is clear earlier.
 	AllPairs bool
-	// Budget is the time after which no run should end; 0 means no limit.
+	// Budget is the time after which runs are cut; 0 means no limit.
 	Budget time.Duration
 	// Tolerance is how much slower NEW may be: 0.1 is 10 %.
 	Tolerance float64
@@ -37,6 +35,14 @@ type Options struct {
 	JSON bool
 	// Fake lists the bugs to plant in NEW, see [config.Config].
 	Fake string
+
+	// Search searches NEW for failures, which requires a Budget. The fields below belong to it.
+	Search bool
+	// Known is the file of known issues, or "". Regressions are regression files or their directories.
+	Known       string
+	Regressions []string
+	// Changed reports whether the user has set a flag, which the search then does not vary.
+	Changed func(flag string) bool
 }
 
 // resultsDir is the folder of the store that has the results of the last comparison.
@@ -47,36 +53,6 @@ const resultsDir = "compare"
 func Retract(storeDir string) error {
 	dir := filepath.Join(storeDir, resultsDir)
 	return results.Retract(dir, results.ComparisonFile, results.JUnitFile, results.SummaryFile)
-}
-
-// build is OLD or NEW, with the configuration of its runs.
-type build struct {
-	name string
-	cfg  config.Config
-}
-
-// readBuild parses the argument that names a build: an executable, an image, or a settings file.
-// common has the settings that both builds share.
-func readBuild(c catalog.Catalog, name string, common config.Config) (build, error) {
-	s := build{name: name, cfg: common}
-	var from settings.Places
-	if ext := filepath.Ext(name); ext == ".yaml" || ext == ".yml" {
-		var err error
-		if from, err = settings.Read(name, settings.Flags(&s.cfg)); err != nil {
-			return s, err
-		}
-	} else {
-		src, err := provision.Named(name, common.Runtime)
-		if err != nil {
-			return s, hint.Add(err, "a build can also be given as a settings file (YAML)")
-		}
-		s.cfg.Binary, s.cfg.Image = src.Binary, src.Image
-	}
-	err := s.cfg.Validate()
-	if err == nil {
-		_, err = run.Resolve(c, s.cfg, nil)
-	}
-	return s, from.Locate(err)
 }
 
 // comparer is a comparison in progress.
@@ -100,6 +76,10 @@ type comparer struct {
 	// called if there is a budget. outOfBudget reports that a run did not fit.
 	fits        func(limit time.Duration) bool
 	outOfBudget bool
+	// onlySpeed leaves broken promises to the caller.
+	onlySpeed bool
+	// common is the preparation of the builds, which all runs share.
+	common provision.Common
 }
 
 // hasVerdict reports whether a run was valid or invalid.
@@ -107,42 +87,37 @@ func hasVerdict(r run.Result) bool {
 	return r.Outcome() == report.RunValid || r.Outcome() == report.RunInvalid
 }
 
+// isComplete reports whether a run had a verdict, and all of its time.
+func isComplete(r run.Result) bool { return hasVerdict(r) && !r.Cut }
+
 // Run compares the two builds, OLD first, prints the result, and writes it to the store. Its error
 // has the exit code.
 func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, opts Options) error {
-	// The two runs of a pair run in parallel if there is enough CPU for both. That also gives both
-	// runs the same conditions.
-	all := campaign.Campaign{AtOnce: maxAtOnce(), InOrder: true}
-	within := ""
+	sides, err := readBuilds(builds, cfg, opts.Fake)
+	if err != nil {
+		return exit.With(exit.Usage, err)
+	}
+	if opts.Search {
+		return runGate(ctx, env, sides, cfg.Store, opts)
+	}
+	for i, b := range sides {
+		sides[i].cfg.Paced = false // a slow build must not get more time than the other build
+		if _, err := run.Resolve(env.Catalog, sides[i].cfg, nil); err != nil {
+			return exit.With(exit.Usage, b.from.Locate(err))
+		}
+	}
+	until, within := time.Time{}, ""
 	if opts.Budget > 0 {
-		all.Until, within = time.Now().Add(opts.Budget), fmt.Sprintf(" within %v", opts.Budget)
+		until, within = time.Now().Add(opts.Budget), fmt.Sprintf(" within %v", opts.Budget)
 	}
-	c := &comparer{env: env, opts: opts, seed: cfg.Seed, fits: all.Fits}
-	var err error
-	for i, name := range builds {
-		if i == 1 {
-			cfg.Fake = opts.Fake
-		}
-		if c.sides[i], err = readBuild(env.Catalog, name, cfg); err != nil {
-			return exit.With(exit.Usage, err)
-		}
-	}
+	c := &comparer{env: env, opts: opts, sides: sides, seed: cfg.Seed}
 	fmt.Fprintf(env.Stderr, "up to %d pairs of runs%s, from seed %d on; clients work for %v in "+
 		"each run\n", opts.Pairs, within, cfg.Seed, cfg.TimeLimit)
-	if err := all.Run(ctx, c.next); err != nil {
+	if err := c.run(ctx, until); err != nil {
 		return err
 	}
 	r := c.result()
-	if opts.JSON {
-		err = output.WriteJSON(env.Stdout, r)
-	} else {
-		r.writeText(env.Stdout)
-	}
-	dir := filepath.Join(cfg.Store, resultsDir)
-	err = errors.Join(err, output.SaveState(filepath.Join(dir, results.ComparisonFile), r),
-		output.Write(filepath.Join(dir, results.JUnitFile), r.writeJUnit),
-		output.Write(filepath.Join(dir, results.SummaryFile), r.writeMarkdown),
-		results.AppendJobSummary(r.writeMarkdown))
+	err = publish(env, r, cfg.Store, opts)
 	switch {
 	case ctx.Err() != nil:
 		return exit.With(exit.Interrupted, nil)
@@ -152,6 +127,27 @@ func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, o
 		return exit.With(exit.Failure, nil)
 	}
 	return exit.With(r.exitCode(), nil)
+}
+
+// document is a result in all its formats.
+type document interface {
+	writeText(io.Writer)
+	writeJUnit(io.Writer) error
+	writeMarkdown(io.Writer) error
+}
+
+// publish prints a result, and writes it to the store.
+func publish(env run.Env, r document, store string, opts Options) (err error) {
+	if opts.JSON {
+		err = output.WriteJSON(env.Stdout, r)
+	} else {
+		r.writeText(env.Stdout)
+	}
+	dir := filepath.Join(store, resultsDir)
+	return errors.Join(err, output.SaveState(filepath.Join(dir, results.ComparisonFile), r),
+		output.Write(filepath.Join(dir, results.JUnitFile), r.writeJUnit),
+		output.Write(filepath.Join(dir, results.SummaryFile), r.writeMarkdown),
+		results.AppendJobSummary(r.writeMarkdown))
 }
 
 // failed reports whether raftcheck itself failed in a run.

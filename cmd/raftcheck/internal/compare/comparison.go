@@ -56,6 +56,18 @@ type failureChange struct {
 	Worse bool `json:"worse"`
 	// Page is the report of a run that shows the failure, if possible a run of NEW.
 	Page string `json:"page,omitempty"`
+
+	// The other fields are set after a search, where the counts above are those of replays. Found
+	// counts the other runs that showed the failure, and Undecided the pairs without a verdict.
+	Origin    string `json:"origin,omitempty"`
+	Found     int    `json:"found,omitempty"`
+	Undecided int    `json:"undecided,omitempty"`
+	// Run is the directory of Page, and Upgrade reports that the run has an upgrade.
+	Run     string `json:"run,omitempty"`
+	Upgrade bool   `json:"upgrade,omitempty"`
+	// Keep is the command that makes a regression file, and Entry the entry for the known issues.
+	Keep  string `json:"keep,omitempty"`
+	Entry string `json:"known_entry,omitempty"`
 }
 
 // promiseChange says in how many runs of each build a promise was broken, and in how many runs the
@@ -90,8 +102,8 @@ func (c *comparer) result() *comparison {
 		}
 	}
 	var pairs [][2]*report.Report
-	for i := range c.runs[1] { // OLD may have one run more
-		if a, b := c.runs[0][i], c.runs[1][i]; hasVerdict(a) && hasVerdict(b) {
+	for i := range min(len(c.runs[0]), len(c.runs[1])) { // OLD may have one run more
+		if a, b := c.runs[0][i], c.runs[1][i]; isComplete(a) && isComplete(b) {
 			pairs = append(pairs, [2]*report.Report{a.Report, b.Report})
 		} else {
 			r.Undecided++
@@ -186,6 +198,9 @@ func runsWithSymptom(s *report.Suite, side, failure string) (n int) {
 // regardless of chance: the run proves that NEW can break it.
 func (c *comparer) promises() []promiseChange {
 	all := []promiseChange{}
+	if c.onlySpeed {
+		return all
+	}
 	for i, runs := range [][]run.Result{slices.Concat(c.runs[0], c.extraRuns), c.runs[1]} {
 		for _, r := range runs {
 			if r.Report == nil {
@@ -206,7 +221,7 @@ func (c *comparer) promises() []promiseChange {
 						all[at].Runs = []string{r.Report.Run.Dir}
 					}
 				}
-				if row.Validity == check.Invalid || row.Validity == check.Valid {
+				if row.Validity == check.Invalid || row.Validity == check.Valid && !r.Cut {
 					*judged++
 				}
 			}

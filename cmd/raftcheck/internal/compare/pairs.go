@@ -2,9 +2,11 @@ package compare
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"runtime"
 	"slices"
+	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -13,6 +15,19 @@ import (
 // maxAtOnce returns the maximum number of runs at once: a run for each processor, and at least a
 // pair.
 func maxAtOnce() int { return max(2, runtime.NumCPU()) }
+
+// run makes the pairs, and cuts them at until unless that is zero.
+func (c *comparer) run(ctx context.Context, until time.Time) error {
+	// The two runs of a pair run in parallel if there is enough CPU for both. That also gives both
+	// runs the same conditions.
+	all := campaign.Campaign{AtOnce: maxAtOnce(), InOrder: true, Until: until, Progress: c.env.Stderr}
+	c.fits = all.Fits
+	err := all.Run(ctx, c.next)
+	if !all.Fits(0) && !c.early && len(c.runs[1]) < c.opts.Pairs {
+		c.outOfBudget = true
+	}
+	return cmp.Or(err, c.startErr)
+}
 
 // next returns the next run, or nil if no run is needed now. It waits for the runs in progress if
 // their results may make another pair unnecessary.
@@ -67,10 +82,12 @@ func (c *comparer) job(pair, side int) (*campaign.Job, error) {
 		c.begun++
 	}
 	c.inProgress++
-	return &campaign.Job{Request: q, Ended: func(res run.Result) {
+	q.Common = &c.common
+	ended := func(res run.Result) {
 		c.inProgress--
+		c.outOfBudget = c.outOfBudget || res.Cut
 		switch {
-		case res.Report == nil && pair == 0:
+		case res.Report == nil && pair == 0 && !res.Cut:
 			c.startErr = cmp.Or(c.startErr, fmt.Errorf("%s: %w", s.name, res.Failure))
 			return
 		case side == extraRun:
@@ -80,6 +97,11 @@ func (c *comparer) job(pair, side int) (*campaign.Job, error) {
 		}
 		campaign.PrintResult(c.env.Stderr, fmt.Sprintf("%3d of %d  %s", pair+1, c.opts.Pairs,
 			sideNames[max(side, 0)]), res)
+	}
+	return &campaign.Job{Request: q, Ended: ended, Interrupted: func(res run.Result) {
+		if res.Cut { // it keeps its place, so that later runs stay paired
+			ended(res)
+		}
 	}}, nil
 }
 
@@ -117,5 +139,5 @@ func (c *comparer) pairWhereOnlyNewBreaks() (pair int) {
 // isProven reports whether OLD kept, in all extra runs, the promise that only NEW broke.
 func (c *comparer) isProven() bool {
 	return c.pairWhereOnlyNewBreaks() >= 0 && len(c.extraRuns) == proofRuns &&
-		!slices.ContainsFunc(c.extraRuns, func(r run.Result) bool { return !hasVerdict(r) })
+		!slices.ContainsFunc(c.extraRuns, func(r run.Result) bool { return !isComplete(r) })
 }

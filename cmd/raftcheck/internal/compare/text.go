@@ -17,16 +17,7 @@ func (r *comparison) writeText(out io.Writer) {
 		t.Rows = append(t.Rows, []string{f.Name, fmt.Sprintf("in %d of %d", f.OldShown, f.OldRuns),
 			fmt.Sprintf("in %d of %d", f.NewShown, f.NewRuns), "", worseMark(f.Worse), f.Page})
 	}
-	for _, f := range r.Figures {
-		runs := ""
-		for _, dir := range f.Runs {
-			if f.Worse && dir != "" {
-				runs += " " + filepath.Join(dir, "report.html")
-			}
-		}
-		t.Rows = append(t.Rows, []string{f.Name, f.format(f.Old), f.format(f.Paired),
-			fmt.Sprintf("%+.1f %%", 100*f.Change), f.remark(r.Tolerance), runs})
-	}
+	t.Rows = append(t.Rows, r.figureRows()...)
 	kept := 0
 	for _, p := range r.Promises {
 		if p.OldBroken+p.NewBroken == 0 && p.OldJudged > 0 && p.NewJudged > 0 {
@@ -47,6 +38,21 @@ func (r *comparison) writeText(out io.Writer) {
 	if r.Undecided > 0 {
 		fmt.Fprintf(out, "%d pairs do not count, since one of their runs had no verdict.\n", r.Undecided)
 	}
+}
+
+// figureRows returns a row of the table for each figure.
+func (r *comparison) figureRows() (rows [][]string) {
+	for _, f := range r.Figures {
+		runs := ""
+		for _, dir := range f.Runs {
+			if f.Worse && dir != "" {
+				runs += " " + filepath.Join(dir, "report.html")
+			}
+		}
+		rows = append(rows, []string{f.Name, f.format(f.Old), f.format(f.Paired),
+			fmt.Sprintf("%+.1f %%", 100*f.Change), f.remark(r.Tolerance), runs})
+	}
+	return rows
 }
 
 // budgetNote says how many pairs were made before the budget ended the comparison.
@@ -123,9 +129,14 @@ func worseMark(worse bool) string {
 func (r *comparison) writeMarkdown(w io.Writer) error {
 	var text strings.Builder
 	r.writeText(&text)
+	return writeSummary(w, r.Verdict, text.String())
+}
+
+// writeSummary writes a heading and a block of text as Markdown.
+func writeSummary(w io.Writer, heading, text string) error {
 	// Names from users are escaped and cannot end the block.
-	_, err := fmt.Fprintf(w, "### raftcheck compare: %s\n\n````text\n%s````\n\n", r.Verdict,
-		strings.ReplaceAll(text.String(), "````", "'''"))
+	_, err := fmt.Fprintf(w, "### raftcheck compare: %s\n\n````text\n%s````\n\n", heading,
+		strings.ReplaceAll(text, "````", "'''"))
 	return err
 }
 

@@ -1,0 +1,167 @@
+package compare
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+// writeText writes the answer for a terminal.
+func (a *answer) writeText(out io.Writer) {
+	line := func(format string, args ...any) { printLine(out, format, args...) }
+	line("%s", a.Answer)
+	line("")
+	line("OLD is %s, NEW is %s; seed %d.", a.Old, a.New, a.Seed)
+	for _, part := range a.parts {
+		if !strings.HasPrefix(part.Name, "failure: ") {
+			line("%s", part.Text)
+		}
+	}
+	for _, name := range a.Known {
+		line("known issue: %s", name)
+	}
+	for _, text := range a.Notes {
+		line("%s.", text)
+	}
+	a.writeFailures(line)
+	if len(a.Figures) > 0 {
+		t := report.Table{Head: []string{"", "OLD", "NEW", "change", "", "report"}, Rows: a.figureRows()}
+		fmt.Fprintf(out, "\n%s", t.Text())
+	}
+}
+
+// writeFailures writes the failures of each plan together, and the entries for known issues.
+func (a *answer) writeFailures(line func(format string, args ...any)) {
+	entries, written := "", map[string]bool{}
+	for _, first := range a.Failures {
+		entries += first.Entry
+		if written[first.Run] {
+			continue
+		}
+		written[first.Run] = true
+		line("")
+		for _, f := range a.Failures {
+			if f.Run == first.Run {
+				line("%s", f.text())
+			}
+		}
+		if first.Keep != "" {
+			line("  report:          %s", first.Page)
+			line("  regression file: %s", first.Keep)
+		} else if first.Run != "" {
+			line("  logs: %s", first.Run)
+		}
+	}
+	if entries != "" {
+		line("")
+		line("To spend no replays on what fails in both builds, add this to the file of --known:")
+		for text := range strings.Lines("known:\n" + entries) {
+			line("%s", strings.TrimSuffix(text, "\n"))
+		}
+	}
+}
+
+// text says where a failure comes from, and what shows that.
+func (f failureChange) text() string {
+	name, evidence := f.Name, "no pair of replays had a verdict"
+	if f.Upgrade {
+		name += ", in an upgrade"
+	}
+	if f.NewRuns > 0 {
+		evidence = fmt.Sprintf("NEW in %d of %s, OLD in %d", f.NewShown, count(f.NewRuns, "replay"),
+			f.OldShown)
+	}
+	if f.OldShown == 0 && (f.Origin == inBoth || f.Origin == moreFrequent) {
+		evidence += "; another run of OLD showed it"
+	}
+	return fmt.Sprintf("%s: %s (%s)", f.Origin, name, evidence)
+}
+
+// text says what the runs of a regression file have shown.
+func (f *regressionFile) text() string {
+	text := f.File + ": " + f.Result
+	switch f.Result {
+	case fileFailed:
+		return fmt.Sprintf("%s (%s)", text, f.Run)
+	case fileKnown:
+		return text
+	}
+	return fmt.Sprintf("%s (%d of %s)", text, f.Passed, count(f.Needed, "run"))
+}
+
+// speedText describes the speed of a NEW that is not slower.
+func (a *answer) speedText() string {
+	return fmt.Sprintf("speed: not found to be slower by more than %g %% in %s", 100*a.Tolerance,
+		count(a.Pairs, "pair"))
+}
+
+// evidence lists the runs with a verdict on which the answer rests.
+func (a *answer) evidence() string {
+	all := []string{count(a.Search.Decided, "run") + " of the search",
+		count(a.Upgrades.Decided, "upgrade"), "speed in " + count(a.Pairs, "pair")}
+	if a.Upgrades.Decided == 0 {
+		all[1] = "upgrades not tested"
+	}
+	if a.Pairs == 0 {
+		all[2] = "speed not compared"
+	}
+	if n := len(a.Regressions); n > 0 {
+		passed := slices.DeleteFunc(slices.Clone(a.Regressions), func(f *regressionFile) bool {
+			return f.Result != filePassed
+		})
+		all = append(all, fmt.Sprintf("%d of %s passed", len(passed), count(n, "regression file")))
+	}
+	if a.Known != nil {
+		all = append(all, count(len(a.Known), "known issue")+" occurred")
+	}
+	return strings.Join(all, ", ")
+}
+
+// writeMarkdown writes the answer for the summary of a job.
+func (a *answer) writeMarkdown(w io.Writer) error {
+	var text strings.Builder
+	a.writeText(&text)
+	// As code, names from users cannot become markup.
+	first, rest, _ := strings.Cut(text.String(), "\n\n")
+	return writeSummary(w, "`"+strings.ReplaceAll(first, "`", "'")+"`", rest)
+}
+
+// writeJUnit writes a test case for each part, and one for the answer.
+func (a *answer) writeJUnit(w io.Writer) error {
+	outcomes := map[string]report.Outcome{"no worse": report.RunValid, "worse": report.RunInvalid,
+		tooFew: report.RunUnknown}
+	return report.WriteCases(w, "raftcheck compare", append(slices.Clone(a.parts),
+		report.Case{Name: "NEW is no worse than OLD", Outcome: outcomes[a.Verdict], Text: a.Answer}))
+}
+
+// printLine prints one line that is safe for a terminal, whatever the arguments hold.
+func printLine(out io.Writer, format string, args ...any) {
+	fmt.Fprintln(out, terminal.Sanitize(strings.ReplaceAll(fmt.Sprintf(format, args...), "\n", " ")))
+}
+
+// firstFew joins as many reasons as a first line has room for.
+func firstFew(reasons []string) string {
+	const few = 3
+	if len(reasons) > few {
+		reasons = append(reasons[:few:few], fmt.Sprintf("and %d more", len(reasons)-few))
+	}
+	return strings.Join(reasons, "; ")
+}
+
+// firstLine returns an error without the log that may follow it.
+func firstLine(err error) string {
+	line, _, _ := strings.Cut(err.Error(), "\n")
+	return strings.TrimSuffix(line, "; from its log:")
+}
+
+// count returns a number with its noun, such as "1 run" or "2 runs".
+func count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
+}

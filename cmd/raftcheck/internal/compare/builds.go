@@ -1,0 +1,90 @@
+package compare
+
+import (
+	"cmp"
+	"maps"
+	"path/filepath"
+	"reflect"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/harness/config"
+)
+
+// build is OLD or NEW, with the configuration of its runs.
+type build struct {
+	name string
+	cfg  config.Config
+	// from has the settings that the file of the build sets.
+	from settings.Places
+}
+
+// readBuilds parses the arguments that name OLD and NEW. common has the settings that they share.
+func readBuilds(names []string, common config.Config, fake string) (sides [2]build, err error) {
+	if sides[0], err = readBuild(names[0], common); err == nil {
+		common.Fake = fake
+		sides[1], err = readBuild(names[1], common)
+	}
+	return sides, err
+}
+
+// readBuild parses the argument that names a build: an executable, an image, or a settings file.
+func readBuild(name string, common config.Config) (s build, err error) {
+	s = build{name: name, cfg: common}
+	s.cfg.SystemOptions = maps.Clone(common.SystemOptions)
+	if ext := filepath.Ext(name); ext == ".yaml" || ext == ".yml" {
+		if s.from, err = settings.Read(name, settings.Flags(&s.cfg)); err != nil {
+			return s, err
+		}
+	} else {
+		src, err := provision.Named(name, common.Runtime)
+		if err != nil {
+			return s, hint.Add(err, "a build can also be given as a settings file (YAML)")
+		}
+		s.cfg.Binary, s.cfg.Image = src.Binary, src.Image
+	}
+	return s, s.from.Locate(s.cfg.Validate())
+}
+
+// program returns the executable or the image of the build; "" if its settings name neither.
+func (b build) program() string { return cmp.Or(b.cfg.Binary, b.cfg.Image) }
+
+// onOld returns the settings with which OLD repeats a run of NEW. An upgrade becomes an upgrade to
+// OLD, so that the nodes still restart.
+func (g *gate) onOld(cfg config.Config) config.Config {
+	from, to := g.sides[1].cfg, g.sides[0].cfg
+	if cfg.UpgradeTo != "" {
+		cfg.UpgradeTo, cfg.Fake = g.sides[0].program(), to.Fake
+		return cfg
+	}
+	old := cfg
+	for field, value := range reflect.ValueOf(to).Fields() {
+		if !reflect.DeepEqual(value.Interface(), reflect.ValueOf(from).FieldByIndex(field.Index).
+			Interface()) {
+			reflect.ValueOf(&old).Elem().FieldByIndex(field.Index).Set(value)
+		}
+	}
+	old.Seed, old.Faults, old.TimeLimit = cfg.Seed, cfg.Faults, cfg.TimeLimit
+	old.SystemOptions = changeOptions(cfg.SystemOptions, from.SystemOptions, to.SystemOptions)
+	if from.System != to.System {
+		old.SystemSpec, old.SystemFiles = to.SystemSpec, to.SystemFiles
+	}
+	return old
+}
+
+// changeOptions returns options with the changes that turn the options from into the options to.
+func changeOptions(options, from, to map[string]string) map[string]string {
+	changed := map[string]string{}
+	for name, value := range options {
+		if from[name] == to[name] {
+			changed[name] = value
+		}
+	}
+	for name, value := range to {
+		if from[name] != value {
+			changed[name] = value
+		}
+	}
+	return changed
+}
