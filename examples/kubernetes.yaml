@@ -1,13 +1,19 @@
 # Each night a suite on a Kubernetes cluster, in four parts that run at once: one indexed job.
 #
-#   kubectl create configmap raftcheck --from-file=nightly.yaml
+#   raftcheck suite --init --system store.yaml > nightly.yaml    # search: true, budget: 1h
+#   kubectl create configmap raftcheck --from-file=nightly.yaml --from-file=store.yaml
 #   kubectl apply -f examples/kubernetes.yaml
 #
-# The image holds raftcheck, a shell, and what nightly.yaml names (FROM debian, COPY raftcheck
+# The image holds raftcheck, a shell, and what these files name (FROM debian, COPY raftcheck
 # /usr/bin/). The volume raftcheck is one that several pods can write. Afterwards, wherever it is
 # mounted, this makes one page, one junit.xml and one exit code of the parts:
 #
 #   raftcheck suite merge /store/part-*
+#
+# Before a release, run the gate in one such pod:
+#
+#   raftcheck compare /builds/last-good /builds/candidate --system /suite/store.yaml \
+#     --runtime local --store /store/gate --search --budget 1h
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -24,6 +30,7 @@ spec:
       template:
         spec:
           restartPolicy: Never
+          activeDeadlineSeconds: 4800 # more than the budget
           terminationGracePeriodSeconds: 120 # what is under way is healed, judged and saved
           containers:
             - name: raftcheck
@@ -31,7 +38,7 @@ spec:
               command: [sh, -c]
               args: # without exec the shell is process 1, and does not pass SIGTERM on
                 - >-
-                  exec raftcheck suite /suite/nightly.yaml --runtime local --budget 2h
+                  exec raftcheck suite /suite/nightly.yaml --runtime local
                   --seed "${JOB##*-}" --shard "$((JOB_COMPLETION_INDEX + 1))/4"
                   --store "/store/part-$JOB_COMPLETION_INDEX" --keep-last 50
               env:

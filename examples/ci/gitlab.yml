@@ -1,19 +1,24 @@
-# A suite on GitLab each night, in four parts that the second job merges.
+# A suite on GitLab each night, in four parts that the second job merges, and a release gate for each tag.
+#
+# Write nightly.yaml once, and commit it. It has search: true and budget: 1h.
+#   raftcheck suite --init --system store.yaml > nightly.yaml
+# The gate expects the last release as bin/last-good, and the new build as bin/candidate. Once you have
+# known issues and regression files, add --known known.yaml --regressions regressions/ to it.
 #
 # The runner needs the options in docs/CI.md: cap_add, security_opt and devices of [runners.docker] in
 # its config.toml. The cache has suite.json only. For --bisect-from, set the variables GIT_DEPTH: 0 and,
 # if there are submodules, GIT_SUBMODULE_STRATEGY: recursive.
-stages: [night, morning]
+stages: [night, morning, release]
 
 raftcheck:
   stage: night
   image: debian:13
   rules: [{if: $CI_PIPELINE_SOURCE == "schedule"}]
   parallel: 4
-  timeout: 3h             # more than the budget; the default is one hour
+  timeout: 80m            # more than the budget; the default is one hour
   cache: {key: raftcheck, paths: [store/suite/suite.json], policy: pull}
   script:
-    - ./raftcheck suite nightly.yaml --budget 2h --keep-last 50
+    - ./raftcheck suite nightly.yaml --keep-last 50
       --seed $CI_PIPELINE_ID --shard $CI_NODE_INDEX/$CI_NODE_TOTAL
   artifacts: {when: always, paths: [store/]}
 
@@ -24,3 +29,12 @@ raftcheck merge:
   cache: {key: raftcheck, paths: [store/suite/suite.json], policy: push, when: always}
   script: ["./raftcheck suite merge store --out store/suite"]
   artifacts: {when: always, paths: [store/], reports: {junit: store/suite/junit.xml}}
+
+raftcheck gate:
+  stage: release
+  image: debian:13
+  rules: [{if: $CI_COMMIT_TAG}]
+  timeout: 80m
+  script:
+    - ./raftcheck compare bin/last-good bin/candidate --system store.yaml --search --budget 1h
+  artifacts: {when: always, paths: [store/], reports: {junit: store/compare/junit.xml}}
