@@ -2,50 +2,64 @@ package suite
 
 import (
 	"slices"
-	"strings"
 
-	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/harness/internal/cause"
 )
 
-// anyCrash is the name of a crash without a message. Earlier releases gave it to every crash.
-const anyCrash = string(class.NodeCrashed)
+// hasMessage reports whether a failure is named after a message, such as that of a panic.
+func hasMessage(name string) bool { return cause.Kind(name) != name }
 
-// isNamedCrash reports whether a failure is a crash that is named after its message.
-func isNamedCrash(name string) bool { return strings.HasPrefix(name, anyCrash+": ") }
+// crashKind is a failure of a system without its message, as earlier releases named it.
+type crashKind struct{ system, name string }
 
-// nameOldCrashes returns the nights, tonight first, with a name for the panics that an earlier
-// release recorded without their message. They get the name of the system's most frequent panic on
-// the first night with such names. heirs has that name for each system in which it was given.
-func nameOldCrashes(nights []Night) (named []Night, heirs map[string]string) {
-	named, heirs = slices.Clone(nights), map[string]string{}
-	for system, first := range firstNamedCrashes(nights) {
-		for i := first.night + 1; i < len(named); i++ {
-			named[i].Groups = slices.Clone(named[i].Groups)
-			for j := range named[i].Groups {
-				if g := &named[i].Groups[j]; g.System == system && g.nameCrash(first.name) {
-					heirs[system] = first.name
-				}
-			}
-		}
-	}
-	return named, heirs
-}
-
-// namedCrash is a crash on one night.
+// namedCrash is a failure with a message on one night.
 type namedCrash struct {
 	name        string
 	night, runs int
 }
 
-// firstNamedCrashes returns the most frequent crash of each system on its earliest night with a
-// named crash.
-func firstNamedCrashes(nights []Night) map[string]namedCrash {
-	first := map[string]namedCrash{}
+// nameOldCrashes returns the nights, tonight first, with a message for the crashes that an earlier
+// release recorded without it. They get the most frequent message of the first night with messages,
+// unless crashes without a message went on. renamed has the names that were given.
+func nameOldCrashes(nights []Night) (named []Night, renamed map[crashKind]string) {
+	named, renamed = slices.Clone(nights), map[crashKind]string{}
+	for kind, first := range firstNamedCrashes(nights) {
+		if slices.ContainsFunc(nights[first.night].Groups, kind.occursIn) {
+			continue
+		}
+		for i := first.night + 1; i < len(named); i++ {
+			groups := slices.Clone(named[i].Groups)
+			if slices.ContainsFunc(groups, func(g NightGroup) bool { return g.isFolded() }) {
+				continue // no earlier release made this night
+			}
+			for j := range groups {
+				if kind.occursIn(groups[j]) {
+					groups[j].rename(kind.name, first.name)
+					renamed[kind] = first.name
+				}
+			}
+			named[i].Groups = groups
+		}
+	}
+	return named, renamed
+}
+
+// occursIn reports whether a group has the crash without a message.
+func (k crashKind) occursIn(g NightGroup) bool {
+	return g.System == k.system &&
+		slices.ContainsFunc(g.Problems, func(p NightProblem) bool { return p.Failure == k.name })
+}
+
+// firstNamedCrashes returns the most frequent crash of each kind, on the earliest night on which
+// that kind had a message.
+func firstNamedCrashes(nights []Night) map[crashKind]namedCrash {
+	first := map[crashKind]namedCrash{}
 	for i := range nights {
 		for _, g := range nights[i].Groups {
 			for _, p := range g.Problems {
-				if c := first[g.System]; isNamedCrash(p.Failure) && (i > c.night || p.Runs > c.runs) {
-					first[g.System] = namedCrash{p.Failure, i, p.Runs}
+				kind := crashKind{g.System, cause.Kind(p.Failure)}
+				if c := first[kind]; hasMessage(p.Failure) && (i > c.night || p.Runs > c.runs) {
+					first[kind] = namedCrash{p.Failure, i, p.Runs}
 				}
 			}
 		}
@@ -53,27 +67,20 @@ func firstNamedCrashes(nights []Night) map[string]namedCrash {
 	return first
 }
 
-// nameCrash renames the panics that an earlier release recorded, and reports whether there were
-// any. It copies what it changes.
-func (g *NightGroup) nameCrash(name string) bool {
-	if g.isFolded() || !slices.ContainsFunc(g.Problems, func(p NightProblem) bool {
-		return p.Failure == anyCrash && p.Class != string(class.NodeDied)
-	}) {
-		return false
-	}
-	rename := func(old string) string {
-		if old == anyCrash {
-			return name
+// rename renames a failure in a copy of the group's problems.
+func (g *NightGroup) rename(from, to string) {
+	newName := func(name string) string {
+		if name == from {
+			return to
 		}
-		return old
+		return name
 	}
 	g.Problems = slices.Clone(g.Problems)
 	for i := range g.Problems {
 		p, under := &g.Problems[i], map[string]int{}
 		for by, runs := range p.under() {
-			under[rename(by)] = runs
+			under[newName(by)] = runs
 		}
-		p.Failure, p.Under = rename(p.Failure), &under
+		p.Failure, p.Under = newName(p.Failure), &under
 	}
-	return true
 }

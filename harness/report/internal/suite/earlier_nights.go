@@ -348,7 +348,7 @@ func (g *NightGroup) outcome() render.Outcome {
 	}
 	l := line{SuiteRun: SuiteRun{Search: g.Search}, outcomes: maps.Clone(g.Runs)}
 	delete(l.outcomes, render.NotRun)
-	l.judge(false)
+	l.judge()
 	return l.Outcome
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/cause"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/harness/stats"
@@ -133,7 +134,7 @@ func (s *Suite) Sum() []Failure {
 
 // sum is [Suite.Sum] for the given plans. Its result has a failure for each of them.
 func (s *Suite) sum(plans []SavedPlan) []Failure {
-	nights, heirs := nameOldCrashes(append([]Night{s.night()}, s.Nights...))
+	nights, renamed := nameOldCrashes(append([]Night{s.night()}, s.Nights...))
 	problems := make([][]runreport.Problem, len(s.Runs))
 	for i := range s.Runs {
 		problems[i] = s.Runs[i].problems()
@@ -151,7 +152,7 @@ func (s *Suite) sum(plans []SavedPlan) []Failure {
 		f.Owner, f.goodBuildFailed = s.owner(f), hadFailure(nights, f.System, f.GoodBuild)
 		for _, c := range s.Commits {
 			if c.System == f.System && (slices.Contains(f.names, c.Failure) ||
-				c.Failure == anyCrash && f.Title == heirs[f.System]) {
+				f.Title == renamed[crashKind{c.System, c.Failure}]) {
 				f.Commit = c.Commit
 			}
 		}
@@ -183,7 +184,7 @@ func (s *Suite) owner(f *Failure) string {
 	for _, o := range s.Owners {
 		re, err := regexp.Compile(o.Pattern)
 		if err == nil && (re.MatchString(f.System) || re.MatchString(f.Title) ||
-			isNamedCrash(f.Title) && re.MatchString(anyCrash)) {
+			re.MatchString(cause.Kind(f.Title))) {
 			return o.Name
 		}
 	}

@@ -33,8 +33,7 @@ func mergeConfusable(all []*Failure, nights []Night) []*Failure {
 // mayMerge reports whether two failures may be listed as one. Different panics never are, nor are a
 // known failure and a failure that is not known.
 func (f *Failure) mayMerge(o *Failure) bool {
-	bothPanic := slices.ContainsFunc(f.names, isNamedCrash) &&
-		slices.ContainsFunc(o.names, isNamedCrash)
+	bothPanic := slices.ContainsFunc(f.names, hasMessage) && slices.ContainsFunc(o.names, hasMessage)
 	return f.System == o.System && f.Outcome == o.Outcome && !bothPanic &&
 		!f.isKnownWithout(o) && !o.isKnownWithout(f)
 }

@@ -59,18 +59,22 @@ func (s *Suite) lines() (all []*line) {
 		byGroup[r.Group].add(r)
 	}
 	for _, l := range byGroup {
-		l.judge(s.Interrupted)
+		l.judge()
 	}
 	return all
 }
 
 // add counts a run of the line's group.
 func (l *line) add(r *SuiteRun) {
+	if r.Dir != "" {
+		l.Kept = append(l.Kept, r)
+	}
 	if r.Outcome == render.NotRun {
 		why := strings.Join(r.reasons(), "; ")
-		l.Why = []string{why}
+		l.Why, l.Dir = []string{why}, r.Dir
 		if !r.OutOfBudget {
-			l.missing = render.AppendUnique(l.missing, why)
+			l.missing = render.AppendUnique(l.missing,
+				cmp.Or(strings.Join(r.Why, "; "), "it has not run to its end"))
 		}
 		return
 	}
@@ -79,13 +83,10 @@ func (l *line) add(r *SuiteRun) {
 	if r.Outcome == render.RunUnknown {
 		l.undecided[r.whyUndecided()]++
 	}
-	if r.Dir != "" {
-		l.Kept = append(l.Kept, r)
-	}
 }
 
 // judge sets the outcome of the line from the counted runs, and explains it in Why.
-func (l *line) judge(interrupted bool) {
+func (l *line) judge() {
 	made, unknown := 0, l.outcomes[render.RunUnknown]
 	for _, n := range l.outcomes {
 		made += n
@@ -93,6 +94,7 @@ func (l *line) judge(interrupted bool) {
 	if made == 0 {
 		return
 	}
+	l.Dir = ""
 	var doubts []string
 	if l.Search {
 		doubts = l.missing
@@ -102,8 +104,6 @@ func (l *line) judge(interrupted bool) {
 		doubts = append(doubts, "no run had a verdict")
 	case l.Search && 2*unknown > made:
 		doubts = append(doubts, "most runs had no verdict")
-	case l.Search && interrupted && len(doubts) == 0:
-		doubts = append(doubts, "it was interrupted")
 	}
 	l.Why = append([]string{countOf(made, "run") + ": " + listOutcomes(l.outcomes)}, doubts...)
 	switch {

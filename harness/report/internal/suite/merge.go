@@ -73,15 +73,10 @@ func (s *Suite) join(parts []*Suite) {
 		s.Took = max(s.Took, p.Began.Add(p.Took).Sub(s.Began))
 	}
 	latest := latestInputs(parts)
-	names := map[string]bool{}
 	for j := range most { // part i has every N-th run, the most valuable first
 		for _, p := range parts {
 			if j < len(p.Runs) {
-				row := p.Runs[j].countedFor(latest)
-				if row.isFolded() && names[row.Name] {
-					row.Name += " of part " + p.Shard
-				}
-				s.Runs, names[row.Name] = append(s.Runs, row), true
+				s.Runs = append(s.Runs, p.Runs[j].countedFor(latest))
 			}
 		}
 	}
@@ -159,15 +154,12 @@ func latestInputs(parts []*Suite) map[inputKey]partInput {
 	return latest
 }
 
-// inputs returns what the run is known to have tested, and other parts must test too. That leaves
-// out the setup of a search or a saved plan, which has drawn options.
+// inputs returns what the run is known to have tested.
 func (r *SuiteRun) inputs() []tested.Input {
 	if r.Inputs == nil {
 		return tested.OfBuilds(r.Group, r.Builds)
 	}
-	return slices.DeleteFunc(slices.Clone(r.Inputs), func(in tested.Input) bool {
-		return r.isFolded() && in.Kind == tested.Setup
-	})
+	return r.Inputs
 }
 
 // countedFor returns the run, which counts as not run if it passed with other inputs. A failure

@@ -2,6 +2,7 @@ package suite
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
@@ -14,11 +15,14 @@ type planProgress struct {
 	// made counts the runs. Of those that passed, unchanged tested what had shown the failure, and
 	// changed tested something else.
 	made, changed, unchanged int
+	// parts is the number of parts that share the runs if the suite is one of them, and else 1.
+	parts int
 }
 
 // progressOf counts tonight's runs of a plan of the failure.
 func (f *Failure) progressOf(s *Suite, plan SavedPlan) planProgress {
-	p := planProgress{SavedPlan: plan}
+	p := planProgress{SavedPlan: plan, parts: 1}
+	_, _ = fmt.Sscanf(s.Shard, "%d/%d", new(int), &p.parts) // a whole suite has no Shard
 	p.Needed = max(p.Needed, 1)
 	failedOn := newInputSet(p.FailedOn)
 	for i := range s.Runs {
@@ -41,6 +45,9 @@ func (f *Failure) progressOf(s *Suite, plan SavedPlan) planProgress {
 // passes returns the passes of all nights that count towards a fix, unless the failure showed
 // tonight.
 func (p *planProgress) passes() int { return p.Passed + p.changed }
+
+// didItsShare reports whether the failure is fixed if the plan passes as often in the other parts.
+func (p *planProgress) didItsShare() bool { return p.Passed+p.changed*p.parts >= p.Needed }
 
 // trackPlans sets f.plan. Failures that were merged may have a plan each; then the plan that lacks
 // the most passes decides.
@@ -75,8 +82,10 @@ func (f *Failure) setStateByPlan(issues []KnownIssue) {
 }
 
 // isUnresolved reports whether the failure leaves the night unknown: it did not show, but is
-// neither known nor shown to be fixed.
-func (f *Failure) isUnresolved() bool { return f.plan != nil && f.State == Unseen && f.Known == "" }
+// neither known nor shown to be fixed. A part of a suite answers only for its share of the passes.
+func (f *Failure) isUnresolved() bool {
+	return f.plan != nil && f.State == Unseen && f.Known == "" && !f.plan.didItsShare()
+}
 
 // identity returns what the run has tested. A build without a digest is identified by its version.
 func (r *SuiteRun) identity() (all []tested.Input) {

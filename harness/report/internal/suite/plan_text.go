@@ -11,12 +11,15 @@ import (
 // describePasses says how near to fixed a failure is that did not show tonight.
 func (p *planProgress) describePasses() string {
 	text := "its plan passed " + countOf(p.passes(), "time")
-	if p.unchanged > 0 && p.changed == 0 {
+	switch {
+	case p.unchanged > 0 && p.changed == 0:
 		text = "its plan passed " + countOf(p.unchanged, "time") +
 			", but with a build and setup that have the failure"
-	} else if p.Needed == 1 {
+	case p.Needed == 1:
 		text += "; 1 shows a fix"
-	} else {
+	case p.parts > 1:
+		text += fmt.Sprintf("; %d in all parts together show a fix", p.Needed)
+	default:
 		text += fmt.Sprintf("; %d show a fix", p.Needed)
 	}
 	if p.made == 0 {

@@ -43,6 +43,9 @@ type SavedPlan struct {
 	SinceBuild string    `json:"since_build,omitempty"`
 	LastBuild  string    `json:"last_build,omitempty"`
 	Known      string    `json:"known,omitempty"`
+	// NameTaken reports that another issue or entry had the name in Entry when the failure last
+	// showed. An issue of that name then does not prove that Entry was pasted.
+	NameTaken bool `json:"name_taken,omitempty"`
 }
 
 // NeedsPlan reports whether a failure of [Suite.Sum] broke a promise tonight, is not known, and has
@@ -83,15 +86,30 @@ func (p *SavedPlan) isPlanOf(r *SuiteRun) bool {
 // That is the issue which explained it last, or the issue of its entry, unless it has expired.
 func (p *SavedPlan) knownAs(issues []KnownIssue) string {
 	for _, k := range issues {
-		pasted := slices.ContainsFunc([]string{k.Name, strconv.Quote(k.Name),
-			"'" + strings.ReplaceAll(k.Name, "'", "''") + "'"}, func(name string) bool {
-			return strings.Contains(p.Entry, "name: "+name+"\n")
-		})
-		if k.Ended.IsZero() && (k.Name == p.Known || pasted) {
+		if k.Ended.IsZero() && (k.Name == p.Known || !p.NameTaken && p.isEntryOf(k)) {
 			return k.Name
 		}
 	}
 	return ""
+}
+
+// entryName returns the name of the first issue in the entry.
+func (p *SavedPlan) entryName() string {
+	first, _, _ := strings.Cut(p.Entry, "\n")
+	_, name, _ := strings.Cut(first, "name: ")
+	if inner, ok := strings.CutPrefix(name, "'"); ok {
+		return strings.ReplaceAll(strings.TrimSuffix(inner, "'"), "''", "'")
+	}
+	if inner, err := strconv.Unquote(name); err == nil {
+		return inner
+	}
+	return name
+}
+
+// isEntryOf reports whether an issue has the name of the entry, perhaps after a ticket's number.
+func (p *SavedPlan) isEntryOf(k KnownIssue) bool {
+	name := p.entryName()
+	return name != "" && (k.Name == name || strings.HasSuffix(k.Name, ": "+name))
 }
 
 // currentPlans returns the plans of the systems that are still in the suite.
@@ -125,19 +143,24 @@ func (s *Suite) plansToCarry(tonight *Night) (open []SavedPlan) {
 	return open
 }
 
-// recordFailure records that f showed tonight. The inputs of the plan's own runs count even if these
-// passed, since they differ from those of a search only by drawn options.
+// recordFailure records that f showed tonight. The inputs of the system's search count even if only
+// the grid showed the failure, since the runs of the plan will have them.
 func (p *SavedPlan) recordFailure(s *Suite, f *Failure) {
 	p.Passed, p.Known, p.Last, p.LastBuild = 0, f.Known, s.Began, f.Build
 	p.First, p.SinceBuild = f.First, cmp.Or(f.SinceBuild, f.Build)
 	if f.State == New || f.First.IsZero() {
 		p.First = s.Began
 	}
+	p.NameTaken = slices.ContainsFunc(s.Known, func(k KnownIssue) bool {
+		return k.Ended.IsZero() && p.isEntryOf(k)
+	}) || slices.ContainsFunc(s.Plans, func(o SavedPlan) bool {
+		return o.System != p.System && o.entryName() == p.entryName()
+	})
 	p.FailedOn = slices.Clone(p.FailedOn)
 	failedOn := newInputSet(p.FailedOn)
 	for i := range s.Runs {
 		r := &s.Runs[i]
-		if f.find(r, r.problems()) < 0 && !p.isPlanOf(r) {
+		if r.System != p.System || !r.isFolded() && f.find(r, r.problems()) < 0 {
 			continue
 		}
 		for _, in := range r.identity() {
