@@ -83,9 +83,6 @@ type Finding struct {
 	Time time.Duration `json:"time_ns,omitempty"`
 	// Until is the end of an outage that began at Time; 0 if it never ended.
 	Until time.Duration `json:"until_ns,omitempty"`
-	// Panic is the message of the Go panic that the finding reports, or "". A search tells crashes
-	// apart by it. It is not stored, since Text quotes it.
-	Panic string `json:"-"`
 }
 
 // Result is a checker's verdict on one promise: a row of the property table.

@@ -64,8 +64,7 @@ func scanLog(
 			}
 		case p != nil:
 			log.alarms = append(log.alarms, logAlarm{
-				Finding{Class: string(p.Class), Node: node, Text: quoteLogLine(node, n, line),
-					Panic: panicMessage(text)},
+				Finding{Class: string(p.Class), Node: node, Text: quoteLogLine(node, n, line)},
 				fmt.Sprintf("%.200s", bytes.TrimSpace(text)), p.Kind == alarm.Crash})
 			nameless = bytes.HasPrefix(text, []byte(alarm.RuntimeError))
 			inHandler = bytes.Contains(text, []byte("[recovered"))
@@ -77,8 +76,7 @@ func scanLog(
 		case nameless:
 			if m := stackFrame.FindSubmatch(text); m != nil && !bytes.HasPrefix(m[1], []byte("runtime.")) {
 				last := &log.alarms[len(log.alarms)-1]
-				where := fmt.Sprintf(", in %.200s", path.Base(string(m[1])))
-				last.Text, last.Panic = last.Text+where, last.Panic+where
+				last.Text += fmt.Sprintf(", in %.200s", path.Base(string(m[1])))
 				nameless = false
 			}
 		}
@@ -108,15 +106,6 @@ func (l *scannedLog) addMessage(first, message string) {
 func quoteLogLine(node string, n int, line []byte) string {
 	return fmt.Sprintf("%s printed in line %d of its log: %.200s", node, n,
 		tail.WithoutColour(string(bytes.TrimSpace(line))))
-}
-
-// panicMessage returns the message of the Go panic that begins with a line, or "" for other lines.
-func panicMessage(line []byte) string {
-	message, ok := bytes.CutPrefix(line, []byte(alarm.Panic))
-	if !ok {
-		return ""
-	}
-	return fmt.Sprintf("%.200s", tail.WithoutColour(string(bytes.TrimSpace(message))))
 }
 
 // logsWereCut returns the reason for an Unknown if raftcheck cut the middle out of some logs.

@@ -5,6 +5,7 @@ import (
 	"testing/fstest"
 
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/cause"
 )
 
 func TestAFindingHasTheMessageOfItsPanic(t *testing.T) {
@@ -16,12 +17,27 @@ func TestAFindingHasTheMessageOfItsPanic(t *testing.T) {
 		"panic: torn log\r\n":                                "torn log",
 		"2026-01-02T03:04:05.000000006Z panic: torn log\n":   "torn log",
 		"panic: runtime error: nil map\n\na/wal.Open(0x1)\n": "runtime error: nil map, in wal.Open",
-		"fatal error: panic: torn log\n":                     "",
+		"fatal error: panic: torn log\n":                     "panic: torn log",
 	} {
 		dir := fstest.MapFS{"nodes/n1.log": {Data: []byte(text)}}
 		log, err := scanLog(t.Context(), dir, patterns, "n1")
-		if err != nil || len(log.alarms) != 1 || log.alarms[0].Panic != want {
-			t.Errorf("%q: got %+v, %v; want the message %q", text, log.alarms, err, want)
+		if err != nil || len(log.alarms) != 1 {
+			t.Fatalf("%q: got %+v, %v; want one alarm", text, log.alarms, err)
 		}
+		f := cause.Finding{Class: log.alarms[0].Class, Text: log.alarms[0].Text}
+		if got := f.Message(); got != want {
+			t.Errorf("%q: got the message %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestRepeatedPanicsOfRustKeepTheirCommonMessage(t *testing.T) {
+	const first = "thread 'main' panicked at src/log.rs:12:5:"
+	log := scannedLog{messages: map[string]string{}}
+	for _, message := range []string{"gap at 7", "gap at 81", "gap at 9"} {
+		log.addMessage(first, message)
+	}
+	if got, want := log.messages[first], " gap at #"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

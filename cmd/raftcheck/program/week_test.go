@@ -31,7 +31,8 @@ type morning struct {
 
 const (
 	stale   = "store: stale read, for the readers' team, since second, last good first"
-	crashed = "store: node crashed, since second, last good first"
+	crash   = "store: node crashed: runtime error: index out of range [#] with length #"
+	crashed = crash + ", since second, last good first"
 )
 
 // TestWeek runs a suite on seven nights, as a build server does, and checks the results that a user
@@ -45,9 +46,9 @@ func TestWeek(t *testing.T) {
 		{program: "second", mistakes: "local-reads", want: []string{"new " + stale}},
 		{program: "second", mistakes: "local-reads", want: []string{"still failing " + stale}},
 		{program: "third", mistakes: "local-reads,crash", want: []string{
-			"new store: node crashed, since third, last good second", "still failing " + stale}},
+			"new " + crash + ", since third, last good second", "still failing " + stale}},
 		{program: "fourth", mistakes: "local-reads", want: []string{"still failing " + stale,
-			"fixed store: node crashed, since third, last good second"}},
+			"fixed " + crash + ", since third, last good second"}},
 		{program: "fifth", want: []string{"fixed " + stale}},
 	})
 }

@@ -14,7 +14,8 @@ func TestStableMessages(t *testing.T) {
 		"java.lang.Error: gap": {`Exception in thread "pool-1" java.lang.Error: gap`},
 		"lost the log": {`{"level":"fatal","ts":1.5,"msg":"lost the log","peers":[]}`,
 			`time=12:00 level=fatal msg="lost the log" role=leader`},
-		"FATAL gap": {"Thu Dec 31 23:59:59 FATAL gap", "[2027-01-01 00:00:01] \x1b[31mFATAL\x1b[0m gap"},
+		"FATAL gap": {"Thu Dec 31 23:59:59 FATAL gap",
+			"[2027-01-01 00:00:01] \x1b[31mFATAL\x1b[0m gap"},
 	} {
 		for _, line := range lines {
 			if got := Stable(line, "alpha"); got != want {

@@ -155,13 +155,14 @@ func TestAProblemDescribesItsNewFinding(t *testing.T) {
 	var row report.SuiteRun
 	paste(t, entryOf(stored(t, down)), today).Apply(&row, stored(t, down, stuck("n2", "disk full")))
 	if row.Outcome != report.RunInvalid || row.Problems[0].Text != "stuck on n2" {
-		t.Errorf("got %s with %+v, want an invalid run with the outage of n2", row.Outcome, row.Problems)
+		t.Errorf("got %s with %+v, want invalid with the outage of n2", row.Outcome, row.Problems)
 	}
 }
 
 func TestNodeCrashedIsEveryCrash(t *testing.T) {
 	r := stored(t, logged(t, "panic: torn log\nfatal error: stack overflow\n"), stuck("n1", "down"))
-	if got, want := news(nil, r), "node crashed: torn log; node crashed: stack overflow"; got != want {
+	const want = "node crashed: torn log; node crashed: stack overflow"
+	if got := news(nil, r); got != want {
 		t.Errorf("got the failures %q, want %q", got, want)
 	}
 	if got := news(Issues{{Name: "#1", Failure: "node crashed"}}, r); got != "" {
