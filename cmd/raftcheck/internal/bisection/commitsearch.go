@@ -22,7 +22,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // commitSearch is a search for the commit that introduced the failure of a run.
@@ -149,7 +148,7 @@ func (b *commitSearch) find(ctx context.Context) (found Result, err error) {
 		}}, err
 	})
 	switch {
-	case timing.IsCut(ctx):
+	case campaign.IsCut(ctx):
 		fmt.Fprintln(b.env.Stdout, "the budget ended the search")
 		return found, exit.With(exit.Unknown, nil)
 	case ctx.Err() != nil:

@@ -56,6 +56,9 @@ func WithBudget(ctx context.Context, until time.Time) (context.Context, context.
 	return timing.WithBudget(ctx, until)
 }
 
+// IsCut reports whether the budget of [WithBudget] has ended ctx.
+func IsCut(ctx context.Context) bool { return timing.IsCut(ctx) }
+
 // MaxRuns is the largest number of repeated runs that a flag or setting may ask for.
 const MaxRuns = 10000
 
