@@ -33,7 +33,7 @@ type live struct {
 
 	activity      string // see [run.Watch]
 	activityBegan time.Time
-	silence       *time.Timer // fires when nothing was printed for a while; nil unless a run is watched
+	silence       *time.Timer // fires after a while without output; nil unless a run is watched
 }
 
 func newLive(out io.Writer, quiet bool, limit time.Duration) *live {

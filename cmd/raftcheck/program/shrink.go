@@ -16,7 +16,8 @@ import (
 // deadlineHelp returns the paragraph of a command's help about the flag that sets its budget.
 func deadlineHelp(flag string) string {
 	return flag + " is a deadline: runs in progress are cut, and judged for safety on what\n" +
-		"they recorded. Cleaning up and reporting take at most " + campaign.CleanupTime.String() + " more."
+		"they recorded. Cleaning up and reporting take at most " +
+		campaign.CleanupTime.String() + " more."
 }
 
 // judgeWithin is [openAndJudge] with a deadline.

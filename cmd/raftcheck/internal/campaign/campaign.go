@@ -24,7 +24,7 @@ type Campaign struct {
 	// AtOnce is the maximum number of concurrent runs; 0 means 1. Fewer runs are started while the
 	// machine is busy: otherwise timers fire late, which looks like faults.
 	AtOnce int
-	// Until is the deadline: no run starts after it, and runs in progress are cut. Zero means no limit.
+	// Until is the deadline: no run starts after it, and runs in progress are cut. Zero is no limit.
 	// [Campaign.Fits] says whether a run is worth starting.
 	Until time.Time
 	// Progress receives a line on what the runs are doing when none has ended for a while. It may be

@@ -60,7 +60,7 @@ type measured struct {
 }
 
 // biasedRate is the caveat for [measured.biased].
-const biasedRate = "The failure rate includes the runs that led to this plan, so it may be too high."
+const biasedRate = "The failure rate includes the runs that chose this plan, so it may be too high."
 
 func (m measured) share() float64 { return float64(m.Failed) / float64(max(m.Runs, 1)) }
 

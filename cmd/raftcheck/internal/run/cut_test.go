@@ -65,12 +65,14 @@ func TestACorrectStoreIsNotBlamedForACut(t *testing.T) {
 			_, began := doWithin(t, fakeSpec(t, set), time.Hour)
 			reads := began["making the final reads"]
 			status := began["waiting for the nodes to apply the same entries"]
-			for _, budget := range []time.Duration{time.Second, reads - 1, (reads + status) / 2, status + 1} {
+			budgets := []time.Duration{time.Second, reads - 1, (reads + status) / 2, status + 1}
+			for _, budget := range budgets {
 				res, _ := doWithin(t, fakeSpec(t, set), budget)
 				if !res.Cut || res.Outcome() != report.NotRun || res.Failure != nil || res.Report.Interrupted {
 					t.Fatalf("cut at %v: got %+v", budget, res)
 				}
-				if v := judgeAgain(t, res); v.Validity != check.Unknown || !strings.Contains(v.Reason, "budget") {
+				v := judgeAgain(t, res)
+				if v.Validity != check.Unknown || !strings.Contains(v.Reason, "budget") {
 					t.Errorf("cut while %s: a later check says %v: %s", res.CutWhile, v.Validity, v.Reason)
 				}
 			}
