@@ -3,13 +3,31 @@ package site
 import (
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"testing/fstest"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 )
+
+func TestTheListTellsPanicsApart(t *testing.T) {
+	rep, err := readHead(strings.NewReader(`{"verdict":"invalid","complete":true,"properties":[
+		{"verdict":"invalid","findings":[
+		{"class":"node panicked","node":"n1","text":"n1 printed in line 3 of its log: panic: left"},
+		{"class":"node panicked","node":"n1","text":"n1 printed in line 9 of its log: panic: right"}
+		]}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := runreport.ProblemsOf(rep); len(got) != 2 {
+		t.Errorf("got the problems %+v, want one for each panic", got)
+	}
+}
 
 func TestOnlyLinkedRegressionFilesAreServed(t *testing.T) {
 	site := Site{Store: fstest.MapFS{
-		"suite/suite.json":   {Data: []byte(`{"schema":1,"runs":[{}],"plans":[{"link":"plans/a.yaml"}]}`)},
+		"suite/suite.json": {
+			Data: []byte(`{"schema":1,"runs":[{}],"plans":[{"link":"plans/a.yaml"}]}`)},
 		"suite/plans/a.yaml": {}, "suite/plans/b.yaml": {},
 	}}.Handler()
 	for name, want := range map[string]int{"a.yaml": http.StatusOK, "b.yaml": http.StatusNotFound} {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 )
 
@@ -80,17 +79,23 @@ func readHead(r io.Reader) (*runreport.Report, error) {
 		}
 		delete(needed, name)
 	}
-	// The list shows neither the plan nor the evidence, only the classes of findings.
+	// The list shows neither the plan nor the evidence, only the names of failures.
 	rep.Run.Plan = nil
+	named := map[string]bool{} // the checkers whose texts are a part of such names
+	for _, p := range runreport.ProblemsOf(rep) {
+		named[p.Checker] = named[p.Checker] || p.Message != ""
+	}
 	for i := range rep.Properties {
 		row := &rep.Properties[i]
-		var classes []string
-		for _, f := range row.Findings {
-			classes = render.AppendUnique(classes, f.Class)
-		}
+		all, seen := row.Findings, map[string]bool{}
 		row.Findings, row.Details = nil, nil
-		for _, class := range classes {
-			row.Findings = append(row.Findings, check.Finding{Class: class})
+		for _, f := range all {
+			if named[row.Checker] {
+				row.Findings = append(row.Findings, check.Finding{Class: f.Class, Node: f.Node, Text: f.Text})
+			} else if !seen[f.Class] {
+				row.Findings = append(row.Findings, check.Finding{Class: f.Class})
+			}
+			seen[f.Class] = true
 		}
 	}
 	return rep, nil

@@ -38,7 +38,8 @@ func (f *Failure) mayMerge(o *Failure) bool {
 		!f.isKnownWithout(o) && !o.isKnownWithout(f)
 }
 
-// isKnownWithout reports whether f is known, and already was when o last occurred and was not known.
+// isKnownWithout reports whether f is known, and already was when o last occurred without being
+// known.
 func (f *Failure) isKnownWithout(o *Failure) bool {
 	occurred := func(n nightCount) bool { return n.known || n.notKnown }
 	i, j := slices.IndexFunc(f.nights, occurred), slices.IndexFunc(o.nights, occurred)

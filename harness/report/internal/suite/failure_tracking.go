@@ -144,9 +144,10 @@ func (f *Failure) countNights(nights []Night, alone bool) {
 	f.nights, f.planned, f.groups = make([]nightCount, len(nights)), false, map[string]bool{}
 	for i := range nights {
 		for _, g := range nights[i].Groups {
-			if f.isOwnPlan(&g) || g.System == f.System && slices.ContainsFunc(g.Problems, func(p NightProblem) bool {
+			shown := slices.ContainsFunc(g.Problems, func(p NightProblem) bool {
 				return f.isSymptom(p.Outcome, p.Failure) && (!alone || p.unexplainedRuns() > 0)
-			}) {
+			})
+			if shown && g.System == f.System || f.isOwnPlan(&g) {
 				f.groups[g.Group] = true
 			}
 		}

@@ -84,6 +84,9 @@ func (p *planProgress) About() string {
 	if p.Shrunk {
 		return "a shrunk regression file, ready to commit"
 	}
+	if p.Replays > 0 {
+		return "a regression file with the whole plan; it could not be shrunk in the time left"
+	}
 	return "a regression file with the whole plan; there was no time to shrink it"
 }
 

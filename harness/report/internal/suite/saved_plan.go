@@ -127,6 +127,8 @@ func (s *Suite) plansToCarry(tonight *Night) (open []SavedPlan) {
 	failures := s.sum(plans)
 	for _, p := range plans {
 		switch f := ownerOf(&p, failures); {
+		case len(s.Runs) == 0 && p.Last.IsZero():
+			continue // another part saved it tonight
 		case f.State == Fixed:
 			for i := range tonight.Groups {
 				g := &tonight.Groups[i]

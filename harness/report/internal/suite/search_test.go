@@ -175,7 +175,8 @@ func TestAKnownFailureNeedNotShow(t *testing.T) {
 	}{
 		{"its entry was pasted", nil, pasted, render.RunValid},
 		{"the issue did not explain it", pasted, pasted, render.RunUnknown},
-		{"it expired", nil, []KnownIssue{{Name: "stale read", Ended: time.Unix(1, 0)}}, render.RunUnknown},
+		{"it expired", nil, []KnownIssue{{Name: "stale read", Ended: time.Unix(1, 0)}},
+			render.RunUnknown},
 	} {
 		first := searchNights(t, "v1 stale_read save")
 		first.Known = c.before
@@ -194,10 +195,18 @@ func TestAPlanLeavesWithItsSystem(t *testing.T) {
 	}
 }
 
+func TestALaterPartTakesOverOnlyThePlansOfEarlierNights(t *testing.T) {
+	first, later := searchNights(t, foundOnce+"v2 ok plan ok; v2 garbage save plan ok"), &Suite{}
+	later.Remember(&Suite{Nights: first.Nights, Plans: first.Plans})
+	if diff := cmp.Diff(later.Plans, first.Plans[:1]); diff != "" {
+		t.Errorf("-got +want:\n%s", diff)
+	}
+}
+
 func TestEveryFormatTellsTheMorning(t *testing.T) {
 	for nights, wants := range map[string][]string{
 		"v1 181*ok 3*? 24*two_leaders two_leaders,lost_update save": {"25 of 206 runs", "run 207",
-			"failed in 7 of 10 replays", "out/a.yaml", "no time to shrink it", "\n    until: 2027-01-31",
+			"failed in 7 of 10 replays", "out/a.yaml", "could not be shrunk", "\n    until: 2027-01-31",
 			"1 run: two leaders in a term + lost update"},
 		foundOnce + "v2 ok plan 3*ok": {"its plan passed 3 times; 5 show a fix", "a larger budget"},
 		foundOnce + "v1 9*ok stale_read plan ok stale_read": {
