@@ -1,7 +1,6 @@
 package program
 
 import (
-	"fmt"
 	"path/filepath"
 	"slices"
 
@@ -41,7 +40,7 @@ func suiteCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "suite FILE",
 		Short: "Run a night from a YAML file: regression files, a grid of runs, a search",
-		Long:  suiteHelp,
+		Long:  suiteHelp + "\n\n" + deadlineHelp("--budget"),
 		Example: "  raftcheck suite --init --system store.yaml > nightly.yaml\n" +
 			"  raftcheck suite nightly.yaml\n" +
 			"  raftcheck suite nightly.yaml --budget 2h --shard 1/4 --known known.yaml\n" +
@@ -92,8 +91,7 @@ func suiteCmd() *cobra.Command {
 
 // addSuiteFlags adds the flags with which a night is run.
 func addSuiteFlags(f *pflag.FlagSet, opts *suite.Options) {
-	f.DurationVar(&opts.Budget, "budget", 0, fmt.Sprintf("time limit for the night; cleaning up "+
-		"takes at most %v more\n(default: the budget in the file)", campaign.CleanupTime))
+	f.DurationVar(&opts.Budget, "budget", 0, "time limit for the night (default: that of the file)")
 	f.StringVar(&opts.BudgetExhausted, "budget-exhausted", "unknown",
 		"what it means if the budget left no time for some runs and\n"+
 			"all others were valid: ok (exit code 0) or unknown (2)")

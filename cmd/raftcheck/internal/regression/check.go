@@ -46,7 +46,9 @@ func Check(
 			return err
 		}
 		r := &result{Test: t}
-		r.err = r.run(ctx, env.Stdout, opts.Campaign(t.Config.Nodes, time.Time{}), request)
+		c := opts.Campaign(t.Config.Nodes, time.Time{})
+		c.Progress = env.Stderr
+		r.err = r.run(ctx, env.Stdout, c, request)
 		if ctx.Err() != nil {
 			return exit.With(exit.Interrupted, errors.New("interrupted"))
 		}

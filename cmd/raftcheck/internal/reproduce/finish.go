@@ -162,7 +162,7 @@ func (s *planShrinker) writeRegression(m measured) error {
 		cfg.UpgradeTo = named.UpgradeTo
 	}
 	t := regression.Test{Path: s.opts.KeepAs, Failure: s.failure, Rate: m.Rate, Runs: m.RunsNeeded(),
-		Config: cfg, Steps: m.firstRound(s.replay.Config)}
+		Config: cfg, Steps: m.firstRound(s.replay.Config), Movable: s.movable}
 	t.Repeat, t.Period = m.rounds(s.replay.Config)
 	command := run.ReplayCommand(t.Path) + " --binary FILE"
 	origin := "The failure rate was measured with " + m.build + "."

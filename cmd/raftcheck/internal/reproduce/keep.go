@@ -19,6 +19,9 @@ type KeepOptions struct {
 	campaign.Options
 	// Failure names a failure of the run, see [campaign.Shows]. Path is the file to write.
 	Failure, Path string
+	// OneIn says that one in so many runs of any plan showed the failure. A plan that never fails
+	// again is not taken to do better.
+	OneIn int
 	// Until is the deadline. If it has passed or is zero, no run is made.
 	Until time.Time
 }
@@ -26,7 +29,7 @@ type KeepOptions struct {
 // Kept describes the regression file that [Keep] wrote.
 type Kept struct {
 	// Replayed counts the new runs of the written plan; there may be none. Rate is what the file
-	// says: the same, but with the saved run if no new run failed.
+	// says: the same, or an estimate if no new run failed.
 	Replayed, Rate regression.Rate
 	// Shrunk reports that the plan has fewer faults than the saved run.
 	Shrunk bool
@@ -47,20 +50,41 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	}
 	env.Stdout = io.Discard
 	s := newPlanShrinker(&replay{Plan: plan, env: env, named: plan.Config}, opts.Failure, opts.Until,
-		ShrinkOptions{Options: opts.Options, KeepAs: opts.Path})
+		ShrinkOptions{Options: opts.Options, KeepAs: opts.Path, OutPlan: saved.Path(corePlanFile)})
+	s.movable = true
 	m := measured{candidate: candidate{steps: plan.Schedule.Steps, asSaved: true}}
 	if time.Until(opts.Until) > plan.Config.TimeLimit {
+		s.saveCore(ctx, saved)
 		if m, err = s.improve(ctx, m); err != nil && ctx.Err() == nil {
 			terminal.PrintNotes(env.Stderr, []string{terminal.Sanitize(
 				fmt.Sprintf("the replays of %s ended early: %v", runDir, err))})
 		}
 	}
+	if m.Runs > 0 {
+		if err := s.writePlan(m); err != nil {
+			return Kept{}, err
+		}
+	}
 	kept := Kept{Replayed: m.Rate, Shrunk: !m.asSaved}
 	if m.Failed == 0 {
-		m.Rate, m.biased = regression.Rate{Failed: 1, Runs: m.Runs + 1}, true
+		m.Rate, m.biased = regression.Rate{Failed: 1, Runs: max(m.Runs+1, min(opts.OneIn, maxRuns))}, true
 	}
 	kept.Rate = m.Rate
 	return kept, s.writeRegression(m)
+}
+
+// saveCore writes the core of the history into the run, as [Shrink] does, if that is quick. Many
+// failures have no core, and the regression file needs none.
+func (s *planShrinker) saveCore(ctx context.Context, saved *store.Run) {
+	ctx, cancel := context.WithTimeout(ctx, s.budget/10)
+	defer cancel()
+	j, err := run.Judge(ctx, saved, run.How{Catalog: s.env.Catalog, Limit: s.replay.Config.CheckLimit})
+	if err != nil {
+		return
+	}
+	if core, row, err := Core(ctx, j); err == nil {
+		_ = writeCore(io.Discard, j, core, row, saved.Path(coreFile))
+	}
 }
 
 // firstReplays is the number of runs that the saved plan gets before any smaller plan.
@@ -80,6 +104,7 @@ func (s *planShrinker) improve(ctx context.Context, own measured) (measured, err
 	}
 	defer remove()
 	s.replay.Config.Store = dir
+	defer func() { s.replay.Config.Store = s.opts.Store }()
 	s.sample(ctx, &own, func(begun int) bool { return begun < firstReplays })
 	// A few runs are unlikely to shrink a rare failure, and are better spent on its rate.
 	limit := s.replay.Config.TimeLimit

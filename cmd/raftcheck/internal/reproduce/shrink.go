@@ -97,10 +97,13 @@ func noTimeForRun(budget time.Duration) error {
 		fmt.Errorf("the budget of %v ended before the first run did", budget), "use a larger --budget"))
 }
 
+// The default names of the files with the shrunk history and the shrunk plan.
+const coreFile, corePlanFile = "core.jsonl", "core-plan.yaml"
+
 // choosePaths sets the paths of the files to write, and checks that no file of the user is
 // replaced. OutPlan is empty if no plan file is wanted.
 func (opts *ShrinkOptions) choosePaths(saved *store.Run) error {
-	opts.Out = derivedPath(saved, opts.Out, "core.jsonl")
+	opts.Out = derivedPath(saved, opts.Out, coreFile)
 	if err := checkReplaceable(opts.Out, coreSignature, "--out"); err != nil {
 		return err
 	}
@@ -113,7 +116,7 @@ func (opts *ShrinkOptions) choosePaths(saved *store.Run) error {
 		opts.OutPlan = ""
 		return nil
 	}
-	opts.OutPlan = derivedPath(saved, opts.OutPlan, "core-plan.yaml")
+	opts.OutPlan = derivedPath(saved, opts.OutPlan, corePlanFile)
 	return checkReplaceable(opts.OutPlan, corePlanSignature, "--out-plan")
 }
 

@@ -31,6 +31,7 @@ type planShrinker struct {
 	failure  string        // see [campaign.Shows]
 	budget   time.Duration // the time that was left at the beginning
 	reserve  time.Duration // the part of the budget that is kept for measuring the result
+	movable  bool          // see [regression.Test]
 
 	tries       int    // maximum number of runs for a smaller plan
 	lastFailure string // directory of the latest run that showed the failure

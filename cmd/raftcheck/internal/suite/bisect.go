@@ -57,7 +57,7 @@ func (s *suite) bisectNewFailures(ctx context.Context, all []report.Failure, unt
 	}
 	opts := bisection.Options{Good: b.Good, Bad: "HEAD", Build: b.Build, Runs: campaign.MaxRuns,
 		Options: campaign.Options{Binary: b.Binary, Store: s.opts.Store}}
-	ctx, cancel := context.WithDeadline(ctx, until)
+	ctx, cancel := campaign.WithBudget(ctx, until)
 	defer cancel()
 	env := s.env
 	env.Stdout = env.Stderr

@@ -76,7 +76,7 @@ func (x *search) savePlan(ctx context.Context, f report.Failure, until time.Time
 	env.Stdout = env.Stderr
 	kept, err := reproduce.Keep(ctx, env, f.Dir, reproduce.KeepOptions{
 		Options: campaign.Options{Store: cfg.Store, Jobs: s.opts.SearchJobs, Fake: cfg.Fake},
-		Failure: f.Failure(), Path: path, Until: until})
+		Failure: f.Failure(), Path: path, OneIn: f.Ran / max(f.Shown, 1), Until: until})
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -104,6 +105,8 @@ func (s *suite) mustRepeat(
 	}
 	kind, err := current.changed(ctx, r, old)
 	switch {
+	case campaign.IsCut(ctx):
+		return false, exit.With(exit.Unknown, fmt.Errorf("the budget ended while building %s", r.System))
 	case ctx.Err() != nil:
 		return false, exit.With(exit.Interrupted, nil)
 	case err != nil:

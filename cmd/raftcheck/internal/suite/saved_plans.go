@@ -77,7 +77,7 @@ func (x *search) runPlan(ctx context.Context, p *report.SavedPlan, until time.Ti
 	if err != nil {
 		return err
 	}
-	building, cancel := context.WithDeadline(ctx, s.deadline())
+	building, cancel := campaign.WithBudget(ctx, s.deadline())
 	defer cancel()
 	if err := x.identify(building); err != nil {
 		return err
@@ -95,6 +95,11 @@ func (x *search) runPlan(ctx context.Context, p *report.SavedPlan, until time.Ti
 		}
 		if row.Outcome != report.RunUnknown && row.Outcome != report.RunFailed {
 			left--
+		}
+		if res.Cut && !campaign.Shows(res, t.Failure) { // it shows another failure, but is no pass
+			row.PlanOf, row.Search = "", true
+			x.addRow(x.pending.Group, row, true)
+			return
 		}
 		x.addRow(group, row, x.IsExample(&row))
 		fmt.Fprintf(s.env.Stderr, "%-8s %s\n", row.Outcome, report.Printable(group))

@@ -100,7 +100,7 @@ func (x *search) identify(ctx context.Context) error {
 	if x.inputs != nil {
 		return nil
 	}
-	fmt.Fprintf(x.night.env.Stderr, "preparing the build of %s\n", report.Printable(x.System))
+	defer campaign.Waiting(x.night.env.Stderr, "preparing the build of "+report.Printable(x.System))()
 	inputs, err := x.pending.spec.Inputs(ctx)
 	if err == nil {
 		x.inputs = append([]tested.Input{}, x.night.withGroups(x.pending, inputs)...)
@@ -115,7 +115,7 @@ func (x *search) prepare(ctx context.Context, until time.Time) bool {
 	if ctx.Err() != nil || s.skip(x.pending) {
 		return false
 	}
-	limited, cancel := context.WithDeadline(ctx, until)
+	limited, cancel := campaign.WithBudget(ctx, until)
 	defer cancel()
 	err := x.identify(limited)
 	if err == nil {

@@ -76,7 +76,9 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	if len(all)+len(s.searches) == 0 {
 		return exit.Usagef("use fewer parts", "no run falls into part %v", opts.Shard.String())
 	}
-	if err := s.plan(ctx, path, all, last); err != nil {
+	planning, cancel := campaign.WithBudget(ctx, s.deadline()) // a resumed suite builds its systems
+	defer cancel()
+	if err := s.plan(planning, path, all, last); err != nil {
 		return err
 	}
 	s.summary.Owners = file.owners
