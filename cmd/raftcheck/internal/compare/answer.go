@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -71,9 +72,11 @@ func (g *gate) result(interrupted bool) *answer {
 	return a
 }
 
-// describe returns what is known about a failure.
+// describe returns what is known about a failure, with the plan that showed it most often.
 func (g *gate) describe(f *failure) failureChange {
-	p := f.bestPlan()
+	p := slices.MaxFunc(f.plans, func(a, b *failingPlan) int {
+		return a.shown[f.name] - b.shown[f.name]
+	})
 	c := failureChange{Name: f.name, OldShown: f.test.oldShown(), OldRuns: f.test.pairs(),
 		NewShown: f.test.newShown(), NewRuns: f.test.pairs(), Worse: f.test.provesWorse(),
 		Origin: f.origin(), Found: f.seen, Undecided: f.undecided, Run: p.found.Dir,

@@ -103,7 +103,8 @@ func (g *gate) isFixed(flag string) bool {
 func (g *gate) prepare(ctx context.Context, until time.Time) (err error) {
 	s := g.search
 	for _, b := range g.sides { // NEW comes last, and is searched
-		if b.cfg.Plan != "" || b.cfg.UpgradeTo != "" || slices.Contains(b.cfg.Faults, run.ExternalFaults) {
+		if b.cfg.Plan != "" || b.cfg.UpgradeTo != "" ||
+			slices.Contains(b.cfg.Faults, run.ExternalFaults) {
 			return hint.Add(errors.New("--search draws its own plans and upgrades"),
 				"remove --plan, --upgrade-to and --faults external; --regressions runs saved plans")
 		}
@@ -171,7 +172,8 @@ func (g *gate) next() (*campaign.Job, error) {
 
 // isWorse reports whether a failure has already made the answer no.
 func (g *gate) isWorse() bool {
-	return slices.ContainsFunc(g.failures.all, func(f *failure) bool { return f.test.provesWorse() }) ||
+	proven := func(f *failure) bool { return f.test.provesWorse() }
+	return slices.ContainsFunc(g.failures.all, proven) ||
 		slices.ContainsFunc(g.files, func(f *regressionFile) bool { return f.Result == fileFailed })
 }
 

@@ -19,7 +19,8 @@ type upgrades struct {
 // whyNoUpgrade returns why nodes cannot be upgraded from one build to another, or "".
 func whyNoUpgrade(from, to build) string {
 	switch {
-	case from.cfg.System != to.cfg.System || !maps.Equal(from.cfg.SystemOptions, to.cfg.SystemOptions):
+	case from.cfg.System != to.cfg.System ||
+		!maps.Equal(from.cfg.SystemOptions, to.cfg.SystemOptions):
 		return "OLD and NEW differ in their system or its options, which an upgrade cannot change"
 	case from.program() == "" || to.program() == "":
 		return "OLD and NEW must each name an executable or an image"
