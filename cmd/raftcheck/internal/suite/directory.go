@@ -138,7 +138,8 @@ func (d *directory) join(file string, part *Shard, resume bool) error {
 	if earlier || len(parts) == 0 {
 		return cmp.Or(results.RetractSuite(d.out), d.removeEarlierParts())
 	}
-	d.last = &report.Suite{Nights: parts[0].Nights} // tonight's other parts have the earlier nights
+	// Tonight's other parts have the earlier nights.
+	d.last = &report.Suite{Nights: parts[0].Nights, Plans: parts[0].Plans}
 	return nil
 }
 

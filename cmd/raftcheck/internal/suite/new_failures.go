@@ -72,9 +72,11 @@ func (x *search) followUp(ctx context.Context, until time.Time) bool {
 func (x *search) savePlan(ctx context.Context, f report.Failure, until time.Time) error {
 	s, cfg := x.night, x.Space.Base
 	path := s.planPath(f.System, f.Title, f.Dir)
-	env := s.env
-	env.Stdout = env.Stderr
-	kept, err := reproduce.Keep(ctx, env, f.Dir, reproduce.KeepOptions{
+	if left := time.Until(until).Round(time.Second); left > 0 {
+		fmt.Fprintf(s.env.Stderr, "replaying and shrinking for up to %v: %s\n", left,
+			report.Printable(f.Name()))
+	}
+	kept, err := reproduce.Keep(ctx, s.env, f.Dir, reproduce.KeepOptions{
 		Options: campaign.Options{Store: cfg.Store, Jobs: s.opts.SearchJobs, Fake: cfg.Fake},
 		Failure: f.Failure(), Path: path, OneIn: f.Ran / max(f.Shown, 1), Until: until})
 	if err != nil {
@@ -84,6 +86,7 @@ func (x *search) savePlan(ctx context.Context, f report.Failure, until time.Time
 	if err != nil {
 		return err
 	}
+	s.shrunk = append(s.shrunk, f.Dir)
 	s.summary.Plans = append(s.summary.Plans, report.SavedPlan{System: f.System, Failure: f.Title,
 		Text: string(text), File: path, Link: results.RelativeLink(s.opts.Out, path),
 		Shrunk: kept.Shrunk, ReplaysFailed: kept.Replayed.Failed, Replays: kept.Replayed.Runs,

@@ -237,10 +237,10 @@ func (x *search) printStatus() {
 		tried, hit, len(x.Failures))
 }
 
-// markLatest makes "latest" point to the run of the worst failure, or else to any run that was
-// kept, since the run that ended last has usually been removed.
+// markLatest makes "latest" point to a run that was shrunk or shows a failure, or else to any
+// run that was kept, since the run that ended last has usually been removed.
 func (s *suite) markLatest() error {
-	var dirs []string
+	dirs := s.shrunk
 	for _, f := range s.summary.Sum() {
 		dirs = append(dirs, f.Dir)
 	}

@@ -37,6 +37,8 @@ type suite struct {
 	whole, todo []*suiteRun
 	// searches has the search of each system that is still to be made.
 	searches []*search
+	// shrunk has the directories of the runs whose plans were saved.
+	shrunk []string
 
 	// summary has a row for each run, and the results of earlier nights.
 	summary *report.Suite

@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/internal/cause"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // Problem is one way in which a run failed. Two runs of a system have the same problem if checker,
@@ -176,8 +177,12 @@ func (r *Report) rowProblems(row check.Result, outcome render.Outcome) (all []Pr
 		}) {
 			continue
 		}
+		text := HeadlineOf(f)
+		if class.Class(f.Class).NamesUntested() { // the headline would only repeat the class
+			text = f.Text
+		}
 		all = append(all, Problem{Checker: row.Checker, Property: row.Property, Class: f.Class,
-			Message: message, Outcome: outcome, Text: HeadlineOf(f), Time: f.Time, Evidence: len(f.Ops)})
+			Message: message, Outcome: outcome, Text: text, Time: f.Time, Evidence: len(f.Ops)})
 	}
 	if len(all) == 0 {
 		reason := cmp.Or(row.Reason, row.Summary)

@@ -150,6 +150,9 @@ func (r *SuiteRun) whyUndecided() string {
 		return cmp.Or(strings.Join(r.Why, "; "), "no reason was recorded")
 	}
 	p := &r.Problems[0]
+	if p.Known != "" {
+		return "beside a known issue, other promises were undecided"
+	}
 	if class.Class(p.Class).NamesUntested() {
 		return p.Checker + ": " + p.Text
 	}
