@@ -19,8 +19,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
-const compareHelp = `Compare two builds. A build is a static executable, an image, or a settings file
-(YAML) with the differences, such as another version of a system.
+const compareHelp = `Compare two builds. A build is a static executable, an image, or a
+settings file (YAML) with the differences, such as another version of a system.
 
 With --search, run the regression files on NEW and search it as explore does; some
 runs upgrade from OLD to NEW. Each failure is replayed on both builds until a

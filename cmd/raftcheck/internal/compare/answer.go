@@ -88,11 +88,9 @@ func (g *gate) describe(f *failure) failureChange {
 	c.Keep = fmt.Sprintf("raftcheck shrink %s --keep-as %s", settings.Quote(c.Run),
 		settings.Quote(filepath.Join(g.regressionsDir(), fileName(f.name))))
 	if c.Origin == inBoth {
-		var examples []*report.Report
-		for _, p := range f.plans {
-			examples = append(examples, p.found.Report)
-		}
-		c.Entry = known.Entry(p.found.Report.Run.System, f.name, examples, time.Now())
+		// An entry covers the symptoms of its example, which in a run of NEW might be new.
+		example := g.inOld[f.name]
+		c.Entry = known.Entry(p.found.Report.Run.System, f.name, []*report.Report{example}, time.Now())
 	}
 	return c
 }

@@ -38,7 +38,12 @@ func (a *answer) writeText(out io.Writer) {
 func (a *answer) writeFailures(line func(format string, args ...any)) {
 	entries, written := "", map[string]bool{}
 	for _, first := range a.Failures {
-		entries += first.Entry
+		for _, item := range strings.Split("\n"+first.Entry, "\n  - ")[1:] {
+			// The entries of two failures may share a symptom.
+			if item = "  - " + strings.TrimSuffix(item, "\n") + "\n"; !strings.Contains(entries, item) {
+				entries += item
+			}
+		}
 		if written[first.Run] {
 			continue
 		}

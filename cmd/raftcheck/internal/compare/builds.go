@@ -50,14 +50,9 @@ func readBuild(name string, common config.Config) (s build, err error) {
 // program returns the executable or the image of the build; "" if its settings name neither.
 func (b build) program() string { return cmp.Or(b.cfg.Binary, b.cfg.Image) }
 
-// onOld returns the settings with which OLD repeats a run of NEW. An upgrade becomes an upgrade to
-// OLD, so that the nodes still restart.
+// onOld returns the settings with which OLD repeats a run of NEW.
 func (g *gate) onOld(cfg config.Config) config.Config {
 	from, to := g.sides[1].cfg, g.sides[0].cfg
-	if cfg.UpgradeTo != "" {
-		cfg.UpgradeTo, cfg.Fake = g.sides[0].program(), to.Fake
-		return cfg
-	}
 	old := cfg
 	for field, value := range reflect.ValueOf(to).Fields() {
 		if !reflect.DeepEqual(value.Interface(), reflect.ValueOf(from).FieldByIndex(field.Index).

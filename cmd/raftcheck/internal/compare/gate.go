@@ -32,8 +32,8 @@ type gate struct {
 	searched runCount
 	upgrades upgrades
 	failures failures
-	inOld    map[string]bool // the failures that OLD has shown
-	replays  []*replay       // the pairs that have not been counted, in the order in which they began
+	inOld    map[string]*report.Report // a run for each failure that OLD has shown
+	replays  []*replay                 // the pairs that have not been counted, the oldest first
 	notes    []string
 	// trouble is the first error of a run or of raftcheck, and failedRuns counts the runs with one.
 	trouble    error
@@ -82,7 +82,7 @@ func runGate(ctx context.Context, env run.Env, sides [2]build, store string, opt
 }
 
 func newGate(env run.Env, sides [2]build, opts Options) *gate {
-	g := &gate{env: env, opts: opts, sides: sides, inOld: map[string]bool{},
+	g := &gate{env: env, opts: opts, sides: sides, inOld: map[string]*report.Report{},
 		failures: failures{sets: map[string]bool{}}, lastEnd: time.Now(), lastStatus: time.Now(),
 		upgrades: upgrades{Skipped: whyNoUpgrade(sides[0], sides[1])}}
 	g.search = &explore.Search{Request: explore.Requests(env), Ended: g.searchEnded,
@@ -209,7 +209,7 @@ func (g *gate) record(p plan, res run.Result, names []string) {
 	before := len(g.failures.all)
 	keep := g.failures.add(p, res, names)
 	for i, f := range g.failures.all {
-		f.inOld = g.inOld[f.name]
+		_, f.inOld = g.inOld[f.name]
 		if i >= before {
 			g.say("found  %s  %s", f.name, res.Dir)
 		}

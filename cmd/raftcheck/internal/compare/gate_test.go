@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"fmt"
 	"io"
 	"math/rand/v2"
 	"reflect"
@@ -121,9 +122,6 @@ func TestTooLittleEvidenceDoesNotShip(t *testing.T) {
 
 func TestOldRepeatsThePlanWithItsOwnSettings(t *testing.T) {
 	g := testGate()
-	if got := g.onOld(config.Config{Image: "old", UpgradeTo: "new"}); got.UpgradeTo != "old" {
-		t.Errorf("OLD is upgraded to %q, want to itself", got.UpgradeTo)
-	}
 	g.sides[0].cfg.System, g.sides[0].cfg.SystemOptions = "1.yaml", map[string]string{"a": "1"}
 	g.sides[1].cfg.System, g.sides[1].cfg.SystemOptions = "2.yaml", map[string]string{"b": "2"}
 	got := g.onOld(config.Config{Image: "new", System: "2.yaml", SystemSpec: "of NEW", Rate: 5,
@@ -132,5 +130,44 @@ func TestOldRepeatsThePlanWithItsOwnSettings(t *testing.T) {
 		SystemOptions: map[string]string{"a": "1", "drawn": "3"}}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestOldRestartsWhereNewIsUpgraded(t *testing.T) {
+	g, cfg := testGate(), config.Default()
+	g.search.Request = g.env.Request
+	cfg.Runtime, cfg.Image, cfg.UpgradeTo, cfg.Faults = "fake", "old", "new", []string{"pause"}
+	var steps [2]string
+	for side := range steps {
+		q, err := g.request(plan{cfg: cfg}, side)
+		if err == nil {
+			_, err = q.Draw(nil)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, s := range q.Plan.Steps {
+			steps[side] += fmt.Sprintln(s.At, s.Fault, s.Target)
+		}
+	}
+	want := strings.ReplaceAll(steps[1], "upgrade", "rolling-restart")
+	if steps[0] != want || want == steps[1] {
+		t.Errorf("OLD has the steps\n%s\nand NEW\n%s", steps[0], steps[1])
+	}
+}
+
+func TestKnownEntriesCoverNothingNew(t *testing.T) {
+	g, cause := testGate(), "committed without a majority"
+	runs := map[string]run.Result{"old": runWith(cause), "new": runWith(cause, "stale read")}
+	g.ended(plan{cfg: g.sides[1].cfg}, runs["new"], namesOf(g.row(runs["new"])))
+	for range 2 {
+		job := g.nextReplay(g.hasShare)
+		job.Ended(runs[job.Request.Config.Image])
+	}
+	var text strings.Builder
+	g.result(false).writeText(&text)
+	_, entries, _ := strings.Cut(text.String(), "\nknown:\n  - ")
+	if !strings.Contains(entries, cause) || strings.Contains(entries, "stale read") {
+		t.Errorf("want an entry only for what OLD showed, got\n%s", &text)
 	}
 }

@@ -78,11 +78,8 @@ func (g *gate) nextReplay(wanted func(*failure) bool) *campaign.Job {
 // replayJob returns the next run of a pair. If a build cannot run the plan, it ends the pair and
 // returns nil.
 func (g *gate) replayJob(r *replay) *campaign.Job {
-	side, p := r.begun, r.plan.plan
-	if side == 0 {
-		p.cfg = g.onOld(p.cfg)
-	}
-	q, err := g.search.Request(p.cfg, p.schedule)
+	side := r.begun
+	q, err := g.request(r.plan.plan, side)
 	if err != nil {
 		g.note(fmt.Sprintf("%s cannot replay a failing plan: %v", sideNames[side], err))
 		r.begun, r.ended = 2, r.ended+2-r.begun
@@ -92,6 +89,19 @@ func (g *gate) replayJob(r *replay) *campaign.Job {
 	r.begun++
 	ended := func(res run.Result) { g.replayed(r, side, res) }
 	return &campaign.Job{Request: q, Ended: ended, Interrupted: ended}
+}
+
+// request returns a run of a plan of NEW; side is 0 for OLD, and 1 for NEW.
+func (g *gate) request(p plan, side int) (q run.Request, err error) {
+	if side == 0 {
+		if p.cfg.UpgradeTo != "" {
+			if p, err = g.withoutUpgrade(p); err != nil {
+				return q, err
+			}
+		}
+		p.cfg = g.onOld(p.cfg)
+	}
+	return g.search.Request(p.cfg, p.schedule)
 }
 
 // replayed records a run of a pair.
@@ -115,7 +125,7 @@ func (g *gate) replayed(r *replay, side int, res run.Result) {
 	var unseen []string
 	for _, name := range r.names[side] {
 		if side == 0 {
-			g.inOld[name] = true
+			g.inOld[name] = res.Report
 		} else if g.failures.named(name) == nil {
 			unseen = append(unseen, name)
 		}

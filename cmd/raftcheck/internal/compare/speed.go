@@ -56,7 +56,7 @@ func (g *gate) compareSpeed(ctx context.Context, until time.Time) error {
 			names := namesOf(g.row(res))
 			if side == 0 {
 				for _, name := range names {
-					g.inOld[name] = true
+					g.inOld[name] = res.Report
 				}
 				names = nil
 			}

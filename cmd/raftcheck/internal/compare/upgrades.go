@@ -2,9 +2,11 @@ package compare
 
 import (
 	"maps"
+	"slices"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // upgrades are the runs in which the nodes are upgraded from OLD to NEW under faults.
@@ -16,6 +18,9 @@ type upgrades struct {
 	begun, drawn int
 }
 
+// sameProgram is a reason why there are no upgrades.
+const sameProgram = "OLD and NEW are the same program"
+
 // whyNoUpgrade returns why nodes cannot be upgraded from one build to another, or "".
 func whyNoUpgrade(from, to build) string {
 	switch {
@@ -24,6 +29,8 @@ func whyNoUpgrade(from, to build) string {
 		return "OLD and NEW differ in their system or its options, which an upgrade cannot change"
 	case from.program() == "" || to.program() == "":
 		return "OLD and NEW must each name an executable or an image"
+	case from.program() == to.program():
+		return sameProgram
 	}
 	return ""
 }
@@ -58,11 +65,45 @@ func (g *gate) nextUpgrade() *campaign.Job {
 		if q, err = g.search.Request(space.Draw(u.drawn), nil); err == nil {
 			u.begun++
 			return &campaign.Job{Request: q, Interrupted: g.cut, Ended: func(res run.Result) {
-				u.add(res)
+				if u.add(res); !hasVerdict(res) && hasOneBuild(res) {
+					u.Skipped = sameProgram
+				}
 				g.ended(plan{cfg: q.Config}, res, namesOf(g.row(res)))
 			}}
 		}
 	}
 	u.Skipped = err.Error()
 	return nil
+}
+
+// hasOneBuild reports whether the two builds of an upgrade turned out to be the same, as two tags
+// of an image are.
+func hasOneBuild(res run.Result) bool {
+	if res.Report == nil {
+		return false
+	}
+	b := res.Report.Run.Builds
+	return len(b) == 2 && b[0].Digest != "" && b[0].Digest == b[1].Digest
+}
+
+// withoutUpgrade returns a plan that restarts nodes at the same times as an upgrade, but
+// with the build that they had.
+func (g *gate) withoutUpgrade(p plan) (plan, error) {
+	q, err := g.search.Request(p.cfg, p.schedule)
+	if err == nil {
+		_, err = q.Draw(nil)
+	}
+	if err != nil {
+		return p, err
+	}
+	schedule := *q.Plan
+	schedule.Steps = slices.Clone(schedule.Steps)
+	for i, step := range schedule.Steps {
+		if step.Fault == nemesis.UpgradeFault {
+			schedule.Steps[i].Fault = "rolling-restart"
+		}
+	}
+	p.cfg.UpgradeTo, p.cfg.Faults = "", nil
+	p.cfg.Binary, p.cfg.Image = g.sides[0].cfg.Binary, g.sides[0].cfg.Image
+	return plan{p.cfg, &schedule}, nil
 }
