@@ -192,7 +192,7 @@ func within(path, dir string) bool { return path == dir || strings.HasPrefix(pat
 // that package, without the ones below it.
 func (r *rule) allows(path string) bool {
 	if inner, ok := strings.CutPrefix(path, module); ok {
-		if inner == "internal/topology" { // all layers use it; the node is a black box
+		if inner == "internal/topology" || inner == "internal/shell" { // for all layers but the node
 			return !within(r.path, "node") && !within(r.path, "cmd/raftnode")
 		}
 		if inner == "internal/capability" { // the private part of package sut

@@ -17,9 +17,9 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/shell"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -127,6 +127,6 @@ func trySystem(
 	}
 	trial.WritePromises(out)
 	fmt.Fprintf(out, "\nthe short run was %s: raftcheck show %s\n", report.Word(trial.Verdict),
-		settings.Quote(trial.Dir))
+		shell.Quote(trial.Dir))
 	return ended(trial.Result)
 }

@@ -15,10 +15,10 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/importer"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/shell"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -184,7 +184,7 @@ func printLaterRuns(w io.Writer, storeDir, ref string, latest *store.Run) {
 			fmt.Fprintf(w, "note: run %s is in progress; using the latest finished run\n", e.ID)
 		default:
 			fmt.Fprintf(w, "note: run %s was killed before it was judged; using the previous run. "+
-				"raftcheck check %s\nchecks its partial history\n", e.ID, settings.Quote(dir))
+				"raftcheck check %s\nchecks its partial history\n", e.ID, shell.Quote(dir))
 		}
 	}
 }

@@ -15,10 +15,12 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
-const suiteHelp = `Test a store for a night. The budget goes, in this order, to regression files, to the
-plans of failures that are still open, to the grid (every combination of the systems,
-workloads, sets of faults and seeds in the file), and to a search for bugs. A file
-without the key search has only regression files and a grid.
+const suiteHelp = `Test a store for a night.
+
+The budget goes, in this order, to regression files, to the plans of failures that are
+still open, to the grid (every combination of the systems, workloads, sets of faults and
+seeds in the file), and to a search for bugs. A file without the key search has only
+regression files and a grid.
 
 At the end it shows which failures are new, remaining or fixed, and writes index.html,
 junit.xml, summary.md and suite.json to --out. Keep suite.json between nights: it has

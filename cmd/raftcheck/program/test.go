@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
 // testOptions are the options of `raftcheck test`.
@@ -168,7 +169,7 @@ func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
 	}
 	if res.Report != nil {
 		how := report.Options{Brief: !opts.verbose, Timeline: true,
-			Details: "raftcheck show " + settings.Quote(res.Dir)}
+			Details: "raftcheck show " + shell.Quote(res.Dir)}
 		if err := show(cmd.OutOrStdout(), res.Report, opts.json, how); err != nil {
 			return err
 		}

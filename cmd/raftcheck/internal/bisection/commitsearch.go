@@ -149,7 +149,7 @@ func (b *commitSearch) find(ctx context.Context) (found Result, err error) {
 	})
 	switch {
 	case campaign.IsCut(ctx):
-		fmt.Fprintln(b.env.Stdout, "the budget ended the search")
+		fmt.Fprintln(b.env.Stdout, "the budget ended the search for the commit")
 		return found, exit.With(exit.Unknown, nil)
 	case ctx.Err() != nil:
 		fmt.Fprintln(b.env.Stdout, "interrupted; run the same command to continue")

@@ -40,6 +40,12 @@ type Options struct {
 // namesBuild reports whether the user has chosen the build of the nodes.
 func (o Options) namesBuild() bool { return cmp.Or(o.Image, o.Binary, o.Dockerfile) != "" }
 
+// OptionsFor returns the options with which a plan runs on the build and the machine of cfg.
+func OptionsFor(cfg config.Config) Options {
+	return Options{Store: cfg.Store, System: cfg.System, Image: cfg.Image, Binary: cfg.Binary,
+		Dockerfile: cfg.Dockerfile, UpgradeTo: cfg.UpgradeTo, Runtime: cfg.Runtime, Fake: cfg.Fake}
+}
+
 // Apply replaces the settings in cfg that the options name.
 func (o Options) Apply(cfg *config.Config) {
 	cfg.Store, cfg.Fake, cfg.Runtime = o.Store, o.Fake, cmp.Or(o.Runtime, cfg.Runtime)

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/document"
+	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
 // started is something that decides which programs the runs of a plan start, or where.
@@ -48,7 +49,7 @@ func (p *Plan) starts() (all []started, err error) {
 	}
 	add := func(what, text string, saved bool) {
 		if text != "" {
-			all = append(all, started{what: what, text: settings.Quote(text), saved: saved})
+			all = append(all, started{what: what, text: shell.Quote(text), saved: saved})
 		}
 	}
 	src := p.source()
@@ -102,7 +103,7 @@ var startingKeys = []string{"compose", "options", "node", "program", "command"}
 func keysIn(v document.Value, path string) (all []started) {
 	fields, _ := v.Map() // other values have no keys
 	for _, f := range fields {
-		key, starting := path+settings.Quote(f.Key), slices.Contains(startingKeys, f.Key)
+		key, starting := path+shell.Quote(f.Key), slices.Contains(startingKeys, f.Key)
 		if !starting && hasCommand(f) {
 			all = append(all, keysIn(f, key+".")...)
 			continue

@@ -1,16 +1,16 @@
 package compare
 
 import (
-	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/known"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
 // answer is the result of a comparison with a search. docs/CI.md describes its JSON.
@@ -85,12 +85,13 @@ func (g *gate) describe(f *failure) failureChange {
 		return c
 	}
 	c.Page = filepath.Join(c.Run, "report.html")
-	c.Keep = fmt.Sprintf("raftcheck shrink %s --keep-as %s", settings.Quote(c.Run),
-		settings.Quote(filepath.Join(g.regressionsDir(), fileName(f.name))))
+	c.Keep = fmt.Sprintf("raftcheck shrink %s --keep-as %s", shell.Quote(c.Run),
+		shell.Quote(filepath.Join(g.regressionsDir(), regression.NameFor(f.name)+".yaml")))
 	if c.Origin == inBoth {
 		// An entry covers the symptoms of its example, which in a run of NEW might be new.
 		example := g.inOld[f.name]
-		c.Entry = known.Entry(p.found.Report.Run.System, f.name, []*report.Report{example}, time.Now())
+		c.Entry = g.search.Known.Entry(p.found.Report.Run.System, f.name,
+			[]*report.Report{example}, time.Now())
 	}
 	return c
 }
@@ -101,15 +102,6 @@ func (g *gate) regressionsDir() string {
 		return filepath.Dir(g.files[0].File)
 	}
 	return "regressions"
-}
-
-// fileName returns a name for the regression file of a failure.
-func fileName(failure string) string {
-	const maxWords = 8
-	words := strings.FieldsFunc(strings.ToLower(failure), func(r rune) bool {
-		return (r < 'a' || r > 'z') && (r < '0' || r > '9')
-	})
-	return cmp.Or(strings.Join(words[:min(len(words), maxWords)], "-"), "failure") + ".yaml"
 }
 
 // add records the result of a part of the comparison.
@@ -143,7 +135,7 @@ const minRuns = 10
 func (a *answer) addRuns() {
 	add := func(name string, c runCount, needed int) {
 		outcome := report.RunValid
-		text := fmt.Sprintf("%s: %d of %s had a verdict", name, c.Decided, count(c.Runs, "run"))
+		text := fmt.Sprintf("%s: %d of %s had a verdict", name, c.Decided, terminal.Count(c.Runs, "run"))
 		if needed = max(needed, (c.Runs+1)/2); c.Decided < needed {
 			outcome, text = report.RunUnknown, fmt.Sprintf("%s, and it takes %d", text, needed)
 		}

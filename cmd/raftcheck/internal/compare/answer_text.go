@@ -77,7 +77,7 @@ func (f failureChange) text() string {
 		name += ", in an upgrade"
 	}
 	if f.NewRuns > 0 {
-		evidence = fmt.Sprintf("NEW in %d of %s, OLD in %d", f.NewShown, count(f.NewRuns, "replay"),
+		evidence = fmt.Sprintf("NEW in %d of %s, OLD in %d", f.NewShown, terminal.Count(f.NewRuns, "replay"),
 			f.OldShown)
 	}
 	if f.OldShown == 0 && (f.Origin == inBoth || f.Origin == moreFrequent) {
@@ -95,19 +95,19 @@ func (f *regressionFile) text() string {
 	case fileKnown:
 		return text
 	}
-	return fmt.Sprintf("%s (%d of %s)", text, f.Passed, count(f.Needed, "run"))
+	return fmt.Sprintf("%s (%d of %s)", text, f.Passed, terminal.Count(f.Needed, "run"))
 }
 
 // speedText describes the speed of a NEW that is not slower.
 func (a *answer) speedText() string {
 	return fmt.Sprintf("speed: not found to be slower by more than %g %% in %s", 100*a.Tolerance,
-		count(a.Pairs, "pair"))
+		terminal.Count(a.Pairs, "pair"))
 }
 
 // evidence lists the runs with a verdict on which the answer rests.
 func (a *answer) evidence() string {
-	all := []string{count(a.Search.Decided, "run") + " of the search",
-		count(a.Upgrades.Decided, "upgrade"), "speed in " + count(a.Pairs, "pair")}
+	all := []string{terminal.Count(a.Search.Decided, "run") + " of the search",
+		terminal.Count(a.Upgrades.Decided, "upgrade"), "speed in " + terminal.Count(a.Pairs, "pair")}
 	if a.Upgrades.Decided == 0 {
 		all[1] = "upgrades not tested"
 	}
@@ -118,10 +118,10 @@ func (a *answer) evidence() string {
 		passed := slices.DeleteFunc(slices.Clone(a.Regressions), func(f *regressionFile) bool {
 			return f.Result != filePassed
 		})
-		all = append(all, fmt.Sprintf("%d of %s passed", len(passed), count(n, "regression file")))
+		all = append(all, fmt.Sprintf("%d of %s passed", len(passed), terminal.Count(n, "regression file")))
 	}
 	if a.Known != nil {
-		all = append(all, count(len(a.Known), "known issue")+" occurred")
+		all = append(all, terminal.Count(len(a.Known), "known issue")+" occurred")
 	}
 	return strings.Join(all, ", ")
 }
@@ -161,12 +161,4 @@ func firstFew(reasons []string) string {
 func firstLine(err error) string {
 	line, _, _ := strings.Cut(err.Error(), "\n")
 	return strings.TrimSuffix(line, "; from its log:")
-}
-
-// count returns a number with its noun, such as "1 run" or "2 runs".
-func count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
 }

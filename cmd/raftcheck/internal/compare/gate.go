@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/known"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/report"
 )
@@ -224,8 +225,8 @@ func (g *gate) record(p plan, res run.Result, names []string) {
 	}
 	if time.Since(g.lastStatus) > 30*time.Second {
 		g.lastStatus = time.Now()
-		g.say("%s of the search, %s, %s", count(g.searched.Runs, "run"),
-			count(g.upgrades.Runs, "upgrade"), count(len(g.failures.all), "failure"))
+		g.say("%s of the search, %s, %s", terminal.Count(g.searched.Runs, "run"),
+			terminal.Count(g.upgrades.Runs, "upgrade"), terminal.Count(len(g.failures.all), "distinct finding"))
 	}
 }
 

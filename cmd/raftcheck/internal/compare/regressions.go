@@ -62,9 +62,7 @@ func (g *gate) readRegression(path string) error {
 		cfg.SystemOptions)
 	g.files = append(g.files, &regressionFile{File: filepath.ToSlash(filepath.Clean(path)),
 		Result: fileUnfinished, Needed: t.Runs, test: t})
-	return t.Prepare(g.env.Catalog, campaign.Options{Store: cfg.Store, System: cfg.System,
-		Image: cfg.Image, Binary: cfg.Binary, Dockerfile: cfg.Dockerfile, Runtime: cfg.Runtime,
-		Fake: cfg.Fake})
+	return t.Prepare(g.env.Catalog, campaign.OptionsFor(cfg))
 }
 
 // nextRegression returns a run of the regression file that has had the fewest, or nil. A run

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 )
 
 // speedShare returns the part of a budget that is kept for comparing speed.
@@ -33,7 +34,7 @@ func budgetForSpeed(budget time.Duration, pairs int, overhead time.Duration) tim
 // compareSpeed runs short pairs without faults, while nothing else runs.
 func (g *gate) compareSpeed(ctx context.Context, until time.Time) error {
 	c, began, limit := g.speed, time.Now(), speedLimit(g.opts.Budget)
-	g.say("comparing speed in up to %s of runs", count(g.opts.Pairs, "pair"))
+	g.say("comparing speed in up to %s of runs", terminal.Count(g.opts.Pairs, "pair"))
 	cfg := g.search.Space.Base
 	cfg.Faults, cfg.OnEvents, cfg.Event, cfg.LongFault = []string{"none"}, 0, "", 0
 	cfg.TimeLimit, cfg.Paced = limit, false
@@ -71,7 +72,7 @@ func (g *gate) compareSpeed(ctx context.Context, until time.Time) error {
 
 // whySpeedIsOpen says why r has too few pairs, and what would give it enough.
 func (g *gate) whySpeedIsOpen(r *comparison) string {
-	text := fmt.Sprintf("speed is not settled after %s", count(r.Pairs, "pair"))
+	text := fmt.Sprintf("speed is not settled after %s", terminal.Count(r.Pairs, "pair"))
 	if !r.OutOfBudget {
 		return fmt.Sprintf("%s (use %s)", text, r.remedy())
 	}

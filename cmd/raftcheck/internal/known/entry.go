@@ -17,8 +17,8 @@ const entryDays = 30
 // "known:". examples are runs with the failure; without any, the result is empty.
 //
 // The first item matches the failure, but none of its effects. Each effect that the examples had is
-// another item, which the user can leave out.
-func Entry(system, failure string, examples []*report.Report, now time.Time) string {
+// another item, which the user can leave out. Items that k has already are left out.
+func (k Issues) Entry(system, failure string, examples []*report.Report, now time.Time) string {
 	var e entry
 	var others []*report.Report
 	for _, r := range examples {
@@ -39,6 +39,14 @@ func Entry(system, failure string, examples []*report.Report, now time.Time) str
 	}
 	var b strings.Builder
 	for _, it := range e {
+		slices.Sort(it.evidence)
+		evidence := strings.Join(slices.Compact(it.evidence), "|")
+		if slices.ContainsFunc(k, func(i *issue) bool {
+			return i.System == system && i.Failure == it.failure && i.Evidence == evidence &&
+				i.Workload+i.Property == "" && i.tally.Ended.IsZero()
+		}) {
+			continue
+		}
 		name := it.symptom
 		if it.failure != it.symptom {
 			name += ", in runs with " + it.failure
@@ -47,10 +55,8 @@ func Entry(system, failure string, examples []*report.Report, now time.Time) str
 		if system != "" {
 			fmt.Fprintf(&b, "    system: %s\n", quote(system))
 		}
-		slices.Sort(it.evidence)
 		fmt.Fprintf(&b, "    failure: %s\n    evidence: %s\n    until: %s\n", quote(it.failure),
-			quote(strings.Join(slices.Compact(it.evidence), "|")),
-			now.AddDate(0, 0, entryDays).Format(time.DateOnly))
+			quote(evidence), now.AddDate(0, 0, entryDays).Format(time.DateOnly))
 	}
 	return b.String()
 }

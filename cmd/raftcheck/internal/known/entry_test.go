@@ -36,7 +36,7 @@ func paste(t *testing.T, items string, now time.Time) Issues {
 
 // entryOf returns the entry for the first failure of a run.
 func entryOf(r *report.Report) string {
-	return Entry("", problemsOf(r)[0].Failure(), []*report.Report{r}, today)
+	return Issues(nil).Entry("", problemsOf(r)[0].Failure(), []*report.Report{r}, today)
 }
 
 // news returns the failures of a run that are neither known nor effects.
@@ -135,7 +135,7 @@ func TestAnEntryIsNarrow(t *testing.T) {
 
 func TestAnEntryCoversAnExampleWithAnotherName(t *testing.T) {
 	lost, stale := stored(t, finding("lost write", "", "")), stored(t, finding("stale read", "", ""))
-	k := paste(t, Entry("", "lost update", []*report.Report{stale, lost}, today), today)
+	k := paste(t, Issues(nil).Entry("", "lost update", []*report.Report{stale, lost}, today), today)
 	if got := news(k, lost) + news(k, stale); got != "" || len(k) != 2 {
 		t.Errorf("new is %q with %d items, want nothing with 2 items", got, len(k))
 	}

@@ -36,6 +36,8 @@ func (r *Ready) Inputs(
 	}
 	if len(r.Builds) > 0 {
 		add(tested.Build, r.Builds[0].Digest, nodeBuild(cfg, system), nil)
+	} else if cfg.Runtime == "fake" { // its builds differ in their planted bugs
+		add(tested.Build, digestOf(cfg.Fake), nil, nil)
 	}
 	if len(r.Builds) > 1 {
 		add(tested.Upgrade, r.Builds[1].Digest, nil, nil)

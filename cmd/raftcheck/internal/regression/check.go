@@ -14,10 +14,10 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/shell"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -39,7 +39,7 @@ func Check(
 	var lines, dirs []string
 	for _, t := range tests {
 		t.Runs = cmp.Or(runs, t.Runs)
-		fmt.Fprintf(env.Stdout, "%s: %s\n", settings.Quote(t.Path), countRuns(t.Runs))
+		fmt.Fprintf(env.Stdout, "%s: %s\n", shell.Quote(t.Path), terminal.Count(t.Runs, "run"))
 		plan := campaign.Plan{Config: t.Config, System: t.system, Trusted: trusted,
 			Options: campaign.Options{Trust: opts.Trust}}
 		if err := plan.Announce(ctx, env); err != nil {
@@ -54,7 +54,7 @@ func Check(
 		}
 		outcome, text := r.conclusion()
 		outcomes[outcome]++
-		lines = append(lines, fmt.Sprintf("%-8s %s: %s", outcome, settings.Quote(t.Path), text))
+		lines = append(lines, fmt.Sprintf("%-8s %s: %s", outcome, shell.Quote(t.Path), text))
 		if r.failed != nil {
 			dirs = append(dirs, r.failed.Dir)
 		}
@@ -150,24 +150,17 @@ func (r *result) conclusion() (report.Outcome, string) {
 			what += fmt.Sprintf(", though not by the failure %q", r.Failure)
 		}
 		return report.RunInvalid, fmt.Sprintf("%s%s\n         raftcheck show %s", what,
-			buildOf(*r.failed), settings.Quote(r.failed.Dir))
+			buildOf(*r.failed), shell.Quote(r.failed.Dir))
 	case r.err != nil:
 		return report.RunFailed, "raftcheck could not make its runs"
 	case r.valid < r.Runs:
 		return report.RunUnknown, fmt.Sprintf("only %d of %d runs had a verdict, and it takes %d",
 			r.valid, r.ended, r.Runs)
 	}
-	text := fmt.Sprintf("no failure in %s%s", countRuns(r.valid), r.build)
+	text := fmt.Sprintf("no failure in %s%s", terminal.Count(r.valid, "run"), r.build)
 	if needed := r.Rate.RunsNeeded(); r.valid < needed {
 		text += fmt.Sprintf("\n         a failure that shows in %v runs needs %d to be ruled out", r.Rate,
 			needed)
 	}
 	return report.RunValid, text
-}
-
-func countRuns(n int) string {
-	if n == 1 {
-		return "1 run"
-	}
-	return fmt.Sprintf("%d runs", n)
 }

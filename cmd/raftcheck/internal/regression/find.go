@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
 // Find returns the regression files that paths name: each file, and the YAML files in and below
@@ -29,7 +29,7 @@ func Find(paths ...string) (files []string, err error) {
 		}
 		if found == nil {
 			return nil, hint.Add(fmt.Errorf("%s has no regression files (*.yaml)", path),
-				"raftcheck shrink RUN --keep-as "+settings.Quote(filepath.Join(path, "NAME.yaml")))
+				"raftcheck shrink RUN --keep-as "+shell.Quote(filepath.Join(path, "NAME.yaml")))
 		}
 		files = append(files, found...)
 	}

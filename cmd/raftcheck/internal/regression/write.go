@@ -9,6 +9,8 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
@@ -33,6 +35,16 @@ func CheckPath(path string) error {
 		return exit.With(exit.Usage, err)
 	}
 	return nil
+}
+
+// safeWord matches a word that is safe in the name of a file.
+var safeWord = regexp.MustCompile(`[a-z0-9]{1,20}`)
+
+// NameFor returns a name for the regression file of a failure, without an extension.
+func NameFor(failure string) string {
+	const maxWords = 8
+	words := safeWord.FindAllString(strings.ToLower(failure), maxWords)
+	return cmp.Or(strings.Join(words, "-"), "failure")
 }
 
 // systemsDir is the directory beside a regression file that holds restored files of systems.

@@ -1,6 +1,7 @@
 package reproduce
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -112,21 +113,14 @@ func (s *planShrinker) sample(ctx context.Context, m *measured, more func(begun 
 // describe says what is left of the plan.
 func (s *planShrinker) describe(c candidate) string {
 	text := fmt.Sprintf("%d of %d faults are left after %s", len(c.steps),
-		len(s.replay.Schedule.Steps), countRuns(s.runs))
+		len(s.replay.Schedule.Steps), terminal.Count(s.runs, "run"))
 	switch n := s.roundsOf(c); {
 	case len(c.steps) == 0:
-		return "the failure occurs without faults, after " + countRuns(s.runs)
+		return "the failure occurs without faults, after " + terminal.Count(s.runs, "run")
 	case n > 1:
 		return fmt.Sprintf("%s, and come %d times in each run", text, n)
 	}
 	return text
-}
-
-func countRuns(n int) string {
-	if n == 1 {
-		return "1 run"
-	}
-	return fmt.Sprintf("%d runs", n)
 }
 
 // writePlan writes the plan to a file for raftcheck test --plan, and prints that command.
@@ -165,7 +159,7 @@ func (s *planShrinker) writeRegression(m measured) error {
 		Config: cfg, Steps: m.firstRound(s.replay.Config), Movable: s.movable}
 	t.Repeat, t.Period = m.rounds(s.replay.Config)
 	command := run.ReplayCommand(t.Path) + " --binary FILE"
-	origin := "The failure rate was measured with " + m.build + "."
+	origin := "The failure rate was measured with " + cmp.Or(m.build, "the build of the run") + "."
 	if m.biased {
 		origin = biasedRate
 	}

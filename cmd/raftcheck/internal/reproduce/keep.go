@@ -19,6 +19,8 @@ type KeepOptions struct {
 	campaign.Options
 	// Failure names a failure of the run, see [campaign.Shows]. Path is the file to write.
 	Failure, Path string
+	// Replayed counts the replays that the plan of the run has had already.
+	Replayed regression.Rate
 	// OneIn says that one in so many runs of any plan showed the failure. A plan that never fails
 	// again is not taken to do better.
 	OneIn int
@@ -52,7 +54,7 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	s := newPlanShrinker(&replay{Plan: plan, env: env, named: plan.Config}, opts.Failure, opts.Until,
 		ShrinkOptions{Options: opts.Options, KeepAs: opts.Path, OutPlan: saved.Path(corePlanFile)})
 	s.movable = true
-	m := measured{candidate: candidate{steps: plan.Schedule.Steps, asSaved: true}}
+	m := measured{candidate: candidate{steps: plan.Schedule.Steps, asSaved: true}, Rate: opts.Replayed}
 	if time.Until(opts.Until) > plan.Config.TimeLimit {
 		s.saveCore(ctx, saved)
 		if m, err = s.improve(ctx, m); err != nil && ctx.Err() == nil {

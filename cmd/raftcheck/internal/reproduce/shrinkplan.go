@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
@@ -81,7 +82,7 @@ func shrinkPlan(
 		return noTimeForRun(opts.Budget)
 	case best == nil:
 		return exit.With(exit.Unknown, hint.Add(
-			fmt.Errorf("neither the whole plan nor a part of it failed again in %s", countRuns(s.runs)),
+			fmt.Errorf("neither the whole plan nor a part of it failed again in %s", terminal.Count(s.runs, "run")),
 			"a larger --budget gives a rare failure more runs"))
 	}
 	return s.finish(ctx, best, s.reduce(ctx, best))

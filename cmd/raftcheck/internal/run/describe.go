@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
 // describe says how a run was made, from what it saved.
@@ -41,7 +42,7 @@ func (j *Judged) describe() report.Run {
 		desc.Plan, _ = fs.ReadFile(dir, store.ScheduleFile) // nil if it is missing
 	}
 	desc.Replay = ReplayCommand(path)
-	desc.Recheck = "raftcheck check " + settings.Quote(path)
+	desc.Recheck = "raftcheck check " + shell.Quote(path)
 	return desc
 }
 
@@ -129,7 +130,7 @@ func (j *Judged) test(cfg config.Config) string {
 }
 
 // ReplayCommand returns the command that replays the saved run or the regression file at path.
-func ReplayCommand(path string) string { return "raftcheck replay " + settings.Quote(path) }
+func ReplayCommand(path string) string { return "raftcheck replay " + shell.Quote(path) }
 
 // DigestFlag is the flag of raftcheck test that sets [Request.Digests].
 const DigestFlag = "expect-build"
@@ -146,7 +147,7 @@ func repeatCommand(cfg config.Config, h history.Header) string {
 	if len(digests) == 0 || slices.Contains(digests, "") {
 		return command
 	}
-	return command + " --" + DigestFlag + " " + settings.Quote(strings.Join(digests, ","))
+	return command + " --" + DigestFlag + " " + shell.Quote(strings.Join(digests, ","))
 }
 
 // OtherBuildError says that a build does not have the digest that the request asks for.

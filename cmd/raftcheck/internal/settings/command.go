@@ -8,12 +8,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
 // seedSettings lists the settings that affect what the seed draws. [Command] names these settings
@@ -41,7 +40,7 @@ func Command(cfg config.Config) string {
 		for _, text := range texts {
 			switch {
 			case f.Value.Type() != "bool":
-				words = append(words, "--"+f.Name, Quote(text))
+				words = append(words, "--"+f.Name, shell.Quote(text))
 			case text == "true":
 				words = append(words, "--"+f.Name)
 			default:
@@ -113,35 +112,4 @@ func joinCSV(all []string) string {
 	_ = w.Write(all) // writing to memory cannot fail
 	w.Flush()
 	return strings.TrimSuffix(b.String(), "\n")
-}
-
-// Quote returns s as one word for a shell, on one line and without control characters.
-func Quote(s string) string {
-	special := func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("_@%+=:,./-", r)
-	}
-	unprintable := func(r rune) bool { return !unicode.IsPrint(r) || r == utf8.RuneError }
-	switch {
-	case s != "" && s[0] != '=' && strings.IndexFunc(s, special) < 0:
-		return s
-	case strings.IndexFunc(s, unprintable) < 0:
-		return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
-	}
-	var b strings.Builder
-	b.WriteString("$'")
-	for len(s) > 0 {
-		r, n := utf8.DecodeRuneInString(s)
-		switch {
-		case r == '\'' || r == '\\':
-			b.WriteString(`\` + s[:n])
-		case !unprintable(r):
-			b.WriteString(s[:n])
-		default:
-			for _, c := range []byte(s[:n]) {
-				fmt.Fprintf(&b, `\%03o`, c)
-			}
-		}
-		s = s[n:]
-	}
-	return b.String() + "'"
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
 // words splits commands into words as a shell does.
@@ -132,7 +133,7 @@ func TestCommandNamesPlanSettingsAndNonDefaults(t *testing.T) {
 
 func ExampleQuote() {
 	for _, s := range []string{"store", "Ärger", "two words", "it's", "a\tb", ""} {
-		fmt.Println(Quote(s))
+		fmt.Println(shell.Quote(s))
 	}
 	// Output:
 	// store

@@ -11,8 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/bisection"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
 // Bisect says how a suite searches for the commits that introduced its new failures.
@@ -87,9 +87,9 @@ func (s *suite) bisectNewFailures(ctx context.Context, all []report.Failure, unt
 			why = err.Error()
 		case ctx.Err() != nil:
 			why = fmt.Sprintf("the budget ended; raftcheck bisect %s --good %s --build %s",
-				settings.Quote(f.Dir), settings.Quote(b.Good), settings.Quote(b.Build))
+				shell.Quote(f.Dir), shell.Quote(b.Good), shell.Quote(b.Build))
 			if b.Binary != "" {
-				why += " --binary " + settings.Quote(b.Binary)
+				why += " --binary " + shell.Quote(b.Binary)
 			}
 			why += " continues the search"
 		}

@@ -6,14 +6,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/known"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/reproduce"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/harness/report"
@@ -71,6 +69,12 @@ func (x *search) followUp(ctx context.Context, until time.Time) bool {
 // the known issues to the results.
 func (x *search) savePlan(ctx context.Context, f report.Failure, until time.Time) error {
 	s, cfg := x.night, x.Space.Base
+	var replayed regression.Rate
+	for _, found := range x.Failures {
+		if found.Name() == f.Failure() && found.Tried > 0 {
+			f.Dir, replayed = found.First.Dir, regression.Rate{Failed: found.Reproduced, Runs: found.Tried}
+		}
+	}
 	path := s.planPath(f.System, f.Title, f.Dir)
 	if left := time.Until(until).Round(time.Second); left > 0 {
 		fmt.Fprintf(s.env.Stderr, "replaying and shrinking for up to %v: %s\n", left,
@@ -78,7 +82,8 @@ func (x *search) savePlan(ctx context.Context, f report.Failure, until time.Time
 	}
 	kept, err := reproduce.Keep(ctx, s.env, f.Dir, reproduce.KeepOptions{
 		Options: campaign.Options{Store: cfg.Store, Jobs: s.opts.SearchJobs, Fake: cfg.Fake},
-		Failure: f.Failure(), Path: path, OneIn: f.Ran / max(f.Shown, 1), Until: until})
+		Failure: f.Failure(), Path: path, Replayed: replayed,
+		OneIn: f.Ran / max(f.Shown, 1), Until: until})
 	if err != nil {
 		return err
 	}
@@ -90,8 +95,21 @@ func (x *search) savePlan(ctx context.Context, f report.Failure, until time.Time
 	s.summary.Plans = append(s.summary.Plans, report.SavedPlan{System: f.System, Failure: f.Title,
 		Text: string(text), File: path, Link: results.RelativeLink(s.opts.Out, path),
 		Shrunk: kept.Shrunk, ReplaysFailed: kept.Replayed.Failed, Replays: kept.Replayed.Runs,
-		Needed: kept.Rate.RunsNeeded(), Entry: known.Entry(f.System, f.Title, s.reportsOf(f), s.began)})
+		Needed: kept.Rate.RunsNeeded(),
+		Entry:  x.entryFor(f)})
 	return nil
+}
+
+// entryFor returns the known issue for a failure. It uses the system's own name, which the release
+// gate knows too, unless only the names in the suite tell its systems apart.
+func (x *search) entryFor(f report.Failure) string {
+	s, name := x.night, x.Space.System.Name()
+	if slices.ContainsFunc(s.whole, func(r *suiteRun) bool {
+		return r.System != x.System && r.spec.System.Name() == name
+	}) {
+		name = x.System
+	}
+	return s.known.Entry(name, f.Title, s.reportsOf(f), s.began)
 }
 
 // reportsOf returns the reports of the kept runs that show a failure.
@@ -107,15 +125,10 @@ func (s *suite) reportsOf(f report.Failure) (all []*report.Report) {
 	return all
 }
 
-// fileWords matches the parts of a name that are safe in the name of a file.
-var fileWords = regexp.MustCompile(`[a-z0-9]{1,20}`)
-
 // planPath returns the path for the regression file of a failure that the run in dir shows. The
 // name is unique, so that a copy of the file never replaces the file of an earlier bug.
 func (s *suite) planPath(system, failure, dir string) string {
-	const maxWords = 6
-	words := fileWords.FindAllString(strings.ToLower(failure), maxWords)
 	sum := sha256.Sum256([]byte(system + failure + dir))
-	name := fmt.Sprintf("%s-%x.yaml", strings.Join(words, "-"), sum[:3])
+	name := fmt.Sprintf("%s-%x.yaml", regression.NameFor(failure), sum[:3])
 	return filepath.Join(s.opts.Out, plansFolder, name)
 }

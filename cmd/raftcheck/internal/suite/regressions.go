@@ -51,12 +51,6 @@ func (s *suiteFile) findDefaultRegressions() (err error) {
 	return nil
 }
 
-// buildOf returns the options with which a regression file runs on the build that cfg names.
-func buildOf(cfg config.Config) campaign.Options {
-	return campaign.Options{Store: cfg.Store, System: cfg.System, Image: cfg.Image, Binary: cfg.Binary,
-		Dockerfile: cfg.Dockerfile, UpgradeTo: cfg.UpgradeTo, Runtime: cfg.Runtime, Fake: cfg.Fake}
-}
-
 // regressionRuns returns the runs of each regression file, on each system of the suite that the
 // file is for.
 func (s *suiteFile) regressionRuns(overrides *pflag.FlagSet) (all []*suiteRun, err error) {
@@ -102,7 +96,7 @@ func (s *suiteFile) runsOfRegression(
 func (s *suiteFile) runsOn(
 	system string, cfg config.Config, t regression.Test,
 ) (all []*suiteRun, err error) {
-	if err := t.Prepare(s.catalog, buildOf(cfg)); err != nil {
+	if err := t.Prepare(s.catalog, campaign.OptionsFor(cfg)); err != nil {
 		return nil, err
 	}
 	// The name is the same wherever the suite is started.

@@ -32,7 +32,7 @@ func (s *suite) runSavedPlans(ctx context.Context) error {
 		if at < 0 {
 			continue
 		}
-		switch err := s.searches[at].runPlan(ctx, p, slice(until, len(plans)-i)); {
+		switch err := s.searches[at].runPlan(ctx, p, slice(until, len(plans)-i), until); {
 		case campaign.DiskFull(err):
 			return err
 		case err != nil && ctx.Err() == nil:
@@ -67,11 +67,12 @@ func (x *search) restore(p *report.SavedPlan) (*regression.Test, error) {
 	if x.Space.Fixed("system-option") {
 		cfg.SystemOptions = maps.Clone(tonight.SystemOptions)
 	}
-	return t, t.Prepare(x.night.env.Catalog, buildOf(tonight))
+	return t, t.Prepare(x.night.env.Catalog, campaign.OptionsFor(tonight))
 }
 
 // runPlan runs a saved plan until its failure shows, it has passed often enough, or the time is up.
-func (x *search) runPlan(ctx context.Context, p *report.SavedPlan, until time.Time) error {
+// It starts no run after until, and cuts runs at cutAt.
+func (x *search) runPlan(ctx context.Context, p *report.SavedPlan, until, cutAt time.Time) error {
 	s := x.night
 	t, err := x.restore(p)
 	if err != nil {
@@ -108,7 +109,7 @@ func (x *search) runPlan(ctx context.Context, p *report.SavedPlan, until time.Ti
 		}
 		s.saveProgress()
 	}
-	c := campaign.Campaign{AtOnce: s.opts.SearchJobs, Until: s.deadline(), Patience: patience,
+	c := campaign.Campaign{AtOnce: s.opts.SearchJobs, Until: cutAt, Patience: patience,
 		Progress: s.env.Stderr}
 	return c.Run(ctx, func() (*campaign.Job, error) {
 		if running >= left || time.Now().After(until) || s.failedFast() {

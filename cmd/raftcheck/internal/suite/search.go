@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
@@ -146,8 +147,9 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 	x.began, x.lastStatus, x.Space.Base.Seed = time.Now(), time.Now(), x.seed()
 	x.Campaign = campaign.Campaign{AtOnce: s.opts.SearchJobs, Until: until, Patience: patience,
 		Progress: s.env.Stderr}
-	fmt.Fprintf(s.env.Stderr, "searching for %v, up to %d clusters at once, seed %d\n",
-		time.Until(until).Round(time.Second), s.opts.SearchJobs, x.Space.Base.Seed)
+	fmt.Fprintf(s.env.Stderr, "%s: searching for %v, up to %s at once, seed %d\n",
+		report.Printable(x.System), time.Until(until).Round(time.Second),
+		terminal.Count(s.opts.SearchJobs, "cluster"), x.Space.Base.Seed)
 	for more := true; more; { // the search gets the time that following up leaves
 		x.setReserve()
 		err = x.Run(ctx)
@@ -231,10 +233,10 @@ func (x *search) printStatus() {
 		runs += f.Tried
 	}
 	tried, hit := x.Scenarios.Covered()
-	fmt.Fprintf(x.night.env.Stderr, "%d runs, %.1f a minute; %d situations, %d pairs of event and "+
-		"fault; %d scenarios, %d hit; %d kinds of failure\n", runs,
+	fmt.Fprintf(x.night.env.Stderr, "%s, %.1f a minute; %d situations, %d pairs of event and "+
+		"fault; %d scenarios, %d hit; %s of failure\n", terminal.Count(runs, "run"),
 		float64(runs)/time.Since(x.began).Minutes(), len(x.Situations), x.EventCoverage.Covered(),
-		tried, hit, len(x.Failures))
+		tried, hit, terminal.Count(len(x.Failures), "kind"))
 }
 
 // markLatest makes "latest" point to a run that was shrunk or shows a failure, or else to any

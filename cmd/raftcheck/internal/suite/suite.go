@@ -1,7 +1,7 @@
 // Package suite makes the runs of a night, in this order: the regression files, the saved plans of
-// failures that are still open, the grid, and a search for the rest of the budget. The grid is every
-// combination of the systems, workloads, faults and seeds in the suite file. [Explore] is a night
-// that only searches.
+// failures that are still open, the grid, and a search for the rest of the budget. The grid is
+// every combination of the systems, workloads, faults and seeds in the suite file. [Explore] is a
+// night that only searches.
 //
 // A suite usually runs once a night. It reads the results of earlier nights to decide which runs
 // come first, and to tell new failures from old failures. A suite can be resumed, and can be split

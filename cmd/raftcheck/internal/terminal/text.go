@@ -19,3 +19,11 @@ func PrintNotes(w io.Writer, notes []string) {
 		fmt.Fprintf(w, "note: %s\n", n)
 	}
 }
+
+// Count returns a number with its noun, such as "1 run" or "2 runs".
+func Count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
+}

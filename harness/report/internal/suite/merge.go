@@ -92,7 +92,8 @@ func (s *Suite) choosePlans() {
 	}
 	whole := map[bool]int{false: 1}
 	slices.SortStableFunc(all, func(a, b SavedPlan) int {
-		return cmp.Or(b.Last.Compare(a.Last), whole[a.Shrunk]-whole[b.Shrunk], a.Needed-b.Needed)
+		return cmp.Or(b.Last.Compare(a.Last), whole[a.Shrunk]-whole[b.Shrunk],
+			whole[a.ReplaysFailed > 0]-whole[b.ReplaysFailed > 0], a.Needed-b.Needed)
 	})
 	failures := s.sum(all)
 	s.Plans = nil

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
 // WriteText writes the suite for a terminal and for the log of a job: the failures that are new,
@@ -157,11 +158,11 @@ func (f *Failure) details() []render.Fact {
 	for _, n := range f.newSymptoms {
 		fresh = append(fresh,
 			render.Fact{"new", n.Run + render.Prefixed(": ", render.Truncate(n.Text, 200))},
-			render.Fact{"look", render.Prefixed("raftcheck show ", n.Dir)})
+			render.Fact{"look", showCommand(n.Dir)})
 	}
 	return render.WithValues(append(fresh, []render.Fact{
 		{"known", f.Known}, {"example", f.Runs[0] + render.Prefixed(": ", render.Truncate(f.Text, 200))},
-		{"repeat", cmp.Or(f.Replay, f.Repeat)}, {"look", render.Prefixed("raftcheck show ", f.Dir)},
+		{"repeat", cmp.Or(f.Replay, f.Repeat)}, {"look", showCommand(f.Dir)},
 		{"others", render.List(f.Examples())},
 		{"also", render.Truncate(strings.Join(f.Also, "; "), 400)},
 	}...))
@@ -196,4 +197,12 @@ func (b *summary) runs(s *Suite) {
 		return
 	}
 	b.WriteString(t.Text())
+}
+
+// showCommand returns the command that shows the run in dir, or "" if there is no directory.
+func showCommand(dir string) string {
+	if dir == "" {
+		return ""
+	}
+	return "raftcheck show " + shell.Quote(dir)
 }
