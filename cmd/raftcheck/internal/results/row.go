@@ -13,6 +13,7 @@ import (
 // that shows the row.
 func FillRow(row *report.SuiteRun, res run.Result, out string) {
 	row.Took, row.Dir, row.Outcome = res.Took, res.Dir, res.Outcome()
+	row.Cut = res.Cut
 	if res.Report != nil {
 		row.Tell(res.Report)
 		row.Link = RelativeLink(out, res.Dir)

@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -98,6 +99,20 @@ func (x *search) savePlan(ctx context.Context, f report.Failure, until time.Time
 		Needed: kept.Rate.RunsNeeded(),
 		Entry:  x.entryFor(f)})
 	return nil
+}
+
+// updateEntries drafts the known issues of open failures again from all of tonight's runs, which
+// may have other findings than the runs before the plan was saved.
+func (x *search) updateEntries() {
+	plans := x.night.summary.Plans
+	for _, f := range x.night.summary.Sum() {
+		for i := range plans {
+			if p := &plans[i]; f.System == x.System && p.System == f.System && p.Failure == f.Title &&
+				f.Known == "" {
+				p.Entry = cmp.Or(x.entryFor(f), p.Entry)
+			}
+		}
+	}
 }
 
 // entryFor returns the known issue for a failure. It uses the system's own name, which the release

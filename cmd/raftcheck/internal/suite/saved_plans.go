@@ -97,11 +97,6 @@ func (x *search) runPlan(ctx context.Context, p *report.SavedPlan, until, cutAt 
 		if row.Outcome != report.RunUnknown && row.Outcome != report.RunFailed {
 			left--
 		}
-		if res.Cut && !campaign.Shows(res, t.Failure) { // it shows another failure, but is no pass
-			row.PlanOf, row.Search = "", true
-			x.addRow(x.pending.Group, row, true)
-			return
-		}
 		x.addRow(group, row, x.IsExample(&row))
 		fmt.Fprintf(s.env.Stderr, "%-8s %s\n", row.Outcome, report.Printable(group))
 		if s.summary.RunsWanted(*p) == 0 || s.failedFast() {

@@ -140,6 +140,7 @@ const patience = 10
 // run searches until a deadline, and follows up the new failures of the system.
 func (x *search) run(ctx context.Context, until time.Time) (err error) {
 	s := x.night
+	defer x.updateEntries()
 	if !x.prepare(ctx, until) {
 		x.followUp(ctx, until)
 		return nil

@@ -32,7 +32,7 @@ func (f *Failure) progressOf(s *Suite, plan SavedPlan) planProgress {
 		}
 		p.made++
 		switch {
-		case f.find(r, r.problems()) >= 0 || !r.hasVerdict():
+		case f.find(r, r.problems()) >= 0 || !r.hasVerdict() || r.Cut:
 		case failedOn.covers(r.identity()):
 			p.unchanged++
 		default:

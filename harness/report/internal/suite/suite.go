@@ -83,6 +83,8 @@ type SuiteRun struct {
 	Outcome render.Outcome `json:"outcome"`
 	// OutOfBudget reports that the budget left no time for the run.
 	OutOfBudget bool `json:"out_of_budget,omitempty"`
+	// Cut reports that the budget ended the run early, so that it rules out no failure.
+	Cut bool `json:"cut,omitempty"`
 	// Why explains the outcome, with a line for each promise. Known names the known issues that
 	// occurred.
 	Why      []string            `json:"why,omitempty"`
