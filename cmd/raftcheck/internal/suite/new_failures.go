@@ -19,12 +19,25 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 )
 
-// newFailures returns the failures of the system that are still to be followed up.
+// newFailures returns the failures of the system that are still to be followed up. A failure
+// whose plan has not failed in a replay gets another plan when it shows again.
 func (x *search) newFailures() []report.Failure {
 	return slices.DeleteFunc(x.night.summary.Sum(), func(f report.Failure) bool {
-		return f.System != x.System || !x.night.summary.NeedsPlan(f) ||
+		p := x.night.planOf(f)
+		unproven := p != nil && p.ReplaysFailed == 0 && f.Dir != "" && f.Known == ""
+		return f.System != x.System || !x.night.summary.NeedsPlan(f) && !unproven ||
 			slices.Contains(x.followedUp, f.Title)
 	})
+}
+
+// planOf returns the saved plan of a failure, or nil.
+func (s *suite) planOf(f report.Failure) *report.SavedPlan {
+	for i := range s.summary.Plans {
+		if p := &s.summary.Plans[i]; p.System == f.System && p.Failure == f.Title {
+			return p
+		}
+	}
+	return nil
 }
 
 // setReserve keeps a third of the search's time for shrinking new failures, if there are any, and
@@ -66,8 +79,7 @@ func (x *search) followUp(ctx context.Context, until time.Time) bool {
 	return len(all) > 0
 }
 
-// savePlan shrinks the plan of a failure to a regression file, and adds the file and an entry for
-// the known issues to the results.
+// savePlan shrinks the plan of a failure to a regression file, and adds it to the results.
 func (x *search) savePlan(ctx context.Context, f report.Failure, until time.Time) error {
 	s, cfg := x.night, x.Space.Base
 	var replayed regression.Rate
@@ -93,24 +105,21 @@ func (x *search) savePlan(ctx context.Context, f report.Failure, until time.Time
 		return err
 	}
 	s.shrunk = append(s.shrunk, f.Dir)
-	s.summary.Plans = append(s.summary.Plans, report.SavedPlan{System: f.System, Failure: f.Title,
-		Text: string(text), File: path, Link: results.RelativeLink(s.opts.Out, path),
-		Shrunk: kept.Shrunk, ReplaysFailed: kept.Replayed.Failed, Replays: kept.Replayed.Runs,
-		Needed: kept.Rate.RunsNeeded(),
-		Entry:  x.entryFor(f)})
+	if s.planOf(f) == nil {
+		s.summary.Plans = append(s.summary.Plans, report.SavedPlan{System: f.System, Failure: f.Title})
+	}
+	p := s.planOf(f)
+	p.Text, p.File, p.Link = string(text), path, results.RelativeLink(s.opts.Out, path)
+	p.Shrunk, p.Needed = kept.Shrunk, kept.Rate.RunsNeeded()
+	p.ReplaysFailed, p.Replays = kept.Replayed.Failed, kept.Replayed.Runs
 	return nil
 }
 
-// updateEntries drafts the known issues of open failures again from all of tonight's runs, which
-// may have other findings than the runs before the plan was saved.
+// updateEntries drafts the known issues of open failures from all of tonight's runs.
 func (x *search) updateEntries() {
-	plans := x.night.summary.Plans
 	for _, f := range x.night.summary.Sum() {
-		for i := range plans {
-			if p := &plans[i]; f.System == x.System && p.System == f.System && p.Failure == f.Title &&
-				f.Known == "" {
-				p.Entry = cmp.Or(x.entryFor(f), p.Entry)
-			}
+		if p := x.night.planOf(f); p != nil && f.System == x.System && f.Known == "" {
+			p.Entry = cmp.Or(x.entryFor(f), p.Entry)
 		}
 	}
 }

@@ -15,12 +15,10 @@ func (p *planProgress) describePasses() string {
 	case p.unchanged > 0 && p.changed == 0:
 		text = "its plan passed " + countOf(p.unchanged, "time") +
 			", but with a build and setup that have the failure"
-	case p.Needed == 1:
-		text += "; 1 shows a fix"
 	case p.parts > 1:
-		text += fmt.Sprintf("; %d in all parts together show a fix", p.Needed)
+		text += fmt.Sprintf("; a fix takes %d in all parts together", p.Needed)
 	default:
-		text += fmt.Sprintf("; %d show a fix", p.Needed)
+		text += fmt.Sprintf("; a fix takes %d", p.Needed)
 	}
 	if p.made == 0 {
 		return text + "; it was not run tonight"
