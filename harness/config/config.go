@@ -106,6 +106,9 @@ type Config struct {
 	// NodeLogLimit is how much of each node's log is kept, in MiB: the beginning and the end. 0 keeps
 	// everything.
 	NodeLogLimit int `json:"node_log_limit_mib,omitempty"`
+	// Control names the misbehaviour that raftcheck plants in the run, to see whether the checkers
+	// notice it; empty for an ordinary run. It has no flag, and no key in a file of settings.
+	Control string `json:"control,omitempty"`
 	// Keep leaves the cluster running after the run.
 	Keep bool `json:"keep,omitempty"`
 	// Store is the directory with all runs.

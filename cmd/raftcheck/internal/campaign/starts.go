@@ -34,7 +34,7 @@ var (
 		"TimeLimit", "Rate", "Load", "Concurrency", "Seed", "SeedDrawn", "Quiet", "FaultInterval",
 		"FaultDuration", "LongFault", "Overlap", "KeepMajority", "Paced", "OnEvents", "Event",
 		"OpTimeout", "BootLimit", "RecoveryLimit", "AvailabilityLimit", "CheckLimit", "NodeLogLimit",
-		"RecoveryLimitFixed", "AvailabilityLimitFixed", "Secrets", "Store", "Fake"}
+		"RecoveryLimitFixed", "AvailabilityLimitFixed", "Secrets", "Store", "Fake", "Control"}
 )
 
 // starts lists the runtime, the builds, and the system with its options and files.
