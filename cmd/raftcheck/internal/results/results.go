@@ -28,6 +28,7 @@ const (
 	JUnitFile      = "junit.xml"
 	SummaryFile    = "summary.md"
 	ComparisonFile = "compare.json"
+	ControlsFile   = "controls.json"
 	// SuiteFile has the state of a suite. --resume continues from it, and scripts read it.
 	SuiteFile = "suite.json"
 	// retractedSuiteFile is the name of a SuiteFile after it has been retracted. The file keeps the
@@ -42,9 +43,10 @@ var suiteSignature = regexp.MustCompile(`^\{\s*"schema":\s*\d+,\s*"(verdict|file
 // every release.
 var signatures = map[string]*regexp.Regexp{
 	PageFile:           regexp.MustCompile(`<title>[^<]*: raftcheck suite `),
-	JUnitFile:          regexp.MustCompile(`<testsuite name="raftcheck (suite|compare)"`),
+	JUnitFile:          regexp.MustCompile(`<testsuite name="raftcheck (suite|compare|controls)"`),
 	SummaryFile:        regexp.MustCompile(`^### (suite |raftcheck (suite|compare))`),
 	ComparisonFile:     regexp.MustCompile(`^\{\s*"schema":\s*\d+,\s*"old":`),
+	ControlsFile:       regexp.MustCompile(`^\{\s*"schema":\s*\d+,\s*"controls":`),
 	SuiteFile:          suiteSignature,
 	retractedSuiteFile: suiteSignature,
 }

@@ -59,6 +59,8 @@ type Suite struct {
 	Nights []Night `json:"nights,omitempty"`
 	// Scenarios is the table that a search goes through.
 	Scenarios []Scenario `json:"scenarios,omitempty"`
+	// Controls has the latest result of each control, which may be from an earlier night.
+	Controls []Control `json:"controls,omitempty"`
 }
 
 // SuiteRun is one run of a suite.
