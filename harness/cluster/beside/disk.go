@@ -68,6 +68,8 @@ func (h *Host) BreakDisk(
 	ctx context.Context, faults cluster.DiskFaults,
 ) (cluster.DiskCounts, error) {
 	hard := faults
+	hard.IgnoresSync = false // the node cannot notice that
+
 	if hard.SyncDelay < wire.Stall { // a slow disk is no reason to exit, but a disk that hangs is
 		hard.SyncDelay = 0
 	}

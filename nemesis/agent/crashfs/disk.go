@@ -390,7 +390,7 @@ func (d *Disk) sync(ino uint64, dir, dataOnly bool) syscall.Errno {
 		if had, err := d.undo.failed(ino, faults.Reverts); had || err != nil {
 			return d.fault(syscall.EIO)
 		}
-	case d.undo.all:
+	case d.undo.all, faults.IgnoresSync:
 	case dir:
 		d.undo.names.synced(ino, syncing{dir: true})
 	default:

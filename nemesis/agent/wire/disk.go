@@ -64,6 +64,9 @@ type DiskFaults struct {
 	Reverts bool `json:"reverts,omitempty"`
 	// SyncDelay is added to the duration of each fsync; see also [Stall].
 	SyncDelay time.Duration `json:"sync_delay_ns,omitempty"`
+	// IgnoresSync makes syncs succeed without making anything durable. No store can survive that, so
+	// only a positive control sets it.
+	IgnoresSync bool `json:"ignores_sync,omitempty"`
 }
 
 // Stall is the SyncDelay of a disk on which no fsync returns until the disk is healed.
