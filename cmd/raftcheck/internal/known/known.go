@@ -131,11 +131,7 @@ func (k Issues) explain(
 ) (by []*issue) {
 	var unmatched []check.Finding
 	for _, f := range r.FindingsOf(*p) {
-		i := slices.IndexFunc(k, func(issue *issue) bool {
-			return issue.tally.Ended.IsZero() && issue.appliesTo(r, runRow) && issue.isAbout(row) &&
-				(issue.Failure == "" || r.SignOf(f, issue.Failure)) && issue.matchesEvidence(f)
-		})
-		if i < 0 {
+		if i := k.index(r, runRow, row, f); i < 0 {
 			unmatched = append(unmatched, f)
 		} else {
 			by = append(by, k[i])
@@ -151,6 +147,28 @@ func (k Issues) explain(
 		p.Text, p.Time, p.Evidence = first.Text, first.Time, first.Evidence
 	}
 	return by
+}
+
+// index returns the position of the first issue that excuses f, a finding of row, or -1.
+func (k Issues) index(
+	r *report.Report, runRow *report.SuiteRun, row check.Result, f check.Finding,
+) int {
+	return slices.IndexFunc(k, func(issue *issue) bool {
+		return issue.tally.Ended.IsZero() && issue.appliesTo(r, runRow) && issue.isAbout(row) &&
+			(issue.Failure == "" || r.SignOf(f, issue.Failure)) && issue.matchesEvidence(f)
+	})
+}
+
+// Excusing returns the name and the "file:line" of the issue that excuses f, a finding of row, or
+// empty strings. system is the name of the system in its suite. The tallies do not change.
+func (k Issues) Excusing(
+	system string, r *report.Report, row check.Result, f check.Finding,
+) (name, position string) {
+	i := k.index(r, &report.SuiteRun{System: system}, row, f)
+	if i < 0 {
+		return "", ""
+	}
+	return k[i].Name, k[i].In.Position()
 }
 
 // problemsOf returns the problems of a run, the nearest to the root cause first.

@@ -1,0 +1,179 @@
+// Package controls shows whether a setup could find bugs. Each control makes the user's own store
+// appear to misbehave, and lets the user's workload, checkers, waivers and known issues judge the
+// run. Package plant does the planting.
+package controls
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/known"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+// Setup is how the user tests a system.
+type Setup struct {
+	// System is the name of the system in its suite.
+	System string
+	Config config.Config
+	// Given reports whether the user has set a flag, and may be nil. Places has the flags from files.
+	Given  func(flag string) bool
+	Places settings.Places
+	// Workloads and Faults name all workloads and kinds of fault of the user's night. They are nil if
+	// the settings are those of a single test.
+	Workloads, Faults []string
+	Known             known.Issues
+}
+
+// Options say how the runs are made.
+type Options struct {
+	// Until is the end of the budget; zero is no limit.
+	Until time.Time
+	// Jobs is the number of clusters at once; 0 means as many as the machine can run.
+	Jobs int
+	// Out is the directory in which links start; without it there are no links.
+	Out string
+}
+
+// Names returns the names of all controls.
+func Names() (names []string) {
+	for _, c := range table() {
+		names = append(names, c.name)
+	}
+	return names
+}
+
+// Run returns a row for each of the named controls. It keeps their runs in the directory "controls"
+// of the store. An error is raftcheck's own trouble; the controls that it has hit are undecided.
+func Run(
+	ctx context.Context, env run.Env, setup Setup, names []string, opts Options,
+) ([]report.Control, error) {
+	if setup.Given == nil {
+		setup.Given = func(string) bool { return false }
+	}
+	user, err := run.Resolve(env.Catalog, setup.Config, nil)
+	if err != nil {
+		return nil, setup.Places.Locate(err)
+	}
+	r := &runner{env: env, setup: setup, user: user, out: opts.Out,
+		store:    filepath.Join(setup.Config.Store, "controls"),
+		campaign: campaign.Options{Jobs: opts.Jobs}.Campaign(user.Config.Nodes, opts.Until)}
+	r.campaign.Progress, r.campaign.Patience, r.campaign.InOrder = env.Stderr, 0, false
+	rows := make([]report.Control, len(names))
+	for i, name := range names {
+		at := slices.Index(Names(), name)
+		if at < 0 {
+			return nil, fmt.Errorf("unknown control %q: there is %s", name, strings.Join(Names(), ", "))
+		}
+		rows[i] = report.Control{System: setup.System, Name: name, Ran: time.Now(),
+			Result: report.ControlUndecided, Text: "there was no time to finish it"}
+		r.waiting = append(r.waiting, &series{control: table()[at], row: &rows[i]})
+	}
+	ctx, cancel := campaign.WithBudget(ctx, opts.Until)
+	defer cancel()
+	err = r.campaign.Run(ctx, func() (*campaign.Job, error) { return r.next(ctx), nil })
+	return rows, errors.Join(err, r.trouble, prune(r.store))
+}
+
+// runner makes the runs of controls. Only the goroutine of the campaign uses it.
+type runner struct {
+	env        run.Env
+	setup      Setup
+	user       run.Spec
+	store, out string
+	campaign   campaign.Campaign
+	common     provision.Common
+	waiting    []*series
+	trouble    error // the first error
+}
+
+// series is the runs of one control.
+type series struct {
+	control
+	row    *report.Control
+	trials []*trial
+}
+
+// next returns the next run, or nil if no control is waiting for one.
+func (r *runner) next(ctx context.Context) *campaign.Job {
+	for len(r.waiting) > 0 {
+		s := r.waiting[0]
+		r.waiting = r.waiting[1:]
+		job, err := r.job(ctx, s)
+		if job != nil {
+			return job
+		}
+		if err != nil && ctx.Err() == nil {
+			r.fail(s, err)
+		}
+	}
+	return nil
+}
+
+// job returns the next run of a control, or nil if it needs none or has no time.
+func (r *runner) job(ctx context.Context, s *series) (*campaign.Job, error) {
+	t := &trial{env: r.env, setup: r.setup, user: r.user, earlier: s.trials, cfg: r.setup.Config}
+	t.cfg.Control, t.cfg.Store, t.cfg.Keep, t.cfg.UpgradeTo = s.name, r.store, false, ""
+	t.cfg.Seed += uint64(len(s.trials)*len(Names()) + slices.Index(Names(), s.name))
+	o, err := s.prepare(ctx, t)
+	switch {
+	case err != nil:
+		return nil, err
+	case o != outcome{}:
+		r.finish(s, o)
+		return nil, nil
+	case !r.campaign.Fits(t.cfg.TimeLimit):
+		return nil, nil
+	}
+	q, err := r.env.Request(t.cfg, t.plan)
+	if err != nil {
+		return nil, err
+	}
+	q.Common = &r.common
+	fmt.Fprintf(r.env.Stderr, "control %s: run %d, workload %s, %v\n",
+		s.name, len(s.trials)+1, q.Workload.Name(), t.cfg.TimeLimit)
+	return &campaign.Job{Request: q, Interrupted: campaign.RemoveRun, Ended: func(res run.Result) {
+		t.res, s.trials = res, append(s.trials, t)
+		switch o, err := s.judge(ctx, t); {
+		case err != nil:
+			r.fail(s, err)
+		case o.again && len(s.trials) < s.runs:
+			r.waiting = append(r.waiting, s)
+		default:
+			r.finish(s, o)
+		}
+	}}, nil
+}
+
+func (r *runner) fail(s *series, err error) {
+	if r.trouble == nil {
+		r.trouble = fmt.Errorf("control %s: %w", s.name, err)
+	}
+	r.finish(s, undecided("%s", firstLine(err.Error())))
+}
+
+// finish fills in the row of a control, and keeps only its last run.
+func (r *runner) finish(s *series, o outcome) {
+	s.row.Result, s.row.Text, s.row.Advice, s.row.Ran = o.result, o.text, o.advice, time.Now()
+	fmt.Fprintf(r.env.Stderr, "control %s: %s\n", s.name, o.result)
+	if len(s.trials) == 0 {
+		return
+	}
+	last := s.trials[len(s.trials)-1]
+	for _, t := range last.earlier {
+		campaign.RemoveRun(t.res)
+	}
+	if s.row.Dir = last.res.Dir; last.res.Report != nil {
+		s.row.Link = link(r.out, last.res.Dir)
+	}
+}

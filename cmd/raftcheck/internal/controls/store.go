@@ -1,0 +1,47 @@
+package controls
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/store"
+)
+
+// keptRuns is how many runs of each control are kept for each system.
+const keptRuns = 5
+
+// prune removes the oldest runs of each control and system from dir.
+func prune(dir string) error {
+	entries, err := os.ReadDir(dir) // the names of runs begin with their time
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	newer := map[[2]string]int{}
+	for _, e := range slices.Backward(entries) {
+		path := filepath.Join(dir, e.Name())
+		cfg, notARun := config.ReadSaved(filepath.Join(path, store.ConfigFile))
+		if notARun != nil || !e.IsDir() || cfg.Control == "" || store.Running(path) {
+			continue
+		}
+		kind := [2]string{cfg.System, cfg.Control}
+		if newer[kind]++; newer[kind] > keptRuns {
+			err = errors.Join(err, os.RemoveAll(path))
+		}
+	}
+	return err
+}
+
+// link returns the link from a page in out to the page of the run in dir, or "" if there is none.
+func link(out, dir string) string {
+	from, badOut := filepath.Abs(out)
+	to, badDir := filepath.Abs(dir)
+	path, err := filepath.Rel(from, to)
+	if out == "" || errors.Join(badOut, badDir, err) != nil {
+		return ""
+	}
+	return filepath.ToSlash(filepath.Join(path, "report.html"))
+}

@@ -1,0 +1,65 @@
+package controls
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// control is one kind of misbehaviour.
+type control struct {
+	name string
+	// runs is the largest number of runs; 0 means 1.
+	runs int
+	// prepare sets the settings and the plan of a run. It returns the zero outcome, or the outcome of
+	// the control if that needs no run.
+	prepare func(ctx context.Context, t *trial) (outcome, error)
+	// examine reads what a judged run has planted.
+	examine func(ctx context.Context, t *trial) (evidence, error)
+}
+
+// table returns all controls, in the order of their rows.
+func table() []control {
+	return []control{}
+}
+
+// trial is one run of a control.
+type trial struct {
+	env   run.Env
+	setup Setup
+	// user is what the user's settings mean.
+	user run.Spec
+	// earlier are the runs of the control before this one.
+	earlier []*trial
+	// cfg and plan describe the run. cfg begins as the user's settings, with the name of the control,
+	// a seed and the store of the controls. If plan is nil, it is drawn.
+	cfg  config.Config
+	plan *nemesis.Schedule
+	// res is set once the run has ended.
+	res run.Result
+}
+
+// evidence is what a run has planted.
+type evidence struct {
+	// concerns reports whether f, a finding of row, concerns what was planted.
+	concerns func(row check.Result, f check.Finding) bool
+	// otherwise is the outcome if no finding does.
+	otherwise outcome
+}
+
+// outcome is the result of a control, its finding, reason or cause, and the line to change.
+type outcome struct {
+	result       report.ControlResult
+	text, advice string
+	// again says that another run may have a better result.
+	again bool
+}
+
+func undecided(format string, args ...any) outcome {
+	return outcome{result: report.ControlUndecided, text: fmt.Sprintf(format, args...)}
+}
