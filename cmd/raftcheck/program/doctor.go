@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/shell"
@@ -128,5 +129,13 @@ func trySystem(
 	trial.WritePromises(out)
 	fmt.Fprintf(out, "\nthe short run was %s: raftcheck show %s\n", report.Word(trial.Verdict),
 		shell.Quote(trial.Dir))
+	if trial.Outcome() == report.RunValid {
+		next := config.Default()
+		next.System, next.Runtime = opts.cfg.System, opts.cfg.Runtime
+		next.SystemOptions = q.Config.SystemOptions // without secrets
+		next.Binary, next.Image, next.Dockerfile = opts.cfg.Binary, opts.cfg.Image, opts.cfg.Dockerfile
+		fmt.Fprintf(out, "last, see whether this setup would notice a bug: raftcheck controls %s\n",
+			settings.Arguments(next))
+	}
 	return ended(trial.Result)
 }

@@ -29,6 +29,7 @@ type testOptions struct {
 	json, quiet, verbose bool
 	failFast             bool
 	digests              []string
+	places               settings.Places // set by [testOptions.request]
 }
 
 // flags returns the flags of `raftcheck test`.
@@ -60,6 +61,7 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 	if err != nil {
 		return q, err
 	}
+	o.places = from
 	if o.cfg.Plan != "" && flags.Changed("faults") {
 		return q, exit.Usagef("use only one of them", "--plan and --faults contradict each other")
 	}

@@ -32,7 +32,13 @@ func Command(cfg config.Config) string {
 		!slices.Equal(cfg.Faults, []string{"external"}) {
 		named = slices.Concat(seedSettings, planSettings)
 	}
-	words := []string{"raftcheck", "test", "--seed", strconv.FormatUint(cfg.Seed, 10)}
+	return fmt.Sprintf("raftcheck test --seed %d %s", cfg.Seed, Arguments(cfg, named...))
+}
+
+// Arguments returns the flags, for a shell, of the settings that are named or differ from their
+// defaults, except the seed.
+func Arguments(cfg config.Config, named ...string) string {
+	var words []string
 	visitSettings(cfg, named, func(f *pflag.Flag, texts []string) {
 		if f.Name == "seed" || f.Name == "faults" && cfg.Plan != "" {
 			return

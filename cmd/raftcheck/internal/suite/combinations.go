@@ -66,7 +66,7 @@ func (s *suiteFile) assemble(
 		names, entries = append(names, s.axes[i][at].name), append(entries, s.axes[i][at])
 	}
 	r.System, r.Workload, r.FaultSet = names[0], names[1], names[2]
-	r.Group, r.Seed = strings.Join(names, " "), seed
+	r.Group, r.Seed, r.entries = strings.Join(names, " "), seed, entries
 	r.Name = fmt.Sprintf("%s seed %d", r.Group, seed)
 	cfg, from, err := s.settingsOf(config.Default(), overrides, entries...)
 	if err != nil {

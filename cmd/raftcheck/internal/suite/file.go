@@ -32,6 +32,9 @@ type suiteFile struct {
 	// search has the settings of the search; it is nil if the file asks for no search.
 	search *entry
 	budget time.Duration
+	// controls reports that the night runs controls. accepted names the controls that it may miss.
+	controls bool
+	accepted []string
 }
 
 // axisKeys are the keys of the lists whose entries are combined. primarySettings has for each list
@@ -74,6 +77,8 @@ func readSuiteFile(path string) (*suiteFile, error) {
 			errs = append(errs, s.readRegressions(setting))
 		case key == "search":
 			errs = append(errs, s.readSearch(setting))
+		case key == "controls":
+			errs = append(errs, s.readControls(setting))
 		case key == "budget":
 			errs = append(errs, s.readBudget(setting))
 		case axis >= 0:
@@ -83,7 +88,7 @@ func readSuiteFile(path string) (*suiteFile, error) {
 				errors.New("a suite takes a list here: use systems, workloads, seeds, and faults for plans")))
 		case settings.Lookup(known, key) == nil:
 			errs = append(errs, settings.Unknown(setting, known, "systems", "workloads", "seeds",
-				"new_seeds", "owners", "regressions", "search", "budget"))
+				"new_seeds", "owners", "regressions", "search", "budget", "controls"))
 		default:
 			s.common = append(s.common, setting)
 		}

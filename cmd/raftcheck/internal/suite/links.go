@@ -29,6 +29,9 @@ func rebaseLinks(s *report.Suite, from, to string) {
 			p.File = file
 		}
 	}
+	for i := range s.Controls {
+		s.Controls[i].Link = rebaseLink(s.Controls[i].Link, from, to)
+	}
 	for _, night := range s.Nights {
 		for _, g := range night.Groups {
 			for i := range g.Problems {

@@ -21,7 +21,8 @@ import (
 type suiteRun struct {
 	report.SuiteRun
 	spec       run.Spec
-	regression bool // the run comes from a regression file
+	regression bool    // the run comes from a regression file
+	entries    []entry // the combination of a run of the grid
 }
 
 // drawSeeds draws n new seeds that are short enough to type.

@@ -56,10 +56,7 @@ func (s *suite) addSearchesOf(file *suiteFile) error {
 		if err := cfg.Validate(); err != nil {
 			return from.Locate(err)
 		}
-		space, err := explore.SpaceOf(s.env.Catalog, cfg, func(flag string) bool {
-			_, inFile := from[flag]
-			return inFile || s.opts.Overrides.Changed(flag)
-		})
+		space, err := explore.SpaceOf(s.env.Catalog, cfg, s.given(from))
 		if err == nil {
 			_, err = s.addSearch(system.name, space)
 		}
@@ -68,6 +65,14 @@ func (s *suite) addSearchesOf(file *suiteFile) error {
 		}
 	}
 	return nil
+}
+
+// given returns a function that reports whether the file or the command line sets a flag.
+func (s *suite) given(from settings.Places) func(flag string) bool {
+	return func(flag string) bool {
+		_, inFile := from[flag]
+		return inFile || s.opts.Overrides.Changed(flag)
+	}
 }
 
 // addSearch adds the search of the named system to the night.

@@ -1,7 +1,7 @@
 // Package suite makes the runs of a night, in this order: the regression files, the saved plans of
-// failures that are still open, the grid, and a search for the rest of the budget. The grid is
-// every combination of the systems, workloads, faults and seeds in the suite file. [Explore] is a
-// night that only searches.
+// failures that are still open, the controls, the grid, and a search for the rest of the budget.
+// The grid is every combination of the systems, workloads, faults and seeds in the suite file.
+// [Explore] is a night that only searches.
 //
 // A suite usually runs once a night. It reads the results of earlier nights to decide which runs
 // come first, and to tell new failures from old failures. A suite can be resumed, and can be split
@@ -37,6 +37,8 @@ type suite struct {
 	whole, todo []*suiteRun
 	// searches has the search of each system that is still to be made.
 	searches []*search
+	// controlled has the setups whose controls this part runs.
+	controlled []controlled
 	// shrunk has the directories of the runs whose plans were saved.
 	shrunk []string
 
@@ -65,13 +67,8 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 		opts.Seed = last.Seed
 	}
 	s.opts = opts
-	file.catalog, file.fake = env.Catalog, opts.Fake
-	all, skipped, err := file.runs(drawSeeds(opts.Seed, file.newSeeds), opts.Overrides)
+	all, skipped, err := s.resolve(file)
 	if err != nil {
-		return exit.With(exit.Usage, err)
-	}
-	s.whole = slices.Clone(all)
-	if err := s.addSearchesOf(file); err != nil {
 		return exit.With(exit.Usage, err)
 	}
 	all = opts.Shard.pick(all)
@@ -83,6 +80,7 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	if err := s.plan(planning, path, all, last); err != nil {
 		return err
 	}
+	s.rememberControls(last, file.accepted)
 	s.summary.Owners = file.owners
 	if s.dir.lastErr != nil {
 		s.summary.Notes = append(s.summary.Notes,
@@ -108,6 +106,19 @@ func (s *suite) read(path string, opts *Options) (*suiteFile, error) {
 		return nil, err
 	}
 	return file, s.readKnown(opts.Known)
+}
+
+// resolve sets up the searches and controls of a file, and returns the results of [suiteFile.runs].
+func (s *suite) resolve(file *suiteFile) (all []*suiteRun, skipped []string, err error) {
+	file.catalog, file.fake = s.env.Catalog, s.opts.Fake
+	all, skipped, err = file.runs(drawSeeds(s.opts.Seed, file.newSeeds), s.opts.Overrides)
+	if s.whole = slices.Clone(all); err == nil {
+		err = s.addSearchesOf(file)
+	}
+	if err == nil && file.controls && s.opts.Shard.part <= 1 { // the first part runs all controls
+		s.controlled, err = s.setupsOf(file)
+	}
+	return all, skipped, err
 }
 
 // readKnown reads the known issues. The error carries the exit code.
@@ -146,7 +157,8 @@ func (s *suite) note(format string, args ...any) {
 func (s *suite) runAll(ctx context.Context) (err error) {
 	s.announce()
 	if len(s.searches) == 0 {
-		if err = s.runListed(ctx, s.todo, s.opts.Jobs); err == nil {
+		err = errors.Join(s.runControls(ctx), s.runListed(ctx, s.todo, s.opts.Jobs))
+		if !campaign.DiskFull(err) {
 			s.bisectNewFailures(ctx, s.summary.Sum(), s.deadline())
 		}
 		return err
@@ -165,9 +177,7 @@ func (s *suite) runAll(ctx context.Context) (err error) {
 	if err := s.runSavedPlans(ctx); err != nil {
 		return err
 	}
-	if err := s.runListed(ctx, grid, s.opts.Jobs); err != nil {
-		return err
-	}
+	err = errors.Join(s.runControls(ctx), s.runListed(ctx, grid, s.opts.Jobs))
 	for i, x := range s.searches {
 		if !campaign.DiskFull(err) {
 			err = errors.Join(err, x.run(ctx, slice(s.deadline(), len(s.searches)-i)))

@@ -1,0 +1,117 @@
+package program
+
+import (
+	"cmp"
+	"errors"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/controls"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/known"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/suite"
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+const controlsHelp = `Show that a green result could have been red.
+
+Run your unmodified store, and make it appear to misbehave, rarely, as a bug would: a
+lost write, a stale read, a write that is refused but done or applied twice, a missing
+fsync, a crash, an outage. Your workload, waivers and known issues then judge each run.
+The settings are those of raftcheck test, or those of the night in the file SUITE.
+
+Each control is noticed, allowed by what the store promises, not possible, or missed; a
+miss names its cause and what to change. The runs, controls.json and junit.xml are in
+the folder controls of the store.
+
+Exit code 0 if nothing was missed, 2 if a control was missed or undecided, 255 if
+raftcheck failed; 130 if interrupted.`
+
+func controlsCmd() *cobra.Command {
+	var opts testOptions
+	all := opts.flags()
+	cmd := &cobra.Command{
+		Use:   "controls [SUITE]",
+		Short: "Plant misbehaviour, to show that your setup would notice it",
+		Long:  controlsHelp,
+		Example: "  raftcheck controls --system store.yaml\n" +
+			"  raftcheck controls nightly.yaml --known known.yaml",
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 1 {
+				return exit.Usagef("raftcheck controls nightly.yaml", "controls takes at most one file")
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error { return runControls(cmd, &opts, args) },
+	}
+	f, ofRun := cmd.Flags(), settings.Flags(new(opts.cfg))
+	f.SortFlags = false
+	all.VisitAll(func(flag *pflag.Flag) {
+		if ofRun.Lookup(flag.Name) != nil ||
+			slices.Contains([]string{"config", "known", "json", "fake"}, flag.Name) {
+			f.AddFlag(flag)
+		}
+	})
+	return cmd
+}
+
+// runControls is `raftcheck controls`, with its arguments parsed.
+func runControls(cmd *cobra.Command, opts *testOptions, args []string) error {
+	setups, accepted, err := controlSetups(cmd, opts, args)
+	out := filepath.Join(opts.cfg.Store, "controls")
+	if err := cmp.Or(err, results.Retract(out, results.ControlsFile, results.JUnitFile)); err != nil {
+		return err
+	}
+	ctx, env := cmd.Context(), envOf(cmd)
+	var all []report.Control
+	for _, setup := range setups {
+		done, failed := controls.Run(ctx, env, setup, controls.Names(),
+			controls.Options{Jobs: campaign.Carried(explore.Nodes), Out: out})
+		all, err = append(all, done...), errors.Join(err, failed)
+	}
+	for i := range all {
+		all[i].Accepted = slices.Contains(accepted, all[i].Name)
+	}
+	outcome, notSaved := results.PublishControls(env.Stdout, out, all, opts.json)
+	if ctx.Err() != nil {
+		return exit.With(exit.Interrupted, nil)
+	}
+	return cmp.Or(errors.Join(err, notSaved), exit.With(exit.CodeFor(outcome), nil))
+}
+
+// controlSetups returns the setups that the arguments describe, and the controls that may be
+// missed. Every error is about the arguments.
+func controlSetups(
+	cmd *cobra.Command, opts *testOptions, args []string,
+) (setups []controls.Setup, accepted []string, err error) {
+	flags := cmd.Flags()
+	if len(args) == 1 {
+		if opts.configFile != "" {
+			return nil, nil, exit.Usagef("use only one of them", "--config and %s both have settings",
+				args[0])
+		}
+		if !flags.Changed("seed") {
+			opts.cfg.Seed = newSeed()
+		}
+		return suite.ControlSetups(envOf(cmd), args[0], suite.Options{Known: opts.known,
+			Seed: opts.cfg.Seed, Overrides: flags, Fake: opts.cfg.Fake})
+	}
+	q, err := opts.request(cmd, flags)
+	if err != nil {
+		return nil, nil, err
+	}
+	issues, err := known.Read(opts.known, time.Now())
+	if err != nil {
+		return nil, nil, exit.Usagef("docs/CI.md shows such a file", "%w", err)
+	}
+	return []controls.Setup{{System: q.System.Name(), Config: opts.cfg, Given: flags.Changed,
+		Places: opts.places, Known: issues}}, nil, nil
+}
