@@ -26,6 +26,8 @@ const Schema = 1
 // the same bytes.
 type Verdict struct {
 	Schema int `json:"schema"`
+	// Planted says that raftcheck planted misbehaviour in the run; it is empty for an ordinary run.
+	Planted string `json:"planted,omitempty"`
 	// Validity is the overall verdict; Reason names the checkers that led to it.
 	Validity Validity `json:"verdict"`
 	Reason   string   `json:"reason,omitempty"`

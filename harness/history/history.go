@@ -32,6 +32,9 @@ type Header struct {
 	// Format and Version are set by the recorder.
 	Format  string `json:"format"`
 	Version int    `json:"version"`
+	// Planted is a sentence that says that raftcheck planted misbehaviour in the run, as a control.
+	// It is empty for an ordinary run, and does not affect the verdict.
+	Planted string `json:"planted,omitempty"`
 	// Run is the ID of the run.
 	Run string `json:"run,omitempty"`
 	// Raftcheck is the version of the program that wrote the file.

@@ -151,10 +151,14 @@ func (r *Run) ReadJSON(name string, v any) error {
 }
 
 // MarkLatest makes the link "latest" in the store point to this run. The link is replaced
-// atomically. A file or directory with that name is not replaced.
+// atomically. A file or directory with that name is not replaced. For the run of a control, which
+// has a [PlantedFile], MarkLatest does nothing.
 func (r *Run) MarkLatest() error {
 	if r.store == "" {
 		return errSingleFile
+	}
+	if exists(r.Path(PlantedFile)) {
+		return nil
 	}
 	root, err := os.OpenRoot(r.store)
 	if err != nil {

@@ -3,6 +3,7 @@
 //	store/
 //	  latest -> 20261121T071500Z-register-00000000000004d2
 //	  20261121T071500Z-register-00000000000004d2/
+//	    PLANTED.txt     only in the run of a control: says that its misbehaviour was planted
 //	    config.json     the configuration
 //	    schedule.json   the fault plan that the seed drew
 //	    history.jsonl   the history, written as it happens
@@ -44,6 +45,7 @@ const (
 	ReportText   = "report.txt"
 	ReportHTML   = "report.html"
 	JUnitFile    = "junit.xml"
+	PlantedFile  = "PLANTED.txt"
 )
 
 // Latest is the name of the link to the run that was saved last.

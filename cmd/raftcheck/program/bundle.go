@@ -3,6 +3,7 @@ package program
 import (
 	"archive/zip"
 	"fmt"
+	"io/fs"
 	"os"
 	"path"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/harness/store"
@@ -49,6 +51,8 @@ func bundleCmd() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			notice, _ := fs.ReadFile(run.FS(), store.PlantedFile) // an ordinary run has none
+			campaign.PrintNotice(cmd.ErrOrStderr(), strings.TrimSpace(string(notice)))
 			fmt.Fprintf(cmd.OutOrStdout(), "%s  %.1f MB\n", path, float64(info.Size())/1e6)
 			return nil
 		},

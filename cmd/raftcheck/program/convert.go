@@ -138,11 +138,14 @@ func convert(
 
 // writeAs writes h as plain text.
 func writeAs(w io.Writer, h *history.History, format string) error {
-	switch format {
-	case "edn":
-		return edn.Write(w, h)
-	case "log":
-		return edn.WriteText(w, h)
+	if format == "jsonl" {
+		return output.WriteHistory(w, h)
 	}
-	return output.WriteHistory(w, h)
+	if _, err := io.WriteString(w, run.NoticeComment(h.Header.Planted)); err != nil {
+		return err
+	}
+	if format == "edn" {
+		return edn.Write(w, h)
+	}
+	return edn.WriteText(w, h)
 }

@@ -175,6 +175,9 @@ func printLaterRuns(w io.Writer, storeDir, ref string, latest *store.Run) {
 	}
 	for _, e := range runs {
 		dir := filepath.Join(storeDir, e.ID)
+		if _, err := os.Stat(filepath.Join(dir, store.PlantedFile)); err == nil {
+			continue // a control never becomes the latest run
+		}
 		_, err := os.Stat(filepath.Join(dir, store.VerdictFile))
 		switch {
 		case e.ID == latest.ID():

@@ -44,6 +44,9 @@ func Run(ctx context.Context, env run.Env, ref string, opts Options) (found Resu
 	if err != nil {
 		return found, exit.With(exit.Usage, err)
 	}
+	if err := campaign.RefuseControl(ref, plan.Notice()); err != nil {
+		return found, err
+	}
 	if len(plan.Broken) == 0 {
 		return found, campaign.NotInvalid(saved)
 	}

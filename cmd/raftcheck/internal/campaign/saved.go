@@ -79,7 +79,9 @@ func OpenPlan(
 	}
 	opts.Apply(&p.Config)
 	plan, err := p.savedPlan(saved)
-	if err != nil {
+	if err != nil && p.Config.Control != "" {
+		return nil, hint.Add(err, "raftcheck controls makes a new run of the control")
+	} else if err != nil {
 		return nil, hint.Add(err, "this command draws the same plan again: "+settings.Command(p.Config))
 	}
 	if plan == nil || slices.Contains(p.Config.Faults, run.ExternalFaults) {

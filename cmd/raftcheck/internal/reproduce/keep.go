@@ -50,6 +50,9 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	if err != nil {
 		return Kept{}, err
 	}
+	if err := campaign.RefuseControl(runDir, plan.Notice()); err != nil {
+		return Kept{}, err
+	}
 	env.Stdout = io.Discard
 	s := newPlanShrinker(&replay{Plan: plan, env: env, named: plan.Config}, opts.Failure, opts.Until,
 		ShrinkOptions{Options: opts.Options, KeepAs: opts.Path, OutPlan: saved.Path(corePlanFile)})

@@ -41,10 +41,18 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	if err != nil {
 		return err
 	}
+	campaign.PrintNotice(env.Stdout, r.Notice())
 	if opts.ExactTargets {
 		r.Schedule = r.Schedule.Exactly(r.History)
 	}
 	r.all = opts.All
+	if r.Config.Control != "" {
+		// There is no fix to prove and no plan to search for. The plan is not cut, since a shorter run
+		// may end before the misbehaviour is planted.
+		r.OtherBuild = false
+		_, err := r.run(ctx, opts.Runs)
+		return err
+	}
 	if r.baseline, err = r.readRate(saved); err != nil {
 		return exit.With(exit.Usage, err)
 	}
@@ -176,7 +184,7 @@ func (r *replay) printRate(out io.Writer, t tally) {
 			t[report.RunFailed])
 	}
 	fmt.Fprintln(out)
-	if n == 0 {
+	if n == 0 || r.Config.Control != "" {
 		return
 	}
 	low, high := clopperPearson(invalid, n)

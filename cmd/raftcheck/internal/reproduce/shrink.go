@@ -43,6 +43,10 @@ type ShrinkOptions struct {
 func Shrink(
 	ctx context.Context, env run.Env, j *run.Judged, ref string, opts ShrinkOptions,
 ) (err error) {
+	if notice := j.History.Header.Planted; notice != "" && (opts.Faults || opts.KeepAs != "") {
+		return campaign.RefuseControl(ref, notice)
+	}
+	campaign.PrintNotice(env.Stdout, j.History.Header.Planted)
 	terminal.PrintNotes(env.Stderr, j.Notes)
 	if j.Verdict.Validity != check.Invalid {
 		return campaign.NotInvalid(j.Run)

@@ -100,7 +100,7 @@ func jobTestOf(cfg config.Config, began time.Time) jobTest {
 		cfg.Seed = 0
 	}
 	sum := fnv.New32a()
-	_, _ = io.WriteString(sum, settings.Command(cfg)) // it never fails
+	_, _ = io.WriteString(sum, settings.Command(cfg)+cfg.Control) // it never fails
 	return jobTest{Job: strings.Join(job, " "), Test: fmt.Sprintf("%08x", sum.Sum32()),
 		Began: began}
 }
@@ -136,8 +136,12 @@ func ReplayCommand(path string) string { return "raftcheck replay " + shell.Quot
 const DigestFlag = "expect-build"
 
 // repeatCommand returns the command that draws the plan of a run again. It has the digests of the
-// builds, since a path or a tag may soon mean another build.
+// builds, since a path or a tag may soon mean another build. A control has no such command, since
+// no flag plants its misbehaviour.
 func repeatCommand(cfg config.Config, h history.Header) string {
+	if cfg.Control != "" {
+		return ""
+	}
 	const length = len("sha256:") + 12 // as reports show it
 	var digests []string
 	for _, b := range h.Builds {

@@ -67,6 +67,7 @@ func Judge(ctx context.Context, run *store.Run, how How) (*Judged, error) {
 	if err := quote(v, r); err != nil {
 		return nil, err
 	}
+	v.Planted = original.Header.Planted
 	j := &Judged{Run: run, History: r.History, Verdict: v, Model: how.Model, Notes: r.Notes,
 		name: how.name(run.ID()), catalog: how.Catalog}
 	if r.History.Header.Imported {

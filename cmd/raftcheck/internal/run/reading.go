@@ -188,6 +188,9 @@ func ReadHistory(path string, how How) (*importer.Reading, error) {
 	if err != nil {
 		return nil, err
 	}
+	if h := r.History; h != nil && h.Header.Imported {
+		h.Header.Planted = noticeIn(path)
+	}
 	if how.ChosenFile != "" {
 		r.Notes = append([]string{"read " + how.ChosenFile}, r.Notes...)
 	}

@@ -236,7 +236,8 @@ func (r *running) open() (err error) {
 // save saves the configuration and the plan.
 func (r *running) save() (history.Header, error) {
 	h, err := r.header()
-	return h, errors.Join(err, r.dir.WriteJSON(store.ConfigFile, r.Config),
+	h.Planted = PlantedNotice(r.Config.Control)
+	return h, errors.Join(err, r.saveNotice(h.Planted), r.dir.WriteJSON(store.ConfigFile, r.Config),
 		r.dir.WriteJSON(store.ScheduleFile, r.Plan))
 }
 

@@ -98,6 +98,10 @@ func readSaved(path string, flags *pflag.FlagSet, given map[string]bool) error {
 	if err != nil {
 		return err
 	}
+	if cfg.Control != "" {
+		return fmt.Errorf("%s has the settings of the control %q, in which raftcheck planted "+
+			"misbehaviour; repeat that run with raftcheck replay", path, cfg.Control)
+	}
 	given["faults"] = given["faults"] || cfg.Plan != ""
 	var errs []error
 	Flags(&cfg).VisitAll(func(f *pflag.Flag) {

@@ -21,9 +21,14 @@ func (r *Report) WriteJUnit(w io.Writer) error {
 		Name: "raftcheck." + cmp.Or(r.Run.Workload, "run") + render.Prefixed(".", r.Run.System) +
 			render.Prefixed(".", r.Run.Test), Time: render.Seconds(r.Figures.measuredDuration()),
 		Properties: render.WithValues([]render.Fact{
+			{"planted", r.Planted},
 			{"seed", fmt.Sprint(r.Run.Seed)}, {"run", r.Run.ID}, {"system", r.Run.System},
 			{"faults", strings.Join(r.Run.Faults, ",")}, {"image", r.Run.Image}, {"repeat", r.Run.Repeat},
 		}),
+	}
+	notice := "" // build servers show the messages of cases, but rarely the properties
+	if r.Planted != "" {
+		s.Name, notice = "control."+s.Name, r.Planted+". "
 	}
 	if !r.Run.Started.IsZero() {
 		s.Timestamp = r.Run.Started.UTC().Format("2006-01-02T15:04:05")
@@ -37,12 +42,13 @@ func (r *Report) WriteJUnit(w io.Writer) error {
 		for _, f := range res.Findings {
 			found += f.Headline() + ": " + f.Text + "\n"
 		}
-		c := render.NewCase(s.Name, cmp.Or(res.Property, res.Checker), outcome, kind, res.Reason, found)
+		c := render.NewCase(s.Name, cmp.Or(res.Property, res.Checker), outcome, kind,
+			notice+res.Reason, found)
 		c.Out = res.Summary
 		s.Add(c)
 	}
 	o := OutcomeOf(r)
-	c := render.NewCase(s.Name, "verdict", o, string(o), r.Why, "")
+	c := render.NewCase(s.Name, "verdict", o, string(o), notice+r.Why, "")
 	if o == render.RunFailed {
 		c = render.NewCase(s.Name, "verdict", o, "harness", r.Failure, "")
 	}

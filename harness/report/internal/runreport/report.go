@@ -88,6 +88,8 @@ type Input struct {
 // Report is the content of a report. Its exported fields are report.json.
 type Report struct {
 	Schema int `json:"schema"`
+	// Planted says that raftcheck planted misbehaviour in the run; it is empty for an ordinary run.
+	Planted string `json:"planted,omitempty"`
 	// Verdict is the overall verdict, and Why explains it.
 	Verdict check.Validity `json:"verdict"`
 	Why     string         `json:"why,omitempty"`
@@ -145,7 +147,7 @@ func Build(in Input) *Report {
 		Schema: Schema, Verdict: in.Verdict, Why: in.Why, Failure: in.Failure,
 		Interrupted: in.Interrupted, Complete: h.Complete, Run: in.Run.fill(h.Header),
 		Properties: []check.Result{}, Imported: h.Header.Imported, Notes: in.Notes,
-		KeptReads: in.KeptReads,
+		KeptReads: in.KeptReads, Planted: h.Header.Planted,
 	}
 	for _, res := range in.Results {
 		res.Term = cmp.Or(res.Term, promises[res.Checker].term)

@@ -52,6 +52,7 @@ type textWriter struct {
 func (r *Report) WriteText(w io.Writer, opt Options) error {
 	wide := min(max(cmp.Or(opt.Width, defaultWidth), leastWidth), mostWidth)
 	t := &textWriter{bufio.NewWriter(w), opt.Color, wide, min(wide, defaultWidth)}
+	t.para("", render.Prefixed("CONTROL: ", r.Planted))
 	if opt.Brief {
 		t.summary(r, opt)
 		return t.w.Flush()

@@ -76,7 +76,7 @@ const staleReads = "reads"
 
 // onlyStaleReads says that nothing but stale reads made the run invalid, or returns "".
 func (r *Report) onlyStaleReads() string {
-	if r.KeptReads == "" {
+	if r.KeptReads == "" || r.Planted != "" { // planted reads are no reason to promise less
 		return ""
 	}
 	advice := "pass --reads " + r.KeptReads

@@ -246,13 +246,14 @@ func (s Site) runs() ([]siteRun, error) {
 	return runs, nil
 }
 
-// read returns the row of the run with that name. The row's ID is empty if there is no such run.
+// read returns the row of the run with that name. The row's ID is empty if there is no such run,
+// or if the run is a control, which must not count among the failures and trends of the store.
 func (s Site) read(id string) siteRun {
 	has := func(name string) bool {
 		_, err := fs.Stat(s.Store, path.Join(id, name))
 		return err == nil
 	}
-	if !has("history.jsonl") && !has("history.jsonl.zst") {
+	if !has("history.jsonl") && !has("history.jsonl.zst") || has("PLANTED.txt") {
 		return siteRun{}
 	}
 	r := siteRun{ID: id, Report: &runreport.Report{}, HasPage: has("report.html")}

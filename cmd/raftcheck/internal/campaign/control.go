@@ -1,0 +1,33 @@
+package campaign
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+)
+
+// Notice returns the sentence that marks the saved run as a control, or "" for an ordinary run.
+func (p *Plan) Notice() string {
+	return cmp.Or(run.PlantedNotice(p.Config.Control), p.History.Header.Planted)
+}
+
+// PrintNotice prints the notice of a control's run, unless it is empty.
+func PrintNotice(w io.Writer, notice string) {
+	if notice != "" {
+		fmt.Fprintf(w, "CONTROL: %s\n", terminal.Sanitize(notice))
+	}
+}
+
+// RefuseControl returns an error if the run that ref names has a notice. Commands that look for the
+// cause of a failure, or keep it as a test, call it first. The error carries the exit code.
+func RefuseControl(ref, notice string) error {
+	if notice == "" {
+		return nil
+	}
+	return exit.Usagef("name a run in which the store itself broke a promise",
+		"%s is a control: %s", ref, terminal.Sanitize(notice))
+}
