@@ -374,6 +374,16 @@ func (n *node) Signal(ctx context.Context, sig cluster.Signal) error {
 	return nil
 }
 
+// Crash ends the process as if it had died by itself.
+func (n *node) Crash(ctx context.Context) error {
+	defer n.lockForFault(ctx)()
+	if n.state != cluster.Gone {
+		n.end(137, "")
+		n.elect()
+	}
+	return nil
+}
+
 func (n *node) resume() {
 	if n.resumed != nil {
 		close(n.resumed)

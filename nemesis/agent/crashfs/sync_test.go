@@ -186,3 +186,14 @@ func letNamesPass(d *Disk) {
 		j.since = j.since.Add(-j.interval)
 	}
 }
+
+func TestIgnoredSyncMakesNothingDurable(t *testing.T) {
+	d, at := mounted(t)
+	path := at + "/log"
+	put(t, path, 0, "kept", true)
+	d.Set(Faults{IgnoresSync: true})
+	put(t, path, 4, " and lost", true)
+	wants(t, path, "kept and lost")
+	crash(t, d, at)
+	wants(t, path, "kept")
+}

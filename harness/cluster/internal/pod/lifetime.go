@@ -108,6 +108,15 @@ func (p *Pod) Signal(ctx context.Context, sig cluster.Signal) error {
 	})
 }
 
+// Crash kills the node's processes without a record of that, so that its exit is reported like the
+// exit of a node that died by itself.
+func (p *Pod) Crash(ctx context.Context) error {
+	return p.change("crash", func() error {
+		_, err := p.Agent.Signal(ctx, string(cluster.Kill))
+		return err
+	})
+}
+
 // Terminate implements [cluster.Terminator].
 func (p *Pod) Terminate(ctx context.Context, patience time.Duration) error {
 	return p.change(string(cluster.Term), func() error { return p.terminate(ctx, patience) })
