@@ -25,7 +25,7 @@ type control struct {
 
 // table returns all controls, in the order of their rows.
 func table() []control {
-	return []control{}
+	return []control{missingFsync(), crash(), outage()}
 }
 
 // trial is one run of a control.

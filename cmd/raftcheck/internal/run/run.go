@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/plant"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -177,7 +178,7 @@ func (r *running) work(ctx context.Context) (err error) {
 		return err
 	}
 	r.say("bringing up %d nodes (%s)", r.Config.Nodes, r.nodes.Runtime.Name())
-	outcome, err := harness.Run(ctx, r.test(header))
+	outcome, err := plant.Run(ctx, r.Config, r.test(header), r.dir.WriteJSON)
 	if r.recorder != nil {
 		err = errors.Join(err, r.recorder.Close())
 	}

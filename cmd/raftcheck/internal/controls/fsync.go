@@ -1,0 +1,178 @@
+package controls
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/plant"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/deploy"
+	"github.com/raftcheck/raftcheck/internal/topology"
+	"github.com/raftcheck/raftcheck/nemesis"
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+)
+
+const (
+	powerFault = "disk-power"
+	// The power fails after powerFailsAt, for powerOffFor, in a run of fsyncRun.
+	powerFailsAt = 3 * time.Second
+	powerOffFor  = 500 * time.Millisecond
+	fsyncRun     = 6 * time.Second
+)
+
+// missingFsync is the control in which the disks ignore fsync, and then the power fails everywhere.
+func missingFsync() control {
+	return control{name: plant.MissingFsync, runs: 3, prepare: prepareFsync, examine: examineFsync}
+}
+
+func prepareFsync(ctx context.Context, t *trial) (outcome, error) {
+	if t.user.InMemory() {
+		return outcome{result: report.ControlNotPossible, text: "the fake runtime has no disks"}, nil
+	}
+	// XFS keeps unsynced names as long as unsynced contents. So each disk returns to a state that it
+	// once had, from which a node can start.
+	t.setPlan(fsyncRun, powerFault, nemesis.Step{Fault: powerFault, Target: nemesis.All,
+		At: powerFailsAt, For: powerOffFor, Seed: t.cfg.Seed, Params: nemesis.Params{"fs": wire.XFS}})
+	if len(t.earlier) > 0 {
+		return outcome{}, nil
+	}
+	probe := t.cfg
+	probe.Faults, probe.TimeLimit = []string{"disk"}, time.Hour // only groups are probed
+	q, err := t.env.Request(probe, nil)
+	if err != nil {
+		return outcome{}, err
+	}
+	if why := run.Probe(ctx, q)[wire.BreakDisks]; why != "" {
+		return outcome{result: report.ControlNotPossible,
+			text: "this machine cannot inject disk faults: " + why}, nil
+	}
+	return t.whyNoPowerFailure(), nil
+}
+
+// whyNoPowerFailure returns the zero outcome if the user's own runs can take unsynced data from a
+// majority of the nodes.
+func (t *trial) whyNoPowerFailure() outcome {
+	what, faults := "the night", t.setup.Faults
+	if faults == nil {
+		what = "the test"
+		for _, f := range t.user.Faults {
+			faults = append(faults, f.Name())
+		}
+	}
+	change := t.placeOf("faults") + ": add " + powerFault + ":target=all to the faults"
+	if plan := t.setup.Config.Plan; plan != "" {
+		change = plan + ": add a step with fault: " + powerFault + " and target: all"
+	}
+	o := outcome{result: report.ControlMissed}
+	switch has := slices.ContainsFunc(faults, cutsPower); {
+	case !has && slices.Contains(t.user.Capabilities.Without, powerFault):
+		o.result = report.ControlAllowed
+		o.text = "the store does not promise to survive a power failure (without: " + powerFault + ")"
+	case t.dataDir() == "":
+		o.text, o.advice = "no data directory is named, so a power failure loses nothing", t.dataAdvice()
+	case !has:
+		o.text, o.advice = what+" has no power failure", change
+	case t.setup.Config.KeepMajority:
+		o.text = what + " keeps a majority working, so the power never fails everywhere"
+		o.advice = t.placeOf("keep-majority") + ": remove the setting"
+	case t.setup.Faults == nil && !t.cutsPowerOfMajority():
+		o.text, o.advice = "the power never fails on a majority of the nodes", change
+	default:
+		return outcome{}
+	}
+	return o
+}
+
+func cutsPower(fault string) bool {
+	return fault == powerFault || fault == "disk-torn" || fault == "disk-fsync"
+}
+
+// cutsPowerOfMajority reports whether a power failure of the user's test may hit a majority.
+func (t *trial) cutsPowerOfMajority() bool {
+	wide := func(target nemesis.Target) bool {
+		return target == nemesis.All || target == nemesis.Majority ||
+			topology.Minority(t.user.Config.Nodes) == 0
+	}
+	if plan := t.user.Plan; plan != nil {
+		return slices.ContainsFunc(plan.Steps,
+			func(s nemesis.Step) bool { return cutsPower(s.Fault) && wide(s.Target) })
+	}
+	return slices.ContainsFunc(t.user.Faults, func(f nemesis.Fault) bool {
+		return cutsPower(f.Name()) && slices.ContainsFunc(f.Targets(), wide)
+	})
+}
+
+// dataDir returns the directory of the first node that disk faults affect, or "" if it has none.
+func (t *trial) dataDir() string {
+	first := sut.Node{ID: "n1", Addr: netip.IPv4Unspecified()}
+	dir := t.user.System.Command(first, []sut.Node{first}).DataDir
+	if services := deploy.Of(t.user.System); services != nil {
+		return cmp.Or(services.Nodes[0].Data, dir)
+	}
+	return dir
+}
+
+func (t *trial) dataAdvice() string {
+	return cmp.Or(t.systemDocument().At("node").At("data").Position(), t.placeInSystem("node")) +
+		": set node.data to the directory in which the store keeps its data"
+}
+
+func examineFsync(_ context.Context, t *trial) (evidence, error) {
+	var did plant.Incident
+	if err := t.readJSON(plant.IncidentFile, &did); err != nil || len(did.Nodes) == 0 {
+		return noIncident(), err
+	}
+	o := outcome{result: report.ControlMissed, advice: t.dataAdvice()}
+	if did.Writes == 0 && did.Syncs == 0 {
+		o.text = "no node wrote below " + t.dataDir() + " while clients worked"
+		return noEvidence(o), nil
+	}
+	h, err := history.ReadFile(filepath.Join(t.res.Dir, store.HistoryFile))
+	if err != nil {
+		return evidence{}, err
+	}
+	faults := h.Faults()
+	at := slices.IndexFunc(faults, func(f history.Fault) bool { return f.Installed })
+	switch {
+	case at < 0:
+		return noEvidence(tryAgain(undecided("the power failure did not take effect"))), nil
+	case t.res.Verdict == check.Invalid:
+		o = undecided("the run failed, but not because writes were lost")
+	case did.Syncs == 0:
+		o.text = "no node synced a file below " + t.dataDir() + ", and no write was missed"
+	default:
+		o.text = fmt.Sprintf("all nodes lost what they had written below %s for %v, and no checker "+
+			"missed a write", t.dataDir(), (did.To - did.From).Round(time.Second))
+		o.advice += "; if it is that directory, choose a workload that reads its writes (" +
+			t.placeOf("workload") + ")"
+	}
+	return evidence{otherwise: tryAgain(o), concerns: func(row check.Result, f check.Finding) bool {
+		return check.KindOf(row.Checker) == check.Safety && showsLoss(f, faults[at])
+	}}, nil
+}
+
+// showsLoss reports whether a violation of safety shows that a power failure lost data: answers
+// after it contradict answers before it, or something is missing after it.
+func showsLoss(f check.Finding, power history.Fault) bool {
+	before := slices.ContainsFunc(f.Ops, func(op int64) bool { return op < power.Index })
+	after := f.Time > power.From ||
+		slices.ContainsFunc(f.Ops, func(op int64) bool { return op > power.Index })
+	switch class.Class(f.Class) {
+	case class.SavedEntriesLost, class.AcknowledgedEntriesLost:
+		return true // traces show these at a restart, and the run has no other restart
+	case class.LostWrite, class.LostElement:
+		return after && (before || len(f.Ops) < 2)
+	}
+	return before && after
+}
