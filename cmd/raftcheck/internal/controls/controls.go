@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/known"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -173,7 +174,7 @@ func (r *runner) finish(s *series, o outcome) {
 	for _, t := range last.earlier {
 		campaign.RemoveRun(t.res)
 	}
-	if s.row.Dir = last.res.Dir; last.res.Report != nil {
-		s.row.Link = link(r.out, last.res.Dir)
+	if s.row.Dir = last.res.Dir; last.res.Report != nil && r.out != "" {
+		s.row.Link = results.RelativeLink(r.out, last.res.Dir)
 	}
 }

@@ -34,14 +34,3 @@ func prune(dir string) error {
 	}
 	return err
 }
-
-// link returns the link from a page in out to the page of the run in dir, or "" if there is none.
-func link(out, dir string) string {
-	from, badOut := filepath.Abs(out)
-	to, badDir := filepath.Abs(dir)
-	path, err := filepath.Rel(from, to)
-	if out == "" || errors.Join(badOut, badDir, err) != nil {
-		return ""
-	}
-	return filepath.ToSlash(filepath.Join(path, "report.html"))
-}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/plant"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -25,7 +26,12 @@ type control struct {
 
 // table returns all controls, in the order of their rows.
 func table() []control {
-	return []control{missingFsync(), crash(), outage()}
+	return []control{
+		onOperations(plant.LostWrite, (*opsRun).lostWrite),
+		onOperations(plant.StaleRead, (*opsRun).staleRead),
+		onOperations(plant.RefusedButDone, (*opsRun).refusedButDone),
+		onOperations(plant.AppliedTwice, (*opsRun).appliedTwice),
+		missingFsync(), crash(), outage()}
 }
 
 // trial is one run of a control.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/plant"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -70,7 +71,10 @@ func (r *running) test(h history.Header) *harness.Test {
 	) (harness.Clients, error) {
 		clients, err := r.clients(ctx, c, now)
 		clock, started = now, time.Now()
-		return clients, err
+		if err != nil {
+			return nil, err
+		}
+		return plant.Wrap(clients, &r.Config, now, r.dir.WriteJSON), nil
 	}
 	test.Begin = func(nodes []sut.Node) (harness.Recorder, error) {
 		h, err := r.setTiming(h, timing.Store{Start: time.Since(began), Boot: time.Since(started)})
@@ -191,7 +195,7 @@ func (s *Spec) header() (history.Header, error) {
 // process.
 func (s *Spec) clients(
 	ctx context.Context, c cluster.Cluster, now func() time.Duration,
-) (harness.Clients, error) {
+) (plant.Driver, error) {
 	timeout, nodes := s.Config.OpTimeout, c.Nodes()
 	if r, ok := c.(cluster.Reserve); ok { // spares may become members
 		nodes = append(nodes, r.Spares()...)
