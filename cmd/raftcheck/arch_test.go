@@ -141,7 +141,7 @@ var layout = []rule{
 	{"harness/report/internal/render", []string{"=harness/check"}, nil},
 	{"harness/report/internal/runreport", []string{"=harness/history", "=harness/check",
 		"=harness/internal/cause", "=harness/internal/timeline", "=harness/internal/usage",
-		"=harness/report/internal/render", "=harness/stats", "=internal/tail",
+		"=harness/report/internal/render", "=harness/stats", "=internal/logevent", "=internal/tail",
 		"=internal/timing"}, nil},
 	{"harness/report/internal/suite", []string{"=harness/history", "=harness/check",
 		"=harness/internal/cause", "=harness/report/internal/render",

@@ -100,6 +100,8 @@ type Header struct {
 	Times string `json:"times,omitempty"`
 	// Alarms has the system's changes to the patterns that checkers look for in the nodes' logs.
 	Alarms json.RawMessage `json:"alarms,omitempty"`
+	// Installing is the system's own pattern for the log message that a node received a snapshot.
+	Installing string `json:"installing,omitempty"`
 	// Config is the saved configuration of the run.
 	Config json.RawMessage `json:"config,omitempty"`
 	// Plan is the fault plan of the run. Older histories have none.

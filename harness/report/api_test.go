@@ -21,6 +21,7 @@ func TestTypesKeepTheirFieldsAndMethods(t *testing.T) {
 		report.NightProblem{}, report.NodeUsage{}, report.Options{}, report.Outcome(""),
 		report.Owner{}, report.Problem{}, report.Report{}, report.Run{}, report.Site{},
 		report.SavedPlan{}, report.State(""), report.Suite{}, report.SuiteRun{}, report.Table{},
+		report.Control{}, report.Tested{},
 	} {
 		typ := reflect.TypeOf(v)
 		fmt.Fprintf(&b, "%s, comparable: %v\n", typ.Name(), typ.Comparable())

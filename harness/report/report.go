@@ -74,6 +74,9 @@ const (
 	Indeterminate = runreport.Indeterminate
 )
 
+// Tested says what happened in a run, and which promises were relaxed.
+type Tested = runreport.Tested
+
 // Build makes a report from a run. It does not keep the history.
 func Build(in Input) *Report { return runreport.Build(in) }
 

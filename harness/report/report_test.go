@@ -370,12 +370,13 @@ func (o opened) Open(name string) (fs.File, error) {
 	return o.FS.Open(name)
 }
 
-// A log may be long, and a valid run has no moments to show: only its end is read.
-func TestLogsAreReadOnlyForMoments(t *testing.T) {
+// A log may be long, and a valid run has no moments to show: its log is opened only to show its
+// end and to count snapshots.
+func TestLogsAreSearchedForMomentsOnlyIfThereAreAny(t *testing.T) {
 	for _, c := range []struct {
 		in   report.Input
 		want int
-	}{{validRun(t), 1}, {staleRun(t, 1), 2}} {
+	}{{validRun(t), 2}, {staleRun(t, 1), 3}} {
 		dir := opened{fstest.MapFS{"nodes/n1.log": {Data: []byte("a line\n")}}, map[string]int{}}
 		c.in.Dir = dir
 		report.Build(c.in)

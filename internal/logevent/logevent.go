@@ -1,5 +1,5 @@
 // Package logevent recognizes events of Raft in the ordinary log of a node. Messages may be late,
-// repeated or missing, so these events only aim faults, and checkers never use them.
+// repeated or missing, so these events only aim faults and inform reports. Checkers never use them.
 package logevent
 
 import (

@@ -179,6 +179,7 @@ func (s *Spec) header() (history.Header, error) {
 		h.Serves = check.OnlyLeader
 	}
 	h.AtomicRanges = has.AtomicRanges
+	h.Installing = has.LogEvents.Patterns["installing"]
 	if !has.Alarms.IsZero() {
 		if h.Alarms, err = json.Marshal(has.Alarms); err != nil {
 			return history.Header{}, fmt.Errorf("save the alarms: %w", err)

@@ -111,6 +111,8 @@ type Report struct {
 	// Missing lists what the run should have tested and did not.
 	Missing []string `json:"missing,omitempty"`
 	Figures Figures  `json:"figures"`
+	// Tested says what happened in the run. It is nil if that is not known.
+	Tested *Tested `json:"tested,omitempty"`
 	// Faults lists the faults of the run in order of time.
 	Faults []Fault `json:"faults"`
 	// Leaders lists the observed leader of each term.
@@ -171,6 +173,7 @@ func Build(in Input) *Report {
 	r.nodes = nodeLanes(r, nodes)
 	r.Figures = figures(h, calls, r.Faults)
 	r.Figures.Errors, r.crashes = countErrors(h, calls)
+	r.Tested = testedBy(h, nodes, r.Figures.Total.Ok, in.Dir)
 	terms := map[uint64]bool{}
 	for _, l := range r.Leaders {
 		terms[l.Term] = true

@@ -34,6 +34,9 @@ func (s *Suite) WriteAnnotations(w io.Writer) error {
 		annotate(&b, level, f.Label()+render.Prefixed(", ", f.news())+": "+f.Name(),
 			strings.Join(lines, "\n")+f.searchDetails())
 	}
+	for _, miss := range s.missedControls() {
+		annotate(&b, "warning", "UNKNOWN: a control was missed", miss)
+	}
 	var leftOut []render.Reason
 	for _, l := range s.lines() {
 		switch {

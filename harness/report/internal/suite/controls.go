@@ -1,6 +1,12 @@
 package suite
 
-import "time"
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+)
 
 // Control is the result of a positive control: a run in which raftcheck made the system appear to
 // misbehave, to show that the setup would notice. A control is never a finding.
@@ -36,3 +42,85 @@ const (
 	ControlMissed      ControlResult = "missed"
 	ControlUndecided   ControlResult = "undecided"
 )
+
+// isUnacceptedMiss reports whether the control leaves the night unknown.
+func (c *Control) isUnacceptedMiss() bool { return c.Result == ControlMissed && !c.Accepted }
+
+// describeMiss says why the control was missed, and what to do.
+func (c *Control) describeMiss() string {
+	return "control " + c.Name + " was missed" + render.Prefixed(" on ", c.System) +
+		render.Prefixed(": ", strings.TrimSuffix(c.Text, ".")) +
+		render.Prefixed(". To do: ", strings.TrimSuffix(c.Advice, ".")) +
+		". To accept the miss, set controls: {accept: [" + c.Name + "]} in the suite file"
+}
+
+// missedControls describes the controls that leave the night unknown.
+func (s *Suite) missedControls() (all []string) {
+	for _, c := range s.Controls {
+		if c.isUnacceptedMiss() {
+			all = append(all, c.describeMiss())
+		}
+	}
+	return all
+}
+
+// label returns the result for people.
+func (c *Control) label() string {
+	if c.Result == ControlMissed && c.Accepted {
+		return "missed and accepted"
+	}
+	return string(cmp.Or(c.Result, ControlUndecided))
+}
+
+// controlFacts says which controls of a system were noticed, and why the others were not. It leaves
+// out those of [Suite.missedControls].
+func (s *Suite) controlFacts(system string) (facts []render.Fact) {
+	var noticed []string
+	var others []render.Reason
+	for _, c := range s.Controls {
+		why := c.label() + render.Prefixed(": ", render.Truncate(c.Text, 200)) +
+			render.Prefixed("; ", c.Advice)
+		switch {
+		case c.System != system, c.isUnacceptedMiss():
+		case c.Result == ControlAllowed:
+			facts = append(facts, render.Fact{notChecked, "control " + c.Name + " is " + why})
+		case c.Result != ControlNoticed:
+			others = render.ByReason(others, why, c.Name)
+		case !c.Ran.IsZero() && c.Ran.Before(s.Began):
+			noticed = append(noticed, c.Name+" ("+c.Ran.UTC().Format(time.DateOnly)+")")
+		default:
+			noticed = append(noticed, c.Name)
+		}
+	}
+	for _, r := range others {
+		facts = append(facts, render.Fact{notSeen,
+			render.Plural(len(r.Names), "control") + " " + render.List(r.Names) + " (" + r.Why + ")"})
+	}
+	return append(facts, render.Fact{controlsNoticed, render.List(noticed)})
+}
+
+// junitCase returns a pass for a noticed control, an error for a miss that is not accepted, and
+// otherwise a skipped case. It never returns a failure, since a control is not a finding.
+func (c *Control) junitCase(class string) render.JUnitCase {
+	outcome, text := render.RunKnown, c.label()+render.Prefixed(": ", c.Text)
+	switch {
+	case c.isUnacceptedMiss():
+		outcome, text = render.RunUnknown, c.describeMiss()
+	case c.Result == ControlNoticed:
+		outcome, text = render.RunValid, "planted by raftcheck, and "+text
+	}
+	return render.TextCase(class, strings.TrimSpace(c.System+" control "+c.Name), outcome, c.label(),
+		text+render.Prefixed("\ndirectory: ", c.Dir))
+}
+
+// mergeControls adds the controls of a part. Of two results of a control, the later result counts.
+func (s *Suite) mergeControls(p *Suite) {
+	for _, c := range p.Controls {
+		kept := render.FindOrAdd(&s.Controls, c, func(o Control) bool {
+			return o.System == c.System && o.Name == c.Name
+		})
+		if c.Ran.After(kept.Ran) {
+			*kept = c
+		}
+	}
+}

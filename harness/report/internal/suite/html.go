@@ -30,6 +30,7 @@ func (s *Suite) WriteHTML(w io.Writer) error {
 		"about": (*Suite).describe, "failing": (*Suite).failing, "brief": (*line).brief,
 		"pageOf": runreport.PageOf, "cells": cellsOf, "news": (*Failure).news,
 		"doubts": (*Suite).doubts, "advice": (*Failure).advice, "plan": (*Failure).openPlan,
+		"worth": (*Suite).worth, "result": (*Control).label,
 		"listedSets":  func(f *Failure) []findingSet { listed, _ := f.splitSets(); return listed },
 		"otherSets":   func(f *Failure) []findingSet { _, rest := f.splitSets(); return rest },
 		"newSymptoms": func(f *Failure) []newSymptom { return f.newSymptoms },

@@ -13,7 +13,7 @@ import (
 )
 
 // WriteJUnit writes one test case for each run of the grid, each search, each saved plan, each
-// failure and each new symptom.
+// failure, each new symptom and each control.
 //
 // Outcomes other than valid and invalid are errors, never passes. These are skipped cases with a
 // message: a known failure, a failure without a plan that may be absent by chance, a saved plan
@@ -41,6 +41,9 @@ func (s *Suite) WriteJUnit(w io.Writer) error {
 			x.Add(render.TextCase(class+".failures", f.Name()+", new symptom: "+n.Name, f.junitOutcome(),
 				f.Label(), n.Run+": "+n.Text+render.Prefixed("\ndirectory: ", n.Dir)))
 		}
+	}
+	for _, c := range s.Controls {
+		x.Add(c.junitCase(class + ".controls"))
 	}
 	for _, part := range s.Missing {
 		x.Add(render.NewCase(class, "part "+part, render.NotRun, "MISSING", "part "+part+

@@ -67,6 +67,7 @@ func (s *Suite) join(parts []*Suite) {
 		}
 		s.mergeNotes(p)
 		s.mergeScenarios(p)
+		s.mergeControls(p)
 		s.Plans = append(s.Plans, p.Plans...)
 	}
 	for _, p := range parts {

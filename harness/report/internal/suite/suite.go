@@ -99,6 +99,8 @@ type SuiteRun struct {
 	// Ops is the number of operations, and Faults is the number of installed faults.
 	Ops    int `json:"ops,omitempty"`
 	Faults int `json:"faults,omitempty"`
+	// Tested says what happened in the run. It is nil in the rows of earlier releases.
+	Tested *runreport.Tested `json:"tested,omitempty"`
 	// Rate is the number of successful operations a second, and P99 is the 99th percentile of their
 	// latency.
 	Rate float64       `json:"rate_hz,omitempty"`
@@ -123,6 +125,7 @@ func (r *SuiteRun) Tell(rep *runreport.Report) {
 	r.Why, r.Ops, r.Repeat = runreport.VerdictReasons(rep), rep.Figures.Total.All(), rep.Run.Repeat
 	r.Rate, r.P99, r.Replay = rep.Figures.Rate, rep.Figures.Total.P99, rep.Run.Replay
 	r.Problems, r.Faults, r.Builds = runreport.ProblemsOf(rep), 0, rep.Run.Builds
+	r.Tested = rep.Tested
 	for _, f := range rep.Figures.Faults {
 		r.Faults += f.Installed
 	}
@@ -168,7 +171,8 @@ func (s *Suite) Count(o render.Outcome) (n int) {
 // Runs that were not made leave the suite unknown, or [CutShort] if only the budget was the reason.
 //
 // A search counts as one run, which is unknown if most of its runs are. The suite is also unknown
-// while a failure with a saved plan is neither known nor shown to be fixed.
+// while a failure with a saved plan is neither known nor shown to be fixed, and while a missed
+// control is not accepted.
 func (s *Suite) Judge() render.Outcome {
 	count, cut, lines := map[render.Outcome]int{}, 0, 0
 	for _, l := range s.lines() {
@@ -195,8 +199,9 @@ func (s *Suite) Judge() render.Outcome {
 	return render.RunValid
 }
 
-// doubts returns the reasons for which searches and saved plans leave the suite unknown.
-func (s *Suite) doubts() (all []string) {
+// doubts returns the reasons for which controls, searches and saved plans leave the suite unknown.
+func (s *Suite) doubts() []string {
+	all := s.missedControls()
 	for _, l := range s.lines() {
 		switch {
 		case l.Search && l.Outcome == render.NotRun:

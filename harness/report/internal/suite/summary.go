@@ -23,7 +23,8 @@ func (s *Suite) WriteMarkdown(w io.Writer) error {
 
 func (s *Suite) writeSummary(w io.Writer, b *summary) error {
 	b.markup("### ")
-	b.line(s.describe() + ": " + s.Judge().String())
+	verdict := s.Judge()
+	b.line(s.describe() + ": " + verdict.String())
 	if news := s.NewsLine(); news != "" {
 		b.markup("\n") // a paragraph, which a terminal shows on the next line
 		b.line(news)
@@ -33,6 +34,7 @@ func (s *Suite) writeSummary(w io.Writer, b *summary) error {
 		b.line(doubt)
 	}
 	b.line("")
+	b.worth(s.worth(verdict))
 	for _, c := range s.sections() {
 		b.markup("#### ")
 		b.line(c.Title)
@@ -88,6 +90,21 @@ func (b *summary) line(text string) {
 func (b *summary) markup(text string) {
 	if b.markdown {
 		b.WriteString(text)
+	}
+}
+
+// worth writes the lines of [Suite.worth] as a paragraph.
+func (b *summary) worth(facts []render.Fact) {
+	for _, f := range facts {
+		if b.markdown {
+			b.WriteString("- **" + f.Name + ":** ")
+		} else {
+			fmt.Fprintf(b, "  %-*s  ", len(notSeen), f.Name)
+		}
+		b.line(f.Value)
+	}
+	if len(facts) > 0 {
+		b.line("")
 	}
 }
 

@@ -1,0 +1,123 @@
+package runreport
+
+import (
+	"encoding/json"
+	"io/fs"
+	"maps"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+)
+
+// Tested says what happened in a run, and which promises were relaxed. It is small, since a night
+// keeps it after the run is deleted.
+type Tested struct {
+	// Counts has a lower bound for each kind of event. It lacks the kinds that the run could not show.
+	Counts map[string]int `json:"counts"`
+	// These fields are those of [history.Header].
+	Traced      bool     `json:"traced,omitempty"`
+	Reads       string   `json:"reads,omitempty"`
+	Consistency string   `json:"consistency,omitempty"`
+	Waived      []string `json:"waived,omitempty"`
+}
+
+// The keys of [Tested.Counts].
+const (
+	Successes          = "ok"
+	Elections          = "elections"
+	Restarts           = "restarts"
+	PowerFailures      = "power_failures"
+	LossyPowerFailures = "lossy_power_failures"
+	Snapshots          = "snapshots"
+	MemberChanges      = "member_changes"
+)
+
+// testedBy counts the events of a run. It returns nil unless h is a run of raftcheck with
+// successful operations.
+func testedBy(h *history.History, t *timeline.Timeline, successes int, dir fs.FS) *Tested {
+	if successes == 0 || h.Header.Imported || h.Header.Checker != "" {
+		return nil
+	}
+	counts := map[string]int{Successes: successes, Restarts: 0, MemberChanges: countMemberChanges(h)}
+	counts[PowerFailures], counts[LossyPowerFailures] = countPowerFailures(h)
+	for _, exit := range t.Exits {
+		if exit.Back != history.Never {
+			counts[Restarts]++
+		}
+	}
+	if len(t.Reigns) > 0 {
+		counts[Elections] = countElections(t.Reigns)
+	}
+	if n, known := countSnapshots(dir, t.Nodes, h.Header.Installing); known {
+		counts[Snapshots] = n
+	}
+	return &Tested{counts, h.Header.Traced, h.Header.Reads, h.Header.Consistency, h.Header.Waived}
+}
+
+// countElections counts the leaders after the first. If the system reports no terms, only another
+// node is a new leader.
+func countElections(reigns []timeline.Reign) (n int) {
+	last := reigns[0]
+	for _, r := range reigns {
+		if r.Term > last.Term || r.Term == last.Term && r.Node != last.Node {
+			n, last = n+1, r
+		}
+	}
+	return n
+}
+
+// countMemberChanges counts how often a verified step of the nemesis left other members.
+func countMemberChanges(h *history.History) (n int) {
+	last := slices.Sorted(slices.Values(h.Header.Nodes))
+	for op := range h.Ops.Others() {
+		var v struct {
+			Outcome string
+			Members []string
+		}
+		if op.Process != history.Nemesis || json.Unmarshal(op.Value, &v) != nil || v.Members == nil ||
+			v.Outcome != Installed && v.Outcome != "healed" {
+			continue
+		}
+		if slices.Sort(v.Members); !slices.Equal(v.Members, last) {
+			n, last = n+1, v.Members
+		}
+	}
+	return n
+}
+
+// countPowerFailures counts the faults that cut the power, and those that thereby dropped bytes.
+func countPowerFailures(h *history.History) (all, lossy int) {
+	for op := range h.Ops.Others() {
+		var v faultValue
+		if op.Process != history.Nemesis || json.Unmarshal(op.Value, &v) != nil {
+			continue
+		}
+		losses := lossesIn(v.Evidence)
+		if len(losses) > 0 {
+			all++
+		}
+		if slices.ContainsFunc(losses, func(l loss) bool { return l.Bytes > 0 || l.Torn > 0 }) {
+			lossy++
+		}
+	}
+	return all, lossy
+}
+
+// loss is what a power failure did to the disk of one node.
+type loss struct{ Bytes, Torn int64 }
+
+// lossesIn returns the losses in the evidence of a fault. Faults that wait for an event, or do more
+// than cut the power, nest them.
+func lossesIn(evidence json.RawMessage) (all []loss) {
+	var fields map[string]json.RawMessage
+	_ = json.Unmarshal(evidence, &fields) // evidence of another form has no losses
+	var byNode map[string]loss
+	if json.Unmarshal(fields["lost"], &byNode) == nil {
+		return slices.Collect(maps.Values(byNode))
+	}
+	for _, nested := range fields {
+		all = append(all, lossesIn(nested)...)
+	}
+	return all
+}

@@ -1,0 +1,168 @@
+package suite
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+)
+
+// The labels of the lines that say what a night is worth.
+const (
+	controlsNoticed = "controls noticed"
+	happened        = "happened"
+	neverHappened   = "never happened"
+	notSeen         = "could not be seen"
+	notChecked      = "not checked"
+)
+
+// worth returns the lines that say what the verdict of the night is worth. Each system has its own
+// lines, since a snapshot in one system says nothing about another. A red night lists only its
+// controls, so that its failures stay at the top.
+func (s *Suite) worth(verdict render.Outcome) (facts []render.Fact) {
+	var systems []string
+	for i := range s.Runs {
+		systems = render.AppendUnique(systems, s.Runs[i].System)
+	}
+	for _, c := range s.Controls {
+		systems = render.AppendUnique(systems, c.System)
+	}
+	byLabel := map[string][]render.Reason{}
+	for _, system := range systems {
+		own := s.controlFacts(system)
+		if verdict != render.RunInvalid && verdict != render.RunFailed {
+			own = slices.Concat(s.sumTested(system).facts(), own)
+		}
+		for _, f := range render.WithValues(own) {
+			byLabel[f.Name] = render.ByReason(byLabel[f.Name], f.Value, system)
+		}
+	}
+	for _, label := range []string{controlsNoticed, happened, neverHappened, notSeen, notChecked} {
+		for _, r := range byLabel[label] {
+			if names := render.List(r.Names); len(systems) > 1 && names != "" {
+				r.Why = names + ": " + r.Why
+			}
+			facts = append(facts, render.Fact{label, r.Why})
+		}
+	}
+	return facts
+}
+
+// testedSum is the sum of what the runs of one system tested.
+type testedSum struct {
+	made, counted int            // runs that were made, and those with a verdict and counts
+	events        map[string]int // by kind
+	watched       map[string]int // the runs that could show each kind
+	relaxed       map[string]int // the runs with each relaxed promise, by its description
+	traced        bool
+}
+
+// sumTested sums the runs of a system. What happened in a run without a verdict proves nothing.
+func (s *Suite) sumTested(system string) *testedSum {
+	sum := &testedSum{events: map[string]int{}, watched: map[string]int{}, relaxed: map[string]int{}}
+	for i := range s.Runs {
+		r := &s.Runs[i]
+		if r.System != system || r.Outcome == render.NotRun {
+			continue
+		}
+		sum.made++
+		if r.Tested != nil && r.Outcome != render.RunUnknown && r.Outcome != render.RunFailed {
+			sum.add(r.Tested)
+		}
+	}
+	return sum
+}
+
+func (t *testedSum) add(run *runreport.Tested) {
+	t.counted++
+	t.traced = t.traced || run.Traced
+	for kind, n := range run.Counts {
+		t.events[kind] += n
+		t.watched[kind]++
+	}
+	if run.Reads != "" {
+		t.relaxed["whether reads are current, because of reads: "+run.Reads]++
+	}
+	if run.Consistency != "" {
+		t.relaxed["strict serializability, because of consistency: "+run.Consistency]++
+	}
+	if len(run.Waived) > 0 {
+		t.relaxed["the verdict ignores the promises in waive: ["+render.List(run.Waived)+"]"]++
+	}
+}
+
+// facts says what happened, and what did not.
+func (t *testedSum) facts() (facts []render.Fact) {
+	if t.counted == 0 {
+		return nil
+	}
+	var counts []string
+	for _, k := range t.kinds() {
+		switch n := t.events[k.key]; {
+		case n > 0:
+			counts = append(counts, fmt.Sprintf("%d %s%s", n, render.Plural(n, k.noun), k.rest))
+		case t.watched[k.key] == 0:
+			facts = append(facts, render.Fact{notSeen, k.unseen})
+		case k.never != "":
+			facts = append(facts,
+				render.Fact{neverHappened, k.never + t.share(t.watched[k.key]) + "; " + k.advice})
+		}
+	}
+	for _, text := range render.SortedKeys(t.relaxed) {
+		if n := t.relaxed[text]; n < t.counted {
+			text += fmt.Sprintf(" (in %d of %d runs)", n, t.counted)
+		}
+		facts = append(facts, render.Fact{notChecked, text})
+	}
+	return append(facts, render.Fact{happened, render.List(counts) + t.share(t.counted)})
+}
+
+// share limits a statement to the runs for which it is known. It returns "" if those are all runs.
+func (t *testedSum) share(runs int) string {
+	if runs == t.made {
+		return ""
+	}
+	return fmt.Sprintf(" (counted in %d of %d runs)", runs, t.made)
+}
+
+// eventKind has the words for one kind of event.
+type eventKind struct {
+	key           string
+	noun, rest    string // follow the count
+	never, advice string // if the runs would have shown the event
+	unseen        string // if they would not
+}
+
+// kinds returns the kinds of event, with the advice that fits these runs.
+func (t *testedSum) kinds() []eventKind {
+	const moreSnapshots = "make the store take snapshots and cut its log sooner (options or quick " +
+		"in the system file), and have kill among the faults"
+	power := eventKind{key: runreport.LossyPowerFailures, noun: "power failure",
+		rest: " that dropped unsynced bytes", never: "the power never failed",
+		advice: "add disk-power to faults, which needs node.data in the system file"}
+	if t.events[runreport.PowerFailures] > 0 {
+		power.never = "no power failure dropped unsynced bytes"
+		power.advice = "check that the store writes below node.data, and add disk-torn to faults"
+	}
+	snapshots := eventKind{key: runreport.Snapshots, noun: "snapshot", rest: " received",
+		never: "no node ever received a snapshot", advice: moreSnapshots,
+		unseen: "whether a node received a snapshot; set events.patterns.installing in the system " +
+			"file to the store's message for that, and raise node_log_limit if logs were cut"}
+	if t.traced {
+		snapshots.unseen = "no trace shows a received snapshot; " + moreSnapshots +
+			", unless the traces omit the event snapshot or were cut at node_log_limit"
+	}
+	return []eventKind{
+		{key: runreport.Successes, noun: "successful operation", rest: " checked"},
+		{key: runreport.Elections, noun: "election",
+			never: "no new leader was seen", advice: "add partition-leader to faults",
+			unseen: "elections; set status.leader or status.role in the system file"},
+		{key: runreport.Restarts, noun: "restart",
+			never: "no node was seen to restart", advice: "add kill to faults"},
+		power, snapshots,
+		{key: runreport.MemberChanges, noun: "change", rest: " of members",
+			never:  "no fault changed the members",
+			advice: "add membership to faults, which needs members in the system file (not with compose)"},
+	}
+}

@@ -1,0 +1,102 @@
+package suite
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+)
+
+func countedRow(system string, outcome render.Outcome, counts map[string]int) SuiteRun {
+	r := SuiteRun{Name: system, Group: system, System: system, Outcome: outcome}
+	if counts != nil {
+		r.Tested = &runreport.Tested{Counts: counts}
+	}
+	return r
+}
+
+func TestANightSaysWhatItIsWorth(t *testing.T) {
+	snapshots := func(system string, outcome render.Outcome, n int) SuiteRun {
+		return countedRow(system, outcome, map[string]int{"ok": 5, "snapshots": n})
+	}
+	valid := render.RunValid
+	none, one, old := snapshots("a", valid, 0), snapshots("a", valid, 1), countedRow("a", valid, nil)
+	blind := countedRow("a", valid, map[string]int{"power_failures": 1, "lossy_power_failures": 0})
+	blind.Tested.Reads, blind.Tested.Waived = "eventual", []string{"conduct"}
+	for _, c := range []struct {
+		name      string
+		runs      []SuiteRun
+		want, not string
+	}{
+		{"counts add up", []SuiteRun{none, one},
+			"10 successful operations checked, 1 snapshot received", "never happened"},
+		{"never", []SuiteRun{none}, "no node ever received a snapshot; make", "whether a node"},
+		{"unseen is not never", []SuiteRun{blind}, "events.patterns.installing", "no node ever"},
+		{"harmless power failures", []SuiteRun{blind}, "writes below node.data", "never failed"},
+		{"old rows claim nothing", []SuiteRun{old}, "1 valid", "happened"},
+		{"old rows limit a claim", []SuiteRun{old, none}, "a snapshot (counted in 1 of 2 runs)", "waive"},
+		{"unknown runs prove nothing", []SuiteRun{none, snapshots("a", render.RunUnknown, 1)},
+			"5 successful operations checked (counted in 1 of 2 runs)", "1 snapshot"},
+		{"systems are apart", []SuiteRun{one, snapshots("b", valid, 0)}, "b: no node ever", "a, b: no "},
+		{"weaker reads", []SuiteRun{blind, one}, "reads: eventual (in 1 of 2 runs)", "consistency"},
+		{"waivers", []SuiteRun{blind}, "conduct]", " runs)"},
+	} {
+		made := &Suite{Schema: runreport.Schema, Runs: c.runs}
+		s, err := ReadSuite(strings.NewReader(written(t, made.WriteJSON)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, got := range []string{written(t, s.WriteText), written(t, s.WriteMarkdown),
+			written(t, s.WriteHTML)} {
+			if _, body, ok := strings.Cut(got, "<body>"); ok {
+				got = body
+			}
+			if !strings.Contains(got, c.want) || strings.Contains(got, c.not) {
+				t.Errorf("%s: got\n%s\nwant %q and not %q", c.name, got, c.want, c.not)
+			}
+		}
+	}
+}
+
+func TestOnlyAMissThatIsNotAcceptedMakesANightUnknown(t *testing.T) {
+	began := time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC)
+	const passed, skipped = `errors="0" skipped="0"`, `errors="0" skipped="1"`
+	for _, c := range []struct {
+		result      ControlResult
+		accepted    bool
+		verdict     render.Outcome
+		text, junit string
+	}{
+		{ControlNoticed, false, render.RunValid, "controls noticed   crash (2026-03-01)", passed},
+		{ControlAllowed, false, render.RunValid, "control crash is allowed: <why>", skipped},
+		{ControlNotPossible, false, render.RunValid, "crash (not possible: <why>", skipped},
+		{ControlUndecided, false, render.RunValid, "be seen  control crash (undecided", skipped},
+		{ControlMissed, true, render.RunValid, "crash (missed and accepted: <why>", skipped},
+		{ControlMissed, false, render.RunUnknown,
+			"<why>. To do: edit. To accept the miss, set controls: {accept: [crash]}", `errors="1"`},
+	} {
+		runs := []SuiteRun{countedRow("a", render.RunValid, nil)}
+		s, err := Merge([]*Suite{{Shard: "2/2", Began: began, Runs: runs},
+			{Shard: "1/2", Began: began, Runs: runs, Controls: []Control{{System: "a", Name: "crash",
+				Result: c.result, Accepted: c.accepted, Text: "<why>", Advice: "edit", Link: "c",
+				Ran: began.Add(-time.Hour)}}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := s.Judge(); got != c.verdict || len(s.Sum()) > 0 {
+			t.Errorf("%s: got %v with failures %v, want %v with none", c.result, got, s.Sum(), c.verdict)
+		}
+		junit := written(t, s.WriteJUnit)
+		for want, got := range map[string]string{c.text: written(t, s.WriteText), c.junit: junit,
+			`name="a control crash"`: junit, "&lt;why&gt;": written(t, s.WriteHTML)} {
+			if !strings.Contains(got, want) {
+				t.Errorf("%s: got\n%s\nwant %q", c.result, got, want)
+			}
+		}
+		if got := written(t, s.WriteAnnotations); (got != "") != (c.verdict == render.RunUnknown) {
+			t.Errorf("%s: got annotations %q, want some only for an unknown night", c.result, got)
+		}
+	}
+}
