@@ -145,7 +145,8 @@ func (r *runner) job(ctx context.Context, s *series) (*campaign.Job, error) {
 		s.name, len(s.trials)+1, q.Workload.Name(), t.cfg.TimeLimit)
 	return &campaign.Job{Request: q, Interrupted: campaign.RemoveRun, Ended: func(res run.Result) {
 		t.res, s.trials = res, append(s.trials, t)
-		switch o, err := s.judge(ctx, t); {
+		o, err := s.judge(ctx, t)
+		switch t.judged = o; {
 		case err != nil:
 			r.fail(s, err)
 		case o.again && len(s.trials) < s.runs:
@@ -163,18 +164,22 @@ func (r *runner) fail(s *series, err error) {
 	r.finish(s, undecided("%s", firstLine(err.Error())))
 }
 
-// finish fills in the row of a control, and keeps only its last run.
+// finish fills in the row of a control, and keeps only the run that decides it.
 func (r *runner) finish(s *series, o outcome) {
+	deciding := len(s.trials) - 1
+	for i, t := range slices.Backward(s.trials) {
+		// A run in which nothing could be planted does not excuse a miss.
+		if o.result == report.ControlNotPossible && t.judged.result == report.ControlMissed {
+			o, deciding = t.judged, i
+		}
+	}
 	s.row.Result, s.row.Text, s.row.Advice, s.row.Ran = o.result, o.text, o.advice, time.Now()
 	fmt.Fprintf(r.env.Stderr, "control %s: %s\n", s.name, o.result)
-	if len(s.trials) == 0 {
-		return
-	}
-	last := s.trials[len(s.trials)-1]
-	for _, t := range last.earlier {
-		campaign.RemoveRun(t.res)
-	}
-	if s.row.Dir = last.res.Dir; last.res.Report != nil && r.out != "" {
-		s.row.Link = results.RelativeLink(r.out, last.res.Dir)
+	for i, t := range s.trials {
+		if i != deciding {
+			campaign.RemoveRun(t.res)
+		} else if s.row.Dir = t.res.Dir; t.res.Report != nil && r.out != "" {
+			s.row.Link = results.RelativeLink(r.out, t.res.Dir)
+		}
 	}
 }

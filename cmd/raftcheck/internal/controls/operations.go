@@ -82,7 +82,7 @@ func (t *trial) lightFaults(n int) (names []string) {
 			used = append(used, f.Name())
 		}
 	}
-	for _, name := range []string{"partition-leader", "kill", "partition", "pause"} {
+	for _, name := range []string{"partition-leader", "kill", "partition-halves", "pause"} {
 		cfg := t.setup.Config
 		cfg.Plan, cfg.Faults = "", []string{name}
 		if !slices.Contains(used, name) || len(names) >= min(n, 2) {

@@ -102,13 +102,15 @@ func (r *opsRun) unnoticed(needed string) outcome {
 	case few && min(reads, writes) < plant.Rarity && (r.cfg.Load.Reads != 0 || writes == 0):
 		o.text = fmt.Sprintf("too few reads or writes succeeded: %d and %d", reads, writes)
 		o.advice = r.loadAdvice()
+	case len(r.planted) == 0 && r.cfg.Load.Keys > writes:
+		o.text, o.advice = "there are so many keys that none is used often enough", r.loadAdvice()
 	case len(r.planted) == 0:
 		return r.impossible(fmt.Sprintf("the workload %s has no %s", r.workload.Name(), needed))
 	case unsure != nil:
 		o.result, o.text = report.ControlUndecided, fmt.Sprintf("the checker %s did not decide: %s",
 			unsure.Checker, firstLine(unsure.Reason))
 	default:
-		o.text = fmt.Sprintf("the workload %s left no evidence in any run: in run %d, %d of its "+
+		o.text = fmt.Sprintf("the workload %s left no evidence: in run %d, %d of its "+
 			"operations misbehaved, and later writes changed the keys of %d", r.workload.Name(),
 			len(r.earlier)+1, len(r.planted), r.overwritten())
 		o.advice = r.loadAdvice()
@@ -158,11 +160,11 @@ func (r *opsRun) overwritten() (n int) {
 func (r *opsRun) loadAdvice() string {
 	switch load := r.cfg.Load; {
 	case load.Keys == 1:
-		return r.placeOf("keys") + ": use more than one key, so that some are never written again"
+		return r.placeOf("load") + ": remove keys=1, so that some keys are never written again"
 	case load.Reads != 0:
-		return r.placeOf("read-share") + ": remove the share of reads"
+		return r.placeOf("load") + fmt.Sprintf(": remove reads=%v", load.Reads)
 	case load.Keys != 0:
-		return r.placeOf("keys") + ": remove the number of keys"
+		return r.placeOf("load") + fmt.Sprintf(": remove keys=%d", load.Keys)
 	case r.setup.Config.Workload != workloads.Mixed{}.Name():
 		return r.placeOf("workload") + ": use the workload mixed"
 	}

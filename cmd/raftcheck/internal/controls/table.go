@@ -46,8 +46,9 @@ type trial struct {
 	// a seed and the store of the controls. If plan is nil, it is drawn.
 	cfg  config.Config
 	plan *nemesis.Schedule
-	// res is set once the run has ended.
-	res run.Result
+	// res is set once the run has ended, and judged once it has been examined.
+	res    run.Result
+	judged outcome
 }
 
 // evidence is what a run has planted.

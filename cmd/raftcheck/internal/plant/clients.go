@@ -23,14 +23,14 @@ const (
 	AppliedTwice   = "applied-twice"
 )
 
-// OpsFile is the file of a run with the list of each [Op].
+// OpsFile is the file of a run that lists every [Op].
 const OpsFile = "planted-ops.json"
 
 const (
 	// MaxOps is how many operations of a run misbehave at most.
 	MaxOps = 10
-	// Rarity is the least number of operations for each that misbehaves.
-	Rarity = 20
+	// Rarity is the least number of successful operations for each that misbehaves.
+	Rarity = 50
 )
 
 // Op is an operation that was made to misbehave. Its process and its invocation time identify it.
@@ -54,13 +54,13 @@ type clients struct {
 	cfg  *config.Config
 	now  func() time.Duration
 	save func(name string, v any) error
-	do   func(context.Context, history.Op) driver.Done
+	do   doFunc
 
 	// mu guards the fields below, and what do remembers. It is released during requests.
 	mu      sync.Mutex
-	began   time.Duration // when the first operation began
-	ops     int
-	turns   int // how often misbehaviour was due
+	began   time.Duration // when the first operation succeeded
+	ops     int           // how many have succeeded
+	turns   int           // how often misbehaviour was due
 	planted []Op
 }
 
@@ -89,10 +89,13 @@ func Wrap(
 func (c *clients) Do(ctx context.Context, op history.Op) driver.Done {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.ops++; c.ops == 1 {
-		c.began = c.now()
+	done := c.do(ctx, op)
+	if done.Op.Type == history.Ok {
+		if c.ops++; c.ops == 1 {
+			c.began = c.now()
+		}
 	}
-	return c.do(ctx, op)
+	return done
 }
 
 // Close implements [harness.Clients].

@@ -70,8 +70,8 @@ func (c *clients) answerStale() doFunc {
 	}
 }
 
-// refuseWrites reports writes that took effect as refused. Unless canFail, their outcome is unknown,
-// like that of a real refusal.
+// refuseWrites reports writes that took effect as refused. Unless canFail, their outcome is
+// unknown, like that of a real refusal.
 func (c *clients) refuseWrites(canFail bool) doFunc {
 	return func(ctx context.Context, op history.Op) driver.Done {
 		done := c.send(ctx, op)
@@ -88,8 +88,8 @@ func (c *clients) refuseWrites(canFail bool) doFunc {
 	}
 }
 
-// repeatWrites sends writes again after the next write of their key. It leaves out compare-and-sets,
-// which the store would not apply again.
+// repeatWrites sends writes again after the next write of their key. It leaves out
+// compare-and-sets, which the store would not apply again.
 func (c *clients) repeatWrites() doFunc {
 	last := map[string]history.Op{}
 	return func(ctx context.Context, op history.Op) driver.Done {
