@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/plant"
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/class"
@@ -96,6 +97,10 @@ func (t *trial) whyOutagePassed(length, limit time.Duration) outcome {
 		o.text = what + ", and the availability limit is off"
 	case limit >= length:
 		o.text = fmt.Sprintf("%s, and the availability limit allows %v", what, limit.Round(time.Second))
+		if t.cfg.AvailabilityLimit <= config.Default().AvailabilityLimit {
+			o.advice = t.placeInSystem("election_timeout") +
+				": lower election_timeout, from which the limit follows"
+		}
 	case row.Validity == check.Valid:
 		o.text, o.again = what+", but "+row.Summary, true
 		o.advice = t.placeInSystem("errors") + ": a request without an answer must not count as served"

@@ -42,6 +42,9 @@ type Incident struct {
 // calmTime is how long clients work before and after a crash or an outage.
 const calmTime = 1500 * time.Millisecond
 
+// longestOutage bounds the outage of a store that declares a very long election timeout.
+const longestOutage = 2 * time.Minute
+
 // Run is [harness.Run], but also plants the control of cfg if that acts on nodes. It then passes
 // the [Incident] to save. The history records no fault for the incident, so nothing excuses it.
 func Run(
@@ -123,7 +126,8 @@ func (p *nodePlanter) timing() timing.Timing {
 func (p *nodePlanter) outageLength() time.Duration {
 	store := timing.Store{Start: time.Duration(p.test.Timing().Pace),
 		Election: capability.Of(p.test.Spec.System).ElectionTimeout}
-	return timing.Limit{Value: config.Default().AvailabilityLimit}.For(store) * 7 / 5
+	limit := timing.Limit{Value: config.Default().AvailabilityLimit}.For(store)
+	return min(limit*7/5, timing.Pace(store.Start).Extend(longestOutage))
 }
 
 // crash kills the node that the seed chooses.
