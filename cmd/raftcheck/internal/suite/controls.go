@@ -87,6 +87,7 @@ func (s *suite) setupsOf(file *suiteFile) (all []controlled, err error) {
 		slices.Sort(c.Faults)
 		c.Workloads, c.Faults = slices.Compact(c.Workloads), slices.Compact(c.Faults)
 		c.Config.Seed, c.Given = s.opts.Seed, s.given(c.Places)
+		c.Config.Nodes = min(c.Config.Nodes, c.spec.Config.Nodes) // a system may allow only fewer
 		all = append(all, c)
 	}
 	return all, nil
@@ -134,7 +135,7 @@ func (s *suite) digestOf(ctx context.Context, c controlled) (string, error) {
 }
 
 // dueControls returns the controls that a setup must run tonight, given their latest results: all
-// that have no result with this setup or make the night unknown, or else the next in turn.
+// that have no result with this setup or make the night unknown, and the next in turn.
 func dueControls(latest []report.Control, setup string) (names []string) {
 	var next *report.Control
 	for i, c := range latest {
@@ -147,8 +148,8 @@ func dueControls(latest []report.Control, setup string) (names []string) {
 			next = &latest[i]
 		}
 	}
-	if names == nil && next != nil {
-		return []string{next.Name}
+	if next != nil {
+		names = append(names, next.Name)
 	}
 	return names
 }

@@ -17,8 +17,8 @@ func TestDueControls(t *testing.T) {
 	}{
 		{"the oldest is next", "same", report.ControlNoticed, false, "b"},
 		{"the setup has changed", "other", report.ControlNoticed, false, "a b c"},
-		{"there was no time", "same", report.ControlUndecided, false, "c"},
-		{"it was missed", "same", report.ControlMissed, false, "c"},
+		{"there was no time", "same", report.ControlUndecided, false, "c b"},
+		{"it was missed", "same", report.ControlMissed, false, "c b"},
 		{"the miss is accepted", "same", report.ControlMissed, true, "b"},
 	} {
 		latest := []report.Control{
