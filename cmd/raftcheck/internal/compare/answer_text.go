@@ -77,7 +77,8 @@ func (f failureChange) text() string {
 		name += ", in an upgrade"
 	}
 	if f.NewRuns > 0 {
-		evidence = fmt.Sprintf("NEW in %d of %s, OLD in %d", f.NewShown, terminal.Count(f.NewRuns, "replay"),
+		evidence = fmt.Sprintf("NEW in %d of %s, OLD in %d", f.NewShown,
+			terminal.Count(f.NewRuns, "replay"),
 			f.OldShown)
 	}
 	if f.OldShown == 0 && (f.Origin == inBoth || f.Origin == moreFrequent) {
@@ -118,7 +119,8 @@ func (a *answer) evidence() string {
 		passed := slices.DeleteFunc(slices.Clone(a.Regressions), func(f *regressionFile) bool {
 			return f.Result != filePassed
 		})
-		all = append(all, fmt.Sprintf("%d of %s passed", len(passed), terminal.Count(n, "regression file")))
+		all = append(all, fmt.Sprintf("%d of %s passed", len(passed),
+			terminal.Count(n, "regression file")))
 	}
 	if a.Known != nil {
 		all = append(all, terminal.Count(len(a.Known), "known issue")+" occurred")

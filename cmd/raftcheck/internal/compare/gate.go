@@ -226,7 +226,8 @@ func (g *gate) record(p plan, res run.Result, names []string) {
 	if time.Since(g.lastStatus) > 30*time.Second {
 		g.lastStatus = time.Now()
 		g.say("%s of the search, %s, %s", terminal.Count(g.searched.Runs, "run"),
-			terminal.Count(g.upgrades.Runs, "upgrade"), terminal.Count(len(g.failures.all), "distinct finding"))
+			terminal.Count(g.upgrades.Runs, "upgrade"),
+			terminal.Count(len(g.failures.all), "distinct finding"))
 	}
 }
 

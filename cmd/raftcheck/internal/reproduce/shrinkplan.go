@@ -82,7 +82,8 @@ func shrinkPlan(
 		return noTimeForRun(opts.Budget)
 	case best == nil:
 		return exit.With(exit.Unknown, hint.Add(
-			fmt.Errorf("neither the whole plan nor a part of it failed again in %s", terminal.Count(s.runs, "run")),
+			fmt.Errorf("neither the whole plan nor a part of it failed again in %s",
+				terminal.Count(s.runs, "run")),
 			"a larger --budget gives a rare failure more runs"))
 	}
 	return s.finish(ctx, best, s.reduce(ctx, best))

@@ -198,8 +198,11 @@ func (s *suite) runControlsOf(
 	building, cancel := campaign.WithBudget(ctx, s.deadline())
 	defer cancel()
 	digest, err := s.digestOf(building, c)
-	if err != nil {
-		return nil //nolint:nilerr // the other runs of the night report why there is no build
+	switch {
+	case campaign.IsCut(building):
+		return nil
+	case err != nil:
+		return fmt.Errorf("the controls of %s: %w", c.System, err)
 	}
 	done, err := controls.Run(ctx, s.env, c.Setup, dueControls(rows, digest),
 		controls.Options{Until: until, Jobs: s.opts.SearchJobs, Out: s.opts.Out})

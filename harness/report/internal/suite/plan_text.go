@@ -89,7 +89,8 @@ func (p *planProgress) About() string {
 }
 
 // entryHeading introduces the lines of [Failure.entry].
-const entryHeading = `to accept these findings for now, paste this under "known:" in the known issues:`
+const entryHeading = `to accept these findings for now, ` +
+	`paste this under "known:" in the known issues:`
 
 // entry returns the lines that would make the failure known, with their indentation.
 func (f *Failure) entry() (lines []string) {
