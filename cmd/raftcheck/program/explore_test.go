@@ -17,8 +17,8 @@ func TestExploreLeavesOutFaultsThatCannotWork(t *testing.T) {
 	leftOut := regexp.MustCompile("(?m)^left out.*clock-leap")
 	for faults, want := range map[string]bool{"clock": true, "clock-leap": false} {
 		out, _ := exec.CommandContext(t.Context(), testProgram(t, "raftcheck"), "explore", "--runtime",
-			"local", "--binary", "/bin/false", "--faults", faults, "--budget", "1s", "--store",
-			t.TempDir()).CombinedOutput() // it fails, since no node starts
+			"local", "--binary", "/bin/false", "--faults", faults, "--budget", "10m", "--store",
+			t.TempDir()).CombinedOutput() // it soon gives up, since no node starts
 		if got := leftOut.Match(out); got != want {
 			t.Errorf("--faults %s: left out clock-leap: %v, want %v:\n%s", faults, got, want, out)
 		}

@@ -47,6 +47,9 @@ func (s *suite) plan(ctx context.Context, path string, all []*suiteRun, last *re
 		s.summary.Remember(last)
 		rebaseLinks(s.summary, s.opts.Out, s.opts.Out) // runs may have been removed since
 	}
+	if len(s.searches) == 0 { // no run could show that their failures are fixed
+		s.summary.Plans = nil
+	}
 	s.prioritize(all)
 	s.todo = all
 	for _, r := range all {
