@@ -48,7 +48,7 @@ var layout = []rule{
 	{"cmd/raftcheck/internal/bisection", []string{"cmd/raftcheck/internal", "=harness/report",
 		"=harness/store", "=internal/owned"}, nil},
 	{"cmd/raftcheck/internal/plant", []string{"harness", "nemesis", "workloads", "=internal/wait",
-		"=internal/timing"}, nil},
+		"=internal/timing", "=internal/document"}, nil},
 	{"cmd/raftcheck/internal/hunt", []string{"cmd/raftcheck/internal", "harness", "=node/mutants"},
 		nil},
 	{"cmd/raftcheck/internal/provision", []string{"cmd/raftcheck/internal", "harness", "nemesis",

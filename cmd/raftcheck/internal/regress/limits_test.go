@@ -112,6 +112,7 @@ var notLimits = map[string]string{
 	"maxDescribed":        "it only shortens a text",
 	"maxVisualized":       "it only shortens a picture",
 	"maxMessages":         "it only shortens the quotation in a finding",
+	"maxAlarms":           "it only shortens the findings of a run that is invalid already",
 	"delaySteps":          "it is a setting of a generator",
 	"maxRequiredAttempts": "it is a setting of a generator",
 	"MaxIllegal":          "it is exported; beyond it a proof is not confirmed, and so not used",
