@@ -63,12 +63,9 @@ func prepareFsync(ctx context.Context, t *trial) (outcome, error) {
 // whyNoPowerFailure returns the zero outcome if the user's own runs can take unsynced data from a
 // majority of the nodes.
 func (t *trial) whyNoPowerFailure() outcome {
-	what, faults := "the night", t.setup.Faults
-	if faults == nil {
+	what, faults := "the night", t.userFaults()
+	if t.setup.Faults == nil {
 		what = "the test"
-		for _, f := range t.user.Faults {
-			faults = append(faults, f.Name())
-		}
 	}
 	change := t.placeOf("faults") + ": add " + powerFault + ":target=all to the faults"
 	if plan := t.setup.Config.Plan; plan != "" {

@@ -2,9 +2,7 @@ package controls
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -74,14 +72,20 @@ func (t *trial) nightWorkloads() []string {
 	return names
 }
 
+// userFaults returns the kinds of fault of the user's night or test.
+func (t *trial) userFaults() (names []string) {
+	if t.setup.Faults != nil {
+		return t.setup.Faults
+	}
+	for _, f := range t.user.Faults {
+		names = append(names, f.Name())
+	}
+	return names
+}
+
 // lightFaults returns at most n of the user's faults, from which a cluster recovers quickly.
 func (t *trial) lightFaults(n int) (names []string) {
-	used := t.setup.Faults
-	if used == nil {
-		for _, f := range t.user.Faults {
-			used = append(used, f.Name())
-		}
-	}
+	used := t.userFaults()
 	for _, name := range []string{"partition-leader", "kill", "partition-halves", "pause"} {
 		cfg := t.setup.Config
 		cfg.Plan, cfg.Faults = "", []string{name}
@@ -114,12 +118,9 @@ type plantedCall struct {
 }
 
 func readOpsRun(t *trial) (*opsRun, error) {
-	raw, err := os.ReadFile(filepath.Join(t.res.Dir, plant.OpsFile))
-	if err != nil {
-		return nil, err
-	}
 	var ops []plant.Op
-	if err := json.Unmarshal(raw, &ops); err != nil {
+	err := t.readJSON(plant.OpsFile, &ops)
+	if err != nil {
 		return nil, err
 	}
 	r := &opsRun{trial: t}
