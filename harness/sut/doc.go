@@ -40,7 +40,7 @@
 //   - What makes more faults available: [Membership], [Learning], [Transferring], [Maintained],
 //     [Framed], [Traced].
 //   - What the lines of the nodes' logs mean: [Alarming], [Logging].
-//   - Which other settings a search should try: [Quick], [Varied].
+//   - Which other settings a search should try: [Tunable], [Quick], [Varied], [Sized].
 //   - Which features a system file leaves out: [Described].
 //
 // raftcheck finds these interfaces by type assertion, so a method with a wrong name or signature

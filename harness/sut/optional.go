@@ -88,6 +88,25 @@ type Bounded interface {
 	MaxNodes() int
 }
 
+// Sized is a System that knows the largest value that it accepts. Without Sized, a search writes
+// values of at most 64 KiB.
+type Sized interface {
+	// MaxValueBytes returns the size of the largest value that clients can write with the current
+	// options, or 0 if it is unknown.
+	MaxValueBytes() int
+}
+
+// Tunable is a System that lists values of its options. For each run, raftcheck explore draws a
+// value of each option that the user has not set. The system must keep its promises with every
+// combination, or say through [Conditional] or [Promising] that it promises less. Without Tunable,
+// only [Quick] and [Varied] change options.
+type Tunable interface {
+	// OptionValues returns the values by the name of the option. The first value stands for the
+	// default: if it is drawn, the option is not set. A value that is listed twice is drawn twice as
+	// often.
+	OptionValues() map[string][]string
+}
+
 // Varied is a System with settings that change how it keeps its promises, such as reads under a
 // lease. raftcheck explore also tests the system with each of these variants, unless the user names
 // the faults. Without Varied, it tests no other variant than the user's options.

@@ -18,6 +18,9 @@ type Set struct {
 	AtomicRanges bool
 	MaxNodes     int // 0 for no limit
 
+	MaxValueBytes int                 // 0 if it is unknown
+	OptionValues  map[string][]string // the values that a search draws, by option
+
 	Timed           bool // ElectionTimeout is known
 	ElectionTimeout time.Duration
 
@@ -55,6 +58,8 @@ func Of(s sut.System) Set {
 		OnlyLeader:      valueOf(s, sut.Serving.Serves) == "leader",
 		AtomicRanges:    valueOf(s, sut.AtomicRanger.AtomicRanges),
 		MaxNodes:        valueOf(s, sut.Bounded.MaxNodes),
+		MaxValueBytes:   valueOf(s, sut.Sized.MaxValueBytes),
+		OptionValues:    valueOf(s, sut.Tunable.OptionValues),
 		ElectionTimeout: valueOf(s, sut.Timing.ElectionTimeout),
 		Promises:        valueOf(s, sut.Promising.Promises),
 		Without:         valueOf(s, sut.Conditional.Without),

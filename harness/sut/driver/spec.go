@@ -23,9 +23,9 @@ type spec struct {
 
 	Compose *composeSpec `json:"compose"`
 
-	Options         map[string]string `json:"options"` // with their defaults
-	Secret          []string          `json:"secret"`  // options whose values are not shown
-	Quick           map[string]string `json:"quick"`   // values of options, for short runs
+	optionSpec
+	Secret          []string          `json:"secret"` // options whose values are not shown
+	Quick           map[string]string `json:"quick"`  // values of options, for short runs
 	Node            nodeSpec          `json:"node"`
 	ElectionTimeout time.Duration     `json:"election_timeout"`
 	MaxNodes        int               `json:"max_nodes"` // 0 for any number
@@ -197,6 +197,7 @@ func parse(name, raw string) (*spec, error) {
 	if err := doc.Decode(&s); err != nil {
 		return nil, err
 	}
+	s.setDefaults()
 	return &s, s.validate()
 }
 
@@ -261,6 +262,7 @@ func (s *spec) validate() error {
 	s.validateFraming(&wrong)
 	s.validateFaults(&wrong)
 	s.validateAbilities(&wrong)
+	s.validateOptions(&wrong)
 	s.validateVariants(&wrong)
 	s.validateLogs(&wrong)
 	wrong.add(s.MaxNodes < 0, at("max_nodes"), "want a positive number")

@@ -76,6 +76,9 @@ func New(ref sut.Ref) (*System, error) {
 		return nil, err
 	}
 	maps.Copy(s.options, ref.Options)
+	if _, err := spec.maxValueBytes(s.options); err != nil {
+		return nil, spec.From.At("max_value_bytes").Wrong(err)
+	}
 	if err := s.loadFiles(ref.Files); err != nil {
 		return nil, err
 	}

@@ -55,10 +55,12 @@ func optionals(c capability.Set) []optional {
 		optionalOf[sut.Promising]("promises less than the default", promisesLess),
 		optionalOf[sut.Quick]("short timeouts in searches", len(c.Quick) > 0),
 		optionalOf[sut.Serving]("only the leader serves clients", c.OnlyLeader),
+		optionalOf[sut.Sized]("values up to its limit in searches", c.MaxValueBytes > 0),
 		optionalOf[sut.Sourced]("names the binary or image of its nodes", c.Source() != sut.Source{}),
 		optionalOf[sut.Timing]("faults last long enough for an election", true),
 		optionalOf[sut.Traced]("checks of Raft's rules in a trace", c.Traced),
 		optionalOf[sut.Transferring]("transfers of leadership", c.Transferring != nil),
+		optionalOf[sut.Tunable]("searches draw its options", len(c.OptionValues) > 0),
 		optionalOf[sut.Varied]("other settings in searches", len(c.Variants()) > 0),
 	}
 }
