@@ -62,9 +62,11 @@ func (in *interpreter) works() bool {
 }
 
 // worksOnEveryNode is like [interpreter.works], but a function that succeeded on every node in the
-// baseline must have succeeded again on every surviving node.
+// baseline must have succeeded again on every surviving node. Until then it suspends lulls.
 func (in *interpreter) worksOnEveryNode() bool {
-	return in.works() && in.service.sinceFault.Includes(&in.service.baseline, in.survivors())
+	works := in.works() && in.service.sinceFault.Includes(&in.service.baseline, in.survivors())
+	in.lulls.suspended = !works
+	return works
 }
 
 func (in *interpreter) memberNames() (names []string) {

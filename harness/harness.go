@@ -98,6 +98,9 @@ type Test struct {
 	// FinalConcurrency is how many clients work once all faults are healed. It has no effect unless it
 	// is larger than Concurrency.
 	FinalConcurrency int
+	// Lull is the length of periods in which clients skip their writes, and of the work between them;
+	// 0 for none. With lulls, Operations must have a rate.
+	Lull time.Duration
 	// Roaming says which clients may change their node.
 	Roaming Roaming
 	// Readers configures additional clients that only read.

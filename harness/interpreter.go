@@ -40,6 +40,7 @@ type interpreter struct {
 	busy         int   // how many workers have an operation
 	readers      readers
 	prober       prober
+	lulls        lulls
 	next         history.Process
 	ended        chan workerResult
 	startWorker  func(i int) // nil until the workers run
@@ -85,7 +86,7 @@ func newInterpreter(
 		prober: prober{ops: t.Unpaced, workers: map[string][]int{},
 			interval: t.times().OutageLimit() / probesPerLimit},
 	}
-	in.members = nodes
+	in.members, in.lulls = nodes, lulls{length: t.Lull, hasRequired: t.HasRequired}
 	seats := map[bool]int{} // the next seat of roaming and of pinned workers
 	for i := range all {
 		roams := t.Roaming.roams(i, t.Concurrency, len(nodes))

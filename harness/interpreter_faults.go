@@ -31,6 +31,7 @@ func (in *interpreter) startFault(ctx context.Context) (generator.State, time.Du
 		return state, 0, err
 	}
 	in.nemesisBusy++
+	in.lulls.suspended = false
 	in.service.noteFaultChange(now)
 	in.counts.Broken = in.nemesis.Active()
 	in.readOnly.faultBegins(&op)

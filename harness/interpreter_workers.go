@@ -87,6 +87,7 @@ func (in *interpreter) offer(gen generator.Generator) (generator.State, time.Dur
 	if i < 0 {
 		return generator.Wait, at, nil
 	}
+	lull := in.isLull(now) // before a required operation is drawn
 	op, state := gen.Next(now, i)
 	switch {
 	case state == generator.Done:
@@ -95,6 +96,9 @@ func (in *interpreter) offer(gen generator.Generator) (generator.State, time.Dur
 		return state, forever, nil
 	case state == generator.Wait:
 		return state, op.Time, nil
+	case lull && !op.OnlyReads():
+		skip(gen, op, now)
+		return state, 0, nil
 	}
 	in.free.take(i, now)
 	return state, 0, in.dispatch(i, op, now)

@@ -78,8 +78,7 @@ func (p *prober) draw(f string, now time.Duration, worker int) (history.Op, bool
 		if (op.F == f || f == anyFunction) && op.Node == "" {
 			return op, true
 		}
-		op.Type, op.Time = history.Fail, now
-		p.ops.Update(op)
+		skip(p.ops, op, now)
 	}
 	return history.Op{}, false
 }

@@ -138,7 +138,7 @@ func Default() Config {
 // Stretch multiplies the time limit, and with it the times of the faults.
 func (c *Config) Stretch(by float64) {
 	for _, d := range []*time.Duration{
-		&c.TimeLimit, &c.Quiet, &c.FaultInterval, &c.FaultDuration, &c.LongFault,
+		&c.TimeLimit, &c.Quiet, &c.FaultInterval, &c.FaultDuration, &c.LongFault, &c.Load.Lull,
 	} {
 		*d = time.Duration(float64(*d) * by)
 	}

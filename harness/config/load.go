@@ -28,6 +28,9 @@ type Load struct {
 	// change. Zero means no bursts.
 	Burst      float64       `json:"burst,omitempty"`
 	BurstEvery time.Duration `json:"burst_every_ns,omitempty"`
+	// Lull is the length of periods in which clients only read. They alternate with periods of
+	// ordinary work of the same length. Zero means no lulls.
+	Lull time.Duration `json:"lull_ns,omitempty"`
 	// Clients says which clients switch to another node when an operation does not succeed: half of
 	// them ("half" or empty), all ("roaming") or none ("pinned").
 	Clients string `json:"clients,omitempty"`
@@ -51,7 +54,7 @@ type property struct {
 func (l *Load) properties() []property {
 	return []property{{"keys", &l.Keys}, {"skew", &l.Skew}, {"reads", &l.Reads},
 		{"value-bytes", &l.ValueBytes}, {"burst", &l.Burst}, {"burst-every", &l.BurstEvery},
-		{"clients", &l.Clients}, {"readers", &l.Readers}}
+		{"lull", &l.Lull}, {"clients", &l.Clients}, {"readers", &l.Readers}}
 }
 
 // LoadNames returns the names that [Load.Set] accepts.
@@ -75,7 +78,8 @@ func (l *Load) Set(text string) error {
 			return fmt.Errorf("%q: want name=value", name)
 		}
 		if err := all[i].set(value); err != nil {
-			return fmt.Errorf("%s=%s: want a number or, for burst-every, a duration like 5s", name, value)
+			return fmt.Errorf("%s=%s: want a number or, for burst-every and lull, a duration like 5s",
+				name, value)
 		}
 	}
 	if l.Burst > 0 && l.BurstEvery == 0 {
@@ -135,6 +139,8 @@ func (l Load) validate() error {
 		"burst %v: want more than 1 and at most 1000, or 0 for none", l.Burst)
 	wrong(l.BurstEvery < 0 || l.BurstEvery > 0 && l.BurstEvery < 10*time.Millisecond,
 		"burst every %v: want at least 10ms", l.BurstEvery)
+	wrong(l.Lull != 0 && l.Lull < time.Millisecond,
+		"lull %v: want at least 1ms, or 0 for none", l.Lull)
 	switch l.Clients {
 	case "", "half", "pinned", "roaming":
 	default:

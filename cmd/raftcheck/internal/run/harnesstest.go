@@ -60,7 +60,7 @@ func (r *running) test(h history.Header) *harness.Test {
 		Unpaced: possible,
 		Final:   ops.Final,
 		Timing:  func() timing.Timing { return r.timing }, Stopwatch: &r.stopwatch,
-		Concurrency: clients, Roaming: harness.Roaming(c.Load.Clients),
+		Concurrency: clients, Roaming: harness.Roaming(c.Load.Clients), Lull: c.Load.Lull,
 		Readers:   readers(c),
 		BootLimit: c.BootLimit,
 		Usage:     r.usage, Progress: r.Watch.Progress, Log: r.log,

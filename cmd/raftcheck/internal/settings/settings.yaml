@@ -29,6 +29,7 @@ concurrency: 2n # number of clients; 2n means two for each node
 #  value_bytes: 100 # size of the largest value
 #  burst: 5 # how many times the rate is higher in the last fifth of every burst_every
 #  burst_every: 5s
+#  lull: 2s # periods of this length without writes alternate with ordinary work
 #  clients: half # which clients change nodes: half of them, all (roaming) or none (pinned)
 #seed: 7 # for operations and faults. Default: random
 

@@ -1,0 +1,35 @@
+package harness
+
+import (
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/generator"
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+// lulls are periods in which the clients skip their writes. They reveal what steady writes repair
+// or flush. Probes go on, so an outage is proved as it is at a low rate.
+type lulls struct {
+	length      time.Duration // 0 for no lulls
+	hasRequired func() bool   // may be nil
+	// suspended says that the next step of the nemesis waits for service on every node, which probes
+	// do not show.
+	suspended bool
+}
+
+// isLull reports whether the clients skip their writes now. The work begins with writes, and has no
+// lull after its time limit or while the checkers need an operation.
+func (in *interpreter) isLull(now time.Duration) bool {
+	l := &in.lulls
+	if l.length == 0 || l.suspended || now >= in.workEnds || l.hasRequired != nil && l.hasRequired() {
+		return false
+	}
+	began := in.workEnds - in.counts.TimeLimit
+	return (now-began)/l.length%2 == 1
+}
+
+// skip reports an operation that is not sent to its generator as failed, since it never happens.
+func skip(gen generator.Generator, op history.Op, now time.Duration) {
+	op.Type, op.Time = history.Fail, now
+	gen.Update(op)
+}
