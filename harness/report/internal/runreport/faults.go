@@ -28,6 +28,8 @@ type Fault struct {
 	Nodes  []string `json:"nodes"`
 	// Event is the event that triggered the fault, if the fault waited for an event.
 	Event string `json:"event,omitempty"`
+	// Point is the call to the disk at which the fault struck, such as "sync wal/*.log".
+	Point string `json:"point,omitempty"`
 	// Scenario names the scenario that the fault is a part of. Window is the window that the fault
 	// waited for, and Missed says why the fault does not count as inside that window, if it does not.
 	Scenario string `json:"scenario,omitempty"`
@@ -111,6 +113,17 @@ func (v faultValue) awaited() (event, missed string) {
 	return e.Event, e.Missed
 }
 
+// point returns the point at which the fault struck, or "". A fault that waited for an event or a
+// window nests its evidence.
+func (v faultValue) point() string {
+	var e struct {
+		Point  string
+		Struck struct{ Point string }
+	}
+	_ = json.Unmarshal(v.Evidence, &e) // evidence of another form names none
+	return cmp.Or(e.Point, e.Struck.Point)
+}
+
 // healAll is the name of the operation with which the nemesis heals all faults.
 const healAll = "heal"
 
@@ -150,6 +163,7 @@ func Faults(h *history.History) []Fault {
 			f.Outcome, f.Reason = cmp.Or(v.Outcome, Indeterminate), cmp.Or(v.Reason, op.Error)
 			f.Nodes, f.Op = nonNil(v.Nodes), op.Index
 			f.Event, f.Missed = v.awaited()
+			f.Point = v.point()
 			if f.Outcome == Skipped {
 				f.To = op.Time
 			}
