@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -17,6 +18,9 @@ const (
 	minDuration = 500 * time.Millisecond
 	// holdPause is the interval between checks of whether a fault may be healed.
 	holdPause = 20 * time.Millisecond
+	// suspectAfter is the part of times.Hold, as a divisor, after which a cluster that has not
+	// recovered may be stuck. With automatic limits that is about two elections.
+	suspectAfter = 6
 	// onRequest is the time of steps that are healed only on request.
 	onRequest = time.Duration(math.MaxInt64)
 )
@@ -44,10 +48,10 @@ type agenda struct {
 	down bool
 	// healed is when the latest step was healed.
 	healed time.Duration
-	// delay is how far the steps of scenarios are behind their planned times. hasStruck reports
-	// whether a step no longer waits for its window.
-	delay     time.Duration
-	hasStruck func(step int) bool
+	// delay is how far the steps of scenarios are behind their planned times, and endingDelay is
+	// the same for the ending. hasStruck reports whether a step no longer waits for its window.
+	delay, endingDelay time.Duration
+	hasStruck          func(step int) bool
 }
 
 // planned is a step and the next action for it.
@@ -94,8 +98,8 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 				wake = at
 			}
 		case !p.heal && a.mustWait(p):
-		case a.waitsForTurn(p),
-			p.heal && a.waitsForService(p, at, now),
+		case a.waitsForTurn(p), a.waitsForPlan(p),
+			p.heal && a.waitsForService(p, max(at, a.healed), now),
 			!p.heal && a.times.FollowStore && !p.inScenario() && a.waitsForService(p, a.healed, now),
 			!p.heal && a.waitsForRecovery(p, now):
 			wake = now + holdPause
@@ -139,9 +143,23 @@ func (a *agenda) waitsForService(p *planned, since, now time.Duration) bool {
 // other faults nor had times.Hold to do so. A restart by p would cure a node that is stuck, and so
 // hide the failure. That applies to a step with when=last, and to a step of a scenario that comes
 // when everything is healed, unless it is to strike during a window.
+//
+// Other steps of a search may come in the middle of a recovery, and wait only if it is overdue. If
+// such a step or a step of the ending waits in vain, no further step begins.
 func (a *agenda) waitsForRecovery(p *planned, now time.Duration) bool {
-	waits := p.fault.when == last || p.inScenario() && p.step.During == "" && a.isAlone(p)
-	return waits && a.recovered != nil && now < a.healed+a.times.Hold && !a.recovered()
+	overdue := now >= a.healed+a.times.Hold/suspectAfter && !p.inScenario() && a.isOfSearch()
+	// Only a cluster without any fault owes service on every node.
+	healed := a.isAlone(p) &&
+		!slices.ContainsFunc(a.steps, func(q *planned) bool { return q.open && q.isBackground() })
+	waits := p.fault.when == last || (p.inScenario() || overdue) && p.step.During == "" && healed
+	if !waits || a.recovered == nil || a.times.Hold == 0 || a.recovered() {
+		return false
+	}
+	if now < a.healed+a.times.Hold {
+		return true
+	}
+	a.down = a.down || overdue || p.step.inEnding()
+	return a.down
 }
 
 // isTooLate reports whether a step that is not open should no longer begin. Faults that could not
@@ -151,6 +169,8 @@ func (a *agenda) isTooLate(p *planned, now time.Duration) bool {
 	switch {
 	case a.down:
 		return true
+	case p.again && !p.heal && len(a.tested) > 0 && a.isOfSearch():
+		return true // other runs have this kind of fault
 	case p.fault.when == last:
 		return false
 	case a.times.LastStart > 0 && now >= a.times.LastStart, a.isStalled(p, now):
@@ -163,12 +183,13 @@ func (a *agenda) isTooLate(p *planned, now time.Duration) bool {
 // fault, that fault may still make progress.
 func (a *agenda) isStalled(p *planned, now time.Duration) bool {
 	return a.times.Stall > 0 && now >= max(a.times.HurryAfter, a.progressed)+a.times.Stall &&
-		a.isAlone(p)
+		a.isAlone(p) && !p.step.inEnding()
 }
 
-// isHurried reports whether times.HurryAfter applies to p now.
+// isHurried reports whether times.HurryAfter applies to p now. It does not apply to the steps of a
+// sequence, such as the halves of an upgrade: a later step does not repeat an earlier step.
 func (a *agenda) isHurried(p *planned, now time.Duration) bool {
-	return a.times.HurryAfter > 0 && now > a.times.HurryAfter && !p.inScenario()
+	return a.times.HurryAfter > 0 && now > a.times.HurryAfter && !p.inScenario() && !p.fault.phased
 }
 
 // mustWait reports whether p has to wait although its time has come. No more faults are open than
@@ -184,14 +205,26 @@ func (a *agenda) mustWait(p *planned) bool {
 		case q == p, q.fault.when == last && p.fault.when != last:
 		case p.fault.when == last && q.fault.when != last && !q.over,
 			p.again && (q.open || waits),
-			q.open && (q.fault.solitary || p.fault.solitary),
-			!p.again && waits && q.fault.solitary && q.at < p.at:
+			q.open && (q.excludes(p) || p.excludes(q)),
+			!p.again && waits && q.excludes(p) && q.at < p.at:
 			return true
 		case q.open:
 			open++
 		}
 	}
 	return a.atOnce > 0 && open >= a.atOnce
+}
+
+// excludes reports whether p is solitary, and so must not be in effect together with q.
+func (p *planned) excludes(q *planned) bool {
+	return p.fault.solitary && (!q.isBackground() || p.fault.custom != nil)
+}
+
+// isBackground reports whether p goes on beside all other faults, and at most slows a disk.
+func (p *planned) isBackground() bool {
+	f := &p.fault
+	return f.when == throughout && !f.solitary && !f.changesMembers &&
+		(f.harms == history.HarmsNothing || f.harms == history.SlowsDisk)
 }
 
 // ended records the result of injecting or healing a step. With retry, a failed action is tried
@@ -204,7 +237,9 @@ func (a *agenda) ended(v Value, now time.Duration, retry bool) {
 	}
 	p := a.steps[at]
 	p.busy, p.injected = false, v.Action == "inject" && v.Outcome != SkippedFault
-	if p.inScenario() {
+	if p.step.inEnding() {
+		a.endingDelay = max(a.endingDelay, now-p.at)
+	} else if p.inScenario() {
 		a.delay = max(a.delay, now-p.at)
 	}
 	if v.Action == "inject" {

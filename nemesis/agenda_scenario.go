@@ -29,6 +29,9 @@ func (p *planned) leaveScenario() {
 
 // timeOf returns the time of the next action of p.
 func (a *agenda) timeOf(p *planned) time.Duration {
+	if p.step.inEnding() {
+		return p.at + a.endingDelay
+	}
 	if p.inScenario() {
 		return p.at + a.delay
 	}
@@ -49,9 +52,10 @@ func (a *agenda) waitsForTurn(p *planned) bool {
 
 // isAlone reports whether no fault other than p is open. For a step of a scenario, a completed
 // change of the members does not count: the new members have to serve like the old members.
+// Neither does a fault in the background.
 func (a *agenda) isAlone(p *planned) bool {
 	return !slices.ContainsFunc(a.steps, func(q *planned) bool {
 		changed := p.inScenario() && q.fault.changesMembers && q.heal && !q.busy
-		return q != p && q.open && !changed
+		return q != p && q.open && !changed && !q.isBackground()
 	})
 }

@@ -288,6 +288,9 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	t := *n.tasks[v.Step]
 	n.mu.Unlock()
 	inject, err := t.fault.injector(n.env.System)
+	if t.step.inEnding() && t.step.Target == others {
+		n.env.focus.turnToHurt(n.env.ids(), t.step.part(0).rng())
+	}
 	var eff Effect
 	switch {
 	case err != nil:
@@ -299,6 +302,9 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 		eff, err = inject(ctx, n.env, t.step)
 	}
 	s, skipped := errors.AsType[skip](err)
+	if !skipped && t.fault.harms != history.HarmsNothing {
+		n.env.focus.noteHurt(eff.Nodes)
+	}
 	v.Nodes, v.Evidence, v.Chosen = eff.Nodes, eff.Evidence, n.env.choices.take(v.Step)
 	if skipped && eff.Undo != nil {
 		// The fault was partly injected. Undo that: checkers excuse nothing for a skipped fault.
@@ -340,11 +346,8 @@ func (n *Nemesis) heal(ctx context.Context, v *Value) {
 	v.Evidence = evidence
 	// Wait until the nodes answer, so that the next fault affects working nodes. Only combined faults
 	// affect booting nodes.
-	for _, id := range started {
-		if !n.env.ledger.of(id).isHeld() {
-			_ = n.env.ready(ctx, id) // the checkers report a node that never answers
-		}
-	}
+	// The checkers report a node that never answers.
+	_ = each(started, func(id sut.NodeID) error { return n.env.readyUnlessHeld(ctx, id) })
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	t := n.tasks[v.Step]
@@ -353,6 +356,22 @@ func (n *Nemesis) heal(ctx context.Context, v *Value) {
 		return
 	}
 	t.effect = Effect{}
+}
+
+// readyUnlessHeld is [Env.ready], but gives up as soon as a fault keeps the node from answering.
+func (e *Env) readyUnlessHeld(ctx context.Context, id sut.NodeID) error {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	watching.Go(func() {
+		defer cancel()
+		_ = poll(ctx, func() bool { // it fails when ready has returned
+			h := e.ledger.of(id)
+			return h.isHeld() || h.noClients
+		})
+	})
+	return e.ready(ctx, id)
 }
 
 // Heal heals all faults and everything else that is wrong with the cluster. It restores the members

@@ -26,6 +26,24 @@ const (
 type focus struct {
 	mu sync.Mutex
 	id sut.NodeID // guarded by mu
+	// hurt lists the nodes of the latest harmful fault, guarded by mu.
+	hurt []sut.NodeID
+}
+
+func (f *focus) noteHurt(ids []sut.NodeID) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.hurt = ids
+}
+
+// turnToHurt makes a member that was hurt last the subject, or else any member. It needs no leader.
+func (f *focus) turnToHurt(members []sut.NodeID, rng *rand.Rand) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if hurt := without(members, without(members, f.hurt)); len(hurt) > 0 {
+		members = hurt
+	}
+	f.id = members[rng.IntN(len(members))]
 }
 
 func (f *focus) set(id sut.NodeID) {

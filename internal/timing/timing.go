@@ -56,6 +56,10 @@ type Timing struct {
 	Deadline time.Duration `json:"deadline_ns"`
 }
 
+// Ending is the name of the scenario with which a search ends its plans. Its steps wait for all
+// earlier steps, and for the cluster.
+const Ending = "ending"
+
 // Faults says what the nemesis does when it is behind its plan. Zero durations mean no limit.
 type Faults struct {
 	// After HurryAfter, only the faults begin that the run still needs. After LastStart, only faults

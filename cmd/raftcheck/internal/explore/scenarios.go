@@ -9,7 +9,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/scenario"
-	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/capability"
@@ -56,9 +55,6 @@ func (s *Scenarios) began(r *scenario.Run, limit time.Duration) (ended func(run.
 	}
 }
 
-// oneClientTimeout is how long a single client waits for an answer. The run sees nothing meanwhile.
-const oneClientTimeout = 500 * time.Millisecond
-
 // scenarioStretch estimates the duration of a run with scenarios, as a multiple of its time limit.
 // The steps wait for the cluster, so a store that is slower than raftnode takes longer.
 const scenarioStretch = 3
@@ -75,21 +71,9 @@ func (s *Scenarios) draw(space Space) (config.Config, *scenario.Run) {
 	if !ok {
 		return c, nil
 	}
-	for i := range r.Plan.Steps {
-		r.Plan.Steps[i].KeepMajority = c.KeepMajority
-	}
 	c.Faults, c.OnEvents, c.Event = nil, 0, ""
 	for _, f := range r.Plan.Faults() {
 		c.Faults = append(c.Faults, f.Name())
-	}
-	if r.OneClient {
-		c.Concurrency = "1"
-		if !space.fixed("load") {
-			c.Load.Clients = string(harness.RoamAll)
-		}
-		if !space.fixed("op-timeout") {
-			c.OpTimeout = oneClientTimeout
-		}
 	}
 	return space.fitValues(space.fitWorkload(c), scenarioStretch*c.TimeLimit), &r
 }
@@ -103,9 +87,8 @@ func (s Space) cluster(c config.Config) scenario.Cluster {
 	k := scenario.Cluster{Nodes: c.Nodes, Quick: s.isQuick(c.SystemOptions),
 		Snapshots: slices.Contains(s.Events, "installing") || slices.Contains(s.Events, "snapshot_sent")}
 	k.Leaderless = capability.Of(s.System).Leaderless
-	if s.fixed("concurrency") {
-		k.Clients, _ = c.Clients() // SpaceOf has checked this
-	}
+	k.Election = cmp.Or(capability.Of(s.System).ElectionTimeout, time.Second)
+	k.KeepMajority = c.KeepMajority
 	timing := slices.IndexFunc(timingSettings, s.fixed)
 	k.Lacks = func(fault string) string {
 		switch {

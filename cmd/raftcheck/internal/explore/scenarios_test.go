@@ -31,20 +31,12 @@ func TestScenariosGetTheirShareOfTheTime(t *testing.T) {
 }
 
 func TestRunsWithScenariosAreValid(t *testing.T) {
-	s, oneClient := Scenarios{}, 0
+	s := Scenarios{}
 	for n := range 40 {
 		c, r := s.draw(testSpace())
 		if err := c.Validate(); err != nil || r == nil {
 			t.Fatalf("run %d: %v, scenarios %v", n, err, r)
 		}
-		if clients, _ := c.Clients(); (clients == 1) != r.OneClient {
-			t.Errorf("run %d has %d clients; its scenarios want one: %v", n, clients, r.OneClient)
-		} else if clients == 1 {
-			oneClient++
-		}
-	}
-	if oneClient == 0 {
-		t.Error("no run has a single client")
 	}
 }
 

@@ -2,7 +2,10 @@ package scenario
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
@@ -29,7 +32,22 @@ func readMemory(store string) (memory, error) {
 		return m, hint.Add(fmt.Errorf("%s has the schema %d; this raftcheck reads %d", path, m.Schema,
 			memorySchema), "remove the file to start over")
 	}
+	for _, counts := range m.Systems {
+		mergeDemands(counts)
+	}
 	return m, nil
+}
+
+// mergeDemands converts the counts of earlier releases, in which the name of a cell has one of four
+// demands as its fourth part.
+func mergeDemands(counts map[string]Count) {
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		if parts := strings.Split(name, "/"); len(parts) == 4 {
+			cell := strings.Join(parts[:3], "/")
+			counts[cell] = counts[cell].plus(counts[name])
+			delete(counts, name)
+		}
+	}
 }
 
 // Load reads what earlier searches of a system have tried from the directory of runs.

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -14,9 +15,11 @@ const (
 	// gap is the planned time between two actions of which the second waits for the first. The run
 	// takes as much longer as the actions do.
 	gap = 20 * time.Millisecond
-	// windowWait is how long a strike waits for its window, which may open only after an election.
-	// promptWait replaces it for a window that opens at once or never.
-	windowWait, promptWait = 3 * time.Second, 500 * time.Millisecond
+	// windowElections is the number of election timeouts for which a strike waits for its window, in
+	// addition to windowWait, in which a node can start. promptWait replaces both for a window that
+	// opens at once or never.
+	windowElections        = 2
+	windowWait, promptWait = 2 * time.Second, 500 * time.Millisecond
 )
 
 // builder writes scenarios as the steps of a plan, in the order of their actions.
@@ -25,6 +28,7 @@ type builder struct {
 	rng      *rand.Rand
 	steps    []nemesis.Step
 	now      time.Duration // time of the next action
+	longest  time.Duration // bounds an outage, so that a scenario fits into the run
 	scenario string        // name of the current scenario
 }
 
@@ -36,37 +40,28 @@ func (b *builder) add(c Cell) {
 	b.scenario = c.Name()
 	o := c.window.open(b)
 	strike := b.begin(c.strike.fault, c.aim)
-	b.steps[strike].During, b.steps[strike].Within = c.window.during, windowWait
+	b.steps[strike].During = c.window.during
+	b.steps[strike].Within = windowWait + windowElections*b.Election
 	if c.window.prompt {
 		b.steps[strike].Within = promptWait
 	}
 	b.end(o.holds...)
-	b.wait(50*time.Millisecond, 500*time.Millisecond)
+	b.outage(50 * time.Millisecond)
 	struck := append([]step{strike}, o.requests...)
 	// Requests and changes of the members need a majority to end.
 	needsMajority := len(o.requests)+len(o.newcomers) > 0 || c.strike.fault == remove
-	if !c.demand.mayOverlap || c.aim != subject || needsMajority {
+	if c.aim != subject || needsMajority || b.KeepMajority {
 		b.end(struck...)
 		struck = nil
 	}
-	demand := c.demand.begin(b)
-	b.end(struck...)
-	b.wait(100*time.Millisecond, 300*time.Millisecond)
-	b.end(demand)
+	b.leaveBareMajority(others, struck...)
 	b.end(o.newcomers...)
-}
-
-// finish restarts all nodes at the end of the run, since many bugs leave data from which a node
-// cannot start.
-func (b *builder) finish() {
-	b.scenario = ""
-	b.end(b.hold(killAll, nemesis.All, "when", "last")...)
 }
 
 // begin plans the injection of a fault. params alternates keys and values.
 func (b *builder) begin(fault string, target nemesis.Target, params ...string) step {
 	s := nemesis.Step{ID: len(b.steps) + 1, Fault: fault, Target: target, At: b.now,
-		Seed: b.rng.Uint64(), Scenario: b.scenario}
+		Seed: b.rng.Uint64(), Scenario: b.scenario, KeepMajority: b.KeepMajority}
 	for pair := range slices.Chunk(params, 2) {
 		if s.Params == nil {
 			s.Params = nemesis.Params{}
@@ -99,6 +94,13 @@ func (b *builder) together() { b.now -= gap }
 // wait plans a pause of a random length.
 func (b *builder) wait(least, most time.Duration) {
 	b.now += (least + time.Duration(b.rng.Int64N(int64(most-least)))).Round(time.Millisecond)
+}
+
+// outage plans the time for which a node stays away: a tenth of an election timeout to two, drawn
+// log-uniformly, and no less than least.
+func (b *builder) outage(least time.Duration) {
+	d := time.Duration(float64(b.Election) / 10 * math.Pow(20, b.rng.Float64()))
+	b.now += max(least, min(d, b.longest)).Round(time.Millisecond)
 }
 
 // anyRole returns the leader or a follower.

@@ -33,10 +33,9 @@ type Progress struct {
 
 // Run is the part of a run that scenarios determine.
 type Run struct {
-	Plan nemesis.Schedule
-	// OneClient says that the run must have a single client.
-	OneClient bool
-	cells     []Cell
+	// Plan includes the ending.
+	Plan  nemesis.Schedule
+	cells []Cell
 }
 
 // Next returns a run with the least tried cells that are possible in a cluster, as many as fit into
@@ -44,17 +43,16 @@ type Run struct {
 func (p *Progress) Next(k Cluster, limit time.Duration, rng *rand.Rand) (r Run, ok bool) {
 	left := slices.DeleteFunc(Cells(), func(c Cell) bool { return c.Obstacle(k) != "" })
 	rng.Shuffle(len(left), func(i, j int) { left[i], left[j] = left[j], left[i] })
-	b := builder{Cluster: k, rng: rng, now: quiet}
+	b := builder{Cluster: k, rng: rng, now: quiet, longest: limit / 5}
 	for len(left) > 0 {
 		next, longer := p.leastTried(left), b
 		longer.add(next)
-		if longer.now+2*gap > limit { // finish needs that time
+		if longer.now+finishTime > limit {
 			break
 		}
-		b, r.OneClient = longer, next.demand.oneClient
+		b = longer
 		r.cells, p.running = append(r.cells, next), append(p.running, next)
-		left = slices.DeleteFunc(left,
-			func(c Cell) bool { return c == next || c.demand.oneClient != r.OneClient })
+		left = slices.DeleteFunc(left, func(c Cell) bool { return c == next })
 	}
 	b.finish()
 	r.Plan.Steps = b.steps
@@ -62,13 +60,12 @@ func (p *Progress) Next(k Cluster, limit time.Duration, rng *rand.Rand) (r Run, 
 }
 
 // leastTried returns the cell that was tried least often. Among such cells it prefers a strike that
-// is new to its window, then a strike at the subject, and then a demand that is new to the window,
-// so that a short search sees some of everything.
+// hits the subject, and then the least tried window and strike, so that a short search sees some of
+// everything.
 func (p *Progress) leastTried(cells []Cell) Cell {
 	// A cell with some parts left out stands for all cells that have the other parts.
 	groups := func(c Cell) []Cell {
-		return []Cell{c, {c.window, c.strike, c.aim, nil}, {window: c.window},
-			{window: c.window, demand: c.demand}, {strike: c.strike}}
+		return []Cell{c, {window: c.window}, {strike: c.strike}}
 	}
 	tried := map[Cell]int{}
 	for _, c := range Cells() {
@@ -83,8 +80,7 @@ func (p *Progress) leastTried(cells []Cell) Cell {
 	}
 	rank := func(c Cell) []int {
 		g := groups(c)
-		return []int{tried[g[0]], tried[g[1]], min(slices.Index(aims, c.aim), 1), tried[g[2]],
-			tried[g[3]], tried[g[4]]}
+		return []int{tried[g[0]], min(slices.Index(aims, c.aim), 1), tried[g[1]], tried[g[2]]}
 	}
 	return slices.MinFunc(cells, func(a, b Cell) int { return slices.Compare(rank(a), rank(b)) })
 }
@@ -133,7 +129,7 @@ func (p *Progress) Table(clusters []Cluster) (table []report.Scenario) {
 	for _, c := range Cells() {
 		n := p.total(c)
 		cell := report.Scenario{Name: c.Name(), Window: c.window.title, Strike: c.strike.name,
-			Aim: string(c.aim), Demand: c.demand.title, Tried: n.Tried, Hit: n.Hit, Missed: n.Missed}
+			Aim: string(c.aim), Demand: demand, Tried: n.Tried, Hit: n.Hit, Missed: n.Missed}
 		if !slices.ContainsFunc(clusters, func(k Cluster) bool { return c.Obstacle(k) == "" }) {
 			cell.NotPossible = c.Obstacle(clusters[0])
 		}

@@ -20,7 +20,7 @@ const limit = 5 * time.Second
 
 // clusterWith returns a cluster that has the given faults, or all faults if none is given.
 func clusterWith(faults ...string) Cluster {
-	return Cluster{Nodes: 3, Snapshots: true, Lacks: func(fault string) string {
+	return Cluster{Nodes: 3, Snapshots: true, Election: time.Second, Lacks: func(fault string) string {
 		if len(faults) > 0 && !slices.Contains(faults, fault) {
 			return "no " + fault
 		}
@@ -69,9 +69,6 @@ func TestEveryScenarioIsAValidPlanOfTheFaultsThatTheClusterHas(t *testing.T) {
 					t.Fatalf("%s has the fault %s, which the cluster lacks", s.Scenario, s.Fault)
 				}
 			}
-			if slices.ContainsFunc(r.cells, func(c Cell) bool { return c.demand.oneClient != r.OneClient }) {
-				t.Fatalf("a run mixes one client and many clients: %+v", r.Plan)
-			}
 			p.End(r, faultsOf(r))
 		}
 	}
@@ -112,14 +109,14 @@ func TestTableSaysWhatHappened(t *testing.T) {
 			NotPossible: s.NotPossible}
 	}
 	for name, want := range map[string]report.Scenario{
-		name(0):                             {Tried: 1, Hit: 1},
-		name(1):                             {Tried: 1, Missed: "too late"},
-		name(2):                             {Tried: 1, Missed: "the strike was skipped: no leader"},
-		name(3):                             {},
-		"catch-up/power/subject/needed":     {}, // possible in the second cluster
-		"catch-up/kill/subject/leads":       {NotPossible: "no membership-transfer"},
-		"new-leader/kill/leader/restarts":   {NotPossible: "the leader is the subject"},
-		"after-torn-write/kill/third/leads": {NotPossible: "no disk-torn"},
+		name(0):                       {Tried: 1, Hit: 1},
+		name(1):                       {Tried: 1, Missed: "too late"},
+		name(2):                       {Tried: 1, Missed: "the strike was skipped: no leader"},
+		name(3):                       {},
+		"catch-up/power/subject":      {}, // possible in the second cluster
+		"transfer/kill/subject":       {NotPossible: "no membership-transfer"},
+		"new-leader/kill/leader":      {NotPossible: "the leader is the subject"},
+		"after-torn-write/kill/third": {NotPossible: "no disk-torn"},
 	} {
 		if got[name] != want {
 			t.Errorf("%s: got %+v, want %+v", name, got[name], want)
@@ -139,7 +136,7 @@ func TestTheNextSearchBeginsWithOtherScenarios(t *testing.T) {
 		}
 		return p
 	}
-	for range 3 {
+	for range 2 {
 		p := load("a")
 		r := next(t, p, clusterWith(kill), rand.New(rand.NewPCG(1, 2))) // the same seed each night
 		for _, c := range r.cells {

@@ -1,6 +1,6 @@
 // Package scenario constructs the coincidences that a random search would wait for. A scenario
-// opens a window in which Raft is weak, strikes a node during the window, and then makes a demand
-// on the node that the window was about, the subject.
+// opens a window in which Raft is weak, strikes a node during the window, and then makes the cluster
+// depend on the node that the window was about, the subject. [End] ends any plan in that way.
 //
 // [Cells] lists all scenarios. [Progress] chooses the least tried cells, writes them as an ordinary
 // plan, and reads from the report of the run whether each strike came inside its window.
@@ -9,6 +9,7 @@ package scenario
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -53,7 +54,6 @@ type Cell struct {
 	window *window
 	strike strike
 	aim    nemesis.Target
-	demand *demand
 }
 
 // Cells returns all scenarios, including the scenarios that no store allows.
@@ -61,9 +61,7 @@ func Cells() (all []Cell) {
 	for _, w := range windows {
 		for _, aim := range aims {
 			for _, s := range strikes {
-				for _, d := range demands {
-					all = append(all, Cell{w, s, aim, d})
-				}
+				all = append(all, Cell{w, s, aim})
 			}
 		}
 	}
@@ -72,7 +70,7 @@ func Cells() (all []Cell) {
 
 // Name returns the name that the cell has in plans, histories and the directory of runs.
 func (c Cell) Name() string {
-	return strings.Join([]string{c.window.name, c.strike.name, string(c.aim), c.demand.name}, "/")
+	return strings.Join([]string{c.window.name, c.strike.name, string(c.aim)}, "/")
 }
 
 // Cluster says what the cluster of a run allows.
@@ -86,8 +84,10 @@ type Cluster struct {
 	Snapshots bool
 	// Quick says that the nodes have short timeouts.
 	Quick bool
-	// Clients is the number of clients that the user has set, or 0.
-	Clients int
+	// Election is the election timeout of the store. It is never 0.
+	Election time.Duration
+	// KeepMajority says that a majority must keep working.
+	KeepMajority bool
 }
 
 func (k Cluster) has(fault string) bool { return k.Lacks(fault) == "" }
@@ -107,10 +107,8 @@ func (c Cell) Obstacle(k Cluster) string {
 	case c.window.needsSnapshots && !k.Snapshots:
 		return "the nodes do not report snapshots: the system has no pattern for the event " +
 			"installing or snapshot_sent in their logs"
-	case c.demand.oneClient && k.Clients > 1, c.demand.manyClients && k.Clients == 1:
-		return "--concurrency sets the number of clients"
 	}
-	for _, fault := range slices.Concat(c.window.needs, []string{c.strike.fault, c.demand.fault}) {
+	for _, fault := range slices.Concat(c.window.needs, []string{c.strike.fault}) {
 		if why := k.Lacks(fault); why != "" {
 			return why
 		}

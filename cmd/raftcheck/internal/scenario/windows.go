@@ -84,7 +84,7 @@ func recovery(name, from, fault string) *window {
 	return &window{name: name, title: "a node has just recovered from " + from, during: "recovery",
 		needs: []string{fault}, open: func(b *builder) opening {
 			down := b.begin(fault, b.anyRole())
-			b.wait(100*time.Millisecond, 300*time.Millisecond)
+			b.outage(100 * time.Millisecond)
 			b.end(down)
 			return opening{}
 		}}
@@ -95,7 +95,7 @@ func recovery(name, from, fault string) *window {
 func (b *builder) leaveBehind(far bool) opening {
 	holds := b.slowFollower()
 	away := b.begin(b.killOr(cut), sameNode(holds, nemesis.Follower))
-	b.wait(200*time.Millisecond, 500*time.Millisecond)
+	b.outage(300 * time.Millisecond)
 	if far {
 		compacting := b.hold(maintenance, third)
 		b.wait(600*time.Millisecond, 900*time.Millisecond)

@@ -1,0 +1,124 @@
+package scenario
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+const (
+	// EndingTime bounds the planned time that [End] adds after the last heal of a plan. The run takes
+	// as much longer as the cluster needs.
+	EndingTime = time.Second
+	// finishTime is the part of EndingTime for [builder.finish].
+	finishTime = 600 * time.Millisecond
+	// headStart is how long before the last heals the nodes outside the bare majority are broken.
+	headStart = 50 * time.Millisecond
+	// demand describes [builder.leaveBareMajority] in the table of scenarios.
+	demand = "a bare majority that includes the subject must serve"
+)
+
+// End returns plan with the ending of every run of a search, and numbers the steps. The ending
+// begins at the last heal of plan:
+//
+//  1. Only a bare majority is healed, and must serve.
+//  2. All nodes are healed, and must serve.
+//  3. Other nodes lead in turn, without a restart.
+//  4. All nodes are restarted at once.
+//
+// A part that the cluster does not allow is left out. If a step of plan keeps a majority, so does
+// the ending. The time limit of the run must leave [EndingTime] after plan.
+func End(plan nemesis.Schedule, k Cluster, rng *rand.Rand) nemesis.Schedule {
+	b := builder{Cluster: k, rng: rng, steps: slices.Clone(plan.Steps), scenario: timing.Ending}
+	lastHeal, lastStart := quiet, time.Duration(0)
+	for _, s := range plan.Steps {
+		lastHeal, lastStart = max(lastHeal, s.At+s.For), max(lastStart, s.At)
+		b.KeepMajority = b.KeepMajority || s.KeepMajority
+	}
+	// A node that has missed a change of the members may not know the rest of the majority, so the
+	// whole cluster recovers first.
+	changed := b.uses("membership")
+	b.now = lastHeal + gap
+	if !changed && !b.KeepMajority {
+		b.now = max(lastHeal-headStart, lastStart+time.Millisecond)
+	}
+	if k.Nodes >= 3 || changed {
+		// Mostly the majority has the node that was hurt last.
+		b.leaveBareMajority([]nemesis.Target{others, others, others, nemesis.Minority}[rng.IntN(4)])
+	}
+	b.now = max(b.now, lastHeal+gap)
+	b.finish()
+	plan.Steps = b.steps
+	return plan.Number()
+}
+
+// leaveBareMajority breaks the outsiders, and then heals the steps that are still in force. The
+// nemesis heals the outsiders only when clients are served.
+func (b *builder) leaveBareMajority(outsiders nemesis.Target, inForce ...step) {
+	var broken []step
+	if fault, ok := b.oneOf(kill, kill, pause, cut); ok {
+		broken = append(broken, b.begin(fault, outsiders))
+	}
+	b.end(inForce...)
+	b.wait(100*time.Millisecond, 300*time.Millisecond)
+	b.end(broken...)
+}
+
+// finish lets other nodes lead, and restarts all nodes, since many bugs leave data from which a
+// node cannot start. The nemesis begins each step only when the cluster has recovered.
+func (b *builder) finish() {
+	b.scenario = timing.Ending
+	b.changeLeaders()
+	restarts := []string{killAll}
+	if !b.has(killAll) {
+		restarts = []string{kill}
+	}
+	if b.uses("disk") { // otherwise the run does without the slower disk that can fail
+		restarts = append(restarts, powerLoss)
+	}
+	if fault, ok := b.oneOf(restarts...); ok && !b.KeepMajority {
+		b.end(b.begin(fault, nemesis.All))
+	}
+}
+
+// changeLeaders changes the leader several times. No process ends, so a process may lead again with
+// what it remembers of an earlier term.
+func (b *builder) changeLeaders() {
+	turn := func(fault string, target nemesis.Target) {
+		s := b.begin(fault, target)
+		b.wait(50*time.Millisecond, 150*time.Millisecond)
+		b.end(s)
+	}
+	switch {
+	case b.Leaderless:
+	case b.Nodes >= 2 && b.has(transfer):
+		turn(transfer, subject)
+		turn(transfer, nemesis.Follower)
+		turn(transfer, nemesis.Follower)
+	case b.Nodes >= 3:
+		for range 2 { // each turn costs an election
+			if fault, ok := b.oneOf(pause, cut); ok {
+				turn(fault, nemesis.Leader)
+			}
+		}
+	}
+}
+
+// oneOf draws one of the faults that the cluster has; ok is false if it has none of them.
+func (b *builder) oneOf(faults ...string) (fault string, ok bool) {
+	faults = slices.DeleteFunc(faults,
+		func(f string) bool { return !b.has(f) || f == cut && b.Nodes < 3 })
+	if len(faults) == 0 {
+		return "", false
+	}
+	return faults[b.rng.IntN(len(faults))], true
+}
+
+// uses reports whether the steps have a fault of a family, other than a transfer of leadership.
+func (b *builder) uses(family string) bool {
+	return slices.ContainsFunc(nemesis.Schedule{Steps: b.steps}.Faults(),
+		func(f nemesis.Fault) bool { return f.Family() == family && f.Name() != transfer })
+}

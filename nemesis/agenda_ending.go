@@ -1,0 +1,46 @@
+package nemesis
+
+import (
+	"slices"
+
+	"github.com/raftcheck/raftcheck/internal/timing"
+)
+
+// The ending of a plan is a scenario that also keeps its place after the steps of no scenario,
+// however late they are. These steps never wait for the ending.
+
+// inEnding reports whether s is a step of the ending.
+func (s Step) inEnding() bool { return s.Scenario == timing.Ending }
+
+// waitsForPlan reports whether p is a step of the ending whose next action has to wait for an
+// earlier step. An injection that is planned before the heal of some step waits only until the
+// earlier steps are injected, so that the nodes come back to a cluster that needs them.
+func (a *agenda) waitsForPlan(p *planned) bool {
+	if !p.step.inEnding() {
+		return false
+	}
+	at := p.step.At
+	if p.heal {
+		at += p.step.For
+	}
+	injected, healed, overlaps := true, true, false
+	for _, q := range a.steps {
+		comesAfter := q.step.At >= p.step.At || q.fault.when == last || q.again && !q.heal
+		if q.over || q.inScenario() || comesAfter {
+			continue
+		}
+		injected = injected && q.heal
+		if q.step.At+q.step.For > at {
+			overlaps = true
+		} else {
+			healed = false
+		}
+	}
+	return !injected || !healed && (p.heal || !overlaps)
+}
+
+// isOfSearch reports whether a search has drawn the plan. Another run may be replaying it.
+func (a *agenda) isOfSearch() bool {
+	return a.times.Stall > 0 ||
+		slices.ContainsFunc(a.steps, func(p *planned) bool { return p.step.inEnding() })
+}
