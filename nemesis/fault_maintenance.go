@@ -23,7 +23,7 @@ func maintenances() []fault {
 		configure: func(s *settings) injector {
 			work, _ := s.text("work", "which work, as the system calls it")
 			return repeated(aimed(maintain(work)), rhythm{on: time.Millisecond,
-				least: 20 * time.Millisecond})(s)
+				least: 20 * time.Millisecond, varies: true})(s)
 		}}}
 }
 

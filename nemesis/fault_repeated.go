@@ -20,6 +20,9 @@ type rhythm struct {
 	on, off, least time.Duration
 	// moves says that the target is resolved again each time; otherwise the nodes stay the same.
 	moves bool
+	// varies says that the injections are independent: each makes its own random choices, and a
+	// failure on one node does not spare the other nodes.
+	varies bool
 }
 
 func flap() fault {
@@ -132,8 +135,16 @@ func (l *loop) strike(ctx context.Context) (all Effect, err error) {
 			return all, err
 		}
 	}
+	if l.varies && l.times > 1 {
+		l.step.Seed, l.step.Chosen = l.step.rng().Uint64(), nil
+	}
+	failures := 0
 	for i, id := range l.nodes {
 		eff, err := l.inject(ctx, l.env, l.step.part(i*repeatStride).at(Target(id)))
+		if err != nil && l.varies && failures < len(l.nodes)-1 {
+			failures++
+			continue
+		}
 		all = together(all, eff)
 		if all.Evidence = eff.Evidence; err != nil {
 			return all, err
