@@ -176,6 +176,9 @@ func (a *agenda) isTooLate(p *planned, now time.Duration) bool {
 	case a.times.LastStart > 0 && now >= a.times.LastStart, a.isStalled(p, now):
 		return true
 	}
+	if p.fault.when == inTurn { // such a step is retried only if the run would lack its fault
+		return p.again && a.tested[p.step.Fault]
+	}
 	return a.isHurried(p, now) && a.tested[p.step.Fault] && (a.deposed || !p.deposes)
 }
 
@@ -198,6 +201,9 @@ func (a *agenda) isHurried(p *planned, now time.Duration) bool {
 // fault waits until no other fault is open, and a fault with when=last until all other faults are
 // over.
 func (a *agenda) mustWait(p *planned) bool {
+	if a.followsUnfinished(p) {
+		return true
+	}
 	open := 0
 	for _, q := range a.steps {
 		waits := !q.over && !q.open && !q.heal && !q.again // not started yet

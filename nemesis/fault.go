@@ -157,13 +157,14 @@ type fault struct {
 	params        Params
 	chosenTargets []Target      // replaces targets unless nil
 	duration      time.Duration // 0 for the duration in the plan
-	when          string        // throughout or last; empty for a fault that comes in rounds
+	when          string        // the parameter "when"; empty for a fault that comes in rounds
 }
 
 // The values of the parameter "when". A drawn plan has such a fault only once.
 const (
 	throughout = "throughout" // beside all others
 	last       = "last"       // after all others
+	inTurn     = "in-turn"    // after the earlier steps with this value
 )
 
 // majorityRule says when a fault leaves a majority of the members working.

@@ -66,9 +66,9 @@ func memberships() []fault {
 	learner.lacks, learner.spares = lacksLearners, one
 	demote := change("demote", "a member becomes a learner, and later votes again", 3,
 		onMembers(removeMember(true)), Leader, Follower)
-	demote.lacks = func(s sut.System) string { return cmp.Or(lacksLearners(s), lacksJointChange(s)) }
+	demote.lacks = lacksDemotion
 	return []fault{add, remove, replace, rotate, swap, transfer, exchange, crash, learner, demote,
-		beside, race}
+		beside, race, memberStep()}
 }
 
 // onePerMember returns n, for faults that need a spare node for each member.
@@ -90,6 +90,8 @@ func lacksMembership(s sut.System) string {
 func lacksLearners(s sut.System) string {
 	return missingUnless(capability.Of(s).Learning != nil, sut.FeatureLearners)
 }
+
+func lacksDemotion(s sut.System) string { return cmp.Or(lacksLearners(s), lacksJointChange(s)) }
 
 func lacksTransfer(s sut.System) string {
 	return missingUnless(capability.Of(s).Transferring != nil, sut.FeatureTransfer)
@@ -211,6 +213,9 @@ func replaceMember(
 	able, err := env.reachable(target, dead[target[0]])
 	if err == nil {
 		err = env.checkMajority(c.step, dead)
+	}
+	if err == nil && env.members.open != nil {
+		err = errOpenStep
 	}
 	if err == nil && (len(able) < len(target) || !subset(target, env.ids())) {
 		err = Skip("some of %v have left or were killed meanwhile", target)

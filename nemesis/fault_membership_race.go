@@ -30,6 +30,11 @@ func raceAdmins(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) 
 	}
 	env.members.change.Lock()
 	defer env.members.change.Unlock()
+	if env.members.open != nil {
+		return Effect{Undo: func(ctx context.Context) (any, error) {
+			return env.release(ctx, held, nil)
+		}}, errOpenStep
+	}
 	now := env.ids()
 	addFirst := env.addFirst(newcomers)
 	_, err = env.leader(ctx)
@@ -47,7 +52,8 @@ func raceAdmins(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) 
 	var unknown [2]bool
 	for i, want := range [][]sut.NodeID{added, removed} {
 		both.Go(func() { // either may be refused
-			_, unknown[i], _ = env.requestMembers(ctx, want, nil, retry{defaultRetry.try, defaultRetry.try})
+			_, unknown[i], _ = env.requestMembers(ctx, want, env.topology().Learners,
+				retry{defaultRetry.try, defaultRetry.try})
 		})
 	}
 	both.Wait()

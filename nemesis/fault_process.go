@@ -31,7 +31,8 @@ func processes() []fault {
 	frozen.needs = []string{wire.FreezeProcesses}
 	return []fault{
 		paused, killed,
-		process("kill-all", "all processes are killed at once", history.EndsProcess, kill, All),
+		process("kill-all", "all processes are killed at once", history.EndsProcess,
+			withLearners(kill), All),
 		killLoop(),
 		process("stop", "the process gets SIGTERM, as from its operator, and is started again",
 			history.EndsProcess, terminate, some...),
@@ -168,7 +169,7 @@ func revive(ctx context.Context, env *Env, id sut.NodeID) error {
 	late := poll(ctx, func() bool {
 		var st cluster.State
 		st, err = host.State(ctx)
-		absent := !env.topology().IsMember(id) || env.members.isLost(id)
+		absent := !env.topology().IsMember(id) || env.members.isLost(id) || env.members.isUnstarted(id)
 		switch {
 		case err != nil || st == cluster.Running || st == cluster.Gone && absent:
 			return true

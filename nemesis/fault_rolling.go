@@ -30,10 +30,17 @@ func upgrade() fault {
 		doc:     "the nodes are restarted one after the other with the build of --upgrade-to",
 		harms:   history.RestartsProcess,
 		targets: []Target{Minority, All}, needs: []string{wire.SignalProcesses},
-		configure: fixed(restartInTurn("upgraded", func(host cluster.Host) bool {
-			u, able := host.(cluster.Upgrader)
-			return able && u.Upgrade() // otherwise it already runs the new build
+		configure: fixed(withLearners(func(ctx context.Context, env *Env, step Step) (Effect, error) {
+			env.members.upgrading.Store(true)
+			return restartInTurn("upgraded", useNewBuild)(ctx, env, step)
 		}))}
+}
+
+// useNewBuild makes the next process of a host run the new build. It reports whether that is a
+// change.
+func useNewBuild(host cluster.Host) bool {
+	u, able := host.(cluster.Upgrader)
+	return able && u.Upgrade()
 }
 
 // restartInTurn returns an injector that restarts nodes one after the other. It calls prepare
@@ -42,7 +49,7 @@ func restartInTurn(what string, prepare func(cluster.Host) bool) injector {
 	return aimed(func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 		var done []sut.NodeID
 		for i, id := range nodes {
-			if !prepare(env.Cluster.Host(id)) {
+			if !prepare(env.Cluster.Host(id)) || !env.topology().IsMember(id) {
 				continue
 			}
 			one, err := terminate(ctx, env, c.step.part(i).at(Target(id)))

@@ -34,7 +34,7 @@ func (e *Env) majorityWith(more impacts) bool {
 		if h.noClients || h.moved || h.declared.Any(cutsClients) {
 			return false // clients may need this node
 		}
-		down[id] = h.isUnreliable()
+		down[id] = h.isUnreliable() || e.members.isUnstarted(id)
 		for _, l := range slices.Concat(h.cutLinks(id), h.degradedLinks(id)) {
 			cut[l] = true
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -16,7 +17,14 @@ import (
 
 // members records the members of the cluster as faults change them.
 type members struct {
-	change longMutex // one change at a time
+	change longMutex // one change at a time; guards open and strayLearner
+	open   *openStep // nil if all single steps are settled
+	// strayLearner says that the store may have a learner that is not in learners. Nodes name only
+	// voters, so a learner is given up if the request to add or remove it has an unknown outcome.
+	strayLearner bool
+
+	// upgrading says that an upgrade has begun. From then on nodes join with the new build.
+	upgrading atomic.Bool
 
 	mu     sync.Mutex // guards the fields below
 	voters []sut.NodeID
@@ -30,6 +38,8 @@ type members struct {
 	// must not use them as newcomers.
 	reserved map[sut.NodeID]bool
 	changed  bool // the members have changed at least once
+	// unstarted is a newcomer that may be a member already, and that only its step may start.
+	unstarted sut.NodeID
 }
 
 // list returns the members. The caller owns the slice.
@@ -154,7 +164,8 @@ func (m *members) isReserved(id sut.NodeID) bool {
 // stopped or reserved. The caller must release them with [members.reserve]. It prefers nodes that
 // never were members if fresh is set, and other nodes otherwise.
 func (e *Env) newcomers(n int, fresh bool) ([]sut.NodeID, error) {
-	now := e.ids()
+	t := e.topology()
+	now := union(t.Voters, t.Learners)
 	e.members.mu.Lock()
 	defer e.members.mu.Unlock()
 	var preferred, others []sut.NodeID
@@ -192,6 +203,9 @@ func (e *Env) start(ctx context.Context, id sut.NodeID, members []sut.NodeID) er
 // startProcess restarts a former member that keeps its disk, and starts any other node as how says.
 func (e *Env) startProcess(ctx context.Context, id sut.NodeID, how sut.Joining) error {
 	host := e.Cluster.Host(id)
+	if e.members.upgrading.Load() {
+		useNewBuild(host)
+	}
 	e.members.mu.Lock()
 	known := e.members.joined[id]
 	e.members.mu.Unlock()
@@ -229,4 +243,16 @@ func (e *Env) joining(id sut.NodeID, voters []sut.NodeID) sut.Joining {
 	}
 	learners := without(e.topology().Learners, union(voters, one))
 	return m.Joining(self, append(members, among(learners)...), e.nodes())
+}
+
+// withLearners returns an injector for which the target [All] includes the learners.
+func withLearners(inject injector) injector {
+	return func(ctx context.Context, env *Env, step Step) (Effect, error) {
+		if t := env.topology(); step.Target == All {
+			for _, id := range without(t.Learners, t.Voters) {
+				step.Target += "+" + Target(id)
+			}
+		}
+		return inject(ctx, env, step)
+	}
 }

@@ -127,6 +127,9 @@ type MemberOp struct {
 // errDeposed cancels a request to a node that is no longer the leader.
 var errDeposed = errors.New("it is no longer the leader")
 
+// errOpenStep skips a change that would start from members that are in doubt.
+var errOpenStep = Skip("an earlier change of the members was not seen to complete")
+
 // recordChange records op, calls do, and records the result.
 func (e *Env) recordChange(via sut.NodeID, op MemberOp, do func() error) error {
 	note := func(kind string, err error) {
@@ -202,6 +205,9 @@ func (e *Env) setMembers(ctx context.Context, want []sut.NodeID, p retry) error 
 	if len(want) == 0 {
 		return Skip("%v are the last members", e.ids())
 	}
+	if e.members.open != nil {
+		return errOpenStep
+	}
 	want = sorted(want)
 	rollback := e.members.begin(want)
 	learners := without(e.topology().Learners, want)
@@ -227,16 +233,7 @@ func (e *Env) requestMembers(
 	err = errors.New("no node leads")
 	late := e.askLeader(ctx, func(leader sut.NodeID) bool {
 		via = leader
-		op := MemberOp{Op: "set-members", Members: want, Learners: learners}
-		err = e.recordChange(via, op, func() error {
-			ctx, cancel := e.whileLeader(ctx, via, p.try)
-			defer cancel()
-			err := e.askForMembers(ctx, via, want, learners)
-			if err != nil && errors.Is(context.Cause(ctx), errDeposed) {
-				err = fmt.Errorf("%w: %w", errDeposed, err)
-			}
-			return err
-		})
+		err = e.sendMembers(ctx, via, want, learners, p.try)
 		unknown = unknown || err != nil && !sut.Definite(err)
 		return err == nil || errors.Is(err, errors.ErrUnsupported) && !unknown
 	})
@@ -247,6 +244,22 @@ func (e *Env) requestMembers(
 		err = Skip("%v", err)
 	}
 	return via, unknown, err
+}
+
+// sendMembers sends and records one request for the given members, which may take as long as limit.
+func (e *Env) sendMembers(
+	ctx context.Context, via sut.NodeID, want, learners []sut.NodeID, limit time.Duration,
+) error {
+	op := MemberOp{Op: "set-members", Members: want, Learners: learners}
+	return e.recordChange(via, op, func() error {
+		ctx, cancel := e.whileLeader(ctx, via, limit)
+		defer cancel()
+		err := e.askForMembers(ctx, via, want, learners)
+		if err != nil && errors.Is(context.Cause(ctx), errDeposed) {
+			err = fmt.Errorf("%w: %w", errDeposed, err)
+		}
+		return err
+	})
 }
 
 // askLeader calls ask for the node that leads, again and again until ask returns true. It returns
@@ -301,6 +314,9 @@ func (e *Env) recordMembers(ctx context.Context, via sut.NodeID) {
 // refresh reads the members from the leader if the outcome of a change is unknown. It is called
 // when everything else is healed.
 func (e *Env) refresh(ctx context.Context) error {
+	if o := e.members.open; e.settle(ctx) != nil && o.done {
+		e.closeStep(o.after) // the checkers report nodes that disagree or do not answer
+	}
 	if len(e.topology().Joint) == 0 {
 		return nil
 	}

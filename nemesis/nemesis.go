@@ -234,6 +234,7 @@ func (n *Nemesis) Do(ctx context.Context, op history.Op) history.Op {
 	n.env.ledger.begin(v.Step)
 	if v.Action == "heal" {
 		n.heal(ctx, &v)
+		n.env.reviewMembers(ctx)
 	} else {
 		n.inject(ctx, &v)
 	}

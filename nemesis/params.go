@@ -131,8 +131,8 @@ func (s *settings) read(f fault) fault {
 		}
 	}
 	f.duration, _ = s.duration("for", "how long it lasts", time.Millisecond, time.Hour)
-	f.when, _ = s.choice("when", "it comes only once, beside all other faults or after them",
-		throughout, last)
+	f.when, _ = s.choice("when", "it comes only once: beside all other faults, after them, or "+
+		"after earlier such steps", throughout, last, inTurn)
 	if f.custom != nil && f.when == throughout {
 		f.solitary = false // otherwise no other fault would ever begin
 	}

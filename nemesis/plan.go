@@ -325,23 +325,27 @@ func (s Schedule) Spares(n int) int {
 			}
 		}
 	}
-	return few + min(lost, maxLost)
+	return few + s.growth() + min(lost, maxLost)
 }
 
 // maxLost bounds the number of spare nodes that replace nodes with lost disks.
 const maxLost = 3
 
-// AtOnce returns the largest number of steps that overlap.
+// AtOnce returns the largest number of steps that overlap. The steps that take turns count as one
+// step that overlaps all others, since they may take much longer than planned.
 func (s Schedule) AtOnce() int {
 	most := 0
 	for _, a := range s.Steps {
 		n := 0
 		for _, b := range s.Steps {
-			if b.At <= a.At && a.At < b.At+b.For {
+			if b.At <= a.At && a.At < b.At+b.For && !b.takesTurns() {
 				n++
 			}
 		}
 		most = max(most, n)
+	}
+	if slices.ContainsFunc(s.Steps, Step.takesTurns) {
+		most++
 	}
 	return most
 }
