@@ -59,8 +59,8 @@ func Faults() []Fault { return Catalog{}.Faults() }
 func (c Catalog) Faults() []Fault {
 	var all []Fault
 	for _, f := range slices.Concat(
-		partitions(), processes(), networks(), messageFaults(), clockFaults(), disks(), resources(),
-		memberships(), maintenances(), reactions(), operators(),
+		partitions(), processes(), networks(), messageFaults(), clockFaults(), disks(), diskPoints(),
+		resources(), memberships(), maintenances(), reactions(), operators(),
 	) {
 		all = append(all, f)
 	}

@@ -192,14 +192,7 @@ func failPower(torn bool, fileSystem string) injector {
 		})
 		env.ledger.set(c.step.piece(), forEach(nodes, dead)) // the power failure kills them
 		eff := Effect{Nodes: nodes, Undo: env.undo(c.step.piece())}
-		lost, err := onHosts(env, nodes,
-			func(id sut.NodeID, disk cluster.DiskBreaker) (cluster.PowerLost, error) {
-				took, err := disk.FailPower(ctx, how)
-				if err == nil {
-					err = expect(ctx, env, id, cluster.Gone)
-				}
-				return took, err
-			})
+		lost, err := env.cutPower(ctx, nodes, how)
 		tornWrites := 0
 		for _, took := range lost {
 			tornWrites += took.Torn
@@ -212,6 +205,19 @@ func failPower(torn bool, fileSystem string) injector {
 			eff.Evidence = map[string]any{"lost": lost, "file_system": how.FileSystem}
 		}
 		return eff, asSkip(err)
+	})
+}
+
+// cutPower cuts the power of nodes, and returns what each has lost.
+func (e *Env) cutPower(
+	ctx context.Context, nodes []sut.NodeID, how cluster.PowerFailure,
+) (map[sut.NodeID]cluster.PowerLost, error) {
+	return onHosts(e, nodes, func(id sut.NodeID, disk cluster.DiskBreaker) (cluster.PowerLost, error) {
+		lost, err := disk.FailPower(ctx, how)
+		if err == nil {
+			err = expect(ctx, e, id, cluster.Gone)
+		}
+		return lost, err
 	})
 }
 

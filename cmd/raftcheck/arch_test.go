@@ -194,7 +194,8 @@ func within(path, dir string) bool { return path == dir || strings.HasPrefix(pat
 // that package, without the ones below it.
 func (r *rule) allows(path string) bool {
 	if inner, ok := strings.CutPrefix(path, module); ok {
-		if inner == "internal/topology" || inner == "internal/shell" { // for all layers but the node
+		if slices.Contains([]string{"internal/topology", "internal/shell", "internal/diskpoint"},
+			inner) { // for all layers but the node
 			return !within(r.path, "node") && !within(r.path, "cmd/raftnode")
 		}
 		if inner == "internal/capability" { // the private part of package sut

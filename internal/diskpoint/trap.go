@@ -3,8 +3,6 @@ package diskpoint
 import "time"
 
 const (
-	// FaultPrefix begins the names of the faults that set traps.
-	FaultPrefix = "disk-point-"
 	// TriedChoice is the name under which the choices of a step hold [Trap.Tried].
 	TriedChoice = "tried"
 	// Op is the agent's operation that takes a [Trap] and returns its [Hit].

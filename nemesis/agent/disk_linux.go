@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/internal/diskpoint"
 	"github.com/raftcheck/raftcheck/internal/handover"
 	"github.com/raftcheck/raftcheck/nemesis/agent/crashfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
@@ -46,7 +47,7 @@ func (d *disks) family() op.Family {
 			wire.OpDiskOpen: op.Takes(d.open), wire.OpDiskMount: op.Takes(d.mount),
 			wire.OpDiskSet: op.Takes(d.set), wire.OpDisk: d.look,
 			wire.OpDiskCrash: op.Takes(d.crash), wire.OpDiskDamage: op.Takes(d.damage),
-			wire.OpDiskRestore: d.restore, wire.OpDiskCopy: d.copy,
+			wire.OpDiskRestore: d.restore, wire.OpDiskCopy: d.copy, diskpoint.Op: op.Takes(d.trap),
 		}}
 }
 
@@ -260,6 +261,14 @@ func (d *disks) set(_ context.Context, args wire.DiskFaults) (any, error) {
 	}
 	disk.Set(args)
 	return result(disk), nil
+}
+
+func (d *disks) trap(_ context.Context, args diskpoint.Trap) (any, error) {
+	disk, err := d.opened()
+	if err != nil {
+		return nil, err
+	}
+	return disk.Trap(args), nil
 }
 
 func (d *disks) look(context.Context, json.RawMessage) (any, error) {

@@ -6,15 +6,18 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/internal/diskpoint"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// diskExcuse records when a node may exit because of its disk: while the disk returns errors, and
-// while its files are damaged. The two faults can end at different times.
+// diskExcuse records when a node may exit because of its disk: while the disk returns errors or
+// has a trap that the node can notice, and while its files are damaged. The faults can end
+// at different times.
 type diskExcuse struct {
 	mu              sync.Mutex // guards the fields below
 	broken, damaged bool
-	healed          time.Time // when broken or damaged was last cleared
+	traps           map[string]bool // by ID
+	healed          time.Time       // when one of them last ended
 }
 
 // diskGrace is how long after its disk was healed a node may still exit because of it.
@@ -30,10 +33,27 @@ func (b *diskExcuse) set(what *bool, is bool) {
 	*what = is
 }
 
+// setTrap records that a trap is set or removed. A trap that caught nothing leaves no excuse.
+func (b *diskExcuse) setTrap(id string, isSet, caught bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.traps == nil {
+		b.traps = map[string]bool{}
+	}
+	if isSet {
+		b.traps[id] = true
+		return
+	}
+	if b.traps[id] && caught {
+		b.healed = time.Now()
+	}
+	delete(b.traps, id)
+}
+
 func (b *diskExcuse) excuses(at time.Time) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.broken || b.damaged || at.Before(b.healed.Add(diskGrace))
+	return b.broken || b.damaged || len(b.traps) > 0 || at.Before(b.healed.Add(diskGrace))
 }
 
 // DiskExcuses reports whether a node that exited at the given time may have done so because of its
@@ -82,6 +102,19 @@ func (h *Host) BreakDisk(
 		h.disk.set(&h.disk.broken, false)
 	}
 	return countsOf(res), h.failed("break the disk of", err)
+}
+
+// TrapDisk sets or removes a trap, and returns what it has caught. It serves raftcheck's own
+// faults.
+func (h *Host) TrapDisk(ctx context.Context, t diskpoint.Trap) (hit diskpoint.Hit, err error) {
+	if t.Action == diskpoint.Fail || t.Action == diskpoint.Hang {
+		h.disk.setTrap(t.ID, true, false)
+	}
+	err = h.Agent.Call(ctx, diskpoint.Op, t, &hit)
+	if err == nil && t.Action == "" {
+		h.disk.setTrap(t.ID, false, hit.Point != "")
+	}
+	return hit, h.failed("set a trap on the disk of", err)
 }
 
 func countsOf(r wire.DiskResult) cluster.DiskCounts {

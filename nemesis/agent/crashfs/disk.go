@@ -2,7 +2,7 @@
 
 // Package crashfs is a file system that simulates power failures: it passes all calls through to a
 // backing directory, and can undo everything that was not synced. It can also return errors, be
-// full, and be slow to sync.
+// full, be slow to sync, and catch a single call, see [Disk.Trap].
 //
 // After a crash the disk contains only what Linux file systems guarantee: the synced contents of
 // files, and the names that a sync has made durable. On ext4 and XFS these are usually all names
@@ -89,6 +89,7 @@ type cut struct {
 type Disk struct {
 	dir    string
 	faults atomic.Pointer[failing]
+	traps  traps
 
 	writes, syncs, errors, delayed, bytes atomic.Uint64
 
@@ -365,14 +366,13 @@ func (d *Disk) resize(ino uint64, f *os.File, from, n int64, do func() error) sy
 }
 
 // sync syncs a file or a directory. With dataOnly it is fdatasync.
-func (d *Disk) sync(ino uint64, dir, dataOnly bool) syscall.Errno {
+func (d *Disk) sync(ctx context.Context, ino uint64, dir, dataOnly bool) syscall.Errno {
 	faults := d.faults.Load()
 	d.syncs.Add(1)
 	if faults.SyncDelay > 0 {
 		d.delayed.Add(1)
-		select { // signals must not end the delay: fsync cannot be interrupted
-		case <-time.After(faults.SyncDelay):
-		case <-faults.over:
+		if e := block(ctx, faults.over, time.After(faults.SyncDelay)); e != 0 {
+			return e
 		}
 	}
 	if e := d.lock(); e != 0 {

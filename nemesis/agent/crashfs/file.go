@@ -53,16 +53,16 @@ func (h *file) Read(_ context.Context, buf []byte, offset int64) (fuse.ReadResul
 	return fuse.ReadResultFd(h.f.Fd(), offset, len(buf)), 0
 }
 
-func (h *file) Write(_ context.Context, data []byte, offset int64) (uint32, syscall.Errno) {
+func (h *file) Write(ctx context.Context, data []byte, offset int64) (uint32, syscall.Errno) {
 	n, e := h.disk.write(h.ino, h.f, data, offset)
 	if e == 0 && h.flags&syscall.O_DSYNC != 0 { // O_SYNC is that and one bit more
-		e = h.disk.sync(h.ino, false, h.flags&syscall.O_SYNC != syscall.O_SYNC)
+		e = h.disk.sync(ctx, h.ino, false, h.flags&syscall.O_SYNC != syscall.O_SYNC)
 	}
 	return uint32(n), e
 }
 
-func (h *file) Fsync(_ context.Context, flags uint32) syscall.Errno {
-	return h.disk.sync(h.ino, false, flags&fsyncData != 0)
+func (h *file) Fsync(ctx context.Context, flags uint32) syscall.Errno {
+	return h.disk.sync(ctx, h.ino, false, flags&fsyncData != 0)
 }
 
 // Flush is called when a program closes the file. That does not sync it. After a power failure,

@@ -6,18 +6,26 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
+
+	"github.com/raftcheck/raftcheck/internal/diskpoint"
 )
 
 // node is a file or a directory. Calls that it does not implement go to the backing directory.
 type node struct {
 	fs.LoopbackNode
 	disk *Disk
+	// latest saves computing the same pattern for each write.
+	latest atomic.Pointer[patternOf]
 }
+
+// patternOf is a path and its [diskpoint.Pattern].
+type patternOf struct{ path, pattern string }
 
 func (d *Disk) newRoot() (fs.InodeEmbedder, error) {
 	var st syscall.Stat_t
@@ -42,6 +50,21 @@ func (n *node) path() string {
 // ours reports whether name is our hidden directory.
 func (n *node) ours(name string) bool { return name == Hidden && n.IsRoot() }
 
+// reach is [traps.reach] for a call on the entry name, or on n itself if name is empty. The
+// kernel's own calls are at no place in the node's code, so they have no points.
+func (n *node) reach(ctx context.Context, call, name string) syscall.Errno {
+	if callerOf(ctx) == 0 {
+		return 0
+	}
+	path := filepath.Join(n.Path(n.Root()), name)
+	known := n.latest.Load()
+	if known == nil || known.path != path {
+		known = &patternOf{path, diskpoint.Pattern(path)}
+		n.latest.Store(known)
+	}
+	return n.disk.traps.reach(ctx, call, known.pattern)
+}
+
 // room returns an error if the disk is full or cannot be written.
 func (n *node) room() syscall.Errno {
 	switch faults := n.disk.Ills(); {
@@ -62,9 +85,13 @@ func (n *node) Lookup(ctx context.Context, name string, out *fuse.EntryOut,
 }
 
 // make calls do, which creates the entry name, and records the new name.
-func (n *node) make(name string, do func() (*fs.Inode, syscall.Errno)) (*fs.Inode, syscall.Errno) {
+func (n *node) make(ctx context.Context, name string, do func() (*fs.Inode, syscall.Errno),
+) (*fs.Inode, syscall.Errno) {
 	if n.ours(name) {
 		return nil, syscall.EPERM
+	}
+	if e := n.reach(ctx, diskpoint.Create, name); e != 0 {
+		return nil, e
 	}
 	if e := n.room(); e != 0 {
 		return nil, e
@@ -83,28 +110,28 @@ func (n *node) make(name string, do func() (*fs.Inode, syscall.Errno)) (*fs.Inod
 
 func (n *node) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut,
 ) (*fs.Inode, syscall.Errno) {
-	return n.make(name, func() (*fs.Inode, syscall.Errno) {
+	return n.make(ctx, name, func() (*fs.Inode, syscall.Errno) {
 		return n.LoopbackNode.Mkdir(ctx, name, mode, out)
 	})
 }
 
 func (n *node) Mknod(ctx context.Context, name string, mode, dev uint32, out *fuse.EntryOut,
 ) (*fs.Inode, syscall.Errno) {
-	return n.make(name, func() (*fs.Inode, syscall.Errno) {
+	return n.make(ctx, name, func() (*fs.Inode, syscall.Errno) {
 		return n.LoopbackNode.Mknod(ctx, name, mode, dev, out)
 	})
 }
 
 func (n *node) Symlink(ctx context.Context, target, name string, out *fuse.EntryOut,
 ) (*fs.Inode, syscall.Errno) {
-	return n.make(name, func() (*fs.Inode, syscall.Errno) {
+	return n.make(ctx, name, func() (*fs.Inode, syscall.Errno) {
 		return n.LoopbackNode.Symlink(ctx, target, name, out)
 	})
 }
 
 func (n *node) Link(ctx context.Context, target fs.InodeEmbedder, name string, out *fuse.EntryOut,
 ) (*fs.Inode, syscall.Errno) {
-	return n.make(name, func() (*fs.Inode, syscall.Errno) {
+	return n.make(ctx, name, func() (*fs.Inode, syscall.Errno) {
 		return n.LoopbackNode.Link(ctx, target, name, out)
 	})
 }
@@ -112,7 +139,7 @@ func (n *node) Link(ctx context.Context, target fs.InodeEmbedder, name string, o
 func (n *node) Create(ctx context.Context, name string, flags, mode uint32, out *fuse.EntryOut,
 ) (inode *fs.Inode, fh fs.FileHandle, fuseFlags uint32, e syscall.Errno) {
 	var f *os.File
-	inode, e = n.make(name, func() (*fs.Inode, syscall.Errno) {
+	inode, e = n.make(ctx, name, func() (*fs.Inode, syscall.Errno) {
 		made, h, _, e := n.LoopbackNode.Create(ctx, name, syscall.O_RDWR|syscall.O_EXCL, mode, out)
 		if e != 0 {
 			return nil, e
@@ -130,11 +157,38 @@ func (n *node) Create(ctx context.Context, name string, flags, mode uint32, out 
 	return inode, n.disk.newFile(f, flags), 0, 0
 }
 
+func (n *node) Write(ctx context.Context, f fs.FileHandle, data []byte, offset int64,
+) (uint32, syscall.Errno) {
+	h, ok := f.(*file)
+	if !ok {
+		return 0, syscall.EBADF
+	}
+	if e := n.reach(ctx, diskpoint.Write, ""); e != 0 {
+		return 0, e
+	}
+	return h.Write(ctx, data, offset)
+}
+
+func (n *node) Allocate(ctx context.Context, f fs.FileHandle, offset, size uint64, mode uint32,
+) syscall.Errno {
+	h, ok := f.(*file)
+	if !ok {
+		return syscall.EBADF
+	}
+	if e := n.reach(ctx, diskpoint.Allocate, ""); e != 0 {
+		return e
+	}
+	return h.Allocate(ctx, offset, size, mode)
+}
+
 // Fsync syncs the file. If a failed sync has reverted the file, it also drops the kernel's cache.
 func (n *node) Fsync(ctx context.Context, f fs.FileHandle, flags uint32) syscall.Errno {
 	h, ok := f.(fs.FileFsyncer)
 	if !ok {
 		return syscall.EBADF
+	}
+	if e := n.reach(ctx, diskpoint.Sync, ""); e != 0 {
+		return e
 	}
 	e := h.Fsync(ctx, flags)
 	if e != 0 && n.disk.Ills().Reverts {
@@ -160,18 +214,22 @@ func (n *node) Statx(context.Context, fs.FileHandle, uint32, uint32, *fuse.Statx
 	return syscall.ENOSYS
 }
 
-func (n *node) Unlink(_ context.Context, name string) syscall.Errno {
-	return n.remove(name, n.disk.undo.unlink)
+func (n *node) Unlink(ctx context.Context, name string) syscall.Errno {
+	return n.remove(ctx, name, n.disk.undo.unlink)
 }
 
-func (n *node) Rmdir(_ context.Context, name string) syscall.Errno {
-	return n.remove(name, n.disk.undo.rmdir)
+func (n *node) Rmdir(ctx context.Context, name string) syscall.Errno {
+	return n.remove(ctx, name, n.disk.undo.rmdir)
 }
 
 // remove calls do, which removes the entry name.
-func (n *node) remove(name string, do func(dir, name string) error) syscall.Errno {
+func (n *node) remove(ctx context.Context, name string, do func(dir, name string) error,
+) syscall.Errno {
 	if n.ours(name) {
 		return syscall.EPERM
+	}
+	if e := n.reach(ctx, diskpoint.Remove, name); e != 0 {
+		return e
 	}
 	if e := n.disk.lock(); e != 0 {
 		return e
@@ -182,7 +240,7 @@ func (n *node) remove(name string, do func(dir, name string) error) syscall.Errn
 	return errno(err)
 }
 
-func (n *node) Rename(_ context.Context, name string, parent fs.InodeEmbedder, newName string,
+func (n *node) Rename(ctx context.Context, name string, parent fs.InodeEmbedder, newName string,
 	flags uint32) syscall.Errno {
 	to, ok := parent.(*node)
 	if !ok || n.ours(name) || to.ours(newName) {
@@ -190,6 +248,9 @@ func (n *node) Rename(_ context.Context, name string, parent fs.InodeEmbedder, n
 	}
 	if flags&^unix.RENAME_NOREPLACE != 0 {
 		return syscall.EINVAL
+	}
+	if e := n.reach(ctx, diskpoint.Rename, name); e != 0 {
+		return e
 	}
 	if e := n.room(); e != 0 {
 		return e
@@ -206,7 +267,10 @@ func (n *node) Rename(_ context.Context, name string, parent fs.InodeEmbedder, n
 	return errno(err)
 }
 
-func (n *node) Open(_ context.Context, flags uint32) (fs.FileHandle, uint32, syscall.Errno) {
+func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, syscall.Errno) {
+	if e := n.reach(ctx, diskpoint.Open, ""); e != 0 {
+		return nil, 0, e
+	}
 	mode := os.O_RDWR
 	if flags&syscall.O_ACCMODE == syscall.O_RDONLY {
 		mode = os.O_RDONLY
@@ -229,6 +293,9 @@ func (n *node) Open(_ context.Context, flags uint32) (fs.FileHandle, uint32, sys
 func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut,
 ) syscall.Errno {
 	if size, ok := in.GetSize(); ok {
+		if e := n.reach(ctx, diskpoint.Truncate, ""); e != 0 {
+			return e
+		}
 		h, isOpen := f.(*file)
 		if !isOpen {
 			opened, err := os.OpenFile(n.path(), os.O_RDWR, 0)
@@ -284,6 +351,9 @@ func (d *directory) Readdirent(ctx context.Context) (*fuse.DirEntry, syscall.Err
 	}
 }
 
-func (d *directory) Fsyncdir(context.Context, uint32) syscall.Errno {
-	return d.node.disk.sync(inodeOf(d.node.path()), true, false)
+func (d *directory) Fsyncdir(ctx context.Context, _ uint32) syscall.Errno {
+	if e := d.node.reach(ctx, diskpoint.Sync, ""); e != 0 {
+		return e
+	}
+	return d.node.disk.sync(ctx, inodeOf(d.node.path()), true, false)
 }

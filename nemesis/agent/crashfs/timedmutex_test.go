@@ -20,7 +20,7 @@ func TestBusy(t *testing.T) {
 			}
 		}
 		sync := func() {
-			if e := d.sync(0, true, false); e != 0 {
+			if e := d.sync(t.Context(), 0, true, false); e != 0 {
 				t.Fatal(e)
 			}
 		}

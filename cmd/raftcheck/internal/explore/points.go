@@ -5,7 +5,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
-	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/diskpoint"
@@ -58,7 +57,7 @@ func (p *Points) add(faults []report.Fault) {
 		p.tried = map[string]map[string]int{}
 	}
 	for _, f := range faults {
-		if f.Point == "" || !strings.HasPrefix(f.Name, diskpoint.FaultPrefix) {
+		if f.Point == "" {
 			continue
 		}
 		if p.tried[f.Name] == nil {

@@ -61,6 +61,9 @@ func FaultText(f Fault) string {
 	if len(f.Nodes) > 0 {
 		s += " " + strings.Join(f.Nodes, " ")
 	}
+	if f.Point != "" {
+		s += " at " + f.Point
+	}
 	if f.Outcome != Installed {
 		s += " (" + f.Outcome + ")"
 	}

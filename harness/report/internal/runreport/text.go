@@ -224,7 +224,8 @@ func (t *textWriter) leaders(ls []Leader) {
 	t.para("  ", fmt.Sprintf("leaders seen: %d; %s", len(ls), render.ListFirst(all, 12)))
 }
 
-// faultReasons says why faults did not take effect, and why some could not be healed.
+// faultReasons says at which points faults struck, why faults did not take effect, and why some
+// could not be healed.
 func (t *textWriter) faultReasons(fs []Fault) {
 	var all []render.Reason
 	for _, f := range fs {
@@ -232,7 +233,7 @@ func (t *textWriter) faultReasons(fs []Fault) {
 		if f.Healed {
 			not += " at first"
 		}
-		for _, why := range []render.Fact{{f.Outcome, f.Reason}, {not, f.HealFailed}} {
+		for _, why := range []render.Fact{{"at", f.Point}, {f.Outcome, f.Reason}, {not, f.HealFailed}} {
 			if why.Value != "" {
 				all = render.ByReason(all, f.Name+" "+why.Name+": "+why.Value, f.Name)
 			}

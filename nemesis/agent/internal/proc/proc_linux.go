@@ -189,13 +189,20 @@ func stopPending(pid int) (bool, error) {
 	if Gone(err) {
 		return true, nil
 	}
-	_, rest, ok := strings.Cut(status, "ShdPnd:")
-	if err != nil || !ok {
-		return false, err
-	}
+	return hasSignal(status, "ShdPnd:", unix.SIGSTOP), err
+}
+
+// Killed reports whether a thread will end as soon as its system call returns: its process was
+// killed, or another of its threads has exited the process.
+func Killed(tid int) bool {
+	status, _ := ReadFile(fmt.Sprintf("/proc/%d/status", tid)) // in doubt it lives
+	return hasSignal(status, "SigPnd:", unix.SIGKILL) || hasSignal(status, "ShdPnd:", unix.SIGKILL)
+}
+
+// hasSignal reports whether the set of signals in a field of /proc/PID/status contains sig.
+func hasSignal(status, field string, sig unix.Signal) bool {
+	_, rest, _ := strings.Cut(status, field)
 	var signals uint64
-	if _, err := fmt.Sscanf(rest, "%x", &signals); err != nil {
-		return false, fmt.Errorf("read the pending signals of process %d: %w", pid, err)
-	}
-	return signals&(1<<(unix.SIGSTOP-1)) != 0, nil
+	_, err := fmt.Sscanf(rest, "%x", &signals)
+	return err == nil && signals&(1<<(sig-1)) != 0
 }
