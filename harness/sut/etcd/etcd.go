@@ -12,9 +12,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"net/netip"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -42,6 +40,9 @@ const (
 // Options describes the options of [New] for users.
 const Options = "reads=linearizable|serializable, members=fixed|change (by faults), " +
 	"txns=succeed|fail (some have a step that fails, which etcd survives from 3.7 on), " +
+	"timeouts=normal|short, strict_reconfig=true|false, snapshot_count=N, max_request_bytes=N, " +
+	"batch_interval=DURATION, catchup_entries=N, compaction_batch=N, " +
+	"names=current|experimental (of the flags for the last two: 3.5 ignores the current names), " +
 	"args=FLAGS (further flags of etcd), env=NAME=VALUE (a variable for etcd), " +
 	"retries=N (a broken client: it tries each request again after half a second)"
 
@@ -52,6 +53,7 @@ type System struct {
 	retries      int
 	args         []string
 	env          map[string]string
+	options      map[string]string // see [System.set]
 
 	mu sync.Mutex // guards the fields below
 	// addresses maps the peer URLs of known nodes to their names.
@@ -63,7 +65,7 @@ type System struct {
 
 // New returns the system with some options, see [Options].
 func New(options map[string]string) (sut.System, error) {
-	s := &System{}
+	s := &System{options: map[string]string{}}
 	changing := false
 	for name, value := range options {
 		switch name {
@@ -97,7 +99,9 @@ func New(options map[string]string) (sut.System, error) {
 			}
 			s.env = map[string]string{variable: text}
 		default:
-			return nil, fmt.Errorf("etcd has no option %q; it has %s", name, Options)
+			if err := s.set(name, value); err != nil {
+				return nil, err
+			}
 		}
 	}
 	if changing {
@@ -124,39 +128,12 @@ func (s *System) Name() string {
 // ElectionTimeout implements [sut.Timing]: etcd waits between one and two election timeouts.
 func (s *System) ElectionTimeout() time.Duration { return time.Second }
 
-// Quick implements [sut.Quick]. The user's flags come last, so that they take precedence.
-func (s *System) Quick() map[string]string {
-	quick := []string{"--heartbeat-interval=20", "--election-timeout=200", "--snapshot-count=50"}
-	return map[string]string{"args": strings.Join(append(quick, s.args...), " ")}
-}
-
-// Variants implements [sut.Varied]: the members can change, some transactions fail, there is a
-// single member, or a follower that missed ten entries instead of 5,000 gets a snapshot.
-func (s *System) Variants() []sut.Variant {
-	single := s.variant(nil)
-	single.Nodes = 1
-	// Without a snapshot, a member that starts replays all membership changes.
-	replays := s.variant(map[string]string{"members": "change"}, "--snapshot-count=100000")
-	all := []sut.Variant{replays, s.variant(map[string]string{"txns": "fail"}), single}
-	// The setting has the first name from etcd 3.6 on, and the second name from 3.5.14 to 3.6; 3.6
-	// refuses to get both. etcd ignores an environment variable that it does not know, but rejects an
-	// unknown flag.
-	for _, env := range []string{"ETCD_SNAPSHOT_CATCHUP_ENTRIES=10",
-		"ETCD_EXPERIMENTAL_SNAPSHOT_CATCHUP_ENTRIES=10"} {
-		options := map[string]string{"members": "change", "env": env}
-		all = append(all, s.variant(options, "--snapshot-count=50"))
-	}
-	return all
-}
-
-// variant returns s with further options, and with flags before the user's flags.
-func (s *System) variant(options map[string]string, flags ...string) sut.Variant {
-	with := &System{args: slices.Concat(flags, s.args)}
-	v := sut.Variant{Options: map[string]string{"args": strings.Join(with.args, " ")},
-		Quick: with.Quick()}
-	maps.Copy(v.Options, options)
-	maps.Copy(v.Quick, options)
-	return v
+// LogEvents implements [sut.Logging]. The library reports a snapshot that it sends only at the
+// level debug, but the server has its own message.
+func (s *System) LogEvents() sut.LogEvents {
+	return sut.LogEvents{Library: "go.etcd.io/raft", Patterns: map[string]string{
+		"snapshot_sent": `"sending database snapshot"`, "snapshot": `"(saved|applied) snapshot`,
+	}}
 }
 
 // Command implements [sut.System].
@@ -172,14 +149,15 @@ func (s *System) command(self sut.Node, all []sut.Node, state string) sut.Comman
 	}
 	client := "http://" + netip.AddrPortFrom(self.Addr, clientPort).String()
 	args := []string{
-		"--name", string(self.ID), "--data-dir", dataDir, "--logger", "zap", "--log-level", "warn",
+		"--name", string(self.ID), "--data-dir", dataDir, "--logger", "zap", "--log-level", "info",
 		"--listen-peer-urls", peerURL(self), "--initial-advertise-peer-urls", peerURL(self),
 		"--listen-client-urls", client, "--advertise-client-urls", client,
 		"--initial-cluster", strings.Join(peers, ","), "--initial-cluster-token", "raftcheck",
 		"--initial-cluster-state", state,
 		"--heartbeat-interval", heartbeatMS, "--election-timeout", electionMS,
 	}
-	return sut.Command{Args: append(args, s.args...), Env: s.env, DataDir: volume}
+	flags, env := s.flagsAndEnv()
+	return sut.Command{Args: append(args, flags...), Env: env, DataDir: volume}
 }
 
 // Abilities implements [sut.Able].

@@ -187,28 +187,11 @@ func TestOptionsChangeRequests(t *testing.T) {
 	}
 	for _, wrong := range []map[string]string{
 		{"reads": "quick"}, {"read": "x"}, {"retries": "0"}, {"members": "x"}, {"env": "x"},
+		{"snapshot_count": "0"}, {"batch_interval": "2"}, {"timeouts": "x"}, {"names": ""},
 	} {
 		if _, err := New(wrong); err == nil {
 			t.Errorf("%v is taken", wrong)
 		}
-	}
-}
-
-// The build of an upgrade gets the same flags, and may not know one that its predecessor knows.
-func TestVariantsSetWhatWasRenamedByAVariable(t *testing.T) {
-	variables := 0
-	for _, v := range new(System).Variants() {
-		s, err := New(v.Quick)
-		if err != nil {
-			t.Fatal(err)
-		}
-		command := s.Command(sut.Node{ID: "n1"}, nil)
-		if variables += len(command.Env); strings.Contains(strings.Join(command.Args, " "), "catchup") {
-			t.Errorf("a variant starts with %v", command.Args)
-		}
-	}
-	if variables != 2 {
-		t.Errorf("the variants have %d variables, want one for each name", variables)
 	}
 }
 

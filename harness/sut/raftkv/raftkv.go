@@ -50,27 +50,14 @@ const (
 // in the environment, since older nodes do not know the setting and would reject a flag.
 const segmentBytes = "4096"
 
-// Options describes the options of [New] for users.
-const Options = "args=FLAGS (further flags of raftnode)"
-
 // System is raftnode. The zero value is ready for use.
 type System struct {
-	args string
+	args string // the flags for all options
+	// snapshotEntries and keepTail are the values of these options, or "".
+	snapshotEntries, keepTail string
 	// client sends all requests, so that clients that go from node to node find open connections. If
 	// client is nil, each [Conn] has its own client.
 	client *http.Client
-}
-
-// New returns the system with some [Options].
-func New(options map[string]string) (System, error) {
-	s := System{client: newClient()}
-	for name, value := range options {
-		if name != "args" {
-			return s, fmt.Errorf("the system raftkv has no option %q: it has %s", name, Options)
-		}
-		s.args = value
-	}
-	return s, nil
 }
 
 // Name implements [sut.System].
@@ -82,12 +69,6 @@ func (System) MainPackage() string { return "./cmd/raftnode" }
 // ElectionTimeout implements [sut.Timing]: twice the node's default election timeout.
 func (System) ElectionTimeout() time.Duration { return 600 * time.Millisecond }
 
-// Quick implements [sut.Quick]. The user's flags come last, so that they take precedence.
-func (s System) Quick() map[string]string {
-	quick := "--heartbeat=10ms --election-timeout=50ms --snapshot-entries=20 --keep-tail=5 "
-	return map[string]string{"args": strings.TrimSpace(quick + s.args)}
-}
-
 // Without implements [sut.Conditional]: leases require clocks that run at the same rate, so
 // monotonic clocks must not be skewed.
 func (s System) Without() []string {
@@ -98,19 +79,6 @@ func (s System) Without() []string {
 		return nil
 	}
 	return []string{"clock-rate", "clock-rate-monotonic", "clock-leap", "clock-leader"}
-}
-
-// Variants implements [sut.Varied]. Nodes with leases get a larger drift limit than real clocks
-// have, so that nodes which ignore the limit are found. The other variants keep a longer log, from
-// which nodes restart, or large log files, so that a full disk affects their snapshots first.
-func (s System) Variants() (all []sut.Variant) {
-	for _, args := range []string{"--lease-reads --max-drift-ppm=50000", "--snapshot-entries=1000",
-		"--snapshot-entries=10000", "--segment-bytes=1048576"} {
-		v := System{args: strings.TrimSpace(args + " " + s.args)}
-		all = append(all, sut.Variant{Options: map[string]string{"args": v.args}, Quick: v.Quick(),
-			Without: v.Without()})
-	}
-	return all
 }
 
 // Traced implements [sut.Traced].
