@@ -5,6 +5,8 @@
 name: ceph-mon
 values: text
 binary: /bin/sh
+options:
+  join_drift: [10, 100] # a monitor that has missed more commits synchronizes its store first
 node:
   data: /data
   args:
@@ -20,6 +22,7 @@ node:
       auth client required = none
       mon data = /data/mon
       mon data avail crit = 0
+      paxos max join drift = {{.Options.join_drift}}
       run dir = /tmp
       log to stderr = true
       log to file = false
@@ -32,6 +35,10 @@ node:
       fi
       exec ceph-mon -f -c /data/ceph.conf -i {{.Node.ID}} --public-addr {{.Node.Addr}}
 election_timeout: 10s
+events:
+  patterns:
+    become_leader: 'is new leader, mons'
+    become_candidate: 'calling monitor election'
 program:
   binary: ceph-mon-client.py
   command: ["{{.Program}}", "{{.Node.Addr}}"]

@@ -10,7 +10,10 @@ binary: ../bin/consul-1.22.2
 options:
   # It does not sync the file with its ID, and does not start when a power failure has emptied it.
   # With "flag" it needs no such file.
-  id: file
+  id: [file, flag, flag]
+  snapshot_entries: [16384, 50, 1000]
+  snapshot_interval: [30s, 1s, 1s] # how often a node looks whether a snapshot is due
+  trailing_logs: [10240, 100, 100] # a follower that has missed more gets a snapshot
 node:
   data: /data
   args:
@@ -25,12 +28,16 @@ node:
     - '-hcl=retry_join = [{{nodes "\"ADDR\"" "," .Nodes}}]'
     - -retry-interval=1s
     - -hcl=performance { raft_multiplier = 1 }
+    - -hcl=raft_snapshot_threshold = {{.Options.snapshot_entries}}
+    - -hcl=raft_snapshot_interval = "{{.Options.snapshot_interval}}"
+    - -hcl=raft_trailing_logs = {{.Options.trailing_logs}}
     - -hcl=disable_update_check = true
     - -hcl=connect { enabled = false }
     # Otherwise a node that was away has no vote until it has been back for ten seconds, and the two
     # others are no majority without each other.
     - -hcl=autopilot { cleanup_dead_servers = false }
 election_timeout: 3s
+events: {library: hashicorp/raft}
 port: 8500
 get:
   path: /v1/kv/{{path .Key}}?consistent&raw

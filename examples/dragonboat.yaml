@@ -7,7 +7,7 @@ binary: ../bin/dragonboat-4.0.0-20221229082114-168790480b9e
 options:
   read: index # local: what this node has, which may be old
   election_timeout: 300ms
-  snapshot_entries: "1000"
+  snapshot_entries: [1000, 1000, 1000, 100, 100000]
 quick:
   election_timeout: 100ms
   snapshot_entries: "50"
@@ -21,6 +21,11 @@ node:
   data: /data
 port: 7100
 election_timeout: 600ms
+events:
+  patterns:
+    become_leader: ' became leader'
+    become_candidate: ' became candidate'
+    snapshot_sent: ' is sending snapshot \('
 get:
   path: /kv/{{path .Key}}?read={{.Options.read}}
   answers:

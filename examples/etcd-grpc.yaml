@@ -9,9 +9,13 @@ options:
   serializable: "false" # true reads what the node has
   flag: "" # one more flag of etcd
   failpoints: "false" # true for a build with gofail, which gets the fault crash-in-compaction
+  snapshot_count: ["", 2, 50, 50, 1000, 100000] # a search draws one; the first is the default
+  catchup_entries: ["", 10, 10, 100] # a follower that has missed more gets a snapshot
 node:
   data: /data
-  env: {GOFAIL_HTTP: "{{.Node.Addr}}:22381"}
+  env:
+    GOFAIL_HTTP: "{{.Node.Addr}}:22381"
+    ETCD_SNAPSHOT_CATCHUP_ENTRIES: "{{.Options.catchup_entries}}" # etcd 3.5 ignores it
   args:
     - --name={{.Node.ID}}
     - --data-dir=/data/etcd
@@ -25,8 +29,12 @@ node:
     - "{{if .Joining}}--initial-cluster-state=existing{{end}}"
     - --heartbeat-interval=50
     - --election-timeout=500
+    - "{{with .Options.snapshot_count}}--snapshot-count={{.}}{{end}}"
     - "{{.Options.flag}}"
 election_timeout: 1s
+events:
+  library: go.etcd.io/raft
+  patterns: {snapshot_sent: '"sending database snapshot"', snapshot: '"(saved|applied) snapshot'}
 port: 2379
 protos: [etcd-grpc.proto]
 get:

@@ -4,9 +4,13 @@
 name: etcd-json
 values: text
 binary: ../bin/etcd-3.6.16
-options: {serializable: "false"} # --system-option serializable=true reads what the node has
+options:
+  serializable: "false" # --system-option serializable=true reads what the node has
+  snapshot_count: ["", 2, 50, 50, 1000, 100000] # a search draws one; the first is the default
+  catchup_entries: ["", 10, 10, 100] # a follower that has missed more gets a snapshot
 node:
   data: /data
+  env: {ETCD_SNAPSHOT_CATCHUP_ENTRIES: "{{.Options.catchup_entries}}"} # etcd 3.5 ignores it
   args:
     - --name={{.Node.ID}}
     - --data-dir=/data/etcd
@@ -17,7 +21,11 @@ node:
     - --initial-cluster={{nodes "ID=http://ADDR:2380" "," .Nodes}}
     - --heartbeat-interval=50
     - --election-timeout=500
+    - "{{with .Options.snapshot_count}}--snapshot-count={{.}}{{end}}"
 election_timeout: 1s
+events:
+  library: go.etcd.io/raft
+  patterns: {snapshot_sent: '"sending database snapshot"', snapshot: '"(saved|applied) snapshot'}
 port: 2379
 get:
   method: POST

@@ -15,6 +15,11 @@ node:
   data: /data
 port: 7100
 election_timeout: 600ms
+events: # this store takes no snapshots
+  patterns:
+    become_leader: ' became leader at term'
+    become_candidate: ' became candidate at term'
+    truncate: 'found conflict at index'
 get:
   path: /kv/{{path .Key}}
   answers:

@@ -7,8 +7,9 @@
 name: galera
 options:
   sync_wait: "7" # 0, the default of Galera: a node reads what it has, which may be old
-  flush: "1"     # 0, which Galera recommends: a node syncs its log once a second
+  flush: [1, 0]  # 0, which Galera recommends: a node syncs its log once a second
   locks: "true"  # false: a transaction reads a row without a lock, and relies on snapshot isolation
+  gcache: [32M, 32M, 128K] # a node that has missed more gets a copy of the whole database
 binary: /bin/sh
 node:
   data: /data
@@ -32,7 +33,7 @@ node:
       innodb_flush_log_at_trx_commit={{.Options.flush}}
       wsrep_on=1
       wsrep_provider=/usr/lib/galera/libgalera_smm.so
-      wsrep_provider_options=gcache.size=32M
+      wsrep_provider_options=gcache.size={{.Options.gcache}}
       wsrep_cluster_address=gcomm://{{nodes "ADDR" "," .Nodes}}
       wsrep_node_address={{.Node.Addr}}
       wsrep_sst_method=mariabackup
@@ -57,6 +58,10 @@ node:
         sed -n 's/.*Recovered position: *//p')
       exec /usr/sbin/mariadbd --defaults-file=/tmp/my.cnf ${at:+--wsrep-start-position=$at}
 election_timeout: 8s
+events:
+  patterns:
+    installing: 'Proceeding with SST'
+    config: 'New COMPONENT: primary = yes'
 program:
   binary: galera-client.py
   command: ["{{.Program}}", "{{.Node.Addr}}", "{{.Options.locks}}"]

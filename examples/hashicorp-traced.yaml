@@ -6,7 +6,9 @@ values: text
 binary: ../bin/hashicorp-traced-1.7.3
 options:
   term_in_memory: "false" # true: a mistake that the trace shows after kill-all
+  snapshot_entries: ["", "", 50, 500] # by default, the first snapshot comes after minutes
 node:
+  env: {SNAPSHOT_ENTRIES: "{{.Options.snapshot_entries}}"}
   args:
     - --id={{.Node.ID}}
     - --addr={{.Node.Addr}}
@@ -16,6 +18,7 @@ node:
   data: /data
 port: 7100
 election_timeout: 600ms
+events: {library: hashicorp/raft}
 get:
   path: /kv/{{path .Key}}?read=log
   answers:

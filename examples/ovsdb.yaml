@@ -25,6 +25,11 @@ node:
       rm -f /data/.db.~lock~
       exec ovsdb-server --remote=ptcp:6640:{{.Node.Addr}} --unixctl=/tmp/ctl /data/db
 election_timeout: 2s
+events:
+  patterns:
+    become_leader: 'elected leader by'
+    become_candidate: 'starting election'
+    truncate: 'truncating \d+ entries'
 program:
   binary: ovsdb-client.py
   command: ["{{.Program}}", "{{.Node.Addr}}"]

@@ -7,6 +7,7 @@ Reads go through the log like writes, as PySyncObj has no other reads that are l
 
 import json
 import logging
+import os
 import sys
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qs, unquote, urlsplit
@@ -82,6 +83,7 @@ raft = SyncObj(
     SyncObjConf(
         journalFile=directory + "/journal",
         fullDumpFile=directory + "/dump",
+        logCompactionMinEntries=int(os.environ.get("SNAPSHOT_ENTRIES", 5000)),
         appendEntriesUseBatch=False,  # otherwise an operation waits for the next tick
         onStateChanged=lambda old, new: logging.info("state %s, was %s", new, old),
     ),

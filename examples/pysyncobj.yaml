@@ -4,13 +4,21 @@
 name: pysyncobj
 values: text
 binary: pysyncobj-node.py
+options:
+  snapshot_entries: [5000, 50, 500]
 node:
+  env: {SNAPSHOT_ENTRIES: "{{.Options.snapshot_entries}}"}
   data: /data
   args:
     - /data
     - "{{.Node.Addr}}"
     - '{{nodes "ADDR" "," .Nodes}}'
 election_timeout: 3s
+events: # the library does not log snapshots
+  patterns:
+    become_leader: 'state 2, was'
+    become_candidate: 'state 1, was'
+    stepped_down: 'state 0, was 2'
 port: 8080
 get:
   path: /{{path .Key}}

@@ -32,6 +32,10 @@ node:
       END
       exec /usr/lib/rabbitmq/bin/rabbitmq-server
 election_timeout: 5s
+events:
+  patterns:
+    become_leader: '-> leader in term'
+    stepped_down: 'leader -> \w+ in term'
 program:
   binary: rabbitmq-client.py
   command: ["{{.Program}}", "{{.Node.Addr}}", '{{nodes "ADDR" "," .Nodes}}']

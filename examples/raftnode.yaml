@@ -6,16 +6,12 @@ binary: ../bin/raftnode
 options:
   heartbeat: 50ms
   election_timeout: 300ms
-  snapshot_entries: "100" # so that a node that misses a second needs a snapshot
+  # A search draws a value from each list. The first value is the default.
+  snapshot_entries: [100, 100, 100, 100, 100, 100, 1000, 10000]
   keep_tail: "10"
-  segment_bytes: "4096"
-  lease_reads: "false"
+  segment_bytes: [4096, 4096, 4096, 4096, 4096, 4096, 4096, 1048576]
+  lease_reads: [false, false, false, false, false, false, false, true]
 quick: {heartbeat: 10ms, election_timeout: 50ms, snapshot_entries: "20", keep_tail: "5"}
-variants:
-  - options: {lease_reads: "true"}
-  - options: {snapshot_entries: "1000"}
-  - options: {snapshot_entries: "10000"}
-  - options: {segment_bytes: "1048576"}
 without: # leases require clocks that run at the same rate
   - '{{if eq .Options.lease_reads "true"}}clock-rate{{end}}'
   - '{{if eq .Options.lease_reads "true"}}clock-rate-monotonic{{end}}'
@@ -39,6 +35,7 @@ node:
 election_timeout: 600ms
 trace: true
 values: text
+max_value_bytes: 1048576
 features: [versions, atomic_range, txn_increment, txn_fail, late_retry]
 port: 7000
 headers: {Content-Type: application/json}

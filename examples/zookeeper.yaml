@@ -7,7 +7,9 @@ options:
   reads: sync # local: what the node has, which may be old
   # It does not sync the snapshots that it begins with. A node that has lost them with the power
   # starts again from its log alone; with "false" it never does.
-  trust_empty: "true"
+  trust_empty: [true, true, false]
+  snap_count: [100000, 100000, 100, 1000] # about so many entries from one snapshot to the next
+  commit_log: [500, 5000] # the entries that a leader keeps in memory for followers that are behind
 binary: /bin/sh
 node:
   data: /data
@@ -21,6 +23,8 @@ node:
       tickTime=500
       initLimit=10
       syncLimit=4
+      snapCount={{.Options.snap_count}}
+      commitLogCount={{.Options.commit_log}}
       maxClientCnxns=0
       admin.enableServer=false
       4lw.commands.whitelist=srvr
@@ -32,6 +36,14 @@ node:
         -cp /usr/share/java/zookeeper.jar:/usr/share/java/slf4j-jdk14.jar \
         org.apache.zookeeper.server.quorum.QuorumPeerMain /data/zoo.cfg
 election_timeout: 4s
+events:
+  patterns:
+    become_leader: 'LEADING - LEADER ELECTION TOOK'
+    become_candidate: 'New election\. My id'
+    truncate: 'Truncating log to get in sync'
+    snapshot: 'Snapshot taken in'
+    snapshot_sent: 'Sending snapshot last zxid'
+    installing: 'Getting a snapshot from leader'
 program:
   binary: zookeeper-client.py
   command: ["{{.Program}}", "{{.Node.Addr}}:2181", "{{.Options.reads}}"]

@@ -18,7 +18,6 @@ import (
 
 	"github.com/lni/dragonboat/v4"
 	"github.com/lni/dragonboat/v4/config"
-	"github.com/lni/dragonboat/v4/logger"
 	"github.com/lni/dragonboat/v4/statemachine"
 
 	"examples/kv"
@@ -39,7 +38,6 @@ func main() {
 	election := flag.Duration("election-timeout", 300*time.Millisecond, "the shortest")
 	snapshots := flag.Uint64("snapshot-entries", 1000, "entries from one snapshot to the next")
 	flag.Parse()
-	logger.GetLogger("raft").SetLevel(logger.WARNING)
 	s := &server{names: map[uint64]string{}}
 	members := map[uint64]dragonboat.Target{}
 	var host string

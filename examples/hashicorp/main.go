@@ -26,6 +26,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
@@ -84,7 +85,14 @@ func open(id, addr, cluster, data string, termInMemory bool) (*server, error) {
 	cfg.HeartbeatTimeout, cfg.ElectionTimeout = 300*time.Millisecond, 300*time.Millisecond
 	cfg.LeaderLeaseTimeout = 250 * time.Millisecond
 	cfg.CommitTimeout = 20 * time.Millisecond
-	cfg.LogLevel = "WARN"
+	// This is a variable, so that the same system's file starts builds that do not know it.
+	if text := os.Getenv("SNAPSHOT_ENTRIES"); text != "" {
+		if cfg.SnapshotThreshold, err = strconv.ParseUint(text, 10, 64); err != nil {
+			return nil, fmt.Errorf("SNAPSHOT_ENTRIES: %w", err)
+		}
+		cfg.TrailingLogs, cfg.SnapshotInterval = cfg.SnapshotThreshold, 200*time.Millisecond
+	}
+	cfg.LogLevel = "INFO"
 	s := &server{id: cfg.LocalID, fsm: &machine{}}
 	var stable raft.StableStore = store
 	if termInMemory {

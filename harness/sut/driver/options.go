@@ -51,8 +51,9 @@ func (s *spec) validateOptions(wrong *mistakes) {
 		wrong.add(err != nil && len(*wrong) == before, s.From.At("max_value_bytes"), "%w", err)
 	}
 	check(s.Options)
+	secret := append(s.credentials(), s.Secret...)
 	for _, name := range slices.Sorted(maps.Keys(s.Listed)) {
-		wrong.add(len(s.Listed[name]) > 1 && slices.Contains(s.Secret, name),
+		wrong.add(len(s.Listed[name]) > 1 && slices.Contains(secret, name),
 			s.From.At("options").At(name), "a run does not save a secret option: want one value")
 		options := maps.Clone(s.Options)
 		for _, value := range s.Listed[name] {

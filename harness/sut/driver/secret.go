@@ -26,6 +26,9 @@ func (s *spec) credentials() (names []string) {
 	}
 	for _, of := range all {
 		for header, t := range of {
+			if t.Template == nil { // a key without a value
+				continue
+			}
 			switch http.CanonicalHeaderKey(header) {
 			case "Authorization", "Proxy-Authorization", "Cookie":
 				for _, found := range usedOption.FindAllStringSubmatch(t.Root.String(), -1) {

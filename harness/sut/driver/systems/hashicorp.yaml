@@ -6,7 +6,9 @@ options:
   # local: what this node has; leader: what the leader has, who does not ask whether it still is;
   # verify: who asks, but may not have applied everything yet; log: a read through the log.
   read: log
+  snapshot_entries: ["", "", 50, 500] # by default, the first snapshot comes after minutes
 node:
+  env: {SNAPSHOT_ENTRIES: "{{.Options.snapshot_entries}}"}
   args:
     - --id={{.Node.ID}}
     - --addr={{.Node.Addr}}
@@ -15,6 +17,7 @@ node:
   data: /data
 port: 7100
 election_timeout: 600ms
+events: {library: hashicorp/raft}
 get:
   path: /kv/{{path .Key}}?read={{.Options.read}}
   answers:
