@@ -39,9 +39,6 @@ func disks() []fault {
 	power := disk("power", "the power fails: what was not synced is lost",
 		history.EndsProcess|history.LosesData, powerFailure(false), most...)
 	power.usual = true
-	stall := disk("stall", "no fsync returns until the disk is healed", history.SlowsDisk,
-		fixed(breakDisk(badDisk{draw: stalled})), Leader, Leader, Follower, Minority)
-	stall.solitary = true // no signal ends or stops a process that waits for an fsync
 	return []fault{
 		power,
 		disk("torn", "the power fails in the middle of a write, and tears it",
@@ -59,7 +56,8 @@ func disks() []fault {
 			history.FailsDisk|history.LosesData|history.FillsDisk,
 			fixed(breakDisk(badDisk{draw: full, restart: true})), some...),
 		disk("slow", "each fsync takes 20 to 300 ms longer", history.SlowsDisk, slowDisk, some...),
-		stall,
+		disk("stall", "no fsync returns until the disk is healed", history.SlowsDisk,
+			fixed(breakDisk(badDisk{draw: stalled})), Leader, Leader, Follower, Minority),
 		damaged("flip", "a bit in a stopped node's files flips; it is started alone, then repaired",
 			history.FailsDisk, fixed(damage(inFiles("flip")))),
 		damaged("truncate", "a stopped node's file loses its end; it is started alone, then repaired",
@@ -247,6 +245,12 @@ func slowDisk(s *settings) injector {
 		drawn := time.Duration(20+rng.IntN(281)) * time.Millisecond
 		return cluster.DiskFaults{SyncDelay: cmp.Or(delay, drawn)}
 	}})
+}
+
+// mayHang reports whether a thread of the node may wait for its disk until a fault is healed. Its
+// process can be killed and paused, but neither frozen nor traced.
+func (h impact) mayHang() bool {
+	return h.disk.SyncDelay >= wire.Stall || h.declared.Any(trapped.declared)
 }
 
 func stalled(*rand.Rand) cluster.DiskFaults { return cluster.DiskFaults{SyncDelay: wire.Stall} }

@@ -80,6 +80,9 @@ func holdProcess(ctx context.Context, env *Env, id sut.NodeID, sum, _ impact) er
 	host, want := env.Cluster.Host(id), cluster.Stopped
 	switch {
 	case sum.process == "" && sum.mayExit():
+		if st, err := host.State(ctx); err == nil && st == cluster.Stopped {
+			return resume(ctx, host)
+		}
 		return nil // it is started when the reason for that is healed
 	case sum.process == "":
 		return revive(ctx, env, id)
@@ -133,6 +136,8 @@ func (e *Env) reachable(nodes []sut.NodeID, h impact) ([]sut.NodeID, error) {
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(id sut.NodeID) bool {
 		switch now := e.ledger.of(id); {
 		case now.hasNoProcess() || now.damaged:
+			return true
+		case now.mayHang() && (h.process == freeze || h.wall != nil || h.monotonic != nil):
 			return true
 		case now.process == freeze:
 			return h.process != cluster.Kill

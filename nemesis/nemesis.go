@@ -369,7 +369,7 @@ func (e *Env) readyUnlessHeld(ctx context.Context, id sut.NodeID) error {
 		defer cancel()
 		_ = poll(ctx, func() bool { // it fails when ready has returned
 			h := e.ledger.of(id)
-			return h.isHeld() || h.noClients
+			return h.isHeld() || h.mayHang() || h.noClients
 		})
 	})
 	return e.ready(ctx, id)
