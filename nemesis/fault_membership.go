@@ -91,7 +91,14 @@ func lacksLearners(s sut.System) string {
 	return missingUnless(capability.Of(s).Learning != nil, sut.FeatureLearners)
 }
 
-func lacksDemotion(s sut.System) string { return cmp.Or(lacksLearners(s), lacksJointChange(s)) }
+// lacksDemotion goes by the file of a system. Any other system can demote if it has joint changes.
+func lacksDemotion(s sut.System) string {
+	able := lacksJointChange(s) == ""
+	if _, described := s.(sut.Described); described {
+		able = sut.Offers[sut.Learning](s, sut.FeatureDemotion)
+	}
+	return cmp.Or(lacksLearners(s), missingUnless(able, sut.FeatureDemotion))
+}
 
 func lacksTransfer(s sut.System) string {
 	return missingUnless(capability.Of(s).Transferring != nil, sut.FeatureTransfer)

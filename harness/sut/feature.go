@@ -7,6 +7,7 @@ type Feature string
 const (
 	FeatureMembership  Feature = "membership changes" // [Membership]
 	FeatureLearners    Feature = "learners"           // [Learning]
+	FeatureDemotion    Feature = "a way to make a voting member a learner"
 	FeatureJointChange Feature = "membership changes that add several nodes at once"
 	FeatureTransfer    Feature = "transfers of leadership"                       // [Transferring]
 	FeatureMaintenance Feature = "a description of how its nodes are maintained" // [Maintained]

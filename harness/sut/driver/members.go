@@ -100,14 +100,14 @@ func (s *System) ChangeMembers(ctx context.Context, n sut.Node, voters, learners
 	if err != nil {
 		return sut.Failed(err) // nothing has been changed
 	}
-	steps, possible := stepsTo(list, voters, learners)
+	steps := stepsTo(list, voters, learners)
 	switch {
-	case !possible:
-		return s.unsupported("cannot make a voting member a learner")
 	case len(steps) > 1:
 		return s.unsupported("changes one member at a time")
 	case len(steps) == 0:
 		return nil
+	case steps[0].change == demoteVoter && !m.has(demoteVoter):
+		return s.unsupported("cannot make a voting member a learner")
 	}
 	step := steps[0]
 	change.Member, change.MemberID = s.spec.nodeOf(step.Node, all), step.storeID
@@ -137,9 +137,8 @@ type memberStep struct {
 	member
 }
 
-// stepsTo returns the changes that turn list into voters and learners. That is not possible if a
-// voting member has to become a learner.
-func stepsTo(list []member, voters, learners []sut.Node) (steps []memberStep, possible bool) {
+// stepsTo returns the changes that turn list into voters and learners.
+func stepsTo(list []member, voters, learners []sut.Node) (steps []memberStep) {
 	for _, m := range list {
 		votes, learns := slices.Contains(voters, m.Node), slices.Contains(learners, m.Node)
 		switch {
@@ -148,7 +147,7 @@ func stepsTo(list []member, voters, learners []sut.Node) (steps []memberStep, po
 		case votes && m.learner:
 			steps = append(steps, memberStep{promoteLearner, m})
 		case learns && !m.learner:
-			return nil, false
+			steps = append(steps, memberStep{demoteVoter, m})
 		}
 	}
 	for _, n := range slices.Concat(voters, learners) {
@@ -160,7 +159,7 @@ func stepsTo(list []member, voters, learners []sut.Node) (steps []memberStep, po
 			steps = append(steps, memberStep{addVoter, member{Node: n}})
 		}
 	}
-	return steps, true
+	return steps
 }
 
 // sendChange sends a change to n, as a request or through the client program.

@@ -25,6 +25,7 @@ type membersSpec struct {
 	Add        *opSpec   `json:"add"`
 	AddLearner *opSpec   `json:"add_learner"`
 	Promote    *opSpec   `json:"promote"`
+	Demote     *opSpec   `json:"demote"`
 	Remove     *opSpec   `json:"remove"`
 	Set        *opSpec   `json:"set"`
 	Functions  []string  `json:"functions"`
@@ -43,6 +44,7 @@ const (
 	addVoter       = "add"
 	addLearner     = "add_learner"
 	promoteLearner = "promote"
+	demoteVoter    = "demote"
 	removeMember   = "remove"
 	setMembers     = "set"
 	transferLeader = "transfer"
@@ -58,7 +60,7 @@ type joining struct {
 
 // memberChange is the template data for a change of the members.
 type memberChange struct {
-	// Member is the node that is added, promoted or removed, or that becomes the leader.
+	// Member is the node that is added, promoted, demoted or removed, or that becomes the leader.
 	Member node
 	// MemberID is the ID that the list of the members gives to Member.
 	MemberID string
@@ -70,7 +72,7 @@ type memberChange struct {
 func (m *membersSpec) requests() map[string]*opSpec {
 	return map[string]*opSpec{
 		addVoter: m.Add, addLearner: m.AddLearner, promoteLearner: m.Promote, removeMember: m.Remove,
-		setMembers: m.Set,
+		demoteVoter: m.Demote, setMembers: m.Set,
 	}
 }
 
@@ -91,11 +93,13 @@ func (s *spec) validateMembers(wrong *mistakes) {
 	wrong.add(m.has(setMembers) && single, m.From,
 		"set makes every change: leave out add, add_learner, promote and remove")
 	wrong.add(m.has(addLearner) != m.has(promoteLearner), m.From, "want both add_learner and promote")
+	wrong.add(m.has(demoteVoter) && !m.has(addLearner), m.From,
+		"demote requires add_learner and promote")
 	wrong.add(m.Learners && !m.has(setMembers), at("learners"),
 		"it requires set; without set, add_learner and promote provide learners")
 	wrong.add(s.leaderless(), m.From, "changes go to the leader: want a status with role or leader")
 	functions := []string{
-		addVoter, addLearner, promoteLearner, removeMember, setMembers,
+		addVoter, addLearner, promoteLearner, demoteVoter, removeMember, setMembers,
 	}
 	for i, f := range m.Functions {
 		wrong.add(!slices.Contains(functions, f), at("functions").List()[i], "%q: want %s", f,

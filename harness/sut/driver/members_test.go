@@ -29,6 +29,9 @@ const singleChanges = listRequest + `
 transfer: {method: POST, path: "/transfer/{{.To.ID}}/{{.MemberID}}", answers: *ok}
 `
 
+var withDemote = strings.Replace(singleChanges, "  remove:",
+	`  demote: {method: POST, path: "/demote/{{.MemberID}}", answers: *ok}`+"\n  remove:", 1)
+
 const wholeChanges = listRequest + `
   learners: true
   set:
@@ -63,6 +66,7 @@ func TestAChangeOfTheMembersBecomesARequest(t *testing.T) {
 		{singleChanges, "12", "3", "GET /list", false},
 		{singleChanges, "14", "3", "GET /list", true},
 		{singleChanges, "1", "23", "GET /list", true},
+		{withDemote, "1", "23", "POST /demote/b", false},
 		{wholeChanges, "14", "23", "POST /set n1,n4+2,3", false},
 		{strings.Replace(wholeChanges, "learners: true", "", 1), "14", "2", "", true},
 		{"", "1", "", "", true},
@@ -202,11 +206,12 @@ func TestMistakesInTheMembers(t *testing.T) {
 
 func TestAFileHasOnlyTheFeaturesOfItsKeys(t *testing.T) {
 	features := []sut.Feature{sut.FeatureMembership, sut.FeatureLearners, sut.FeatureJointChange,
-		sut.FeatureTransfer}
+		sut.FeatureTransfer, sut.FeatureDemotion}
 	for keys, want := range map[string][]bool{
-		"":            {false, false, false, false},
-		singleChanges: {true, true, false, true},
-		wholeChanges:  {true, true, true, false},
+		"":            {false, false, false, false, false},
+		singleChanges: {true, true, false, true, false},
+		withDemote:    {true, true, false, true, true},
+		wholeChanges:  {true, true, true, false, true},
 	} {
 		s := open(t, file+keys, nil)
 		for i, f := range features {
