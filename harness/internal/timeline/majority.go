@@ -19,6 +19,9 @@ type change struct {
 	// running says that the nemesis is injecting or healing a fault, and unclear that the history does
 	// not say which nodes that affected.
 	running, unclear bool
+	// unsettled says that a change of the members had an unknown outcome, so that only the nemesis
+	// knows which nodes are a majority.
+	unsettled bool
 	// healed says that the nemesis has healed everything, as far as it could.
 	healed  bool
 	members []string // from here on
@@ -44,6 +47,7 @@ func changes(h *history.History) []change {
 			Majority bool            `json:"majority"`
 			Members  []string        `json:"members"`
 			Outcome  string          `json:"outcome"`
+			Harms    history.Harms   `json:"harms"`
 			During   json.RawMessage `json:"during"`
 		}
 		if op.Process != history.Nemesis || json.Unmarshal(op.Value, &v) != nil && op.Value != nil {
@@ -67,6 +71,10 @@ func changes(h *history.History) []change {
 				unclear(began)
 			}
 			clear(running)
+		}
+		c.unsettled = all[len(all)-1].unsettled && !c.healed
+		if v.Harms.Any(history.ChangesMembers) {
+			c.unsettled = v.Outcome == "indeterminate" || c.unsettled && v.Outcome != "installed"
 		}
 		if v.Members != nil {
 			members = v.Members
@@ -220,7 +228,7 @@ func (t *Timeline) moments(also condition) (all []moment) {
 		voters := topology.Of(m.members)
 		m.serves = c.majority && (voters.IsMajority(m.up) || !t.nemesisMissed(c.members, at, now))
 		if c.running {
-			m.serves = voters.IsMajority(m.spared)
+			m.serves = voters.IsMajority(m.spared) && !c.unsettled
 		}
 		m.serves = m.serves && at < t.unknown && also(at, now)
 		changed := next > before

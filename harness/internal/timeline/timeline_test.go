@@ -1,6 +1,7 @@
 package timeline_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -57,6 +58,15 @@ func read(t *testing.T, lines ...string) *timeline.Timeline {
 				Value: []byte(v + "}")})
 			add(at+5, history.Op{Process: history.Nemesis, F: about,
 				Value: []byte(v + `,"outcome":"skipped","majority":true}`)})
+		case "change": // of the members, with the given outcome
+			changesMembers, _ := json.Marshal(history.ChangesMembers)
+			v := fmt.Sprintf(`{"step":%d,"harms":%s`, 100+h.Ops.Len(), changesMembers)
+			for _, end := range [][2]string{{"inject", about}, {"heal", "healed"}} {
+				add(at, history.Op{Process: history.Nemesis, Type: history.Invoke, F: "membership-step",
+					Value: fmt.Appendf(nil, `%s,"action":%q}`, v, end[0])})
+				add(at, history.Op{Process: history.Nemesis, F: "membership-step",
+					Value: fmt.Appendf(nil, `%s,"action":%q,"outcome":%q}`, v, end[0], end[1])})
+			}
 		case "ok":
 			op := history.Op{Process: 1, Type: history.Invoke, F: "read", Node: about}
 			add(at, op)
@@ -335,6 +345,19 @@ func TestExitsUnderACustomFault(t *testing.T) {
 		excuses := tl.ExcuseCrashes(last.Op.Node, panics)
 		if got := excuses[len(panics)-1] == timeline.Excused; got != c.excused {
 			t.Errorf("%s: the panic is excused: got %t, want %t", c.why, got, c.excused)
+		}
+	}
+}
+
+func TestNoMajorityIsAssumedWhileTheMembersAreInDoubt(t *testing.T) {
+	for outcome, want := range map[string]bool{"skipped": false, "installed": true} {
+		got := false
+		for _, s := range read(t, "1 change indeterminate", "2 change "+outcome, "3 skip kill",
+			"9 phase done").Majorities() {
+			got = got || s.From < 5*time.Second && 5*time.Second < s.To
+		}
+		if got != want {
+			t.Errorf("the next change is %s: got a majority %v, want %v", outcome, got, want)
 		}
 	}
 }
