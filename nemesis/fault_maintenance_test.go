@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
@@ -99,6 +100,37 @@ func TestMaintenanceSkipsNodesThatAreDown(t *testing.T) {
 			if !slices.Equal(eff.Nodes, c.want) || Skipped(err) != (c.want == nil) {
 				t.Errorf("%v are down: %v did it, %v; want %v", c.down, eff.Nodes, err, c.want)
 			}
+		}
+	})
+}
+
+type twoWorks struct{ maintained }
+
+func (twoWorks) Maintenance() []string { return []string{"sweep", "dust"} }
+
+// tally is a maintainer that records the work that was done.
+type tally struct {
+	unreachable
+	done map[string]bool
+}
+
+func (a tally) Maintain(ctx context.Context, id sut.NodeID, work string) error {
+	err := a.unreachable.Maintain(ctx, id, work)
+	if err == nil {
+		a.done[string(id)+" "+work] = true
+	}
+	return err
+}
+
+func TestMaintenanceDoesEachWorkOnEachNodeThatIsUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		env, done := up(t, 3), map[string]bool{}
+		env.System = twoWorks{maintained{env.System}}
+		env.Admin = tally{unreachable{env.Admin, []sut.NodeID{"n1"}}, done}
+		n := injectAll(t, env, Step{ID: 1, Fault: "maintenance", Target: All})
+		time.Sleep(5 * time.Second)
+		if n.Heal(t.Context()); len(done) != 4 {
+			t.Errorf("got %v, want both works on n2 and n3", done)
 		}
 	})
 }

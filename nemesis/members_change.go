@@ -331,7 +331,7 @@ func (e *Env) refresh(ctx context.Context) error {
 		}
 		ids = sorted(ids)
 		if slices.ContainsFunc(sets, func(set []sut.NodeID) bool { return slices.Equal(ids, set) }) {
-			e.members.set(ids)
+			e.closeStep(ids)
 			return true
 		}
 		last = fmt.Errorf("%s says that the members are %v", leader, ids)

@@ -40,6 +40,7 @@ type move struct {
 func (k Cluster) moves(rng *rand.Rand) (allowed []move) {
 	do := func(what string) nemesis.Params { return nemesis.Params{"do": what} }
 	all, one := []nemesis.Target{nemesis.All}, []nemesis.Target{nemesis.Leader, nemesis.Follower}
+	faults, has := nemesis.Faults(), capability.Of(k.System)
 	for _, m := range []move{
 		{change, do("add"), all, add, members{1, 0}, 2},
 		{change, do("add-learner"), all, learner, members{0, 1}, 5},
@@ -50,10 +51,10 @@ func (k Cluster) moves(rng *rand.Rand) (allowed []move) {
 		{transfer, nemesis.Params{}, []nemesis.Target{nemesis.Follower}, transfer, members{}, 1},
 		{maintenance, nemesis.Params{"off": "1h"}, append(one, nemesis.All), maintenance, members{}, 1},
 	} {
-		if !k.allows(m) {
+		if !k.allows(m, faults, has.Without) {
 			continue
 		}
-		if k.Nodes == 1 && m.fault == maintenance || capability.Of(k.System).Leaderless {
+		if k.Nodes == 1 && m.fault == maintenance || has.Leaderless {
 			m.targets = all
 		}
 		m.weight *= 0.1 + rng.Float64()
@@ -62,10 +63,12 @@ func (k Cluster) moves(rng *rand.Rand) (allowed []move) {
 	return allowed
 }
 
-func (k Cluster) allows(m move) bool {
-	like, err := nemesis.Configure(m.like, nil)
-	without := capability.Of(k.System).Without
-	return err == nil && nemesis.Suits(like, k.System) == nil &&
+// allows reports whether a plan for k may have m. without lists the faults that its system rejects.
+func (k Cluster) allows(m move, faults []nemesis.Fault, without []string) bool {
+	named := func(name string) nemesis.Fault {
+		return faults[slices.IndexFunc(faults, func(f nemesis.Fault) bool { return f.Name() == name })]
+	}
+	return nemesis.Fits(named(m.fault), k.Nodes) && nemesis.Suits(named(m.like), k.System) == nil &&
 		!slices.Contains(without, m.like) && !slices.Contains(without, m.fault) &&
 		(k.Has(m.fault) || m.fault == change && k.Has(add))
 }
@@ -91,7 +94,7 @@ func (c members) next(moves []move, nodes int, rng *rand.Rand) (drawn move, ok b
 		then, weight := c.after(m), m.weight
 		switch {
 		case then.learners < 0, then.voters+then.learners > nodes+maxSpares,
-			then.voters < 2 && (m.adds.voters < 0 || m.fault == transfer):
+			then.voters < 2 && m.adds.voters < 0:
 			continue
 		case m.adds.learners > 0 && c.learners > 0:
 			weight /= 10 // some stores refuse a second learner
