@@ -261,7 +261,15 @@ func (w Wishes) split() (upgrades, rounds []Fault) {
 	return upgrades, rounds
 }
 
-// step draws one step, without its ID and time.
+// Step draws the target and the seed of a step, for callers that choose the times themselves. The
+// step lasts for the given duration, unless a parameter of f sets another.
+func (w Wishes) Step(f Fault, duration time.Duration, rng *rand.Rand) Step {
+	step := w.step(f, time.Second, rng)
+	step.For = cmp.Or(dataOf(f).duration, duration)
+	return step
+}
+
+// step draws one step of about the given duration, without its ID and time.
 func (w Wishes) step(f Fault, duration time.Duration, rng *rand.Rand) Step {
 	targets := targetsOf(f, w.Nodes)
 	if w.Leaderless {

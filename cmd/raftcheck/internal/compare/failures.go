@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -127,7 +128,8 @@ func namesOf(row report.SuiteRun) (names []string) {
 	return names
 }
 
-// refusal is the name of the failure that nodes exit when they are started with these settings.
+// refusal is the name of the failure that a cluster does not start with these settings.
 func refusal(cfg config.Config) string {
-	return "nodes do not start with " + settings.Options(cfg.SystemOptions)
+	return strings.TrimSpace(fmt.Sprintf("nodes do not start with --nodes %d %s", cfg.Nodes,
+		settings.Options(cfg.SystemOptions)))
 }

@@ -181,7 +181,7 @@ func (g *gate) isWorse() bool {
 // searchEnded records a drawn run.
 func (g *gate) searchEnded(r explore.Run) {
 	names := namesOf(r.Row)
-	if r.Refused != nil { // OLD may start with these options
+	if r.Refused != "" { // OLD may start with these settings
 		names, r.Failure = []string{refusal(r.Config)}, nil
 	} else {
 		g.searched.add(r.Result)

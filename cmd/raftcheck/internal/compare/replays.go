@@ -92,12 +92,10 @@ func (g *gate) replayJob(r *replay) *campaign.Job {
 }
 
 // request returns a run of a plan of NEW; side is 0 for OLD, and 1 for NEW.
-func (g *gate) request(p plan, side int) (q run.Request, err error) {
+func (g *gate) request(p plan, side int) (run.Request, error) {
 	if side == 0 {
 		if p.cfg.UpgradeTo != "" {
-			if p, err = g.withoutUpgrade(p); err != nil {
-				return q, err
-			}
+			p = g.withoutUpgrade(p)
 		}
 		p.cfg = g.onOld(p.cfg)
 	}
@@ -114,7 +112,7 @@ func (g *gate) replayed(r *replay, side int, res run.Result) {
 	r.ended++
 	r.names[side], r.decided[side] = namesOf(g.row(res)), isComplete(res)
 	if boot, ok := errors.AsType[*harness.BootError](res.Failure); ok {
-		if r.plan.found.Report == nil && boot.Ended {
+		if r.plan.found.Report == nil {
 			r.names[side], r.decided[side] = []string{refusal(r.plan.cfg)}, true
 			res.Failure = nil
 		} else if side == 0 { // OLD may not know the drawn options

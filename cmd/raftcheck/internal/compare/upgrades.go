@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -46,7 +47,7 @@ const (
 func (g *gate) nextUpgrade() *campaign.Job {
 	u, space := &g.upgrades, g.search.Space
 	if !g.isFixed("time-limit") {
-		space.Base.TimeLimit *= 2 // for faults before, between and after the two steps of an upgrade
+		space.Base.TimeLimit *= 2 // for faults before, between and after the steps of an upgrade
 	}
 	if u.Skipped != "" || g.drawn < u.begun*upgradePeriod+2 ||
 		!g.search.Campaign.Fits(space.Base.TimeLimit) {
@@ -55,20 +56,25 @@ func (g *gate) nextUpgrade() *campaign.Job {
 	space.Base.Seed = ^space.Base.Seed
 	space.Base.Binary, space.Base.Image = g.sides[0].cfg.Binary, g.sides[0].cfg.Image
 	space.Base.UpgradeTo = g.sides[1].program()
-	space.Fixed = func(setting string) bool { // OLD may not know all options of NEW
-		return setting == "time-limit" || setting == "system-option" || g.search.Space.Fixed(setting)
+	// OLD may not start with all options and sizes of NEW.
+	space.Options = explore.Options{}
+	if !space.Fixed("nodes") {
+		space.Base.Nodes = min(space.Base.Nodes, explore.Nodes)
+	}
+	space.Fixed = func(setting string) bool {
+		return setting == "time-limit" || setting == "nodes" || g.search.Space.Fixed(setting)
 	}
 	var err error
 	for range maxRedraws {
 		u.drawn++
 		var q run.Request
-		if q, err = g.search.Request(space.Draw(u.drawn), nil); err == nil {
+		if q, err = g.search.Request(space.Draw(u.drawn)); err == nil {
 			u.begun++
 			return &campaign.Job{Request: q, Interrupted: g.cut, Ended: func(res run.Result) {
 				if u.add(res); !hasVerdict(res) && hasOneBuild(res) {
 					u.Skipped = sameProgram
 				}
-				g.ended(plan{cfg: q.Config}, res, namesOf(g.row(res)))
+				g.ended(plan{q.Config, q.Plan}, res, namesOf(g.row(res)))
 			}}
 		}
 	}
@@ -88,15 +94,8 @@ func hasOneBuild(res run.Result) bool {
 
 // withoutUpgrade returns a plan that restarts nodes at the same times as an upgrade, but
 // with the build that they had.
-func (g *gate) withoutUpgrade(p plan) (plan, error) {
-	q, err := g.search.Request(p.cfg, p.schedule)
-	if err == nil {
-		_, err = q.Draw(nil)
-	}
-	if err != nil {
-		return p, err
-	}
-	schedule := *q.Plan
+func (g *gate) withoutUpgrade(p plan) plan {
+	schedule := *p.schedule
 	schedule.Steps = slices.Clone(schedule.Steps)
 	for i, step := range schedule.Steps {
 		if step.Fault == nemesis.UpgradeFault {
@@ -105,5 +104,5 @@ func (g *gate) withoutUpgrade(p plan) (plan, error) {
 	}
 	p.cfg.UpgradeTo, p.cfg.Faults = "", nil
 	p.cfg.Binary, p.cfg.Image = g.sides[0].cfg.Binary, g.sides[0].cfg.Image
-	return plan{p.cfg, &schedule}, nil
+	return plan{p.cfg, &schedule}
 }

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // pair is an event and a kind of fault that begins at the event.
@@ -18,15 +18,14 @@ type EventCoverage struct{ hits map[pair]int }
 // Covered returns the number of pairs whose fault was injected at its event.
 func (e *EventCoverage) Covered() int { return len(e.hits) }
 
-// choose returns the events at which the faults in c have begun least often, joined by "+", the
+// choose returns the events at which the faults of steps have begun least often, joined by "+", the
 // rarest first. It returns at least half of the events, since most events never occur in a given
 // run.
-func (e *EventCoverage) choose(c config.Config, events []string) string {
+func (e *EventCoverage) choose(steps []nemesis.Step, events []string) string {
 	hits := map[string]int{}
-	for _, spec := range c.Faults {
-		name, _, _ := strings.Cut(spec, ":")
+	for _, step := range steps {
 		for _, event := range events {
-			hits[event] += e.hits[pair{event, name}]
+			hits[event] += e.hits[pair{event, step.Fault}]
 		}
 	}
 	events = slices.Clone(events)

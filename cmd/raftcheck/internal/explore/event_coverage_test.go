@@ -3,8 +3,8 @@ package explore
 import (
 	"testing"
 
-	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 func TestUncoveredPairsOfEventAndFaultComeFirst(t *testing.T) {
@@ -18,7 +18,7 @@ func TestUncoveredPairsOfEventAndFaultComeFirst(t *testing.T) {
 		{"disk_sync", "truncate+become_leader+snapshot"},
 	} {
 		a.add([]report.Fault{{Name: "kill", Event: step.hit}, {Name: "pause", Event: "truncate"}})
-		if got := a.choose(config.Config{Faults: []string{"kill:for=1s"}}, events); got != step.want {
+		if got := a.choose([]nemesis.Step{{Fault: "kill"}}, events); got != step.want {
 			t.Errorf("after a kill at %q: chose %s, want %s", step.hit, got, step.want)
 		}
 	}

@@ -1,12 +1,13 @@
 package explore
 
 import (
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -17,35 +18,29 @@ type Near struct {
 	Plan   nemesis.Schedule
 	// Short is the time limit of the runs that draw other faults.
 	Short time.Duration
-	// Quick is as in [Space].
-	Quick map[string]string
+	// System is the system of the run.
+	System sut.System
 }
 
 // Draw returns the settings of the nth run, and its plan. For an odd n, the plan is the original
-// plan with other seeds, and may have more frequent faults. For an even n, the plan is nil, and the
-// settings draw other faults of the same kinds.
+// plan with other seeds, and may have more frequent faults. For an even n, it is a new plan with
+// faults of the same kinds.
 func (s Near) Draw(n int) (config.Config, *nemesis.Schedule) {
-	if len(s.Quick) > 0 { // keep the other options of the run, which may include a password
-		quick := map[string]string{}
-		maps.Copy(quick, s.Config.SystemOptions)
-		maps.Copy(quick, s.Quick)
-		s.Quick = quick
-	}
+	options := Options{base: s.Config.SystemOptions, quick: capability.Of(s.System).Quick}
 	if n%2 == 0 {
-		space := Space{Base: s.Config, Faults: s.Plan.Faults(), Quick: s.Quick}
-		space.Base.TimeLimit = min(s.Config.TimeLimit, s.Short)
+		space := Space{Base: s.Config, Faults: s.Plan.Faults(), System: s.System, Options: options,
+			Events: nemesis.EventsOf(s.System)}
+		space.Base.TimeLimit, space.Base.LongFault = min(s.Config.TimeLimit, s.Short), 0
 		space.Fixed = func(setting string) bool {
-			return !slices.Contains([]string{"faults", "fault-interval", "fault-duration",
-				"max-concurrent-faults", "on-events", "system-option"}, setting)
+			return !slices.Contains([]string{"fault-interval", "fault-duration", "max-concurrent-faults",
+				"on-events"}, setting)
 		}
-		return space.Draw(n), nil
+		return space.Draw(n)
 	}
 	rng := rand.New(rand.NewPCG(s.Config.Seed, uint64(n)))
 	c := s.Config
 	c.Seed = uint64(rng.Uint32())
-	if rng.IntN(2) == 0 && len(s.Quick) > 0 {
-		c.SystemOptions = s.Quick
-	}
+	c.SystemOptions = options.draw(rng).values
 	factor := []float64{1, 0.7, 0.5}[rng.IntN(3)]
 	shorten := func(d time.Duration) time.Duration {
 		return time.Duration(factor * float64(d)).Round(time.Millisecond)

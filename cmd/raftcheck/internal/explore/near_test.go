@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/harness/sut/raftkv"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -59,7 +60,7 @@ func TestNearPlansKeepTheFaultsAndTimeLimit(t *testing.T) {
 		{Fault: "pause", Target: nemesis.Follower, At: 4 * time.Second, For: time.Second},
 	}
 	near := Near{Config: config.Default(), Plan: nemesis.Schedule{Steps: steps},
-		Short: 5 * time.Second, Quick: map[string]string{"args": "--fast"}}
+		Short: 5 * time.Second, System: raftkv.System{}}
 	near.Config.TimeLimit, near.Config.Workload = 8*time.Second, "bank"
 	near.Config.SystemOptions = map[string]string{"members": "change"}
 	redrawn, denser, quick := 0, 0, 0
@@ -74,10 +75,10 @@ func TestNearPlansKeepTheFaultsAndTimeLimit(t *testing.T) {
 		if c.SystemOptions["members"] != "change" {
 			t.Fatalf("plan %d has the options %v", n, c.SystemOptions)
 		}
-		if c.SystemOptions["args"] != "" {
+		if len(c.SystemOptions) > 1 {
 			quick++
 		}
-		if plan == nil {
+		if c.TimeLimit == near.Short {
 			redrawn++
 			for _, name := range c.Faults {
 				if name != "kill" && name != "pause" {

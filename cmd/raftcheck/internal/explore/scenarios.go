@@ -2,7 +2,6 @@ package explore
 
 import (
 	"cmp"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -59,70 +58,56 @@ func (s *Scenarios) began(r *scenario.Run, limit time.Duration) (ended func(run.
 // The steps wait for the cluster, so a store that is slower than raftnode takes longer.
 const scenarioStretch = 3
 
+// scenarioElections is the least time limit of a run with scenarios, in election timeouts.
+const scenarioElections = 5
+
 // draw returns the settings and the scenarios of the next run. The run is nil if these settings
 // allow no scenario.
 func (s *Scenarios) draw(space Space) (config.Config, *scenario.Run) {
 	s.drawn++
-	rng := rand.New(rand.NewPCG(^space.Base.Seed, uint64(s.drawn)))
-	c := space.Base
-	c.Seed = uint64(rng.Uint32())
-	c, space.Faults = space.drawSettings(c, s.drawn, rng)
-	r, ok := s.Next(space.cluster(c), c.TimeLimit, rng)
+	d := space.newDraft(rand.New(rand.NewPCG(^space.Base.Seed, uint64(s.drawn))), true)
+	if !d.fixed("time-limit") {
+		d.cfg.TimeLimit = max(d.cfg.TimeLimit, scenarioElections*d.election())
+	}
+	r, ok := s.Next(d.scenarioCluster(), d.cfg.TimeLimit, d.rng)
 	if !ok {
-		return c, nil
+		return d.cfg, nil
 	}
-	c.Faults, c.OnEvents, c.Event = nil, 0, ""
-	for _, f := range r.Plan.Faults() {
-		c.Faults = append(c.Faults, f.Name())
-	}
-	return space.fitValues(space.fitWorkload(c), scenarioStretch*c.TimeLimit), &r
+	return d.complete(r.Plan, scenarioStretch*d.cfg.TimeLimit), &r
 }
 
 // timingSettings lists the settings that say when faults come. A scenario cannot follow them.
 var timingSettings = []string{"fault-interval", "fault-duration", "max-concurrent-faults",
 	"on-events", "event", "long-fault", "upgrade-to"}
 
-// cluster describes the cluster of a run with the settings c and the faults of s.
-func (s Space) cluster(c config.Config) scenario.Cluster {
-	k := scenario.Cluster{Nodes: c.Nodes, Quick: s.isQuick(c.SystemOptions),
-		Snapshots: slices.Contains(s.Events, "installing") || slices.Contains(s.Events, "snapshot_sent")}
-	k.Leaderless = capability.Of(s.System).Leaderless
-	k.Election = cmp.Or(capability.Of(s.System).ElectionTimeout, time.Second)
-	k.KeepMajority = c.KeepMajority
-	timing := slices.IndexFunc(timingSettings, s.fixed)
-	k.Lacks = func(fault string) string {
-		switch {
-		case timing >= 0:
-			return "a search with --" + timingSettings[timing] + " makes only random runs"
-		case s.has(fault, c):
-			return ""
+// cluster describes the cluster of the run.
+func (d *draft) cluster() scenario.Cluster {
+	return scenario.Cluster{Nodes: d.cfg.Nodes, Quick: d.quick, Election: d.election(),
+		KeepMajority: d.cfg.KeepMajority, Leaderless: capability.Of(d.System).Leaderless,
+		Snapshots: slices.Contains(d.Events, "installing") || slices.Contains(d.Events, "snapshot_sent"),
+		Lacks: func(fault string) string {
+			if d.has(fault) {
+				return ""
+			}
+			return cmp.Or(d.Lacks[fault], "--faults leaves out "+fault+", or gives it parameters")
+		}}
+}
+
+// scenarioCluster is [draft.cluster], without any faults if the settings rule out scenarios.
+func (d *draft) scenarioCluster() scenario.Cluster {
+	k := d.cluster()
+	if i := slices.IndexFunc(timingSettings, d.fixed); i >= 0 {
+		k.Lacks = func(string) string {
+			return "a search with --" + timingSettings[i] + " makes only random runs"
 		}
-		return cmp.Or(s.Lacks[fault], "--faults leaves out "+fault+", or gives it parameters")
 	}
 	return k
 }
 
-// Clusters describes the clusters that the runs of a search can have, the usual cluster first.
+// Clusters describes what the runs of a search allow together.
 func (s Space) Clusters() []scenario.Cluster {
-	c := s.Base
-	if !s.fixed("nodes") {
-		c.Nodes = max(c.Nodes, Nodes)
-	}
-	all := []scenario.Cluster{s.cluster(c)}
-	if s.fixed("system-option") {
-		return all
-	}
-	for _, v := range s.Variants {
-		s.Faults = v.Faults
-		all = append(all, s.cluster(c))
-	}
-	return all
-}
-
-// isQuick reports whether options are options for short timeouts.
-func (s Space) isQuick(options map[string]string) bool {
-	is := func(quick map[string]string) bool { return len(quick) > 0 && maps.Equal(options, quick) }
-	return is(s.Quick) || slices.ContainsFunc(s.Variants, func(v Variant) bool { return is(v.Quick) })
+	d := draft{Space: s, cfg: s.Base}
+	return []scenario.Cluster{d.scenarioCluster()}
 }
 
 // lacking returns, for each fault that the runs of spec cannot have, the reason.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -12,21 +13,22 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/scenario"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// TimeLimit is how long the clients of a run work. Short runs find as many bugs per second as
-// long ones, and cover more conditions within the budget.
+// TimeLimit is the least time for which the clients of a run work. A run with long faults, or of a
+// store that elects slowly, takes longer.
 const TimeLimit = 5 * time.Second
 
 // Search makes runs until its time is up, and repeats each run that fails in a new way.
 type Search struct {
 	Space Space
-	// Draw returns the settings of the nth run and its plan. The plan is nil if the settings draw it.
-	// If Draw is nil, the settings are drawn from Space.
+	// Draw returns the settings of the nth run and its plan. If Draw is nil, they are drawn from
+	// Space.
 	Draw func(n int) (config.Config, *nemesis.Schedule)
 	// Scenarios gives a share of the runs that are drawn from Space a plan of scenarios.
 	Scenarios Scenarios
@@ -68,6 +70,8 @@ type Search struct {
 	Situations map[string]int
 	// EventCoverage counts the faults that began at an event.
 	EventCoverage EventCoverage
+	// Points counts the faults that struck at a point of the disk.
+	Points Points
 
 	sets     map[string]int // how many runs had each set of failures
 	random   int            // how many settings of random runs were drawn
@@ -84,7 +88,7 @@ type Find struct {
 	First  run.Result
 	Number int
 	Config config.Config
-	Plan   *nemesis.Schedule // nil if the settings draw it
+	Plan   *nemesis.Schedule
 	// Tried counts the repetitions of First, and Reproduced the repetitions that showed the failure.
 	Tried, Reproduced int
 }
@@ -106,9 +110,9 @@ type Run struct {
 	// the failure. Replay reports that the run repeated Find.First, whatever the run showed.
 	Find        *Find
 	New, Replay bool
-	// Refused holds drawn options of the system with which its nodes do not start. These options are
-	// not drawn again, and the run does not count.
-	Refused map[string]string
+	// Refused names the drawn options or the drawn size with which the cluster did not start. Such a
+	// run does not count, and the search stops drawing what never starts.
+	Refused string
 }
 
 // Run searches. It returns an error if the settings are invalid, or if the campaign gives up.
@@ -154,7 +158,7 @@ const maxRedraws = 100
 func (s *Search) draw() (run.Request, *scenario.Run, error) {
 	if s.Scenarios.isDue() {
 		if cfg, r := s.Scenarios.draw(s.Space); r != nil {
-			if q, err := s.Request(cfg, &r.Plan); err == nil {
+			if q, err := s.request(cfg, &r.Plan); err == nil {
 				s.Drawn++
 				return q, r, nil
 			}
@@ -167,27 +171,62 @@ func (s *Search) draw() (run.Request, *scenario.Run, error) {
 
 // drawRandom returns the request for a random run. It draws again if the settings are unusable.
 func (s *Search) drawRandom() (q run.Request, err error) {
-	for range maxRedraws {
+	for try := range maxRedraws {
 		s.Drawn++
 		s.random++
-		var cfg config.Config
-		var plan *nemesis.Schedule
-		if s.Draw != nil {
-			cfg, plan = s.Draw(s.random)
-		} else {
-			cfg = s.Space.Draw(s.random)
-		}
+		cfg, plan := s.drawNth(s.random, try >= maxRedraws/2)
 		if cfg.TimeLimit > s.Space.Base.TimeLimit && !s.Campaign.Fits(cfg.TimeLimit+s.Reserve) {
-			continue // the run was made longer, and would end too late
+			continue // the run would end too late
 		}
-		if events := s.Space.events(); cfg.OnEvents > 0 && cfg.Event == "" && len(events) > 0 {
-			cfg.Event = s.EventCoverage.choose(cfg, events)
-		}
-		if q, err = s.Request(cfg, plan); err == nil {
+		if q, err = s.request(cfg, plan); err == nil {
 			break
 		}
 	}
 	return q, err
+}
+
+// drawNth returns the nth random run. A short run keeps the least time limit, however slow the store.
+func (s *Search) drawNth(n int, short bool) (config.Config, *nemesis.Schedule) {
+	if s.Draw != nil {
+		return s.Draw(n)
+	}
+	space := s.Space
+	space.Fixed = func(setting string) bool {
+		return short && setting == "time-limit" || s.Space.fixed(setting)
+	}
+	cfg, plan := space.draw(n, &s.EventCoverage)
+	s.Points.aim(plan)
+	return cfg, plan
+}
+
+// request returns the request for a drawn run.
+func (s *Search) request(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
+	if s.triesSize(cfg) && !s.Space.fixed("boot-limit") {
+		cfg.BootLimit = min(cfg.BootLimit, trialBootLimit)
+	}
+	return s.Request(cfg, plan)
+}
+
+// triesSize reports whether the store may not allow the drawn size of a cluster.
+func (s *Search) triesSize(cfg config.Config) bool {
+	return cfg.Nodes != s.Space.Base.Nodes && s.Space.sizes.isOnTrial(cfg.Nodes)
+}
+
+// learnFromStart records whether the cluster of a run has started. If a drawn setting may have kept
+// it from starting, learnFromStart describes that setting.
+func (s *Search) learnFromStart(cfg config.Config, res run.Result) (refused string) {
+	boot, failed := errors.AsType[*harness.BootError](res.Failure)
+	switch {
+	case res.Failure == nil:
+		s.Space.sizes[cfg.Nodes].started = true
+		s.Space.Options.started(cfg.SystemOptions)
+	case failed && s.triesSize(cfg):
+		s.Space.sizes[cfg.Nodes].failures++
+		return "--nodes " + strconv.Itoa(cfg.Nodes)
+	case failed && boot.Ended && s.Draw == nil && s.Space.Options.refuse(cfg.SystemOptions):
+		return "the options " + settings.Options(cfg.SystemOptions)
+	}
+	return ""
 }
 
 // maxExamples is the number of runs that are kept for each set of failures.
@@ -208,9 +247,7 @@ func (s *Search) IsExample(row *report.SuiteRun) bool {
 // ended records the result of a drawn run. If the run shows a new failure, f is added to the finds.
 func (s *Search) ended(f Find, res run.Result) {
 	r := Run{Result: res, Config: f.Config, Plan: f.Plan}
-	if boot, ok := errors.AsType[*harness.BootError](res.Failure); ok && boot.Ended &&
-		s.Space.refuse(f.Config.SystemOptions) {
-		r.Refused = f.Config.SystemOptions
+	if r.Refused = s.learnFromStart(f.Config, res); r.Refused != "" {
 		s.Ended(r)
 		return
 	}
@@ -281,6 +318,7 @@ func (s *Search) countSituations(rep *report.Report) {
 		return
 	}
 	s.EventCoverage.add(rep.Faults)
+	s.Points.add(rep.Faults)
 	for i, f := range rep.Faults {
 		if f.Outcome != report.Installed {
 			continue

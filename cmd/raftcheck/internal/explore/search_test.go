@@ -128,40 +128,36 @@ func TestSituationsListOverlappingFaults(t *testing.T) {
 	}
 }
 
-func TestOptionsThatPreventBootAreDropped(t *testing.T) {
-	fast, wide := map[string]string{"args": "--fast"}, map[string]string{"args": "--wide"}
-	both := map[string]string{"args": "--wide --fast"}
-	space := testSpace()
-	space.Variants = []Variant{{Options: wide, Quick: both, Faults: space.Faults}}
-	refused := 0
-	s := Search{Space: space, Outcomes: map[report.Outcome]int{}, Ended: func(r Run) {
-		if r.Refused != nil {
-			refused++
+func TestSettingsThatPreventBootAreDropped(t *testing.T) {
+	var refused string
+	s := Search{Space: testSpace(), Ended: func(r Run) { refused = r.Refused }}
+	fast := map[string]string{"args": "--fast"}
+	exited, silent := &harness.BootError{Ended: true}, &harness.BootError{}
+	for i, c := range []struct {
+		nodes   int
+		options map[string]string
+		failure error
+		want    string
+	}{
+		{3, nil, exited, ""}, {3, fast, silent, ""},
+		{1, fast, exited, "--nodes 1"}, {1, nil, silent, "--nodes 1"},
+		{2, nil, silent, "--nodes 2"}, {2, nil, nil, ""}, {2, nil, silent, ""},
+		{3, fast, exited, "the options args=--fast"},
+	} {
+		s.ended(Find{Config: config.Config{Nodes: c.nodes, SystemOptions: c.options}},
+			run.Result{Failure: c.failure})
+		if refused != c.want {
+			t.Errorf("run %d: refused %q, want %q", i, refused, c.want)
 		}
-	}}
-	died := run.Result{Failure: &harness.BootError{Ended: true}}
-	s.ended(Find{}, died) // with the options of all runs: that is a failure
-	for _, options := range []map[string]string{both, fast} {
-		s.ended(Find{Config: config.Config{SystemOptions: options}}, died)
-		s.ended(Find{Config: config.Config{SystemOptions: options}},
-			run.Result{Failure: &harness.BootError{}})
 	}
-	if refused != 2 || s.Outcomes[report.RunFailed] != 3 {
-		t.Errorf("%d runs were refused, want 2; outcomes %v", refused, s.Outcomes)
+	seen := map[int]bool{}
+	for _, r := range drawRuns(t, s.Space, 200) {
+		if seen[r.Nodes] = true; len(r.SystemOptions) > 0 {
+			t.Fatalf("drew the options %v", r.SystemOptions)
+		}
 	}
-	seen := map[string]int{}
-	for n := range 200 {
-		seen[s.Space.Draw(n).SystemOptions["args"]]++
-	}
-	if seen[""] == 0 || seen["--wide"] == 0 || len(seen) != 2 {
-		t.Errorf("drew %v, want none and --wide", seen)
-	}
-	if space.Variants[0].Quick == nil {
-		t.Error("the caller's space was modified")
-	}
-	s.ended(Find{Config: config.Config{SystemOptions: wide}}, died)
-	if len(s.Space.Variants) > 0 {
-		t.Errorf("remaining variants: %v", s.Space.Variants)
+	if seen[1] || !seen[2] || s.Outcomes[report.RunFailed] != 3 {
+		t.Errorf("drew the sizes %v, and counted %v", seen, s.Outcomes)
 	}
 }
 

@@ -1,154 +1,122 @@
 package explore
 
 import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/walk"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut/raftkv"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 func testSpace() Space {
-	base := config.Default()
-	base.Seed, base.TimeLimit = 7, 5*time.Second
+	base := Defaults(config.Default())
+	base.Seed = 7
 	return Space{Base: base, Faults: nemesis.Faults(), Workloads: []string{"register", "set"},
-		Quick: map[string]string{"args": "--fast"}}
+		System: raftkv.System{}, Options: Options{quick: map[string]string{"args": "--fast"}}}
 }
 
-func isExtra(fault string) bool { return strings.Contains(fault, "when=") }
+func fixing(settings ...string) func(string) bool {
+	return func(setting string) bool { return slices.Contains(settings, setting) }
+}
+
+// drawRuns returns the first n runs of a space, and checks that their settings are valid.
+func drawRuns(t *testing.T, s Space, n int) (runs []drawnRun) {
+	t.Helper()
+	for i := range n {
+		cfg, plan := s.Draw(i)
+		if err := cfg.Validate(); err != nil {
+			t.Fatalf("run %d: %v", i, err)
+		}
+		runs = append(runs, drawnRun{cfg, plan.Steps})
+	}
+	return runs
+}
 
 func TestTheSameSpaceDrawsTheSameRuns(t *testing.T) {
-	for n := range 50 {
-		if diff := cmp.Diff(testSpace().Draw(n), testSpace().Draw(n)); diff != "" {
-			t.Fatal(diff)
-		}
+	first, second := drawRuns(t, testSpace(), 50), drawRuns(t, testSpace(), 50)
+	if diff := cmp.Diff(first, second, cmp.AllowUnexported(drawnRun{})); diff != "" {
+		t.Error(diff)
 	}
 }
 
-func TestDrawnRunsAreValidAndVaried(t *testing.T) {
-	seen, longTimeouts := map[string]int{}, 0
-	s := testSpace()
-	for n := range 400 {
-		c := s.Draw(n)
-		if err := c.Validate(); err != nil {
-			t.Fatalf("run %d: %v", n, err)
-		}
-		for _, f := range c.Faults {
-			seen[f]++
-		}
-		if _, err := nemesis.Select(c.Faults, c.Nodes); err != nil {
-			t.Errorf("run %d: %v", n, err)
-		}
-		c.Faults = slices.DeleteFunc(c.Faults, isExtra)
-		long := c.TimeLimit > s.Base.TimeLimit && c.LongFault == 0
-		if c.LongFault > s.Base.TimeLimit {
-			seen["short faults during a long one"]++
-		}
-		if len(c.Faults) < 2 && !long || c.OnEvents > 0 && c.Overlap < 2 {
-			t.Errorf("run %d has the faults %v, %d at once, %v on events", n, c.Faults, c.Overlap,
-				c.OnEvents)
-		}
-		if long {
-			seen["one long fault"]++
-			if len(c.Faults) != 1 || c.FaultDuration < s.Base.TimeLimit {
-				t.Errorf("run %d: %v for %v", n, c.Faults, c.FaultDuration)
+// Otherwise a failure could not be saved as a regression file.
+func TestDrawnPlansCanBeWrittenAndRead(t *testing.T) {
+	for _, system := range []string{"raftkv", "etcd", examples + "galera.yaml"} {
+		s := defaultSpace(t, system, system == "etcd")
+		for _, r := range drawRuns(t, s, 150) {
+			var text bytes.Buffer
+			if err := (nemesis.Schedule{Steps: r.steps}).WritePlan(&text); err != nil {
+				t.Fatal(err)
 			}
-			if c.OpTimeout > s.Base.OpTimeout {
-				longTimeouts++
+			r.Plan = filepath.Join(t.TempDir(), "plan.yaml")
+			if err := os.WriteFile(r.Plan, text.Bytes(), 0o600); err != nil {
+				t.Fatal(err)
 			}
-		}
-		seen[c.Workload]++
-		seen["every "+c.FaultInterval.String()]++
-		seen[c.Concurrency+" clients"]++
-		if len(c.SystemOptions) > 0 {
-			seen["quick"]++
-		}
-		if c.OnEvents > 0 {
-			seen["on events"]++
-		}
-	}
-	for _, what := range []string{"register", "set", "every 300ms", "every 2s", "quick", "on events",
-		"10n clients", "one long fault", "short faults during a long one",
-		"kill-all:for=20ms:when=last"} {
-		if seen[what] < 30 {
-			t.Errorf("%q in %d of 400 runs", what, seen[what])
-		}
-	}
-	if longTimeouts < 10 {
-		t.Errorf("clients wait longer in %d runs", longTimeouts)
-	}
-}
-
-// TestLongOutagesAreDrawnOccasionally also checks that clients keep working after the outage for
-// longer than a cluster may take to recover.
-func TestLongOutagesAreDrawnOccasionally(t *testing.T) {
-	s, outages := testSpace(), 0
-	for n := range 400 {
-		c := s.Draw(n)
-		faults := slices.DeleteFunc(c.Faults, isExtra)
-		if !slices.Equal(faults, []string{"partition-all"}) || c.TimeLimit < 30*time.Second {
-			continue
-		}
-		outages++
-		longest := c.FaultDuration * 5 / 4
-		if c.FaultDuration*3/4 < 25*time.Second || c.TimeLimit-longest < 5*time.Second {
-			t.Errorf("run %d: an outage of %v within %v", n, c.FaultDuration, c.TimeLimit)
-		}
-	}
-	if outages != 5 {
-		t.Errorf("%d outages in 400 runs, want 5", outages)
-	}
-}
-
-// TestEveryFaultIsDrawnSoon expects each fault within two rounds; rounds make up half of the
-// runs.
-func TestEveryFaultIsDrawnSoon(t *testing.T) {
-	s := testSpace()
-	s.Fixed = func(setting string) bool { return setting == "nodes" }
-	s.Base.Nodes = 5
-	missing := map[string]bool{}
-	for _, f := range s.Faults {
-		missing[f.Name()] = nemesis.Fits(f, 5)
-	}
-	for n := range 4 * (len(s.Faults)/faultsPerDeal + 1) {
-		for _, name := range s.Draw(n).Faults {
-			delete(missing, name)
-		}
-	}
-	for name, fits := range missing {
-		if fits {
-			t.Errorf("%s was never drawn", name)
-		}
-	}
-}
-
-func TestAVariantHasItsOwnFaults(t *testing.T) {
-	s := testSpace()
-	own := []string{"membership-add", "membership-remove", "kill"}
-	only := func(f nemesis.Fault) bool { return slices.Contains(own, f.Name()) }
-	s.Variants = []Variant{{Options: map[string]string{"members": "change"},
-		Faults: slices.DeleteFunc(nemesis.Faults(), func(f nemesis.Fault) bool { return !only(f) })}}
-	s.Faults = slices.DeleteFunc(s.Faults, only)
-	varied := 0
-	for n := range 1000 {
-		c := s.Draw(n)
-		variant := c.SystemOptions["members"] != ""
-		if variant {
-			varied++
-		}
-		for _, name := range c.Faults {
-			if slices.Contains(own, name) != variant {
-				t.Errorf("run %d with the options %v has %s", n, c.SystemOptions, name)
+			if _, err := run.Resolve(s.Catalog, r.Config, nil); err != nil {
+				t.Fatalf("%s, %d nodes: %v\n%s", system, r.Nodes, err, &text)
 			}
 		}
 	}
-	if varied < 150 {
-		t.Errorf("%d runs of the variant", varied)
+}
+
+func TestRangesHaveNoHoles(t *testing.T) {
+	s := defaultSpace(t, "raftkv", false)
+	has := func(match func(nemesis.Step) bool) func(drawnRun) bool {
+		return func(r drawnRun) bool { return r.any(match) }
+	}
+	wanted := map[string]func(drawnRun) bool{
+		"one client":       func(r drawnRun) bool { return r.Concurrency == "1" },
+		"300 clients":      func(r drawnRun) bool { n, _ := r.Clients(); return n >= 300 },
+		"a low rate":       func(r drawnRun) bool { return r.Rate < 20 },
+		"a high rate":      func(r drawnRun) bool { return r.Rate > 700 },
+		"mostly reads":     func(r drawnRun) bool { return r.Load.Reads > 0.9 },
+		"bursts and lulls": func(r drawnRun) bool { return r.Load.Burst > 0 && r.Load.Lull > 0 },
+		"patient clients":  func(r drawnRun) bool { return r.OpTimeout > 10*time.Second },
+		"an event":         has(func(s nemesis.Step) bool { return s.On != "" }),
+		"an outage":        has(func(s nemesis.Step) bool { return s.For == outageTime }),
+		"a long one-way delay": has(func(s nemesis.Step) bool {
+			delay, _ := time.ParseDuration(s.Params["delay"])
+			return delay > time.Second && s.Params["way"] != ""
+		}),
+	}
+	for n := 1; n <= 9; n++ {
+		wanted[fmt.Sprint(n, " nodes")] = func(r drawnRun) bool { return r.Nodes == n }
+	}
+	for _, f := range slices.DeleteFunc(slices.Clone(s.Faults), walk.Replaces) {
+		wanted[f.Name()] = has(is(f.Name()))
+	}
+	runs := drawRuns(t, s, 1000)
+	for what, match := range wanted {
+		if !slices.ContainsFunc(runs, match) {
+			t.Errorf("no run has %s", what)
+		}
+	}
+}
+
+func TestDurationsFollowTheStore(t *testing.T) {
+	for system, election := range map[string]time.Duration{"etcd": time.Second, "nats": 9 * time.Second} {
+		var elections []float64
+		for _, r := range drawRuns(t, defaultSpace(t, system, false), 300) {
+			for _, s := range r.steps {
+				if hangs(s) && s.Scenario == "" {
+					elections = append(elections, float64(s.For)/float64(election))
+				}
+			}
+		}
+		if least, most := slices.Min(elections), slices.Max(elections); least > 0.2 || most < 10 ||
+			most > 20 {
+			t.Errorf("%s: pauses last %.1f to %.1f elections, want about 0.1 to 20", system, least, most)
+		}
 	}
 }
 
@@ -156,15 +124,12 @@ func TestMembershipFaultsUseTheMembershipWorkload(t *testing.T) {
 	s := testSpace()
 	s.Workloads = []string{"membership"}
 	seen := map[string]int{}
-	for n := range 200 {
-		c := s.Draw(n)
-		changes := slices.ContainsFunc(c.Faults, func(f string) bool {
-			return strings.Contains(f, "membership") && f != "membership-transfer"
-		})
-		if changes != (c.Workload == "membership") {
-			t.Errorf("run %d: %s under %v", n, c.Workload, c.Faults)
+	for _, r := range drawRuns(t, s, 200) {
+		changes := slices.ContainsFunc(nemesis.Schedule{Steps: r.steps}.Faults(), changesMembers)
+		if changes != (r.Workload == "membership") {
+			t.Errorf("%s under %v", r.Workload, r.Faults)
 		}
-		seen[c.Workload]++
+		seen[r.Workload]++
 	}
 	if seen["membership"] == 0 || seen["register"] == 0 {
 		t.Errorf("drawn: %v", seen)
@@ -173,102 +138,52 @@ func TestMembershipFaultsUseTheMembershipWorkload(t *testing.T) {
 
 func TestFixedSettingsAreKept(t *testing.T) {
 	s := testSpace()
-	s.Base.Workload, s.Base.Nodes = "bank", 7
-	s.Base.FaultInterval = 700 * time.Millisecond
-	s.Fixed = func(setting string) bool {
-		return slices.Contains([]string{"workload", "nodes", "fault-interval"}, setting)
-	}
-	for n := range 50 {
-		c := s.Draw(n)
-		if err := c.Validate(); err != nil || c.Workload != "bank" || c.Nodes != 7 ||
-			c.FaultInterval != s.Base.FaultInterval {
-			t.Fatalf("run %d has the workload %s, %d nodes, and a fault each %v: %v", n, c.Workload,
-				c.Nodes, c.FaultInterval, err)
+	s.Base.Workload, s.Base.Nodes, s.Base.Overlap = "bank", 7, 1
+	s.Base.FaultInterval, s.Base.FaultDuration = 700*time.Millisecond, 200*time.Millisecond
+	s.Faults, _ = nemesis.Select([]string{"network-slow:delay=7ms"}, 7)
+	s.Options, s.Fixed = Options{}, func(string) bool { return true }
+	for _, r := range drawRuns(t, s, 100) {
+		want := s.Base
+		want.Seed, want.Faults, want.OnEvents = r.Seed, []string{"network-slow"}, 0
+		if diff := cmp.Diff(want, r.Config); diff != "" {
+			t.Fatal(diff)
+		}
+		a, b := r.steps[0], r.steps[1]
+		if b.At-a.At != want.FaultInterval || a.For != want.FaultDuration || a.Params["delay"] != "7ms" {
+			t.Fatalf("the plan begins with %+v and %+v", a, b)
 		}
 	}
 }
 
 func TestLargeValuesFitIntoTheLogOfATracedNode(t *testing.T) {
-	// mostWritten returns the most MiB of values that a random run or a run with scenarios may write.
-	mostWritten := func(s Space) (random, inScenarios float64) {
-		written := func(c config.Config, lasts time.Duration) float64 {
-			return float64(c.Load.ValueBytes) * c.Rate * lasts.Seconds() / (1 << 20)
-		}
-		var scenarios Scenarios
-		for n := range 100 {
-			c := s.Draw(n)
-			random = max(random, written(c, c.TimeLimit))
-			c, _ = scenarios.draw(s)
-			inScenarios = max(inScenarios, written(c, 15*time.Second))
-		}
-		return random, inScenarios
+	most := 0.0
+	for _, r := range drawRuns(t, testSpace(), 200) {
+		most = max(most, float64(r.Load.ValueBytes)*r.Rate*r.TimeLimit.Seconds()/(1<<20))
 	}
-	s := testSpace()
-	if random, inScenarios := mostWritten(s); min(random, inScenarios) <= 100 {
-		t.Errorf("without a trace, runs write up to %.0f and %.0f MiB; want more than 100",
-			random, inScenarios)
-	}
-	s.System = raftkv.System{}
-	random, inScenarios := mostWritten(s)
-	if min(random, inScenarios) <= 25 || max(random, inScenarios) > 50 {
-		t.Errorf("with a trace, runs write up to %.0f and %.0f MiB; want 25 to 50",
-			random, inScenarios)
+	if most <= 25 || most > 50 {
+		t.Errorf("runs write up to %.0f MiB; want 25 to 50", most)
 	}
 }
 
 func TestDroppedFaultsAreNotDrawn(t *testing.T) {
 	for kept, want := range map[string]string{"kill": "kill", "": "none"} {
 		s := testSpace()
-		s.Variants = []Variant{{Faults: s.Faults}}
 		s.DropFaults(func(f nemesis.Fault) bool { return f.Name() != kept })
-		for n := range 100 {
-			c := s.Draw(n)
-			if err := c.Validate(); err != nil || !slices.Equal(c.Faults, []string{want}) {
-				t.Fatalf("run %d has the faults %q (error %v), want %s", n, c.Faults, err, want)
+		for _, r := range drawRuns(t, s, 100) {
+			if !slices.Equal(r.Faults, []string{want}) {
+				t.Fatalf("a run has the faults %q, want %s", r.Faults, want)
 			}
 		}
 	}
 }
 
-// Otherwise raftcheck test refuses the command that repeats a run.
-func TestDrawnSettingsFitEachFixedOne(t *testing.T) {
-	for _, fixed := range append([]string{"event", "nodes", "op-timeout"}, longRunSettings...) {
-		s := testSpace()
-		s.Base.OnEvents, s.Base.Event = OnEvents, "leader_changed"
-		s.Fixed = func(setting string) bool { return setting == fixed }
-		for n := range 200 {
-			if err := s.Draw(n).Validate(); err != nil {
-				t.Fatalf("with a fixed %s, run %d: %v", fixed, n, err)
-			}
-		}
-	}
-}
-
-func TestEachRunOfAVariantTestsWhatOnlyItCan(t *testing.T) {
+func TestRunsOfASearchThatKeepsAMajorityKeepIt(t *testing.T) {
 	s := testSpace()
-	s.Variants = []Variant{
-		{Options: map[string]string{"members": "change"}, Faults: s.Faults},
-		{Options: map[string]string{"alone": "yes"}, Faults: s.Faults, Nodes: 1},
-	}
-	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
-		return f.Family() == "membership"
-	})
-	s.Fixed = func(setting string) bool { return setting == "time-limit" } // no outages
-	single := 0
-	for n := range 200 {
-		c := s.Draw(n)
-		if c.SystemOptions["members"] != "" && !strings.HasPrefix(c.Faults[0], "membership") {
-			t.Errorf("run %d may change the members, but has the faults %v", n, c.Faults)
+	s.Base.KeepMajority = true
+	for _, r := range drawRuns(t, s, 100) {
+		if r.Nodes < 3 || r.any(func(s nemesis.Step) bool { return !s.KeepMajority }) {
+			t.Fatalf("%d nodes have the plan %+v", r.Nodes, r.steps)
 		}
-		if (c.SystemOptions["alone"] != "") != (c.Nodes == 1) {
-			t.Errorf("run %d with the options %v has %d nodes", n, c.SystemOptions, c.Nodes)
-		}
-		if c.Nodes == 1 {
-			single++
-		}
-	}
-	if single < 20 {
-		t.Errorf("%d of 200 runs have a single node", single)
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -44,38 +43,61 @@ func SpaceOf(
 	all.TimeLimit = ampleTimeLimit
 	spec, err := run.Resolve(c, all, nil)
 	if most := spec.Capabilities.MaxNodes; most > 0 && !changed("nodes") {
-		cfg.Nodes = min(cfg.Nodes, most) // larger clusters are refused, and drawn again
+		cfg.Nodes = min(cfg.Nodes, most)
 		all.Nodes = cfg.Nodes
 		spec, err = run.Resolve(c, all, nil)
 	}
 	if err != nil {
 		return Space{}, err
 	}
+	options := OptionsOf(spec, cfg.SystemOptions)
 	cfg.SystemOptions, cfg.Secrets = spec.Config.SystemOptions, spec.Config.Secrets
 	if deploy.Of(spec.System) != nil { // the Compose file sets the number of nodes
 		given := changed
 		changed = func(flag string) bool { return flag == "nodes" || given(flag) }
 		cfg.Nodes = spec.Config.Nodes
 	}
-	space := Space{Base: cfg, Faults: spec.Faults, Events: nemesis.EventsOf(spec.System),
+	space := Space{Base: cfg, Fixed: changed, Options: options, Events: nemesis.EventsOf(spec.System),
 		Workloads: catalog.Names(workloadsOf(c, spec)), Catalog: c,
-		System: spec.System, Lacks: lacking(spec), Quick: spec.Capabilities.Quick,
-		Fixed: func(setting string) bool { return setting != "faults" && changed(setting) }}
-	if changed("faults") { // with other options these faults may break promises
-		return space, nil
+		System: spec.System, Lacks: lacking(spec)}
+	all.Secrets = cfg.Secrets
+	resolve := func(options map[string]string) (run.Spec, error) {
+		with := all
+		with.SystemOptions = options
+		return run.Resolve(c, with, nil)
 	}
-	for _, v := range spec.Capabilities.Variants() {
-		if spec.Config.SystemSpec != "" { // the variants of a file name only the options they change
-			v.Options, v.Quick = over(cfg.SystemOptions, v.Options), over(cfg.SystemOptions, v.Quick)
+	space.configure = func(options map[string]string) (configured, error) {
+		other, err := resolve(options)
+		if err != nil {
+			return configured{}, err
 		}
-		all.SystemOptions = v.Options
-		if spec, err = run.Resolve(c, all, nil); err != nil {
+		return configured{other.System, allowedFaults(spec, other)}, nil
+	}
+	listed := map[string]bool{}
+	for _, values := range options.each() {
+		other, err := resolve(values)
+		if err != nil && !changed("faults") { // these options may rule out a fault that the user names
 			return Space{}, err
 		}
-		space.Variants = append(space.Variants, Variant{Options: v.Options, Quick: v.Quick,
-			Faults: spec.Faults, Nodes: v.Nodes})
+		for _, f := range other.Faults {
+			if !listed[nemesis.Spec(f)] {
+				space.Faults, listed[nemesis.Spec(f)] = append(space.Faults, f), true
+			}
+		}
 	}
 	return space, nil
+}
+
+// allowedFaults returns the names of the faults of a run with drawn options. A fault under which
+// these options promise less than the user's options is left out, even if the user has named it.
+func allowedFaults(given, drawn run.Spec) map[string]bool {
+	names := map[string]bool{}
+	for _, f := range drawn.Faults {
+		name := f.Name()
+		names[name] = !slices.Contains(drawn.Capabilities.Without, name) ||
+			slices.Contains(given.Capabilities.Without, name)
+	}
+	return names
 }
 
 // Spec resolves the settings that all runs share, with all faults that they may have.
@@ -100,17 +122,6 @@ func (s *Space) DropUnsupported(ctx context.Context, env run.Env) error {
 		fmt.Fprintln(env.Stderr, text)
 	}
 	return nil
-}
-
-// over returns the options with some changes, or nil if there are no changes.
-func over(options, changes map[string]string) map[string]string {
-	if len(changes) == 0 {
-		return nil
-	}
-	all := map[string]string{}
-	maps.Copy(all, options)
-	maps.Copy(all, changes)
-	return all
 }
 
 // workloadsOf returns the workloads of a search, each as often as it is to be drawn.

@@ -39,14 +39,26 @@ func TestNoClusterIsLargerThanTheSystemAllows(t *testing.T) {
 	}
 }
 
-func TestTheVariantsOfAFileKeepTheOptionsOfTheUser(t *testing.T) {
-	cfg := config.Default()
+func TestDrawnOptionsKeepTheUsersOptionsAndTheStoresPromises(t *testing.T) {
+	cfg := Defaults(config.Default())
 	cfg.System, cfg.SystemOptions = "store.yaml", map[string]string{"user": "me"}
+	cfg.Faults = []string{"clock-rate", "kill"}
 	cfg.SystemSpec = "name: s\nprogram: {command: [x]}\noptions: {user: '', reads: quorum}\n" +
-		"variants: [{options: {reads: lease}}]"
-	space, err := SpaceOf(catalog.Catalog{}, cfg, func(string) bool { return false })
-	want := map[string]string{"user": "me", "reads": "lease"}
-	if err != nil || len(space.Variants) != 1 || !maps.Equal(space.Variants[0].Options, want) {
-		t.Errorf("got %+v, %v, want the options %v", space.Variants, err, want)
+		"variants: [{options: {reads: lease}}]\n" +
+		`without: ['{{if eq .Options.reads "lease"}}clock-rate{{end}}']`
+	space, err := SpaceOf(catalog.Catalog{}, cfg, fixing("faults", "system-option", "workload"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	skewed := map[string]bool{} // by the value of the option reads
+	for _, r := range drawRuns(t, space, 30) {
+		reads := r.SystemOptions["reads"]
+		skewed[reads] = skewed[reads] || r.any(is("clock-rate"))
+		if r.SystemOptions["user"] != "me" {
+			t.Errorf("a run has the options %v", r.SystemOptions)
+		}
+	}
+	if want := map[string]bool{"": true, "lease": false}; !maps.Equal(skewed, want) {
+		t.Errorf("clocks are skewed with %v, want %v", skewed, want)
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/internal/capability"
 )
 
 // foundPlanRuns is the number of runs that measure the failure rate of a plan that the search
@@ -70,7 +69,7 @@ func (r *replay) searchPlans(
 	ctx context.Context, until time.Time, fails func(run.Result) bool,
 ) (*explore.Search, error) {
 	near := explore.Near{Config: r.Config, Plan: r.Schedule, Short: explore.TimeLimit,
-		Quick: capability.Of(r.System).Quick}
+		System: r.System}
 	out := r.env.Stdout
 	s := &explore.Search{Fails: fails, Replays: foundPlanRuns, Campaign: r.Campaign(until),
 		Draw: near.Draw, Space: explore.Space{Base: r.Config}, Interrupted: campaign.RemoveRun,

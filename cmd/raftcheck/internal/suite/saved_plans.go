@@ -64,9 +64,10 @@ func (x *search) restore(p *report.SavedPlan) (*regression.Test, error) {
 	cfg, tonight := &t.Config, x.Space.Base
 	cfg.Binary, cfg.Image, cfg.Dockerfile = "", "", ""
 	cfg.Waive = append(cfg.Waive, tonight.Waive...)
-	if x.Space.Fixed("system-option") {
-		cfg.SystemOptions = maps.Clone(tonight.SystemOptions)
-	}
+	options := map[string]string{} // the drawn options of the plan, and those that the user sets
+	maps.Copy(options, cfg.SystemOptions)
+	maps.Copy(options, tonight.SystemOptions)
+	cfg.SystemOptions = options
 	return t, t.Prepare(x.night.env.Catalog, campaign.OptionsFor(tonight))
 }
 

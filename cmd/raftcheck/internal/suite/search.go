@@ -181,13 +181,13 @@ const statusInterval = 30 * time.Second
 // ended records a run of the search.
 func (x *search) ended(r explore.Run) {
 	stderr := x.night.env.Stderr
-	if text := settings.Options(r.Refused); r.Refused != nil && !slices.Contains(x.refused, text) {
-		x.refused = append(x.refused, text)
-		fmt.Fprintf(stderr, "dropping options with which nodes do not start: %s\n", text)
-		x.night.note("the nodes of %s do not start with the options %s", x.System, text)
+	if r.Refused != "" && !slices.Contains(x.refused, r.Refused) {
+		x.refused = append(x.refused, r.Refused)
+		fmt.Fprintf(stderr, "not counted: a cluster did not start with %s\n", r.Refused)
+		x.night.note("a cluster of %s did not start with %s", x.System, r.Refused)
 	}
 	switch {
-	case r.Refused != nil, r.Replay:
+	case r.Refused != "", r.Replay:
 		campaign.RemoveRun(r.Result)
 		return
 	case r.New:
@@ -240,9 +240,10 @@ func (x *search) printStatus() {
 	}
 	tried, hit := x.Scenarios.Covered()
 	fmt.Fprintf(x.night.env.Stderr, "%s, %.1f a minute; %d situations, %d pairs of event and "+
-		"fault; %d scenarios, %d hit; %s of failure\n", terminal.Count(runs, "run"),
+		"fault, %d of point and fault; %d scenarios, %d hit; %s of failure\n",
+		terminal.Count(runs, "run"),
 		float64(runs)/time.Since(x.began).Minutes(), len(x.Situations), x.EventCoverage.Covered(),
-		tried, hit, terminal.Count(len(x.Failures), "kind"))
+		x.Points.Covered(), tried, hit, terminal.Count(len(x.Failures), "kind"))
 }
 
 // markLatest makes "latest" point to a run that was shrunk or shows a failure, or else to any

@@ -1,0 +1,105 @@
+package explore
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/workloads"
+)
+
+const (
+	// minOperations is the least number of operations that a drawn rate leaves to a run, which needs
+	// evidence for a verdict. maxOperations keeps long runs about as cheap as short runs.
+	minOperations, maxOperations = 150, 6000
+	// largeValue is the largest value for a store that states no limit. It makes a log grow by a MiB
+	// within seconds, so that the store starts new files.
+	largeValue = 64 << 10
+	// maxWritten is the number of bytes above which large values lower the rate.
+	maxWritten = 64 << 20
+)
+
+// drawWorkload mostly keeps the default workload, which does some of everything.
+func (d *draft) drawWorkload(membersChange bool) {
+	c := &d.cfg
+	if d.fixed("workload") {
+		return
+	}
+	if oneIn(d.rng, 3) || !slices.Contains(d.Workloads, c.Workload) {
+		c.Workload = oneOf(d.rng, d.Workloads...)
+	}
+	if w, err := d.Catalog.Workload(c.Workload); err == nil && !membersChange {
+		if other := workloads.TraitsOf(w).WithoutMemberChanges; other != nil {
+			c.Workload = other.Name()
+		}
+	}
+}
+
+// drawClients draws the number, the patience and the load of the clients of a run that takes about
+// the given time.
+func (d *draft) drawClients(takes time.Duration) {
+	c, election := &d.cfg, d.election()
+	if !d.fixed("concurrency") {
+		// A single client shows a node that answers a request only when the next request comes. With
+		// many clients, a leader that is cut off has many entries that no other node has.
+		some := strconv.Itoa(logUniform(d.rng, 1, 100)) + "n"
+		c.Concurrency = oneOf(d.rng, "1", "2n", "2n", "10n", "10n", some, some, some)
+	}
+	alone := c.Concurrency == "1"
+	if !d.fixed("op-timeout") {
+		c.OpTimeout = millis(usualOr(d.rng, c.OpTimeout, 2*election, 20*election))
+		if alone { // the run sees nothing while its client waits
+			c.OpTimeout = 2 * election
+		}
+	}
+	if !d.fixed("load") {
+		if d.drawLoad(); alone {
+			c.Load.Clients = string(harness.RoamAll)
+		}
+	}
+	if !d.fixed("rate") {
+		most := min(maxOperations, maxWritten/max(c.Load.ValueBytes, 1))
+		c.Rate = min(usualOr(d.rng, 300.0, 5, 1000), float64(most)/takes.Seconds())
+		c.Rate = math.Ceil(max(c.Rate, minOperations/c.TimeLimit.Seconds()))
+	}
+	d.fitValues(takes)
+}
+
+// drawLoad gives each property of the load an unusual value in some runs.
+func (d *draft) drawLoad() {
+	l, rng := &d.cfg.Load, d.rng
+	period := func() time.Duration { return millis(logUniform(rng, d.cfg.TimeLimit/20, d.cfg.TimeLimit/3)) }
+	l.Keys = oneOf(rng, 0, usualOr(rng, 3, 1, 100))
+	largest := cmp.Or(capability.Of(d.System).MaxValueBytes, largeValue)
+	for _, vary := range []func(){
+		func() { l.Reads = float64(5+rng.IntN(91)) / 100 },
+		func() { l.Skew = float64(logUniform(rng, 11, 30)) / 10 },
+		func() { l.ValueBytes = usualOr(rng, largest, min(largest, 1<<10), largest) },
+		func() { l.Burst, l.BurstEvery = logUniform(rng, 2.0, 20), max(period(), time.Second) },
+		func() { l.Lull = period() },
+		func() { l.Clients = oneOf(rng, "pinned", "roaming") },
+		func() { l.Readers = oneOf(rng, config.ReadEach, config.ReadNone) },
+	} {
+		if oneIn(rng, 4) {
+			vary()
+		}
+	}
+}
+
+// fitValues shrinks the drawn values until the trace of a run that takes the given time should fit
+// into a node's log. A run whose trace is cut has no verdict.
+func (d *draft) fitValues(takes time.Duration) {
+	c := &d.cfg
+	if !capability.Of(d.System).Traced || c.NodeLogLimit == 0 || d.fixed("load") {
+		return
+	}
+	room := float64(c.NodeLogLimit<<20) / 2 // a node that restarts prints its entries again
+	for float64(c.Load.ValueBytes)*c.Rate*takes.Seconds() > room {
+		c.Load.ValueBytes /= 2
+	}
+}
