@@ -64,10 +64,11 @@ var trapped = impact{declared: history.SlowsDisk}
 
 // pointStrike is one injection of a fault at a point.
 type pointStrike struct {
-	env   *Env
-	c     *chooser
-	nodes []sut.NodeID
-	trap  diskpoint.Trap
+	env    *Env
+	c      *chooser
+	nodes  []sut.NodeID
+	trap   diskpoint.Trap
+	failed bool // a call has failed
 }
 
 // atPoint returns an injector that sets a trap on each node, and waits until one catches a call.
@@ -78,7 +79,8 @@ func atPoint(action diskpoint.Action, point string) injector {
 		_ diskCounts,
 	) (Effect, error) {
 		wait := min(max(c.step.For/2, minPointWait), maxPointWait)
-		p := &pointStrike{env, c, nodes, drawTrap(c, action, point, env.Pace.Extend(wait))}
+		p := &pointStrike{env: env, c: c, nodes: nodes,
+			trap: drawTrap(c, action, point, env.Pace.Extend(wait))}
 		restart := action != diskpoint.Hang && choose(c, "restart", func(rng *rand.Rand) bool {
 			return rng.IntN(restartOneIn) == 0 && point == ""
 		})
@@ -158,6 +160,7 @@ func (p *pointStrike) set(
 	})
 	for _, id := range p.nodes {
 		if hits[id].Point != "" {
+			p.failed = hits[id].Error != ""
 			return id, hits[id], err
 		}
 	}
@@ -218,12 +221,14 @@ func (p *pointStrike) crash(ctx context.Context, evidence map[string]any) (err e
 	return errors.Join(err, removed)
 }
 
-// heal removes the traps, and starts the nodes that have no process.
+// heal removes the traps, and starts the nodes that have no process. After a failed call it
+// restarts the others too, as disk-eio does: a store may refuse writes until its restart, or keep
+// the error of a file that it prepares, and exit when it needs that file.
 func (p *pointStrike) heal(ctx context.Context) (any, error) {
 	if _, _, err := p.remove(ctx); err != nil && !Skipped(asSkip(err)) {
 		return nil, err
 	}
 	step := p.c.step
 	return nil, errors.Join(p.env.impose(ctx, step.part(0).piece(), nil),
-		p.env.repairDisks(ctx, step, p.nodes, false))
+		p.env.repairDisks(ctx, step, p.nodes, p.failed))
 }

@@ -146,7 +146,7 @@ func (e *Env) reachable(nodes []sut.NodeID, h impact) ([]sut.NodeID, error) {
 		}
 	})
 	if len(nodes) == 0 {
-		return nil, Skip("another fault has already ended or suspended the process")
+		return nil, Skip("another fault has already ended, suspended or blocked the process")
 	}
 	return nodes, nil
 }
