@@ -41,6 +41,7 @@ type interpreter struct {
 	readers      readers
 	prober       prober
 	lulls        lulls
+	listeners    listeners
 	next         history.Process
 	ended        chan workerResult
 	startWorker  func(i int) // nil until the workers run
@@ -78,6 +79,7 @@ func newInterpreter(
 	in := &interpreter{
 		log: t.Log, rec: rec, now: now, clients: clients, progress: t.Progress,
 		free:        workerQueue{all: t.Concurrency},
+		listeners:   listeners{workers: map[string][]int{}},
 		crashed:     map[string]bool{},
 		ended:       make(chan workerResult, all+len(nodes)),
 		nemesisMax:  max(t.FaultsAtOnce, 1),

@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
@@ -20,7 +21,7 @@ type worker struct {
 	process history.Process
 	began   time.Duration // when its latest operation began
 	reads   bool          // it only reads
-	probes  bool          // it only carries out probes
+	extra   bool          // it only carries out probes, or only watches
 	busy    bool          // it has an operation
 	// seat is the worker's number among the pinned, the roaming or the read-only workers. It spreads
 	// the workers of each kind over the nodes.
@@ -96,6 +97,8 @@ func (in *interpreter) offer(gen generator.Generator) (generator.State, time.Dur
 		return state, forever, nil
 	case state == generator.Wait:
 		return state, op.Time, nil
+	case op.F == timeline.Watch:
+		return state, 0, in.startWatch(gen, op, now)
 	case lull && !op.OnlyReads():
 		skip(gen, op, now)
 		return state, 0, nil
@@ -130,7 +133,7 @@ func (in *interpreter) release(i int, refused bool) {
 	switch {
 	case w.reads:
 		in.readers.idle = append(in.readers.idle, i)
-	case !w.probes:
+	case !w.extra:
 		in.free.add(i, refused)
 	}
 }
@@ -147,7 +150,9 @@ func (in *interpreter) completed(e workerResult, gen generator.Generator) error 
 		w.process = in.next
 		in.next++
 	}
-	in.service.add(&e.Op, w.began)
+	if e.Op.F != timeline.Watch {
+		in.service.add(&e.Op, w.began)
+	}
 	in.move(w, e.Done)
 	in.watchOwnErrors(&e.Op)
 	switch e.Op.Type {

@@ -16,8 +16,10 @@ const (
 	probesPerLimit = 6
 	// maxProbesPerNode bounds the probes that wait for an answer of the same node.
 	maxProbesPerNode = 8
-	// maxDraws bounds the operations that are drawn in search of a certain function.
-	maxDraws = 200
+	// maxDraws bounds the operations that are drawn in search of a certain function. If nearly
+	// all operations read, a function may be one in a thousand. maxSkippedWrites bounds the writes
+	// among them, which use up keys.
+	maxDraws, maxSkippedWrites = 10_000, 200
 	// anyFunction is overdue after a fault until some operation begins, and is probed after
 	// longestSilence. So even a short fault meets an operation.
 	anyFunction    = ""
@@ -70,7 +72,7 @@ func (p *prober) settle(f string) {
 // draw returns the workload's next operation with the function f. It reports the operations that it
 // skips as failed, since they never happen.
 func (p *prober) draw(f string, now time.Duration, worker int) (history.Op, bool) {
-	for range maxDraws {
+	for i, writes := 0, 0; i < maxDraws && writes < maxSkippedWrites; i++ {
 		op, state := p.ops.Next(now, worker)
 		if state != generator.Ready {
 			break
@@ -78,7 +80,9 @@ func (p *prober) draw(f string, now time.Duration, worker int) (history.Op, bool
 		if (op.F == f || f == anyFunction) && op.Node == "" {
 			return op, true
 		}
-		skip(p.ops, op, now)
+		if skip(p.ops, op, now); !op.OnlyReads() {
+			writes++
+		}
 	}
 	return history.Op{}, false
 }
@@ -99,7 +103,7 @@ func (in *interpreter) probe() (generator.State, time.Duration, error) {
 				wake = min(wake, due)
 				continue
 			}
-			i := in.probeWorker(node)
+			i := in.extraWorker(p.workers, node)
 			op, ok := p.draw(o.f, now, i)
 			if !ok { // the workload has no use for the function now
 				p.settle(o.f)
@@ -147,14 +151,14 @@ func (in *interpreter) needsManyAnswers(o *overdue, node string) bool {
 	return node == string(cmp.Or(leader, in.members[0].ID))
 }
 
-// probeWorker returns an idle worker for probes of a node, and adds a worker if necessary.
-func (in *interpreter) probeWorker(node string) int {
-	for _, i := range in.prober.workers[node] {
+// extraWorker returns an idle worker of a pool for a node, and adds a worker if necessary.
+func (in *interpreter) extraWorker(pool map[string][]int, node string) int {
+	for _, i := range pool[node] {
 		if !in.workers[i].busy {
 			return i
 		}
 	}
-	i := in.addWorker(&worker{probes: true})
-	in.prober.workers[node] = append(in.prober.workers[node], i)
+	i := in.addWorker(&worker{extra: true})
+	pool[node] = append(pool[node], i)
 	return i
 }

@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"math/rand/v2"
@@ -46,9 +47,8 @@ func (Lease) Doc() string {
 // Model implements [Workload].
 func (Lease) Model() string { return "lease" }
 
-// Traits returns the [Traits] of the workload. It is drawn more often, since no other workload
-// tests leases.
-func (Lease) Traits() Traits { return Traits{Weight: 4} }
+// Traits returns the [Traits] of the workload.
+func (Lease) Traits() Traits { return Traits{} }
 
 // Functions implements [Workload]. A short run may end before any lease is revoked.
 func (Lease) Functions() []string { return []string{"grant", "renew", "read"} }
@@ -83,7 +83,9 @@ func (g grant) ttl() time.Duration { return time.Duration(g.Millis) * time.Milli
 type leaseOps struct {
 	workingSet
 	held      []*heldLease
+	first     *heldLease // the first lease that was granted, or nil
 	nextGrant time.Duration
+	skipped   time.Duration // when the caller last skipped an operation
 }
 
 // heldLease is a lease that clients renew.
@@ -100,6 +102,9 @@ func (g *leaseOps) Next(now time.Duration, _ int) (history.Op, generator.State) 
 		g.nextGrant = now + grantPause
 		return g.newGrant(), generator.Ready
 	}
+	if g.first != nil && now == g.skipped {
+		return g.unplanned(), generator.Ready
+	}
 	if len(g.held) > 0 && g.rng.Float64() >= g.reads {
 		if op, ok := g.dueOp(g.held[g.pick()%len(g.held)], now); ok {
 			return op, generator.Ready
@@ -109,6 +114,19 @@ func (g *leaseOps) Next(now time.Duration, _ int) (history.Op, generator.State) 
 	// ended.
 	back := g.rng.IntN(min(2*g.n, int(g.last)))
 	return history.Op{F: "read", Key: g.key(int(g.last) - 1 - back)}, generator.Ready
+}
+
+// unplanned returns a grant, or an operation on the first lease. It serves a caller that skips
+// operations in search of a function for a probe, which cannot wait until that function is due.
+func (g *leaseOps) unplanned() history.Op {
+	f := []string{"grant", "renew", "revoke", "read"}[g.rng.IntN(4)]
+	switch f {
+	case "grant":
+		return g.newGrant()
+	case "read":
+		return history.Op{F: f, Key: g.first.key}
+	}
+	return history.Op{F: f, Key: g.first.key, Value: payload.JSON(g.first.ID)}
 }
 
 // newGrant returns a grant for the next key.
@@ -153,10 +171,15 @@ func (g *leaseOps) release(key string) {
 func (g *leaseOps) Update(done history.Op) {
 	l := &heldLease{key: done.Key}
 	switch {
+	case wasSkipped(done):
+		g.skipped = done.Time
+		if done.F == "grant" && g.last > 1 && done.Key == g.key(int(g.last)-1) {
+			g.last-- // reads go to the newest keys, which should have had a lease
+		}
 	case done.Type != history.Ok:
 	case done.F == "grant" && json.Unmarshal(done.Value, &l.grant) == nil:
 		l.until = done.Time + time.Duration(2*leaseLives*g.rng.Float64()*float64(l.ttl()))
-		g.held = append(g.held, l)
+		g.first, g.held = cmp.Or(g.first, l), append(g.held, l)
 	case done.F == "renew" && string(done.Value) == "false":
 		g.release(done.Key)
 	}

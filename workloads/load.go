@@ -23,6 +23,8 @@ type Load struct {
 	// the values have this size; the next smaller size is half as large and half as frequent, and so
 	// on.
 	ValueBytes int
+	// AllParts adds watches and leases to [Mixed]. They need linearizable reads.
+	AllParts bool
 }
 
 // picker returns a function that picks a random index below n.

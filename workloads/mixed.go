@@ -23,6 +23,8 @@ import (
 //	c      increments, each sent at least twice
 //	s      sets whose elements are listed by their prefix
 //	p      the same, listed in pages
+//	v      keys that are watched, with [Load.AllParts]
+//	l      keys with a lease, with [Load.AllParts]
 //	a, r   appends, and transactions over lists and registers, some of which must fail
 //
 // The zero value has all of them; [Mixed.For] leaves out what a system does not support.
@@ -35,8 +37,7 @@ type part struct {
 	share   int    // its weight among all operations
 }
 
-// parts returns the workloads that the system supports. The operations without a key belong to the
-// last part.
+// parts returns the workloads that the system supports.
 func (m Mixed) parts() (all []part) {
 	add := func(letters string, share int, first Workload, others ...Workload) {
 		for _, w := range append([]Workload{first}, others...) {
@@ -53,14 +54,28 @@ func (m Mixed) parts() (all []part) {
 	add("c", 3, Retry{}, Counter{})
 	add("s", 2, Set{})
 	add("p", 1, pagedSet{})
+	add("v", 3, Watch{inMixed: true, oldReads: m.system == nil || hasOldReads(m.system)})
+	add("l", 4, fewLeases{})
 	add("ar", 4, failingTxns{}, Append{})
 	return all
+}
+
+// letterOf returns the letter of the part that an operation belongs to. Watches and transactions
+// need no key.
+func letterOf(op *history.Op) string {
+	switch {
+	case op.Key != "":
+		return op.Key[:1]
+	case op.F == "watch":
+		return "v"
+	}
+	return "a"
 }
 
 // partOf returns the part that an operation belongs to.
 func partOf(parts []part, op *history.Op) *part {
 	for i := range parts {
-		if op.Key != "" && strings.IndexByte(parts[i].letters, op.Key[0]) >= 0 {
+		if strings.Contains(parts[i].letters, letterOf(op)) {
 			return &parts[i]
 		}
 	}
@@ -122,12 +137,18 @@ func (m Mixed) Checkers() []check.Checker {
 		partChecker{models.Versions, "kw"}, // versions may restart after a delete
 		partChecker{counterChecker, "c"}, partChecker{models.Sets("p"), "sp"},
 		partChecker{models.Transactions{}, "ar"},
+		partChecker{watchChecker, "v"}, partChecker{leaseChecker, "l"},
 	}
 }
 
 // Operations implements [Workload].
 func (m Mixed) Operations(rng *rand.Rand, load Load) Operations {
 	g := &mixedOps{rng: rng, parts: m.parts()}
+	if !load.AllParts {
+		g.parts = slices.DeleteFunc(g.parts, func(p part) bool {
+			return strings.Contains("vl", p.letters)
+		})
+	}
 	for i := range g.parts {
 		g.all = append(g.all, g.parts[i].Operations(rng, load).(*requiredFirst))
 		for range g.parts[i].share {
@@ -163,8 +184,9 @@ func (g *mixedOps) Next(now time.Duration, idle int) (history.Op, generator.Stat
 
 // Update implements [generator.Generator].
 func (g *mixedOps) Update(done history.Op) {
+	own := partOf(g.parts, &done)
 	for i := range g.parts {
-		if partOf(g.parts, &done) == &g.parts[i] {
+		if own == &g.parts[i] {
 			g.all[i].Update(done)
 		}
 	}
@@ -178,8 +200,7 @@ func (g *mixedOps) Final() (ops []history.Op) {
 	return ops
 }
 
-// partChecker checks only the operations on keys that begin with one of its letters. Operations
-// without a key are transactions.
+// partChecker checks only the operations of the parts with its letters.
 type partChecker struct {
 	check.Checker
 	letters string
@@ -188,10 +209,7 @@ type partChecker struct {
 // part returns the checker's part of a history.
 func (p partChecker) part(h *history.History) (*history.History, error) {
 	return h.Part(func(begin *history.Op) bool {
-		if begin.Key == "" {
-			return strings.Contains(p.letters, "a")
-		}
-		return strings.IndexByte(p.letters, begin.Key[0]) >= 0
+		return strings.Contains(p.letters, letterOf(begin))
 	})
 }
 
@@ -207,7 +225,7 @@ func (p partChecker) Needs() check.Evidence {
 }
 
 // Check implements [check.Checker]. A part that the system does not support has no operations, and
-// is not observable.
+// is not observable. Neither are watches if compactions left them nothing to deliver.
 func (p partChecker) Check(ctx context.Context, in *check.Input) check.Result {
 	part, err := p.part(in.History)
 	if err != nil {
@@ -216,6 +234,9 @@ func (p partChecker) Check(ctx context.Context, in *check.Input) check.Result {
 	res := p.Checker.Check(ctx, &check.Input{History: part, Promises: in.Promises, Dir: in.Dir})
 	if calls, _ := part.Calls(); len(calls) == 0 {
 		res.Validity, res.Reason = check.NotObservable, "the run has no operations of this kind"
+	}
+	if res.Reason == allCompacted {
+		res.Validity = check.NotObservable
 	}
 	return res
 }

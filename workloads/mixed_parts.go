@@ -186,3 +186,12 @@ func (failingTxns) Operations(rng *rand.Rand, load Load) Operations {
 	g.failing = true
 	return beginWith(g, g.firstAppend, g.txnAfter)
 }
+
+// fewLeases is [Lease] with so few leases that its share of the operations keeps them alive.
+type fewLeases struct{ Lease }
+
+// Operations implements [Workload].
+func (f fewLeases) Operations(rng *rand.Rand, load Load) Operations {
+	load.Keys = leasesAtOnce / 2
+	return f.Lease.Operations(rng, load)
+}

@@ -186,6 +186,12 @@ func (g *registerOps) value(key string) int64 {
 }
 
 func (g *registerOps) Update(done history.Op) {
+	if wasSkipped(done) {
+		if done.F == "write" && g.once.count > 0 && done.Key == g.key(g.n+g.once.count-1) {
+			g.once.count, g.toDelete = g.once.count-1, "" // each key costs final reads
+		}
+		return
+	}
 	if done.F == "delete" {
 		delete(g.found, done.Key)
 	}

@@ -60,12 +60,15 @@ func (r *requiredFirst) Update(done history.Op) {
 	switch {
 	case done.Type == history.Ok:
 		r.todo, r.previous, r.attempts = r.todo[1:], done, 0
-	case done.Node == "": // it was never sent: for now the caller wants another function
+	case wasSkipped(done):
 		r.notBefore = done.Time + 1
 	default:
 		r.attempts++
 	}
 }
+
+// wasSkipped reports whether an operation was never sent, since the caller wanted another function.
+func wasSkipped(done history.Op) bool { return done.Type == history.Fail && done.Node == "" }
 
 // withNumber returns a required operation with function f, a random key and a unique number.
 func (w *workingSet) withNumber(f string) requiredOp {

@@ -12,7 +12,7 @@ import (
 // firstSuccesses returns the first n successful operations of a single client, two thirds of whose
 // operations are refused. The load makes it unlikely that chance draws a write.
 func firstSuccesses(w Workload, keys, n int) (done []history.Op, ops Operations) {
-	ops = w.Operations(rand.New(rand.NewPCG(1, 2)), Load{Keys: keys, Reads: 0.999})
+	ops = w.Operations(rand.New(rand.NewPCG(1, 2)), Load{Keys: keys, Reads: 0.999, AllParts: true})
 	for i := 1; len(done) < n; i++ {
 		op, _ := ops.Next(0, 0)
 		if op.Type, op.Node = history.Fail, "n1"; i%3 == 0 {
@@ -29,7 +29,7 @@ func TestShortRunHasEveryFunction(t *testing.T) {
 		for _, keys := range []int{1, 1000} {
 			n := 2
 			if w.Name() == "mixed" {
-				n = 6
+				n = 8
 			}
 			done, ops := firstSuccesses(w, keys, n)
 			done = append(done, ops.Final()...)
@@ -43,7 +43,7 @@ func TestShortRunHasEveryFunction(t *testing.T) {
 }
 
 func TestEachPartOfMixedGetsItsTurn(t *testing.T) {
-	done, _ := firstSuccesses(Mixed{}, 1000, 10)
+	done, _ := firstSuccesses(Mixed{}, 1000, 14)
 	parts := Mixed{}.parts()
 	for i := range parts {
 		if !slices.ContainsFunc(done, func(op history.Op) bool {

@@ -109,7 +109,7 @@ func TestTraits(t *testing.T) {
 		}
 	}
 	want := map[string][]string{
-		"control": {"register-stale"}, "drawn more often": {"lease", "watch"},
+		"control":            {"register-stale"},
 		"for member changes": {"membership"},
 		"live registers":     {"membership", "mixed", "register", "register-stale"},
 		"live on all keys":   {"membership", "register", "register-stale"},

@@ -20,8 +20,6 @@ import (
 const (
 	// watchedKeys is how many keys are written and watched.
 	watchedKeys = 10
-	// watchPrefix begins the name of each watched key.
-	watchPrefix = "w"
 	// watchTime is how long most watchers listen.
 	watchTime = time.Second
 )
@@ -42,11 +40,27 @@ const impossibleVersion = math.MaxUint64 - 1
 //
 // A read answers [key,value,version]. If the system keeps old versions, some reads take {"at":n}:
 // they must find what the key held at that version, and answer "compacted" if it is gone.
-type Watch struct{ oldReads bool }
+type Watch struct {
+	oldReads bool
+	// inMixed makes watches more frequent, since the workload gets only a share of the operations, and
+	// never long, since the end of a run waits for them.
+	inMixed bool
+}
 
 // For implements [Fitted].
-func (Watch) For(s sut.System) Workload {
-	return Watch{oldReads: slices.Contains(sut.Abilities(s), sut.AbleOldRead)}
+func (w Watch) For(s sut.System) Workload {
+	w.oldReads = hasOldReads(s)
+	return w
+}
+
+func hasOldReads(s sut.System) bool { return slices.Contains(sut.Abilities(s), sut.AbleOldRead) }
+
+// prefix returns the beginning of each watched key.
+func (w Watch) prefix() string {
+	if w.inMixed {
+		return "v"
+	}
+	return "w"
 }
 
 // Name implements [Workload].
@@ -60,9 +74,8 @@ func (Watch) Doc() string {
 // Model implements [Workload].
 func (Watch) Model() string { return "watch" }
 
-// Traits returns the [Traits] of the workload. It is drawn more often, since no other workload
-// tests watches.
-func (Watch) Traits() Traits { return Traits{Weight: 4} }
+// Traits returns the [Traits] of the workload.
+func (Watch) Traits() Traits { return Traits{} }
 
 // Functions implements [Workload].
 func (Watch) Functions() []string { return []string{"write", "delete", "watch"} }
@@ -77,7 +90,11 @@ func (Watch) Checkers() []check.Checker { return []check.Checker{watchChecker} }
 
 // Operations implements [Workload].
 func (w Watch) Operations(rng *rand.Rand, load Load) Operations {
-	g := &watchOps{workingSet: load.workingSet(rng, watchPrefix, watchedKeys, 0.2)}
+	g := &watchOps{workingSet: load.workingSet(rng, w.prefix(), watchedKeys, 0.2),
+		every: 40, long: true}
+	if w.inMixed {
+		g.every, g.long = 3, false
+	}
 	if !w.oldReads {
 		g.reads = 0
 	}
@@ -102,6 +119,8 @@ func (Watch) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bo
 type watchOps struct {
 	workingSet
 	version uint64 // the newest version that a write returned
+	every   int    // one in so many operations is a watch
+	long    bool   // some watches are long
 }
 
 // watchPayload is the argument and the answer of a watch.
@@ -154,13 +173,12 @@ func (e *event) UnmarshalJSON(raw []byte) error {
 	return nil
 }
 
-// Next implements [generator.Generator]. One operation in forty is a watch, because a watch takes
-// long. Most watches start at an earlier version, so that they receive old changes as well as new
-// changes. Some watches start at a version that does not exist yet, or never will. One watch in
-// three is long, so that it outlasts a fault.
+// Next implements [generator.Generator]. Most watches start at an earlier version, so that they
+// receive old changes as well as new changes. Some watches start at a version that does not exist
+// yet, or never will. Long watches outlast a fault.
 func (g *watchOps) Next(time.Duration, int) (history.Op, generator.State) {
-	if g.rng.IntN(40) == 0 {
-		w := watchPayload{Long: g.rng.IntN(3) == 0}
+	if g.rng.IntN(g.every) == 0 {
+		w := watchPayload{Long: g.long && g.rng.IntN(3) == 0}
 		switch g.rng.IntN(8) {
 		case 0:
 			w.After = impossibleVersion
@@ -194,14 +212,16 @@ func (g *watchOps) Update(done history.Op) {
 }
 
 // Final implements [Operations]: every node is asked for all changes since the beginning, and for
-// the value of each key.
+// the value of each key. A second watch asks for the last change, which the first may not reach in
+// its time.
 func (g *watchOps) Final() []history.Op {
-	return append([]history.Op{{F: "watch", Value: payload.JSON(watchPayload{})}},
-		g.workingSet.Final()...)
+	last := watchPayload{After: max(g.version, 1) - 1}
+	return append([]history.Op{{F: "watch", Value: payload.JSON(watchPayload{})},
+		{F: "watch", Key: g.prefix, Value: payload.JSON(last)}}, g.workingSet.Final()...)
 }
 
 // Do implements [Workload].
-func (Watch) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
+func (w Watch) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	switch op.F {
 	case "read":
 		v, err := readAt(ctx, conn, op)
@@ -216,20 +236,25 @@ func (Watch) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		v, err := conn.(sut.VersionedDeleter).DeleteVersioned(ctx, op.Key)
 		return Complete(op, false, map[string]uint64{"version": v}, err)
 	case "watch":
-		var w watchPayload
-		if err := json.Unmarshal(op.Value, &w); err != nil {
-			return Complete(op, true, nil, sut.Failed(err))
-		}
-		ready, err := w.listen(ctx, conn.(sut.Watcher))
-		if err == nil && !ready {
-			err = fmt.Errorf("the watch was not confirmed in time")
-		}
-		if err != nil && ready {
-			w.Broken, err = err.Error(), nil // keep the events received before the error
-		}
-		return Complete(op, true, w, err)
+		return runWatch(ctx, conn.(sut.Watcher), w.prefix(), op)
 	}
 	return Complete(op, false, nil, unknownFunction(op))
+}
+
+// runWatch carries out a watch of the keys with a prefix.
+func runWatch(ctx context.Context, watcher sut.Watcher, prefix string, op history.Op) history.Op {
+	var w watchPayload
+	if err := json.Unmarshal(op.Value, &w); err != nil {
+		return Complete(op, true, nil, sut.Failed(err))
+	}
+	ready, err := w.listen(ctx, watcher, prefix)
+	if err == nil && !ready {
+		err = fmt.Errorf("the watch was not confirmed in time")
+	}
+	if err != nil && ready {
+		w.Broken, err = err.Error(), nil // keep the events received before the error
+	}
+	return Complete(op, true, w, err)
 }
 
 // readAt reads a key at the version that op names, or else at the newest version.
@@ -245,7 +270,9 @@ func readAt(ctx context.Context, conn sut.Conn, op history.Op) (sut.Value, error
 }
 
 // listen collects events for a while. ready reports whether the system confirmed the watch.
-func (w *watchPayload) listen(ctx context.Context, watcher sut.Watcher) (ready bool, err error) {
+func (w *watchPayload) listen(
+	ctx context.Context, watcher sut.Watcher, prefix string,
+) (ready bool, err error) {
 	limit := watchTime
 	if end, ok := ctx.Deadline(); ok && w.Long {
 		limit = time.Until(end) * 9 / 10
@@ -253,7 +280,7 @@ func (w *watchPayload) listen(ctx context.Context, watcher sut.Watcher) (ready b
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for {
-		err = watcher.Watch(ctx, watchPrefix, w.After, func() { ready = true }, func(e sut.Event) {
+		err = watcher.Watch(ctx, prefix, w.After, func() { ready = true }, func(e sut.Event) {
 			w.Events = append(w.Events, event{e.Key, registerValue(e.Value), e.Version})
 		})
 		gone, ok := errors.AsType[sut.CompactedError](err)

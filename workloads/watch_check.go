@@ -23,6 +23,9 @@ var watchChecker = judge.Checker{ID: "watch", Evidence: check.FinalReads,
 	Property: "every watcher sees every change once, in order",
 	Judge:    judgeWatches}
 
+// allCompacted is the reason why the watches of a correct store may have delivered nothing.
+const allCompacted = "every change was compacted before a watcher asked for it; raise --rate"
+
 // watchResult is a watch, or a read, with the events it returned.
 type watchResult struct {
 	watchPayload
@@ -104,6 +107,8 @@ func judgeWatches(_ context.Context, all *judge.Judgement) (untested string, err
 	j.Result.Details = payload.JSON(map[string]any{"watchers": len(j.streams), "events": j.events,
 		"writes": len(j.writes), "never_told": undelivered, "violations": j.Classes})
 	switch {
+	case j.events == 0 && undelivered == 0 && len(versions) > 0:
+		untested = allCompacted
 	case j.events == 0:
 		untested = "no watcher received any event"
 	case undelivered > 0:

@@ -37,8 +37,12 @@ func clientAttempts(in *Input, calls []history.Call) (all []attempt) {
 		if c.Done < 0 || timeline.OwnTrouble(h, c) { // its duration is not known
 			continue
 		}
-		all = append(all, attempt{gap: gap{From: c.From, To: h.Ended(c)}, call: int32(i),
-			succeeded: c.Outcome == history.Ok, declined: declined(c)})
+		t := attempt{gap: gap{From: c.From, To: h.Ended(c)}, call: int32(i),
+			succeeded: c.Outcome == history.Ok, declined: declined(c)}
+		if t.succeeded && h.Invocation(c).F == timeline.Watch {
+			t.To = t.From // the client listened, and did not wait for service
+		}
+		all = append(all, t)
 	}
 	slices.SortStableFunc(all, func(a, b attempt) int { return cmp.Compare(a.From, b.From) })
 	return all

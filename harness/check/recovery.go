@@ -138,14 +138,14 @@ func newRecoveryCheck(in *Input, calls []history.Call, healed time.Duration) *re
 			add(op.Key, "", "", t)
 		}
 		if op.Node != "" && (end.MustServe(op.Node) || members == nil && !end.OnlyLeaderServes) {
-			if t.succeeded || everywhere[op.F] || t.From >= r.final {
+			if op.F != timeline.Watch && (t.succeeded || everywhere[op.F] || t.From >= r.final) {
 				add("", op.Node, "", t)
 			}
 			if everywhere[op.F] {
 				add("", op.Node, op.F, t)
 			}
 		}
-		r.answered = r.answered || t.succeeded && t.From >= healed
+		r.answered = r.answered || t.succeeded && t.From >= healed && op.F != timeline.Watch
 	}
 	for i := range calls {
 		r.ownTrouble = r.ownTrouble || calls[i].From >= healed &&

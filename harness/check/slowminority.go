@@ -58,7 +58,7 @@ func (SlowMinority) Check(_ context.Context, in *Input) Result {
 		return unknown(property, "%v", err)
 	}
 	quiet, hit := periodsToCompare(in, calls)
-	all := func(string) bool { return true }
+	all := func(f string) bool { return f != timeline.Watch }
 	before := throughputOf(in.History, calls, quiet, all)
 	during := throughputOf(in.History, calls, hit, all)
 	if before.ok < minOps || during.ok < minOps {

@@ -37,6 +37,9 @@ type Load struct {
 	// Readers configures additional read-only clients: one for each node ("each"), or none ("none" or
 	// empty).
 	Readers string `json:"readers,omitempty"`
+	// Parts says whether the workload mixed includes watches and leases ("all") or not ("basic").
+	// Empty means all in a search, and basic otherwise.
+	Parts string `json:"parts,omitempty"`
 }
 
 // The values of Readers in a [Load].
@@ -54,7 +57,7 @@ type property struct {
 func (l *Load) properties() []property {
 	return []property{{"keys", &l.Keys}, {"skew", &l.Skew}, {"reads", &l.Reads},
 		{"value-bytes", &l.ValueBytes}, {"burst", &l.Burst}, {"burst-every", &l.BurstEvery},
-		{"lull", &l.Lull}, {"clients", &l.Clients}, {"readers", &l.Readers}}
+		{"lull", &l.Lull}, {"clients", &l.Clients}, {"readers", &l.Readers}, {"parts", &l.Parts}}
 }
 
 // LoadNames returns the names that [Load.Set] accepts.
@@ -151,5 +154,7 @@ func (l Load) validate() error {
 	default:
 		wrong(true, "readers %q: want each or none", l.Readers)
 	}
+	wrong(l.Parts != "" && l.Parts != "all" && l.Parts != "basic",
+		"parts %q: want all or basic", l.Parts)
 	return errors.Join(errs...)
 }

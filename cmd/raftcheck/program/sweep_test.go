@@ -38,7 +38,7 @@ func drawFlags(rng *rand.Rand, faults string) []string {
 		"--concurrency", oneOf("1 1n 2n " + between(1, 70) + " " + between(1, 70)),
 		"--time-limit", between(10, 30) + "s",
 		"--workload", oneOf("mixed mixed mixed " +
-			"register set append bank counter counter-retry lock queue"),
+			"register set append bank counter counter-retry lock queue lease"),
 	}
 	flags = append(flags, "--faults", oneOf(faults))
 	for _, optional := range [][]string{
@@ -49,6 +49,8 @@ func drawFlags(rng *rand.Rand, faults string) []string {
 		{"--load", "value-bytes=" + between(2, 1<<16)},
 		{"--load", "clients=" + oneOf("pinned roaming")},
 		{"--load", "readers=none"},
+		{"--load", "lull=" + between(100, 20000) + "ms"},
+		{"--load", "parts=all"},
 		{"--op-timeout", between(500, 10000) + "ms"},
 		{"--reads", oneOf("sequential eventual")},
 	} {

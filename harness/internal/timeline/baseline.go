@@ -7,6 +7,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
+// Watch is the function that listens for changes. It lasts as long as the client likes, and may
+// succeed on a node that is cut off, so it shows neither the latency nor the health of a node.
+const Watch = "watch"
+
 // Work is what nodes did for clients in a period. The zero value is no work.
 type Work struct {
 	done    map[string]map[string]bool // by function, the nodes on which it succeeded

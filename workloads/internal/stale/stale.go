@@ -90,9 +90,11 @@ func (w without) checkWithReadsFrom(
 	return w.Checker.Check(ctx, &check.Input{History: part, Promises: in.Promises, Dir: in.Dir})
 }
 
-// isRead reports whether an operation is a read, or has an answer that was derived from a read.
+// isRead reports whether an operation is a read, or has an answer that was derived from a read. A
+// watch may be late under any promise, so it does not count.
 func isRead(begin, end *history.Op) bool {
-	return begin.OnlyReads() || end.FromRead || begin.F == "dequeue" && end.IsLast()
+	return begin.OnlyReads() && begin.F != "watch" || end.FromRead ||
+		begin.F == "dequeue" && end.IsLast()
 }
 
 // lastWrite returns when the last operation before the final reads began that is not a read.

@@ -14,7 +14,7 @@ type doFunc = func(context.Context, history.Op) driver.Done
 // loseWrites acknowledges writes without sending them. It learns from the store how to answer: some
 // writes are answered with their argument, and increments with the next number.
 func (c *clients) loseWrites() doFunc {
-	echoes := map[string]bool{}  // by function: every answer so far was the argument
+	echoes := map[string]bool{}  // by kind: every answer so far was the argument
 	counts := map[string]int64{} // by key
 	serves := map[string]bool{}  // by node: its last write succeeded
 	return func(ctx context.Context, op history.Op) driver.Done {
@@ -24,7 +24,8 @@ func (c *clients) loseWrites() doFunc {
 		// In a transaction, null stands for what the store is to fill in.
 		complete := len(op.Value) > 0 && !bytes.Contains(op.Value, []byte("null"))
 		increments := op.F == "add" && !complete
-		answerable := complete && echoes[op.F] || increments && counts[op.Key] > 0
+		kind := op.F + " " + op.Key[:min(len(op.Key), 1)] // the parts of mixed answer differently
+		answerable := complete && echoes[kind] || increments && counts[op.Key] > 0
 		if answerable && serves[op.Node] && c.takeTurn() {
 			c.record(op)
 			if increments {
@@ -40,8 +41,8 @@ func (c *clients) loseWrites() doFunc {
 		if n, err := strconv.ParseInt(string(done.Op.Value), 10, 64); increments && err == nil {
 			counts[op.Key] = max(counts[op.Key], n)
 		}
-		if always, seen := echoes[op.F]; complete && (always || !seen) {
-			echoes[op.F] = bytes.Equal(op.Value, done.Op.Value)
+		if always, seen := echoes[kind]; complete && (always || !seen) {
+			echoes[kind] = bytes.Equal(op.Value, done.Op.Value)
 		}
 		return done
 	}

@@ -33,6 +33,7 @@ func (r *running) test(h history.Header) *harness.Test {
 	events := &nemesis.Events{}
 	load := workloads.Load{
 		Keys: c.Load.Keys, Skew: c.Load.Skew, Reads: c.Load.Reads, ValueBytes: c.Load.ValueBytes,
+		AllParts: c.Load.Parts == "all" && !r.Promises.Reads.MayBeStale(),
 	}
 	if load.ValueBytes > 0 && len(sut.Missing(r.System, []sut.Ability{sut.AbleText})) > 0 {
 		r.log.Warn("values stay short: the file of the system does not say \"values: text\"",

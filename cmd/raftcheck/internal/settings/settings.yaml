@@ -30,6 +30,7 @@ concurrency: 2n # number of clients; 2n means two for each node
 #  burst: 5 # how many times the rate is higher in the last fifth of every burst_every
 #  burst_every: 5s
 #  lull: 2s # periods of this length without writes alternate with ordinary work
+#  parts: all # mixed also has watches and leases, as in a search; or basic
 #  clients: half # which clients change nodes: half of them, all (roaming) or none (pinned)
 #seed: 7 # for operations and faults. Default: random
 
