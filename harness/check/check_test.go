@@ -570,7 +570,28 @@ func TestRecovery(t *testing.T) {
 		r.fault("cut", 1, "inject", "installed", true).wait(100)
 		return r.fault("heal", 0, "heal", "healed", true).wait(100).see("phase", "", `"final"`)
 	}
+	lose := func(requests int) func(*run) {
+		return func(r *run) {
+			broken(r).ask(0, "n1", "read", "a", history.Ok).ask(0, "n2", "read", "b", history.Ok).wait(900)
+			for range requests {
+				op := history.Op{Type: history.Invoke, F: "read", Key: "b", Node: "n2"}
+				r.add(op)
+				op.Type = history.Fail
+				r.wait(2000).add(op)
+			}
+			r.ask(0, "n2", "read", "b", history.Ok)
+		}
+	}
 	testChecker(t, Recovery{}, []checkCase{
+		{name: "a single request was lost", want: Valid, promises: p, run: lose(1)},
+		{name: "the next request was lost too", want: Invalid, promises: p, run: lose(2)},
+		{name: "a node only confirms watches", want: Invalid, promises: p, says: "on node n2",
+			run: func(r *run) {
+				broken(r).ask(0, "n1", "read", "a", history.Ok).ask(0, "n1", "read", "b", history.Ok)
+				for range 4 {
+					r.ask(0, "n2", "watch", "", history.Ok).askAndFail("n2", "read", "b", 4)
+				}
+			}},
 		{name: "nothing was broken", want: NotObservable, promises: p},
 		{name: "never healed", want: Unknown, promises: p, says: "never healed",
 			run: func(r *run) { r.fault("cut", 1, "inject", "installed", true) }},

@@ -83,8 +83,7 @@ func (o *outage) explanation() string {
 }
 
 // longestOutage returns the longest outage within the stretches, preferably an outage that is not
-// explained. limit is the longest allowed outage; 0 if that is not known. prove is nil if the
-// attempts concern a single node.
+// explained. limit is the longest allowed outage; 0 if that is not known. prove may be nil.
 func longestOutage(
 	in *Input, tries []attempt, stretches []timeline.Stretch, limit time.Duration, prove proof,
 ) outage {

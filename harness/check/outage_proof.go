@@ -49,6 +49,25 @@ func onEveryNode(in *Input, o *outage, tries []attempt, limit time.Duration) {
 	}
 }
 
+// askedAgain is the proof that an outage of a node is more than a single request without an answer.
+// A correct store may lose a request in any election, and at a low rate no other request may follow
+// while its client waits.
+func askedAgain(_ *Input, o *outage, tries []attempt, limit time.Duration) {
+	asked := 0
+	for _, t := range tries {
+		switch {
+		case t.From >= o.To || t.To <= o.From:
+		case !t.succeeded:
+			asked++
+		case t.Length() > longestPause(limit): // this request had to wait, too
+			return
+		}
+	}
+	if asked == 1 {
+		o.To = o.From
+	}
+}
+
 // ofCluster is the proof that the cluster as a whole did not serve: the requests succeeded at some
 // other time, and were sent to every node.
 func ofCluster(in *Input, o *outage, tries []attempt, limit time.Duration) {

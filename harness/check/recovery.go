@@ -214,6 +214,8 @@ func (r *recoveryCheck) judge(ctx context.Context, res *Result, s *service) (too
 	if s.key != "" { // it only has to be served once, by any node
 		prove = onEveryNode
 		s.attempts = slices.DeleteFunc(s.attempts, func(t attempt) bool { return t.From > first })
+	} else if first != history.Never {
+		prove = askedAgain
 	}
 	worst := longestOutage(r.in, s.attempts, r.healthy(s.node), limit, prove)
 	f := Finding{Time: r.healed, Key: s.key, Node: s.node}
