@@ -28,6 +28,16 @@ func (in *interpreter) isLull(now time.Duration) bool {
 	return (now-began)/l.length%2 == 1
 }
 
+// drawProbe is [prober.draw], but prefers a read in a lull if any function will do.
+func (in *interpreter) drawProbe(f string, now time.Duration, worker int) (history.Op, bool) {
+	if f == anyFunction && in.isLull(now) {
+		if op, ok := in.prober.draw("read", now, worker); ok {
+			return op, true
+		}
+	}
+	return in.prober.draw(f, now, worker)
+}
+
 // skip reports an operation that is not sent to its generator as failed, since it never happens.
 func skip(gen generator.Generator, op history.Op, now time.Duration) {
 	op.Type, op.Time = history.Fail, now

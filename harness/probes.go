@@ -104,7 +104,7 @@ func (in *interpreter) probe() (generator.State, time.Duration, error) {
 				continue
 			}
 			i := in.extraWorker(p.workers, node)
-			op, ok := p.draw(o.f, now, i)
+			op, ok := in.drawProbe(o.f, now, i)
 			if !ok { // the workload has no use for the function now
 				p.settle(o.f)
 				return generator.Ready, 0, nil

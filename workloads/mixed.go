@@ -54,7 +54,7 @@ func (m Mixed) parts() (all []part) {
 	add("c", 3, Retry{}, Counter{})
 	add("s", 2, Set{})
 	add("p", 1, pagedSet{})
-	add("v", 3, Watch{inMixed: true, oldReads: m.system == nil || hasOldReads(m.system)})
+	add("v", 5, Watch{inMixed: true, oldReads: m.system == nil || hasOldReads(m.system)})
 	add("l", 4, fewLeases{})
 	add("ar", 4, failingTxns{}, Append{})
 	return all

@@ -95,6 +95,9 @@ func TestMixedChecksEachPartSeparately(t *testing.T) {
 		{f: "append", key: "a0", arg: "1", from: 1, to: 2},
 		{f: "txn", arg: `[["append","a0",2],["count","a0",null]]`, from: 3, to: 4, how: history.Fail},
 		{f: "read", key: "a0", answer: "[1]", from: 5, to: 6},
+		{f: "write", key: "v0", arg: "1", answer: `{"version":7}`, from: 1, to: 2},
+		{f: "watch", arg: `{"after":0}`, answer: `{"after":0,"events":[["v0",1,7]]}`, from: 1, to: 4},
+		{f: "grant", key: "l0", answer: `{"id":"1","ttl_ms":1000}`, from: 1, to: 2},
 	}
 	for name, c := range map[string]struct {
 		wrong   testOp
@@ -111,6 +114,9 @@ func TestMixedChecksEachPartSeparately(t *testing.T) {
 		"a retry with an answer that makes no sense": {
 			testOp{f: "add-once", key: "c0", answer: `{"value":2,"garbage":"x"}`, from: 9, to: 10},
 			"counter"},
+		"a watcher gets an old change": {testOp{f: "watch", arg: `{"after":9}`,
+			answer: `{"after":9,"events":[["v0",1,7]]}`, from: 9, to: 10}, "watch"},
+		"a lease ends early": {testOp{f: "read", key: "l0", answer: "false", from: 9, to: 10}, "lease"},
 		"an element that is gone": {testOp{f: "read", key: "s0", answer: "[]", from: 9, to: 10}, "set"},
 		"part of a failed transaction is visible": {
 			testOp{f: "read", key: "a0", answer: "[1,2]", from: 9, to: 10}, "transactions"},
@@ -134,5 +140,39 @@ func TestMixedChecksEachPartSeparately(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestCompactedChangesLeaveMixedItsVerdict(t *testing.T) {
+	for answer, want := range map[string]check.Validity{
+		`{"after":7,"compacted":7}`: check.NotObservable,
+		`{"after":6,"compacted":6}`: check.Unknown, // the store still had the change
+	} {
+		in := &check.Input{History: historyOf(
+			testOp{f: "write", key: "v0", arg: "1", answer: `{"version":7}`, from: 1, to: 2},
+			testOp{f: "watch", arg: `{"after":0}`, answer: answer, from: 3, to: 4})}
+		if res := (partChecker{watchChecker, "v"}).Check(t.Context(), in); res.Validity != want {
+			t.Errorf("%s: got %v (%s), want %v", answer, res.Validity, res.Reason, want)
+		}
+	}
+}
+
+// A probe skips operations until it gets a certain function.
+func TestSkippingFindsEachFunctionAndUsesNoKeys(t *testing.T) {
+	system := systemWith{can: slices.Concat(Watch{}.Needs(), Lease{}.Needs())}
+	_, ops := firstSuccesses(Mixed{system}, 2, 30)
+	drawn, most := map[string]bool{}, 2*len(ops.Final())
+	for range 100_000 {
+		op, _ := ops.Next(1, 0)
+		drawn[op.F], op.Type, op.Time = true, history.Fail, 1
+		ops.Update(op)
+	}
+	for _, f := range []string{"read", "write", "watch", "grant", "renew", "revoke"} {
+		if !drawn[f] {
+			t.Errorf("no %s in %v", f, drawn)
+		}
+	}
+	if n := len(ops.Final()); n > most {
+		t.Errorf("got %d final reads, want at most %d", n, most)
 	}
 }

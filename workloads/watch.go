@@ -93,7 +93,7 @@ func (w Watch) Operations(rng *rand.Rand, load Load) Operations {
 	g := &watchOps{workingSet: load.workingSet(rng, w.prefix(), watchedKeys, 0.2),
 		every: 40, long: true}
 	if w.inMixed {
-		g.every, g.long = 3, false
+		g.every, g.long = 2, false
 	}
 	if !w.oldReads {
 		g.reads = 0
@@ -173,16 +173,16 @@ func (e *event) UnmarshalJSON(raw []byte) error {
 	return nil
 }
 
-// Next implements [generator.Generator]. Most watches start at an earlier version, so that they
-// receive old changes as well as new changes. Some watches start at a version that does not exist
-// yet, or never will. Long watches outlast a fault.
+// Next implements [generator.Generator]. Half of the watches start at an earlier version, so that
+// they receive old changes as well as new changes. The others start at a version that does not
+// exist yet, or never will. Long watches outlast a fault.
 func (g *watchOps) Next(time.Duration, int) (history.Op, generator.State) {
 	if g.rng.IntN(g.every) == 0 {
 		w := watchPayload{Long: g.long && g.rng.IntN(3) == 0}
 		switch g.rng.IntN(8) {
 		case 0:
 			w.After = impossibleVersion
-		case 1, 2:
+		case 1, 2, 3:
 			w.After = g.version + uint64(g.rng.IntN(1000))
 		default:
 			w.After = g.version - min(uint64(g.rng.IntN(100)), g.version)

@@ -90,7 +90,11 @@ func figures(h *history.History, calls []history.Call, fs []Fault) Figures {
 			functions[name] = &tally{}
 		}
 		functions[name].add(&c)
-		total.add(&c)
+		if name == timeline.Watch {
+			CountOutcome(&total.Count, c.Outcome)
+		} else {
+			total.add(&c)
+		}
 	}
 	for _, name := range render.SortedKeys(functions) {
 		if f.Times != "" {
@@ -161,6 +165,10 @@ func okRate(h *history.History, calls []history.Call, ok int) float64 {
 func unavailable(h *history.History, calls []history.Call) (longest Span) {
 	of := func(c *history.Call) (Span, bool) {
 		return Span{From: c.From, To: endOf(h, c)}, c.Outcome == history.Ok
+	}
+	isWatch := func(c history.Call) bool { return h.Invocation(&c).F == timeline.Watch }
+	if slices.ContainsFunc(calls, isWatch) {
+		calls = slices.DeleteFunc(slices.Clone(calls), isWatch)
 	}
 	for _, s := range timeline.Outages(calls, of, []Span{{To: history.Never}}, history.Never) {
 		if s.Length() > longest.Length() {
