@@ -2,6 +2,7 @@ package harness
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/generator"
@@ -64,9 +65,22 @@ func (in *interpreter) works() bool {
 // worksOnEveryNode is like [interpreter.works], but a function that succeeded on every node in the
 // baseline must have succeeded again on every surviving node. Until then it suspends lulls.
 func (in *interpreter) worksOnEveryNode() bool {
-	works := in.works() && in.service.sinceFault.Includes(&in.service.baseline, in.survivors())
+	works := in.works() && in.survivorsServe()
 	in.lulls.suspended = !works
 	return works
+}
+
+// survivorsServe reports whether the survivors do again what every node did in the baseline. In a
+// cluster that has outgrown its clients, the last members are asked at most for reads.
+func (in *interpreter) survivorsServe() bool {
+	since, before := &in.service.sinceFault, &in.service.baseline
+	unseated := in.memberNames()[min(in.seats, len(in.members)):]
+	seated := slices.DeleteFunc(in.survivors(), func(n string) bool {
+		return slices.Contains(unseated, n)
+	})
+	reads := in.readers.Rate > 0 && slices.Contains(before.Usual(), "read")
+	return since.Includes(before, seated) &&
+		(!reads || since.Includes(before.Reads(), in.survivors()))
 }
 
 func (in *interpreter) memberNames() (names []string) {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -30,5 +31,22 @@ func TestFinalPhaseIsShortIfNothingSucceeds(t *testing.T) {
 	in.service.add(&history.Op{F: "dequeue", Node: "n1", Type: history.Ok}, time.Second)
 	if got := in.finalWaitLimit(time.Hour); got != time.Hour {
 		t.Errorf("after a success it waits for %v, want an hour", got)
+	}
+}
+
+func TestAMemberWithoutWritersOwesOnlyReads(t *testing.T) {
+	in := &interpreter{seats: 2, members: []sut.Node{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}}
+	in.readers.Rate = 1
+	for _, node := range []string{"n1", "n2"} {
+		for _, f := range []string{"read", "write"} {
+			in.service.baseline.Add(f, node, history.Ok)
+			in.service.sinceFault.Add(f, node, history.Ok)
+		}
+	}
+	if in.survivorsServe() {
+		t.Error("the cluster has recovered before n3 has served a read")
+	}
+	if in.service.sinceFault.Add("read", "n3", history.Ok); !in.survivorsServe() {
+		t.Error("the cluster has not recovered after n3 has served a read")
 	}
 }

@@ -77,7 +77,8 @@ func newTest(
 	store := fake.New(b)
 	register := workloads.Register{}
 	log := slog.New(slog.DiscardHandler)
-	faults, err := nemesis.Select([]string{"all", nemesis.UpgradeFault, "start-elsewhere"}, 5)
+	faults, err := nemesis.Select([]string{"all", nemesis.UpgradeFault, "start-elsewhere",
+		"membership-step"}, 5)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -38,6 +38,7 @@ type interpreter struct {
 	free         workerQueue
 	finalWorkers []int // workers that start when all faults are healed
 	busy         int   // how many workers have an operation
+	seats        int   // how many members the workers are spread over
 	readers      readers
 	prober       prober
 	lulls        lulls
@@ -96,6 +97,7 @@ func newInterpreter(
 		seats[roams]++
 		if i < t.Concurrency {
 			in.free.add(i, false)
+			in.seats = max(len(nodes), seats[false])
 		} else {
 			in.finalWorkers = append(in.finalWorkers, i)
 		}
