@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // readOnlyPeriod is a period around a heal in which only the read-only clients work. It reveals a
@@ -17,18 +18,18 @@ type readOnlyPeriod struct {
 }
 
 // healsPerReadOnlyPeriod says that one in this many heals has a read-only period, beginning with
-// the first heal.
+// the first heal. So has every heal of the ending, where no other fault cuts the period short.
 const healsPerReadOnlyPeriod = 3
 
 // faultBegins records that the nemesis begins to inject or heal a fault. That ends a read-only
 // period, and a heal may begin a new period.
 func (c *readOnlyPeriod) faultBegins(op *history.Op) {
 	c.until = 0
-	var does struct{ Action string }
+	var does struct{ Action, Scenario string }
 	if json.Unmarshal(op.Value, &does) != nil || does.Action != "heal" {
 		return
 	}
-	if c.heals%healsPerReadOnlyPeriod == 0 {
+	if c.heals%healsPerReadOnlyPeriod == 0 || does.Scenario == timing.Ending {
 		c.until = history.Never
 	}
 	c.heals++

@@ -74,3 +74,11 @@ func TestOnlyReadersRunUntilEveryNodeAnswers(t *testing.T) {
 		want(false, "when the readers have nothing to read")
 	}
 }
+
+func TestEveryHealOfTheEndingBeginsAReadOnlyPeriod(t *testing.T) {
+	period := readOnlyPeriod{heals: 1}
+	period.faultBegins(&history.Op{Value: json.RawMessage(`{"action":"heal","scenario":"ending"}`)})
+	if period.until == 0 {
+		t.Error("clients go on writing")
+	}
+}

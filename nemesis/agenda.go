@@ -145,7 +145,7 @@ func (a *agenda) waitsForService(p *planned, since, now time.Duration) bool {
 // when everything is healed, unless it is to strike during a window.
 //
 // Other steps of a search may come in the middle of a recovery, and wait only if it is overdue. If
-// such a step or a step of the ending waits in vain, no further step begins.
+// a search waits in vain, no further step begins, and the end of the run finds the node as it is.
 func (a *agenda) waitsForRecovery(p *planned, now time.Duration) bool {
 	overdue := now >= a.healed+a.times.Hold/suspectAfter && !p.inScenario() && a.isOfSearch()
 	// Only a cluster without any fault owes service on every node.
@@ -158,7 +158,7 @@ func (a *agenda) waitsForRecovery(p *planned, now time.Duration) bool {
 	if now < a.healed+a.times.Hold {
 		return true
 	}
-	a.down = a.down || overdue || p.step.inEnding()
+	a.down = a.down || p.fault.when != last && a.isOfSearch()
 	return a.down
 }
 

@@ -44,6 +44,9 @@ func (a *agenda) timeOf(p *planned) time.Duration {
 // change may be waiting for the very node that the heal brings back.
 func (a *agenda) waitsForTurn(p *planned) bool {
 	return p.inScenario() && slices.ContainsFunc(a.steps, func(q *planned) bool {
+		if q.step.inEnding() && !p.step.inEnding() && p.step.At <= q.step.At {
+			return false // the ending may be waiting for a step that waits for p
+		}
 		changing := q.fault.changesMembers && q.busy && !q.heal &&
 			(q.step.During == "" || a.hasStruck(q.step.ID))
 		return q.inScenario() && !q.over && q.at < p.at-sameTime && (!p.heal || !changing)

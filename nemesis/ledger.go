@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // impact is the state in which faults put one node. The zero value is a healthy node. In contrast,
@@ -141,11 +142,17 @@ func worseDisk(a, b cluster.DiskFaults) cluster.DiskFaults {
 // hasNoProcess reports whether a fault has ended the node's process.
 func (h impact) hasNoProcess() bool { return severity(h.process) >= severity(cluster.Term) }
 
-// badDisk reports whether the node may exit because of its disk.
+// badDisk reports whether a fault affects the node's disk.
 func (h impact) badDisk() bool { return h.damaged || h.disk != cluster.DiskFaults{} }
 
 // mayExit reports whether a fault gives the node a reason to exit, or a custom fault may stop it.
-func (h impact) mayExit() bool { return h.badDisk() || h.moved || h.declared.Any(holdsProcess) }
+// A disk that is only slow is no such reason: nodes are restarted on it.
+func (h impact) mayExit() bool {
+	if h.disk.SyncDelay < wire.Stall {
+		h.disk.SyncDelay = 0
+	}
+	return h.badDisk() || h.moved || h.declared.Any(holdsProcess)
+}
 
 // isHeld reports whether a fault stops the node or may make it exit, so that no other fault may
 // start it.
@@ -154,7 +161,7 @@ func (h impact) isHeld() bool { return h.process != "" || h.mayExit() }
 // isUnreliable reports whether Raft guarantees nothing about the node.
 func (h impact) isUnreliable() bool {
 	return h.isHeld() || h.wall != nil || h.monotonic != nil || h.limits != cluster.Limits{} ||
-		h.repeated || h.declared != 0
+		h.badDisk() || h.repeated || h.declared != 0
 }
 
 // ledger records what each part of each fault does to each node.

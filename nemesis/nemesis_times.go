@@ -24,7 +24,8 @@ func (n *Nemesis) FollowPace() { n.agenda.times.FollowStore = true }
 
 // HurryAfter limits the faults that start after t to the faults that the run still needs: kinds of
 // fault that were never in effect, and the first fault that deposes a leader. These faults do not
-// wait for events, and neither do faults that are retried before t. Scenarios are not hurried.
+// wait for events, and neither do faults that are retried before t. Scenarios and upgrades are not
+// hurried.
 func (n *Nemesis) HurryAfter(t time.Duration) { n.agenda.times.HurryAfter = t }
 
 // EndWhenStalled ends the plan early on a cluster on which faults no longer take effect. No further

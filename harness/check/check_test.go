@@ -286,6 +286,18 @@ func TestCoverage(t *testing.T) {
 				good(r)
 				r.fault("pause", 2, "inject", "indeterminate", true)
 			}, says: "No pause was ever seen"},
+		{name: "an optional fault that failed", want: Valid, files: logs,
+			promises: Promises{Faults: []string{"kill", "pause"}, Optional: []string{"pause"}},
+			run: func(r *run) {
+				good(r)
+				r.fault("pause", 2, "inject", "skipped", true)
+			}},
+		{name: "every optional fault failed", want: Unknown, says: "No pause was ever seen",
+			promises: Promises{Faults: []string{"pause"}, Optional: []string{"pause"}},
+			run: func(r *run) {
+				r.fault("pause", 2, "inject", "skipped", true)
+				r.ask(0, "n1", "read", "k", history.Ok)
+			}},
 		{name: "a fault that was never healed", promises: Promises{Faults: []string{"kill"}},
 			want: Unknown, run: func(r *run) {
 				good(r)

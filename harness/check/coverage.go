@@ -111,28 +111,37 @@ func (Coverage) lostMajority(in *Input) bool {
 // injection: it broke connections, or restarted nodes.
 const momentary = 10 * time.Millisecond
 
+// metOperation reports whether an operation ran while f was in force.
+func metOperation(in *Input, calls []history.Call, f history.Fault) bool {
+	from := f.From
+	if f.To-f.From < max(momentary, f.From-f.Asked) {
+		from = f.Asked
+	}
+	return slices.ContainsFunc(calls, func(c history.Call) bool {
+		return c.Done >= 0 && c.From <= f.To && in.History.Ended(&c) >= from
+	})
+}
+
 // faults checks that each intended fault was in force while clients worked. A fault that was drawn
 // from a group may be missing if the run had no time to try it, provided that some other fault was
-// in force. whole reports whether there was time for all faults.
+// in force; an optional fault may then be missing for any reason. whole reports whether no fault
+// was excused.
 func (Coverage) faults(in *Input, calls []history.Call, missing *findings) (whole bool) {
 	faults := in.timeline().Faults
 	some := slices.ContainsFunc(faults, func(f history.Fault) bool { return f.Installed })
+	meets := func(f history.Fault) bool { return f.Installed && metOperation(in, calls, f) }
+	counted := slices.ContainsFunc(faults, meets)
 	whole = true
 	for _, name := range in.Promises.Faults {
 		installed, met := false, false
 		for _, f := range faults {
 			if f.Name == name && f.Installed {
-				installed = true
-				from := f.From
-				if f.To-f.From < max(momentary, f.From-f.Asked) {
-					from = f.Asked
-				}
-				met = met || slices.ContainsFunc(calls, func(c history.Call) bool {
-					return c.Done >= 0 && c.From <= f.To && in.History.Ended(&c) >= from
-				})
+				installed, met = true, met || meets(f)
 			}
 		}
 		switch missed := missedLeader(in, calls, name); {
+		case !met && counted && slices.Contains(in.Promises.Optional, name):
+			whole = false
 		case !installed && len(nemesisOps(in.History, name)) == 0:
 			if some && slices.Contains(in.Promises.Drawn, name) {
 				whole = false

@@ -64,7 +64,10 @@ type Header struct {
 	Faults    []string `json:"faults,omitempty"`
 	// Drawn lists the Faults that no setting names: they belong to a group, from which the run takes
 	// as many faults as it has time for.
-	Drawn        []string `json:"drawn_faults,omitempty"`
+	Drawn []string `json:"drawn_faults,omitempty"`
+	// Optional lists the Faults that need not take effect if another fault does, since the run is one
+	// of many in a search.
+	Optional     []string `json:"optional_faults,omitempty"`
 	Restart      bool     `json:"restart,omitempty"`
 	LeaderChange bool     `json:"leader_change,omitempty"`
 	// RecoveryLimit bounds the time without a success on each node and key while no fault is in force.

@@ -68,6 +68,8 @@ type Search struct {
 	// Situations counts how often each situation occurred. A situation is a fault, its target, and the
 	// other faults that were in force when the fault began.
 	Situations map[string]int
+	// Effects records which kinds of fault take effect.
+	Effects Effects
 	// EventCoverage counts the faults that began at an event.
 	EventCoverage EventCoverage
 	// Points counts the faults that struck at a point of the disk.
@@ -137,6 +139,7 @@ func (s *Search) Next() (*campaign.Job, error) {
 		return nil, nil
 	}
 	q, scenarios, err := s.draw()
+	q.Doubted = s.Effects.doubted()
 	counted := s.Scenarios.began(scenarios, q.Config.TimeLimit)
 	f := Find{Number: s.Drawn, Config: q.Config, Plan: q.Plan} // used if the run shows a new failure
 	return &campaign.Job{Request: q, Interrupted: s.Interrupted,
@@ -319,6 +322,7 @@ func (s *Search) countSituations(rep *report.Report) {
 	}
 	s.EventCoverage.add(rep.Faults)
 	s.Points.add(rep.Faults)
+	s.Effects.add(rep.Faults)
 	for i, f := range rep.Faults {
 		if f.Outcome != report.Installed {
 			continue

@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -27,9 +28,14 @@ func suspects(
 		steps = slices.DeleteFunc(steps, func(s nemesis.Step) bool { return s.At >= at-began })
 	}
 	all = lastScenarios(steps)
+	// The ending mostly reveals what the faults before it have done.
+	end := slices.IndexFunc(steps, func(s nemesis.Step) bool { return s.Scenario == timing.Ending })
+	if end < 0 {
+		end = len(steps)
+	}
 	for _, n := range []int{2, 1, 3, 5} {
-		if n <= len(steps) {
-			all = append(all, lastSteps(steps, n))
+		if n <= end {
+			all = append(all, slices.Concat(lastSteps(steps[:end], n), steps[end:]))
 		}
 	}
 	if len(steps) > 1 {

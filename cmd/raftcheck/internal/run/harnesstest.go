@@ -82,6 +82,7 @@ func (r *running) test(h history.Header) *harness.Test {
 		if err != nil {
 			return nil, err
 		}
+		h.Optional = r.optionalFaults()
 		h.Started = time.Now().Add(-clock()).UTC()
 		return r.begin(h, nodes)
 	}
@@ -98,6 +99,21 @@ func (r *running) test(h history.Header) *harness.Test {
 		r.addFaults(test, events)
 	}
 	return test
+}
+
+// optionalFaults returns [history.Header.Optional]. A plan with an ending is judged alike in a
+// search and in a replay. A run that is made for an upgrade needs the upgrade.
+func (r *running) optionalFaults() (names []string) {
+	ends := func(s nemesis.Step) bool { return s.Scenario == timing.Ending }
+	if !r.InSearch && !slices.ContainsFunc(r.Plan.Steps, ends) {
+		return nil
+	}
+	for _, f := range r.Faults {
+		if name := f.Name(); name != nemesis.UpgradeFault && !slices.Contains(r.Doubted, name) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // lacks reports whether the system lacks a function of the workload. A system that lacks "transfer"

@@ -35,6 +35,8 @@ type Request struct {
 	// InSearch shortens the run: it waits for late faults only as long as faults keep taking effect,
 	// and more clients make the final reads.
 	InSearch bool
+	// Doubted lists the kinds of fault that must take effect even in a run of a search.
+	Doubted []string
 	// Digests are the beginnings of the digests that the builds must have, in order; nil for any.
 	Digests []string
 	// Identify asks for [Result.Inputs].

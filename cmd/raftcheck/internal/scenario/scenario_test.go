@@ -173,3 +173,23 @@ func TestAMemoryThatCannotBeReadIsReportedAndKept(t *testing.T) {
 		}
 	}
 }
+
+func TestTheCountsOfFourDemandsAreAddedUp(t *testing.T) {
+	const cell, old = "catch-up/kill/subject", `{"schema":1,"systems":{"a":{
+		"catch-up/kill/subject/needed":{"tried":2,"hit":1,"missed":"late"},
+		"catch-up/kill/subject/leads":{"tried":3,"hit":3}},
+		"b":{"catch-up/kill/subject/restarts":{"tried":1,"hit":0}}}}`
+	store := t.TempDir()
+	if err := os.WriteFile(filepath.Join(store, memoryFile), []byte(old), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	p := Progress{current: map[string]Count{cell: {Tried: 1}}}
+	if err := p.Save(store, "a"); err != nil {
+		t.Fatal(err)
+	}
+	for system, want := range map[string]Count{"a": {6, 4, "late"}, "b": {Tried: 1}} {
+		if err := p.Load(store, system); err != nil || len(p.earlier) != 1 || p.earlier[cell] != want {
+			t.Errorf("%s: got %v, %v; want %v", system, p.earlier, err, want)
+		}
+	}
+}

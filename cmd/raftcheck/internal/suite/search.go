@@ -162,6 +162,9 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 		more = !campaign.DiskFull(err) && x.followUp(ctx, until) && err == nil && !s.failedFast()
 	}
 	x.printStatus()
+	for _, text := range x.Effects.Missing() {
+		s.note("in the search of %s, %s", x.System, text)
+	}
 	if err != nil && !campaign.DiskFull(err) && x.Outcomes[report.RunFailed] == 0 {
 		err = exit.With(exit.Usage, err) // no drawn settings go with the fixed settings
 	}

@@ -59,7 +59,7 @@ func markOf(s Scenario) scenarioMark {
 }
 
 // scenarioGrid is the table of scenarios. It has a row for each window and aim, a column for each
-// strike, and in each field a mark for each demand.
+// strike, and in each field a mark for each demand. Only earlier releases had several demands.
 type scenarioGrid struct {
 	Aims, Strikes, Demands []string
 	Rows                   []scenarioRow
