@@ -28,7 +28,8 @@ var (
 	word     = regexp.MustCompile(`[[:alnum:]]+`)
 	hex      = regexp.MustCompile(`^([[:xdigit:]]*\d[[:xdigit:]]*|[[:xdigit:]]{8,})$`)
 	readable = regexp.MustCompile(`^([A-Z]+|[a-z]|([A-Z]?[a-z]{2,})+)$`)
-	stars    = regexp.MustCompile(`\*([-_.]*\*)+`)
+	// stars matches a series of numbers. A short hexadecimal one may have only letters.
+	stars = regexp.MustCompile(`\*([-_.]*\*|-[a-f]+\b)+`)
 	// unsafe matches what would need quotes in --faults, or would disturb a terminal.
 	unsafe = regexp.MustCompile(`[^[:alnum:]*/._-]+`)
 )

@@ -14,6 +14,8 @@ func TestPatternDropsWhatDiffersBetweenRuns(t *testing.T) {
 		"version-2/currentEpoch": "version-*/currentEpoch",
 		"vote.xKqZTb":            "vote.*",
 		"vote.x7k2pq":            "vote.*",
+		"part-3-fac":             "part-*",
+		"3-data.db":              "*-data.db",
 		"deadbeef.sst":           "*.sst",
 		"1b4e28ba-face-41d2-beef-0016d3cca427/meta": "*/meta",
 		"rabbit@n2/log,old:\x1b":                    "rabbit_n*/log_old_",

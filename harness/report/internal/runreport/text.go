@@ -233,10 +233,15 @@ func (t *textWriter) faultReasons(fs []Fault) {
 		if f.Healed {
 			not += " at first"
 		}
-		for _, why := range []render.Fact{{"at", f.Point}, {f.Outcome, f.Reason}, {not, f.HealFailed}} {
+		for _, why := range []render.Fact{{f.Outcome, f.Reason}, {not, f.HealFailed}} {
 			if why.Value != "" {
 				all = render.ByReason(all, f.Name+" "+why.Name+": "+why.Value, f.Name)
 			}
+		}
+	}
+	for _, f := range fs { // last, since the list is cut
+		if f.Point != "" {
+			all = render.ByReason(all, f.Name+" at "+f.Point, f.Name)
 		}
 	}
 	const most = 20
