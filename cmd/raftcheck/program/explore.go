@@ -30,11 +30,11 @@ func exploreCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "explore",
 		Short: "Search for bugs with many short, varied runs",
-		Long: "Make many short runs, several at once. Each run draws its own workload, kinds,\n" +
-			"density and overlap of faults, load, and settings of the store; values that a flag\n" +
-			"sets stay fixed. Half of the time goes to scenarios: they open a window in which\n" +
-			"Raft is weak, strike during it, and then make the cluster depend on the node. Each\n" +
-			"search begins with the scenarios that earlier searches have tried least.\n\n" +
+		Long: "Make many short runs, several at once. Each run draws its own cluster, options of\n" +
+			"the store, clients, faults and their durations; values that a flag sets stay fixed.\n" +
+			"Half of the time goes to scenarios, which strike during a window in which Raft is\n" +
+			"weak, beginning with those that earlier searches have tried least. At the end of\n" +
+			"each run a bare majority must serve, other nodes lead, and all nodes restart.\n\n" +
 			"When a run breaks a promise in a new way, explore runs its plan again to measure\n" +
 			"the failure rate, and shrinks the plan to a regression file. This is the search of\n" +
 			"a night (raftcheck suite), with the same reports, but without earlier nights.\n\n" +
