@@ -20,12 +20,13 @@ const limit = 5 * time.Second
 
 // clusterWith returns a cluster that has the given faults, or all faults if none is given.
 func clusterWith(faults ...string) Cluster {
-	return Cluster{Nodes: 3, Snapshots: true, Election: time.Second, Lacks: func(fault string) string {
-		if len(faults) > 0 && !slices.Contains(faults, fault) {
-			return "no " + fault
-		}
-		return ""
-	}}
+	return Cluster{Nodes: 3, Snapshots: true, Election: time.Second,
+		Lacks: func(fault string) string {
+			if len(faults) > 0 && !slices.Contains(faults, fault) {
+				return "no " + fault
+			}
+			return ""
+		}}
 }
 
 func possible(k Cluster) []Cell {

@@ -1,6 +1,6 @@
 // Package scenario constructs the coincidences that a random search would wait for. A scenario
-// opens a window in which Raft is weak, strikes a node during the window, and then makes the cluster
-// depend on the node that the window was about, the subject. [End] ends any plan in that way.
+// opens a window in which Raft is weak, strikes a node during the window, and then makes the
+// cluster depend on the node that the window was about, the subject. [End] ends any plan likewise.
 //
 // [Cells] lists all scenarios. [Progress] chooses the least tried cells, writes them as an ordinary
 // plan, and reads from the report of the run whether each strike came inside its window.
