@@ -9,7 +9,7 @@ options:
   # starts again from its log alone; with "false" it never does.
   trust_empty: [true, true, false]
   snap_count: [100000, 100000, 100, 1000] # about so many entries from one snapshot to the next
-  commit_log: [500, 5000] # the entries that a leader keeps in memory for followers that are behind
+  force_snapshot: [false, false, true] # true: a follower always catches up by a snapshot
 binary: /bin/sh
 node:
   data: /data
@@ -24,7 +24,7 @@ node:
       initLimit=10
       syncLimit=4
       snapCount={{.Options.snap_count}}
-      commitLogCount={{.Options.commit_log}}
+      forceSnapshotSync={{.Options.force_snapshot}}
       maxClientCnxns=0
       admin.enableServer=false
       4lw.commands.whitelist=srvr
