@@ -218,7 +218,8 @@ func (a *agenda) mustWait(p *planned) bool {
 			open++
 		}
 	}
-	return a.atOnce > 0 && open >= a.atOnce
+	// The heal that opens a window may last until the window has closed.
+	return a.atOnce > 0 && open >= a.atOnce && p.step.During == ""
 }
 
 // excludes reports whether p is solitary, and so must not be in effect together with q.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -69,9 +70,10 @@ func (e *Env) statuses(ctx context.Context, ids []sut.NodeID) map[sut.NodeID]sut
 	return all
 }
 
-// highestApplied returns the highest index that a member has applied.
-func (e *Env) highestApplied(ctx context.Context) (index uint64) {
-	for _, st := range e.statuses(ctx, e.ids()) {
+// highestApplied returns the highest index that a member has applied. It does not ask the nodes in
+// except: a node that is starting may hold a request until its window has closed.
+func (e *Env) highestApplied(ctx context.Context, except ...sut.NodeID) (index uint64) {
+	for _, st := range e.statuses(ctx, without(e.ids(), except)) {
 		index = max(index, st.Applied)
 	}
 	return index
@@ -85,7 +87,7 @@ func (e *Env) isCutOff(id sut.NodeID) bool {
 // watchCatchUp sees a node that is connected and knows a leader again, and has not yet applied what
 // other nodes had applied when the watch began.
 func watchCatchUp(ctx context.Context, e *Env, id sut.NodeID) (probe, error) {
-	goal, back := e.highestApplied(ctx), false
+	goal, back := e.highestApplied(ctx, id), false
 	return func(ctx context.Context) (windowState, sut.NodeID) {
 		st, ok := e.status(ctx, id)
 		if back = back || ok && st.Leader != "" && !e.isCutOff(id); !back || !ok {
@@ -95,36 +97,49 @@ func watchCatchUp(ctx context.Context, e *Env, id sut.NodeID) (probe, error) {
 	}, nil
 }
 
-// watchSnapshot sees a node that catches up after a snapshot was sent to it.
+// watchSnapshot sees a node that catches up after a snapshot was sent to it. Some nodes do not
+// answer until they have caught up. If their log says when the snapshot is installed, the window is
+// open until then without an answer.
 func watchSnapshot(ctx context.Context, e *Env, id sut.NodeID) (probe, error) {
 	names := snapshotEvents(e.System)
 	if len(names) == 0 {
 		return nil, Skip("this system does not report when a snapshot is sent")
 	}
+	logsEnd := logsEvent(e.System, "snapshot")
+	if logsEnd {
+		names = append(names, "snapshot")
+	}
 	events, err := e.listen(ctx, names...)
 	if err != nil {
 		return nil, err
 	}
-	sent := make(chan struct{})
+	unsent, markSent := context.WithCancel(ctx)
+	var installed atomic.Bool
 	go func() { // ends with ctx
+		defer markSent()
 		for ctx.Err() == nil {
 			if ev, ok := events(ctx); ok && (ev.Node == id || ev.Name == logevent.SnapshotSent) {
-				close(sent)
-				return
+				if installed.Store(ev.Name == "snapshot"); !installed.Load() {
+					markSent()
+				}
 			}
 		}
 	}()
 	catchUp, err := watchCatchUp(ctx, e, id)
 	return func(ctx context.Context) (windowState, sut.NodeID) {
-		state, _ := catchUp(ctx)
-		select {
-		case <-sent:
-		default:
-			if state == windowOpen {
-				state = windowUnseen
+		switch {
+		case unsent.Err() == nil:
+			if state, _ := catchUp(unsent); state == windowClosed {
+				return windowClosed, id
 			}
+			return windowUnseen, id
+		case !logsEnd || installed.Load() || e.ledger.of(id).process != "" || e.isCutOff(id):
+			return catchUp(ctx)
 		}
-		return state, id
+		brief, cancel := context.WithTimeout(ctx, probePause)
+		defer cancel()
+		state, _ := catchUp(brief)
+		return openIf(state != windowClosed), id
 	}, err
 }
 

@@ -112,6 +112,49 @@ func TestStrikesFindTheirWindows(t *testing.T) {
 	}
 }
 
+// holding is a cluster whose node n3 holds requests, as etcd does until it has caught up.
+type holding struct{ Admin }
+
+func (h holding) Status(ctx context.Context, id sut.NodeID) (sut.Status, error) {
+	if id == "n3" {
+		<-ctx.Done()
+		return sut.Status{}, ctx.Err()
+	}
+	return h.Admin.Status(ctx, id)
+}
+
+func TestTheSnapshotWindowOfASilentNodeFollowsTheLogs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		env.Admin, env.Events = holding{env.Admin}, &Events{}
+		env.System = logging{env.System, sut.LogEvents{Library: "hashicorp/raft"}}
+		if err := env.Events.readLogsOf(env.System); err != nil {
+			t.Fatal(err)
+		}
+		start := time.Now()
+		look, err := watchSnapshot(t.Context(), env, "n3")
+		if err != nil || time.Since(start) >= askLimit {
+			t.Fatalf("the watch began after %v, with the error %v", time.Since(start), err)
+		}
+		for _, c := range []struct {
+			node sut.NodeID
+			line string
+			want windowState
+		}{
+			{"n3", "snapshot complete up to", windowUnseen},
+			{"n1", "installing snapshot on", windowOpen},
+			{"n2", "snapshot complete up to", windowOpen},
+			{"n3", "Installed remote snapshot", windowUnseen},
+		} {
+			env.Events.Feed(c.node, []byte(c.line))
+			synctest.Wait()
+			if got, _ := look(t.Context()); got != c.want {
+				t.Errorf("after %q on %s: got state %d, want %d", c.line, c.node, got, c.want)
+			}
+		}
+	})
+}
+
 func TestMistakesInAStepWithAWindow(t *testing.T) {
 	for step, want := range map[string]string{
 		"during: catchup":              `there is no window "catchup"`,
@@ -124,5 +167,13 @@ func TestMistakesInAStepWithAWindow(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", step, err, want)
 		}
+	}
+}
+
+func TestAStepWatchesItsWindowWhileTheHealThatOpensItGoesOn(t *testing.T) {
+	strike := &planned{step: Step{During: snapshotWindow}}
+	a := agenda{atOnce: 1, steps: []*planned{{open: true, heal: true, busy: true}, strike}}
+	if a.mustWait(strike) {
+		t.Error("the step waits until the heal has ended")
 	}
 }
