@@ -36,7 +36,7 @@ const impossibleVersion = math.MaxUint64 - 1
 // lasts as long as an operation may. The answer also has "events", [[key,value,version],…], where
 // null is a deleted key, and "broken" if the watch ended with an error. If the system has compacted
 // changes that the watch asked for, the watch continues after them, and "compacted" is the last
-// compacted version.
+// compacted version. A watch with "ahead" waits for a future version, and lasts twice as long.
 //
 // A read answers [key,value,version]. If the system keeps old versions, some reads take {"at":n}:
 // they must find what the key held at that version, and answer "compacted" if it is gone.
@@ -127,6 +127,7 @@ type watchOps struct {
 type watchPayload struct {
 	After  uint64  `json:"after"`
 	Long   bool    `json:"long,omitempty"`
+	Ahead  bool    `json:"ahead,omitempty"`
 	Events []event `json:"events,omitempty"`
 	Broken string  `json:"broken,omitempty"`
 
@@ -183,7 +184,7 @@ func (g *watchOps) Next(time.Duration, int) (history.Op, generator.State) {
 		case 0:
 			w.After = impossibleVersion
 		case 1, 2, 3:
-			w.After = g.version + uint64(g.rng.IntN(1000))
+			w.After, w.Ahead = g.version+uint64(g.rng.IntN(1000)), true
 		default:
 			w.After = g.version - min(uint64(g.rng.IntN(100)), g.version)
 		}
@@ -276,6 +277,8 @@ func (w *watchPayload) listen(
 	limit := watchTime
 	if end, ok := ctx.Deadline(); ok && w.Long {
 		limit = time.Until(end) * 9 / 10
+	} else if w.Ahead {
+		limit *= 2
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
