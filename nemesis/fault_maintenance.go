@@ -4,15 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 func maintenances() []fault {
@@ -22,8 +23,8 @@ func maintenances() []fault {
 		targets: []Target{Leader, Follower, All}, lacks: lacksMaintenance,
 		configure: func(s *settings) injector {
 			work, _ := s.text("work", "which work, as the system calls it")
-			return repeated(aimed(maintain(work)), rhythm{on: time.Millisecond,
-				least: 20 * time.Millisecond, varies: true})(s)
+			r := rhythm{on: time.Millisecond, least: 20 * time.Millisecond}
+			return aimed(maintain(work, r.with(s)))
 		}}}
 }
 
@@ -41,39 +42,124 @@ type Maintainer interface {
 	Maintain(ctx context.Context, id sut.NodeID, work string) error
 }
 
-// maintain returns a strike that starts maintenance work on nodes, see [sut.Maintained], so that
-// other faults happen in the middle of it. An empty work is drawn each time. It succeeds if at
-// least one node does the work.
-func maintain(work string) strike {
+// maintain returns a strike that keeps nodes at maintenance work until it is healed, see
+// [sut.Maintained], so that other faults happen in the middle of it. An empty work is drawn each
+// time. It harms nothing, and so has no entry in the ledger.
+func maintain(work string, r rhythm) strike {
 	return func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 		admin, able := env.Admin.(Maintainer)
 		if !able {
 			return Effect{}, Skip("this run cannot start maintenance work on nodes")
 		}
-		all := capability.Of(env.System).Maintenance
-		work := work
-		switch {
-		case work == "":
-			work = choose(c, "work", func(rng *rand.Rand) string { return all[rng.IntN(len(all))] })
-		case !slices.Contains(all, work):
-			return Effect{}, Skip("there is no maintenance work %q; there is %s", work,
-				strings.Join(all, ", "))
-		}
-		done, err := gather(nodes, func(id sut.NodeID) (any, error) {
-			err := env.activity.send(request{maintenanceRequest, id},
-				func() error { return admin.Maintain(ctx, id, work) })
-			if err != nil {
-				return nil, fmt.Errorf("start maintenance work %s on %s: %w", work, id, err)
+		m := &maintenance{env: env, admin: admin, works: capability.Of(env.System).Maintenance,
+			on: r.on, pauses: []time.Duration{r.off}, failed: map[sut.NodeID]error{}}
+		if work != "" {
+			if !slices.Contains(m.works, work) {
+				return Effect{}, Skip("there is no maintenance work %q; there is %s", work,
+					strings.Join(m.works, ", "))
 			}
-			return nil, nil
-		})
-		if len(done) > 0 {
-			return Effect{Nodes: sorted(slices.Collect(maps.Keys(done))),
-				Evidence: map[string]any{"done": work}}, nil
+			m.works = []string{work}
 		}
-		if errors.Is(err, errors.ErrUnsupported) || err != nil && sut.Definite(err) {
-			return Effect{}, Skip("%v", err)
+		if r.off == 0 {
+			if drawn := choose(c, "phases", r.drawPhases); len(drawn) > 0 {
+				m.pauses = drawn
+			}
 		}
-		return Effect{Nodes: nodes}, err
+		requests, abort := context.WithCancel(context.WithoutCancel(ctx))
+		inForce, stop := context.WithCancel(requests)
+		m.stop, m.abort = stop, abort
+		for i, id := range nodes {
+			own := env.chooser(c.step.part(i * repeatStride))
+			m.workers.Go(func() { m.keepBusy(requests, inForce, own, id) })
+		}
+		evidence, err := m.awaitWork(ctx, nodes)
+		return Effect{Nodes: nodes, Evidence: evidence, Undo: m.end}, err
 	}
+}
+
+// maintenance is one injection of the fault. Each node works at its own pace, and is asked again
+// after a failure, since another fault may have taken it for a while.
+type maintenance struct {
+	env    *Env
+	admin  Maintainer
+	works  []string
+	on     time.Duration // is added to each pause
+	pauses []time.Duration
+
+	workers     sync.WaitGroup
+	stop, abort func() // stop prevents further requests; abort cancels the open ones, too
+
+	mu     sync.Mutex           // guards the fields below
+	times  int                  // how often some work was done
+	done   string               // the latest such work
+	failed map[sut.NodeID]error // the latest error of each node
+}
+
+// keepBusy asks a node for work until inForce ends.
+func (m *maintenance) keepBusy(ctx, inForce context.Context, c *chooser, id sut.NodeID) {
+	draw := func(rng *rand.Rand) string { return m.works[rng.IntN(len(m.works))] }
+	work, rng := choose(c, "work", draw), c.step.part(0).rng()
+	for i := 0; inForce.Err() == nil; i, work = i+1, draw(rng) {
+		limited, cancel := m.env.within(ctx, doLimit)
+		err := m.env.activity.send(request{maintenanceRequest, id},
+			func() error { return m.admin.Maintain(limited, id, work) })
+		cancel()
+		m.mu.Lock()
+		if err == nil {
+			m.times, m.done = m.times+1, work
+		} else {
+			m.failed[id] = fmt.Errorf("start maintenance work %s on %s: %w", work, id, err)
+		}
+		m.mu.Unlock()
+		wait.Sleep(inForce, m.on+m.pauses[i%len(m.pauses)])
+	}
+}
+
+// awaitWork returns evidence as soon as some node has done its work. If all nodes fail for
+// verifyLimit, it returns an error, which is a skip only if further requests are useless.
+func (m *maintenance) awaitWork(ctx context.Context, nodes []sut.NodeID) (evidence any, err error) {
+	giveUp := time.Now().Add(m.env.Pace.Extend(verifyLimit))
+	late := poll(ctx, func() bool {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		switch failure := m.failure(); {
+		case m.times > 0:
+			evidence = map[string]any{"done": m.done}
+		case len(m.failed) < len(nodes):
+		case errors.Is(failure, errors.ErrUnsupported):
+			err = Skip("%v", failure)
+		case time.Now().After(giveUp):
+			err = failure
+		}
+		return evidence != nil || err != nil
+	})
+	if late != nil {
+		return nil, fmt.Errorf("wait for maintenance work: %w", late)
+	}
+	return evidence, err
+}
+
+// failure returns the error of the first node that has one. The caller holds mu.
+func (m *maintenance) failure() error {
+	for _, id := range m.env.all() {
+		if err := m.failed[id]; err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// end stops the work. It does not wait long for an answer, since a node may be paused.
+func (m *maintenance) end(context.Context) (any, error) {
+	m.stop()
+	defer m.abort()
+	defer time.AfterFunc(m.env.Pace.Extend(verifyLimit), m.abort).Stop()
+	m.workers.Wait()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	evidence := map[string]any{"times": m.times}
+	if err := m.failure(); err != nil {
+		evidence["failed"] = err.Error()
+	}
+	return evidence, nil
 }

@@ -3,11 +3,12 @@ package nemesis
 import (
 	"context"
 	"errors"
-	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
@@ -73,64 +74,67 @@ func TestMaintenanceIsRepeated(t *testing.T) {
 	})
 }
 
-// unreachable is a maintainer that cannot reach some nodes.
-type unreachable struct {
+type twoWorks struct{ maintained }
+
+func (twoWorks) Maintenance() []string { return []string{"sweep", "dust"} }
+
+// tally is a maintainer that records the work of the nodes that run.
+type tally struct {
 	Admin
-	down []sut.NodeID
+	env  *Env
+	mu   sync.Mutex
+	done map[string]bool
 }
 
-func (w unreachable) Maintain(_ context.Context, id sut.NodeID, _ string) error {
-	if slices.Contains(w.down, id) {
+func upTallied(t *testing.T) (*Env, map[string]bool) {
+	env, done := up(t, 3), map[string]bool{}
+	env.System = twoWorks{maintained{env.System}}
+	env.Admin = &tally{Admin: env.Admin, env: env, done: done}
+	return env, done
+}
+
+func (a *tally) Maintain(ctx context.Context, id sut.NodeID, work string) error {
+	switch a.env.ledger.of(id).process {
+	case cluster.Kill:
 		return sut.Failed(errors.New("connection refused"))
+	case cluster.Stop:
+		<-ctx.Done()
+		return ctx.Err()
 	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.done[string(id)+" "+work] = true
 	return nil
 }
 
-func TestMaintenanceSkipsNodesThatAreDown(t *testing.T) {
+func TestMaintenanceDoesEachWorkOnEachNodeThatIsUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env := up(t, 3)
-		env.System = maintained{env.System}
-		for _, c := range []struct{ down, want []sut.NodeID }{
-			{nil, []sut.NodeID{"n1", "n2", "n3"}},
-			{[]sut.NodeID{"n1"}, []sut.NodeID{"n2", "n3"}},
-			{[]sut.NodeID{"n1", "n2", "n3"}, nil},
-		} {
-			env.Admin = unreachable{env.Admin, c.down}
-			eff, err := aimed(maintain(""))(t.Context(), env, Step{ID: 1, Target: All})
-			if !slices.Equal(eff.Nodes, c.want) || Skipped(err) != (c.want == nil) {
-				t.Errorf("%v are down: %v did it, %v; want %v", c.down, eff.Nodes, err, c.want)
+		for _, fault := range []string{"kill", "pause"} {
+			env, done := upTallied(t)
+			n := injectAll(t, env, Step{ID: 1, Fault: fault, Target: "n1"},
+				Step{ID: 2, Fault: "maintenance", Target: All, KeepMajority: true})
+			if time.Sleep(5 * time.Second); !env.majorityWorks() {
+				t.Errorf("%s: no majority has to work", fault)
+			}
+			if n.Heal(t.Context()); len(done) != 4 {
+				t.Errorf("%s: got %v, want both works on n2 and n3", fault, done)
 			}
 		}
 	})
 }
 
-type twoWorks struct{ maintained }
-
-func (twoWorks) Maintenance() []string { return []string{"sweep", "dust"} }
-
-// tally is a maintainer that records the work that was done.
-type tally struct {
-	unreachable
-	done map[string]bool
-}
-
-func (a tally) Maintain(ctx context.Context, id sut.NodeID, work string) error {
-	err := a.unreachable.Maintain(ctx, id, work)
-	if err == nil {
-		a.done[string(id)+" "+work] = true
-	}
-	return err
-}
-
-func TestMaintenanceDoesEachWorkOnEachNodeThatIsUp(t *testing.T) {
+func TestMaintenanceGoesOnWhenItsNodeComesBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env, done := up(t, 3), map[string]bool{}
-		env.System = twoWorks{maintained{env.System}}
-		env.Admin = tally{unreachable{env.Admin, []sut.NodeID{"n1"}}, done}
-		n := injectAll(t, env, Step{ID: 1, Fault: "maintenance", Target: All})
+		env, done := upTallied(t)
+		killed := injectAll(t, env, Step{ID: 1, Fault: "kill", Target: "n1"})
+		eff, err := mustConfigure(t, "maintenance").Inject(t.Context(), env, Step{ID: 2, Target: "n1"})
+		if err == nil || Skipped(err) {
+			t.Errorf("got %v, want an error that is no skip", err)
+		}
+		killed.Heal(t.Context())
 		time.Sleep(5 * time.Second)
-		if n.Heal(t.Context()); len(done) != 4 {
-			t.Errorf("got %v, want both works on n2 and n3", done)
+		if _, err := eff.Undo(t.Context()); err != nil || len(done) != 2 {
+			t.Errorf("got %v, %v; want both works on n1", done, err)
 		}
 	})
 }

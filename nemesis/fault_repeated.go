@@ -20,9 +20,6 @@ type rhythm struct {
 	on, off, least time.Duration
 	// moves says that the target is resolved again each time; otherwise the nodes stay the same.
 	moves bool
-	// varies says that the injections are independent: each makes its own random choices, and a
-	// failure on one node does not spare the other nodes.
-	varies bool
 }
 
 func flap() fault {
@@ -51,17 +48,18 @@ func strobe() fault {
 
 // repeated returns a configure function for a repeated fault whose rhythm is a parameter.
 func repeated(inject injector, r rhythm) func(*settings) injector {
-	return func(s *settings) injector {
-		r := r
-		if d, ok := s.duration("on", "how long it is broken each time", time.Millisecond, time.Hour); ok {
-			r.on = d
-		}
-		d, ok := s.duration("off", "how long it works each time", time.Millisecond, time.Hour)
-		if ok {
-			r.off = d
-		}
-		return repeat(inject, r)
+	return func(s *settings) injector { return repeat(inject, r.with(s)) }
+}
+
+// with returns r with the parameters of a fault.
+func (r rhythm) with(s *settings) rhythm {
+	if d, ok := s.duration("on", "how long it is broken each time", time.Millisecond, time.Hour); ok {
+		r.on = d
 	}
+	if d, ok := s.duration("off", "how long it works each time", time.Millisecond, time.Hour); ok {
+		r.off = d
+	}
+	return r
 }
 
 const (
@@ -135,16 +133,8 @@ func (l *loop) strike(ctx context.Context) (all Effect, err error) {
 			return all, err
 		}
 	}
-	if l.varies && l.times > 1 {
-		l.step.Seed, l.step.Chosen = l.step.rng().Uint64(), nil
-	}
-	failures := 0
 	for i, id := range l.nodes {
 		eff, err := l.inject(ctx, l.env, l.step.part(i*repeatStride).at(Target(id)))
-		if err != nil && l.varies && failures < len(l.nodes)-1 {
-			failures++
-			continue
-		}
 		all = together(all, eff)
 		if all.Evidence = eff.Evidence; err != nil {
 			return all, err
