@@ -141,3 +141,22 @@ func TestANodeIsStartedOnASlowDisk(t *testing.T) {
 		}
 	})
 }
+
+func TestEndingPausesADeadOutsiderWhenItStarts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		killed, err := kill(t.Context(), env, Step{ID: 1, Target: "n2"})
+		if err == nil {
+			_, err = pause(t.Context(), env, Step{ID: 2, Target: "n2", Scenario: timing.Ending})
+		}
+		if err == nil {
+			_, err = killed.Undo(t.Context())
+		}
+		if err == nil {
+			err = expect(t.Context(), env, "n2", cluster.Stopped)
+		}
+		if err != nil {
+			t.Error(err)
+		}
+	})
+}

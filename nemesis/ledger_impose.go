@@ -170,8 +170,8 @@ func onTarget(draw func(c *chooser) impact) injector {
 	return impacting(func(env *Env, c *chooser, nodes []sut.NodeID) ([]sut.NodeID, impacts, error) {
 		h := draw(c)
 		damaged := func(id sut.NodeID) bool { return env.ledger.of(id).damaged }
-		if c.step.inEnding() && h.process == cluster.Kill && !slices.ContainsFunc(nodes, damaged) {
-			return nodes, forEach(nodes, h), nil // a node that is down stays down
+		if c.step.inEnding() && h.process != "" && !slices.ContainsFunc(nodes, damaged) {
+			return nodes, forEach(nodes, h), nil // a node that is down stays out of service
 		}
 		nodes, err := env.reachable(nodes, h)
 		return nodes, forEach(nodes, h), err
