@@ -3,6 +3,7 @@
 # machine, so that it needs the local runtime.
 #   raftcheck test --system examples/ceph-mon.yaml --runtime local --nodes 3
 name: ceph-mon
+restart_after_disk_error: true # the store is not known to promise more
 values: text
 binary: /bin/sh
 options:

@@ -5,6 +5,7 @@
 # without an open-source licence. Put it at bin/consul-1.22.2, or name it with --binary.
 #   raftcheck test --system examples/consul.yaml --nodes 3
 name: consul
+restart_after_disk_error: true # the store is not known to promise more
 values: text
 binary: ../bin/consul-1.22.2
 options:

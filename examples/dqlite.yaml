@@ -2,6 +2,7 @@
 # keys and values. It is a program of this machine, so that it needs the local runtime.
 #   raftcheck test --system examples/dqlite.yaml --runtime local --nodes 3
 name: dqlite
+restart_after_disk_error: true # the store is not known to promise more
 max_nodes: 3 # further ones have no vote
 binary: /usr/bin/dqlite-demo
 node:

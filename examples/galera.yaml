@@ -5,6 +5,7 @@
 # Once its nodes have lost their majority one by one, Galera waits for an operator. A node that starts
 # then gives up after 30 s, which raftcheck reports as a crash.
 name: galera
+restart_after_disk_error: true # the store is not known to promise more
 options:
   sync_wait: "7" # 0, the default of Galera: a node reads what it has, which may be old
   flush: [1, 0]  # 0, which Galera recommends: a node syncs its log once a second

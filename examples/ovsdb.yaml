@@ -2,6 +2,7 @@
 # client in Python. Both are programs of this machine, so that it needs the local runtime.
 #   raftcheck test --system examples/ovsdb.yaml --runtime local --nodes 3 --rate 30 --concurrency 1n
 name: ovsdb
+restart_after_disk_error: true # the store is not known to promise more
 values: text
 binary: /bin/sh
 node:

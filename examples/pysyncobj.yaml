@@ -2,6 +2,7 @@
 # store in pysyncobj-node.py. Both need the interpreter of this machine, and so the local runtime.
 #   raftcheck test --system examples/pysyncobj.yaml --runtime local --nodes 3
 name: pysyncobj
+restart_after_disk_error: true # the store is not known to promise more
 values: text
 binary: pysyncobj-node.py
 options:

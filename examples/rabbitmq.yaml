@@ -2,6 +2,7 @@
 # Python. Both are programs of this machine, so that it needs the local runtime.
 #   raftcheck test --system examples/rabbitmq.yaml --runtime local --nodes 3
 name: rabbitmq
+restart_after_disk_error: true # the store is not known to promise more
 binary: /bin/sh
 node:
   data: /data

@@ -2,6 +2,7 @@
 # programs of this machine, so that it needs the local runtime.
 #   raftcheck test --system examples/zookeeper.yaml --runtime local --nodes 3
 name: zookeeper
+restart_after_disk_error: true # the store is not known to promise more
 values: text
 options:
   reads: sync # local: what the node has, which may be old

@@ -43,18 +43,21 @@ func disks() []fault {
 		power,
 		disk("torn", "the power fails in the middle of a write, and tears it",
 			history.EndsProcess|history.LosesData, powerFailure(true), most...),
-		disk("eio", "writes or fsync fail with EIO; then the node is restarted",
+		disk("eio", "writes or fsync fail with EIO",
 			history.FailsDisk|history.LosesData,
 			func(s *settings) injector {
 				fs, _ := s.choice("fs", "the file system whose errors are imitated", wire.FileSystems()...)
-				return breakDisk(badDisk{draw: failing, restart: true, reverts: fs == wire.Btrfs})
+				return breakDisk(badDisk{draw: failing, fails: true, reverts: fs == wire.Btrfs,
+					restart: s.restartsSurvivor()})
 			}, some...),
-		disk("read", "the node is restarted on a disk whose reads fail with EIO, and later on a healthy "+
-			"one", history.FailsDisk,
-			fixed(breakDisk(badDisk{draw: unreadable, restart: true, reread: true})), some...),
-		disk("full", "writes fail with ENOSPC; then the node is restarted", // some stores need a restart
+		disk("read", "the node is restarted on a disk whose reads fail with EIO",
+			history.FailsDisk,
+			fixed(breakDisk(badDisk{draw: unreadable, fails: true, reread: true})), some...),
+		disk("full", "writes fail with ENOSPC",
 			history.FailsDisk|history.LosesData|history.FillsDisk,
-			fixed(breakDisk(badDisk{draw: full, restart: true})), some...),
+			func(s *settings) injector {
+				return breakDisk(badDisk{draw: full, fails: true, restart: s.restartsSurvivor()})
+			}, some...),
 		disk("slow", "each fsync takes 20 to 300 ms longer", history.SlowsDisk, slowDisk, some...),
 		disk("stall", "no fsync returns until the disk is healed", history.SlowsDisk,
 			fixed(breakDisk(badDisk{draw: stalled})), Leader, Leader, Follower, Minority),
@@ -222,7 +225,8 @@ func (e *Env) cutPower(
 // badDisk describes a disk that returns errors or responds late.
 type badDisk struct {
 	draw    func(*rand.Rand) cluster.DiskFaults
-	restart bool // restart the node when healing: after a failed fsync its state is unknown
+	fails   bool // the node has to live with the errors, see [Env.repairDisks]
+	restart bool // restart a node that survives the errors
 	reread  bool // restart the node on the broken disk, so that it has to read
 	reverts bool // data that could not be written cannot be read either
 }
@@ -255,15 +259,9 @@ func (h impact) mayHang() bool {
 
 func stalled(*rand.Rand) cluster.DiskFaults { return cluster.DiskFaults{SyncDelay: wire.Stall} }
 
-const (
-	// preallocationWait is how long a store may use preallocated space on a full disk. After that all
-	// writes fail.
-	preallocationWait = time.Second
-	// runBeforeRestart is how long a node that survived a broken disk runs on the healed disk
-	// before it is restarted. It may have lost the data that it could not write, and continue
-	// without it.
-	runBeforeRestart = 300 * time.Millisecond
-)
+// preallocationWait is how long a store may use preallocated space on a full disk. After that all
+// writes fail.
+const preallocationWait = time.Second
 
 // breakDisk returns an injector for a bad disk.
 func breakDisk(bad badDisk) injector {
@@ -274,7 +272,7 @@ func breakDisk(bad badDisk) injector {
 		h, step := impact{disk: choose(c, "disk", bad.draw)}, c.step
 		h.disk.Reverts = bad.reverts
 		eff := Effect{Nodes: nodes, Undo: func(ctx context.Context) (any, error) {
-			return nil, env.repairDisks(ctx, step, nodes, bad.restart)
+			return nil, env.repairDisks(ctx, step, nodes, bad)
 		}}
 		err := env.impose(ctx, step.piece(), forEach(nodes, h))
 		if err == nil && bad.reread {
@@ -333,20 +331,6 @@ func (e *Env) awaitDiskErrors(
 		return err != nil || len(hits) == len(nodes)
 	})
 	return hits, err
-}
-
-// repairDisks heals the disks of a step, and starts nodes that have exited. If restart is set, it
-// restarts the other nodes, too.
-func (e *Env) repairDisks(ctx context.Context, step Step, nodes []sut.NodeID, restart bool) error {
-	err := e.impose(ctx, step.piece(), nil)
-	if err == nil && restart {
-		wait.Sleep(ctx, runBeforeRestart)
-		err = e.impose(ctx, step.piece(), forEach(nodes, impact{process: cluster.Kill}))
-	}
-	if err == nil && restart {
-		err = e.impose(ctx, step.piece(), nil)
-	}
-	return errors.Join(err, e.StartExited(ctx, nodes))
 }
 
 // failSyncs makes fsync fail, and later the power. After a failed fsync the file system drops the

@@ -22,7 +22,9 @@ func diskPoints() []fault {
 	at := func(name, doc string, action diskpoint.Action, harms history.Harms, more ...Target) fault {
 		return fault{name: "disk-point-" + name, family: "disk", doc: doc, harms: harms,
 			targets: append([]Target{Leader, Follower}, more...), needs: []string{wire.BreakDisks},
-			configure: func(s *settings) injector { return atPoint(action, s.point()) }}
+			configure: func(s *settings) injector {
+				return atPoint(action, s.point(), action == diskpoint.Fail && s.restartsSurvivor())
+			}}
 	}
 	return []fault{
 		at("crash", "the process is killed, or the power fails, at a rarely tried call to the disk",
@@ -64,22 +66,22 @@ var trapped = impact{declared: history.SlowsDisk}
 
 // pointStrike is one injection of a fault at a point.
 type pointStrike struct {
-	env    *Env
-	c      *chooser
-	nodes  []sut.NodeID
-	trap   diskpoint.Trap
-	failed bool // a call has failed
+	env   *Env
+	c     *chooser
+	nodes []sut.NodeID
+	trap  diskpoint.Trap
+	disk  badDisk // fails once a call has failed
 }
 
 // atPoint returns an injector that sets a trap on each node, and waits until one catches a call.
 // With an empty point the traps choose.
-func atPoint(action diskpoint.Action, point string) injector {
+func atPoint(action diskpoint.Action, point string, restartSurvivor bool) injector {
 	needsProcess := impact{process: cluster.Term} // the process must be able to make a call
 	return onDisks(needsProcess, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 		_ diskCounts,
 	) (Effect, error) {
 		wait := min(max(c.step.For/2, minPointWait), maxPointWait)
-		p := &pointStrike{env: env, c: c, nodes: nodes,
+		p := &pointStrike{env: env, c: c, nodes: nodes, disk: badDisk{restart: restartSurvivor},
 			trap: drawTrap(c, action, point, env.Pace.Extend(wait))}
 		restart := action != diskpoint.Hang && choose(c, "restart", func(rng *rand.Rand) bool {
 			return rng.IntN(restartOneIn) == 0 && point == ""
@@ -160,7 +162,7 @@ func (p *pointStrike) set(
 	})
 	for _, id := range p.nodes {
 		if hits[id].Point != "" {
-			p.failed = hits[id].Error != ""
+			p.disk.fails = hits[id].Error != ""
 			return id, hits[id], err
 		}
 	}
@@ -221,14 +223,12 @@ func (p *pointStrike) crash(ctx context.Context, evidence map[string]any) (err e
 	return errors.Join(err, removed)
 }
 
-// heal removes the traps, and starts the nodes that have no process. After a failed call it
-// restarts the others too, as disk-eio does: a store may refuse writes until its restart, or keep
-// the error of a file that it prepares, and exit when it needs that file.
+// heal removes the traps, and starts the nodes that have no process.
 func (p *pointStrike) heal(ctx context.Context) (any, error) {
 	if _, _, err := p.remove(ctx); err != nil && !Skipped(asSkip(err)) {
 		return nil, err
 	}
 	step := p.c.step
 	return nil, errors.Join(p.env.impose(ctx, step.part(0).piece(), nil),
-		p.env.repairDisks(ctx, step, p.nodes, p.failed))
+		p.env.repairDisks(ctx, step, p.nodes, p.disk))
 }

@@ -81,7 +81,7 @@ func TestMissedPointIsSkippedUnlessTheNodeWasRestarted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for restart, skipped := range map[string]bool{"false": true, "true": false} {
 			env, _ := upTrapping(t)
-			_, err := atPoint(diskpoint.Halt, "open db")(t.Context(), env,
+			_, err := atPoint(diskpoint.Halt, "open db", false)(t.Context(), env,
 				Step{ID: 1, Target: "n2", Chosen: Choices{"restart": []byte(restart)}})
 			if err == nil || Skipped(err) != skipped {
 				t.Errorf("restart %s: got %v", restart, err)

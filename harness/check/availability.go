@@ -67,7 +67,8 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 			Text: fmt.Sprintf("From %s to %s no %s succeeded, although clients kept trying, and a "+
 				"majority of the nodes was up and could communicate.", phrase.Time(worst.From),
 				phrase.Time(worst.To), what) +
-				silentNodes(in, worst.To) + endedThreads(ctx, in, in.Promises.Nodes...),
+				silentNodes(in, worst.To) + endedThreads(ctx, in, in.Promises.Nodes...) +
+				outlivedDiskErrors(in, worst.To-1),
 		}}
 	}
 	return res
@@ -83,6 +84,20 @@ func silentNodes(in *Input, end time.Duration) (text string) {
 		}
 	}
 	return text
+}
+
+// outlivedDiskErrors returns a line about the nodes that may be stuck at a time because they were
+// not restarted after errors of their disks; "" if there are none.
+func outlivedDiskErrors(in *Input, at time.Duration) string {
+	nodes := slices.DeleteFunc(slices.Clone(in.timeline().Nodes), func(node string) bool {
+		_, ok := in.timeline().OutlivedDiskError(node, at)
+		return !ok
+	})
+	if len(nodes) == 0 {
+		return ""
+	}
+	return "\n  " + phrase.List(nodes) + " kept running after a disk error. If the store needs a " +
+		`restart then, the system's file needs "restart_after_disk_error: true".`
 }
 
 // longestOfFunctions returns the longest outage of a function, and the names of all functions with

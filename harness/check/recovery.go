@@ -262,6 +262,7 @@ func (r *recoveryCheck) judge(ctx context.Context, res *Result, s *service) (too
 		}
 		f.Text += text
 	}
+	f.Text += outlivedDiskErrors(r.in, f.Time)
 	res.Findings = append(res.Findings, f)
 	return took
 }

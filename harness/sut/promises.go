@@ -40,6 +40,9 @@ type Promises struct {
 	Consistency string
 	// Waive lists promises that do not affect the verdict, as --waive takes them.
 	Waive []string
+	// RestartAfterDiskError says that a node may stay out of service after an error of its disk until
+	// it is restarted. By default it must either exit, or work again when the disk does.
+	RestartAfterDiskError bool
 }
 
 // Promising is a System that promises less than raftcheck requires by default. Flags take

@@ -100,9 +100,9 @@ func possibleExits(exits []Exit, crashes []string, fits func(*Exit, string) bool
 }
 
 // excuses reports whether the process that ended with x was allowed to crash this way. A program
-// may give up when its disk is full, but it has read nothing wrong that could lead to a runtime
-// error.
+// may give up when its disk is full or failed earlier, but it has read nothing wrong that could
+// lead to a runtime error.
 func (t *Timeline) excuses(x *Exit, crash string) bool {
 	full := x.Cause >= 0 && t.Faults[x.Cause].Harms.Any(history.FillsDisk)
-	return x.Provoked || x.BadDisk && (!full || !strings.HasPrefix(crash, alarm.RuntimeError))
+	return x.Provoked || x.BadDisk && (!full && !x.late || !strings.HasPrefix(crash, alarm.RuntimeError))
 }

@@ -25,10 +25,12 @@ type Exit struct {
 	Booting bool
 	// Back is when the next process of the node answered, or ended; [history.Never] if none did.
 	Back time.Duration
+
+	late bool // the disk of BadDisk had long been healed
 }
 
-// killedCode is the exit code of a process that SIGKILL ended.
-const killedCode = 128 + 9
+// The exit codes of processes that SIGABRT and SIGKILL ended.
+const abortedCode, killedCode = 128 + 6, 128 + 9
 
 const (
 	// agentSlack is the longest time between raftcheck noticing the exit of a node and the exit of its
@@ -146,6 +148,24 @@ func (t *Timeline) explain(x *Exit) {
 			x.Cause = s.Cause
 		}
 	}
+	// A store may keep the error of a file that it prepares, and give up when it needs that file.
+	gaveUp := x.Cause == Itself && (x.Code < 128 || x.Code == abortedCode || x.Code == 255)
+	if healed, ok := t.OutlivedDiskError(node, at); ok && gaveUp {
+		x.Cause, x.BadDisk, x.late = t.inForce(node, healed, history.FailsDisk), true, true
+	}
+}
+
+// OutlivedDiskError reports whether the process that a node had at a time was left running after
+// errors of its disk, and when that disk was healed.
+func (t *Timeline) OutlivedDiskError(node string, at time.Duration) (time.Duration, bool) {
+	for _, o := range slices.Backward(t.leftRunning) {
+		if o.Op.Node == node && o.Op.Time <= at {
+			return o.Op.Time, !slices.ContainsFunc(t.Exits, func(x Exit) bool {
+				return x.Op.Node == node && o.Op.Time <= x.Op.Time && x.Op.Time < at
+			})
+		}
+	}
+	return 0, false
 }
 
 // explainByCustom attributes an exit that raftcheck did not ask for to a custom fault that was in

@@ -86,20 +86,22 @@ type Timeline struct {
 	// observations say nothing about the nodes.
 	Lost *Observation
 
-	troubles map[string][]Span // by node, in order of From; spans may overlap
-	restarts []Observation     // during the boot of the cluster
-	starved  []Observation
-	changes  []change
-	unknown  time.Duration // from when on the states of the nodes are not known
-	boot     time.Duration // how long the cluster took to serve at the beginning
-	final    time.Duration // when the final reads began
-	end      time.Duration // of the history
+	troubles    map[string][]Span // by node, in order of From; spans may overlap
+	restarts    []Observation     // during the boot of the cluster
+	starved     []Observation
+	leftRunning []Observation // after errors of their disks
+	changes     []change
+	unknown     time.Duration // from when on the states of the nodes are not known
+	boot        time.Duration // how long the cluster took to serve at the beginning
+	final       time.Duration // when the final reads began
+	end         time.Duration // of the history
 }
 
 // New reads the timeline of a history.
 func New(h *history.History) *Timeline {
 	t := &Timeline{Faults: faultsOf(h), troubles: map[string][]Span{}, end: h.Ops.End(),
 		starved: Observed(h, history.Starved), changes: changes(h), Reigns: reigns(h)}
+	t.leftRunning = Observed(h, "left_running")
 	t.restarts = Observed(h, alarm.BootRestart)
 	t.Nodes, t.final = t.nodes(h), Phase(h, "final")
 	if t.boot = Phase(h, "work"); t.boot == history.Never {

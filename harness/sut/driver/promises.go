@@ -7,6 +7,8 @@ type promiseSpec struct {
 	Reads       text     `json:"reads"`
 	Consistency text     `json:"consistency"`
 	Waive       []string `json:"waive"`
+
+	RestartAfterDiskError bool `json:"restart_after_disk_error"`
 }
 
 func (s *spec) validatePromises(wrong *mistakes) {
@@ -23,5 +25,6 @@ func (s *spec) promises(options map[string]string) sut.Promises {
 	// The names in the templates were checked. A template that fails gives the strongest promise.
 	reads, _ := s.Reads.fill(optionsOnly{options})
 	consistency, _ := s.Consistency.fill(optionsOnly{options})
-	return sut.Promises{Reads: sut.Reads(reads), Consistency: consistency, Waive: s.Waive}
+	return sut.Promises{Reads: sut.Reads(reads), Consistency: consistency, Waive: s.Waive,
+		RestartAfterDiskError: s.RestartAfterDiskError}
 }

@@ -75,6 +75,9 @@ func (s *System) Name() string { return Name }
 // ElectionTimeout implements [sut.Timing]: NATS waits 4 to 9 seconds, which cannot be configured.
 func (s *System) ElectionTimeout() time.Duration { return 9 * time.Second }
 
+// Promises implements [sut.Promising]. A server disables JetStream when it cannot write.
+func (s *System) Promises() sut.Promises { return sut.Promises{RestartAfterDiskError: true} }
+
 // Command implements [sut.System].
 func (s *System) Command(self sut.Node, all []sut.Node) sut.Command {
 	routes := make([]string, len(all))

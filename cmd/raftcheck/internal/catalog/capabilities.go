@@ -35,7 +35,8 @@ func optionalOf[T any](purpose string, enabled bool) optional {
 // optionals returns all optional interfaces, for a system with the capabilities c.
 func optionals(c capability.Set) []optional {
 	p := c.Promises
-	promisesLess := p.Reads.MayBeStale() || p.Consistency != "" || len(p.Waive) > 0
+	promisesLess := p.Reads.MayBeStale() || p.Consistency != "" || len(p.Waive) > 0 ||
+		p.RestartAfterDiskError
 	return []optional{
 		optionalOf[sut.Able]("lists what its clients can do", true),
 		optionalOf[sut.Acquainted]("its clients are told of all nodes", true),

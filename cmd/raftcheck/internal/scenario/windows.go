@@ -52,7 +52,7 @@ var windows = []*window{
 		prompt: true, needs: []string{transfer}, open: (*builder).beginTransfer},
 	recovery("after-crash", "a crash", kill),
 	recovery("after-torn-write", "a torn write", tornWrite),
-	recovery("after-failed-disk", "a failed disk", failingDisk),
+	recovery("after-failed-disk", "a failed disk", failingDisk, "survivor", "restart"),
 	{name: "maintenance", title: "a node compacts its log or does other maintenance work",
 		during: "maintenance", prompt: true, needs: []string{maintenance}, open: (*builder).maintain},
 }
@@ -80,10 +80,10 @@ func leaderTwice(c Cell) string {
 }
 
 // recovery returns the window after a node has recovered from a fault.
-func recovery(name, from, fault string) *window {
+func recovery(name, from, fault string, params ...string) *window {
 	return &window{name: name, title: "a node has just recovered from " + from, during: "recovery",
 		needs: []string{fault}, open: func(b *builder) opening {
-			down := b.begin(fault, b.anyRole())
+			down := b.begin(fault, b.anyRole(), params...)
 			b.outage(100 * time.Millisecond)
 			b.end(down)
 			return opening{}

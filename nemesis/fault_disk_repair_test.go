@@ -1,0 +1,64 @@
+package nemesis
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+type promising struct {
+	sut.System
+	needed bool
+}
+
+func (r promising) Promises() sut.Promises { return sut.Promises{RestartAfterDiskError: r.needed} }
+
+func TestSurvivorOfADiskErrorIsRestartedOnlyIfNeeded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for _, fault := range []string{"disk-full", "disk-eio", "disk-read"} {
+			for _, c := range []struct{ needed, exits bool }{{}, {needed: true}, {exits: true}} {
+				env, _ := upTrapping(t)
+				noted := false
+				env.System = promising{env.System, c.needed}
+				env.Note = func(string, sut.NodeID, any) { noted = true }
+				eff, err := mustConfigure(t, fault).Inject(t.Context(), env, Step{ID: 1, Target: "n2"})
+				if err != nil {
+					t.Fatal(err)
+				}
+				if c.exits {
+					time.AfterFunc(time.Second, func() {
+						_ = env.Cluster.Host("n2").Signal(t.Context(), cluster.Kill)
+					})
+				}
+				env.ledger.begin(1)
+				_, err = eff.Undo(t.Context())
+				_, did := env.ledger.end(1)
+				if killed := did["n2"].hasNoProcess(); err != nil || killed != c.needed || noted == killed {
+					t.Errorf("%s, %+v: killed %t, noted %t, error %v", fault, c, killed, noted, err)
+				}
+				time.Sleep(2 * time.Second)
+				if err := expect(t.Context(), env, "n2", cluster.Running); err != nil {
+					t.Errorf("%s, %+v: %v", fault, c, err)
+				}
+			}
+		}
+	})
+}
+
+func TestStepCanAskForTheRestartOfASurvivor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for _, fault := range []string{"disk-full", "disk-eio"} {
+			env, _ := upTrapping(t)
+			n := injectAll(t, env,
+				Step{ID: 1, Fault: fault, Target: "n2", Params: Params{"survivor": "restart"}})
+			env.ledger.begin(1)
+			n.Heal(t.Context())
+			if _, did := env.ledger.end(1); !did["n2"].hasNoProcess() {
+				t.Errorf("%s: n2 was not restarted", fault)
+			}
+		}
+	})
+}
