@@ -104,5 +104,6 @@ func possibleExits(exits []Exit, crashes []string, fits func(*Exit, string) bool
 // lead to a runtime error.
 func (t *Timeline) excuses(x *Exit, crash string) bool {
 	full := x.Cause >= 0 && t.Faults[x.Cause].Harms.Any(history.FillsDisk)
-	return x.Provoked || x.BadDisk && (!full && !x.late || !strings.HasPrefix(crash, alarm.RuntimeError))
+	return x.Provoked ||
+		x.BadDisk && (!full && !x.late || !strings.HasPrefix(crash, alarm.RuntimeError))
 }
