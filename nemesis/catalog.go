@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/raftcheck/raftcheck/internal/suggest"
 )
@@ -51,19 +52,24 @@ func (c Catalog) checkConflicts(f Fault) error {
 	return nil
 }
 
-// Faults returns all built-in faults, see [Catalog.Faults].
-func Faults() []Fault { return Catalog{}.Faults() }
-
-// Faults returns all faults, grouped by family. A custom fault comes last in its family. The plans
-// drawn from a seed depend on the order.
-func (c Catalog) Faults() []Fault {
-	var all []Fault
+// builtIn returns the built-in faults. Callers must not change the slice.
+var builtIn = sync.OnceValue(func() (all []Fault) {
 	for _, f := range slices.Concat(
 		partitions(), processes(), networks(), messageFaults(), clockFaults(), disks(), diskPoints(),
 		resources(), memberships(), maintenances(), reactions(), operators(),
 	) {
 		all = append(all, f)
 	}
+	return all
+})
+
+// Faults returns all built-in faults, see [Catalog.Faults].
+func Faults() []Fault { return Catalog{}.Faults() }
+
+// Faults returns all faults, grouped by family. A custom fault comes last in its family. The plans
+// drawn from a seed depend on the order.
+func (c Catalog) Faults() []Fault {
+	all := slices.Clone(builtIn())
 	for _, f := range c.custom {
 		at := len(all)
 		for i, other := range all {

@@ -74,7 +74,7 @@ func (d *draft) drawClients(takes time.Duration) {
 func (d *draft) drawLoad() {
 	l, rng := &d.cfg.Load, d.rng
 	period := func() time.Duration { return millis(logUniform(rng, d.cfg.TimeLimit/20, d.cfg.TimeLimit/3)) }
-	l.Keys = oneOf(rng, 0, usualOr(rng, 3, 1, 100))
+	l.Keys = oneOf(rng, 0, usualOr(rng, 3, 1, 30))
 	largest := cmp.Or(capability.Of(d.System).MaxValueBytes, largeValue)
 	for _, vary := range []func(){
 		func() { l.Reads = float64(5+rng.IntN(91)) / 100 },
