@@ -16,12 +16,13 @@ import (
 const (
 	// minOperations is the least number of operations that a drawn rate leaves to a run, which needs
 	// evidence for a verdict. maxOperations keeps long runs about as cheap as short runs.
-	minOperations, maxOperations = 150, 6000
+	minOperations, maxOperations = 150, 4000
 	// largeValue is the largest value for a store that states no limit. It makes a log grow by a MiB
 	// within seconds, so that the store starts new files.
 	largeValue = 64 << 10
-	// maxWritten is the number of bytes above which large values lower the rate.
-	maxWritten = 64 << 20
+	// maxThroughput bounds the bytes a second that the nodes of a cluster may have to store together.
+	// No store promises to serve under any load, and such a run would starve the other runs.
+	maxThroughput = 12 << 20
 )
 
 // drawWorkload mostly keeps the default workload, which does some of everything.
@@ -63,11 +64,13 @@ func (d *draft) drawClients(takes time.Duration) {
 		}
 	}
 	if !d.fixed("rate") {
-		most := min(maxOperations, maxWritten/max(c.Load.ValueBytes, 1))
-		c.Rate = min(usualOr(d.rng, 300.0, 5, 1000), float64(most)/takes.Seconds())
-		c.Rate = math.Ceil(max(c.Rate, minOperations/c.TimeLimit.Seconds()))
+		c.Rate = min(usualOr(d.rng, 200.0, 5, 1000), maxOperations/takes.Seconds(),
+			d.bytesPerSecond(takes)/float64(max(c.Load.ValueBytes, 1)))
+		c.Rate = max(math.Floor(c.Rate), math.Ceil(minOperations/c.TimeLimit.Seconds()))
 	}
-	d.fitValues(takes)
+	for !d.fixed("load") && float64(c.Load.ValueBytes)*c.Rate > d.bytesPerSecond(takes) {
+		c.Load.ValueBytes /= 2
+	}
 }
 
 // drawLoad gives each property of the load an unusual value in some runs.
@@ -91,15 +94,13 @@ func (d *draft) drawLoad() {
 	}
 }
 
-// fitValues shrinks the drawn values until the trace of a run that takes the given time should fit
-// into a node's log. A run whose trace is cut has no verdict.
-func (d *draft) fitValues(takes time.Duration) {
-	c := &d.cfg
-	if !capability.Of(d.System).Traced || c.NodeLogLimit == 0 || d.fixed("load") {
-		return
+// bytesPerSecond returns how much the clients of a run that takes the given time may write. A trace
+// must also fit into a node's log, since a run whose trace is cut has no verdict.
+func (d *draft) bytesPerSecond(takes time.Duration) float64 {
+	most := maxThroughput / float64(d.cfg.Nodes)
+	if !capability.Of(d.System).Traced || d.cfg.NodeLogLimit == 0 {
+		return most
 	}
-	room := float64(c.NodeLogLimit<<20) / 2 // a node that restarts prints its entries again
-	for float64(c.Load.ValueBytes)*c.Rate*takes.Seconds() > room {
-		c.Load.ValueBytes /= 2
-	}
+	room := float64(d.cfg.NodeLogLimit<<20) / 2 // a node that restarts prints its entries again
+	return min(most, room/takes.Seconds())
 }

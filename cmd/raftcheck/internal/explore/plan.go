@@ -176,12 +176,12 @@ func (d *draft) step(f nemesis.Fault, at, lasts time.Duration) nemesis.Step {
 		Leaderless: capability.Of(d.System).Leaderless}
 	step := wishes.Step(f, millis(lasts), d.rng)
 	step.At = millis(at)
-	if f.Family() != "network" {
-		return step
-	}
-	// By itself, such a fault affects both directions, and has delays that suit only fast stores.
-	wider := nemesis.Params{"way": oneOf(d.rng, "hear", "speak"),
-		"delay": millis(min(logUniform(d.rng, d.election()/10, 4*d.election()), time.Minute)).String()}
+	// Half of the steps get values that a fault never draws by itself.
+	delay := min(logUniform(d.rng, d.election()/10, 4*d.election()), time.Minute)
+	wider := map[string]nemesis.Params{
+		"network": {"way": oneOf(d.rng, "hear", "speak"), "delay": millis(delay).String()},
+		"disk":    {"survivor": "restart"}, // which shows what an error has left in the files
+	}[f.Family()]
 	params := nemesis.Params{}
 	for _, p := range nemesis.ParamsOf(f) {
 		if value, ok := wider[p.Key]; ok && oneIn(d.rng, 2) {

@@ -178,8 +178,8 @@ func (s *Search) drawRandom() (q run.Request, err error) {
 		s.Drawn++
 		s.random++
 		cfg, plan := s.drawNth(s.random, try >= maxRedraws/2)
-		if cfg.TimeLimit > s.Space.Base.TimeLimit && !s.Campaign.Fits(cfg.TimeLimit+s.Reserve) {
-			continue // the run would end too late
+		if cfg.TimeLimit > s.Space.Base.TimeLimit && !s.Campaign.Fits(2*cfg.TimeLimit+s.Reserve) {
+			continue // the run waits for the cluster, too, and may end too late
 		}
 		if q, err = s.request(cfg, plan); err == nil {
 			break

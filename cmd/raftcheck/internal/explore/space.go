@@ -91,9 +91,22 @@ func (s Space) newDraft(rng *rand.Rand, canLoseNode bool) *draft {
 		d.System = with.system
 	}
 	d.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
-		return with.system != nil && !with.faults[f.Name()] || !nemesis.Fits(f, d.cfg.Nodes)
+		return with.system != nil && !with.faults[f.Name()]
 	})
+	if !slices.ContainsFunc(d.Faults, d.fits) { // the user has chosen faults for a larger cluster
+		d.cfg.Nodes = s.Base.Nodes
+	}
+	d.Faults = slices.DeleteFunc(d.Faults, func(f nemesis.Fault) bool { return !d.fits(f) })
 	return d
+}
+
+// fits reports whether the cluster is large enough for f, and for the nodes that its target names.
+func (d *draft) fits(f nemesis.Fault) bool {
+	if nemesis.Spec(f) == f.Name() {
+		return nemesis.Fits(f, d.cfg.Nodes)
+	}
+	w := nemesis.Wishes{Faults: []nemesis.Fault{f}, Nodes: d.cfg.Nodes, TimeLimit: ampleTimeLimit}
+	return w.Check() == nil
 }
 
 // complete draws the clients for a plan that takes about the given time, and returns all settings.

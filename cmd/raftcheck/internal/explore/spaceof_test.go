@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/etcd"
 )
 
-func TestSearchesPreferWorkloadsThatTheDefaultLacks(t *testing.T) {
+func TestSearchesDrawNoWorkloadThatMustFail(t *testing.T) {
 	system, err := etcd.New(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -20,7 +20,7 @@ func TestSearchesPreferWorkloadsThatTheDefaultLacks(t *testing.T) {
 	for _, name := range catalog.Names(workloadsOf(catalog.Catalog{}, run.Spec{System: system})) {
 		times[name]++
 	}
-	if times["bank"] != 1 || times["watch"] < 2 || times["lease"] < 2 || times["register-stale"] > 0 {
+	if times["bank"] != 1 || times["watch"] != 1 || times["register-stale"] > 0 {
 		t.Errorf("got %v", times)
 	}
 }
