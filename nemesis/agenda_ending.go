@@ -41,6 +41,5 @@ func (a *agenda) waitsForPlan(p *planned) bool {
 
 // isOfSearch reports whether a search has drawn the plan. Another run may be replaying it.
 func (a *agenda) isOfSearch() bool {
-	return a.times.Stall > 0 ||
-		slices.ContainsFunc(a.steps, func(p *planned) bool { return p.step.inEnding() })
+	return slices.ContainsFunc(a.steps, func(p *planned) bool { return p.step.inEnding() })
 }

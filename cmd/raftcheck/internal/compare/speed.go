@@ -38,6 +38,7 @@ func (g *gate) compareSpeed(ctx context.Context, until time.Time) error {
 	cfg := g.search.Space.Base
 	cfg.Faults, cfg.OnEvents, cfg.Event, cfg.LongFault = []string{"none"}, 0, "", 0
 	cfg.TimeLimit, cfg.Paced = limit, false
+	cfg.Load = g.sides[1].cfg.Load // without the watches and leases of a search
 	if !g.search.Space.Fixed("nodes") {
 		cfg.Nodes = min(cfg.Nodes, explore.Nodes)
 	}

@@ -1,8 +1,6 @@
 package explore
 
 import (
-	"cmp"
-
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -14,7 +12,6 @@ import (
 func Requests(env run.Env) func(config.Config, *nemesis.Schedule) (run.Request, error) {
 	common := &provision.Common{}
 	return func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
-		cfg.Load.Parts = cmp.Or(cfg.Load.Parts, "all")
 		q, err := env.Request(cfg, plan)
 		q.InSearch, q.Common = true, common
 		return q, err

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,6 +40,7 @@ func SpaceOf(
 		return Space{}, hint.Add(errors.New("--faults external: a search draws its faults"),
 			"raftcheck test --faults external")
 	}
+	cfg.Load.Parts = cmp.Or(cfg.Load.Parts, "all")
 	all := cfg
 	all.TimeLimit = ampleTimeLimit
 	spec, err := run.Resolve(c, all, nil)

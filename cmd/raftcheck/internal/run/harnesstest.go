@@ -101,11 +101,11 @@ func (r *running) test(h history.Header) *harness.Test {
 	return test
 }
 
-// optionalFaults returns [history.Header.Optional]. A plan with an ending is judged alike in a
-// search and in a replay. A run that is made for an upgrade needs the upgrade.
+// optionalFaults returns [history.Header.Optional]. Only a plan with an ending has such faults, in
+// a search and in a replay alike. A run that is made for an upgrade needs the upgrade.
 func (r *running) optionalFaults() (names []string) {
 	ends := func(s nemesis.Step) bool { return s.Scenario == timing.Ending }
-	if !r.InSearch && !slices.ContainsFunc(r.Plan.Steps, ends) {
+	if !slices.ContainsFunc(r.Plan.Steps, ends) {
 		return nil
 	}
 	for _, f := range r.Faults {
