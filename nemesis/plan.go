@@ -273,7 +273,9 @@ func (w Wishes) Step(f Fault, duration time.Duration, rng *rand.Rand) Step {
 func (w Wishes) step(f Fault, duration time.Duration, rng *rand.Rand) Step {
 	targets := targetsOf(f, w.Nodes)
 	if w.Leaderless {
-		targets = filter(targets, needsNoLeader)
+		if targets = filter(targets, needsNoLeader); !needsNoLeader(targets[0]) && w.Nodes < 3 {
+			targets = []Target{"n1", "n2"}[:w.Nodes] // so small a cluster has no minority
+		}
 	}
 	if w.KeepMajority && !dataOf(f).changesMembers {
 		targets = filter(targets, leavesMajority)

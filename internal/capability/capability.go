@@ -18,6 +18,9 @@ type Set struct {
 	AtomicRanges bool
 	MaxNodes     int // 0 for no limit
 
+	// ClientsAreProcesses says that each client costs a process.
+	ClientsAreProcesses bool
+
 	MaxValueBytes int                 // 0 if it is unknown
 	OptionValues  map[string][]string // the values that a search draws, by option
 
@@ -50,6 +53,9 @@ type Set struct {
 	varied    sut.Varied
 }
 
+// withProgram is a system whose file may name a client program.
+type withProgram interface{ ClientsAreProcesses() bool }
+
 // Of returns the capabilities of s, which may be nil.
 func Of(s sut.System) Set {
 	c := Set{
@@ -72,6 +78,7 @@ func Of(s sut.System) Set {
 		Learning:        offered[sut.Learning](s, sut.FeatureLearners),
 	}
 	c.JointChange = c.Membership != nil && sut.Offers[sut.Membership](s, sut.FeatureJointChange)
+	c.ClientsAreProcesses = valueOf(s, withProgram.ClientsAreProcesses)
 	_, c.Timed = s.(sut.Timing)
 	c.Builder, _ = s.(sut.Builder)
 	c.Acquainted, _ = s.(sut.Acquainted)

@@ -103,6 +103,9 @@ func (s *spec) checkOptions(options map[string]string) error {
 	return nil
 }
 
+// ClientsAreProcesses reports whether each client is a process of the file's program.
+func (s *System) ClientsAreProcesses() bool { return s.spec.Program != nil }
+
 // Quick implements [sut.Quick].
 func (s *System) Quick() map[string]string { return s.spec.Quick }
 

@@ -40,7 +40,7 @@ const (
 // Options describes the options of [New] for users.
 const Options = "reads=linearizable|serializable, members=fixed|change (by faults), " +
 	"txns=succeed|fail (some have a step that fails, which etcd survives from 3.7 on), " +
-	"timeouts=normal|short, strict_reconfig=true|false, snapshot_count=N, max_request_bytes=N, " +
+	"timeouts=normal|short, strict_reconfig=true|false, snapshot_count=N, " +
 	"batch_interval=DURATION, catchup_entries=N, compaction_batch=N, " +
 	"names=current|experimental (of the flags for the last two: 3.5 ignores the current names), " +
 	"args=FLAGS (further flags of etcd), env=NAME=VALUE (a variable for etcd), " +

@@ -39,8 +39,6 @@ func settings() map[string]setting {
 		// With the check, etcd refuses changes of members until its peers have been connected for 5 s.
 		"strict_reconfig": {flag: "strict-reconfig-check", check: oneOf("true", "false"),
 			values: []string{"", "false", "false"}},
-		"max_request_bytes": {flag: "max-request-bytes", check: isCount,
-			values: []string{"", "", "33554432"}},
 		// The interval says how far the database on disk may be behind the log.
 		"batch_interval": {flag: "backend-batch-interval", check: isDuration,
 			values: []string{"", "", "10ms", "2s"}},
@@ -159,6 +157,5 @@ func (s *System) MaxValueBytes() int {
 	if s.userSets("max-request-bytes") {
 		return 0
 	}
-	limit, _ := strconv.Atoi(s.options["max_request_bytes"]) // 0 if it is not set
-	return max(1, (cmp.Or(limit, defaultRequestBytes)-requestOverhead)/2)
+	return (defaultRequestBytes - requestOverhead) / 2
 }

@@ -41,15 +41,9 @@ func TestOptionsReachTheCommand(t *testing.T) {
 }
 
 func TestTwoLargestValuesFitIntoARequest(t *testing.T) {
-	for limit, options := range map[int]map[string]string{
-		1536 << 10: nil, 32 << 20: {"max_request_bytes": "33554432"},
-	} {
-		s, err := New(options)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := s.(sut.Sized).MaxValueBytes(); 2*got >= limit || 3*got < limit {
-			t.Errorf("got %d, want a little less than half of %d", got, limit)
-		}
+	const limit = 1536 << 10
+	var s sut.Sized = new(System)
+	if got := s.MaxValueBytes(); 2*got >= limit || 3*got < limit {
+		t.Errorf("got %d, want a little less than half of %d", got, limit)
 	}
 }

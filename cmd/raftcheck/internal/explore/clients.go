@@ -48,7 +48,11 @@ func (d *draft) drawClients(takes time.Duration) {
 	if !d.fixed("concurrency") {
 		// A single client shows a node that answers a request only when the next request comes. With
 		// many clients, a leader that is cut off has many entries that no other node has.
-		some := strconv.Itoa(logUniform(d.rng, 1, 100)) + "n"
+		most := 100
+		if capability.Of(d.System).ClientsAreProcesses {
+			most = 10
+		}
+		some := strconv.Itoa(logUniform(d.rng, 1, most)) + "n"
 		c.Concurrency = oneOf(d.rng, "1", "2n", "2n", "10n", "10n", some, some, some)
 	}
 	alone := c.Concurrency == "1"
@@ -76,7 +80,9 @@ func (d *draft) drawClients(takes time.Duration) {
 // drawLoad gives each property of the load an unusual value in some runs.
 func (d *draft) drawLoad() {
 	l, rng := &d.cfg.Load, d.rng
-	period := func() time.Duration { return millis(logUniform(rng, d.cfg.TimeLimit/20, d.cfg.TimeLimit/3)) }
+	period := func() time.Duration {
+		return millis(logUniform(rng, d.cfg.TimeLimit/20, d.cfg.TimeLimit/3))
+	}
 	l.Keys = oneOf(rng, 0, usualOr(rng, 3, 1, 30))
 	largest := cmp.Or(capability.Of(d.System).MaxValueBytes, largeValue)
 	for _, vary := range []func(){

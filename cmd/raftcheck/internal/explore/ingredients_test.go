@@ -24,25 +24,26 @@ const examples = "../../../../examples/"
 
 func ingredientsOfEtcd() []ingredients {
 	return []ingredients{
-		{"etcd#14025", "etcd", false, 1, func(r drawnRun) bool {
+		// No run has such values: a steady load of them overwhelms any cluster.
+		{"etcd#14025", "etcd", false, 0, func(r drawnRun) bool {
 			return r.Load.ValueBytes > 10<<20 && r.runs("register") && r.any(restartsAll)
 		}},
-		{"etcd#14382", "etcd", false, 1, func(r drawnRun) bool {
+		{"etcd#14382", "etcd", false, 2, func(r drawnRun) bool {
 			count, err := strconv.Atoi(r.SystemOptions["snapshot_count"])
 			fewWrites := r.Load.Lull > 0 || r.Rate <= 30 || r.Load.Reads >= 0.9
 			return err == nil && count <= 10 && fewWrites &&
 				r.overlap(is("maintenance"), is("kill", "kill-all", "kill-loop", "disk-power", "disk-torn"))
 		}},
-		{"etcd#15247", "etcd", false, 1, func(r drawnRun) bool {
+		{"etcd#15247", "etcd", false, 0.5, func(r drawnRun) bool {
 			return r.Nodes >= 3 && r.runs("lease") && r.any(func(s nemesis.Step) bool {
 				return is("disk-stall", "disk-point-hang")(s) && s.Target == nemesis.Leader &&
 					s.For >= 3*time.Second
 			})
 		}},
-		{"etcd#18810", "etcd", false, 1, func(r drawnRun) bool {
+		{"etcd#18810", "etcd", false, 3, func(r drawnRun) bool {
 			return r.overlap(is("maintenance"), is("disk-full", "disk-point-fail"))
 		}},
-		{"etcd#19557", "etcd", true, 1, func(r drawnRun) bool {
+		{"etcd#19557", "etcd", true, 8, func(r drawnRun) bool {
 			before, _, _ := strings.Cut(r.walk(), "upgrade")
 			return strings.Count(before, "promote") >= 2
 		}},
@@ -54,13 +55,13 @@ func ingredientsOfEtcd() []ingredients {
 					return isolates(s) && s.For >= time.Second && s.For < r.OpTimeout
 				})
 		}},
-		{"etcd#20340", "etcd", false, 1, func(r drawnRun) bool {
+		{"etcd#20340", "etcd", false, 2, func(r drawnRun) bool {
 			count, err := strconv.Atoi(r.SystemOptions["snapshot_count"])
 			_, after, _ := strings.Cut(r.walk(), "promote")
 			return (err != nil || count > 1000) && strings.Contains(after, "remove ") &&
 				strings.Contains(after, "add-learner") && r.any(restartsAll)
 		}},
-		{"etcd#20418", "etcd", false, 0.001, func(r drawnRun) bool {
+		{"etcd#20418", "etcd", false, 0.01, func(r drawnRun) bool {
 			clients, _ := r.Clients()
 			return r.Nodes >= 3 && clients >= 30 && r.overlap(func(s nemesis.Step) bool {
 				delay, _ := time.ParseDuration(s.Params["delay"])
@@ -75,29 +76,29 @@ func ingredientsOfEtcd() []ingredients {
 
 func ingredientsOfOtherStores() []ingredients {
 	return []ingredients{
-		{"raft#696", "hashicorp", false, 0.001, func(r drawnRun) bool {
+		{"raft#696", "hashicorp", false, 2, func(r drawnRun) bool {
 			transfers := is("membership-transfer")
 			return r.Nodes >= 3 && r.overlap(hangs, transfers) && r.overlap(isolates, transfers)
 		}},
-		{"ZOOKEEPER-4712", examples + "zookeeper.yaml", false, 1, func(r drawnRun) bool {
+		{"ZOOKEEPER-4712", examples + "zookeeper.yaml", false, 5, func(r drawnRun) bool {
 			return r.Nodes >= 3 && r.any(restartsAll) &&
 				r.overlap(is("disk-slow"), func(s nemesis.Step) bool {
 					return strings.HasPrefix(string(s.Target), "leader") &&
 						(is("kill", "stop")(s) || (hangs(s) || isolates(s)) && s.For >= 2*time.Second)
 				})
 		}},
-		{"zookeeper snapshot", examples + "zookeeper.yaml", false, 1, func(r drawnRun) bool {
+		{"zookeeper snapshot", examples + "zookeeper.yaml", false, 5, func(r drawnRun) bool {
 			return r.SystemOptions["trust_empty"] == "false" &&
 				r.any(func(s nemesis.Step) bool { return losesPower(s) && s.At < 25*time.Second })
 		}},
-		{"galera flush", examples + "galera.yaml", false, 1, func(r drawnRun) bool {
+		{"galera flush", examples + "galera.yaml", false, 20, func(r drawnRun) bool {
 			return r.SystemOptions["flush"] == "0" && r.any(restartsAll)
 		}},
-		{"go-dqlite", examples + "dqlite.yaml", false, 1, func(r drawnRun) bool {
+		{"go-dqlite", examples + "dqlite.yaml", false, 5, func(r drawnRun) bool {
 			return r.Nodes == 3 &&
 				r.any(func(s nemesis.Step) bool { return hangs(s) && s.For > 12*time.Second })
 		}},
-		{"PySyncObj#84", examples + "pysyncobj.yaml", false, 1, func(r drawnRun) bool {
+		{"PySyncObj#84", examples + "pysyncobj.yaml", false, 20, func(r drawnRun) bool {
 			return r.any(func(s nemesis.Step) bool { return losesPower(s) && s.Target == nemesis.All })
 		}},
 	}
@@ -109,9 +110,13 @@ type drawnRun struct {
 	steps []nemesis.Step
 }
 
-func (r drawnRun) runs(workload string) bool { return r.Workload == workload || r.Workload == "mixed" }
+func (r drawnRun) runs(workload string) bool {
+	return r.Workload == workload || r.Workload == "mixed"
+}
 
-func (r drawnRun) any(match func(nemesis.Step) bool) bool { return slices.ContainsFunc(r.steps, match) }
+func (r drawnRun) any(match func(nemesis.Step) bool) bool {
+	return slices.ContainsFunc(r.steps, match)
+}
 
 // overlap reports whether two steps that match are in force at the same time.
 func (r drawnRun) overlap(first, second func(nemesis.Step) bool) bool {

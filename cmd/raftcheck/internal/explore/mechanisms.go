@@ -12,8 +12,8 @@ import (
 // faults, so that the eight faults of clocks do not crowd out the two faults of slow disks.
 type mechanism []nemesis.Fault
 
-// mechanismOf returns the name of the mechanism of f. That is its family, except where the faults of
-// a family do very different harm.
+// mechanismOf returns the name of the mechanism of f. That is its family, except where the faults
+// of a family do very different harm.
 func mechanismOf(f nemesis.Fault) string {
 	switch family, harms := f.Family(), harmsOf(f); {
 	case family == "process" && harms.Any(history.PausesProcess):

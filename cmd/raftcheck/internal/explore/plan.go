@@ -17,11 +17,12 @@ import (
 // all faults waited for events, the cluster would never be stable for long enough.
 const OnEvents = 0.3
 
-// One run in outageOneIn has an outage: no node reaches another for outageTime. It finds nodes whose
-// backoff grows so far that they still wait afterwards. Backoffs count seconds, not elections.
+// Every outagePeriod-th run has an outage, in which no node reaches another. It finds nodes whose
+// backoff grows so far that they still wait afterwards. Backoffs count seconds, not elections, and
+// most of them double, so the durations cover one doubling.
 const (
-	outageOneIn = 80
-	outageTime  = 35 * time.Second
+	outagePeriod   = 16
+	shortestOutage = 20 * time.Second
 )
 
 // tempo has the times of a random plan.
@@ -32,9 +33,9 @@ type tempo struct {
 	shortest, longest time.Duration
 }
 
-// drawPlan draws the time limit and the plan of a random run: lanes of faults that come and go, and
-// the ending. Half of the runs also have a fault in the background, and half an operator's walk.
-func (d *draft) drawPlan(covered *EventCoverage) nemesis.Schedule {
+// drawPlan draws the time limit and the plan of the nth random run: lanes of faults that come and
+// go, and the ending. Half of the runs also have a fault in the background, and half a walk.
+func (d *draft) drawPlan(n int, covered *EventCoverage) nemesis.Schedule {
 	t := d.drawTempo()
 	steps := d.drawBackground(t)
 	upgrades := d.cfg.UpgradeTo != ""
@@ -55,7 +56,9 @@ func (d *draft) drawPlan(covered *EventCoverage) nemesis.Schedule {
 		}
 	}
 	steps = append(steps, d.drawLanes(d.drawMechanisms(inLanes), t, covered)...)
-	steps = append(steps, d.drawOutage(t)...)
+	if n%outagePeriod == outagePeriod/4 { // early enough for a short search
+		steps = append(steps, d.drawOutage(t)...)
+	}
 	for i := range steps {
 		steps[i].KeepMajority = d.cfg.KeepMajority
 	}
@@ -64,8 +67,8 @@ func (d *draft) drawPlan(covered *EventCoverage) nemesis.Schedule {
 }
 
 // drawTempo draws the time limit and the tempo. Faults last from a tenth of an election timeout to
-// twenty, since some bugs show only after all timeouts of a store have expired. Half of the runs are
-// dense instead, with faults of at most two election timeouts, since races need many tries.
+// twenty, since some bugs show only after all timeouts of a store have expired. Half of the runs
+// are dense instead, with faults of at most two election timeouts, since races need many tries.
 func (d *draft) drawTempo() tempo {
 	c, election := &d.cfg, d.election()
 	t, span := tempo{shortest: election / 10, longest: 20 * election}, 25*election
@@ -81,7 +84,8 @@ func (d *draft) drawTempo() tempo {
 	return t
 }
 
-// drawLanes draws one to three sequences of faults that run side by side. The mechanisms take turns.
+// drawLanes draws one to three sequences of faults that run side by side. The mechanisms take
+// turns.
 func (d *draft) drawLanes(mechanisms []mechanism, t tempo, covered *EventCoverage) []nemesis.Step {
 	c := &d.cfg
 	if !d.fixed("max-concurrent-faults") {
@@ -152,14 +156,15 @@ func (d *draft) drawBackground(t tempo) (steps []nemesis.Step) {
 	return steps
 }
 
-// drawOutage rarely returns an outage to follow the other faults, and extends the time limit.
+// drawOutage returns an outage to follow the other faults, and extends the time limit.
 func (d *draft) drawOutage(t tempo) []nemesis.Step {
 	f := d.fault("partition-all")
-	if f == nil || !oneIn(d.rng, outageOneIn) || d.fixed("time-limit") || d.fixed("fault-duration") {
+	if f == nil || d.fixed("time-limit") || d.fixed("fault-duration") {
 		return nil
 	}
-	d.cfg.TimeLimit += outageTime
-	return []nemesis.Step{d.step(f, t.to, outageTime)}
+	lasts := millis(logUniform(d.rng, shortestOutage, 2*shortestOutage))
+	d.cfg.TimeLimit += lasts
+	return []nemesis.Step{d.step(f, t.to, lasts)}
 }
 
 // once returns the only step of a fault to which the user has given the parameter "when".

@@ -188,7 +188,8 @@ func (s *Search) drawRandom() (q run.Request, err error) {
 	return q, err
 }
 
-// drawNth returns the nth random run. A short run keeps the least time limit, however slow the store.
+// drawNth returns the nth random run. A short run keeps the least time limit, however slow the
+// store.
 func (s *Search) drawNth(n int, short bool) (config.Config, *nemesis.Schedule) {
 	if s.Draw != nil {
 		return s.Draw(n)

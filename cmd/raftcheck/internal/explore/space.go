@@ -1,6 +1,6 @@
-// Package explore searches for bugs with many short runs. [Space] draws the settings and the plan of
-// each run, and [Search] groups the failures that the runs find. Nights, the command explore and the
-// release gate all search with it.
+// Package explore searches for bugs with many short runs. [Space] draws the settings and the plan
+// of each run, and [Search] groups the failures that the runs find. Nights, the command explore and
+// the release gate all search with it.
 //
 // Some runs go through a table of [Scenarios]. The other runs are random: earlier runs decide only
 // which events and points their faults wait for, see [EventCoverage] and [Points].
@@ -58,7 +58,7 @@ func (s Space) Draw(n int) (config.Config, *nemesis.Schedule) { return s.draw(n,
 // draw is [Space.Draw] for a search that has covered some events.
 func (s Space) draw(n int, covered *EventCoverage) (config.Config, *nemesis.Schedule) {
 	d := s.newDraft(rand.New(rand.NewPCG(s.Base.Seed, uint64(n))), s.Base.KeepMajority)
-	plan := d.drawPlan(covered)
+	plan := d.drawPlan(n, covered)
 	return d.complete(plan, d.cfg.TimeLimit), &plan
 }
 
@@ -124,8 +124,8 @@ func (d *draft) complete(plan nemesis.Schedule, takes time.Duration) config.Conf
 	return d.cfg
 }
 
-// election returns the election timeout of the nodes, which is the unit of all drawn times. A system
-// does not say how much its quick options shorten it; they are taken to halve it.
+// election returns the election timeout of the nodes, which is the unit of all drawn times. A
+// system does not say how much its quick options shorten it; they are taken to halve it.
 func (d *draft) election() time.Duration {
 	timeout := cmp.Or(capability.Of(d.System).ElectionTimeout, time.Second)
 	if d.quick {

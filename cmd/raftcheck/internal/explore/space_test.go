@@ -83,7 +83,7 @@ func TestRangesHaveNoHoles(t *testing.T) {
 		"bursts and lulls": func(r drawnRun) bool { return r.Load.Burst > 0 && r.Load.Lull > 0 },
 		"patient clients":  func(r drawnRun) bool { return r.OpTimeout > 10*time.Second },
 		"an event":         has(func(s nemesis.Step) bool { return s.On != "" }),
-		"an outage":        has(func(s nemesis.Step) bool { return s.For == outageTime }),
+		"an outage":        has(func(s nemesis.Step) bool { return s.For >= shortestOutage }),
 		"a long one-way delay": has(func(s nemesis.Step) bool {
 			delay, _ := time.ParseDuration(s.Params["delay"])
 			return delay > time.Second && s.Params["way"] != ""
@@ -196,5 +196,25 @@ func TestNoFaultWaitsForSyncsThatCannotBeSeen(t *testing.T) {
 	s.DropFaults(func(f nemesis.Fault) bool { return f.Family() == "disk" })
 	if got := s.events(); !slices.Equal(got, []string{"snapshot"}) {
 		t.Errorf("without faults of disks: got %v", got)
+	}
+}
+
+func TestRunsDoNotOverwhelmTheMachine(t *testing.T) {
+	for _, r := range drawRuns(t, defaultSpace(t, examples+"zookeeper.yaml", false), 200) {
+		clients, _ := r.Clients()
+		if clients > 10*r.Nodes || float64(r.Load.ValueBytes*r.Nodes)*r.Rate > maxThroughput {
+			t.Errorf("%d nodes have %d client processes, and %v values of %d bytes a second", r.Nodes,
+				clients, r.Rate, r.Load.ValueBytes)
+		}
+	}
+}
+
+func TestNoStepWaitsForALeaderThatTheStoreLacks(t *testing.T) {
+	for _, r := range drawRuns(t, defaultSpace(t, examples+"galera.yaml", false), 100) {
+		for _, s := range r.steps {
+			if s.Target == nemesis.Leader || s.Target == nemesis.Follower {
+				t.Fatalf("%d nodes have the step %+v", r.Nodes, s)
+			}
+		}
 	}
 }
