@@ -213,7 +213,6 @@ func (e *Env) move(ctx context.Context, step Step, m memberMove, id sut.NodeID) 
 	}
 	if Skipped(err) {
 		rollback()
-		e.members.setUnstarted("")
 		return err
 	}
 	if e.members.open = o; err == nil {

@@ -188,3 +188,25 @@ func TestAWalkHasOnlyTheSparesThatItNeeds(t *testing.T) {
 		}
 	}
 }
+
+// With the newcomer, a majority takes all three old members.
+func TestANewcomerThatMayHaveBeenAddedIsDownUntilItStarts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		env.System = restarting{env.System.(*fake.Store)}
+		env.Admin = erringAdmin{env.Admin, true, context.DeadlineExceeded}
+		if _, err := addMember(false)(t.Context(), env, Step{}); err == nil {
+			t.Fatal("the request succeeded")
+		}
+		oneDown := impacts{"n3": {process: cluster.Kill}}
+		if env.majorityWith(oneDown) {
+			t.Error("two of four members count as a majority")
+		}
+		if err := errors.Join(revive(t.Context(), env, "n4"), env.refresh(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+		if wantProcess(t, env, "n4", cluster.Running); !env.majorityWith(oneDown) {
+			t.Error("three of four members are no majority")
+		}
+	})
+}

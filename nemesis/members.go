@@ -38,8 +38,9 @@ type members struct {
 	// must not use them as newcomers.
 	reserved map[sut.NodeID]bool
 	changed  bool // the members have changed at least once
-	// unstarted is a newcomer that may be a member already, and that only its step may start.
-	unstarted sut.NodeID
+	// unstarted lists the newcomers that may have been added, and have not been started since. They
+	// count as down, and start only once they are known to be members.
+	unstarted []sut.NodeID
 }
 
 // list returns the members. The caller owns the slice.
@@ -208,6 +209,7 @@ func (e *Env) startProcess(ctx context.Context, id sut.NodeID, how sut.Joining) 
 	}
 	e.members.mu.Lock()
 	known := e.members.joined[id]
+	e.members.unstarted = without(e.members.unstarted, []sut.NodeID{id})
 	e.members.mu.Unlock()
 	if known && !how.Wipe {
 		if err := host.Start(ctx); err != nil {

@@ -79,6 +79,7 @@ func (e *Env) startAndAdd(ctx context.Context, newcomers []sut.NodeID, add func(
 	steps := []func() error{start, add}
 	if e.addFirst(newcomers) {
 		steps = []func() error{add, start}
+		e.members.setUnstarted(newcomers[0]) // such a system adds one member at a time
 	}
 	for _, step := range steps {
 		if err := step(); err != nil {
@@ -311,8 +312,8 @@ func (e *Env) recordMembers(ctx context.Context, via sut.NodeID) {
 	}
 }
 
-// refresh reads the members from the leader if the outcome of a change is unknown. It is called
-// when everything else is healed.
+// refresh reads the members from the leader if the outcome of a change is unknown, and starts a
+// newcomer that turns out to have been added. It is called when everything else is healed.
 func (e *Env) refresh(ctx context.Context) error {
 	if o := e.members.open; e.settle(ctx) != nil && o.done {
 		e.closeStep(o.after) // the checkers report nodes that disagree or do not answer
@@ -340,5 +341,10 @@ func (e *Env) refresh(ctx context.Context) error {
 	if err != nil {
 		return errors.Join(errors.New("the current members are unknown"), err, last)
 	}
-	return nil
+	return each(e.ids(), func(id sut.NodeID) error {
+		if !e.members.isUnstarted(id) {
+			return nil
+		}
+		return e.start(ctx, id, e.ids())
+	})
 }

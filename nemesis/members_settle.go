@@ -38,7 +38,6 @@ func (e *Env) accept(o *openStep) {
 // closeStep records the voters that the open step has left.
 func (e *Env) closeStep(voters []sut.NodeID) {
 	e.members.set(voters)
-	e.members.setUnstarted("")
 	e.members.open = nil
 }
 
@@ -121,7 +120,6 @@ func (e *Env) bringUp(ctx context.Context, o *openStep, limit time.Duration) boo
 		if e.startProcess(ctx, o.id, e.joining(o.id, o.before)) != nil {
 			return false
 		}
-		e.members.setUnstarted("")
 	case !e.isDisturbed(o.before):
 		_ = e.StartExited(ctx, []sut.NodeID{o.id}) // after an error it does not answer
 	}
@@ -154,11 +152,11 @@ func (e *Env) votersNamedBy(ctx context.Context, ids []sut.NodeID) map[sut.NodeI
 func (m *members) setUnstarted(id sut.NodeID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.unstarted = id
+	m.unstarted = union(m.unstarted, []sut.NodeID{id})
 }
 
 func (m *members) isUnstarted(id sut.NodeID) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.unstarted == id
+	return slices.Contains(m.unstarted, id)
 }
