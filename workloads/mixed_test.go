@@ -116,7 +116,8 @@ func TestMixedChecksEachPartSeparately(t *testing.T) {
 			"counter"},
 		"a watcher gets an old change": {testOp{f: "watch", arg: `{"after":9}`,
 			answer: `{"after":9,"events":[["v0",1,7]]}`, from: 9, to: 10}, "watch"},
-		"a lease ends early":      {testOp{f: "read", key: "l0", answer: "false", from: 9, to: 10}, "lease"},
+		"a lease ends early": {
+			testOp{f: "read", key: "l0", answer: "false", from: 9, to: 10}, "lease"},
 		"an element that is gone": {testOp{f: "read", key: "s0", answer: "[]", from: 9, to: 10}, "set"},
 		"part of a failed transaction is visible": {
 			testOp{f: "read", key: "a0", answer: "[1,2]", from: 9, to: 10}, "transactions"},

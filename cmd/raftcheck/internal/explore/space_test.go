@@ -104,7 +104,8 @@ func TestRangesHaveNoHoles(t *testing.T) {
 }
 
 func TestDurationsFollowTheStore(t *testing.T) {
-	for system, election := range map[string]time.Duration{"etcd": time.Second, "nats": 9 * time.Second} {
+	timeouts := map[string]time.Duration{"etcd": time.Second, "nats": 9 * time.Second}
+	for system, election := range timeouts {
 		var elections []float64
 		for _, r := range drawRuns(t, defaultSpace(t, system, false), 300) {
 			for _, s := range r.steps {
