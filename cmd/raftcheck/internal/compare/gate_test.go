@@ -138,7 +138,11 @@ func TestOldRestartsWhereNewIsUpgraded(t *testing.T) {
 	g, cfg := testGate(), config.Default()
 	g.search.Request = g.env.Request
 	cfg.Runtime, cfg.Image, cfg.UpgradeTo, cfg.Faults = "fake", "old", "new", []string{"pause"}
-	cfg, schedule := explore.Space{Base: cfg, Workloads: []string{"register"}}.Draw(1)
+	space, err := explore.SpaceOf(g.env.Catalog, cfg, func(string) bool { return true })
+	if err != nil {
+		t.Fatal(err)
+	}
+	cfg, schedule := space.Draw(1)
 	var steps [2]string
 	for side := range steps {
 		q, err := g.request(plan{cfg, schedule}, side)
