@@ -104,10 +104,10 @@ func (d *draft) scenarioCluster() scenario.Cluster {
 	return k
 }
 
-// Clusters describes what the runs of a search allow together.
-func (s Space) Clusters() []scenario.Cluster {
+// Cluster describes a cluster with every fault that some run of the search can have.
+func (s Space) Cluster() scenario.Cluster {
 	d := draft{Space: s, cfg: s.Base}
-	return []scenario.Cluster{d.scenarioCluster()}
+	return d.scenarioCluster()
 }
 
 // lacking returns, for each fault that the runs of spec cannot have, the reason.

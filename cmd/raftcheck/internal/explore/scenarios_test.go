@@ -59,7 +59,7 @@ func TestSettingsThatRuleOutScenariosAreNamed(t *testing.T) {
 			t.Errorf("%s: got the plan %+v", want, r.Plan)
 		}
 		var reasons []string
-		for _, cell := range s.Table(space.Clusters()) {
+		for _, cell := range s.Table(space.Cluster()) {
 			reasons = append(reasons, cell.NotPossible)
 		}
 		if reasons[0] != want || slices.Contains(reasons, "") {

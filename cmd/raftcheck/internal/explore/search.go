@@ -316,7 +316,7 @@ func (s *Search) causeOf(row *report.SuiteRun) (cause report.Problem, ok bool) {
 	return causes[max(slices.IndexFunc(causes, isNew), 0)], true
 }
 
-// countSituations counts the situations of a run, and the faults that began at an event.
+// countSituations counts the situations of a run, and the events, points and effects of its faults.
 func (s *Search) countSituations(rep *report.Report) {
 	if rep == nil {
 		return

@@ -123,16 +123,13 @@ func (p *Progress) Covered() (tried, hit int) {
 	return len(p.current), hit
 }
 
-// Table returns all cells for the page of a search. A cell is possible if one of the clusters
-// allows it.
-func (p *Progress) Table(clusters []Cluster) (table []report.Scenario) {
+// Table returns all cells for the page of a search, and says which of them k does not allow.
+func (p *Progress) Table(k Cluster) (table []report.Scenario) {
 	for _, c := range Cells() {
 		n := p.total(c)
 		cell := report.Scenario{Name: c.Name(), Window: c.window.title, Strike: c.strike.name,
 			Aim: string(c.aim), Demand: demand, Tried: n.Tried, Hit: n.Hit, Missed: n.Missed}
-		if !slices.ContainsFunc(clusters, func(k Cluster) bool { return c.Obstacle(k) == "" }) {
-			cell.NotPossible = c.Obstacle(clusters[0])
-		}
+		cell.NotPossible = c.Obstacle(k)
 		table = append(table, cell)
 	}
 	return table

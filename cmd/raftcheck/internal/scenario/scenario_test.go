@@ -105,7 +105,7 @@ func TestTableSaysWhatHappened(t *testing.T) {
 		{Scenario: name(3), Outcome: report.Installed}, // the run ended before the strike
 	})
 	got := map[string]report.Scenario{}
-	for _, s := range p.Table([]Cluster{k, clusterWith(kill, powerLoss)}) {
+	for _, s := range p.Table(clusterWith(kill, pause, powerLoss)) {
 		got[s.Name] = report.Scenario{Tried: s.Tried, Hit: s.Hit, Missed: s.Missed,
 			NotPossible: s.NotPossible}
 	}

@@ -173,7 +173,7 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 			func(r report.SuiteRun) bool { return r.Name == x.pending.Name })
 	}
 	if x.Scenarios.Share > 0 && len(s.searches) == 1 { // a page has one table
-		s.summary.Scenarios = x.Scenarios.Table(x.Space.Clusters())
+		s.summary.Scenarios = x.Scenarios.Table(x.Space.Cluster())
 	}
 	return errors.Join(err, x.Scenarios.Save(x.Space.Base.Store, x.Space.System.Name()))
 }
