@@ -52,7 +52,10 @@ func disks() []fault {
 			}, some...),
 		disk("read", "the node is restarted on a disk whose reads fail with EIO",
 			history.FailsDisk,
-			fixed(breakDisk(badDisk{draw: unreadable, fails: true, reread: true})), some...),
+			func(s *settings) injector {
+				return breakDisk(badDisk{draw: unreadable, fails: true, reread: true,
+					restart: s.restartsSurvivor()})
+			}, some...),
 		disk("full", "writes fail with ENOSPC",
 			history.FailsDisk|history.LosesData|history.FillsDisk,
 			func(s *settings) injector {

@@ -3,6 +3,8 @@ package nemesis
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -19,10 +21,23 @@ const runBeforeRestart = 300 * time.Millisecond
 // runtimes count an exit in that time as asked for, so the run expects the node to come back.
 const shutdownWait = 2 * time.Second
 
-// restartsSurvivor reads the parameter survivor.
+// restartsSurvivor reads the parameter survivor. A step without it restarts the node, since saved
+// plans and regression files rely on that; see [drawnParams].
 func (s *settings) restartsSurvivor() bool {
 	what, _ := s.choice("survivor", "what the heal does to a node that runs", "leave", "restart")
-	return what == "restart"
+	return what != "leave"
+}
+
+// drawnParams returns the parameters of a drawn step of f. Such a step leaves a survivor alone,
+// unless the user has chosen otherwise.
+func drawnParams(f Fault) Params {
+	given := dataOf(f).params
+	if !slices.Contains(keysOf(ParamsOf(f)), "survivor") {
+		return given
+	}
+	params := Params{"survivor": "leave"}
+	maps.Copy(params, given)
+	return params
 }
 
 // repairDisks heals the disks of a step, and starts nodes that have exited. A restart would cure a

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"math/rand/v2"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -19,12 +20,17 @@ func (r promising) Promises() sut.Promises { return sut.Promises{RestartAfterDis
 func TestSurvivorOfADiskErrorIsRestartedOnlyIfNeeded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, fault := range []string{"disk-full", "disk-eio", "disk-read"} {
+			step := Wishes{Nodes: 3}.Step(mustConfigure(t, fault), time.Second, rand.New(rand.NewPCG(1, 1)))
+			drawn, err := step.configured()
+			if err != nil {
+				t.Fatal(err)
+			}
 			for _, c := range []struct{ needed, exits bool }{{}, {needed: true}, {exits: true}} {
 				env, _ := upTrapping(t)
 				noted := false
 				env.System = promising{env.System, c.needed}
 				env.Note = func(string, sut.NodeID, any) { noted = true }
-				eff, err := mustConfigure(t, fault).Inject(t.Context(), env, Step{ID: 1, Target: "n2"})
+				eff, err := drawn.Inject(t.Context(), env, Step{ID: 1, Target: "n2"})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -48,16 +54,18 @@ func TestSurvivorOfADiskErrorIsRestartedOnlyIfNeeded(t *testing.T) {
 	})
 }
 
-func TestStepCanAskForTheRestartOfASurvivor(t *testing.T) {
+// A regression file of an earlier release has no parameter. Without the restart it would pass.
+func TestWrittenStepRestartsTheSurvivor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		for _, fault := range []string{"disk-full", "disk-eio"} {
-			env, _ := upTrapping(t)
-			n := injectAll(t, env,
-				Step{ID: 1, Fault: fault, Target: "n2", Params: Params{"survivor": "restart"}})
-			env.ledger.begin(1)
-			n.Heal(t.Context())
-			if _, did := env.ledger.end(1); !did["n2"].hasNoProcess() {
-				t.Errorf("%s: n2 was not restarted", fault)
+		for _, fault := range []string{"disk-full", "disk-eio", "disk-read"} {
+			for _, params := range []Params{nil, {"survivor": "restart"}} {
+				env, _ := upTrapping(t)
+				n := injectAll(t, env, Step{ID: 1, Fault: fault, Target: "n2", Params: params})
+				env.ledger.begin(1)
+				n.Heal(t.Context())
+				if _, did := env.ledger.end(1); !did["n2"].hasNoProcess() {
+					t.Errorf("%s with %v: n2 was not restarted", fault, params)
+				}
 			}
 		}
 	})

@@ -284,7 +284,7 @@ func (w Wishes) step(f Fault, duration time.Duration, rng *rand.Rand) Step {
 	return Step{
 		Fault: f.Name(), Target: targets[rng.IntN(len(targets))],
 		For:  cmp.Or(data.duration, duration*3/4+time.Duration(rng.Int64N(int64(duration/2)))),
-		Seed: rng.Uint64(), Params: data.params, KeepMajority: w.KeepMajority, Custom: data.custom,
+		Seed: rng.Uint64(), Params: drawnParams(f), KeepMajority: w.KeepMajority, Custom: data.custom,
 	}
 }
 

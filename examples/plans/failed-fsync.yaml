@@ -5,5 +5,5 @@
 #   raftcheck test --system etcd --binary bin/etcd-3.7.4 --nodes 3 --workload register \
 #     --load value-bytes=65536,reads=0.1 --rate 200 --time-limit 10s --plan examples/plans/failed-fsync.yaml
 steps:
-  - {at: 2s, for: 1s, fault: disk-eio, target: n3, params: {survivor: restart}, chosen: {disk: {sync: true}}}
+  - {at: 2s, for: 1s, fault: disk-eio, target: n3, chosen: {disk: {sync: true}}}
   - {at: 7s, for: 1s, fault: disk-power, target: n3}

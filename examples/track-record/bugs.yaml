@@ -517,10 +517,10 @@
   finds: advances commit index to|skips past expected index
   test: >-
     raftcheck test --system examples/ovsdb.yaml --nodes 3 --rate 30 --concurrency 1n
-    --faults disk-full --fault-interval 3s --fault-duration 2s --time-limit 15s
+    --faults disk-full:survivor=restart --fault-interval 3s --fault-duration 2s --time-limit 15s
   affected: {3.1.0: 3 of 3}
   control: {3.1.0: 0 of 3}
-  but: {disk-full: disk-power}
+  but: {"disk-full:survivor=restart": disk-power}
   search: in the first run
 
 - bug: galera flush

@@ -188,12 +188,13 @@ func (d *draft) step(f nemesis.Fault, at, lasts time.Duration) nemesis.Step {
 		"disk":    {"survivor": "restart"}, // which shows what an error has left in the files
 	}[f.Family()]
 	params := nemesis.Params{}
+	maps.Copy(params, step.Params)
 	for _, p := range nemesis.ParamsOf(f) {
-		if value, ok := wider[p.Key]; ok && oneIn(d.rng, 2) {
+		isGiven := strings.Contains(nemesis.Spec(f), ":"+p.Key+"=")
+		if value, ok := wider[p.Key]; ok && oneIn(d.rng, 2) && !isGiven {
 			params[p.Key] = value
 		}
 	}
-	maps.Copy(params, step.Params)
 	step.Params = params
 	return step
 }

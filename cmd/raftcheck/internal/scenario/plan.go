@@ -40,6 +40,9 @@ func (b *builder) add(c Cell) {
 	b.scenario = c.Name()
 	o := c.window.open(b)
 	strike := b.begin(c.strike.fault, c.aim)
+	if c.strike.fault == failingDisk { // a restart would cure a node that is stuck
+		b.steps[strike].Params = nemesis.Params{"survivor": "leave"}
+	}
 	b.steps[strike].During = c.window.during
 	b.steps[strike].Within = windowWait + windowElections*b.Election
 	if c.window.prompt {
