@@ -152,6 +152,11 @@ func TestTracesShowDisruptiveNodes(t *testing.T) {
 			"recv detail timeout_now term 1 peer n1 t 800", "recv detail heartbeat term 1 peer n1 t 800",
 			"become_candidate term 2 detail transfer t 800", "vote_granted term 2 peer n3 t 800",
 			"send detail prevote_resp term 3 peer n2 t 900"}, "", ""},
+		{"a leader is heard when a message ends its term", "n3", "", []string{
+			"recv detail timeout_now term 1 peer n1 t 800", "recv detail heartbeat term 1 peer n1 t 800",
+			"recv detail vote term 2 peer n2 t 800",
+			"become_candidate term 2 detail transfer t 800", "vote_granted term 2 peer n3 t 800",
+			"send detail prevote_resp term 3 peer n2 t 900"}, "", ""},
 		{"a vote when the leader was silent for long", "n2", "",
 			[]string{"become_follower term 2 t 1000", "send detail prevote_resp term 3 peer n3 t 1000"},
 			"", ""},

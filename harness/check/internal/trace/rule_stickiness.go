@@ -45,9 +45,11 @@ type follower struct {
 const longAgo = -time.Hour
 
 func (f *follower) update(before, n *nodeState, e *event) {
-	term := f.term
-	if !e.proposes() {
-		f.term = max(f.term, e.Term)
+	if !e.proposes() && e.Term > f.term {
+		f.term = e.Term
+		if f.heard == e.Time {
+			f.heard = f.before // the leader may have been heard after the term had ended
+		}
 	}
 	switch e.Ev {
 	case "start":
@@ -68,13 +70,8 @@ func (f *follower) update(before, n *nodeState, e *event) {
 		f.timeoutNowTerm = e.Term
 	case "send prevote_resp":
 		f.judgePreVote(n, e)
-	case "become_leader", "become_follower", "become_precandidate", "become_candidate":
-		if e.Term > term && f.heard == e.Time {
-			f.heard = f.before // the leader may have been heard after the term had ended
-		}
-		if e.Ev == "become_candidate" {
-			f.judgeCandidacy(before, e)
-		}
+	case "become_candidate":
+		f.judgeCandidacy(before, e)
 	}
 }
 
