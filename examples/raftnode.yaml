@@ -7,7 +7,7 @@ options:
   heartbeat: 50ms
   election_timeout: 300ms
   # A search draws a value from each list. The first value is the default.
-  snapshot_entries: [100, 100, 100, 100, 100, 100, 1000, 10000]
+  snapshot_entries: [100, 100, 1000, 10000]
   keep_tail: "10"
   segment_bytes: [4096, 4096, 4096, 4096, 4096, 4096, 4096, 1048576]
   lease_reads: [false, false, false, false, false, false, false, true]

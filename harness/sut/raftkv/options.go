@@ -66,7 +66,7 @@ func (System) OptionValues() map[string][]string {
 	}
 	return map[string][]string{
 		"lease_reads":      eighths("false", "true"),
-		"snapshot_entries": eighths(snapshotEntries, "1000", "10000"),
+		"snapshot_entries": {snapshotEntries, snapshotEntries, "1000", "10000"},
 		"segment_bytes":    eighths(segmentBytes, "1048576"),
 	}
 }

@@ -3,6 +3,7 @@ package explore
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -12,12 +13,18 @@ import (
 // faults, so that the eight faults of clocks do not crowd out the two faults of slow disks.
 type mechanism []nemesis.Fault
 
+// atPoints is the mechanism of the faults that strike at a point of the disk. A store has hundreds
+// of points and a step tries only one point, so half of the runs have this mechanism in addition.
+const atPoints = "point"
+
 // mechanismOf returns the name of the mechanism of f. That is its family, except where the faults
 // of a family do very different harm.
 func mechanismOf(f nemesis.Fault) string {
 	switch family, harms := f.Family(), harmsOf(f); {
 	case family == "process" && harms.Any(history.PausesProcess):
 		return "hang"
+	case strings.HasPrefix(f.Name(), "disk-point-"):
+		return atPoints
 	case family == "disk" && harms.Any(history.EndsProcess):
 		return "power"
 	case family == "disk" && harms.Any(history.SlowsDisk), family == "resources":
@@ -41,6 +48,9 @@ func (d *draft) drawMechanisms(faults []nemesis.Fault) (drawn []mechanism) {
 	}
 	if len(usual) > 0 {
 		drawn = append(drawn, mechanism{oneOf(d.rng, usual...)})
+	}
+	if points := all[atPoints]; len(points) > 0 && oneIn(d.rng, 2) {
+		drawn = append(drawn, points)
 	}
 	names := slices.Sorted(maps.Keys(all))
 	for _, i := range d.rng.Perm(len(names))[:min(1+d.rng.IntN(4), len(names))] {

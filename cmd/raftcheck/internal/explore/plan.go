@@ -37,6 +37,7 @@ type tempo struct {
 // go, and the ending. Half of the runs also have a fault in the background, and half a walk.
 func (d *draft) drawPlan(n int, covered *EventCoverage) nemesis.Schedule {
 	t := d.drawTempo()
+	d.huntsLeader = oneIn(d.rng, 3)
 	steps := d.drawBackground(t)
 	upgrades := d.cfg.UpgradeTo != ""
 	walks := upgrades || oneIn(d.rng, 2)
@@ -175,13 +176,22 @@ func (d *draft) once(f nemesis.Fault, t tempo) nemesis.Step {
 	return d.step(f, max(t.to-t.shortest, t.from), t.shortest)
 }
 
+// leaderTries bounds the draws of a step that should hit the leader, since not every fault can.
+const leaderTries = 10
+
 // step draws the target and the parameters of a fault.
 func (d *draft) step(f nemesis.Fault, at, lasts time.Duration) nemesis.Step {
 	wishes := nemesis.Wishes{Nodes: d.cfg.Nodes, KeepMajority: d.cfg.KeepMajority,
 		Leaderless: capability.Of(d.System).Leaderless}
 	step := wishes.Step(f, millis(lasts), d.rng)
+	for try := 0; d.huntsLeader && step.Target != nemesis.Leader && try < leaderTries; try++ {
+		step = wishes.Step(f, millis(lasts), d.rng)
+	}
 	step.At = millis(at)
-	// Half of the steps get values that a fault never draws by itself.
+	if oneIn(d.rng, 2) {
+		return step
+	}
+	// The other steps get values that a fault never draws by itself.
 	delay := min(logUniform(d.rng, d.election()/10, 4*d.election()), time.Minute)
 	wider := map[string]nemesis.Params{
 		"network": {"way": oneOf(d.rng, "hear", "speak"), "delay": millis(delay).String()},
@@ -191,7 +201,7 @@ func (d *draft) step(f nemesis.Fault, at, lasts time.Duration) nemesis.Step {
 	maps.Copy(params, step.Params)
 	for _, p := range nemesis.ParamsOf(f) {
 		isGiven := strings.Contains(nemesis.Spec(f), ":"+p.Key+"=")
-		if value, ok := wider[p.Key]; ok && oneIn(d.rng, 2) && !isGiven {
+		if value, ok := wider[p.Key]; ok && !isGiven {
 			params[p.Key] = value
 		}
 	}

@@ -69,6 +69,8 @@ type draft struct {
 	rng *rand.Rand
 	// quick says that the nodes have short timeouts.
 	quick bool
+	// huntsLeader says that faults aim at the leader if they can, so that they meet on one node.
+	huntsLeader bool
 }
 
 // newDraft draws the cluster of a run. With canLoseNode it is large enough to lose a node.

@@ -85,25 +85,26 @@ func (b *builder) finish() {
 }
 
 // changeLeaders changes the leader several times. No process ends, so a process may lead again with
-// what it remembers of an earlier term.
+// what it remembers of an earlier term. A leader that is cut off keeps entries that its successor
+// replaces, so that every run has logs that diverge.
 func (b *builder) changeLeaders() {
-	turn := func(fault string, target nemesis.Target) {
-		s := b.begin(fault, target)
-		b.wait(50*time.Millisecond, 150*time.Millisecond)
-		b.end(s)
+	turn := func(target nemesis.Target, faults ...string) {
+		if fault, ok := b.oneOf(faults...); ok {
+			s := b.begin(fault, target)
+			b.wait(50*time.Millisecond, 100*time.Millisecond)
+			b.end(s)
+		}
 	}
 	switch {
 	case b.Leaderless:
 	case b.Nodes >= 2 && b.has(transfer):
-		turn(transfer, subject)
-		turn(transfer, nemesis.Follower)
-		turn(transfer, nemesis.Follower)
-	case b.Nodes >= 3:
-		for range 2 { // each turn costs an election
-			if fault, ok := b.oneOf(pause, cut); ok {
-				turn(fault, nemesis.Leader)
-			}
-		}
+		turn(subject, transfer)
+		turn(nemesis.Leader, cut)
+		turn(subject, transfer)
+		turn(nemesis.Follower, transfer)
+	case b.Nodes >= 3: // each turn costs an election
+		turn(nemesis.Leader, pause, cut)
+		turn(nemesis.Leader, cut)
 	}
 }
 

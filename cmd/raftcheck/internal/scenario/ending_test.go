@@ -14,7 +14,7 @@ import (
 func TestTheEndingHasThePartsThatTheClusterAllows(t *testing.T) {
 	const (
 		bare    = `(kill|pause|partition-halves) (others|minority);`
-		leads   = `(membership-transfer \w+;){3}`
+		leads   = `membership-transfer subject;partition-halves leader;(membership-transfer \w+;){2}`
 		restart = `kill-all all;`
 	)
 	for _, c := range []struct {
@@ -25,11 +25,11 @@ func TestTheEndingHasThePartsThatTheClusterAllows(t *testing.T) {
 		{"usual", pause, func(*Cluster) {}, "early " + bare + leads + restart},
 		{"members change", remove, func(*Cluster) {}, bare + leads + restart},
 		{"one node", slowDisk, func(k *Cluster) { k.Nodes = 1 }, "(kill-all|disk-power) all;"},
-		{"two nodes", pause, func(k *Cluster) { k.Nodes = 2 }, leads + restart},
+		{"two nodes", pause, func(k *Cluster) { k.Nodes = 2 }, `(membership-transfer \w+;){3}` + restart},
 		{"no leader", pause, func(k *Cluster) { k.Leaderless = true }, "early " + bare + restart},
 		{"majority is kept", pause, func(k *Cluster) { k.KeepMajority = true }, bare + leads},
 		{"only pauses", pause, func(k *Cluster) { *k = clusterWith(pause) },
-			`early pause \w+;(pause leader;){2}`},
+			`early pause \w+;pause leader;`},
 		{"only kills", kill, func(k *Cluster) { *k = clusterWith(kill) }, `early kill \w+;kill all;`},
 		{"nothing of use", slowLinks, func(k *Cluster) { *k = clusterWith(slowLinks) }, ""},
 	} {

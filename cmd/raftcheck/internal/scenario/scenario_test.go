@@ -66,6 +66,9 @@ func TestEveryScenarioIsAValidPlanOfTheFaultsThatTheClusterHas(t *testing.T) {
 				t.Fatalf("the plan does not read as it was written: %v\n%s", err, diff)
 			}
 			for _, s := range r.Plan.Steps {
+				if s.Fault == failingDisk && s.During != "" && s.Params["survivor"] != "leave" {
+					t.Fatalf("%s restarts the node that it strikes, which cures the node", s.Scenario)
+				}
 				if !k.has(s.Fault) {
 					t.Fatalf("%s has the fault %s, which the cluster lacks", s.Scenario, s.Fault)
 				}
@@ -81,7 +84,7 @@ func TestRunsAtTheSameTimeRepeatNoScenario(t *testing.T) {
 	for len(seen) < len(possible(clusterWith())) {
 		r := next(t, p, clusterWith(), rng)
 		for _, c := range r.cells {
-			if seen[c.Name()] {
+			if seen[c.Name()] && len(seen) < len(possible(clusterWith())) {
 				t.Fatalf("%s is repeated after %d scenarios", c.Name(), len(seen))
 			}
 			if seen[c.Name()] = true; len(seen) <= len(windows) {

@@ -39,6 +39,8 @@ var windows = []*window{
 	{name: "snapshot", title: "a follower receives a snapshot", during: "snapshot_transfer",
 		needs: []string{kill}, needsSnapshots: true,
 		open: func(b *builder) opening { return b.leaveBehind(true) }},
+	{name: "deposed", title: "a former leader replaces the end of its log", during: "catch_up",
+		needs: []string{cut}, open: (*builder).depose},
 	{name: "joining", title: "a node is being added", during: "joining", needs: []string{add},
 		open: (*builder).addMember, excludes: secondChange},
 	{name: "leaving", title: "a member is being removed", during: "leaving", needs: []string{remove},
@@ -93,7 +95,7 @@ func recovery(name, from, fault string, params ...string) *window {
 // leaveBehind keeps a follower away while the log grows, and brings it back over a slow link. If
 // the follower is to need a snapshot, it stays away for longer, and the leader compacts its log.
 func (b *builder) leaveBehind(far bool) opening {
-	holds := b.slowFollower()
+	holds := b.slowHearing(nemesis.Follower)
 	away := b.begin(b.killOr(cut), sameNode(holds, nemesis.Follower))
 	b.outage(300 * time.Millisecond)
 	if far {
@@ -101,6 +103,16 @@ func (b *builder) leaveBehind(far bool) opening {
 		b.wait(600*time.Millisecond, 900*time.Millisecond)
 		b.end(compacting...)
 	}
+	b.end(away)
+	b.together()
+	return opening{holds: holds}
+}
+
+// depose cuts off the leader until another node leads, and brings it back over a slow link.
+func (b *builder) depose() opening {
+	away := b.begin(cut, nemesis.Leader)
+	holds := b.slowHearing(subject)
+	b.outage(min(b.Election*3/2, b.longest))
 	b.end(away)
 	b.together()
 	return opening{holds: holds}
@@ -133,7 +145,7 @@ func (b *builder) forceElection() opening {
 }
 
 func (b *builder) beginTransfer() opening {
-	holds := b.slowFollower()
+	holds := b.slowHearing(nemesis.Follower)
 	heir := sameNode(holds, nemesis.Follower)
 	o := opening{holds: holds, requests: []step{b.begin(transfer, heir)}}
 	b.together()
@@ -146,9 +158,9 @@ func (b *builder) maintain() opening {
 	return opening{holds: holds, requests: []step{b.begin(maintenance, sameNode(holds, role))}}
 }
 
-// slowFollower delays what a follower hears, by less than the shortest usual election timeout.
-func (b *builder) slowFollower() []step {
-	return b.hold(slowLinks, nemesis.Follower, "delay", "100ms", "jitter", "0s", "way", "hear")
+// slowHearing delays what the target hears, by less than the shortest usual election timeout.
+func (b *builder) slowHearing(target nemesis.Target) []step {
+	return b.hold(slowLinks, target, "delay", "100ms", "jitter", "0s", "way", "hear")
 }
 
 // slowCommits delays the packets of the target so little that elections still succeed.
