@@ -217,7 +217,7 @@
     --load reads=0.95 --system-option args=--snapshot-count=2 --plan examples/plans/etcd-14382.yaml
   affected: {3.5.4: 3 of 3}
   control: {3.5.5: 0 of 3}
-  search: not in 8 min
+  search: after 270 s
 
 - bug: etcd-io/etcd#18089
   about: a watcher never hears that a key was deleted
@@ -256,7 +256,7 @@
     "args=--snapshot-count=10 --experimental-snapshot-catchup-entries=10"
   affected: {3.5.16: 2 of 3}
   control: {3.5.24: 0 of 3}
-  search: not in 10 min
+  search: after 46 s, with seed 12
 
 - bug: ZOOKEEPER-4712
   about: acknowledged writes are lost after a change of the leader, if the disk is slow
@@ -267,7 +267,7 @@
   finds: lost write|lost update|stale read
   test: raftcheck test --system examples/zookeeper.yaml --nodes 3
   affected: {3.8.0: 1 of 3}
-  search: not in 10 min
+  search: not in 3 min
 
 - bug: go-dqlite
   about: while a node hangs, no client finds the new leader for 15 s
@@ -284,7 +284,7 @@
   affected: {1.11.5: 3 of 3}
   control: {1.11.5: 0 of 3}
   but: {"pause:": "kill:"}
-  search: not in 8 min
+  search: after 88 s
 
 - bug: etcd-io/etcd#19557
   about: members that joined as learners do not start after an upgrade from 3.5 to 3.6
@@ -298,7 +298,7 @@
     --plan examples/plans/etcd-19557.yaml
   affected: {3.5.16: 3 of 3}
   control: {3.5.24: 0 of 3}
-  search: not in 17 min
+  search: after 210 s
 
 - bug: etcd-io/etcd#20693
   about: watchers miss events because another client watches from revision -1
@@ -405,7 +405,7 @@
     --load reads=0.9,value-bytes=32768 --time-limit 14s --plan examples/plans/etcd-18810.yaml
   affected: {3.5.16: 3 of 3}
   control: {3.5.17: 0 of 1}
-  search: not in 10 min
+  search: not in 3 min
 
 - bug: etcd-io/etcd#14025
   about: a member that accepted a request of more than 10 MiB does not start again
@@ -447,7 +447,7 @@
     --load value-bytes=100 --faults disk-power:target=all --fault-interval 5s --fault-duration 1s
     --time-limit 12s
   affected: {0.3.11: 3 of 3}
-  search: not in 7 min
+  search: after 87 s
 
 - bug: bakwc/PySyncObj#196
   about: a node stops working for good after an entry that is larger than its log
@@ -476,7 +476,7 @@
   affected: {3.8.0: 3 of 3}
   control: {3.8.0: 0 of 1}
   but: {trust_empty=false: trust_empty=true}
-  search: not in 10 min
+  search: after 114 s
 
 - bug: etcd-io/etcd#15247
   about: keys vanish although their leases were renewed in time, after the leader's disk hung
@@ -535,7 +535,7 @@
   affected: {10.11.19: 3 of 3}
   control: {10.11.19: 0 of 3}
   but: {flush=0: flush=1}
-  search: not in 6 min
+  search: not counted, since it showed only in a cluster of one
 
 - bug: etcd-io/etcd#17780
   about: a member's revision goes back after a crash during a compaction
