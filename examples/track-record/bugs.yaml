@@ -333,7 +333,7 @@
     --workload register --time-limit 22s --plan examples/plans/etcd-20340.yaml
   affected: {3.6.3: 3 of 3}
   control: {3.6.4: 0 of 1}
-  search: not in 10 min
+  search: not in 3 min
 
 - bug: etcd-io/etcd#14110
   about: a member panics when a client gives up while a transaction that only reads is carried out
@@ -490,7 +490,7 @@
     --faults disk-stall:target=leader:for=4s --fault-interval 6s
   affected: {3.5.12: 3 of 3}
   control: {3.5.13: 0 of 3}
-  search: not in 7 min
+  search: after 23 s
 
 - bug: hashicorp/raft-wal#31
   about: a node does not start again after it dropped entries of a former leader
