@@ -3,6 +3,8 @@ package history
 import (
 	"encoding/json"
 	"time"
+
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // History is the operations of a run in order, with the header of the file.
@@ -51,6 +53,10 @@ type Header struct {
 	// Nodes are the members at the start, by name. Images are the IDs of their images, by node.
 	Nodes  []string          `json:"nodes,omitempty"`
 	Images map[string]string `json:"images,omitempty"`
+	// Kinds divides Nodes into kinds. If it is empty, every node votes and serves.
+	Kinds topology.Kinds[string] `json:"kinds,omitempty"`
+	// Sharded says that the nodes form several Raft groups.
+	Sharded bool `json:"sharded,omitempty"`
 	// Builds are the builds of the nodes: the first build, and the build to which the nodes were
 	// upgraded, if any. Older histories have no builds.
 	Builds []Build `json:"builds,omitempty"`

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // Set holds what a system says through the optional interfaces of package sut, which document the
@@ -17,6 +18,9 @@ type Set struct {
 	OnlyLeader   bool // only the leader serves clients
 	AtomicRanges bool
 	MaxNodes     int // 0 for no limit
+
+	Kinds   topology.Kinds[sut.NodeID]
+	Sharded bool // there are several Raft groups
 
 	// ClientsAreProcesses says that each client costs a process.
 	ClientsAreProcesses bool
@@ -64,6 +68,8 @@ func Of(s sut.System) Set {
 		OnlyLeader:      valueOf(s, sut.Serving.Serves) == "leader",
 		AtomicRanges:    valueOf(s, sut.AtomicRanger.AtomicRanges),
 		MaxNodes:        valueOf(s, sut.Bounded.MaxNodes),
+		Kinds:           numberNodes(valueOf(s, sut.Heterogeneous.Kinds)),
+		Sharded:         valueOf(s, sut.Sharded.Sharded),
 		MaxValueBytes:   valueOf(s, sut.Sized.MaxValueBytes),
 		OptionValues:    valueOf(s, sut.Tunable.OptionValues),
 		ElectionTimeout: valueOf(s, sut.Timing.ElectionTimeout),
