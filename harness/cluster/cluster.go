@@ -28,6 +28,9 @@ type Spec struct {
 	// Next is the image to which nodes can be upgraded, in the form of Image; empty for none. See
 	// [Upgrader].
 	Next string
+	// Images has the images of the nodes that do not run the build under test, in the form of Image.
+	// An upgrade leaves their images unchanged. Nodes from a Compose file need no entry.
+	Images map[sut.NodeID]string
 	// Nodes is the number of nodes, named n1, n2, …
 	Nodes int
 	// Spares is the number of further nodes that are prepared but not started. Their numbers follow

@@ -6,15 +6,17 @@ package deploy
 import (
 	"io/fs"
 	"net/netip"
+	"reflect"
 	"regexp"
 	"time"
 )
 
 // Cluster is the services of a cluster. It is immutable.
 type Cluster struct {
-	// Nodes are the services that faults break, in the order n1, n2 and so on. They have the same
-	// image or build.
+	// Nodes are the services that faults break, in the order n1, n2 and so on.
 	Nodes []Service
+	// Counts has the number of nodes of each kind. The nodes of a kind have the same image or build.
+	Counts []int
 	// Others are the services that are started and never broken.
 	Others []Service
 }
@@ -37,7 +39,9 @@ func (c *Cluster) NodeAliases() (aliases [][]string) {
 
 // Service describes a container.
 type Service struct {
-	Name string
+	// Name is unique, and is a host name of the container. It is Origin, the name of the service in
+	// the file, followed by -1, -2 and so on if that service has several replicas.
+	Name, Origin string
 	// Image names the image, unless Build is set.
 	Image string
 	Build *Build
@@ -78,6 +82,11 @@ type Service struct {
 	Health *Health
 	// Restarts says that the service is started again if it fails.
 	Restarts bool
+}
+
+// SameBuild reports whether two services have the same image or build.
+func (s Service) SameBuild(other Service) bool {
+	return s.Image == other.Image && reflect.DeepEqual(s.Build, other.Build)
 }
 
 // Build says how an image is built.

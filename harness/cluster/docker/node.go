@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -29,6 +30,8 @@ type node struct {
 	c *dockerCluster
 	// service describes the node's container, apart from what the system's command says.
 	service deploy.Service
+	// ownImage is empty if the node runs the build under test.
+	ownImage string
 
 	stream  *attachment // to the agent
 	agentID string
@@ -58,6 +61,10 @@ func (n *node) labels(role string) map[string]string {
 // up creates the pod, and starts the node if it is a member. It creates the node's container while
 // the agent starts.
 func (n *node) up(ctx context.Context, member bool) (err error) {
+	m := n.c.named[n.service.Name]
+	if n.ownImage, err = n.c.ownImage(ctx, m); err != nil {
+		return err
+	}
 	if n.log, err = pod.OpenLog(n.c.spec, n.ID()); err != nil {
 		return err
 	}
@@ -80,13 +87,13 @@ func (n *node) up(ctx context.Context, member bool) (err error) {
 	})
 	if member {
 		g.Go(func() error {
-			return n.createNode(gctx, n.c.spec.System.Command(n.Node, n.c.Nodes()), n.c.spec.Image)
+			return n.createNode(gctx, n.c.spec.System.Command(n.Node, n.c.Nodes()),
+				cmp.Or(n.ownImage, n.c.spec.Image))
 		})
 	}
 	if err := g.Wait(); err != nil || !member {
 		return err
 	}
-	m := n.c.named[n.service.Name]
 	if err := n.c.awaitNeeds(ctx, m); err != nil {
 		return err
 	}
@@ -181,6 +188,7 @@ func (n *node) prepare(ctx context.Context, s pod.Start) error {
 	if s.Next {
 		image = n.c.spec.Next
 	}
+	image = cmp.Or(n.ownImage, image)
 	if n.container != nil && n.image == image && reflect.DeepEqual(n.command, s.Command) {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,9 +9,9 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	dockercontainer "github.com/docker/docker/api/types/container"
@@ -38,8 +39,9 @@ const (
 // member is a node or another service of a run.
 type member struct {
 	deploy.Service
-	node *node // nil if it is not a node
-	addr netip.Addr
+	node  *node // nil if it is not a node
+	addr  netip.Addr
+	image func(context.Context) (string, error) // prepares the image that the Compose file names
 
 	started chan struct{} // closed when it has started for the first time
 	id      string        // its first container; set before started is closed
@@ -54,7 +56,8 @@ func (c *dockerCluster) assignServices() error {
 	}
 	c.named, c.addresses = map[string]*member{}, map[netip.Addr]netip.Addr{}
 	add := func(s deploy.Service, n *node, addr netip.Addr) {
-		c.named[s.Name] = &member{Service: s, node: n, addr: addr, started: make(chan struct{})}
+		c.named[s.Name] = &member{Service: s, node: n, addr: addr, image: c.imageOnce(s),
+			started: make(chan struct{})}
 		for _, fixed := range s.Addrs {
 			c.addresses[fixed] = addr
 		}
@@ -102,7 +105,7 @@ func (c *dockerCluster) relocateAll(words []string) []string {
 
 // startService starts a service that is not a node, once the services that it needs are ready.
 func (c *dockerCluster) startService(ctx context.Context, m *member) error {
-	image, err := c.imageOf(ctx, m)
+	image, err := c.ownImage(ctx, m)
 	if err != nil {
 		return err
 	}
@@ -113,7 +116,8 @@ func (c *dockerCluster) startService(ctx context.Context, m *member) error {
 	defer cancel()
 	s := c.relocate(m.Service)
 	ctr, err := c.create(making, s, testcontainers.ContainerRequest{
-		Image: image, Name: c.network + "-service-" + s.Name, Labels: c.labels("", "service"),
+		Image: cmp.Or(image, c.spec.Image),
+		Name:  c.network + "-service-" + s.Name, Labels: c.labels("", "service"),
 		EndpointSettingsModifier: c.endpoint(m.addr, s.Aliases...),
 	}, func(h *container.HostConfig) {
 		h.NetworkMode, h.ExtraHosts = container.NetworkMode(c.network), s.Hosts
@@ -132,16 +136,39 @@ func (c *dockerCluster) startService(ctx context.Context, m *member) error {
 	return nil
 }
 
-// imageOf returns the image of a service. A service with the nodes' image gets the build under
-// test, whatever the Compose file names.
-func (c *dockerCluster) imageOf(ctx context.Context, m *member) (string, error) {
-	switch node := c.all[0].service; {
-	case m.node != nil, m.Image == node.Image && reflect.DeepEqual(m.Build, node.Build):
-		return c.spec.Image, nil
-	case m.Build != nil:
-		return c.engine.BuildContext(ctx, *m.Build)
+// ownImage prepares the image of a node or service. It returns "" for the build under test, which
+// replaces the first node's image wherever the Compose file names that image.
+func (c *dockerCluster) ownImage(ctx context.Context, m *member) (string, error) {
+	switch {
+	case m.node != nil && c.spec.Images[m.node.ID()] != "":
+		return c.engine.HaveImage(ctx, c.spec.Images[m.node.ID()])
+	case m.SameBuild(c.all[0].service):
+		return "", nil
 	}
-	return c.engine.HaveImage(ctx, m.Image)
+	return m.image(ctx)
+}
+
+// imageOnce returns a function that builds or pulls the image of s, once for all services with
+// that image.
+func (c *dockerCluster) imageOnce(s deploy.Service) func(context.Context) (string, error) {
+	for _, m := range c.named {
+		if m.SameBuild(s) {
+			return m.image
+		}
+	}
+	var once sync.Once
+	var image string
+	var err error
+	return func(ctx context.Context) (string, error) {
+		once.Do(func() {
+			if s.Build != nil {
+				image, err = c.engine.BuildContext(ctx, *s.Build)
+			} else {
+				image, err = c.engine.HaveImage(ctx, s.Image)
+			}
+		})
+		return image, err
+	}
 }
 
 // awaitNeeds waits until the services that m depends on are in the states that it needs.

@@ -49,8 +49,8 @@ func (s *System) ReadCompose(ctx context.Context) (err error) {
 	if c == nil {
 		return nil
 	}
-	q := compose.Request{Nodes: c.Nodes, Services: c.Services, Profiles: c.Profiles,
-		Data: s.spec.Node.Data}
+	q := compose.Request{Services: c.Services, Profiles: c.Profiles,
+		Kinds: []compose.Kind{{Services: c.Nodes, Data: []string{s.spec.Node.Data}}}}
 	for _, file := range c.File {
 		q.Files = append(q.Files, s.resolve(file))
 	}

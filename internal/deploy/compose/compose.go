@@ -2,7 +2,6 @@
 package compose
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,11 +24,20 @@ type Request struct {
 	Files []string
 	// Env has variables for interpolation. They take precedence over the environment and .env.
 	Env map[string]string
-	// Nodes names the services that are nodes. The cluster also has the services in Services, the
-	// services with one of the Profiles, and every service that another of its services depends on.
-	Nodes, Services, Profiles []string
-	// Data is the path of the nodes' data. If it is empty, each node must have exactly one volume.
-	Data string
+	// Kinds has the services that are nodes.
+	Kinds []Kind
+	// The cluster also has the services in Services, the services with one of the Profiles, and every
+	// service that another of its services depends on.
+	Services, Profiles []string
+}
+
+// Kind is a set of nodes that run the same build.
+type Kind struct {
+	// Services has the names of the services. A service gives a node for each replica.
+	Services []string
+	// Data has the path of the data: for all nodes, or for each node. Without a path, the data of a
+	// node is in its only volume. If it has no volume and is not of the first kind, it has no data.
+	Data []string
 }
 
 // Read returns the cluster. The error names each service and key that cannot be honoured.
@@ -45,30 +53,76 @@ func Read(ctx context.Context, q Request) (*deploy.Cluster, error) {
 	if project, err = project.WithServicesEnvironmentResolved(true); err != nil {
 		return nil, err
 	}
-	c := &deploy.Cluster{}
-	var errs []error
-	add := func(to *[]deploy.Service, name string, isNode bool) {
-		s, err := convert(project, project.Services[name], isNode, q.Data)
-		s.FromEnvFile = fromEnvFile(written, s)
-		if *to = append(*to, s); err != nil {
-			errs = append(errs, fmt.Errorf("service %s: %w", name, err))
-		}
-	}
-	for _, name := range q.Nodes {
-		add(&c.Nodes, name, true)
+	r := reader{project: project, written: written}
+	for _, k := range q.Kinds {
+		r.addKind(k)
 	}
 	for _, name := range project.ServiceNames() {
-		if !slices.Contains(q.Nodes, name) {
-			add(&c.Others, name, false)
+		if !slices.Contains(q.nodes(), name) {
+			for _, c := range replicasOf(project.Services[name]) {
+				r.Others = append(r.Others, r.convert(c, ""))
+			}
 		}
 	}
-	for _, n := range c.Nodes {
-		if first := c.Nodes[0]; n.Image != first.Image || !reflect.DeepEqual(n.Build, first.Build) {
-			errs = append(errs, fmt.Errorf("the nodes %s and %s differ in image or build: "+
-				"all nodes must run the same build", first.Name, n.Name))
+	return &r.Cluster, errors.Join(r.errs...)
+}
+
+// nodes returns the services of all kinds.
+func (q Request) nodes() (names []string) {
+	for _, k := range q.Kinds {
+		names = append(names, k.Services...)
+	}
+	return names
+}
+
+// reader collects the containers of a project.
+type reader struct {
+	deploy.Cluster
+	// written is the project before env_file was read.
+	project, written *types.Project
+	errs             []error
+}
+
+// check records the error of a service, unless it is nil or another replica had the same error.
+func (r *reader) check(service string, err error) {
+	if err == nil {
+		return
+	}
+	err = fmt.Errorf("service %s: %w", service, err)
+	if !slices.ContainsFunc(r.errs, func(e error) bool { return e.Error() == err.Error() }) {
+		r.errs = append(r.errs, err)
+	}
+}
+
+// addKind adds the nodes of a kind.
+func (r *reader) addKind(k Kind) {
+	var all []replica
+	for _, name := range k.Services {
+		replicas := replicasOf(r.project.Services[name])
+		if all = append(all, replicas...); len(replicas) == 0 {
+			r.check(name, errors.New("it has no replicas; remove it from the nodes"))
 		}
 	}
-	return c, errors.Join(errs...)
+	r.Counts = append(r.Counts, len(all))
+	if len(k.Data) > 1 && len(k.Data) != len(all) {
+		r.errs = append(r.errs, fmt.Errorf("node.data has %d paths for %d nodes; want one path, or "+
+			"a path for each node", len(k.Data), len(all)))
+		return
+	}
+	first := len(r.Nodes)
+	for i, c := range all {
+		var given string
+		if len(k.Data) > 0 {
+			given = k.Data[i%len(k.Data)]
+		}
+		data, err := dataOf(c.ServiceConfig, given, len(r.Counts) == 1)
+		r.check(c.Name, err)
+		n := r.convert(c, data)
+		if r.Nodes = append(r.Nodes, n); !n.SameBuild(r.Nodes[first]) {
+			r.errs = append(r.errs, fmt.Errorf("the nodes %s and %s differ in image or build: "+
+				"give them the same build, or name them under different kinds", r.Nodes[first].Name, n.Name))
+		}
+	}
 }
 
 // load reads the files with all their profiles. It does not read env_file yet, since the files of
@@ -85,12 +139,39 @@ func load(ctx context.Context, files []string, env map[string]string) (*types.Pr
 	if err != nil {
 		return nil, err
 	}
-	return options.LoadProject(ctx)
+	p, err := options.LoadProject(ctx)
+	if err == nil {
+		shareBuilds(p)
+	}
+	return p, err
+}
+
+// shareBuilds gives a service's build to the other services that name the resulting image.
+func shareBuilds(p *types.Project) {
+	builds := map[string]*types.BuildConfig{}
+	normal := func(image string) string { return strings.TrimSuffix(image, ":latest") }
+	for _, name := range p.ServiceNames() {
+		if s := p.Services[name]; s.Build != nil {
+			images := []string{s.Image}
+			if s.Image == "" {
+				images = []string{p.Name + "-" + name, p.Name + "_" + name}
+			}
+			for _, image := range append(images, s.Build.Tags...) {
+				builds[normal(image)] = s.Build
+			}
+		}
+	}
+	for name, s := range p.Services {
+		if s.Build == nil {
+			s.Build = builds[normal(s.Image)]
+			p.Services[name] = s
+		}
+	}
 }
 
 // selectServices returns the project with only the services of the cluster.
 func (q Request) selectServices(p *types.Project) (*types.Project, error) {
-	names := slices.Concat(q.Nodes, q.Services)
+	names := slices.Concat(q.nodes(), q.Services)
 	for i, name := range names {
 		if _, known := p.Services[name]; !known {
 			return nil, fmt.Errorf("there is no service %q%s", name, suggest.Name(name, p.ServiceNames()))
@@ -116,7 +197,7 @@ func (q Request) selectServices(p *types.Project) (*types.Project, error) {
 // fromEnvFile returns the names of the variables of s that have a value from its env_file. written
 // is the project before those files were read.
 func fromEnvFile(written *types.Project, s deploy.Service) (names []string) {
-	service := written.Services[s.Name]
+	service := written.Services[s.Origin]
 	// The key environment may repeat a value, as it does with ${NAME} if the file is .env.
 	onlyFiles := service
 	onlyFiles.Environment = nil
@@ -130,95 +211,4 @@ func fromEnvFile(written *types.Project, s deploy.Service) (names []string) {
 		}
 	}
 	return names
-}
-
-// Survey is what a Compose file suggests about its cluster.
-type Survey struct {
-	// Nodes is the largest group of services that have the same image or build, and no profile.
-	// Others are the remaining services that have no profile and can be started.
-	Nodes, Others []string
-	// Ports has the first port that each node publishes or exposes; 0 for none.
-	Ports []int
-	// Data is the path of the first node's first writable volume or directory, or empty.
-	Data string
-	// Refused says what cannot be honoured in the nodes; it is nil if everything can.
-	Refused error
-}
-
-// Examine guesses which services of a file are the nodes.
-func Examine(ctx context.Context, file string) (s Survey, err error) {
-	p, err := load(ctx, []string{file}, nil)
-	if err != nil {
-		return s, err
-	}
-	groups := map[string][]string{}
-	for _, name := range p.ServiceNames() {
-		service := p.Services[name]
-		if len(service.Profiles) > 0 {
-			continue
-		}
-		s.Others = append(s.Others, name)
-		program := service.Image
-		if b := service.Build; b != nil {
-			program = strings.Join([]string{b.Context, b.Dockerfile, b.Target}, "\n")
-		}
-		groups[program] = append(groups[program], name)
-	}
-	for _, program := range slices.Sorted(maps.Keys(groups)) {
-		if len(groups[program]) > len(s.Nodes) {
-			s.Nodes = groups[program]
-		}
-	}
-	if len(s.Nodes) == 0 {
-		return s, errors.New("it has no service without a profile")
-	}
-	s.Nodes = withoutJobs(p, s.Nodes)
-	s.Others = slices.DeleteFunc(s.Others, func(n string) bool {
-		return slices.Contains(s.Nodes, n) || refusals(p.Services[n]) != nil
-	})
-	for _, name := range s.Nodes {
-		s.Ports = append(s.Ports, firstPort(p.Services[name]))
-		if err := refusals(p.Services[name]); err != nil && s.Refused == nil {
-			s.Refused = fmt.Errorf("service %s: %w", name, err)
-		}
-	}
-	s.Data = likelyData(p.Services[s.Nodes[0]])
-	return s, nil
-}
-
-// withoutJobs removes the services that have neither a port nor a volume, if most services have. A
-// job that forms the cluster often has the image of the nodes.
-func withoutJobs(p *types.Project, names []string) []string {
-	nodes := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return firstPort(p.Services[name]) == 0 && len(p.Services[name].Volumes) == 0
-	})
-	if 2*len(nodes) > len(names) {
-		return nodes
-	}
-	return names
-}
-
-func firstPort(s types.ServiceConfig) (port int) {
-	if len(s.Ports) > 0 {
-		return int(s.Ports[0].Target)
-	}
-	if len(s.Expose) > 0 {
-		_, _ = fmt.Sscan(strings.Split(s.Expose[0], "/")[0], &port) // a range gives no port
-	}
-	return port
-}
-
-// likelyData returns the path of a service's writable volume or directory, preferably a path that
-// contains the word data.
-func likelyData(s types.ServiceConfig) (path string) {
-	for _, v := range s.Volumes {
-		if v.ReadOnly || v.Type == types.VolumeTypeTmpfs || isFile(v.Source) {
-			continue
-		}
-		if strings.Contains(v.Target, "data") {
-			return v.Target
-		}
-		path = cmp.Or(path, v.Target)
-	}
-	return path
 }

@@ -61,13 +61,15 @@ func TestReadsAFileAsPeopleSaveIt(t *testing.T) {
 	} {
 		file := project(t, map[string]string{"compose.yml": text, ".env": "TAG=7\nNAME=x",
 			"a.env": "A=1", "old/log": "the user's data"})
-		c, err := Read(t.Context(), Request{Files: []string{file}, Nodes: []string{"a"},
-			Profiles: []string{"more"}, Data: "/data", Env: map[string]string{"NAME": "a b"}})
+		c, err := Read(t.Context(), Request{Files: []string{file},
+			Kinds:    []Kind{{Services: []string{"a"}, Data: []string{"/data"}}},
+			Profiles: []string{"more"}, Env: map[string]string{"NAME": "a b"}})
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
 		want := deploy.Service{
-			Name: "a", Image: "store:7", Command: []string{"serve", "--name", "a b"}, User: "70",
+			Name: "a", Origin: "a",
+			Image: "store:7", Command: []string{"serve", "--name", "a b"}, User: "70",
 			Env: map[string]string{"A": "1"}, Hostname: "a", Aliases: []string{"a", "first", "seed"},
 			Addrs: []netip.Addr{netip.MustParseAddr("172.20.0.2")}, Restarts: true,
 			FromEnvFile: []string{"A"}, Copies: []string{filepath.Join(filepath.Dir(file), "a.env")},
@@ -93,7 +95,7 @@ func TestRefusesByName(t *testing.T) {
 		"network_mode: host":   "network_mode: host",
 		"cap_add: [NET_ADMIN]": "cap_add: NET_ADMIN",
 		`volumes: ["/var/run/docker.sock:/var/run/docker.sock"]`: "the socket /var/run/docker.sock",
-		"scale: 3":   "more than one replica",
+		"scale: 0":   "it has no replicas",
 		"user: root": "set node.data",
 		"volumes: [/data]}\n  b: {image: other, volumes: [/data]": "a and b differ in image",
 	} {
@@ -102,7 +104,8 @@ func TestRefusesByName(t *testing.T) {
 			nodes = append(nodes, "b")
 		}
 		_, err := Read(t.Context(),
-			Request{Files: []string{project(t, map[string]string{"compose.yml": text})}, Nodes: nodes})
+			Request{Files: []string{project(t, map[string]string{"compose.yml": text})},
+				Kinds: []Kind{{Services: nodes}}})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", keys, err, want)
 		}
@@ -116,7 +119,8 @@ func TestValuesOfEnvFileAreSecretUnlessTheyArePlainSettings(t *testing.T) {
 		".env": "DB_PASS=tiger\nDSN=db://u:p@h\nROLE=follower\nSEED=first-node\nTOKEN_TTL=3600\n" +
 			"USE_TOKEN=true\nOWN=replaced",
 	})
-	c, err := Read(t.Context(), Request{Files: []string{file}, Nodes: []string{"first-node"}})
+	c, err := Read(t.Context(), Request{Files: []string{file},
+		Kinds: []Kind{{Services: []string{"first-node"}}}})
 	if err != nil {
 		t.Fatal(err)
 	}

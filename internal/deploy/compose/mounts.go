@@ -20,7 +20,7 @@ import (
 const maxCopyBytes, maxCopyFiles = 256 << 20, 20_000
 
 // dataOf returns the path of a node's data: given, or else the path of its only volume.
-func dataOf(s types.ServiceConfig, given string) (string, error) {
+func dataOf(s types.ServiceConfig, given string, required bool) (string, error) {
 	if given != "" {
 		return path.Clean(given), nil
 	}
@@ -29,6 +29,9 @@ func dataOf(s types.ServiceConfig, given string) (string, error) {
 		if beginsEmpty(v) && !v.ReadOnly {
 			paths = append(paths, v.Target)
 		}
+	}
+	if len(paths) == 0 && !required {
+		return "", nil
 	}
 	if len(paths) != 1 {
 		return "", fmt.Errorf("it has %d volumes; set node.data to the directory in which the store "+

@@ -16,20 +16,41 @@ import (
 	"github.com/raftcheck/raftcheck/internal/deploy"
 )
 
-// convert returns the container of a service. data is [Request.Data].
-func convert(
-	p *types.Project, from types.ServiceConfig, isNode bool, data string,
-) (s deploy.Service, err error) {
-	s = deploy.Service{
-		Name: from.Name, Image: from.Image, Entrypoint: from.Entrypoint, Command: from.Command,
+// replica is one container of a service.
+type replica struct {
+	types.ServiceConfig
+	number int // from 1
+}
+
+func replicasOf(s types.ServiceConfig) (all []replica) {
+	for i := range min(s.GetScale(), maxReplicas) {
+		all = append(all, replica{s, i + 1})
+	}
+	return all
+}
+
+// maxReplicas bounds the containers of one service.
+const maxReplicas = 32
+
+// name returns [deploy.Service.Name].
+func (c replica) name() string {
+	if c.GetScale() == 1 {
+		return c.Name
+	}
+	return fmt.Sprintf("%s-%d", c.Name, c.number)
+}
+
+// convert returns the container of a replica. data is [deploy.Service.Data].
+func (r *reader) convert(c replica, data string) deploy.Service {
+	p, from := r.project, c.ServiceConfig
+	s := deploy.Service{
+		Name: c.name(), Origin: from.Name, Data: data,
+		Image: from.Image, Entrypoint: from.Entrypoint, Command: from.Command,
 		Env: map[string]string{}, User: from.User, WorkDir: from.WorkingDir,
-		Hostname: cmp.Or(from.Hostname, from.Name), Hosts: from.ExtraHosts.AsList(":"),
+		Hostname: cmp.Or(from.Hostname, c.name()), Hosts: from.ExtraHosts.AsList(":"),
 		ReadOnly: from.ReadOnly, CapAdd: from.CapAdd, CapDrop: from.CapDrop,
 		Needs: map[string]deploy.Condition{}, Health: healthOf(from.HealthCheck),
 		Restarts: from.Restart != "" && from.Restart != types.RestartPolicyNo,
-	}
-	if err := refusals(from); err != nil {
-		return s, err
 	}
 	if b := from.Build; b != nil {
 		s.Image = "" // it only names the result
@@ -42,20 +63,26 @@ func convert(
 		}
 	}
 	for name, d := range from.DependsOn {
-		s.Needs[name] = deploy.Condition(d.Condition)
-	}
-	s.Aliases, s.Addrs = namesOf(p, from)
-	if isNode {
-		if s.Data, err = dataOf(from, data); err != nil {
-			return s, err
+		for _, other := range replicasOf(p.Services[name]) {
+			s.Needs[other.name()] = deploy.Condition(d.Condition)
 		}
 	}
-	return s, errors.Join(addMounts(&s, from), addConfigs(&s, p, from))
+	s.Aliases, s.Addrs = namesOf(p, c)
+	s.FromEnvFile = fromEnvFile(r.written, s)
+	err := refusals(from)
+	if _, taken := p.Services[s.Name]; taken && s.Name != s.Origin {
+		err = fmt.Errorf("a replica would have the name of the service %s; rename either service", s.Name)
+	}
+	if err == nil {
+		err = errors.Join(addMounts(&s, from), addConfigs(&s, p, from))
+	}
+	r.check(from.Name, err)
+	return s
 }
 
 // namesOf returns the names and the fixed addresses of a service on all its networks.
-func namesOf(p *types.Project, s types.ServiceConfig) (names []string, addrs []netip.Addr) {
-	names = []string{s.Name, s.ContainerName, s.Hostname}
+func namesOf(p *types.Project, s replica) (names []string, addrs []netip.Addr) {
+	names = []string{s.Name, s.name(), s.ContainerName, s.Hostname}
 	if s.Hostname != "" && s.DomainName != "" {
 		names = append(names, s.Hostname+"."+s.DomainName)
 	}
@@ -120,7 +147,7 @@ func refusals(s types.ServiceConfig) error {
 	refuse(s.UseAPISocket, "use_api_socket")
 	refuse(s.Provider != nil, "provider")
 	refuse(len(s.PreStart)+len(s.PostStart) > 0, "pre_start and post_start")
-	refuse(s.GetScale() > 1, "more than one replica")
+	refuse(s.GetScale() > maxReplicas, fmt.Sprintf("more than %d replicas", maxReplicas))
 	for _, c := range s.CapAdd {
 		refuse(breaksIsolation(c), "cap_add: "+c)
 	}
