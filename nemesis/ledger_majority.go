@@ -39,7 +39,7 @@ func (e *Env) majorityWith(more impacts) bool {
 			cut[l] = true
 		}
 	}
-	return e.topology().HasConnectedMajority(
+	return e.topology().OwesService(
 		func(id sut.NodeID) bool { return down[id] },
 		func(from, to sut.NodeID) bool { return cut[link{from, to}] })
 }

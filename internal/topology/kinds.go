@@ -44,3 +44,13 @@ func (kinds Kinds[ID]) NonVoters() (nodes []ID) {
 	}
 	return nodes
 }
+
+// count returns how many of the nodes are of a kind.
+func (kinds Kinds[ID]) count(k Kind[ID], nodes []ID) (n int) {
+	for _, id := range nodes {
+		if kinds.Of(id).Name == k.Name {
+			n++
+		}
+	}
+	return n
+}

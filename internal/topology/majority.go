@@ -30,30 +30,3 @@ func (t *Topology[ID]) LacksMajority(ok func(ID) bool) (voters []ID, lacks bool)
 	}
 	return nil, false
 }
-
-// HasConnectedMajority reports whether every set of voters has a majority in which no node is down
-// and no link is cut, in either direction.
-func (t *Topology[ID]) HasConnectedMajority(down func(ID) bool, cut func(from, to ID) bool) bool {
-	for _, voters := range t.VoterSets() {
-		if !hasClique(slices.DeleteFunc(slices.Clone(voters), down), Majority(len(voters)), cut) {
-			return false
-		}
-	}
-	return true
-}
-
-// hasClique reports whether size of the nodes can all talk to each other.
-func hasClique[ID any](nodes []ID, size int, cut func(from, to ID) bool) bool {
-	if size == 0 {
-		return true
-	}
-	for ; len(nodes) >= size; nodes = nodes[1:] {
-		peers := slices.DeleteFunc(slices.Clone(nodes[1:]), func(peer ID) bool {
-			return cut(nodes[0], peer) || cut(peer, nodes[0])
-		})
-		if hasClique(peers, size-1, cut) {
-			return true
-		}
-	}
-	return false
-}

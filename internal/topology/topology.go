@@ -17,6 +17,11 @@ type Topology[ID ~string] struct {
 	Joint [][]ID
 	// Learners are the members that do not vote.
 	Learners []ID
+	// Kinds are the kinds of node. The nodes of a kind that does not vote are not members: they are
+	// in none of the lists above.
+	Kinds Kinds[ID]
+	// Sharded says that the voters form several Raft groups, whose members are not known.
+	Sharded bool
 	// OnlyLeaderServes says that followers refuse clients.
 	OnlyLeaderServes bool
 
@@ -44,5 +49,6 @@ func (t *Topology[ID]) IsMember(id ID) bool {
 // MustServe reports whether a node owes clients service whichever node leads. If only the leader
 // serves, no particular node does.
 func (t *Topology[ID]) MustServe(id ID) bool {
-	return !t.OnlyLeaderServes && slices.Contains(t.Voters, id)
+	kind := t.Kinds.Of(id)
+	return !t.OnlyLeaderServes && kind.Serves && (!kind.Votes || slices.Contains(t.Voters, id))
 }

@@ -62,7 +62,7 @@ func TestConnectedMajorityAgreesWithTryingAllSubsets(t *testing.T) {
 				}
 			}
 		}
-		got := Of(voters).HasConnectedMajority(func(a string) bool { return broken[a+a] },
+		got := Of(voters).OwesService(func(a string) bool { return broken[a+a] },
 			func(a, b string) bool { return broken[a+b] })
 		if want := slices.ContainsFunc(working, Of(voters).IsMajority); got != want {
 			t.Fatalf("%v without %v: got %v, want %v", voters, broken, got, want)
