@@ -72,6 +72,10 @@ type Ref struct {
 	Files map[string]string `json:"files,omitempty"`
 	// Aliases holds the host names that a Compose file gives to each node, in the order of the nodes.
 	Aliases [][]string `json:"aliases,omitempty"`
+	// Hosts holds the main name of each of these nodes, and Counts the number of nodes of each kind.
+	// They differ from the services in Spec if a service has replicas.
+	Hosts  []string `json:"hosts,omitempty"`
+	Counts []int    `json:"counts,omitempty"`
 }
 
 // Status is what a node reports about itself. Empty and zero fields were not reported.

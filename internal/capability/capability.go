@@ -68,7 +68,7 @@ func Of(s sut.System) Set {
 		OnlyLeader:      valueOf(s, sut.Serving.Serves) == "leader",
 		AtomicRanges:    valueOf(s, sut.AtomicRanger.AtomicRanges),
 		MaxNodes:        valueOf(s, sut.Bounded.MaxNodes),
-		Kinds:           numberNodes(valueOf(s, sut.Heterogeneous.Kinds)),
+		Kinds:           numberNodes(KindsOf(s)),
 		Sharded:         valueOf(s, sut.Sharded.Sharded),
 		MaxValueBytes:   valueOf(s, sut.Sized.MaxValueBytes),
 		OptionValues:    valueOf(s, sut.Tunable.OptionValues),

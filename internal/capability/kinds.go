@@ -7,6 +7,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
+// KindsOf returns the kinds as the system declares them, in the order of [Set.Kinds].
+func KindsOf(s sut.System) []sut.Kind { return valueOf(s, sut.Heterogeneous.Kinds) }
+
 // numberNodes gives each kind its nodes, as [sut.Heterogeneous] describes.
 func numberNodes(kinds []sut.Kind) (numbered topology.Kinds[sut.NodeID]) {
 	last := 0

@@ -29,6 +29,19 @@ func Of(system any) *Cluster {
 	return nil
 }
 
+// HasOwnBuild reports whether the node with an index runs another build than the first node.
+func (c *Cluster) HasOwnBuild(index int) bool {
+	return index >= 0 && index < len(c.Nodes) && !c.Nodes[index].SameBuild(c.Nodes[0])
+}
+
+// NodeNames returns [Service.Name] for each node.
+func (c *Cluster) NodeNames() (names []string) {
+	for _, n := range c.Nodes {
+		names = append(names, n.Name)
+	}
+	return names
+}
+
 // NodeAliases returns [Service.Aliases] for each node.
 func (c *Cluster) NodeAliases() (aliases [][]string) {
 	for _, n := range c.Nodes {

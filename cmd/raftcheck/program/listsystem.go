@@ -12,17 +12,20 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
 // systemSummary is the output of `raftcheck list --system`: what raftcheck has found in a system.
 type systemSummary struct {
-	Name         string               `json:"name"`
-	Abilities    []sut.Ability        `json:"abilities"`
-	Capabilities []catalog.Capability `json:"capabilities"`
-	Workloads    []support            `json:"workloads"`
-	Faults       []support            `json:"faults"`
+	Name         string                     `json:"name"`
+	Abilities    []sut.Ability              `json:"abilities"`
+	Capabilities []catalog.Capability       `json:"capabilities"`
+	Workloads    []support                  `json:"workloads"`
+	Faults       []support                  `json:"faults"`
+	Kinds        topology.Kinds[sut.NodeID] `json:"kinds,omitempty"`
+	Sharded      bool                       `json:"sharded,omitempty"`
 	// Warnings name methods that seem to be misspelt.
 	Warnings []string `json:"warnings,omitempty"`
 
@@ -63,6 +66,7 @@ func summaryOf(c catalog.Catalog, s sut.System) *systemSummary {
 		Capabilities: catalog.Capabilities(s), Warnings: c.AdapterWarnings(s)}
 	has := capability.Of(s)
 	sum.isFile, sum.lacksCAS = has.Described, has.Lacks("cas")
+	sum.Kinds, sum.Sharded = has.Kinds, has.Sharded
 	for _, w := range c.Workloads() {
 		sum.Workloads = append(sum.Workloads, supportOf(w.Name(), workloads.Fits(w, s)))
 	}
@@ -83,6 +87,12 @@ func (s *systemSummary) writeText(out io.Writer) error {
 	}
 	fmt.Fprintf(&text, "%s\n\nabilities of its clients\n  %s\n", s.Name,
 		strings.Join(abilities, ", "))
+	if err := writeKinds(&text, s.Kinds); err != nil {
+		return err
+	}
+	if s.Sharded {
+		text.WriteString("\nits nodes form several Raft groups\n")
+	}
 	if !s.isFile {
 		if err := writeInterfaces(&text, s.Capabilities); err != nil {
 			return err
@@ -95,6 +105,20 @@ func (s *systemSummary) writeText(out io.Writer) error {
 	}
 	_, err := io.WriteString(out, terminal.Sanitize(text.String()))
 	return err
+}
+
+// writeKinds lists the kinds of node, if there are any.
+func writeKinds(out io.Writer, kinds topology.Kinds[sut.NodeID]) error {
+	if len(kinds) == 0 {
+		return nil
+	}
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprint(table, "\nkinds of node\tvotes\tserves\tneeded\tnodes\n")
+	for _, k := range kinds {
+		fmt.Fprintf(table, "  %s\t%t\t%t\t%d\t%s\n", k.Name, k.Votes, k.Serves, k.Needed,
+			strings.Trim(fmt.Sprint(k.Nodes), "[]"))
+	}
+	return table.Flush()
 }
 
 // writeInterfaces lists the optional interfaces, and says which of them a system has.

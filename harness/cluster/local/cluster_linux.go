@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -46,6 +47,12 @@ func newCluster(cfg Config, spec cluster.Spec) (*localCluster, error) {
 	var err error
 	for _, program := range []*string{&spec.Image, &spec.Next} {
 		if *program, err = findProgram(*program); err != nil {
+			return nil, err
+		}
+	}
+	spec.Images = maps.Clone(spec.Images)
+	for id, program := range spec.Images {
+		if spec.Images[id], err = findProgram(program); err != nil {
 			return nil, err
 		}
 	}

@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,7 +45,7 @@ func (n *node) up(ctx context.Context) error {
 	err = n.c.fabric.ask(ctx, request{Op: opPod, Name: string(n.ID()), Addr: n.Node.Addr,
 		Nodes: len(n.c.all), Argv: n.c.cfg.Pod, Env: ownEnvironment(n.c.spec.Run),
 		Pod: &podSpec{Name: string(n.ID()), Root: filepath.Join(n.dir, "root"),
-			Disk: filepath.Join(n.dir, "disk"), Program: n.c.spec.Image, Next: n.c.spec.Next,
+			Disk: filepath.Join(n.dir, "disk"), Program: n.program(), Next: n.c.spec.Next,
 			Hosts: n.c.hosts()},
 	}, func(event) {}, theirs...)
 	if err != nil {
@@ -56,6 +57,9 @@ func (n *node) up(ctx context.Context) error {
 	}
 	return n.openDisk(ctx, false)
 }
+
+// program returns the path of the program with which the node begins.
+func (n *node) program() string { return cmp.Or(n.c.spec.Images[n.ID()], n.c.spec.Image) }
 
 // Start implements [pod.Runner].
 func (n *node) Start(ctx context.Context, s pod.Start) (runs bool, err error) {
@@ -80,7 +84,7 @@ func (n *node) Start(ctx context.Context, s pod.Start) (runs bool, err error) {
 	for _, name := range slices.Sorted(maps.Keys(s.Command.Env)) {
 		env = append(env, name+"="+s.Command.Env[name])
 	}
-	program, name := podProgram, filepath.Base(n.c.spec.Image)
+	program, name := podProgram, filepath.Base(n.program())
 	if s.Next {
 		program, name = podNext, filepath.Base(n.c.spec.Next)
 	}

@@ -180,7 +180,7 @@ func (s *spec) validateWorkloads(wrong *mistakes) {
 			wrong.add(!given, at.At(name), "want a request for %s", op.name)
 		}
 	}
-	wrong.add(s.Program == nil && !s.hasKeys() && s.Status == nil, s.From,
+	wrong.add(s.Program == nil && !s.hasKeys() && len(s.statuses()) == 0, s.From,
 		"without get and put it must have status, which shows that a node serves")
 }
 

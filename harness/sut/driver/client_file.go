@@ -36,7 +36,7 @@ func (b requestBackend) callRequest(
 	switch {
 	case err != nil:
 		hint, _ := b.spec.LeaderHint.fill(a) // most errors name no leader
-		*b.leader = b.system.leaderID(hint, b.at.Nodes)
+		*b.leader = b.system.leaderID(hint, b.at.all)
 		return nil, err
 	case is == isAbsent:
 		return absentKey{}, nil

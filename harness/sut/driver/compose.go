@@ -3,7 +3,6 @@ package driver
 import (
 	"context"
 	"maps"
-	"path"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/internal/deploy"
@@ -22,21 +21,14 @@ type composeSpec struct {
 }
 
 func (s *spec) validateCompose(wrong *mistakes) {
-	for at := range s.Node.Files {
-		wrong.add(!path.IsAbs(at), s.From.At("node").At("files").At(at), "want an absolute path")
-	}
-	for i, at := range s.Node.Writable {
-		wrong.add(!path.IsAbs(at), s.From.At("node").At("writable").List()[i], "want an absolute path")
-	}
-	s.validateTemplates(wrong, place{}, slices.Collect(maps.Values(s.Node.Files))...)
 	c := s.Compose
-	wrong.add(len(s.Ports) > 1 && (c == nil || len(s.Ports) != len(c.Nodes)), s.From.At("port"),
-		"want one port, or one for each service in compose.nodes")
 	if c == nil {
 		return
 	}
 	wrong.add(len(c.File) == 0, c.From, "want file, the path of the Compose file")
-	wrong.add(len(c.Nodes) == 0, c.From, "want nodes, the services that are the nodes")
+	wrong.add(len(c.Nodes)+len(s.Kinds) == 0, c.From, "want nodes, the services that are the nodes")
+	wrong.add(len(c.Nodes) > 0 && len(s.Kinds) > 0, c.From.At("nodes"),
+		"leave it out: the kinds name their services")
 	wrong.add(s.Members != nil, s.From.At("members"), "it cannot be combined with compose, "+
 		"which has no services for nodes that join")
 	s.validateTemplates(wrong, optionsOnly{}, slices.Collect(maps.Values(c.Env))...)
@@ -49,8 +41,10 @@ func (s *System) ReadCompose(ctx context.Context) (err error) {
 	if c == nil {
 		return nil
 	}
-	q := compose.Request{Services: c.Services, Profiles: c.Profiles,
-		Kinds: []compose.Kind{{Services: c.Nodes, Data: []string{s.spec.Node.Data}}}}
+	q := compose.Request{Services: c.Services, Profiles: c.Profiles}
+	if q.Kinds, err = s.composeKinds(); err != nil {
+		return err
+	}
 	for _, file := range c.File {
 		q.Files = append(q.Files, s.resolve(file))
 	}
@@ -60,33 +54,34 @@ func (s *System) ReadCompose(ctx context.Context) (err error) {
 	if s.deployment, err = compose.Read(ctx, q); err != nil {
 		return c.From.Wrong(err)
 	}
-	s.aliases = s.deployment.NodeAliases()
-	return nil
+	d := s.deployment
+	s.aliases, s.hosts, s.counts = d.NodeAliases(), d.NodeNames(), d.Counts
+	return s.checkNodes()
+}
+
+// composeKinds returns the services of each kind, with the paths of their data. The replicas of a
+// service are not known yet, so a template gives a path for each service.
+func (s *System) composeKinds() (kinds []compose.Kind, err error) {
+	all, first := s.exampleNodes(0), 0
+	for _, k := range s.spec.allKinds() {
+		kind, paths := compose.Kind{Services: k.Services}, k.Node.Data
+		if len(paths) == 1 {
+			paths = slices.Repeat(paths, len(k.Services))
+		}
+		for i, t := range paths {
+			path, err := t.fill(s.place(all[first+min(i, len(k.Services)-1)], all))
+			if err != nil {
+				return nil, t.from.Wrong(err)
+			}
+			kind.Data = append(kind.Data, path)
+		}
+		if same := slices.Compact(slices.Clone(kind.Data)); len(same) == 1 {
+			kind.Data = same
+		}
+		kinds, first = append(kinds, kind), first+len(k.Services)
+	}
+	return kinds, nil
 }
 
 // Deployment returns what [System.ReadCompose] has read, or nil. It is for raftcheck's runtimes.
 func (s *System) Deployment() *deploy.Cluster { return s.deployment }
-
-// nameOf returns the host name of the node with a number: the name of its service, or else id.
-func (s *spec) nameOf(id string, number int) string {
-	if c := s.Compose; c != nil && number >= 1 && number <= len(c.Nodes) {
-		return c.Nodes[number-1]
-	}
-	return id
-}
-
-// portOf returns the port on which a node serves clients; 0 if the file has none.
-func (s *spec) portOf(n node) uint16 {
-	if len(s.Ports) > 1 && n.Number >= 1 && n.Number <= len(s.Ports) {
-		return s.Ports[n.Number-1]
-	}
-	return s.port()
-}
-
-// port returns the first port of the file, or 0.
-func (s *spec) port() uint16 {
-	if len(s.Ports) == 0 {
-		return 0
-	}
-	return s.Ports[0]
-}

@@ -130,7 +130,7 @@ func (s *spec) validateFaults(wrong *mistakes) {
 	for task, a := range s.actions() {
 		wrong.add(s.Maintenance[task] != nil, a.From, "a maintenance task is named %q; rename it", task)
 		if a.Command == nil {
-			wrong.add(s.port() == 0 && a.Port == 0, a.From,
+			wrong.add(!s.hasPort() && a.Port == 0, a.From,
 				"a request needs the port on which nodes serve clients")
 			s.validateRequest(wrong, &a.opSpec)
 			continue

@@ -237,7 +237,7 @@ func TestInvalidFileErrors(t *testing.T) {
 			"there is no .Jason"},
 		{"a name in a branch that the first node does not take",
 			change("{{.Node.Number}}", "{{if gt .Node.Number 1}}{{.Node.Adr}}{{end}}"),
-			"args: there is no .Node.Adr: want one of .Node.Addr, .Node.ID, .Node.Name, .Node.Number"},
+			"args: there is no .Node.Adr: want one of .Node.Addr, .Node.ID, .Node.Kind, .Node.Name"},
 		{"a name of the data within a list",
 			change("{{.Node.Number}}", "{{range .Nodes}}{{.ID}}{{$.Nod.ID}}{{end}}"), "there is no .Nod:"},
 		{"an answer that a write cannot have", change("[200, 204], is: ok", "[200], is: absent"),

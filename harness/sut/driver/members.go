@@ -30,7 +30,7 @@ func (s *System) Joining(self sut.Node, members, all []sut.Node) sut.Joining {
 
 func (s *System) joinCommand(self sut.Node, members, all []sut.Node) (sut.Command, error) {
 	at := s.place(self, all)
-	at.joining = joining{Joining: true, Members: s.spec.nodesOf(members, all)}
+	at.joining = joining{Joining: true, Members: s.nodesOf(members, all)}
 	return s.commandAt(at)
 }
 
@@ -39,17 +39,9 @@ func (s *System) checkJoining() error {
 	if s.spec.Members == nil {
 		return nil
 	}
-	all := []sut.Node{{ID: "n1"}, {ID: "n2"}}
-	_, err := s.joinCommand(all[1], all[:1], all)
+	all := s.exampleNodes(1)
+	_, err := s.joinCommand(all[len(all)-1], all[:1], all)
 	return err
-}
-
-func (s *spec) nodesOf(some, all []sut.Node) []node {
-	nodes := []node{}
-	for _, n := range some {
-		nodes = append(nodes, s.nodeOf(n, all))
-	}
-	return nodes
 }
 
 // withoutSet returns the faults that need the request set, which replaces all members at once, if
@@ -91,8 +83,8 @@ func (s *System) ChangeMembers(ctx context.Context, n sut.Node, voters, learners
 		return s.unsupported("has no learners")
 	}
 	all := s.acquaintances()
-	change := memberChange{Voters: s.spec.nodesOf(voters, all),
-		Learners: s.spec.nodesOf(learners, all)}
+	change := memberChange{Voters: s.nodesOf(voters, all),
+		Learners: s.nodesOf(learners, all)}
 	if m.has(setMembers) {
 		return s.sendChange(ctx, n, setMembers, change)
 	}
@@ -110,7 +102,7 @@ func (s *System) ChangeMembers(ctx context.Context, n sut.Node, voters, learners
 		return s.unsupported("cannot make a voting member a learner")
 	}
 	step := steps[0]
-	change.Member, change.MemberID = s.spec.nodeOf(step.Node, all), step.storeID
+	change.Member, change.MemberID = s.nodeOf(step.Node, all), step.storeID
 	if err := s.sendChange(ctx, n, step.change, change); err != nil {
 		return err
 	}

@@ -46,6 +46,9 @@ func (s *System) listMembers(ctx context.Context, n sut.Node) (list []member, er
 			return nil, fmt.Errorf("list the members on %s: %.100q is not the ID, number or address "+
 				"of a node", n.ID, word)
 		}
+		if !s.spec.votes(s.nodeOf(m.Node, s.acquaintances())) {
+			continue // a store may list its observers, which never join or leave
+		}
 		if m.learner = i >= len(words.Voters); indexOf(list, m.ID) < 0 {
 			list = append(list, m)
 		}
@@ -78,7 +81,7 @@ func (s *System) askMembers(ctx context.Context, n sut.Node) (words memberWords,
 func (s *System) parseMember(word string) (m member, known bool) {
 	name, storeID, _ := strings.Cut(word, "=")
 	all := s.acquaintances()
-	t := s.topologyOf(s.spec.nodesOf(all, all))
+	t := s.topologyOf(s.nodesOf(all, all))
 	for i := range t.Nodes {
 		t.Nodes[i].StoreID = strconv.Itoa(i + 1)
 	}

@@ -47,9 +47,9 @@ func withLastRequest(ctx context.Context, last *string) context.Context {
 
 // statusError returns the error of [System.Status], with the request that failed. An answer that
 // does not fit the file is not the node's doing, unless the node has been ready before.
-func (s *System) statusError(n sut.Node, request string, err error) error {
+func (s *System) statusError(n sut.Node, kind kindSpec, request string, err error) error {
 	what := "status"
-	if s.spec.Program == nil && s.spec.Status == nil || s.spec.Program != nil && s.lacksStatus() {
+	if !s.spec.hasStatus(kind) {
 		what = "readiness probe"
 	}
 	if request != "" && s.spec.Program == nil {

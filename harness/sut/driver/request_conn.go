@@ -71,7 +71,7 @@ func (s *spec) whyNoValue(r *opSpec, a transport.Answer) error {
 
 // status asks the node for its status.
 func (c *requestConn) status(ctx context.Context) (st sut.Status, err error) {
-	spec := c.spec.Status
+	spec := c.spec.kindOf(c.at.Node).Status
 	a, is, err := c.do(ctx, &spec.opSpec, question{})
 	if err != nil || is == isFollows {
 		return sut.Status{Role: topology.Follower}, err
@@ -79,7 +79,7 @@ func (c *requestConn) status(ctx context.Context) (st sut.Status, err error) {
 	var bad [7]error
 	var leader string
 	leader, bad[0] = spec.Leader.fillOptional(a)
-	st.Leader = c.system.leaderID(leader, c.at.Nodes)
+	st.Leader = c.system.leaderID(leader, c.at.all)
 	st.Role, bad[1] = spec.Role.fillOptional(a)
 	st.Digest, bad[2] = spec.Digest.fillOptional(a)
 	st.Term, bad[3] = spec.Term.number(a)

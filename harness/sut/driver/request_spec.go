@@ -88,8 +88,8 @@ func (s *spec) validateRequests(wrong *mistakes) {
 		}
 	}
 	notFollowed := s.Errors
-	if s.Status != nil {
-		for _, r := range append(slices.Clip(s.Status.Before), &s.Status.opSpec) {
+	for _, st := range s.statuses() {
+		for _, r := range append(slices.Clip(st.Before), &st.opSpec) {
 			if r != nil {
 				notFollowed = slices.Concat(notFollowed, r.Answers)
 			}
@@ -110,7 +110,7 @@ func (s *spec) validateProtocol(wrong *mistakes, r *opSpec) {
 	wrong.add(!isHTTP && !isGRPC && !isRESP, r.From, "want a path, or grpc, or resp")
 	wrong.add(isHTTP && isGRPC || isRESP && (isHTTP || isGRPC), r.From,
 		"path, grpc, resp: set only one of them")
-	wrong.add(s.port() == 0 && r.Port == 0 && s.Get == nil, r.From,
+	wrong.add(!s.hasPort() && r.Port == 0 && s.Get == nil, r.From,
 		"want a port, here or for the file")
 	wrong.add((isGRPC || isRESP) && (r.Method != "" || r.Type != ""), r.From,
 		"method and type are only for HTTP")
@@ -185,7 +185,7 @@ func (s *spec) validateTemplates(wrong *mistakes, data any, all ...text) {
 		options = nil // a missing option is an empty text in the template of an answer
 	}
 	for _, t := range all {
-		if err := t.checkNames(data, options); err != nil {
+		if err := t.checkNames(data, options, s.kindNames()...); err != nil {
 			*wrong = append(*wrong, t.from.Wrong(err))
 		}
 	}

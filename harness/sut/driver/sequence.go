@@ -36,7 +36,7 @@ func (c *requestConn) doAt(ctx context.Context, op *opSpec, q question, at node)
 		if o.is != isFail || o.rule.Redirect.Template == nil {
 			return o
 		}
-		to, err := c.system.redirect(o, at, c.at.Nodes)
+		to, err := c.system.redirect(o, at, c.at.all)
 		if err == nil && redirects == maxRedirects {
 			err = fmt.Errorf("there were already %d redirects", redirects)
 		}

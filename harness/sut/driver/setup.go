@@ -14,7 +14,7 @@ import (
 type initSpec struct {
 	opSpec
 	// For names the nodes that the step is done for, each of which is .Node in turn: "first" (the
-	// default), "others" or "all".
+	// default), "others" or "all" of the voters, or the name of a kind.
 	For string `json:"for"`
 	// At is "first" if the requests go to the first node instead of .Node.
 	At string `json:"at"`
@@ -30,15 +30,20 @@ type setupState struct {
 	kept    map[string]string
 }
 
-// nodes returns the nodes that the step is done for.
-func (step *initSpec) nodes(all []sut.Node) []sut.Node {
-	switch step.For {
-	case allNodes:
-		return all
-	case otherNodes:
-		return all[1:]
-	}
-	return all[:1]
+// nodesFor returns the nodes that a step is done for.
+func (s *System) nodesFor(step *initSpec, all []sut.Node) []sut.Node {
+	return slices.DeleteFunc(slices.Clone(all), func(n sut.Node) bool {
+		switch of := s.nodeOf(n, all); step.For {
+		case "", firstNode:
+			return n != all[0]
+		case otherNodes:
+			return n == all[0] || !s.spec.votes(of)
+		case allNodes:
+			return !s.spec.votes(of)
+		default:
+			return of.Kind != step.For
+		}
+	})
 }
 
 // initialise continues the setup if n is the first node. A step that has succeeded is never
@@ -71,14 +76,14 @@ func (s *System) initialise(ctx context.Context, n sut.Node) error {
 // continueSetup sends the steps of init, except for the first skip steps.
 func (s *System) continueSetup(ctx context.Context, nodes []sut.Node, skip int) error {
 	for _, step := range s.spec.Init {
-		for _, n := range step.nodes(nodes) {
+		for _, n := range s.nodesFor(step, nodes) {
 			if skip--; skip >= 0 {
 				continue
 			}
 			c := s.requestConn(n)
 			at := c.at.Node
 			if step.At == firstNode {
-				at = s.spec.nodeOf(nodes[0], nodes)
+				at = s.nodeOf(nodes[0], nodes)
 			}
 			o := c.doAt(ctx, &step.opSpec, question{}, at)
 			_ = c.Close()
@@ -125,8 +130,8 @@ func (s *spec) validateInit(wrong *mistakes) {
 			wrong.add(true, s.From.At("init").List()[i], "want a request")
 			continue
 		}
-		wrong.add(!slices.Contains([]string{"", firstNode, otherNodes, allNodes}, step.For),
-			step.From.At("for"), "%q: want first, others or all", step.For)
+		wrong.add(!slices.Contains(append(s.kindNames(), "", firstNode, otherNodes, allNodes), step.For),
+			step.From.At("for"), "%q: want first, others or all, or the name of a kind", step.For)
 		wrong.add(step.At != "" && step.At != firstNode, step.From.At("at"), "%q: want first", step.At)
 		s.validateStep(wrong, &step.opSpec)
 	}

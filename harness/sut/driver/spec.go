@@ -49,6 +49,7 @@ type spec struct {
 	Errors      []rule             `json:"errors"`   // applied after the rules of each operation
 	Program     *programSpec       `json:"program"`
 
+	kindKeys
 	memberKeys
 	framingKeys
 	faultKeys
@@ -62,12 +63,12 @@ type nodeSpec struct {
 	Entrypoint []text          `json:"entrypoint"`
 	Args       []text          `json:"args"`
 	Env        map[string]text `json:"env"`
-	Data       string          `json:"data"`
+	Data       []text          `json:"data"` // one for all nodes, or one for each
 	WorkDir    string          `json:"workdir"`
 	User       string          `json:"user"`
 	Files      map[string]text `json:"files"`
 	Writable   []string        `json:"writable"`
-	Unconfined bool            `json:"unconfined"`
+	Unconfined *bool           `json:"unconfined"`
 }
 
 // opSpec is a request with the meaning of its answers. It has either Path, GRPC or RESP.
@@ -208,9 +209,9 @@ const onlyLeader = "leader"
 const anyText = "text"
 
 // followersReportOnlyRole reports whether followers may report nothing but their role.
-func (s *spec) followersReportOnlyRole() bool {
-	return s.Serves == onlyLeader || s.Program != nil || s.Status != nil &&
-		slices.ContainsFunc(s.Status.Answers, func(r rule) bool { return r.Is == isFollows })
+func (s *spec) followersReportOnlyRole(st *statusSpec) bool {
+	return s.Serves == onlyLeader || s.Program != nil || st != nil &&
+		slices.ContainsFunc(st.Answers, func(r rule) bool { return r.Is == isFollows })
 }
 
 // mistakes collects errors with their positions.
@@ -256,6 +257,7 @@ func (s *spec) validate() error {
 		wrong.add(!p.serves(registerWorkload) && slices.Contains(p.Lacks, "status"), p.From.At("lacks"),
 			"without the workload register it must have status, which shows that a node serves")
 	}
+	s.validateKinds(&wrong)
 	s.validateCompose(&wrong)
 	s.validatePromises(&wrong)
 	s.validateMembers(&wrong)
@@ -278,7 +280,7 @@ func (s *spec) validate() error {
 
 // validateHTTP checks the requests.
 func (s *spec) validateHTTP(wrong *mistakes) {
-	wrong.add(s.port() == 0, s.From.At("port"), "want the port on which nodes serve clients")
+	wrong.add(!s.hasPort(), s.From.At("port"), "want the port on which nodes serve clients")
 	wrong.add(s.hasKeys() && (s.Get == nil || s.Put == nil), s.From, "want both get and put")
 	answers := func(all []rule, means ...meaning) {
 		words := []string{string(isOK), string(isFail), string(isUnknown)}
@@ -309,8 +311,8 @@ func (s *spec) validateHTTP(wrong *mistakes) {
 	for _, r := range s.furtherRequests() {
 		check(&r.opSpec, r.means()...)
 	}
-	if s.Status != nil {
-		check(&s.Status.opSpec, isFollows)
+	for _, st := range s.statuses() {
+		check(&st.opSpec, isFollows)
 	}
 	check(s.Transfer)
 	for name, op := range s.Maintenance {

@@ -13,10 +13,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,7 +23,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/suggest"
-	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // System is a system described by a file. Use [New] to make one.
@@ -40,6 +37,8 @@ type System struct {
 	ca         *x509.CertPool  // nil without TLS
 	deployment *deploy.Cluster // nil without a Compose file, and in the process of the clients
 	aliases    [][]string      // see [sut.Ref.Aliases]
+	hosts      []string        // see [sut.Ref.Hosts]
+	counts     []int           // the nodes of each kind; 0 if the settings choose the number
 
 	answered atomic.Bool // a client program has answered once
 
@@ -82,12 +81,11 @@ func New(ref sut.Ref) (*System, error) {
 	if err := s.loadFiles(ref.Files); err != nil {
 		return nil, err
 	}
-	example := sut.Node{ID: "n1"}
-	if _, err := s.command(example, []sut.Node{example}); err != nil {
-		return nil, err
-	}
-	if err := s.checkJoining(); err != nil {
-		return nil, err
+	s.countNodes(ref)
+	if spec.Compose == nil { // otherwise ReadCompose checks them
+		if err := s.checkNodes(); err != nil {
+			return nil, err
+		}
 	}
 	return s, nil
 }
@@ -150,13 +148,22 @@ const defaultElection = time.Second
 func (s *System) Leaderless() bool { return s.spec.leaderless() }
 
 func (s *spec) leaderless() bool {
-	if p := s.Program; p != nil {
-		return slices.Contains(p.Lacks, "status") || slices.Contains(p.Lacks, "leader")
-	}
-	return s.Status == nil || s.Status.Leader.Template == nil && s.Status.Role.Template == nil
+	return slices.ContainsFunc(s.allKinds(), func(k kindSpec) bool {
+		switch {
+		case !k.votes():
+			return false
+		case s.asksProgram(k):
+			return slices.Contains(s.Program.Lacks, "leader")
+		}
+		return k.Status == nil || k.Status.Leader.Template == nil && k.Status.Role.Template == nil
+	})
 }
 
-func (s *System) lacksStatus() bool { return slices.Contains(s.spec.Program.Lacks, "status") }
+// asksProgram reports whether the client program reports the status of the nodes of a kind.
+func (s *spec) asksProgram(k kindSpec) bool {
+	return k.votes() && k.Status == nil && s.Program != nil &&
+		!slices.Contains(s.Program.Lacks, "status")
+}
 
 // Traced implements [sut.Traced].
 func (s *System) Traced() bool { return s.spec.Trace }
@@ -249,10 +256,11 @@ func (s *System) command(self sut.Node, all []sut.Node) (sut.Command, error) {
 }
 
 func (s *System) commandAt(at place) (c sut.Command, err error) {
-	node := s.spec.Node
-	c = sut.Command{DataDir: node.Data, WorkDir: node.WorkDir, User: node.User,
-		Writable: node.Writable, Unconfined: node.Unconfined}
-	var bad [4]error
+	node := s.spec.kindOf(at.Node).Node
+	c = sut.Command{WorkDir: node.WorkDir, User: node.User, Writable: node.Writable,
+		Unconfined: isTrue(node.Unconfined)}
+	var bad [5]error
+	c.DataDir, bad[4] = s.dataOf(at)
 	c.Entrypoint, bad[0] = fillAll(node.Entrypoint, at)
 	c.Args, bad[1] = fillAll(node.Args, at)
 	c.Env, bad[2] = fillMap(node.Env, at)
@@ -262,10 +270,27 @@ func (s *System) commandAt(at place) (c sut.Command, err error) {
 	return c, errors.Join(bad[:]...)
 }
 
+// dataOf returns the data directory of a node, or "" if it has none.
+func (s *System) dataOf(at place) (string, error) {
+	if d, n := s.deployment, at.Node.Number; d != nil && n >= 1 && n <= len(d.Nodes) {
+		return d.Nodes[n-1].Data, nil
+	}
+	data := valueFor(at.Node, s.spec.kindOf(at.Node).Node.Data)
+	dir, err := data.fill(at)
+	if err != nil {
+		return "", data.from.Wrong(err)
+	}
+	return dir, nil
+}
+
 func (s *System) place(self sut.Node, all []sut.Node) place {
-	at := place{Node: s.spec.nodeOf(self, all), Options: s.options}
-	for _, n := range all {
-		at.Nodes = append(at.Nodes, s.spec.nodeOf(n, all))
+	at := place{Node: s.nodeOf(self, all), Options: s.options, Kinds: map[string][]node{},
+		all: s.nodesOf(all, all)}
+	for _, n := range at.all {
+		at.Kinds[n.Kind] = append(at.Kinds[n.Kind], n)
+		if s.spec.votes(n) {
+			at.Nodes = append(at.Nodes, n)
+		}
 	}
 	at.Members = at.Nodes
 	return at
@@ -277,114 +302,4 @@ func (s *System) Dial(_ context.Context, n sut.Node) (sut.Conn, error) {
 		return s.programClient(s.program(n)), nil
 	}
 	return s.requestClient(n), nil
-}
-
-// Status implements [sut.System]. A node without a status is ready once it returns a probe value
-// that was written before.
-func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
-	var st sut.Status
-	var request string
-	ctx = withLastRequest(ctx, &request)
-	err := s.initialise(ctx, n)
-	switch {
-	case err != nil:
-	case s.spec.Program != nil && !s.lacksStatus():
-		st, err = s.statusClient(n).status(ctx)
-	case s.spec.Program == nil && s.spec.Status != nil:
-		c := s.requestConn(n)
-		defer c.Close()
-		st, err = c.status(ctx)
-	default:
-		err = s.probe(ctx, n)
-	}
-	if err != nil {
-		return sut.Status{}, s.statusError(n, request, err)
-	}
-	st.ID = n.ID
-	return s.complete(st), nil
-}
-
-// complete fills in fields of a status that follow from other fields. A node that only reports that
-// it does not lead follows the node that last reported being the leader.
-func (s *System) complete(st sut.Status) sut.Status {
-	if s.spec.reportsOnlyRole() {
-		st.Role = cmp.Or(strings.ToLower(st.Role), topology.Follower)
-	}
-	st.Role = cmp.Or(st.Role, topology.RoleOf(st.ID, st.Leader))
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.reported[st.ID] = true
-	switch {
-	case topology.Leads(st.Role):
-		st.Leader = cmp.Or(st.Leader, st.ID)
-		s.leads = st
-	case st.ID == s.leads.ID:
-		s.leads = sut.Status{} // the leader has stepped down
-	case st.Term != 0 && s.leads.Term != 0 && st.Term != s.leads.Term:
-		// The leader of one term says nothing about the leader of another term.
-	case st.Role == topology.Follower && st.Leader == "" && s.spec.followersReportOnlyRole(),
-		st.Role != topology.Candidate && s.spec.reportsOnlyRole():
-		st.Leader, st.Term = s.leads.Leader, cmp.Or(st.Term, s.leads.Term)
-	}
-	return st
-}
-
-// reportsOnlyRole reports whether the status request gives the role of a node, but not the leader.
-func (s *spec) reportsOnlyRole() bool {
-	return s.Status != nil && s.Status.Leader.Template == nil && s.Status.Role.Template != nil
-}
-
-// probeKey is written once, before the clients start, if nodes do not report their status.
-const probeKey = "raftcheck_ready"
-
-// probe reads the probe key, and writes it if the node has never returned it.
-func (s *System) probe(ctx context.Context, n sut.Node) error {
-	var kv sut.KV
-	if s.spec.Program != nil {
-		kv = s.programClient(s.statusClient(n))
-	} else {
-		kv = s.requestClient(n)
-		defer kv.Close()
-	}
-	v, err := kv.Get(ctx, probeKey)
-	if err != nil {
-		return s.allowRefusal(err)
-	}
-	s.mu.Lock()
-	if v.Present {
-		s.ready[n.ID] = true
-	}
-	ready := s.ready[n.ID]
-	s.mu.Unlock()
-	if ready {
-		return nil
-	}
-	if err := kv.Put(ctx, probeKey, "1"); err != nil {
-		return err
-	}
-	return errors.New("it does not return the probe value yet")
-}
-
-// allowRefusal ignores a refused read if only the leader serves clients and another node is ready.
-func (s *System) allowRefusal(err error) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	_, unanswered := errors.AsType[unprepared](err)
-	if _, unreachable := errors.AsType[*net.OpError](err); unreachable || unanswered ||
-		s.spec.Serves != onlyLeader || !sut.Definite(err) || sut.IsOwn(err) || len(s.ready) == 0 {
-		return err
-	}
-	return nil
-}
-
-// statusClient returns the program that reports the status of n. The program keeps running between
-// calls.
-func (s *System) statusClient(n sut.Node) *programConn {
-	fresh := s.program(n)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.statusClients[n.ID] == nil {
-		s.statusClients[n.ID] = fresh
-	}
-	return s.statusClients[n.ID]
 }

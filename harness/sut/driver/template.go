@@ -11,14 +11,14 @@ import (
 	"strconv"
 	"strings"
 	"text/template"
-
-	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
 // place is the template data for a node: the node itself, all nodes, and the options.
 type place struct {
 	Node    node
-	Nodes   []node
+	Nodes   []node            // the nodes that vote
+	Kinds   map[string][]node // the nodes of each kind
+	all     []node
 	Options map[string]string
 	// Program is the path of the client program.
 	Program string
@@ -29,6 +29,10 @@ type place struct {
 type node struct {
 	ID, Addr, Name string
 	Number         int
+	// Kind is the name of its kind, among whose nodes NumberInKind counts from 1.
+	Kind         string
+	NumberInKind int
+	kind         int // the index of its kind
 }
 
 // question is the template data for a request.
@@ -56,16 +60,6 @@ type answer struct {
 	isError bool    // gRPC or RESP marks the answer as an error
 	noValue error   // why no value can be taken from the answer, or nil
 	request *opSpec // the request that was answered
-}
-
-func (s *spec) nodeOf(n sut.Node, all []sut.Node) node {
-	number := 0
-	for i, m := range all {
-		if m.ID == n.ID {
-			number = i + 1
-		}
-	}
-	return node{string(n.ID), n.Addr.String(), s.nameOf(string(n.ID), number), number}
 }
 
 // functions returns the template functions that add to Go's own, or replace them.

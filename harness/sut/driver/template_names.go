@@ -7,16 +7,18 @@ import (
 	"slices"
 	"strings"
 	syntax "text/template/parse"
+
+	"github.com/raftcheck/raftcheck/internal/suggest"
 )
 
 // checkNames returns an error if the template names a value that data of this type never has, such
 // as {{.Kee}}, or if it prints an option that is not among options, unless options is nil. Go's
 // templates detect such a name only when they execute the action.
-func (t text) checkNames(data any, options map[string]string) error {
+func (t text) checkNames(data any, options map[string]string, kinds ...string) error {
 	if t.Template == nil || t.Tree == nil {
 		return nil
 	}
-	n := nameChecker{data: reflect.TypeOf(data), options: options}
+	n := nameChecker{data: reflect.TypeOf(data), options: options, kinds: kinds}
 	n.walk(t.Root, true)
 	return n.err
 }
@@ -25,7 +27,8 @@ func (t text) checkNames(data any, options map[string]string) error {
 type nameChecker struct {
 	data    reflect.Type
 	options map[string]string
-	err     error // the error about the first unknown name
+	kinds   []string // the names that may follow .Kinds
+	err     error    // the error about the first unknown name
 }
 
 // walk checks a part of the template. top says whether the dot is the template's data, which it is
@@ -97,6 +100,9 @@ func (n *nameChecker) checkPath(path []string) {
 			return
 		}
 		at = field.Type
+		if name == "Kinds" && i+1 < len(path) && !slices.Contains(n.kinds, path[i+1]) {
+			n.err = fmt.Errorf("there is no kind %q%s", path[i+1], suggest.Name(path[i+1], n.kinds))
+		}
 	}
 }
 
@@ -138,7 +144,7 @@ func (s *spec) checkNames() (errs []error) {
 			printed = nil // a missing option is an empty text in the template of an answer
 		}
 		for _, t := range all {
-			if err := t.checkNames(data, printed); err != nil {
+			if err := t.checkNames(data, printed, s.kindNames()...); err != nil {
 				errs = append(errs, t.from.Wrong(err))
 			}
 		}
@@ -154,8 +160,6 @@ func (s *spec) checkNames() (errs []error) {
 		}
 		check(answer{}, op.Value)
 	}
-	check(place{}, slices.Concat(s.Node.Entrypoint, s.Node.Args)...)
-	check(place{}, slices.Collect(maps.Values(s.Node.Env))...)
 	check(question{}, slices.Collect(maps.Values(s.Headers))...)
 	for _, op := range []*opSpec{s.Get, s.Put, s.CAS, s.Transfer} {
 		request(op)
@@ -170,7 +174,7 @@ func (s *spec) checkNames() (errs []error) {
 	for _, r := range s.Errors {
 		check(answer{}, r.When.text)
 	}
-	if st := s.Status; st != nil {
+	for _, st := range s.statuses() {
 		request(&st.opSpec)
 		check(answer{}, st.Leader, st.Term, st.Role, st.Commit, st.Applied, st.Digest, st.Version)
 	}

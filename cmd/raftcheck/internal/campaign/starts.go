@@ -54,7 +54,9 @@ func (p *Plan) starts() (all []started, err error) {
 	}
 	src := p.source()
 	// Without containers, an image is a path, and the commands of a system see this machine's files.
-	onHost := cfg.Runtime == "local" && (src.Image != "" || hasCommand(file))
+	hasImage := src.Image != "" || slices.ContainsFunc(capability.KindsOf(p.System),
+		func(k sut.Kind) bool { return k.Source.Image != "" })
+	onHost := cfg.Runtime == "local" && (hasImage || hasCommand(file))
 	add("runtime", cmp.Or(cfg.Runtime, "default"), onHost && opts.Runtime == "")
 	inSettings := cmp.Or(cfg.Image, cfg.Binary, cfg.Dockerfile) != ""
 	saved := !opts.namesBuild() && (inSettings || opts.System == "")
@@ -63,6 +65,10 @@ func (p *Plan) starts() (all []started, err error) {
 	add("Dockerfile", src.Dockerfile, saved)
 	if b := capability.Of(p.System).Builder; b != nil && src == (sut.Source{}) {
 		add("package", b.MainPackage(), false)
+	}
+	for _, k := range capability.KindsOf(p.System) { // no flag replaces these builds
+		add("build of "+k.Name, cmp.Or(k.Source.Binary, k.Source.Image, k.Source.Dockerfile),
+			cfg.SystemSpec != "" && opts.System == "")
 	}
 	add("upgrade", cfg.UpgradeTo, opts.UpgradeTo == "")
 	for _, name := range p.copied {
@@ -96,7 +102,7 @@ func unlistedFields(cfg any) (all []started) {
 }
 
 // startingKeys are the keys of a system's file, at any depth, that say how a program is started.
-var startingKeys = []string{"compose", "options", "node", "program", "command"}
+var startingKeys = []string{"compose", "options", "node", "kinds", "program", "command"}
 
 // keysIn returns all keys of a map in a system's file; all but the startingKeys are details. Values
 // are shown as they are written, since a template may give each node another command.

@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/etcd"
 	"github.com/raftcheck/raftcheck/harness/sut/nats"
 	"github.com/raftcheck/raftcheck/harness/sut/raftkv"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/suggest"
 )
 
@@ -55,8 +56,8 @@ func builtin(name string) func(map[string]string) (sut.System, error) {
 }
 
 // ChooseSystem finds the system that cfg names, and its reference for the client driver. It adds
-// the texts of the system's files to cfg, and removes the values of secret options. A Compose file
-// sets the number of nodes. Every error is about the arguments.
+// the texts of the system's files to cfg, and removes the values of secret options. Kinds or a Compose
+// file set the number of nodes. Every error is about the arguments.
 func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 	ref := sut.Ref{Name: cfg.System, Options: cfg.SystemOptions, Spec: cfg.SystemSpec,
 		Nodes: cfg.Nodes}
@@ -105,10 +106,36 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 		}
 		if d := described.Deployment(); d != nil {
 			cfg.Nodes, ref.Nodes = len(d.Nodes), len(d.Nodes)
-			ref.Aliases = d.NodeAliases()
+			ref.Aliases, ref.Hosts, ref.Counts = d.NodeAliases(), d.NodeNames(), d.Counts
 		}
 	}
+	if err == nil {
+		err = countKinds(cfg, &ref, s)
+	}
 	return ref, s, err
+}
+
+// countKinds checks the kinds of a system, if it has any. It sets cfg.Nodes to the number of
+// voters, and ref.Nodes to the number of all nodes.
+func countKinds(cfg *config.Config, ref *sut.Ref, s sut.System) error {
+	kinds := capability.KindsOf(s)
+	err := capability.CheckKinds(kinds, func(i int, _ string, err error) error {
+		return fmt.Errorf("the kind %q of the system %s: %w", kinds[i].Name, s.Name(), err)
+	})
+	if err != nil || len(kinds) == 0 {
+		return err
+	}
+	cfg.Nodes, ref.Nodes = 0, 0
+	for _, k := range kinds {
+		if ref.Nodes += k.Count; k.Votes {
+			cfg.Nodes += k.Count
+		}
+	}
+	if cfg.Nodes > config.MaxNodes {
+		return fmt.Errorf("the system %s has %d nodes that vote: want at most %d", s.Name(), cfg.Nodes,
+			config.MaxNodes)
+	}
+	return nil
 }
 
 // IsFile distinguishes the path of a file from the name of a system.

@@ -52,8 +52,10 @@ func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
 		return nil
 	})
 	g.Go(func() (err error) {
-		r, err = q.prepare(making, onDocker{engine})
-		return err
+		if r, err = q.prepare(making, onDocker{engine}); err != nil {
+			return err
+		}
+		return q.prepareKinds(making, onDocker{engine}, r)
 	})
 	if err := g.Wait(); err != nil {
 		return nil, err

@@ -42,6 +42,9 @@ func (r *Ready) Inputs(
 	if len(r.Builds) > 1 {
 		add(tested.Upgrade, r.Builds[1].Digest, nil, nil)
 	}
+	for _, b := range r.kinds {
+		add(tested.Kind("image of "+b.kind.Name), b.digest, dockerBuild(b.kind.Source), nil)
+	}
 	if cfg.SystemSpec != "" {
 		add(tested.SystemFile, digestOf(cfg.SystemSpec, cfg.SystemFiles), nil, nil)
 	}
@@ -69,14 +72,20 @@ func (r *Ready) Inputs(
 // nodeBuild returns how the image of the nodes is built, or nil if no Dockerfile describes it.
 func nodeBuild(cfg config.Config, system sut.System) *deploy.Build {
 	named := sut.Source{Image: cfg.Image, Binary: cfg.Binary, Dockerfile: cfg.Dockerfile}
-	switch src, d := SourceOf(named, system), deploy.Of(system); {
-	case src.Dockerfile != "":
-		return &deploy.Build{Context: filepath.Dir(src.Dockerfile),
-			Dockerfile: filepath.Base(src.Dockerfile)}
-	case src == (sut.Source{}) && d != nil:
+	src := SourceOf(named, system)
+	if d := deploy.Of(system); d != nil && src == (sut.Source{}) {
 		return d.Nodes[0].Build
 	}
-	return nil
+	return dockerBuild(src)
+}
+
+// dockerBuild returns how a source is built, or nil if it is not a Dockerfile.
+func dockerBuild(src sut.Source) *deploy.Build {
+	if src.Dockerfile == "" {
+		return nil
+	}
+	return &deploy.Build{Context: filepath.Dir(src.Dockerfile),
+		Dockerfile: filepath.Base(src.Dockerfile)}
 }
 
 // imageDigest returns the digest of the image of a service.
@@ -145,8 +154,12 @@ func scriptsOf(cfg config.Config) (paths []string) {
 	}
 	file, _ := document.Parse(cfg.System, cfg.SystemSpec) // the system was opened from this text
 	words := slices.Sorted(maps.Values(cfg.SystemOptions))
-	for _, v := range slices.Concat(file.At("node").At("entrypoint").List(),
-		file.At("node").At("args").List(), file.At("program").At("command").List()) {
+	values := file.At("program").At("command").List()
+	for _, of := range slices.Concat([]document.Value{file}, file.At("kinds").List()) {
+		node := of.At("node")
+		values = slices.Concat(node.At("entrypoint").List(), node.At("args").List(), values)
+	}
+	for _, v := range values {
 		word, _ := v.Text() // other values name no file
 		words = append(words, word)
 	}

@@ -48,6 +48,8 @@ type Ready struct {
 	Image string
 	// Next is the same for the build to which nodes can be upgraded; empty for none.
 	Next string
+	// Images is the same for the nodes whose kind has its own source.
+	Images map[sut.NodeID]string
 	// Builds identify Image and Next.
 	Builds []history.Build
 	// Engine describes the engine.
@@ -55,6 +57,7 @@ type Ready struct {
 	// Abilities are the faults that work; nil without Probe, or if nothing answered.
 	Abilities []wire.Ability
 
+	kinds  []kindBuild    // the builds of Images
 	engine *docker.Engine // nil without Docker
 }
 
@@ -173,8 +176,12 @@ func (q Request) openLocal(ctx context.Context) (*Ready, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Ready{Runtime: rt, Image: r.Image, Next: r.Next, Builds: r.Builds,
-		Engine: "Linux namespaces", Abilities: q.probe(ctx, rt)}, nil
+	r = &Ready{Runtime: rt, Image: r.Image, Next: r.Next, Builds: r.Builds,
+		Engine: "Linux namespaces", Abilities: q.probe(ctx, rt)}
+	if err := q.prepareKinds(ctx, onLocal{}, r); err != nil {
+		return nil, err
+	}
+	return r, nil
 }
 
 // LocalConfig says how the runtime starts this program as agent, client driver and so on.

@@ -51,7 +51,7 @@ func (r *running) test(h history.Header) *harness.Test {
 			// each other's cluster.
 			Run:    r.dir.ID() + "-" + strconv.Itoa(os.Getpid()),
 			System: r.System, Image: r.nodes.Image, Next: r.nodes.Next,
-			Nodes: c.Nodes, Spares: r.spares(),
+			Images: r.nodes.Images, Nodes: r.AllNodes(), Spares: r.spares(),
 			LogDir: r.dir.Path("nodes"), LogLimit: int64(c.NodeLogLimit) << 20, Lines: events.Feed,
 			Keep: c.Keep, Disk: r.needsDisks(),
 			Hide: r.secrets.bytes,
@@ -195,7 +195,7 @@ func (s *Spec) header() (history.Header, error) {
 	if has.OnlyLeader {
 		h.Serves = check.OnlyLeader
 	}
-	h.AtomicRanges = has.AtomicRanges
+	h.AtomicRanges, h.Sharded, h.Kinds = has.AtomicRanges, has.Sharded, savedKinds(has.Kinds)
 	h.Installing = has.LogEvents.Patterns["installing"]
 	if !has.Alarms.IsZero() {
 		if h.Alarms, err = json.Marshal(has.Alarms); err != nil {
@@ -207,6 +207,18 @@ func (s *Spec) header() (history.Header, error) {
 			s.Plan.DeposesLeader(has.ElectionTimeout)
 	}
 	return h, nil
+}
+
+// savedKinds returns kinds in the form that a history has.
+func savedKinds(kinds topology.Kinds[sut.NodeID]) (saved topology.Kinds[string]) {
+	for _, k := range kinds {
+		kind := topology.Kind[string]{Name: k.Name, Votes: k.Votes, Serves: k.Serves, Needed: k.Needed}
+		for _, id := range k.Nodes {
+			kind.Nodes = append(kind.Nodes, string(id))
+		}
+		saved = append(saved, kind)
+	}
+	return saved
 }
 
 // clients creates the clients of a cluster: inside its network if it has one, otherwise in this

@@ -3,6 +3,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,6 +24,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/tested"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -179,7 +181,7 @@ func (r *running) work(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	r.say("bringing up %d nodes (%s)", r.Config.Nodes, r.nodes.Runtime.Name())
+	r.say("bringing up %d nodes (%s)", r.AllNodes(), r.nodes.Runtime.Name())
 	outcome, err := plant.Run(ctx, r.Config, r.test(header), r.dir.WriteJSON)
 	if r.recorder != nil {
 		err = errors.Join(err, r.recorder.Close())
@@ -248,10 +250,10 @@ func (r *running) save() (history.Header, error) {
 func (r *running) begin(h history.Header, nodes []sut.Node) (_ harness.Recorder, err error) {
 	h.Run, h.Raftcheck = r.dir.ID(), r.Version
 	h.Builds, h.Images = r.nodes.Builds, map[string]string{}
-	for _, n := range nodes {
+	for i, n := range nodes {
 		h.Nodes = append(h.Nodes, string(n.ID))
-		if r.nodes.Image != "" {
-			h.Images[string(n.ID)] = r.nodes.Image
+		if image := r.imageOf(i, n.ID); image != "" {
+			h.Images[string(n.ID)] = image
 		}
 	}
 	if err := r.refuseMisnamedNodes(h.Nodes); err != nil {
@@ -268,6 +270,15 @@ func (r *running) begin(h history.Header, nodes []sut.Node) (_ harness.Recorder,
 		r.watched.isLive = func(op *history.Op) bool { return op.F != "read" && isLive(op) }
 	}
 	return r.secrets.recorder(r.watched), nil
+}
+
+// imageOf returns the image of the node with an index and an ID, or "" if it has no known name.
+func (r *running) imageOf(index int, id sut.NodeID) string {
+	image := r.nodes.Image
+	if d := deploy.Of(r.System); d != nil && d.HasOwnBuild(index) {
+		image = d.Nodes[index].Image
+	}
+	return cmp.Or(r.nodes.Images[id], image)
 }
 
 // judge judges the history and writes the reports. failed is the error of the run itself, or nil.

@@ -46,6 +46,10 @@ type Spec struct {
 // InMemory reports whether the nodes are simulated in this process, by the fake runtime.
 func (s *Spec) InMemory() bool { return s.runtime != nil }
 
+// AllNodes returns the number of nodes with which the cluster starts. Config.Nodes counts only the
+// voters.
+func (s *Spec) AllNodes() int { return s.Config.Nodes + len(s.Capabilities.Kinds.NonVoters()) }
+
 // ExternalFaults is the value of --faults for faults that another program controls.
 const ExternalFaults = "external"
 

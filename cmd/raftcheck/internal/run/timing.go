@@ -14,7 +14,7 @@ import (
 func (r *running) setTiming(h history.Header, store timing.Store) (_ history.Header, err error) {
 	store.Election = r.Capabilities.ElectionTimeout
 	asked := timing.Settings{
-		Work: r.Config.TimeLimit, Nodes: r.Config.Nodes, Planned: len(r.Plan.Steps) > 0,
+		Work: r.Config.TimeLimit, Nodes: r.AllNodes(), Planned: len(r.Plan.Steps) > 0,
 		Adjustable: r.Config.Paced, Search: r.InSearch,
 	}
 	asked.Recovery, asked.Availability = settings.Limits(&r.Config)

@@ -70,7 +70,8 @@ type Pod struct {
 	// Holds says that the Runner can start a program stopped.
 	Holds bool
 
-	set *Set
+	set      *Set
+	ownBuild bool // it does not run the build under test, and is never upgraded
 
 	changing sync.Mutex   // serializes changes of the node's processes; guards the next fields
 	command  *sut.Command // how it is started; nil for a spare that has not joined

@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/deploy"
 )
 
 // The addresses in the /24 network of a run: 1 is the bridge or gateway, 2 to 9 are drivers, and
@@ -65,7 +66,7 @@ func NewSet(spec cluster.Spec, subnet netip.Prefix) *Set {
 	for i := range MaxDrivers { // including drivers that are started later
 		clients = append(clients, Address(subnet, FirstDriver+i))
 	}
-	hosts := map[sut.NodeID]*beside.Host{}
+	hosts, services := map[sut.NodeID]*beside.Host{}, deploy.Of(spec.System)
 	for i := range spec.Nodes + spec.Spares {
 		n := sut.Node{ID: sut.NodeID(fmt.Sprintf("n%d", i+1)), Addr: Address(subnet, FirstNode+i)}
 		if i < spec.Nodes {
@@ -74,6 +75,7 @@ func NewSet(spec cluster.Spec, subnet netip.Prefix) *Set {
 			s.spares = append(s.spares, n)
 		}
 		p := &Pod{set: s, Host: beside.Host{Node: n, Peers: hosts, Clients: clients}}
+		p.ownBuild = spec.Images[n.ID] != "" || services != nil && services.HasOwnBuild(i)
 		s.pods[n.ID], hosts[n.ID] = p, &p.Host
 	}
 	return s

@@ -100,6 +100,9 @@ func (p *Pod) wipe(ctx context.Context) error {
 
 // Upgrade implements [cluster.Upgrader].
 func (p *Pod) Upgrade() (isNew bool) {
+	if p.ownBuild {
+		return false
+	}
 	_ = p.Hold(func() error {
 		next := p.set.spec.Next
 		if isNew = p.build == first && next != "" && next != p.set.spec.Image; isNew {

@@ -1,0 +1,145 @@
+package driver
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/topology"
+)
+
+// Status implements [sut.System]. If voters have no status, a node that serves is ready once it
+// returns a probe value that was written before. Any other node without a status is ready once its
+// port is open.
+func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
+	var st sut.Status
+	var request string
+	ctx = withLastRequest(ctx, &request)
+	self, first := s.placeOf(n).Node, s.spec.allKinds()[0]
+	kind := s.spec.kindOf(self)
+	err := s.initialise(ctx, n)
+	switch {
+	case err != nil:
+	case s.spec.asksProgram(kind):
+		st, err = s.statusClient(n).status(ctx)
+	case kind.Status != nil:
+		c := s.requestConn(n)
+		defer c.Close()
+		st, err = c.status(ctx)
+	case kind.serves() && !s.spec.hasStatus(first):
+		err = s.probe(ctx, n)
+	default:
+		err = checkPort(ctx, n, s.spec.portOf(self))
+	}
+	if err != nil {
+		return sut.Status{}, s.statusError(n, kind, request, err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	st.ID, s.reported[n.ID] = n.ID, true
+	if !kind.votes() { // a gateway may pass on the status of a voter
+		return sut.Status{ID: n.ID, Version: st.Version}, nil
+	}
+	return s.complete(st, kind.Status), nil
+}
+
+// hasStatus reports whether the nodes of a kind report their status.
+func (s *spec) hasStatus(k kindSpec) bool { return k.Status != nil || s.asksProgram(k) }
+
+// checkPort returns an error unless a port of n accepts a connection, or is 0.
+func checkPort(ctx context.Context, n sut.Node, port uint16) error {
+	if port == 0 {
+		return nil
+	}
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", netip.AddrPortFrom(n.Addr, port).String())
+	if err != nil {
+		return err
+	}
+	return conn.Close()
+}
+
+// complete fills in fields of a status that follow from other fields. A node that only reports that
+// it does not lead follows the node that last reported being the leader. The caller holds s.mu.
+func (s *System) complete(st sut.Status, from *statusSpec) sut.Status {
+	if from.reportsOnlyRole() {
+		st.Role = cmp.Or(strings.ToLower(st.Role), topology.Follower)
+	}
+	st.Role = cmp.Or(st.Role, topology.RoleOf(st.ID, st.Leader))
+	switch {
+	case topology.Leads(st.Role):
+		st.Leader = cmp.Or(st.Leader, st.ID)
+		s.leads = st
+	case st.ID == s.leads.ID:
+		s.leads = sut.Status{} // the leader has stepped down
+	case st.Term != 0 && s.leads.Term != 0 && st.Term != s.leads.Term:
+		// The leader of one term says nothing about the leader of another term.
+	case st.Role == topology.Follower && st.Leader == "" && s.spec.followersReportOnlyRole(from),
+		st.Role != topology.Candidate && from.reportsOnlyRole():
+		st.Leader, st.Term = s.leads.Leader, cmp.Or(st.Term, s.leads.Term)
+	}
+	return st
+}
+
+// reportsOnlyRole reports whether the status request gives the role of a node, but not the leader.
+func (s *statusSpec) reportsOnlyRole() bool {
+	return s != nil && s.Leader.Template == nil && s.Role.Template != nil
+}
+
+// probeKey is written once, before the clients start, if nodes do not report their status.
+const probeKey = "raftcheck_ready"
+
+// probe reads the probe key, and writes it if the node has never returned it.
+func (s *System) probe(ctx context.Context, n sut.Node) error {
+	var kv sut.KV
+	if s.spec.Program != nil {
+		kv = s.programClient(s.statusClient(n))
+	} else {
+		kv = s.requestClient(n)
+		defer kv.Close()
+	}
+	v, err := kv.Get(ctx, probeKey)
+	if err != nil {
+		return s.allowRefusal(err)
+	}
+	s.mu.Lock()
+	if v.Present {
+		s.ready[n.ID] = true
+	}
+	ready := s.ready[n.ID]
+	s.mu.Unlock()
+	if ready {
+		return nil
+	}
+	if err := kv.Put(ctx, probeKey, "1"); err != nil {
+		return err
+	}
+	return errors.New("it does not return the probe value yet")
+}
+
+// allowRefusal ignores a refused read if only the leader serves clients and another node is ready.
+func (s *System) allowRefusal(err error) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	_, unanswered := errors.AsType[unprepared](err)
+	if _, unreachable := errors.AsType[*net.OpError](err); unreachable || unanswered ||
+		s.spec.Serves != onlyLeader || !sut.Definite(err) || sut.IsOwn(err) || len(s.ready) == 0 {
+		return err
+	}
+	return nil
+}
+
+// statusClient returns the program that reports the status of n. The program keeps running between
+// calls.
+func (s *System) statusClient(n sut.Node) *programConn {
+	fresh := s.program(n)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.statusClients[n.ID] == nil {
+		s.statusClients[n.ID] = fresh
+	}
+	return s.statusClients[n.ID]
+}

@@ -1,0 +1,46 @@
+package capability
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+// maxOfKind is the largest number of nodes of one kind.
+const maxOfKind = 32
+
+// kindName matches the names that can be part of a target, as in kill:target=one-gateway.
+var kindName = regexp.MustCompile(`^[a-z][a-z0-9_-]*$`)
+
+// CheckKinds returns all mistakes in the kinds of a system. locate adds to a mistake where it is:
+// in the kind with an index, under a key of a system's file. The key may be empty.
+func CheckKinds(kinds []sut.Kind, locate func(index int, key string, err error) error) error {
+	var errs []error
+	serves := slices.ContainsFunc(kinds, func(k sut.Kind) bool { return k.Serves })
+	for i, k := range kinds {
+		add := func(bad bool, key, format string, args ...any) {
+			if bad {
+				errs = append(errs, locate(i, key, fmt.Errorf(format, args...)))
+			}
+		}
+		add(!kindName.MatchString(k.Name), "name",
+			"%q: want a name such as gateway: a lower-case letter, then also digits, - and _", k.Name)
+		add(slices.ContainsFunc(kinds[:i], func(o sut.Kind) bool { return o.Name == k.Name }), "name",
+			"two kinds have the name %q", k.Name)
+		add(k.Count < 1 || k.Count > maxOfKind, "count", "want a count of 1 to %d nodes", maxOfKind)
+		add(k.Needed < 0 || k.Needed > k.Count && k.Count > 0, "needed",
+			"%d nodes are needed, but the kind has %d", k.Needed, k.Count)
+		add(i == 0 && !k.Votes || i > 0 && k.Votes && kinds[0].Votes && !kinds[i-1].Votes, "votes",
+			"the list must begin with the kinds that vote")
+		add(i == 0 && !serves, "serves", "at least one kind must serve clients")
+		builds := slices.DeleteFunc([]string{k.Source.Image, k.Source.Binary, k.Source.Dockerfile},
+			func(name string) bool { return name == "" })
+		add(len(builds) > 1, "", "image, binary, dockerfile: set at most one of them")
+		add(i == 0 && len(builds) > 0, "", "the first kind runs the build under test: "+
+			"set its image, binary or dockerfile for the whole system")
+	}
+	return errors.Join(errs...)
+}
