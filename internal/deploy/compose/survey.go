@@ -1,104 +1,151 @@
 package compose
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"fmt"
-	"maps"
+	"os"
+	"path"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/compose-spec/compose-go/v2/cli"
 	"github.com/compose-spec/compose-go/v2/types"
 )
 
-// Survey is what a Compose file suggests about its cluster.
-type Survey struct {
-	// Nodes is the largest group of services that have the same image or build, and no profile.
-	// Others are the remaining services that have no profile and can be started.
-	Nodes, Others []string
-	// Ports has the first port that each node publishes or exposes; 0 for none.
-	Ports []int
-	// Data is the path of the first node's first writable volume or directory, or empty.
-	Data string
-	// Refused says what cannot be honoured in the nodes; it is nil if everything can.
+// Outline is what Compose files say about the purpose of a service, even if it cannot be started.
+type Outline struct {
+	Name string
+	// Names has all names and fixed addresses of the service.
+	Names []string
+	// Program is the image without its tag, or identifies the build if Builds is set.
+	Program    string
+	Builds     bool
+	Replicas   int
+	HasProfile bool
+	// Args are the entry point and the command.
+	Args []string
+	// Env may have secrets, and so may Config, the text of the small files that are mounted.
+	Env                 map[string]string
+	Config              string
+	WorkDir, HealthTest string
+	// Ports are the TCP ports in the container that are published or exposed.
+	Ports       []int
+	Directories []Directory
+	// Needs are the services that it depends on. Awaited says that a service waits for its end.
+	Needs   []string
+	Awaited bool
+	// Refused says what a run cannot honour; it is nil if a run can honour everything.
 	Refused error
 }
 
-// Examine guesses which services of a file are the nodes.
-func Examine(ctx context.Context, file string) (s Survey, err error) {
-	p, err := load(ctx, []string{file}, nil)
+// Directory is a writable volume or directory of the host, mounted at Path.
+type Directory struct {
+	Source, Path string
+	// HasSources says that it contains the Compose file or the context of the service's build.
+	HasSources bool
+}
+
+// WithOverride returns file, followed by the override file that Compose merges into it, if any.
+func WithOverride(file string) []string {
+	if slices.Contains(cli.DefaultFileNames, filepath.Base(file)) {
+		for _, name := range cli.DefaultOverrideFileNames {
+			override := filepath.Join(filepath.Dir(file), name)
+			if _, err := os.Stat(override); err == nil {
+				return []string{file, override}
+			}
+		}
+	}
+	return []string{file}
+}
+
+// Survey returns the outlines of all services in files, ordered by name.
+func Survey(ctx context.Context, files []string) (all []Outline, err error) {
+	p, err := load(ctx, files, nil)
 	if err != nil {
-		return s, err
+		return nil, err
 	}
-	groups := map[string][]string{}
+	if resolved, err := p.WithServicesEnvironmentResolved(true); err == nil {
+		p = resolved // a missing env_file matters only to a run
+	}
 	for _, name := range p.ServiceNames() {
-		service := p.Services[name]
-		if len(service.Profiles) > 0 {
-			continue
-		}
-		s.Others = append(s.Others, name)
-		program := service.Image
-		if b := service.Build; b != nil {
-			program = strings.Join([]string{b.Context, b.Dockerfile, b.Target}, "\n")
-		}
-		groups[program] = append(groups[program], name)
+		all = append(all, outlineOf(p, p.Services[name]))
 	}
-	for _, program := range slices.Sorted(maps.Keys(groups)) {
-		if len(groups[program]) > len(s.Nodes) {
-			s.Nodes = groups[program]
-		}
-	}
-	if len(s.Nodes) == 0 {
-		return s, errors.New("it has no service without a profile")
-	}
-	s.Nodes = withoutJobs(p, s.Nodes)
-	s.Others = slices.DeleteFunc(s.Others, func(n string) bool {
-		return slices.Contains(s.Nodes, n) || refusals(p.Services[n]) != nil
-	})
-	for _, name := range s.Nodes {
-		s.Ports = append(s.Ports, firstPort(p.Services[name]))
-		if err := refusals(p.Services[name]); err != nil && s.Refused == nil {
-			s.Refused = fmt.Errorf("service %s: %w", name, err)
-		}
-	}
-	s.Data = likelyData(p.Services[s.Nodes[0]])
-	return s, nil
+	return all, nil
 }
 
-// withoutJobs removes the services that have neither a port nor a volume, if most services have. A
-// job that forms the cluster often has the image of the nodes.
-func withoutJobs(p *types.Project, names []string) []string {
-	nodes := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return firstPort(p.Services[name]) == 0 && len(p.Services[name].Volumes) == 0
-	})
-	if 2*len(nodes) > len(names) {
-		return nodes
+func outlineOf(p *types.Project, s types.ServiceConfig) Outline {
+	o := Outline{Name: s.Name, Builds: s.Build != nil, Program: programOf(s),
+		Replicas:   len(replicasOf(s)),
+		HasProfile: len(s.Profiles) > 0, Args: slices.Concat(s.Entrypoint, s.Command),
+		Env: s.Environment.ToMapping(), WorkDir: s.WorkingDir, Ports: portsOf(s),
+		Needs: s.GetDependencies(), Refused: refusals(s)}
+	for _, r := range replicasOf(s) {
+		names, addrs := namesOf(p, r)
+		for _, a := range addrs {
+			names = append(names, a.String())
+		}
+		o.Names = append(o.Names, names...)
 	}
-	return names
-}
-
-func firstPort(s types.ServiceConfig) (port int) {
-	if len(s.Ports) > 0 {
-		return int(s.Ports[0].Target)
+	if s.HealthCheck != nil {
+		o.HealthTest = strings.Join(s.HealthCheck.Test, " ")
 	}
-	if len(s.Expose) > 0 {
-		_, _ = fmt.Sscan(strings.Split(s.Expose[0], "/")[0], &port) // a range gives no port
+	for _, other := range p.Services {
+		o.Awaited = o.Awaited ||
+			other.DependsOn[s.Name].Condition == types.ServiceConditionCompletedSuccessfully
 	}
-	return port
-}
-
-// likelyData returns the path of a service's writable volume or directory, preferably a path that
-// contains the word data.
-func likelyData(s types.ServiceConfig) (path string) {
+	for _, c := range s.Configs {
+		o.Config += p.Configs[c.Source].Content + smallText(p.Configs[c.Source].File)
+	}
 	for _, v := range s.Volumes {
-		if v.ReadOnly || v.Type == types.VolumeTypeTmpfs || isFile(v.Source) {
-			continue
+		isBind := v.Type == types.VolumeTypeBind
+		contains := func(dir string) bool { return isBind && strings.HasPrefix(dir+"/", v.Source+"/") }
+		switch info, err := os.Stat(v.Source); {
+		case isBind && (err == nil && !info.IsDir() || err != nil && path.Ext(v.Target) != ""):
+			o.Config += smallText(v.Source)
+		case !v.ReadOnly && v.Type != types.VolumeTypeTmpfs:
+			o.Directories = append(o.Directories, Directory{Source: v.Source, Path: path.Clean(v.Target),
+				HasSources: contains(p.WorkingDir) || o.Builds && contains(s.Build.Context)})
 		}
-		if strings.Contains(v.Target, "data") {
-			return v.Target
-		}
-		path = cmp.Or(path, v.Target)
 	}
-	return path
+	return o
+}
+
+func programOf(s types.ServiceConfig) string {
+	if b := s.Build; b != nil {
+		return strings.Join([]string{b.Context, b.Dockerfile, b.Target}, " ")
+	}
+	dir, name := path.Split(s.Image)
+	if i := strings.IndexAny(name, ":@"); i >= 0 {
+		name = name[:i]
+	}
+	return dir + name
+}
+
+func portsOf(s types.ServiceConfig) (ports []int) {
+	add := func(port int) {
+		if !slices.Contains(ports, port) {
+			ports = append(ports, port)
+		}
+	}
+	for _, p := range s.Ports {
+		if p.Protocol != "udp" {
+			add(int(p.Target))
+		}
+	}
+	for _, exposed := range s.Expose {
+		if port, err := strconv.Atoi(strings.TrimSuffix(exposed, "/tcp")); err == nil {
+			add(port)
+		}
+	}
+	return ports
+}
+
+// smallText returns the lines of a file that is small enough to be a configuration, or "".
+func smallText(file string) string {
+	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() || info.Size() > 128<<10 {
+		return ""
+	}
+	text, _ := os.ReadFile(file) // a run reports a file that it cannot read
+	return string(text) + "\n"
 }

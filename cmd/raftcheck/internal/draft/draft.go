@@ -17,6 +17,7 @@ import (
 	"strings"
 	"text/template"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/internal/deploy/compose"
 	"github.com/raftcheck/raftcheck/internal/document"
 )
@@ -29,7 +30,9 @@ type draft struct {
 	Name string
 	// Key is the key of the file that takes Source: compose, dockerfile, image or binary.
 	Key, Source string
-	compose.Survey
+	// Files are the Compose files.
+	Files []string
+	cluster
 }
 
 // Write writes a system's file for source, which is a path or the name of an image. Paths in the
@@ -40,8 +43,10 @@ func Write(ctx context.Context, w io.Writer, source string) error {
 		return err
 	}
 	t, err := template.New("").Delims("<<", ">>").Funcs(template.FuncMap{
-		"quote": quote, "list": list, "port": port,
-		"line": func(err error) string { return strings.Join(strings.Fields(err.Error()), " ") },
+		"quote": quote, "list": list,
+		"line": func(text string) string {
+			return terminal.Sanitize(strings.Join(strings.Fields(text), " "))
+		},
 	}).Parse(layout)
 	if err != nil {
 		return err
@@ -92,8 +97,12 @@ func examine(ctx context.Context, source string) (d draft, err error) {
 	if fromLine.MatchString(text) && !strings.Contains(filepath.Ext(source), "ml") {
 		return d, nil
 	}
-	d.Key = "compose"
-	if d.Survey, err = compose.Examine(ctx, source); err != nil {
+	d.Key, d.Files = "compose", compose.WithOverride(source)
+	outlines, err := compose.Survey(ctx, d.Files)
+	if err == nil {
+		d.cluster, err = guessCluster(outlines)
+	}
+	if err != nil {
 		return d, fmt.Errorf("read %s as a Compose file: %w", source, err)
 	}
 	return d, nil
@@ -138,17 +147,4 @@ func list(names []string) string {
 		quoted = append(quoted, quote(name))
 	}
 	return "[" + strings.Join(quoted, ", ") + "]"
-}
-
-// port returns the value of the key port, or "" if no node has a port. A node without a port is
-// taken to have the same port as the others.
-func port(ports []int) string {
-	known := slices.DeleteFunc(slices.Clone(ports), func(p int) bool { return p == 0 })
-	switch {
-	case len(known) == 0:
-		return ""
-	case len(known) < len(ports) || slices.Min(known) == slices.Max(known):
-		return fmt.Sprint(known[0])
-	}
-	return strings.ReplaceAll(fmt.Sprint(known), " ", ", ")
 }

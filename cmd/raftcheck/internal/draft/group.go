@@ -1,0 +1,139 @@
+package draft
+
+import (
+	"path"
+	"slices"
+	"strings"
+)
+
+// group is a set of services that seem to do the same work. It is never empty.
+type group []*service
+
+// groupsOf divides services into groups: first the services that differ only by a number, and then
+// the groups that belong together under different names.
+func groupsOf(all []*service) (groups []group) {
+	for _, s := range all {
+		groups = append(groups, group{s})
+	}
+	for _, belong := range []func(a, b group) bool{areNumbered, areEquals} {
+		for i := 0; i < len(groups); i++ {
+			for j := i + 1; j < len(groups); j++ {
+				if groups[i][0].Awaited == groups[j][0].Awaited && belong(groups[i], groups[j]) {
+					groups[i] = slices.Concat(groups[i], groups[j])
+					groups, j = slices.Delete(groups, j, j+1), i
+				}
+			}
+		}
+	}
+	for _, g := range groups {
+		sortNodes(g)
+	}
+	return groups
+}
+
+func areNumbered(a, b group) bool {
+	x, y := a[0], b[0]
+	return x.role == y.role && slices.Equal(wordsOf(x.Name), wordsOf(y.Name)) &&
+		(x.Program == y.Program || x.Builds && y.Builds)
+}
+
+// areEquals reports whether two groups run the same program in the same way, as a node that forms a
+// cluster and the nodes that join it do.
+func areEquals(a, b group) bool {
+	const distinct = learnerWords + " " + outerWords + " " + toolWords
+	x, y := a[0], b[0]
+	if x.Program != y.Program || distinct.find(x.label()) != distinct.find(y.label()) ||
+		a.isJobOf(b) || b.isJobOf(a) {
+		return false
+	}
+	if x.role != y.role { // the first node may keep the command of the image
+		return x.stem == y.stem && (len(a) == 1 && x.role == "" || len(b) == 1 && y.role == "")
+	}
+	return x.stem == y.stem || min(a.size(), b.size()) == 1 || a.mentions(b) && b.mentions(a)
+}
+
+// label returns the words that say what a service is.
+func (s *service) label() string { return s.Name + " " + s.role }
+
+// isJobOf reports whether g is a single service that seems to prepare other, and then to end.
+func (g group) isJobOf(other group) bool {
+	s := g[0]
+	return g.size() == 1 && len(s.Ports) == 0 && !other.mentions(g) &&
+		(g.uses(other) || other.uses(g)) && !number.MatchString(s.Name) &&
+		(jobWords.in(s.Name) || s.role != other[0].role && jobWords.in(strings.Join(
+			slices.DeleteFunc(slices.Clone(s.Args), func(a string) bool {
+				return strings.HasPrefix(a, "-")
+			}), " ")))
+}
+
+// size returns the number of containers.
+func (g group) size() (n int) {
+	for _, s := range g {
+		n += s.Replicas
+	}
+	return n
+}
+
+func (g group) names() (names []string) {
+	for _, s := range g {
+		names = append(names, s.Name)
+	}
+	return names
+}
+
+func (g group) mentions(other group) bool { return g.relates(other, (*service).mentions) }
+
+func (g group) uses(other group) bool { return g.relates(other, (*service).uses) }
+
+// relates reports whether a service of g has a relation to a service of other.
+func (g group) relates(other group, relation func(a, b *service) bool) bool {
+	return slices.ContainsFunc(g, func(a *service) bool {
+		return slices.ContainsFunc(other, func(b *service) bool { return relation(a, b) })
+	})
+}
+
+// standsOn reports whether g uses other, and other does not use g.
+func (g group) standsOn(other group) bool { return g.uses(other) && !other.uses(g) }
+
+// sharesOrigin reports whether two groups have the same program, or images of the same publisher.
+func (g group) sharesOrigin(other group) bool {
+	a, b := g[0], other[0]
+	return a.Program == b.Program || a.Builds && b.Builds ||
+		path.Dir(a.Program) == path.Dir(b.Program) && path.Dir(a.Program) != "."
+}
+
+// raftSetting returns the key of a setting that is about consensus, or "".
+func (g group) raftSetting() string {
+	for _, s := range g {
+		for _, set := range s.settings {
+			if vocabulary("raft quorum election peer").in(set.key) {
+				return set.key
+			}
+		}
+	}
+	return ""
+}
+
+// voteScore weighs the signs that g is the Raft group among all, and returns the signs in favour.
+func (g group) voteScore(all []group) (score int, reasons []string) {
+	add := func(holds bool, weight int, reason string) {
+		if holds {
+			score += weight
+		}
+		if holds && reason != "" {
+			reasons = append(reasons, reason)
+		}
+	}
+	label := g[0].label()
+	add(g.size() > 1, 5, "they run the same program in the same way")
+	add(g.size() > 2, 1+g.size()%2, "")
+	add(g.mentions(g), 2, "they name each other")
+	add(voterWords.in(label), 3, "the name or command has the word "+voterWords.find(label))
+	add(g.raftSetting() != "", 2, "they have the setting "+g.raftSetting())
+	add(slices.ContainsFunc(all, func(o group) bool { return o.size() > 1 && o.standsOn(g) }), 3,
+		"other nodes depend on them")
+	add(len(g[0].Directories) > 0, 1, "")
+	add(learnerWords.in(label) || outerWords.in(g[0].Name) || toolWords.in(g[0].Name), -4, "")
+	add(g[0].Awaited, -20, "")
+	return score, reasons
+}

@@ -1,0 +1,135 @@
+package draft
+
+import (
+	"cmp"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// forEachNode returns one value if the guesses for all nodes agree, or else a list. A node without
+// a guess gets the guess for the first node that has a guess.
+func forEachNode(g group, guessFor func(*service) guess) guess {
+	var all []guess
+	for _, s := range g {
+		all = append(all, guessFor(s))
+	}
+	first := cmp.Or(all...)
+	if !slices.ContainsFunc(all, func(o guess) bool { return cmp.Or(o, first).Value != first.Value }) {
+		return first
+	}
+	var values []string
+	for i, s := range g {
+		values = append(values, slices.Repeat([]string{cmp.Or(all[i], first).Value}, s.Replicas)...)
+	}
+	return guess{"[" + strings.Join(values, ", ") + "]", first.Reason}
+}
+
+// ballot adds up the signs for and against values.
+type ballot struct {
+	values []guess // with the reason of the first sign in favour
+	scores map[string]int
+}
+
+func (b *ballot) add(value string, weight int, reason string) {
+	if b.scores == nil {
+		b.scores = map[string]int{}
+	}
+	if b.scores[value] += weight; weight > 0 {
+		b.values = append(b.values, guess{value, reason})
+	}
+}
+
+// winner returns the first value with the highest score, if that score is positive.
+func (b *ballot) winner() (best guess) {
+	for _, g := range b.values {
+		if b.scores[g.Value] > b.scores[best.Value] {
+			best = g
+		}
+	}
+	return best
+}
+
+const (
+	dataWords  vocabulary = "data datadir storage store db dbpath state wal raft persistence"
+	otherFiles vocabulary = "conf config configuration etc cert certificate tls ssl secret script " +
+		"src plugin backup bin"
+)
+
+// guessData guesses the directory in which a node keeps its data.
+func guessData(s *service) guess {
+	var b ballot
+	for _, set := range s.settings {
+		dir := path.Clean(set.value)
+		isDir := vocabulary("dir datadir directory path").in(set.key)
+		if !path.IsAbs(dir) && isDir && set.value != "" {
+			dir = path.Join(s.WorkDir, dir)
+		}
+		if !path.IsAbs(dir) || !plain.MatchString(dir) || dir == "/" || otherFiles.in(set.key+" "+dir) ||
+			!dataWords.in(set.key) && (!isDir || !dataWords.in(dir)) {
+			continue
+		}
+		if path.Ext(dir) != "" && !isDir {
+			continue
+		}
+		for _, d := range s.Directories {
+			if strings.HasPrefix(dir, d.Path+"/") && !d.HasSources {
+				dir = d.Path
+			}
+		}
+		b.add(quote(dir), 4, "the setting "+set.key+" points there")
+	}
+	for _, d := range s.Directories {
+		const reason = "a volume is mounted there, though no setting says that the store uses it"
+		switch label := path.Base(d.Source) + " " + d.Path; {
+		case d.HasSources, (otherFiles + " log").in(path.Base(d.Path)) && !dataWords.in(
+			path.Base(d.Path)):
+		case dataWords.in(label):
+			b.add(quote(d.Path), 3, reason)
+		case !otherFiles.in(label):
+			b.add(quote(d.Path), 1, reason)
+		}
+	}
+	return b.winner()
+}
+
+const (
+	clientWords vocabulary = "client http api rest"
+	otherPorts  vocabulary = "raft peer cluster gossip join metrics debug pprof monitor admin " +
+		"internal controller quorum election jmx peering"
+)
+
+var portNumber = regexp.MustCompile(`(?:^|:)(\d{2,5})(?:$|[/,\s])`)
+
+// guessPort guesses the port on which a node serves.
+func guessPort(s *service) guess {
+	var b ballot
+	for _, set := range s.settings {
+		m := portNumber.FindStringSubmatch(set.value)
+		if m == nil || !vocabulary("port addr address listen listener bind url http").in(set.key) {
+			continue
+		}
+		port, err := strconv.ParseUint(m[1], 10, 16)
+		if err != nil || port == 0 {
+			continue
+		}
+		value, reason := strconv.Itoa(int(port)), "the setting "+set.key+" has it"
+		switch {
+		case clientWords.in(set.key):
+			b.add(value, 2, reason)
+		case otherPorts.in(set.key):
+			b.add(value, -1, "")
+		case vocabulary("port listen listener bind").in(set.key):
+			b.add(value, 1, reason)
+		}
+	}
+	for _, port := range s.Ports {
+		b.add(strconv.Itoa(port), 4, "the service publishes or exposes it")
+	}
+	if m := portNumber.FindStringSubmatch(s.HealthTest); m != nil && b.winner().Value == "" {
+		return guess{m[1], "the health check uses it"}
+	}
+	return b.winner()
+}
