@@ -33,8 +33,8 @@ type agenda struct {
 	times timing.Faults
 	// progressed is when a fault that took effect was last injected or healed.
 	progressed time.Duration
-	// tested is the set of faults that have been in effect. deposed says that such a fault has deposed
-	// the leader; deposes reports whether a step deposes the leader.
+	// tested has the [planned.trial] of the steps that have been in effect. deposed says that such a
+	// step has deposed the leader; deposes reports whether a step deposes the leader.
 	tested  map[string]bool
 	deposed bool
 	deposes func(Step) bool
@@ -71,6 +71,15 @@ type planned struct {
 	injected, installed bool
 	// deposes: another leader must be elected because of it.
 	deposes bool
+}
+
+// trial says what p tests: its fault, and the kind of node if it is aimed at a kind. A late plan
+// must not leave out the kill of a voter because a gateway was killed, nor the other way round.
+func (p *planned) trial() string {
+	if name := p.step.Target.kindName(); name != "" {
+		return p.step.Fault + " " + name
+	}
+	return p.step.Fault
 }
 
 // add plans a step from at to until.
@@ -177,9 +186,9 @@ func (a *agenda) isTooLate(p *planned, now time.Duration) bool {
 		return true
 	}
 	if p.fault.when == inTurn { // such a step is retried only if the run would lack its fault
-		return p.again && a.tested[p.step.Fault]
+		return p.again && a.tested[p.trial()]
 	}
-	return a.isHurried(p, now) && a.tested[p.step.Fault] && (a.deposed || !p.deposes)
+	return a.isHurried(p, now) && a.tested[p.trial()] && (a.deposed || !p.deposes)
 }
 
 // isStalled reports whether times.Stall applies to p now. While p waits for another
@@ -254,7 +263,7 @@ func (a *agenda) ended(v Value, now time.Duration, retry bool) {
 			p.at = max(p.until, now+min(minDuration, p.step.For/2))
 		}
 		if p.installed = v.Outcome == Installed; p.installed {
-			a.tested[p.step.Fault], a.progressed = true, now
+			a.tested[p.trial()], a.progressed = true, now
 			a.deposed = a.deposed || p.deposes
 		}
 		return
@@ -269,7 +278,7 @@ func (a *agenda) ended(v Value, now time.Duration, retry bool) {
 	switch {
 	case v.Outcome == Indeterminate:
 		p.at = now + tryPause
-	case !a.tested[p.step.Fault]:
+	case !a.tested[p.trial()]:
 		p.heal, p.at, p.until = false, now, now+p.step.For
 	default:
 		return

@@ -50,7 +50,7 @@ type Admin interface {
 	Transfer(ctx context.Context, via, to sut.NodeID) error
 }
 
-// ids lists the members in order.
+// ids lists the voting members in order.
 func (e *Env) ids() []sut.NodeID { return e.members.list(e) }
 
 // all lists all nodes in order, members or not.
@@ -167,7 +167,7 @@ func (e *Env) currentLeader(ctx context.Context) sut.NodeID {
 // members that have the roles of its target now. If the step says which nodes an earlier run chose,
 // resolve returns the same nodes.
 func (e *Env) resolve(ctx context.Context, c *chooser) (nodes []sut.NodeID, err error) {
-	_ = e.StartExited(ctx, e.ids()) // a node that does not start again is reported through its exit
+	_ = e.StartExited(ctx, e.present()) // a node that does not start is reported through its exit
 	t := c.step.Target
 	defer func() { e.focus.follow(c.step, nodes) }()
 	if role, names, named := strings.Cut(string(t), "="); named {
@@ -177,7 +177,7 @@ func (e *Env) resolve(ctx context.Context, c *chooser) (nodes []sut.NodeID, err 
 	for name := range strings.SplitSeq(string(t), "+") {
 		switch part := Target(name); {
 		case part == All:
-			nodes = append(nodes, e.ids()...)
+			nodes = append(nodes, e.present()...)
 		case isRole(part):
 			drawn = append(drawn, part)
 		case slices.Contains(e.all(), sut.NodeID(name)):
@@ -205,15 +205,18 @@ func (e *Env) resolve(ctx context.Context, c *chooser) (nodes []sut.NodeID, err 
 	return append(nodes, without(chosen, nodes)...), err
 }
 
-// withRole finds the members that have a role.
+// withRole finds the nodes that have a role.
 func (e *Env) withRole(ctx context.Context, t Target, rng *rand.Rand) ([]sut.NodeID, error) {
+	if t.kindName() != "" {
+		return e.resolveKind(t, rng)
+	}
 	ids := e.ids()
-	few := topology.Minority(len(ids))
+	few := e.expendable(len(ids))
 	switch t {
 	case Minority:
 		return draw(ids, few, rng, t)
-	case Majority:
-		return draw(ids, few+1, rng, t) // the fewest nodes that leave the others no majority
+	case Majority: // the fewest nodes that leave the others no majority
+		return draw(ids, topology.Minority(len(ids))+1, rng, t)
 	case subject, third, others:
 		return e.aroundSubject(ctx, t, rng)
 	}
@@ -235,6 +238,15 @@ func (e *Env) withRole(ctx context.Context, t Target, rng *rand.Rand) ([]sut.Nod
 		return draw(ids, few, rng, t)
 	}
 	return e.drawMemberExcept(rng, t, leader)
+}
+
+// expendable returns how many of its voters the cluster can lose. With several Raft groups, any two
+// voters may be the majority of a group.
+func (e *Env) expendable(voters int) int {
+	if e.topology().Sharded {
+		return min(topology.Minority(voters), 1)
+	}
+	return topology.Minority(voters)
 }
 
 // StartExited starts the nodes of ids that have exited although no fault stops them. A process may,
@@ -283,7 +295,7 @@ func (t Target) exactly(ids []sut.NodeID) Target {
 }
 
 // isRole reports whether t is a role that can have other nodes each time it is resolved.
-func isRole(t Target) bool { return t != All && slices.Contains(roles(), t) }
+func isRole(t Target) bool { return t != All && t.isAnyRole() }
 
 // draw returns n random nodes of ids, sorted by name.
 func draw(ids []sut.NodeID, n int, rng *rand.Rand, t Target) ([]sut.NodeID, error) {

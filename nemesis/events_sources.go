@@ -66,13 +66,13 @@ func (e *Env) listen(ctx context.Context, names ...string) (source, error) {
 		sources = append(sources, func(ctx context.Context) (Event, bool) { return next(ctx, heard) })
 	}
 	if len(polled) > 0 {
-		r := &poller{env: e, names: polled}
+		r, asked := &poller{env: e, names: polled}, without(e.all(), e.nonVoters())
 		if len(sources) == 0 { // other events must not wait for a node that hangs
-			r.before, _ = gather(e.all(), func(id sut.NodeID) (nodeView, error) { // skip silent nodes
+			r.before, _ = gather(asked, func(id sut.NodeID) (nodeView, error) { // skip silent nodes
 				return r.ask(ctx, id)
 			})
 		}
-		for _, id := range e.all() {
+		for _, id := range asked {
 			sources = append(sources, func(ctx context.Context) (Event, bool) { return r.follow(ctx, id) })
 		}
 	}

@@ -76,7 +76,7 @@ func (n *Nemesis) Drive(in io.Reader, out io.Writer) {
 			x.say(answer{Error: "read the commands: " + err.Error()})
 		}
 	}()
-	x.say(answer{State: "ready", Nodes: n.env.ids()})
+	x.say(answer{State: "ready", Nodes: n.env.present()})
 }
 
 func (x *external) say(a answer) {
@@ -133,6 +133,9 @@ func (n *Nemesis) command(line []byte, now time.Duration) error {
 	}
 	step, err := c.step(n.catalog, len(n.external.steps)+1, n.external.max)
 	if err != nil {
+		return err
+	}
+	if err := checkKinds(n.catalog.named(step.Fault), step.Target, n.env.System); err != nil {
 		return err
 	}
 	f, err := n.add(step)

@@ -26,7 +26,8 @@ import (
 // Target is a role or the name of a node. It is resolved when the fault is injected.
 type Target string
 
-// The roles. Any other Target is the name of a node.
+// The roles, of which only All includes nodes that do not vote. Any other Target is the name of a
+// node, or stands for nodes of a [sut.Kind], as "one-gateway" and "all-gateway" do.
 const (
 	Leader   Target = "leader"
 	Follower Target = "follower" // a node that is not the leader
@@ -45,6 +46,9 @@ func roles() []Target {
 		subject, third, others}
 }
 
+// isAnyRole reports whether t is a role, or is aimed at a kind of node.
+func (t Target) isAnyRole() bool { return slices.Contains(roles(), t) || t.kindName() != "" }
+
 // exists reports whether t names only roles and nodes from n1 to n<nodes>. A role
 // that lists its nodes, "leader=n3", was resolved in an earlier run and is not checked here.
 func (t Target) exists(nodes int) bool {
@@ -53,7 +57,7 @@ func (t Target) exists(nodes int) bool {
 	}
 	for name := range strings.SplitSeq(string(t), "+") {
 		n := numberOf(name)
-		if (n <= 0 || n > nodes) && Target(name) != Struck && !slices.Contains(roles(), Target(name)) {
+		if (n <= 0 || n > nodes) && Target(name) != Struck && !Target(name).isAnyRole() {
 			return false
 		}
 	}
@@ -109,6 +113,10 @@ type fault struct {
 	// targets is the result of Targets; min is the smallest size of the cluster, 0 for one node.
 	targets []Target
 	min     int
+	// requires is what the nodes of the target must have, see [fault.requirement].
+	requires trait
+	// prefersVoters: drawn plans do not aim the fault at kinds of node.
+	prefersVoters bool
 	// needs lists the capabilities that the machine must have, by their names in package wire.
 	needs []string
 	// lacks returns a feature that the fault needs and the system does not have, or "". nil means that

@@ -45,7 +45,7 @@ func checkCustom(f Fault) error {
 			return wrong("%q is reserved; choose another name or family", name)
 		}
 	}
-	unusable := func(t Target) bool { return !slices.Contains(roles(), t) && !isNode(string(t)) }
+	unusable := func(t Target) bool { return !t.isAnyRole() && !isNode(string(t)) }
 	if len(f.Targets()) == 0 || slices.ContainsFunc(f.Targets(), unusable) {
 		return wrong("its targets are %q; want one or more of %s", f.Targets(), joinTargets(roles()))
 	}

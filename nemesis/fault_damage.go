@@ -40,7 +40,7 @@ func damage(do fileDamager) injector {
 		_ diskCounts,
 	) (Effect, error) {
 		step := c.step
-		if len(nodes) > topology.Minority(len(env.ids())) {
+		if len(without(nodes, env.nonVoters())) > topology.Minority(len(env.ids())) {
 			return Effect{}, Skip("damage to %d nodes would leave no majority", len(nodes))
 		}
 		alone := dropPackets(linksAround(env.all(), nodes))
@@ -120,7 +120,8 @@ func (files copies) replace(
 func swap(
 	take func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (copies, error),
 ) injector {
-	return aimed(func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
+	return aimedAt(keepsData, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
+	) (Effect, error) {
 		files, err := take(ctx, env, c, nodes)
 		if err != nil {
 			return Effect{}, asSkip(err)
@@ -149,11 +150,15 @@ func backup(s *settings) injector {
 	})
 }
 
-// copyOtherMember copies the files of a member that is not among nodes.
+// copyOtherMember copies the files of a node of the same kind that is not among nodes.
 func copyOtherMember(
 	ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 ) (copies, error) {
-	others, err := env.reachable(without(env.ids(), nodes), impact{damaged: true})
+	peers := without(env.ofKind(env.topology().Kinds.Of(nodes[0]).Name), nodes)
+	if len(peers) == 0 {
+		return nil, Skip("there is no other node of the same kind as %s", nodes[0])
+	}
+	others, err := env.reachable(peers, impact{damaged: true})
 	if err != nil {
 		return nil, err
 	}

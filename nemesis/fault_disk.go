@@ -20,7 +20,7 @@ func disks() []fault {
 		name, doc string, harms history.Harms, configure func(*settings) injector, targets ...Target,
 	) fault {
 		return fault{name: "disk-" + name, family: "disk", doc: doc, harms: harms, targets: targets,
-			needs: []string{wire.BreakDisks}, configure: configure}
+			needs: []string{wire.BreakDisks}, requires: keepsData, configure: configure}
 	}
 	some := []Target{Leader, Follower, Minority}
 	most := []Target{Leader, Follower, Minority, All, All}
@@ -73,7 +73,8 @@ func disks() []fault {
 		mistake("foreign", "a node is started alone with the files of another member",
 			fixed(swap(copyOtherMember))),
 		disk("fsync", "fsync fails twice, a node that exits is started again, and then the power fails",
-			history.FailsDisk|history.LosesData, fixed(aimed(failSyncs)), All, Majority, Leader, Minority),
+			history.FailsDisk|history.LosesData, fixed(aimedAt(keepsData, failSyncs)),
+			All, Majority, Leader, Minority),
 	}
 }
 
@@ -89,7 +90,8 @@ type diskCounts map[sut.NodeID]cluster.DiskCounts
 func onDisks(h impact, do func(
 	ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID, before diskCounts,
 ) (Effect, error)) injector {
-	return aimed(func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
+	return aimedAt(keepsData, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
+	) (Effect, error) {
 		before, err := env.readDisks(ctx, nodes)
 		if err != nil {
 			return Effect{}, asSkip(err)

@@ -22,6 +22,7 @@ func diskPoints() []fault {
 	at := func(name, doc string, action diskpoint.Action, harms history.Harms, more ...Target) fault {
 		return fault{name: "disk-point-" + name, family: "disk", doc: doc, harms: harms,
 			targets: append([]Target{Leader, Follower}, more...), needs: []string{wire.BreakDisks},
+			requires: keepsData,
 			configure: func(s *settings) injector {
 				return atPoint(action, s.point(), action == diskpoint.Fail && s.restartsSurvivor())
 			}}

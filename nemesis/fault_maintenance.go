@@ -20,7 +20,7 @@ func maintenances() []fault {
 	return []fault{{name: "maintenance", family: "maintenance", harms: history.HarmsNothing,
 		doc: "the node repeatedly does maintenance work: it compacts, defragments, takes a snapshot " +
 			"or whatever its system defines",
-		targets: []Target{Leader, Follower, All}, lacks: lacksMaintenance,
+		targets: []Target{Leader, Follower, All}, lacks: lacksMaintenance, prefersVoters: true,
 		configure: func(s *settings) injector {
 			work, _ := s.text("work", "which work, as the system calls it")
 			r := rhythm{on: time.Millisecond, least: 20 * time.Millisecond}
@@ -50,6 +50,9 @@ func maintain(work string, r rhythm) strike {
 		admin, able := env.Admin.(Maintainer)
 		if !able {
 			return Effect{}, Skip("this run cannot start maintenance work on nodes")
+		}
+		if c.step.Target == All { // other nodes need not know the requests
+			nodes = without(nodes, env.nonVoters())
 		}
 		m := &maintenance{env: env, admin: admin, works: capability.Of(env.System).Maintenance,
 			on: r.on, pauses: []time.Duration{r.off}, failed: map[sut.NodeID]error{}}

@@ -125,7 +125,7 @@ func withMembers(inject injector) injector {
 
 // onMembers returns an injector that changes the members of its target.
 func onMembers(do strike) injector {
-	return withMembers(aimed(
+	return withMembers(aimedAt(votes,
 		func(ctx context.Context, env *Env, c *chooser, target []sut.NodeID) (Effect, error) {
 			if !subset(target, env.ids()) {
 				return Effect{}, Skip("%v is not a member", target)
@@ -166,7 +166,7 @@ func (e *Env) removeNewcomer(
 		now, leaving := e.ids(), newcomers
 		if !slices.Contains(now, newcomers[0]) {
 			leaving = nil
-			if len(now) > len(e.Cluster.Nodes()) { // another fault has replaced it
+			if len(now) > len(e.members.founders) { // another fault has replaced it
 				leaving = now[:1]
 			}
 		}

@@ -95,7 +95,7 @@ func (m memberMove) check(e *Env) error {
 		return skip{reason: m.name + " needs " + m.lacks(e.System), permanent: true}
 	case m.from == learning && len(t.Learners) == 0:
 		return Skip("there is no learner")
-	case m.from == outside && len(t.Voters)+len(t.Learners) == len(e.all()):
+	case m.from == outside && len(t.Voters)+len(t.Learners)+len(e.nonVoters()) == len(e.all()):
 		return Skip("all nodes are members")
 	case m.from == voting && len(t.Voters) <= 2:
 		// If a store applies changes when they are committed, the last voter may never learn of that.

@@ -25,6 +25,7 @@ func messageFaults() []fault {
 		return fault{name: "messages-" + name, family: "messages", harms: history.DisturbsMessages,
 			doc: "some messages between nodes " + doc, min: 2, targets: []Target{All, Leader, Follower},
 			needs: []string{wire.RelayMessages}, tentative: hasNoFraming,
+			prefersVoters: true, // the framing is that of Raft's messages
 			configure: func(s *settings) injector {
 				return degrade("", "messages", draw, messageSettings(s, keys), impactOf)
 			}}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -30,8 +31,12 @@ func partitions() []fault {
 		Leader, Leader, Follower)
 	oneway.configure = cutOneWay
 	clients := links("clients", "clients cannot reach the target, but the other nodes can", 0,
-		onTarget(func(*chooser) impact { return impact{noClients: true} }), Leader, Follower, Minority)
-	clients.majority = never
+		aimedAt(serves, cutClients), Leader, Follower, Minority)
+	clients.majority, clients.requires = never, serves
+	ofVoters := func(f fault) fault {
+		f.requires, f.prefersVoters = votes, true
+		return f
+	}
 	return []fault{
 		standard(leader, true),
 		standard(links("minority", "the leader is left with a minority", 5, isolate,
@@ -40,15 +45,13 @@ func partitions() []fault {
 			Minority), false),
 		links("majority", "the leader is left with a majority, without the others", 3, isolate,
 			FollowerMinority),
-		standard(links("ring", "every node sees a majority, and no two see the same one", 4,
-			cut(dropPackets, func(env *Env, c *chooser, _ []sut.NodeID) []link {
-				return majorityRing(shuffle(c, "ring", env.ids()))
-			}), All), false),
-		links("bridge", "two halves can talk to one node between them, but not to each other", 3,
+		standard(ofVoters(links("ring", "every node sees a majority, and no two see the same one", 4,
+			aimedAt(votes, cutRing), All)), false),
+		ofVoters(links("bridge", "two halves can talk to one node between them, but not to each other", 3,
 			cut(dropPackets, func(env *Env, c *chooser, target []sut.NodeID) []link {
 				rest := shuffle(c, "halves", without(env.ids(), target))
 				return linksAround(rest, rest[:len(rest)/2])
-			}), Leader, Follower),
+			}), Leader, Follower)),
 		standard(oneway, false),
 		links("data", "the target receives data from the others, but they get none from it; TCP "+
 			"acknowledgements pass", 2,
@@ -63,10 +66,59 @@ func partitions() []fault {
 	}
 }
 
-// isolate cuts the target off from all other nodes, members or not, both ways.
-var isolate = cut(dropPackets, func(env *Env, _ *chooser, target []sut.NodeID) []link {
-	return linksAround(env.all(), target)
+func cutClients(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
+	return env.inflict(ctx, c.step, nodes, forEach(nodes, impact{noClients: true}))
+}
+
+func cutRing(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
+	return env.inflict(ctx, c.step, nodes, dropPackets(majorityRing(shuffle(c, "ring", env.ids()))))
+}
+
+// isolate cuts the target off from all other nodes, members or not, both ways. Nodes that do not
+// vote may be on either side or reach both, unless that costs the service that the step must keep.
+var isolate = impacting(func(env *Env, c *chooser, target []sut.NodeID,
+) ([]sut.NodeID, impacts, error) {
+	placed := drawSides(env, c, target)
+	inside := slices.Concat(target, placed.Inside)
+	h := dropPackets(linksAround(without(env.all(), placed.Both), inside))
+	if env.checkMajority(c.step, h) != nil {
+		return target, dropPackets(linksAround(env.all(), target)), nil
+	}
+	return inside, h, nil
 })
+
+// sides says where the nodes that do not vote are during a partition. The nodes in neither list are
+// cut off from the target.
+type sides struct {
+	Inside []sut.NodeID `json:"with_target,omitempty"`
+	Both   []sut.NodeID `json:"reach_both,omitempty"`
+}
+
+// drawSides places the nodes that do not vote: clients find a deposed leader only through a gateway
+// that still reaches it. It moves no node if the target names nodes, or in a scenario, which needs
+// the other side to serve, and no node of the kind that the step is aimed at.
+func drawSides(env *Env, c *chooser, target []sut.NodeID) sides {
+	role, _, _ := strings.Cut(string(c.step.Target), "=")
+	free := without(without(env.nonVoters(), target), env.ofKind(Target(role).kindName()))
+	oneRole := isRole(Target(role)) && !strings.Contains(role, "+")
+	if len(free) == 0 || !oneRole || c.step.Scenario != "" {
+		return sides{}
+	}
+	drawn := choose(c, "sides", func(rng *rand.Rand) (s sides) {
+		for _, id := range free {
+			switch rng.IntN(3) {
+			case 0:
+				s.Inside = append(s.Inside, id)
+			case 1:
+				s.Both = append(s.Both, id)
+			}
+		}
+		return s
+	})
+	// A plan may list any node.
+	amongFree := func(ids []sut.NodeID) []sut.NodeID { return without(ids, without(ids, free)) }
+	return sides{amongFree(drawn.Inside), amongFree(drawn.Both)}
+}
 
 // cut returns an injector that drops packets on the links that pick returns for a target.
 func cut(

@@ -174,7 +174,7 @@ func revive(ctx context.Context, env *Env, id sut.NodeID) error {
 	late := poll(ctx, func() bool {
 		var st cluster.State
 		st, err = host.State(ctx)
-		absent := !env.topology().IsMember(id) || env.members.isLost(id) || env.members.isUnstarted(id)
+		absent := !env.belongs(id) || env.members.isLost(id) || env.members.isUnstarted(id)
 		switch {
 		case err != nil || st == cluster.Running || st == cluster.Gone && absent:
 			return true

@@ -17,7 +17,7 @@ func rollingRestart() fault {
 		doc:   "the nodes are restarted one after the other, as in an upgrade",
 		harms: history.RestartsProcess, majority: always,
 		targets: []Target{All}, needs: []string{wire.SignalProcesses},
-		configure: fixed(restartInTurn("restarted", func(cluster.Host) bool { return true }))}
+		configure: fixed(aimed(restartInTurn("restarted", func(cluster.Host) bool { return true })))}
 }
 
 // UpgradeFault is the name of the fault for which [Plan] has two fixed times: a minority is
@@ -27,12 +27,12 @@ const UpgradeFault = "upgrade"
 
 func upgrade() fault {
 	return fault{name: UpgradeFault, family: "process", optional: true, phased: true, majority: always,
-		doc:     "the nodes are restarted one after the other with the build of --upgrade-to",
-		harms:   history.RestartsProcess,
+		doc:   "the nodes are restarted one after the other with the build of --upgrade-to",
+		harms: history.RestartsProcess, requires: underTest,
 		targets: []Target{Minority, All}, needs: []string{wire.SignalProcesses},
 		configure: fixed(withLearners(func(ctx context.Context, env *Env, step Step) (Effect, error) {
 			env.members.upgrading.Store(true)
-			return restartInTurn("upgraded", useNewBuild)(ctx, env, step)
+			return aimedAt(underTest, restartInTurn("upgraded", useNewBuild))(ctx, env, step)
 		}))}
 }
 
@@ -43,13 +43,13 @@ func useNewBuild(host cluster.Host) bool {
 	return able && u.Upgrade()
 }
 
-// restartInTurn returns an injector that restarts nodes one after the other. It calls prepare
+// restartInTurn returns a strike that restarts nodes one after the other. It calls prepare
 // before each restart, and skips the node if that returns false. There is nothing to heal.
-func restartInTurn(what string, prepare func(cluster.Host) bool) injector {
-	return aimed(func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
+func restartInTurn(what string, prepare func(cluster.Host) bool) strike {
+	return func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 		var done []sut.NodeID
 		for i, id := range nodes {
-			if !prepare(env.Cluster.Host(id)) || !env.topology().IsMember(id) {
+			if !prepare(env.Cluster.Host(id)) || !env.belongs(id) {
 				continue
 			}
 			one, err := terminate(ctx, env, c.step.part(i).at(Target(id)))
@@ -71,7 +71,7 @@ func restartInTurn(what string, prepare func(cluster.Host) bool) injector {
 			return Effect{}, Skip("none of %v could be %s", nodes, what)
 		}
 		return Effect{Nodes: done, Evidence: map[string]any{what: done}}, nil
-	})
+	}
 }
 
 // readyLimit bounds the time until a node answers after a restart: a JVM takes some seconds.

@@ -14,6 +14,10 @@ type link struct{ from, to sut.NodeID }
 // checkMajority returns an error of [Skip] if step must leave a majority working and h would not.
 func (e *Env) checkMajority(step Step, h impacts) error {
 	if step.KeepMajority && !e.majorityWith(h) {
+		if len(e.nonVoters()) > 0 {
+			return Skip("the plan keeps a majority and what each kind of node needs, and this fault " +
+				"would leave less working")
+		}
 		return Skip("the plan keeps a majority, and this fault would leave none working")
 	}
 	return nil
@@ -21,7 +25,7 @@ func (e *Env) checkMajority(step Step, h impacts) error {
 
 // majorityWorks reports whether more than half of the members are up and can all talk to each other
 // and to clients: then Raft guarantees service. While the members change, this must hold for both
-// the old and the new members.
+// the old and the new members. Each kind of node must have what it needs, too.
 func (e *Env) majorityWorks() bool { return e.majorityWith(nil) }
 
 // majorityWith is majorityWorks with more added to the ledger. A node that is slow or has a wrong

@@ -26,6 +26,12 @@ type members struct {
 	// upgrading says that an upgrade has begun. From then on nodes join with the new build.
 	upgrading atomic.Bool
 
+	// These fields do not change after [members.init].
+	founders  []sut.NodeID // the first voters
+	kinds     topology.Kinds[sut.NodeID]
+	described []nodeKind
+	sharded   bool
+
 	mu     sync.Mutex // guards the fields below
 	voters []sut.NodeID
 	// pending holds the voter sets of changes that are in progress or whose outcome is unknown.
@@ -51,7 +57,7 @@ func (m *members) list(e *Env) []sut.NodeID {
 	return slices.Clone(m.voters)
 }
 
-// init sets the members to the nodes of the cluster on first use. The caller holds mu.
+// init sets the members to the voters of the cluster on first use. The caller holds mu.
 func (m *members) init(e *Env) {
 	if m.voters != nil {
 		return
@@ -62,6 +68,10 @@ func (m *members) init(e *Env) {
 		m.voters = append(m.voters, n.ID)
 		m.joined[n.ID] = true
 	}
+	has := capability.Of(e.System)
+	m.kinds, m.sharded, m.described = has.Kinds, has.Sharded, nodeKindsOf(e.System)
+	m.voters = m.kinds.Voting(m.voters)
+	m.founders = m.voters
 }
 
 // topology returns the current members. It includes the voters of changes that are in progress or
@@ -71,7 +81,8 @@ func (e *Env) topology() *topology.Topology[sut.NodeID] {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.init(e)
-	return &topology.Topology[sut.NodeID]{Voters: m.voters, Joint: m.pending, Learners: m.learners}
+	return &topology.Topology[sut.NodeID]{Voters: m.voters, Joint: m.pending, Learners: m.learners,
+		Kinds: m.kinds, Sharded: m.sharded}
 }
 
 // set records that the members are ids, and that no change is in progress or has an unknown
@@ -120,10 +131,7 @@ func sorted(ids []sut.NodeID) []sut.NodeID {
 // changedMembers returns the members, or nil if they have never changed.
 func (e *Env) changedMembers() []sut.NodeID {
 	now := e.ids()
-	var first []sut.NodeID
-	for _, n := range e.Cluster.Nodes() {
-		first = append(first, n.ID)
-	}
+	first := e.members.founders
 	e.members.mu.Lock()
 	defer e.members.mu.Unlock()
 	if e.members.changed = e.members.changed || !slices.Equal(now, first); !e.members.changed {
@@ -166,7 +174,7 @@ func (m *members) isReserved(id sut.NodeID) bool {
 // never were members if fresh is set, and other nodes otherwise.
 func (e *Env) newcomers(n int, fresh bool) ([]sut.NodeID, error) {
 	t := e.topology()
-	now := union(t.Voters, t.Learners)
+	now := slices.Concat(t.Voters, t.Learners, t.Kinds.NonVoters())
 	e.members.mu.Lock()
 	defer e.members.mu.Unlock()
 	var preferred, others []sut.NodeID

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -192,7 +193,8 @@ type Value struct {
 	Reason  string       `json:"reason,omitempty"`
 	Nodes   []sut.NodeID `json:"nodes,omitempty"`
 	// Majority says whether, from now on, more than half of the members are up and can all talk to
-	// each other. In an invocation it says that this holds during the whole operation.
+	// each other, and each kind of node has what it needs. In an invocation it says that this holds
+	// during the whole operation.
 	Majority *bool `json:"majority,omitempty"`
 	// Members lists the members from now on, if they have changed since the start of the run.
 	Members  []sut.NodeID `json:"members,omitempty"`
@@ -289,7 +291,7 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	t := *n.tasks[v.Step]
 	n.mu.Unlock()
 	inject, err := t.fault.injector(n.env.System)
-	if t.step.inEnding() && t.step.Target == others {
+	if t.step.inEnding() && strings.HasPrefix(string(t.step.Target), string(others)) {
 		n.env.focus.turnToHurt(n.env.ids(), t.step.part(0).rng())
 	}
 	var eff Effect
@@ -399,7 +401,7 @@ func (n *Nemesis) Heal(ctx context.Context) history.Op {
 		return errors.Join(n.env.Cluster.Host(id).Cut(ctx, nil), revive(ctx, n.env, id))
 	}), n.env.refresh(ctx))
 	errs = append(errs, heal(true)...)
-	v := Value{Action: "heal", Target: All, Outcome: Healed, Nodes: n.env.ids(),
+	v := Value{Action: "heal", Target: All, Outcome: Healed, Nodes: n.env.present(),
 		Members: n.env.changedMembers()}
 	err := errors.Join(errs...)
 	if err != nil {

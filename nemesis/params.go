@@ -123,9 +123,9 @@ type settings struct {
 func (s *settings) read(f fault) fault {
 	if text, ok := s.text("target", "roles or nodes, joined by +, of which one is drawn"); ok {
 		for name := range strings.SplitSeq(text, "+") {
-			if !slices.Contains(roles(), Target(name)) && !isNode(name) {
-				s.wrong("target", "%q is not a role or a node; the roles are %s", name,
-					joinTargets(roles()))
+			if !Target(name).isAnyRole() && !isNode(name) {
+				s.wrong("target", "%q is not a role or a node; the roles are %s, and one-KIND "+
+					"and all-KIND for a kind of node", name, joinTargets(roles()))
 			}
 			f.chosenTargets = append(f.chosenTargets, Target(name))
 		}

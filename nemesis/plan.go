@@ -8,6 +8,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 )
 
 // Schedule is the whole fault plan of a run. The same seed and the same [Wishes] give the same
@@ -89,8 +92,10 @@ func (s Step) rng() *rand.Rand {
 // Wishes describe the plan to draw.
 type Wishes struct {
 	Faults []Fault
-	// Nodes is the size of the cluster.
+	// Nodes is the number of voters.
 	Nodes int
+	// System says which kinds of node there are. It may be nil if all nodes are alike.
+	System sut.System
 	// TimeLimit is how long clients run. No fault is in effect for a time of Quiet at the start and at
 	// the end, each at most an eighth of TimeLimit.
 	TimeLimit, Quiet time.Duration
@@ -146,11 +151,14 @@ func (w Wishes) Check() error {
 		}
 		once.Steps = append(once.Steps, Step{Fault: f.Name()}, Step{Fault: f.Name()})
 	}
-	nodes := w.Nodes + once.Spares(w.Nodes)
+	nodes := w.Nodes + len(capability.Of(w.System).Kinds.NonVoters()) + once.Spares(w.Nodes)
 	for _, f := range w.Faults {
 		for _, t := range targetsOf(f, w.Nodes) {
 			if !t.exists(nodes) {
 				return fmt.Errorf("the fault %s has the target %s: there are n1 to n%d", f.Name(), t, nodes)
+			}
+			if err := checkKinds(f, t, w.System); err != nil {
+				return fmt.Errorf("the fault %s has the target %s: %w", f.Name(), t, err)
 			}
 		}
 	}
@@ -173,7 +181,8 @@ func (w Wishes) slots() (window, interval time.Duration, err error) {
 		window = whole
 	}
 	if interval = min(w.Interval, window*overlap/(n+overlap-1)); interval >= least {
-		return window, interval, nil
+		n += time.Duration(len(w.kindTurns(kinds))) // they take their time from all slots
+		return window, min(interval, window*overlap/(n+overlap-1)), nil
 	}
 	need := (n + overlap - 1) * least / overlap * 4 / 3 // quiet takes up to a quarter
 	return 0, 0, &TooShortError{Faults: len(w.Faults),
@@ -184,8 +193,9 @@ func (w Wishes) slots() (window, interval time.Duration, err error) {
 // quiet returns the time without faults at the start and at the end.
 func (w Wishes) quiet() time.Duration { return min(w.Quiet, w.TimeLimit/8) }
 
-// Plan draws a schedule of rounds. Each round contains every fault once, in random order. Faults
-// with the parameter "when" are in no round.
+// Plan draws a schedule of rounds. Each round contains every fault once, and a step for each kind
+// of node that the roles may miss, in random order. Faults with the parameter "when" are in no
+// round.
 func Plan(w Wishes, rng *rand.Rand) (Schedule, error) {
 	if err := w.Check(); err != nil {
 		return Schedule{}, err
@@ -221,6 +231,7 @@ func (w Wishes) rounds(rng *rand.Rand) (s Schedule) {
 	upgradeSlots := min(2*len(upgrades), 2) // see [UpgradeFault]
 	overlap := time.Duration(max(w.Overlap, 1))
 	var round []int
+	turns, begun := w.kindTurns(kinds), 0
 	slots := int((window-interval)/(interval/overlap)) + 1
 	for i := range slots {
 		var step Step
@@ -233,9 +244,13 @@ func (w Wishes) rounds(rng *rand.Rand) (s Schedule) {
 			continue
 		default:
 			if len(round) == 0 {
-				round = rng.Perm(len(kinds))
+				round, begun = rng.Perm(len(kinds)+len(turns)), begun+1
 			}
-			step = w.step(kinds[round[0]], min(w.Duration, interval*2/3), rng)
+			if lasts := min(w.Duration, interval*2/3); round[0] < len(kinds) {
+				step = w.step(kinds[round[0]], lasts, rng)
+			} else {
+				step = turns[round[0]-len(kinds)].step(w, begun == 1, lasts, rng)
+			}
 			round = round[1:]
 		}
 		step.At = w.quiet() + time.Duration(i)*interval/overlap
@@ -262,16 +277,29 @@ func (w Wishes) split() (upgrades, rounds []Fault) {
 }
 
 // Step draws the target and the seed of a step, for callers that choose the times themselves. The
-// step lasts for the given duration, unless a parameter of f sets another.
+// step lasts for the given duration, unless a parameter of f sets another. A third of the steps
+// are aimed at a kind of node, if the system has kinds.
 func (w Wishes) Step(f Fault, duration time.Duration, rng *rand.Rand) Step {
 	step := w.step(f, time.Second, rng)
 	step.For = cmp.Or(dataOf(f).duration, duration)
+	if targets := w.kindTargets(f); len(targets) > 0 && rng.IntN(3) == 0 {
+		step.Target = targets[rng.IntN(len(targets))]
+	}
 	return step
+}
+
+// targets returns the fault's own targets, or the kinds of node that it can hit if that excludes
+// some voters.
+func (w Wishes) targets(f Fault) []Target {
+	if targets := w.kindTargets(f); len(targets) > 0 && w.missesVoters(f) {
+		return targets
+	}
+	return targetsOf(f, w.Nodes)
 }
 
 // step draws one step of about the given duration, without its ID and time.
 func (w Wishes) step(f Fault, duration time.Duration, rng *rand.Rand) Step {
-	targets := targetsOf(f, w.Nodes)
+	targets := w.targets(f)
 	if w.Leaderless {
 		if targets = filter(targets, needsNoLeader); !needsNoLeader(targets[0]) && w.Nodes < 3 {
 			targets = []Target{"n1", "n2"}[:w.Nodes] // so small a cluster has no minority
@@ -288,12 +316,12 @@ func (w Wishes) step(f Fault, duration time.Duration, rng *rand.Rand) Step {
 	}
 }
 
-// filter returns the targets for which fit returns true, or all if there are none: then the fault
-// is skipped during the run.
-func filter(targets []Target, fit func(Target) bool) []Target {
-	few := slices.DeleteFunc(slices.Clone(targets), func(t Target) bool { return !fit(t) })
+// filter returns the elements for which fit returns true, or all if there are none. A fault whose
+// target does not fit is skipped during the run.
+func filter[T any](all []T, fit func(T) bool) []T {
+	few := slices.DeleteFunc(slices.Clone(all), func(t T) bool { return !fit(t) })
 	if len(few) == 0 {
-		return targets
+		return all
 	}
 	return few
 }

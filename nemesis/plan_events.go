@@ -35,7 +35,8 @@ func triggerEventsOf(system sut.System) []string {
 }
 
 // OnEvents makes a share of the steps wait for an event that the nodes of the system report. If the
-// fault can target a single node, its target becomes the node in which the event happened.
+// fault can target a single node, its target becomes the node in which the event happened, unless
+// the step is aimed at a kind of node.
 func (s Schedule) OnEvents(share float64, system sut.System, rng *rand.Rand) Schedule {
 	return s.On(triggerEventsOf(system), share, rng)
 }
@@ -52,7 +53,8 @@ func (s Schedule) On(events []string, share float64, rng *rand.Rand) Schedule {
 			continue
 		}
 		step.On, step.Within = events[rng.IntN(len(events))], eventWait
-		if slices.Contains(f.Targets(), Follower) && slices.Contains(f.Targets(), Leader) {
+		if step.Target.kindName() == "" &&
+			slices.Contains(f.Targets(), Follower) && slices.Contains(f.Targets(), Leader) {
 			step.Target = Struck
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/document"
 )
 
@@ -65,8 +66,8 @@ func ReadPlan(r io.Reader, limit time.Duration, n int, system sut.System) (Sched
 	return Catalog{}.ReadPlan(r, limit, n, system)
 }
 
-// ReadPlanFile reads a schedule from a YAML file, for a run with the time limit limit on n nodes of
-// a system. system is nil if it is not known yet. Errors name the line and the valid values.
+// ReadPlanFile reads a schedule from a YAML file, for a run with the time limit limit on n voters
+// of a system. system is nil if it is not known yet. Errors name the line and the valid values.
 func (c Catalog) ReadPlanFile(
 	path string, limit time.Duration, n int, system sut.System,
 ) (Schedule, error) {
@@ -128,11 +129,11 @@ func (c Catalog) DecodeSteps(
 	if err := errors.Join(errs...); err != nil {
 		return s, err
 	}
-	nodes := n + s.Spares(n)
+	nodes := n + len(capability.Of(system).Kinds.NonVoters()) + s.Spares(n)
 	for i, step := range s.Steps {
 		if !step.Target.exists(nodes) {
 			errs = append(errs, steps[i].At("target").Errorf(
-				"%q: there are n1 to n%d, and the roles %s", step.Target, nodes, joinTargets(roles())))
+				"%q: there are n1 to n%d, and the roles %s", step.Target, nodes, joinTargets(rolesOf(system))))
 		}
 	}
 	return s, errors.Join(errs...)
@@ -174,7 +175,10 @@ func (s *Step) validateAndFill(
 		return err
 	}
 	if s.Target == "" {
-		s.Target = targetsOf(fault, n)[0]
+		s.Target = Wishes{Nodes: n, System: system}.targets(fault)[0]
+	}
+	if err := checkKinds(fault, s.Target, system); err != nil {
+		return v.At("target").Wrong(err)
 	}
 	return nil
 }

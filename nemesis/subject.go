@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // The roles that are relative to the node that a scenario is about.
@@ -90,7 +89,7 @@ func (e *Env) aroundSubject(ctx context.Context, t Target, rng *rand.Rand) ([]su
 	}
 	switch ids := e.ids(); t {
 	case others:
-		return draw(without(ids, []sut.NodeID{id}), topology.Minority(len(ids)), rng, t)
+		return draw(without(ids, []sut.NodeID{id}), e.expendable(len(ids)), rng, t)
 	case third:
 		leader, err := e.leader(ctx)
 		if err != nil {
@@ -101,11 +100,15 @@ func (e *Env) aroundSubject(ctx context.Context, t Target, rng *rand.Rand) ([]su
 	return []sut.NodeID{id}, nil
 }
 
-// drawMemberExcept returns one member for the role t, preferably a member that no fault stops.
+// drawMemberExcept returns one member for the role t, see [Env.drawOne].
 func (e *Env) drawMemberExcept(
 	rng *rand.Rand, t Target, except ...sut.NodeID,
 ) ([]sut.NodeID, error) {
-	ids := without(e.ids(), except)
+	return e.drawOne(without(e.ids(), except), rng, t)
+}
+
+// drawOne returns one node of ids for the role t, preferably a node that no fault stops.
+func (e *Env) drawOne(ids []sut.NodeID, rng *rand.Rand, t Target) ([]sut.NodeID, error) {
 	held := func(n sut.NodeID) bool { return e.ledger.of(n).isHeld() }
 	if up := slices.DeleteFunc(slices.Clone(ids), held); len(up) > 0 {
 		ids = up

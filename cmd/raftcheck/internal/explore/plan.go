@@ -181,7 +181,7 @@ const leaderTries = 10
 
 // step draws the target and the parameters of a fault.
 func (d *draft) step(f nemesis.Fault, at, lasts time.Duration) nemesis.Step {
-	wishes := nemesis.Wishes{Nodes: d.cfg.Nodes, KeepMajority: d.cfg.KeepMajority,
+	wishes := nemesis.Wishes{Nodes: d.cfg.Nodes, System: d.System, KeepMajority: d.cfg.KeepMajority,
 		Leaderless: capability.Of(d.System).Leaderless}
 	step := wishes.Step(f, millis(lasts), d.rng)
 	for try := 0; d.huntsLeader && step.Target != nemesis.Leader && try < leaderTries; try++ {

@@ -85,12 +85,19 @@ func (d *draft) cluster() scenario.Cluster {
 	return scenario.Cluster{Nodes: d.cfg.Nodes, Quick: d.quick, Election: d.election(),
 		KeepMajority: d.cfg.KeepMajority, Leaderless: capability.Of(d.System).Leaderless,
 		Snapshots: slices.Contains(d.Events, "installing") || slices.Contains(d.Events, "snapshot_sent"),
+		NonVoters: d.nonVoters,
 		Lacks: func(fault string) string {
 			if d.has(fault) {
 				return ""
 			}
 			return cmp.Or(d.Lacks[fault], "--faults leaves out "+fault+", or gives it parameters")
 		}}
+}
+
+// nonVoters implements [scenario.Cluster.NonVoters].
+func (d *draft) nonVoters(fault string, keepService bool) []nemesis.Target {
+	w := nemesis.Wishes{Nodes: d.cfg.Nodes, System: d.System, KeepMajority: keepService}
+	return w.NonVoterTargets(d.fault(fault))
 }
 
 // scenarioCluster is [draft.cluster], without any faults if the settings rule out scenarios.

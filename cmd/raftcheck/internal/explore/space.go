@@ -107,7 +107,8 @@ func (d *draft) fits(f nemesis.Fault) bool {
 	if nemesis.Spec(f) == f.Name() {
 		return nemesis.Fits(f, d.cfg.Nodes)
 	}
-	w := nemesis.Wishes{Faults: []nemesis.Fault{f}, Nodes: d.cfg.Nodes, TimeLimit: ampleTimeLimit}
+	w := nemesis.Wishes{Faults: []nemesis.Fault{f}, Nodes: d.cfg.Nodes, System: d.System,
+		TimeLimit: ampleTimeLimit}
 	return w.Check() == nil
 }
 

@@ -54,7 +54,7 @@ func SpaceOf(
 	}
 	options := OptionsOf(spec, cfg.SystemOptions)
 	cfg.SystemOptions, cfg.Secrets = spec.Config.SystemOptions, spec.Config.Secrets
-	if deploy.Of(spec.System) != nil { // the Compose file sets the number of nodes
+	if deploy.Of(spec.System) != nil || len(spec.Capabilities.Kinds) > 0 { // they fix the size
 		given := changed
 		changed = func(flag string) bool { return flag == "nodes" || given(flag) }
 		cfg.Nodes = spec.Config.Nodes

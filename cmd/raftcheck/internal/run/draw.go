@@ -109,7 +109,7 @@ func (s *Spec) wishes(faults []nemesis.Fault) nemesis.Wishes {
 		Faults: faults, Nodes: cfg.Nodes, TimeLimit: cfg.TimeLimit, Quiet: cfg.Quiet,
 		Interval: cfg.FaultInterval, Duration: cfg.FaultDuration, Long: cfg.LongFault,
 		Overlap: cfg.Overlap, KeepMajority: cfg.KeepMajority,
-		Leaderless: s.Capabilities.Leaderless,
+		Leaderless: s.Capabilities.Leaderless, System: s.System,
 	}
 }
 

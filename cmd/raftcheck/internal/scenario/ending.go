@@ -56,10 +56,14 @@ func End(plan nemesis.Schedule, k Cluster, rng *rand.Rand) nemesis.Schedule {
 }
 
 // leaveBareMajority breaks the outsiders, and then heals the steps that are still in force. The
-// nemesis heals the outsiders only when clients are served.
+// nemesis heals the outsiders only when clients are served. They may include nodes that do not vote
+// and that the cluster claims not to need.
 func (b *builder) leaveBareMajority(outsiders nemesis.Target, inForce ...step) {
 	var broken []step
 	if fault, ok := b.oneOf(kill, kill, pause, cut); ok {
+		if spare, ok := b.nonVoter(fault, true); ok {
+			outsiders += "+" + spare
+		}
 		broken = append(broken, b.begin(fault, outsiders))
 	}
 	b.end(inForce...)

@@ -49,7 +49,12 @@ func (b *builder) add(c Cell) {
 		b.steps[strike].Within = promptWait
 	}
 	b.end(o.holds...)
+	var beside []step
+	if target, ok := b.nonVoter(c.strike.fault, b.KeepMajority); ok {
+		beside = append(beside, b.begin(c.strike.fault, target))
+	}
 	b.outage(50 * time.Millisecond)
+	b.end(beside...)
 	struck := append([]step{strike}, o.requests...)
 	// Requests and changes of the members need a majority to end.
 	needsMajority := len(o.requests)+len(o.newcomers) > 0 || c.strike.fault == remove
@@ -109,6 +114,18 @@ func (b *builder) outage(least time.Duration) {
 // anyRole returns the leader or a follower.
 func (b *builder) anyRole() nemesis.Target {
 	return []nemesis.Target{nemesis.Leader, nemesis.Follower}[b.rng.IntN(2)]
+}
+
+// nonVoter returns, half of the time, one of the targets of [Cluster.NonVoters].
+func (b *builder) nonVoter(fault string, keepService bool) (target nemesis.Target, ok bool) {
+	if b.NonVoters == nil {
+		return "", false
+	}
+	targets := b.NonVoters(fault, keepService)
+	if len(targets) == 0 || b.rng.IntN(2) == 0 {
+		return "", false
+	}
+	return targets[b.rng.IntN(len(targets))], true
 }
 
 // killOr returns the fault kill or, half of the time, another fault that the cluster has.

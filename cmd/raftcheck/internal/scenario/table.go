@@ -75,7 +75,11 @@ func (c Cell) Name() string {
 
 // Cluster says what the cluster of a run allows.
 type Cluster struct {
+	// Nodes is the number of voters.
 	Nodes int
+	// NonVoters returns the targets with which a fault hits nodes that do not vote; with keepService,
+	// only nodes that the cluster can lose. It may be nil.
+	NonVoters func(fault string, keepService bool) []nemesis.Target
 	// Lacks returns why the run cannot have a fault, or "" if it can.
 	Lacks func(fault string) string
 	// Leaderless says that the nodes do not report who leads.

@@ -15,7 +15,7 @@ import (
 
 // Cluster describes the cluster in which a walk begins.
 type Cluster struct {
-	Nodes  int
+	Nodes  int // the number of voters
 	System sut.System
 	// Has reports whether the run may inject a fault. Since membership-step is in no group of faults,
 	// membership-add allows it, too.
@@ -41,7 +41,7 @@ func Draw(k Cluster, from, to time.Duration, rng *rand.Rand) []nemesis.Step {
 		steps, now = append(steps, m.step(rng)), now.after(m)
 	}
 	if k.Upgrade {
-		steps = withUpgrades(steps, k.Nodes, rng)
+		steps = k.withUpgrades(steps, rng)
 	}
 	times := []time.Duration{max(from, to)}
 	for range steps {
@@ -57,15 +57,20 @@ func Draw(k Cluster, from, to time.Duration, rng *rand.Rand) []nemesis.Step {
 }
 
 // withUpgrades inserts upgrades of single nodes, and then one of all remaining members, whose names
-// only the run knows. In half of the walks the old build takes all other steps first.
-func withUpgrades(steps []nemesis.Step, nodes int, rng *rand.Rand) []nemesis.Step {
+// only the run knows. In half of the walks the old build takes all other steps first. Some nodes
+// that do not vote are upgraded in between, so that they meet older and newer voters.
+func (k Cluster) withUpgrades(steps []nemesis.Step, rng *rand.Rand) []nemesis.Step {
 	var targets []nemesis.Target
-	for _, i := range rng.Perm(nodes)[1:] {
+	for _, i := range rng.Perm(k.Nodes)[1:] {
 		targets = append(targets, nemesis.Target(fmt.Sprintf("n%d", i+1)))
+	}
+	upgrade, _ := nemesis.Configure(nemesis.UpgradeFault, nil) // it is built in
+	if more := (nemesis.Wishes{System: k.System}).NonVoterTargets(upgrade); len(more) > 0 {
+		targets = slices.Insert(targets, rng.IntN(len(targets)+1), more[rng.IntN(len(more))])
 	}
 	earliest := len(steps) * rng.IntN(2)
 	var places []int
-	for range nodes {
+	for range len(targets) + 1 {
 		places = append(places, earliest+rng.IntN(len(steps)-earliest+1))
 	}
 	slices.Sort(places)

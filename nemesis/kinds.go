@@ -1,0 +1,180 @@
+package nemesis
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/topology"
+)
+
+// The name of a kind of node after one of these prefixes is a target.
+const (
+	oneOfKind = "one-"
+	allOfKind = "all-"
+)
+
+// kindName returns the kind of node that t is aimed at, or "" if t is another target.
+func (t Target) kindName() string {
+	for _, prefix := range []string{oneOfKind, allOfKind} {
+		if name, ok := strings.CutPrefix(string(t), prefix); ok {
+			return name
+		}
+	}
+	return ""
+}
+
+// nodeKind is a kind of node, with everything that decides which faults apply to it.
+type nodeKind struct {
+	topology.Kind[sut.NodeID]
+	hasData   bool
+	underTest bool // the nodes run the build under test
+}
+
+// nodeKindsOf returns the kinds of node of s, which may be nil; nil if all nodes are alike.
+func nodeKindsOf(s sut.System) (all []nodeKind) {
+	numbered := capability.Of(s).Kinds
+	var nodes []sut.Node // a plan is drawn before the nodes have their addresses
+	for _, k := range numbered {
+		for _, id := range k.Nodes {
+			nodes = append(nodes, sut.Node{ID: id, Addr: netip.IPv4Unspecified()})
+		}
+	}
+	for i, k := range numbered {
+		hasData := slices.ContainsFunc(nodes, func(n sut.Node) bool {
+			return slices.Contains(k.Nodes, n.ID) && s.Command(n, nodes).DataDir != ""
+		})
+		source := s.(sut.Heterogeneous).Kinds()[i].Source
+		all = append(all, nodeKind{k, hasData, i == 0 || source == sut.Source{}})
+	}
+	return all
+}
+
+func (k nodeKind) one() Target { return Target(oneOfKind + k.Name) }
+func (k nodeKind) all() Target { return Target(allOfKind + k.Name) }
+
+// trait is what a fault requires of a node. The zero value requires nothing.
+type trait string
+
+// The traits. Each completes the phrase "nodes that".
+const (
+	votes     trait = "vote"
+	serves    trait = "serve clients"
+	keepsData trait = "have a data directory"
+	underTest trait = "run the build under test"
+)
+
+func (k nodeKind) has(t trait) bool {
+	switch t {
+	case votes:
+		return k.Votes
+	case serves:
+		return k.Serves
+	case keepsData:
+		return k.hasData
+	case underTest:
+		return k.underTest
+	}
+	return true
+}
+
+// requirement returns what f requires of the nodes of its target.
+func (f fault) requirement() trait {
+	if f.changesMembers || f.reacts {
+		return votes
+	}
+	return f.requires
+}
+
+// having returns the nodes of ids that have a trait. The error is of [Skip] if no node has it.
+func (e *Env) having(t trait, ids []sut.NodeID) ([]sut.NodeID, error) {
+	able, top := slices.Clone(ids), e.topology()
+	for _, k := range e.members.described { // set by e.topology
+		able = slices.DeleteFunc(able, func(id sut.NodeID) bool {
+			return !k.has(t) && top.Kinds.Of(id).Name == k.Name
+		})
+	}
+	if len(able) == 0 && len(ids) > 0 {
+		return nil, Skip("the fault hits only nodes that %s, which excludes %v", t, ids)
+	}
+	return able, nil
+}
+
+// aimedAt is like [aimed], but leaves out the nodes of the target that lack a trait.
+func aimedAt(t trait, do strike) injector {
+	return aimed(func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
+		nodes, err := env.having(t, nodes)
+		if err != nil {
+			return Effect{}, err
+		}
+		return do(ctx, env, c, nodes)
+	})
+}
+
+// nonVoters lists the nodes of the kinds that do not vote.
+func (e *Env) nonVoters() []sut.NodeID { return e.topology().Kinds.NonVoters() }
+
+// present lists the voting members and the nodes of the kinds that do not vote, in order.
+func (e *Env) present() []sut.NodeID { return sorted(append(e.ids(), e.nonVoters()...)) }
+
+// belongs reports whether a node should run: it is a member, or of a kind that does not vote.
+func (e *Env) belongs(id sut.NodeID) bool {
+	return e.topology().IsMember(id) || slices.Contains(e.nonVoters(), id)
+}
+
+// ofKind returns the present nodes of a kind.
+func (e *Env) ofKind(name string) []sut.NodeID {
+	known := e.topology().Kinds
+	return slices.DeleteFunc(e.present(),
+		func(id sut.NodeID) bool { return known.Of(id).Name != name })
+}
+
+// resolveKind returns the nodes of a target that is aimed at a kind.
+func (e *Env) resolveKind(t Target, rng *rand.Rand) ([]sut.NodeID, error) {
+	ids := e.ofKind(t.kindName())
+	switch {
+	case len(ids) == 0:
+		return nil, Skip("there is no node of the kind %s", t.kindName())
+	case strings.HasPrefix(string(t), allOfKind):
+		return ids, nil
+	}
+	return e.drawOne(ids, rng, t)
+}
+
+// checkKinds returns an error if t names a kind of node that s does not have, or a kind or a node
+// that f cannot hit. It accepts every target if s is nil.
+func checkKinds(f Fault, t Target, s sut.System) error {
+	if s == nil {
+		return nil
+	}
+	all, need := nodeKindsOf(s), dataOf(f).requirement()
+	for name := range strings.SplitSeq(strings.ReplaceAll(string(t), "=", "+"), "+") {
+		named := Target(name).kindName()
+		i := slices.IndexFunc(all, func(k nodeKind) bool {
+			return k.Name == named || slices.Contains(k.Nodes, sut.NodeID(name))
+		})
+		switch {
+		case i >= 0 && !all[i].has(need):
+			return fmt.Errorf("%s hits only nodes that %s, and nodes of the kind %s do not; choose "+
+				"another target", f.Name(), need, all[i].Name)
+		case i < 0 && named != "":
+			return fmt.Errorf("%s has no kind of node %q; the roles are %s", s.Name(), named,
+				joinTargets(rolesOf(s)))
+		}
+	}
+	return nil
+}
+
+// rolesOf returns the roles, followed by the targets that are aimed at the kinds of node of s.
+func rolesOf(s sut.System) []Target {
+	all := roles()
+	for _, k := range nodeKindsOf(s) {
+		all = append(all, k.one(), k.all())
+	}
+	return all
+}
