@@ -49,7 +49,7 @@ func nodeKindsOf(s sut.System) (all []nodeKind) {
 		hasData := slices.ContainsFunc(nodes, func(n sut.Node) bool {
 			return slices.Contains(k.Nodes, n.ID) && s.Command(n, nodes).DataDir != ""
 		})
-		source := s.(sut.Heterogeneous).Kinds()[i].Source
+		source := capability.KindsOf(s)[i].Source
 		all = append(all, nodeKind{k, hasData, i == 0 || source == sut.Source{}})
 	}
 	return all
