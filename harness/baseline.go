@@ -74,20 +74,13 @@ func (in *interpreter) worksOnEveryNode() bool {
 // cluster that has outgrown its clients, the last members are asked at most for reads.
 func (in *interpreter) survivorsServe() bool {
 	since, before := &in.service.sinceFault, &in.service.baseline
-	unseated := in.memberNames()[min(in.seats, len(in.members)):]
-	seated := slices.DeleteFunc(in.survivors(), func(n string) bool {
+	unseated := namesOf(in.serving)[min(in.seats, len(in.serving)):]
+	seated := slices.DeleteFunc(in.survivors(in.serving), func(n string) bool {
 		return slices.Contains(unseated, n)
 	})
 	reads := in.readers.Rate > 0 && slices.Contains(before.Usual(), "read")
 	return since.Includes(before, seated) &&
-		(!reads || since.Includes(before.Reads(), in.survivors()))
-}
-
-func (in *interpreter) memberNames() (names []string) {
-	for _, n := range in.members {
-		names = append(names, string(n.ID))
-	}
-	return names
+		(!reads || since.Includes(before.Reads(), in.survivors(in.serving)))
 }
 
 // awaitRecovery lets clients go on after all faults are healed, until the cluster is back at its

@@ -35,7 +35,8 @@ func TestFinalPhaseIsShortIfNothingSucceeds(t *testing.T) {
 }
 
 func TestAMemberWithoutWritersOwesOnlyReads(t *testing.T) {
-	in := &interpreter{seats: 2, members: []sut.Node{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}}
+	in := &interpreter{seats: 2}
+	in.setNodes([]sut.Node{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}})
 	in.readers.Rate = 1
 	for _, node := range []string{"n1", "n2"} {
 		for _, f := range []string{"read", "write"} {

@@ -18,7 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
-// boot waits until every node serves and knows the same leader.
+// boot waits until every node answers, and the voters agree on the leader.
 func (r *run) boot(ctx context.Context, w *watcher) error {
 	ctx, cancel := context.WithTimeout(ctx, r.BootLimit)
 	defer cancel()
@@ -44,7 +44,7 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 			failed = err
 			cancel()
 		}
-		agree, _ := agreement(all, len(w.members()), r.system.Leaderless)
+		agree, _ := agreement(all, len(w.members()), &r.system)
 		if !agree {
 			r.Stopwatch.Doing(r.bootActivity(all))
 		}
@@ -155,14 +155,15 @@ func (r *run) notReady(
 		switch st, answered := all[n.ID]; {
 		case !answered:
 			text = fmt.Sprintf("node %s did not answer within %v: %v", n.ID, limit, errs[n.ID])
-		case st.Leader == "" && !r.system.Leaderless:
+		case st.Leader == "" && !r.system.Leaderless && r.system.Kinds.Of(n.ID).Votes:
 			text = fmt.Sprintf("node %s knew no leader after %v", n.ID, limit)
 		default:
 			continue
 		}
 		return &BootError{Node: n.ID, Text: text + r.otherAnswers(n.ID, errs), Tail: r.logExcerpt(n.ID)}
 	}
-	return &BootError{Text: fmt.Sprintf("the nodes did not agree on a leader within %v", limit)}
+	return &BootError{Text: fmt.Sprintf("the nodes did not agree on a leader within %v; if they "+
+		`form several Raft groups, the system's file needs "sharded: true"`, limit)}
 }
 
 // otherAnswers says in parentheses how the nodes besides id answered the latest request.

@@ -12,7 +12,7 @@ import (
 // TestWorkEndsWhenAllNodesHaveCrashed feeds an interpreter with what is observed of two nodes.
 func TestWorkEndsWhenAllNodesHaveCrashed(t *testing.T) {
 	in := &interpreter{crashed: map[string]bool{}}
-	in.members = []sut.Node{{ID: "n1"}, {ID: "n2"}}
+	in.setNodes([]sut.Node{{ID: "n1"}, {ID: "n2"}})
 	exit := func(asked bool) any { return exitValue(cluster.Exit{Code: 1, Asked: asked}) }
 	for i, o := range []struct {
 		f, node string
@@ -34,7 +34,7 @@ func TestWorkEndsWhenAllNodesHaveCrashed(t *testing.T) {
 
 func TestARunEndsWhenNoMajorityIsLeftAfterTheHeal(t *testing.T) {
 	in := &interpreter{crashed: map[string]bool{"n1": true, "n2": true}}
-	in.members = []sut.Node{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}
+	in.setNodes([]sut.Node{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}})
 	if in.tooManyCrashed() {
 		t.Error("the work ended although a fault may start the nodes again")
 	}
@@ -49,7 +49,7 @@ func TestARunEndsWhenNoMajorityIsLeftAfterTheHeal(t *testing.T) {
 func TestExitsDuringACustomFaultDoNotEndTheWork(t *testing.T) {
 	const fault = `{"step":1,"custom":true,"harms":["ends_process"],`
 	in := &interpreter{crashed: map[string]bool{}}
-	in.members = []sut.Node{{ID: "n1"}}
+	in.setNodes([]sut.Node{{ID: "n1"}})
 	exit := observation(0, "exit", "n1", exitValue(cluster.Exit{Code: 1}))
 	in.noteEndingFault(&history.Op{Type: history.Invoke, Value: []byte(fault + `"action":"inject"}`)})
 	if in.noteCrash(&exit); in.tooManyCrashed() {
@@ -67,7 +67,7 @@ func TestExitsDuringACustomFaultDoNotEndTheWork(t *testing.T) {
 // it was removed, it would kill the others before that member has joined again.
 func TestARemovedMemberThatExitsIsASurvivor(t *testing.T) {
 	in := &interpreter{crashed: map[string]bool{}}
-	in.members = []sut.Node{{ID: "n1"}, {ID: "n2"}}
+	in.setNodes([]sut.Node{{ID: "n1"}, {ID: "n2"}})
 	const step = `{"step":1,"harms":["changes_members"],`
 	exit := func(node string) {
 		op := observation(0, "exit", node, exitValue(cluster.Exit{}))
@@ -77,7 +77,7 @@ func TestARemovedMemberThatExitsIsASurvivor(t *testing.T) {
 	exit("n1")
 	in.noteEndingFault(&history.Op{Type: history.Info, Value: []byte(step + `"outcome":"healed"}`)})
 	exit("n2")
-	if got := in.survivors(); !slices.Equal(got, []string{"n1"}) {
+	if got := in.survivors(in.members); !slices.Equal(got, []string{"n1"}) {
 		t.Errorf("survivors() = %v, want [n1]", got)
 	}
 }

@@ -78,7 +78,7 @@ func (r *run) finalReads(in *interpreter, reads []history.Op) generator.Generato
 	}
 	var ops []history.Op
 	for _, op := range reads {
-		for _, op.Node = range in.survivors() {
+		for _, op.Node = range in.survivors(in.serving) {
 			ops = append(ops, op)
 		}
 	}
@@ -107,8 +107,8 @@ func (u *untilStalled) Update(done history.Op) {
 	u.Generator.Update(done)
 }
 
-// toLeader sends operations to the leader. While no leader is known or operations fail, it tries
-// each node in turn.
+// toLeader sends operations to the leader. While no leader that serves is known, or operations
+// fail, it tries each node in turn.
 type toLeader struct {
 	generator.Generator
 	in     *interpreter
@@ -120,9 +120,9 @@ type toLeader struct {
 func (l *toLeader) Next(now time.Duration, worker int) (history.Op, generator.State) {
 	op, state := l.Generator.Next(now, worker)
 	if state == generator.Ready {
-		leader, _ := l.in.latestLeader()
+		leader := l.in.servingLeader()
 		if leader == "" || l.failed {
-			leader = l.in.members[l.turn%len(l.in.members)].ID
+			leader = l.in.serving[l.turn%len(l.in.serving)].ID
 			l.turn++
 		}
 		op.Node, l.failed = string(leader), false
@@ -152,7 +152,7 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 			return true
 		}
 		quiescentRounds++
-		if _, quiescent := agreement(all, len(in.survivors()), r.system.Leaderless); !quiescent {
+		if _, quiescent := agreement(all, len(in.survivors(in.members)), &r.system); !quiescent {
 			quiescentRounds = 0
 		}
 		return quiescentRounds == 2
@@ -194,7 +194,7 @@ func (in *interpreter) takeObserved() error {
 func finalMembers(ctx context.Context, in *interpreter, limit time.Duration) error {
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	want := slices.Sorted(slices.Values(in.memberNames()))
+	want := slices.Sorted(slices.Values(in.voterNames()))
 	for _, node := range want {
 		var have []string
 		var err error

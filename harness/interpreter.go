@@ -10,7 +10,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // interpreter is the one goroutine that owns generators and recorder. It takes operations from the
@@ -58,7 +60,9 @@ type interpreter struct {
 
 	crashed              map[string]bool // nodes that exited unasked and have not answered since
 	stepsThatExcuseExits []int           // steps during which processes may exit unasked
-	members              []sut.Node
+	kinds                topology.Kinds[string]
+	members              []sut.Node // the voters, and the nodes of the other kinds
+	serving              []sut.Node // the members that clients use
 	lookupNodes          func([]sut.NodeID) []sut.Node
 	onMembers            func([]sut.Node) // called when the members change
 	observed             <-chan history.Op
@@ -89,15 +93,17 @@ func newInterpreter(
 		prober: prober{ops: t.Unpaced, workers: map[string][]int{},
 			interval: t.times().OutageLimit() / probesPerLimit},
 	}
-	in.members, in.lulls = nodes, lulls{length: t.Lull, hasRequired: t.HasRequired}
+	in.lulls = lulls{length: t.Lull, hasRequired: t.HasRequired}
+	in.kinds = capability.Of(t.Spec.System).Kinds.Strings()
+	in.setNodes(nodes)
 	seats := map[bool]int{} // the next seat of roaming and of pinned workers
 	for i := range all {
-		roams := t.Roaming.roams(i, t.Concurrency, len(nodes))
+		roams := t.Roaming.roams(i, t.Concurrency, len(in.serving))
 		in.addWorker(&worker{seat: seats[roams], roams: roams})
 		seats[roams]++
 		if i < t.Concurrency {
 			in.free.add(i, false)
-			in.seats = max(len(nodes), seats[false])
+			in.seats = max(len(in.serving), seats[false])
 		} else {
 			in.finalWorkers = append(in.finalWorkers, i)
 		}

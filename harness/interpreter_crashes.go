@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
@@ -46,15 +47,18 @@ func (in *interpreter) noteEndingFault(op *history.Op) {
 	}
 }
 
-// survivors returns the members that have not crashed. Nothing restarts a crashed node after the
+// survivors returns the nodes that have not crashed. Nothing restarts a crashed node after the
 // final heal, so the end of a run does not wait for it.
-func (in *interpreter) survivors() []string {
-	return slices.DeleteFunc(in.memberNames(), func(n string) bool { return in.crashed[n] })
+func (in *interpreter) survivors(nodes []sut.Node) []string {
+	return slices.DeleteFunc(namesOf(nodes), func(n string) bool { return in.crashed[n] })
 }
 
-// tooManyCrashed reports whether all nodes have crashed, or, after the final heal, so many that no
-// majority is left. Then there is nothing left to test.
+// tooManyCrashed reports whether all nodes that serve have crashed, or, after the final heal, so
+// many nodes that the others cannot serve. Then there is nothing left to test.
 func (in *interpreter) tooManyCrashed() bool {
-	left := in.survivors()
-	return len(left) == 0 || in.healed && !topology.Of(in.memberNames()).IsMajority(left)
+	if !in.healed {
+		return len(in.survivors(in.serving)) == 0
+	}
+	t := topology.Topology[string]{Voters: in.voterNames(), Kinds: in.kinds}
+	return !t.Suffice(in.survivors(in.members))
 }

@@ -24,7 +24,7 @@ func (in *interpreter) startWatch(gen generator.Generator, op history.Op, now ti
 	l, node := &in.listeners, op.Node
 	if node == "" {
 		l.turn++
-		node = string(in.members[l.turn%len(in.members)].ID)
+		node = string(in.serving[l.turn%len(in.serving)].ID)
 		if in.workEnds == 0 || in.countBusy(l.workers[node]) >= maxWatchesPerNode {
 			skip(gen, op, now)
 			return nil

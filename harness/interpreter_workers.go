@@ -2,7 +2,6 @@ package harness
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"time"
 
@@ -10,7 +9,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
 // worker carries out one operation at a time, for one process after the other. Half of the workers
@@ -38,7 +36,7 @@ type workerResult struct {
 
 // addWorker gives w a process and a node, and returns its index.
 func (in *interpreter) addWorker(w *worker) int {
-	w.queue, w.process, w.at = make(chan history.Op, 1), in.next, w.seat%len(in.members)
+	w.queue, w.process, w.at = make(chan history.Op, 1), in.next, w.seat%len(in.serving)
 	in.next++
 	in.workers = append(in.workers, w)
 	i := len(in.workers) - 1
@@ -113,7 +111,7 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 	op.Process, op.Type, op.Time = w.process, history.Invoke, now
 	w.began, w.busy = now, true
 	if op.Node == "" {
-		op.Node = string(in.members[w.at].ID)
+		op.Node = string(in.serving[w.at].ID)
 	}
 	in.busy++
 	in.prober.invoked(&op)
@@ -170,42 +168,15 @@ func (in *interpreter) completed(e workerResult, gen generator.Generator) error 
 	return in.record(e.Op)
 }
 
-// move sends a roaming worker to the leader that its node named, or to the next node after any
-// other error.
+// move sends a roaming worker to the leader that its node named, if that leader serves clients.
+// After any other error it sends the worker to the next node.
 func (in *interpreter) move(w *worker, d driver.Done) {
 	if !w.roams || d.Op.Type == history.Ok {
 		return
 	}
-	for i, n := range in.members {
-		if d.Leader != "" && n.ID == d.Leader {
-			w.at = i
-			return
-		}
-	}
-	w.at = (w.at + 1) % len(in.members)
-}
-
-// setMembers spreads the clients over the current members. A roaming client keeps its node, unless
-// that node has left.
-func (in *interpreter) setMembers(members []sut.NodeID) {
-	if len(members) == 0 {
+	if i := in.servingIndex(d.Leader); i >= 0 {
+		w.at = i
 		return
 	}
-	before := in.members
-	same := func(n sut.Node, id sut.NodeID) bool { return n.ID == id }
-	if slices.EqualFunc(before, members, same) {
-		return
-	}
-	in.members = in.lookupNodes(members)
-	for _, w := range in.workers {
-		at := slices.IndexFunc(in.members, func(n sut.Node) bool {
-			return n.ID == before[w.at].ID
-		})
-		if at < 0 || !w.roams {
-			at = w.seat % len(in.members)
-		}
-		w.at = at
-	}
-	in.addReaders()
-	in.onMembers(in.members)
+	w.at = (w.at + 1) % len(in.serving)
 }

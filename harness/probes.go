@@ -97,7 +97,7 @@ func (in *interpreter) probe() (generator.State, time.Duration, error) {
 		if in.readOnly.until > 0 && !(&history.Op{F: o.f}).OnlyReads() {
 			continue
 		}
-		for _, n := range in.members {
+		for _, n := range in.serving {
 			node := string(n.ID)
 			if due := in.probeTime(o, node); due > now {
 				wake = min(wake, due)
@@ -141,14 +141,13 @@ func (in *interpreter) probeTime(o *overdue, node string) time.Duration {
 
 // needsManyAnswers reports whether a node should be probed for o in quick succession. The leader
 // may answer no to a conditional function, so only many such answers show an outage. They are
-// collected from a third of the limit on. If no leader is known, the first node stands in.
+// collected from a third of the limit on. Without a leader that serves, the first node stands in.
 func (in *interpreter) needsManyAnswers(o *overdue, node string) bool {
 	if o.asked[node] < o.since+in.prober.interval*probesPerLimit/3 ||
 		timeline.IsUnconditional(history.Op{F: o.f}) {
 		return false
 	}
-	leader, _ := in.latestLeader()
-	return node == string(cmp.Or(leader, in.members[0].ID))
+	return node == string(cmp.Or(in.servingLeader(), in.serving[0].ID))
 }
 
 // extraWorker returns an idle worker of a pool for a node, and adds a worker if necessary.

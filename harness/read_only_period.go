@@ -52,7 +52,7 @@ func (in *interpreter) isReadOnly(now time.Duration) bool {
 	}
 	var nodes []string
 	if len(in.counts.Broken) == 0 {
-		nodes = in.memberNames()
+		nodes = namesOf(in.serving)
 	}
 	answered := in.service.sinceFault.Reads().Includes(in.service.baseline.Reads(), nodes)
 	if in.nemesisBusy == 0 && answered || now >= in.readOnly.until {

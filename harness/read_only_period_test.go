@@ -13,7 +13,7 @@ func TestOnlyReadersRunUntilEveryNodeAnswers(t *testing.T) {
 	const limit = time.Minute
 	in := &interpreter{readOnly: readOnlyPeriod{limit: limit}}
 	in.readers.ops = []history.Op{{F: "read"}}
-	in.members = []sut.Node{{ID: "n1"}, {ID: "n2"}}
+	in.setNodes([]sut.Node{{ID: "n1"}, {ID: "n2"}})
 	now := time.Duration(0)
 	read := func(node string) {
 		now += time.Second

@@ -31,9 +31,9 @@ type readers struct {
 	recent   []history.Op   // reads of the keys of the latest successful writes, the newest last
 }
 
-// addReaders adds read-only workers until each member has one.
+// addReaders adds read-only workers until each node that serves has one.
 func (in *interpreter) addReaders() {
-	for r := &in.readers; r.Rate > 0 && r.count < len(in.members); r.count++ {
+	for r := &in.readers; r.Rate > 0 && r.count < len(in.serving); r.count++ {
 		r.idle = append(r.idle, in.addWorker(&worker{seat: r.count, reads: true}))
 	}
 }
@@ -87,7 +87,7 @@ func (in *interpreter) read() (generator.State, time.Duration, error) {
 	if now < r.next {
 		return generator.Wait, r.next, nil
 	}
-	gap := r.Rand.ExpFloat64() / (r.Rate * float64(len(in.members)))
+	gap := r.Rand.ExpFloat64() / (r.Rate * float64(len(in.serving)))
 	r.next = now + time.Duration(min(gap, 1)*float64(time.Second))
 	op, ok := r.choose(now)
 	if !ok {

@@ -23,7 +23,7 @@ func TestRoamingClientsFollowTheLeaderAndPinnedOnesStay(t *testing.T) {
 		}
 	}
 	in := &interpreter{}
-	in.members = []sut.Node{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}
+	in.setNodes([]sut.Node{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}})
 	for _, c := range []struct {
 		name   string
 		roams  bool

@@ -117,7 +117,7 @@ func (r *run) drive(ctx context.Context) error {
 	defer abort(nil)
 	defer r.watchHelpers(ctx, clients, abort)()
 	w := newWatcher(clients, nodes, r.now)
-	w.lastLogLines, w.alarms = r.lastLogLines, r.alarms.found
+	w.system, w.lastLogLines, w.alarms = r.system, r.lastLogLines, r.alarms.found
 	r.Stopwatch.Begin("boot")
 	if err := r.boot(ctx, w); err != nil {
 		if incomplete := r.collect(ctx); incomplete != nil {
@@ -193,7 +193,7 @@ func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
 		in.nemesis = nemesis
 	}
 	end := start + r.times().Work
-	in.counts.TimeLimit, in.counts.Leaderless = r.times().Work, r.system.Leaderless
+	in.counts.TimeLimit, in.counts.Leaderless = r.times().Work, r.system.Leaderless || r.system.Sharded
 	in.workEnds, in.stopwatch = end, r.Stopwatch
 	err := in.run(ctx, generator.Unless(
 		func() bool { return in.tooManyCrashed() || in.faultsOver && r.now() >= end },

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
@@ -27,6 +28,7 @@ const (
 // watcher polls the status of the nodes, and records changes, exits and alarms.
 type watcher struct {
 	clients      Clients
+	system       capability.Set
 	now          func() time.Duration
 	out          chan history.Op
 	lastLogLines func(sut.NodeID) []string // the last lines of a node's log; may be nil
@@ -211,11 +213,15 @@ func (w *watcher) ask(ctx context.Context) map[sut.NodeID]sut.Status {
 	return all
 }
 
-// askOne asks a node for its status, and remembers why it did not answer.
+// askOne asks a node for its status, and remembers why it did not answer. Of a node that does not
+// vote it keeps only the fact that it answered: a gateway may pass on the status of any voter.
 func (w *watcher) askOne(ctx context.Context, id sut.NodeID) (sut.Status, error) {
 	asking, cancel := context.WithTimeout(ctx, statusTimeout+w.grace)
 	defer cancel()
 	st, err := w.clients.Status(asking, id)
+	if !w.system.Kinds.Of(id).Votes {
+		st = sut.Status{ID: id}
+	}
 	if ctx.Err() == nil { // otherwise the request was cancelled by us
 		w.mu.Lock()
 		w.statusErrs[id] = err
@@ -226,6 +232,9 @@ func (w *watcher) askOne(ctx context.Context, id sut.NodeID) (sut.Status, error)
 
 // latestLeader returns the latest known leader, without asking the nodes.
 func (w *watcher) latestLeader() (sut.NodeID, uint64) {
+	if w.system.Sharded {
+		return "", 0
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var t topology.Topology[sut.NodeID]
@@ -236,22 +245,29 @@ func (w *watcher) latestLeader() (sut.NodeID, uint64) {
 }
 
 // agreement examines the statuses of a cluster of n nodes. agree reports whether every node
-// answered and all agree on the leader, if the system names a leader. quiescent reports whether, in
-// addition, all nodes have applied every committed entry.
+// answered and all voters agree on the leader, if the system names a leader. quiescent reports
+// whether, in addition, all voters have applied every committed entry. With several Raft groups it
+// is enough that each voter knows a leader.
 func agreement(
-	all map[sut.NodeID]sut.Status, n int, leaderless bool,
+	all map[sut.NodeID]sut.Status, n int, system *capability.Set,
 ) (agree, quiescent bool) {
 	if len(all) < n {
 		return false, false
 	}
 	var first *sut.Status
 	agree, quiescent = true, true
-	for _, st := range all {
+	for id, st := range all {
+		if !system.Kinds.Of(id).Votes {
+			continue
+		}
+		agree = agree && (st.Leader != "" || system.Leaderless)
+		if system.Sharded {
+			continue
+		}
 		if first == nil {
 			first = &st
 		}
-		agree = agree && st.Leader == first.Leader && st.Term == first.Term &&
-			(st.Leader != "" || leaderless)
+		agree = agree && st.Leader == first.Leader && st.Term == first.Term
 		same := st.Applied == first.Applied && st.Applied == st.Commit
 		if strings.Contains(st.Digest, " at ") { // the digest names its index
 			same = st.Digest == first.Digest

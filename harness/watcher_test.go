@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/capability"
 )
 
 func TestSettled(t *testing.T) {
@@ -33,7 +34,7 @@ func TestSettled(t *testing.T) {
 		{"the system reports no leader, and one is silent", statuses{"n1": {}}, true, false, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			agree, quiescent := agreement(c.all, 2, c.leaderless)
+			agree, quiescent := agreement(c.all, 2, &capability.Set{Leaderless: c.leaderless})
 			if agree != c.agree || quiescent != c.quiescent {
 				t.Errorf("got %v %v, want %v %v", agree, quiescent, c.agree, c.quiescent)
 			}

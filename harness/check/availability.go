@@ -64,14 +64,40 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 			"the limit is %.3f s", worst.Length().Seconds(), what, limit.Seconds())
 		res.Findings = []Finding{{
 			Class: string(class.Unavailable), Time: worst.From, Until: worst.To,
-			Text: fmt.Sprintf("From %s to %s no %s succeeded, although clients kept trying, and a "+
-				"majority of the nodes was up and could communicate.", phrase.Time(worst.From),
-				phrase.Time(worst.To), what) +
+			Text: fmt.Sprintf("From %s to %s no %s succeeded, although clients kept trying, and %s.",
+				phrase.Time(worst.From), phrase.Time(worst.To), what, whyServiceWasOwed(in)) +
+				missedFailover(in, worst.gap) +
 				silentNodes(in, worst.To) + endedThreads(ctx, in, in.Promises.Nodes...) +
 				outlivedDiskErrors(in, worst.To-1),
 		}}
 	}
 	return res
+}
+
+// whyServiceWasOwed returns a clause about the nodes that worked during an outage.
+func whyServiceWasOwed(in *Input) string {
+	if len(in.Promises.Kinds) == 0 {
+		return "a majority of the nodes was up and could communicate"
+	}
+	return "a majority of the voters and the needed nodes of each kind were up and could communicate"
+}
+
+// missedFailover names the nodes that were out during an outage, and on which others may depend. It
+// returns "" if there are none, or if the cluster has only voters.
+func missedFailover(in *Input, outage gap) string {
+	var out []string
+	t := in.timeline()
+	for _, node := range t.Nodes {
+		kind, s := in.Promises.Kinds.Of(node), t.At(node, outage.From+outage.Length()/2)
+		if s.Cause >= 0 && (!kind.Votes || t.IsBehindGateways()) {
+			out = append(out, fmt.Sprintf("%s (%s, %s)", node, kind.Name, s.State))
+		}
+	}
+	if len(out) == 0 {
+		return ""
+	}
+	return " The other nodes did not take over from " + phrase.List(out) + "; if the store is not " +
+		`meant to do so, raise "needed" of that kind in the system's file.`
 }
 
 // silentNodes names the nodes that have not answered since their start, although they count as up

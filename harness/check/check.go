@@ -14,6 +14,7 @@ package check
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"sync"
@@ -127,7 +128,13 @@ func PromisesOf(hist *history.History) Promises {
 // clients.
 const OnlyLeader = topology.Leader
 
-// membersAtTheEnd lists the nodes that are members when the run ends.
+// errSharded says why nothing that concerns a single Raft group is judged.
+var errSharded = errors.New("the store has several Raft groups, which raftcheck cannot tell apart")
+
+// votersAtTheEnd lists the nodes that vote when the run ends.
+func (in *Input) votersAtTheEnd() []string { return in.Promises.Kinds.Voting(in.membersAtTheEnd()) }
+
+// membersAtTheEnd lists the nodes, of any kind, that belong to the cluster when the run ends.
 func (in *Input) membersAtTheEnd() []string {
 	if in.Promises.Members == nil {
 		return in.Promises.Nodes

@@ -13,7 +13,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // Coverage judges whether the run tested what it intended to test. It is never Invalid: if
@@ -66,7 +65,7 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 			phrase.Count(total, "operation"), max(in.Promises.MinOps, 1))
 	}
 	// A workload may have no final reads. They are also left out if too many nodes have crashed.
-	if !answered && (atEnd > 0 || over != history.Never && c.lostMajority(in)) {
+	if !answered && (atEnd > 0 || over != history.Never && c.lostTooMany(in)) {
 		missing.add("", class.LastStateNotRead, "No operation succeeded at the end, so it is not known "+
 			"what the store had kept.")
 	}
@@ -97,14 +96,14 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	return res
 }
 
-// lostMajority reports whether so many members exited for good that no majority was left.
-func (Coverage) lostMajority(in *Input) bool {
+// lostTooMany reports whether so many nodes exited for good that the others could not serve.
+func (Coverage) lostTooMany(in *Input) bool {
 	members := in.membersAtTheEnd()
-	_, lost := topology.Of(members).LacksMajority(func(node string) bool {
+	left := slices.DeleteFunc(slices.Clone(members), func(node string) bool {
 		x := in.timeline().LastExit(node)
-		return x == nil || x.Back != history.Never
+		return x != nil && x.Back == history.Never
 	})
-	return lost && len(members) > 0
+	return len(members) > 0 && !in.timeline().Topology(members).Suffice(left)
 }
 
 // A fault that lasts less than momentary, or less than its injection took, did its harm during the

@@ -45,6 +45,9 @@ func whyNotInstalled(h *history.History, name string) string {
 // missedLeader returns an explanation if a fault was aimed at the leader, and hit a follower each
 // time because the status of the nodes names the wrong node. Otherwise it returns "".
 func missedLeader(in *Input, calls []history.Call, name string) (why string) {
+	if in.Promises.Sharded { // the write may belong to another group
+		return ""
+	}
 	ops := nemesisOps(in.History, name)
 	for _, f := range in.timeline().Faults {
 		heal := slices.IndexFunc(ops, func(n nemesisOp) bool {
@@ -60,7 +63,7 @@ func missedLeader(in *Input, calls []history.Call, name string) (why string) {
 		}
 		server := in.History.Invocation(write).Node
 		leader := unchallengedLeader(in.History, server, inForce, max(inForce.To, write.To+statusLag))
-		if !silences(f, leader, in.Promises.Nodes) {
+		if !silences(f, leader, in.Promises.Kinds.Voting(in.Promises.Nodes)) {
 			return ""
 		}
 		why = fmt.Sprintf("No %s hit the leader. The nodes named %s as their leader, but while %[2]s "+

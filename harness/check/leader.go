@@ -20,6 +20,9 @@ func (OneLeader) Name() string { return "one-leader-per-term" }
 // Check implements [Checker].
 func (OneLeader) Check(_ context.Context, in *Input) Result {
 	const property = "at most one leader per term"
+	if in.Promises.Sharded {
+		return notObservable(property, errSharded.Error())
+	}
 	first := map[uint64]observation{}
 	latest := map[string]uint64{} // the term of each node
 	var wentBack []observation    // of nodes that had reported a later term before

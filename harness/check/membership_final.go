@@ -18,7 +18,7 @@ func judgeFinalMembers(in *Input) (found findings, answered int) {
 	if len(answers) == 0 || in.timeline().Healed() == history.Never {
 		return nil, 0
 	}
-	want, first := in.membersAtTheEnd(), answers[0]
+	want, first := in.votersAtTheEnd(), answers[0]
 	var open []string
 	for _, s := range timeline.Observed(in.History, "membership") {
 		if s.Change == "set-members" && s.Type == "info" {

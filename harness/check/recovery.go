@@ -12,15 +12,14 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // Recovery judges whether everything that worked before works again soon enough whenever all faults
 // are healed: every node, every key, and on each node the functions that every node served before
 // the first fault. If a key never answers, the result is Unknown, since its state cannot be
 // checked. The result is also Unknown if a node never answers, unless the node was running and
-// refused for as long as a recovery may take, while other nodes answered. If only the leader serves
-// clients, the other nodes must answer requests for their status.
+// refused for as long as a recovery may take, while other nodes answered. A node that need not
+// serve clients must answer requests for their status.
 type Recovery struct{}
 
 // Name implements [Checker].
@@ -118,7 +117,7 @@ func newRecoveryCheck(in *Input, calls []history.Call, healed time.Duration) *re
 		services[id].attempts = append(services[id].attempts, tries...)
 	}
 	members := in.membersAtTheEnd()
-	end := topology.Of(members)
+	end := in.timeline().Topology(members)
 	end.OnlyLeaderServes = in.Promises.Serves == OnlyLeader
 	for _, n := range members {
 		if end.MustServe(n) {
@@ -232,6 +231,7 @@ func (r *recoveryCheck) judge(ctx context.Context, res *Result, s *service) (too
 				f.Text += fmt.Sprintf(" The last operation ended with: %.200s", last)
 			}
 			if r.answered && s.f == "" && r.in.Promises.Serves != OnlyLeader &&
+				r.in.Promises.Kinds.Of(s.node).Serves &&
 				!slices.ContainsFunc(s.attempts, func(t attempt) bool { return t.succeeded }) {
 				f.Text += " This node never served a client; if only the leader does, the system's file " +
 					`needs "serves: leader".`

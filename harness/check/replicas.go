@@ -47,6 +47,9 @@ func (d *stateDigests) add(s observation) {
 // Check implements [Checker].
 func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 	const property = "replicas that applied the same have the same state"
+	if in.Promises.Sharded {
+		return notObservable(property, errSharded.Error())
+	}
 	states := map[string]*stateDigests{}
 	var order []*stateDigests
 	final := map[string]string{} // by node, the state at the end
@@ -95,7 +98,7 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 	case len(unsteady) > 0:
 		res.Findings, res.Reason = unsteady, unsteady[0].Text
 	default:
-		if res.Reason = c.incomplete(in.membersAtTheEnd(), final); res.Reason == "" {
+		if res.Reason = c.incomplete(in.votersAtTheEnd(), final); res.Reason == "" {
 			res.Validity = Valid
 		}
 	}

@@ -29,6 +29,9 @@ const maxTrips = 1.5
 // Check implements [Checker].
 func (RoundTrips) Check(_ context.Context, in *Input) Result {
 	const property = "a write takes one round trip to a majority"
+	if in.Promises.Sharded {
+		return notObservable(property, errSharded.Error())
+	}
 	calls, err := in.Calls()
 	if err != nil {
 		return unknown(property, "%v", err)

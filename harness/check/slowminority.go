@@ -53,6 +53,9 @@ func (p *throughput) quantile(q float64) time.Duration {
 // Check implements [Checker].
 func (SlowMinority) Check(_ context.Context, in *Input) Result {
 	const property = "a slow minority costs nothing"
+	if in.Promises.Sharded {
+		return notObservable(property, errSharded.Error())
+	}
 	calls, err := in.Calls()
 	if err != nil {
 		return unknown(property, "%v", err)
@@ -91,7 +94,8 @@ func periodsToCompare(in *Input, calls []history.Call) (quiet, hit []period) {
 	if len(calls) == 0 {
 		return nil, nil
 	}
-	_, nodes := in.History.Members()
+	_, all := in.History.Members()
+	nodes, voters := in.Promises.Kinds.Serving(all), in.Promises.Kinds.Voting(all)
 	t := in.timeline()
 	first, end := calls[0].From, time.Duration(0)
 	// The final reads, and the wait before them, do not show how fast a store is.
@@ -107,7 +111,7 @@ func periodsToCompare(in *Input, calls []history.Call) (quiet, hit []period) {
 			quiet = append(quiet, period{s, nodes})
 		}
 	}
-	for _, f := range t.SlowMinorities(len(nodes), settleTime) {
+	for _, f := range t.SlowMinorities(len(voters), settleTime) {
 		others := slices.DeleteFunc(slices.Clone(nodes), func(n string) bool {
 			return slices.Contains(f.Nodes, n)
 		})

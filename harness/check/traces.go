@@ -47,7 +47,7 @@ func (c traceChecker) Name() string { return c.name }
 func (c traceChecker) Check(_ context.Context, in *Input) Result {
 	traces, err := in.traceSet()
 	switch {
-	case errors.Is(err, trace.ErrNoLogs), errors.Is(err, trace.ErrNoTrace):
+	case errors.Is(err, trace.ErrNoLogs), errors.Is(err, trace.ErrNoTrace), errors.Is(err, errSharded):
 		return notObservable(c.property, err.Error())
 	case err != nil:
 		return unknown(c.property, "%v", err)
@@ -80,10 +80,14 @@ func fromTraces(shown []trace.Finding) (found []Finding) {
 	return found
 }
 
-// traceSet returns the traces of the nodes. Checkers share them and must not change them.
+// traceSet returns the traces of the voters. Checkers share them and must not change them.
 func (in *Input) traceSet() (*trace.Set, error) {
+	if in.Promises.Sharded {
+		return nil, errSharded
+	}
 	in.traces.once.Do(func() {
-		in.traces.all, in.traces.err = trace.Read(in.Dir, in.Promises.Nodes, in.History)
+		voters := in.Promises.Kinds.Voting(in.Promises.Nodes)
+		in.traces.all, in.traces.err = trace.Read(in.Dir, voters, in.History)
 	})
 	return in.traces.all, in.traces.err
 }

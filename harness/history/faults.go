@@ -110,7 +110,7 @@ func (h *History) Faults() []Fault {
 }
 
 // Members returns the members at the end, and all nodes that ever were members, in order of
-// appearance.
+// appearance. Both include the nodes of the kinds that do not vote.
 func (h *History) Members() (last, ever []string) {
 	last, ever = slices.Clone(h.Header.Nodes), slices.Clone(h.Header.Nodes)
 	for op := range h.Ops.Others() {
@@ -123,7 +123,7 @@ func (h *History) Members() (last, ever []string) {
 		if json.Unmarshal(op.Value, &v) != nil || v.Members == nil {
 			continue
 		}
-		last = v.Members
+		last = h.Header.Kinds.WithNonVoters(v.Members)
 		for _, m := range last {
 			if !slices.Contains(ever, m) {
 				ever = append(ever, m)

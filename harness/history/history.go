@@ -28,6 +28,10 @@ const (
 	MaxLine = 16 << 20
 )
 
+// Kinds lists the kinds of node of a cluster. Each has the fields Name, Nodes, Votes, Serves and
+// Needed; see FORMAT.md.
+type Kinds = topology.Kinds[string]
+
 // Header is the first line of a history file. It describes the run and what the run intended to
 // test, so that the file can be judged by itself. See FORMAT.md.
 type Header struct {
@@ -54,7 +58,7 @@ type Header struct {
 	Nodes  []string          `json:"nodes,omitempty"`
 	Images map[string]string `json:"images,omitempty"`
 	// Kinds divides Nodes into kinds. If it is empty, every node votes and serves.
-	Kinds topology.Kinds[string] `json:"kinds,omitempty"`
+	Kinds Kinds `json:"kinds,omitempty"`
 	// Sharded says that the nodes form several Raft groups.
 	Sharded bool `json:"sharded,omitempty"`
 	// Builds are the builds of the nodes: the first build, and the build to which the nodes were

@@ -54,3 +54,20 @@ func (kinds Kinds[ID]) count(k Kind[ID], nodes []ID) (n int) {
 	}
 	return n
 }
+
+// WithNonVoters returns all nodes of a cluster with these members.
+func (kinds Kinds[ID]) WithNonVoters(members []ID) []ID {
+	return append(kinds.Voting(members), kinds.NonVoters()...)
+}
+
+// Strings returns the kinds with plain strings as the names of nodes, as histories have them.
+func (kinds Kinds[ID]) Strings() (plain Kinds[string]) {
+	for _, k := range kinds {
+		kind := Kind[string]{Name: k.Name, Votes: k.Votes, Serves: k.Serves, Needed: k.Needed}
+		for _, id := range k.Nodes {
+			kind.Nodes = append(kind.Nodes, string(id))
+		}
+		plain = append(plain, kind)
+	}
+	return plain
+}

@@ -51,7 +51,7 @@ func (t *Timeline) EndedSince(node string, at time.Duration) bool {
 	})
 }
 
-// SlowMinorities returns the faults that should cost a cluster of n nodes nothing: they made only a
+// SlowMinorities returns the faults that should cost n voters nothing: they made only a
 // minority of followers slow or unavailable, and no other fault was in force during them or in the
 // given time before.
 func (t *Timeline) SlowMinorities(n int, before time.Duration) []history.Fault {
@@ -63,6 +63,7 @@ func (t *Timeline) SlowMinorities(n int, before time.Duration) []history.Fault {
 		}
 		leader := t.Leader(f.From)
 		return !f.Installed || f.To == history.Never || len(f.Nodes) == 0 ||
+			len(t.kinds.Voting(f.Nodes)) < len(f.Nodes) ||
 			len(f.Nodes) > topology.Minority(n) || leader == "" || slices.Contains(f.Nodes, leader) ||
 			!only(f.Harms, history.EndsProcess|history.PausesProcess|history.SlowsNode|history.SlowsDisk)
 	})

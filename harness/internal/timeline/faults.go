@@ -52,7 +52,7 @@ func (t *Timeline) stateOf(f *history.Fault, node string) (State, []string) {
 				peers = append(peers, other)
 			}
 		}
-		if !named && len(peers) <= topology.Minority(len(t.Nodes)) {
+		if !named && len(t.kinds.Voting(peers)) <= topology.Minority(len(t.kinds.Voting(t.Nodes))) {
 			return nil
 		}
 		slices.Sort(peers)

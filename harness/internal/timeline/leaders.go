@@ -19,8 +19,12 @@ type Reign struct {
 	To   time.Duration `json:"to_ns"`
 }
 
-// reigns reads which nodes led when, in order of first sight.
+// reigns reads which nodes led when, in order of first sight. Several Raft groups have no common
+// leader.
 func reigns(h *history.History) (all []Reign) {
+	if h.Header.Sharded {
+		return nil
+	}
 	leads := map[string]int{} // by node, the position of its reign
 	for _, o := range Observed(h, "status", "final_status", "exit") {
 		node := o.Op.Node
@@ -54,8 +58,8 @@ func (t *Timeline) reign(at time.Duration) (last Reign) {
 	return last
 }
 
-// Follows reports whether another node was seen to be the leader at a time.
+// Follows reports whether a node votes, and another node was seen to be the leader at a time.
 func (t *Timeline) Follows(node string, at time.Duration) bool {
 	r := t.reign(at)
-	return r.Node != "" && r.Node != node && at <= r.To
+	return r.Node != "" && r.Node != node && at <= r.To && t.kinds.Of(node).Votes
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // change is a time at which the nemesis begins or ends an operation.
@@ -24,7 +23,7 @@ type change struct {
 	unsettled bool
 	// healed says that the nemesis has healed everything, as far as it could.
 	healed  bool
-	members []string // from here on
+	members []string // from here on, with the nodes that do not vote
 }
 
 // changes reads what the nemesis did. The first change is the beginning of the run.
@@ -77,7 +76,7 @@ func changes(h *history.History) []change {
 			c.unsettled = v.Outcome == "indeterminate" || c.unsettled && v.Outcome != "installed"
 		}
 		if v.Members != nil {
-			members = v.Members
+			members = h.Header.Kinds.WithNonVoters(v.Members)
 		}
 		c.running = len(running) > 0
 		c.majority, c.members = v.Majority && !c.running, members
@@ -125,7 +124,7 @@ func (s Stretch) Length() time.Duration { return s.To - s.From }
 
 // Majorities returns the longest stretches in which the same majority of the members could serve,
 // whatever happened to other nodes. They may overlap, and the last stretch may end at
-// [history.Never].
+// [history.Never]. With kinds of node, the majority includes the nodes that each kind needs.
 // A stretch also ends where the store may need an election: when a fault hits its leader, or when
 // other nodes come back in such quick succession that the store had no time for an election. Times
 // in which the leader was slow do not count: as long as the followers hear from the leader, they
@@ -134,21 +133,29 @@ func (t *Timeline) Majorities() []Stretch {
 	return t.stretches(func(at time.Duration, now map[string][]Span) bool {
 		leader := t.Leader(at)
 		return !slices.ContainsFunc(t.Nodes, func(node string) bool {
-			return (node == leader || leader == "") &&
+			return (node == leader || leader == "" || t.mayCarryAll(node)) &&
 				slices.ContainsFunc(now[node], func(s Span) bool { return s.State == Slowed })
 		})
 	})
 }
 
 // Healthy returns the stretches of [Timeline.Majorities] in which no fault was in force, and
-// nothing is known that would keep the node from serving.
+// nothing is known that would keep the node from serving. A node that does not vote may depend on
+// any member.
 func (t *Timeline) Healthy(node string) []Stretch {
+	needs := []string{node}
+	if !t.kinds.Of(node).Votes {
+		needs = t.Nodes
+	}
 	return t.stretches(func(at time.Duration, now map[string][]Span) bool {
 		for range t.During(Stretch{at, at}) {
 			return false
 		}
-		return !slices.ContainsFunc(now[node], func(s Span) bool {
-			return at < t.bootDeadline(&s) && s.State != Starved
+		return !slices.ContainsFunc(needs, func(n string) bool {
+			hasLeft := n != node && worst(now[n]).State == Outside
+			return !hasLeft && slices.ContainsFunc(now[n], func(s Span) bool {
+				return at < t.bootDeadline(&s) && s.State != Starved
+			})
 		})
 	})
 }
@@ -186,13 +193,8 @@ func (t *Timeline) stretches(also condition) (all []Stretch) {
 			continue
 		}
 		begin := first
-		if n := len(m.members); n > 0 { // histories of other tools do not name the members
-			var since []int
-			for _, node := range m.members {
-				since = append(since, spared[node])
-			}
-			slices.Sort(since)
-			begin = min(max(first, since[topology.Majority(n)-1]), i)
+		if len(m.members) > 0 { // histories of other tools do not name the members
+			begin = min(max(first, t.sufficeSince(m.members, spared)), i)
 		}
 		if from := moments[begin].From; len(all) == 0 || all[len(all)-1].From != from {
 			all = append(all, Stretch{From: from})
@@ -200,6 +202,19 @@ func (t *Timeline) stretches(also condition) (all []Stretch) {
 		all[len(all)-1].To = m.To
 	}
 	return all
+}
+
+// sufficeSince returns the earliest moment since which enough of the members could serve. since has
+// that moment for each node.
+func (t *Timeline) sufficeSince(members []string, since map[string]int) int {
+	nodes := slices.SortedFunc(slices.Values(members), func(a, b string) int {
+		return since[a] - since[b]
+	})
+	cluster, n := t.Topology(members), 1
+	for n < len(nodes) && !cluster.Suffice(nodes[:n]) {
+		n++
+	}
+	return since[nodes[n-1]]
 }
 
 // moments divides the run at every change.
@@ -225,10 +240,10 @@ func (t *Timeline) moments(also condition) (all []moment) {
 			return t.isDown(now[n], at)
 		})
 		m.spared = t.spared(&c, m.up, at)
-		voters := topology.Of(m.members)
-		m.serves = c.majority && (voters.IsMajority(m.up) || !t.nemesisMissed(c.members, at, now))
+		cluster := t.Topology(m.members)
+		m.serves = c.majority && (cluster.Suffice(m.up) || !t.nemesisMissed(c.members, at, now))
 		if c.running {
-			m.serves = voters.IsMajority(m.spared) && !c.unsettled
+			m.serves = cluster.Suffice(m.spared) && !c.unsettled
 		}
 		m.serves = m.serves && at < t.unknown && also(at, now)
 		changed := next > before
@@ -247,12 +262,12 @@ func (t *Timeline) moments(also condition) (all []moment) {
 	return all
 }
 
-// leaderHit reports whether the leader went down. If no leader was ever seen, any node may be the
-// leader.
+// leaderHit reports whether the leader went down, or a node that counts like a leader. If no leader
+// was ever seen, any node may be the leader.
 func (t *Timeline) leaderHit(before, now []string, at time.Duration) bool {
 	r := t.reign(at)
 	return slices.ContainsFunc(without(before, now), func(n string) bool {
-		return r.Node == "" || r.Node == n && at <= r.To
+		return r.Node == "" || r.Node == n && at <= r.To || t.mayCarryAll(n)
 	})
 }
 

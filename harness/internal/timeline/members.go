@@ -20,7 +20,7 @@ func (p place) inside() bool { return p.member && p.answered }
 // beginning for a spare, until they first answered as members.
 func (t *Timeline) addOutsiders(h *history.History) {
 	seen := Observed(h, "membership", "status")
-	for _, node := range t.Nodes {
+	for _, node := range t.kinds.Voting(t.Nodes) {
 		first := len(h.Header.Nodes) == 0 || slices.Contains(h.Header.Nodes, node)
 		now := place{member: first, answered: first}
 		before := now // the status before the last request

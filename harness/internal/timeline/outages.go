@@ -70,15 +70,15 @@ func trying(try, within Stretch, pause time.Duration) (from, to time.Duration) {
 	return from, to
 }
 
-// AskedThroughout returns the longest part of an outage in which no node that was up went without a
-// try for longer than pause. tries has the tries during the outage, by node. If the part is not the
-// whole outage, untried is the node with the longest time without a try.
+// AskedThroughout returns the longest part of an outage in which no node that serves and was up
+// went without a try for longer than pause. tries has the tries during the outage, by node. If the
+// part is not the whole outage, untried is the node with the longest time without a try.
 func (t *Timeline) AskedThroughout(
 	outage Stretch, tries map[string][]Stretch, pause time.Duration,
 ) (part Stretch, untried string) {
 	var unasked []Stretch
 	longest := pause
-	for _, node := range t.Nodes {
+	for _, node := range t.kinds.Serving(t.Nodes) {
 		covered := slices.Collect(t.downtimes(node))
 		for _, try := range tries[node] {
 			from, to := trying(try, outage, pause)

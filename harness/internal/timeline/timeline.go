@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // State is the state of a node. If several states hold at once, the last state in this list takes
@@ -86,6 +87,8 @@ type Timeline struct {
 	// observations say nothing about the nodes.
 	Lost *Observation
 
+	kinds       topology.Kinds[string]
+	sharded     bool
 	troubles    map[string][]Span // by node, in order of From; spans may overlap
 	restarts    []Observation     // during the boot of the cluster
 	starved     []Observation
@@ -101,6 +104,7 @@ type Timeline struct {
 func New(h *history.History) *Timeline {
 	t := &Timeline{Faults: faultsOf(h), troubles: map[string][]Span{}, end: h.Ops.End(),
 		starved: Observed(h, history.Starved), changes: changes(h), Reigns: reigns(h)}
+	t.kinds, t.sharded = h.Header.Kinds, h.Header.Sharded
 	t.leftRunning = Observed(h, "left_running")
 	t.restarts = Observed(h, alarm.BootRestart)
 	t.Nodes, t.final = t.nodes(h), Phase(h, "final")

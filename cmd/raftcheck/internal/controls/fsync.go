@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/plant"
@@ -17,7 +18,6 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
@@ -98,6 +98,11 @@ func cutsPower(fault string) bool {
 // cutsPowerOfMajority reports whether a power failure of the user's test may hit a majority.
 func (t *trial) cutsPowerOfMajority() bool {
 	wide := func(target nemesis.Target) bool {
+		for _, k := range t.user.Capabilities.Kinds {
+			if string(target) == "all-"+k.Name {
+				return k.Votes && len(k.Nodes) >= topology.Majority(t.user.Config.Nodes)
+			}
+		}
 		return target == nemesis.All || target == nemesis.Majority ||
 			topology.Minority(t.user.Config.Nodes) == 0
 	}
@@ -110,17 +115,26 @@ func (t *trial) cutsPowerOfMajority() bool {
 	})
 }
 
-// dataDir returns the directory of the first node that disk faults affect, or "" if it has none.
+// dataDir names the directories that disk faults affect, or returns "" if there are none.
 func (t *trial) dataDir() string {
-	first := sut.Node{ID: "n1", Addr: netip.IPv4Unspecified()}
-	dir := t.user.System.Command(first, []sut.Node{first}).DataDir
-	if services := deploy.Of(t.user.System); services != nil {
-		return cmp.Or(services.Nodes[0].Data, dir)
+	nodes := make([]sut.Node, t.user.AllNodes())
+	for i := range nodes {
+		nodes[i] = sut.Node{ID: sut.NodeID(fmt.Sprint("n", i+1)), Addr: netip.IPv4Unspecified()}
 	}
-	return dir
+	var dirs []string
+	for _, n := range nodes {
+		if dir := t.user.System.Command(n, nodes).DataDir; dir != "" && !slices.Contains(dirs, dir) {
+			dirs = append(dirs, dir)
+		}
+	}
+	return strings.Join(dirs, " or ")
 }
 
 func (t *trial) dataAdvice() string {
+	if len(t.user.Capabilities.Kinds) > 0 {
+		return t.placeInSystem("kinds") +
+			": set node.data of each kind to the directory in which it keeps its data"
+	}
 	return cmp.Or(t.systemDocument().At("node").At("data").Position(), t.placeInSystem("node")) +
 		": set node.data to the directory in which the store keeps its data"
 }

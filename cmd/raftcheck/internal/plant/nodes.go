@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -190,17 +191,25 @@ func (p *nodePlanter) ignoreSyncs(
 			return
 		}
 		p.incident.Writes, p.incident.Syncs = after.Writes-before.Writes, after.Syncs-before.Syncs
-		for _, n := range p.cluster.Nodes() {
+		for _, n := range p.nodesWithData() {
 			p.incident.Nodes = append(p.incident.Nodes, n.ID)
 		}
 	})}, nil
+}
+
+// nodesWithData returns the nodes that have a data directory, which a gateway may lack.
+func (p *nodePlanter) nodesWithData() []sut.Node {
+	all := p.cluster.Nodes()
+	return slices.DeleteFunc(slices.Clone(all), func(n sut.Node) bool {
+		return p.test.Spec.System.Command(n, all).DataDir == ""
+	})
 }
 
 // sumOfDisks calls do for each disk, and adds up the writes and the syncs.
 func (p *nodePlanter) sumOfDisks(
 	do func(cluster.DiskBreaker) (cluster.DiskCounts, error),
 ) (sum cluster.DiskCounts, _ error) {
-	for _, n := range p.cluster.Nodes() {
+	for _, n := range p.nodesWithData() {
 		disk, ok := p.cluster.Host(n.ID).(cluster.DiskBreaker)
 		if !ok {
 			return sum, errors.ErrUnsupported

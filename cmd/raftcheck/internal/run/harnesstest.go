@@ -195,7 +195,8 @@ func (s *Spec) header() (history.Header, error) {
 	if has.OnlyLeader {
 		h.Serves = check.OnlyLeader
 	}
-	h.AtomicRanges, h.Sharded, h.Kinds = has.AtomicRanges, has.Sharded, savedKinds(has.Kinds)
+	h.Kinds, h.Sharded = has.Kinds.Strings(), has.Sharded
+	h.AtomicRanges = has.AtomicRanges
 	h.Installing = has.LogEvents.Patterns["installing"]
 	if !has.Alarms.IsZero() {
 		if h.Alarms, err = json.Marshal(has.Alarms); err != nil {
@@ -203,22 +204,10 @@ func (s *Spec) header() (history.Header, error) {
 		}
 	}
 	if has.Timed {
-		h.LeaderChange = !has.Leaderless && topology.Minority(cfg.Nodes) > 0 &&
+		h.LeaderChange = !has.Leaderless && !has.Sharded && topology.Minority(cfg.Nodes) > 0 &&
 			s.Plan.DeposesLeader(has.ElectionTimeout)
 	}
 	return h, nil
-}
-
-// savedKinds returns kinds in the form that a history has.
-func savedKinds(kinds topology.Kinds[sut.NodeID]) (saved topology.Kinds[string]) {
-	for _, k := range kinds {
-		kind := topology.Kind[string]{Name: k.Name, Votes: k.Votes, Serves: k.Serves, Needed: k.Needed}
-		for _, id := range k.Nodes {
-			kind.Nodes = append(kind.Nodes, string(id))
-		}
-		saved = append(saved, kind)
-	}
-	return saved
 }
 
 // clients creates the clients of a cluster: inside its network if it has one, otherwise in this

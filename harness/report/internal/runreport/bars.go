@@ -138,6 +138,8 @@ type nodeLane struct {
 	Node   string
 	Leads  []bar
 	States []bar
+	// Kind and Duties are the heading above the first node of a kind.
+	Kind, Duties string
 }
 
 func nodeLanes(r *Report, t *timeline.Timeline) (lanes []nodeLane) {

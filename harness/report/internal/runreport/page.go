@@ -2,6 +2,7 @@ package runreport
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -144,7 +145,8 @@ func Facts(r *Report) []render.Fact {
 		{"run", r.Run.ID}, {"started", started}, {"system", r.Run.System},
 		{"build", BuildsOf(r.Run.Builds)}, {"image", r.Run.Image}, {"runtime", r.Run.Runtime},
 		{"workload", r.Run.Workload},
-		{"faults", strings.Join(r.Run.Faults, ", ")}, {"nodes", strings.Join(r.Run.Nodes, ", ")},
+		{"faults", strings.Join(r.Run.Faults, ", ")},
+		{"nodes", cmp.Or(nodesByKind(r.Run.Kinds), render.List(r.Run.Nodes))},
 		{"seed", fmt.Sprint(r.Run.Seed)}, {"time limit", limit},
 		{"rate", render.Count(int(r.Run.Rate), "%d operations a second")},
 		{"concurrency", render.Count(r.Run.Concurrency, "%d clients")}, {"directory", r.Run.Dir},

@@ -41,6 +41,8 @@ type Run struct {
 	Builds []history.Build `json:"builds,omitempty"`
 	// Nodes are the names of the members.
 	Nodes []string `json:"nodes,omitempty"`
+	// Kinds divides Nodes into kinds; it is empty if all nodes are alike.
+	Kinds history.Kinds `json:"kinds,omitempty"`
 	// Seed determines the workload's choices and the plan.
 	Seed uint64 `json:"seed"`
 	// Test tells runs with different settings apart, and is the same for the same settings each night.
@@ -170,7 +172,7 @@ func Build(in Input) *Report {
 	r.overtime = overtime(h, r.Faults, r.Run.TimeLimit)
 	nodes := timeline.New(h)
 	r.Leaders = nodes.Reigns
-	r.nodes = nodeLanes(r, nodes)
+	r.nodes = groupByKind(nodeLanes(r, nodes), r.Run.Kinds)
 	r.Figures = figures(h, calls, r.Faults)
 	r.Figures.Errors, r.crashes = countErrors(h, calls)
 	r.Tested = testedBy(h, nodes, r.Figures.Total.Ok, in.Dir)
@@ -207,6 +209,9 @@ func (run Run) fill(h history.Header) Run {
 	}
 	if len(run.Nodes) == 0 {
 		run.Nodes = h.Nodes
+	}
+	if len(run.Kinds) == 0 {
+		run.Kinds = h.Kinds
 	}
 	if len(run.Faults) == 0 {
 		run.Faults = h.Faults

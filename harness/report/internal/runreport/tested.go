@@ -20,6 +20,7 @@ type Tested struct {
 	Reads       string   `json:"reads,omitempty"`
 	Consistency string   `json:"consistency,omitempty"`
 	Waived      []string `json:"waived,omitempty"`
+	Sharded     bool     `json:"sharded,omitempty"`
 }
 
 // The keys of [Tested.Counts].
@@ -52,7 +53,8 @@ func testedBy(h *history.History, t *timeline.Timeline, successes int, dir fs.FS
 	if n, known := countSnapshots(dir, t.Nodes, h.Header.Installing); known {
 		counts[Snapshots] = n
 	}
-	return &Tested{counts, h.Header.Traced, h.Header.Reads, h.Header.Consistency, h.Header.Waived}
+	return &Tested{counts, h.Header.Traced, h.Header.Reads, h.Header.Consistency, h.Header.Waived,
+		h.Header.Sharded}
 }
 
 // countElections counts the leaders after the first. If the system reports no terms, only another
@@ -69,7 +71,7 @@ func countElections(reigns []timeline.Reign) (n int) {
 
 // countMemberChanges counts how often a verified step of the nemesis left other members.
 func countMemberChanges(h *history.History) (n int) {
-	last := slices.Sorted(slices.Values(h.Header.Nodes))
+	last := slices.Sorted(slices.Values(h.Header.Kinds.Voting(h.Header.Nodes)))
 	for op := range h.Ops.Others() {
 		var v struct {
 			Outcome string

@@ -65,9 +65,12 @@ func (r *Report) about() string {
 	if len(r.Faults) > 0 {
 		work += " under faults"
 	}
+	nodes := render.Count(len(r.Run.Nodes), "%d "+render.Plural(len(r.Run.Nodes), "node"))
+	if len(r.Run.Kinds) > 0 {
+		nodes += " (" + nodesByKind(r.Run.Kinds) + ")"
+	}
 	parts := []string{
-		strings.TrimSpace(r.Run.Workload + render.Prefixed(" on ", r.Run.System)),
-		render.Count(len(r.Run.Nodes), "%d "+render.Plural(len(r.Run.Nodes), "node")),
+		strings.TrimSpace(r.Run.Workload + render.Prefixed(" on ", r.Run.System)), nodes,
 		render.Count(int(r.Run.TimeLimit/time.Second), work), fmt.Sprintf("seed %d", r.Run.Seed),
 	}
 	return render.List(slices.DeleteFunc(parts, func(s string) bool { return s == "" }))

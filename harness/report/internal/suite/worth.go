@@ -56,6 +56,7 @@ type testedSum struct {
 	watched       map[string]int // the runs that could show each kind
 	relaxed       map[string]int // the runs with each relaxed promise, by its description
 	traced        bool
+	sharded       bool
 }
 
 // sumTested sums the runs of a system. What happened in a run without a verdict proves nothing.
@@ -80,6 +81,11 @@ func (t *testedSum) add(run *runreport.Tested) {
 	for kind, n := range run.Counts {
 		t.events[kind] += n
 		t.watched[kind]++
+	}
+	if run.Sharded {
+		t.sharded = true
+		t.relaxed["leaders, replicas and traces, and service while several voters are out, "+
+			"because of sharded: true"]++
 	}
 	if run.Reads != "" {
 		t.relaxed["whether reads are current, because of reads: "+run.Reads]++
@@ -153,11 +159,15 @@ func (t *testedSum) kinds() []eventKind {
 		snapshots.unseen = "no trace shows a received snapshot; " + moreSnapshots +
 			", unless the traces omit the event snapshot or were cut at node_log_limit"
 	}
+	elections := "elections; set status.leader or status.role in the system file"
+	if t.sharded {
+		elections = "elections, since the store has several Raft groups"
+	}
 	return []eventKind{
 		{key: runreport.Successes, noun: "successful operation", rest: " checked"},
 		{key: runreport.Elections, noun: "election",
 			never: "no new leader was seen", advice: "add partition-leader to faults",
-			unseen: "elections; set status.leader or status.role in the system file"},
+			unseen: elections},
 		{key: runreport.Restarts, noun: "restart",
 			never: "no node was seen to restart", advice: "add kill to faults"},
 		power, snapshots,
