@@ -63,7 +63,7 @@ var layout = []rule{
 	{"cmd/raftnode", []string{"cmd/raftnode", "node"}, nil},
 	{strings.TrimSuffix(module, "/"), nil, nil}, // the package at the top
 	{"internal", nil, nil},                      // what the agent and the harness share
-	{"internal/deploy/compose", []string{"=internal/deploy", "=internal/suggest"},
+	{"internal/deploy/compose", []string{"internal/deploy", "=internal/suggest"},
 		[]string{"github.com/compose-spec/compose-go/v2/", "github.com/sirupsen/logrus"}},
 	{"internal/deploy/tree", nil, []string{"github.com/moby/patternmatcher"}},
 	{"internal/capability", []string{"=harness/sut"}, nil},

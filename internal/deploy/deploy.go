@@ -6,8 +6,11 @@ package deploy
 import (
 	"io/fs"
 	"net/netip"
+	"path"
 	"reflect"
 	"regexp"
+	"slices"
+	"strings"
 	"time"
 )
 
@@ -19,6 +22,10 @@ type Cluster struct {
 	Counts []int
 	// Others are the services that are started and never broken.
 	Others []Service
+	// Subnets are the subnets that the file gives its networks; see [ReplaceSubnets].
+	Subnets []netip.Prefix
+	// Notes say how a run differs from the cluster that Compose would start.
+	Notes []string
 }
 
 // Of returns the cluster of a system, or nil if no Compose file describes the system.
@@ -64,8 +71,9 @@ type Service struct {
 	User, WorkDir       string
 	// FromEnvFile names the variables in Env that come from an env_file. They are not saved.
 	FromEnvFile []string
+	Process
 
-	Hostname string
+	Hostname, Domain string
 	// Aliases are all names under which other services find this service.
 	Aliases []string
 	// Addrs are the fixed addresses that the file gives the service; see [Replace].
@@ -76,14 +84,17 @@ type Service struct {
 	// Data is the path of the node's data, which disk faults affect. DataVolume is the name under
 	// which other services may mount that directory.
 	Data, DataVolume string
-	// Volumes are the other volumes, which begin empty in each run.
+	// DataHidesImage is [Volume.HidesImage] for the data.
+	DataHidesImage bool
+	// Volumes are the other volumes, which each run creates anew.
 	Volumes []Volume
 	// Tmpfs has the mount options of temporary file systems, by path.
 	Tmpfs map[string]string
 	// Files are copied into the container before it starts.
 	Files []File
-	// Copies are the paths on the host from which Files were read.
-	Copies []string
+	// Copies are the paths on the host from which files were read. SecretCopies are the paths among
+	// them that hold secrets.
+	Copies, SecretCopies []string
 
 	// ReadOnly makes the root file system read-only.
 	ReadOnly        bool
@@ -102,6 +113,20 @@ func (s Service) SameBuild(other Service) bool {
 	return s.Image == other.Image && reflect.DeepEqual(s.Build, other.Build)
 }
 
+// Process has further settings of a container's process. Zero values mean the engine's defaults.
+type Process struct {
+	Groups    []string
+	Ulimits   []Ulimit
+	ShmBytes  int64
+	OpenStdin bool
+}
+
+// Ulimit is a limit of setrlimit(2), such as nofile.
+type Ulimit struct {
+	Name       string
+	Soft, Hard int64
+}
+
 // Build says how an image is built.
 type Build struct {
 	// Context is a directory, and Dockerfile is a path relative to it.
@@ -114,6 +139,10 @@ type Build struct {
 type Volume struct {
 	Name, Path string
 	ReadOnly   bool
+	// HidesImage keeps the files that the image has at Path out of the volume.
+	HidesImage bool
+	// Files are the first content of the volume, with paths relative to it.
+	Files []File
 }
 
 // File is a regular file, a directory or a symbolic link in a container.
@@ -124,7 +153,24 @@ type File struct {
 	Content string
 	// Copied reports that the file comes from [Service.Copies], and not from the Compose file itself.
 	Copied bool
+	// Secret reports that the content must not be saved.
+	Secret bool `json:"-"`
 }
+
+// IsBinary reports whether the content is not text.
+func (f File) IsBinary() bool { return strings.Contains(f.Content, "\x00") }
+
+// FilesAt returns files with dir before their paths.
+func FilesAt(dir string, files []File) []File {
+	files = slices.Clone(files)
+	for i, f := range files {
+		files[i].Path = path.Join(dir, f.Path)
+	}
+	return files
+}
+
+// IsBelow reports whether a clean path is inside dir, which may be empty for no directory.
+func IsBelow(name, dir string) bool { return dir != "" && strings.HasPrefix(name, dir+"/") }
 
 // Condition is a state of a service.
 type Condition string
@@ -156,6 +202,22 @@ func Replace(text string, with map[netip.Addr]netip.Addr) string {
 	return addresses.ReplaceAllStringFunc(text, func(found string) string {
 		if old, err := netip.ParseAddr(found); err == nil && with[old].IsValid() {
 			return with[old].String()
+		}
+		return found
+	})
+}
+
+// subnets matches IPv4 subnets in text.
+var subnets = regexp.MustCompile(addresses.String() + `/\d+`)
+
+// ReplaceSubnets returns text with another subnet in place of the old subnets.
+func ReplaceSubnets(text string, old []netip.Prefix, with netip.Prefix) string {
+	if len(old) == 0 {
+		return text
+	}
+	return subnets.ReplaceAllStringFunc(text, func(found string) string {
+		if p, err := netip.ParsePrefix(found); err == nil && slices.Contains(old, p) {
+			return with.String()
 		}
 		return found
 	})

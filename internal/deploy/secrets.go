@@ -3,6 +3,8 @@ package deploy
 import (
 	"regexp"
 	"slices"
+	"strings"
+	"unicode/utf8"
 )
 
 var (
@@ -20,19 +22,47 @@ func IsCredential(name, value string) bool {
 	return credentialName.MatchString(name) && !boolean.MatchString(value)
 }
 
-// Secrets returns the values from env_file that must be taken out of all output. Plain settings,
-// such as 1000, leader or the name of a service, are not among them: logs and traces have the same
-// words for other reasons, and checkers must be able to read those.
+// Secrets returns the values from env_file and secrets that must be taken out of all output. Plain
+// settings, such as 1000, leader or the name of a service, are not among them: logs and traces have
+// the same words for other reasons, and checkers must be able to read those.
 func (c *Cluster) Secrets() (values []string) {
 	all := slices.Concat(c.Nodes, c.Others)
+	isSetting := func(value string) bool {
+		return plainValue.MatchString(value) ||
+			slices.ContainsFunc(all, func(s Service) bool { return slices.Contains(s.Aliases, value) })
+	}
 	for _, s := range all {
 		for _, name := range s.FromEnvFile {
-			value := s.Env[name]
-			isHost := slices.ContainsFunc(all, func(s Service) bool {
-				return slices.Contains(s.Aliases, value)
-			})
-			if IsCredential(name, value) || !isHost && !plainValue.MatchString(value) {
+			if value := s.Env[name]; IsCredential(name, value) || !isSetting(value) {
 				values = append(values, value)
+			}
+		}
+		for _, f := range s.Files {
+			if f.Secret && f.Mode.IsRegular() && utf8.ValidString(f.Content) {
+				values = append(values, secretsIn(f.Content, isSetting)...)
+			}
+		}
+	}
+	return values
+}
+
+var (
+	// certificate matches a certificate, which is public, and long enough to slow down the filter.
+	certificate = regexp.MustCompile(`-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----`)
+	// assignment matches a name and its value in the usual formats of settings.
+	assignment = regexp.MustCompile(`(\w+)["']?\s*[=:]\s*["']?([^\s"',]+)`)
+)
+
+// secretsIn returns the lines of a secret file, and the credentials in those lines.
+func secretsIn(text string, isSetting func(string) bool) (values []string) {
+	text = strings.TrimSpace(certificate.ReplaceAllString(text, ""))
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); line == text || !isSetting(line) {
+			values = append(values, line)
+		}
+		for _, m := range assignment.FindAllStringSubmatch(line, -1) {
+			if IsCredential(m[1], m[2]) {
+				values = append(values, m[2])
 			}
 		}
 	}

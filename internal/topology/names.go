@@ -24,16 +24,17 @@ type Node[ID ~string] struct {
 // Find returns the index in Nodes of the node with a name, which may have a port or be the host of
 // a URL. It returns -1 if no node has the name, or if several nodes share it.
 //
-// A service takes precedence over an ID, because the services may be n0, n1 and n2, and the store
-// knows nothing of raftcheck's IDs. Both take precedence over the other names.
+// A service takes precedence over an alias, and both over an ID: the hosts may be n0, n1 and n2,
+// and the store knows nothing of raftcheck's IDs.
 func (t *Topology[ID]) Find(name string) int {
 	if name = hostOf(name); name == "" {
 		return -1
 	}
 	for _, matches := range []func(Node[ID]) bool{
 		func(n Node[ID]) bool { return name == n.Service || name == n.Addr },
+		func(n Node[ID]) bool { return slices.Contains(n.Aliases, name) },
 		func(n Node[ID]) bool { return name == string(n.ID) },
-		func(n Node[ID]) bool { return name == n.StoreID || slices.Contains(n.Aliases, name) },
+		func(n Node[ID]) bool { return name == n.StoreID },
 	} {
 		if i := slices.IndexFunc(t.Nodes, matches); i >= 0 {
 			if slices.ContainsFunc(t.Nodes[i+1:], matches) {

@@ -95,7 +95,7 @@ func TestFind(t *testing.T) {
 	}}
 	for name, want := range map[string]int{
 		"n0": 0, "10.0.0.1:80": 0, "https://red.example:1/a": 0,
-		"n1": 1, "n2": 1, "fd00::2": 1, "[fd00::2]:80": 1, "blue_1:80": 1, "n3": 2, "7": 2,
+		"n1": 1, "n2": 1, "fd00::2": 1, "[fd00::2]:80": 1, "blue_1:80": 1, "n3": 0, "7": 2,
 		"db": -1, "": -1, ":80": -1, "green": -1,
 	} {
 		if got := c.Find(name); got != want {

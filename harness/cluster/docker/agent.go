@@ -29,7 +29,7 @@ func (n *node) createAgent(ctx context.Context) (testcontainers.Container, error
 		Labels: n.labels("agent"),
 		ConfigModifier: func(cfg *container.Config) {
 			n.c.restoreRequest(cfg, n.c.cfg.ToolImage)
-			cfg.Hostname = n.service.Hostname
+			cfg.Hostname, cfg.Domainname = n.service.Hostname, n.service.Domain
 			cfg.OpenStdin = true // not StdinOnce: detaching must not end the agent's input
 			cfg.AttachStdin, cfg.AttachStdout, cfg.AttachStderr = true, true, true
 		},

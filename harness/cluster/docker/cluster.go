@@ -47,6 +47,7 @@ type dockerCluster struct {
 
 	named     map[string]*member        // the nodes and the other services, by name
 	addresses map[netip.Addr]netip.Addr // the run's addresses, by the addresses of a Compose file
+	filled    sync.Map                  // for each volume with files, a func() error that fills it once
 
 	watch   context.Context // ends when exits of nodes are no longer reported
 	unwatch context.CancelFunc
@@ -115,6 +116,9 @@ func (c *dockerCluster) up(ctx context.Context) error {
 	}
 	members := c.Pods(c.Nodes()...)
 	if err := c.assignServices(); err != nil {
+		return err
+	}
+	if err := c.prepareImages(ctx); err != nil {
 		return err
 	}
 	g, starting := errgroup.WithContext(ctx)

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"hash/fnv"
 	"io"
 	"io/fs"
 	"maps"
@@ -16,7 +15,6 @@ import (
 	"time"
 
 	dockercontainer "github.com/docker/docker/api/types/container"
-	"github.com/docker/docker/api/types/volume"
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/mount"
 	"github.com/testcontainers/testcontainers-go"
@@ -61,17 +59,17 @@ func (c *dockerCluster) create(
 	if err != nil {
 		return nil, fmt.Errorf("look for image %s: %w", req.Image, err)
 	}
+	var declared []string
 	if info.Config != nil {
-		s.User = cmp.Or(s.User, info.Config.User)
+		s.User, declared = cmp.Or(s.User, info.Config.User), sortedKeys(info.Config.Volumes)
 	}
+	s.Volumes = volumesOf(s, declared)
 	mounts, err := c.mountsOf(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	name, _, _ := strings.Cut(s.User, ":")
-	isRoot := slices.Contains([]string{"", "0", "root"}, name)
 	// The engine copies files only into a container that is not read-only.
-	copies := len(s.Files) > 0 || !isRoot && len(mounts) > 0
+	copies := len(s.Files) > 0 || !isRoot(s.User) && len(mounts) > 0
 	req.Cmd, req.Env = s.Command, s.Env
 	req.ConfigModifier = func(cfg *container.Config) {
 		c.restoreRequest(cfg, req.Image)
@@ -80,8 +78,9 @@ func (c *dockerCluster) create(
 			cfg.Entrypoint = []string{""} // removes the entry point of the image
 		}
 		if req.EndpointSettingsModifier != nil { // otherwise it has the host name of its agent
-			cfg.Hostname = s.Hostname
+			cfg.Hostname, cfg.Domainname = s.Hostname, s.Domain
 		}
+		cfg.OpenStdin = s.OpenStdin
 		// The processes of a health check would count as processes of the node.
 		cfg.Healthcheck = &container.HealthConfig{Test: []string{"NONE"}}
 	}
@@ -94,6 +93,10 @@ func (c *dockerCluster) create(
 		h.Mounts, h.Tmpfs = mounts, s.Tmpfs
 		h.LogConfig = c.engine.readableLog(c.spec.LogLimit)
 		attach(h)
+		h.GroupAdd, h.ShmSize = s.Groups, s.ShmBytes
+		for _, u := range s.Ulimits {
+			h.Ulimits = append(h.Ulimits, &container.Ulimit{Name: u.Name, Soft: u.Soft, Hard: u.Hard})
+		}
 	}
 	ctr, err := c.provider.CreateContainer(ctx, req)
 	if err != nil {
@@ -105,39 +108,6 @@ func (c *dockerCluster) create(
 		}
 	}
 	return ctr, nil
-}
-
-// mountsOf creates the volumes of a service, unless they exist, and returns their mounts.
-func (c *dockerCluster) mountsOf(ctx context.Context, s deploy.Service) ([]mount.Mount, error) {
-	var mounts []mount.Mount
-	if s.Data != "" {
-		mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Source: c.named[s.Name].node.name(""),
-			Target: s.Data})
-	}
-	for _, v := range s.Volumes {
-		mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Source: c.volumeName(v.Name),
-			Target: v.Path, ReadOnly: v.ReadOnly})
-	}
-	for _, m := range mounts {
-		_, err := c.engine.cli.VolumeCreate(ctx,
-			volume.CreateOptions{Name: m.Source, Labels: c.labels("", "volume")})
-		if err != nil {
-			return nil, fmt.Errorf("create the volume for %s: %w", m.Target, err)
-		}
-	}
-	return mounts, nil
-}
-
-// volumeName returns the run's volume that stands for a volume of the user.
-func (c *dockerCluster) volumeName(name string) string {
-	for _, n := range c.all {
-		if n.service.DataVolume == name {
-			return n.name("")
-		}
-	}
-	sum := fnv.New64a()
-	_, _ = io.WriteString(sum, name) // it never fails
-	return fmt.Sprintf("%s-volume-%x", c.network, sum.Sum64())
 }
 
 // populate copies the files of a service into its container, and gives them and its writable

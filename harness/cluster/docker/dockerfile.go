@@ -45,7 +45,7 @@ func (e *Engine) BuildContext(ctx context.Context, b deploy.Build) (string, erro
 	if _, err := os.Stat(path); err != nil {
 		return "", &Error{Problem: "read the Dockerfile", Err: err, Advice: "correct its path"}
 	}
-	ignored, err := tree.Ignored(dir, file)
+	ignored, err := tree.Excluded(dir, file)
 	if err != nil {
 		return "", fmt.Errorf("build from %s: %w", path, err)
 	}

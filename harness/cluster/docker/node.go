@@ -30,8 +30,6 @@ type node struct {
 	c *dockerCluster
 	// service describes the node's container, apart from what the system's command says.
 	service deploy.Service
-	// ownImage is empty if the node runs the build under test.
-	ownImage string
 
 	stream  *attachment // to the agent
 	agentID string
@@ -62,9 +60,6 @@ func (n *node) labels(role string) map[string]string {
 // the agent starts.
 func (n *node) up(ctx context.Context, member bool) (err error) {
 	m := n.c.named[n.service.Name]
-	if n.ownImage, err = n.c.ownImage(ctx, m); err != nil {
-		return err
-	}
 	if n.log, err = pod.OpenLog(n.c.spec, n.ID()); err != nil {
 		return err
 	}
@@ -88,7 +83,7 @@ func (n *node) up(ctx context.Context, member bool) (err error) {
 	if member {
 		g.Go(func() error {
 			return n.createNode(gctx, n.c.spec.System.Command(n.Node, n.c.Nodes()),
-				cmp.Or(n.ownImage, n.c.spec.Image))
+				cmp.Or(m.image, n.c.spec.Image))
 		})
 	}
 	if err := g.Wait(); err != nil || !member {
@@ -188,7 +183,7 @@ func (n *node) prepare(ctx context.Context, s pod.Start) error {
 	if s.Next {
 		image = n.c.spec.Next
 	}
-	image = cmp.Or(n.ownImage, image)
+	image = cmp.Or(n.c.named[n.service.Name].image, image)
 	if n.container != nil && n.image == image && reflect.DeepEqual(n.command, s.Command) {
 		return nil
 	}
@@ -295,11 +290,8 @@ func (n *node) Wipe(ctx context.Context) error {
 	n.wiped = true
 	ctx, cancel := uninterruptible(ctx)
 	defer cancel()
-	for _, v := range withCommand(n.service, n.command).Volumes {
-		err := n.c.engine.cli.VolumeRemove(ctx, n.c.volumeName(v.Name), false)
-		if ignoreGone(err) != nil && !errdefs.IsConflict(err) { // a shared volume stays
-			return err
-		}
+	if err := n.c.removeVolumes(ctx, n.c.named[n.service.Name]); err != nil {
+		return err
 	}
 	if n.c.spec.Disk {
 		return n.openDisk(ctx, true)

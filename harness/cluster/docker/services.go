@@ -10,8 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
-	"sync"
 	"time"
 
 	dockercontainer "github.com/docker/docker/api/types/container"
@@ -39,9 +37,12 @@ const (
 // member is a node or another service of a run.
 type member struct {
 	deploy.Service
-	node  *node // nil if it is not a node
-	addr  netip.Addr
-	image func(context.Context) (string, error) // prepares the image that the Compose file names
+	node *node // nil if it is not a node
+	addr netip.Addr
+	// image is empty if it runs the build under test.
+	image string
+	// volumes has the volumes of its containers that no other service mounts.
+	volumes []string
 
 	started chan struct{} // closed when it has started for the first time
 	id      string        // its first container; set before started is closed
@@ -56,8 +57,7 @@ func (c *dockerCluster) assignServices() error {
 	}
 	c.named, c.addresses = map[string]*member{}, map[netip.Addr]netip.Addr{}
 	add := func(s deploy.Service, n *node, addr netip.Addr) {
-		c.named[s.Name] = &member{Service: s, node: n, addr: addr, image: c.imageOnce(s),
-			started: make(chan struct{})}
+		c.named[s.Name] = &member{Service: s, node: n, addr: addr, started: make(chan struct{})}
 		for _, fixed := range s.Addrs {
 			c.addresses[fixed] = addr
 		}
@@ -85,30 +85,33 @@ func (c *dockerCluster) relocate(s deploy.Service) deploy.Service {
 	s.Entrypoint, s.Command = c.relocateAll(s.Entrypoint), c.relocateAll(s.Command)
 	s.Hosts, s.Env, s.Files = c.relocateAll(s.Hosts), maps.Clone(s.Env), slices.Clone(s.Files)
 	for name, value := range s.Env {
-		s.Env[name] = deploy.Replace(value, c.addresses)
+		s.Env[name] = c.relocateText(value)
 	}
 	for i, f := range s.Files {
-		if !strings.Contains(f.Content, "\x00") { // a text of another length would break a binary file
-			s.Files[i].Content = deploy.Replace(f.Content, c.addresses)
+		if !f.IsBinary() { // a text of another length would break a binary file
+			s.Files[i].Content = c.relocateText(f.Content)
 		}
 	}
 	return s
 }
 
+func (c *dockerCluster) relocateText(text string) string {
+	if d := deploy.Of(c.spec.System); d != nil {
+		text = deploy.ReplaceSubnets(text, d.Subnets, c.subnet)
+	}
+	return deploy.Replace(text, c.addresses)
+}
+
 func (c *dockerCluster) relocateAll(words []string) []string {
 	words = slices.Clone(words)
 	for i, word := range words {
-		words[i] = deploy.Replace(word, c.addresses)
+		words[i] = c.relocateText(word)
 	}
 	return words
 }
 
 // startService starts a service that is not a node, once the services that it needs are ready.
 func (c *dockerCluster) startService(ctx context.Context, m *member) error {
-	image, err := c.ownImage(ctx, m)
-	if err != nil {
-		return err
-	}
 	if err := c.awaitNeeds(ctx, m); err != nil {
 		return err
 	}
@@ -116,7 +119,7 @@ func (c *dockerCluster) startService(ctx context.Context, m *member) error {
 	defer cancel()
 	s := c.relocate(m.Service)
 	ctr, err := c.create(making, s, testcontainers.ContainerRequest{
-		Image: cmp.Or(image, c.spec.Image),
+		Image: cmp.Or(m.image, c.spec.Image),
 		Name:  c.network + "-service-" + s.Name, Labels: c.labels("", "service"),
 		EndpointSettingsModifier: c.endpoint(m.addr, s.Aliases...),
 	}, func(h *container.HostConfig) {
@@ -136,39 +139,29 @@ func (c *dockerCluster) startService(ctx context.Context, m *member) error {
 	return nil
 }
 
-// ownImage prepares the image of a node or service. It returns "" for the build under test, which
-// replaces the first node's image wherever the Compose file names that image.
-func (c *dockerCluster) ownImage(ctx context.Context, m *member) (string, error) {
-	switch {
-	case m.node != nil && c.spec.Images[m.node.ID()] != "":
-		return c.engine.HaveImage(ctx, c.spec.Images[m.node.ID()])
-	case m.SameBuild(c.all[0].service):
-		return "", nil
-	}
-	return m.image(ctx)
-}
-
-// imageOnce returns a function that builds or pulls the image of s, once for all services with
-// that image.
-func (c *dockerCluster) imageOnce(s deploy.Service) func(context.Context) (string, error) {
-	for _, m := range c.named {
-		if m.SameBuild(s) {
-			return m.image
+// prepareImages builds or pulls each image other than the build under test, which replaces the
+// first node's image wherever the Compose file names that image.
+func (c *dockerCluster) prepareImages(ctx context.Context) (err error) {
+	var done []*member
+	for _, name := range sortedKeys(c.named) {
+		m := c.named[name]
+		same := slices.IndexFunc(done, func(other *member) bool { return m.SameBuild(other.Service) })
+		switch {
+		case m.node != nil && c.spec.Images[m.node.ID()] != "":
+			m.image, err = c.engine.HaveImage(ctx, c.spec.Images[m.node.ID()])
+		case m.SameBuild(c.all[0].service):
+		case same >= 0:
+			m.image = done[same].image
+		case m.Build != nil:
+			m.image, err = c.engine.BuildContext(ctx, *m.Build)
+		default:
+			m.image, err = c.engine.HaveImage(ctx, m.Image)
+		}
+		if done = append(done, m); err != nil {
+			return fmt.Errorf("service %s: %w", name, err)
 		}
 	}
-	var once sync.Once
-	var image string
-	var err error
-	return func(ctx context.Context) (string, error) {
-		once.Do(func() {
-			if s.Build != nil {
-				image, err = c.engine.BuildContext(ctx, *s.Build)
-			} else {
-				image, err = c.engine.HaveImage(ctx, s.Image)
-			}
-		})
-		return image, err
-	}
+	return nil
 }
 
 // awaitNeeds waits until the services that m depends on are in the states that it needs.

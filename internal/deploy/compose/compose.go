@@ -53,7 +53,10 @@ func Read(ctx context.Context, q Request) (*deploy.Cluster, error) {
 	if project, err = project.WithServicesEnvironmentResolved(true); err != nil {
 		return nil, err
 	}
-	r := reader{project: project, written: written}
+	r := reader{project: project, written: written, oldData: map[string]bool{},
+		copies: map[string][]deploy.File{}}
+	r.Subnets = subnetsOf(project)
+	r.noteProject()
 	for _, k := range q.Kinds {
 		r.addKind(k)
 	}
@@ -63,6 +66,9 @@ func Read(ctx context.Context, q Request) (*deploy.Cluster, error) {
 				r.Others = append(r.Others, r.convert(c, ""))
 			}
 		}
+	}
+	if len(r.errs) == 0 {
+		r.addAllMounts()
 	}
 	return &r.Cluster, errors.Join(r.errs...)
 }
@@ -81,6 +87,12 @@ type reader struct {
 	// written is the project before env_file was read.
 	project, written *types.Project
 	errs             []error
+
+	oldData map[string]bool          // the directories of the host in which nodes keep their data
+	copies  map[string][]deploy.File // by their paths on the host
+	// inherited and emptied have the writable directories of the host whose files a run does and does
+	// not begin with.
+	inherited, emptied []string
 }
 
 // check records the error of a service, unless it is nil or another replica had the same error.
@@ -117,6 +129,9 @@ func (r *reader) addKind(k Kind) {
 		}
 		data, err := dataOf(c.ServiceConfig, given, len(r.Counts) == 1)
 		r.check(c.Name, err)
+		if data == "" && err == nil {
+			r.note("%s has no volume and no node.data, so disk faults leave it out", c.Name)
+		}
 		n := r.convert(c, data)
 		if r.Nodes = append(r.Nodes, n); !n.SameBuild(r.Nodes[first]) {
 			r.errs = append(r.errs, fmt.Errorf("the nodes %s and %s differ in image or build: "+
@@ -133,13 +148,17 @@ func load(ctx context.Context, files []string, env map[string]string) (*types.Pr
 	for name, value := range env {
 		vars = append(vars, name+"="+value)
 	}
-	options, err := cli.NewProjectOptions(files, cli.WithName("raftcheck"), cli.WithEnv(vars),
+	options, err := cli.NewProjectOptions(files, cli.WithEnv(vars),
 		cli.WithOsEnv, cli.WithEnvFiles(), cli.WithDotEnv, cli.WithProfiles([]string{"*"}),
 		cli.WithoutEnvironmentResolution, cli.WithoutLabelsResolution)
 	if err != nil {
 		return nil, err
 	}
 	p, err := options.LoadProject(ctx)
+	if err != nil { // the name of the directory may yield no name for the project
+		options.Name = "raftcheck"
+		p, err = options.LoadProject(ctx)
+	}
 	if err == nil {
 		shareBuilds(p)
 	}
@@ -190,6 +209,11 @@ func (q Request) selectServices(p *types.Project) (*types.Project, error) {
 		if len(names) == before {
 			return nil, fmt.Errorf("no service has the profile %q", profile)
 		}
+	}
+	for _, s := range p.Services { // an optional dependency does not activate a profile
+		maps.DeleteFunc(s.DependsOn, func(name string, d types.ServiceDependency) bool {
+			return !d.Required && len(p.Services[name].Profiles) > 0 && !slices.Contains(names, name)
+		})
 	}
 	return p.WithSelectedServices(names)
 }

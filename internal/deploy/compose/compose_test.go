@@ -32,6 +32,7 @@ func project(t *testing.T, files map[string]string) string {
 }
 
 const whole = `
+name: p
 services:
   a:
     image: store:${TAG}
@@ -70,11 +71,12 @@ func TestReadsAFileAsPeopleSaveIt(t *testing.T) {
 		want := deploy.Service{
 			Name: "a", Origin: "a",
 			Image: "store:7", Command: []string{"serve", "--name", "a b"}, User: "70",
-			Env: map[string]string{"A": "1"}, Hostname: "a", Aliases: []string{"a", "first", "seed"},
-			Addrs: []netip.Addr{netip.MustParseAddr("172.20.0.2")}, Restarts: true,
+			Env: map[string]string{"A": "1"}, Hostname: "a", DataHidesImage: true,
+			Aliases: []string{"a", "a.p_net", "first", "first.p_net", "seed", "seed.p_net"},
+			Addrs:   []netip.Addr{netip.MustParseAddr("172.20.0.2")}, Restarts: true,
 			FromEnvFile: []string{"A"}, Copies: []string{filepath.Join(filepath.Dir(file), "a.env")},
 			Data: "/data", DataVolume: filepath.Join(filepath.Dir(file), "old"),
-			Volumes: []deploy.Volume{{Name: "logs", Path: "/logs"}},
+			Volumes: []deploy.Volume{{Name: "p_logs", Path: "/logs"}},
 			Tmpfs:   map[string]string{"/run": "size=1m"},
 			Files: []deploy.File{
 				{Path: "/etc/a.env", Mode: fs.FileMode(0o600), Content: "A=1", Copied: true},

@@ -2,11 +2,9 @@ package compose
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -40,7 +38,7 @@ func (c replica) name() string {
 	return fmt.Sprintf("%s-%d", c.Name, c.number)
 }
 
-// convert returns the container of a replica. data is [deploy.Service.Data].
+// convert returns the container of a replica, without its mounts. data is [deploy.Service.Data].
 func (r *reader) convert(c replica, data string) deploy.Service {
 	p, from := r.project, c.ServiceConfig
 	s := deploy.Service{
@@ -50,7 +48,14 @@ func (r *reader) convert(c replica, data string) deploy.Service {
 		Hostname: cmp.Or(from.Hostname, c.name()), Hosts: from.ExtraHosts.AsList(":"),
 		ReadOnly: from.ReadOnly, CapAdd: from.CapAdd, CapDrop: from.CapDrop,
 		Needs: map[string]deploy.Condition{}, Health: healthOf(from.HealthCheck),
-		Restarts: from.Restart != "" && from.Restart != types.RestartPolicyNo,
+		Restarts: restarts(from), Domain: from.DomainName,
+		Process: deploy.Process{Groups: from.GroupAdd, OpenStdin: from.StdinOpen,
+			ShmBytes: int64(from.ShmSize)},
+	}
+	for _, name := range slices.Sorted(maps.Keys(from.Ulimits)) {
+		u := from.Ulimits[name]
+		s.Ulimits = append(s.Ulimits, deploy.Ulimit{Name: name, Soft: int64(cmp.Or(u.Single, u.Soft)),
+			Hard: int64(cmp.Or(u.Single, u.Hard))})
 	}
 	if b := from.Build; b != nil {
 		s.Image = "" // it only names the result
@@ -73,16 +78,37 @@ func (r *reader) convert(c replica, data string) deploy.Service {
 	if _, taken := p.Services[s.Name]; taken && s.Name != s.Origin {
 		err = fmt.Errorf("a replica would have the name of the service %s; rename either service", s.Name)
 	}
-	if err == nil {
-		err = errors.Join(addMounts(&s, from), addConfigs(&s, p, from))
-	}
 	r.check(from.Name, err)
 	return s
+}
+
+// restarts reports whether Compose starts a service again after it failed.
+func restarts(s types.ServiceConfig) bool {
+	if d := s.Deploy; d != nil && d.RestartPolicy != nil {
+		return d.RestartPolicy.Condition != "none"
+	}
+	return s.Restart != "" && s.Restart != types.RestartPolicyNo
+}
+
+// subnetsOf returns the IPv4 subnets of the networks that the services use.
+func subnetsOf(p *types.Project) (subnets []netip.Prefix) {
+	for _, name := range p.WithoutUnnecessaryResources().NetworkNames() {
+		for _, pool := range p.Networks[name].Ipam.Config {
+			if subnet, err := netip.ParsePrefix(pool.Subnet); err == nil && subnet.Addr().Is4() {
+				subnets = append(subnets, subnet)
+			}
+		}
+	}
+	return subnets
 }
 
 // namesOf returns the names and the fixed addresses of a service on all its networks.
 func namesOf(p *types.Project, s replica) (names []string, addrs []netip.Addr) {
 	names = []string{s.Name, s.name(), s.ContainerName, s.Hostname}
+	if s.ContainerName == "" { // version 1 of Compose joins the parts with underscores
+		names = append(names, fmt.Sprintf("%s-%s-%d", p.Name, s.Name, s.number),
+			fmt.Sprintf("%s_%s_%d", p.Name, s.Name, s.number))
+	}
 	if s.Hostname != "" && s.DomainName != "" {
 		names = append(names, s.Hostname+"."+s.DomainName)
 	}
@@ -101,8 +127,14 @@ func namesOf(p *types.Project, s replica) (names []string, addrs []netip.Addr) {
 			}
 		}
 	}
+	names = slices.DeleteFunc(names, func(n string) bool { return n == "" })
+	for _, name := range slices.Clone(names) {
+		for network := range s.Networks {
+			names = append(names, name+"."+p.Networks[network].Name)
+		}
+	}
 	slices.Sort(names)
-	return slices.DeleteFunc(slices.Compact(names), func(n string) bool { return n == "" }), addrs
+	return slices.Compact(names), addrs
 }
 
 // healthOf returns a health check, with the time after which Docker would give up at the latest.
@@ -126,57 +158,4 @@ func healthOf(h *types.HealthCheckConfig) *deploy.Health {
 	each := duration(h.Interval, 30*time.Second) + duration(h.Timeout, 30*time.Second)
 	return &deploy.Health{Test: h.Test,
 		Limit: duration(h.StartPeriod, 0) + time.Duration(retries)*each}
-}
-
-// refusals returns an error that names the keys of a service that cannot be honoured, or nil.
-func refusals(s types.ServiceConfig) error {
-	var all []string
-	refuse := func(bad bool, what string) {
-		if bad {
-			all = append(all, what)
-		}
-	}
-	refuse(s.Privileged, "privileged")
-	refuse(s.NetworkMode != "" && s.NetworkMode != "bridge", "network_mode: "+s.NetworkMode)
-	refuse(s.Pid != "", "pid: "+s.Pid)
-	refuse(!slices.Contains([]string{"", "private", "shareable"}, s.Ipc), "ipc: "+s.Ipc)
-	refuse(s.Uts != "", "uts: "+s.Uts)
-	refuse(s.UserNSMode != "", "userns_mode: "+s.UserNSMode)
-	refuse(len(s.Devices)+len(s.Gpus) > 0, "devices")
-	refuse(len(s.VolumesFrom) > 0, "volumes_from")
-	refuse(s.UseAPISocket, "use_api_socket")
-	refuse(s.Provider != nil, "provider")
-	refuse(len(s.PreStart)+len(s.PostStart) > 0, "pre_start and post_start")
-	refuse(s.GetScale() > maxReplicas, fmt.Sprintf("more than %d replicas", maxReplicas))
-	for _, c := range s.CapAdd {
-		refuse(breaksIsolation(c), "cap_add: "+c)
-	}
-	for _, v := range s.Volumes {
-		refuse(v.Type == types.VolumeTypeBind && strings.HasSuffix(v.Source, ".sock"),
-			"the socket "+v.Source+" under volumes")
-		refuse(!slices.Contains([]string{types.VolumeTypeBind, types.VolumeTypeVolume,
-			types.VolumeTypeTmpfs}, v.Type), "a volume of the type "+v.Type)
-		refuse(v.Volume != nil && v.Volume.Subpath != "", "subpath under volumes")
-	}
-	for _, line := range s.ExtraHosts.AsList(":") {
-		refuse(strings.HasSuffix(line, ":host-gateway"), "host-gateway under extra_hosts")
-	}
-	if b := s.Build; b != nil {
-		refuse(!filepath.IsAbs(b.Context), "a build context that is not a directory")
-		refuse(b.DockerfileInline != "", "build.dockerfile_inline")
-		refuse(len(b.Secrets)+len(b.SSH)+len(b.AdditionalContexts) > 0,
-			"build.secrets, build.ssh and build.additional_contexts")
-	}
-	if len(all) == 0 {
-		return nil
-	}
-	return fmt.Errorf("an isolated run cannot honour %s; remove that, or override it in a second "+
-		"file under compose.file", strings.Join(all, ", "))
-}
-
-// breaksIsolation reports whether a capability lets a node undo faults or change the machine.
-func breaksIsolation(capability string) bool {
-	return slices.Contains([]string{"ALL", "NET_ADMIN", "SYS_ADMIN", "SYS_MODULE", "SYS_TIME",
-		"SYS_BOOT", "SYS_RAWIO", "BPF", "DAC_READ_SEARCH", "MAC_ADMIN", "MAC_OVERRIDE"},
-		strings.TrimPrefix(strings.ToUpper(capability), "CAP_"))
 }

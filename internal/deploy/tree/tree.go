@@ -20,23 +20,37 @@ import (
 // same for each checkout of the same sources. It leaves out the files that match the ignored
 // patterns, and the files and directories for which skip returns true.
 func Digest(root string, ignored []string, skip func(path string) bool) (string, error) {
+	sum := sha256.New()
+	err := walk(root, ignored, func(path, _ string) bool { return skip(path) },
+		func(path, name string, kind fs.FileMode) error {
+			content, err := contentOf(path, kind)
+			fmt.Fprintf(sum, "%q %q\n", filepath.ToSlash(name), content)
+			return err
+		})
+	return fmt.Sprintf("sha256:%x", sum.Sum(nil)), err
+}
+
+// walk visits the files in and below root that are neither ignored nor skipped. A name is a path
+// relative to root.
+func walk(root string, ignored []string, skip func(path, name string) bool,
+	visit func(path, name string, kind fs.FileMode) error,
+) error {
 	patterns, err := patternmatcher.New(ignored)
 	if err != nil {
-		return "", err
+		return err
 	}
 	if root, err = filepath.EvalSymlinks(root); err != nil {
-		return "", err
+		return err
 	}
 	// Only such a pattern includes a file of an ignored directory, which may be huge.
 	reachesIn := slices.ContainsFunc(ignored, func(p string) bool {
 		return strings.HasPrefix(p, "!") && (strings.Contains(p, "/") || strings.Contains(p, "**"))
 	})
-	sum := sha256.New()
-	err = filepath.WalkDir(root, func(path string, e fs.DirEntry, walkErr error) error {
+	return filepath.WalkDir(root, func(path string, e fs.DirEntry, walkErr error) error {
 		name, _ := filepath.Rel(root, path) // path is below root
 		isIgnored, err := patterns.MatchesOrParentMatches(name)
 		isIgnored = isIgnored && path != root
-		switch skipped := path != root && skip(path); {
+		switch skipped := path != root && skip(path, name); {
 		case err != nil || walkErr != nil && !isIgnored:
 			return errors.Join(err, walkErr)
 		case e.IsDir() && (skipped || isIgnored && !reachesIn):
@@ -44,11 +58,8 @@ func Digest(root string, ignored []string, skip func(path string) bool) (string,
 		case e.IsDir() || skipped || isIgnored:
 			return nil
 		}
-		content, err := contentOf(path, e.Type())
-		fmt.Fprintf(sum, "%q %q\n", filepath.ToSlash(name), content)
-		return err
+		return visit(path, name, e.Type())
 	})
-	return fmt.Sprintf("sha256:%x", sum.Sum(nil)), err
 }
 
 // contentOf returns the digest of a regular file, or the target of a link.

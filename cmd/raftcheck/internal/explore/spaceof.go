@@ -120,7 +120,7 @@ func (s *Space) DropUnsupported(ctx context.Context, env run.Env) error {
 	q := env.RequestFor(spec)
 	missing, dropped := run.Probe(ctx, q), run.Dropped{}
 	s.DropFaults(func(f nemesis.Fault) bool { return q.Drops(f, missing, &dropped) })
-	for _, text := range dropped.Sentences() {
+	for _, text := range append(spec.ComposeNotes(), dropped.Sentences()...) {
 		fmt.Fprintln(env.Stderr, text)
 	}
 	return nil

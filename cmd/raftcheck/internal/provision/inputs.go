@@ -13,7 +13,6 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/deploy/tree"
@@ -117,22 +116,25 @@ func sourcesOf(b *deploy.Build) (string, error) {
 
 // isNoSource reports whether a path holds the state of git, or results of raftcheck.
 func isNoSource(path string) bool {
-	return filepath.Base(path) == ".git" ||
-		slices.ContainsFunc([]string{store.LogFile, store.LogFile + ".zst", "suite.json"},
-			func(name string) bool {
-				_, err := os.Stat(filepath.Join(path, name))
-				return err == nil
-			})
+	return filepath.Base(path) == ".git" || tree.IsResults(path)
 }
 
 // setupOf describes [tested.Setup], without credentials and without the paths of this machine.
 func setupOf(cfg config.Config, services []deploy.Service) ([]byte, error) {
 	parts, paths := []any{fmt.Sprint(cfg.SystemOptions)}, scriptsOf(cfg)
 	for _, s := range services {
-		paths = append(paths, s.Copies...)
+		for _, path := range s.Copies {
+			if !slices.Contains(s.SecretCopies, path) {
+				paths = append(paths, path)
+			}
+		}
+		if !reflect.ValueOf(s.Process).IsZero() { // other setups keep the digests of saved runs
+			parts = append(parts, s.Process)
+		}
 		env := maps.Clone(s.Env)
 		maps.DeleteFunc(env, deploy.IsCredential)
-		written := slices.DeleteFunc(slices.Clone(s.Files), func(f deploy.File) bool { return f.Copied })
+		written := slices.DeleteFunc(slices.Clone(s.Files),
+			func(f deploy.File) bool { return f.Copied || f.Secret })
 		parts = append(parts, s.Name, s.Entrypoint, s.Command, env, s.User, s.WorkDir, s.Data, s.Tmpfs,
 			s.ReadOnly, s.CapAdd, s.CapDrop, written)
 	}

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -25,6 +26,9 @@ func inputsOfCheckout(t *testing.T, file, text string) []tested.Input {
 		"env":   "", "conf": "", "client": "", "src/Dockerfile": "", "src/.dockerignore": "tmp",
 	}
 	files[file] += text
+	if run, found := strings.CutSuffix(file, "raftcheck.log"); found {
+		files[run+"config.json"] = "{}"
+	}
 	for name, text := range files {
 		path := filepath.Join(dir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {

@@ -164,6 +164,10 @@ func (r *running) provide(ctx context.Context) (*provision.Ready, error) {
 			r.say("%s: the nodes run in Linux namespaces (--runtime local)", provision.Brief(why))
 		}
 	}
+	for _, note := range r.ComposeNotes() {
+		r.say("%s", note)
+		r.log.Debug(note)
+	}
 	return provision.Open(ctx, provision.Request{
 		Runtime: c.Runtime, System: r.System, Log: r.log, Say: r.say,
 		Source: sut.Source{Image: c.Image, Binary: c.Binary, Dockerfile: c.Dockerfile},

@@ -186,3 +186,14 @@ func (s *suite) expectedDuration(r *suiteRun) time.Duration {
 	}
 	return r.TimeLimit + overhead
 }
+
+// noteCompose adds the notes on the Compose files of the runs to the suite.
+func (s *suite) noteCompose(runs []*suiteRun) {
+	for _, r := range runs {
+		for _, note := range r.spec.ComposeNotes() {
+			if note = r.System + ": " + note; !slices.Contains(s.summary.Notes, note) {
+				s.summary.Notes = append(s.summary.Notes, note)
+			}
+		}
+	}
+}

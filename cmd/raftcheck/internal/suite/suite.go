@@ -80,6 +80,7 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	if err := s.plan(planning, path, all, last); err != nil {
 		return err
 	}
+	s.noteCompose(all)
 	s.rememberControls(last, file.accepted)
 	s.summary.Owners = file.owners
 	if s.dir.lastErr != nil {

@@ -1,0 +1,159 @@
+package docker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"io"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/containerd/errdefs"
+	dockercontainer "github.com/docker/docker/api/types/container"
+	dockermount "github.com/docker/docker/api/types/mount"
+	"github.com/docker/docker/api/types/volume"
+	"github.com/moby/moby/api/types/mount"
+
+	"github.com/raftcheck/raftcheck/internal/deploy"
+)
+
+// volumesOf returns the volumes of a container, apart from its data. They include the volumes that
+// its image declares, since the engine would give each new container of a node empty volumes.
+func volumesOf(s deploy.Service, declared []string) []deploy.Volume {
+	all := slices.Clone(s.Volumes)
+	for i, v := range all {
+		// Other services must not see a file that only this service has inside the directory.
+		if v.Files != nil && slices.ContainsFunc(s.Files, func(f deploy.File) bool {
+			return deploy.IsBelow(f.Path, v.Path) &&
+				(!deploy.IsBelow(f.Path, s.Data) || !deploy.IsBelow(s.Data, v.Path))
+		}) {
+			all[i].Name, all[i].ReadOnly = s.Name+":"+v.Path, false
+		}
+	}
+	for _, at := range declared {
+		at = path.Join("/", at)
+		if _, isTmpfs := s.Tmpfs[at]; !isTmpfs && at != path.Clean(s.Data) &&
+			!slices.ContainsFunc(all, func(v deploy.Volume) bool { return path.Clean(v.Path) == at }) {
+			all = append(all, deploy.Volume{Name: s.Name + ":" + at, Path: at})
+		}
+	}
+	return all
+}
+
+// mountsOf creates the volumes of a service, unless they exist, and returns their mounts.
+func (c *dockerCluster) mountsOf(ctx context.Context, s deploy.Service) ([]mount.Mount, error) {
+	var mounts []mount.Mount
+	m := c.named[s.Name]
+	add := func(name string, v deploy.Volume) error {
+		mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Source: name, Target: v.Path,
+			ReadOnly: v.ReadOnly, VolumeOptions: &mount.VolumeOptions{NoCopy: v.HidesImage}})
+		_, err := c.engine.cli.VolumeCreate(ctx,
+			volume.CreateOptions{Name: name, Labels: c.labels("", "volume")})
+		if err == nil && v.Files != nil {
+			fill, _ := c.filled.LoadOrStore(name, sync.OnceValue(func() error { return c.fill(ctx, m, v) }))
+			err = fill.(func() error)()
+		}
+		if err != nil {
+			return fmt.Errorf("create the volume for %s: %w", v.Path, err)
+		}
+		return nil
+	}
+	var err error
+	if s.Data != "" {
+		err = add(m.node.name(""), deploy.Volume{Path: s.Data, HidesImage: s.DataHidesImage})
+	}
+	for _, v := range s.Volumes {
+		name := c.volumeName(v.Name)
+		if len(c.sharers(v.Name)) <= 1 && v.Name != s.DataVolume && !slices.Contains(m.volumes, name) {
+			m.volumes = append(m.volumes, name)
+		}
+		err = errors.Join(err, add(name, v))
+	}
+	return mounts, err
+}
+
+// sharers returns the services to which the Compose file gives a volume, sorted by name.
+func (c *dockerCluster) sharers(name string) (all []*member) {
+	for _, service := range sortedKeys(c.named) {
+		m := c.named[service]
+		if m.DataVolume == name ||
+			slices.ContainsFunc(m.Volumes, func(v deploy.Volume) bool { return v.Name == name }) {
+			all = append(all, m)
+		}
+	}
+	return all
+}
+
+// volumeName returns the run's volume that stands for a volume of the user.
+func (c *dockerCluster) volumeName(name string) string {
+	for _, n := range c.all {
+		if n.service.DataVolume == name {
+			return n.name("")
+		}
+	}
+	sum := fnv.New64a()
+	_, _ = io.WriteString(sum, name) // it never fails
+	return fmt.Sprintf("%s-volume-%x", c.network, sum.Sum64())
+}
+
+// fill copies the first files into a volume of m. It uses a container that never runs, since the
+// services may mount the volume read-only.
+func (c *dockerCluster) fill(ctx context.Context, m *member, v deploy.Volume) error {
+	const at = "/.raftcheck-copy"
+	image, user, err := c.firstUser(ctx, append(c.sharers(v.Name), m))
+	if err != nil {
+		return err
+	}
+	made, err := c.engine.cli.ContainerCreate(ctx,
+		&dockercontainer.Config{Image: image, Cmd: []string{"none"}, Labels: c.labels("", "copy")},
+		&dockercontainer.HostConfig{NetworkMode: "none", Mounts: []dockermount.Mount{
+			{Type: dockermount.TypeVolume, Source: c.volumeName(v.Name), Target: at}}}, nil, nil, "")
+	if err != nil {
+		return err
+	}
+	s := c.relocate(deploy.Service{User: user, Files: deploy.FilesAt(at, v.Files)})
+	return errors.Join(c.engine.populate(ctx, made.ID, s, nil), c.engine.removeContainer(ctx, made.ID))
+}
+
+// firstUser returns the image and the user of the first service that does not run as root, or else
+// of the last service.
+func (c *dockerCluster) firstUser(ctx context.Context, all []*member,
+) (image, user string, err error) {
+	for _, m := range all {
+		image, user = cmp.Or(m.image, c.spec.Image), m.User
+		info, err := c.engine.cli.ImageInspect(ctx, image)
+		if err != nil {
+			return "", "", err
+		}
+		if m.node != nil {
+			user = cmp.Or(c.spec.System.Command(m.node.Node, c.Nodes()).User, user)
+		}
+		if info.Config != nil {
+			user = cmp.Or(user, info.Config.User)
+		}
+		if !isRoot(user) {
+			break
+		}
+	}
+	return image, user, nil
+}
+
+func isRoot(user string) bool {
+	name, _, _ := strings.Cut(user, ":")
+	return slices.Contains([]string{"", "0", "root"}, name)
+}
+
+// removeVolumes removes the volumes that only m uses, apart from its data.
+func (c *dockerCluster) removeVolumes(ctx context.Context, m *member) error {
+	for _, name := range m.volumes {
+		if err := c.engine.cli.VolumeRemove(ctx, name, false); err != nil && !errdefs.IsNotFound(err) {
+			return err
+		}
+		c.filled.Delete(name)
+	}
+	return nil
+}

@@ -1,0 +1,39 @@
+package tree
+
+import (
+	"io/fs"
+	"os"
+	"slices"
+	"testing"
+	"testing/fstest"
+)
+
+func TestABuildHasTheSourcesAndNoResults(t *testing.T) {
+	sources := []string{"logs/raftcheck.log", "store/store.go", "store/suite/suite.go",
+		"testdata/suite.json"}
+	files := fstest.MapFS{"store/latest": {Mode: fs.ModeSymlink, Data: []byte("run")},
+		"out/suite.json": {Data: []byte(`{"schema": 1, "verdict": "valid"}`)}}
+	for _, name := range append(sources, "out/index.html", "store/explore/plan.json") {
+		files[name] = &fstest.MapFile{}
+	}
+	for _, run := range []string{"store/run", "store/explore/a/run", "![odd]*/run"} {
+		files[run+"/raftcheck.log"], files[run+"/nodes/n1.log"] = &fstest.MapFile{}, &fstest.MapFile{}
+	}
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, files); err != nil {
+		t.Fatal(err)
+	}
+	excluded, err := Excluded(dir, "Dockerfile")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	err = walk(dir, excluded, func(_, _ string) bool { return false },
+		func(_, name string, _ fs.FileMode) error {
+			got = append(got, name)
+			return nil
+		})
+	if err != nil || !slices.Equal(got, sources) {
+		t.Errorf("got %q and %v, want %q", got, err, sources)
+	}
+}
