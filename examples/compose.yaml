@@ -36,3 +36,17 @@ status:
   answers: [{status: [200], is: ok}]
   leader: "{{.JSON.leader}}"
   term: "{{.JSON.term}}"
+members: # a new node is a copy of n3, with its own name and these variables
+  join:
+    env:
+      RAFTNODE_PEERS: '{{nodes "ID=ADDR" "," .Nodes}}'
+      RAFTNODE_VOTERS: '{{nodes "ID" "," .Members}}'
+  list:
+    path: /v1/status
+    answers: [{status: [200], is: ok}]
+    voters: "{{range .JSON.voters}}{{.}} {{end}}{{range .JSON.old_voters}}{{.}} {{end}}"
+  set:
+    method: POST
+    path: /v1/admin/members
+    body: '{"voters":[{{nodes `"ID"` "," .Voters}}],"wait":true}'
+    answers: [{status: [200], is: ok}]

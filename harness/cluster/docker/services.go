@@ -52,8 +52,8 @@ type member struct {
 // Compose file describes is confined.
 func (c *dockerCluster) assignServices() error {
 	d := deploy.Of(c.spec.System)
-	if d != nil && len(d.Nodes) != len(c.all) {
-		return fmt.Errorf("the Compose file has %d nodes, not %d", len(d.Nodes), len(c.all))
+	if d != nil && len(d.Nodes) != c.spec.Nodes {
+		return fmt.Errorf("the Compose file has %d nodes, not %d", len(d.Nodes), c.spec.Nodes)
 	}
 	c.named, c.addresses = map[string]*member{}, map[netip.Addr]netip.Addr{}
 	add := func(s deploy.Service, n *node, addr netip.Addr) {
@@ -66,8 +66,14 @@ func (c *dockerCluster) assignServices() error {
 		id := string(n.ID())
 		n.service = deploy.Service{Name: id, Hostname: id, Aliases: []string{id}, ReadOnly: true,
 			CapDrop: []string{"ALL"}, Tmpfs: map[string]string{"/tmp": ""}}
-		if d != nil {
+		if d != nil && i < len(d.Nodes) {
 			n.service = d.Nodes[i]
+		} else if d != nil {
+			n.service, _ = d.Spare(i+1, n.Node.Addr) // the command sets what is unclear
+			taken := func(s deploy.Service) bool { return slices.Contains(s.Aliases, n.service.Name) }
+			if slices.ContainsFunc(slices.Concat(d.Nodes, d.Others), taken) {
+				return fmt.Errorf("a new member needs the name %s; rename that service", n.service.Name)
+			}
 		}
 		add(n.service, n, n.Node.Addr)
 	}

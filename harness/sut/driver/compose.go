@@ -29,8 +29,6 @@ func (s *spec) validateCompose(wrong *mistakes) {
 	wrong.add(len(c.Nodes)+len(s.Kinds) == 0, c.From, "want nodes, the services that are the nodes")
 	wrong.add(len(c.Nodes) > 0 && len(s.Kinds) > 0, c.From.At("nodes"),
 		"leave it out: the kinds name their services")
-	wrong.add(s.Members != nil, s.From.At("members"), "it cannot be combined with compose, "+
-		"which has no services for nodes that join")
 	s.validateTemplates(wrong, optionsOnly{}, slices.Collect(maps.Values(c.Env))...)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/deploy"
 )
 
 var (
@@ -51,6 +52,8 @@ func (s *System) nodeOf(n sut.Node, all []sut.Node) node {
 		NumberInKind: number}
 	if number >= 1 && number <= len(s.hosts) {
 		of.Name = s.hosts[number-1]
+	} else if number >= 1 && len(s.hosts) > 0 {
+		of.Name = deploy.SpareName(s.hosts[:s.counts[0]], number)
 	}
 	for ; of.kind < len(s.counts) && of.NumberInKind > s.counts[of.kind]; of.kind++ {
 		of.NumberInKind -= s.counts[of.kind]
@@ -79,10 +82,17 @@ func (s *spec) kindOf(n node) kindSpec { return s.allKinds()[n.kind] }
 func (s *spec) votes(n node) bool { return len(s.Kinds) == 0 || s.Kinds[n.kind].votes() }
 
 // portOf returns the port on which a node serves clients; 0 if it has none.
-func (s *spec) portOf(n node) uint16 { return valueFor(n, s.kindOf(n).Ports) }
+func (s *spec) portOf(n node) uint16 {
+	ports := s.kindOf(n).Ports
+	if count := len(ports); count > 1 && n.NumberInKind > count && s.Compose != nil &&
+		ports[count-1] == ports[count-2]+1 { // as in [deploy.Cluster.Spare]
+		return ports[count-1] + uint16(n.Number-count)
+	}
+	return valueFor(n, ports)
+}
 
 // valueFor returns the value for n in a list that has no value, a value for all nodes of a kind, or
-// a value for each node. A node that joins later gets the first value.
+// a value for each node. A node that joins later gets the last value.
 func valueFor[T any](n node, list []T) (none T) {
 	switch {
 	case len(list) == 0:
@@ -90,7 +100,7 @@ func valueFor[T any](n node, list []T) (none T) {
 	case n.NumberInKind >= 1 && n.NumberInKind <= len(list):
 		return list[n.NumberInKind-1]
 	}
-	return list[0]
+	return list[len(list)-1]
 }
 
 // exampleNodes returns the nodes of the smallest cluster, followed by spares. They have no address.

@@ -18,32 +18,6 @@ var (
 	_ sut.Conditional = (*System)(nil)
 )
 
-// Joining implements [sut.Membership].
-func (s *System) Joining(self sut.Node, members, all []sut.Node) sut.Joining {
-	c, err := s.joinCommand(self, members, all)
-	if err != nil { // a template that fails only for some clusters
-		c.Args = []string{"the template of the command: " + err.Error()}
-	}
-	m := s.spec.Members
-	return sut.Joining{Command: c, AddFirst: m != nil && m.AddFirst, Wipe: m != nil && m.Wipe}
-}
-
-func (s *System) joinCommand(self sut.Node, members, all []sut.Node) (sut.Command, error) {
-	at := s.place(self, all)
-	at.joining = joining{Joining: true, Members: s.nodesOf(members, all)}
-	return s.commandAt(at)
-}
-
-// checkJoining returns an error if the templates of the command fail for a node that joins.
-func (s *System) checkJoining() error {
-	if s.spec.Members == nil {
-		return nil
-	}
-	all := s.exampleNodes(1)
-	_, err := s.joinCommand(all[len(all)-1], all[:1], all)
-	return err
-}
-
 // withoutSet returns the faults that need the request set, which replaces all members at once, if
 // the file changes members without it.
 func (s *spec) withoutSet() []string {

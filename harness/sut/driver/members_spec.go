@@ -20,6 +20,8 @@ type membersSpec struct {
 	Wipe     bool `json:"wipe"`      // see [sut.Joining]
 	Learners bool `json:"learners"`  // set can also set the learners
 
+	Join joinSpec `json:"join"`
+
 	// A file has either the requests, or the functions of its client program.
 	List       *listSpec `json:"list"`
 	Add        *opSpec   `json:"add"`
@@ -98,6 +100,10 @@ func (s *spec) validateMembers(wrong *mistakes) {
 	wrong.add(m.Learners && !m.has(setMembers), at("learners"),
 		"it requires set; without set, add_learner and promote provide learners")
 	wrong.add(s.leaderless(), m.From, "changes go to the leader: want a status with role or leader")
+	s.validateNode(wrong, m.Join.node(), at("join"))
+	s.validateTemplates(wrong, place{}, m.Join.MoreArgs...)
+	wrong.add(s.Sharded, m.From, "raftcheck cannot change the members of several Raft groups yet; "+
+		"leave out members")
 	functions := []string{
 		addVoter, addLearner, promoteLearner, demoteVoter, removeMember, setMembers,
 	}

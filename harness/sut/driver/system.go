@@ -252,11 +252,11 @@ func (s *System) Command(self sut.Node, all []sut.Node) sut.Command {
 }
 
 func (s *System) command(self sut.Node, all []sut.Node) (sut.Command, error) {
-	return s.commandAt(s.place(self, all))
+	at := s.place(self, all)
+	return s.commandAt(at, s.spec.kindOf(at.Node).Node)
 }
 
-func (s *System) commandAt(at place) (c sut.Command, err error) {
-	node := s.spec.kindOf(at.Node).Node
+func (s *System) commandAt(at place, node nodeSpec) (c sut.Command, err error) {
 	c = sut.Command{WorkDir: node.WorkDir, User: node.User, Writable: node.Writable,
 		Unconfined: isTrue(node.Unconfined)}
 	var bad [5]error
@@ -272,8 +272,8 @@ func (s *System) commandAt(at place) (c sut.Command, err error) {
 
 // dataOf returns the data directory of a node, or "" if it has none.
 func (s *System) dataOf(at place) (string, error) {
-	if d, n := s.deployment, at.Node.Number; d != nil && n >= 1 && n <= len(d.Nodes) {
-		return d.Nodes[n-1].Data, nil
+	if service, ok := s.serviceOf(at.Node); ok {
+		return service.Data, nil
 	}
 	data := valueFor(at.Node, s.spec.kindOf(at.Node).Node.Data)
 	dir, err := data.fill(at)

@@ -1,0 +1,173 @@
+package deploy
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strconv"
+)
+
+// Unclear lists the settings that [Cluster.Spare] cannot derive, since the nodes differ in more
+// than their names, addresses and numbers.
+type Unclear struct {
+	Entrypoint, Command bool
+	// Env has names of variables, and Files has paths.
+	Env, Files []string
+}
+
+// Spare returns the service of a node that joins later, and that the Compose file does not have.
+// The service continues the series of the first kind, which must have at least two nodes: it copies
+// the last node, with its own name, address or number wherever the last two nodes have theirs.
+// number is the number in the ID of the new node.
+func (c *Cluster) Spare(number int, addr netip.Addr) (s Service, unclear Unclear) {
+	count := c.Counts[0]
+	r := series{before: c.Nodes[count-2], last: c.Nodes[count-1], steps: number - count,
+		name: SpareName(c.NodeNames()[:count], number), addr: addr}
+	s = r.last
+	s.Name, s.Origin, s.Hostname, s.Aliases = r.name, r.name, r.name, []string{r.name}
+	s.Addrs, s.Needs, s.Health, s.DataVolume = nil, nil, nil, ""
+	s.Entrypoint, unclear.Entrypoint = r.list(r.before.Entrypoint, s.Entrypoint)
+	s.Command, unclear.Command = r.list(r.before.Command, s.Command)
+	// A path that cannot be derived stays: each container has its own files.
+	s.Data, _ = r.text(r.before.Data, s.Data)
+	s.WorkDir, _ = r.text(r.before.WorkDir, s.WorkDir)
+	s.Env, unclear.Env = r.env()
+	s.Files, unclear.Files = r.files()
+	s.Volumes = r.volumes()
+	return s, unclear
+}
+
+// SpareName returns the host name of the spare with a number, given the names of the nodes of the
+// first kind: store4 follows store2 and store3. Without such a series, the name is the node's ID.
+func SpareName(names []string, number int) string {
+	if n := len(names); n >= 2 {
+		if name, ok := countOn(names[n-2], names[n-1], number-n); ok {
+			return name
+		}
+	}
+	return "n" + strconv.Itoa(number)
+}
+
+// series derives the settings of a new node from two nodes.
+type series struct {
+	before, last Service
+	steps        int // from the number of last to the number of the new node
+	name         string
+	addr         netip.Addr
+}
+
+var (
+	words   = regexp.MustCompile(`[\w.-]+`)
+	numbers = regexp.MustCompile(`\d+`)
+)
+
+// text returns the text of the new node. If it cannot be derived, text returns last and false.
+func (r series) text(before, last string) (string, bool) {
+	has := func(s Service, addr string) bool {
+		return slices.ContainsFunc(s.Addrs, func(a netip.Addr) bool { return a.String() == addr })
+	}
+	return replaceDiffering(words, before, last, func(before, last string) (string, bool) {
+		switch {
+		case slices.Contains(r.before.Aliases, before) && slices.Contains(r.last.Aliases, last):
+			return r.name, true
+		case addresses.MatchString(last):
+			return r.addr.String(), has(r.before, before) && has(r.last, last)
+		case slices.Contains(r.before.Aliases, last): // each node names its predecessor
+			return "", false
+		}
+		return countOn(before, last, r.steps)
+	})
+}
+
+// countOn adds steps to the numbers in last that are greater by one than in before.
+func countOn(before, last string, steps int) (string, bool) {
+	return replaceDiffering(numbers, before, last, func(before, last string) (string, bool) {
+		a, errA := strconv.Atoi(before)
+		b, errB := strconv.Atoi(last)
+		return fmt.Sprintf("%0*d", len(last), b+steps), errA == nil && errB == nil && b == a+1
+	})
+}
+
+// replaceDiffering replaces the parts of last that differ from the same parts of before. It returns
+// last and false if the texts also differ between the parts, or if replace returns false.
+func replaceDiffering(
+	part *regexp.Regexp, before, last string, replace func(before, last string) (string, bool),
+) (string, bool) {
+	if before == last || part.ReplaceAllString(before, "0") != part.ReplaceAllString(last, "0") {
+		return last, before == last
+	}
+	earlier, derived := part.FindAllString(before, -1), true
+	next := part.ReplaceAllStringFunc(last, func(found string) string {
+		other := earlier[0]
+		if earlier = earlier[1:]; other == found {
+			return found
+		}
+		replaced, ok := replace(other, found)
+		derived = derived && ok
+		return replaced
+	})
+	if !derived {
+		return last, false
+	}
+	return next, true
+}
+
+func (r series) list(before, last []string) (next []string, unclear bool) {
+	if len(before) != len(last) {
+		return last, true
+	}
+	next = slices.Clone(last)
+	for i := range next {
+		var ok bool
+		if next[i], ok = r.text(before[i], last[i]); !ok {
+			return last, true
+		}
+	}
+	return next, false
+}
+
+func (r series) env() (env map[string]string, unclear []string) {
+	env = map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(r.last.Env)) {
+		var ok bool
+		if env[name], ok = r.text(r.before.Env[name], r.last.Env[name]); !ok {
+			unclear = append(unclear, name)
+		}
+	}
+	return env, unclear
+}
+
+func (r series) files() (files []File, unclear []string) {
+	contents := map[string]string{}
+	for _, f := range r.before.Files {
+		contents[f.Path] = f.Content
+	}
+	for i, f := range r.last.Files {
+		content, ok := contents[f.Path]
+		if !ok && i < len(r.before.Files) { // the path may have the name of the node
+			f.Path, _ = r.text(r.before.Files[i].Path, f.Path)
+			content = r.before.Files[i].Content
+		}
+		if f.Content, ok = r.text(content, f.Content); !ok && f.Mode.IsRegular() {
+			unclear = append(unclear, f.Path)
+		}
+		files = append(files, f)
+	}
+	return files, unclear
+}
+
+// volumes keeps the volumes that the nodes share, and gives the new node its own for the rest.
+func (r series) volumes() (volumes []Volume) {
+	for i, v := range r.last.Volumes {
+		if !slices.ContainsFunc(r.before.Volumes, func(o Volume) bool { return o.Name == v.Name }) {
+			v.Name = r.name + ":" + v.Path
+		}
+		if i < len(r.before.Volumes) {
+			v.Path, _ = r.text(r.before.Volumes[i].Path, v.Path)
+		}
+		volumes = append(volumes, v)
+	}
+	return volumes
+}
