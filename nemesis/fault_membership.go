@@ -93,11 +93,10 @@ func lacksLearners(s sut.System) string {
 
 // lacksDemotion goes by the file of a system. Any other system can demote if it has joint changes.
 func lacksDemotion(s sut.System) string {
-	able := lacksJointChange(s) == ""
-	if _, described := s.(sut.Described); described {
-		able = sut.Offers[sut.Learning](s, sut.FeatureDemotion)
+	if _, described := s.(sut.Described); described { // its keys for demotion include learners
+		return missingUnless(sut.Offers[sut.Learning](s, sut.FeatureDemotion), sut.FeatureDemotion)
 	}
-	return cmp.Or(lacksLearners(s), missingUnless(able, sut.FeatureDemotion))
+	return cmp.Or(lacksLearners(s), missingUnless(lacksJointChange(s) == "", sut.FeatureDemotion))
 }
 
 func lacksTransfer(s sut.System) string {

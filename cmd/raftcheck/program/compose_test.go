@@ -71,6 +71,10 @@ func (c command) byCompose(t *testing.T) {
 			t.Errorf("%s: exit code %d, want %d", filepath.Base(system), code, exit.Valid)
 		}
 	}
+	if code, _, _ := c.run(t, "test", "--system", system, "--time-limit", "6s", "--store",
+		t.TempDir(), "--seed", "1", "--faults", "membership-add", "--quiet"); code != exit.Valid {
+		t.Errorf("with a new member: exit code %d, want %d", code, exit.Valid)
+	}
 	if log, err := os.ReadFile(filepath.Join(store, "latest/nodes/job.service.log")); len(log) < 2 {
 		t.Errorf("the log of the job is %q: %v", log, err)
 	}

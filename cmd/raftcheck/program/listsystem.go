@@ -3,6 +3,7 @@ package program
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -26,6 +27,8 @@ type systemSummary struct {
 	Faults       []support                  `json:"faults"`
 	Kinds        topology.Kinds[sut.NodeID] `json:"kinds,omitempty"`
 	Sharded      bool                       `json:"sharded,omitempty"`
+	// LeftOut has the faults that a run has only if the user names them.
+	LeftOut []string `json:"left_out,omitempty"`
 	// Warnings name methods that seem to be misspelt.
 	Warnings []string `json:"warnings,omitempty"`
 
@@ -72,6 +75,9 @@ func summaryOf(c catalog.Catalog, s sut.System) *systemSummary {
 	}
 	for _, f := range c.Faults().Faults() {
 		sum.Faults = append(sum.Faults, supportOf(f.Name(), nemesis.Suits(f, s)))
+		if slices.Contains(has.Without, f.Name()) && nemesis.Suits(f, s) == nil {
+			sum.LeftOut = append(sum.LeftOut, f.Name())
+		}
 	}
 	return sum
 }
@@ -100,6 +106,10 @@ func (s *systemSummary) writeText(out io.Writer) error {
 	}
 	writeSupport(&text, "workloads", s.Workloads)
 	writeSupport(&text, "faults", s.Faults)
+	if len(s.LeftOut) > 0 {
+		text.WriteString("\nfaults that runs leave out unless you name them\n")
+		writeWrapped(&text, "  ", s.LeftOut)
+	}
 	for _, w := range s.Warnings {
 		fmt.Fprintf(&text, "\nwarning: %s\n", w)
 	}

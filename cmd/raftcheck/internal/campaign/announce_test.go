@@ -44,6 +44,8 @@ func TestOnlyAHistoryNeedsTrust(t *testing.T) {
 			[]string{"--evil", "client.sh", `faults.mine.inject.command ["rm","\u001b[2J"]`}},
 		{"the user's file and executable", file, Options{Binary: "bin/x", System: "s.yaml"}, false, nil},
 		{"the user's file, with the history's executable", file, Options{System: "s.yaml"}, true, nil},
+		{"the command of a kind", config.Config{SystemSpec: "kinds: [{node: {args: [--evil]}}]"},
+			Options{Binary: "bin/x"}, true, []string{"--evil"}},
 		{"a system's file without a name", config.Config{SystemSpec: "port: 1"},
 			Options{Binary: "bin/x"}, true, []string{"without a name"}},
 		{"the user's executable, without containers", config.Config{Binary: "x", Runtime: "local"},

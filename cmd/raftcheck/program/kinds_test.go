@@ -1,0 +1,71 @@
+package program
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+// behindGateways puts the nodes of examples/raftnode.yaml behind another program.
+const behindGateways = `
+kinds:
+  - {name: server, count: 3, votes: true, serves: false}
+  - name: gateway
+    count: 2
+    votes: false
+    serves: true
+    binary: gateway
+    port: 8000
+    node: {args: ['{{nodes "ADDR:7000" "," .Nodes}}'], data: []}
+`
+
+func TestClientsReachAStoreThroughItsGateways(t *testing.T) {
+	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
+		t.Skip("needs Linux and root, for the runtime local")
+	}
+	t.Parallel()
+	dir := t.TempDir()
+	build := exec.CommandContext(t.Context(), "go", "build", "-o", dir, "./testdata/gateway")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("build: %v\n%s", err, out)
+	}
+	text, err := os.ReadFile("../../../examples/raftnode.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	system, c := filepath.Join(dir, "system.yaml"), command{path: testProgram(t, "raftcheck")}
+	addFile(t, system, string(text)+behindGateways)
+	if code, _, said := c.run(t, "test", "--system", system, "--nodes", "5"); code != exit.Usage ||
+		!strings.Contains(said, "3 nodes that vote") {
+		t.Errorf("--nodes 5: exit code %d, want a refusal", code)
+	}
+	code, _, _ := c.run(t, "test", "--system", system, "--runtime", "local", "--store", dir,
+		"--binary", testProgram(t, provision.NodeName), "--workload", "register", "--seed", "1",
+		"--faults", "kill:target=one-gateway,membership-add", "--time-limit", "10s", "--quiet")
+	if code != exit.Valid {
+		t.Fatalf("exit code %d, want %d", code, exit.Valid)
+	}
+	h, err := history.ReadFile(filepath.Join(dir, "latest", "history.jsonl"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if images := h.Header.Images; len(images) != 5 || images["n3"] == images["n4"] {
+		t.Errorf("got the images %v, want another image for n4 and n5", images)
+	}
+	for op := range h.Ops.All() {
+		if op.Process.IsClient() && h.Header.Kinds.Of(op.Node).Name != "gateway" {
+			t.Fatalf("a client went to %s, which is not a gateway", op.Node)
+		}
+	}
+	if log, err := os.ReadFile(filepath.Join(dir, "latest/nodes/n6.log")); len(log) == 0 {
+		t.Errorf("the new member n6 has no log: %v", err)
+	}
+}
