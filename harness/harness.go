@@ -118,6 +118,9 @@ type Test struct {
 	// Usage receives a line of JSON about once a second for each node, with the node's resource usage.
 	// Usage may be nil.
 	Usage io.Writer
+	// Inspect is called when the nodes have been started, and last before they are removed, even if
+	// they never served. Inspect may be nil.
+	Inspect func(cluster.Cluster) (last func())
 	// Progress is called several times a second. It must not block, and may be nil.
 	Progress func(Progress)
 	Log      *slog.Logger

@@ -103,6 +103,9 @@ func (r *run) tearDown(ctx context.Context) <-chan error {
 
 // drive carries out the run between the start of the cluster and its removal.
 func (r *run) drive(ctx context.Context) error {
+	if r.Inspect != nil {
+		defer r.Inspect(r.cluster)()
+	}
 	nodes := r.cluster.Nodes()
 	clients, err := r.Clients(ctx, r.cluster, r.now)
 	if err != nil {

@@ -102,7 +102,7 @@ var layout = []rule{
 	{"harness/cluster", []string{"harness/cluster", "=harness/sut", "=internal/wait",
 		"=nemesis/agent/wire", "=internal/timing"}, nil},
 	// The runtimes start agents, so they use the agents' protocol, but nothing else of the nemesis.
-	{"harness/cluster/beside", []string{"=harness/cluster", "=harness/sut",
+	{"harness/cluster/beside", []string{"=internal/footprint", "=harness/cluster", "=harness/sut",
 		"=nemesis/agent/wire"}, []string{"golang.org/x/"}},
 	{"harness/cluster/internal/pod", []string{"=harness/cluster", "=harness/cluster/beside",
 		"=harness/internal/alarm", "=harness/sut", "=internal/deploy", "=nemesis/agent/wire"},
@@ -158,7 +158,7 @@ var layout = []rule{
 		"=internal/logevent", "=nemesis/agent/wire", "=internal/timing"}, nil},
 	{"internal/thread", nil, []string{"golang.org/x/sys"}},
 	{"nemesis/agent", []string{"nemesis/agent", "=internal/handover", "=internal/tail",
-		"=internal/thread"},
+		"=internal/footprint", "=internal/thread"},
 		[]string{"github.com/google/nftables", "github.com/hanwen/go-fuse/v2", "github.com/vishvananda/",
 			"golang.org/x/"}},
 	{"workloads", []string{"=harness/check", "=harness/generator", "=harness/history",

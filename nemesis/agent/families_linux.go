@@ -3,9 +3,11 @@ package agent
 import (
 	"os"
 	"slices"
+	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/internal/footprint"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/clock"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
@@ -17,9 +19,10 @@ import (
 func newFamilies() []op.Family {
 	p := &processes{proc.Table{Self: os.Getpid()}}
 	d := &disks{processes: p}
-	m := &meter{self: p.Self, disks: d}
+	m := &meter{self: p.Self, disks: d, began: time.Now()}
 	measuring := op.Family{
-		Ops: map[string]op.Handler{wire.OpUsage: m.usage, wire.OpObserve: op.Takes(m.observe)}}
+		Ops: map[string]op.Handler{wire.OpUsage: m.usage, wire.OpObserve: op.Takes(m.observe),
+			footprint.Op: op.Takes(m.footprint)}}
 	return slices.Concat([]op.Family{p.family(), (&second{processes: p}).family()},
 		network.Families(), []op.Family{clock.Family(&p.Table), d.family(), measuring})
 }

@@ -22,6 +22,7 @@ import (
 type meter struct {
 	self  int
 	disks *disks
+	began time.Time // when the agent started
 
 	mu     sync.Mutex         // guards the fields below
 	seen   map[proc.Key]spent // usage at the last call, by process

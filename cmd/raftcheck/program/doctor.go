@@ -38,7 +38,8 @@ func doctorCmd() *cobra.Command {
 			"minutes.\n\n" +
 			"With --system, start one small cluster of that system. Show each of its requests with\n" +
 			"the answer and how that was understood, and then the workloads, faults and promises\n" +
-			"that the system gets. The exit code is that of the short run.",
+			"that the system gets. Compare the file with the ports, data directories and IDs that\n" +
+			"the nodes use, and print corrected lines. The exit code is that of the short run.",
 		Example: "  raftcheck doctor\n  raftcheck doctor --system store.yaml\n" +
 			"  raftcheck doctor --measure 20 --markdown > nemesis/TIMINGS.md",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -76,12 +77,16 @@ func doctorCmd() *cobra.Command {
 	f.StringSliceVar(&names, "faults", []string{"all"}, "faults to measure, as for raftcheck test")
 	f.BoolVar(&opts.Markdown, "markdown", false, "print the page nemesis/TIMINGS.md")
 	for _, name := range []string{"system", "system-option", "binary", "image", "dockerfile",
-		"workload", "store"} {
+		"workload", "store", "boot-limit"} {
 		f.AddFlag(trialFlags.Lookup(name))
 	}
 	f.Lookup("system").DefValue = "" // without the flag, doctor examines the machine
 	return cmd
 }
+
+// bootPatience is how long `raftcheck doctor --system` waits for idle nodes to serve. A wrong port
+// would otherwise take the whole boot limit.
+const bootPatience = 20 * time.Second
 
 // trySystem is `raftcheck doctor --system`. flags are the flags of `raftcheck test` that set opts.
 func trySystem(
@@ -116,10 +121,15 @@ func trySystem(
 	}
 	live, out := newLive(cmd.ErrOrStderr(), false, q.Config.TimeLimit), cmd.OutOrStdout()
 	q.Watch = live.watch(slog.LevelWarn)
-	trial := doctor.Try(cmd.Context(), q)
+	patience := bootPatience
+	if cmd.Flags().Changed("boot-limit") {
+		patience = 0
+	}
+	trial := doctor.Try(cmd.Context(), q, patience)
 	live.stop()
 	trial.WriteRequests(out)
 	if trial.Report == nil {
+		trial.WriteNodes(out)
 		return ended(trial.Result)
 	}
 	fmt.Fprintln(out)
@@ -127,9 +137,12 @@ func trySystem(
 		return err
 	}
 	trial.WritePromises(out)
+	wrong := trial.WriteNodes(out)
 	fmt.Fprintf(out, "\nthe short run was %s: raftcheck show %s\n", report.Word(trial.Verdict),
 		shell.Quote(trial.Dir))
-	if trial.Outcome() == report.RunValid {
+	if wrong {
+		fmt.Fprintln(out, "correct the file as shown above, and run doctor again")
+	} else if trial.Outcome() == report.RunValid {
 		next := config.Default()
 		next.System, next.Runtime = opts.cfg.System, opts.cfg.Runtime
 		next.SystemOptions = q.Config.SystemOptions // without secrets

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/internal/footprint"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -40,4 +41,11 @@ func (h *Host) Observe(ctx context.Context, event string) (bool, error) {
 	}
 	seen, err := h.Agent.Observe(ctx, args)
 	return seen, h.failed("observe", err)
+}
+
+// Footprint returns the ports and the directories that the node uses.
+func (h *Host) Footprint(ctx context.Context, args footprint.Args) (footprint.Footprint, error) {
+	var f footprint.Footprint
+	err := h.Agent.Call(ctx, footprint.Op, args, &f)
+	return f, h.failed("look at", err)
 }

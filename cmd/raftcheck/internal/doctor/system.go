@@ -9,10 +9,14 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/exchange"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -33,8 +37,12 @@ func AdminFaults(s sut.System) (names []string) {
 type Trial struct {
 	run.Result
 	isFile bool // the system is described by a file
+	spec   run.Spec
+	nodes  []node // at the end of the run, if isFile
 
-	mu sync.Mutex // guards samples
+	mu sync.Mutex // guards the fields below
+	// statuses has, by node, the latest answer to status.
+	statuses map[string]string
 	// samples has, by operation, the latest exchange for each way in which an answer was understood.
 	samples map[string]map[understanding]exchange.Exchange
 }
@@ -45,17 +53,56 @@ type understanding struct {
 	answered      bool
 }
 
-// Try makes a run, and samples the requests that the system sends to its nodes.
-func Try(ctx context.Context, q run.Request) *Trial {
-	t := &Trial{isFile: q.Config.SystemSpec != "",
+// Try makes a run, samples the requests that the system sends to its nodes, and looks at the nodes
+// of a system's file. Unless patience is 0, it ends a boot in which the nodes idle for that long.
+func Try(ctx context.Context, q run.Request, patience time.Duration) *Trial {
+	t := &Trial{isFile: q.Config.SystemSpec != "", spec: q.Spec, statuses: map[string]string{},
 		samples: map[string]map[understanding]exchange.Exchange{}}
-	t.Result = run.Do(exchange.WithObserver(ctx, t.observe), q)
+	running, giveUp := context.WithCancel(ctx)
+	defer giveUp()
+	booting, endBoot := context.WithCancel(ctx)
+	defer endBoot()
+	progress := q.Watch.Progress
+	q.Watch.Progress = func(p harness.Progress) {
+		if endBoot(); progress != nil {
+			progress(p)
+		}
+	}
+	if t.isFile {
+		q.Inspect = func(c cluster.Cluster, runtime string) func() {
+			var watch sync.WaitGroup
+			watch.Go(func() {
+				if patience > 0 && awaitStall(booting, c, patience) {
+					giveUp()
+				}
+			})
+			return func() {
+				endBoot()
+				if watch.Wait(); ctx.Err() == nil {
+					t.nodes = inspect(ctx, c, q.System, runtime == "docker")
+				}
+			}
+		}
+	}
+	t.Result = run.Do(exchange.WithObserver(running, t.observe), q)
+	if running.Err() != nil && ctx.Err() == nil {
+		t.Interrupted, t.Failure = false, hint.Add(
+			fmt.Errorf("the nodes were idle for %v, and did not serve", patience),
+			strings.TrimSuffix("correct the file, or wait longer with --boot-limit 5m; "+
+				hint.Of(t.Failure), "; "))
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	findStoreIDs(t.nodes, t.Dir, t.statuses)
 	return t
 }
 
 func (t *Trial) observe(e exchange.Exchange) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if e.Operation == "status" && e.Meaning == "ok" {
+		t.statuses[e.Node] = e.Answer
+	}
 	if t.samples[e.Operation] == nil {
 		t.samples[e.Operation] = map[understanding]exchange.Exchange{}
 	}

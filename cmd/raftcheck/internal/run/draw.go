@@ -171,7 +171,7 @@ func (r *running) provide(ctx context.Context) (*provision.Ready, error) {
 	return provision.Open(ctx, provision.Request{
 		Runtime: c.Runtime, System: r.System, Log: r.log, Say: r.say,
 		Source: sut.Source{Image: c.Image, Binary: c.Binary, Dockerfile: c.Dockerfile},
-		Next:   c.UpgradeTo, Common: r.Common, Probe: r.dependsOnMachine(),
+		Next:   c.UpgradeTo, Common: r.Common, Probe: r.dependsOnMachine() || r.Inspect != nil,
 	})
 }
 

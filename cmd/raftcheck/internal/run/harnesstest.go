@@ -53,7 +53,7 @@ func (r *running) test(h history.Header) *harness.Test {
 			System: r.System, Image: r.nodes.Image, Next: r.nodes.Next,
 			Images: r.nodes.Images, Nodes: r.AllNodes(), Spares: r.spares(),
 			LogDir: r.dir.Path("nodes"), LogLimit: int64(c.NodeLogLimit) << 20, Lines: events.Feed,
-			Keep: c.Keep, Disk: r.needsDisks(),
+			Keep: c.Keep, Disk: r.needsDisks() || r.countsSyncs(),
 			Hide: r.secrets.bytes,
 		},
 		Operations: generator.Unless(
@@ -63,8 +63,8 @@ func (r *running) test(h history.Header) *harness.Test {
 		Timing:  func() timing.Timing { return r.timing }, Stopwatch: &r.stopwatch,
 		Concurrency: clients, Roaming: harness.Roaming(c.Load.Clients), Lull: c.Load.Lull,
 		Readers:   readers(c),
-		BootLimit: c.BootLimit,
-		Usage:     r.usage, Progress: r.Watch.Progress, Log: r.log,
+		BootLimit: c.BootLimit, Inspect: r.inspector(),
+		Usage: r.usage, Progress: r.Watch.Progress, Log: r.log,
 	}
 	began, clock := time.Now(), func() time.Duration { return 0 }
 	var started time.Time // when the runtime had started the nodes and the clients
@@ -251,4 +251,21 @@ func (s *Spec) spares() int {
 		return s.Config.Nodes // any number may be requested
 	}
 	return s.Plan.Spares(s.Config.Nodes)
+}
+
+// countsSyncs reports whether the nodes are inspected, and the machine can count their syncs.
+func (r *running) countsSyncs() bool {
+	if r.Inspect == nil {
+		return false
+	}
+	reason, probed := r.missing()[wire.BreakDisks]
+	return probed && reason == ""
+}
+
+// inspector returns [harness.Test.Inspect].
+func (r *running) inspector() func(cluster.Cluster) func() {
+	if r.Inspect == nil {
+		return nil
+	}
+	return func(c cluster.Cluster) func() { return r.Inspect(c, r.nodes.Runtime.Name()) }
 }

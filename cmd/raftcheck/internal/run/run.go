@@ -20,6 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
@@ -48,6 +49,9 @@ type Request struct {
 	// Commands are the lines that drive external faults, and Answers gets an answer to each.
 	Commands io.Reader
 	Answers  io.Writer
+	// Inspect is [harness.Test.Inspect], with the name of the runtime. If it is set, nodes get disks
+	// that count syncs, where the machine supports them.
+	Inspect func(c cluster.Cluster, runtime string) (last func())
 	// Version is the version of raftcheck, for the history.
 	Version string
 	Watch   Watch

@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
 
@@ -146,24 +145,12 @@ func breakAll(ctx context.Context, aborted []connection) error {
 	return nil
 }
 
-// connections returns the TCP connections with the peers. The connections of a server that listens
-// on IPv4 and IPv6 are listed as IPv6.
-func connections(peers []netip.Addr) ([]connection, error) {
-	var all []connection
-	for _, family := range []uint8{unix.AF_INET, unix.AF_INET6} {
-		sockets, err := netlink.SocketDiagTCP(family)
-		if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
-			return nil, fmt.Errorf("list connections: %w", err)
+// connections returns the TCP connections with the peers.
+func connections(peers []netip.Addr) (all []connection, err error) {
+	err = eachSocket(func(c connection, state uint8) {
+		if connected(state) && slices.Contains(peers, c.remote.Addr()) {
+			all = append(all, c)
 		}
-		for _, s := range sockets {
-			local, ok1 := netip.AddrFromSlice(s.ID.Source)
-			remote, ok2 := netip.AddrFromSlice(s.ID.Destination)
-			local, remote = local.Unmap(), remote.Unmap()
-			if ok1 && ok2 && connected(s.State) && slices.Contains(peers, remote) {
-				all = append(all, connection{netip.AddrPortFrom(local, s.ID.SourcePort),
-					netip.AddrPortFrom(remote, s.ID.DestinationPort), s.ID.Cookie})
-			}
-		}
-	}
-	return all, nil
+	})
+	return all, err
 }

@@ -1,0 +1,58 @@
+package doctor
+
+import (
+	"bufio"
+	"encoding/json"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/store"
+)
+
+// idField matches a field of JSON in which a node may give its own ID.
+var idField = regexp.MustCompile(`(?i)"((?:node|member|server|raft)?_?id)":\s*"?([^",}\s]+)`)
+
+// findStoreIDs sets the IDs that nodes give themselves in their traces in the run's directory, or
+// else in the answers to status. A field of an answer counts only if no other node has the same
+// value there, since an answer may also name the leader or list all members.
+func findStoreIDs(nodes []node, dir string, answers map[string]string) {
+	count := map[string]int{}
+	for _, answer := range answers {
+		for _, field := range slices.Compact(slices.Sorted(
+			slices.Values(idField.FindAllString(answer, -1)))) {
+			count[field]++
+		}
+	}
+	for i, n := range nodes {
+		if dir != "" {
+			nodes[i].storeID = idInTrace(filepath.Join(dir, store.NodesDir, string(n.ID)+".log"))
+		}
+		for _, m := range idField.FindAllStringSubmatch(answers[string(n.ID)], -1) {
+			if nodes[i].storeID == "" && len(answers) > 1 && count[m[0]] == 1 {
+				nodes[i].storeID = m[2]
+			}
+		}
+	}
+}
+
+// idInTrace returns the node of the first event near the beginning of a log, or "".
+func idInTrace(log string) string {
+	f, err := os.Open(log)
+	if err != nil {
+		return ""
+	}
+	defer f.Close()
+	for lines := bufio.NewScanner(io.LimitReader(f, 4<<20)); lines.Scan(); {
+		var e struct {
+			Node, Ev string
+			Seq      int
+		}
+		if json.Unmarshal(lines.Bytes(), &e) == nil && e.Ev != "" && e.Seq > 0 {
+			return e.Node
+		}
+	}
+	return ""
+}

@@ -1,0 +1,107 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/deploy"
+	"github.com/raftcheck/raftcheck/internal/footprint"
+	"github.com/raftcheck/raftcheck/internal/wait"
+)
+
+// inspectLimit bounds the last look at the nodes.
+const inspectLimit = 30 * time.Second
+
+// node is what was seen of a node.
+type node struct {
+	sut.Node
+	footprint.Footprint
+	service string  // in the Compose file, or ""
+	data    string  // the directory that disk faults affect, or ""
+	syncs   *uint64 // in data; nil if they cannot be counted here
+	storeID string  // what the node calls itself, or ""
+}
+
+// ports returns, in order, the ports that other containers can reach.
+func (n node) ports() (ports []uint16) {
+	for _, l := range n.Listens {
+		if !l.Addr().IsLoopback() {
+			ports = append(ports, l.Port())
+		}
+	}
+	slices.Sort(ports)
+	return slices.Compact(ports)
+}
+
+// inspect looks at all nodes. elsewhere says that each node has a file system of its own, which can
+// be searched.
+func inspect(ctx context.Context, c cluster.Cluster, system sut.System, elsewhere bool) []node {
+	ctx, cancel := context.WithTimeout(ctx, inspectLimit)
+	defer cancel()
+	all := c.Nodes()
+	nodes := make([]node, len(all))
+	var looks sync.WaitGroup
+	for i, self := range all {
+		n := &nodes[i]
+		n.Node, n.data = self, system.Command(self, all).DataDir
+		if d := deploy.Of(system); d != nil {
+			n.service, n.data = d.Nodes[i].Origin, d.Nodes[i].Data
+		}
+		looks.Go(func() {
+			n.syncs = n.look(ctx, c.Host(n.ID), footprint.Args{Data: n.data, Elsewhere: elsewhere}).Syncs
+		})
+	}
+	looks.Wait()
+	return nodes
+}
+
+// look sets the footprint of a node, and returns its usage.
+func (n *node) look(ctx context.Context, host cluster.Host, args footprint.Args) (u cluster.Usage) {
+	h, ok := host.(interface {
+		footprint.Host
+		cluster.Metered
+	})
+	if !ok {
+		n.Unseen = "this runtime cannot look at nodes"
+		return u
+	}
+	var err error
+	if n.Footprint, err = h.Footprint(ctx, args); err == nil {
+		u, err = h.Usage(ctx)
+	}
+	if err != nil {
+		n.Unseen = err.Error()
+	}
+	return u
+}
+
+// awaitStall waits until the nodes have ports, and for a whole period have opened no other port and
+// have hardly used a processor. It returns false if ctx ends first.
+func awaitStall(ctx context.Context, c cluster.Cluster, period time.Duration) bool {
+	var (
+		since time.Time
+		ports string                           // at that time
+		cpu   = map[sut.NodeID]time.Duration{} // likewise
+	)
+	for ; ctx.Err() == nil; wait.Sleep(ctx, period/10) {
+		portsNow, cpuNow, listens, busy := "", map[sut.NodeID]time.Duration{}, false, false
+		for _, self := range c.Nodes() {
+			var n node
+			cpuNow[self.ID] = n.look(ctx, c.Host(self.ID), footprint.Args{}).CPU
+			portsNow += fmt.Sprint(n.ports())
+			listens = listens || len(n.ports()) > 0
+			busy = busy || cpuNow[self.ID]-cpu[self.ID] > period/10
+		}
+		if !listens || busy || portsNow != ports {
+			since, ports, cpu = time.Now(), portsNow, cpuNow
+		} else if time.Since(since) >= period {
+			return ctx.Err() == nil
+		}
+	}
+	return false
+}

@@ -1,0 +1,33 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/footprint"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
+)
+
+// scanLimit bounds the search for written files.
+const scanLimit = 15 * time.Second
+
+// footprint returns the node's ports, and the files that it has written since the agent started.
+func (m *meter) footprint(ctx context.Context, args footprint.Args) (any, error) {
+	living, err := m.disks.processes.Living()
+	if err != nil {
+		return nil, fmt.Errorf("list the node's processes: %w", err)
+	}
+	if len(living) == 0 {
+		return footprint.Footprint{Unseen: "the node does not run"}, nil
+	}
+	var f footprint.Footprint
+	if f.Listens, f.Remotes, err = network.Sockets(); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, scanLimit)
+	defer cancel()
+	f.Scan(ctx, os.DirFS(fmt.Sprintf("/proc/%d/root", living[0].PID)), m.began, args)
+	return f, nil
+}
