@@ -1,11 +1,14 @@
 package program
 
 import (
+	"cmp"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -38,6 +41,7 @@ func TestDoctorShowsTheRequestsOfASystem(t *testing.T) {
 		`status on n\d\n  request  GET /v1/status\n  answer   200 .*\n` +
 			`  means    ok, by the rule at .*store.yaml:\d+`,
 		`request  POST /v1/put\?token=\[secret\]`,
+		`n1, calls itself n1\n    listens  7000, .*\n    wrote    /data: `,
 		`\nfaults that it does not support\n`, `\npromises that were checked\n`,
 	} {
 		if !regexp.MustCompile(want).Match(out) {
@@ -46,5 +50,47 @@ func TestDoctorShowsTheRequestsOfASystem(t *testing.T) {
 	}
 	if strings.Contains(string(out), "opensesame") {
 		t.Errorf("the secret is shown:\n%s", out)
+	}
+}
+
+// misleadingCompose has volumes that the nodes do not use, and no ports.
+const misleadingCompose = `
+x-node: &node {build: {context: ., target: prebuilt}, volumes: [/db], user: "0"}
+services:
+  a: {<<: *node, command: "--id=n2 --peers=n1=b,n2=a,n3=c --data=/var/a"}
+  b: {<<: *node, command: "--id=n1 --peers=n1=b,n2=a,n3=c --data=/var/b"}
+  c: {<<: *node, command: "--id=n3 --peers=n1=b,n2=a,n3=c --data=/var/c"}
+`
+
+// correctDraft pastes doctor's lines into a draft whose data, port and order of nodes are wrong.
+func (c command) correctDraft(t *testing.T) {
+	example, dir := copyCompose(t)
+	addFile(t, filepath.Join(dir, "compose.yaml"), misleadingCompose)
+	_, draft, _ := c.run(t, "init", dir)
+	draft = strings.Replace(draft, "[b, a, c]", "[a, b, c]", 1)
+	doctor := func(text string) string {
+		file := filepath.Join(dir, "store.yaml")
+		addFile(t, file, text)
+		_, out, _ := c.run(t, "doctor", "--system", file, "--store", t.TempDir())
+		return out
+	}
+	correction := regexp.MustCompile(`replace lines? (\d+)(?: to (\d+))? with:\n((?:.+\n)+)`)
+	lines := strings.SplitAfter(draft, "\n")
+	for _, m := range correction.FindAllStringSubmatch(doctor(draft), -1) {
+		first, _ := strconv.Atoi(m[1])
+		last, _ := strconv.Atoi(cmp.Or(m[2], m[1]))
+		lines = slices.Replace(lines, first-1, last, m[3])
+	}
+	text, err := os.ReadFile(example)
+	if err != nil {
+		t.Fatal(err)
+	}
+	nodes, _, _ := strings.Cut(strings.Join(lines, ""), "\nget:")
+	_, requests, _ := strings.Cut(string(text), "\nget:")
+	out := doctor(nodes + "\noptions: {mode: ''}\nget:" + requests)
+	want := regexp.MustCompile(`n1, service b, calls itself n1\n.*\n +wrote +/var/b: .*syncs: [1-9]`)
+	if !want.MatchString(out) || !strings.Contains(out, "the short run was") ||
+		correction.MatchString(out) {
+		t.Error("the corrected file does not describe the cluster")
 	}
 }

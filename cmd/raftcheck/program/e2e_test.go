@@ -64,6 +64,7 @@ func TestDocker(t *testing.T) {
 	t.Run("a planted bug is found and explained", c.planted)
 	t.Run("a store that a file describes is judged like any other", c.byFile)
 	t.Run("the cluster of a Compose file is valid", c.byCompose)
+	t.Run("the lines that doctor prints correct a draft", c.correctDraft)
 	t.Run("no node is blamed when one of our containers dies", c.killContainer)
 	t.Run("an image that is missing or dies at boot is reported with a hint", c.badImage)
 }
