@@ -53,6 +53,10 @@ func guessCluster(outlines []compose.Outline) (c cluster, err error) {
 			c.Problems = append(c.Problems, fmt.Sprintf("service %s: %v", g[i].Name, g[i].Refused))
 		}
 	}
+	if slices.ContainsFunc(voters, func(s *service) bool { return s.Program != voters[0].Program }) {
+		c.Problems = append(c.Problems, "the voters have different builds; give them the same build, "+
+			"or name them under different kinds")
+	}
 	if voters.size() < 3 {
 		c.Problems = append(c.Problems, fmt.Sprintf("a cluster needs 3 voters to survive a fault, and "+
 			"this draft has %d. Are services missing, or does a service need replicas?", voters.size()))
@@ -154,7 +158,7 @@ func guessServices(g group) guess {
 	reason := "they run the same program in the same way"
 	switch {
 	case g.size() == 1:
-		reason = "no other service is like it"
+		reason = "it runs a program of the store; remove the kind if it is only a tool"
 	case len(g) == 1:
 		reason = fmt.Sprintf("it has %d replicas", g.size())
 	}
@@ -174,14 +178,14 @@ func guessVotes(g group, nodes []group) guess {
 
 // guessServes takes the outermost kinds for the kinds that serve. At least one kind serves.
 func guessServes(g group, nodes []group) guess {
-	isLearner := func(o group) bool { return learnerWords.in(o[0].label()) }
-	for _, o := range nodes[slices.IndexFunc(nodes, func(o group) bool { return o[0] == g[0] })+1:] {
-		if !isLearner(o) && o.standsOn(g) {
-			return guess{"false", o[0].Name + " seems to stand between them and the clients"}
-		}
-	}
 	hasPorts := func(o group) bool {
 		return slices.ContainsFunc(o, func(s *service) bool { return len(s.Ports) > 0 })
+	}
+	isLearner := func(o group) bool { return learnerWords.in(o[0].label()) }
+	for _, o := range nodes[slices.IndexFunc(nodes, func(o group) bool { return o[0] == g[0] })+1:] {
+		if !isLearner(o) && o.standsOn(g) && (hasPorts(o) || !hasPorts(g)) {
+			return guess{"false", o[0].Name + " seems to stand between them and the clients"}
+		}
 	}
 	for _, o := range nodes[1:] {
 		if hasPorts(o) && !hasPorts(g) && !isLearner(o) &&

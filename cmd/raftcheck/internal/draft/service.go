@@ -74,6 +74,7 @@ type setting struct{ key, value string }
 var (
 	hostName   = regexp.MustCompile(`\w[\w.-]*`)
 	configLine = regexp.MustCompile(`(?m)^\s*["<]?([\w.-]+)"?[ \t]*[:=>][ \t]*["']?([^\s"'<]+)`)
+	comment    = regexp.MustCompile(`(?m)(^|\s)(#|//).*`)
 	bareWord   = regexp.MustCompile(`^[a-zA-Z./][\w./-]*$`)
 	number     = regexp.MustCompile(`\d+`)
 )
@@ -88,7 +89,7 @@ func newService(o compose.Outline, names []string) *service {
 		s.settings = append(s.settings, setting{key, o.Env[key]})
 	}
 	s.role = roleOf(o.Args, s.settings, names)
-	text := []string{o.Config}
+	text := []string{comment.ReplaceAllString(o.Config, "")}
 	for _, set := range s.settings {
 		text = append(text, set.value)
 	}

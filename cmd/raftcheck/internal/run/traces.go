@@ -26,7 +26,7 @@ func (r *running) refuseMisnamedNodes(nodes []string) error {
 	if res.Validity != check.Unknown || len(res.Findings) == 0 {
 		return nil
 	}
-	advice := "pass {{.ID}} to each node in node.args"
+	advice := "pass {{.Node.ID}} to each node in node.args"
 	if d := deploy.Of(r.System); d != nil {
 		var order []string
 		for i, service := range d.Nodes {
