@@ -2,6 +2,7 @@ package nemesis
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
@@ -146,6 +147,9 @@ func (e *Env) resolveKind(t Target, rng *rand.Rand) ([]sut.NodeID, error) {
 	return e.drawOne(ids, rng, t)
 }
 
+// ErrWrongKind is wrapped by the error for a target whose kind of node the fault cannot hit.
+var ErrWrongKind = errors.New("wrong kind of node")
+
 // checkKinds returns an error if t names a kind of node that s does not have, or a kind or a node
 // that f cannot hit. It accepts every target if s is nil.
 func checkKinds(f Fault, t Target, s sut.System) error {
@@ -160,8 +164,8 @@ func checkKinds(f Fault, t Target, s sut.System) error {
 		})
 		switch {
 		case i >= 0 && !all[i].has(need):
-			return fmt.Errorf("%s hits only nodes that %s, and nodes of the kind %s do not; choose "+
-				"another target", f.Name(), need, all[i].Name)
+			return fmt.Errorf("%w: %s hits only nodes that %s, and nodes of the kind %s do not",
+				ErrWrongKind, f.Name(), need, all[i].Name)
 		case i < 0 && named != "":
 			return fmt.Errorf("%s has no kind of node %q; the roles are %s", s.Name(), named,
 				joinTargets(rolesOf(s)))

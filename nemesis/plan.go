@@ -158,7 +158,7 @@ func (w Wishes) Check() error {
 				return fmt.Errorf("the fault %s has the target %s: there are n1 to n%d", f.Name(), t, nodes)
 			}
 			if err := checkKinds(f, t, w.System); err != nil {
-				return fmt.Errorf("the fault %s has the target %s: %w", f.Name(), t, err)
+				return fmt.Errorf("%s:target=%s: %w", f.Name(), t, err)
 			}
 		}
 	}

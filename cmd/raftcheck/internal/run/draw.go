@@ -102,6 +102,18 @@ func (s *Spec) Draw(missing Missing) (dropped Dropped, err error) {
 	return dropped, nil
 }
 
+// dropMisaimed drops the faults of groups that cannot hit their target, such as the disk faults of
+// "default:target=one-gateway". If no fault can, all stay, so that the user gets the error.
+func (s *Spec) dropMisaimed() {
+	left := slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
+		err := s.wishes([]nemesis.Fault{f}).Check()
+		return !s.isNamed(f) && errors.Is(err, nemesis.ErrWrongKind)
+	})
+	if len(left) > 0 {
+		s.Faults = left
+	}
+}
+
 // wishes describes a plan with these faults.
 func (s *Spec) wishes(faults []nemesis.Fault) nemesis.Wishes {
 	cfg := s.Config

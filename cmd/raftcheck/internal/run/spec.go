@@ -167,6 +167,7 @@ func (s *Spec) chooseFaults() (err error) {
 		if s.Faults, err = faults.SelectFor(s.faultNames(), cfg.Nodes, s.Allows); err != nil {
 			return mistake("faults", hint.Add(err, "raftcheck list"))
 		}
+		s.dropMisaimed()
 		if err := s.wishes(s.fewest(1)).Check(); err != nil {
 			return mistake("faults", err)
 		}
