@@ -62,7 +62,7 @@ func (r *running) test(h history.Header) *harness.Test {
 		Final:   ops.Final,
 		Timing:  func() timing.Timing { return r.timing }, Stopwatch: &r.stopwatch,
 		Concurrency: clients, Roaming: harness.Roaming(c.Load.Clients), Lull: c.Load.Lull,
-		Readers:   readers(c),
+		Readers:   r.readers(),
 		BootLimit: c.BootLimit, Inspect: r.inspector(),
 		Usage: r.usage, Progress: r.Watch.Progress, Log: r.log,
 	}
@@ -154,12 +154,18 @@ const (
 
 // readers configures the clients that only read. Together they make at most half as many operations
 // as the others.
-func readers(cfg config.Config) harness.Readers {
+func (s *Spec) readers() harness.Readers {
+	cfg, serving := s.Config, s.AllNodes()
+	for _, k := range s.Capabilities.Kinds {
+		if !k.Serves {
+			serving -= len(k.Nodes)
+		}
+	}
 	if cfg.Load.Readers != config.ReadEach {
 		return harness.Readers{}
 	}
 	return harness.Readers{
-		Rate: min(maxReadsPerSecond, cfg.Rate/2/float64(cfg.Nodes)), Rand: source(cfg.Seed, "readers"),
+		Rate: min(maxReadsPerSecond, cfg.Rate/2/float64(serving)), Rand: source(cfg.Seed, "readers"),
 	}
 }
 

@@ -173,6 +173,6 @@ func (t *testedSum) kinds() []eventKind {
 		power, snapshots,
 		{key: runreport.MemberChanges, noun: "change", rest: " of members",
 			never:  "no fault changed the members",
-			advice: "add membership to faults, which needs members in the system file (not with compose)"},
+			advice: "add membership to faults, which needs members in the system file"},
 	}
 }
