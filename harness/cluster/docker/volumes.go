@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"io"
+	"io/fs"
 	"path"
 	"slices"
 	"strings"
@@ -54,7 +55,8 @@ func (c *dockerCluster) mountsOf(ctx context.Context, s deploy.Service) ([]mount
 		_, err := c.engine.cli.VolumeCreate(ctx,
 			volume.CreateOptions{Name: name, Labels: c.labels("", "volume")})
 		if err == nil && v.Files != nil {
-			fill, _ := c.filled.LoadOrStore(name, sync.OnceValue(func() error { return c.fill(ctx, m, v) }))
+			fill, _ := c.filled.LoadOrStore(name,
+				sync.OnceValue(func() error { return c.fill(ctx, m, name, v) }))
 			err = fill.(func() error)()
 		}
 		if err != nil {
@@ -64,7 +66,8 @@ func (c *dockerCluster) mountsOf(ctx context.Context, s deploy.Service) ([]mount
 	}
 	var err error
 	if s.Data != "" {
-		err = add(m.node.name(""), deploy.Volume{Path: s.Data, HidesImage: s.DataHidesImage})
+		err = add(m.node.name(""), deploy.Volume{Name: s.Name + ":" + s.Data, Path: s.Data,
+			HidesImage: s.DataHidesImage, Files: c.mountPoints(s)})
 	}
 	for _, v := range s.Volumes {
 		name := c.volumeName(v.Name)
@@ -74,6 +77,17 @@ func (c *dockerCluster) mountsOf(ctx context.Context, s deploy.Service) ([]mount
 		err = errors.Join(err, add(name, v))
 	}
 	return mounts, err
+}
+
+// mountPoints returns the directories in a node's data on which volumes are mounted. A disk for
+// faults hides those volumes, so the directories themselves must belong to the node's user.
+func (c *dockerCluster) mountPoints(s deploy.Service) (dirs []deploy.File) {
+	for _, v := range s.Volumes {
+		if c.spec.Disk && !isRoot(s.User) && deploy.IsBelow(v.Path, s.Data) {
+			dirs = append(dirs, deploy.File{Path: v.Path[len(s.Data):], Mode: fs.ModeDir | 0o700})
+		}
+	}
+	return dirs
 }
 
 // sharers returns the services to which the Compose file gives a volume, sorted by name.
@@ -102,7 +116,7 @@ func (c *dockerCluster) volumeName(name string) string {
 
 // fill copies the first files into a volume of m. It uses a container that never runs, since the
 // services may mount the volume read-only.
-func (c *dockerCluster) fill(ctx context.Context, m *member, v deploy.Volume) error {
+func (c *dockerCluster) fill(ctx context.Context, m *member, name string, v deploy.Volume) error {
 	const at = "/.raftcheck-copy"
 	image, user, err := c.firstUser(ctx, append(c.sharers(v.Name), m))
 	if err != nil {
@@ -111,7 +125,7 @@ func (c *dockerCluster) fill(ctx context.Context, m *member, v deploy.Volume) er
 	made, err := c.engine.cli.ContainerCreate(ctx,
 		&dockercontainer.Config{Image: image, Cmd: []string{"none"}, Labels: c.labels("", "copy")},
 		&dockercontainer.HostConfig{NetworkMode: "none", Mounts: []dockermount.Mount{
-			{Type: dockermount.TypeVolume, Source: c.volumeName(v.Name), Target: at}}}, nil, nil, "")
+			{Type: dockermount.TypeVolume, Source: name, Target: at}}}, nil, nil, "")
 	if err != nil {
 		return err
 	}
@@ -147,8 +161,9 @@ func isRoot(user string) bool {
 	return slices.Contains([]string{"", "0", "root"}, name)
 }
 
-// removeVolumes removes the volumes that only m uses, apart from its data.
+// removeVolumes removes the volumes that only the node m uses, apart from its data.
 func (c *dockerCluster) removeVolumes(ctx context.Context, m *member) error {
+	c.filled.Delete(m.node.name("")) // the caller empties it
 	for _, name := range m.volumes {
 		if err := c.engine.cli.VolumeRemove(ctx, name, false); err != nil && !errdefs.IsNotFound(err) {
 			return err
