@@ -34,8 +34,9 @@ func (c *Cluster) Spare(number int, addr netip.Addr) (s Service, unclear Unclear
 	s.Data, _ = r.text(r.before.Data, s.Data)
 	s.WorkDir, _ = r.text(r.before.WorkDir, s.WorkDir)
 	s.Env, unclear.Env = r.env()
-	s.Files, unclear.Files = r.files()
-	s.Volumes = r.volumes()
+	s.Files, unclear.Files = r.files(r.before.Files, s.Files)
+	volumes, inVolumes := r.volumes()
+	s.Volumes, unclear.Files = volumes, append(unclear.Files, inVolumes...)
 	return s, unclear
 }
 
@@ -139,16 +140,16 @@ func (r series) env() (env map[string]string, unclear []string) {
 	return env, unclear
 }
 
-func (r series) files() (files []File, unclear []string) {
+func (r series) files(before, last []File) (files []File, unclear []string) {
 	contents := map[string]string{}
-	for _, f := range r.before.Files {
+	for _, f := range before {
 		contents[f.Path] = f.Content
 	}
-	for i, f := range r.last.Files {
+	for i, f := range last {
 		content, ok := contents[f.Path]
-		if !ok && i < len(r.before.Files) { // the path may have the name of the node
-			f.Path, _ = r.text(r.before.Files[i].Path, f.Path)
-			content = r.before.Files[i].Content
+		if !ok && i < len(before) { // the path may have the name of the node
+			f.Path, _ = r.text(before[i].Path, f.Path)
+			content = before[i].Content
 		}
 		if f.Content, ok = r.text(content, f.Content); !ok && f.Mode.IsRegular() {
 			unclear = append(unclear, f.Path)
@@ -159,15 +160,22 @@ func (r series) files() (files []File, unclear []string) {
 }
 
 // volumes keeps the volumes that the nodes share, and gives the new node its own for the rest.
-func (r series) volumes() (volumes []Volume) {
+// unclear has the paths of the files in its own volumes that cannot be derived.
+func (r series) volumes() (volumes []Volume, unclear []string) {
 	for i, v := range r.last.Volumes {
-		if !slices.ContainsFunc(r.before.Volumes, func(o Volume) bool { return o.Name == v.Name }) {
-			v.Name = r.name + ":" + v.Path
-		}
+		var before Volume
 		if i < len(r.before.Volumes) {
-			v.Path, _ = r.text(r.before.Volumes[i].Path, v.Path)
+			before = r.before.Volumes[i]
+			v.Path, _ = r.text(before.Path, v.Path)
+		}
+		if !slices.ContainsFunc(r.before.Volumes, func(o Volume) bool { return o.Name == v.Name }) {
+			files, paths := r.files(before.Files, v.Files)
+			v.Name, v.Files = r.name+":"+v.Path, files
+			for _, path := range paths {
+				unclear = append(unclear, v.Path+path)
+			}
 		}
 		volumes = append(volumes, v)
 	}
-	return volumes
+	return volumes, unclear
 }

@@ -47,7 +47,7 @@ type dockerCluster struct {
 
 	named     map[string]*member        // the nodes and the other services, by name
 	addresses map[netip.Addr]netip.Addr // the run's addresses, by the addresses of a Compose file
-	filled    sync.Map                  // for each volume with files, a func() error that fills it once
+	filled    sync.Map                  // by volume, a func() error that copies its files once
 
 	watch   context.Context // ends when exits of nodes are no longer reported
 	unwatch context.CancelFunc

@@ -2,6 +2,7 @@ package compose
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
@@ -86,5 +87,19 @@ configs: {c: {content: not-a-secret}}`})
 	}
 	if want := []string{"password: lion", "lion", "tiger"}; !slices.Equal(d.Secrets(), want) {
 		t.Errorf("got %q, want %q", d.Secrets(), want)
+	}
+}
+
+func TestASpareGetsItsOwnDirectoryOfSettings(t *testing.T) {
+	d, err := readPair(t, map[string]string{"a/id": "id=1", "b/id": "id=2", "a/zone": "east",
+		"b/zone": "west", "compose.yml": `services: {a: {image: x, volumes: ["./a:/conf:ro"]},
+  b: {image: x, volumes: ["./b:/conf:ro"]}}`})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, unclear := d.Spare(3, netip.MustParseAddr("10.0.0.3"))
+	id := s.Volumes[0].Files[1].Content
+	if id != "id=3" || !slices.Equal(unclear.Files, []string{"/conf/zone"}) {
+		t.Errorf("got %q with %q unclear, want id=3 with /conf/zone unclear", id, unclear.Files)
 	}
 }

@@ -1,5 +1,5 @@
-// Witness prints what a program sees of its container, and then waits. As a job, it changes a shared
-// directory and exits.
+// Witness prints what a program sees of its container, and then waits. As a job, it changes a
+// shared directory and exits.
 package main
 
 import (
