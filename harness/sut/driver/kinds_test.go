@@ -167,3 +167,24 @@ services:
 		}
 	}
 }
+
+func TestTheProgramAsksNodesThatServeAndHaveNoPort(t *testing.T) {
+	s, err := New(sut.Ref{Spec: `name: store
+program: {command: [/nowhere/client]}
+kinds:
+  - {name: voter, count: 1, votes: true, serves: true}
+  - {name: observer, count: 1, votes: false, serves: true}
+  - {name: archive, count: 1, votes: false, serves: false}
+`})
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := s.exampleNodes(0)
+	s.Acquaint(all)
+	if _, err := s.Status(t.Context(), all[1]); !strings.Contains(fmt.Sprint(err), "/nowhere") {
+		t.Errorf("the observer: got %v, want the error of the program", err)
+	}
+	if _, err := s.Status(t.Context(), all[2]); err != nil {
+		t.Errorf("the archive: got %v, want it to be ready without a request", err)
+	}
+}

@@ -159,9 +159,10 @@ func (s *spec) leaderless() bool {
 	})
 }
 
-// asksProgram reports whether the client program reports the status of the nodes of a kind.
+// asksProgram reports whether the client program reports the status of the nodes of a kind. For
+// nodes that serve and have no port, nothing else shows that they are ready.
 func (s *spec) asksProgram(k kindSpec) bool {
-	return k.votes() && k.Status == nil && s.Program != nil &&
+	return (k.votes() || k.serves() && len(k.Ports) == 0) && k.Status == nil && s.Program != nil &&
 		!slices.Contains(s.Program.Lacks, "status")
 }
 
