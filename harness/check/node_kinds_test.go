@@ -87,7 +87,8 @@ func TestTheEndOfARunWithKinds(t *testing.T) {
 		}
 	}
 	for _, c := range []Checker{Recovery{}, ReplicasAgree{}, Changes{}} {
-		testChecker(t, c, behindGateways([]checkCase{{name: c.Name(), run: end(history.Ok), want: Valid}}))
+		testChecker(t, c, behindGateways([]checkCase{
+			{name: c.Name(), run: end(history.Ok), want: Valid}}))
 	}
 	testChecker(t, Recovery{}, behindGateways([]checkCase{
 		{name: "each gateway must recover", run: end(history.Fail), want: Invalid, says: "on node n5"}}))
