@@ -74,9 +74,8 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 		return q, exit.With(exit.Usage, from.Locate(err))
 	}
 	if n := spec.Config.Nodes; n != o.cfg.Nodes && flags.Changed("nodes") {
-		if len(spec.Capabilities.Kinds) > 0 {
-			return q, exit.Usagef("omit --nodes, or change the kinds of the system",
-				"--nodes %d: the kinds of %s have %d nodes that vote", o.cfg.Nodes, spec.System.Name(), n)
+		if err := spec.CheckVoters(o.cfg.Nodes); err != nil {
+			return q, exit.With(exit.Usage, from.Locate(err))
 		}
 		return q, exit.Usagef("omit --nodes, or change compose.nodes in the system's file",
 			"--nodes %d: the Compose file of %s has %d nodes", o.cfg.Nodes, spec.System.Name(), n)

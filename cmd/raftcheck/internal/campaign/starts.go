@@ -67,7 +67,7 @@ func (p *Plan) starts() (all []started, err error) {
 		add("package", b.MainPackage(), false)
 	}
 	for _, k := range capability.KindsOf(p.System) { // no flag replaces these builds
-		add("build of "+k.Name, cmp.Or(k.Source.Binary, k.Source.Image, k.Source.Dockerfile),
+		add("other build", cmp.Or(k.Source.Binary, k.Source.Image, k.Source.Dockerfile),
 			cfg.SystemSpec != "" && opts.System == "")
 	}
 	add("upgrade", cfg.UpgradeTo, opts.UpgradeTo == "")

@@ -49,6 +49,9 @@ func SpaceOf(
 		all.Nodes = cfg.Nodes
 		spec, err = run.Resolve(c, all, nil)
 	}
+	if err == nil && changed("nodes") {
+		err = spec.CheckVoters(cfg.Nodes)
+	}
 	if err != nil {
 		return Space{}, err
 	}

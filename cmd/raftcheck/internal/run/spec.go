@@ -50,6 +50,16 @@ func (s *Spec) InMemory() bool { return s.runtime != nil }
 // voters.
 func (s *Spec) AllNodes() int { return s.Config.Nodes + len(s.Capabilities.Kinds.NonVoters()) }
 
+// CheckVoters returns an error if the user has asked for a number of nodes that the kinds of the
+// system contradict.
+func (s *Spec) CheckVoters(asked int) error {
+	if len(s.Capabilities.Kinds) == 0 || asked == s.Config.Nodes {
+		return nil
+	}
+	return mistake("nodes", hint.Add(fmt.Errorf("--nodes %d: the kinds of %s have %d nodes that vote",
+		asked, s.System.Name(), s.Config.Nodes), "omit --nodes, or change the kinds of the system"))
+}
+
 // ExternalFaults is the value of --faults for faults that another program controls.
 const ExternalFaults = "external"
 
