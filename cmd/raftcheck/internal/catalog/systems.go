@@ -56,8 +56,8 @@ func builtin(name string) func(map[string]string) (sut.System, error) {
 }
 
 // ChooseSystem finds the system that cfg names, and its reference for the client driver. It adds
-// the texts of the system's files to cfg, and removes the values of secret options. Kinds or a Compose
-// file set the number of nodes. Every error is about the arguments.
+// the texts of the system's files to cfg, and removes the values of secret options. Kinds or a
+// Compose file set the number of nodes. Every error is about the arguments.
 func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 	ref := sut.Ref{Name: cfg.System, Options: cfg.SystemOptions, Spec: cfg.SystemSpec,
 		Nodes: cfg.Nodes}
