@@ -67,7 +67,8 @@ func (c command) correctDraft(t *testing.T) {
 	example, dir := copyCompose(t)
 	addFile(t, filepath.Join(dir, "compose.yaml"), misleadingCompose)
 	_, draft, _ := c.run(t, "init", dir)
-	draft = strings.Replace(draft, "[b, a, c]", "[a, b, c]", 1)
+	draft = strings.NewReplacer("[b, a, c]", "[a, b, c]", "[/var/b, /var/a, /var/c]", "/db").
+		Replace(draft)
 	doctor := func(text string) string {
 		file := filepath.Join(dir, "store.yaml")
 		addFile(t, file, text)
@@ -87,6 +88,7 @@ func (c command) correctDraft(t *testing.T) {
 	}
 	nodes, _, _ := strings.Cut(strings.Join(lines, ""), "\nget:")
 	_, requests, _ := strings.Cut(string(text), "\nget:")
+	requests, _, _ = strings.Cut(requests, "\nmembers:")
 	out := doctor(nodes + "\noptions: {mode: ''}\nget:" + requests)
 	want := regexp.MustCompile(`n1, service b, calls itself n1\n.*\n +wrote +/var/b: .*syncs: [1-9]`)
 	if !want.MatchString(out) || !strings.Contains(out, "the short run was") ||

@@ -25,8 +25,9 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", strconv.Itoa(4*runtime.GOMAXPROCS(0))); err != nil {
 		panic(err)
 	}
-	// The test binary is both raftcheck and its node, depending on its name.
-	testscript.Main(m, map[string]func(){"raftcheck": mainOfTests, provision.NodeName: mainOfTests})
+	// The test binary is raftcheck, its node or a container's gate, depending on its name.
+	testscript.Main(m, map[string]func(){"raftcheck": mainOfTests, provision.NodeName: mainOfTests,
+		"gate": mainOfTests})
 }
 
 // programs returns the directory of raftcheck and its node for tests that start clusters. Both are
