@@ -6,7 +6,7 @@
 # known issues and regression files, add --known known.yaml --regressions regressions/ to it.
 #
 # Nodes run in the runner's Docker. To run them in namespaces, add container: {image: debian:13,
-# options: …} with the options in docs/CI.md, and --runtime local: without that flag they would still
+# options: …} with the options in docs/RUNTIMES.md, and --runtime local: without that flag they would still
 # go to the runner's Docker, whose socket such a job has.
 on: {schedule: [{cron: "17 3 * * *"}], push: {tags: ["v*"]}}
 jobs:

@@ -45,7 +45,7 @@ func (r *Runtime) Check(ctx context.Context) error {
 // advice returns how to allow namespaces, as far as the cause can be seen.
 func advice() string {
 	if os.Geteuid() == 0 {
-		return "this may be a container that lacks rights: docs/CI.md has the options that it needs; " +
+		return "this may be a container that lacks rights: docs/RUNTIMES.md has the needed options; " +
 			"or use Docker, or a plain machine"
 	}
 	for _, s := range []struct{ path, bad, to string }{

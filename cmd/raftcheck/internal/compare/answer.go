@@ -13,7 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
-// answer is the result of a comparison with a search. docs/CI.md describes its JSON.
+// answer is the result of a comparison with a search. docs/NIGHTS.md describes its JSON.
 type answer struct {
 	*comparison
 	// Answer says in one line whether NEW may ship, and on what evidence. Open lists the reasons why
