@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A client program for raftcheck: MariaDB, by PyMySQL. docs/SYSTEM_FILES.md has the protocol.
+"""A client program for raftcheck: MariaDB, by PyMySQL. docs/REQUESTS.md has the protocol.
 
 Each operation is one transaction on one row."""
 import json, sys

@@ -1,7 +1,7 @@
 package sut
 
 // Alarming is a System that says which lines of its nodes' logs report a bug. Without Alarming,
-// raftcheck looks for its built-in patterns, which docs/REPORTS.md lists.
+// raftcheck looks for its built-in patterns, which docs/PROMISES.md lists.
 type Alarming interface {
 	// Alarms returns the changes to the built-in patterns; the zero value changes nothing.
 	Alarms() Alarms

@@ -45,7 +45,7 @@ func TestEveryKeyHasOneRule(t *testing.T) {
 }
 
 func TestManualListsTheRules(t *testing.T) {
-	const page, head = "../../../docs/SYSTEM_FILES.md", "| Compose keys | in a run |\n|---|---|\n"
+	const page, head = "../../../docs/COMPOSE.md", "| Compose keys | in a run |\n|---|---|\n"
 	var table strings.Builder
 	for _, r := range rules {
 		fmt.Fprintf(&table, "| `%s` | **%s**: %s |\n",

@@ -61,7 +61,7 @@ func builtin(name string) func(map[string]string) (sut.System, error) {
 func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 	ref := sut.Ref{Name: cfg.System, Options: cfg.SystemOptions, Spec: cfg.SystemSpec,
 		Nodes: cfg.Nodes}
-	composeAdvice := "docs/SYSTEM_FILES.md says what is read from a Compose file"
+	composeAdvice := "docs/COMPOSE.md says what is read from a Compose file"
 	if ref.Spec != "" {
 		ref.Files = cfg.SystemFiles
 		composeAdvice = "a run does not save its Compose file, which may hold passwords; " +
