@@ -213,6 +213,22 @@ track-record-search: build ## search for the same bugs without a hint, for BUDGE
 	PATH="$(CURDIR)/bin:$$PATH" RAFTCHECK_BUDGET=$(BUDGET) RAFTCHECK_FLAGS="$(FLAGS)" \
 		$(GO) test -count=1 -v -timeout 0 -run 'TestSearches/($(BUGS))' ./cmd/raftcheck/internal/trackrecord
 
+PART  ?= planted|real|clean
+SEED  ?= 1
+SIZE  ?= 0
+UNTIL ?= 0
+
+.PHONY: sample
+sample: build ## measure this commit into docs/results; PART=planted SIZE=16 BUDGET=1m; see docs/RESULTS.md
+	PATH="$(CURDIR)/bin:$$PATH" RAFTCHECK_FLAGS="$(FLAGS)" \
+		$(GO) test -count=1 -v -timeout 0 -run 'TestSample/($(PART))' ./cmd/raftcheck/internal/trackrecord \
+		-sample.commit $(VERSION) -sample.seed $(SEED) -sample.size $(SIZE) -sample.budget $(BUDGET) \
+		-sample.until $(UNTIL)
+
+.PHONY: results
+results: ## write the figures of docs/results and of the list of real bugs into the pages
+	$(GO) test -count=1 -run TestPagesHaveTheData ./cmd/raftcheck/internal/trackrecord -update
+
 TRACE_FLAGS ?= --runtime local
 
 .PHONY: traced-examples
@@ -238,7 +254,7 @@ cores: build ## SEEDS runs with each bug of CORES, whose proofs are held against
 	RAFTCHECK_CORES=$(CURDIR)/store/cores $(GO) test -v -timeout 0 -run TestCoresOfRuns ./cmd/raftcheck/program
 
 .PHONY: hunt
-hunt: build ## search for planted bugs, for node/mutants/HUNT.md; hours, or HUNT="E10 F04 --budget 1m"
+hunt: build ## search for planted bugs; hours, or HUNT="E10 F04 --budget 1m"
 	bin/raftcheck mutants hunt $(HUNT)
 
 .PHONY: five

@@ -12,7 +12,12 @@
 #             your own bin/NAME-VERSION
 #   affected  versions that have the bug, and how many runs showed it
 #   control   versions that do not have it, with the same command; but: replaces parts of the command
-#   search    when `raftcheck explore` found the bug without a hint: `make track-record-search`
+#   search    begins with "found" if `raftcheck explore` found the bug without a hint:
+#             `make track-record-search`
+#   searcher  the version of raftcheck that searched
+#
+# The rates were measured with versions of raftcheck up to 28754d0. `make results` writes this list
+# into docs/RESULTS.md.
 
 - bug: etcd-io/etcd#20418
   about: a leader that was paused answers linearizable reads from an old state
@@ -29,7 +34,8 @@
     --load keys=4 --time-limit 55s --plan examples/plans/etcd-20418.yaml
   affected: {3.6.8: 5 of 6}
   control: {3.6.16: 0 of 5}
-  search: not in 8 min
+  search: missed
+  searcher: up to 28754d0
 
 - bug: etcd-io/etcd#21966
   about: a removed member crashes (open)
@@ -42,7 +48,8 @@
     --workload register --faults membership-remove --fault-interval 2s --fault-duration 500ms
     --time-limit 20s
   affected: {3.7.4: 5 of 6, 3.6.16: 4 of 4}
-  search: after 1 min, in 3.5.16
+  search: found in 3.5.16
+  searcher: up to 28754d0
 
 - bug: etcd-io/etcd#13766
   about: writes are missing on one member for ever
@@ -55,7 +62,8 @@
     --concurrency 20n --time-limit 50s --plan examples/plans/etcd-13766.yaml
   affected: {3.5.0: 3 of 3}
   control: {3.5.5: 0 of 3}
-  search: after 2 min
+  search: found
+  searcher: up to 28754d0
 
 - bug: etcd-io/etcd#14370
   about: a cluster of one loses acknowledged writes when the power fails
@@ -68,7 +76,8 @@
     --faults disk-power --fault-interval 1500ms --fault-duration 500ms --time-limit 15s
   affected: {3.5.0: 3 of 3}
   control: {3.5.5: 0 of 3}
-  search: after 7 min of a second search
+  search: found by a second search
+  searcher: up to 28754d0
 
 - bug: etcd-io/etcd#15068
   about: a member does not start after a power failure
@@ -81,7 +90,8 @@
     --faults disk-torn,disk-power --fault-interval 1500ms --fault-duration 500ms --time-limit 25s
   affected: {3.5.5: 3 of 3}
   control: {3.5.7: 0 of 3}
-  search: in the first run, by a full disk
+  search: found by a full disk
+  searcher: up to 28754d0
 
 - bug: etcd-io/etcd#14685
   about: a member that is killed after it defragmented carries out entries again
@@ -94,7 +104,8 @@
     --system-option args=--backend-batch-interval=2s --plan examples/plans/etcd-14685.yaml
   affected: {3.5.5: 3 of 3}
   control: {3.5.6: 0 of 3}
-  search: after 10 min
+  search: found
+  searcher: up to 28754d0
 
 - bug: dragonboat clock
   about: a clock that is set right cuts off a follower; the control has no wrong clock
@@ -108,7 +119,8 @@
   test: >-
     raftcheck test --system examples/dragonboat.yaml --binary bin/dragonboat-VERSION --nodes 3
     --workload register --time-limit 10s --plan examples/plans/dragonboat-clock.yaml
-  search: after 215 runs
+  search: found
+  searcher: up to 28754d0
   affected: {4.0.0-20221229082114-168790480b9e: 3 of 3}
   control: {4.0.0-20221229082114-168790480b9e: 0 of 3}
   but: {--plan examples/plans/dragonboat-clock.yaml: "--faults kill:target=follower"}
@@ -129,7 +141,8 @@
   affected: {4.0.0-20221229082114-168790480b9e: 3 of 3}
   control: {4.0.0-20221229082114-168790480b9e: 0 of 3}
   but: {--plan examples/plans/dragonboat-copies.yaml: "--faults kill:target=n3:for=2s"}
-  search: twice in 54 runs
+  search: found
+  searcher: up to 28754d0
 
 - bug: nats-io/nats-server#7564
   about: acknowledged writes are lost when the power fails
@@ -142,7 +155,8 @@
     --plan examples/plans/power-failure.yaml
   affected: {2.12.1: 3 of 3, 2.15.2: 3 of 3}
   control: {always-2.15.2: 0 of 3}
-  search: in the first run
+  search: found
+  searcher: up to 28754d0
 
 - bug: nats-io/nats-server#6888
   about: the whole stream is gone after kills
@@ -155,7 +169,8 @@
     --plan examples/plans/nats-6888.yaml
   affected: {2.10.22: 4 of 6}
   control: {2.10.23: 0 of 1}
-  search: after 2 min of a second search
+  search: found by a second search
+  searcher: up to 28754d0
 
 - bug: nats refusal
   about: a conditional write is stored although it was refused, while the leader's disk hangs
@@ -173,7 +188,8 @@
   affected: {always-2.15.3: 3 of 3}
   control: {always-2.15.3: 0 of 3}
   but: {target=leader: target=follower}
-  search: after 2 min
+  search: found
+  searcher: up to 28754d0
 
 - bug: nats former leader
   about: a stream has no quorum for minutes while a former leader drops its entries one by one
@@ -191,7 +207,8 @@
   affected: {always-2.15.3: 3 of 3}
   control: {always-2.15.3: 0 of 3}
   but: {--plan examples/plans/nats-former-leader.yaml: "--faults partition-leader:for=23s --fault-interval 60s"}
-  search: once in 98 runs
+  search: found
+  searcher: up to 28754d0
 
 - bug: hashicorp/consul#3489
   about: a node does not start after a power failure (open)
@@ -217,7 +234,8 @@
     --load reads=0.95 --system-option args=--snapshot-count=2 --plan examples/plans/etcd-14382.yaml
   affected: {3.5.4: 3 of 3}
   control: {3.5.5: 0 of 3}
-  search: after 270 s
+  search: found after 270 s
+  searcher: before 32ee2e6
 
 - bug: etcd-io/etcd#18089
   about: a watcher never hears that a key was deleted
@@ -230,7 +248,8 @@
     --faults maintenance:work=compact:for=10s
   affected: {3.5.5: 2 of 3}
   control: {3.5.16: 0 of 3}
-  search: after 4 min
+  search: found
+  searcher: up to 28754d0
 
 - bug: etcd-io/etcd#18667
   about: members differ after a transaction with a read that fails
@@ -243,7 +262,8 @@
     --faults none --time-limit 15s
   affected: {3.6.14: 3 of 3}
   control: {3.7.4: 0 of 3}
-  search: after 1 min, in 3.5.5
+  search: found in 3.5.5
+  searcher: up to 28754d0
 
 - bug: etcd-io/etcd#20221
   about: a watcher that asked for later revisions gets old ones after a snapshot
@@ -256,7 +276,8 @@
     "args=--snapshot-count=10 --experimental-snapshot-catchup-entries=10"
   affected: {3.5.16: 2 of 3}
   control: {3.5.24: 0 of 3}
-  search: after 46 s, with seed 12
+  search: found after 46 s, with seed 12
+  searcher: before 32ee2e6
 
 - bug: ZOOKEEPER-4712
   about: acknowledged writes are lost after a change of the leader, if the disk is slow
@@ -267,7 +288,8 @@
   finds: lost write|lost update|stale read
   test: raftcheck test --system examples/zookeeper.yaml --nodes 3
   affected: {3.8.0: 1 of 3}
-  search: not in 3 min
+  search: missed in 3 min
+  searcher: before 32ee2e6
 
 - bug: go-dqlite
   about: while a node hangs, no client finds the new leader for 15 s
@@ -284,7 +306,8 @@
   affected: {1.11.5: 3 of 3}
   control: {1.11.5: 0 of 3}
   but: {"pause:": "kill:"}
-  search: after 88 s
+  search: found after 88 s
+  searcher: before 32ee2e6
 
 - bug: etcd-io/etcd#19557
   about: members that joined as learners do not start after an upgrade from 3.5 to 3.6
@@ -298,7 +321,8 @@
     --plan examples/plans/etcd-19557.yaml
   affected: {3.5.16: 3 of 3}
   control: {3.5.24: 0 of 3}
-  search: after 210 s
+  search: found after 210 s
+  searcher: before 32ee2e6
 
 - bug: etcd-io/etcd#20693
   about: watchers miss events because another client watches from revision -1
@@ -308,7 +332,8 @@
     --rate 400 --concurrency 10n --time-limit 30s
   affected: {3.5.16: 1 of 3}
   control: {3.5.24: 0 of 3}
-  search: after 5 min, in 3.5.0
+  search: found in 3.5.0
+  searcher: up to 28754d0
 
 - bug: etcd-io/etcd#21640
   about: nobody can add a member while one of five is down
@@ -318,7 +343,8 @@
     --system-option members=change --faults membership-beside-dead
   affected: {3.6.8: 3 of 3}
   control: {3.6.14: 0 of 1}
-  search: after 2 min, in 3.5.16
+  search: found in 3.5.16
+  searcher: up to 28754d0
 
 - bug: etcd-io/etcd#20340
   about: members do not start again after one that joined as a learner was promoted and left
@@ -333,7 +359,8 @@
     --workload register --time-limit 22s --plan examples/plans/etcd-20340.yaml
   affected: {3.6.3: 3 of 3}
   control: {3.6.4: 0 of 1}
-  search: not in 3 min
+  search: missed in 3 min
+  searcher: 2e4f02e
 
 - bug: etcd-io/etcd#14110
   about: a member panics when a client gives up while a transaction that only reads is carried out
@@ -347,7 +374,8 @@
     --fault-duration 1200ms --time-limit 30s
   affected: {3.5.4: 3 of 3}
   control: {3.5.13: 0 of 1}
-  search: after 16 runs
+  search: found
+  searcher: up to 28754d0
 
 - bug: etcd-io/etcd#14891
   about: a member crashes when it logs a slow transaction whose client gave up
@@ -362,7 +390,8 @@
     --fault-duration 1200ms --time-limit 30s
   affected: {3.5.5: 2 of 3}
   control: {3.5.13: 0 of 1}
-  search: after 3 min
+  search: found
+  searcher: up to 28754d0
 
 - bug: hashicorp/raft#696
   about: a node refuses all writes when it leads again after an interrupted transfer (open)
@@ -377,7 +406,8 @@
   affected: {1.7.3: 3 of 3}
   control: {1.7.3: 0 of 3}
   but: {--plan examples/plans/hashicorp-696.yaml: "--faults membership-transfer,pause:target=follower"}
-  search: not in 8 min
+  search: missed
+  searcher: up to 28754d0
 
 - bug: etcd-io/etcd#13119
   about: members do not start again after another one left
@@ -392,7 +422,8 @@
     --load reads=0.2 --time-limit 19s --plan examples/plans/etcd-13119.yaml
   affected: {3.5.0: 3 of 3}
   control: {3.5.4: 0 of 1}
-  search: after 4 min of a second search
+  search: found by a second search
+  searcher: up to 28754d0
 
 - bug: etcd-io/etcd#18810
   about: a member crashes after its disk was too full for a defragmentation
@@ -405,7 +436,8 @@
     --load reads=0.9,value-bytes=32768 --time-limit 14s --plan examples/plans/etcd-18810.yaml
   affected: {3.5.16: 3 of 3}
   control: {3.5.17: 0 of 1}
-  search: not in 3 min
+  search: missed in 3 min
+  searcher: before 32ee2e6
 
 - bug: etcd-io/etcd#14025
   about: a member that accepted a request of more than 10 MiB does not start again
@@ -419,7 +451,8 @@
     --plan examples/plans/etcd-14025.yaml
   affected: {3.5.4: 3 of 3}
   control: {3.5.5: 0 of 1}
-  search: not in 8 min
+  search: missed
+  searcher: up to 28754d0
 
 - bug: etcd-io/etcd#20051
   about: members do not start again after one that joined as a learner and was promoted has left
@@ -432,7 +465,8 @@
     --workload register --time-limit 15s --plan examples/plans/etcd-20051.yaml
   affected: {3.6.0: 3 of 3}
   control: {3.6.4: 0 of 1}
-  search: after 6 min of a second search
+  search: found by a second search
+  searcher: up to 28754d0
 
 - bug: bakwc/PySyncObj#84
   about: all acknowledged writes are lost when the power fails (open)
@@ -447,7 +481,8 @@
     --load value-bytes=100 --faults disk-power:target=all --fault-interval 5s --fault-duration 1s
     --time-limit 12s
   affected: {0.3.11: 3 of 3}
-  search: after 87 s
+  search: found after 87 s
+  searcher: before 32ee2e6
 
 - bug: bakwc/PySyncObj#196
   about: a node stops working for good after an entry that is larger than its log
@@ -461,7 +496,8 @@
   affected: {0.3.11: 3 of 3}
   control: {0.3.11: 0 of 3}
   but: {value-bytes=8192: value-bytes=100}
-  search: in the first run
+  search: found
+  searcher: up to 28754d0
 
 - bug: zookeeper snapshot
   about: a node does not start after a power failure that took its first snapshot
@@ -476,7 +512,8 @@
   affected: {3.8.0: 3 of 3}
   control: {3.8.0: 0 of 1}
   but: {trust_empty=false: trust_empty=true}
-  search: after 114 s
+  search: found after 114 s
+  searcher: before 32ee2e6
 
 - bug: etcd-io/etcd#15247
   about: keys vanish although their leases were renewed in time, after the leader's disk hung
@@ -490,7 +527,8 @@
     --faults disk-stall:target=leader:for=4s --fault-interval 6s
   affected: {3.5.12: 3 of 3}
   control: {3.5.13: 0 of 3}
-  search: after 23 s
+  search: found after 23 s
+  searcher: 2e4f02e
 
 - bug: hashicorp/raft-wal#31
   about: a node does not start again after it dropped entries of a former leader
@@ -505,7 +543,8 @@
   affected: {1.7.3: 4 of 5}
   control: {1.7.3: 0 of 3}
   but: {"partition-leader,kill-all": "kill:target=follower"}
-  search: after 1 min
+  search: found
+  searcher: up to 28754d0
 
 - bug: kubeovn/kube-ovn#1968
   about: a server of OVSDB does not start again after its disk was full
@@ -521,7 +560,8 @@
   affected: {3.1.0: 3 of 3}
   control: {3.1.0: 0 of 3}
   but: {"disk-full:survivor=restart": disk-power}
-  search: in the first run
+  search: found
+  searcher: up to 28754d0
 
 - bug: galera flush
   about: committed transactions are lost when all nodes are killed, with the setting that Galera recommends
@@ -536,6 +576,7 @@
   control: {10.11.19: 0 of 3}
   but: {flush=0: flush=1}
   search: not counted, since it showed only in a cluster of one
+  searcher: before 32ee2e6
 
 - bug: etcd-io/etcd#17780
   about: a member's revision goes back after a crash during a compaction

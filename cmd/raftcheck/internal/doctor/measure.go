@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
@@ -162,18 +163,23 @@ func (opts MeasureOptions) writeHeader(w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(w, `<!-- Made by "raftcheck doctor --measure %d --markdown". Do not edit. -->
+	_, err = fmt.Fprintf(w, `<!-- Made by the command below. Do not edit. -->
 
 # How long faults take
 
-Medians of up to %d attempts, in one run on each runtime, on %d processors, kernel %s, %s/%s.
+    raftcheck doctor --measure %d --budget %v --runtime %s --markdown
 
-A fault is *seen* when a node has run into it, as a cut is when a packet was dropped, and only then
-counts as installed. If its target is the leader, the nodes are first asked who leads. A heal that
-starts nodes again lasts until they answer.
+Measured with raftcheck %s on %d processors, kernel %s, %s/%s, in one run on each runtime.
+The times are medians of the attempts that were installed (*tries*); a few attempts give only the
+order of magnitude.
 
-`, opts.Attempts, opts.Attempts, runtime.NumCPU(), oneLine(string(kernel)),
-		runtime.GOOS, runtime.GOARCH)
+*Seen* is the time until a node has run into the fault: for a partition, until a packet was dropped.
+Only then does the fault count as installed. If the fault targets the leader, the time includes
+asking the nodes who leads. *Heal* is the time to remove the fault, until any node that the fault
+had stopped answers again.
+
+`, opts.Attempts, opts.Budget, strings.Join(opts.Runtimes, ","), version.String(),
+		runtime.NumCPU(), oneLine(string(kernel)), runtime.GOOS, runtime.GOARCH)
 	return err
 }
 

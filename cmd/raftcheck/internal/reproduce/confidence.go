@@ -11,10 +11,10 @@ func cleanRuns(p float64) int {
 	return int(math.Ceil(math.Log(0.05) / math.Log1p(-p)))
 }
 
-// clopperPearson returns the exact 95 % confidence interval for the rate of an event that occurred
+// ClopperPearson returns the exact 95 % confidence interval for the rate of an event that occurred
 // k times in n (Clopper and Pearson, Biometrika 1934): the rates at which k or more, and k or
 // fewer, have a probability of 2.5 %.
-func clopperPearson(k, n int) (low, high float64) {
+func ClopperPearson(k, n int) (low, high float64) {
 	const tail = 0.025
 	low, high = 0, 1
 	if k > 0 {

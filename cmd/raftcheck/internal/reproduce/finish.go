@@ -126,7 +126,7 @@ func (s *planShrinker) describe(c candidate) string {
 // writePlan writes the plan to a file for raftcheck test --plan, and prints that command.
 func (s *planShrinker) writePlan(m measured) error {
 	cfg, plan := m.plan(s.replay.Config)
-	low, high := clopperPearson(m.Failed, m.Runs)
+	low, high := ClopperPearson(m.Failed, m.Runs)
 	rateText := fmt.Sprintf("it broke the promise in %v runs (rate between %.0f and %.0f %%)",
 		m.Rate, 100*low, 100*high)
 	if cfg.Plan = s.opts.OutPlan; len(plan.Steps) == 0 {

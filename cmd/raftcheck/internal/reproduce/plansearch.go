@@ -51,7 +51,7 @@ func (r *replay) printFound(best *explore.Find) {
 	out := r.env.Stdout
 	fmt.Fprintf(out, "plan %d reproduces the failure", best.Number)
 	if best.Tried > 0 {
-		low, high := clopperPearson(best.Reproduced, best.Tried)
+		low, high := ClopperPearson(best.Reproduced, best.Tried)
 		fmt.Fprintf(out, ", and failed again in %d of %d runs (rate between %.1f and %.1f %%)",
 			best.Reproduced, best.Tried, 100*low, 100*high)
 	}

@@ -26,7 +26,7 @@ func (r rate) decided() int { return r.Invalid + r.Valid }
 
 // cleanRunsNeeded returns how many clean runs of another build show that the bug is fixed.
 func (r rate) cleanRunsNeeded() int {
-	low, _ := clopperPearson(r.Invalid, r.Invalid+r.Valid)
+	low, _ := ClopperPearson(r.Invalid, r.Invalid+r.Valid)
 	return cleanRuns(low)
 }
 

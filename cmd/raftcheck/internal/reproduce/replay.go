@@ -187,7 +187,7 @@ func (r *replay) printRate(out io.Writer, t tally) {
 	if n == 0 || r.Config.Control != "" {
 		return
 	}
-	low, high := clopperPearson(invalid, n)
+	low, high := ClopperPearson(invalid, n)
 	fmt.Fprintf(out, "rate %.0f %%; with 95 %% confidence between %.1f and %.1f %%\n",
 		100*float64(invalid)/float64(n), 100*low, 100*high)
 	switch {

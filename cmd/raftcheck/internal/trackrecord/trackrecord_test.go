@@ -1,12 +1,12 @@
 // Package trackrecord tests that raftcheck still finds the bugs of real stores that are listed in
-// examples/track-record/bugs.yaml. `make track-record` runs it.
+// examples/track-record/bugs.yaml. `make track-record` runs it. It also measures samples
+// (`make sample`), and writes the figures into the pages (`make results`).
 package trackrecord
 
 import (
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -28,14 +28,15 @@ const root = "../../../.."
 
 // bug is an entry of the list, which explains the fields.
 type bug struct {
-	Bug     string `json:"bug"`
-	About   string `json:"about"`
-	Cause   string `json:"cause"`
-	Finds   string `json:"finds"`
-	Besides string `json:"besides"`
-	Test    string `json:"test"`
-	Search  string `json:"search"`
-	Bring   bool   `json:"bring"`
+	Bug      string `json:"bug"`
+	About    string `json:"about"`
+	Cause    string `json:"cause"`
+	Finds    string `json:"finds"`
+	Besides  string `json:"besides"`
+	Test     string `json:"test"`
+	Search   string `json:"search"`
+	Searcher string `json:"searcher"`
+	Bring    bool   `json:"bring"`
 
 	Affected versions          `json:"affected"`
 	Control  versions          `json:"control"`
@@ -82,51 +83,6 @@ func (b bug) command(version string, control bool) string {
 		}
 	}
 	return strings.ReplaceAll(command, "VERSION", version)
-}
-
-var update = flag.Bool("update", false, "write the table of docs/RESULTS.md anew")
-
-// TestResultsHaveTheList compares the table in docs/RESULTS.md with the list.
-func TestResultsHaveTheList(t *testing.T) {
-	var table strings.Builder
-	table.WriteString("| bug | found in | control | by the search |\n|---|---|---|---|\n")
-	for _, b := range readList(t) {
-		name := b.Bug
-		if repository, number, ok := strings.Cut(name, "#"); ok {
-			name = fmt.Sprintf("[%s #%s](https://github.com/%s/issues/%s)", path.Base(repository), number,
-				repository, number)
-		}
-		if b.Bring {
-			b.About += "; bring your own binary"
-		}
-		fmt.Fprintf(&table, "| %s: %s | %s | %s | %s |\n", name, b.About, rates(b.Affected),
-			rates(b.Control), b.Search)
-	}
-	page := filepath.Join(root, "docs/RESULTS.md")
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	before, rest, _ := strings.Cut(string(text), "| bug | found in |")
-	_, after, _ := strings.Cut(rest, "\n\n")
-	want := before + table.String() + "\n" + after
-	if *update {
-		err = os.WriteFile(page, []byte(want), 0o644)
-	} else if want != string(text) {
-		t.Error("docs/RESULTS.md does not have the list as it is; run this test with -update")
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-// rates writes versions with their rates.
-func rates(all versions) string {
-	var texts []string
-	for _, v := range all {
-		texts = append(texts, v.version+": "+v.rate)
-	}
-	return strings.Join(texts, ", ")
 }
 
 // TestTrackRecord makes RAFTCHECK_RUNS runs of each version in the list with the raftcheck on the

@@ -1,0 +1,124 @@
+# Figures that `make sample` does not write: first tries, and runs whose findings had to be read.
+# `make results` writes each table into the block of that name, whose page has the command.
+#
+#   what       what was measured
+#   commit     the version of raftcheck; docs/RESULTS.md explains "before" and "up to"
+#   count, of  the figure, which the second column of head names
+#   note       what else a reader must know
+
+- block: first-docker # the oldest first
+  head: [search, found]
+  records:
+    - what: the release
+      commit: 28754d0
+      count: 7
+      of: 20
+      note: V01 51 s, V02 85 s, V03 111 s, V06 67 s, V07 54 s, V12 76 s, V13 19 s
+    - what: a search that draws more kinds of run
+      commit: 32ee2e6
+      count: 6
+      of: 20
+      note: V01 69 s, V02 30 s, V03 49 s, V05 69 s, V07 84 s, V13 35 s
+
+- block: first-local
+  head: [bugs, found]
+  records:
+    - what: series H to N, P to R, T and U
+      commit: up to 543aed5
+      count: 98
+      of: 171
+      note: >-
+        100 s to five minutes each, partly on a busy machine. H 16 of 24, J 10 of 16, K 5 of 16, L 10 of 16,
+        M 7 of 12, N 4 of 12, P 13 of 20, Q 4 of 12, R 7 of 11, T 7 of 12, U 15 of 20
+    - what: bugs that are not in the repository
+      commit: 543aed5
+      count: 11
+      of: 20
+      note: three minutes each
+    - what: the same bugs
+      commit: before 28754d0
+      count: 12
+      of: 20
+      note: likewise, with [scenarios](../../docs/SCENARIOS.md)
+
+- block: found-again
+  head: [bugs, found]
+  records:
+    - what: drawn by lot from the bugs that a search had found
+      commit: before 32ee2e6
+      count: 13
+      of: 15
+      note: >-
+        A11, A21, B12, C16, H23, J04, K11, K14, L02, L11, N01, R01 and U03, each within 40 s. A second search,
+        before 2e4f02e, found N11, and missed P06 again
+
+- block: searches
+  head: [store and flags, runs with a known false alarm]
+  records:
+    - what: raftnode, `--runtime local`
+      commit: before 32ee2e6
+      count: 0
+      of: 147
+      note: all VALID
+    - what: raftnode, `--runtime local --seed 22`
+      commit: before 2e4f02e
+      count: 0
+      of: 151
+      note: 2 UNKNOWN
+    - what: etcd 3.6.16, `--system etcd --runtime local`
+      commit: before 32ee2e6
+      count: 2
+      of: 61
+      note: >-
+        48 VALID. In the false alarms, a member that was never started counted towards the majority. The other
+        runs show etcd #21966, the symptoms of #18667, and a lease that ended early, whose cause is not known
+    - what: etcd 3.7.4, `--system etcd --runtime local --seed 21`
+      commit: before 2e4f02e
+      count: 0
+      of: 95
+      note: >-
+        65 VALID, 2 UNKNOWN, 27 with etcd #21966; one panic (`failed to update; member unknown`) was not examined
+    - what: "`--system examples/etcd-proxies.yaml --budget 10m --seed 1`"
+      commit: 59f840a
+      count: 0
+      of: 13
+      note: all VALID, on a busy machine; only 1 of 14 scenarios hit
+    - what: "`--system examples/zookeeper-observers.yaml --budget 10m --seed 1`"
+      commit: 59f840a
+      count: 0
+      of: 7
+      note: >-
+        on a busy machine; one INVALID run, a stale read at an observer after a power failure, was not examined
+
+- block: setups
+  head: [what was counted, result]
+  records:
+    - what: spoiled nights of raftnode that `raftcheck controls` exposed, at the first try
+      commit: before 335e9a4
+      count: 4
+      of: 10
+      note: a model that knew the manual, but not the controls, spoiled them
+    - what: controls that `raftcheck controls --system examples/zookeeper-observers.yaml` noticed
+      commit: 59f840a
+      count: 7
+      of: 7
+      note: on a busy machine
+    - what: the same with `examples/etcd-proxies.yaml`
+      commit: before 59f840a
+      count: 6
+      of: 7
+      note: "`refused-but-done` was not possible, since the file maps no answer to a definite refusal"
+    - what: public Compose files that `raftcheck init` drafted correctly, at the first try
+      commit: up to 59f840a
+      count: 12
+      of: 15
+      note: model-labelled; the drafts for Nebula, Neo4j and MongoDB were wrong
+
+- block: regression-files
+  head: [bugs, got a file]
+  records:
+    - what: H03, P02, P05, P13, P18 and U17, which were not known while `shrink` was tuned
+      commit: up to 28754d0
+      count: 5
+      of: 6
+      note: H03 got no file. Each file caught its bug in all three replays
