@@ -173,7 +173,7 @@ func (s *subject) explainAmong(ctx context.Context, n int) (check.Finding, bool)
 	if f.Class == "" {
 		f = check.Finding{Class: string(class.NotLinearizable),
 			Key: s.key, Text: fmt.Sprintf("No order explains "+
-				"all %d operations. Finding a small proof took too long; raise --limit to allow more time.",
+				"all %d operations. Finding a small proof took too long; --check-limit allows more time.",
 				s.operations)}
 	}
 	return f, confirmed

@@ -219,7 +219,7 @@ func (c Config) Validate() error {
 		}
 	}
 	wrong("image", given > 1, "image, binary and dockerfile contradict each other: want one of them")
-	wrong("store", c.Store == "", "store: want a directory")
+	wrong("store", c.Store == "", "runs dir: want a directory")
 	return errors.Join(errs...)
 }
 

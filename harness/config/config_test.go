@@ -32,7 +32,7 @@ func TestValidateSaysWhatIsAllowed(t *testing.T) {
 		{func(c *Config) { c.BootLimit = 0 }, "boot limit 0s"},
 		{func(c *Config) { c.RecoveryLimit = 0 }, "recovery limit 0s"},
 		{func(c *Config) { c.CheckLimit = 0 }, "check limit 0s"},
-		{func(c *Config) { c.Store = "" }, "store: want a directory"},
+		{func(c *Config) { c.Store = "" }, "runs dir: want a directory"},
 	} {
 		cfg := Default()
 		c.spoil(&cfg)

@@ -13,7 +13,7 @@ import (
 )
 
 // Open opens a saved run. The reference is the path of a run directory, of an archive that
-// [Run.Pack] wrote, or of a history file; "latest"; or the name of a run in the store directory, or
+// [Run.Pack] wrote, or of a history file; "latest"; or the name of a run in the directory of runs, or
 // a unique prefix of it. A history.jsonl in a run directory stands for that run. The caller closes
 // the run.
 func Open(store, ref string) (*Run, error) {
@@ -87,7 +87,7 @@ func openDir(path string) (*Run, error) {
 		notARun(path)}, root.Close())
 }
 
-// notARun returns advice for a directory that is not a run; it may be the store directory.
+// notARun returns advice for a directory that is not a run; it may be the directory of runs.
 func notARun(path string) string {
 	if runs, err := List(path); err == nil && len(runs) > 0 {
 		return fmt.Sprintf("it holds %d runs; name one of them, the last is %s",
@@ -133,7 +133,7 @@ func advice(store string) string {
 	runs, err := List(store)
 	if err != nil || len(runs) == 0 {
 		return fmt.Sprintf("there is no run in %s yet; start one with raftcheck test, "+
-			"or name the store directory with --store", store)
+			"or name the directory of runs with --runs-dir", store)
 	}
 	return fmt.Sprintf("name a run directory, a history file, or latest; the last run is %s",
 		runs[0].ID)

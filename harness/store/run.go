@@ -167,7 +167,7 @@ func (r *Run) MarkLatest() error {
 	defer root.Close()
 	if info, err := root.Lstat(Latest); err == nil && info.Mode()&fs.ModeSymlink == 0 {
 		return &Error{fmt.Errorf("%s is not a link, and stays", filepath.Join(r.store, Latest)),
-			"move it away, or name another directory with --store"}
+			"move it away, or name another directory with --runs-dir"}
 	}
 	tmp := "." + Latest + "-" + r.id
 	if err := root.Remove(tmp); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -91,7 +91,7 @@ func sanitizeName(s string) string {
 	return s
 }
 
-// Create creates the directory of a new run, and the store directory if needed. It also creates the
+// Create creates the directory of a new run, and the directory of runs if needed. It also creates the
 // folder for the nodes' logs, so that a run that could not be saved never starts. The name is id,
 // with a number appended if that name is taken. The caller closes the run.
 func Create(store, id string) (*Run, error) {
@@ -136,18 +136,18 @@ func mkdirUnique(root *os.Root, id string) (string, error) {
 
 // storeWriteError explains why the store cannot be written to.
 func storeWriteError(dir string, err error) error {
-	advice := "name another directory with --store"
+	advice := "name another directory with --runs-dir"
 	switch {
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
-		advice = "make it writable, or name another directory with --store"
+		advice = "make it writable, or name another directory with --runs-dir"
 	case isDiskFull(err):
 		advice = "free some space (old runs can simply be deleted), " +
-			"or name another directory with --store"
+			"or name another directory with --runs-dir"
 	}
 	if p, ok := errors.AsType[*fs.PathError](err); ok {
 		err = p.Err
 	}
-	return &Error{Err: fmt.Errorf("write to the store directory %s: %w", dir, err), Advice: advice}
+	return &Error{Err: fmt.Errorf("write to the directory of runs %s: %w", dir, err), Advice: advice}
 }
 
 // isDiskFull reports whether err means that the disk is full.

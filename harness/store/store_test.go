@@ -110,7 +110,7 @@ func TestCreateExplainsAnUnwritableStore(t *testing.T) {
 	for _, dir := range dirs {
 		_, err := store.Create(dir, "a")
 		e, ok := errors.AsType[*store.Error](err)
-		if !ok || !strings.Contains(e.Hint(), "--store") || !strings.Contains(err.Error(), dir) {
+		if !ok || !strings.Contains(e.Hint(), "--runs-dir") || !strings.Contains(err.Error(), dir) {
 			t.Errorf("%s: got %v, want an error with the path and a hint", dir, err)
 		}
 	}

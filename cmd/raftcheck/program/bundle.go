@@ -18,7 +18,7 @@ import (
 )
 
 func bundleCmd() *cobra.Command {
-	var storeDir, path string
+	var runsDir, path string
 	cmd := &cobra.Command{
 		Use:   "bundle RUN|latest",
 		Short: "Pack a run into one archive, to share it",
@@ -29,7 +29,7 @@ func bundleCmd() *cobra.Command {
 		Example: "  raftcheck bundle latest\n  raftcheck check 20261221T071500Z-register-7.zip",
 		Args:    wantArgs(1, "raftcheck bundle latest", "bundle requires one run or \"latest\""),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			run, err := store.Open(storeDir, args[0])
+			run, err := store.Open(runsDir, args[0])
 			if err != nil {
 				return exit.With(exit.Usage, err)
 			}
@@ -58,7 +58,7 @@ func bundleCmd() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVarP(&path, "out", "o", "", "file to write (default: the run's name, .zip)")
-	storeFlag(cmd.Flags(), &storeDir)
+	runsDirFlag(cmd.Flags(), &runsDir)
 	return cmd
 }
 

@@ -20,7 +20,7 @@ import (
 
 func checkCmd() *cobra.Command {
 	var asJSON, explain bool
-	var storeDir string
+	var runsDir string
 	var how run.How
 	cmd := &cobra.Command{
 		Use:   "check RUN|FILE...|latest",
@@ -43,7 +43,7 @@ func checkCmd() *cobra.Command {
 			if explain && asJSON { // stdout has the verdict
 				how.Explain = cmd.ErrOrStderr()
 			}
-			j, err := openAndJudge(cmd, storeDir, args, how)
+			j, err := openAndJudge(cmd, runsDir, args, how)
 			if err != nil {
 				return err
 			}
@@ -54,9 +54,9 @@ func checkCmd() *cobra.Command {
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the verdict as JSON, on stdout")
 	cmd.Flags().BoolVar(&explain, "explain-import", false,
 		"first show how the first operations were understood")
-	storeFlag(cmd.Flags(), &storeDir)
+	runsDirFlag(cmd.Flags(), &runsDir)
 	judgingFlags(cmd, &how)
-	cmd.Flags().DurationVar(&how.Limit, "limit", how.Limit, "time limit for checking")
+	cmd.Flags().DurationVar(&how.Limit, "check-limit", how.Limit, "time limit for checking")
 	return cmd
 }
 

@@ -31,7 +31,7 @@ func completeRun(
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	runs, err := store.List(cmd.Flag("store").Value.String())
+	runs, err := store.List(cmd.Flag("runs-dir").Value.String())
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveDefault
 	}

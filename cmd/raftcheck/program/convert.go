@@ -24,7 +24,7 @@ import (
 )
 
 func convertCmd() *cobra.Command {
-	var to, storeDir string
+	var to, runsDir string
 	var how run.How
 	cmd := &cobra.Command{
 		Use:   "convert RUN|FILE|latest OUT",
@@ -54,7 +54,7 @@ func convertCmd() *cobra.Command {
 					return exit.With(exit.Usage, hint.Add(err, "raftcheck check --help"))
 				}
 			}
-			saved, err := openHistory(storeDir, args[:1], &how)
+			saved, err := openHistory(runsDir, args[:1], &how)
 			if err != nil {
 				return exit.With(exit.Usage, err)
 			}
@@ -85,7 +85,7 @@ func convertCmd() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&to, "to", "", "the format of OUT: jsonl, jsonl.zst, edn or log")
-	storeFlag(cmd.Flags(), &storeDir)
+	runsDirFlag(cmd.Flags(), &runsDir)
 	readingFlags(cmd, &how)
 	return cmd
 }

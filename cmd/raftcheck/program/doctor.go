@@ -77,7 +77,7 @@ func doctorCmd() *cobra.Command {
 	f.StringSliceVar(&names, "faults", []string{"all"}, "faults to measure, as for raftcheck test")
 	f.BoolVar(&opts.Markdown, "markdown", false, "print the page nemesis/TIMINGS.md")
 	for _, name := range []string{"system", "system-option", "binary", "image", "dockerfile",
-		"workload", "store", "boot-limit"} {
+		"workload", "runs-dir", "boot-limit"} {
 		f.AddFlag(trialFlags.Lookup(name))
 	}
 	f.Lookup("system").DefValue = "" // without the flag, doctor examines the machine
@@ -105,7 +105,7 @@ func trySystem(
 	set := map[string]string{
 		"faults":     cmp.Or(strings.Join(faults, ","), "none"),
 		"time-limit": fmt.Sprintf("%ds", 3+3*len(faults)), "fault-interval": "2s",
-		"store": filepath.Join(opts.cfg.Store, "doctor"), // so that its run is not the latest
+		"runs-dir": filepath.Join(opts.cfg.Store, "doctor"), // so that its run is not the latest
 	}
 	if cmd.Flags().Changed("runtime") && len(runtimes) > 0 {
 		set["runtime"] = runtimes[0]

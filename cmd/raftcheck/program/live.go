@@ -157,7 +157,7 @@ func (l *live) line(p harness.Progress) string {
 	if !p.Leaderless {
 		parts = append(parts, leaderOf(p))
 	}
-	return strings.Join(append(parts, l.broken(p)), "  ")
+	return strings.Join(append(parts, l.faults(p)), "  ")
 }
 
 // stage returns the phase of the run, or how long clients have worked.
@@ -194,10 +194,10 @@ func (l *live) noteFaults(p harness.Progress) {
 	}
 }
 
-// broken lists the active faults, and how long each has been active.
-func (l *live) broken(p harness.Progress) string {
+// faults lists the active faults, and how long each has been active.
+func (l *live) faults(p harness.Progress) string {
 	if len(p.Broken) == 0 {
-		return "nothing is broken"
+		return "no fault"
 	}
 	var all []string
 	for _, name := range p.Broken {
@@ -206,7 +206,7 @@ func (l *live) broken(p harness.Progress) string {
 		}
 		all = append(all, name)
 	}
-	return "BROKEN: " + strings.Join(all, ", ")
+	return "fault: " + strings.Join(all, ", ")
 }
 
 func leaderOf(p harness.Progress) string {

@@ -28,9 +28,9 @@ func progressOf(l *live) {
 func TestLogProgressEveryTenSeconds(t *testing.T) {
 	var out bytes.Buffer
 	progressOf(newLive(&out, false, 30*time.Second))
-	want := `10s of 30s  1000 ok/s  n1 leads term 2  nothing is broken
-20s of 30s  1000 ok/s  n1 leads term 2  BROKEN: kill n3 for 5s
-30s of 30s  1000 ok/s  n1 leads term 2  BROKEN: kill n3 for 2s
+	want := `10s of 30s  1000 ok/s  n1 leads term 2  no fault
+20s of 30s  1000 ok/s  n1 leads term 2  fault: kill n3 for 5s
+30s of 30s  1000 ok/s  n1 leads term 2  fault: kill n3 for 2s
 `
 	if got := out.String(); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
@@ -55,7 +55,7 @@ func TestASilentPhaseSaysWhatItWaitsFor(t *testing.T) {
 func TestProgressOmitsUnreportedLeader(t *testing.T) {
 	l := newLive(&bytes.Buffer{}, false, 30*time.Second)
 	got := l.line(harness.Progress{Phase: "work", At: time.Second, Ok: 7, Leaderless: true})
-	if want := "1s of 30s  7 ok/s  nothing is broken"; got != want {
+	if want := "1s of 30s  7 ok/s  no fault"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -116,11 +116,11 @@ func mutantsHunt() *cobra.Command {
 			"Each row is printed as soon as it is known, and each search is saved in the file of\n" +
 			"--results. The same command continues an interrupted hunt. It repeats searches if\n" +
 			"the node, the file of --system or raftcheck has changed.\n\n" + deadlineHelp("--budget"),
-		Example: "  raftcheck mutants hunt E10 F04 --budget 5m --campaigns 3",
+		Example: "  raftcheck mutants hunt E10 F04 --budget 5m --searches 3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if opts.Budget <= 0 || opts.Searches < 1 || opts.Jobs < 1 {
 				return exit.Usagef("raftcheck mutants hunt --help",
-					"--budget %v, --campaigns %d, --jobs %d: all must be positive",
+					"--budget %v, --searches %d, --jobs %d: all must be positive",
 					opts.Budget, opts.Searches, opts.Jobs)
 			}
 			return hunt.Run(cmd.Context(), envOf(cmd), args, opts)
@@ -128,7 +128,7 @@ func mutantsHunt() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.DurationVar(&opts.Budget, "budget", 5*time.Minute, "time limit for each search")
-	f.IntVar(&opts.Searches, "campaigns", 3, "number of searches for each bug")
+	f.IntVar(&opts.Searches, "searches", 3, "number of searches for each bug")
 	f.IntVar(&opts.Jobs, "jobs", campaign.Carried(explore.Nodes), "clusters at once")
 	f.Uint64Var(&opts.Seed, "seed", 1, "seed of the first search")
 	f.StringVar(&opts.System, "system", config.Default().System,

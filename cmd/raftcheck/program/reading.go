@@ -69,7 +69,7 @@ func (m *mapFlag) Set(text string) error {
 
 // openHistory opens a saved run, or a history of another tool: a file, a directory, or several
 // files. It stores the selected files in the options.
-func openHistory(storeDir string, refs []string, how *run.How) (*store.Run, error) {
+func openHistory(runsDir string, refs []string, how *run.How) (*store.Run, error) {
 	ref := refs[0]
 	if len(refs) > 1 {
 		for _, path := range refs {
@@ -87,7 +87,7 @@ func openHistory(storeDir string, refs []string, how *run.How) (*store.Run, erro
 	if how.Files != nil {
 		ref = how.Files[0]
 	}
-	return store.Open(storeDir, cmp.Or(how.ChosenFile, ref))
+	return store.Open(runsDir, cmp.Or(how.ChosenFile, ref))
 }
 
 // findHistory finds the history files in dir and stores them in the options, unless the directory
@@ -116,13 +116,13 @@ func historyArgs(example, wants string) cobra.PositionalArgs {
 // openAndJudge opens a saved run or a single history file, and judges it. The caller closes the
 // run.
 func openAndJudge(
-	cmd *cobra.Command, storeDir string, refs []string, how run.How,
+	cmd *cobra.Command, runsDir string, refs []string, how run.How,
 ) (*run.Judged, error) {
-	saved, err := openHistory(storeDir, refs, &how)
+	saved, err := openHistory(runsDir, refs, &how)
 	if err != nil {
 		return nil, exit.With(exit.Usage, err)
 	}
-	printLaterRuns(cmd.ErrOrStderr(), storeDir, refs[0], saved)
+	printLaterRuns(cmd.ErrOrStderr(), runsDir, refs[0], saved)
 	ctx := cmd.Context()
 	how.Catalog = envOf(cmd).Catalog
 	j, err := untilInterrupted(ctx, func() (*run.Judged, error) {
@@ -165,16 +165,16 @@ func untilInterrupted[T any](ctx context.Context, work func() (T, error)) (resul
 }
 
 // printLaterRuns notes which runs started after the latest checked one and have no verdict.
-func printLaterRuns(w io.Writer, storeDir, ref string, latest *store.Run) {
+func printLaterRuns(w io.Writer, runsDir, ref string, latest *store.Run) {
 	if ref != store.Latest {
 		return
 	}
-	runs, err := store.List(storeDir)
+	runs, err := store.List(runsDir)
 	if err != nil {
 		return // the notes are optional
 	}
 	for _, e := range runs {
-		dir := filepath.Join(storeDir, e.ID)
+		dir := filepath.Join(runsDir, e.ID)
 		if _, err := os.Stat(filepath.Join(dir, store.PlantedFile)); err == nil {
 			continue // a control never becomes the latest run
 		}

@@ -34,7 +34,7 @@ func replayCmd() *cobra.Command {
 			"the time at which the saved run broke its promise.\n\n" +
 			"If the plan of a failed run does not fail again, replay tries other plans: denser\n" +
 			"ones, with other seeds, and with short timeouts of the store. With -n it only does\n" +
-			"so if --search is set.\n\n" + deadlineHelp("--search") + "\n\n" +
+			"so if --search-budget is set.\n\n" + deadlineHelp("--search-budget") + "\n\n" +
 			"Regression files, which shrink --keep-as writes, are named by their paths or by\n" +
 			"their directory. Each runs until a run is invalid or enough runs were valid.\n\n" +
 			"Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if any run\n" +
@@ -54,7 +54,7 @@ func replayCmd() *cobra.Command {
 	f := cmd.Flags()
 	f.IntVarP(&opts.Runs, "runs", "n", 20,
 		"maximum number of runs; a regression file has its own default")
-	f.DurationVar(&opts.Search, "search", 5*time.Minute,
+	f.DurationVar(&opts.Search, "search-budget", 5*time.Minute,
 		"time to search for another plan, if this one does not fail again")
 	f.BoolVar(&opts.ExactTargets, "exact-targets", false,
 		"hit the same nodes as before, whatever their roles are now")
@@ -83,7 +83,7 @@ func savedPlanFlags(f *pflag.FlagSet, opts *campaign.Options) {
 	f.BoolVar(&opts.Trust, "trust", false,
 		"start the programs and images that a history file names, without asking")
 	f.IntVar(&opts.Jobs, "jobs", 0, "clusters at once (default: as many as the CPUs allow)")
-	storeFlag(f, &opts.Store)
+	runsDirFlag(f, &opts.Store)
 	fakeFlag(f, &opts.Fake)
 }
 
@@ -105,19 +105,19 @@ func runReplay(cmd *cobra.Command, args []string, opts reproduce.ReplayOptions) 
 	case opts.Runs < 1 || opts.Runs > campaign.MaxRuns:
 		return exit.Usagef("-n 20", "-n %d: want 1 to %d", opts.Runs, campaign.MaxRuns)
 	case opts.Search < 0 || opts.Jobs < 0:
-		return exit.Usagef("raftcheck replay --help", "--search %v, --jobs %d: want 0 or more",
+		return exit.Usagef("raftcheck replay --help", "--search-budget %v, --jobs %d: want 0 or more",
 			opts.Search, opts.Jobs)
 	}
 	if err := checkBuildFlags(opts.Options); err != nil {
 		return err
 	}
 	if isRun(args[0]) {
-		if changed("runs") && !changed("search") {
+		if changed("runs") && !changed("search-budget") {
 			opts.Search = 0
 		}
 		return reproduce.Replay(cmd.Context(), envOf(cmd), args[0], opts)
 	}
-	for _, name := range []string{"search", "exact-targets", "all"} {
+	for _, name := range []string{"search-budget", "exact-targets", "all"} {
 		if changed(name) {
 			return exit.Usagef("omit --"+name, "--%s is for a saved run, not for regression files", name)
 		}

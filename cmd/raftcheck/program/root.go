@@ -19,7 +19,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -135,7 +134,7 @@ func newRoot() *cobra.Command {
 			c.Args = noArgs
 		}
 	}
-	root.SetGlobalNormalizationFunc(settings.Renamed)
+	acceptFormerNames(root)
 	root.SetFlagErrorFunc(suggestFlag)
 	addCompletions(root)
 	return root
@@ -165,9 +164,9 @@ func noSuchCommand(cmd *cobra.Command, args []string) error {
 	return exit.Usagef(advice, "unknown command %q", args[0])
 }
 
-// storeFlag adds the flag --store, which sets dir.
-func storeFlag(f *pflag.FlagSet, dir *string) {
-	f.StringVar(dir, "store", config.Default().Store, "directory of all runs")
+// runsDirFlag adds the flag --runs-dir, which sets dir.
+func runsDirFlag(f *pflag.FlagSet, dir *string) {
+	f.StringVar(dir, "runs-dir", config.Default().Store, "directory of all runs")
 }
 
 // fakeFlag adds the hidden flag --fake, see [config.Config].

@@ -20,16 +20,16 @@ import (
 )
 
 func serveCmd() *cobra.Command {
-	var storeDir, listen string
+	var runsDir, listen string
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "Show all runs in a browser",
 		Long: "Serve a web page with all runs of a store until interrupted. Only this machine can\n" +
 			"open it, unless --listen names an address that others can reach.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			root, err := os.OpenRoot(storeDir)
+			root, err := os.OpenRoot(runsDir)
 			if err != nil {
-				return exit.With(exit.Usage, hint.Add(err, "--store names the directory of all runs"))
+				return exit.With(exit.Usage, hint.Add(err, "--runs-dir names the directory of all runs"))
 			}
 			defer root.Close()
 			l, err := net.Listen("tcp", listen)
@@ -39,14 +39,14 @@ func serveCmd() *cobra.Command {
 			addr, err := netip.ParseAddrPort(l.Addr().String())
 			site := report.Site{
 				Store: root.FS(), Public: err == nil && !addr.Addr().IsLoopback(),
-				Running: func(id string) bool { return store.Running(filepath.Join(storeDir, id)) },
+				Running: func(id string) bool { return store.Running(filepath.Join(runsDir, id)) },
 				Log:     textLog(cmd.ErrOrStderr()),
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "http://%s\n", l.Addr())
 			return serve(cmd.Context(), l, site.Handler())
 		},
 	}
-	storeFlag(cmd.Flags(), &storeDir)
+	runsDirFlag(cmd.Flags(), &runsDir)
 	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:8642", "address to listen on")
 	return cmd
 }

@@ -14,7 +14,7 @@ import (
 
 func showCmd() *cobra.Command {
 	var asJSON, all bool
-	as, storeDir := "text", ""
+	as, runsDir := "text", ""
 	var how run.How
 	cmd := &cobra.Command{
 		Use: "show RUN|FILE...|latest", Short: "Show the report of a run in the terminal",
@@ -36,7 +36,7 @@ func showCmd() *cobra.Command {
 			if !known {
 				return exit.Usagef("--format html", "--format %s: want text, html, json or junit", as)
 			}
-			j, err := openAndJudge(cmd, storeDir, args, how)
+			j, err := openAndJudge(cmd, runsDir, args, how)
 			if err != nil {
 				return err
 			}
@@ -49,7 +49,7 @@ func showCmd() *cobra.Command {
 	cmd.Flags().BoolVar(&all, "all", false, "show all findings instead of the first few")
 	cmd.Flags().StringVar(&as, "format", as, "text, html, json or junit, on stdout")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "the same as --format json")
-	storeFlag(cmd.Flags(), &storeDir)
+	runsDirFlag(cmd.Flags(), &runsDir)
 	return cmd
 }
 

@@ -22,7 +22,7 @@ func deadlineHelp(flag string) string {
 
 // judgeWithin is [openAndJudge] with a deadline.
 func judgeWithin(
-	cmd *cobra.Command, until time.Time, storeDir string, refs []string, how run.How,
+	cmd *cobra.Command, until time.Time, runsDir string, refs []string, how run.How,
 ) (*run.Judged, error) {
 	whole := cmd.Context()
 	defer cmd.SetContext(whole)
@@ -30,7 +30,7 @@ func judgeWithin(
 	defer cancel()
 	cmd.SetContext(ctx)
 	defer campaign.Waiting(cmd.ErrOrStderr(), "judging the history")()
-	j, err := openAndJudge(cmd, storeDir, refs, how)
+	j, err := openAndJudge(cmd, runsDir, refs, how)
 	if err != nil && ctx.Err() != nil && whole.Err() == nil {
 		err = exit.With(exit.Unknown, hint.Add(
 			errors.New("the budget ended while the history was being judged"), "use a larger --budget"))
@@ -46,14 +46,14 @@ func shrinkCmd() *cobra.Command {
 		Short: "Reduce a failure to a few operations and faults",
 		Long: "Reduce the history of a run that broke a promise to the few operations that prove\n" +
 			"it, and write them to a file. raftcheck check finds the same violation in that file.\n\n" +
-			"With --faults, also reduce the plan. Parts of it run again and again, repeated within\n" +
+			"With --with-plan, also reduce the plan. Parts of it run again and again, repeated in\n" +
 			"each run, until a part shows the same failure often; that part then gets fewer and\n" +
 			"shorter faults. The result is written to a file for raftcheck test --plan, with its\n" +
 			"failure rate.\n\n" +
 			"--keep-as reduces the plan in the same way, and writes a regression file for the\n" +
 			"repository of the store, which raftcheck replay, a suite and raftchecktest run. Ten\n" +
 			"or more runs measure its failure rate, if there is time.\n\n" + deadlineHelp("--budget"),
-		Example: "  raftcheck shrink latest\n  raftcheck shrink latest --faults --budget 15m\n" +
+		Example: "  raftcheck shrink latest\n  raftcheck shrink latest --with-plan --budget 15m\n" +
 			"  raftcheck shrink history.jsonl --binary bin/store --keep-as regressions/stale-read.yaml",
 		Args: wantArgs(1, "raftcheck shrink latest", "shrink requires one run, file or \"latest\""),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -77,7 +77,7 @@ func shrinkCmd() *cobra.Command {
 	judgingFlags(cmd, &how)
 	f := cmd.Flags()
 	f.StringVar(&opts.Out, "out", "", "file for the operations (default: core.jsonl in the run)")
-	f.BoolVar(&opts.Faults, "faults", false, "also shrink the plan, which takes many runs")
+	f.BoolVar(&opts.Faults, "with-plan", false, "also shrink the plan, which takes many runs")
 	f.StringVar(&opts.OutPlan, "out-plan", "",
 		"file for the plan (default: core-plan.yaml in the run)")
 	f.DurationVar(&opts.Budget, "budget", 10*time.Minute, "time limit for the whole command")

@@ -83,7 +83,7 @@ func suiteCmd() *cobra.Command {
 		f.AddFlag(flag)
 	}
 	opts.Overrides = pflag.NewFlagSet("over", pflag.ContinueOnError)
-	for _, name := range []string{"store", "runtime", "time-limit"} {
+	for _, name := range []string{"runs-dir", "runtime", "time-limit"} {
 		opts.Overrides.AddFlag(all.Lookup(name))
 	}
 	addSuiteFlags(f, &opts)
@@ -113,7 +113,7 @@ func addSuiteFlags(f *pflag.FlagSet, opts *suite.Options) {
 }
 
 func suiteMergeCmd() *cobra.Command {
-	var storeDir, out string
+	var runsDir, out string
 	cmd := &cobra.Command{
 		Use:   "merge DIR...",
 		Short: "Merge the parts of a suite that ran with --shard",
@@ -131,12 +131,12 @@ func suiteMergeCmd() *cobra.Command {
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == "" {
-				out = filepath.Join(storeDir, "suite")
+				out = filepath.Join(runsDir, "suite")
 			}
 			return suite.Merge(cmd.OutOrStdout(), args, out)
 		},
 	}
-	storeFlag(cmd.Flags(), &storeDir)
+	runsDirFlag(cmd.Flags(), &runsDir)
 	cmd.Flags().StringVar(&out, "out", "",
 		"directory of the suite's files (default: suite in the store)")
 	return cmd

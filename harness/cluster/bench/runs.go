@@ -52,7 +52,7 @@ func (s subject) measure(search time.Duration) (r result, err error) {
 // execute runs a command of raftcheck, and returns its cost and its output.
 func (s subject) execute(args ...string) (cost, string, error) {
 	cmd := exec.Command(s.program,
-		append(args, "--runtime="+s.runtime, "--store="+filepath.Join(s.dir, s.runtime))...)
+		append(args, "--runtime="+s.runtime, "--runs-dir="+filepath.Join(s.dir, s.runtime))...)
 	fmt.Fprintln(os.Stderr, cmd)
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out

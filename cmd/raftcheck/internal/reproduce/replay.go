@@ -77,7 +77,7 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 		len(r.Broken) == 0 || ctx.Err() != nil:
 		return err
 	case opts.Search == 0:
-		fmt.Fprintln(env.Stdout, "--search 5m looks for another plan that reproduces the failure")
+		fmt.Fprintln(env.Stdout, "--search-budget 5m looks for another plan that reproduces the failure")
 		return err
 	}
 	return r.search(ctx, opts.Search, err)

@@ -35,7 +35,7 @@ func (p Places) Locate(err error) error {
 		return errors.Join(errs...)
 	}
 	if m, ok := errors.AsType[*config.Mistake](err); ok {
-		if s, ok := p[strings.ReplaceAll(m.Setting, "_", "-")]; ok {
+		if s, ok := p[string(Renamed(nil, strings.ReplaceAll(m.Setting, "_", "-")))]; ok {
 			return s.Wrong(err)
 		}
 	}

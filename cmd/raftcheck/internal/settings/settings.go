@@ -67,7 +67,7 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 		"build the node image from this Dockerfile, with its directory as context")
 	f.StringVar(&cfg.UpgradeTo, "upgrade-to", cfg.UpgradeTo,
 		"upgrade all nodes to this build while clients work: an executable or an image")
-	f.StringVar(&cfg.Store, "store", cfg.Store, "directory of all runs")
+	f.StringVar(&cfg.Store, "runs-dir", cfg.Store, "directory of all runs")
 	f.StringVar(&cfg.Runtime, "runtime", cfg.Runtime,
 		"where nodes run; see raftcheck list (default: docker, or local\nif no Docker engine answers)")
 	f.BoolVar(&cfg.Keep, "keep", cfg.Keep, "leave the cluster running; raftcheck cleanup --all "+
@@ -119,6 +119,8 @@ func Renamed(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		name = "format"
 	case "overlap":
 		name = "max-concurrent-faults"
+	case "store":
+		name = "runs-dir"
 	case "stop-on-first":
 		name = "fail-fast"
 	}

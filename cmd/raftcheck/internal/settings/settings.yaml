@@ -56,6 +56,6 @@ availability_limit: auto # without a success while a majority can communicate; l
 check_limit: 1m # for checking the history; what is not checked in time is unknown
 
 # What is kept.
-store: store # the directory of all runs
+runs_dir: store # the directory of all runs
 node_log_limit: 100 # size of the beginning and end of each node's log, in MiB; 0 keeps everything
 keep: false # leave the cluster running; raftcheck cleanup --all removes it
