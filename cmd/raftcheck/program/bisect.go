@@ -34,7 +34,8 @@ func bisectCmd() *cobra.Command {
 		"the executable that the command creates, in the repository (default: that of the run)")
 	f.IntVarP(&opts.Runs, "runs", "n", 1000, "maximum number of runs")
 	savedPlanFlags(f, &opts.Options)
-	f.StringVar(&opts.Out, "out", "", "directory of the builds (default: bisect/RUN in the store)")
+	f.StringVar(&opts.Out, "out", "", "directory of the builds (default: bisect/RUN in --runs-dir)")
+	mainFlags(cmd, "good bad build binary runs jobs")
 	return cmd
 }
 

@@ -56,7 +56,7 @@ func checkCmd() *cobra.Command {
 		"first show how the first operations were understood")
 	runsDirFlag(cmd.Flags(), &runsDir)
 	judgingFlags(cmd, &how)
-	cmd.Flags().DurationVar(&how.Limit, "check-limit", how.Limit, "time limit for checking")
+	mainFlags(cmd, "model json check-limit runs-dir")
 	return cmd
 }
 

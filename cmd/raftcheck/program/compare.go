@@ -37,7 +37,7 @@ with a rate that is out of reach it shows the capacity of a build.
 
 Exit code 0 if NEW is no worse; 1 if a failure is new, more frequent or back, or NEW
 is slower by more than --tolerance; 2 if there were too few runs to tell; 130, 254
-and 255 as for other commands. The folder compare of the store has the result as
+and 255 as for other commands. The folder compare in --runs-dir has the result as
 compare.json, junit.xml and summary.md.`
 
 func compareCmd() *cobra.Command {
@@ -57,7 +57,7 @@ func compareCmd() *cobra.Command {
 			if opts.Search {
 				useSearchDefaults(&cfg, cmd.Flags())
 			}
-			// The settings are read before the results are retracted, since they may name the store.
+			// The settings are read before the results are retracted, since they may set --runs-dir.
 			_, usageErr := readSettings(&cfg, configFile, cmd.Flags())
 			if err := cmp.Or(usageErr, compare.Retract(cfg.Store)); err != nil {
 				return err
@@ -69,7 +69,6 @@ func compareCmd() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.SortFlags = false
 	f.BoolVar(&opts.Search, "search", false, "search NEW for failures, and replay them on both builds")
 	f.StringVar(&opts.Known, "known", "", "with --search, a file of known issues (YAML)")
 	f.StringArrayVar(&opts.Regressions, "regressions", nil,
@@ -88,7 +87,23 @@ func compareCmd() *cobra.Command {
 		}
 	})
 	fakeFlag(f, &opts.Fake)
+	describeSearchDefaults(f)
+	mainFlags(cmd, "system search budget known regressions pairs tolerance config json")
 	return cmd
+}
+
+// describeSearchDefaults adds to the help how --search changes the settings.
+func describeSearchDefaults(f *pflag.FlagSet) {
+	f.Lookup("time-limit").Usage = runTimeUsage
+	for _, name := range explore.DrawnSettings() {
+		if value := f.Lookup(name).DefValue; value != "" {
+			describeDefault(f, value+"; drawn with --search", name)
+		}
+	}
+	describeDefault(f, "partitions, pauses and kills; all with --search", "faults")
+	for _, name := range []string{"plan", "upgrade-to"} {
+		f.Lookup(name).Usage = "without --search, " + f.Lookup(name).Usage
+	}
 }
 
 // useSearchDefaults gives the settings that no flag has set the defaults of a search.

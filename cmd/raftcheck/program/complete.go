@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 )
 
-// addCompletions registers shell completions for arguments and flags: runs of the store, and
+// addCompletions registers shell completions for arguments and flags: saved runs, and
 // everything that raftcheck list shows.
 func addCompletions(root *cobra.Command) {
 	for _, c := range root.Commands() {
@@ -24,7 +24,7 @@ func addCompletions(root *cobra.Command) {
 	}
 }
 
-// completeRun completes the runs of the store, the latest first, and files.
+// completeRun completes the saved runs, the latest first, and files.
 func completeRun(
 	cmd *cobra.Command, args []string, begun string,
 ) ([]cobra.Completion, cobra.ShellCompDirective) {
@@ -61,4 +61,13 @@ func completeItem(kind string) cobra.CompletionFunc {
 		}
 		return all, cobra.ShellCompDirectiveNoFileComp
 	}
+}
+
+// completeTopic completes the argument of raftcheck list.
+func completeTopic(
+	cmd *cobra.Command, args []string, begun string,
+) ([]cobra.Completion, cobra.ShellCompDirective) {
+	return slices.DeleteFunc(topicsOf(envOf(cmd).Catalog), func(topic string) bool {
+		return len(args) > 0 || !strings.HasPrefix(topic, begun)
+	}), cobra.ShellCompDirectiveNoFileComp
 }

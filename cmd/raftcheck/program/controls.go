@@ -30,7 +30,7 @@ The settings are those of raftcheck test, or those of the night in the file SUIT
 
 Each control is noticed, allowed by what the store promises, not possible, or missed; a
 miss names its cause and what to change. The runs, controls.json and junit.xml are in
-the folder controls of the store.
+the folder controls in --runs-dir.
 
 Exit code 0 if nothing was missed, 2 if a control was missed or undecided, 255 if
 raftcheck failed; 130 if interrupted.`
@@ -53,13 +53,17 @@ func controlsCmd() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return runControls(cmd, &opts, args) },
 	}
 	f, ofRun := cmd.Flags(), settings.Flags(new(opts.cfg))
-	f.SortFlags = false
 	all.VisitAll(func(flag *pflag.Flag) {
 		if ofRun.Lookup(flag.Name) != nil ||
 			slices.Contains([]string{"config", "known", "json", "fake"}, flag.Name) {
 			f.AddFlag(flag)
 		}
 	})
+	// Each control has a plan of its own.
+	hideFlags(f, "keep", "upgrade-to", "long-fault", "max-concurrent-faults", "on-events", "event")
+	f.Lookup("time-limit").Usage = "how long clients work in your test; most controls are shorter"
+	f.Lookup("known").Usage = "your file of known issues (YAML), to see whether it hides a control"
+	mainFlags(cmd, "system image binary workload faults known config json")
 	return cmd
 }
 

@@ -32,7 +32,7 @@ func doctorCmd() *cobra.Command {
 	)
 	trialFlags := trial.flags()
 	cmd := &cobra.Command{
-		Use: "doctor", Short: "Show what this machine supports",
+		Use: "doctor", Short: "Check this machine, or try a system's file on a small cluster",
 		Long: "Show for each runtime whether it works here, why not, and which faults it supports.\n" +
 			"With --measure, try every fault on a cluster of raftcheck's own store, which takes\n" +
 			"minutes.\n\n" +
@@ -69,18 +69,22 @@ func doctorCmd() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.SortFlags = false
 	f.IntVar(&opts.Attempts, "measure", 0, "try every fault this many times")
 	f.DurationVar(&opts.Budget, "budget", 4*time.Second,
-		"time limit for each fault on each runtime")
-	f.StringSliceVar(&opts.Runtimes, "runtime", []string{"docker", "local"}, "runtimes to measure")
-	f.StringSliceVar(&names, "faults", []string{"all"}, "faults to measure, as for raftcheck test")
-	f.BoolVar(&opts.Markdown, "markdown", false, "print the page nemesis/TIMINGS.md")
+		"with --measure, time limit for each fault on each runtime")
+	f.StringSliceVar(&opts.Runtimes, "runtime", []string{"docker", "local"},
+		"where nodes run, with --system or --measure")
+	f.StringSliceVar(&names, "faults", []string{"all"}, "with --measure, the faults to try")
+	f.BoolVar(&opts.Markdown, "markdown", false, "with --measure, print Markdown")
 	for _, name := range []string{"system", "system-option", "binary", "image", "dockerfile",
 		"workload", "runs-dir", "boot-limit"} {
 		f.AddFlag(trialFlags.Lookup(name))
 	}
-	f.Lookup("system").DefValue = "" // without the flag, doctor examines the machine
+	describeDefault(f, "none, which checks the machine", "system")
+	describeDefault(f, "docker, or local if no Docker engine answers; both with --measure", "runtime")
+	describeDefault(f, fmt.Sprintf("%v, or %v if the nodes are idle", trial.cfg.BootLimit,
+		bootPatience), "boot-limit")
+	mainFlags(cmd, "system system-option image binary dockerfile workload runtime boot-limit runs-dir")
 	return cmd
 }
 

@@ -25,6 +25,9 @@ type exploreFlags struct {
 	configFile string
 }
 
+// runTimeUsage describes --time-limit for the commands that make many runs.
+const runTimeUsage = "how long clients work in each run"
+
 func exploreCmd() *cobra.Command {
 	flags := exploreFlags{cfg: explore.Defaults(config.Default())}
 	cmd := &cobra.Command{
@@ -40,12 +43,11 @@ func exploreCmd() *cobra.Command {
 			"a night (raftcheck suite), with the same reports, but without earlier nights.\n\n" +
 			"Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if most runs\n" +
 			"had no verdict, else 0; 130 if interrupted.\n\n" + deadlineHelp("--budget"),
-		Example: "  raftcheck explore --budget 30m\n" +
+		Example: "  raftcheck explore --system store.yaml --budget 30m\n" +
 			"  raftcheck explore --system etcd --binary bin/etcd-3.6.16 --workload register",
-		RunE: func(cmd *cobra.Command, _ []string) error { return runExplore(cmd, flags) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return runExplore(cmd, &flags) },
 	}
 	f := cmd.Flags()
-	f.SortFlags = false
 	f.DurationVar(&flags.Budget, "budget", 10*time.Minute, "time limit for the whole search")
 	f.IntVar(&flags.Jobs, "jobs", campaign.Carried(explore.Nodes),
 		"maximum number of clusters at once; fewer while the processors are busy")
@@ -56,15 +58,19 @@ func exploreCmd() *cobra.Command {
 		"start no new run after an invalid one; with --replays 0,\n"+
 			"end there at once, without shrinking its plan")
 	f.StringVar(&flags.Known, "known", "", knownUsage)
-	f.StringVar(&flags.Out, "out", "", "directory of the page (default: explore in the store)")
+	f.StringVar(&flags.Out, "out", "", "directory of the reports (default: explore in --runs-dir)")
 	f.StringVar(&flags.configFile, "config", "", "a settings file (YAML); flags take precedence")
 	f.AddFlagSet(settings.Flags(&flags.cfg))
 	fakeFlag(f, &flags.cfg.Fake)
+	hideFlags(f, "plan", "keep")
+	f.Lookup("time-limit").Usage = runTimeUsage
+	describeDefault(f, "drawn for each run", explore.DrawnSettings()...)
+	mainFlags(cmd, "system image binary budget jobs workload faults known fail-fast config")
 	return cmd
 }
 
 // runExplore is `raftcheck explore`, with its arguments parsed.
-func runExplore(cmd *cobra.Command, flags exploreFlags) error {
+func runExplore(cmd *cobra.Command, flags *exploreFlags) error {
 	space, usageErr := flags.space(cmd)
 	if flags.Out == "" {
 		flags.Out = filepath.Join(flags.cfg.Store, "explore")

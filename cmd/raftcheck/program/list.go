@@ -10,10 +10,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/suggest"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -87,18 +89,24 @@ func listCmd() *cobra.Command {
 	var asJSON bool
 	cfg := config.Default()
 	cmd := &cobra.Command{
-		Use: "list", Short: "List systems, workloads, models, faults and runtimes",
-		Long: "List systems, workloads, models, faults and runtimes.\n\n" +
+		Use: "list [KIND|FAMILY]", Short: "List faults, workloads, systems, runtimes and models",
+		Long: "List the families of faults, the workloads, the systems and the runtimes. With an\n" +
+			"argument, describe each fault of a family, or everything of one kind: faults,\n" +
+			"workloads, systems, runtimes or models.\n\n" +
 			"With --system, show what raftcheck has found in that system's adapter or file, and\n" +
 			"which workloads and faults it supports.",
-		Example: "  raftcheck list\n  raftcheck list --system etcd",
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		Example: "  raftcheck list\n  raftcheck list disk\n  raftcheck list --system store.yaml",
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 1 || len(args) == 1 && cfg.System != "" {
+				return exit.Usagef("raftcheck list disk", "list takes one kind or family, or --system")
+			}
+			return nil
+		},
+		ValidArgsFunction: completeTopic,
+		RunE: func(cmd *cobra.Command, args []string) error {
 			c, out := envOf(cmd).Catalog, cmd.OutOrStdout()
 			if cfg.System == "" {
-				if asJSON {
-					return output.WriteJSON(out, items(c))
-				}
-				return writeItems(out, items(c))
+				return listItems(out, c, args, asJSON)
 			}
 			c, system, err := openSystem(c, cfg)
 			if err != nil {
@@ -111,10 +119,83 @@ func listCmd() *cobra.Command {
 			return sum.writeText(out)
 		},
 	}
-	cmd.Flags().AddFlag(settings.Flags(&cfg).Lookup("system-option"))
 	cmd.Flags().StringVar(&cfg.System, "system", "", "a system or its file: show what it supports")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "machine-readable, on stdout")
+	cmd.Flags().AddFlag(settings.Flags(&cfg).Lookup("system-option"))
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the list as JSON, on stdout")
 	return cmd
+}
+
+// topics returns the arguments of list that select the item.
+func (it item) topics() []string {
+	if it.Kind == "faults" {
+		return []string{it.Kind, it.Family}
+	}
+	return []string{it.Kind + "s"}
+}
+
+// topicsOf returns all arguments of list.
+func topicsOf(c catalog.Catalog) (topics []string) {
+	for _, it := range items(c) {
+		topics = append(topics, it.topics()...)
+	}
+	slices.Sort(topics)
+	return slices.Compact(topics)
+}
+
+// listItems is `raftcheck list` without --system.
+func listItems(out io.Writer, c catalog.Catalog, args []string, asJSON bool) error {
+	all := slices.DeleteFunc(items(c), func(it item) bool {
+		return len(args) > 0 && !slices.Contains(it.topics(), args[0])
+	})
+	switch {
+	case len(all) == 0:
+		return exit.Usagef("raftcheck list", "unknown kind or family %q%s", args[0],
+			suggest.Name(args[0], topicsOf(c)))
+	case asJSON:
+		return output.WriteJSON(out, all)
+	case len(args) > 0:
+		return writeItems(out, all)
+	}
+	writeFamilies(out, c.Faults().Faults())
+	err := writeItems(out, slices.DeleteFunc(all, func(it item) bool {
+		return it.Kind == "faults" || it.Kind == "model"
+	}))
+	fmt.Fprint(out, "\nraftcheck list FAMILY describes the faults of a family, and raftcheck list "+
+		"faults all of them.\nraftcheck list models shows the models for histories of other tools.\n")
+	return err
+}
+
+// familyDocs describes the built-in families of faults.
+var familyDocs = map[string]string{
+	"partition":   "nodes cannot reach each other",
+	"process":     "nodes crash, pause or restart",
+	"network":     "links are slow or unreliable",
+	"messages":    "single messages between nodes are disturbed",
+	"clock":       "clocks are wrong",
+	"disk":        "the power fails, or disks fail",
+	"resources":   "nodes run short of resources",
+	"membership":  "members join and leave",
+	"maintenance": "the store does maintenance work",
+	"operator":    "an operator makes a mistake",
+	"reactive":    "faults strike at an event in a node",
+}
+
+// writeFamilies lists the families with the names of their faults.
+func writeFamilies(out io.Writer, faults []nemesis.Fault) {
+	var families []string
+	members := map[string][]string{}
+	for _, f := range faults {
+		if members[f.Family()] == nil {
+			families = append(families, f.Family())
+		}
+		members[f.Family()] = append(members[f.Family()], f.Name())
+	}
+	fmt.Fprintln(out, "--faults (families and their faults; or default, all or none)")
+	for _, name := range families {
+		fmt.Fprintln(out, strings.TrimSuffix("  "+name+": "+familyDocs[name], ": "))
+		writeWrapped(out, "      ", members[name])
+	}
+	fmt.Fprintln(out)
 }
 
 // writeItems writes the items as a table, grouped by their flags.
@@ -131,9 +212,10 @@ func writeItems(out io.Writer, all []item) error {
 		}
 		fmt.Fprintf(w, "  %s\t%s%s\n", it.Name, it.Doc, it.notes())
 	}
-	fmt.Fprint(w, "\n--faults also takes a family (partition) or a group: default, standard, "+
-		"usual, all or none.\nParameters follow a name, as in name:key=value:key=value; the keys are "+
-		"target, for, when,\nand those in brackets above.\nWith --faults external, lines on stdin "+
-		"control the faults. See docs/FAULTS.md.\n")
+	if kind == "faults" {
+		fmt.Fprint(w, "\nParameters follow a name, as in name:key=value:key=value; the keys are "+
+			"target, for, when,\nand those in brackets above. With raftcheck test --faults external, "+
+			"lines on stdin\ncontrol the faults. See docs/FAULTS.md.\n")
+	}
 	return w.Flush()
 }

@@ -34,15 +34,12 @@ func writeMan(w io.Writer, root *cobra.Command) error {
 }
 
 func manCommand(out io.Writer, c *cobra.Command) {
-	about := c.Long
-	if about == "" {
-		about = c.Short + "."
-	}
-	fmt.Fprintf(out, ".SH %s\n.nf\n%s\n.fi\n", strings.ToUpper(c.CommandPath()),
-		troff(about+"\n\n"+c.UsageString()))
-	for _, sub := range c.Commands() {
-		if sub.IsAvailableCommand() && sub.Name() != "help" && sub.Name() != "completion" {
-			manCommand(out, sub)
+	fmt.Fprintf(out, ".SH %s\n.nf\n%s.fi\n", strings.ToUpper(c.CommandPath()), troff(helpText(c)))
+	for _, g := range commandGroups(c) {
+		for _, sub := range g.members {
+			if sub.Name() != "help" && sub.Name() != "completion" {
+				manCommand(out, sub)
+			}
 		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 
 func mutantsCmd() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "mutants", Short: "Plant known bugs in the node",
+		Use: "mutants", Short: "Test raftcheck itself, with known bugs planted in its built-in store",
 		Long: "Each patch in node/mutants plants one known bug in raftnode. raftcheck must find it:\n\n" +
 			"  raftcheck test --image $(raftcheck mutants build NAME)\n\nmust return exit code 1.",
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },

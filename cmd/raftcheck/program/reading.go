@@ -30,7 +30,8 @@ func readingFlags(cmd *cobra.Command, how *run.How) {
 	for _, c := range txn.Consistencies() {
 		levels = append(levels, string(c))
 	}
-	cmd.Flags().StringVar(&how.Model, "model", how.Model, "check against this model only")
+	cmd.Flags().StringVar(&how.Model, "model", how.Model,
+		"what the history is checked against; see raftcheck list models")
 	cmd.Flags().StringVar(&how.Consistency, "consistency", "",
 		"isolation level of transactions: "+strings.Join(levels, ", "))
 	cmd.Flags().StringVar(&how.Keyed, "keyed", "auto",
@@ -49,6 +50,8 @@ func judgingFlags(cmd *cobra.Command, how *run.How) {
 	readingFlags(cmd, how)
 	cmd.Flags().StringVar((*string)(&how.Reads), "reads", "",
 		"what the store promises about reads: linearizable, sequential or eventual")
+	cmd.Flags().DurationVar(&how.Limit, "check-limit", how.Limit,
+		"how long checking the history may take")
 }
 
 // mapFlag is a mapping of fields, or the path of a file that contains the mapping.

@@ -61,6 +61,7 @@ func replayCmd() *cobra.Command {
 	f.BoolVar(&opts.All, "all", false, "do not end early")
 	buildFlags(f, &opts.Options)
 	savedPlanFlags(f, &opts.Options)
+	mainFlags(cmd, "image binary runs all search-budget exact-targets jobs")
 	return cmd
 }
 

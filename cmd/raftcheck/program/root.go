@@ -116,7 +116,8 @@ func newRoot() *cobra.Command {
 		Long: "raftcheck starts real nodes, lets clients work while it partitions, pauses and kills\n" +
 			"the nodes, and checks what the clients observed with a linearizability checker.\n\n" +
 			exit.Help,
-		Example:       "  raftcheck test\n  raftcheck check latest",
+		Example: "  raftcheck test    # try it on the built-in store\n  " + initSystemExample +
+			"\n  raftcheck doctor --system store.yaml\n  raftcheck explore --system store.yaml",
 		Version:       version.String(),
 		SilenceErrors: true,
 		SilenceUsage:  true,
@@ -135,6 +136,7 @@ func newRoot() *cobra.Command {
 		}
 	}
 	acceptFormerNames(root)
+	root.SetHelpFunc(func(c *cobra.Command, _ []string) { fmt.Fprint(c.OutOrStdout(), helpText(c)) })
 	root.SetFlagErrorFunc(suggestFlag)
 	addCompletions(root)
 	return root
@@ -147,7 +149,11 @@ func suggestFlag(cmd *cobra.Command, err error) error {
 		return err
 	}
 	var names []string
-	cmd.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, "--"+f.Name) })
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			names = append(names, "--"+f.Name)
+		}
+	})
 	return exit.Usagef(cmd.CommandPath()+" --help", "%w%s", err,
 		suggest.Name("--"+unknown.GetSpecifiedName(), names))
 }
@@ -172,7 +178,7 @@ func runsDirFlag(f *pflag.FlagSet, dir *string) {
 // fakeFlag adds the hidden flag --fake, see [config.Config].
 func fakeFlag(f *pflag.FlagSet, mistakes *string) {
 	f.StringVar(mistakes, "fake", "", "bugs to plant in the store of the fake runtime")
-	_ = f.MarkHidden("fake") // the flag exists
+	hideFlags(f, "fake")
 }
 
 // wantArgs requires n arguments. The error message is wants, with example as a hint.

@@ -24,7 +24,7 @@ func serveCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "Show all runs in a browser",
-		Long: "Serve a web page with all runs of a store until interrupted. Only this machine can\n" +
+		Long: "Serve a web page with all saved runs until interrupted. Only this machine can\n" +
 			"open it, unless --listen names an address that others can reach.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			root, err := os.OpenRoot(runsDir)

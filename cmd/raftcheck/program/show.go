@@ -50,6 +50,7 @@ func showCmd() *cobra.Command {
 	cmd.Flags().StringVar(&as, "format", as, "text, html, json or junit, on stdout")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "the same as --format json")
 	runsDirFlag(cmd.Flags(), &runsDir)
+	mainFlags(cmd, "all format json check-limit runs-dir")
 	return cmd
 }
 

@@ -84,5 +84,6 @@ func shrinkCmd() *cobra.Command {
 	f.StringVar(&opts.KeepAs, "keep-as", "", "shrink the plan, and write it to this regression file")
 	buildFlags(f, &opts.Options)
 	savedPlanFlags(f, &opts.Options)
+	mainFlags(cmd, "keep-as with-plan budget image binary jobs")
 	return cmd
 }

@@ -30,10 +30,7 @@ Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if the 
 proves too little or lacked time (see --budget-exhausted), else 0; 130 if interrupted.
 --resume continues an interrupted suite.`
 
-const knownUsage = "a file of known issues (YAML), which do not make it fail; see docs/CI.md"
-
-// suiteInitFlags are the flags that name the store for suite --init.
-var suiteInitFlags = []string{"system", "binary", "image", "dockerfile"}
+const knownUsage = "a file of known issues (YAML), which are not failures; see docs/CI.md"
 
 func suiteCmd() *cobra.Command {
 	var opts suite.Options
@@ -43,19 +40,19 @@ func suiteCmd() *cobra.Command {
 		Use:   "suite FILE",
 		Short: "Run a night from a YAML file: regression files, a grid of runs, a search",
 		Long:  suiteHelp + "\n\n" + deadlineHelp("--budget"),
-		Example: "  raftcheck suite --init --system store.yaml > nightly.yaml\n" +
+		Example: "  " + initSuiteExample + "\n" +
 			"  raftcheck suite nightly.yaml\n" +
 			"  raftcheck suite nightly.yaml --budget 2h --shard 1/4 --known known.yaml\n" +
 			"  raftcheck suite merge part-*/",
 		Args: func(cmd *cobra.Command, args []string) error {
-			if i := slices.IndexFunc(suiteInitFlags, cmd.Flags().Changed); i >= 0 && !printFile {
-				return exit.Usagef("set it under systems in the file", "--%s goes with --init",
-					suiteInitFlags[i])
+			if i := slices.IndexFunc(suiteSystemFlags, cmd.Flags().Changed); i >= 0 && !printFile {
+				return exit.Usagef("set it under systems in the file", "suite does not take --%s",
+					suiteSystemFlags[i])
 			}
 			if printFile == (len(args) == 0) && len(args) <= 1 {
 				return nil
 			}
-			return exit.Usagef("raftcheck suite --init > nightly.yaml", "suite requires one file, or --init")
+			return exit.Usagef(initSuiteExample, "suite requires one file")
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if printFile {
@@ -75,19 +72,20 @@ func suiteCmd() *cobra.Command {
 		},
 	}
 	f, all := cmd.Flags(), settings.Flags(&cfg)
-	f.SortFlags = false
-	f.BoolVar(&printFile, "init", false, "print the file of a night for a store")
-	for _, name := range suiteInitFlags {
-		flag := all.Lookup(name)
-		flag.Usage = "with --init: " + flag.Usage
-		f.AddFlag(flag)
+	f.BoolVar(&printFile, "init", false, "the former name of raftcheck init --suite")
+	for _, name := range suiteSystemFlags {
+		f.AddFlag(all.Lookup(name))
 	}
+	hideFlags(f, append([]string{"init"}, suiteSystemFlags...)...)
 	opts.Overrides = pflag.NewFlagSet("over", pflag.ContinueOnError)
 	for _, name := range []string{"runs-dir", "runtime", "time-limit"} {
 		opts.Overrides.AddFlag(all.Lookup(name))
 	}
 	addSuiteFlags(f, &opts)
 	cmd.AddCommand(suiteMergeCmd())
+	f.Lookup("time-limit").Usage = runTimeUsage
+	describeDefault(f, "that of the file, or else as for test and explore", "time-limit", "runtime")
+	mainFlags(cmd, "budget known jobs shard resume seed runs-dir out keep-last")
 	return cmd
 }
 
@@ -98,15 +96,15 @@ func addSuiteFlags(f *pflag.FlagSet, opts *suite.Options) {
 		"what it means if the budget left no time for some runs and\n"+
 			"all others were valid: ok (exit code 0) or unknown (2)")
 	f.IntVar(&opts.Jobs, "jobs", 0, "maximum number of runs at once (default: 1 in the grid, "+
-		"so that\nspeed can be compared, and in a search as many as the machine carries)")
+		"so that\nspeed can be compared, and in a search as many as the CPUs allow)")
 	f.BoolVar(&opts.FailFast, "fail-fast", false, "start no run after an invalid one")
 	f.Var(&opts.Shard, "shard", "run only part I of N, such as 1/4")
 	f.BoolVar(&opts.Resume, "resume", false, "continue the interrupted suite in --out")
 	f.Uint64Var(&opts.Seed, "seed", 0, "seed for the new seeds and the search (default: random)")
 	f.StringVar(&opts.Known, "known", "", knownUsage)
-	f.IntVar(&opts.KeepLast, "keep-last", 0, "at the end, compress the valid runs of the store "+
+	f.IntVar(&opts.KeepLast, "keep-last", 0, "at the end, compress the valid runs in --runs-dir "+
 		"except the last N;\nthey can still be checked and shown (default: none)")
-	f.StringVar(&opts.Out, "out", "", "directory of the suite's files (default: suite in the store)")
+	f.StringVar(&opts.Out, "out", "", "directory of the reports (default: suite in --runs-dir)")
 	addSuiteBisectFlags(f, &opts.Bisect)
 	f.AddFlagSet(opts.Overrides)
 	fakeFlag(f, &opts.Fake)
@@ -119,7 +117,7 @@ func suiteMergeCmd() *cobra.Command {
 		Short: "Merge the parts of a suite that ran with --shard",
 		Long: "Merge the parts of a suite that ran on several machines into one page, one\n" +
 			"junit.xml, one summary and one exit code. DIR is the --out directory of a part, or\n" +
-			"the store that contains it. If a part is missing, the suite is unknown. Keep the\n" +
+			"the --runs-dir that has it. If a part is missing, the suite is unknown. Keep the\n" +
 			"merged suite.json for the next night: all parts need it.\n\n" + exit.Help,
 		Example: "  raftcheck suite merge part-1 part-2 part-3 part-4 --out night",
 		Args: func(_ *cobra.Command, args []string) error {
@@ -138,7 +136,7 @@ func suiteMergeCmd() *cobra.Command {
 	}
 	runsDirFlag(cmd.Flags(), &runsDir)
 	cmd.Flags().StringVar(&out, "out", "",
-		"directory of the suite's files (default: suite in the store)")
+		"directory of the reports (default: suite in --runs-dir)")
 	return cmd
 }
 

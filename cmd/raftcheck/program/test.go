@@ -37,7 +37,6 @@ func (o *testOptions) flags() *pflag.FlagSet {
 	o.cfg = config.Default()
 	o.cfg.Faults = []string{run.DefaultFaults}
 	f := pflag.NewFlagSet("test", pflag.ContinueOnError)
-	f.SortFlags = false
 	f.SetNormalizeFunc(settings.Renamed)
 	f.AddFlagSet(settings.Flags(&o.cfg))
 	f.StringVar(&o.configFile, "config", "", "a settings file (YAML); flags take precedence")
@@ -45,7 +44,7 @@ func (o *testOptions) flags() *pflag.FlagSet {
 		"a file of known issues (YAML), which do not make the run fail; see docs/CI.md")
 	f.BoolVar(&o.failFast, "fail-fast", false, "end the run at the first anomaly (registers only)")
 	f.StringSliceVar(&o.digests, run.DigestFlag, nil,
-		"refuse to run unless the digest of the build begins like this, as reports show it")
+		"run only if the digest of the build, as reports show it, has this prefix")
 	f.BoolVar(&o.json, "json", false, "print the report as JSON, on stdout")
 	f.BoolVar(&o.quiet, "quiet", false, "print nothing but the report")
 	f.BoolVarP(&o.verbose, "verbose", "v", false,
@@ -103,7 +102,7 @@ func readSettings(
 	if err != nil {
 		advice := "raftcheck test --help"
 		if file != "" {
-			advice = "raftcheck test --init prints a valid file"
+			advice = "raftcheck init --settings prints a valid file"
 		}
 		return nil, exit.Usagef(advice, "%w", err)
 	}
@@ -122,12 +121,11 @@ func testCmd() *cobra.Command {
 		Long: "Make one run: start a cluster, let clients work while faults are injected, heal all\n" +
 			"faults, and check what the clients observed.\n\n" + exit.Help,
 		Example: "  raftcheck test\n" +
-			"  raftcheck test --faults partition,kill --time-limit 1m --seed 7\n" +
+			"  raftcheck test --system store.yaml --faults partition,kill --time-limit 1m --seed 7\n" +
 			"  raftcheck test --image registry.example/store:nightly --json > report.json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if initFile {
-				_, err := fmt.Fprint(cmd.OutOrStdout(), settings.Example)
-				return err
+				return initSettings(cmd)
 			}
 			q, err := opts.request(cmd, cmd.Flags())
 			if err != nil {
@@ -136,10 +134,10 @@ func testCmd() *cobra.Command {
 			return runTest(cmd, q, opts)
 		},
 	}
-	cmd.Flags().SortFlags = false
 	cmd.Flags().AddFlagSet(opts.flags())
-	cmd.Flags().BoolVar(&initFile, "init", false,
-		"print a file for --config with all settings and their meaning")
+	cmd.Flags().BoolVar(&initFile, "init", false, "the former name of raftcheck init --settings")
+	hideFlags(cmd.Flags(), "init")
+	mainFlags(cmd, "system image binary nodes workload faults time-limit seed config json")
 	return cmd
 }
 

@@ -21,6 +21,12 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
+// DrawnSettings returns the names of the flags whose values a search draws unless they are fixed.
+func DrawnSettings() []string {
+	return []string{"nodes", "workload", "time-limit", "rate", "concurrency", "load", "op-timeout",
+		"fault-interval", "fault-duration", "max-concurrent-faults", "on-events", "event"}
+}
+
 // Space is the set of settings from which runs are drawn.
 type Space struct {
 	// Base holds the settings that all runs share. Fixed reports whether a setting, given by the name

@@ -79,6 +79,8 @@ func Read(path string, flags *pflag.FlagSet) (Places, error) {
 			errs = append(errs, s.Wrong(errors.New("it is only valid in a file for raftcheck suite")))
 		case Lookup(known, s.Key) == nil:
 			errs = append(errs, Unknown(s, known))
+		case Lookup(flags, s.Key) == nil:
+			errs = append(errs, s.Wrong(errors.New("this command does not take the setting; remove it")))
 		case !given[Lookup(known, s.Key).Name]:
 			flag := Lookup(flags, s.Key)
 			if _, twice := from[flag.Name]; twice {
@@ -105,15 +107,23 @@ func readSaved(path string, flags *pflag.FlagSet, given map[string]bool) error {
 	given["faults"] = given["faults"] || cfg.Plan != ""
 	var errs []error
 	Flags(&cfg).VisitAll(func(f *pflag.Flag) {
-		if given[f.Name] {
-			return
+		if flag := flags.Lookup(f.Name); flag != nil && !given[f.Name] {
+			errs = append(errs, Copy(flag, f))
 		}
-		flag := flags.Lookup(f.Name)
-		for _, text := range textsOf(f.Value) {
-			errs = append(errs, flag.Value.Set(text))
-		}
-		flag.Changed = true
 	})
+	return errors.Join(errs...)
+}
+
+// Copy sets a flag to the value that the same flag has in another set.
+func Copy(to, from *pflag.Flag) error {
+	to.Changed = true
+	if list, ok := to.Value.(pflag.SliceValue); ok { // Set would append to an earlier value
+		return list.Replace(slices.Clone(from.Value.(pflag.SliceValue).GetSlice()))
+	}
+	var errs []error
+	for _, text := range textsOf(from.Value) {
+		errs = append(errs, to.Value.Set(text))
+	}
 	return errors.Join(errs...)
 }
 

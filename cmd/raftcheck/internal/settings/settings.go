@@ -27,14 +27,13 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 	f.IntVar(&cfg.Nodes, "nodes", cfg.Nodes, "size of the cluster")
 	f.StringVar(&cfg.Workload, "workload", cfg.Workload, "what clients do; see raftcheck list")
 	f.StringSliceVar(&cfg.Faults, "faults", cfg.Faults,
-		"which faults: names, families, default, standard, usual, all, none, "+
-			"or external (see docs/FAULTS.md)")
+		"faults and families from raftcheck list, or default, all or none")
 	f.StringVar(&cfg.Plan, "plan", cfg.Plan, "a YAML file with the faults and their times")
 	f.DurationVar(&cfg.TimeLimit, "time-limit", cfg.TimeLimit,
 		"how long clients work; up to 5m more on a busy machine, where faults come late.\n"+
 			"Without it, and without times of faults, a slow cluster gets up to four times as long")
 	f.Float64Var(&cfg.Rate, "rate", cfg.Rate, "operations a second, of all clients together")
-	f.Var(loadFlag{&cfg.Load}, "load", "properties of the load, as comma-separated name=value pairs: "+
+	f.Var(loadFlag{&cfg.Load}, "load", "shape of the load, as comma-separated name=value pairs: "+
 		strings.Join(config.LoadNames(), ", "))
 	f.StringVar(&cfg.Concurrency, "concurrency", cfg.Concurrency,
 		"number of clients; 2n means two for each node")

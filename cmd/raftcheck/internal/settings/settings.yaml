@@ -22,7 +22,7 @@ workload: mixed
 time_limit: 30s # how long they work
 rate: 200 # operations a second, of all clients together
 concurrency: 2n # number of clients; 2n means two for each node
-#load: # properties of the load; the defaults depend on the workload
+#load: # shape of the load; the defaults depend on the workload
 #  keys: 10 # objects in use at once
 #  skew: 1.2 # some keys are hot: Zipf's exponent
 #  reads: 0.5 # share of operations that read
@@ -34,7 +34,7 @@ concurrency: 2n # number of clients; 2n means two for each node
 #  clients: half # which clients change nodes: half of them, all (roaming) or none (pinned)
 #seed: 7 # for operations and faults. Default: random
 
-# Which faults: names and families from `raftcheck list`, default, standard, usual, all or none.
+# Which faults: names and families from `raftcheck list`, default, all or none.
 # A fault can have parameters:
 #   - {fault: network-slow, target: leader, params: {delay: 200ms, jitter: 50ms}}
 faults: [default] # on the fake runtime, a run without this setting has the group standard

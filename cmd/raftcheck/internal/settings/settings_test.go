@@ -13,8 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
-// TestExampleMatchesDefaults reads the output of --init. Unchanged, it must equal the defaults;
-// with all examples uncommented, it must name every setting.
+// TestExampleMatchesDefaults reads the output of init --settings. Unchanged, it must equal the
+// defaults; with all examples uncommented, it must name every setting.
 func TestExampleMatchesDefaults(t *testing.T) {
 	read := func(text string) (config.Config, *pflag.FlagSet) {
 		t.Helper()

@@ -103,9 +103,9 @@ func (s *suiteFile) settingsOf(
 		}
 	}
 	overrides.VisitAll(func(f *pflag.Flag) {
-		if f.Changed {
+		if flag := flags.Lookup(f.Name); flag != nil && f.Changed {
 			delete(from, f.Name)
-			_ = flags.Set(f.Name, f.Value.String()) // the value was parsed before
+			_ = settings.Copy(flag, f) // the value was parsed before
 		}
 	})
 	cfg.Fake = s.fake

@@ -100,7 +100,7 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 func (s *suite) read(path string, opts *Options) (*suiteFile, error) {
 	file, err := readSuiteFile(path)
 	if err != nil {
-		return nil, exit.Usagef("raftcheck suite --init prints a valid file", "%w", err)
+		return nil, exit.Usagef("raftcheck init --suite prints a valid file", "%w", err)
 	}
 	opts.Budget = cmp.Or(opts.Budget, file.budget)
 	if err := opts.check(); err != nil {
