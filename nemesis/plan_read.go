@@ -207,12 +207,17 @@ func (s *Step) validateWait(v document.Value, system sut.System) error {
 
 // validateWindow checks the window that a step waits for.
 func (s *Step) validateWindow(v document.Value, system sut.System) error {
-	switch {
-	case !slices.Contains(windowNames(), s.During):
-		return v.Unknown(fmt.Sprintf("there is no window %q", s.During), s.During, windowNames())
+	written := s.During
+	s.During = savedWindow(written)
+	switch names := windowNames(); {
+	case !slices.Contains(names, s.During):
+		for i, name := range names {
+			names[i] = shownWindow(name)
+		}
+		return v.Unknown(fmt.Sprintf("there is no window %q", written), written, names)
 	case s.During == snapshotWindow && system != nil && len(snapshotEvents(system)) == 0:
 		return v.Errorf("%q: the nodes of %s write no trace, and the system has no pattern for the "+
-			"event installing or snapshot_sent in their logs", s.During, system.Name())
+			"event installing or snapshot_sent in their logs", written, system.Name())
 	case s.Target == "":
 		s.Target = subject
 	}

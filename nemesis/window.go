@@ -154,7 +154,7 @@ func (e *Env) injectDuring(ctx context.Context, t task, inject injector) (Effect
 	m := &windowMoment{env: e, due: ready.Done(), strikesByRequest: t.fault.changesMembers,
 		findLeader: func() sut.NodeID { return e.currentLeader(ctx) }}
 	watching.Go(func() { m.seen.follow(watch, look, lag, due) })
-	during := trigger{name: w.name, moment: m, limit: step.Within, evenIfMissed: true}
+	during := trigger{name: shownWindow(w.name), moment: m, limit: step.Within, evenIfMissed: true}
 	return during.fire(ctx, e, step, inject)
 }
 

@@ -41,6 +41,35 @@ func windowNames() (names []string) {
 	return names
 }
 
+// scenarioNames maps the name that [Step.During] and saved runs have for a window to the names of
+// the scenarios that open it, where they differ. Plan files accept all names, and show the first
+// name of a scenario.
+var scenarioNames = map[string][]string{
+	"catch_up":       {"catch-up", "deposed"},
+	snapshotWindow:   {"snapshot"},
+	"unheard_change": {"unheard-change"},
+	"new_leader":     {"new-leader"},
+	"recovery":       {"after-crash", "after-torn-write", "after-failed-disk"},
+}
+
+// shownWindow returns the name that users see for a name of windowNames.
+func shownWindow(name string) string {
+	if names := scenarioNames[name]; names != nil {
+		return names[0]
+	}
+	return name
+}
+
+// savedWindow returns the name of windowNames for any name of a window.
+func savedWindow(name string) string {
+	for saved, names := range scenarioNames {
+		if slices.Contains(names, name) {
+			return saved
+		}
+	}
+	return name
+}
+
 // windowNamed returns the window with a name of windowNames.
 func windowNamed(name string) window { return windows()[slices.Index(windowNames(), name)] }
 

@@ -157,7 +157,7 @@ func TestTheSnapshotWindowOfASilentNodeFollowsTheLogs(t *testing.T) {
 
 func TestMistakesInAStepWithAWindow(t *testing.T) {
 	for step, want := range map[string]string{
-		"during: catchup":              `there is no window "catchup"`,
+		"during: catchup":              `there is no window "catchup": did you mean catch-up`,
 		"during: catch_up, on: commit": "an event or for a window, not for both",
 		"within: 1s":                   "only with on or during",
 		"during: snapshot_transfer":    "no pattern for the event installing or snapshot_sent",

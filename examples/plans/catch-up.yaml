@@ -6,6 +6,6 @@ steps:
   - {scenario: catch-up, at: 1s, for: 1200ms, fault: network-slow, target: follower, params: {delay: 100ms, way: hear}}
   - {scenario: catch-up, at: 1100ms, for: 1s, fault: kill, target: subject}
   # The strike begins to wait when the kill is healed.
-  - {scenario: catch-up, at: 2100ms, for: 1s, fault: disk-power, during: catch_up}
+  - {scenario: catch-up, at: 2100ms, for: 1s, fault: disk-power, during: catch-up}
   # The demand.
   - {scenario: catch-up, at: 3s, for: 2s, fault: kill, target: others}

@@ -197,3 +197,15 @@ func TestTheCountsOfFourDemandsAreAddedUp(t *testing.T) {
 		}
 	}
 }
+
+func TestPlansAcceptBothNamesOfAWindow(t *testing.T) {
+	for _, w := range windows {
+		for _, name := range []string{w.name, w.during} {
+			text := "steps: [{at: 0s, for: 1s, fault: kill, during: " + name + "}]"
+			plan, err := nemesis.ReadPlan(strings.NewReader(text), limit, 3, nil)
+			if err != nil || plan.Steps[0].During != w.during {
+				t.Errorf("during: %s: got %+v, %v; want the window %s", name, plan, err, w.during)
+			}
+		}
+	}
+}
