@@ -114,7 +114,7 @@ func controlSetups(
 	}
 	issues, err := known.Read(opts.known, time.Now())
 	if err != nil {
-		return nil, nil, exit.Usagef("raftcheck suite --init prints such a file", "%w", err)
+		return nil, nil, exit.Usagef("docs/CI.md shows such a file", "%w", err)
 	}
 	return []controls.Setup{{System: q.System.Name(), Config: opts.cfg, Given: flags.Changed,
 		Places: opts.places, Known: issues}}, nil, nil

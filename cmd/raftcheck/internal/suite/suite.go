@@ -125,7 +125,7 @@ func (s *suite) resolve(file *suiteFile) (all []*suiteRun, skipped []string, err
 // readKnown reads the known issues. The error carries the exit code.
 func (s *suite) readKnown(path string) (err error) {
 	if s.known, err = known.Read(path, s.began); err != nil {
-		return exit.Usagef("raftcheck suite --init prints such a file", "%w", err)
+		return exit.Usagef("docs/CI.md shows such a file", "%w", err)
 	}
 	return nil
 }
