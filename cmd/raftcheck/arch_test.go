@@ -60,6 +60,9 @@ var layout = []rule{
 	{"cmd/raftcheck/internal/settings", []string{"=harness/config",
 		"=internal/timing"},
 		[]string{"github.com/spf13/pflag"}},
+	{"cmd/raftcheck/internal/schema", []string{"cmd/raftcheck/internal", "harness", "=nemesis",
+		"=internal/document", "=internal/suggest"},
+		[]string{"github.com/invopop/jsonschema", "github.com/spf13/pflag"}},
 	{"cmd/raftcheck/internal/suite", []string{"cmd/raftcheck/internal", "harness",
 		"=internal/deploy", "=internal/tested"},
 		[]string{"github.com/spf13/pflag"}},
@@ -348,7 +351,8 @@ func TestTopLevelEntries(t *testing.T) {
 		".ci", ".dockerignore", ".github", ".gitignore", ".golangci.yml", "CHANGELOG.md",
 		"CONTRIBUTING.md", "Dockerfile", "LICENSE", "Makefile", "README.md", "cmd",
 		"docker-compose.yml", "docs", "examples", "go.mod", "go.sum", "harness", "internal",
-		"linearizability", "nemesis", "node", "sources.go", "sources_test.go", "trace", "workloads",
+		"linearizability", "nemesis", "node", "schemas",
+		"sources.go", "sources_test.go", "trace", "workloads",
 	}
 	// Files that git ignores, and temporary files of other work.
 	mayBe := []string{".git", "bin", "store"}

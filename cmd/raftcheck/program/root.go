@@ -128,7 +128,7 @@ func newRoot() *cobra.Command {
 	root.SuggestionsMinimumDistance = 2
 	root.AddCommand(initCmd(), testCmd(), exploreCmd(), suiteCmd(), compareCmd(), checkCmd(),
 		convertCmd(), showCmd(), replayCmd(), bisectCmd(), shrinkCmd(), bundleCmd(), manCmd(),
-		serveCmd(), mutantsCmd(), listCmd(), doctorCmd(), controlsCmd(), cleanupCmd())
+		serveCmd(), mutantsCmd(), listCmd(), doctorCmd(), controlsCmd(), cleanupCmd(), schemaCmd())
 	root.AddCommand(hiddenCmds()...)
 	for _, c := range root.Commands() {
 		if c.Args == nil {

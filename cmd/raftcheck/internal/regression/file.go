@@ -47,8 +47,8 @@ type Test struct {
 	places settings.Places
 }
 
-// ownKeys are the keys of a regression file that are not settings of a run.
-var ownKeys = []string{"failure", "failure_rate", "runs", "steps", "repeat", "repeat_every"}
+// OwnKeys are the keys of a regression file that are not settings of a run.
+var OwnKeys = []string{"failure", "failure_rate", "runs", "steps", "repeat", "repeat_every"}
 
 const (
 	// defaultRuns is the number of runs for a file that has neither runs nor a failure rate.
@@ -69,10 +69,10 @@ func Read(path string) (*Test, error) {
 	var errs []error
 	for _, s := range all {
 		switch flag := settings.Lookup(flags, s.Key); {
-		case slices.Contains(ownKeys, s.Key):
+		case slices.Contains(OwnKeys, s.Key):
 			errs = append(errs, t.readOwnKey(s))
 		case flag == nil:
-			errs = append(errs, settings.Unknown(s, flags, ownKeys...))
+			errs = append(errs, settings.Unknown(s, flags, OwnKeys...))
 		default:
 			t.places[flag.Name] = s
 			errs = append(errs, settings.Set(flag, s))

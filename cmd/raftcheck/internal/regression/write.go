@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/document"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -76,6 +77,7 @@ func (t *Test) Write(comments ...string) (restored string, err error) {
 		cfg.UpgradeTo = relative(base, cfg.UpgradeTo)
 	}
 	return restored, output.Write(t.Path, func(w io.Writer) error {
+		fmt.Fprintf(w, "# %s\n", document.SchemaComment("regression"))
 		for _, line := range comments {
 			fmt.Fprintf(w, "# %s\n", line)
 		}

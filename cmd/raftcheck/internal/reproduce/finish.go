@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/document"
 )
 
 // finish measures the failure rate of the reduced candidate, and writes its files. If the reduction
@@ -134,7 +135,9 @@ func (s *planShrinker) writePlan(m measured) error {
 	}
 	command := settings.Command(cfg)
 	if cfg.Plan != "" {
-		write := func(w io.Writer) error { return plan.WritePlan(w, command, rateText) }
+		write := func(w io.Writer) error {
+			return plan.WritePlan(w, document.SchemaComment("plan"), command, rateText)
+		}
 		if err := output.Write(cfg.Plan, write); err != nil {
 			return err
 		}

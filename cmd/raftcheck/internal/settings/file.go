@@ -3,6 +3,7 @@ package settings
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -20,6 +21,20 @@ func Lookup(flags *pflag.FlagSet, key string) *pflag.Flag {
 		return nil
 	}
 	return flags.Lookup(strings.ReplaceAll(key, "_", "-"))
+}
+
+// Keys returns the keys for which [Lookup] returns a flag, the preferred key first.
+func Keys(flag *pflag.Flag) (keys []string) {
+	if flag.Name == "system-option" {
+		keys = append(keys, "system_options")
+	}
+	keys = append(keys, strings.ReplaceAll(flag.Name, "-", "_"))
+	for _, former := range slices.Sorted(maps.Keys(currentNames)) {
+		if currentNames[former] == flag.Name {
+			keys = append(keys, strings.ReplaceAll(former, "-", "_"))
+		}
+	}
+	return keys
 }
 
 // Places maps the name of a flag to its setting in a file, which knows its line.

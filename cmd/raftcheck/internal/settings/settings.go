@@ -3,6 +3,7 @@
 package settings
 
 import (
+	"cmp"
 	_ "embed" // for the example
 	"slices"
 	"strings"
@@ -113,15 +114,13 @@ func Derive(cfg *config.Config, flags *pflag.FlagSet) {
 // Renamed returns the current name of a flag or setting. Former names still work, but --help does
 // not list them.
 func Renamed(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-	switch name {
-	case "as":
-		name = "format"
-	case "overlap":
-		name = "max-concurrent-faults"
-	case "store":
-		name = "runs-dir"
-	case "stop-on-first":
-		name = "fail-fast"
-	}
-	return pflag.NormalizedName(name)
+	return pflag.NormalizedName(cmp.Or(currentNames[name], name))
+}
+
+// currentNames maps the former names of flags to their current names.
+var currentNames = map[string]string{
+	"as":            "format",
+	"overlap":       "max-concurrent-faults",
+	"store":         "runs-dir",
+	"stop-on-first": "fail-fast",
 }

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=https://raw.githubusercontent.com/raftcheck/raftcheck/HEAD/schemas/settings.json
 # Settings for raftcheck test --config FILE, with their default values. Lines that begin with "#name:"
 # are examples of settings without a default. Flags take precedence over this file.
 

@@ -37,6 +37,10 @@ type suiteFile struct {
 	accepted []string
 }
 
+// OwnKeys are the keys of a suite file that are not settings of a run.
+var OwnKeys = []string{"systems", "workloads", "seeds", "new_seeds", "owners", "regressions",
+	"search", "budget", "controls"}
+
 // axisKeys are the keys of the lists whose entries are combined. primarySettings has for each list
 // the setting that an entry sets if the entry is a single word.
 var (
@@ -87,8 +91,7 @@ func readSuiteFile(path string) (*suiteFile, error) {
 			errs = append(errs, setting.Wrong(
 				errors.New("a suite takes a list here: use systems, workloads, seeds, and faults for plans")))
 		case settings.Lookup(known, key) == nil:
-			errs = append(errs, settings.Unknown(setting, known, "systems", "workloads", "seeds",
-				"new_seeds", "owners", "regressions", "search", "budget", "controls"))
+			errs = append(errs, settings.Unknown(setting, known, OwnKeys...))
 		default:
 			s.common = append(s.common, setting)
 		}

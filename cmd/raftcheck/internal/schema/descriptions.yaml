@@ -1,0 +1,331 @@
+# What editors show for each key. A section has the name of a Go struct, or is the path TYPE.KEY of
+# a field. The section of a map lists all keys that the map may have, and the section of a string
+# lists all its values.
+
+# System files
+spec:
+  name: The name of the system in reports.
+  image: The image of the nodes. Set at most one of image, binary and dockerfile.
+  binary: The executable of the nodes. Set at most one of image, binary and dockerfile.
+  dockerfile: The Dockerfile of the nodes. Set at most one of image, binary and dockerfile.
+  compose: A Compose file that describes the nodes.
+  options: The options that --system-option sets, each with its default, or with a list of values for a search that starts with the default.
+  max_value_bytes: The size of the largest value that clients can write; a template that sees .Options.
+  secret: The options that hold passwords, tokens or keys. Their values are not shown.
+  quick: Values of options with which nodes elect and take snapshots quickly, for a search.
+  node: How a node starts, and where it keeps its data.
+  election_timeout: How long a majority takes to notice that its leader is gone. The default is 1s.
+  max_nodes: The largest cluster in which every node votes, if the store has such a limit.
+  trace: Whether nodes print the events of docs/TRACE.md.
+  serves: Which nodes serve clients.
+  values: Which values the store keeps.
+  protos: The .proto files of the gRPC requests. Without them, raftcheck uses server reflection.
+  proto_paths: The directories of the .proto files and of their imports.
+  tls: Makes requests use TLS.
+  port: The port of all requests, or a list with a port for each node.
+  headers: The headers of all requests. A header whose template yields nothing is not sent.
+  init: The requests that form the cluster.
+  get: The request that reads .Key.
+  put: The request that writes .Value to .Key.
+  cas: The request that changes .Key from .Old to .New. Optional.
+  status: The request for what a node reports about itself. Leave out what the store does not report exactly.
+  maintenance: Named requests that make a node do maintenance work, for the fault maintenance.
+  transfer: The request that makes the leader hand over to the node .To.
+  errors: Rules for the answers to all requests, tried after the request's own rules.
+  program: A client program, in place of the requests.
+  kinds: The kinds of node, such as voters and gateways.
+  sharded: Whether the store has several Raft groups.
+  members: How members are added and removed.
+  framing: How to recognize the messages between nodes, for faults that affect single messages.
+  faults: Faults of your own, by name.
+  operations: Requests for further operations, which enable further workloads.
+  workloads: Requests for the store's own queues, sets and other objects.
+  features: What the store promises about its operations, such as versions or atomic_range.
+  versions: Where answers have their version, for the feature versions.
+  leader_hint: A template that finds the leader in a refusal.
+  variants: Other configurations of the store to test.
+  without: Faults to leave out, since the store promises less under them; templates that see .Options.
+  alarms: Lines of a node's log that report a bug.
+  events: Lines of a node's log that faults can wait for.
+  reads: "What reads promise: linearizable (the default), sequential or eventual; a template."
+  consistency: The isolation of transactions; a template. The default is strict-serializable.
+  waive: Promises that are shown but do not affect the verdict.
+  restart_after_disk_error: Whether a node that survives an error of its disk needs a restart.
+spec.serves:
+  all: Every node serves clients. This is the default.
+  leader: The other nodes refuse clients.
+spec.values:
+  numbers: The store keeps numbers. This is the default.
+  text: The store keeps arbitrary text.
+spec.operations:
+  delete: Deletes a key.
+  append: Appends to the text under a key.
+  increment: Adds to the number under a key, and returns the new number. An absent key counts as 0.
+  range: Reads all keys with a prefix, in order.
+  page: Reads a limited number of keys with a prefix, from a start key on.
+  txn: Carries out a transaction.
+  put_guarded: Writes an absent key, under a condition on all keys with a prefix that always holds.
+  get_stale: Reads what the node has, however old.
+  get_at: Reads a key at an earlier version.
+  grant: &grant Creates a key with a new lease.
+  renew: &renew Renews a lease.
+  revoke: &revoke Revokes a lease.
+  open_session: Opens a session, in which requests may be sent twice.
+  close_session: Closes a session. Optional.
+  watch: Starts a watch. Only a client program can watch.
+  events: Returns the next events of a watch. Only a client program can watch.
+  unwatch: Ends a watch. Only a client program can watch.
+spec.workloads:
+  queue: The requests for a queue.
+  set: The requests for a set.
+  counter: The requests for a counter.
+  append: The request for transactions on lists.
+  lease: The requests for leases.
+spec.workloads.queue:
+  enqueue: Adds an element.
+  dequeue: Removes and returns an element. The answer absent means that the queue is empty.
+spec.workloads.set:
+  add: Adds an element.
+  read: Returns the elements as a list of numbers.
+spec.workloads.counter:
+  add: Adds to the counter, and returns the new number.
+  read: Returns the number.
+spec.workloads.append:
+  txn: Carries out the steps, and returns them with what the reads found.
+spec.workloads.lease:
+  grant: *grant
+  renew: *renew
+  revoke: *revoke
+  read: Reads the key of a lease.
+spec.versions:
+  get: A template for the version of the last change of the key.
+  put: A template for the new version.
+  cas: A template for the new version, or for the version of the other value that was found.
+spec.variants:
+  options: The values of options in this variant.
+  nodes: The size of the cluster that this variant needs.
+composeSpec:
+  file: The Compose file, or a list of files that override each other.
+  nodes: The services that faults break.
+  services: Further services to start. No fault touches them.
+  profiles: The profiles whose services also start.
+  env: Variables for interpolation; templates that see .Options.
+nodeSpec:
+  entrypoint: Replaces the entry point of the image; a list of templates.
+  args: The arguments of a node; a list of templates.
+  env: The environment variables of a node; templates.
+  data: The path of the volume that survives kills, or a list with a path for each node.
+  workdir: The working directory of a node.
+  user: The user that a node runs as.
+  files: Files to create for a node, by path; their contents are templates.
+  writable: Further directories that a node may write to. They survive kills, and disk faults do not affect them.
+  unconfined: Whether a node gets the privileges that docker run gives, as start scripts that chown need.
+kindSpec:
+  name: The name of the kind in reports and in targets.
+  services: With compose, the services of the kind. Each replica is a node.
+  count: Without compose, the number of nodes.
+  votes: Whether the nodes are voters of Raft. Required.
+  serves: Whether clients send their requests to the nodes. Required.
+  needed: How many of the nodes must work for the cluster to owe service.
+  image: The image of this kind.
+  binary: The executable of this kind.
+  dockerfile: The Dockerfile of this kind.
+  node: Keys that replace the keys of the file's node; env and files are merged.
+  port: A port, a port for each node, or [] for none. The default is the file's port.
+  status: The status request of this kind. Only kinds that vote inherit the file's request.
+tlsSpec:
+  ca: The PEM file of the certificate authority.
+  server_name: A template for the name in a node's certificate. The default is its address.
+opSpec: &request
+  method: The HTTP method.
+  path: A template for the path of an HTTP request. A request has one of path, grpc and resp.
+  type: The content type of the HTTP body.
+  headers: HTTP headers or gRPC metadata, which override the headers of the file; templates.
+  body: A template for the HTTP body, or for the gRPC message in JSON.
+  answers: Rules that say what answers mean. The first matching rule applies; without a match, the outcome is unknown.
+  value: A template for the value in the answer.
+  grpc: The name of the gRPC method.
+  resp: A RESP command and its arguments; a list of templates.
+  port: Overrides the port of the file.
+  plaintext: Whether the request does without the file's TLS.
+  before: Requests that are sent first, as a part of the same operation.
+  keep: Named templates for values of an ok answer, which later requests find in .Kept.
+  prepares: Whether this request alone does no part of the operation.
+rule:
+  status: The statuses that the rule matches. The default is every status.
+  when: A template for a condition that must hold, such as {{eq .Body "OK"}}.
+  is: What a matching answer means.
+  redirect: A template for the node at which a failed operation is tried again.
+rule.is:
+  ok: The operation happened.
+  absent: The key does not exist.
+  other: A cas found another value.
+  follower: The node is not the leader, as an answer to status.
+  fail: The operation did not happen, and never will.
+  unknown: The operation may have happened.
+initSpec:
+  <<: *request
+  for: "The nodes that the step is sent to in turn: first (the default), others, all, or the name of a kind."
+  at: With the value first, the step goes to the first node instead of .Node.
+statusSpec:
+  <<: *request
+  leader: A template for the ID, name or address of the leader.
+  term: A template for the node's current term.
+  role: A template for the node's role, leader or follower. By default it follows from leader.
+  commit: A template for the commit index.
+  applied: A template for the index of the last applied entry.
+  digest: A template for a digest of the state. Nodes with equal applied must have equal digests.
+  version: A template for the version of the program.
+operationSpec:
+  <<: *request
+  version: A template for the version in the answer.
+  more: A template that says whether there are further keys.
+  lease: A template for the ID of the lease.
+  ttl_ms: A template for the granted lifetime of the lease, in milliseconds.
+  session: A template for the ID of the session.
+  items: A template that yields the results as a JSON list.
+  item: Templates that see an element of items as .Item.
+operationSpec.item:
+  key: A template for the key of the item.
+  found: A template that says whether the key exists.
+  value: A template for the value of the item.
+  version: A template for the version of the item.
+programSpec:
+  image: The image in which the client program runs.
+  binary: The executable of the client program.
+  command: The command of the client program; a list of templates.
+  workloads: The workloads whose operations the program carries out. The default is register.
+  lacks: "What the program does not have: cas, status, or leader if its status names no leader."
+  operations: The operations that the program has besides get, put and cas.
+  maintenance: The maintenance tasks that the program can run on its node.
+  transfer: Whether the program can transfer leadership.
+  leader_hint: Whether an error of the program may name the leader.
+membersSpec:
+  add_first: Whether a node must be added before its process starts.
+  wipe: Whether a former member rejoins with an empty disk.
+  learners: Whether set also makes .Learners the members without a vote.
+  join: How a node starts that joins. These keys take precedence over node.
+  list: The request for the members that a node knows.
+  add: The request that makes .Member a voting member.
+  add_learner: The request that adds .Member without a vote.
+  promote: The request that gives .Member the vote.
+  demote: The request that takes the vote from .Member, and keeps it as a learner.
+  remove: The request that removes .Member.
+  set: The request that makes .Voters the voting members in one change, in place of add and remove.
+  functions: What a client program can do with members, in place of the requests.
+joinSpec:
+  entrypoint: The entry point of a node that joins.
+  args: The arguments of a node that joins.
+  more_args: Arguments that follow the other arguments.
+  env: The environment variables of a node that joins.
+  files: The files of a node that joins, by path.
+listSpec:
+  <<: *request
+  voters: A template for the voting members.
+  learners: A template for the members without a vote.
+framingSpec:
+  port: The port on which nodes listen for each other. For HTTP and gRPC, the default is every port.
+  opening: The first bytes of a connection with messages. Other connections are left alone.
+  opening_size: The number of bytes before the first message. The default is the size of opening.
+  opening_texts: How many texts follow the opening, each a length byte and that many bytes.
+  header_size: The number of bytes before each message, which the length does not count.
+  length_at: The offset of the length in the header.
+  length_size: "The number of bytes of the length: 1, 2, 4 or 8."
+  big_endian: Whether the length is big-endian.
+  lines: Whether each message is a line.
+  repeatable: The paths or gRPC methods whose requests may arrive twice.
+  unordered: The gRPC streams whose messages may be lost or overtaken.
+faultSpec:
+  doc: A line that describes the fault.
+  targets: The roles from which plans draw. The default is leader, follower and minority.
+  harms: What the fault may do to its nodes, or [] for nothing. Checkers excuse nothing else.
+  inject: The action that starts the fault on a node.
+  verify: An action that succeeds while the fault is in effect. Optional.
+  undo: The action that ends the fault. It must also succeed if the fault is not in effect.
+actionSpec:
+  <<: *request
+  command: A command, in place of a request; a list of templates.
+Alarms:
+  patterns: Patterns of your own.
+  "off": The names of built-in patterns that do not apply.
+  ignore: Regular expressions for lines that are never alarms.
+AlarmPattern:
+  name: The name of the failure in reports.
+  match: A regular expression for one line of a node's output.
+  excusable: Whether a correct node may print the line with a broken disk, when short of memory, or while it shuts down.
+LogEvents:
+  library: "The Raft library whose built-in patterns apply: go.etcd.io/raft or hashicorp/raft."
+  patterns: Regular expressions by the name of an event, which replace the library's patterns.
+
+# Settings. The other settings have the help of their flags.
+settings:
+  system_options: The options of the system, by name; raftcheck list shows them.
+  load: The shape of the load. The workload chooses what is not set.
+Load:
+  keys: How many objects are in use at once.
+  skew: The exponent of Zipf's law that makes some keys hot; more than 1 and at most 10.
+  reads: The share of operations that read, between 0 and 1.
+  value_bytes: The size of the largest value.
+  burst: Multiplies the rate in the last fifth of every burst_every.
+  burst_every: The time between the starts of two bursts.
+  lull: The length of periods in which clients only read.
+  clients: "Which clients change their node after a failure: half, roaming (all) or pinned (none)."
+  readers: "Additional clients that only read: each (a client for each node) or none."
+  parts: Whether the workload mixed has watches and leases (all) or not (basic).
+
+# Plans
+planFile:
+  keep_majority: The default of keep_majority for all steps.
+  steps: &steps The faults and their times. Steps may overlap.
+Step:
+  step: The number of the step. The default is its position.
+  fault: The name of the fault; see raftcheck list.
+  target: The role or the node that the fault affects, such as leader or n3, or a list of targets.
+  at: When the fault is injected, counted from the start of the clients.
+  for: How long the fault lasts.
+  seed: The seed of the fault's random choices.
+  "on": The event that the fault waits for, such as become_leader, or several joined by +.
+  within: How long the fault waits for its event or window.
+  during: The window that the fault waits for, such as catch-up.
+  scenario: The scenario that the step is a part of. Such steps wait for the earlier steps.
+  keep_majority: Whether to skip the fault if it would leave no working majority.
+  params: The parameters of the fault, by name.
+  chosen: Random choices of an earlier run that the fault makes again.
+
+# Suites
+suiteFile:
+  systems: The systems to test. An entry is a name, a file, or a map of settings.
+  workloads: The workloads of the grid. An entry is a name or a map of settings.
+  faults: The sets of faults of the grid. An entry is a value of --faults or a map of settings.
+  seeds: The fixed seeds with which every combination runs.
+  new_seeds: The number of random seeds with which every combination runs.
+  owners: The owners of failures, by a regular expression for the name of a failure or a system.
+  regressions: Regression files to run, or their directories.
+  budget: How long the suite may take. With a search, the default is 1h.
+  search: Whether to search for bugs until the budget ends, or the settings that only the search has.
+  controls: Whether to run the controls, which show that the setup notices planted misbehaviour.
+suiteControls:
+  accept: The controls that the setup may miss.
+suiteEntry:
+  name: The name of the entry in reports.
+
+# Known issues
+knownFile:
+  known: Failures that are known, and do not turn the result red.
+issue:
+  name: The name of the issue in reports.
+  property: Restricts the issue to a promise, given by its term, its description or its checker.
+  workload: Restricts the issue to a workload.
+  system: Restricts the issue to a system.
+  failure: The name that a suite gives to the failure. An issue needs failure or evidence.
+  evidence: A regular expression for the text of findings.
+  until: The last day on which the issue excuses anything, such as 2027-01-31.
+
+# Regression files
+regressionFile:
+  failure: The name of the failure that the file guards against.
+  failure_rate: How often the build with the bug failed, such as 7 of 10.
+  runs: The number of valid runs with which a build passes. By default it follows from failure_rate.
+  steps: *steps
+  repeat: How many times the steps are played in a run.
+  repeat_every: The time between the starts of two repetitions.

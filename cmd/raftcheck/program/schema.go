@@ -1,0 +1,38 @@
+package program
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/schema"
+)
+
+func schemaCmd() *cobra.Command {
+	const example = "raftcheck schema system > system.schema.json"
+	kinds := strings.Join(schema.Kinds(), ", ")
+	return &cobra.Command{
+		Use:   "schema KIND",
+		Short: "Print the JSON Schema of a kind of YAML file, for editors",
+		Long: "Print the JSON Schema with which an editor completes and checks a YAML file.\n" +
+			"KIND is one of " + kinds + ".\n\n" +
+			"Files that raftcheck writes name the published schema in their first line. To work\n" +
+			"offline, save the schema beside the file, and change that line to\n\n" +
+			"  # yaml-language-server: $schema=./system.schema.json",
+		Example:   "  " + example,
+		ValidArgs: schema.Kinds(),
+		Args:      wantArgs(1, example, "schema requires one of "+kinds),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			text, err := schema.Generate(args[0])
+			if !slices.Contains(schema.Kinds(), args[0]) {
+				return exit.Usagef("raftcheck schema --help", "%w", err)
+			}
+			if err == nil {
+				_, err = cmd.OutOrStdout().Write(text)
+			}
+			return err
+		},
+	}
+}

@@ -1,0 +1,20 @@
+package nemesis
+
+import (
+	"reflect"
+	"testing"
+
+	"github.com/raftcheck/raftcheck/internal/document"
+)
+
+func TestSchemaHasAllKeysOfAPlan(t *testing.T) {
+	schema, err := document.Read("../schemas/plan.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for field := range reflect.TypeFor[planFile]().Fields() {
+		if key := field.Tag.Get("json"); !schema.At("properties").At(key).IsMap() {
+			t.Errorf("the schema lacks %s; add it to planFile in cmd/raftcheck/internal/schema", key)
+		}
+	}
+}
