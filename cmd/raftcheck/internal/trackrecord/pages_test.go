@@ -131,7 +131,8 @@ func (s sample) markdown(part, counted string) string {
 // share formats a count with its 95 % interval, which it rounds outwards.
 func share(count, of int) string {
 	low, high := reproduce.ClopperPearson(count, of)
-	return fmt.Sprintf("%d of %d (%.0f–%.0f %%)", count, of, math.Floor(100*low), math.Ceil(100*high))
+	return fmt.Sprintf("%d of %d (%.0f–%.0f %%)", count, of,
+		math.Floor(100*low), math.Ceil(100*high))
 }
 
 // headline returns the figures of the README.
@@ -145,9 +146,9 @@ func headline(bugs []bug, records map[string][]record, samples map[string]sample
 			found++
 		}
 	}
-	text := fmt.Sprintf("- **Real bugs:** %d, each with a command that has shown it. Searches without "+
-		"a hint found %d of %d, over several\n  versions of raftcheck that were improved with these "+
-		"bugs at hand.\n", len(bugs), found, searched)
+	text := fmt.Sprintf("- **Real bugs:** %d, each with a command that has shown it. Searches "+
+		"without a hint found %d of %d, over several\n  versions of raftcheck that were improved "+
+		"with these bugs at hand.\n", len(bugs), found, searched)
 	if s := samples["real"]; s.Of > 0 {
 		text += fmt.Sprintf("  At %s, one run of the command showed %s bugs drawn by lot.\n",
 			s.Commit, share(s.Count, s.Of))
