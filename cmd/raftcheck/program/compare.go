@@ -72,13 +72,13 @@ func compareCmd() *cobra.Command {
 	f.BoolVar(&opts.Search, "search", false, "search NEW for failures, and replay them on both builds")
 	f.StringVar(&opts.Known, "known", "", "with --search, a file of known issues (YAML)")
 	f.StringArrayVar(&opts.Regressions, "regressions", nil,
-		"with --search, a regression file or a directory of them; may be given more than once")
+		"with --search, the `path` of a regression file or a directory; may be given more than once")
 	f.IntVarP(&opts.Pairs, "pairs", "n", 8, "number of plans, each run on both builds; without\n"+
 		"this flag fewer are enough if the answer is clear")
 	f.DurationVar(&opts.Budget, "budget", 0,
 		"time limit for the whole comparison (default: 1h with --search, else no limit)")
 	f.Var((*percent)(&opts.Tolerance), "tolerance", "how much slower NEW may be")
-	f.BoolVar(&opts.JSON, "json", false, "print the comparison as JSON, on stdout; see docs/CI.md")
+	f.BoolVar(&opts.JSON, "json", false, "print the comparison as JSON, on stdout; see docs/NIGHTS.md")
 	f.StringVar(&configFile, "config", "",
 		"a settings file for both (YAML); flags take precedence")
 	settings.Flags(&cfg).VisitAll(func(flag *pflag.Flag) {

@@ -41,7 +41,7 @@ func doctorCmd() *cobra.Command {
 			"that the system gets. Compare the file with the ports, data directories and IDs that\n" +
 			"the nodes use, and print corrected lines. The exit code is that of the short run.",
 		Example: "  raftcheck doctor\n  raftcheck doctor --system store.yaml\n" +
-			"  raftcheck doctor --measure 20 --markdown > nemesis/TIMINGS.md",
+			"  raftcheck doctor --measure 20 --faults disk",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			log := slog.New(slog.DiscardHandler)
 			if opts.Attempts < 0 || opts.Attempts > campaign.MaxRuns {

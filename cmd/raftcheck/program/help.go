@@ -30,13 +30,12 @@ var flagSections = []section{
 	{"System and cluster",
 		"system system-option image binary dockerfile upgrade-to expect-build trust nodes runtime keep"},
 	{"Clients", "workload time-limit rate concurrency load op-timeout"},
-	{"Faults", "faults plan seed fault-interval fault-duration long-fault max-concurrent-faults " +
-		"keep-majority on-events event exact-targets"},
+	{"Faults", "measure faults plan seed fault-interval fault-duration long-fault " +
+		"max-concurrent-faults keep-majority on-events event budget markdown"},
 	{"Promises", "reads consistency waive known recovery-limit availability-limit"},
 	{"Histories of other tools", "model map keyed initial refused explain-import"},
 	{"Search", "scenarios replays"},
 	{"Finding the commit", "bisect-from bisect-build bisect-binary"},
-	{"Measuring faults", "measure budget markdown"},
 	{"Limits", "jobs fail-fast budget-exhausted boot-limit check-limit node-log-limit"},
 	{"Files and output", "config runs-dir out out-plan keep-last json quiet verbose"},
 }

@@ -72,7 +72,7 @@ func initCmd() *cobra.Command {
 	all.DurationVar(&budget, "budget", 0, "time limit for the night (default: 1h)")
 	for _, name := range ofSuite {
 		flag := all.Lookup(name)
-		flag.Usage = "with --suite: " + flag.Usage
+		flag.Usage = "with --suite, " + flag.Usage
 		f.AddFlag(flag)
 	}
 	return cmd

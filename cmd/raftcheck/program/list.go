@@ -200,6 +200,7 @@ func writeFamilies(out io.Writer, faults []nemesis.Fault) {
 
 // writeItems writes the items as a table, grouped by their flags.
 func writeItems(out io.Writer, all []item) error {
+	const namesWidth = 24 // the room that descriptions leave for the names
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	kind := ""
 	for _, it := range all {
@@ -210,7 +211,13 @@ func writeItems(out io.Writer, all []item) error {
 			kind = it.Kind
 			fmt.Fprintf(w, "--%s%s\n", kind, flagOwner(kind))
 		}
-		fmt.Fprintf(w, "  %s\t%s%s\n", it.Name, it.Doc, it.notes())
+		var doc strings.Builder
+		writeWrapped(&doc, strings.Repeat(" ", namesWidth), strings.Fields(it.Doc+it.notes()))
+		name := it.Name
+		for line := range strings.Lines(doc.String()) {
+			fmt.Fprintf(w, "  %s\t%s", name, line[namesWidth:])
+			name = ""
+		}
 	}
 	if kind == "faults" {
 		fmt.Fprint(w, "\nParameters follow a name, as in name:key=value:key=value; the keys are "+

@@ -52,8 +52,7 @@ func replayCmd() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return runReplay(cmd, args, opts) },
 	}
 	f := cmd.Flags()
-	f.IntVarP(&opts.Runs, "runs", "n", 20,
-		"maximum number of runs; a regression file has its own default")
+	f.IntVarP(&opts.Runs, "runs", "n", 20, "maximum number of runs")
 	f.DurationVar(&opts.Search, "search-budget", 5*time.Minute,
 		"time to search for another plan, if this one does not fail again")
 	f.BoolVar(&opts.ExactTargets, "exact-targets", false,
@@ -61,6 +60,8 @@ func replayCmd() *cobra.Command {
 	f.BoolVar(&opts.All, "all", false, "do not end early")
 	buildFlags(f, &opts.Options)
 	savedPlanFlags(f, &opts.Options)
+	describeDefault(f, f.Lookup("runs").DefValue+", or what a regression file says", "runs")
+	describeDefault(f, opts.Search.String()+", or none with -n", "search-budget")
 	mainFlags(cmd, "image binary runs all search-budget exact-targets jobs")
 	return cmd
 }

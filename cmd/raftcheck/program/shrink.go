@@ -46,7 +46,7 @@ func shrinkCmd() *cobra.Command {
 		Short: "Reduce a failure to a few operations and faults",
 		Long: "Reduce the history of a run that broke a promise to the few operations that prove\n" +
 			"it, and write them to a file. raftcheck check finds the same violation in that file.\n\n" +
-			"With --with-plan, also reduce the plan. Parts of it run again and again, repeated in\n" +
+			"--with-plan also reduces the plan. Parts of it run again and again, repeated in\n" +
 			"each run, until a part shows the same failure often; that part then gets fewer and\n" +
 			"shorter faults. The result is written to a file for raftcheck test --plan, with its\n" +
 			"failure rate.\n\n" +

@@ -39,9 +39,9 @@ func (o *testOptions) flags() *pflag.FlagSet {
 	f := pflag.NewFlagSet("test", pflag.ContinueOnError)
 	f.SetNormalizeFunc(settings.Renamed)
 	f.AddFlagSet(settings.Flags(&o.cfg))
+	describeDefault(f, fmt.Sprint(o.cfg.Nodes, ", or what the system's file says"), "nodes")
 	f.StringVar(&o.configFile, "config", "", "a settings file (YAML); flags take precedence")
-	f.StringVar(&o.known, "known", "",
-		"a file of known issues (YAML), which do not make the run fail; see docs/CI.md")
+	f.StringVar(&o.known, "known", "", knownUsage)
 	f.BoolVar(&o.failFast, "fail-fast", false, "end the run at the first anomaly (registers only)")
 	f.StringSliceVar(&o.digests, run.DigestFlag, nil,
 		"run only if the digest of the build, as reports show it, has this prefix")
