@@ -87,6 +87,7 @@ func convertCmd() *cobra.Command {
 	cmd.Flags().StringVar(&to, "to", "", "the format of OUT: jsonl, jsonl.zst, edn or log")
 	runsDirFlag(cmd.Flags(), &runsDir)
 	readingFlags(cmd, &how)
+	hideFlags(cmd.Flags(), "consistency") // nothing is judged
 	return cmd
 }
 
