@@ -1,11 +1,15 @@
 # Each night a suite on a Kubernetes cluster, in four parts that run at once: one indexed job.
 #
-#   raftcheck suite --init --system store.yaml > nightly.yaml    # search: true, budget: 1h
+#   raftcheck init --suite --system store.yaml > nightly.yaml    # search: true, budget: 1h
 #   kubectl create configmap raftcheck --from-file=nightly.yaml --from-file=store.yaml
 #   kubectl apply -f examples/kubernetes.yaml
 #
-# The image holds raftcheck, a shell, and what these files name (FROM debian, COPY raftcheck
-# /usr/bin/). The volume raftcheck is one that several pods can write. Afterwards, wherever it is
+# Build the image from these lines, and add the programs that the two files name:
+#
+#   FROM golang:1.26
+#   RUN go install github.com/raftcheck/raftcheck/cmd/raftcheck@latest
+#
+# Several pods must be able to write to the volume raftcheck. Afterwards, wherever it is
 # mounted, this makes one page, one junit.xml and one exit code of the parts:
 #
 #   raftcheck suite merge /store/part-*
@@ -13,7 +17,7 @@
 # Before a release, run the gate in one such pod:
 #
 #   raftcheck compare /builds/last-good /builds/candidate --system /suite/store.yaml \
-#     --runtime local --store /store/gate --search --budget 1h
+#     --runtime local --runs-dir /store/gate --search --budget 1h
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -40,7 +44,7 @@ spec:
                 - >-
                   exec raftcheck suite /suite/nightly.yaml --runtime local
                   --seed "${JOB##*-}" --shard "$((JOB_COMPLETION_INDEX + 1))/4"
-                  --store "/store/part-$JOB_COMPLETION_INDEX" --keep-last 50
+                  --runs-dir "/store/part-$JOB_COMPLETION_INDEX" --keep-last 50
               env:
                 - name: JOB # its name ends in a number that is another each night, for all parts the same
                   valueFrom:

@@ -349,13 +349,13 @@ func TestNoImportDependsOnTheVersionOfDockerCLI(t *testing.T) {
 func TestTopLevelEntries(t *testing.T) {
 	want := []string{
 		".ci", ".dockerignore", ".github", ".gitignore", ".golangci.yml", "CHANGELOG.md",
-		"CONTRIBUTING.md", "Dockerfile", "LICENSE", "Makefile", "README.md", "cmd",
+		"CONTRIBUTING.md", "Dockerfile", "LICENSE", "Makefile", "README.md", "action.yml", "cmd",
 		"docker-compose.yml", "docs", "examples", "go.mod", "go.sum", "harness", "internal",
 		"linearizability", "nemesis", "node", "schemas",
 		"sources.go", "sources_test.go", "trace", "workloads",
 	}
 	// Files that git ignores, and temporary files of other work.
-	mayBe := []string{".git", "bin", "store"}
+	mayBe := []string{".git", "bin", "dist", "store"}
 	entries, err := os.ReadDir(root(t))
 	if err != nil {
 		t.Fatal(err)
@@ -379,7 +379,7 @@ func TestNoFileContainsMachinePaths(t *testing.T) {
 		}
 		rel := strings.TrimPrefix(name, root(t)+string(filepath.Separator))
 		if d.IsDir() {
-			if rel == ".git" || rel == "bin" || rel == "store" {
+			if rel == ".git" || rel == "bin" || rel == "dist" || rel == "store" {
 				return fs.SkipDir
 			}
 			return nil

@@ -1,7 +1,7 @@
 # A suite on GitLab each night, in four parts that the second job merges, and a release gate for each tag.
 #
 # Write nightly.yaml once, and commit it. It has search: true and budget: 1h.
-#   raftcheck suite --init --system store.yaml > nightly.yaml
+#   raftcheck init --suite --system store.yaml > nightly.yaml
 # The gate expects the last release as bin/last-good, and the new build as bin/candidate. Once you have
 # known issues and regression files, add --known known.yaml --regressions regressions/ to it.
 #
@@ -10,31 +10,36 @@
 # if there are submodules, GIT_SUBMODULE_STRATEGY: recursive.
 stages: [night, morning, release]
 
+.raftcheck:
+  image: golang:1.26
+  before_script:          # name a commit in place of latest, so that all jobs have one version
+    - go install github.com/raftcheck/raftcheck/cmd/raftcheck@latest
+
 raftcheck:
   stage: night
-  image: debian:13
+  extends: .raftcheck
   rules: [{if: $CI_PIPELINE_SOURCE == "schedule"}]
   parallel: 4
   timeout: 80m            # more than the budget; the default is one hour
   cache: {key: raftcheck, paths: [store/suite/suite.json], policy: pull}
   script:
-    - ./raftcheck suite nightly.yaml --keep-last 50
+    - raftcheck suite nightly.yaml --keep-last 50
       --seed $CI_PIPELINE_ID --shard $CI_NODE_INDEX/$CI_NODE_TOTAL
   artifacts: {when: always, paths: [store/]}
 
 raftcheck merge:
   stage: morning
-  image: debian:13
+  extends: .raftcheck
   rules: [{if: $CI_PIPELINE_SOURCE == "schedule", when: always}]
   cache: {key: raftcheck, paths: [store/suite/suite.json], policy: push, when: always}
-  script: ["./raftcheck suite merge store --out store/suite"]
+  script: ["raftcheck suite merge store --out store/suite"]
   artifacts: {when: always, paths: [store/], reports: {junit: store/suite/junit.xml}}
 
 raftcheck gate:
   stage: release
-  image: debian:13
+  extends: .raftcheck
   rules: [{if: $CI_COMMIT_TAG}]
   timeout: 80m
   script:
-    - ./raftcheck compare bin/last-good bin/candidate --system store.yaml --search --budget 1h
+    - raftcheck compare bin/last-good bin/candidate --system store.yaml --search --budget 1h
   artifacts: {when: always, paths: [store/], reports: {junit: store/compare/junit.xml}}

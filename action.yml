@@ -1,0 +1,74 @@
+# docs/CI.md describes this action. Inputs reach the shell only through the environment.
+name: raftcheck
+description: Test a Raft cluster under faults for a night, or decide whether a build may ship.
+
+inputs:
+  suite:
+    description: The suite file of a night. Give either this, or old and new.
+  old:
+    description: For the release gate, the last good build (an executable, an image or a settings file).
+  new:
+    description: For the release gate, the candidate.
+  system:
+    description: For the release gate, the system's file or name.
+  budget:
+    description: The time limit, such as 30m. By default that of the suite, or an hour for the gate.
+  args:
+    description: Further arguments, one on each line and without quotes, such as --known=known.yaml.
+  runs-dir:
+    description: The directory of runs.
+    default: raftcheck-runs # not store, which in the repository of a store may hold its sources
+  name:
+    description: Names the cache and the artifact. Each night in a repository needs its own name.
+    default: ${{ github.job }}
+
+outputs:
+  exit-code:
+    description: The exit code of raftcheck. The step fails unless it is 0.
+    value: ${{ steps.run.outputs.exit-code }}
+
+runs:
+  using: composite
+  steps:
+    - name: Install raftcheck
+      shell: bash
+      env:
+        ACTION_REF: ${{ github.action_ref }}
+      run: exec "$GITHUB_ACTION_PATH/.ci/action" install
+
+    - name: Restore earlier nights
+      if: inputs.suite != ''
+      uses: actions/cache/restore@v5
+      with:
+        path: ${{ inputs.runs-dir }}
+        key: "raftcheck:${{ inputs.name }}:${{ github.run_id }}-${{ github.run_attempt }}"
+        restore-keys: "raftcheck:${{ inputs.name }}:"
+
+    - name: Run raftcheck
+      id: run
+      shell: bash
+      env:
+        INPUT_SUITE: ${{ inputs.suite }}
+        INPUT_OLD: ${{ inputs.old }}
+        INPUT_NEW: ${{ inputs.new }}
+        INPUT_SYSTEM: ${{ inputs.system }}
+        INPUT_BUDGET: ${{ inputs.budget }}
+        INPUT_ARGS: ${{ inputs.args }}
+        INPUT_RUNS_DIR: ${{ inputs.runs-dir }}
+      run: exec "$GITHUB_ACTION_PATH/.ci/action" run
+
+    # actions/cache alone would forget a red night, and with it the plans of its failures.
+    - name: Save this night
+      if: always() && steps.run.outputs.started && inputs.suite != ''
+      uses: actions/cache/save@v5
+      with:
+        path: ${{ inputs.runs-dir }}
+        key: "raftcheck:${{ inputs.name }}:${{ github.run_id }}-${{ github.run_attempt }}"
+
+    # After a mistake in the arguments, the directory may still have the reports of the last night.
+    - name: Publish the reports
+      if: always() && steps.run.outputs.started && steps.run.outputs.exit-code != '254'
+      uses: actions/upload-artifact@v7
+      with:
+        name: raftcheck-${{ inputs.name }}-${{ github.run_attempt }}
+        path: ${{ inputs.runs-dir }}
