@@ -1,6 +1,6 @@
 # What is run before a push, and by the continuous build: `make`.
 #
-# Every target works on a machine with Go and nothing else, except for arm64 and the targets for Docker.
+# `make help` lists the targets, and says which need more than Go.
 
 GO            ?= go
 GOLANGCI      ?= $(shell $(GO) env GOPATH)/bin/golangci-lint
@@ -54,6 +54,11 @@ api: ## fail if a Go program that uses the released module would not compile any
 lint: ## golangci-lint; see .golangci.yml
 	@test -x "$(GOLANGCI)" || { echo "golangci-lint is missing; make tools"; exit 1; }
 	"$(GOLANGCI)" run ./...
+
+.PHONY: lint-ci
+lint-ci: ## actionlint for the workflows, shellcheck for their scripts; needs shellcheck
+	$(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 .github/workflows/*.yml examples/ci/github.yml
+	shellcheck .ci/*
 
 .PHONY: tools
 tools: ## install the linter
@@ -174,7 +179,8 @@ MUTANTS ?= B02 B03 B27 C06 C16
 TRIES   ?= 3
 
 .PHONY: mutants
-mutants: build ## plant each of MUTANTS in the node and show that it is found within TRIES runs
+mutants: build ## the clean node must be valid, and each of MUTANTS, a sample, be found within TRIES runs
+	bin/raftcheck test --quiet
 	@missed=; for name in $(MUTANTS); do found=; \
 		image=$$(bin/raftcheck mutants build $$name) || exit 1; \
 		for try in $$(seq $(TRIES)); do \
@@ -250,7 +256,7 @@ cores: build ## SEEDS runs with each bug of CORES, whose proofs are held against
 		image=$$(bin/raftcheck mutants build --runtime local $$name) || exit 1; \
 		for seed in $$(seq $(SEEDS)); do echo "$$image $$seed"; done; \
 	done | xargs -P 6 -L 1 sh -c 'bin/raftcheck test --quiet --runtime local --image $$0 --seed $$1 --nodes 3 \
-		--time-limit 8s --faults partition-leader,pause --store store/cores >/dev/null; test $$? -le 2'
+		--time-limit 8s --faults partition-leader,pause --runs-dir store/cores >/dev/null; test $$? -le 2'
 	RAFTCHECK_CORES=$(CURDIR)/store/cores $(GO) test -v -timeout 0 -run TestCoresOfRuns ./cmd/raftcheck/program
 
 .PHONY: hunt

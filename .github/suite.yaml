@@ -6,3 +6,4 @@ faults:
   - {name: two at once, faults: [network, process], max_concurrent_faults: 2, time_limit: 1m}
 new_seeds: 2
 time_limit: 30s
+search: true

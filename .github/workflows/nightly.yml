@@ -1,4 +1,4 @@
-# What takes longer than a push may: fuzzing, the planted bugs, and a suite on new seeds.
+# What takes longer than a push may: fuzzing, planted bugs, a night of our own node, and real stores.
 name: nightly
 
 on:
@@ -38,7 +38,7 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - name: every planted bug must be found
+      - name: the clean node must be valid, and five planted bugs must be found
         run: make mutants
       - name: keep the runs
         if: always()
@@ -46,6 +46,19 @@ jobs:
         with:
           name: mutants
           path: store/
+
+  mutation-tests:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - name: the checker's tests must find the mistakes planted in the checker
+        run: make judge-mutants
+      - name: each planted bug that names a seed or a test of the node must fail it
+        run: go test -timeout 0 ./node/mutants -all
 
   suite:
     runs-on: ubuntu-latest
@@ -59,19 +72,15 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - run: make build
-      - name: our own node must keep its promises on any seed
-        env:
-          BUDGET: ${{ inputs.budget || '1h' }}
-        run: >-
-          exec bin/raftcheck suite .github/suite.yaml --budget "$BUDGET"
-          --seed ${{ github.run_id }} --shard ${{ matrix.part }}/4
-      - name: keep the runs, and the page over them
-        if: always()
-        uses: actions/upload-artifact@v7
+      - name: our own node must keep its promises in the grid and in a search
+        uses: ./
         with:
-          name: suite-${{ matrix.part }}
-          path: store/
+          suite: .github/suite.yaml
+          budget: ${{ inputs.budget || '1h' }}
+          name: part-${{ matrix.part }}
+          args: |
+            --seed=${{ github.run_id }}
+            --shard=${{ matrix.part }}/4
 
   systems:
     runs-on: ubuntu-latest
@@ -95,7 +104,7 @@ jobs:
             --faults all --time-limit 2m
           bin/raftcheck test --system hashicorp --binary bin/hashicorp-1.7.3 --nodes 3
           bin/raftcheck test --system examples/etcd-json.yaml --nodes 3
-      - name: bugs of real stores must be found again
+      - name: three bugs of etcd must be found again
         run: make track-record BUGS='14685|18089|18667' RUNS=1
       - name: stores that the distribution packages must keep their promises
         run: |

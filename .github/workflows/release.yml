@@ -31,7 +31,7 @@ jobs:
           TOKEN: ${{ secrets.GITHUB_TOKEN }}
         run: |
           REGISTRY=$(echo "$REGISTRY" | tr '[:upper:]' '[:lower:]')
-          echo "$TOKEN" | docker login ghcr.io -u "${{ github.actor }}" --password-stdin
+          echo "$TOKEN" | docker login ghcr.io -u "$GITHUB_ACTOR" --password-stdin
           make release-images REGISTRY="$REGISTRY"
           docker push "${REGISTRY}raftcheck-node:$GITHUB_REF_NAME"
           docker push "${REGISTRY}raftcheck:$GITHUB_REF_NAME"
@@ -51,7 +51,7 @@ jobs:
           GH_TOKEN: ${{ github.token }}
         run: |
           gh release download "$GITHUB_REF_NAME" --pattern '*-darwin-arm64.tar.gz'
-          tar -xzf raftcheck-*-darwin-arm64.tar.gz
+          tar -xzf raftcheck-*-darwin-arm64.tar.gz --strip-components=1 -C "$RUNNER_TEMP"
           code=0
-          raftcheck-*/raftcheck check cmd/raftcheck/program/testdata/first-format || code=$?
+          "$RUNNER_TEMP/raftcheck" check cmd/raftcheck/program/testdata/first-format || code=$?
           [ "$code" = 1 ]

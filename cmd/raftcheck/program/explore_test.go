@@ -15,10 +15,15 @@ func TestExploreLeavesOutFaultsThatCannotWork(t *testing.T) {
 	}
 	t.Parallel()
 	leftOut := regexp.MustCompile("(?m)^left out.*clock-leap")
+	gaveUp := regexp.MustCompile("(?s)searching for .*ended while it booted")
 	for faults, want := range map[string]bool{"clock": true, "clock-leap": false} {
-		out, _ := exec.CommandContext(t.Context(), testProgram(t, "raftcheck"), "explore", "--runtime",
+		cmd := exec.CommandContext(t.Context(), testProgram(t, "raftcheck"), "explore", "--runtime",
 			"local", "--binary", "/bin/false", "--faults", faults, "--budget", "10m", "--store",
-			t.TempDir()).CombinedOutput() // it soon gives up, since no node starts
+			t.TempDir())
+		out, err := cmd.CombinedOutput()
+		if cmd.ProcessState.ExitCode() != 255 || !gaveUp.Match(out) {
+			t.Errorf("--faults %s: got %v, want a search in which no node starts:\n%s", faults, err, out)
+		}
 		if got := leftOut.Match(out); got != want {
 			t.Errorf("--faults %s: left out clock-leap: %v, want %v:\n%s", faults, got, want, out)
 		}
