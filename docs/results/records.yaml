@@ -88,7 +88,8 @@
       count: 0
       of: 7
       note: >-
-        on a busy machine; one INVALID run, a stale read at an observer after a power failure, was not examined
+        on a busy machine; one INVALID run is a bug of ZooKeeper. After two changes of the leader both observers lacked
+        an acknowledged write, and ZooKeeper itself logged on these two nodes that "digests are not matching"
 
 - block: setups
   head: [what was counted, result]
