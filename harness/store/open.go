@@ -13,7 +13,7 @@ import (
 )
 
 // Open opens a saved run. The reference is the path of a run directory, of an archive that
-// [Run.Pack] wrote, or of a history file; "latest"; or the name of a run in the directory of runs, or
+// [Run.Pack] wrote, or of a history file; "latest"; or the name of a run in the runs directory, or
 // a unique prefix of it. A history.jsonl in a run directory stands for that run. The caller closes
 // the run.
 func Open(store, ref string) (*Run, error) {

@@ -91,7 +91,7 @@ func sanitizeName(s string) string {
 	return s
 }
 
-// Create creates the directory of a new run, and the directory of runs if needed. It also creates the
+// Create creates the directory of a new run, and its parent if needed. It also creates the
 // folder for the nodes' logs, so that a run that could not be saved never starts. The name is id,
 // with a number appended if that name is taken. The caller closes the run.
 func Create(store, id string) (*Run, error) {
