@@ -50,6 +50,8 @@ func TestMain(m *testing.M) {
 		err = unix.Exec("/bin/sh", []string{"sh", "-c", forkingScript}, os.Environ())
 	case "syncing":
 		err = unix.Exec("/bin/sh", []string{"sh", "-c", syncingScript}, os.Environ())
+	case "large":
+		err = unix.Exec("/bin/sh", []string{"sh", "-c", largeScript}, os.Environ())
 	case "forker":
 		err = runForker()
 	default:
@@ -363,6 +365,36 @@ func TestStoppedProcessStaysStopped(t *testing.T) {
 		}
 		if n, err := c.Signal(t.Context(), "cont"); err != nil || n.State != wire.Running {
 			t.Fatalf("continue: got %+v, %v", n, err)
+		}
+	}
+}
+
+// largeScript has so much memory that it spends much of its time in fork.
+const largeScript = `memory=x; while [ ${#memory} -lt 4000000 ]; do memory=$memory$memory; done
+sleep 3600 &
+while :; do sleep 3600 & kill -9 $!; wait $!; done 2>/dev/null`
+
+// A process that gets SIGSTOP in the middle of a fork completes the fork before it stops.
+func TestChildOfAForkInProgressIsStopped(t *testing.T) {
+	c, _ := podWithPID(t, "large")
+	until(t, "the loop of forks", func() (bool, error) {
+		n, err := c.State(t.Context())
+		return len(n.Processes) > 1 && n.Processes[0].Name == "sh", err
+	})
+	for range 50 {
+		n, err := c.Signal(t.Context(), "stop")
+		if err != nil {
+			t.Fatal(err)
+		}
+		until(t, "the parent has left the kernel", func() (bool, error) {
+			n, err = c.State(t.Context())
+			return len(n.Processes) > 0 && n.Processes[0].State == "T", err
+		})
+		if n.State != wire.Stopped {
+			t.Fatalf("after the stop: got %+v", n)
+		}
+		if _, err := c.Signal(t.Context(), "cont"); err != nil {
+			t.Fatal(err)
 		}
 	}
 }

@@ -138,13 +138,21 @@ func (p *processes) send(
 	if err != nil {
 		return false, err
 	}
+	each := sig
+	// A process that is in fork completes it before it stops, and its child is not yet in /proc. The
+	// kernel passes a signal on to that child only if the signal is for many processes. For process
+	// 1, the PID -1 means all other processes of its pod, parents first.
+	if len(sent) == 0 && p.Self == 1 && (sig == unix.SIGSTOP || sig == unix.SIGCONT) &&
+		unix.Kill(-1, sig) == nil {
+		each = 0 // only finds the processes that the agent may not signal
+	}
 	for _, st := range alive {
 		key := st.Key()
 		if _, got := sent[key]; got {
 			continue
 		}
 		some = true
-		if sig == unix.SIGSTOP && slices.ContainsFunc(alive, func(other proc.Stat) bool {
+		if each == unix.SIGSTOP && slices.ContainsFunc(alive, func(other proc.Stat) bool {
 			if other.PID != st.Parent {
 				return false
 			}
@@ -153,7 +161,7 @@ func (p *processes) send(
 		}) {
 			continue
 		}
-		if err := unix.Kill(st.PID, sig); err != nil && !proc.Gone(err) {
+		if err := unix.Kill(st.PID, each); err != nil && !proc.Gone(err) {
 			return some, wire.Errorf(wire.Unable, "send %s to process %d (%s): %v",
 				unix.SignalName(sig), st.PID, st.Name, err)
 		}
