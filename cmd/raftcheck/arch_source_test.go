@@ -60,13 +60,15 @@ func parse(t *testing.T, p pkg) source {
 	return s
 }
 
+// parsed holds the result of [sources], which is slow. Its tests are not parallel.
+var parsed []source
+
 func sources(t *testing.T) []source {
 	t.Helper()
-	var all []source
-	for _, p := range allPackages(t) {
-		all = append(all, parse(t, p))
+	for _, p := range allPackages(t)[len(parsed):] {
+		parsed = append(parsed, parse(t, p))
 	}
-	return all
+	return parsed
 }
 
 func (s source) at(n ast.Node) string {

@@ -19,7 +19,7 @@ import (
 // virtualRaftcheck returns the words that start raftcheck in virtual time.
 func virtualRaftcheck(t *testing.T) []string {
 	t.Helper()
-	return []string{"env", clockVariable + "=" + filepath.Join(t.TempDir(), "clock"), "raftcheck"}
+	return slices.Concat([]string{"env"}, virtualEnv(t.TempDir()), []string{"raftcheck"})
 }
 
 func TestCorrectStorePassesTheTest(t *testing.T) {

@@ -79,7 +79,7 @@ func TestScripts(t *testing.T) {
 		Dir: "testdata/script",
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("FIRST", first)
-			env.Setenv(clockVariable, filepath.Join(env.WorkDir, ".tmp", "clock"))
+			env.Vars = append(env.Vars, virtualEnv(filepath.Join(env.WorkDir, ".tmp"))...)
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){

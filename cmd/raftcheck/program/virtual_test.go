@@ -28,12 +28,22 @@ const (
 	interruptVariable = "VIRTUAL_INTERRUPT"
 )
 
+// virtualEnv returns the variables of a raftcheck in virtual time, whose clock is in dir.
+func virtualEnv(dir string) []string {
+	return []string{
+		clockVariable + "=" + filepath.Join(dir, "clock"),
+		// Tests start hundreds of short commands. Each would collect its small heap many times, and
+		// testcontainers-go would read all processes of the machine before main begins.
+		"GOGC=400", "HOST_PROC=" + filepath.Join(dir, "no-proc"),
+	}
+}
+
 // virtualCommand returns a command that runs raftcheck in dir, in virtual time. It begins after the
 // last such command in dir has ended.
 func virtualCommand(t *testing.T, dir string, args ...string) *exec.Cmd {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "raftcheck", args...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), clockVariable+"="+filepath.Join(dir, "clock"))
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), virtualEnv(dir)...)
 	return cmd
 }
 

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -82,23 +84,32 @@ func (e *Engine) left(ctx context.Context, run string) ([]string, error) {
 	return names, err
 }
 
-// TestRuntime passes all streams through the engine, as a remote engine requires.
+// TestRuntime passes all streams through the engine, as a remote engine requires. It leaves to
+// [TestSharingRuntime] the tests of what an agent does to a running node's network or disk, since
+// agents are reached in the same way in both.
 func TestRuntime(t *testing.T) {
 	testConformance(t, func(e *Engine) (*Runtime, string) {
 		image := testImage(t, e)
 		return testRuntime(t, e, image), image
-	})
+	}, "CutData", "CutClients", "Reset", "Shape", "MessageFaults", "DiskErrors", "DamagedDisk",
+		"StalledDisk")
 }
 
-// testConformance runs the suite of all runtimes. open returns a runtime and the nodes' image.
-func testConformance(t *testing.T, open func(*Engine) (*Runtime, string)) {
+// testConformance runs the suite of all runtimes, except the tests in skip. open returns a runtime
+// and the nodes' image.
+func testConformance(t *testing.T, open func(*Engine) (*Runtime, string), skip ...string) {
 	if !allOfDocker() { // the whole suite measures times, and runs alone
 		t.Parallel()
 	}
 	e := testEngine(t)
 	rt, image := open(e)
 	clustertest.Run(t, clustertest.Config{
-		New:   func(*testing.T) cluster.Runtime { return rt },
+		New: func(t *testing.T) cluster.Runtime {
+			if slices.Contains(skip, strings.Split(t.Name(), "/")[1]) {
+				t.Skip("TestSharingRuntime runs it")
+			}
+			return rt
+		},
 		Image: image,
 		Next:  testImageAs(t, e, "nextnode"),
 		Left:  e.left,

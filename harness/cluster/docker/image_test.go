@@ -2,6 +2,7 @@ package docker
 
 import (
 	"bytes"
+	"debug/elf"
 	"fmt"
 	"os"
 	"os/exec"
@@ -125,18 +126,23 @@ func TestCheckBinary(t *testing.T) {
 	dir := t.TempDir()
 	src := filepath.Join(dir, "main.go")
 	must(t, os.WriteFile(src, []byte("package main\nfunc main() {}\n"), 0o644))
-	compile := func(name string, env ...string) string {
+	// Only the linker's flags differ, since other settings would compile Go's runtime again.
+	link := func(name, flags string) string {
 		out := filepath.Join(dir, name)
-		cmd := exec.CommandContext(t.Context(), "go", "build", "-o", out, src)
-		cmd.Env = append(os.Environ(), append(env, "GOOS=linux")...)
+		cmd := exec.CommandContext(t.Context(), "go", "build", "-ldflags="+flags, "-o", out, src)
+		cmd.Env = append(os.Environ(), "GOOS=linux", "GOARCH=amd64")
 		if text, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, text)
 		}
 		return out
 	}
-	static := compile("static", "CGO_ENABLED=0", "GOARCH=amd64")
-	other := compile("other", "CGO_ENABLED=0", "GOARCH=arm64")
-	pie := compile("pie", "CGO_ENABLED=0", "GOARCH=amd64", "GOFLAGS=-buildmode=pie")
+	static, pie := link("static", "-w"), link("pie", "-w -buildmode=pie")
+	program, err := os.ReadFile(static)
+	must(t, err)
+	const machineOffset = 18 // of e_machine in an ELF header
+	program[machineOffset] = byte(elf.EM_AARCH64)
+	other := filepath.Join(dir, "other")
+	must(t, os.WriteFile(other, program, 0o755))
 	e := &Engine{Arch: "amd64"}
 	for _, c := range []struct{ name, path, why string }{
 		{"a static program", static, ""},

@@ -97,6 +97,7 @@ func seen(t *testing.T, starts int, log func() string) []string {
 }
 
 func TestContainersAreAsComposeStartsThem(t *testing.T) {
+	t.Parallel()
 	e, ctx, dir, logs := testEngine(t), t.Context(), t.TempDir(), t.TempDir()
 	oracle, name := composeIn(t, dir), "oracle"+strings.ToLower(rand.Text()[:8])
 	writeProject(t, dir, name)

@@ -21,6 +21,7 @@ func TestKindsOfPrograms(t *testing.T) {
 			t.Fatal(err)
 		}
 		cmd := exec.CommandContext(t.Context(), "go", "build", "-o", filepath.Join(dir, name), file)
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=1")
 		if name == "pure" {
 			cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux")
 		} else if _, err := exec.LookPath("gcc"); err != nil {
