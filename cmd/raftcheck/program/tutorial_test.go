@@ -46,11 +46,12 @@ func tutorialSteps() []tutorialStep {
 		{" serve", "--listen 127.0.0.1:0", ok, `raftnode-compose`},
 		{" replay ", "-n 6", red, `runs broke a promise`},
 		{"--binary bin/fixed", "--jobs 1", red, `(?m)^not fixed`},
-		{"--keep-as", "", ok, `regressions/stale-read.yaml`},
+		{"--keep-as", "--budget 3m", ok, `regressions/stale-read.yaml`},
 		{"replay regressions", "--jobs 1 -n 20", red, `is back`},
-		{"suite --init", "", ok, ``},
+		{"init --suite", "", ok, ``},
 		{" controls ", "", notRed, `lost-write`},
-		{"suite nightly.yaml", "--budget 30s", notRed, `nightly.yaml`},
+		{"suite nightly.yaml", "--budget 45s --fail-fast", []int{exit.Invalid, exit.Unknown},
+			`regressions/stale-read.yaml run 1`},
 	}
 }
 
