@@ -38,6 +38,7 @@ type search struct {
 	noShrinking bool
 
 	began, lastStatus time.Time
+	printedRuns       int // the number of runs in the last status
 	// refused are the options of the system with which nodes did not start, and which were reported.
 	refused []string
 }
@@ -231,7 +232,7 @@ func (x *search) addRow(group string, row report.SuiteRun, keep bool) {
 	x.night.summary.Runs = append(x.night.summary.Runs, row)
 }
 
-// printStatus prints the progress of the search.
+// printStatus prints the progress of the search, if a run has ended since the last call.
 func (x *search) printStatus() {
 	x.lastStatus = time.Now()
 	runs := 0
@@ -241,12 +242,23 @@ func (x *search) printStatus() {
 	for _, f := range x.Failures {
 		runs += f.Tried
 	}
-	tried, hit := x.Scenarios.Covered()
-	fmt.Fprintf(x.night.env.Stderr, "%s, %.1f a minute; %d situations, %d pairs of event and "+
-		"fault, %d of point and fault; %d scenarios, %d hit; %s of failure\n",
-		terminal.Count(runs, "run"),
-		float64(runs)/time.Since(x.began).Minutes(), len(x.Situations), x.EventCoverage.Covered(),
-		x.Points.Covered(), tried, hit, terminal.Count(len(x.Failures), "kind"))
+	if runs == x.printedRuns {
+		return
+	}
+	x.printedRuns = runs
+	status := fmt.Sprintf("%s, %.1f a minute; %s of failure; reached %s of the cluster",
+		terminal.Count(runs, "run"), float64(runs)/time.Since(x.began).Minutes(),
+		terminal.Count(len(x.Failures), "kind"), terminal.Count(len(x.Situations), "situation"))
+	if n := x.EventCoverage.Covered(); n > 0 {
+		status += ", " + terminal.Count(n, "pair") + " of event and fault"
+	}
+	if n := x.Points.Covered(); n > 0 {
+		status += ", " + terminal.Count(n, "pair") + " of point and fault"
+	}
+	if tried, hit := x.Scenarios.Covered(); tried > 0 {
+		status += fmt.Sprintf("; %s, %d hit", terminal.Count(tried, "scenario"), hit)
+	}
+	fmt.Fprintln(x.night.env.Stderr, status)
 }
 
 // markLatest makes "latest" point to a run that was shrunk or shows a failure, or else to any

@@ -55,6 +55,7 @@ type testedSum struct {
 	events        map[string]int // by kind
 	watched       map[string]int // the runs that could show each kind
 	relaxed       map[string]int // the runs with each relaxed promise, by its description
+	searched      int            // the runs that a search drew
 	traced        bool
 	sharded       bool
 }
@@ -68,6 +69,9 @@ func (s *Suite) sumTested(system string) *testedSum {
 			continue
 		}
 		sum.made++
+		if r.Search {
+			sum.searched++
+		}
 		if r.Tested != nil && r.Outcome != render.RunUnknown && r.Outcome != render.RunFailed {
 			sum.add(r.Tested)
 		}
@@ -140,16 +144,30 @@ type eventKind struct {
 	unseen        string // if they would not
 }
 
+// toGet says how a night gets a fault. key is what the fault needs in a system file, or "". A
+// search draws its faults, so it may only have lacked the time.
+func (t *testedSum) toGet(fault, key string) string {
+	advice := "have " + fault + " among the faults"
+	if t.searched > 0 {
+		advice = fmt.Sprintf("the search made %d %s: raise the budget, and do not leave out %s",
+			t.searched, render.Plural(t.searched, "run"), fault)
+	}
+	if key != "" {
+		advice += " (possible if the system file has " + key + ")"
+	}
+	return advice
+}
+
 // kinds returns the kinds of event, with the advice that fits these runs.
 func (t *testedSum) kinds() []eventKind {
-	const moreSnapshots = "make the store take snapshots and cut its log sooner (options or quick " +
-		"in the system file), and have kill among the faults"
+	moreSnapshots := "make the store take snapshots and cut its log sooner, with its own settings; " +
+		t.toGet("kill", "")
 	power := eventKind{key: runreport.LossyPowerFailures, noun: "power failure",
 		rest: " that dropped unsynced bytes", never: "the power never failed",
-		advice: "add disk-power to faults, which needs node.data in the system file"}
+		advice: t.toGet("disk-power", "node.data")}
 	if t.events[runreport.PowerFailures] > 0 {
 		power.never = "no power failure dropped unsynced bytes"
-		power.advice = "check that the store writes below node.data, and add disk-torn to faults"
+		power.advice = "check that the store writes below node.data; " + t.toGet("disk-torn", "")
 	}
 	snapshots := eventKind{key: runreport.Snapshots, noun: "snapshot", rest: " received",
 		never: "no node ever received a snapshot", advice: moreSnapshots,
@@ -166,13 +184,13 @@ func (t *testedSum) kinds() []eventKind {
 	return []eventKind{
 		{key: runreport.Successes, noun: "successful operation", rest: " checked"},
 		{key: runreport.Elections, noun: "election",
-			never: "no new leader was seen", advice: "add partition-leader to faults",
+			never: "no new leader was seen", advice: t.toGet("partition-leader", ""),
 			unseen: elections},
 		{key: runreport.Restarts, noun: "restart",
-			never: "no node was seen to restart", advice: "add kill to faults"},
+			never: "no node was seen to restart", advice: t.toGet("kill", "")},
 		power, snapshots,
 		{key: runreport.MemberChanges, noun: "change", rest: " of members",
 			never:  "no fault changed the members",
-			advice: "add membership to faults, which needs members in the system file"},
+			advice: t.toGet("membership", "members")},
 	}
 }

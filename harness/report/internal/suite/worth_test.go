@@ -25,6 +25,9 @@ func TestANightSaysWhatItIsWorth(t *testing.T) {
 	none, one, old := snapshots("a", valid, 0), snapshots("a", valid, 1), countedRow("a", valid, nil)
 	blind := countedRow("a", valid, map[string]int{"power_failures": 1, "lossy_power_failures": 0})
 	blind.Tested.Reads, blind.Tested.Waived = "eventual", []string{"conduct"}
+	drawn := countedRow("a", valid, map[string]int{"lossy_power_failures": 0})
+	listed := drawn
+	drawn.Search = true
 	for _, c := range []struct {
 		name      string
 		runs      []SuiteRun
@@ -33,6 +36,8 @@ func TestANightSaysWhatItIsWorth(t *testing.T) {
 		{"counts add up", []SuiteRun{none, one},
 			"10 successful operations checked, 1 snapshot received", "never happened"},
 		{"never", []SuiteRun{none}, "no node ever received a snapshot; make", "whether a node"},
+		{"a search needs time", []SuiteRun{drawn}, "made 1 run: raise the budget", "among the faults"},
+		{"a list needs the fault", []SuiteRun{listed}, "disk-power among the faults", "the search"},
 		{"unseen is not never", []SuiteRun{blind}, "events.patterns.installing", "no node ever"},
 		{"harmless power failures", []SuiteRun{blind}, "writes below node.data", "never failed"},
 		{"old rows claim nothing", []SuiteRun{old}, "1 valid", "happened"},
