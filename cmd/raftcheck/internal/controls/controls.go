@@ -66,7 +66,7 @@ func Run(
 	if err != nil {
 		return nil, setup.Places.Locate(err)
 	}
-	r := &runner{env: env, setup: setup, user: user, out: opts.Out,
+	r := &runner{env: env, setup: setup, user: user, out: opts.Out, total: len(names),
 		store:    filepath.Join(setup.Config.Store, "controls"),
 		campaign: campaign.Options{Jobs: opts.Jobs}.Campaign(user.Config.Nodes, opts.Until)}
 	r.campaign.Progress, r.campaign.Patience, r.campaign.InOrder = env.Stderr, 0, false
@@ -88,14 +88,15 @@ func Run(
 
 // runner makes the runs of controls. Only the goroutine of the campaign uses it.
 type runner struct {
-	env        run.Env
-	setup      Setup
-	user       run.Spec
-	store, out string
-	campaign   campaign.Campaign
-	common     provision.Common
-	waiting    []*series
-	trouble    error // the first error
+	env             run.Env
+	setup           Setup
+	user            run.Spec
+	store, out      string
+	campaign        campaign.Campaign
+	common          provision.Common
+	waiting         []*series
+	finished, total int   // controls
+	trouble         error // the first error
 }
 
 // series is the runs of one control.
@@ -174,7 +175,12 @@ func (r *runner) finish(s *series, o outcome) {
 		}
 	}
 	s.row.Result, s.row.Text, s.row.Advice, s.row.Ran = o.result, o.text, o.advice, time.Now()
-	fmt.Fprintf(r.env.Stderr, "control %s: %s\n", s.name, o.result)
+	r.finished++
+	status := fmt.Sprintf("control %s: %s (%d of %d)", s.name, o.result, r.finished, r.total)
+	if o.result != report.ControlNoticed {
+		status += ": " + strings.TrimSuffix(o.text+"; "+o.advice, "; ")
+	}
+	fmt.Fprintln(r.env.Stderr, report.Printable(status))
 	for i, t := range s.trials {
 		if i != deciding {
 			campaign.RemoveRun(t.res)

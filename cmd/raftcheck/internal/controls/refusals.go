@@ -22,15 +22,19 @@ var (
 	refusing = regexp.MustCompile(`(?i)\bnot?.?(the )?leader|refus|reject|read.?only`)
 )
 
+// ReadsLikeRefusal reports whether an answer seems to say that its request had no effect. Only the
+// store's maintainer knows whether that is so.
+func ReadsLikeRefusal(answer string) bool {
+	return !inDoubt.MatchString(answer) && refusing.MatchString(answer)
+}
+
 // refusedButDone counts the planted refusals only if a real refusal would count as a failure too.
 func (r *opsRun) refusedButDone(context.Context) evidence {
 	cfg := r.user.Config
 	cfg.System = r.setup.Config.System
 	rules := plant.RefusalRulesOf(cfg)
 	failed, unknown := r.errorsOfWrites()
-	refusal := slices.IndexFunc(unknown, func(text string) bool {
-		return !inDoubt.MatchString(text) && refusing.MatchString(text)
-	})
+	refusal := slices.IndexFunc(unknown, ReadsLikeRefusal)
 	const cure = `: map the answers that prove that nothing happened to "is: fail"`
 	o := outcome{result: report.ControlMissed}
 	switch {
