@@ -134,14 +134,18 @@ func trySystem(
 	trial.WriteRequests(out)
 	if trial.Report == nil {
 		trial.WriteNodes(out)
+		trial.WriteAdvice(out)
 		return ended(trial.Result)
 	}
 	fmt.Fprintln(out)
-	if err := summaryOf(c, system).writeText(out); err != nil {
+	summary := summaryOf(c, system)
+	summary.details = "raftcheck list --system " + shell.Quote(opts.cfg.System)
+	if err := summary.writeText(out); err != nil {
 		return err
 	}
 	trial.WritePromises(out)
 	wrong := trial.WriteNodes(out)
+	trial.WriteAdvice(out)
 	fmt.Fprintf(out, "\nthe short run was %s: raftcheck show %s\n", report.Word(trial.Verdict),
 		shell.Quote(trial.Dir))
 	if wrong {

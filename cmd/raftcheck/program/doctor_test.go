@@ -42,7 +42,7 @@ func TestDoctorShowsTheRequestsOfASystem(t *testing.T) {
 			`  means    ok, by the rule at .*store.yaml:\d+`,
 		`request  POST /v1/put\?token=\[secret\]`,
 		`n1, calls itself n1\n    listens  7000, .*\n    wrote    /data: `,
-		`\nfaults that it does not support\n`, `\npromises that were checked\n`,
+		`more would need: raftcheck list --system `, `\npromises that were checked\n`,
 	} {
 		if !regexp.MustCompile(want).Match(out) {
 			t.Errorf("the output does not match %q:\n%s", want, out)

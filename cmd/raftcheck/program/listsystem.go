@@ -34,6 +34,8 @@ type systemSummary struct {
 
 	isFile   bool // a file describes the system, so Go's interfaces are of no use to the reader
 	lacksCAS bool
+	// details, if set, is a command that the text names in place of all that is not supported.
+	details string
 }
 
 // support says whether a system supports a workload or a fault.
@@ -104,8 +106,9 @@ func (s *systemSummary) writeText(out io.Writer) error {
 			return err
 		}
 	}
-	writeSupport(&text, "workloads", s.Workloads)
-	writeSupport(&text, "faults", s.Faults)
+	s.writeSupport(&text, "workloads", s.Workloads)
+	s.writeSupport(&text, "faults", slices.DeleteFunc(slices.Clone(s.Faults),
+		func(f support) bool { return slices.Contains(s.LeftOut, f.Name) }))
 	if len(s.LeftOut) > 0 {
 		text.WriteString("\nfaults that runs leave out unless you name them\n")
 		writeWrapped(&text, "  ", s.LeftOut)
@@ -146,24 +149,28 @@ func writeInterfaces(out io.Writer, all []catalog.Capability) error {
 }
 
 // writeSupport lists the supported names, and then the other names grouped by what they need.
-func writeSupport(out io.Writer, kind string, all []support) {
+func (s *systemSummary) writeSupport(out io.Writer, kind string, all []support) {
 	var supported, reasons []string
 	lacking := map[string][]string{} // by reason, the names
-	for _, s := range all {
-		if s.Supported {
-			supported = append(supported, s.Name)
+	for _, item := range all {
+		if item.Supported {
+			supported = append(supported, item.Name)
 			continue
 		}
-		reason := s.Reason
+		reason := item.Reason
 		if at := strings.Index(reason, " needs "); at >= 0 { // the name comes before that
 			reason = reason[at+1:]
 		}
-		if lacking[reason] = append(lacking[reason], s.Name); len(lacking[reason]) == 1 {
+		if lacking[reason] = append(lacking[reason], item.Name); len(lacking[reason]) == 1 {
 			reasons = append(reasons, reason)
 		}
 	}
 	fmt.Fprintf(out, "\n%s\n", kind)
 	writeWrapped(out, "  ", supported)
+	if len(reasons) > 0 && s.details != "" {
+		fmt.Fprintf(out, "  for what %d more would need: %s\n", len(all)-len(supported), s.details)
+		return
+	}
 	if len(reasons) > 0 {
 		fmt.Fprintf(out, "\n%s that it does not support\n", kind)
 	}

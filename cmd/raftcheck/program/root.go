@@ -167,6 +167,9 @@ func noSuchCommand(cmd *cobra.Command, args []string) error {
 	if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
 		advice = "did you mean " + strings.Join(near, " or ") + "?"
 	}
+	if cmd.Flags().Lookup(args[0]) != nil {
+		advice = "did you mean --" + args[0] + "?"
+	}
 	return exit.Usagef(advice, "unknown command %q", args[0])
 }
 

@@ -29,7 +29,7 @@ func Examine(ctx context.Context, w io.Writer, log *slog.Logger) error {
 	onLocal := printFindings(w, localFindings(ctx, log))
 	switch {
 	case onDocker && onLocal:
-		return nil
+		fmt.Fprintln(w, "\nruns are possible on docker and local")
 	case onDocker:
 		fmt.Fprintln(w, "\nruns are possible on docker")
 	case onLocal:
@@ -37,6 +37,7 @@ func Examine(ctx context.Context, w io.Writer, log *slog.Logger) error {
 	default:
 		return errors.New("no run is possible here; see the lines marked no")
 	}
+	fmt.Fprintln(w, "next, describe your store: raftcheck init docker-compose.yml > store.yaml")
 	return nil
 }
 

@@ -45,6 +45,8 @@ type Trial struct {
 	statuses map[string]string
 	// samples has, by operation, the latest exchange for each way in which an answer was understood.
 	samples map[string]map[understanding]exchange.Exchange
+	// advice is the latest result of [adviceOn] that was not empty.
+	advice string
 }
 
 // understanding is how an answer was understood.
@@ -103,6 +105,7 @@ func (t *Trial) observe(e exchange.Exchange) {
 	if e.Operation == "status" && e.Meaning == "ok" {
 		t.statuses[e.Node] = e.Answer
 	}
+	t.advice = cmp.Or(adviceOn(e), t.advice)
 	if t.samples[e.Operation] == nil {
 		t.samples[e.Operation] = map[understanding]exchange.Exchange{}
 	}

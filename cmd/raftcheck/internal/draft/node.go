@@ -82,7 +82,7 @@ func guessData(s *service) guess {
 		b.add(quote(dir), 4, "the setting "+set.key+" points there")
 	}
 	for _, d := range s.Directories {
-		const reason = "a volume is mounted there, though no setting says that the store uses it"
+		const reason = "a volume is mounted there; doctor shows whether the store uses it"
 		switch label := path.Base(d.Source) + " " + d.Path; {
 		case d.HasSources, (otherFiles + " log").in(path.Base(d.Path)) && !dataWords.in(
 			path.Base(d.Path)):
