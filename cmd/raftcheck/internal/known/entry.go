@@ -43,7 +43,7 @@ func (k Issues) Entry(system, failure string, examples []*report.Report, now tim
 		evidence := strings.Join(slices.Compact(it.evidence), "|")
 		if slices.ContainsFunc(k, func(i *issue) bool {
 			return i.System == system && i.Failure == it.failure && i.Evidence == evidence &&
-				i.Workload+i.Property == "" && i.tally.Ended.IsZero()
+				i.Workload+i.Promise == "" && i.tally.Ended.IsZero()
 		}) {
 			continue
 		}

@@ -2,6 +2,7 @@
 package known
 
 import (
+	"cmp"
 	"errors"
 	"regexp"
 	"slices"
@@ -15,9 +16,10 @@ import (
 // issue is a known failure, and how to recognize it.
 type issue struct {
 	Name string `json:"name"`
-	// Property, Workload and System restrict the issue; an empty field matches everything. Property
+	// Promise, Workload and System restrict the issue; an empty field matches everything. Promise
 	// matches the term, the description or the checker of a promise.
-	Property string `json:"property"`
+	Promise  string `json:"promise"`
+	Property string `json:"property"` // the former name of Promise
 	Workload string `json:"workload"`
 	System   string `json:"system"`
 	// Failure is the name that a suite gives to the failure. Evidence is a regular expression for the
@@ -38,7 +40,7 @@ type Issues []*issue
 //
 //	known:
 //	  - name: "#123: a paused leader answers reads"
-//	    property: linearizable reads and writes
+//	    promise: linearizable reads and writes
 //	    workload: register
 //	    evidence: 'stale read of k\d+'
 //	    until: 2027-01-31
@@ -73,6 +75,10 @@ func (i *issue) parse(now time.Time) (err error) {
 		return i.In.Errorf("want at least name, failure or evidence (a pattern), and until (a day): " +
 			"without an end it would hide later failures")
 	}
+	if i.Promise != "" && i.Property != "" {
+		return i.In.At("property").Errorf("this is the former name of promise; keep only promise")
+	}
+	i.Promise = cmp.Or(i.Promise, i.Property)
 	if i.evidence, err = regexp.Compile(i.Evidence); err != nil {
 		return i.In.At("evidence").Wrong(err)
 	}
@@ -193,11 +199,11 @@ func (i *issue) matchesEvidence(f check.Finding) bool {
 	})
 }
 
-// isAbout reports whether the issue is about the promise of a row. Property may be any of the three
+// isAbout reports whether the issue is about the promise of a row. Promise may be any of the three
 // names of the promise.
 func (i *issue) isAbout(row check.Result) bool {
-	return i.Property == "" ||
-		slices.Contains([]string{row.Property, row.Term, row.Checker}, i.Property)
+	return i.Promise == "" ||
+		slices.Contains([]string{row.Property, row.Term, row.Checker}, i.Promise)
 }
 
 // Apply counts the run for each issue that could occur in it, and marks the failures of the run

@@ -1,7 +1,10 @@
 package known
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report"
@@ -12,7 +15,7 @@ func TestAKnownIssueNamesItsPromiseByAnyOfItsNames(t *testing.T) {
 		Property: "the same entry has the same past in all logs"}
 	for property, want := range map[string]bool{"": true, row.Checker: true, row.Term: true,
 		row.Property: true, "leader completeness": false} {
-		if got := (&issue{Property: property}).isAbout(row); got != want {
+		if got := (&issue{Promise: property}).isAbout(row); got != want {
 			t.Errorf("an issue about %q: got %v, want %v", property, got, want)
 		}
 	}
@@ -44,6 +47,20 @@ func TestKnownFailureCoversAllItsFindings(t *testing.T) {
 		known := Issues{{Name: "#1", Failure: c.failure}}
 		if got, _ := known.outcomeWithout(run(c.classes...), &report.SuiteRun{}); got != c.want {
 			t.Errorf("%s, %q: the run is %s, want %s", c.failure, c.classes, got, c.want)
+		}
+	}
+}
+
+func TestThePromiseOfAnIssueHasEitherKey(t *testing.T) {
+	for keys, valid := range map[string]bool{"promise: a": true, "property: a": true,
+		"promise: a, property: b": false} {
+		path := filepath.Join(t.TempDir(), "known.yaml")
+		text := "known: [{name: x, failure: f, until: 2999-01-01, " + keys + "}]"
+		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		if k, err := Read(path, time.Now()); (err == nil) != valid || valid && k[0].Promise != "a" {
+			t.Errorf("%s: got %v and %v", keys, k, err)
 		}
 	}
 }

@@ -314,7 +314,8 @@ knownFile:
   known: Failures that are known, and do not turn the result red.
 issue:
   name: The name of the issue in reports.
-  property: Restricts the issue to a promise, given by its term, its description or its checker.
+  property: The former name of promise.
+  promise: Restricts the issue to a promise, given by its term, its description or its checker.
   workload: Restricts the issue to a workload.
   system: Restricts the issue to a system.
   failure: The name that a suite gives to the failure. An issue needs failure or evidence.
