@@ -19,7 +19,7 @@ func IsResults(path string) bool {
 	case info.Mode().Type() == fs.ModeSymlink:
 		return info.Name() == "latest" && isRun(path)
 	case !info.IsDir():
-		return false
+		return info.Mode().IsRegular() && isOwnGitignore(path)
 	case isRun(path) || isCampaign(path):
 		return true
 	}

@@ -10,8 +10,10 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -21,11 +23,13 @@ import (
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/deploy"
+	"github.com/raftcheck/raftcheck/internal/deploy/tree"
 	"github.com/raftcheck/raftcheck/internal/tested"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -223,6 +227,10 @@ func (r *running) open() (err error) {
 	id := store.NewID(r.began, r.Config.Workload, r.Config.Seed)
 	if r.dir, err = store.Create(r.Config.Store, id); err != nil {
 		return err
+	}
+	// A user who chose another directory may want to commit or publish its runs.
+	if top, _, _ := strings.Cut(filepath.ToSlash(r.Config.Store), "/"); top == config.Default().Store {
+		_ = tree.HideResults(top) // the run does not depend on it
 	}
 	r.logFile, err = r.dir.Append("raftcheck.log")
 	if err == nil {
