@@ -163,7 +163,7 @@ func (r *run) notReady(
 		return &BootError{Node: n.ID, Text: text + r.otherAnswers(n.ID, errs), Tail: r.logExcerpt(n.ID)}
 	}
 	return &BootError{Text: fmt.Sprintf("the nodes did not agree on a leader within %v; if they "+
-		`form several Raft groups, the system's file needs "sharded: true"`, limit)}
+		`form several Raft groups, the system file needs "sharded: true"`, limit)}
 }
 
 // otherAnswers says in parentheses how the nodes besides id answered the latest request.

@@ -22,13 +22,13 @@ func (e *OwnError) Error() string { return e.Text }
 
 // Hint says what to do about it.
 func (e *OwnError) Hint() string {
-	return "check the requests in the system's file, or run its client program by hand; raise " +
+	return "check the requests in the system file, or run its client program by hand; raise " +
 		"--boot-limit for nodes that idle for long while they start; and check that raftcheck may " +
 		"open enough files (ulimit -n) and has enough memory"
 }
 
 // bootErrorWatch finds nodes that cannot be asked for their status during boot because of an error
-// of raftcheck itself, of a client program, or in the system's file.
+// of raftcheck itself, of a client program, or in the system file.
 type bootErrorWatch struct {
 	run    *run
 	began  time.Duration

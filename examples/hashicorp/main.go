@@ -85,7 +85,7 @@ func open(id, addr, cluster, data string, termInMemory bool) (*server, error) {
 	cfg.HeartbeatTimeout, cfg.ElectionTimeout = 300*time.Millisecond, 300*time.Millisecond
 	cfg.LeaderLeaseTimeout = 250 * time.Millisecond
 	cfg.CommitTimeout = 20 * time.Millisecond
-	// This is a variable, so that the same system's file starts builds that do not know it.
+	// This is a variable, so that the same system file starts builds that do not know it.
 	if text := os.Getenv("SNAPSHOT_ENTRIES"); text != "" {
 		if cfg.SnapshotThreshold, err = strconv.ParseUint(text, 10, 64); err != nil {
 			return nil, fmt.Errorf("SNAPSHOT_ENTRIES: %w", err)

@@ -97,7 +97,7 @@ func missedFailover(in *Input, outage gap) string {
 		return ""
 	}
 	return " The other nodes did not take over from " + phrase.List(out) + "; if the store is not " +
-		`meant to do so, raise "needed" of that kind in the system's file.`
+		`meant to do so, raise "needed" of that kind in the system file.`
 }
 
 // silentNodes names the nodes that have not answered since their start, although they count as up
@@ -123,7 +123,7 @@ func outlivedDiskErrors(in *Input, at time.Duration) string {
 		return ""
 	}
 	return "\n  " + phrase.List(nodes) + " kept running after a disk error. If the store needs a " +
-		`restart then, the system's file needs "restart_after_disk_error: true".`
+		`restart then, the system file needs "restart_after_disk_error: true".`
 }
 
 // longestOfFunctions returns the longest outage of a function, and the names of all functions with

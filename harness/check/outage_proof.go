@@ -89,7 +89,7 @@ func ofCluster(in *Input, o *outage, tries []attempt, limit time.Duration) {
 		return
 	}
 	o.doubt = fmt.Sprintf("but none succeeded at any other time either, so the store may not accept "+
-		"such requests at all (%.200s); check --load, --op-timeout and the system's file",
+		"such requests at all (%.200s); check --load, --op-timeout and the system file",
 		leadersError(in, during))
 }
 

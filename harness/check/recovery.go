@@ -65,7 +65,7 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 			"when everything answered again", phrase.Time(healed))
 	case r.answered && in.Promises.Serves != OnlyLeader && followersRefuse(in, calls):
 		return unknown(property, "no follower ever served a client; if only the leader does, the "+
-			`system's file needs "serves: leader"`)
+			`system file needs "serves: leader"`)
 	case slices.ContainsFunc(res.Findings, func(f Finding) bool {
 		return f.Class == string(class.Slow) || f.Class == string(class.Stuck)
 	}):
@@ -233,7 +233,7 @@ func (r *recoveryCheck) judge(ctx context.Context, res *Result, s *service) (too
 			if r.answered && s.f == "" && r.in.Promises.Serves != OnlyLeader &&
 				r.in.Promises.Kinds.Of(s.node).Serves &&
 				!slices.ContainsFunc(s.attempts, func(t attempt) bool { return t.succeeded }) {
-				f.Text += " This node never served a client; if only the leader does, the system's file " +
+				f.Text += " This node never served a client; if only the leader does, the system file " +
 					`needs "serves: leader".`
 			}
 		}

@@ -9,7 +9,7 @@
 // client. The client is a [Conn] that talks to one node. Most clients implement [KV].
 //
 // A client never retries a request and never follows a redirect, because a write that is applied
-// twice looks like a bug of the store. The only exception is a redirect that a system's file
+// twice looks like a bug of the store. The only exception is a redirect that a system file
 // declares to be a definite failure.
 //
 // # Errors

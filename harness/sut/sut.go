@@ -48,7 +48,7 @@ type System interface {
 	// Command returns how to start self as a member of the cluster all, which includes self.
 	Command(self Node, all []Node) Command
 	// Dial returns a client of n, which never retries, and may put off connecting until its first
-	// request. The client of an adapter talks only to n. The client of a system's file follows
+	// request. The client of an adapter talks only to n. The client of a system file follows
 	// redirects if the file asks for that, and the history records where they led.
 	Dial(ctx context.Context, n Node) (Conn, error)
 	// Status asks n for its status. An error means only that the node did not answer.

@@ -16,7 +16,7 @@ const maxOfKind = 32
 var kindName = regexp.MustCompile(`^[a-z][a-z0-9_-]*$`)
 
 // CheckKinds returns all mistakes in the kinds of a system. locate adds to a mistake where it is:
-// in the kind with an index, under a key of a system's file. The key may be empty.
+// in the kind with an index, under a key of a system file. The key may be empty.
 func CheckKinds(kinds []sut.Kind, locate func(index int, key string, err error) error) error {
 	var errs []error
 	serves := slices.ContainsFunc(kinds, func(k sut.Kind) bool { return k.Serves })

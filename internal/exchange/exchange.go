@@ -7,7 +7,7 @@ import "context"
 
 // Exchange is one request with its answer. Its texts may contain secrets, and may be long.
 type Exchange struct {
-	// Operation is the key of the request in the system's file, such as "get", or the function that
+	// Operation is the key of the request in the system file, such as "get", or the function that
 	// a client program was asked for.
 	Operation string
 	// Node is the ID of the node that the operation was meant for.

@@ -1,6 +1,6 @@
 // Package footprint describes what a node can be seen to use: its ports, and the directories to
 // which it has written. An agent takes a footprint, and `raftcheck doctor` compares it with the
-// system's file.
+// system file.
 package footprint
 
 import (

@@ -12,7 +12,7 @@ const (
 	Build   Kind = "build"
 	Upgrade Kind = "build of the upgrade"
 	// SystemFile includes the .proto files and certificates that it names.
-	SystemFile Kind = "system's file"
+	SystemFile Kind = "system file"
 	Client     Kind = "client program"
 	// Setup is the options, the services of a Compose file with the files that they get, and scripts.
 	Setup Kind = "setup of the nodes"

@@ -32,7 +32,7 @@ func doctorCmd() *cobra.Command {
 	)
 	trialFlags := trial.flags()
 	cmd := &cobra.Command{
-		Use: "doctor", Short: "Check this machine, or try a system's file on a small cluster",
+		Use: "doctor", Short: "Check this machine, or try a system file on a small cluster",
 		Long: "Show for each runtime whether it works here, why not, and which faults it supports.\n" +
 			"With --measure, try every fault on a cluster of raftcheck's own store, which takes\n" +
 			"minutes.\n\n" +

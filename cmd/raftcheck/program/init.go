@@ -16,7 +16,7 @@ import (
 
 const initHelp = `Print a file to start from, with comments that say what is left to fill in.
 
-With SOURCE, print a system's file, which tells raftcheck how to start your store and how
+With SOURCE, print a system file, which tells raftcheck how to start your store and how
 to talk to it. SOURCE is a Compose file, a Dockerfile, a directory with either, a binary,
 or the name of an image. Save the file in the current directory, since its paths begin
 there, and try it with raftcheck doctor --system FILE.`

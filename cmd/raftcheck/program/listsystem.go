@@ -53,7 +53,7 @@ func supportOf(name string, unsupported error) support {
 }
 
 // openSystem opens the system that cfg names. It returns the catalog with the faults that the
-// system's file defines.
+// system file defines.
 func openSystem(c catalog.Catalog, cfg config.Config) (catalog.Catalog, sut.System, error) {
 	_, s, err := c.ChooseSystem(&cfg)
 	if err == nil {

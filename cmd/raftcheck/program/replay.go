@@ -80,7 +80,7 @@ func savedPlanFlags(f *pflag.FlagSet, opts *campaign.Options) {
 	f.StringVar(&opts.UpgradeTo, "upgrade-to", "",
 		"the build to upgrade to, if the plan has an upgrade (default: that of the run)")
 	f.StringVar(&opts.System, "system", "",
-		"the system's file on this machine (default: the copy in the run)")
+		"the system file on this machine (default: the copy in the run)")
 	f.StringVar(&opts.Runtime, "runtime", "", "where nodes run (default: as in the run)")
 	f.BoolVar(&opts.Trust, "trust", false,
 		"start the programs and images that a history file names, without asking")

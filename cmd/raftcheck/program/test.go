@@ -39,7 +39,7 @@ func (o *testOptions) flags() *pflag.FlagSet {
 	f := pflag.NewFlagSet("test", pflag.ContinueOnError)
 	f.SetNormalizeFunc(settings.Renamed)
 	f.AddFlagSet(settings.Flags(&o.cfg))
-	describeDefault(f, fmt.Sprint(o.cfg.Nodes, ", or what the system's file says"), "nodes")
+	describeDefault(f, fmt.Sprint(o.cfg.Nodes, ", or what the system file says"), "nodes")
 	f.StringVar(&o.configFile, "config", "", "a settings file (YAML); flags take precedence")
 	f.StringVar(&o.known, "known", "", knownUsage)
 	f.BoolVar(&o.failFast, "fail-fast", false, "end the run at the first anomaly (registers only)")
@@ -76,7 +76,7 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 		if err := spec.CheckVoters(o.cfg.Nodes); err != nil {
 			return q, exit.With(exit.Usage, from.Locate(err))
 		}
-		return q, exit.Usagef("omit --nodes, or change compose.nodes in the system's file",
+		return q, exit.Usagef("omit --nodes, or change compose.nodes in the system file",
 			"--nodes %d: the Compose file of %s has %d nodes", o.cfg.Nodes, spec.System.Name(), n)
 	}
 	if o.failFast && !run.CanFailFast(spec.Workload) {

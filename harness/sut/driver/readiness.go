@@ -24,7 +24,7 @@ func (e answerError) Error() string { return fmt.Sprintf("status %d: %.200q", e.
 // grpcUnimplemented is the gRPC code for a method that the server does not have.
 const grpcUnimplemented = 12
 
-// isMisfit reports whether the status of an answer to r suggests a mistake in the system's file.
+// isMisfit reports whether the status of an answer to r suggests a mistake in the system file.
 func isMisfit(r *opSpec, status int) bool {
 	if r.GRPC != "" {
 		return status == grpcUnimplemented

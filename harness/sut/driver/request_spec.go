@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/document"
 )
 
-// transportKeys are the keys of a system's file that say how requests are encoded and encrypted.
+// transportKeys are the keys of a system file that say how requests are encoded and encrypted.
 type transportKeys struct {
 	Protos     []string `json:"protos"`      // empty for reflection
 	ProtoPaths []string `json:"proto_paths"` // the directories of Protos and of their imports

@@ -192,7 +192,7 @@ func parse(name, raw string) (*spec, error) {
 	}
 	if doc.At("services").IsMap() {
 		return nil, fmt.Errorf("%s is a Compose file, which says nothing about requests; "+
-			"`raftcheck init` with this file prints a system's file that names it under compose", name)
+			"`raftcheck init` with this file prints a system file that names it under compose", name)
 	}
 	var s spec
 	if err := doc.Decode(&s); err != nil {

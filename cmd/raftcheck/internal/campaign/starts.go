@@ -101,10 +101,10 @@ func unlistedFields(cfg any) (all []started) {
 	return all
 }
 
-// startingKeys are the keys of a system's file, at any depth, that say how a program is started.
+// startingKeys are the keys of a system file, at any depth, that say how a program is started.
 var startingKeys = []string{"compose", "options", "node", "kinds", "program", "command"}
 
-// keysIn returns all keys of a map in a system's file; all but the startingKeys are details. Values
+// keysIn returns all keys of a map in a system file; all but the startingKeys are details. Values
 // are shown as they are written, since a template may give each node another command.
 func keysIn(v document.Value, path string) (all []started) {
 	fields, _ := v.Map() // other values have no keys
@@ -120,7 +120,7 @@ func keysIn(v document.Value, path string) (all []started) {
 	return all
 }
 
-// hasCommand reports whether a map in a system's file has the key command, at any depth.
+// hasCommand reports whether a map in a system file has the key command, at any depth.
 func hasCommand(v document.Value) bool {
 	fields, _ := v.Map() // other values have no keys
 	return slices.ContainsFunc(fields, func(f document.Value) bool {

@@ -65,7 +65,7 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 	if ref.Spec != "" {
 		ref.Files = cfg.SystemFiles
 		composeAdvice = "a run does not save its Compose file, which may hold passwords; " +
-			"--system FILE names the system's file in a checkout of the store"
+			"--system FILE names the system file in a checkout of the store"
 	}
 	if IsFile(cfg.System) {
 		path, err := filepath.Abs(cfg.System)
@@ -205,7 +205,7 @@ func separateSecrets(cfg *config.Config, s withSecrets) (map[string]string, erro
 				return nil, fmt.Errorf("read the secret option %s: %w", name, err)
 			}
 			value = config.Secret(strings.TrimRight(text, "\r\n"))
-		case !given || place == "": // values in the system's file are not secret
+		case !given || place == "": // values in the system file are not secret
 			continue
 		default:
 			value, place = config.Secret(place), "env:"+variable(name)

@@ -83,7 +83,7 @@ func (t *trial) placeOf(flag string) string {
 	return cmp.Or(t.setup.Places[flag].Position(), "--"+flag)
 }
 
-// placeInSystem returns the "file:line" of a key of the system's file, or else the system's name.
+// placeInSystem returns the "file:line" of a key of the system file, or else the system's name.
 func (t *trial) placeInSystem(key string) string {
 	return cmp.Or(t.systemDocument().At(key).Position(), "the options of "+t.user.System.Name())
 }

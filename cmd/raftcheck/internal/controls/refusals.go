@@ -59,7 +59,7 @@ func (r *opsRun) refusedButDone(context.Context) evidence {
 	return evidence{concernsNothing, o}
 }
 
-// placeOfRules returns where the system's file says what the errors of writes mean.
+// placeOfRules returns where the system file says what the errors of writes mean.
 func (r *opsRun) placeOfRules() (place string) {
 	if rules := r.systemDocument().At("errors").List(); len(rules) > 0 {
 		place = rules[0].Position()

@@ -16,7 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
-// comparison compares the nodes of one kind with the system's file.
+// comparison compares the nodes of one kind with the system file.
 type comparison struct {
 	kind  topology.Kind[sut.NodeID] // without a name if the file has no kinds
 	nodes []node

@@ -13,7 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/document"
 )
 
-// edit gives a key of the system's file another value.
+// edit gives a key of the system file another value.
 type edit struct {
 	keys  []string // from the top of the file; an index stands for an element of a list
 	value string   // as YAML

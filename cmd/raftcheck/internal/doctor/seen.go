@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/document"
 )
 
-// WriteNodes shows what the nodes were seen to do, and the lines that make the system's file agree
+// WriteNodes shows what the nodes were seen to do, and the lines that make the system file agree
 // with that. It reports whether the file needs corrections.
 func (t *Trial) WriteNodes(w io.Writer) (wrong bool) {
 	if len(t.nodes) == 0 {

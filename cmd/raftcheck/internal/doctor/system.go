@@ -56,7 +56,7 @@ type understanding struct {
 }
 
 // Try makes a run, samples the requests that the system sends to its nodes, and looks at the nodes
-// of a system's file. Unless patience is 0, it ends a boot in which the nodes idle for that long.
+// of a system file. Unless patience is 0, it ends a boot in which the nodes idle for that long.
 func Try(ctx context.Context, q run.Request, patience time.Duration) *Trial {
 	t := &Trial{isFile: q.Config.SystemSpec != "", spec: q.Spec, statuses: map[string]string{},
 		samples: map[string]map[understanding]exchange.Exchange{}}
@@ -119,7 +119,7 @@ func (t *Trial) WriteRequests(w io.Writer) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(t.samples) == 0 {
-		fmt.Fprintln(w, "no requests were seen; only those of a system's file can be shown")
+		fmt.Fprintln(w, "no requests were seen; only those of a system file can be shown")
 	}
 	for _, operation := range slices.Sorted(maps.Keys(t.samples)) {
 		samples := t.samples[operation]
@@ -189,7 +189,7 @@ func (t *Trial) WritePromises(w io.Writer) {
 	}
 }
 
-// remedies says, by checker, what a system's file needs for it.
+// remedies says, by checker, what a system file needs for it.
 var remedies = map[string]string{
 	"one-leader-per-term": `status needs a role and a term, as in  role: "{{.JSON.role}}"  and  ` +
 		`term: "{{.JSON.term}}"`,

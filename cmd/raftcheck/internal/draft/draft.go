@@ -1,4 +1,4 @@
-// Package draft writes the first version of a system's file, from a Compose file, a Dockerfile, an
+// Package draft writes the first version of a system file, from a Compose file, a Dockerfile, an
 // image or a binary.
 package draft
 
@@ -35,7 +35,7 @@ type draft struct {
 	cluster
 }
 
-// Write writes a system's file for source, which is a path or the name of an image. Paths in the
+// Write writes a system file for source, which is a path or the name of an image. Paths in the
 // file are relative to the current directory. Every error but one of w is about source.
 func Write(ctx context.Context, w io.Writer, source string) error {
 	d, err := examine(ctx, source)

@@ -16,7 +16,7 @@ type RefusalRules struct {
 	CatchAll string
 }
 
-// RefusalRulesOf reads the rules for put in the system's file.
+// RefusalRulesOf reads the rules for put in the system file.
 func RefusalRulesOf(cfg config.Config) (r RefusalRules) {
 	file, err := document.Parse(cfg.System, cfg.SystemSpec)
 	if err != nil || len(file.At("put").List()) == 0 {

@@ -88,7 +88,7 @@ func TestTheTableHasEveryPairOfFeatures(t *testing.T) {
 	}
 }
 
-// TestFeaturesInPairs makes whole runs, from a system's file to the verdict, in virtual time.
+// TestFeaturesInPairs makes whole runs, from a system file to the verdict, in virtual time.
 func TestFeaturesInPairs(t *testing.T) {
 	for _, f := range featureTable {
 		for loses, want := range map[bool]check.Validity{false: check.Valid, true: check.Invalid} {
@@ -131,7 +131,7 @@ func (f features) hasSessions() bool {
 	return f.workload == "counter-retry" || f.workload == "append"
 }
 
-// file returns the system's file of a [mockStore].
+// file returns the system file of a [mockStore].
 func (f features) file() string {
 	fields, refused := `method: GET, path: /, body: "%s"`, 307
 	hit, value := ".JSON.hit", ".JSON.value"

@@ -92,9 +92,9 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 // addPromiseFlags adds the flags that say what the store promises.
 func addPromiseFlags(f *pflag.FlagSet, cfg *config.Config) {
 	f.StringVar(&cfg.Reads, "reads", cfg.Reads, "what reads promise: linearizable, sequential or "+
-		"eventual\n(default: what the system's file says, or linearizable)")
+		"eventual\n(default: what the system file says, or linearizable)")
 	f.StringVar(&cfg.Consistency, "consistency", cfg.Consistency, "the isolation of transactions, as "+
-		"for raftcheck check\n(default: what the system's file says, or strict-serializable)")
+		"for raftcheck check\n(default: what the system file says, or strict-serializable)")
 	f.StringSliceVar(&cfg.Waive, "waive", cfg.Waive, "promises that are shown but do not affect the "+
 		"verdict: checkers,\nor the kinds safety, liveness and conduct")
 }

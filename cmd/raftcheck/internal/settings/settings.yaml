@@ -13,7 +13,7 @@ nodes: 5
 #upgrade_to: bin/store-next # upgrade all nodes to this executable or image while clients work
 #runtime: docker # or local, with namespaces instead of containers. Default: docker, if it answers
 
-# What the store promises. Default: what the system's file says, or else everything.
+# What the store promises. Default: what the system file says, or else everything.
 #reads: eventual # or sequential, or linearizable
 #consistency: snapshot-isolation # the isolation of transactions
 #waive: [conduct] # checkers, or the kinds safety, liveness and conduct; they are still shown
