@@ -92,14 +92,26 @@ func exitPattern(f check.Finding, nodes []string) string {
 	return pattern
 }
 
-var word = regexp.MustCompile(`[\w-]+`)
+var (
+	word = regexp.MustCompile(`[\w-]+`)
+	// varying matches words with digits, and the other words of time stamps.
+	varying = regexp.MustCompile(`\d|^(Mon|Tue|Wed|Thu|Fri|Sat|Sun|[AP]M|` +
+		`Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)$`)
+	// padded matches several such words in a pattern. The spaces between them vary, as in "Jan  1".
+	padded = regexp.MustCompile(`\\S\+( +\\S\+)+`)
+	spaces = regexp.MustCompile(` +`)
+)
 
-// generalize returns a pattern for text in which nodes and words with digits may be any word.
+// generalize returns a pattern for text in which nodes, words with digits and the words of time
+// stamps may be any word.
 func generalize(text string, nodes []string) string {
-	return word.ReplaceAllStringFunc(regexp.QuoteMeta(string([]rune(text))), func(w string) string {
-		if strings.ContainsAny(w, "0123456789") || slices.Contains(nodes, w) {
+	text = word.ReplaceAllStringFunc(regexp.QuoteMeta(string([]rune(text))), func(w string) string {
+		if varying.MatchString(w) || slices.Contains(nodes, w) {
 			return `\S+`
 		}
 		return w
+	})
+	return padded.ReplaceAllStringFunc(text, func(words string) string {
+		return spaces.ReplaceAllString(words, " +")
 	})
 }
