@@ -93,7 +93,8 @@ func (e *Env) leader(ctx context.Context) (sut.NodeID, error) {
 	var id sut.NodeID
 	err := poll(waiting, func() bool { id = e.currentLeader(waiting); return id != "" })
 	if err != nil {
-		return "", Skip("no node led for %v%s", e.Pace.Extend(leaderLimit), e.describeUnknownLeader(ctx))
+		return "", Skip("no node led for %v%s", e.Pace.Extend(leaderLimit).Round(time.Second),
+			e.describeUnknownLeader(ctx))
 	}
 	return id, nil
 }

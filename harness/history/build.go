@@ -67,7 +67,9 @@ const shortHash = 12
 // String returns the build in one line, with shortened hashes; "" if nothing is known.
 func (b Build) String() string {
 	var parts []string
-	if b.Version != "" {
+	// An image may be tagged with the beginning of its digest.
+	isDigest := len(b.Version) >= shortHash && strings.Contains(b.Digest, ":"+b.Version)
+	if b.Version != "" && !isDigest {
 		parts = append(parts, b.Version)
 	}
 	if b.Revision != "" {

@@ -38,6 +38,7 @@ func TestBuildInOneLine(t *testing.T) {
 		{history.ImageBuild("registry.test:5000/store:v3@sha256:1", "sha256:0123456789abcdef"),
 			"v3, sha256:0123456789ab"},
 		{history.ImageBuild("registry.test:5000/store", ""), ""},
+		{history.ImageBuild("store:0123456789ab", "sha256:0123456789abcdef"), "sha256:0123456789ab"},
 		{history.Build{Revision: "0123456789abcdef", Modified: true},
 			"revision 0123456789ab, modified"},
 	} {

@@ -112,6 +112,8 @@ func TestAnEntryIsNarrow(t *testing.T) {
 			"node crashed: no vote"},
 		"two panics in the example": {and(torn, logged(t, "panic: no vote\n")),
 			logged(t, "panic: no vote\n"), "node crashed: no vote"},
+		"another date": {died("Tue Dec 29 7:01 PM bad term"),
+			died("Fri Jan  1 2:00 AM bad term"), ""},
 		"odd text":                    {odd, odd, ""},
 		"an odd error":                {stuck("n1", "\x1b(###'\\"), stuck("n2", "\x1b(###'\\"), ""},
 		"the same last line":          {died("bad term 3"), died("bad term 41"), ""},
@@ -199,5 +201,12 @@ func TestAnEntryMatchesOnlyItsOwnSavedRun(t *testing.T) {
 				t.Errorf("new in %s is %q, with the entry of %s:\n%s", name, got, from, items)
 			}
 		}
+	}
+}
+
+func TestTheProblemOfAnExitQuotesTheLastLine(t *testing.T) {
+	r := stored(t, finding("node died", "n1", "It ended with exit code 1, and:\n  up\n  no manifest"))
+	if got := problemsOf(r)[0].Text; !strings.HasSuffix(got, "; its last line: no manifest") {
+		t.Errorf("got %q, want the last line of the log", got)
 	}
 }

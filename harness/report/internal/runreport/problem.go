@@ -181,6 +181,10 @@ func (r *Report) rowProblems(row check.Result, outcome render.Outcome) (all []Pr
 		if class.Class(f.Class).NamesUntested() { // the headline would only repeat the class
 			text = f.Text
 		}
+		at := strings.LastIndexByte(f.Text, '\n')
+		if at >= 0 && f.Class == string(class.NodeDied) && message == "" {
+			text += "; its last line: " + strings.TrimSpace(f.Text[at:])
+		}
 		all = append(all, Problem{Checker: row.Checker, Property: row.Property, Class: f.Class,
 			Message: message, Outcome: outcome, Text: text, Time: f.Time, Evidence: len(f.Ops)})
 	}

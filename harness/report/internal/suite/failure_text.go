@@ -146,12 +146,14 @@ func (f *Failure) describeOccurrences() string {
 	case f.State != New && !f.First.IsZero():
 		since = append(since, day(f.First))
 	}
-	if f.SinceBuild != "" && !f.SameBuild {
+	if f.SinceBuild != "" && f.GoodBuild != "" {
 		since = append(since, "build "+f.SinceBuild)
 	}
 	text += render.Prefixed(", since ", strings.Join(since, " and "))
 	if f.SameBuild {
 		text += "; build " + f.SinceBuild + " did not show it before"
+	} else if f.SinceBuild != "" && f.GoodBuild == "" {
+		text += "; first seen in build " + f.SinceBuild + ", but it may be older"
 	}
 	if f.goodBuildFailed {
 		return text + "; last good build for this failure: " + f.GoodBuild

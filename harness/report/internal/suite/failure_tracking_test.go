@@ -80,7 +80,7 @@ func TestNightsTellOfEachFailureOnce(t *testing.T) {
 			[]string{"still failing stale read (16 of 16 runs, since 2026-12-02 and build v2; last " +
 				"good build v1)"}},
 		{"too few runs to call a build good", "v1 v2", []string{"ok ok", "stale_read ok ok ok"},
-			[]string{"new stale read (1 of 4 runs, since build v2)"}},
+			[]string{"new stale read (1 of 4 runs; first seen in build v2, but it may be older)"}},
 		{"new in an unchanged build", "v1 v1", []string{ok16, "stale_read ok"},
 			[]string{"new stale read (1 of 2 runs; build v1 did not show it before)"}},
 		{"fixed, and back again", "v1 v2 v3", []string{stale16, ok16, stale16},
