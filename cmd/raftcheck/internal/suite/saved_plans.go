@@ -105,6 +105,19 @@ func (x *search) runPlan(ctx context.Context, p *report.SavedPlan, until, cutAt 
 		}
 		s.saveProgress()
 	}
+	noted := false
+	interrupted := func(res run.Result) {
+		if res.Cut && !noted {
+			noted = true
+			s.note("a run of the saved plan of %s: %s was cut at its share of the budget",
+				p.System, p.Failure)
+		}
+		campaign.RemoveRun(res)
+	}
+	if left > 0 {
+		fmt.Fprintf(s.env.Stderr, "%s: running the saved plan of %s, to see whether it is fixed\n",
+			report.Printable(p.System), report.Printable(p.Failure))
+	}
 	c := campaign.Campaign{AtOnce: s.opts.SearchJobs, Until: cutAt, Patience: patience,
 		Progress: s.env.Stderr}
 	return c.Run(ctx, func() (*campaign.Job, error) {
@@ -113,6 +126,6 @@ func (x *search) runPlan(ctx context.Context, p *report.SavedPlan, until, cutAt 
 		}
 		running++
 		q, err := x.Request(t.Draw(x.rows + running))
-		return &campaign.Job{Request: q, Ended: ended, Interrupted: campaign.RemoveRun}, err
+		return &campaign.Job{Request: q, Ended: ended, Interrupted: interrupted}, err
 	})
 }

@@ -21,7 +21,7 @@ func (p *planProgress) describePasses() string {
 		text += fmt.Sprintf("; a fix takes %d", p.Needed)
 	}
 	if p.made == 0 {
-		return text + "; it was not run tonight"
+		return text + "; no run of it finished tonight"
 	}
 	return text + render.Count(p.made-p.changed-p.unchanged, "; %d of its runs had no verdict")
 }

@@ -340,8 +340,13 @@ func (s *Suite) AllNotes() []string {
 			note = fmt.Sprintf("known issue %q expired on %s: it no longer excuses failures", k.Name,
 				k.Ended.Format(time.DateOnly))
 		case k.Seen == 0 && k.Possible > 0:
-			note = fmt.Sprintf("known issue %q did not show in %d %s: is it fixed?", k.Name, k.Possible,
-				render.Plural(k.Possible, "run"))
+			end := ": is it fixed?"
+			if slices.ContainsFunc(s.Plans,
+				func(p SavedPlan) bool { return p.Known == k.Name || p.isEntryOf(k) }) {
+				end = "; its saved plan decides whether it is fixed"
+			}
+			note = fmt.Sprintf("known issue %q did not show in %d %s%s", k.Name, k.Possible,
+				render.Plural(k.Possible, "run"), end)
 		case k.Seen == 0:
 			note = fmt.Sprintf("known issue %q matches no run of this suite", k.Name)
 		default:

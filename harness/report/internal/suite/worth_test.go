@@ -105,3 +105,12 @@ func TestOnlyAMissThatIsNotAcceptedMakesANightUnknown(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyItsPlanSuggestsThatAKnownIssueIsFixed(t *testing.T) {
+	s := &Suite{Known: []KnownIssue{{Name: "a", Possible: 2}, {Name: "b", Possible: 2}},
+		Plans: []SavedPlan{{Failure: "stale read", Known: "a"}}}
+	got := s.AllNotes()
+	if len(got) != 2 || !strings.Contains(got[0], "plan decides") || !strings.HasSuffix(got[1], "?") {
+		t.Errorf("got %q, want a question only about b", got)
+	}
+}
