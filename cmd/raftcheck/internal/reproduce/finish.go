@@ -39,6 +39,9 @@ func (s *planShrinker) finish(ctx context.Context, best *entrant, reduced candid
 	if s.err != nil {
 		return s.err
 	}
+	if s.outOfTime {
+		fmt.Fprintln(s.env.Stdout, "The time ran out; a larger --budget may give a smaller plan.")
+	}
 	if m.biased {
 		fmt.Fprintln(s.env.Stdout, biasedRate)
 	}

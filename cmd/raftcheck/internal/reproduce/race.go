@@ -38,6 +38,7 @@ func (e *entrant) evidence() float64 { return float64(e.reproduced) / float64(e.
 type race struct {
 	entrants []*entrant
 	begun    int
+	detours  int           // see maxDetours
 	fill     time.Duration // the time that the rounds of a suspect fill
 	// below is a number of steps that every entrant must stay below; 0 means any number.
 	below int
@@ -48,6 +49,9 @@ const (
 	minFill = 10 * time.Second
 	// maxEntrants bounds the entrants of a race, so that each gets several runs.
 	maxEntrants = 30
+	// maxDetours is the number of untried parts that run before a whole plan that has failed runs
+	// again. Otherwise that plan would get all runs of a short budget.
+	maxDetours = 2
 	// maxFruitlessRuns is the number of runs after which a race without a failure is given up.
 	maxFruitlessRuns = 60
 	// frequent is a value of [entrant.evidence] that ends a race, such as that of 4 of 5.
@@ -89,6 +93,13 @@ func (r *race) next() *entrant {
 		return nil
 	}
 	e := slices.MaxFunc(r.entrants, func(a, b *entrant) int { return cmp.Compare(a.hope(), b.hope()) })
+	part := slices.IndexFunc(r.entrants,
+		func(o *entrant) bool { return o.begun == 0 && len(o.steps) < len(e.steps) })
+	isWhole := r.below == 0 && len(e.steps) == len(r.entrants[0].steps)
+	if isWhole && e.reproduced > 0 && part >= 0 && r.detours < maxDetours {
+		e = r.entrants[part]
+		r.detours++
+	}
 	e.begun++
 	r.begun++
 	return e

@@ -34,6 +34,7 @@ type planShrinker struct {
 	reserve  time.Duration // the part of the budget that is kept for measuring the result
 	movable  bool          // see [regression.Test]
 
+	outOfTime   bool   // a smaller plan did not get its runs
 	tries       int    // maximum number of runs for a smaller plan
 	lastFailure string // directory of the latest run that showed the failure
 	runs        int    // number of runs so far
@@ -192,6 +193,7 @@ func (s *planShrinker) stillFails(ctx context.Context, c candidate, needed int) 
 	begun, ended, failures := 0, 0, 0
 	s.runAll(ctx, func() (*candidate, func(run.Result)) {
 		if begun == s.tries || !s.campaign.Fits(cfg.TimeLimit+s.reserve) {
+			s.outOfTime = s.outOfTime || begun < s.tries
 			return nil, nil
 		}
 		begun++
@@ -232,6 +234,9 @@ func (s *planShrinker) runAll(ctx context.Context, next func() (*candidate, func
 				word, where, s.lastFailure = "fails", res.Dir, res.Dir
 			case res.Failure != nil:
 				word = "error"
+			case res.Outcome() == report.RunInvalid:
+				word, where = "other", terminal.Clip(report.Printable(res.Report.Why), 70)
+				campaign.RemoveRun(res)
 			default:
 				campaign.RemoveRun(res)
 			}
