@@ -147,7 +147,8 @@ func (r *result) conclusion() (report.Outcome, string) {
 		if campaign.Shows(*r.failed, r.Failure) {
 			what = fmt.Sprintf("the failure %q is back", r.Failure)
 		} else if r.Failure != "" {
-			what += fmt.Sprintf(", though not by the failure %q", r.Failure)
+			what += fmt.Sprintf(", under another name than %q; it may still be the same bug",
+				r.Failure)
 		}
 		return report.RunInvalid, fmt.Sprintf("%s%s\n         raftcheck show %s", what,
 			buildOf(*r.failed), shell.Quote(r.failed.Dir))

@@ -210,7 +210,7 @@ func (s *planShrinker) stillFails(ctx context.Context, c candidate, needed int) 
 }
 
 // runAll runs the candidates that next returns, and passes the result of each to the function that
-// came with it. It prints a line for each run, and removes the runs that did not show the failure.
+// came with it. It prints a line for each run, and removes the runs that showed no failure.
 func (s *planShrinker) runAll(ctx context.Context, next func() (*candidate, func(run.Result))) {
 	if s.err != nil {
 		return
@@ -235,8 +235,7 @@ func (s *planShrinker) runAll(ctx context.Context, next func() (*candidate, func
 			case res.Failure != nil:
 				word = "error"
 			case res.Outcome() == report.RunInvalid:
-				word, where = "other", terminal.Clip(report.Printable(res.Report.Why), 70)
-				campaign.RemoveRun(res)
+				word, where = "other", res.Dir+"  "+terminal.Clip(report.Printable(res.Report.Why), 60)
 			default:
 				campaign.RemoveRun(res)
 			}
