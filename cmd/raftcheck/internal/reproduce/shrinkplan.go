@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -141,7 +142,11 @@ func (s *planShrinker) findOtherPlan(ctx context.Context) bool {
 }
 
 // reproduced reports whether a run showed the failure again.
-func (s *planShrinker) reproduced(res run.Result) bool { return campaign.Shows(res, s.failure) }
+func (s *planShrinker) reproduced(res run.Result) bool {
+	// A lost write shows as a stale read, unless the run also proves that it never comes back.
+	return campaign.Shows(res, s.failure) ||
+		s.failure == string(class.StaleRead) && campaign.Shows(res, string(class.LostUpdate))
+}
 
 // roundsOf returns how often the plan of a candidate has its steps.
 func (s *planShrinker) roundsOf(c candidate) int {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -38,6 +37,9 @@ func TestOtherFailuresOfASmallerPlanDoNotCount(t *testing.T) {
 			[]check.Result{row("linearizability", check.Invalid, "stale read")}, lost, false},
 		{"a cas shows that the write is gone",
 			[]check.Result{row("linearizability", check.Invalid, "stale read", "lost update")}, lost, true},
+		{"a stale read turns out to be a lost write",
+			[]check.Result{row("linearizability", check.Invalid, "lost write")},
+			row("linearizability", check.Invalid, "stale read"), true},
 		{"a set shows it", []check.Result{row("set", check.Invalid, "lost element")}, lost, true},
 		{"it is only suspected", []check.Result{row("set", check.Unknown, "lost element")}, lost, false},
 		{"one of many stale reads had looked like a lost write",
@@ -47,7 +49,8 @@ func TestOtherFailuresOfASmallerPlanDoNotCount(t *testing.T) {
 			row("disk", check.Invalid), true},
 	} {
 		res := run.Result{Report: &report.Report{Properties: tc.rows}}
-		if got := campaign.Shows(res, failureOf(tc.broken)); got != tc.want {
+		s := planShrinker{failure: failureOf(tc.broken)}
+		if got := s.reproduced(res); got != tc.want {
 			t.Errorf("%s: got %v", tc.why, got)
 		}
 	}
