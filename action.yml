@@ -10,7 +10,7 @@ inputs:
   new:
     description: For the release gate, the candidate.
   system:
-    description: For the release gate, the system's file or name.
+    description: For the release gate, the system file or name.
   budget:
     description: The time limit, such as 30m. By default that of the suite, or an hour for the gate.
   args:
