@@ -212,7 +212,7 @@ func (r *reader) addDirectory(s *deploy.Service, v deploy.Volume) (err error) {
 	case v.ReadOnly || err == nil && !hasContent:
 	case inData && (private || hasState || err != nil):
 		r.emptied = append(r.emptied, r.short(v.Name))
-		return nil
+		return nil //nolint:nilerr // old data is not copied, so it may be unreadable or too large
 	case isNode && private && !r.holdsProject(v.Name) && (hasState || r.lacksDataVolume(s)):
 		return fmt.Errorf("it seems to hold the data of a former cluster; set node.data to %s (a list "+
 			"gives each node its path), or mount a volume there; if the node only reads it, add :ro", v.Path)
