@@ -169,14 +169,15 @@ func (l *live) stage(p harness.Progress) string {
 	case p.Phase == "final" || p.Phase == "done":
 		return "final reads"
 	case worked > l.limit:
-		return fmt.Sprintf("%v over the time limit, %s", worked-l.limit, l.activity)
+		return fmt.Sprintf("%v over the time limit, %s",
+			(worked - l.limit).Round(time.Millisecond), l.activity)
 	case !l.terminal:
-		return fmt.Sprintf("%v of %v", worked, l.limit)
+		return fmt.Sprintf("%v of %v", worked, l.limit.Round(time.Millisecond))
 	}
 	const wide = 20
 	done := int(wide * worked / max(l.limit, 1))
 	return fmt.Sprintf("[%s%s] %v of %v", strings.Repeat("#", done), strings.Repeat("-", wide-done),
-		worked, l.limit)
+		worked, l.limit.Round(time.Millisecond))
 }
 
 // noteFaults records when each active fault began. It must see every progress, printed or not, or

@@ -276,7 +276,7 @@ func (r *running) begin(h history.Header, nodes []sut.Node) (_ harness.Recorder,
 		return nil, err
 	}
 	r.say("working for %v; first operation %v after the command",
-		r.Config.TimeLimit, time.Since(r.began).Round(time.Millisecond))
+		r.Config.TimeLimit.Round(time.Millisecond), time.Since(r.began).Round(time.Millisecond))
 	r.watched = watch(r.recorder, r.Workload, r.Watch.Anomaly)
 	if isLive := r.watched.isLive; r.Promises.Reads.MayBeStale() {
 		r.watched.isLive = func(op *history.Op) bool { return op.F != "read" && isLive(op) }
