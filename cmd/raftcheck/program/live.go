@@ -126,7 +126,7 @@ func (l *live) progress(p harness.Progress) {
 		l.works, l.began, l.last = true, p.At, p.At
 	}
 	if p.TimeLimit > 0 { // a slow cluster gets more time
-		l.limit = p.TimeLimit
+		l.limit = p.TimeLimit.Round(time.Millisecond)
 	}
 	l.noteFaults(p)
 	if !l.terminal && p.At-l.last < plainProgressInterval {
@@ -169,15 +169,14 @@ func (l *live) stage(p harness.Progress) string {
 	case p.Phase == "final" || p.Phase == "done":
 		return "final reads"
 	case worked > l.limit:
-		return fmt.Sprintf("%v over the time limit, %s",
-			(worked - l.limit).Round(time.Millisecond), l.activity)
+		return fmt.Sprintf("%v over the time limit, %s", worked-l.limit, l.activity)
 	case !l.terminal:
-		return fmt.Sprintf("%v of %v", worked, l.limit.Round(time.Millisecond))
+		return fmt.Sprintf("%v of %v", worked, l.limit)
 	}
 	const wide = 20
 	done := int(wide * worked / max(l.limit, 1))
 	return fmt.Sprintf("[%s%s] %v of %v", strings.Repeat("#", done), strings.Repeat("-", wide-done),
-		worked, l.limit.Round(time.Millisecond))
+		worked, l.limit)
 }
 
 // noteFaults records when each active fault began. It must see every progress, printed or not, or
