@@ -18,7 +18,7 @@ const classPackage = module + "internal/class"
 var classFields = [][3]string{
 	{"harness/check", "Finding", "Class"},
 	{"harness/check", "Finding", "Formerly"},
-	{"harness/report/internal/runreport", "Problem", "Class"},
+	{"internal/failure", "Problem", "Class"},
 	{"harness/report/internal/suite", "NightProblem", "Class"},
 	{"linearizability/online", "Violation", "Class"},
 	{"linearizability/txn", "Anomaly", "Name"},

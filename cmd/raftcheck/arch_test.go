@@ -73,6 +73,12 @@ var layout = []rule{
 		[]string{"github.com/compose-spec/compose-go/v2/", "github.com/sirupsen/logrus"}},
 	{"internal/deploy/tree", nil, []string{"github.com/moby/patternmatcher"}},
 	{"internal/capability", []string{"=harness/sut"}, nil},
+	{"internal/cause", []string{"=internal/class"}, nil},
+	{"internal/phrase", []string{"=harness/history"}, nil},
+	// Decisions about failures know no report and no command.
+	{"internal/failure", []string{"=harness/check", "=internal/cause", "=internal/class"}, nil},
+	{"internal/night", []string{"=harness/history", "=harness/stats", "=internal/cause",
+		"=internal/class", "=internal/failure", "=internal/tested"}, nil},
 	{"internal/tested", []string{"=harness/history"}, nil},
 	{"internal/document", []string{"=internal/suggest"},
 		[]string{"github.com/goccy/go-yaml", "golang.org/x/text/"}},
@@ -84,7 +90,6 @@ var layout = []rule{
 		"=internal/deploy", "=internal/tail", "=internal/timing"}, nil},
 	{"harness/internal", nil, nil},
 	{"harness/internal/alarm", []string{"=harness/sut", "=internal/class", "=internal/tail"}, nil},
-	{"harness/internal/cause", []string{"=internal/class"}, nil},
 	{"harness/internal/timeline", []string{"=harness/history", "=harness/internal/alarm"}, nil},
 	{"harness/config", []string{"=internal/document", "=internal/suggest"}, nil},
 	// Tests of other projects import it, and should get as few dependencies as possible.
@@ -134,7 +139,7 @@ var layout = []rule{
 	{"harness/importer", []string{"=harness/history", "=harness/internal/scan", "harness/importer",
 		"=internal/document"},
 		[]string{"github.com/itchyny/gojq", "github.com/klauspost/compress", "golang.org/x/text"}},
-	{"harness/check", []string{"=harness/history", "=harness/internal/cause", "=harness/internal/scan",
+	{"harness/check", []string{"=harness/history", "=internal/cause", "=harness/internal/scan",
 		"=internal/timing",
 		"=harness/internal/alarm", "=harness/stats", "=internal/limit", "harness/check/internal",
 		"=internal/tail",
@@ -148,11 +153,11 @@ var layout = []rule{
 		"harness/report/internal"}, nil},
 	{"harness/report/internal/render", []string{"=harness/check"}, nil},
 	{"harness/report/internal/runreport", []string{"=harness/history", "=harness/check",
-		"=harness/internal/cause", "=harness/internal/timeline", "=harness/internal/usage",
+		"=internal/cause", "=harness/internal/timeline", "=harness/internal/usage",
 		"=harness/report/internal/render", "=harness/stats", "=internal/logevent", "=internal/tail",
 		"=internal/timing", "=internal/class"}, nil},
 	{"harness/report/internal/suite", []string{"=harness/history", "=harness/check",
-		"=harness/internal/cause", "=harness/report/internal/render",
+		"=internal/cause", "=harness/report/internal/render",
 		"=harness/report/internal/runreport", "=harness/stats", "=internal/class",
 		"=internal/tested"}, nil},
 	{"harness/report/internal/site", []string{"=harness/history", "=harness/check",
@@ -200,12 +205,16 @@ func within(path, dir string) bool { return path == dir || strings.HasPrefix(pat
 // that package, without the ones below it.
 func (r *rule) allows(path string) bool {
 	if inner, ok := strings.CutPrefix(path, module); ok {
-		if slices.Contains([]string{"internal/topology", "internal/shell", "internal/diskpoint"},
-			inner) { // for all layers but the node
+		if slices.Contains([]string{"internal/topology", "internal/shell", "internal/diskpoint",
+			"internal/collect", "internal/phrase"}, inner) { // for all layers but the node
 			return !within(r.path, "node") && !within(r.path, "cmd/raftnode")
 		}
 		if inner == "internal/capability" { // the private part of package sut
 			inner = "harness/sut"
+		}
+		if (inner == "internal/failure" || inner == "internal/night") &&
+			(within(r.path, "cmd/raftcheck") || within(r.path, "harness/report")) {
+			return true // commands ask them, and reports show their answers
 		}
 		return slices.ContainsFunc(r.ours, func(p string) bool {
 			if exact, ok := strings.CutPrefix(p, "="); ok {

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // Availability measures how long clients went without a success while the same majority of the

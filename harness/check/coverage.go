@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/nodelog"
-	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // Coverage judges whether the run tested what it intended to test. It is never Invalid: if

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // Evidence is the least that a run must show for a promise to count as kept. It returns what the

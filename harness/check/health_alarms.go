@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
-	"github.com/raftcheck/raftcheck/harness/internal/cause"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/cause"
 	"github.com/raftcheck/raftcheck/internal/limit"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // alarmQuota limits the findings about the alarms of one node. Beyond the limit it still admits the

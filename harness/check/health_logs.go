@@ -10,9 +10,9 @@ import (
 	"regexp"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/nodelog"
-	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
-	"github.com/raftcheck/raftcheck/harness/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/internal/tail"
 )
 

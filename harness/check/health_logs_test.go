@@ -5,7 +5,7 @@ import (
 	"testing/fstest"
 
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
-	"github.com/raftcheck/raftcheck/harness/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/cause"
 )
 
 func TestAFindingHasTheMessageOfItsPanic(t *testing.T) {

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // Changes judges membership changes. A change must be in force when a node reports that it is done;

@@ -3,9 +3,9 @@ package check
 import (
 	"context"
 
-	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/internal/usage"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // Rest judges quiescence: whether every node becomes idle once all faults are healed and clients

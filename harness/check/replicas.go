@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/digest"
-	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // ReplicasAgree judges whether nodes that had applied the same entries had the same state, by

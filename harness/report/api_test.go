@@ -36,6 +36,6 @@ func TestTypesKeepTheirFieldsAndMethods(t *testing.T) {
 			fmt.Fprintf(&b, "\t%s %s\n", m.Name, m.Type)
 		}
 	}
-	ownPackage := regexp.MustCompile(`\b(report|render|runreport|suite|site)\.`)
+	ownPackage := regexp.MustCompile(`\b(report|render|runreport|suite|site|failure|night)\.`)
 	compareGolden(t, "api.txt", []byte(ownPackage.ReplaceAllString(b.String(), "")))
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/harness/report/internal/site"
 	"github.com/raftcheck/raftcheck/harness/report/internal/suite"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // Schema is the version of report.json and suite.json.
@@ -65,7 +66,7 @@ type Moment = runreport.Moment
 type Call = runreport.Call
 
 // Problem is one way in which a run failed.
-type Problem = runreport.Problem
+type Problem = failure.Problem
 
 // Outcomes of a fault.
 const (
@@ -131,7 +132,7 @@ func Merge(parts []*Suite) (*Suite, error) { return suite.Merge(parts) }
 type Site = site.Site
 
 // Outcome is the result of a run of a suite, or of a whole suite.
-type Outcome = render.Outcome
+type Outcome = failure.Outcome
 
 // Table is a table for terminals, pages and Markdown.
 type Table = render.Table
@@ -141,13 +142,13 @@ type Case = render.Case
 
 // Outcomes of runs and suites.
 const (
-	NotRun     = render.NotRun
-	RunValid   = render.RunValid
-	RunInvalid = render.RunInvalid
-	RunUnknown = render.RunUnknown
-	RunFailed  = render.RunFailed
-	RunKnown   = render.RunKnown
-	CutShort   = render.CutShort
+	NotRun     = failure.NotRun
+	RunValid   = failure.Valid
+	RunInvalid = failure.Invalid
+	RunUnknown = failure.Unknown
+	RunFailed  = failure.Failed
+	RunKnown   = failure.Known
+	CutShort   = failure.CutShort
 )
 
 // WriteCases writes results other than runs and suites as JUnit XML.

@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/document"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // finish measures the failure rate of the reduced candidate, and writes its files. If the reduction
@@ -130,7 +131,7 @@ func (s *planShrinker) describe(c candidate) string {
 // writePlan writes the plan to a file for raftcheck test --plan, and prints that command.
 func (s *planShrinker) writePlan(m measured) error {
 	cfg, plan := m.plan(s.replay.Config)
-	low, high := ClopperPearson(m.Failed, m.Runs)
+	low, high := failure.Rate{Failed: m.Failed, Runs: m.Runs}.Interval()
 	rateText := fmt.Sprintf("it broke the promise in %v runs (rate between %.0f and %.0f %%)",
 		m.Rate, 100*low, 100*high)
 	if cfg.Plan = s.opts.OutPlan; len(plan.Steps) == 0 {

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // foundPlanRuns is the number of runs that measure the failure rate of a plan that the search
@@ -51,7 +52,7 @@ func (r *replay) printFound(best *explore.Find) {
 	out := r.env.Stdout
 	fmt.Fprintf(out, "plan %d reproduces the failure", best.Number)
 	if best.Tried > 0 {
-		low, high := ClopperPearson(best.Reproduced, best.Tried)
+		low, high := failure.Rate{Failed: best.Reproduced, Runs: best.Tried}.Interval()
 		fmt.Fprintf(out, ", and failed again in %d of %d runs (rate between %.1f and %.1f %%)",
 			best.Reproduced, best.Tried, 100*low, 100*high)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // ratesFile is the file in a saved run that holds the failure rate from its longest replay.
@@ -26,8 +27,7 @@ func (r rate) decided() int { return r.Invalid + r.Valid }
 
 // cleanRunsNeeded returns how many clean runs of another build show that the bug is fixed.
 func (r rate) cleanRunsNeeded() int {
-	low, _ := ClopperPearson(r.Invalid, r.Invalid+r.Valid)
-	return cleanRuns(low)
+	return failure.Rate{Failed: r.Invalid, Runs: r.decided()}.PassesNeeded(0)
 }
 
 // rateInStore returns the file in the store for the rate of a run that cannot keep it: an archive,

@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // ReplayOptions are the options of [Replay].
@@ -187,7 +188,7 @@ func (r *replay) printRate(out io.Writer, t tally) {
 	if n == 0 || r.Config.Control != "" {
 		return
 	}
-	low, high := ClopperPearson(invalid, n)
+	low, high := failure.Rate{Failed: invalid, Runs: n}.Interval()
 	fmt.Fprintf(out, "rate %.0f %%; with 95 %% confidence between %.1f and %.1f %%\n",
 		100*float64(invalid)/float64(n), 100*low, 100*high)
 	switch {

@@ -1,7 +1,6 @@
 package reproduce
 
 import (
-	"math"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
@@ -9,36 +8,12 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 )
 
-// The figures are those of published tables of the Clopper-Pearson interval.
-func TestClopperPearsonGivesThePublishedIntervals(t *testing.T) {
-	for _, c := range []struct {
-		k, n      int
-		low, high float64
-	}{
-		{0, 10, 0, 0.3085}, {10, 10, 0.6915, 1}, {1, 20, 0.0013, 0.2487}, {5, 20, 0.0866, 0.4910},
-		{3, 3, 0.2924, 1}, {0, 90, 0, 0.0402}, {81, 263, 0.2527, 0.3676},
-	} {
-		low, high := ClopperPearson(c.k, c.n)
-		if math.Abs(low-c.low) > 0.0002 || math.Abs(high-c.high) > 0.0002 {
-			t.Errorf("%d of %d: %.4f to %.4f, want %.4f to %.4f", c.k, c.n, low, high, c.low, c.high)
-		}
-	}
-}
-
-func TestCleanRuns(t *testing.T) {
-	for p, want := range map[float64]int{0.05: 59, 0.5: 5, 1: 1} {
-		if got := cleanRuns(p); got != want {
-			t.Errorf("rate %v: %d runs, want %d", p, got, want)
-		}
-	}
-}
-
 func TestAReplayEndsWhenMoreRunsWouldNotChangeTheAnswer(t *testing.T) {
 	other := func(baseline rate) replay {
 		return replay{Plan: &campaign.Plan{OtherBuild: true}, baseline: baseline}
 	}
 	same := replay{Plan: &campaign.Plan{}}
-	always := rate{Invalid: 6} // between 54 and 100 %: four clean runs rule it out
+	always := rate{Invalid: 6} // three passes rule it out
 	for _, c := range []struct {
 		why    string
 		r      replay
@@ -51,10 +26,10 @@ func TestAReplayEndsWhenMoreRunsWouldNotChangeTheAnswer(t *testing.T) {
 		{"stopping after any run would favour failures", same, tally{report.RunInvalid: 7}, false},
 		{"another build fails too", other(always), tally{report.RunInvalid: 1},
 			true},
-		{"it may be luck", other(always), tally{report.RunValid: 3}, false},
-		{"it is fixed", other(always), tally{report.RunValid: 4}, true},
+		{"it may be luck", other(always), tally{report.RunValid: 2}, false},
+		{"it is fixed", other(always), tally{report.RunValid: 3}, true},
 		{"unknown runs do not count as clean", other(always),
-			tally{report.RunValid: 3, report.RunUnknown: 9}, false},
+			tally{report.RunValid: 2, report.RunUnknown: 9}, false},
 		{"the previous rate is unknown", other(rate{}), tally{report.RunValid: 99}, false},
 	} {
 		if got := c.r.reasonToStop(c.counts); (got != "") != c.early {

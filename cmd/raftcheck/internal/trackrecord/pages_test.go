@@ -14,9 +14,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/reproduce"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/document"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 var update = flag.Bool("update", false, "rewrite the generated blocks of the pages")
@@ -130,7 +130,7 @@ func (s sample) markdown(part, counted string) string {
 
 // share formats a count with its 95 % interval, which it rounds outwards.
 func share(count, of int) string {
-	low, high := reproduce.ClopperPearson(count, of)
+	low, high := failure.Rate{Failed: count, Runs: of}.Interval()
 	return fmt.Sprintf("%d of %d (%.0f–%.0f %%)", count, of,
 		math.Floor(100*low), math.Ceil(100*high))
 }

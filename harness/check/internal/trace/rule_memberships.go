@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // parseMembers reads a membership as traces have it: "n1 n2 n3", during a change "n4 n5 (old n1 n2

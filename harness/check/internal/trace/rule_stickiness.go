@@ -3,8 +3,8 @@ package trace
 import (
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/check/internal/phrase"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // judgeStickiness checks that nodes do not disturb a leader that they hear. A node that just heard

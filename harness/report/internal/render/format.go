@@ -88,12 +88,3 @@ func ListFirst(names []string, most int) string {
 	}
 	return List(names)
 }
-
-// Truncate shortens a text to at most most characters.
-func Truncate(s string, most int) string {
-	runes := []rune(s)
-	if len(runes) <= most {
-		return s
-	}
-	return string(runes[:most-1]) + "…"
-}

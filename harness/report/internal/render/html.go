@@ -6,6 +6,8 @@ import (
 	"html/template"
 	"io"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // pageCSS is the style sheet of all pages. It is inserted without escaping.
@@ -21,7 +23,7 @@ func RenderPage(w io.Writer, funcs template.FuncMap, data any, templates ...stri
 		"css":     func() template.CSS { return template.CSS(pageCSS) },
 		"tone":    func(of fmt.Stringer) string { class, _ := Tone(of); return class },
 		"mark":    func(of fmt.Stringer) string { _, mark := Tone(of); return mark },
-		"verdict": func(word string) Outcome { return Outcome(strings.ToLower(word)) },
+		"verdict": func(word string) failure.Outcome { return failure.Outcome(strings.ToLower(word)) },
 	})
 	for _, html := range templates {
 		if _, err := t.Parse(html); err != nil {
@@ -32,4 +34,16 @@ func RenderPage(w io.Writer, funcs template.FuncMap, data any, templates ...stri
 		return fmt.Errorf("render the page: %w", err)
 	}
 	return nil
+}
+
+// Tone returns the class of an outcome or verdict in the style sheet, and a symbol for readers who
+// do not see colours.
+func Tone(of fmt.Stringer) (class, mark string) {
+	tones := map[string][2]string{"valid": {"valid", "✓"}, "invalid": {"invalid", "✗"},
+		"known": {"unseen", "="}, "not observable": {"unseen", "–"}, "not run": {"unknown", "–"},
+		"failed": {"unknown", "!"}}
+	if t, ok := tones[strings.ToLower(of.String())]; ok {
+		return t[0], t[1]
+	}
+	return "unknown", "?"
 }

@@ -7,6 +7,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // Elements of JUnit XML. There is no standard; these are the parts that all build servers
@@ -84,17 +86,17 @@ func (s *JUnitSuite) Add(c JUnitCase) {
 	s.Cases = append(s.Cases, c)
 }
 
-// NewCase returns a test case for an outcome. RunInvalid is a failure, RunKnown is skipped, and
-// every other outcome but RunValid is an error, never a pass. Some servers show only the text and
+// NewCase returns a test case for an outcome. failure.Invalid is a failure, failure.Known is skipped, and
+// every other outcome but failure.Valid is an error, never a pass. Some servers show only the text and
 // others only the message, so both contain message; more is appended only to the text.
-func NewCase(class, name string, o Outcome, kind, message, more string) JUnitCase {
+func NewCase(class, name string, o failure.Outcome, kind, message, more string) JUnitCase {
 	c, message := JUnitCase{Class: class, Name: name}, cmp.Or(message, kind)
 	out := &junitOutcome{Message: message, Type: kind, Text: message + more}
 	switch o {
-	case RunValid:
-	case RunInvalid:
+	case failure.Valid:
+	case failure.Invalid:
 		c.Failure = out
-	case RunKnown:
+	case failure.Known:
 		c.Skipped = out
 	default:
 		c.Error = out
@@ -103,9 +105,9 @@ func NewCase(class, name string, o Outcome, kind, message, more string) JUnitCas
 }
 
 // TextCase returns a case whose text is shown even if it is valid.
-func TextCase(class, name string, o Outcome, kind, text string) JUnitCase {
+func TextCase(class, name string, o failure.Outcome, kind, text string) JUnitCase {
 	c := NewCase(class, name, o, kind, text, "")
-	if o == RunValid {
+	if o == failure.Valid {
 		c.Out = text
 	}
 	return c
@@ -114,7 +116,7 @@ func TextCase(class, name string, o Outcome, kind, text string) JUnitCase {
 // Case is a result for [WriteCases].
 type Case struct {
 	Name    string
-	Outcome Outcome
+	Outcome failure.Outcome
 	// Text describes the result.
 	Text string
 }

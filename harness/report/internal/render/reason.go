@@ -1,5 +1,7 @@
 package render
 
+import "github.com/raftcheck/raftcheck/internal/collect"
+
 // Reason is a reason, with the names of all the things that it applies to.
 type Reason struct {
 	Why   string
@@ -8,7 +10,7 @@ type Reason struct {
 
 // ByReason adds name to the entry of all with the reason why, and creates that entry if needed.
 func ByReason(all []Reason, why, name string) []Reason {
-	r := FindOrAdd(&all, Reason{Why: why}, func(r Reason) bool { return r.Why == why })
+	r := collect.FindOrAdd(&all, Reason{Why: why}, func(r Reason) bool { return r.Why == why })
 	r.Names = append(r.Names, name)
 	return all
 }

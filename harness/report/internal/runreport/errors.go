@@ -8,6 +8,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // ErrorCount counts the operations with one kind of error. Errors that differ only in numbers are
@@ -51,7 +53,7 @@ func countErrors(h *history.History, calls []history.Call) (most []ErrorCount, e
 			kinds[kind] = &ErrorCount{text, 1}
 		}
 	}
-	for _, kind := range render.SortedKeys(kinds) {
+	for _, kind := range collect.SortedKeys(kinds) {
 		most = append(most, *kinds[kind])
 	}
 	slices.SortStableFunc(most, func(a, b ErrorCount) int { return b.Count - a.Count })
@@ -62,14 +64,14 @@ func countErrors(h *history.History, calls []history.Call) (most []ErrorCount, e
 // either line.
 func shortError(text string) string {
 	if first, _, long := strings.Cut(text, "\n"); long {
-		text = render.Truncate(first, errorLimit/2) + " " + lastLine(text)
+		text = phrase.Truncate(first, errorLimit/2) + " " + lastLine(text)
 	}
-	return render.Truncate(text, errorLimit)
+	return phrase.Truncate(text, errorLimit)
 }
 
 func lastLine(text string) string {
 	text = strings.TrimSpace(text)
-	return render.Truncate(strings.TrimSpace(text[strings.LastIndexByte(text, '\n')+1:]), errorLimit)
+	return phrase.Truncate(strings.TrimSpace(text[strings.LastIndexByte(text, '\n')+1:]), errorLimit)
 }
 
 // errorTable shows the most frequent errors.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 const (
@@ -180,7 +180,7 @@ func newCall(h *history.History, c history.Call, evidence bool) Call {
 	var answer json.RawMessage
 	if c.Done >= 0 {
 		done := h.Completion(&c)
-		s.Done, s.Error = done.Index, render.Truncate(done.Error, textLimit)
+		s.Done, s.Error = done.Index, phrase.Truncate(done.Error, textLimit)
 		s.Node = cmp.Or(s.Node, done.Node)
 		if done.Type == history.Ok {
 			answer = done.Value
@@ -204,7 +204,7 @@ func callText(f string, arg, answer json.RawMessage) string {
 	default:
 		f += " = " + valueText(answer)
 	}
-	return render.Truncate(f, textLimit)
+	return phrase.Truncate(f, textLimit)
 }
 
 // valueText formats a JSON value for people: without quotes around a word, or braces around a

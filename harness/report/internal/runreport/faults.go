@@ -9,7 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/collect"
 )
 
 // Outcomes of a fault.
@@ -73,7 +73,7 @@ type FaultCount struct {
 func countFaults(fs []Fault) []FaultCount {
 	counts := []FaultCount{}
 	for _, f := range fs {
-		c := render.FindOrAdd(&counts, FaultCount{Name: f.Name}, func(c FaultCount) bool {
+		c := collect.FindOrAdd(&counts, FaultCount{Name: f.Name}, func(c FaultCount) bool {
 			return c.Name == f.Name
 		})
 		switch f.Outcome {

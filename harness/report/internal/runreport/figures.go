@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/stats"
+	"github.com/raftcheck/raftcheck/internal/collect"
 )
 
 // Figures are the statistics of a history.
@@ -96,7 +97,7 @@ func figures(h *history.History, calls []history.Call, fs []Fault) Figures {
 			total.add(&c)
 		}
 	}
-	for _, name := range render.SortedKeys(functions) {
+	for _, name := range collect.SortedKeys(functions) {
 		if f.Times != "" {
 			functions[name].took, total.took = nil, nil
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // WriteJUnit writes the property table for a build server, with one test case for each promise.
@@ -34,9 +35,9 @@ func (r *Report) WriteJUnit(w io.Writer) error {
 		s.Timestamp = r.Run.Started.UTC().Format("2006-01-02T15:04:05")
 	}
 	for _, res := range r.Properties {
-		outcome, kind := render.Outcome(res.Validity.String()), res.Validity.String()
+		outcome, kind := failure.Outcome(res.Validity.String()), res.Validity.String()
 		if res.Validity == check.NotObservable {
-			outcome = render.RunKnown
+			outcome = failure.Known
 		}
 		found := "\n"
 		for _, f := range res.Findings {
@@ -49,7 +50,7 @@ func (r *Report) WriteJUnit(w io.Writer) error {
 	}
 	o := OutcomeOf(r)
 	c := render.NewCase(s.Name, "verdict", o, string(o), notice+r.Why, "")
-	if o == render.RunFailed {
+	if o == failure.Failed {
 		c = render.NewCase(s.Name, "verdict", o, "harness", r.Failure, "")
 	}
 	c.Out = cmp.Or(r.Run.Replay, r.Run.Repeat)

@@ -13,8 +13,10 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/harness/internal/cause"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/internal/tail"
 )
 
@@ -50,7 +52,7 @@ func (r *Report) addOutageLog(dir fs.FS) {
 				before[shape] = true
 			case offset >= from && (during[shape] != nil || len(during) < maxLineGroups):
 				g := cmp.Or(during[shape], &loggedLines{Example: line})
-				g.Count, g.Nodes, during[shape] = g.Count+1, render.AppendUnique(g.Nodes, u.Node), g
+				g.Count, g.Nodes, during[shape] = g.Count+1, collect.AppendUnique(g.Nodes, u.Node), g
 			}
 		})
 	}
@@ -94,7 +96,7 @@ func scanLog(dir fs.FS, node string, size int64, do func(offset int64, line stri
 	for offset := int64(0); offset < size && in.Scan(); offset += int64(len(in.Bytes())) + 1 {
 		line := strings.TrimSpace(tail.WithoutColour(in.Text()))
 		if line != "" && !strings.HasPrefix(line, `{"seq":`) {
-			do(offset, strings.ToValidUTF8(render.Truncate(line, maxLogLine), "?"))
+			do(offset, strings.ToValidUTF8(phrase.Truncate(line, maxLogLine), "?"))
 		}
 	}
 }

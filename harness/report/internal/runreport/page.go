@@ -10,6 +10,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // Limits of the page, so that it stays small for long runs. The page says what it leaves out, and
@@ -65,10 +67,10 @@ func newPage(r *Report) *page {
 	}
 	p.addFindings(r)
 	p.Groups = p.groups()
-	if OutcomeOf(r) == render.RunInvalid {
+	if OutcomeOf(r) == failure.Invalid {
 		p.Because = p.Because[:min(len(p.Because), 1)] // the groups show the other reasons
 		for _, row := range p.rows(byCause(r.Properties), check.Invalid) {
-			render.FindOrAdd(&p.Violated, row, func(o pageRow) bool {
+			collect.FindOrAdd(&p.Violated, row, func(o pageRow) bool {
 				return name(o.Result) == name(row.Result)
 			})
 		}
@@ -151,7 +153,7 @@ func Facts(r *Report) []render.Fact {
 		{"rate", render.Count(int(r.Run.Rate), "%d operations a second")},
 		{"concurrency", render.Count(r.Run.Concurrency, "%d clients")}, {"directory", r.Run.Dir},
 	}
-	for _, name := range render.SortedKeys(r.Run.Versions) {
+	for _, name := range collect.SortedKeys(r.Run.Versions) {
 		all = append(all, render.Fact{name, r.Run.Versions[name]})
 	}
 	return render.WithValues(all)

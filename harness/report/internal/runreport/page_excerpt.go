@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/collect"
 )
 
 // pageMoment is the timeline around a violation.
@@ -85,7 +86,7 @@ func (p *pageMoment) addLanes(m *Moment) {
 		p.Lanes[i].Other = p.Lanes[i].Other && o.Other
 		p.Keys = append(p.Keys, c.Key)
 	}
-	p.Keys = render.Distinct(p.Keys)
+	p.Keys = collect.Distinct(p.Keys)
 	for i := range p.Lanes {
 		p.Lanes[i].finish(p.Whole + 2*p.WholeSpan)
 	}

@@ -13,7 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -154,7 +155,7 @@ func Build(in Input) *Report {
 		KeptReads: in.KeptReads, Planted: h.Header.Planted,
 	}
 	for _, res := range in.Results {
-		res.Term = cmp.Or(res.Term, promises[res.Checker].term)
+		res.Term = cmp.Or(res.Term, failure.PromiseOf(res.Checker).Term)
 		res.Kind = check.KindOf(res.Checker)
 		r.Properties = append(r.Properties, res)
 		for _, f := range res.Findings {
@@ -235,7 +236,7 @@ func withVersions(builds []history.Build, h *history.History) []history.Build {
 	var versions []string
 	for _, o := range timeline.Observed(h, "status", "final_status") {
 		if o.Version != "" {
-			versions = render.AppendUnique(versions, o.Version)
+			versions = collect.AppendUnique(versions, o.Version)
 		}
 	}
 	if len(versions) == 0 {

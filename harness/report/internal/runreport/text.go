@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // Options control the text format.
@@ -167,7 +168,7 @@ func (t *textWriter) findings(r *Report, opt Options) {
 
 func (t *textWriter) finding(f check.Finding) {
 	t.line("")
-	t.line("  " + render.Plain(HeadlineOf(f)))
+	t.line("  " + render.Plain(failure.Headline(f)))
 	for _, s := range sentences(f.Text) {
 		t.para("    ", s)
 	}

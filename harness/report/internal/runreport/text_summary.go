@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/harness/internal/cause"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // summaryReasons is the number of lines that say why a run is not valid, and summaryRows is the
@@ -40,7 +42,7 @@ func (t *textWriter) summary(r *Report, opt Options) {
 	for _, row := range r.Properties {
 		switch {
 		case row.Waived != "":
-			t.fact("waived", render.Plain(render.Truncate(
+			t.fact("waived", render.Plain(phrase.Truncate(
 				name(row)+strings.TrimPrefix(row.Reason, "waived"), t.prose-factIndent)))
 		case row.Checker == staleReads:
 			t.fact("reads", render.Plain(row.Summary))
@@ -207,7 +209,7 @@ func countInstalled(counts []FaultCount, name func(string) string) string {
 			times[name(c.Name)] += n
 		}
 	}
-	names := render.SortedKeys(times)
+	names := collect.SortedKeys(times)
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(times[b], times[a]) })
 	for i, name := range names {
 		names[i] = render.Plain(name)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/internal/usage"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/collect"
 )
 
 // NodeUsage is the resource usage of a node during the run, across restarts.
@@ -55,7 +56,7 @@ func readUsage(dir fs.FS) (all []NodeUsage) {
 	for _, s := range samples {
 		byNode[s.Node] = append(byNode[s.Node], s)
 	}
-	for _, node := range render.SortedKeys(byNode) {
+	for _, node := range collect.SortedKeys(byNode) {
 		if u := sumUsage(node, byNode[node]); u.MostMemory > 0 { // otherwise it is a spare that never ran
 			all = append(all, u)
 		}

@@ -9,24 +9,25 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // OutcomeOf returns the outcome of the run. A broken promise counts even if the harness failed.
-func OutcomeOf(r *Report) render.Outcome {
+func OutcomeOf(r *Report) failure.Outcome {
 	switch {
 	case r.Verdict == check.Invalid:
-		return render.RunInvalid
+		return failure.Invalid
 	case r.Failure != "":
-		return render.RunFailed
+		return failure.Failed
 	case r.Verdict == check.Valid:
-		return render.RunValid
+		return failure.Valid
 	}
-	return render.RunUnknown
+	return failure.Unknown
 }
 
 // VerdictWord returns the outcome as the first word of a report.
 func VerdictWord(r *Report) string {
-	if OutcomeOf(r) == render.RunFailed {
+	if OutcomeOf(r) == failure.Failed {
 		return "HARNESS FAILURE"
 	}
 	return strings.ToUpper(string(OutcomeOf(r)))
@@ -36,9 +37,9 @@ func VerdictWord(r *Report) string {
 // nearest to the root cause first, or else the overall reason.
 func VerdictReasons(r *Report) []string {
 	switch OutcomeOf(r) {
-	case render.RunFailed:
+	case failure.Failed:
 		return []string{r.Failure}
-	case render.RunValid:
+	case failure.Valid:
 		return []string{cmp.Or(r.Why,
 			"Every promise that could be observed was put to the test and kept.")}
 	}

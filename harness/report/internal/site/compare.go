@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/collect"
 )
 
 //go:embed compare.html
@@ -45,7 +46,7 @@ func (s Site) compare(w http.ResponseWriter, req *http.Request) {
 	sides := func(of func(*runreport.Report) []render.Fact) (rows []comparedFact) {
 		for side, run := range p.Runs {
 			for _, f := range of(run.Report) {
-				row := render.FindOrAdd(&rows, comparedFact{Name: f.Name}, func(row comparedFact) bool {
+				row := collect.FindOrAdd(&rows, comparedFact{Name: f.Name}, func(row comparedFact) bool {
 					return row.Name == f.Name
 				})
 				row.Values[side] = f.Value

@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/suite"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // daysOf treats the runs of each day (UTC) in a store as one night of a suite. It returns the suite
@@ -38,10 +39,10 @@ func (r *siteRun) row() suite.SuiteRun {
 	row := suite.SuiteRun{Name: r.ID, System: r.Run.System, Workload: r.Run.Workload,
 		FaultSet: render.List(r.Run.Faults), Link: path.Join("/run", r.ID)}
 	row.Group = row.System + " " + row.Workload + " " + row.FaultSet
-	row.Outcome = map[string]render.Outcome{"VALID": render.RunValid, "INVALID": render.RunInvalid,
-		"UNKNOWN":         render.RunUnknown,
-		"HARNESS FAILURE": render.RunFailed}[r.Headline]
-	if row.Outcome != render.NotRun {
+	row.Outcome = map[string]failure.Outcome{"VALID": failure.Valid, "INVALID": failure.Invalid,
+		"UNKNOWN":         failure.Unknown,
+		"HARNESS FAILURE": failure.Failed}[r.Headline]
+	if row.Outcome != failure.NotRun {
 		row.Tell(r.Report)
 	}
 	return row

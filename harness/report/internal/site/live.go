@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
@@ -120,7 +121,7 @@ func (l *liveRun) read(text string) (complete bool) {
 			}
 		}
 	}
-	for _, node := range render.SortedKeys(leads) {
+	for _, node := range collect.SortedKeys(leads) {
 		l.Leaders = append(l.Leaders, leads[node])
 	}
 	for _, f := range runreport.Faults(&history.History{Ops: history.List(ops...)}) {

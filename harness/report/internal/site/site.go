@@ -22,6 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/harness/report/internal/suite"
+	"github.com/raftcheck/raftcheck/internal/collect"
 )
 
 //go:embed site.html
@@ -146,7 +147,7 @@ func (s Site) list(w http.ResponseWriter, req *http.Request) {
 		for j := range runs {
 			f.Values = append(f.Values, f.of(&runs[j])...)
 		}
-		f.Values = render.Distinct(f.Values)
+		f.Values = collect.Distinct(f.Values)
 	}
 	runs = slices.DeleteFunc(runs, func(r siteRun) bool { return !p.matches(r) })
 	p.trend(runs)

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // WriteAnnotations writes annotations for a GitHub workflow: a line for each failure, the worst
@@ -23,7 +25,7 @@ func (s *Suite) WriteAnnotations(w io.Writer) error {
 		switch {
 		case f.Known != "" && len(f.newSymptoms) == 0:
 			level = "notice"
-		case f.Known != "", f.Outcome == render.RunUnknown:
+		case f.Known != "", f.Outcome == failure.Unknown:
 			level = "warning"
 		}
 		lines := []string{fmt.Sprintf("%s: %s (%s)", f.Runs[0], f.Text, f.Facts()),
@@ -40,9 +42,9 @@ func (s *Suite) WriteAnnotations(w io.Writer) error {
 	var leftOut []render.Reason
 	for _, l := range s.lines() {
 		switch {
-		case l.Outcome == render.NotRun:
+		case l.Outcome == failure.NotRun:
 			leftOut = render.ByReason(leftOut, strings.Join(l.reasons(), "; "), l.Name)
-		case l.Search && l.Outcome == render.RunUnknown:
+		case l.Search && l.Outcome == failure.Unknown:
 			annotate(&b, "warning", l.Outcome.String()+": "+l.Name,
 				l.brief()+"\n"+strings.Join(l.Undecided(), "\n"))
 		}
@@ -50,7 +52,7 @@ func (s *Suite) WriteAnnotations(w io.Writer) error {
 	for _, r := range leftOut {
 		annotate(&b, "warning", fmt.Sprintf("NOT RUN: %d %s", len(r.Names),
 			render.Plural(len(r.Names), "run")),
-			r.Why+": "+render.Truncate(render.List(r.Names), 600))
+			r.Why+": "+phrase.Truncate(render.List(r.Names), 600))
 	}
 	for _, part := range s.Missing {
 		annotate(&b, "warning", "raftcheck suite", "part "+part+" is missing")

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/report/internal/render"
-	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // bugsJSON has what checkers found in runs of raftnode with planted bugs, on real clusters:
@@ -28,11 +28,11 @@ type bugRun struct {
 
 // night returns a suite with only that run.
 func (r *bugRun) night(day int) *Suite {
-	run := SuiteRun{Name: r.Bug, Group: r.Workload, System: "raftkv", Outcome: render.RunInvalid}
+	run := SuiteRun{Name: r.Bug, Group: r.Workload, System: "raftkv", Outcome: failure.Invalid}
 	for _, found := range r.Found {
 		checker, class, _ := strings.Cut(found, ": ")
 		run.Problems = append(run.Problems,
-			runreport.Problem{Checker: checker, Class: class, Outcome: render.RunInvalid})
+			failure.Problem{Checker: checker, Class: class, Outcome: failure.Invalid})
 	}
 	return &Suite{Began: time.Date(2026, 12, day, 1, 0, 0, 0, time.UTC), Runs: []SuiteRun{run}}
 }
@@ -53,7 +53,7 @@ func TestRunsOfABugAreOneFailure(t *testing.T) {
 			}
 		}
 		same, different := 0.0, 0.0
-		bugs := render.SortedKeys(of)
+		bugs := collect.SortedKeys(of)
 		for i, bug := range bugs {
 			same += 1 - apart(of[bug], of[bug])
 			for _, other := range bugs[:i] {

@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // Control is the result of a positive control: a run in which raftcheck made the system appear to
@@ -78,7 +81,7 @@ func (s *Suite) controlFacts(system string) (facts []render.Fact) {
 	var noticed []string
 	var others []render.Reason
 	for _, c := range s.Controls {
-		why := c.label() + render.Prefixed(": ", render.Truncate(c.Text, 200)) +
+		why := c.label() + render.Prefixed(": ", phrase.Truncate(c.Text, 200)) +
 			render.Prefixed("; ", c.Advice)
 		switch {
 		case c.System != system, c.isUnacceptedMiss():
@@ -102,12 +105,12 @@ func (s *Suite) controlFacts(system string) (facts []render.Fact) {
 // junitCase returns a pass for a noticed control, an error for a miss that is not accepted, and
 // otherwise a skipped case. It never returns a failure, since a control is not a finding.
 func (c *Control) junitCase(class string) render.JUnitCase {
-	outcome, text := render.RunKnown, c.label()+render.Prefixed(": ", c.Text)
+	outcome, text := failure.Known, c.label()+render.Prefixed(": ", c.Text)
 	switch {
 	case c.isUnacceptedMiss():
-		outcome, text = render.RunUnknown, c.describeMiss()
+		outcome, text = failure.Unknown, c.describeMiss()
 	case c.Result == ControlNoticed:
-		outcome, text = render.RunValid, "planted by raftcheck, and "+text
+		outcome, text = failure.Valid, "planted by raftcheck, and "+text
 	}
 	return render.TextCase(class, strings.TrimSpace(c.System+" control "+c.Name), outcome, c.label(),
 		text+render.Prefixed("\ndirectory: ", c.Dir))
@@ -116,7 +119,7 @@ func (c *Control) junitCase(class string) render.JUnitCase {
 // mergeControls adds the controls of a part. Of two results of a control, the later result counts.
 func (s *Suite) mergeControls(p *Suite) {
 	for _, c := range p.Controls {
-		kept := render.FindOrAdd(&s.Controls, c, func(o Control) bool {
+		kept := collect.FindOrAdd(&s.Controls, c, func(o Control) bool {
 			return o.System == c.System && o.Name == c.Name
 		})
 		if c.Ran.After(kept.Ran) {

@@ -3,7 +3,7 @@ package suite
 import (
 	"slices"
 
-	"github.com/raftcheck/raftcheck/harness/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/cause"
 )
 
 // hasMessage reports whether a failure is named after a message, such as that of a panic.

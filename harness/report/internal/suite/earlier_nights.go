@@ -8,9 +8,10 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/harness/stats"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // NightsKept is the number of earlier nights that a suite remembers.
@@ -36,7 +37,7 @@ type NightGroup struct {
 	// Builds identifies the builds that were tested, as [runreport.Run] does.
 	Builds []history.Build `json:"builds,omitempty"`
 	// Runs counts the runs by outcome.
-	Runs map[render.Outcome]int `json:"runs"`
+	Runs map[failure.Outcome]int `json:"runs"`
 	// Beside is the median overhead of a run: the time in addition to its clients' work, to start a
 	// cluster and to check the history. Runs that had to build the system first are left out. It is 0
 	// if no run is left.
@@ -55,11 +56,11 @@ type NightProblem struct {
 	// Failure is the name of the failure. It is missing in suites of earlier versions.
 	Failure string `json:"failure,omitempty"`
 	// Checker, Property and Class come from one of these runs.
-	Checker  string         `json:"checker,omitempty"`
-	Property string         `json:"property,omitempty"`
-	Class    string         `json:"class,omitempty"`
-	Outcome  render.Outcome `json:"outcome"`
-	Runs     int            `json:"runs"`
+	Checker  string          `json:"checker,omitempty"`
+	Property string          `json:"property,omitempty"`
+	Class    string          `json:"class,omitempty"`
+	Outcome  failure.Outcome `json:"outcome"`
+	Runs     int             `json:"runs"`
 	// Known counts the runs in which a known issue explains the symptom.
 	Known int `json:"known,omitempty"`
 	// Under counts the runs in which another failure, nearer to the root cause, explains the symptom.
@@ -83,7 +84,7 @@ func (s *Suite) Remember(last *Suite) {
 	}
 	night := last.night()
 	s.Nights, s.Plans = last.Nights, last.plansToCarry(&night)
-	if last.Count(render.NotRun) < len(last.Runs) {
+	if last.Count(failure.NotRun) < len(last.Runs) {
 		s.Nights = slices.Concat([]Night{night}, last.Nights)
 	}
 	s.Nights = s.Nights[:min(len(s.Nights), NightsKept)]
@@ -93,7 +94,7 @@ func (s *Suite) Remember(last *Suite) {
 // of that night. It returns zero values if the combination never ran.
 func (s *Suite) LastRun(group string) (NightGroup, time.Time) {
 	for i := range s.Nights {
-		if g := s.Nights[i].group(group); g != nil && g.Worst() != render.NotRun {
+		if g := s.Nights[i].group(group); g != nil && g.Worst() != failure.NotRun {
 			return *g, s.Nights[i].Began
 		}
 	}
@@ -106,7 +107,7 @@ func (s *Suite) LeftOut(group string) bool {
 		return false
 	}
 	g := s.Nights[0].group(group)
-	return g != nil && g.Worst() == render.NotRun
+	return g != nil && g.Worst() == failure.NotRun
 }
 
 // Beside returns the usual overhead of a run of a combination, which is its time in addition to the
@@ -155,7 +156,7 @@ func NightOf(began time.Time, runs []SuiteRun) Night {
 
 // summarize summarizes the runs of the combination.
 func (g *NightGroup) summarize(runs []*SuiteRun) {
-	g.Runs = map[render.Outcome]int{}
+	g.Runs = map[failure.Outcome]int{}
 	var beside, p99 []time.Duration
 	var rate []float64
 	for _, r := range runs {
@@ -169,7 +170,7 @@ func (g *NightGroup) summarize(runs []*SuiteRun) {
 		if len(r.Builds) > 0 {
 			g.Builds = r.Builds
 		}
-		if r.isFolded() && !r.hasVerdict() && r.Outcome != render.RunFailed {
+		if r.isFolded() && !r.hasVerdict() && r.Outcome != failure.Failed {
 			continue // its line counts it by reason
 		}
 		all := r.problems()
@@ -177,7 +178,7 @@ func (g *NightGroup) summarize(runs []*SuiteRun) {
 		for i := range all {
 			if name := all[i].Failure(); !counted[name] {
 				counted[name] = true
-				g.addProblem(&all[i], runreport.ExplainedBy(all, i), r.Link)
+				g.addProblem(&all[i], failure.ExplainedBy(all, i), r.Link)
 			}
 			g.addChecker(&all[i])
 		}
@@ -187,9 +188,9 @@ func (g *NightGroup) summarize(runs []*SuiteRun) {
 
 // addProblem counts a run with the problem p. nearest names the failure that explains p, which may
 // be p's own failure.
-func (g *NightGroup) addProblem(p *runreport.Problem, nearest, link string) {
+func (g *NightGroup) addProblem(p *failure.Problem, nearest, link string) {
 	name := p.Failure()
-	n := render.FindOrAdd(&g.Problems, NightProblem{Failure: name, Checker: p.Checker,
+	n := collect.FindOrAdd(&g.Problems, NightProblem{Failure: name, Checker: p.Checker,
 		Property: p.Property,
 		Class:    p.Class, Outcome: p.Outcome}, func(o NightProblem) bool {
 		return o.Failure == name && o.Outcome == p.Outcome
@@ -208,10 +209,10 @@ func (g *NightGroup) addProblem(p *runreport.Problem, nearest, link string) {
 }
 
 // addChecker records the checker of a problem whose failure has been counted.
-func (g *NightGroup) addChecker(p *runreport.Problem) {
+func (g *NightGroup) addChecker(p *failure.Problem) {
 	for i := range g.Problems {
 		if n := &g.Problems[i]; n.Failure == p.Failure() && p.Checker != "" {
-			n.Checkers = new(render.AppendUnique(n.checkers(), p.Checker))
+			n.Checkers = new(collect.AppendUnique(n.checkers(), p.Checker))
 		}
 	}
 }
@@ -224,7 +225,7 @@ func (g *NightGroup) upgrade() {
 	}
 	old := g.Problems
 	slices.SortStableFunc(old, func(a, b NightProblem) int {
-		return runreport.CompareCauses(a.problem(), b.problem())
+		return failure.CompareCauses(a.problem(), b.problem())
 	})
 	g.Problems = nil
 	for _, p := range old {
@@ -268,52 +269,40 @@ func (n *NightProblem) checkers() []string {
 	return *n.Checkers
 }
 
-func (n *NightProblem) problem() *runreport.Problem {
-	return &runreport.Problem{Checker: n.Checker, Property: n.Property, Class: n.Class,
+func (n *NightProblem) problem() *failure.Problem {
+	return &failure.Problem{Checker: n.Checker, Property: n.Property, Class: n.Class,
 		Outcome: n.Outcome}
 }
 
-// problems returns the problems of the run, sorted by [runreport.InOrder]. The first release
+// problems returns the problems of the run, sorted by [failure.InOrder]. The first release
 // recorded no problems, so for its runs they are derived from the reasons.
-func (r *SuiteRun) problems() []runreport.Problem {
+func (r *SuiteRun) problems() []failure.Problem {
 	all := slices.Clone(r.Problems)
-	if r.Problems != nil || r.Outcome == render.RunValid || r.Outcome == render.NotRun {
-		return runreport.InOrder(all)
+	if r.Problems != nil || r.Outcome == failure.Valid || r.Outcome == failure.NotRun {
+		return failure.InOrder(all)
 	}
-	if r.Outcome == render.RunFailed {
-		return []runreport.Problem{runreport.FailedBy(strings.Join(r.Why, "\n"))}
+	if r.Outcome == failure.Failed {
+		return []failure.Problem{failure.FailedBy(strings.Join(r.Why, "\n"))}
 	}
 	outcome := r.Outcome
-	if outcome == render.RunKnown {
-		outcome = render.RunInvalid
+	if outcome == failure.Known {
+		outcome = failure.Invalid
 	}
 	for _, why := range r.Why {
 		promise, text, _ := strings.Cut(why, ": ")
-		all = append(all, runreport.Problem{Property: promise, Outcome: outcome, Text: text,
+		all = append(all, failure.Problem{Property: promise, Outcome: outcome, Text: text,
 			Known: strings.Join(r.Known, ", ")})
 	}
 	return all
 }
 
 // Causes returns the problems that no other problem of the run explains, one for each failure.
-func (r *SuiteRun) Causes() (causes []runreport.Problem) {
-	all := r.problems()
-	for i, p := range all {
-		name := p.Failure()
-		if runreport.ExplainedBy(all, i) == name &&
-			!slices.ContainsFunc(causes, func(o runreport.Problem) bool {
-				return o.Failure() == name
-			}) {
-			causes = append(causes, p)
-		}
-	}
-	return causes
-}
+func (r *SuiteRun) Causes() []failure.Problem { return failure.Causes(r.problems()) }
 
 // Beside returns the overhead of the run, which is its time in addition to the clients' work, or 0
 // if that is not known.
 func (r *SuiteRun) Beside() time.Duration {
-	if r.Outcome == render.NotRun || r.TimeLimit == 0 {
+	if r.Outcome == failure.NotRun || r.TimeLimit == 0 {
 		return 0
 	}
 	return max(r.Took-r.TimeLimit, 0)
@@ -329,34 +318,27 @@ func (n *Night) group(name string) *NightGroup {
 }
 
 // Worst returns the worst outcome of the runs, and [NotRun] only if no run was made.
-func (g *NightGroup) Worst() render.Outcome {
-	for _, o := range render.Worst {
-		if o != render.NotRun && g.Runs[o] > 0 {
-			return o
-		}
-	}
-	return render.NotRun
-}
+func (g *NightGroup) Worst() failure.Outcome { return failure.Tally(g.Runs).Worst() }
 
 // isFolded reports whether the group is a search or a saved plan.
 func (g *NightGroup) isFolded() bool { return g.Search || g.PlanOf != "" }
 
 // outcome returns the outcome that tables show for the group.
-func (g *NightGroup) outcome() render.Outcome {
+func (g *NightGroup) outcome() failure.Outcome {
 	if !g.isFolded() {
 		return g.Worst()
 	}
 	l := line{SuiteRun: SuiteRun{Search: g.Search}, outcomes: maps.Clone(g.Runs)}
-	delete(l.outcomes, render.NotRun)
+	delete(l.outcomes, failure.NotRun)
 	l.judge()
 	return l.Outcome
 }
 
 // runsThatCouldShow counts the runs in which a problem with that outcome could have been seen.
-func (g *NightGroup) runsThatCouldShow(o render.Outcome) int {
-	n := g.Runs[render.RunValid] + g.Runs[render.RunInvalid] + g.Runs[render.RunKnown]
-	if o != render.RunInvalid {
-		n += g.Runs[render.RunUnknown] + g.Runs[render.RunFailed]
+func (g *NightGroup) runsThatCouldShow(o failure.Outcome) int {
+	n := g.Runs[failure.Valid] + g.Runs[failure.Invalid] + g.Runs[failure.Known]
+	if o != failure.Invalid {
+		n += g.Runs[failure.Unknown] + g.Runs[failure.Failed]
 	}
 	return n
 }

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/cause"
-	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/harness/stats"
+	"github.com/raftcheck/raftcheck/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // State compares a failure with earlier nights. The zero value means that there are no earlier
@@ -36,9 +36,9 @@ const chanceLimit = 0.05
 // Failure groups the runs of a system that failed for the same reason, as far as findings can tell:
 // in all of these runs, the finding nearest to the root cause is of the same kind.
 type Failure struct {
-	State   State          `json:"state,omitempty"`
-	Outcome render.Outcome `json:"outcome"`
-	System  string         `json:"system,omitempty"`
+	State   State           `json:"state,omitempty"`
+	Outcome failure.Outcome `json:"outcome"`
+	System  string          `json:"system,omitempty"`
 	// Title names the failure. Also lists the other problems of the same runs, unless they are
 	// listed as another failure.
 	Title string   `json:"title"`
@@ -81,7 +81,7 @@ type Failure struct {
 	Dir    string   `json:"dir,omitempty"`
 	Link   string   `json:"link,omitempty"`
 
-	runreport.Problem `json:"-"`
+	failure.Problem `json:"-"`
 	// names holds Title and the names of the failure's secondary symptoms, which sometimes are all
 	// that a run shows.
 	names  []string
@@ -105,7 +105,7 @@ type Failure struct {
 // occurrence is a run with its problems. at is the index of the first symptom of a failure.
 type occurrence struct {
 	run      *SuiteRun
-	problems []runreport.Problem
+	problems []failure.Problem
 	at       int
 }
 
@@ -135,7 +135,7 @@ func (s *Suite) Sum() []Failure {
 // sum is [Suite.Sum] for the given plans. Its result has a failure for each of them.
 func (s *Suite) sum(plans []SavedPlan) []Failure {
 	nights, renamed := nameOldCrashes(append([]Night{s.night()}, s.Nights...))
-	problems := make([][]runreport.Problem, len(s.Runs))
+	problems := make([][]failure.Problem, len(s.Runs))
 	for i := range s.Runs {
 		problems[i] = s.Runs[i].problems()
 	}
@@ -174,7 +174,7 @@ func hadFailure(nights []Night, system, build string) bool {
 	return build != "" && slices.ContainsFunc(nights, func(n Night) bool {
 		return slices.ContainsFunc(n.Groups, func(g NightGroup) bool {
 			return g.System == system && runreport.BuildsOf(g.Builds) == build &&
-				g.Runs[render.RunInvalid]+g.Runs[render.RunKnown] > 0
+				g.Runs[failure.Invalid]+g.Runs[failure.Known] > 0
 		})
 	})
 }
@@ -193,19 +193,19 @@ func (s *Suite) owner(f *Failure) string {
 
 // find returns the index of the first symptom of the failure among the problems of a run, or -1 if
 // the run does not count for the failure.
-func (f *Failure) find(r *SuiteRun, problems []runreport.Problem) int {
+func (f *Failure) find(r *SuiteRun, problems []failure.Problem) int {
 	if len(problems) == 0 || r.System != f.System || !f.groups[r.Group] ||
-		r.isFolded() && r.Outcome == render.NotRun {
+		r.isFolded() && r.Outcome == failure.NotRun {
 		return -1
 	}
-	return slices.IndexFunc(problems, func(p runreport.Problem) bool {
+	return slices.IndexFunc(problems, func(p failure.Problem) bool {
 		return f.isSymptom(p.Outcome, p.Failure())
 	})
 }
 
 // addRuns adds the runs that have a symptom of the failure, the removed runs last. problems has the
 // problems of each run.
-func (f *Failure) addRuns(runs []SuiteRun, problems [][]runreport.Problem) {
+func (f *Failure) addRuns(runs []SuiteRun, problems [][]failure.Problem) {
 	var removed []occurrence
 	for i := range runs {
 		switch o := (occurrence{&runs[i], problems[i], f.find(&runs[i], problems[i])}); {
@@ -223,13 +223,13 @@ func (f *Failure) addRuns(runs []SuiteRun, problems [][]runreport.Problem) {
 }
 
 // addRun adds a run with the symptom p to f.Runs.
-func (f *Failure) addRun(r *SuiteRun, p *runreport.Problem) {
+func (f *Failure) addRun(r *SuiteRun, p *failure.Problem) {
 	if len(f.Runs) == 0 || p.Known == "" {
 		f.Known = p.Known
 	}
 	// The best example is not known, and shows the symptom that is nearest to the root cause.
 	if len(f.Runs) > 0 && (r.isRemoved() || cmp.Or(min(len(f.Problem.Known), 1)-min(len(p.Known), 1),
-		runreport.CompareCauses(&f.Problem, p), runreport.CompareExamples(&f.Problem, p)) <= 0) {
+		failure.CompareCauses(&f.Problem, p), failure.CompareExamples(&f.Problem, p)) <= 0) {
 		f.Runs = append(f.Runs, r.Name)
 		return
 	}
@@ -243,7 +243,7 @@ func (f *Failure) addRun(r *SuiteRun, p *runreport.Problem) {
 func (f *Failure) setState(nights []Night) bool {
 	all := f.nights
 	f.Shown, f.Ran, f.Build = all[0].shown, all[0].ran, runreport.BuildsOf(all[0].builds)
-	if f.Outcome == render.RunFailed { // a failure of raftcheck is neither new nor fixed in a build
+	if f.Outcome == failure.Failed { // a failure of raftcheck is neither new nor fixed in a build
 		return f.Shown > 0
 	}
 	// Only the grid counts here: a search may miss a failure for many nights.
@@ -368,9 +368,9 @@ func (f *Failure) compareForReport(o *Failure) int {
 	gone := func(f *Failure) int { return slices.Index(states, f.State) / 3 }
 	worse := func(f *Failure) int {
 		if f.Known != "" {
-			return render.Rank(render.RunKnown)
+			return failure.Rank(failure.Known)
 		}
-		return render.Rank(f.Outcome)
+		return failure.Rank(f.Outcome)
 	}
 	return cmp.Or(cmp.Compare(gone(f), gone(o)), cmp.Compare(worse(f), worse(o)),
 		cmp.Compare(slices.Index(states, f.State), slices.Index(states, o.State)),

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/harness/internal/cause"
-	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/harness/stats"
+	"github.com/raftcheck/raftcheck/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // mergeConfusable merges the failures that are probably one bug. The failure that occurred first
@@ -16,7 +16,7 @@ func mergeConfusable(all []*Failure, nights []Night) []*Failure {
 	oldestFirst := slices.Clone(all)
 	slices.SortStableFunc(oldestFirst, func(a, b *Failure) int {
 		return cmp.Or(cmp.Compare(b.earliestNight(), a.earliestNight()),
-			cmp.Compare(runreport.Distance(a.Title), runreport.Distance(b.Title)))
+			cmp.Compare(failure.Distance(a.Title), failure.Distance(b.Title)))
 	})
 	for i, f := range oldestFirst {
 		at := slices.IndexFunc(oldestFirst[:i], func(o *Failure) bool { return f.isSameBug(o, nights) })

@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // section is a section of the summary: failures with the same state.
@@ -32,7 +33,7 @@ func (s *Suite) sections() []section {
 	for _, f := range s.Sum() {
 		at := map[State]int{"": 0, New: 1, Still: 3, Fixed: 4, Unseen: 5}[f.State]
 		switch {
-		case f.Outcome == render.RunFailed:
+		case f.Outcome == failure.Failed:
 			at = 7
 		case f.isUnresolved():
 			at = 6
@@ -165,11 +166,11 @@ func (f *Failure) describeOccurrences() string {
 func (f *Failure) Label() string {
 	switch {
 	case f.isUnresolved():
-		return render.RunUnknown.String()
+		return failure.Unknown.String()
 	case f.State == Fixed || f.State == Unseen:
 		return string(f.State)
 	case f.Known != "":
-		return render.RunKnown.String()
+		return failure.Known.String()
 	}
 	return f.Outcome.String()
 }

@@ -6,9 +6,8 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/report/internal/render"
-	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/harness/stats"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // nightCount counts the occurrences of a failure on one night.
@@ -70,7 +69,7 @@ func (n *nightCount) mayHaveOccurred() bool { return n.shown > 0 || n.ambiguous 
 
 // isSymptom reports whether a problem with this outcome and this name of a failure is a symptom of
 // f.
-func (f *Failure) isSymptom(o render.Outcome, name string) bool {
+func (f *Failure) isSymptom(o failure.Outcome, name string) bool {
 	return o == f.Outcome && slices.Contains(f.names, name)
 }
 
@@ -98,7 +97,7 @@ func distinctFailures(nights []Night, plans []SavedPlan) (kept []*Failure) {
 	}
 	slices.SortStableFunc(all, func(a, b *Failure) int {
 		return cmp.Or(cmp.Compare(b.totalShown(), a.totalShown()),
-			cmp.Compare(runreport.Distance(a.Title), runreport.Distance(b.Title)))
+			cmp.Compare(failure.Distance(a.Title), failure.Distance(b.Title)))
 	})
 	for _, f := range all {
 		if of := f.effectOf(kept); of != nil {
@@ -111,7 +110,7 @@ func distinctFailures(nights []Night, plans []SavedPlan) (kept []*Failure) {
 	kept = mergeConfusable(kept, nights)
 	for _, p := range plans {
 		if !slices.ContainsFunc(kept, func(f *Failure) bool { return f.owns(&p) }) {
-			kept = append(kept, &Failure{System: p.System, Outcome: render.RunInvalid, Title: p.Failure,
+			kept = append(kept, &Failure{System: p.System, Outcome: failure.Invalid, Title: p.Failure,
 				names: []string{p.Failure}})
 		}
 	}
@@ -162,7 +161,7 @@ func (f *Failure) countNights(nights []Night, alone bool) {
 
 // isOwnPlan reports whether a group has the runs of a saved plan of the failure.
 func (f *Failure) isOwnPlan(g *NightGroup) bool {
-	return g.System == f.System && f.isSymptom(render.RunInvalid, g.PlanOf)
+	return g.System == f.System && f.isSymptom(failure.Invalid, g.PlanOf)
 }
 
 // countNight counts the occurrences of the failure in its groups.

@@ -9,8 +9,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // nightsOf returns the last of several nights, the earliest first. Each night has a run for each
@@ -22,16 +23,16 @@ func nightsOf(t *testing.T, builds []string, nights ...string) *Suite {
 		s := &Suite{Schema: runreport.Schema, Began: time.Date(2026, 12, 1+i, 1, 0, 0, 0, time.UTC)}
 		for j, word := range strings.Fields(night) {
 			r := SuiteRun{Name: fmt.Sprint("run ", j), Group: "store mixed", System: "store",
-				Outcome: render.RunValid, Link: fmt.Sprintf("../%d-%d", i+1, j)}
+				Outcome: failure.Valid, Link: fmt.Sprintf("../%d-%d", i+1, j)}
 			if i < len(builds) {
 				r.Builds = []history.Build{{Version: builds[i]}}
 			}
 			if word != "ok" {
-				r.Outcome = render.RunInvalid
+				r.Outcome = failure.Invalid
 				for class := range strings.SplitSeq(word, ",") {
 					class = strings.ReplaceAll(class, "_", " ")
-					r.Problems = append(r.Problems, runreport.Problem{Checker: "checker of " + class, Class: class,
-						Outcome: render.RunInvalid, Text: class})
+					r.Problems = append(r.Problems, failure.Problem{Checker: "checker of " + class, Class: class,
+						Outcome: failure.Invalid, Text: class})
 				}
 			}
 			s.Runs = append(s.Runs, r)
@@ -105,14 +106,14 @@ func TestNightsTellOfEachFailureOnce(t *testing.T) {
 func TestNightsOfTheReleaseBeforeAreRemembered(t *testing.T) {
 	s := nightsOf(t, nil, "stale_read ok")
 	old := Night{Began: s.Began.AddDate(0, 0, -1), Groups: []NightGroup{{Group: "store mixed",
-		System: "store", Runs: map[render.Outcome]int{render.RunInvalid: 4}, Problems: []NightProblem{
-			{Checker: "versions", Class: "version went back", Outcome: render.RunInvalid, Runs: 3},
-			{Checker: "linearizability", Class: "stale read", Outcome: render.RunInvalid, Runs: 4},
-			{Checker: "linearizability", Class: "lost write", Outcome: render.RunInvalid, Runs: 2}}}}}
+		System: "store", Runs: map[failure.Outcome]int{failure.Invalid: 4}, Problems: []NightProblem{
+			{Checker: "versions", Class: "version went back", Outcome: failure.Invalid, Runs: 3},
+			{Checker: "linearizability", Class: "stale read", Outcome: failure.Invalid, Runs: 4},
+			{Checker: "linearizability", Class: "lost write", Outcome: failure.Invalid, Runs: 2}}}}}
 	first := Night{Began: old.Began.AddDate(0, 0, -1), Groups: []NightGroup{{Group: "store mixed",
-		System: "store", Runs: map[render.Outcome]int{render.RunInvalid: 1, render.RunValid: 1},
+		System: "store", Runs: map[failure.Outcome]int{failure.Invalid: 1, failure.Valid: 1},
 		Problems: []NightProblem{
-			{Property: "linearizable reads and writes", Outcome: render.RunInvalid, Runs: 1}}}}}
+			{Property: "linearizable reads and writes", Outcome: failure.Invalid, Runs: 1}}}}}
 	s.Nights = []Night{old, first}
 	read, err := ReadSuite(strings.NewReader(written(t, s.WriteJSON)))
 	if err != nil {
@@ -151,7 +152,7 @@ func TestEachNightLinksToARun(t *testing.T) {
 func TestFiguresCompareLikeWithLike(t *testing.T) {
 	night := func(day int, rates map[string]float64) Night {
 		n := Night{Began: time.Date(2026, 12, day, 0, 0, 0, 0, time.UTC)}
-		for _, group := range render.SortedKeys(rates) {
+		for _, group := range collect.SortedKeys(rates) {
 			n.Groups = append(n.Groups, NightGroup{Group: group, System: "store", Rate: rates[group],
 				P99: time.Millisecond})
 		}

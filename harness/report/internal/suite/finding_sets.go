@@ -7,6 +7,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // findingSet counts the runs of a failure that had the same findings. A rare set may be the only
@@ -30,14 +32,14 @@ func setKey(findings []string) string {
 }
 
 // findingsOf names the failures that the problems of a run are symptoms of.
-func findingsOf(problems []runreport.Problem) (names []string) {
+func findingsOf(problems []failure.Problem) (names []string) {
 	for _, p := range problems {
 		switch {
-		case p.Outcome == render.RunUnknown:
+		case p.Outcome == failure.Unknown:
 		case p.Known != "":
-			names = render.AppendUnique(names, p.Failure()+" (known)")
+			names = collect.AppendUnique(names, p.Failure()+" (known)")
 		default:
-			names = render.AppendUnique(names, p.Failure())
+			names = collect.AppendUnique(names, p.Failure())
 		}
 	}
 	return names

@@ -8,6 +8,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // line is a line of the table of runs, and a case in JUnit. It is one run of the grid, or the sum
@@ -17,7 +19,7 @@ type line struct {
 	// Kept are the summed runs that still have a directory.
 	Kept []*SuiteRun
 
-	outcomes map[render.Outcome]int
+	outcomes map[failure.Outcome]int
 	// undecided counts the runs without a verdict by reason.
 	undecided map[string]int
 	// missing says why runs were not made, or do not count, although there was time for them.
@@ -32,8 +34,8 @@ func (r *SuiteRun) isRemoved() bool { return r.isFolded() && r.Dir == "" }
 
 // hasVerdict reports whether the run was judged to keep or to break its promises.
 func (r *SuiteRun) hasVerdict() bool {
-	return r.Outcome == render.RunValid || r.Outcome == render.RunInvalid ||
-		r.Outcome == render.RunKnown
+	return r.Outcome == failure.Valid || r.Outcome == failure.Invalid ||
+		r.Outcome == failure.Known
 }
 
 // searches reports whether the suite has a search or repeats saved plans.
@@ -51,7 +53,7 @@ func (s *Suite) lines() (all []*line) {
 			continue
 		}
 		if byGroup[r.Group] == nil {
-			byGroup[r.Group] = &line{outcomes: map[render.Outcome]int{}, undecided: map[string]int{},
+			byGroup[r.Group] = &line{outcomes: map[failure.Outcome]int{}, undecided: map[string]int{},
 				SuiteRun: SuiteRun{Name: r.Group, Group: r.Group, Number: 1, System: r.System,
 					Search: r.Search, PlanOf: r.PlanOf}}
 			all = append(all, byGroup[r.Group])
@@ -69,25 +71,25 @@ func (l *line) add(r *SuiteRun) {
 	if r.Dir != "" {
 		l.Kept = append(l.Kept, r)
 	}
-	if r.Outcome == render.NotRun {
+	if r.Outcome == failure.NotRun {
 		why := strings.Join(r.reasons(), "; ")
 		l.Why, l.Dir = []string{why}, r.Dir
 		if !r.OutOfBudget {
-			l.missing = render.AppendUnique(l.missing,
+			l.missing = collect.AppendUnique(l.missing,
 				cmp.Or(strings.Join(r.Why, "; "), "it has not run to its end"))
 		}
 		return
 	}
 	l.outcomes[r.Outcome]++
 	l.Ops, l.Faults, l.Took = l.Ops+r.Ops, l.Faults+r.Faults, l.Took+r.Took
-	if r.Outcome == render.RunUnknown {
+	if r.Outcome == failure.Unknown {
 		l.undecided[r.whyUndecided()]++
 	}
 }
 
 // judge sets the outcome of the line from the counted runs, and explains it in Why.
 func (l *line) judge() {
-	made, unknown := 0, l.outcomes[render.RunUnknown]
+	made, unknown := 0, l.outcomes[failure.Unknown]
 	for _, n := range l.outcomes {
 		made += n
 	}
@@ -107,29 +109,29 @@ func (l *line) judge() {
 	}
 	l.Why = append([]string{countOf(made, "run") + ": " + listOutcomes(l.outcomes)}, doubts...)
 	switch {
-	case l.outcomes[render.RunInvalid] > 0:
-		l.Outcome = render.RunInvalid
-	case l.outcomes[render.RunFailed] > 0:
-		l.Outcome = render.RunFailed
+	case l.outcomes[failure.Invalid] > 0:
+		l.Outcome = failure.Invalid
+	case l.outcomes[failure.Failed] > 0:
+		l.Outcome = failure.Failed
 	case len(doubts) > 0:
-		l.Outcome = render.RunUnknown
-	case l.outcomes[render.RunKnown] > 0:
-		l.Outcome = render.RunKnown
+		l.Outcome = failure.Unknown
+	case l.outcomes[failure.Known] > 0:
+		l.Outcome = failure.Known
 	default:
-		l.Outcome = render.RunValid
+		l.Outcome = failure.Valid
 	}
 }
 
 // isUndecidedPlan reports whether the line is a saved plan without any verdict. That says nothing
 // about the night: the state of the plan's failure does.
 func (l *line) isUndecidedPlan() bool {
-	return l.PlanOf != "" && (l.Outcome == render.RunUnknown || l.Outcome == render.NotRun)
+	return l.PlanOf != "" && (l.Outcome == failure.Unknown || l.Outcome == failure.NotRun)
 }
 
 // Undecided says how many runs had no verdict for which reason, the most frequent reason first.
 func (l *line) Undecided() (all []string) {
 	const most = 10
-	reasons, others := render.SortedKeys(l.undecided), 0
+	reasons, others := collect.SortedKeys(l.undecided), 0
 	slices.SortStableFunc(reasons, func(a, b string) int { return l.undecided[b] - l.undecided[a] })
 	for i, why := range reasons {
 		if i < most {
@@ -160,10 +162,10 @@ func (r *SuiteRun) whyUndecided() string {
 }
 
 // listOutcomes returns a text such as "3 valid, 1 invalid".
-func listOutcomes(count map[render.Outcome]int) string {
+func listOutcomes(count map[failure.Outcome]int) string {
 	var all []string
-	for _, o := range []render.Outcome{render.RunValid, render.RunKnown, render.RunInvalid,
-		render.RunUnknown, render.RunFailed, render.NotRun} {
+	for _, o := range []failure.Outcome{failure.Valid, failure.Known, failure.Invalid,
+		failure.Unknown, failure.Failed, failure.NotRun} {
 		if n := count[o]; n > 0 {
 			all = append(all, fmt.Sprintf("%d %s", n, strings.ToLower(o.String())))
 		}

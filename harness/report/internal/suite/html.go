@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 //go:embed suite.html
@@ -20,7 +21,7 @@ type suitePage struct {
 	Lines  []*line
 	Grid   *scenarioGrid
 	// Judge and NewsLine hold the results of the suite's methods, which go through all runs.
-	Judge    render.Outcome
+	Judge    failure.Outcome
 	NewsLine string
 }
 

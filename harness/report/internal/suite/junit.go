@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // WriteJUnit writes one test case for each run of the grid, each search, each saved plan, each
@@ -46,7 +47,7 @@ func (s *Suite) WriteJUnit(w io.Writer) error {
 		x.Add(c.junitCase(class + ".controls"))
 	}
 	for _, part := range s.Missing {
-		x.Add(render.NewCase(class, "part "+part, render.NotRun, "MISSING", "part "+part+
+		x.Add(render.NewCase(class, "part "+part, failure.NotRun, "MISSING", "part "+part+
 			" of the suite is missing: the results of its runs are not known", ""))
 	}
 	return render.WriteJUnit(w, x)
@@ -75,14 +76,14 @@ func junitName(file string) string {
 	return strings.ReplaceAll(strings.Trim(file, "./"), "/", ".")
 }
 
-func (f *Failure) junitOutcome() render.Outcome {
+func (f *Failure) junitOutcome() failure.Outcome {
 	switch {
 	case f.State == Fixed:
-		return render.RunValid
+		return failure.Valid
 	case f.isUnresolved():
-		return render.RunUnknown
+		return failure.Unknown
 	case f.State == Unseen, f.Known != "":
-		return render.RunKnown
+		return failure.Known
 	}
 	return f.Outcome
 }
@@ -97,7 +98,7 @@ func (f *Failure) junitCase(class string) render.JUnitCase {
 func (l *line) junitCase(class string) render.JUnitCase {
 	outcome := l.Outcome
 	if l.isUndecidedPlan() {
-		outcome = render.RunKnown
+		outcome = failure.Known
 	}
 	text := strings.Join(append([]string{l.brief()}, l.Undecided()...), "\n")
 	c := render.NewCase(class, l.Name, outcome, l.Outcome.String(), text, "")
@@ -112,7 +113,7 @@ func (l *line) junitCase(class string) render.JUnitCase {
 func (s *Suite) junitCase(class string, r *SuiteRun) render.JUnitCase {
 	outcome := r.Outcome
 	if r.OutOfBudget && s.BudgetOK {
-		outcome = render.RunKnown
+		outcome = failure.Known
 	}
 	c := render.NewCase(class, r.Title(), outcome, r.Outcome.String(), strings.Join(r.reasons(), "; "),
 		render.Prefixed("\nfirst anomaly: ", r.Anomaly)+

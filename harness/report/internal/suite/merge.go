@@ -7,8 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
@@ -168,10 +169,10 @@ func (r *SuiteRun) inputs() []tested.Input {
 // stays, since it is not known which build the user meant to test.
 func (r *SuiteRun) countedFor(latest map[inputKey]partInput) SuiteRun {
 	row := *r
-	passed := r.Outcome == render.RunValid || r.Outcome == render.RunKnown
+	passed := r.Outcome == failure.Valid || r.Outcome == failure.Known
 	for _, in := range r.inputs() {
 		if other := latest[inputKey{in.Kind, in.Group}]; passed && in.Contradicts(other.Input) {
-			row.Outcome, row.Problems, row.Known = render.NotRun, nil, nil
+			row.Outcome, row.Problems, row.Known = failure.NotRun, nil, nil
 			row.Why = []string{fmt.Sprintf("its result does not count: part %s tested another %s "+
 				"(%.19s, not %.19s); give all parts the same", other.part, in.Kind, other.Digest, in.Digest)}
 			break
@@ -186,14 +187,14 @@ func (s *Suite) mergeNotes(p *Suite) {
 	aboutKnown := (&Suite{Known: p.Known}).AllNotes()
 	for _, note := range p.Notes {
 		if !slices.Contains(aboutKnown, note) {
-			s.Notes = render.AppendUnique(s.Notes, note)
+			s.Notes = collect.AppendUnique(s.Notes, note)
 		}
 	}
 	for _, c := range p.Commits {
-		s.Commits = render.AppendUnique(s.Commits, c)
+		s.Commits = collect.AppendUnique(s.Commits, c)
 	}
 	for _, k := range p.Known {
-		all := render.FindOrAdd(&s.Known, KnownIssue{Name: k.Name, Ended: k.Ended},
+		all := collect.FindOrAdd(&s.Known, KnownIssue{Name: k.Name, Ended: k.Ended},
 			func(o KnownIssue) bool {
 				return o.Name == k.Name
 			})

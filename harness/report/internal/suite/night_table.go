@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/collect"
 )
 
 // NightsHTML is the template "nights" with its style sheet "nightsCSS", which the page of a suite
@@ -76,7 +77,7 @@ func NewNightTable(s *Suite) *NightTable {
 		}
 		t.Failures = append(t.Failures, row)
 	}
-	for _, system := range render.Distinct(systems) {
+	for _, system := range collect.Distinct(systems) {
 		if trends := trendsOf(system, nights); trends != nil {
 			t.Systems = append(t.Systems, systemRow{system, trends})
 		}

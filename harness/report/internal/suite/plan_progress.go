@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
@@ -27,7 +27,7 @@ func (f *Failure) progressOf(s *Suite, plan SavedPlan) planProgress {
 	failedOn := newInputSet(p.FailedOn)
 	for i := range s.Runs {
 		r := &s.Runs[i]
-		if !p.isPlanOf(r) || r.Outcome == render.NotRun {
+		if !p.isPlanOf(r) || r.Outcome == failure.NotRun {
 			continue
 		}
 		p.made++

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
@@ -51,7 +51,7 @@ type SavedPlan struct {
 // NeedsPlan reports whether a failure of [Suite.Sum] broke a promise tonight, is not known, and has
 // no saved plan.
 func (s *Suite) NeedsPlan(f Failure) bool {
-	return f.Outcome == render.RunInvalid && len(f.Runs) > 0 && f.Known == "" &&
+	return f.Outcome == failure.Invalid && len(f.Runs) > 0 && f.Known == "" &&
 		!slices.ContainsFunc(s.Plans, func(p SavedPlan) bool { return f.owns(&p) })
 }
 
@@ -69,7 +69,7 @@ func (s *Suite) RunsWanted(plan SavedPlan) int {
 
 // owns reports whether the plan was saved for the failure, under any of its names.
 func (f *Failure) owns(p *SavedPlan) bool {
-	return f.System == p.System && f.isSymptom(render.RunInvalid, p.Failure)
+	return f.System == p.System && f.isSymptom(failure.Invalid, p.Failure)
 }
 
 // ownerOf returns the failure of a plan. all must come from [Suite.sum] with that plan.

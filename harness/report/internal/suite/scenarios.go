@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/collect"
 )
 
 //go:embed scenarios.html
@@ -92,22 +92,22 @@ func gridOf(all []Scenario) *scenarioGrid {
 	g := &scenarioGrid{Totals: []scenarioTotal{{stateHit, 0}, {stateNeverHit, 0}, {stateNotTried, 0},
 		{stateNotPossible, 0}}}
 	for _, s := range all {
-		g.Aims = render.AppendUnique(g.Aims, s.Aim)
-		g.Strikes = render.AppendUnique(g.Strikes, s.Strike)
-		g.Demands = render.AppendUnique(g.Demands, s.Demand)
+		g.Aims = collect.AppendUnique(g.Aims, s.Aim)
+		g.Strikes = collect.AppendUnique(g.Strikes, s.Strike)
+		g.Demands = collect.AppendUnique(g.Demands, s.Demand)
 	}
 	reasons := map[scenarioState]*[]scenarioReason{stateNeverHit: &g.NeverHit,
 		stateNotPossible: &g.NotPossible}
 	for i, s := range all {
 		m := markOf(s)
-		row := render.FindOrAdd(&g.Rows, scenarioRow{s.Window, s.Aim,
+		row := collect.FindOrAdd(&g.Rows, scenarioRow{s.Window, s.Aim,
 			i == 0 || all[i-1].Window != s.Window, make([][]scenarioMark, len(g.Strikes))},
 			func(r scenarioRow) bool { return r.Window == s.Window && r.Aim == s.Aim })
 		column := slices.Index(g.Strikes, s.Strike)
 		row.Fields[column] = append(row.Fields[column], m)
 		g.Totals[slices.IndexFunc(g.Totals, func(t scenarioTotal) bool { return t.Label == m.Label })].N++
 		if list := reasons[m.scenarioState]; list != nil {
-			reason := render.FindOrAdd(list, scenarioReason{Text: m.Why},
+			reason := collect.FindOrAdd(list, scenarioReason{Text: m.Why},
 				func(r scenarioReason) bool { return r.Text == m.Why })
 			reason.Names = append(reason.Names, s.Name)
 		}

@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 func TestPageShowsTheTableOfScenarios(t *testing.T) {
-	s := &Suite{Runs: []SuiteRun{{Name: "good", Outcome: render.RunValid}}}
+	s := &Suite{Runs: []SuiteRun{{Name: "good", Outcome: failure.Valid}}}
 	if page := written(t, s.WriteHTML); strings.Contains(page, "cenario") {
 		t.Error("the page of a suite speaks of scenarios")
 	}

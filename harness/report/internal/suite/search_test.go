@@ -11,8 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
@@ -69,16 +69,16 @@ func rowOf(word string) SuiteRun {
 	switch word {
 	case "-":
 	case "ok":
-		r.Outcome = render.RunValid
+		r.Outcome = failure.Valid
 	case "?":
-		r.Outcome = render.RunUnknown
-		r.Problems = []runreport.Problem{{Checker: "coverage", Class: "too few", Outcome: r.Outcome}}
+		r.Outcome = failure.Unknown
+		r.Problems = []failure.Problem{{Checker: "coverage", Class: "too few", Outcome: r.Outcome}}
 	default:
-		r.Outcome = render.RunKnown
+		r.Outcome = failure.Known
 		for text := range strings.SplitSeq(strings.ReplaceAll(word, "_", " "), ",") {
-			p := runreport.Problem{Checker: "checker", Outcome: render.RunInvalid, Text: text, Known: "#1"}
+			p := failure.Problem{Checker: "checker", Outcome: failure.Invalid, Text: text, Known: "#1"}
 			if text[0] != '=' {
-				p.Known, r.Outcome = "", render.RunInvalid
+				p.Known, r.Outcome = "", failure.Invalid
 			}
 			p.Class, p.Message, _ = strings.Cut(strings.TrimPrefix(text, "="), ":")
 			r.Problems = append(r.Problems, p)
@@ -150,7 +150,7 @@ func TestNightsThatSearch(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", c.why, got, c.want)
 		}
 		junit := formats(t, s)["junit.xml"]
-		if strings.Contains(junit, `failures="0" errors="0"`) != (s.Judge() == render.RunValid) {
+		if strings.Contains(junit, `failures="0" errors="0"`) != (s.Judge() == failure.Valid) {
 			t.Errorf("%s: the night is %v, but junit.xml is\n%s", c.why, s.Judge(), junit)
 		}
 	}
@@ -171,12 +171,12 @@ func TestAKnownFailureNeedNotShow(t *testing.T) {
 	for _, c := range []struct {
 		why           string
 		before, after []KnownIssue
-		want          render.Outcome
+		want          failure.Outcome
 	}{
-		{"its entry was pasted", nil, pasted, render.RunValid},
-		{"the issue did not explain it", pasted, pasted, render.RunUnknown},
+		{"its entry was pasted", nil, pasted, failure.Valid},
+		{"the issue did not explain it", pasted, pasted, failure.Unknown},
 		{"it expired", nil, []KnownIssue{{Name: "stale read", Ended: time.Unix(1, 0)}},
-			render.RunUnknown},
+			failure.Unknown},
 	} {
 		first := searchNights(t, "v1 stale_read save")
 		first.Known = c.before
@@ -190,7 +190,7 @@ func TestAKnownFailureNeedNotShow(t *testing.T) {
 func TestAPlanLeavesWithItsSystem(t *testing.T) {
 	s := searchNights(t, foundOnce+"v1 ok")
 	s.Runs[0].System, s.Runs[0].Group = "other", "other search"
-	if next := searchNight(t, s, "v1 ok"); s.Judge() != render.RunValid || len(next.Plans) > 0 {
+	if next := searchNight(t, s, "v1 ok"); s.Judge() != failure.Valid || len(next.Plans) > 0 {
 		t.Errorf("the night is %v, and leaves the plans %v", s.Judge(), next.Plans)
 	}
 }

@@ -14,6 +14,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
@@ -21,7 +24,7 @@ import (
 type Suite struct {
 	Schema int `json:"schema"`
 	// Verdict is the overall outcome. Verdict is updated whenever the suite is written.
-	Verdict render.Outcome `json:"verdict"`
+	Verdict failure.Outcome `json:"verdict"`
 	// File is the suite file, Shard the part of the suite that was run, such as "1/3".
 	File  string `json:"file"`
 	Shard string `json:"shard,omitempty"`
@@ -46,7 +49,7 @@ type Suite struct {
 	Plans []SavedPlan `json:"plans,omitempty"`
 	// Totals counts the runs by outcome if Runs does not have a row for each. raftcheck itself
 	// leaves it empty.
-	Totals map[render.Outcome]int `json:"-"`
+	Totals map[failure.Outcome]int `json:"-"`
 	// Notes are for the maintainer of the suite, for example about known issues that are out of date.
 	Notes []string `json:"notes,omitempty"`
 	// Owners say who is responsible for which failures; the first match counts.
@@ -81,17 +84,17 @@ type SuiteRun struct {
 	// PlanOf is the [SavedPlan.Failure] of the plan that the run repeated, if any.
 	PlanOf string `json:"plan_of,omitempty"`
 	// Place says why the run has its position in the order.
-	Place   string         `json:"place,omitempty"`
-	Outcome render.Outcome `json:"outcome"`
+	Place   string          `json:"place,omitempty"`
+	Outcome failure.Outcome `json:"outcome"`
 	// OutOfBudget reports that the budget left no time for the run.
 	OutOfBudget bool `json:"out_of_budget,omitempty"`
 	// Cut reports that the budget ended the run early, so that it rules out no failure.
 	Cut bool `json:"cut,omitempty"`
 	// Why explains the outcome, with a line for each promise. Known names the known issues that
 	// occurred.
-	Why      []string            `json:"why,omitempty"`
-	Known    []string            `json:"known,omitempty"`
-	Problems []runreport.Problem `json:"problems,omitempty"`
+	Why      []string          `json:"why,omitempty"`
+	Known    []string          `json:"known,omitempty"`
+	Problems []failure.Problem `json:"problems,omitempty"`
 	// Builds identifies the builds that were tested, as [runreport.Run] does.
 	Builds []history.Build `json:"builds,omitempty"`
 	// Inputs identify all that was tested. Earlier releases have none.
@@ -136,7 +139,7 @@ func (r *SuiteRun) Tell(rep *runreport.Report) {
 		}
 	}
 	if len(found) > 0 { // findings without a time come last
-		r.Anomaly = runreport.HeadlineOf(slices.MinFunc(found, func(a, b check.Finding) int {
+		r.Anomaly = failure.Headline(slices.MinFunc(found, func(a, b check.Finding) int {
 			return cmp.Compare(cmp.Or(a.Time, history.Never), cmp.Or(b.Time, history.Never))
 		}))
 	}
@@ -144,21 +147,21 @@ func (r *SuiteRun) Tell(rep *runreport.Report) {
 
 // Fail marks the run as failed for these reasons.
 func (r *SuiteRun) Fail(why ...string) {
-	r.Why, r.Problems = why, []runreport.Problem{runreport.FailedBy(strings.Join(why, "\n"))}
+	r.Why, r.Problems = why, []failure.Problem{failure.FailedBy(strings.Join(why, "\n"))}
 }
 
 // Explain marks problems as known issues. by returns the name of the issue that explains the
 // findings of a checker, or "".
 func (r *SuiteRun) Explain(by func(checker string) string) {
 	for i := range r.Problems {
-		if p := &r.Problems[i]; p.Outcome == render.RunInvalid {
+		if p := &r.Problems[i]; p.Outcome == failure.Invalid {
 			p.Known = by(p.Checker)
 		}
 	}
 }
 
 // Count returns the number of runs with this outcome.
-func (s *Suite) Count(o render.Outcome) (n int) {
+func (s *Suite) Count(o failure.Outcome) (n int) {
 	for _, r := range s.Runs {
 		if r.Outcome == o {
 			n++
@@ -173,30 +176,30 @@ func (s *Suite) Count(o render.Outcome) (n int) {
 // A search counts as one run, which is unknown if most of its runs are. The suite is also unknown
 // while a failure with a saved plan is neither known nor shown to be fixed, and while a missed
 // control is not accepted.
-func (s *Suite) Judge() render.Outcome {
-	count, cut, lines := map[render.Outcome]int{}, 0, 0
+func (s *Suite) Judge() failure.Outcome {
+	count, cut, lines := map[failure.Outcome]int{}, 0, 0
 	for _, l := range s.lines() {
 		if l.isUndecidedPlan() {
 			continue
 		}
 		lines++
 		count[l.Outcome]++
-		if l.Outcome == render.NotRun && l.OutOfBudget {
+		if l.Outcome == failure.NotRun && l.OutOfBudget {
 			cut++
 		}
 	}
 	switch {
-	case count[render.RunInvalid] > 0:
-		return render.RunInvalid
-	case count[render.RunFailed] > 0:
-		return render.RunFailed
-	case count[render.RunUnknown] > 0, count[render.NotRun] > cut, len(s.Missing) > 0,
+	case count[failure.Invalid] > 0:
+		return failure.Invalid
+	case count[failure.Failed] > 0:
+		return failure.Failed
+	case count[failure.Unknown] > 0, count[failure.NotRun] > cut, len(s.Missing) > 0,
 		cut == lines, len(s.doubts()) > 0:
-		return render.RunUnknown
+		return failure.Unknown
 	case cut > 0:
-		return render.CutShort
+		return failure.CutShort
 	}
-	return render.RunValid
+	return failure.Valid
 }
 
 // doubts returns the reasons for which controls, searches and saved plans leave the suite unknown.
@@ -204,9 +207,9 @@ func (s *Suite) doubts() []string {
 	all := s.missedControls()
 	for _, l := range s.lines() {
 		switch {
-		case l.Search && l.Outcome == render.NotRun:
+		case l.Search && l.Outcome == failure.NotRun:
 			all = append(all, l.Name+" made no run: "+l.brief())
-		case l.Search && l.Outcome == render.RunUnknown:
+		case l.Search && l.Outcome == failure.Unknown:
 			all = append(all, l.Name+" is unknown after "+l.brief())
 		}
 	}
@@ -223,8 +226,8 @@ func (s *Suite) doubts() []string {
 
 // Summary returns the number of runs with each outcome, in one line.
 func (s *Suite) Summary() string {
-	count := map[render.Outcome]int{}
-	for _, o := range render.Worst {
+	count := map[failure.Outcome]int{}
+	for _, o := range []failure.Outcome{failure.Valid, failure.Known, failure.Invalid, failure.Unknown, failure.Failed, failure.NotRun} {
 		count[o] = max(s.Count(o), s.Totals[o])
 	}
 	return listOutcomes(count)
@@ -234,7 +237,7 @@ func (s *Suite) Summary() string {
 func (s *Suite) worstFirst() []*line {
 	lines := s.lines()
 	slices.SortStableFunc(lines, func(a, b *line) int {
-		return render.Rank(a.Outcome) - render.Rank(b.Outcome)
+		return failure.Rank(a.Outcome) - failure.Rank(b.Outcome)
 	})
 	return lines
 }
@@ -244,20 +247,20 @@ func (r *SuiteRun) brief() string {
 	switch {
 	case r.isFolded():
 		return strings.Join(r.Why, "; ")
-	case r.Outcome == render.RunValid:
+	case r.Outcome == failure.Valid:
 		return ""
-	case r.Outcome == render.RunKnown:
+	case r.Outcome == failure.Known:
 		return "known: " + strings.Join(r.Known, ", ")
 	case r.Anomaly != "":
 		return "first anomaly: " + r.Anomaly
 	}
-	return render.Truncate(strings.Join(r.reasons(), "; "), 200)
+	return phrase.Truncate(strings.Join(r.reasons(), "; "), 200)
 }
 
 // reasons explains the outcome of the run. A run that was not made always has a reason, even if the
 // suite ended before a reason was recorded.
 func (r *SuiteRun) reasons() []string {
-	if r.Outcome == render.NotRun && len(r.Why) == 0 {
+	if r.Outcome == failure.NotRun && len(r.Why) == 0 {
 		return []string{"it was not run yet, or the suite ended before it"}
 	}
 	return slices.Concat(r.Known, r.Why)
@@ -352,7 +355,7 @@ func (s *Suite) AllNotes() []string {
 		default:
 			continue
 		}
-		all = render.AppendUnique(all, note)
+		all = collect.AppendUnique(all, note)
 	}
 	return all
 }

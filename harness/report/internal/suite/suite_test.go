@@ -12,17 +12,18 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // TestASuiteIsNeverGreenerThanItsRuns checks that no format hides a failed run.
 func TestASuiteIsNeverGreenerThanItsRuns(t *testing.T) {
 	s := &Suite{Schema: runreport.Schema, File: "<b>.yaml", Began: time.Unix(0, 0), Runs: []SuiteRun{
-		{Name: "good", Outcome: render.RunValid},
+		{Name: "good", Outcome: failure.Valid},
 		{Name: "left out"},
-		{Name: "known", Outcome: render.RunKnown, Known: []string{"#1"}},
-		{Name: "broken | <script>alert(1)</script>", Outcome: render.RunInvalid,
+		{Name: "known", Outcome: failure.Known, Known: []string{"#1"}},
+		{Name: "broken | <script>alert(1)</script>", Outcome: failure.Invalid,
 			Why: []string{"<i>stale"}},
-		{Name: "no Docker", Outcome: render.RunFailed}, {Name: "open", Outcome: render.RunUnknown},
+		{Name: "no Docker", Outcome: failure.Failed}, {Name: "open", Outcome: failure.Unknown},
 	}}
 	written := func(write func(io.Writer) error) string { return written(t, write) }
 	junit := written(s.WriteJUnit)
@@ -70,7 +71,7 @@ func TestJUnitNamesLeaveOutTheSeed(t *testing.T) {
 		s := &Suite{Runs: []SuiteRun{}}
 		for i, seed := range seeds {
 			s.Runs = append(s.Runs, SuiteRun{Name: fmt.Sprint("etcd register all seed ", seed),
-				Group: "etcd register all", Seed: seed, Number: i + 1, Outcome: render.RunInvalid,
+				Group: "etcd register all", Seed: seed, Number: i + 1, Outcome: failure.Invalid,
 				Why: []string{"it lies"}})
 		}
 		text := written(t, s.WriteJUnit)
@@ -101,11 +102,11 @@ func TestTextOfASuiteIsEscaped(t *testing.T) {
 	r := SuiteRun{Name: evil, Group: evil, System: evil, Workload: evil, FaultSet: evil, Dir: evil,
 		Repeat: evil + "\n```\n<script>", Anomaly: evil, Number: 1}
 	r.Fail(evil)
-	r.Outcome = render.RunFailed
+	r.Outcome = failure.Failed
 	s := &Suite{Schema: runreport.Schema, File: evil, Shard: evil, Notes: []string{evil},
 		Runs: []SuiteRun{r},
 		Nights: []Night{{Groups: []NightGroup{{Group: evil,
-			Runs: map[render.Outcome]int{render.RunValid: 9}}}}}}
+			Runs: map[failure.Outcome]int{failure.Valid: 9}}}}}}
 	text, notes := written(t, s.WriteText), written(t, s.WriteAnnotations)
 	for line := range strings.Lines(text) {
 		if strings.HasPrefix(strings.TrimSpace(line), "::") || strings.Contains(line, "##") ||
@@ -132,13 +133,13 @@ func TestTextOfASuiteIsEscaped(t *testing.T) {
 func TestHarnessFailuresDoNotHideInvalidRuns(t *testing.T) {
 	s := &Suite{}
 	for i := range 12 {
-		r := SuiteRun{Name: fmt.Sprint("run ", i), Outcome: render.RunFailed}
+		r := SuiteRun{Name: fmt.Sprint("run ", i), Outcome: failure.Failed}
 		r.Fail(strings.Repeat("x", i+1) + ": no Docker")
 		s.Runs = append(s.Runs, r)
 	}
-	s.Runs = append(s.Runs, SuiteRun{Name: "the one", Outcome: render.RunInvalid,
-		Problems: []runreport.Problem{
-			{Checker: "linearizability", Class: "stale read", Outcome: render.RunInvalid}}})
+	s.Runs = append(s.Runs, SuiteRun{Name: "the one", Outcome: failure.Invalid,
+		Problems: []failure.Problem{
+			{Checker: "linearizability", Class: "stale read", Outcome: failure.Invalid}}})
 	first, _, _ := strings.Cut(written(t, s.WriteAnnotations), "\n")
 	if !strings.HasPrefix(first, "::error title=INVALID%3A stale read::the one") {
 		t.Errorf("the first annotation is %q", first)

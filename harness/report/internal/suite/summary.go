@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
@@ -174,14 +175,14 @@ func (f *Failure) details() []render.Fact {
 	var fresh []render.Fact
 	for _, n := range f.newSymptoms {
 		fresh = append(fresh,
-			render.Fact{"new", n.Run + render.Prefixed(": ", render.Truncate(n.Text, 200))},
+			render.Fact{"new", n.Run + render.Prefixed(": ", phrase.Truncate(n.Text, 200))},
 			render.Fact{"look", showCommand(n.Dir)})
 	}
 	return render.WithValues(append(fresh, []render.Fact{
-		{"known", f.Known}, {"example", f.Runs[0] + render.Prefixed(": ", render.Truncate(f.Text, 200))},
+		{"known", f.Known}, {"example", f.Runs[0] + render.Prefixed(": ", phrase.Truncate(f.Text, 200))},
 		{"repeat", cmp.Or(f.Replay, f.Repeat)}, {"look", showCommand(f.Dir)},
 		{"others", render.List(f.Examples())},
-		{"also", render.Truncate(strings.Join(f.Also, "; "), 400)},
+		{"also", phrase.Truncate(strings.Join(f.Also, "; "), 400)},
 	}...))
 }
 
@@ -200,7 +201,7 @@ func (b *summary) runs(s *Suite) {
 		}
 		why := r.brief()
 		if b.markdown && r.Anomaly != "" { // there is room for all reasons
-			why += "; " + render.Truncate(strings.Join(r.Why, "; "), 300)
+			why += "; " + phrase.Truncate(strings.Join(r.Why, "; "), 300)
 		}
 		render.AddRow(&t, r.Outcome, r.Name, signs, r.Ops, r.Faults, r.Dir, why)
 	}

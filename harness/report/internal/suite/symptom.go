@@ -3,8 +3,9 @@ package suite
 import (
 	"slices"
 
-	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // newSymptom is a symptom that a failure showed tonight, and on none of the earlier nights. It may
@@ -35,10 +36,10 @@ func (f *Failure) describeSymptoms(earlier []Night, listed []Failure) {
 				continue
 			}
 			if j != at {
-				f.Also = render.AppendUnique(f.Also, describeProblem(p))
+				f.Also = collect.AppendUnique(f.Also, describeProblem(p))
 			}
-			if f.State == Still && len(before) > 0 && !before[name] && p.Outcome == render.RunInvalid &&
-				(own || slices.Contains(f.names, runreport.ExplainedBy(all, j))) {
+			if f.State == Still && len(before) > 0 && !before[name] && p.Outcome == failure.Invalid &&
+				(own || slices.Contains(f.names, failure.ExplainedBy(all, j))) {
 				before[name] = true
 				f.newSymptoms = append(f.newSymptoms, newSymptom{Name: name, Run: r.Name, Text: p.Text,
 					Dir: r.Dir, Page: runreport.ProblemLink(p, r.Link)})
@@ -71,9 +72,9 @@ func (f *Failure) symptomsOn(nights []Night) map[string]bool {
 
 // describeProblem names a problem by what was found, and by the checker that found it. The words of
 // the promise would say the opposite of what happened.
-func describeProblem(p *runreport.Problem) string {
+func describeProblem(p *failure.Problem) string {
 	if p.Class == "" || p.Checker == "" {
-		return runreport.ProblemTitle(p)
+		return failure.Title(p)
 	}
 	return p.Class + " (" + p.Checker + ")"
 }

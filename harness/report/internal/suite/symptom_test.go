@@ -8,8 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // listed returns the state, the title and the number of runs of each failure.
@@ -174,7 +174,7 @@ func TestLastGoodBuildMayHaveHadAnotherFailure(t *testing.T) {
 func TestAFindingIsNotWordedAsItsPromise(t *testing.T) {
 	const promise = "no acknowledged element is lost"
 	stale := []check.Finding{{Class: "stale read"}}
-	row := SuiteRun{Name: "run", Outcome: render.RunInvalid}
+	row := SuiteRun{Name: "run", Outcome: failure.Invalid}
 	row.Tell(&runreport.Report{Verdict: check.Invalid, Properties: []check.Result{
 		{Checker: "linearizability", Validity: check.Invalid, Reason: "1 key", Findings: stale},
 		{Checker: "set", Property: promise, Validity: check.Invalid, Reason: "3 stale reads",
@@ -201,15 +201,15 @@ func TestOneBugInTwoWorkloadsIsOneFailure(t *testing.T) {
 		"set":     {"still failing lost update in 2"},
 		"counter": {"still failing lost update in 1", "still failing stale read in 1"},
 	} {
-		found := func(checker, class string) runreport.Problem {
-			return runreport.Problem{Checker: checker, Class: class, Outcome: render.RunInvalid}
+		found := func(checker, class string) failure.Problem {
+			return failure.Problem{Checker: checker, Class: class, Outcome: failure.Invalid}
 		}
 		s := &Suite{Schema: runreport.Schema, Runs: []SuiteRun{
-			{Name: "1", Group: "mixed", Outcome: render.RunInvalid, Problems: []runreport.Problem{
+			{Name: "1", Group: "mixed", Outcome: failure.Invalid, Problems: []failure.Problem{
 				found("versions", "lost update"), found("linearizability", "stale read"),
 				found("set", "stale read")}},
-			{Name: "2", Group: "other", Outcome: render.RunInvalid,
-				Problems: []runreport.Problem{found(checker, "stale read")}}}}
+			{Name: "2", Group: "other", Outcome: failure.Invalid,
+				Problems: []failure.Problem{found(checker, "stale read")}}}}
 		last, err := ReadSuite(strings.NewReader(written(t, s.WriteJSON)))
 		if err != nil {
 			t.Fatal(err)

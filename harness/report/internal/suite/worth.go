@@ -6,6 +6,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // The labels of the lines that say what a night is worth.
@@ -20,18 +22,18 @@ const (
 // worth returns the lines that say what the verdict of the night is worth. Each system has its own
 // lines, since a snapshot in one system says nothing about another. A red night lists only its
 // controls, so that its failures stay at the top.
-func (s *Suite) worth(verdict render.Outcome) (facts []render.Fact) {
+func (s *Suite) worth(verdict failure.Outcome) (facts []render.Fact) {
 	var systems []string
 	for i := range s.Runs {
-		systems = render.AppendUnique(systems, s.Runs[i].System)
+		systems = collect.AppendUnique(systems, s.Runs[i].System)
 	}
 	for _, c := range s.Controls {
-		systems = render.AppendUnique(systems, c.System)
+		systems = collect.AppendUnique(systems, c.System)
 	}
 	byLabel := map[string][]render.Reason{}
 	for _, system := range systems {
 		own := s.controlFacts(system)
-		if verdict != render.RunInvalid && verdict != render.RunFailed {
+		if verdict != failure.Invalid && verdict != failure.Failed {
 			own = slices.Concat(s.sumTested(system).facts(), own)
 		}
 		for _, f := range render.WithValues(own) {
@@ -65,14 +67,14 @@ func (s *Suite) sumTested(system string) *testedSum {
 	sum := &testedSum{events: map[string]int{}, watched: map[string]int{}, relaxed: map[string]int{}}
 	for i := range s.Runs {
 		r := &s.Runs[i]
-		if r.System != system || r.Outcome == render.NotRun {
+		if r.System != system || r.Outcome == failure.NotRun {
 			continue
 		}
 		sum.made++
 		if r.Search {
 			sum.searched++
 		}
-		if r.Tested != nil && r.Outcome != render.RunUnknown && r.Outcome != render.RunFailed {
+		if r.Tested != nil && r.Outcome != failure.Unknown && r.Outcome != failure.Failed {
 			sum.add(r.Tested)
 		}
 	}
@@ -119,7 +121,7 @@ func (t *testedSum) facts() (facts []render.Fact) {
 				render.Fact{neverHappened, k.never + t.share(t.watched[k.key]) + "; " + k.advice})
 		}
 	}
-	for _, text := range render.SortedKeys(t.relaxed) {
+	for _, text := range collect.SortedKeys(t.relaxed) {
 		if n := t.relaxed[text]; n < t.counted {
 			text += fmt.Sprintf(" (in %d of %d runs)", n, t.counted)
 		}

@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
-func countedRow(system string, outcome render.Outcome, counts map[string]int) SuiteRun {
+func countedRow(system string, outcome failure.Outcome, counts map[string]int) SuiteRun {
 	r := SuiteRun{Name: system, Group: system, System: system, Outcome: outcome}
 	if counts != nil {
 		r.Tested = &runreport.Tested{Counts: counts}
@@ -18,10 +18,10 @@ func countedRow(system string, outcome render.Outcome, counts map[string]int) Su
 }
 
 func TestANightSaysWhatItIsWorth(t *testing.T) {
-	snapshots := func(system string, outcome render.Outcome, n int) SuiteRun {
+	snapshots := func(system string, outcome failure.Outcome, n int) SuiteRun {
 		return countedRow(system, outcome, map[string]int{"ok": 5, "snapshots": n})
 	}
-	valid := render.RunValid
+	valid := failure.Valid
 	none, one, old := snapshots("a", valid, 0), snapshots("a", valid, 1), countedRow("a", valid, nil)
 	blind := countedRow("a", valid, map[string]int{"power_failures": 1, "lossy_power_failures": 0})
 	blind.Tested.Reads, blind.Tested.Waived = "eventual", []string{"conduct"}
@@ -42,7 +42,7 @@ func TestANightSaysWhatItIsWorth(t *testing.T) {
 		{"harmless power failures", []SuiteRun{blind}, "writes below node.data", "never failed"},
 		{"old rows claim nothing", []SuiteRun{old}, "1 valid", "happened"},
 		{"old rows limit a claim", []SuiteRun{old, none}, "a snapshot (counted in 1 of 2 runs)", "waive"},
-		{"unknown runs prove nothing", []SuiteRun{none, snapshots("a", render.RunUnknown, 1)},
+		{"unknown runs prove nothing", []SuiteRun{none, snapshots("a", failure.Unknown, 1)},
 			"5 successful operations checked (counted in 1 of 2 runs)", "1 snapshot"},
 		{"systems are apart", []SuiteRun{one, snapshots("b", valid, 0)}, "b: no node ever", "a, b: no "},
 		{"weaker reads", []SuiteRun{blind, one}, "reads: eventual (in 1 of 2 runs)", "consistency"},
@@ -71,18 +71,18 @@ func TestOnlyAMissThatIsNotAcceptedMakesANightUnknown(t *testing.T) {
 	for _, c := range []struct {
 		result      ControlResult
 		accepted    bool
-		verdict     render.Outcome
+		verdict     failure.Outcome
 		text, junit string
 	}{
-		{ControlNoticed, false, render.RunValid, "controls noticed   crash (2026-03-01)", passed},
-		{ControlAllowed, false, render.RunValid, "control crash is allowed: <why>", skipped},
-		{ControlNotPossible, false, render.RunValid, "crash (not possible: <why>", skipped},
-		{ControlUndecided, false, render.RunValid, "be seen  control crash (undecided", skipped},
-		{ControlMissed, true, render.RunValid, "crash (missed and accepted: <why>", skipped},
-		{ControlMissed, false, render.RunUnknown,
+		{ControlNoticed, false, failure.Valid, "controls noticed   crash (2026-03-01)", passed},
+		{ControlAllowed, false, failure.Valid, "control crash is allowed: <why>", skipped},
+		{ControlNotPossible, false, failure.Valid, "crash (not possible: <why>", skipped},
+		{ControlUndecided, false, failure.Valid, "be seen  control crash (undecided", skipped},
+		{ControlMissed, true, failure.Valid, "crash (missed and accepted: <why>", skipped},
+		{ControlMissed, false, failure.Unknown,
 			"<why>. To do: edit. To accept the miss, set controls: {accept: [crash]}", `errors="1"`},
 	} {
-		runs := []SuiteRun{countedRow("a", render.RunValid, nil)}
+		runs := []SuiteRun{countedRow("a", failure.Valid, nil)}
 		s, err := Merge([]*Suite{{Shard: "2/2", Began: began, Runs: runs},
 			{Shard: "1/2", Began: began, Runs: runs, Controls: []Control{{System: "a", Name: "crash",
 				Result: c.result, Accepted: c.accepted, Text: "<why>", Advice: "edit", Link: "c",
@@ -100,7 +100,7 @@ func TestOnlyAMissThatIsNotAcceptedMakesANightUnknown(t *testing.T) {
 				t.Errorf("%s: got\n%s\nwant %q", c.result, got, want)
 			}
 		}
-		if got := written(t, s.WriteAnnotations); (got != "") != (c.verdict == render.RunUnknown) {
+		if got := written(t, s.WriteAnnotations); (got != "") != (c.verdict == failure.Unknown) {
 			t.Errorf("%s: got annotations %q, want some only for an unknown night", c.result, got)
 		}
 	}

@@ -1,4 +1,4 @@
-// Package phrase formats times, counts and lists for the sentences of findings.
+// Package phrase formats times, counts and lists for the sentences of findings and reports.
 package phrase
 
 import (
@@ -40,4 +40,13 @@ func Operation(op *history.Op) string {
 		return op.F
 	}
 	return op.F + " of key " + op.Key
+}
+
+// Truncate shortens a text to at most most characters.
+func Truncate(s string, most int) string {
+	runes := []rune(s)
+	if len(runes) <= most {
+		return s
+	}
+	return string(runes[:most-1]) + "…"
 }

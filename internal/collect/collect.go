@@ -1,4 +1,5 @@
-package render
+// Package collect builds small lists: without duplicates, sorted, or with an element for each key.
+package collect
 
 import (
 	"maps"

@@ -1,0 +1,33 @@
+package run
+
+import (
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/failure"
+)
+
+// Evidence returns what the run has shown, for decisions about failures.
+func (r Result) Evidence() failure.Run {
+	var e failure.Run
+	if r.Report != nil {
+		e = EvidenceOf(r.Report)
+	}
+	if e.Outcome, e.Cut = r.Outcome(), r.Cut; e.Outcome == failure.Failed {
+		e.Problems = []failure.Problem{failure.FailedBy(r.Failure.Error())}
+	}
+	return e
+}
+
+// EvidenceOf is [Result.Evidence] for a saved report.
+func EvidenceOf(rep *report.Report) failure.Run {
+	e := failure.Judged(rep.Verdict, rep.Properties, rep.Run.Nodes, rep.Failure)
+	e.Faults = map[string]time.Duration{}
+	for _, f := range slices.Backward(rep.Faults) {
+		if f.Outcome == report.Installed {
+			e.Faults[f.Name] = f.From
+		}
+	}
+	return e
+}

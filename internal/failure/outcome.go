@@ -1,0 +1,96 @@
+package failure
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Outcome is the result of a run of a suite, or of a whole suite.
+type Outcome string
+
+const (
+	// NotRun means that there was no time for the run, or that the suite ended before it. It is the
+	// zero value, and not a success.
+	NotRun Outcome = ""
+	// Valid, Invalid and Unknown are the verdicts.
+	Valid Outcome = "valid"
+	// Invalid: see Valid.
+	Invalid Outcome = "invalid"
+	// Unknown: see Valid.
+	Unknown Outcome = "unknown"
+	// Failed is a failure of the harness, which says nothing about the system.
+	Failed Outcome = "failed"
+	// Known means that the only broken promises are known issues.
+	Known Outcome = "known"
+	// CutShort is a suite whose budget left no time for some runs, and whose other runs were all
+	// valid.
+	CutShort Outcome = "cut short"
+)
+
+// worstFirst lists the outcomes, the worst first.
+var worstFirst = []Outcome{Invalid, Failed, Unknown, NotRun, CutShort, Known, Valid}
+
+// Rank returns the position of the outcome among all outcomes, the worst first.
+func Rank(o Outcome) int { return slices.Index(worstFirst, o) }
+
+// HasVerdict reports whether a run was judged to keep or to break its promises.
+func (o Outcome) HasVerdict() bool { return o == Valid || o == Invalid || o == Known }
+
+// String returns the outcome as tables show it, in capitals if it needs attention.
+func (o Outcome) String() string {
+	switch o {
+	case NotRun:
+		return "NOT RUN"
+	case Valid, Known:
+		return string(o)
+	}
+	return strings.ToUpper(string(o))
+}
+
+// MarshalText implements [encoding.TextMarshaler].
+func (o Outcome) MarshalText() ([]byte, error) {
+	return []byte(strings.ToLower(o.String())), nil
+}
+
+// UnmarshalText implements [encoding.TextUnmarshaler]. The empty text is [NotRun] as the key of an
+// object: encoding/json writes such keys without MarshalText.
+func (o *Outcome) UnmarshalText(b []byte) error {
+	if *o = Outcome(b); string(b) == "not run" {
+		*o = NotRun
+	}
+	if Rank(*o) < 0 {
+		return fmt.Errorf("there is no outcome %q", b)
+	}
+	return nil
+}
+
+// Tally counts runs by outcome.
+type Tally map[Outcome]int
+
+// Worst returns the worst outcome of the runs, and [NotRun] only if no run was made.
+func (t Tally) Worst() Outcome {
+	for _, o := range worstFirst {
+		if o != NotRun && t[o] > 0 {
+			return o
+		}
+	}
+	return NotRun
+}
+
+// Made returns the number of runs that were made.
+func (t Tally) Made() int { return t.Decided() + t[Unknown] + t[Failed] }
+
+// Decided returns the number of runs with a verdict.
+func (t Tally) Decided() int { return t[Valid] + t[Invalid] + t[Known] }
+
+// String returns a text such as "3 valid, 1 invalid".
+func (t Tally) String() string {
+	var all []string
+	for _, o := range []Outcome{Valid, Known, Invalid, Unknown, Failed, NotRun} {
+		if n := t[o]; n > 0 {
+			all = append(all, fmt.Sprintf("%d %s", n, strings.ToLower(o.String())))
+		}
+	}
+	return strings.Join(all, ", ")
+}

@@ -1,0 +1,113 @@
+package failure
+
+import (
+	"fmt"
+	"math"
+	"regexp"
+	"strconv"
+)
+
+// Rate says that Failed of Runs runs showed a failure. It counts only runs that could have shown
+// the failure.
+type Rate struct {
+	Failed int `json:"failed"`
+	Runs   int `json:"runs"`
+}
+
+func (r Rate) String() string { return fmt.Sprintf("%d of %d", r.Failed, r.Runs) }
+
+// rateText matches "7 of 10" and "7/10".
+var rateText = regexp.MustCompile(`^(\d{1,6})\s*(?:of|/)\s*(\d{1,6})$`)
+
+// ParseRate parses a text such as "7 of 10". At least one run must have failed.
+func ParseRate(text string) (r Rate, err error) {
+	if m := rateText.FindStringSubmatch(text); m != nil {
+		r.Failed, _ = strconv.Atoi(m[1]) // both are short numbers
+		r.Runs, _ = strconv.Atoi(m[2])
+	}
+	if r.Failed < 1 || r.Failed > r.Runs {
+		return Rate{}, fmt.Errorf("%q: want how many runs failed, and of how many, such as 7 of 10", text)
+	}
+	return r, nil
+}
+
+// Add counts a run, unless it was inconclusive.
+func (r *Rate) Add(o Observation) {
+	if o == Shown {
+		r.Failed++
+	}
+	if o == Shown || o == Passed {
+		r.Runs++
+	}
+}
+
+// Share returns the share of the runs that failed, or 0 if there were no runs.
+func (r Rate) Share() float64 { return float64(r.Failed) / float64(max(r.Runs, 1)) }
+
+// Interval returns the exact 95 % confidence interval of the rate (Clopper and Pearson, Biometrika
+// 1934): the rates at which this many failures or more, and this many or fewer, have a probability
+// of 2.5 %.
+func (r Rate) Interval() (low, high float64) {
+	const tail = 0.025
+	low, high = 0, 1
+	if r.Failed > 0 {
+		low = boundary(func(p float64) bool { return 1-binomialCDF(r.Failed-1, r.Runs, p) < tail })
+	}
+	if r.Failed < r.Runs {
+		high = boundary(func(p float64) bool { return binomialCDF(r.Failed, r.Runs, p) > tail })
+	}
+	return low, high
+}
+
+const (
+	// MaxRuns is the largest number of runs that a proof may take.
+	MaxRuns = 10000
+	// missLimit is the largest acceptable probability that a build with the bug passes.
+	missLimit = 0.01
+	// strictestAttempt is the attempt from which on the limit no longer falls.
+	strictestAttempt = 10
+)
+
+// PassesNeeded returns how many passes in a row show that a failure with this rate is fixed, or 0
+// if no run failed. This is the only rule for "fixed".
+//
+// A build with the bug makes that many passes less than once in a hundred times. A few runs measure
+// a rate only roughly, and one minus that rate to the power of n would be too hopeful: after 10 of
+// 10 it would say that one run is enough. So the probability that the next run passes follows
+// Laplace's rule of succession, which also counts the runs that have passed since.
+//
+// relapses counts how often the failure has shown again and reset the passes. Each new attempt is
+// another chance to pass by luck, so attempt k gets 1/k² of the limit. These shares add up to less
+// than 1.7.
+func (r Rate) PassesNeeded(relapses int) (n int) {
+	attempt := float64(min(relapses+1, strictestAttempt))
+	for miss := 1.0; r.Failed > 0 && miss >= missLimit/(attempt*attempt) && n < MaxRuns; n++ {
+		miss *= float64(r.Runs-r.Failed+n+1) / float64(r.Runs+n+2)
+	}
+	return n
+}
+
+// boundary returns the point between 0 and 1 at which below turns from true to false.
+func boundary(below func(float64) bool) float64 {
+	low, high := 0.0, 1.0
+	for range 60 {
+		if mid := (low + high) / 2; below(mid) {
+			low = mid
+		} else {
+			high = mid
+		}
+	}
+	return low
+}
+
+// binomialCDF returns the probability of at most k events in n trials.
+func binomialCDF(k, n int, p float64) float64 {
+	sum := 0.0
+	all, _ := math.Lgamma(float64(n + 1))
+	for i := range k + 1 {
+		a, _ := math.Lgamma(float64(i + 1))
+		b, _ := math.Lgamma(float64(n - i + 1))
+		sum += math.Exp(all - a - b + float64(i)*math.Log(p) + float64(n-i)*math.Log1p(-p))
+	}
+	return min(sum, 1)
+}

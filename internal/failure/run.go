@@ -1,0 +1,162 @@
+package failure
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/phrase"
+)
+
+// Run is what a run has shown, as far as decisions about failures depend on it. The zero value is
+// a run that was not made.
+type Run struct {
+	Outcome Outcome
+	// Cut reports that a budget ended the run early.
+	Cut bool
+	// Results are those of the checkers, and Nodes the names of the nodes.
+	Results []check.Result
+	Nodes   []string
+	// Problems led to an outcome other than valid. They are sorted by [InOrder].
+	Problems []Problem
+	// Faults has the time at which each kind of fault first took effect.
+	Faults map[string]time.Duration
+
+	verdict check.Validity
+}
+
+// Judged returns the run that checkers have judged. harnessError is the error of raftcheck itself,
+// or "". A broken promise counts in spite of such an error.
+func Judged(verdict check.Validity, results []check.Result, nodes []string, harnessError string) Run {
+	r := Run{Outcome: Unknown, Results: results, Nodes: nodes, verdict: verdict}
+	switch {
+	case verdict == check.Invalid:
+		r.Outcome = Invalid
+	case harnessError != "":
+		r.Outcome, r.Problems = Failed, []Problem{FailedBy(harnessError)}
+		return r
+	case verdict == check.Valid:
+		r.Outcome = Valid
+		return r
+	}
+	for _, row := range results {
+		if row.Validity == verdict {
+			r.Problems = append(r.Problems, r.rowProblems(row, r.Outcome)...)
+		}
+	}
+	InOrder(r.Problems)
+	return r
+}
+
+// Failures returns the names of the failures that the run shows and that are no known issues, the
+// nearest to the root cause first.
+func (r *Run) Failures() (names []string) {
+	for _, p := range r.Problems {
+		if p.Outcome == Invalid && p.Known == "" {
+			names = collect.AppendUnique(names, p.Failure())
+		}
+	}
+	return names
+}
+
+// Headline returns the headline of a finding with its time, if it has one.
+func Headline(f check.Finding) string {
+	if f.Time == 0 {
+		return f.Headline()
+	}
+	return f.Headline() + " at " + phrase.Time(f.Time)
+}
+
+// FindingsOf returns the findings behind a problem of this run. If the checker gave only a reason,
+// that is the class of the only finding.
+func (r *Run) FindingsOf(p Problem) (found []check.Finding) {
+	for _, row := range r.Results {
+		if row.Checker != p.Checker || row.Property != p.Property || row.Validity != r.verdict {
+			continue
+		}
+		if len(row.Findings) == 0 {
+			found = append(found, check.Finding{Class: row.Reason})
+		}
+		for i, message := range r.messages(row) {
+			if f := row.Findings[i]; f.Class == p.Class && message == p.Message {
+				found = append(found, f)
+			}
+		}
+	}
+	return found
+}
+
+// messages returns the [Problem.Message] of each finding of a promise.
+func (r *Run) messages(row check.Result) []string {
+	var all []cause.Finding
+	for _, f := range row.Findings {
+		all = append(all, cause.Finding{Class: f.Class, Node: f.Node, Text: f.Text})
+	}
+	return cause.Messages(all, r.Nodes)
+}
+
+// rowProblems returns the problems of one promise: one for each class and message of findings.
+func (r *Run) rowProblems(row check.Result, outcome Outcome) (all []Problem) {
+	for i, message := range r.messages(row) {
+		f := row.Findings[i]
+		if slices.ContainsFunc(all, func(p Problem) bool {
+			return p.Class == f.Class && p.Message == message
+		}) {
+			continue
+		}
+		text := Headline(f)
+		if class.Class(f.Class).NamesUntested() { // the headline would only repeat the class
+			text = f.Text
+		}
+		at := strings.LastIndexByte(f.Text, '\n')
+		if at >= 0 && f.Class == string(class.NodeDied) && message == "" {
+			text += "; its last line: " + strings.TrimSpace(f.Text[at:])
+		}
+		all = append(all, Problem{Checker: row.Checker, Property: row.Property, Class: f.Class,
+			Message: message, Outcome: outcome, Text: text, Time: f.Time, Evidence: len(f.Ops)})
+	}
+	if len(all) == 0 {
+		reason := cmp.Or(row.Reason, row.Summary)
+		all = []Problem{{Checker: row.Checker, Property: row.Property, Class: withoutNumbers(reason),
+			Outcome: outcome, Text: reason}}
+	}
+	return all
+}
+
+// SignOf reports whether a finding of this run is a symptom of the named failure, directly or as a
+// secondary effect. A class of findings may be given in place of the name of a failure. A name
+// without a message, such as "node crashed", stands for that failure with any message.
+func (r *Run) SignOf(f check.Finding, failure string) bool {
+	failure, _ = cause.Of(failure)
+	if name, _ := cause.Of(f.Class); name == failure {
+		return true
+	}
+	all := r.Problems
+	i := slices.IndexFunc(all, func(p Problem) bool {
+		if p.Class != f.Class {
+			return p.Text == f.Class // a reason in place of findings
+		}
+		return slices.ContainsFunc(r.FindingsOf(p), func(o check.Finding) bool {
+			return o.Text == f.Text
+		})
+	})
+	if i < 0 {
+		i = slices.IndexFunc(all, func(p Problem) bool { return p.Class == f.Class })
+	}
+	switch {
+	case i < 0:
+		return false
+	case all[i].Failure() == failure:
+		return true
+	case cause.Kind(failure) == failure:
+		return cause.Kind(ExplainedBy(all, i)) == failure
+	}
+	// Any of several crashes may have caused an effect, not only the first.
+	return cause.Explains(failure, all[i].Failure()) &&
+		slices.ContainsFunc(all[:i], func(p Problem) bool { return p.Failure() == failure })
+}

@@ -1,0 +1,63 @@
+package failure
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/phrase"
+)
+
+// MinRuns is the number of runs with a verdict below which a search is no evidence.
+const MinRuns = 10
+
+// Shortfall says why the runs of a search are too few for a green result, or returns "". That takes
+// needed runs with a verdict, and they must be at least half of all runs. If a longer search would
+// do, Shortfall names a budget, given the budget that made these runs.
+func (t Tally) Shortfall(needed int, budget time.Duration) string {
+	switch decided := t.Decided(); {
+	case t.Made() > 0 && decided == 0:
+		return "no run had a verdict"
+	case 2*decided < t.Made():
+		return "most runs had no verdict"
+	case decided < needed:
+		return fmt.Sprintf("%s had a verdict, and it takes %d (%s)", phrase.Count(decided, "run"),
+			needed, BudgetAdvice(budget, decided, needed))
+	}
+	return ""
+}
+
+// BudgetAdvice names a budget in which needed runs should end, if done runs ended in budget.
+func BudgetAdvice(budget time.Duration, done, needed int) string {
+	if done == 0 || budget <= 0 {
+		return "use a larger --budget"
+	}
+	const margin = 1.25
+	minutes := math.Ceil(budget.Minutes() * margin * float64(max(needed, done)) / float64(done))
+	return fmt.Sprintf("--budget %.0fm should do", minutes)
+}
+
+// RuledOut says what it is worth that this many runs with a verdict showed no failure.
+func RuledOut(runs int) string {
+	const chance = 0.05
+	percent := 100 * (1 - math.Pow(chance, 1/float64(runs)))
+	return fmt.Sprintf("a bug that shows in more than %s %% of runs is ruled out (95 %%)",
+		roundedUp(percent))
+}
+
+// roundedUp formats a percentage with few digits. A bound is never rounded down.
+func roundedUp(percent float64) string {
+	scale := 1.0
+	for percent*scale < 10 {
+		scale *= 10
+	}
+	return strconv.FormatFloat(math.Ceil(percent*scale)/scale, 'f', -1, 64)
+}
+
+// Recurs reports whether a reason for no verdict, which this share of the runs of a search had, is
+// too frequent to be bad luck. A correct store has a few runs without a verdict in a hundred.
+func (r Rate) Recurs() bool {
+	const usualShare, fewestRuns = 0.05, 3
+	return r.Failed >= fewestRuns && 1-binomialCDF(r.Failed-1, r.Runs, usualShare) < 0.025
+}

@@ -1,0 +1,183 @@
+package failure
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/collect"
+)
+
+// Target is a failure that runs are made to show or to rule out. The zero value is any broken
+// promise.
+type Target struct {
+	// Names has the name of the failure, or several names if one bug broke several promises. See
+	// [Problem.shows] for the forms of a name.
+	Names []string
+	// Checkers are the checkers that found the failure. Without any, it may be any checker.
+	Checkers []string
+	// Faults are the kinds of fault that the failure may need.
+	Faults []string
+}
+
+// Named returns the target with this name, of which nothing else is known. The empty name is any
+// broken promise.
+func Named(name string) Target {
+	if name == "" {
+		return Target{}
+	}
+	return Target{Names: []string{name}}
+}
+
+// TargetOf returns the named failures of a run as a target. It may need every kind of fault that
+// took effect before clients saw it.
+func TargetOf(r Run, names ...string) Target {
+	t := Target{Names: names, Faults: slices.Sorted(maps.Keys(r.Faults))}
+	for _, p := range r.Problems {
+		if t.matches(&p) && p.Checker != "" {
+			t.Checkers = collect.AppendUnique(t.Checkers, p.Checker)
+		}
+	}
+	t.Narrow(r)
+	return t
+}
+
+// Narrow learns from a run that showed the failure: the failure does not need the faults that had
+// not taken effect by then. Other runs change nothing.
+func (t *Target) Narrow(r Run) {
+	if !t.ShowsIn(r) {
+		return
+	}
+	var seen time.Duration // findings without operations have no time, or the start of a period
+	for _, p := range r.Problems {
+		if t.matches(&p) && p.Evidence > 0 && p.Time > 0 {
+			seen = min(cmp.Or(seen, p.Time), p.Time)
+		}
+	}
+	t.Faults = slices.DeleteFunc(slices.Clone(t.Faults), func(kind string) bool {
+		from, tookEffect := r.Faults[kind]
+		return !tookEffect || seen > 0 && from > seen
+	})
+}
+
+// shows reports whether the problem shows the named failure. This is the only rule for "the same
+// failure". The name is that of a failure, of a class of findings or of a checker.
+func (p *Problem) shows(name string) bool {
+	if p.Outcome != Invalid {
+		return p.Failure() == name
+	}
+	ofClass, _ := cause.Of(p.Class)
+	name, _ = cause.Of(name)
+	// A lost write shows as a stale read, unless the run also proves that it never comes back.
+	lost := name == string(class.StaleRead) && ofClass == string(class.LostUpdate)
+	return Covers(name, p.Failure()) || name == ofClass || name == p.Checker || lost
+}
+
+// Covers reports whether a name stands for the failure with another name. A name without a message,
+// such as "node crashed", stands for that failure with any message.
+func Covers(name, other string) bool { return name == other || name == cause.Kind(other) }
+
+func (t *Target) matches(p *Problem) bool {
+	return len(t.Names) == 0 && p.Outcome == Invalid || slices.ContainsFunc(t.Names, p.shows)
+}
+
+// ShowsIn reports whether a run shows the failure.
+func (t *Target) ShowsIn(r Run) bool {
+	return r.Outcome != NotRun && slices.ContainsFunc(r.Problems, func(p Problem) bool {
+		return t.matches(&p)
+	})
+}
+
+// IsKnownIn reports whether a run shows the failure, but only as a known issue.
+func (t *Target) IsKnownIn(r Run) bool {
+	return t.ShowsIn(r) && !slices.ContainsFunc(r.Problems, func(p Problem) bool {
+		return t.matches(&p) && p.Known == ""
+	})
+}
+
+// Observation is what a run says about a [Target]. It is stored in suite.json.
+type Observation string
+
+const (
+	// Shown says that the run showed the failure.
+	Shown Observation = "shown"
+	// Passed says that the run could have shown the failure, and did not.
+	Passed Observation = "passed"
+	// Inconclusive says that the run could not have shown the failure.
+	Inconclusive Observation = "inconclusive"
+)
+
+// Observe returns what a run says about the failure, and the reason if that is [Inconclusive]. A
+// run passes only if it could have shown the failure: it ran to its end, the faults that the
+// failure may need took effect, and the checkers that found the failure said valid.
+func (t *Target) Observe(r Run) (o Observation, why string) {
+	if t.ShowsIn(r) {
+		return Shown, ""
+	}
+	if why := cmp.Or(whyIncomplete(r), t.whyUntested(r), t.whyUnchecked(r)); why != "" {
+		return Inconclusive, why
+	}
+	return Passed, ""
+}
+
+func whyIncomplete(r Run) string {
+	switch {
+	case r.Cut:
+		return "the budget ended the run"
+	case r.Outcome == NotRun:
+		return "the run was interrupted"
+	case r.Outcome == Failed:
+		return "raftcheck could not complete the run"
+	}
+	return ""
+}
+
+// whyUntested says what the run lacked to provoke the failure, or returns "".
+func (t *Target) whyUntested(r Run) string {
+	for _, row := range r.Results {
+		if row.Checker == (check.Coverage{}).Name() && row.Validity == check.Unknown {
+			return row.Checker + ": " + row.Reason
+		}
+	}
+	for _, kind := range t.Faults {
+		if _, tookEffect := r.Faults[kind]; !tookEffect {
+			return "no " + kind + " took effect"
+		}
+	}
+	return ""
+}
+
+// whyUnchecked says which checker could not rule out the failure, or returns "".
+func (t *Target) whyUnchecked(r Run) string {
+	if len(t.Checkers) == 0 && r.Outcome != Valid && r.Outcome != Known {
+		if len(r.Problems) == 0 {
+			return "the run has no verdict"
+		}
+		return describe(&r.Problems[0])
+	}
+	for _, name := range t.Checkers {
+		i := slices.IndexFunc(r.Results, func(row check.Result) bool { return row.Checker == name })
+		switch {
+		case i < 0 || r.Results[i].Waived != "":
+			return "these settings do not check " + name
+		case r.Results[i].Validity == check.Invalid:
+			return name + " found another failure, which may hide this one"
+		case r.Results[i].Validity != check.Valid:
+			return fmt.Sprintf("%s is %v: %s", name, r.Results[i].Validity, r.Results[i].Reason)
+		}
+	}
+	return ""
+}
+
+// describe says how a problem keeps a run from being evidence against a failure.
+func describe(p *Problem) string {
+	if p.Outcome == Invalid {
+		return "another failure may hide this one: " + p.Failure()
+	}
+	return p.Checker + ": " + p.Text
+}
