@@ -24,7 +24,8 @@ type classification struct {
 	formerly []string
 }
 
-// formerNames returns the former names of a whole class.
+// formerNames returns the former names of a whole class. A lost write or update never has the name
+// "stale read": a known issue about stale reads would then hide the loss of data.
 func formerNames(kind class.Class) []string {
 	switch kind {
 	case class.SpuriousCASFailure:
@@ -38,9 +39,9 @@ func formerNames(kind class.Class) []string {
 	case class.StaleRead: // a different core may have led to another class
 		return class.Names(class.LostWrite, class.TimeTravel)
 	case class.LostWrite:
-		return class.Names(class.StaleRead, class.TimeTravel)
+		return class.Names(class.TimeTravel)
 	case class.LostUpdate: // it depended on the other operations in the finding
-		return class.Names(class.NotLinearizable, class.LostWrite, class.StaleRead, class.TimeTravel)
+		return class.Names(class.NotLinearizable, class.LostWrite, class.TimeTravel)
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // TestStaleReadOrLostWrite checks the difference between a read that missed a write and a lost
@@ -112,6 +113,14 @@ func decodeOnly(t *testing.T, h *history.History, calls []history.Call) *keyOps 
 		t.Fatal(err)
 	}
 	return k
+}
+
+func TestALossWasNeverAStaleRead(t *testing.T) {
+	for _, kind := range []class.Class{class.LostWrite, class.LostUpdate} {
+		if got := formerNames(kind); slices.Contains(got, string(class.StaleRead)) {
+			t.Errorf("a known issue about stale reads hides a %s, by its former names %q", kind, got)
+		}
+	}
 }
 
 // TestFormerClassNamesMatch checks that a list of known issues with the class names of earlier
