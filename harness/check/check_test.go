@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/cause"
 )
 
 func TestMerge(t *testing.T) {
@@ -179,6 +180,10 @@ func testChecker(t *testing.T, c Checker, cases []checkCase) {
 			text.WriteString(res.Reason + "\n")
 			for _, f := range res.Findings {
 				text.WriteString(f.Text + "\n")
+				extent := cause.Outages{}.Extent(cause.Finding{Class: f.Class, Text: f.Text})
+				if cause.IsOutage(f.Class) && extent == "" {
+					t.Errorf("package cause cannot read the extent of the outage in %q", f.Text)
+				}
 			}
 			if !strings.Contains(text.String(), tc.says) {
 				t.Errorf("got %q, want it to say %q", text.String(), tc.says)

@@ -169,10 +169,11 @@ func Classes(failure string) (all []string) {
 	return all
 }
 
-// IsOutage reports whether the findings of the named class show that the store was unavailable.
+// IsOutage reports whether the findings of the named class or failure show that the store was
+// unavailable.
 func IsOutage(name string) bool {
 	failure, _ := Of(name)
-	return failure == string(class.Unavailable)
+	return Kind(failure) == string(class.Unavailable)
 }
 
 // perGroup is greater than the number of classes of any group.

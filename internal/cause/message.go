@@ -1,18 +1,21 @@
 package cause
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/internal/class"
 )
 
-// Kind returns the name of a failure without its message: "node crashed" for every crash. Earlier
-// releases knew only these names.
+// Kind returns the name of a failure without its message: "node crashed" for every crash, and
+// "unavailable" for every outage. Earlier releases knew only these names.
 func Kind(failure string) string {
-	if kind, _, _ := strings.Cut(failure, ": "); hasMessage(kind) {
+	if kind, _, _ := strings.Cut(failure, ": "); hasMessage(kind) ||
+		kind == string(class.Unavailable) {
 		return kind
 	}
 	return failure
@@ -46,7 +49,7 @@ func (f Finding) Message(nodes ...string) string {
 }
 
 // Messages returns the message of each finding of a checker, or "" if it has none. The exit of a
-// process has the message of the crash that caused it.
+// process has the message of the crash that caused it, or else one that begins with [ExitPrefix].
 func Messages(all []Finding, nodes []string) []string {
 	messages := make([]string, len(all))
 	crashes, exits := map[string][]string{}, map[string]int{}
@@ -60,17 +63,19 @@ func Messages(all []Finding, nodes []string) []string {
 	}
 	for i, f := range all {
 		if f.Class == string(class.NodeDied) {
-			messages[i] = exitMessage(f.Text, crashes[f.Node], exits[f.Node], nodes)
+			messages[i] = cmp.Or(crashMessage(f.Text, crashes[f.Node], exits[f.Node], nodes),
+				exitMessage(f.Text, nodes))
 		}
 	}
 	return messages
 }
 
-// exitMessage returns the message for an exit, given the messages of the node's crashes and the
-// number of its exits. The text of an exit ends with the last lines of the log.
-func exitMessage(text string, crashes []string, exits int, nodes []string) string {
+// crashMessage returns the message of the crash that caused an exit, or "". It takes the messages
+// of the node's crashes and the number of its exits. The text of an exit ends with the last lines
+// of the log.
+func crashMessage(text string, crashes []string, exits int, nodes []string) string {
 	lines := strings.Split(text, "\n")
-	if strings.Contains(lines[0], "out of memory") {
+	if strings.Contains(lines[0], outOfMemory) {
 		return ""
 	}
 	for _, line := range slices.Backward(lines[1:]) {
@@ -93,7 +98,38 @@ func exitMessage(text string, crashes []string, exits int, nodes []string) strin
 	return ""
 }
 
+// ExitPrefix begins the message of an exit that no crash explains.
+const ExitPrefix = "exit code "
+
+const outOfMemory = "out of memory"
+
+// exitMessage returns the message of an exit that no crash explains. A process that chose to exit
+// usually says why in its last line. If a signal ended it, that line depends on chance.
+func exitMessage(text string, nodes []string) string {
+	lines := strings.Split(text, "\n")
+	m := exitCode.FindStringSubmatch(lines[0])
+	if m == nil {
+		return ""
+	}
+	code, _ := strconv.Atoi(m[1])
+	const maxSignal = 64
+	bySignal := code < 0 || code > 128 && code <= 128+maxSignal
+	var why string
+	switch {
+	case strings.Contains(lines[0], outOfMemory):
+		why = outOfMemory
+	case len(lines) > 1 && !bySignal:
+		why = Stable(halfOfDay.ReplaceAllString(lines[len(lines)-1], "$1"), nodes...)
+	}
+	if why == "" {
+		return ExitPrefix + m[1]
+	}
+	return ExitPrefix + m[1] + ": " + why
+}
+
 var (
+	exitCode  = regexp.MustCompile(`exit code (-?\d+),`)
+	halfOfDay = regexp.MustCompile(`(\d) [AP]M\b`)
 	panicExit = regexp.MustCompile(`exit code (2|101),`)
 	// structured matches the message of a line in JSON or logfmt.
 	structured = regexp.MustCompile(`(?:"(?:msg|message)": ?|\bmsg=)"((?:[^"\\]|\\.)+)`)

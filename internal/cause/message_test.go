@@ -35,9 +35,22 @@ func TestAnExitHasTheMessageOfItsCrash(t *testing.T) {
 		{"node died", "n2", "exit code 134,\n  log.c:7: Assertion `n > 0' failed."},
 		{"node died", "n3", "exit code 2,"},
 	}, nil)
-	want := []string{"gap", "nil map, in wal.Open", "nil map, in wal.Open", "gap", "",
-		"log.c:#: Assertion `n > #' failed.", ""}
+	want := []string{"gap", "nil map, in wal.Open", "nil map, in wal.Open", "gap", "exit code 139",
+		"log.c:#: Assertion `n > #' failed.", "exit code 2"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAnExitWithoutACrashHasItsCodeAndLastLine(t *testing.T) {
+	for text, want := range map[string]string{
+		"exit code 1,\n  up\n  Tue Dec 29 7:01 PM bad term 3": "exit code 1: bad term #",
+		"exit code 255,\n  no manifest":                       "exit code 255: no manifest",
+		"exit code -1,\n  working":                            "exit code -1",
+		"exit code 137, It had run out of memory.\n  working": "exit code 137: out of memory",
+	} {
+		if got := Messages([]Finding{{"node died", "n1", text}}, nil)[0]; got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
 	}
 }

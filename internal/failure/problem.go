@@ -21,7 +21,8 @@ type Problem struct {
 	// run.
 	Class string `json:"class,omitempty"`
 	// Message is what a node printed when it crashed or raised an alarm, with # for the words that
-	// differ from run to run.
+	// differ from run to run. For an exit without such a message, it is the exit code and the last
+	// line of the log. For an outage, it is the extent, such as "no writes on a node".
 	Message string `json:"message,omitempty"`
 	// Outcome is invalid, unknown or failed.
 	Outcome Outcome `json:"outcome"`
@@ -52,6 +53,19 @@ func (p *Problem) Failure() string {
 		return name
 	}
 	return name + ": " + p.Message
+}
+
+// NameOf returns the name of the failure that a class of findings shows. Given the name of a
+// failure, it returns that name.
+func NameOf(class string) string {
+	name, _ := cause.Of(class)
+	return name
+}
+
+// IsNamed reports whether name is today's name of the problem's class or failure, with or without
+// its message.
+func IsNamed(p *Problem, name string) bool {
+	return name == p.Class || name == NameOf(p.Class) || Covers(name, p.Failure())
 }
 
 // Classes returns the classes of findings that show the problem's failure, in any workload.

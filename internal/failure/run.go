@@ -93,11 +93,30 @@ func (r *Run) FindingsOf(p Problem) (found []check.Finding) {
 
 // messages returns the [Problem.Message] of each finding of a promise.
 func (r *Run) messages(row check.Result) []string {
+	found := causeFindings(row)
+	messages := cause.Messages(found, r.Nodes)
+	if row.Validity != check.Invalid ||
+		!slices.ContainsFunc(found, func(f cause.Finding) bool { return cause.IsOutage(f.Class) }) {
+		return messages
+	}
 	var all []cause.Finding
+	for _, other := range r.Results {
+		if other.Validity == check.Invalid {
+			all = append(all, causeFindings(other)...)
+		}
+	}
+	outages := cause.OutagesOf(all, r.Nodes)
+	for i, f := range found {
+		messages[i] = cmp.Or(messages[i], outages.Extent(f))
+	}
+	return messages
+}
+
+func causeFindings(row check.Result) (all []cause.Finding) {
 	for _, f := range row.Findings {
 		all = append(all, cause.Finding{Class: f.Class, Node: f.Node, Text: f.Text})
 	}
-	return cause.Messages(all, r.Nodes)
+	return all
 }
 
 // rowProblems returns the problems of one promise: one for each class and message of findings.
@@ -109,16 +128,9 @@ func (r *Run) rowProblems(row check.Result, outcome Outcome) (all []Problem) {
 		}) {
 			continue
 		}
-		text := Headline(f)
-		if class.Class(f.Class).NamesUntested() { // the headline would only repeat the class
-			text = f.Text
-		}
-		at := strings.LastIndexByte(f.Text, '\n')
-		if at >= 0 && f.Class == string(class.NodeDied) && message == "" {
-			text += "; its last line: " + strings.TrimSpace(f.Text[at:])
-		}
 		all = append(all, Problem{Checker: row.Checker, Property: row.Property, Class: f.Class,
-			Message: message, Outcome: outcome, Text: text, Time: f.Time, Evidence: len(f.Ops)})
+			Message: message, Outcome: outcome, Text: TextOf(f, message), Time: f.Time,
+			Evidence: len(f.Ops)})
 	}
 	if len(all) == 0 {
 		reason := cmp.Or(row.Reason, row.Summary)
@@ -128,16 +140,22 @@ func (r *Run) rowProblems(row check.Result, outcome Outcome) (all []Problem) {
 	return all
 }
 
-// SignOf reports whether a finding of this run is a symptom of the named failure, directly or as a
-// secondary effect. A class of findings may be given in place of the name of a failure. A name
-// without a message, such as "node crashed", stands for that failure with any message.
-func (r *Run) SignOf(f check.Finding, failure string) bool {
-	failure, _ = cause.Of(failure)
-	if name, _ := cause.Of(f.Class); name == failure {
-		return true
+// TextOf returns the [Problem.Text] for a finding with this [Problem.Message].
+func TextOf(f check.Finding, message string) string {
+	if class.Class(f.Class).NamesUntested() { // the headline would only repeat the class
+		return f.Text
 	}
-	all := r.Problems
-	i := slices.IndexFunc(all, func(p Problem) bool {
+	at := strings.LastIndexByte(f.Text, '\n')
+	if at >= 0 && f.Class == string(class.NodeDied) && strings.HasPrefix(message, cause.ExitPrefix) {
+		return Headline(f) + "; its last line: " + strings.TrimSpace(f.Text[at:])
+	}
+	return Headline(f)
+}
+
+// ProblemOf returns the problem that a finding of this run belongs to. If there is none, the
+// finding is a problem of its own.
+func (r *Run) ProblemOf(f check.Finding) Problem {
+	i := slices.IndexFunc(r.Problems, func(p Problem) bool {
 		if p.Class != f.Class {
 			return p.Text == f.Class // a reason in place of findings
 		}
@@ -146,17 +164,36 @@ func (r *Run) SignOf(f check.Finding, failure string) bool {
 		})
 	})
 	if i < 0 {
-		i = slices.IndexFunc(all, func(p Problem) bool { return p.Class == f.Class })
+		i = slices.IndexFunc(r.Problems, func(p Problem) bool { return p.Class == f.Class })
 	}
+	if i < 0 {
+		return Problem{Class: f.Class, Outcome: Invalid}
+	}
+	return r.Problems[i]
+}
+
+// SignOf is [Run.IsSymptom] for the problem of a finding.
+func (r *Run) SignOf(f check.Finding, failure string) bool {
+	return r.IsSymptom(new(r.ProblemOf(f)), failure)
+}
+
+// IsSymptom reports whether a problem of this run is a symptom of the named failure, directly or as
+// a secondary effect. A class of findings may be given in place of the name of a failure. A name
+// without a message, such as "node crashed", stands for that failure with any message.
+func (r *Run) IsSymptom(p *Problem, failure string) bool {
+	failure, _ = cause.Of(failure)
+	if name, _ := cause.Of(p.Class); name == failure || p.Failure() == failure || p.Text == failure {
+		return true
+	}
+	all := r.Problems
+	i := slices.Index(all, *p)
 	switch {
 	case i < 0:
 		return false
-	case all[i].Failure() == failure:
-		return true
 	case cause.Kind(failure) == failure:
 		return cause.Kind(ExplainedBy(all, i)) == failure
 	}
 	// Any of several crashes may have caused an effect, not only the first.
-	return cause.Explains(failure, all[i].Failure()) &&
-		slices.ContainsFunc(all[:i], func(p Problem) bool { return p.Failure() == failure })
+	return cause.Explains(failure, p.Failure()) &&
+		slices.ContainsFunc(all[:i], func(o Problem) bool { return o.Failure() == failure })
 }

@@ -67,7 +67,7 @@ func (t *trial) outcomeOf(row check.Result, f check.Finding) outcome {
 	if name, place := t.setup.Known.Excusing(t.setup.System, t.res.Report, row, f); name != "" {
 		return outcome{result: report.ControlMissed,
 			text:   fmt.Sprintf("the known issue %q hides the finding: %s", name, found),
-			advice: fmt.Sprintf("%s: narrow the evidence of %q, or remove the entry", place, name)}
+			advice: fmt.Sprintf("%s: narrow the entry %q, or remove it", place, name)}
 	}
 	if len(t.earlier) > 0 {
 		found += fmt.Sprintf(", in run %d", len(t.earlier)+1)

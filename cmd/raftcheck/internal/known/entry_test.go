@@ -10,12 +10,12 @@ import (
 	"testing/fstest"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 var today = time.Date(2027, 1, 1, 12, 0, 0, 0, time.Local)
@@ -36,7 +36,7 @@ func paste(t *testing.T, items string, now time.Time) Issues {
 
 // entryOf returns the entry for the first failure of a run.
 func entryOf(r *report.Report) string {
-	return Issues(nil).Entry("", problemsOf(r)[0].Failure(), []*report.Report{r}, today)
+	return Issues(nil).Entry("", judged(r).Problems[0].Failure(), []*report.Report{r}, today)
 }
 
 // news returns the failures of a run that are neither known nor effects.
@@ -44,7 +44,7 @@ func news(k Issues, r *report.Report) string {
 	var row report.SuiteRun
 	k.Apply(&row, r)
 	var names []string
-	for _, p := range row.Causes() {
+	for _, p := range failure.Causes(failure.InOrder(row.Problems)) {
 		if p.Known == "" {
 			names = append(names, p.Failure())
 		}
@@ -84,13 +84,15 @@ func stuck(node, err string) []check.Finding {
 		" succeeded after the heal at 3.1 s. The last operation ended with: "+err)
 }
 
+func died(line string) []check.Finding {
+	return finding("node died", "n1", "It ended with exit code 1, and so on:\n  "+line)
+}
+
+func outage(of string) []check.Finding {
+	return finding("unavailable", "", "From 1 s to 9 s no "+of+" succeeded, although")
+}
+
 func TestAnEntryIsNarrow(t *testing.T) {
-	died := func(line string) []check.Finding {
-		return finding("node died", "n1", "It ended with exit code 1, and so on:\n  "+line)
-	}
-	outage := func(of string) []check.Finding {
-		return finding("unavailable", "", "From 1 s to 9 s no "+of+" succeeded, although")
-	}
 	leaders, lost := finding("two leaders", "n1", ""), finding("lost write", "n2", "")
 	stale, down := finding("stale read", "n1", ""), stuck("n1", "n1 is unreachable")
 	torn := logged(t, "panic: torn log at 7\n")
@@ -101,12 +103,18 @@ func TestAnEntryIsNarrow(t *testing.T) {
 		want              string
 	}{
 		"another node":      {down, stuck("n3", "n3 is unreachable"), ""},
-		"another error":     {down, and(down, stuck("n2", "no space left")), "unavailable"},
-		"the whole cluster": {down, outage("operation"), "unavailable"},
+		"another error":     {down, and(down, stuck("n2", "no space left")), ""},
+		"the whole cluster": {down, outage("operation"), "unavailable: no service in the cluster"},
 		"other writes":      {outage("add"), outage("cas or write"), ""},
-		"reads, not writes": {outage("add"), outage("read"), "unavailable"},
-		"more than writes":  {outage("add"), outage("operation"), "unavailable"},
-		"another index":     {torn, logged(t, "up\npanic: torn log at 812\n"), ""},
+		"reads, not writes": {outage("add"), outage("read"), "unavailable: no reads in the cluster"},
+		"more than writes": {outage("add"), outage("operation"),
+			"unavailable: no service in the cluster"},
+		"more signs of one outage": {outage("operation"), and(outage("operation"), down), ""},
+		"a node too": {outage("add"), and(outage("add"), down),
+			"unavailable: no service on a node"},
+		"a crash with a wider outage": {and(torn, down), and(torn, outage("operation")), ""},
+		"an outage without its crash": {and(torn, down), down, "unavailable: no service on a node"},
+		"another index":               {torn, logged(t, "up\npanic: torn log at 812\n"), ""},
 		"a rare panic after many": {torn,
 			logged(t, strings.Repeat("panic: torn log at 1\n", 30)+"panic: no vote\n"),
 			"node crashed: no vote"},
@@ -114,10 +122,11 @@ func TestAnEntryIsNarrow(t *testing.T) {
 			logged(t, "panic: no vote\n"), "node crashed: no vote"},
 		"another date": {died("Tue Dec 29 7:01 PM bad term"),
 			died("Fri Jan  1 2:00 AM bad term"), ""},
-		"odd text":                    {odd, odd, ""},
-		"an odd error":                {stuck("n1", "\x1b(###'\\"), stuck("n2", "\x1b(###'\\"), ""},
-		"the same last line":          {died("bad term 3"), died("bad term 41"), ""},
-		"another last line":           {died("bad term 3"), died("no snapshot"), "node crashed"},
+		"odd text":           {odd, odd, ""},
+		"an odd error":       {stuck("n1", "\x1b(###'\\"), stuck("n2", "\x1b(###'\\"), ""},
+		"the same last line": {died("bad term 3"), died("bad term 41"), ""},
+		"another last line": {died("bad term 3"), died("no snapshot"),
+			"node crashed: exit code 1: no snapshot"},
 		"a panic is no plain exit":    {died("bad term 3"), torn, "node crashed: torn log at #"},
 		"a new effect":                {leaders, and(leaders, lost), "lost update"},
 		"an effect of the example":    {and(leaders, lost), and(leaders, lost), ""},
@@ -155,7 +164,8 @@ func TestAnEntryExpires(t *testing.T) {
 func TestAProblemDescribesItsNewFinding(t *testing.T) {
 	down := stuck("n1", "n1 is unreachable")
 	var row report.SuiteRun
-	paste(t, entryOf(stored(t, down)), today).Apply(&row, stored(t, down, stuck("n2", "disk full")))
+	k := paste(t, "  - {name: x, evidence: unreachable, until: 2999-01-01}", today)
+	k.Apply(&row, stored(t, down, stuck("n2", "disk full")))
 	if row.Outcome != report.RunInvalid || row.Problems[0].Text != "stuck on n2" {
 		t.Errorf("got %s with %+v, want invalid with the outage of n2", row.Outcome, row.Problems)
 	}
@@ -172,7 +182,7 @@ func TestNodeCrashedIsEveryCrash(t *testing.T) {
 	}
 	for name, want := range map[string]bool{"node crashed": true, "node panicked": true,
 		"node crashed: stack overflow": true, "node crashed: no vote": false} {
-		if got := campaign.Shows(run.Result{Report: r}, name); got != want {
+		if got := new(failure.Named(name)).ShowsIn(*judged(r)); got != want {
 			t.Errorf("the run shows %q: got %v, want %v", name, got, want)
 		}
 	}
@@ -206,7 +216,52 @@ func TestAnEntryMatchesOnlyItsOwnSavedRun(t *testing.T) {
 
 func TestTheProblemOfAnExitQuotesTheLastLine(t *testing.T) {
 	r := stored(t, finding("node died", "n1", "It ended with exit code 1, and:\n  up\n  no manifest"))
-	if got := problemsOf(r)[0].Text; !strings.HasSuffix(got, "; its last line: no manifest") {
+	if got := judged(r).Problems[0].Text; !strings.HasSuffix(got, "; its last line: no manifest") {
 		t.Errorf("got %q, want the last line of the log", got)
+	}
+}
+
+func TestAnEntryIsReadable(t *testing.T) {
+	r := stored(t, finding("two leaders", "n1", ""), finding("lost write", "n2", ""))
+	const want = `  - name: 'two leaders in a term'
+    system: 'kv'
+    failure: 'two leaders in a term'
+    finding: 'two leaders in a term'
+    until: 2027-01-31
+  - name: 'lost update, in runs with two leaders in a term'
+    system: 'kv'
+    failure: 'two leaders in a term'
+    finding: 'lost update'
+    until: 2027-01-31
+`
+	for k, want := range map[*Issues]string{{}: want, new(paste(t, want, today)): ""} {
+		if got := k.Entry("kv", "two leaders in a term", []*report.Report{r}, today); got != want {
+			t.Errorf("with %d issues: got\n%s\nwant\n%s", len(*k), got, want)
+		}
+	}
+}
+
+func TestAnIssueNamesTheReasonForNoVerdict(t *testing.T) {
+	undecided := func(reason string) *report.Report {
+		return &report.Report{Properties: []check.Result{{Checker: "recovery", Reason: reason}}}
+	}
+	items := entryOf(undecided("the helper was lost at 3 s"))
+	for name, c := range map[string]struct {
+		reason string
+		days   int
+		seen   int
+	}{
+		"the same reason": {"the helper was lost at 9 s", 0, 1},
+		"another reason":  {"the faults were never healed", 0, 0},
+		"expired":         {"the helper was lost at 9 s", 31, 0},
+	} {
+		k, r := paste(t, items, today.AddDate(0, 0, c.days)), undecided(c.reason)
+		row := report.SuiteRun{Outcome: report.RunUnknown, Problems: judged(r).Problems}
+		k.Apply(&row, r)
+		if seen := k.Tally()[0].Seen; row.Outcome != report.RunUnknown || seen != c.seen ||
+			(row.Problems[0].Known != "") != (c.seen > 0) {
+			t.Errorf("%s: got %s with %+v, seen %d times, want unknown, seen %d times, with\n%s",
+				name, row.Outcome, row.Problems, seen, c.seen, items)
+		}
 	}
 }

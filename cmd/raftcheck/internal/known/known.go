@@ -11,6 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // issue is a known failure, and how to recognize it.
@@ -22,9 +24,11 @@ type issue struct {
 	Property string `json:"property"` // the former name of Promise
 	Workload string `json:"workload"`
 	System   string `json:"system"`
-	// Failure is the name that a suite gives to the failure. Evidence is a regular expression for the
-	// text of findings.
+	// Failure is the name that a suite gives to a failure, and matches its findings and its effects.
+	// Finding is the name of a failure or a class, and matches only the findings with that name.
+	// Evidence is a regular expression for the text of findings. All that are set must match.
 	Failure  string         `json:"failure"`
+	Finding  string         `json:"finding"`
 	Evidence string         `json:"evidence"`
 	Until    string         `json:"until"` // the last day on which the issue excuses anything
 	In       config.Setting // the position of the issue in its file
@@ -42,7 +46,8 @@ type Issues []*issue
 //	  - name: "#123: a paused leader answers reads"
 //	    promise: linearizable reads and writes
 //	    workload: register
-//	    evidence: 'stale read of k\d+'
+//	    finding: stale read
+//	    evidence: 'of k\d+'
 //	    until: 2027-01-31
 //	  - {name: "#124", failure: node crashed, until: 2027-01-31}
 func Read(path string, now time.Time) (k Issues, err error) {
@@ -71,9 +76,9 @@ func Read(path string, now time.Time) (k Issues, err error) {
 
 // parse checks the issue, and parses Evidence and Until.
 func (i *issue) parse(now time.Time) (err error) {
-	if i.Name == "" || i.Failure == "" && i.Evidence == "" || i.Until == "" {
-		return i.In.Errorf("want at least name, failure or evidence (a pattern), and until (a day): " +
-			"without an end it would hide later failures")
+	if i.Name == "" || i.Failure+i.Finding+i.Evidence == "" || i.Until == "" {
+		return i.In.Errorf("want at least name, one of finding, failure and evidence (a pattern), " +
+			"and until (a day): without an end it would hide later failures")
 	}
 	if i.Promise != "" && i.Property != "" {
 		return i.In.At("property").Errorf("this is the former name of promise; keep only promise")
@@ -92,21 +97,39 @@ func (i *issue) parse(now time.Time) (err error) {
 	return nil
 }
 
-// outcomeWithout returns the outcome that a run has without its known issues, and the names of
-// those issues. It marks the problems of runRow that are known. One new finding makes its problem
+// judged returns what a run has shown.
+func judged(r *report.Report) *failure.Run {
+	return new(failure.Judged(r.Verdict, r.Properties, r.Run.Nodes, r.Failure))
+}
+
+// inForce returns the issues that have not expired and could occur in a run. system and workload
+// are as in [issue.appliesTo].
+func (k Issues) inForce(r *report.Report, system, workload string) Issues {
+	return slices.DeleteFunc(slices.Clone(k), func(i *issue) bool {
+		return !i.tally.Ended.IsZero() || !i.appliesTo(r, system, workload)
+	})
+}
+
+// appliesTo reports whether the issue could occur in a run. system and workload are the names of
+// the run's entries in a suite file, which distinguish two builds of one system, or are empty.
+func (i *issue) appliesTo(r *report.Report, system, workload string) bool {
+	return (i.Workload == "" || i.Workload == r.Run.Workload || i.Workload == workload) &&
+		(i.System == "" || i.System == r.Run.System || i.System == system)
+}
+
+// excuse returns the outcome that an invalid run has without the issues, its problems with the
+// known ones marked, and the names of the issues that it showed. One new finding makes its problem
 // new, and its promise count as broken.
-func (k Issues) outcomeWithout(
-	r *report.Report, runRow *report.SuiteRun,
-) (report.Outcome, []string) {
-	var used []*issue
+func (k Issues) excuse(run *failure.Run) (failure.Outcome, []failure.Problem, []string) {
+	var used Issues
 	var rest []check.Validity
-	runRow.Problems = problemsOf(r)
-	for _, row := range r.Properties {
-		excused := row.Validity == check.Invalid && r.Verdict == check.Invalid
-		for i := range runRow.Problems {
-			p := &runRow.Problems[i]
+	problems := slices.Clone(run.Problems)
+	for _, row := range run.Results {
+		excused := row.Validity == check.Invalid && run.Outcome == failure.Invalid
+		for i := range problems {
+			p := &problems[i]
 			if row.Validity == check.Invalid && p.Checker == row.Checker && p.Property == row.Property {
-				used = append(used, k.explain(r, runRow, row, p)...)
+				used = append(used, k.explain(run, row, p)...)
 				excused = excused && p.Known != ""
 			}
 		}
@@ -123,24 +146,23 @@ func (k Issues) outcomeWithout(
 	}
 	switch check.Merge(rest...) {
 	case check.Valid:
-		return report.RunKnown, names
+		return failure.Known, problems, names
 	case check.Invalid:
-		return report.RunInvalid, names
+		return failure.Invalid, problems, names
 	}
-	return report.RunUnknown, names
+	return failure.Unknown, problems, names
 }
 
 // explain returns the issues that match findings of p, a problem of the promise in row. If all its
 // findings match, p becomes known. Otherwise p describes the first finding that does not.
-func (k Issues) explain(
-	r *report.Report, runRow *report.SuiteRun, row check.Result, p *report.Problem,
-) (by []*issue) {
+func (k Issues) explain(run *failure.Run, row check.Result, p *failure.Problem) (by Issues) {
 	var unmatched []check.Finding
-	for _, f := range r.FindingsOf(*p) {
-		if i := k.index(r, runRow, row, f); i < 0 {
+	about := k.about(run, row, p)
+	for _, f := range run.FindingsOf(*p) {
+		if i := about.matching(p, f); i == nil {
 			unmatched = append(unmatched, f)
 		} else {
-			by = append(by, k[i])
+			by = append(by, i)
 		}
 	}
 	switch {
@@ -148,21 +170,44 @@ func (k Issues) explain(
 	case len(unmatched) == 0:
 		p.Known = by[0].Name
 	default:
-		row.Findings = unmatched[:1]
-		first := problemsOf(&report.Report{Verdict: check.Invalid, Properties: []check.Result{row}})[0]
-		p.Text, p.Time, p.Evidence = first.Text, first.Time, first.Evidence
+		p.Text, p.Time = failure.TextOf(unmatched[0], p.Message), unmatched[0].Time
+		p.Evidence = len(unmatched[0].Ops)
 	}
 	return by
 }
 
-// index returns the position of the first issue that excuses f, a finding of row, or -1.
-func (k Issues) index(
-	r *report.Report, runRow *report.SuiteRun, row check.Result, f check.Finding,
-) int {
-	return slices.IndexFunc(k, func(issue *issue) bool {
-		return issue.tally.Ended.IsZero() && issue.appliesTo(r, runRow) && issue.isAbout(row) &&
-			(issue.Failure == "" || r.SignOf(f, issue.Failure)) && issue.matchesEvidence(f)
+// about returns the issues that name p, a problem of the promise in row. Their evidence is yet to
+// be compared with each finding.
+func (k Issues) about(run *failure.Run, row check.Result, p *failure.Problem) Issues {
+	return slices.DeleteFunc(slices.Clone(k), func(i *issue) bool {
+		return !i.isAbout(row) || i.Finding != "" && !failure.IsNamed(p, i.Finding) ||
+			i.Failure != "" && (!run.IsSymptom(p, i.Failure) || i.wouldHideLoss(p))
 	})
+}
+
+// wouldHideLoss reports whether the issue names only stale reads, and p is a loss of data. A run
+// with both lists the loss as an effect, but accepting stale reads does not accept the loss.
+func (i *issue) wouldHideLoss(p *failure.Problem) bool {
+	return i.Finding+i.Evidence == "" && failure.NameOf(i.Failure) == string(class.StaleRead) &&
+		p.Failure() == string(class.LostUpdate)
+}
+
+// matching returns the first issue whose evidence matches f, a finding of p, or nil.
+func (k Issues) matching(p *failure.Problem, f check.Finding) *issue {
+	for _, i := range k {
+		// Entries of earlier releases may quote a former name of the finding. That name may belong to
+		// another failure today, so it never extends an issue from its failure to an effect.
+		headlines := f.Headlines()
+		if i.Failure != "" && !failure.IsNamed(p, failure.NameOf(i.Failure)) {
+			headlines = headlines[:1]
+		}
+		if i.evidence == nil || slices.ContainsFunc(headlines, func(headline string) bool {
+			return i.evidence.MatchString(headline + ": " + f.Text)
+		}) {
+			return i
+		}
+	}
+	return nil
 }
 
 // Excusing returns the name and the "file:line" of the issue that excuses f, a finding of row, or
@@ -170,33 +215,15 @@ func (k Issues) index(
 func (k Issues) Excusing(
 	system string, r *report.Report, row check.Result, f check.Finding,
 ) (name, position string) {
-	i := k.index(r, &report.SuiteRun{System: system}, row, f)
-	if i < 0 {
+	if k = k.inForce(r, system, ""); len(k) == 0 {
 		return "", ""
 	}
-	return k[i].Name, k[i].In.Position()
-}
-
-// problemsOf returns the problems of a run, the nearest to the root cause first.
-func problemsOf(r *report.Report) []report.Problem {
-	var row report.SuiteRun
-	row.Tell(r)
-	return row.Problems
-}
-
-// appliesTo reports whether the issue could occur in the run. System and Workload may also be the
-// names of entries in the suite file, which distinguish two builds of one system.
-func (i *issue) appliesTo(r *report.Report, runRow *report.SuiteRun) bool {
-	return (i.Workload == "" || i.Workload == r.Run.Workload || i.Workload == runRow.Workload) &&
-		(i.System == "" || i.System == r.Run.System || i.System == runRow.System)
-}
-
-// matchesEvidence reports whether Evidence matches the finding, in the wording of this or an
-// earlier version of raftcheck.
-func (i *issue) matchesEvidence(f check.Finding) bool {
-	return i.evidence == nil || slices.ContainsFunc(f.Headlines(), func(headline string) bool {
-		return i.evidence.MatchString(headline + ": " + f.Text)
-	})
+	run := judged(r)
+	p := run.ProblemOf(f)
+	if i := k.about(run, row, &p).matching(&p, f); i != nil {
+		return i.Name, i.In.Position()
+	}
+	return "", ""
 }
 
 // isAbout reports whether the issue is about the promise of a row. Promise may be any of the three
@@ -207,16 +234,37 @@ func (i *issue) isAbout(row check.Result) bool {
 }
 
 // Apply counts the run for each issue that could occur in it, and marks the failures of the run
-// that are known. A broken promise counts even if the run was interrupted.
+// that are known. A broken promise counts even if the run was interrupted. If the run has no
+// verdict, an issue may name the reason, but the outcome stays unknown.
 func (k Issues) Apply(runRow *report.SuiteRun, rep *report.Report) {
 	for _, issue := range k {
-		if issue.appliesTo(rep, runRow) {
+		if issue.appliesTo(rep, runRow.System, runRow.Workload) {
 			issue.tally.Possible++
 		}
 	}
-	if rep.Verdict == check.Invalid {
-		runRow.Outcome, runRow.Known = k.outcomeWithout(rep, runRow)
+	k = k.inForce(rep, runRow.System, runRow.Workload)
+	switch {
+	case rep.Verdict == check.Invalid:
+		runRow.Outcome, runRow.Problems, runRow.Known = k.excuse(judged(rep))
+	case runRow.Outcome == failure.Unknown && len(runRow.Problems) > 0:
+		runRow.Known = k.explainUnknown(&runRow.Problems[0])
 	}
+}
+
+// explainUnknown marks p, the reason why a run has no verdict, if an issue has its name as failure.
+// It returns the name of that issue, or nil.
+func (k Issues) explainUnknown(p *failure.Problem) []string {
+	row := check.Result{Checker: p.Checker, Property: p.Property,
+		Term: failure.PromiseOf(p.Checker).Term}
+	for _, i := range k {
+		if i.Failure == p.Failure() && i.isAbout(row) &&
+			(i.evidence == nil || i.evidence.MatchString(p.Text)) {
+			p.Known = i.Name
+			i.tally.Seen++
+			return []string{i.Name}
+		}
+	}
+	return nil
 }
 
 // Tally returns how often each issue occurred in the runs that it was applied to.
@@ -232,6 +280,7 @@ func (k Issues) Tally() (all []report.KnownIssue) {
 func ForRun(path string, now time.Time) (func(*report.Report) (report.Outcome, []string), error) {
 	k, err := Read(path, now)
 	return func(r *report.Report) (report.Outcome, []string) {
-		return k.outcomeWithout(r, &report.SuiteRun{})
+		outcome, _, names := k.inForce(r, "", "").excuse(judged(r))
+		return outcome, names
 	}, err
 }

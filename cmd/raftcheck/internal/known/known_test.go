@@ -37,7 +37,8 @@ func TestKnownFailureCoversAllItsFindings(t *testing.T) {
 		classes []string
 		want    report.Outcome
 	}{
-		{"stale read", []string{"stale read", "version went back", "lost write"}, report.RunKnown},
+		{"stale read", []string{"stale read", "version went back", "out of order"}, report.RunKnown},
+		{"stale read", []string{"stale read", "lost write"}, report.RunInvalid},
 		{"stale read", []string{"stale read", "node panicked"}, report.RunInvalid},
 		{"stale read", []string{"lost write"}, report.RunInvalid},
 		{"lost update", []string{"conflicting cas", "stale read"}, report.RunKnown},
@@ -45,7 +46,7 @@ func TestKnownFailureCoversAllItsFindings(t *testing.T) {
 		{"node crashed", []string{"node panicked", "stale read"}, report.RunInvalid},
 	} {
 		known := Issues{{Name: "#1", Failure: c.failure}}
-		if got, _ := known.outcomeWithout(run(c.classes...), &report.SuiteRun{}); got != c.want {
+		if got, _, _ := known.excuse(judged(run(c.classes...))); got != c.want {
 			t.Errorf("%s, %q: the run is %s, want %s", c.failure, c.classes, got, c.want)
 		}
 	}

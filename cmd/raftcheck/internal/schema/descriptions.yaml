@@ -318,7 +318,8 @@ issue:
   promise: Restricts the issue to a promise, given by its term, its description or its checker.
   workload: Restricts the issue to a workload.
   system: Restricts the issue to a system.
-  failure: The name that a suite gives to the failure. An issue needs failure or evidence.
+  failure: The name that a suite gives to a failure. It matches the effects of the failure too.
+  finding: The name of a failure or of a class of findings. It matches no effects. An issue needs finding, failure or evidence.
   evidence: A regular expression for the text of findings.
   until: The last day on which the issue excuses anything, such as 2027-01-31.
 
