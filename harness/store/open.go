@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
 // Open opens a saved run. The reference is the path of a run directory, of an archive that
@@ -31,7 +33,7 @@ func Open(store, ref string) (*Run, error) {
 }
 
 func openPath(path string, info fs.FileInfo) (*Run, error) {
-	if info.IsDir() {
+	if info.IsDir() || runsdir.LatestRun(path) != "" {
 		return openDir(path)
 	}
 	if !info.Mode().IsRegular() {
@@ -67,9 +69,7 @@ func isPacked(path string) (bool, error) {
 
 func openDir(path string) (*Run, error) {
 	// Resolve the link: its name is not that of the run, and the link may soon point to another run.
-	if target, err := os.Readlink(path); err == nil && filepath.Base(path) == Latest {
-		path = filepath.Join(filepath.Dir(path), target)
-	}
+	path = resolveLatest(path)
 	root, err := os.OpenRoot(path)
 	if err != nil {
 		return nil, fmt.Errorf("open run %s: %w", path, err)
@@ -87,6 +87,17 @@ func openDir(path string) (*Run, error) {
 		notARun(path)}, root.Close())
 }
 
+// resolveLatest returns the path of the run for which "latest" at path stands, or else path.
+func resolveLatest(path string) string {
+	link := filepath.Clean(path)
+	if name := runsdir.LatestRun(link); name != "" {
+		if run := filepath.Join(filepath.Dir(link), name); exists(run) {
+			return run
+		}
+	}
+	return path
+}
+
 // notARun returns advice for a directory that is not a run; it may be the directory of runs.
 func notARun(path string) string {
 	if runs, err := List(path); err == nil && len(runs) > 0 {
@@ -98,8 +109,8 @@ func notARun(path string) string {
 
 func openName(store, ref string) (*Run, error) {
 	if ref == Latest {
-		if exists(filepath.Join(store, Latest)) {
-			return openDir(filepath.Join(store, Latest))
+		if dir := resolveLatest(filepath.Join(store, Latest)); historyIn(dir) != "" {
+			return openDir(dir)
 		}
 		return nil, &Error{fmt.Errorf("there is no latest run in %s", store), advice(store)}
 	}
@@ -156,7 +167,7 @@ func List(store string) ([]Entry, error) {
 	}
 	var runs []Entry
 	for _, e := range entries {
-		if !e.IsDir() || historyIn(filepath.Join(store, e.Name())) == "" {
+		if !e.IsDir() || e.Name() == Latest || historyIn(filepath.Join(store, e.Name())) == "" {
 			continue
 		}
 		runs = append(runs, Entry{ID: e.Name(), Began: startTimeOf(e.Name())})

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
 // Run is the directory of a run, or a single history file. Its methods may be called concurrently,
@@ -151,13 +153,14 @@ func (r *Run) ReadJSON(name string, v any) error {
 }
 
 // MarkLatest makes the link "latest" in the store point to this run. The link is replaced
-// atomically. A file or directory with that name is not replaced. For the run of a control, which
-// has a [PlantedFile], MarkLatest does nothing.
+// atomically. What an archive has made of the link is replaced too: a copy of a run, or a file that
+// holds the target. Anything else with that name stays, and is an error. For the run of a control,
+// which has a [PlantedFile], MarkLatest does nothing.
 func (r *Run) MarkLatest() error {
 	if r.store == "" {
 		return errSingleFile
 	}
-	if exists(r.Path(PlantedFile)) {
+	if r.id == Latest || exists(r.Path(PlantedFile)) {
 		return nil
 	}
 	root, err := os.OpenRoot(r.store)
@@ -165,9 +168,16 @@ func (r *Run) MarkLatest() error {
 		return storeWriteError(r.store, err)
 	}
 	defer root.Close()
-	if info, err := root.Lstat(Latest); err == nil && info.Mode()&fs.ModeSymlink == 0 {
-		return &Error{fmt.Errorf("%s is not a link, and stays", filepath.Join(r.store, Latest)),
+	link := filepath.Join(r.store, Latest)
+	switch info, err := root.Lstat(Latest); {
+	case err != nil:
+	case runsdir.LatestRun(link) == "" && exists(link):
+		return &Error{fmt.Errorf("%s is %w", link, runsdir.ErrForeign),
 			"move it away, or name another directory with --runs-dir"}
+	case info.IsDir():
+		if err := runsdir.RemoveLatest(link); err != nil {
+			return storeWriteError(r.store, err)
+		}
 	}
 	tmp := "." + Latest + "-" + r.id
 	if err := root.Remove(tmp); err != nil && !errors.Is(err, fs.ErrNotExist) {

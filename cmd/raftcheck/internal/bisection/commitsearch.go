@@ -22,6 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
 // commitSearch is a search for the commit that introduced the failure of a run.
@@ -167,9 +168,9 @@ func (b *commitSearch) runEnded(at int, res run.Result) error {
 	case report.RunFailed:
 		return nil
 	case report.RunUnknown:
-		return os.RemoveAll(res.Dir)
+		return runsdir.Remove(res.Dir)
 	case report.RunValid: // a run that broke another promise is kept as evidence
-		if err := os.RemoveAll(res.Dir); err != nil {
+		if err := runsdir.Remove(res.Dir); err != nil {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
 // PrintResult prints the result of one of many runs. label identifies the run.
@@ -29,22 +30,25 @@ func PrintResult(out io.Writer, label string, res run.Result) {
 // RemoveRun deletes the directory of a run that is not worth keeping.
 func RemoveRun(res run.Result) {
 	if res.Dir != "" {
-		_ = os.RemoveAll(res.Dir)
+		_ = runsdir.Remove(res.Dir)
 	}
 }
 
 // MarkLatest makes "latest" point to the first of runs that is in the store. Call it after removing
-// runs, since "latest" may point to a removed run.
+// runs, since "latest" is removed with its run.
 func MarkLatest(storeDir string, runs ...string) error {
 	for _, dir := range runs {
-		if dir == "" || filepath.Dir(dir) != filepath.Clean(storeDir) {
+		if _, err := os.Stat(dir); err != nil || filepath.Dir(dir) != filepath.Clean(storeDir) {
 			continue
 		}
 		saved, err := store.Open(storeDir, dir)
 		if err != nil {
 			return err
 		}
-		return errors.Join(saved.MarkLatest(), saved.Close())
+		if err = saved.MarkLatest(); errors.Is(err, runsdir.ErrForeign) {
+			err = nil
+		}
+		return errors.Join(err, saved.Close())
 	}
 	return nil
 }

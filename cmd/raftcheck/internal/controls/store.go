@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
 // keptRuns is how many runs of each control are kept for each system.
@@ -29,7 +30,7 @@ func prune(dir string) error {
 		}
 		kind := [2]string{cfg.System, cfg.Control}
 		if newer[kind]++; newer[kind] > keptRuns {
-			err = errors.Join(err, os.RemoveAll(path))
+			err = errors.Join(err, runsdir.Remove(path))
 		}
 	}
 	return err

@@ -23,6 +23,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/scratch"
+	"github.com/raftcheck/raftcheck/internal/runsdir"
 	"github.com/raftcheck/raftcheck/node/mutants"
 )
 
@@ -235,7 +236,7 @@ func (h *hunter) search(ctx context.Context, s *searchResult) error {
 		} else if started == 0 && notStarted == 2*h.Jobs {
 			recordFind(noClusterStarts)
 		}
-		_ = os.RemoveAll(r.Dir) // what stays is removed with the scratch directory
+		_ = runsdir.Remove(r.Dir) // what stays is removed with the scratch directory
 	}
 	return search.Run(ctx)
 }

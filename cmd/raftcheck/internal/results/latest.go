@@ -1,10 +1,10 @@
 package results
 
 import (
-	"os"
 	"path/filepath"
 
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
 // RetractLatest removes the link "latest" from the store after raftcheck has failed in a run, since
@@ -12,7 +12,7 @@ import (
 // is the directory of the failed run, or empty.
 func RetractLatest(storeDir, failed string) {
 	link := filepath.Join(storeDir, store.Latest)
-	if target, err := os.Readlink(link); err == nil && target != filepath.Base(failed) {
-		_ = os.Remove(link) // the failure of the run is reported in any case
+	if runsdir.LatestRun(link) != filepath.Base(failed) {
+		_ = runsdir.RemoveLatest(link) // the failure of the run is reported in any case
 	}
 }

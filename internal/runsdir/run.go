@@ -1,0 +1,118 @@
+// Package runsdir tells raftcheck's files in a directory of runs from the user's, and removes runs.
+//
+// The name of the directory does not tell: the default is store, which in many projects also has
+// sources. Runs and the link to the latest run are recognized by their names and contents. For all
+// other files there is a list in their directory, see [Claim].
+package runsdir
+
+import (
+	"encoding/json"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"time"
+)
+
+const runPattern = `\d{8}T\d{6}Z-[a-z0-9-]+-[0-9a-f]{16}(?:-\d{1,4}\b)?`
+
+var (
+	runName  = regexp.MustCompile(`^` + runPattern + `$`)
+	runNames = regexp.MustCompile(runPattern)
+)
+
+// Began returns the start of the run with that name, to the second. It reports false for a name
+// that raftcheck gives to no run.
+func Began(name string) (time.Time, bool) {
+	if !runName.MatchString(name) {
+		return time.Time{}, false
+	}
+	const layout = "20060102T150405Z"
+	t, err := time.Parse(layout, name[:len(layout)])
+	return t, err == nil
+}
+
+// NamesIn returns the names of the runs that a text mentions.
+func NamesIn(text []byte) []string { return runNames.FindAllString(string(text), -1) }
+
+// IsRun reports whether dir holds a run, under any name, or a run that is being created or removed.
+func IsRun(dir string) bool {
+	return hasAny(dir, "raftcheck.log", "raftcheck.log.zst") && hasAny(dir, "nodes", "config.json") ||
+		runName.MatchString(filepath.Base(dir)) && hasAny(dir, "nodes")
+}
+
+// IsOriginal reports whether dir is a run that the user has not renamed, copied or added files to.
+// The run need not have a report.
+func IsOriginal(dir string) bool {
+	name, id := filepath.Base(dir), idOf(dir)
+	return runName.MatchString(name) && (id == "" || id == name) && hasOnlyRunFiles(dir)
+}
+
+// runFile matches the names of the files at the top of a run, also the compressed and the temporary
+// ones. It lists types of data, so that a new file of a run usually needs no change here.
+var runFile = regexp.MustCompile(`^\.?([a-z-]+\.(jsonl?|html|svg)|nodes|running|raftcheck\.log|` +
+	`report\.txt|junit\.xml|PLANTED\.txt|core-plan\.yaml)(\.zst)?(\.tmp|-\d+)?$`)
+
+// hasOnlyRunFiles reports whether dir is a directory, and not a link, with only the files of a run.
+func hasOnlyRunFiles(dir string) bool {
+	if info, err := os.Lstat(dir); err != nil || !info.IsDir() {
+		return false
+	}
+	entries, err := os.ReadDir(dir)
+	return err == nil && !slices.ContainsFunc(entries,
+		func(e fs.DirEntry) bool { return !runFile.MatchString(e.Name()) })
+}
+
+// idOf returns the name that the run in dir was given, or "" if it has recorded none.
+func idOf(dir string) string {
+	var header struct{ Run string }
+	if decodeFirst(filepath.Join(dir, "history.jsonl"), &header); header.Run != "" {
+		return header.Run
+	}
+	var report struct{ Run struct{ ID string } } // the history may be compressed
+	decodeFirst(filepath.Join(dir, "report.json"), &report)
+	return report.Run.ID
+}
+
+// decodeFirst decodes the first JSON value in a file, as far as there is one.
+func decodeFirst(path string, into any) {
+	if f, err := os.Open(path); err == nil {
+		defer f.Close()
+		_ = json.NewDecoder(f).Decode(into) // a damaged file says nothing
+	}
+}
+
+// Remove deletes the run in dir. It first removes [Latest] if that leads to the run, so that the
+// link never leads nowhere, however the process ends.
+func Remove(dir string) error {
+	latest := filepath.Join(filepath.Dir(dir), Latest)
+	if LatestRun(latest) == filepath.Base(dir) {
+		if err := RemoveLatest(latest); err != nil {
+			return err
+		}
+	}
+	return os.RemoveAll(dir)
+}
+
+// head returns the beginning of a regular file; nothing if it cannot be read.
+func head(path string) []byte {
+	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() {
+		return nil
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	text, _ := io.ReadAll(io.LimitReader(f, 512)) // what was read is enough
+	return text
+}
+
+func hasAny(dir string, names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool {
+		_, err := os.Lstat(filepath.Join(dir, name))
+		return err == nil
+	})
+}
