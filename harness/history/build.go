@@ -22,6 +22,9 @@ type Build struct {
 	// Digest is "sha256:" with the digest of the executable, or the ID of an image that raftcheck did
 	// not build. Two builds with the same digest are the same program.
 	Digest string `json:"digest,omitempty"`
+	// Content is the digest of the layers and the configuration of an image whose Digest is its ID.
+	// With the containerd image store, even a cached build gives an image another ID.
+	Content string `json:"content,omitempty"`
 	// Kept is where raftcheck kept the build on the machine of the run: the path of a copy, or an
 	// image. That location is never reused for another build.
 	Kept string `json:"kept,omitempty"`
@@ -88,7 +91,7 @@ func (b Build) String() string {
 // Same reports whether b and other are the same program, as far as that is known.
 func (b Build) Same(other Build) bool {
 	if b.Digest != "" && other.Digest != "" {
-		return b.Digest == other.Digest
+		return b.Digest == other.Digest || b.Content != "" && b.Content == other.Content
 	}
 	return cmp.Or(b.Revision, b.Version) == cmp.Or(other.Revision, other.Version)
 }

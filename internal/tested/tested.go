@@ -25,8 +25,9 @@ type Input struct {
 	// path, it is the same on all machines.
 	Group  string `json:"group"`
 	Digest string `json:"digest"`
-	// Sources is the digest of the files from which raftcheck built an image; empty for other inputs.
-	// Each machine gives such an image another Digest.
+	// Sources is the digest of the files from which raftcheck built an image, or else of the layers
+	// and the configuration of the image; empty for other inputs. Building an image again may give it
+	// another Digest.
 	Sources string `json:"sources,omitempty"`
 }
 

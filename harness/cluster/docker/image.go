@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -112,7 +113,26 @@ func (e *Engine) BuildOf(ctx context.Context, ref string) (b history.Build, err 
 		b.Kept = ref
 		return b, err
 	}
-	return history.ImageBuild(ref, info.ID), nil
+	b = history.ImageBuild(ref, info.ID)
+	b.Content = contentOf(&info)
+	return b, nil
+}
+
+// contentOf returns [history.Build.Content]. It leaves out what says when and how the image was
+// built, including its labels. It returns "" if the engine reports no layers.
+func contentOf(info *image.InspectResponse) string {
+	if len(info.RootFS.Layers) == 0 {
+		return ""
+	}
+	parts := []any{info.Os, info.Architecture, info.RootFS.Layers}
+	if c := info.Config; c != nil {
+		// Engines differ in whether they report an empty list or none.
+		parts = append(parts, fmt.Sprintf("%q", []any{c.Entrypoint, c.Cmd, c.Env, c.User, c.WorkingDir,
+			c.StopSignal, slices.Sorted(maps.Keys(c.Volumes)), slices.Sorted(maps.Keys(c.ExposedPorts))}),
+			c.Healthcheck)
+	}
+	text, _ := json.Marshal(parts) // it never fails for such values
+	return fmt.Sprintf("sha256:%x", sha256.Sum256(text))
 }
 
 // baseOf returns the first lines of the Dockerfile of an image that has a base image. The lines

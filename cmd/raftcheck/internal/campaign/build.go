@@ -59,7 +59,7 @@ func (p *Plan) isBuild(ctx context.Context, src sut.Source, b history.Build) boo
 		return false
 	}
 	current, err := provision.FindBuild(ctx, src, p.Config.Runtime)
-	return err == nil && current.Digest == b.Digest
+	return err == nil && current.Same(b)
 }
 
 // findCopy returns the copy of the build that ran, or an empty source if the copy is gone. src is
@@ -78,7 +78,7 @@ func (p *Plan) findCopy(
 		current, findErr = provision.FindBuild(ctx, src, p.Config.Runtime)
 	}
 	which := cmp.Or(ran.String(), "whose version and digest were not recorded")
-	changed := known && named != "" && findErr == nil && current.Digest != ran.Digest
+	changed := known && named != "" && findErr == nil && !current.Same(ran)
 	switch {
 	case p.isBuild(ctx, kept, ran):
 		if named == "" {

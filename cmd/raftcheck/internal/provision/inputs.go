@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -13,6 +14,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/deploy/tree"
@@ -26,31 +28,33 @@ import (
 func (r *Ready) Inputs(
 	ctx context.Context, cfg config.Config, system sut.System, hide func([]byte) []byte,
 ) (all []tested.Input, err error) {
-	add := func(kind tested.Kind, digest string, from *deploy.Build, failed error) {
+	add := func(kind tested.Kind, b history.Build, from *deploy.Build, failed error) {
 		sources, unread := sourcesOf(from)
 		if failed = errors.Join(failed, unread); failed != nil {
 			err = errors.Join(err, fmt.Errorf("identify the %s: %w", kind, failed))
 		}
-		all = append(all, tested.Input{Kind: kind, Digest: digest, Sources: sources})
+		all = append(all,
+			tested.Input{Kind: kind, Digest: b.Digest, Sources: cmp.Or(sources, b.Content)})
 	}
+	of := func(values ...any) history.Build { return history.Build{Digest: digestOf(values...)} }
 	if len(r.Builds) > 0 {
-		add(tested.Build, r.Builds[0].Digest, nodeBuild(cfg, system), nil)
+		add(tested.Build, r.Builds[0], nodeBuild(cfg, system), nil)
 	} else if cfg.Runtime == "fake" { // its builds differ in their planted bugs
-		add(tested.Build, digestOf(cfg.Fake), nil, nil)
+		add(tested.Build, of(cfg.Fake), nil, nil)
 	}
 	if len(r.Builds) > 1 {
-		add(tested.Upgrade, r.Builds[1].Digest, nil, nil)
+		add(tested.Upgrade, r.Builds[1], nil, nil)
 	}
 	for _, b := range r.kinds {
-		add(tested.Kind("image of "+b.kind.Name), b.digest, dockerBuild(b.kind.Source), nil)
+		add(tested.Kind("image of "+b.kind.Name), b.build, dockerBuild(b.kind.Source), nil)
 	}
 	if cfg.SystemSpec != "" {
-		add(tested.SystemFile, digestOf(cfg.SystemSpec, cfg.SystemFiles), nil, nil)
+		add(tested.SystemFile, of(cfg.SystemSpec, cfg.SystemFiles), nil, nil)
 	}
 	if p, ok := system.(withClientProgram); ok {
 		if src := p.Program(); src.Binary != "" || src.Image != "" && r.engine != nil {
 			b, err := FindBuild(ctx, src, cfg.Runtime)
-			add(tested.Client, b.Digest, nil, err)
+			add(tested.Client, b, nil, err)
 		}
 	}
 	var services []deploy.Service
@@ -59,12 +63,12 @@ func (r *Ready) Inputs(
 	}
 	for _, s := range services {
 		if node := services[0]; s.Image != node.Image || !reflect.DeepEqual(s.Build, node.Build) {
-			digest, err := r.imageDigest(ctx, s)
-			add(tested.Kind("image of "+s.Name), digest, s.Build, err)
+			b, err := r.serviceBuild(ctx, s)
+			add(tested.Kind("image of "+s.Name), b, s.Build, err)
 		}
 	}
 	setup, failed := setupOf(cfg, services)
-	add(tested.Setup, digestOf(hide(setup)), nil, failed)
+	add(tested.Setup, of(hide(setup)), nil, failed)
 	return all, err
 }
 
@@ -87,14 +91,13 @@ func dockerBuild(src sut.Source) *deploy.Build {
 		Dockerfile: filepath.Base(src.Dockerfile)}
 }
 
-// imageDigest returns the digest of the image of a service.
-func (r *Ready) imageDigest(ctx context.Context, s deploy.Service) (string, error) {
+// serviceBuild identifies the image of a service.
+func (r *Ready) serviceBuild(ctx context.Context, s deploy.Service) (history.Build, error) {
 	image, err := serviceImage(ctx, onDocker{r.engine}, s)
 	if err != nil {
-		return "", err
+		return history.Build{}, err
 	}
-	b, err := r.engine.BuildOf(ctx, image)
-	return b.Digest, err
+	return r.engine.BuildOf(ctx, image)
 }
 
 // sourcesOf returns [tested.Input.Sources] for a build, which may be nil.

@@ -4,14 +4,16 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/capability"
 )
 
 // kindBuild is the build of a kind that does not run the build under test.
 type kindBuild struct {
-	kind          sut.Kind
-	image, digest string
+	kind  sut.Kind
+	image string
+	build history.Build
 }
 
 // prepareKinds adds to r the builds of the kinds whose source is not the source of the system.
@@ -29,7 +31,7 @@ func (q Request) prepareKinds(ctx context.Context, m maker, r *Ready) error {
 				return kindBuild{}, err
 			}
 			build, err := m.BuildOf(ctx, image)
-			return kindBuild{image: image, digest: build.Digest}, err
+			return kindBuild{image: image, build: build}, err
 		})
 		if err != nil {
 			return fmt.Errorf("prepare the kind %s: %w", k.Name, err)
