@@ -14,7 +14,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"github.com/raftcheck/raftcheck/internal/deploy"
-	"github.com/raftcheck/raftcheck/internal/deploy/tree"
+	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
 // maxCopyBytes and maxCopyFiles bound what is copied from one path of the host.
@@ -35,7 +35,7 @@ func (r *reader) copyOf(source string) (files []deploy.File, err error) {
 		if err != nil {
 			return err
 		}
-		skip := name != root && tree.IsResults(name)
+		skip := name != root && runsdir.IsResults(name)
 		if !skip {
 			f, err := readFile(name, maxCopyBytes-size)
 			if err != nil {

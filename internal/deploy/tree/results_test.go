@@ -10,10 +10,17 @@ import (
 
 func TestABuildHasTheSourcesAndNoResults(t *testing.T) {
 	sources := []string{"logs/raftcheck.log", "store/store.go", "store/suite/suite.go",
-		"testdata/suite.json"}
+		"testdata/scenarios.json", "testdata/suite.json"}
 	files := fstest.MapFS{"store/latest": {Mode: fs.ModeSymlink, Data: []byte("run")},
-		"out/suite.json": {Data: []byte(`{"schema": 1, "verdict": "valid"}`)}}
-	for _, name := range append(sources, "out/index.html", "store/explore/plan.json") {
+		"store/.gitignore": {Data: []byte("# Written by raftcheck. It hides this file and results, " +
+			"and no sources.\n")},
+		"green/latest": {Mode: fs.ModeSymlink,
+			Data: []byte("20261121T071500Z-set-00000000000004d2")},
+		"green/scenarios.json": {Data: []byte(`{"schema": 1, "systems": {}}`)},
+		"out/suite.json":       {Data: []byte(`{"schema": 1, "verdict": "valid"}`)}}
+	for _, name := range append(sources, "out/index.html", "store/explore/plan.json",
+		"store/scenarios.json", "store/compare/summary.md", "store/replays/history-0123.json",
+		"store/bisect/a/0123abcd/runs.json") {
 		files[name] = &fstest.MapFile{}
 	}
 	for _, run := range []string{"store/run", "store/explore/a/run", "![odd]*/run"} {

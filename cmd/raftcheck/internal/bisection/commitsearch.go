@@ -69,6 +69,7 @@ func (b *commitSearch) open(ctx context.Context, opts Options, id string) error 
 	if err != nil {
 		return err
 	}
+	_ = runsdir.Claim(dir, "*") // saving the results reports a full disk
 	b.results = map[string]*Revision{}
 	if err := output.ReadState(b.stateFile(), &b.results); err != nil {
 		return errors.Join(err, b.close())

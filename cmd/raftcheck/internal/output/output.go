@@ -13,14 +13,17 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
 // Write writes a file atomically. It replaces only a regular file: as root it would otherwise
-// replace /dev/null or the link /dev/stdout.
+// replace /dev/null or the link /dev/stdout. In a directory of results, the file is claimed, so
+// that it never counts as a source of a build.
 func Write(path string, write func(io.Writer) error) error {
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
 		return exit.Usagef("name another file", "%s already exists, and is not a regular file", path)
 	}
+	_ = runsdir.ClaimFile(path) // if the list cannot be written, neither can the file
 	tmp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-")
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
@@ -46,9 +49,10 @@ func WriteJSON(w io.Writer, v any) error {
 	return enc.Encode(v)
 }
 
-// SaveState writes what [ReadState] returns when the same command is called again.
+// SaveState writes what [ReadState] returns when the same command is called again. The
+// directory of the file becomes a directory of results.
 func SaveState(path string, state any) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+	if err := runsdir.Claim(filepath.Dir(path)); err != nil {
 		return err
 	}
 	return Write(path, func(w io.Writer) error { return WriteJSON(w, state) })

@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/deploy/tree"
 	"github.com/raftcheck/raftcheck/internal/document"
+	"github.com/raftcheck/raftcheck/internal/runsdir"
 	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
@@ -119,7 +120,7 @@ func sourcesOf(b *deploy.Build) (string, error) {
 
 // isNoSource reports whether a path holds the state of git, or results of raftcheck.
 func isNoSource(path string) bool {
-	return filepath.Base(path) == ".git" || tree.IsResults(path)
+	return filepath.Base(path) == ".git" || runsdir.IsResults(path)
 }
 
 // setupOf describes [tested.Setup], without credentials and without the paths of this machine.

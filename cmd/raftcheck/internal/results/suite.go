@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
 // Lock creates the directory of a suite or search, and locks it until the file is closed. It fails
@@ -43,8 +44,12 @@ func RetractSuite(dir string) error {
 	case isResult(dir, SuiteFile), isResult(dir, PageFile): // raftcheck wrote it, but it is damaged
 		err = os.Remove(state)
 	}
-	return cmp.Or(err, Remove(dir, PageFile, JUnitFile, SummaryFile),
+	err = cmp.Or(err, Remove(dir, PageFile, JUnitFile, SummaryFile),
 		checkReplaceable(dir, PageFile, JUnitFile, SummaryFile, SuiteFile))
+	if err == nil {
+		_ = runsdir.ClaimReports(dir) // writing the results reports a full disk
+	}
+	return err
 }
 
 // WriteSuite writes all result files of a suite into dir. A suite calls it before the first run and

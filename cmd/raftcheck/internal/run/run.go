@@ -29,7 +29,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/deploy"
-	"github.com/raftcheck/raftcheck/internal/deploy/tree"
+	"github.com/raftcheck/raftcheck/internal/runsdir"
 	"github.com/raftcheck/raftcheck/internal/tested"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -185,6 +185,7 @@ func (r *running) work(ctx context.Context) (err error) {
 		return err
 	}
 	r.tellDropped(dropped)
+	_ = runsdir.Claim(r.Config.Store) // without the list it may end up empty, and count as a source
 	header, err := r.save()
 	if err != nil {
 		return err
@@ -230,7 +231,7 @@ func (r *running) open() (err error) {
 	}
 	// A user who chose another directory may want to commit or publish its runs.
 	if top, _, _ := strings.Cut(filepath.ToSlash(r.Config.Store), "/"); top == config.Default().Store {
-		_ = tree.HideResults(top) // the run does not depend on it
+		_ = runsdir.HideResults(top) // the run does not depend on it
 	}
 	r.logFile, err = r.dir.Append("raftcheck.log")
 	if err == nil {

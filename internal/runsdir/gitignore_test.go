@@ -1,4 +1,4 @@
-package tree
+package runsdir
 
 import (
 	"os"
@@ -9,8 +9,6 @@ import (
 	"testing"
 	"testing/fstest"
 )
-
-const aRun = "20261121T071500Z-register-00000000000004d2"
 
 // withHiddenResults returns a directory with empty files, after [HideResults].
 func withHiddenResults(t *testing.T, names ...string) string {
@@ -37,7 +35,8 @@ func TestGitSeesTheSourcesAndNoResults(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), "sh", "-c",
 		"git init -q && git ls-files --others --exclude-per-directory=.gitignore")
 	cmd.Dir = withHiddenResults(t, append(sources, aRun+"/nodes/n1.log", "suite/suite.json",
-		"doctor/"+aRun+"/config.json", "bisect/a/0123abcd/runs.json")...)
+		"doctor/"+aRun+"/config.json", "bisect/a/0123abcd/runs.json", "suite/"+ListFile,
+		"suite/open/failures.json")...)
 	out, err := cmd.Output()
 	if got := strings.Fields(string(out)); err != nil || !slices.Equal(got, sources) {
 		t.Errorf("got %q and %v, want %q", got, err, sources)
@@ -51,5 +50,18 @@ func TestOnlyOurGitignoreIsAResult(t *testing.T) {
 	path := filepath.Join(withHiddenResults(t, ".gitignore"), ".gitignore")
 	if text, err := os.ReadFile(path); err != nil || len(text) > 0 || IsResults(path) {
 		t.Errorf("the user's file has changed, or counts as a result: %q, %v", text, err)
+	}
+}
+
+func TestTheGitignoreOfAnEarlierReleaseIsCompleted(t *testing.T) {
+	dir := tempDir(t, fstest.MapFS{".gitignore": {Data: []byte(gitignoreHeader + "\n/mine")}})
+	for range 2 {
+		if err := HideResults(dir); err != nil {
+			t.Fatal(err)
+		}
+	}
+	text, _ := os.ReadFile(filepath.Join(dir, ".gitignore"))
+	if got := string(text); !strings.Contains(got, "\n/mine\n") || strings.Count(got, ListFile) != 1 {
+		t.Errorf("got:\n%s", got)
 	}
 }

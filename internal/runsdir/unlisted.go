@@ -1,0 +1,78 @@
+package runsdir
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// This file recognizes results without a [ListFile]. Earlier releases wrote no list, and archives
+// often leave out hidden files.
+
+// usualPatterns name the results in a directory of runs, apart from runs and suites. They are
+// exact, since the directory and its folders may have sources too.
+var usualPatterns = []string{
+	"hunt.json", "reports.json", "scenarios.json", "bisect/*/" + strings.Repeat("[0-9a-f]", 8),
+	"compare/compare.json", "compare/junit.xml", "compare/summary.md",
+	"controls/controls.json", "controls/junit.xml",
+	"replays/" + runGlob + ".json", "replays/history-*.json",
+}
+
+// runGlob matches the name of a run.
+const runGlob = "2???????T??????Z-*"
+
+// stateStart matches the beginning of the state of a command, and suiteStart that of a suite.
+var (
+	stateStart = regexp.MustCompile(`^\{\s*"schema":\s*\d+,\s*"(systems|old|controls|reports)":`)
+	suiteStart = regexp.MustCompile(`^\{\s*"schema":\s*\d+,\s*"(verdict|file)":`)
+)
+
+// isRunsDir reports whether raftcheck has used dir as a directory of runs.
+func isRunsDir(dir string) bool {
+	entries, _ := os.ReadDir(dir) // the caller's walk reports the error
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		path := filepath.Join(dir, e.Name())
+		switch name := e.Name(); name {
+		case "scenarios.json", "reports.json":
+			return stateStart.Match(head(path))
+		case "compare", "controls":
+			return stateStart.Match(head(filepath.Join(path, name+".json")))
+		case "suite", "explore":
+			return hasSuite(path)
+		default:
+			return name == ListFile || isOwnGitignore(path) || runName.MatchString(name) && IsRun(path)
+		}
+	})
+}
+
+// isUnlistedReports reports whether dir has no list, and belongs to a suite, a search or a
+// bisection, finished or not.
+func isUnlistedReports(dir string) bool {
+	if hasAny(dir, ListFile) {
+		return false
+	}
+	store := filepath.Dir(dir)
+	return hasSuite(dir) ||
+		slices.Contains([]string{"suite", "explore", "bisect"}, filepath.Base(dir)) &&
+			(filepath.Base(store) == "store" || isRunsDir(store)) && containsRun(dir)
+}
+
+// pageTitle matches the beginning of the page of a suite.
+var pageTitle = regexp.MustCompile(`<title>[^<]*: raftcheck suite `)
+
+// hasSuite reports whether dir has the state of a suite or, in case that is damaged, its page.
+func hasSuite(dir string) bool {
+	return suiteStart.Match(head(filepath.Join(dir, "suite.json"))) ||
+		suiteStart.Match(head(filepath.Join(dir, "suite.earlier.json"))) ||
+		pageTitle.Match(head(filepath.Join(dir, "index.html")))
+}
+
+func containsRun(dir string) bool {
+	entries, _ := os.ReadDir(dir) // the caller's walk reports the error
+	return IsRun(dir) || slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		return e.IsDir() && containsRun(filepath.Join(dir, e.Name()))
+	})
+}
