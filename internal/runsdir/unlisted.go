@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 )
 
 // This file recognizes results without a [ListFile]. Earlier releases wrote no list, and archives
@@ -15,11 +14,14 @@ import (
 // usualPatterns name the results in a directory of runs, apart from runs and suites. They are
 // exact, since the directory and its folders may have sources too.
 var usualPatterns = []string{
-	"hunt.json", "reports.json", "scenarios.json", "bisect/*/" + strings.Repeat("[0-9a-f]", 8),
+	"hunt.json", "reports.json", "scenarios.json", BisectionPattern,
 	"compare/compare.json", "compare/junit.xml", "compare/summary.md",
 	"controls/controls.json", "controls/junit.xml",
 	"replays/" + runGlob + ".json", "replays/history-*.json",
 }
+
+// BisectionPattern matches the folders of bisections in a directory of runs.
+const BisectionPattern = "bisect/*/[0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f]"
 
 // runGlob matches the name of a run.
 const runGlob = "2???????T??????Z-*"

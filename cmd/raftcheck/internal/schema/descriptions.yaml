@@ -304,6 +304,10 @@ suiteFile:
   budget: How long the suite may take. With a search, the default is 1h.
   search: Whether to search for bugs until the budget ends, or the settings that only the search has.
   controls: Whether to run the controls, which show that the setup notices planted misbehaviour.
+  retention: Which runs of earlier nights stay in the directory of runs. Without it, all do.
+suiteRetention:
+  nights: The number of nights whose runs stay, including tonight; 1 to 14.
+  size: The size down to which the oldest runs are removed, such as 500MB.
 suiteControls:
   accept: The controls that the setup may miss.
 suiteEntry:

@@ -100,6 +100,11 @@ type (
 		Owners      map[string]string `json:"owners"`
 		Regressions []string          `json:"regressions"`
 		Budget      time.Duration     `json:"budget"`
+		Retention   suiteRetention    `json:"retention"`
+	}
+	suiteRetention struct {
+		Nights int    `json:"nights"`
+		Size   string `json:"size"`
 	}
 	suiteControls struct {
 		Accept []string `json:"accept"`

@@ -184,6 +184,7 @@ func (d *directory) write(s *report.Suite) error {
 	if err != nil {
 		return err
 	}
+	dropDeadLinks(whole, d.out) // another part may have removed runs
 	return results.WriteSuite(d.out, whole)
 }
 

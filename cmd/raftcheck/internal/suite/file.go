@@ -35,11 +35,13 @@ type suiteFile struct {
 	// controls reports that the night runs controls. accepted names the controls that it may miss.
 	controls bool
 	accepted []string
+	// retention is nil if the file asks to remove no runs.
+	retention *retentionRule
 }
 
 // OwnKeys are the keys of a suite file that are not settings of a run.
 var OwnKeys = []string{"systems", "workloads", "seeds", "new_seeds", "owners", "regressions",
-	"search", "budget", "controls"}
+	"search", "budget", "controls", "retention"}
 
 // axisKeys are the keys of the lists whose entries are combined. primarySettings has for each list
 // the setting that an entry sets if the entry is a single word.
@@ -83,6 +85,8 @@ func readSuiteFile(path string) (*suiteFile, error) {
 			errs = append(errs, s.readSearch(setting))
 		case key == "controls":
 			errs = append(errs, s.readControls(setting))
+		case key == "retention":
+			errs = append(errs, s.readRetention(setting))
 		case key == "budget":
 			errs = append(errs, s.readBudget(setting))
 		case axis >= 0:

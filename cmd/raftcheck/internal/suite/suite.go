@@ -41,6 +41,8 @@ type suite struct {
 	controlled []controlled
 	// shrunk has the directories of the runs whose plans were saved.
 	shrunk []string
+	// file has the retention. It is nil for [Explore].
+	file *suiteFile
 
 	// summary has a row for each run, and the results of earlier nights.
 	summary *report.Suite
@@ -66,7 +68,7 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	if opts.Resume {
 		opts.Seed = last.Seed
 	}
-	s.opts = opts
+	s.opts, s.file = opts, file
 	all, skipped, err := s.resolve(file)
 	if err != nil {
 		return exit.With(exit.Usage, err)
@@ -310,6 +312,7 @@ func (s *suite) finish(ctx context.Context, failed error) error {
 	interrupted := ctx.Err() != nil
 	s.summary.Interrupted, s.summary.Took = interrupted, time.Since(s.summary.Began)
 	s.summary.Known = append(s.summary.Known, s.known.Tally()...)
+	s.applyRetention()
 	failed = errors.Join(failed, results.Publish(s.env.Stdout, s.opts.Out, s.summary,
 		func() error { return s.dir.write(s.summary) }))
 	if s.opts.KeepLast > 0 && !interrupted {
