@@ -21,6 +21,13 @@ inputs:
   name:
     description: Names the cache and the artifact. Each night in a repository needs its own name.
     default: ${{ github.job }}
+  retention-days:
+    description: The number of days for which GitHub keeps the artifact with the reports.
+    default: "14"
+  close:
+    description: The name of an open failure to close by hand before the night. It needs a reason.
+  reason:
+    description: Why the failure is closed.
 
 outputs:
   exit-code:
@@ -55,6 +62,8 @@ runs:
         INPUT_BUDGET: ${{ inputs.budget }}
         INPUT_ARGS: ${{ inputs.args }}
         INPUT_RUNS_DIR: ${{ inputs.runs-dir }}
+        INPUT_CLOSE: ${{ inputs.close }}
+        INPUT_REASON: ${{ inputs.reason }}
       run: exec "$GITHUB_ACTION_PATH/.ci/action" run
 
     # actions/cache alone would forget a red night, and with it the plans of its failures.
@@ -66,9 +75,20 @@ runs:
         key: "raftcheck:${{ inputs.name }}:${{ github.run_id }}-${{ github.run_attempt }}"
 
     # After a mistake in the arguments, the directory may still have the reports of the last night.
-    - name: Publish the reports
+    - name: Collect tonight's reports
+      id: collect
       if: always() && steps.run.outputs.started && steps.run.outputs.exit-code != '254'
+      shell: bash
+      env:
+        INPUT_SUITE: ${{ inputs.suite }}
+        INPUT_ARGS: ${{ inputs.args }}
+        INPUT_RUNS_DIR: ${{ inputs.runs-dir }}
+      run: exec "$GITHUB_ACTION_PATH/.ci/action" collect
+
+    - name: Publish the reports
+      if: always() && steps.collect.outputs.path
       uses: actions/upload-artifact@v7
       with:
         name: raftcheck-${{ inputs.name }}-${{ github.run_attempt }}
-        path: ${{ inputs.runs-dir }}
+        path: ${{ steps.collect.outputs.path }}
+        retention-days: ${{ inputs.retention-days }}

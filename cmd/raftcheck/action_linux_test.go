@@ -3,12 +3,14 @@ package main_test
 import (
 	"bufio"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
+	"testing/fstest"
 
 	"github.com/goccy/go-yaml"
 	"github.com/google/go-cmp/cmp"
@@ -18,6 +20,12 @@ import (
 // shell script program takes the place of raftcheck. The step's outputs go to the file "outputs" in
 // its directory.
 func actionStep(t *testing.T, program string, inputs map[string]string) *exec.Cmd {
+	t.Helper()
+	return actionStepWithID(t, "run", program, inputs)
+}
+
+// actionStepWithID is [actionStep] for any step that runs a script.
+func actionStepWithID(t *testing.T, id, program string, inputs map[string]string) *exec.Cmd {
 	t.Helper()
 	var action struct {
 		Inputs map[string]struct{ Default string }
@@ -45,15 +53,18 @@ func actionStep(t *testing.T, program string, inputs map[string]string) *exec.Cm
 	cmd := exec.CommandContext(t.Context(), "bash", "-c")
 	cmd.Dir = t.TempDir()
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "GITHUB_ACTION_PATH=" + root(t),
-		"GITHUB_OUTPUT=outputs", "GITHUB_STEP_SUMMARY=summary", "PROGRAM=" + program}
+		"GITHUB_OUTPUT=outputs", "GITHUB_STEP_SUMMARY=summary", "PROGRAM=" + program,
+		"RUNNER_TEMP=" + t.TempDir()}
 	for _, step := range action.Runs.Steps {
 		if strings.Contains(step.Run, "${{") {
 			t.Errorf("an expression becomes shell code: %s", step.Run)
 		}
-		if step.ID != "run" {
+		if step.ID != id {
 			continue
 		}
-		const define = `raftcheck() { exec bash -c "$PROGRAM" raftcheck "$@"; }; export -f raftcheck; `
+		const define = `raftcheck() { ` + // only a background job may replace its shell
+			`[ $BASHPID = $$ ] && x= || x=exec; $x bash -c "$PROGRAM" raftcheck "$@"; }; ` +
+			`export -f raftcheck; `
 		cmd.Args = append(cmd.Args, define+step.Run)
 		for name, expression := range step.Env {
 			cmd.Env = append(cmd.Env, name+"="+expressions[expression])
@@ -103,6 +114,7 @@ func TestActionKeepsExitCodes(t *testing.T) {
 func TestActionNeedsEitherANightOrAGate(t *testing.T) {
 	for _, inputs := range []map[string]string{
 		{}, {"old": "a"}, {"suite": "a", "system": "b"}, {"suite": "a", "old": "b", "new": "c"},
+		{"old": "a", "new": "b", "close": "c"},
 	} {
 		step := actionStep(t, "exit 0", inputs)
 		_ = step.Run() // the exit code is checked
@@ -128,4 +140,60 @@ func TestCancelledActionWaitsForRaftcheck(t *testing.T) {
 	}
 	_ = step.Wait() // the exit code is checked
 	wantActionCode(t, step, 2)
+}
+
+func TestActionClosesAFailureBeforeTheNight(t *testing.T) {
+	inputs := map[string]string{"suite": "a", "close": "-stale read", "reason": "a $bad test"}
+	const closing = "suite|close|--runs-dir=raftcheck-runs|--reason=a $bad test|--|a|-stale read\n"
+	for code, want := range map[int]string{
+		0: closing + "suite|--keep-last=50|--runs-dir=raftcheck-runs|--|a\n", 254: closing,
+	} {
+		step := actionStep(t, fmt.Sprint(`IFS='|'; echo "$*"; exit `, code), inputs)
+		if out, _ := step.Output(); string(out) != want { // the exit code is checked
+			t.Errorf("got %q, want %q", out, want)
+		}
+		wantActionCode(t, step, code)
+	}
+}
+
+func TestActionUploadsOnlyTheReportsAndTheirRuns(t *testing.T) {
+	const linked, old = "20260302T030000Z-set-01/report.html", "20260301T030000Z-set-01/report.html"
+	files := fstest.MapFS{"r/" + linked: {}, "r/controls/" + linked: {}, "r/" + old: {},
+		"r/scenarios.json": {}, "r/suite/plans/a.yaml": {}, "r/suite/suite.json": {Data: []byte(old)},
+		"r/suite/index.html":     {Data: []byte(`"../` + linked + `#a" "../controls/` + linked)},
+		"r/compare/compare.json": {Data: []byte(old)},
+		"my site/index.html":     {Data: []byte(linked)}, "my site/own.css": {}}
+	for _, c := range []struct {
+		inputs map[string]string
+		want   []string
+	}{
+		{map[string]string{"suite": "a"}, []string{linked, "controls/" + linked, "suite/index.html",
+			"suite/plans/a.yaml", "suite/suite.json"}},
+		{map[string]string{"old": "a", "new": "b"}, []string{old, "compare/compare.json"}},
+		{map[string]string{"suite": "a", "args": "--out\nmy site"},
+			[]string{"my site/index.html", "r/" + linked}},
+		{map[string]string{"suite": "a", "args": "--out=none"}, nil},
+	} {
+		c.inputs["runs-dir"] = "r"
+		step := actionStepWithID(t, "collect", "", c.inputs)
+		if err := os.CopyFS(step.Dir, files); err != nil {
+			t.Fatal(err)
+		}
+		if out, err := step.CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		var got []string
+		if outputs, err := os.ReadFile(filepath.Join(step.Dir, "outputs")); err == nil {
+			dir := strings.TrimPrefix(strings.TrimSpace(string(outputs)), "path=")
+			_ = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
+				if err == nil && !e.IsDir() { // an error shows as a missing file
+					got = append(got, name)
+				}
+				return err
+			})
+		}
+		if d := cmp.Diff(got, c.want); d != "" {
+			t.Errorf("%v (-got +want):\n%s", c.inputs, d)
+		}
+	}
 }
