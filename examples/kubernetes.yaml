@@ -3,13 +3,15 @@
 #   raftcheck init --suite --system store.yaml > nightly.yaml    # search: true, budget: 1h
 #   kubectl create configmap raftcheck --from-file=nightly.yaml --from-file=store.yaml
 #   kubectl apply -f examples/kubernetes.yaml
+#   kubectl create job --from=cronjob/raftcheck raftcheck-manual   # a night by hand, while no other runs
 #
 # Build the image from these lines, and add the programs that the two files name:
 #
 #   FROM golang:1.26
 #   RUN go install github.com/raftcheck/raftcheck/cmd/raftcheck@latest
 #
-# Several pods must be able to write to the volume raftcheck. Afterwards, wherever it is
+# Several pods must be able to write to the volume raftcheck. It needs room for four times the size
+# under retention in nightly.yaml, and for one more night. Afterwards, wherever it is
 # mounted, this makes one page, one junit.xml and one exit code of the parts:
 #
 #   raftcheck suite merge /store/part-*
@@ -43,13 +45,14 @@ spec:
               args: # without exec the shell is process 1, and does not pass SIGTERM on
                 - >-
                   exec raftcheck suite /suite/nightly.yaml --runtime local
-                  --seed "${JOB##*-}" --shard "$((JOB_COMPLETION_INDEX + 1))/4"
+                  --seed "$(echo "$JOB" | cksum | cut -d' ' -f1)"
+                  --shard "$((JOB_COMPLETION_INDEX + 1))/4"
                   --runs-dir "/store/part-$JOB_COMPLETION_INDEX" --keep-last 50
               env:
-                - name: JOB # its name ends in a number that is another each night, for all parts the same
+                - name: JOB # the same for all parts, and different for each job, scheduled or not
                   valueFrom:
                     fieldRef:
-                      fieldPath: metadata.labels['batch.kubernetes.io/job-name']
+                      fieldPath: metadata.labels['batch.kubernetes.io/controller-uid']
               securityContext:
                 privileged: true # for /dev/fuse and /dev/net/tun, and control groups of its own
               resources:

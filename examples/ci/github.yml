@@ -8,11 +8,18 @@
 # Nodes run in the runner's Docker. To run them in namespaces, add container: {image: golang:1.26,
 # options: …} with the options in docs/RUNTIMES.md, and args: --runtime=local. Without that flag they
 # would still go to the runner's Docker, whose socket such a job has.
-on: {schedule: [{cron: "17 3 * * *"}], push: {tags: ["v*"]}}
+on:
+  schedule: [{cron: "17 3 * * *"}]
+  push: {tags: ["v*"]}
+  workflow_dispatch:      # a night by hand
+    inputs:
+      close: {description: An open failure to close before the night}
+      reason: {description: Why it is closed}
 permissions: {contents: read}
 jobs:
   night:
-    if: github.event_name == 'schedule'
+    if: github.event_name != 'push'
+    concurrency: raftcheck-night-${{ github.ref }}   # of two nights at once, the next would know only one
     runs-on: ubuntu-latest
     timeout-minutes: 80   # more than the budget
     steps:
@@ -20,7 +27,10 @@ jobs:
         # For --bisect-from, add with: {fetch-depth: 0}, and submodules: recursive if there are any.
       # Build your store here, unless raftcheck builds it from a Dockerfile.
       - uses: raftcheck/raftcheck@main   # or a commit, to stay with one version
-        with: {suite: nightly.yaml}
+        with:
+          suite: nightly.yaml
+          close: ${{ inputs.close }}
+          reason: ${{ inputs.reason }}
   gate:
     if: github.event_name == 'push'
     runs-on: ubuntu-latest

@@ -6,8 +6,10 @@
 # known issues and regression files, add --known known.yaml --regressions regressions/ to it.
 #
 # The runner needs the options in docs/RUNTIMES.md: cap_add, security_opt and devices of [runners.docker] in
-# its config.toml. The cache has suite.json only. For --bisect-from, set the variables GIT_DEPTH: 0 and,
-# if there are submodules, GIT_SUBMODULE_STRATEGY: recursive.
+# its config.toml. The cache has only suite.json and the open failures, so the artifacts have only tonight's
+# runs. Nights run only on the default branch: passes on another branch would count towards its fixes.
+# For --bisect-from, set the variables GIT_DEPTH: 0 and, if there are submodules,
+# GIT_SUBMODULE_STRATEGY: recursive.
 stages: [night, morning, release]
 
 .raftcheck:
@@ -18,22 +20,22 @@ stages: [night, morning, release]
 raftcheck:
   stage: night
   extends: .raftcheck
-  rules: [{if: $CI_PIPELINE_SOURCE == "schedule"}]
+  rules: [{if: $CI_PIPELINE_SOURCE == "schedule" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH}]
   parallel: 4
   timeout: 80m            # more than the budget; the default is one hour
-  cache: {key: raftcheck, paths: [store/suite/suite.json], policy: pull}
+  cache: {key: raftcheck, paths: [store/suite/suite.json, store/suite/open/], policy: pull}
   script:
     - raftcheck suite nightly.yaml --keep-last 50
       --seed $CI_PIPELINE_ID --shard $CI_NODE_INDEX/$CI_NODE_TOTAL
-  artifacts: {when: always, paths: [store/]}
+  artifacts: {when: always, expire_in: 1 day, paths: [store/]}   # the next job keeps them
 
 raftcheck merge:
   stage: morning
   extends: .raftcheck
-  rules: [{if: $CI_PIPELINE_SOURCE == "schedule", when: always}]
-  cache: {key: raftcheck, paths: [store/suite/suite.json], policy: push, when: always}
+  rules: [{if: $CI_PIPELINE_SOURCE == "schedule" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH, when: always}]
+  cache: {key: raftcheck, paths: [store/suite/suite.json, store/suite/open/], policy: push, when: always}
   script: ["raftcheck suite merge store --out store/suite"]
-  artifacts: {when: always, paths: [store/], reports: {junit: store/suite/junit.xml}}
+  artifacts: {when: always, expire_in: 14 days, paths: [store/], reports: {junit: store/suite/junit.xml}}
 
 raftcheck gate:
   stage: release
@@ -42,4 +44,4 @@ raftcheck gate:
   timeout: 80m
   script:
     - raftcheck compare bin/last-good bin/candidate --system store.yaml --search --budget 1h
-  artifacts: {when: always, paths: [store/], reports: {junit: store/compare/junit.xml}}
+  artifacts: {when: always, expire_in: 14 days, paths: [store/], reports: {junit: store/compare/junit.xml}}
