@@ -17,6 +17,7 @@ type serviceTracker struct {
 	baseline, sinceFault timeline.Work
 	whole                timeline.Work // the service of the whole run
 	faultSeen            bool          // a fault has ended the baseline
+	triedWrite, wrote    bool          // a write has ended, and a write has succeeded
 	lastFaultChange      time.Duration // when a fault was last injected or healed
 }
 
@@ -34,6 +35,9 @@ func (s *serviceTracker) noteFaultChange(now time.Duration) {
 // before the latest injection or heal does not count as recovery.
 func (s *serviceTracker) add(op *history.Op, began time.Duration) {
 	s.whole.Add(op.F, op.Node, op.Type)
+	if !op.OnlyReads() {
+		s.triedWrite, s.wrote = true, s.wrote || op.Type == history.Ok
+	}
 	switch {
 	case !s.faultSeen:
 		s.baseline.Add(op.F, op.Node, op.Type)
@@ -86,11 +90,14 @@ func (in *interpreter) survivorsServe() bool {
 // awaitRecovery lets clients go on after all faults are healed, until the cluster is back at its
 // baseline on every node, or for long enough to show that the cluster does not recover.
 func (r *run) awaitRecovery(ctx context.Context, in *interpreter) error {
-	if in.nemesis == nil {
+	owesWrite := func() bool { return r.MustWrite && in.service.triedWrite && !in.service.wrote }
+	if in.nemesis == nil && !owesWrite() {
 		return nil
 	}
 	r.Stopwatch.Begin("recover")
 	end := r.now() + r.times().ServiceWait()
-	enough := func() bool { return in.worksOnEveryNode() || in.tooManyCrashed() || r.now() >= end }
+	enough := func() bool {
+		return in.worksOnEveryNode() && !owesWrite() || in.tooManyCrashed() || r.now() >= end
+	}
 	return in.run(ctx, generator.Unless(enough, r.Operations), true)
 }

@@ -84,6 +84,9 @@ type Test struct {
 	// HasRequired reports whether the checkers need the next of the Operations to succeed. It may be
 	// nil.
 	HasRequired func() bool
+	// MustWrite lets clients go on after the time limit if no write has succeeded, for long enough to
+	// show that the store accepts none.
+	MustWrite bool
 	// Final returns the reads for every node once all faults are healed.
 	Final func() []history.Op
 	// Converged is set if reads may be stale. It reports whether the latest round of final reads,

@@ -19,7 +19,7 @@ var classFields = [][3]string{
 	{"harness/check", "Finding", "Class"},
 	{"harness/check", "Finding", "Formerly"},
 	{"internal/failure", "Problem", "Class"},
-	{"harness/report/internal/suite", "NightProblem", "Class"},
+	{"internal/night", "NightProblem", "Class"},
 	{"linearizability/online", "Violation", "Class"},
 	{"linearizability/txn", "Anomaly", "Name"},
 }

@@ -64,7 +64,7 @@ var layout = []rule{
 		"=internal/document", "=internal/suggest"},
 		[]string{"github.com/invopop/jsonschema", "github.com/spf13/pflag"}},
 	{"cmd/raftcheck/internal/suite", []string{"cmd/raftcheck/internal", "harness",
-		"=internal/deploy", "=internal/tested"},
+		"=internal/deploy", "=internal/tested", "=nemesis"},
 		[]string{"github.com/spf13/pflag"}},
 	{"cmd/raftnode", []string{"cmd/raftnode", "node"}, nil},
 	{strings.TrimSuffix(module, "/"), nil, nil}, // the package at the top
@@ -150,12 +150,12 @@ var layout = []rule{
 		[]string{"github.com/klauspost/compress"}},
 	// The site builds on suites, and suites build on the report of one run.
 	{"harness/report", []string{"=harness/check", "=harness/internal/timeline",
-		"harness/report/internal"}, nil},
+		"harness/report/internal", "=internal/tested"}, nil},
 	{"harness/report/internal/render", []string{"=harness/check"}, nil},
 	{"harness/report/internal/runreport", []string{"=harness/history", "=harness/check",
 		"=internal/cause", "=harness/internal/timeline", "=harness/internal/usage",
 		"=harness/report/internal/render", "=harness/stats", "=internal/logevent", "=internal/tail",
-		"=internal/timing", "=internal/class"}, nil},
+		"=internal/timing", "=internal/class", "=internal/tested"}, nil},
 	{"harness/report/internal/suite", []string{"=harness/history", "=harness/check",
 		"=internal/cause", "=harness/report/internal/render",
 		"=harness/report/internal/runreport", "=harness/stats", "=internal/class",

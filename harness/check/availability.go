@@ -35,6 +35,10 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		return notObservable(property, "there was no operation while a majority could communicate")
 	}
 	limit := in.Promises.AvailabilityLimit
+	if f, found := neverWrote(in, calls, all); found && limit > 0 {
+		return Result{Property: property, Validity: Invalid, Reason: "the store accepted no write",
+			Findings: []Finding{f}}
+	}
 	worst, what := longestOutage(in, all, stretches, limit, ofCluster), "operation"
 	if limit > 0 && worst.explained(limit) {
 		one, of := longestOfFunctions(in, calls, all, stretches, limit)

@@ -29,6 +29,7 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 		return res
 	}
 	exits, nodes := in.timeline().Exits, in.Promises.Nodes
+	res.Findings = bootFindings(in)
 	if in.Dir == nil {
 		for _, node := range nodes {
 			res.Findings = append(res.Findings, timedAlarms(in, patterns, node, nil)...)

@@ -87,6 +87,9 @@ type Header struct {
 	AvailabilityLimit time.Duration `json:"availability_limit_ns,omitempty"`
 	// MinOps is the number of successful operations that the run needs.
 	MinOps int `json:"min_ops,omitempty"`
+	// MustServe says that the store is at fault if it never accepts a write. In a single run, the
+	// system file may be wrong instead.
+	MustServe bool `json:"must_serve,omitempty"`
 	// Serves says which nodes serve clients: "leader", or "" for all.
 	Serves string `json:"serves,omitempty"`
 	// Traced says that each node must print a trace.

@@ -37,5 +37,6 @@ func TestTypesKeepTheirFieldsAndMethods(t *testing.T) {
 		}
 	}
 	ownPackage := regexp.MustCompile(`\b(report|render|runreport|suite|site|failure|night)\.`)
-	compareGolden(t, "api.txt", []byte(ownPackage.ReplaceAllString(b.String(), "")))
+	text := strings.ReplaceAll(b.String(), "tested.Tested", "Tested")
+	compareGolden(t, "api.txt", []byte(ownPackage.ReplaceAllString(text, "")))
 }

@@ -18,6 +18,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/site"
 	"github.com/raftcheck/raftcheck/harness/report/internal/suite"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/night"
+	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
 // Schema is the version of report.json and suite.json.
@@ -76,7 +78,7 @@ const (
 )
 
 // Tested says what happened in a run, and which promises were relaxed.
-type Tested = runreport.Tested
+type Tested = tested.Tested
 
 // Build makes a report from a run. It does not keep the history.
 func Build(in Input) *Report { return runreport.Build(in) }
@@ -91,35 +93,35 @@ type SuiteRun = suite.SuiteRun
 type Scenario = suite.Scenario
 
 // KnownIssue summarizes how often a known issue occurred in a suite.
-type KnownIssue = suite.KnownIssue
+type KnownIssue = night.KnownIssue
 
 // Failure groups the runs of a system that failed for the same reason.
 type Failure = suite.Failure
 
 // State compares a failure with earlier nights.
-type State = suite.State
+type State = night.State
 
 // Owner says who is responsible for the failures that match a pattern.
-type Owner = suite.Owner
+type Owner = night.Owner
 
 // Commit is the commit that introduced a failure of a system.
-type Commit = suite.Commit
+type Commit = night.Commit
 
 // Night is the summary of one execution of a suite.
-type Night = suite.Night
+type Night = night.Night
 
 // NightGroup summarizes the runs of one combination of system, workload and faults.
-type NightGroup = suite.NightGroup
+type NightGroup = night.NightGroup
 
 // NightProblem is a symptom of a failure, and the number of runs that had the symptom.
-type NightProblem = suite.NightProblem
+type NightProblem = night.NightProblem
 
 // States of a failure, compared with earlier nights.
 const (
-	New    = suite.New
-	Still  = suite.Still
-	Fixed  = suite.Fixed
-	Unseen = suite.Unseen
+	New    = night.New
+	Still  = night.Still
+	Fixed  = night.Fixed
+	Unseen = night.Unseen
 )
 
 // ReadSuite reads suite.json.
@@ -166,4 +168,4 @@ func Printable(s string) string { return render.Printable(s) }
 func Inert(line string) string { return render.Inert(line) }
 
 // SavedPlan is the plan of a failure, which later nights repeat until the failure is fixed.
-type SavedPlan = suite.SavedPlan
+type SavedPlan = night.SavedPlan

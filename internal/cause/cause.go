@@ -77,6 +77,8 @@ var symptomGroups = []symptomGroup{
 	{string(class.PhantomValue), []class.Class{class.PhantomValue, class.Phantom,
 		class.PhantomElement, class.Garbage}},
 	{"", []class.Class{class.AnotherAnswerThanLog, class.NotLinearizable}},
+	// The store never works.
+	{"", []class.Class{class.DoesNotStart, class.NoWriteAccepted}},
 	// The store is correct but too slow.
 	{string(class.Unavailable), []class.Class{class.NoProgress, class.Never, class.Stuck,
 		class.Unavailable, class.Slow}},
@@ -85,6 +87,10 @@ var symptomGroups = []symptomGroup{
 // unlisted is the rank of a class that is in no list: the same as for anomalies that clients see.
 var unlisted = slices.IndexFunc(symptomGroups,
 	func(s symptomGroup) bool { return s.failure == string(class.RefusedButDone) })
+
+// noService is the rank from which on failures are a lack of service, and not a wrong answer.
+var noService = slices.IndexFunc(symptomGroups,
+	func(s symptomGroup) bool { return s.classes[0] == class.DoesNotStart })
 
 // Explains reports whether one failure may cause another that is farther from the cause. A node
 // that crashes may make a cluster unavailable, but gives no wrong answers. A stale read
@@ -99,7 +105,7 @@ func Explains(failure, effect string) bool {
 	}
 	_, far := Of(effect)
 	return Kind(failure) != string(class.NodeCrashed) || far < unlisted*perGroup ||
-		far >= (len(symptomGroups)-1)*perGroup
+		far >= noService*perGroup
 }
 
 // Confusable reports whether one bug may show as either of two failures, depending on the workload

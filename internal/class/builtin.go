@@ -194,6 +194,12 @@ const (
 	UndefinedBehaviour Class = "undefined behaviour"
 )
 
+// A store that never works. Only commands that make many runs blame the store for that.
+const (
+	DoesNotStart    Class = "does not start"
+	NoWriteAccepted Class = "no write accepted"
+)
+
 // Outages. BusyMachine is a slow answer that the load of the machine may explain.
 const (
 	BusyMachine Class = "busy machine"

@@ -7,8 +7,8 @@ import "math"
 //
 // Both questions, "is the new build worse?" and "is it no worse?", are sequential tests by betting
 // (Shafer, JRSS A 2021). Each pair multiplies a stake by a factor whose expected value is at most 1
-// if the answer is no, whatever the plan. By Ville's inequality the stake then ever reaches x with a
-// probability of at most 1/x. So a test may look after each pair, and may change plans.
+// if the answer is no, whatever the plan. By Ville's inequality the stake then ever reaches x with
+// a probability of at most 1/x. So a test may look after each pair, and may change plans.
 type Pairs struct {
 	// Number is the position of the failure among all that are compared, from 1.
 	Number int

@@ -47,5 +47,6 @@ var promises = map[string]Promise{
 	"membership":           {"availability during membership changes", true},
 }
 
-// PromiseOf returns the name of the promise that a checker checks. It is empty for a user's checker.
+// PromiseOf returns the name of the promise that a checker checks. It is empty for a user's
+// checker.
 func PromiseOf(checker string) Promise { return promises[checker] }

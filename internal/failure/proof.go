@@ -2,6 +2,7 @@ package failure
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/raftcheck/raftcheck/internal/phrase"
 )
@@ -62,3 +63,35 @@ func (p *Proof) Shortfall() string {
 // four more for each run that was evidence, so a plan whose faults seldom take effect only takes
 // longer.
 func IsFutile(inconclusive, conclusive int) bool { return inconclusive >= 8+4*conclusive }
+
+// Sample measures how often a plan shows a failure, and learns which faults the failure needs.
+type Sample struct {
+	// Target is narrowed by each run that shows the failure.
+	Target Target
+	runs   []Run
+}
+
+// Add adds a run. A run that was cut is left out, since it could only count as a failure.
+func (s *Sample) Add(r Run) {
+	if !r.Cut {
+		s.Target.Narrow(r)
+		s.runs = append(slices.Clip(s.runs), r)
+	}
+}
+
+// AddAll adds the runs of another sample of the same plan.
+func (s *Sample) AddAll(other Sample) {
+	for _, r := range other.runs {
+		s.Add(r)
+	}
+}
+
+// Rate returns the rate of the failure. It judges all runs by what the failure is now known to
+// need, just as later runs will be judged.
+func (s *Sample) Rate() (rate Rate) {
+	for _, r := range s.runs {
+		o, _ := s.Target.Observe(r)
+		rate.Add(o)
+	}
+	return rate
+}

@@ -59,29 +59,29 @@ func (r Rate) Interval() (low, high float64) {
 	return low, high
 }
 
-const (
-	// MaxRuns is the largest number of runs that a proof may take.
-	MaxRuns = 10000
-	// missLimit is the largest acceptable probability that a build with the bug passes.
-	missLimit = 0.01
-	// strictestAttempt is the attempt from which on the limit no longer falls.
-	strictestAttempt = 10
-)
+// MaxRuns is the largest number of runs that a proof may take.
+const MaxRuns = 10000
 
 // PassesNeeded returns how many passes in a row show that a failure with this rate is fixed, or 0
-// if no run failed. This is the only rule for "fixed".
+// if no run failed. A build with the bug makes that many passes less than once in 200 times.
+func (r Rate) PassesNeeded() int { return r.passesFor(1.0 / 200) }
+
+// PassesAfterRelapse is [Rate.PassesNeeded] for a failure that has shown again after passes that
+// counted towards a fix. Such a bug gets another try every night, so each try must be far harder to
+// pass by luck. It need not be so hard that a real fix waits for more than three nights.
+func (r Rate) PassesAfterRelapse() int {
+	const threeNights = 250
+	return max(r.PassesNeeded(), min(r.passesFor(1e-5), threeNights))
+}
+
+// passesFor returns the number of passes in a row that a build with the bug makes with less than
+// this probability. This is the only rule for "fixed".
 //
-// A build with the bug makes that many passes less than once in a hundred times. A few runs measure
-// a rate only roughly, and one minus that rate to the power of n would be too hopeful: after 10 of
-// 10 it would say that one run is enough. So the probability that the next run passes follows
-// Laplace's rule of succession, which also counts the runs that have passed since.
-//
-// relapses counts how often the failure has shown again and reset the passes. Each new attempt is
-// another chance to pass by luck, so attempt k gets 1/k² of the limit. These shares add up to less
-// than 1.7.
-func (r Rate) PassesNeeded(relapses int) (n int) {
-	attempt := float64(min(relapses+1, strictestAttempt))
-	for miss := 1.0; r.Failed > 0 && miss >= missLimit/(attempt*attempt) && n < MaxRuns; n++ {
+// A few runs measure a rate only roughly, and one minus that rate to the power of n would be too
+// hopeful: after 10 of 10 it would say that one run is enough. So the probability that the next run
+// passes follows Laplace's rule of succession, which also counts the runs that have passed since.
+func (r Rate) passesFor(probability float64) (n int) {
+	for miss := 1.0; r.Failed > 0 && miss >= probability && n < MaxRuns; n++ {
 		miss *= float64(r.Runs-r.Failed+n+1) / float64(r.Runs+n+2)
 	}
 	return n

@@ -22,16 +22,16 @@ func TestIntervalsAreThePublishedOnes(t *testing.T) {
 }
 
 func TestPassesNeeded(t *testing.T) {
-	for _, c := range []struct {
-		rate           Rate
-		relapses, want int
-	}{
-		{Rate{1, 10}, 0, 95}, {Rate{3, 10}, 0, 21}, {Rate{7, 10}, 0, 6}, {Rate{10, 10}, 0, 3},
-		{Rate{0, 10}, 0, 0}, {Rate{7, 10}, 1, 8}, {Rate{7, 10}, 9, 16}, {Rate{7, 10}, 99, 16},
-		{Rate{1, 999999}, 0, MaxRuns},
+	for rate, want := range map[Rate][2]int{
+		{0, 10}: {0, 0}, {1, 10}: {138, 250}, {7, 10}: {7, 23}, {1, 100}: {1321, 1321},
+		{1, 999999}: {MaxRuns, MaxRuns},
+		// After n failures in n runs, k more runs all pass with a probability of 1 in (n+k+1 choose k).
+		{1, 1}: {19, 250}, {10, 10}: {3, 9},
+		// A rate that is known to be a half.
+		{5000, 10000}: {8, 17},
 	} {
-		if got := c.rate.PassesNeeded(c.relapses); got != c.want {
-			t.Errorf("%v after %d relapses: got %d, want %d", c.rate, c.relapses, got, c.want)
+		if got := [2]int{rate.PassesNeeded(), rate.PassesAfterRelapse()}; got != want {
+			t.Errorf("%v: got %v, want %v", rate, got, want)
 		}
 	}
 }

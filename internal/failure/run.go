@@ -32,7 +32,9 @@ type Run struct {
 
 // Judged returns the run that checkers have judged. harnessError is the error of raftcheck itself,
 // or "". A broken promise counts in spite of such an error.
-func Judged(verdict check.Validity, results []check.Result, nodes []string, harnessError string) Run {
+func Judged(
+	verdict check.Validity, results []check.Result, nodes []string, harnessError string,
+) Run {
 	r := Run{Outcome: Unknown, Results: results, Nodes: nodes, verdict: verdict}
 	switch {
 	case verdict == check.Invalid:

@@ -38,12 +38,16 @@ func BudgetAdvice(budget time.Duration, done, needed int) string {
 	return fmt.Sprintf("--budget %.0fm should do", minutes)
 }
 
-// RuledOut says what it is worth that this many runs with a verdict showed no failure.
-func RuledOut(runs int) string {
+// RuledOut says what it is worth that the runs of a search showed no failure.
+func (t Tally) RuledOut() string {
 	const chance = 0.05
-	percent := 100 * (1 - math.Pow(chance, 1/float64(runs)))
-	return fmt.Sprintf("a bug that shows in more than %s %% of runs is ruled out (95 %%)",
-		roundedUp(percent))
+	percent := 100 * (1 - math.Pow(chance, 1/float64(t.Decided())))
+	what := "no failure"
+	if t[Known] > 0 {
+		what = "only known issues"
+	}
+	return fmt.Sprintf("%s in %s: a bug that shows in more than %s %% of runs is ruled out (95 %%)",
+		what, phrase.Count(t.Decided(), "run"), roundedUp(percent))
 }
 
 // roundedUp formats a percentage with few digits. A bound is never rounded down.
@@ -60,4 +64,13 @@ func roundedUp(percent float64) string {
 func (r Rate) Recurs() bool {
 	const usualShare, fewestRuns = 0.05, 3
 	return r.Failed >= fewestRuns && 1-binomialCDF(r.Failed-1, r.Runs, usualShare) < 0.025
+}
+
+// Reason returns the name under which the reason for no verdict is tracked, given the problems of a
+// run. It returns "" for other runs.
+func Reason(problems []Problem) string {
+	if len(problems) == 0 || problems[0].Outcome != Unknown {
+		return ""
+	}
+	return problems[0].Failure()
 }

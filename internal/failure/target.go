@@ -14,7 +14,7 @@ import (
 )
 
 // Target is a failure that runs are made to show or to rule out. The zero value is any broken
-// promise.
+// promise that is no known issue.
 type Target struct {
 	// Names has the name of the failure, or several names if one bug broke several promises. See
 	// [Problem.shows] for the forms of a name.
@@ -65,6 +65,12 @@ func (t *Target) Narrow(r Run) {
 	})
 }
 
+// Limit learns that a plan with only these kinds of fault shows the failure.
+func (t *Target) Limit(kinds []string) {
+	t.Faults = slices.DeleteFunc(slices.Clone(t.Faults),
+		func(kind string) bool { return !slices.Contains(kinds, kind) })
+}
+
 // shows reports whether the problem shows the named failure. This is the only rule for "the same
 // failure". The name is that of a failure, of a class of findings or of a checker.
 func (p *Problem) shows(name string) bool {
@@ -83,7 +89,8 @@ func (p *Problem) shows(name string) bool {
 func Covers(name, other string) bool { return name == other || name == cause.Kind(other) }
 
 func (t *Target) matches(p *Problem) bool {
-	return len(t.Names) == 0 && p.Outcome == Invalid || slices.ContainsFunc(t.Names, p.shows)
+	return len(t.Names) == 0 && p.Outcome == Invalid && p.Known == "" ||
+		slices.ContainsFunc(t.Names, p.shows)
 }
 
 // ShowsIn reports whether a run shows the failure.
@@ -115,11 +122,18 @@ const (
 // Observe returns what a run says about the failure, and the reason if that is [Inconclusive]. A
 // run passes only if it could have shown the failure: it ran to its end, the faults that the
 // failure may need took effect, and the checkers that found the failure said valid.
-func (t *Target) Observe(r Run) (o Observation, why string) {
+func (t *Target) Observe(r Run) (o Observation, why string) { return t.ObserveBeside(r, Run{}) }
+
+// ObserveBeside is [Target.Observe] for a run of a pair. If the other run showed the failure in
+// spite of further failures, those cannot have hidden it in r.
+func (t *Target) ObserveBeside(r, other Run) (o Observation, why string) {
 	if t.ShowsIn(r) {
 		return Shown, ""
 	}
-	if why := cmp.Or(whyIncomplete(r), t.whyUntested(r), t.whyUnchecked(r)); why != "" {
+	if !t.ShowsIn(other) {
+		other = Run{}
+	}
+	if why := cmp.Or(whyIncomplete(r), t.whyUntested(r), t.whyUnchecked(r, other)); why != "" {
 		return Inconclusive, why
 	}
 	return Passed, ""
@@ -133,6 +147,8 @@ func whyIncomplete(r Run) string {
 		return "the run was interrupted"
 	case r.Outcome == Failed:
 		return "raftcheck could not complete the run"
+	case new(Named(string(class.DoesNotStart))).ShowsIn(r):
+		return "the cluster did not start"
 	}
 	return ""
 }
@@ -153,7 +169,7 @@ func (t *Target) whyUntested(r Run) string {
 }
 
 // whyUnchecked says which checker could not rule out the failure, or returns "".
-func (t *Target) whyUnchecked(r Run) string {
+func (t *Target) whyUnchecked(r, beside Run) string {
 	if len(t.Checkers) == 0 && r.Outcome != Valid && r.Outcome != Known {
 		if len(r.Problems) == 0 {
 			return "the run has no verdict"
@@ -166,7 +182,11 @@ func (t *Target) whyUnchecked(r Run) string {
 		case i < 0 || r.Results[i].Waived != "":
 			return "these settings do not check " + name
 		case r.Results[i].Validity == check.Invalid:
-			return name + " found another failure, which may hide this one"
+			if len(beside.Problems) == 0 || slices.ContainsFunc(r.Problems, func(p Problem) bool {
+				return p.Checker == name && !new(Named(p.Failure())).ShowsIn(beside)
+			}) {
+				return name + " found another failure, which may hide this one"
+			}
 		case r.Results[i].Validity != check.Valid:
 			return fmt.Sprintf("%s is %v: %s", name, r.Results[i].Validity, r.Results[i].Reason)
 		}

@@ -2,7 +2,11 @@
 // build.
 package tested
 
-import "github.com/raftcheck/raftcheck/harness/history"
+import (
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+)
 
 // Kind is a kind of [Input], as messages name it.
 type Kind string
@@ -46,4 +50,28 @@ func OfBuilds(group string, builds []history.Build) (all []Input) {
 		}
 	}
 	return all
+}
+
+// Describe describes the tested builds in one line; "" if nothing is known of them.
+func Describe(builds []history.Build) string {
+	var all []string
+	for _, b := range builds {
+		if s := b.String(); s != "" {
+			all = append(all, s)
+		}
+	}
+	return strings.Join(all, "; upgraded to ")
+}
+
+// Tested says what happened in a run, and which promises were relaxed. It is small, since a night
+// keeps it after the run is deleted.
+type Tested struct {
+	// Counts has a lower bound for each kind of event. It lacks the kinds that the run could not show.
+	Counts map[string]int `json:"counts"`
+	// These fields are those of [history.Header].
+	Traced      bool     `json:"traced,omitempty"`
+	Reads       string   `json:"reads,omitempty"`
+	Consistency string   `json:"consistency,omitempty"`
+	Waived      []string `json:"waived,omitempty"`
+	Sharded     bool     `json:"sharded,omitempty"`
 }

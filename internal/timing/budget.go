@@ -63,3 +63,7 @@ func cancelAt(ctx context.Context, at time.Time) (context.Context, context.Cance
 		cancel(nil)
 	}
 }
+
+// BootObservation is the observation in a history that the cluster did not start in time, or at
+// all.
+const BootObservation = "boot_failed"

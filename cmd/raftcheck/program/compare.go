@@ -23,17 +23,16 @@ const compareHelp = `Compare two builds. A build is a static executable, an imag
 settings file (YAML) with the differences, such as another version of a system.
 
 With --search, run the regression files on NEW and search it as explore does; some
-runs upgrade from OLD to NEW. Each failure is replayed on both builds until a
-sequential test finds it new in this build, more frequent, or in both, or until its
-time is up and it is too rare to tell. Speed is compared last, in short runs without
-faults. The first line says whether NEW may ship, and on what evidence.
+runs upgrade from OLD to NEW. The first line says whether NEW may ship. Without
+--search, run the same plans on both builds.
 
-Without --search, run --pairs plans on both builds. If only NEW breaks a promise,
-that is proof. Fisher's exact test decides whether NEW breaks one more often.
-
-Figures are compared with Wilcoxon's signed-rank test over the pairs, at a level of
-5 % for all figures together. With a fixed --rate, throughput only shows losses;
-with a rate that is out of reach it shows the capacity of a build.
+Each failure of NEW is replayed on both builds until a sequential test finds it new
+in this build, more frequent, or in both, or until the time is up and it is too rare
+to tell. Speed comes after failures; with --search it is compared in short runs
+without faults. NEW is slower if Wilcoxon's signed-rank test says so, at a level of
+5 % for all figures together. It is no slower only if an upper confidence bound is
+within the tolerance. With a fixed --rate, throughput only shows losses; with a rate
+that is out of reach it shows the capacity of a build.
 
 Exit code 0 if NEW is no worse; 1 if a failure is new, more frequent or back, or NEW
 is slower by more than --tolerance; 2 if there were too few runs to tell; 130, 254
@@ -42,7 +41,7 @@ compare.json, junit.xml and summary.md.`
 
 func compareCmd() *cobra.Command {
 	cfg := config.Default()
-	opts := compare.Options{Tolerance: 0.1}
+	opts := compare.Options{Tolerance: compare.DefaultTolerance, Margin: compare.DefaultMargin}
 	var configFile string
 	cmd := &cobra.Command{
 		Use:   "compare OLD NEW",
@@ -73,8 +72,9 @@ func compareCmd() *cobra.Command {
 	f.StringVar(&opts.Known, "known", "", "with --search, a file of known issues (YAML)")
 	f.StringArrayVar(&opts.Regressions, "regressions", nil,
 		"with --search, the `path` of a regression file or a directory; may be given more than once")
-	f.IntVarP(&opts.Pairs, "pairs", "n", 8, "number of plans, each run on both builds; without\n"+
-		"this flag fewer are enough if the answer is clear")
+	f.IntVarP(&opts.Pairs, "pairs", "n", compare.DefaultPairs,
+		"number of plans, each run on both builds; without\n"+
+			"this flag fewer are enough if the answer is clear")
 	f.DurationVar(&opts.Budget, "budget", 0,
 		"time limit for the whole comparison (default: 1h with --search, else no limit)")
 	f.Var((*percent)(&opts.Tolerance), "tolerance", "how much slower NEW may be")
@@ -88,6 +88,8 @@ func compareCmd() *cobra.Command {
 	})
 	fakeFlag(f, &opts.Fake)
 	describeSearchDefaults(f)
+	describeDefault(f, fmt.Sprintf("%v to be slower, and less than %v to be no slower",
+		(*percent)(&opts.Tolerance), (*percent)(&opts.Margin)), "tolerance")
 	mainFlags(cmd, "system search budget known regressions pairs tolerance config json")
 	return cmd
 }
@@ -124,12 +126,15 @@ func useSearchDefaults(cfg *config.Config, flags *pflag.FlagSet) {
 // completeCompare sets the options that depend on which flags were given, and checks all options.
 func completeCompare(opts *compare.Options, flags *pflag.FlagSet) error {
 	opts.AllPairs, opts.Changed = flags.Changed("pairs"), flags.Changed
+	if flags.Changed("tolerance") {
+		opts.Margin = opts.Tolerance
+	}
 	if opts.Search && !flags.Changed("budget") {
 		opts.Budget = time.Hour
 	}
 	switch {
-	case opts.Pairs < 1 || opts.Pairs > maxPairs:
-		return exit.Usagef("--pairs 8", "--pairs %d: want 1 to %d", opts.Pairs, maxPairs)
+	case opts.Pairs < 1 || opts.Pairs > compare.MaxPairs:
+		return exit.Usagef("--pairs 8", "--pairs %d: want 1 to %d", opts.Pairs, compare.MaxPairs)
 	case opts.Search && opts.Budget <= 0:
 		return exit.Usagef("--budget 1h", "--budget %v: want a positive duration", opts.Budget)
 	case opts.Budget < 0:
@@ -140,9 +145,6 @@ func completeCompare(opts *compare.Options, flags *pflag.FlagSet) error {
 	}
 	return nil
 }
-
-// maxPairs is the largest value of --pairs.
-const maxPairs = 200
 
 // percent is a flag for a ratio that users write as a percentage, such as 10%.
 type percent float64

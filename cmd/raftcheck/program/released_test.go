@@ -128,8 +128,8 @@ func TestAReleasedHistoryAloneHasItsFaults(t *testing.T) {
 			t.Fatal(err)
 		}
 		near := cmp.Comparer(func(a, b time.Duration) bool { return (a - b).Abs() < 20*time.Millisecond })
-		if d := cmp.Diff([]any{want.Schedule, want.Config, want.Broken},
-			[]any{got.Schedule, got.Config, got.Broken}, near); d != "" {
+		if d := cmp.Diff([]any{want.Schedule, want.Config, want.Target},
+			[]any{got.Schedule, got.Config, got.Target}, near); d != "" {
 			t.Errorf("%s (-from the run +from its history)\n%s", name, d)
 		}
 	}

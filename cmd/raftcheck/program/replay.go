@@ -37,8 +37,9 @@ func replayCmd() *cobra.Command {
 			"so if --search-budget is set.\n\n" + deadlineHelp("--search-budget") + "\n\n" +
 			"Regression files, which shrink --keep-as writes, are named by their paths or by\n" +
 			"their directory. Each runs until a run is invalid or enough runs were valid.\n\n" +
-			"Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if any run\n" +
-			"was unknown, else 0.",
+			"A run that could not have shown the failure is replaced by another run.\n\n" +
+			"Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if too few\n" +
+			"runs could have shown the failure, else 0.",
 		Example: "  raftcheck replay latest -n 20\n" +
 			"  raftcheck replay history.jsonl --binary bin/store\n" +
 			"  raftcheck replay regressions/ --binary bin/store",
@@ -60,7 +61,7 @@ func replayCmd() *cobra.Command {
 	f.BoolVar(&opts.All, "all", false, "do not end early")
 	buildFlags(f, &opts.Options)
 	savedPlanFlags(f, &opts.Options)
-	describeDefault(f, f.Lookup("runs").DefValue+", or what a regression file says", "runs")
+	describeDefault(f, f.Lookup("runs").DefValue+", or as many as it takes to show a fix", "runs")
 	describeDefault(f, opts.Search.String()+", or none with -n", "search-budget")
 	mainFlags(cmd, "image binary runs all search-budget exact-targets jobs")
 	return cmd
@@ -114,7 +115,7 @@ func runReplay(cmd *cobra.Command, args []string, opts reproduce.ReplayOptions) 
 		return err
 	}
 	if isRun(args[0]) {
-		if changed("runs") && !changed("search-budget") {
+		if opts.UntilProved = !changed("runs"); changed("runs") && !changed("search-budget") {
 			opts.Search = 0
 		}
 		return reproduce.Replay(cmd.Context(), envOf(cmd), args[0], opts)

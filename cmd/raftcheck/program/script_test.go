@@ -67,8 +67,8 @@ func testProgram(t *testing.T, name string) string {
 
 // TestScripts runs the real command as a person would, in testdata/script.
 //
-// $FIRST is a run that was saved by the first version. Commands run in virtual time, unless a
-// script clears $VIRTUAL_CLOCK.
+// $FIRST is a run that was saved by the first version, and $RELEASED has other files of releases.
+// Commands run in virtual time, unless a script clears $VIRTUAL_CLOCK.
 func TestScripts(t *testing.T) {
 	t.Parallel()
 	first, err := filepath.Abs("testdata/first-format")
@@ -79,6 +79,7 @@ func TestScripts(t *testing.T) {
 		Dir: "testdata/script",
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("FIRST", first)
+			env.Setenv("RELEASED", filepath.Join(first, "..", "released"))
 			env.Vars = append(env.Vars, virtualEnv(filepath.Join(env.WorkDir, ".tmp"))...)
 			return nil
 		},

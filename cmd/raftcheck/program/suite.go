@@ -1,6 +1,7 @@
 package program
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 
@@ -17,14 +18,14 @@ import (
 
 const suiteHelp = `Test a store for a night.
 
-The budget goes, in this order, to regression files, to the plans of failures that are
-still open, to the grid (every combination of the systems, workloads, sets of faults and
-seeds in the file), and to a search for bugs. A file without the key search has only
-regression files and a grid.
+Up to half of the budget goes to controls, to regression files and the plans of open
+failures, and to the grid (every combination of the systems, workloads, sets of faults and
+seeds in the file). The rest goes to a search for bugs. A file without the key search has
+only regression files and a grid.
 
 At the end it shows which failures are new, remaining or fixed, and writes index.html,
-junit.xml, summary.md and suite.json to --out. Keep suite.json between nights: it has
-the earlier results, and the plans of open failures.
+junit.xml, summary.md and suite.json to --out. Keep that directory between nights: it
+has the earlier results, and the open failures in the folder open.
 
 Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if the night
 proves too little or lacked time (see --budget-exhausted), else 0; 130 if interrupted.
@@ -82,7 +83,7 @@ func suiteCmd() *cobra.Command {
 		opts.Overrides.AddFlag(all.Lookup(name))
 	}
 	addSuiteFlags(f, &opts)
-	cmd.AddCommand(suiteMergeCmd())
+	cmd.AddCommand(suiteMergeCmd(), suiteCloseCmd())
 	f.Lookup("time-limit").Usage = runTimeUsage
 	describeDefault(f, "that of the file, or else as for test and explore", "time-limit", "runtime")
 	mainFlags(cmd, "budget known jobs shard resume seed runs-dir out keep-last")
@@ -137,6 +138,29 @@ func suiteMergeCmd() *cobra.Command {
 	runsDirFlag(cmd.Flags(), &runsDir)
 	cmd.Flags().StringVar(&out, "out", "",
 		"directory of the reports (default: suite in --runs-dir)")
+	return cmd
+}
+
+func suiteCloseCmd() *cobra.Command {
+	const example = `raftcheck suite close nightly.yaml 'stale read' --reason 'reads may be stale now'`
+	var runsDir, out, reason string
+	cmd := &cobra.Command{
+		Use:   "close FILE FAILURE",
+		Short: "Close an open failure of a suite by hand",
+		Long: "Close a failure that its saved plan cannot show to be fixed, for example because the\n" +
+			"store no longer has the feature or makes the promise. FILE is the suite file, and\n" +
+			"FAILURE the name in the reports. The next night reports the reason. A night that\n" +
+			"shows the failure again opens it again.",
+		Example: "  " + example,
+		Args:    wantArgs(2, example, "close requires a suite file and a failure"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			out = cmp.Or(out, filepath.Join(runsDir, "suite"))
+			return suite.Close(cmd.OutOrStdout(), args[0], out, args[1], reason)
+		},
+	}
+	cmd.Flags().StringVar(&reason, "reason", "", "why the failure needs no further runs (required)")
+	runsDirFlag(cmd.Flags(), &runsDir)
+	cmd.Flags().StringVar(&out, "out", "", "directory of the reports (default: suite in --runs-dir)")
 	return cmd
 }
 

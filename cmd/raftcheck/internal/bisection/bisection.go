@@ -27,8 +27,8 @@ type Options struct {
 // Result is the result of a search.
 type Result struct {
 	Text string // human-readable
-	// Commits has the first bad commit, preceded by the commits directly before it that do not build.
-	// It is empty if the search was not decided.
+	// Commits has the first bad commit, preceded by the commits directly before it that cannot be
+	// tested. It is empty if the search was not decided.
 	Commits []Commit
 }
 
@@ -47,7 +47,7 @@ func Run(ctx context.Context, env run.Env, ref string, opts Options) (found Resu
 	if err := campaign.RefuseControl(ref, plan.Notice()); err != nil {
 		return found, err
 	}
-	if len(plan.Broken) == 0 {
+	if !plan.Failed() {
 		return found, campaign.NotInvalid(saved)
 	}
 	b := &commitSearch{Plan: plan, env: env, limit: opts.Runs}

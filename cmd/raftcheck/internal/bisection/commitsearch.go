@@ -22,6 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
@@ -144,9 +145,7 @@ func (b *commitSearch) find(ctx context.Context) (found Result, err error) {
 		begun++
 		at, q, err := b.next(ctx)
 		return &campaign.Job{Request: q, Interrupted: campaign.RemoveRun, Ended: func(res run.Result) {
-			if !res.Cut || b.FailsAgain(res) { // a cut run never clears a revision
-				fatal = errors.Join(fatal, b.runEnded(at, res))
-			}
+			fatal = errors.Join(fatal, b.runEnded(at, res))
 		}}, err
 	})
 	switch {
@@ -165,17 +164,28 @@ func (b *commitSearch) find(ctx context.Context) (found Result, err error) {
 // runEnded records a run of the revision at a position. It removes runs that broke no promise,
 // since there may be hundreds of them.
 func (b *commitSearch) runEnded(at int, res run.Result) error {
-	switch res.Outcome() {
-	case report.RunFailed:
-		return nil
-	case report.RunUnknown:
-		return runsdir.Remove(res.Dir)
-	case report.RunValid: // a run that broke another promise is kept as evidence
+	if o := res.Outcome(); o == report.RunValid || o == report.RunUnknown {
 		if err := runsdir.Remove(res.Dir); err != nil {
 			return err
 		}
 	}
-	return b.record(at, b.FailsAgain(res))
+	evidence := res.Evidence()
+	b.Target.Narrow(evidence)
+	observed, why := b.Target.Observe(evidence)
+	if observed != failure.Inconclusive {
+		return b.record(at, observed == failure.Shown)
+	}
+	r := b.search[at]
+	if r.inconclusive++; r.Skipped || !failure.IsFutile(r.inconclusive, r.Failed+r.Passed) {
+		return nil
+	}
+	text := fmt.Sprintf("%.10s cannot show the failure: %s", b.commits[at].Hash, report.Printable(why))
+	if at == len(b.commits)-1 {
+		return exit.With(exit.Unknown, errors.New("the bad revision "+text))
+	}
+	fmt.Fprintln(b.env.Stdout, text)
+	r.Skipped = true
+	return output.SaveState(b.stateFile(), b.results)
 }
 
 // anyFailed reports whether a run of any revision has failed. Until then even the last revision may
@@ -220,6 +230,7 @@ func (b *commitSearch) next(ctx context.Context) (at int, q run.Request, err err
 			cfg.Binary, cfg.Fake = "", strings.TrimSpace(string(bugs))
 		}
 		q, err = b.env.Request(cfg, &b.Schedule)
+		q.MustServe = true
 		return at, q, err
 	}
 }
@@ -264,7 +275,7 @@ func (b *commitSearch) result() (found Result, err error) {
 		found = Result{fmt.Sprintf("the first bad commit, with %.0f %%:", 100*p), suspects}
 	default:
 		found = Result{fmt.Sprintf("one of these is the first bad commit, with %.0f %%; "+
-			"those before the last do not build:", 100*p), suspects}
+			"those before the last do not build, or cannot be tested:", 100*p), suspects}
 	}
 	for _, c := range suspects {
 		found.Text += "\n  " + c.Short()

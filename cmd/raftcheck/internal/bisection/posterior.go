@@ -12,9 +12,12 @@ type Search []*Revision
 
 // Revision has the results of a revision so far.
 type Revision struct {
-	Failed  int  `json:"failed"`
-	Passed  int  `json:"passed"`
-	Skipped bool `json:"skipped,omitempty"` // the revision does not build
+	Failed int `json:"failed"`
+	Passed int `json:"passed"`
+	// Skipped reports that the revision does not build, or that its runs cannot show the failure.
+	Skipped bool `json:"skipped,omitempty"`
+
+	inconclusive int // runs that could not have shown the failure
 }
 
 const (

@@ -15,6 +15,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -60,7 +61,7 @@ func WithBudget(ctx context.Context, until time.Time) (context.Context, context.
 func IsCut(ctx context.Context) bool { return timing.IsCut(ctx) }
 
 // MaxRuns is the largest number of repeated runs that a flag or setting may ask for.
-const MaxRuns = 10000
+const MaxRuns = failure.MaxRuns
 
 // Carried returns how many clusters with the given number of nodes the machine can run at once. A
 // cluster of five nodes takes 0.4 of a processor. With more clusters, timers fire late, which looks
@@ -128,7 +129,9 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 		select {
 		case e = <-results:
 		case <-ticker.C:
-			capacity = measure(processes)
+			if processes > 0 {
+				capacity = measure(processes)
+			}
 			progress.tell()
 			continue
 		}

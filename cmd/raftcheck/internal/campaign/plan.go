@@ -6,11 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -21,12 +22,12 @@ type Plan struct {
 	System   sut.System
 	History  *history.History // of the saved run
 	Options  Options          // with which the plan was opened
-	// Results are the results of the checkers for the saved run, and Broken has the names of those
-	// whose promises it broke. Until is the time by which its clients had observed the first
-	// violation; zero if they observed no violation.
-	Results []check.Result
-	Broken  []string
-	Until   time.Duration
+	// Evidence is what the saved run has shown, and Target has all its failures; a run without any has
+	// no names. Until is the time by which its clients had observed the first violation; zero if they
+	// observed no violation.
+	Evidence failure.Run
+	Target   failure.Target
+	Until    time.Duration
 	// OtherBuild reports that the plan does not run on the build of the saved run, see
 	// [Plan.FindBuild].
 	OtherBuild bool
@@ -39,32 +40,28 @@ type Plan struct {
 	copied []string // the builds in the settings that [Plan.FindBuild] has replaced by copies
 }
 
-// broken returns the values of [Plan.Broken] and [Plan.Until] for a verdict.
-func broken(v check.Verdict) (checkers []string, until time.Duration) {
+// firstViolation returns the value of [Plan.Until] for a verdict.
+func firstViolation(v check.Verdict) (until time.Duration) {
 	for _, row := range v.Results {
-		if row.Validity != check.Invalid {
-			continue
-		}
-		checkers = append(checkers, row.Checker)
 		for _, found := range row.Findings {
 			// A finding without operations describes a period without operations, or has no time at all.
-			if len(found.Ops) > 0 && found.Time > 0 && (until == 0 || found.Time < until) {
-				until = found.Time
+			if row.Validity == check.Invalid && len(found.Ops) > 0 && found.Time > 0 {
+				until = min(cmp.Or(until, found.Time), found.Time)
 			}
 		}
 	}
-	return checkers, until
+	return until
 }
 
-// FailsAgain reports whether a run broke any promise that the saved run broke. The same bug may
-// break different promises in different runs.
-func (p *Plan) FailsAgain(res run.Result) bool {
-	if res.Report == nil {
-		return false
+// Failed reports whether the saved run broke a promise.
+func (p *Plan) Failed() bool { return len(p.Target.Names) > 0 }
+
+// KindsOf returns the kinds of fault that the steps inject, sorted.
+func KindsOf(steps []nemesis.Step) (kinds []string) {
+	for _, step := range steps {
+		kinds = append(kinds, step.Fault)
 	}
-	return slices.ContainsFunc(res.Report.Properties, func(row check.Result) bool {
-		return row.Validity == check.Invalid && slices.Contains(p.Broken, row.Checker)
-	})
+	return collect.Distinct(kinds)
 }
 
 // End returns the time at which the last of the steps ends, even if it waits long for its event.
@@ -103,6 +100,7 @@ func (p *Plan) Cut(until time.Duration) time.Duration {
 	p.Schedule.Steps = slices.DeleteFunc(slices.Clone(p.Schedule.Steps), func(s nemesis.Step) bool {
 		return s.At >= until
 	})
+	p.Target.Limit(KindsOf(p.Schedule.Steps))
 	return until
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -101,8 +102,11 @@ func OpenPlan(
 		return nil, fmt.Errorf("%s: %w", saved.ID(), err)
 	}
 	v, err := p.savedVerdict(ctx, env, saved)
-	p.Results = v.Results
-	p.Broken, p.Until = broken(v)
+	p.Evidence, p.Until = run.EvidenceIn(h, v), firstViolation(v)
+	if names := p.Evidence.Failures(); names != nil {
+		p.Target = failure.TargetOf(p.Evidence, names...)
+		p.Target.Limit(KindsOf(p.Schedule.Steps))
+	}
 	return p, err
 }
 

@@ -3,23 +3,20 @@ package compare
 import (
 	"fmt"
 	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
 // answer is the result of a comparison with a search. docs/NIGHTS.md describes its JSON.
 type answer struct {
 	*comparison
-	// Answer says in one line whether NEW may ship, and on what evidence. Open lists the reasons why
-	// the evidence is not enough.
+	// Answer says in one line whether NEW may ship, and Evidence lists the runs on which that rests.
 	Answer      string            `json:"answer"`
-	Open        []string          `json:"open,omitempty"`
+	Evidence    string            `json:"evidence"`
 	Seed        uint64            `json:"seed"`
 	Search      runCount          `json:"search"`
 	Upgrades    upgrades          `json:"upgrades"`
@@ -34,27 +31,31 @@ type answer struct {
 
 // result evaluates the runs.
 func (g *gate) result(interrupted bool) *answer {
-	a := &answer{comparison: g.speed.result(), Seed: g.speed.seed, Search: g.searched,
-		Upgrades: g.upgrades, Regressions: g.files, Notes: g.notes}
-	a.Failures, a.Worse = nil, []string{}
-	slower := a.whatIsWorse()
-	if interrupted {
+	searched := g.searched()
+	a := &answer{comparison: g.speed(), Seed: g.sides[newSide].cfg.Seed, Upgrades: g.upgrades,
+		Search: runCount{searched.Made(), searched.Decided()}, Regressions: g.files, Notes: g.notes}
+	speed, slower := a.Verdict, a.whatIsWorse()
+	if a.Worse = nil; interrupted {
 		a.Open = append(a.Open, "the comparison was interrupted")
 	} else if g.trouble != nil {
 		a.Open = append(a.Open, firstLine(g.trouble))
 	}
-	for _, f := range g.failures.all {
-		a.Failures = append(a.Failures, g.describe(f))
+	for _, f := range g.findings.inNew() {
+		// A reason for no verdict may have seemed frequent only in the first runs.
+		if !f.isReason || f.pairs.IsWorse() || g.recurs(f.name) {
+			a.Failures = append(a.Failures, g.describe(f))
+		}
 	}
 	a.addFailures()
-	a.addRuns()
+	a.addRuns(searched, g.opts.Budget)
 	switch {
-	case slower != "":
+	case speed == worse:
 		a.add("speed", report.RunInvalid, "slower: "+slower)
-	case a.Verdict != tooFew:
-		a.add("speed", report.RunValid, a.speedText())
-	case g.speed.fits != nil && g.speed.startErr == nil && !interrupted:
-		a.add("speed", report.RunUnknown, g.whySpeedIsOpen(a.comparison))
+	case speed == noWorse:
+		a.add("speed", report.RunValid, "speed: "+a.speedText())
+	case len(a.Worse) == 0:
+		a.add("speed", report.RunUnknown, "speed is not settled: "+a.whySpeedIsOpen()+" ("+
+			g.speedAdvice(a.comparison)+")")
 	}
 	for i, f := range a.Figures {
 		if !f.Worse {
@@ -72,26 +73,20 @@ func (g *gate) result(interrupted bool) *answer {
 	return a
 }
 
-// describe returns what is known about a failure, with the plan that showed it most often.
-func (g *gate) describe(f *failure) failureChange {
-	p := slices.MaxFunc(f.plans, func(a, b *failingPlan) int {
-		return a.shown[f.name] - b.shown[f.name]
-	})
-	c := failureChange{Name: f.name, OldShown: f.test.oldShown(), OldRuns: f.test.pairs(),
-		NewShown: f.test.newShown(), NewRuns: f.test.pairs(), Worse: f.test.provesWorse(),
-		Origin: f.origin(), Found: f.seen, Undecided: f.undecided, Run: p.found.Dir,
-		Upgrade: p.cfg.UpgradeTo != ""}
-	if p.found.Report == nil {
-		return c
+// describe returns what is known about a finding, with the plan that shows it best.
+func (g *gate) describe(f *finding) failureChange {
+	p, old, inNew := f.bestExample(), f.pairs.Old(), f.pairs.New()
+	c := failureChange{Name: f.name, OldShown: old.Failed, OldRuns: old.Runs, NewShown: inNew.Failed,
+		NewRuns: inNew.Runs, Worse: f.pairs.IsWorse(), Origin: f.origin(), Found: f.found,
+		Undecided: f.inconclusive, Run: p.example.Dir, Upgrade: p.cfg.UpgradeTo != "",
+		isReason: f.isReason, whyOpen: f.whyOpen()}
+	if c.Page = failure.PageOf(c.Run); c.Run != "" && !f.isReason {
+		c.Keep = fmt.Sprintf("raftcheck shrink %s --keep-as %s", shell.Quote(c.Run),
+			shell.Quote(filepath.Join(g.regressionsDir(), regression.NameFor(f.name)+".yaml")))
 	}
-	c.Page = filepath.Join(c.Run, "report.html")
-	c.Keep = fmt.Sprintf("raftcheck shrink %s --keep-as %s", shell.Quote(c.Run),
-		shell.Quote(filepath.Join(g.regressionsDir(), regression.NameFor(f.name)+".yaml")))
-	if c.Origin == inBoth {
+	if f.inOld != nil && !c.Worse && !f.pairs.LooksWorse() {
 		// An entry covers the symptoms of its example, which in a run of NEW might be new.
-		example := g.inOld[f.name]
-		c.Entry = g.search.Known.Entry(p.found.Report.Run.System, f.name,
-			[]*report.Report{example}, time.Now())
+		c.Entry = g.search.Known.Entry(f.inOld.Run.System, f.name, []*report.Report{f.inOld}, time.Now())
 	}
 	return c
 }
@@ -124,52 +119,55 @@ func (a *answer) addFailures() {
 		a.add("regression file "+f.File, outcomes[f.Result], f.text())
 	}
 	for _, f := range a.Failures {
-		a.add("failure: "+f.Name, outcomes[f.Origin], f.text())
+		outcome := outcomes[f.Origin]
+		if f.isReason && f.Worse { // runs without a verdict prove no bug
+			outcome = report.RunUnknown
+		}
+		a.add("failure: "+f.Name, outcome, f.text())
 	}
 }
-
-// minRuns is the number of runs with a verdict below which a search is no evidence.
-const minRuns = 10
 
 // addRuns adds the parts that say whether the search and the upgrades had enough runs.
-func (a *answer) addRuns() {
-	add := func(name string, c runCount, needed int) {
-		outcome := report.RunValid
-		text := fmt.Sprintf("%s: %d of %s had a verdict", name, c.Decided, terminal.Count(c.Runs, "run"))
-		if needed = max(needed, (c.Runs+1)/2); c.Decided < needed {
-			outcome, text = report.RunUnknown, fmt.Sprintf("%s, and it takes %d", text, needed)
+func (a *answer) addRuns(searched failure.Tally, budget time.Duration) {
+	add := func(name string, runs failure.Tally, needed int, enough string) {
+		if why := runs.Shortfall(needed, budget); why != "" {
+			a.add(name, report.RunUnknown, name+": "+why)
+		} else {
+			a.add(name, report.RunValid, name+": "+enough)
 		}
-		a.add(name, outcome, text)
 	}
-	add("search", a.Search, minRuns)
-	if a.Upgrades.Skipped == "" {
-		add("upgrades", a.Upgrades.runCount, 1)
+	text := runCount{searched.Made(), searched.Decided()}.text()
+	if searched.Decided() > 0 && searched[failure.Invalid] == 0 {
+		text = searched.RuledOut()
+	}
+	add("search", searched, failure.MinRuns, text)
+	if u := a.Upgrades; u.Skipped == "" {
+		add("upgrades", failure.Tally{failure.Valid: u.Decided, failure.Unknown: u.Runs - u.Decided}, 1,
+			u.text())
 	} else {
-		a.Notes = append(a.Notes, "Upgrades were not tested: "+a.Upgrades.Skipped)
+		a.Notes = append(a.Notes, "Upgrades were not tested: "+u.Skipped)
 	}
 }
 
-// conclude sets the verdict and the first line.
+// conclude sets the verdict, the first line and the evidence.
 func (a *answer) conclude() {
-	evidence := a.evidence()
-	switch {
-	case len(a.Worse) > 0:
-		a.Verdict, a.Answer = "worse", "DO NOT SHIP: "+firstFew(a.Worse)
-	case len(a.Open) > 0:
-		a.Verdict, a.Answer = tooFew, "NOT CLEARED to ship: "+firstFew(a.Open)
+	a.comparison.conclude()
+	a.Evidence = a.evidence()
+	switch a.Verdict {
+	case worse:
+		a.Answer = headline("DO NOT SHIP: ", a.Worse)
+	case tooFew:
+		a.Answer = headline("NOT CLEARED to ship: ", a.Open)
 	default:
-		a.Verdict, a.Answer = "no worse", "MAY SHIP: NEW is no worse than OLD"
-	}
-	var shared []string
-	for _, f := range a.Failures {
-		if f.Origin == inBoth {
-			shared = append(shared, f.Name)
+		a.Answer = "MAY SHIP: NEW is no worse than OLD"
+		if len(a.Failures) > 0 {
+			var shared []string
+			for _, f := range a.Failures {
+				shared = append(shared, f.Name)
+			}
+			a.Answer = headline(a.Answer+". Failing in both builds: ", shared)
 		}
 	}
-	if shared != nil {
-		a.Answer += ". Failing in both builds: " + strings.Join(shared, "; ")
-	}
-	a.Answer += ". Evidence: " + evidence + "."
 }
 
 // keptRuns returns the directories of the runs that show failures.

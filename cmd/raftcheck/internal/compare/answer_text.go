@@ -8,6 +8,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // writeText writes the answer for a terminal.
@@ -15,7 +17,12 @@ func (a *answer) writeText(out io.Writer) {
 	line := func(format string, args ...any) { printLine(out, format, args...) }
 	line("%s", a.Answer)
 	line("")
+	line("Evidence: %s.", a.Evidence)
 	line("OLD is %s, NEW is %s; seed %d.", a.Old, a.New, a.Seed)
+	if len(a.Open) > 0 && !slices.ContainsFunc(a.parts,
+		func(c report.Case) bool { return c.Text == a.Open[0] }) { // an interrupt, or an error
+		line("%s", a.Open[0])
+	}
 	for _, part := range a.parts {
 		if !strings.HasPrefix(part.Name, "failure: ") {
 			line("%s", part.Text)
@@ -54,16 +61,16 @@ func (a *answer) writeFailures(line func(format string, args ...any)) {
 				line("%s", f.text())
 			}
 		}
-		if first.Keep != "" {
+		if first.Page != "" {
 			line("  report:          %s", first.Page)
+		}
+		if first.Keep != "" {
 			line("  regression file: %s", first.Keep)
-		} else if first.Run != "" {
-			line("  logs: %s", first.Run)
 		}
 	}
 	if entries != "" {
 		line("")
-		line("To spend no replays on what fails in both builds, add this to the file of --known:")
+		line("To accept what fails in both builds without replays, add this to the file of --known:")
 		for text := range strings.Lines("known:\n" + entries) {
 			line("%s", strings.TrimSuffix(text, "\n"))
 		}
@@ -72,19 +79,34 @@ func (a *answer) writeFailures(line func(format string, args ...any)) {
 
 // text says where a failure comes from, and what shows that.
 func (f failureChange) text() string {
-	name, evidence := f.Name, "no pair of replays had a verdict"
+	name, evidence := f.Name, "no pair of runs could tell"
+	if f.isReason {
+		name = "no verdict, " + name
+	}
 	if f.Upgrade {
 		name += ", in an upgrade"
 	}
 	if f.NewRuns > 0 {
 		evidence = fmt.Sprintf("NEW in %d of %s, OLD in %d", f.NewShown,
-			terminal.Count(f.NewRuns, "replay"),
-			f.OldShown)
+			terminal.Count(f.NewRuns, "pair"), f.OldShown)
 	}
-	if f.OldShown == 0 && (f.Origin == inBoth || f.Origin == moreFrequent) {
+	if f.OldShown == 0 && f.Origin == moreFrequent {
 		evidence += "; another run of OLD showed it"
 	}
+	switch {
+	case f.Origin == inBoth:
+		evidence += fmt.Sprintf("; less than %d times as often", failure.RateTolerance)
+	case f.Origin == tooRare && f.whyOpen != "":
+		evidence += f.whyOpen
+	case f.Origin == tooRare:
+		evidence += "; a larger --budget makes more"
+	}
 	return fmt.Sprintf("%s: %s (%s)", f.Origin, name, evidence)
+}
+
+// text says how many runs had a verdict.
+func (c runCount) text() string {
+	return fmt.Sprintf("%d of %s had a verdict", c.Decided, terminal.Count(c.Runs, "run"))
 }
 
 // text says what the runs of a regression file have shown.
@@ -95,14 +117,10 @@ func (f *regressionFile) text() string {
 		return fmt.Sprintf("%s (%s)", text, f.Run)
 	case fileKnown:
 		return text
+	case fileUnfinished:
+		return fmt.Sprintf("%s (%s)", text, f.trial.Shortfall())
 	}
 	return fmt.Sprintf("%s (%d of %s)", text, f.Passed, terminal.Count(f.Needed, "run"))
-}
-
-// speedText describes the speed of a NEW that is not slower.
-func (a *answer) speedText() string {
-	return fmt.Sprintf("speed: not found to be slower by more than %g %% in %s", 100*a.Tolerance,
-		terminal.Count(a.Pairs, "pair"))
 }
 
 // evidence lists the runs with a verdict on which the answer rests.
@@ -139,10 +157,11 @@ func (a *answer) writeMarkdown(w io.Writer) error {
 
 // writeJUnit writes a test case for each part, and one for the answer.
 func (a *answer) writeJUnit(w io.Writer) error {
-	outcomes := map[string]report.Outcome{"no worse": report.RunValid, "worse": report.RunInvalid,
+	outcomes := map[string]report.Outcome{noWorse: report.RunValid, worse: report.RunInvalid,
 		tooFew: report.RunUnknown}
 	return report.WriteCases(w, "raftcheck compare", append(slices.Clone(a.parts),
-		report.Case{Name: "NEW is no worse than OLD", Outcome: outcomes[a.Verdict], Text: a.Answer}))
+		report.Case{Name: "NEW is no worse than OLD", Outcome: outcomes[a.Verdict],
+			Text: a.Answer + ". Evidence: " + a.Evidence + "."}))
 }
 
 // printLine prints one line that is safe for a terminal, whatever the arguments hold.
@@ -150,13 +169,14 @@ func printLine(out io.Writer, format string, args ...any) {
 	fmt.Fprintln(out, terminal.Sanitize(strings.ReplaceAll(fmt.Sprintf(format, args...), "\n", " ")))
 }
 
-// firstFew joins as many reasons as a first line has room for.
-func firstFew(reasons []string) string {
-	const few = 3
-	if len(reasons) > few {
-		reasons = append(reasons[:few:few], fmt.Sprintf("and %d more", len(reasons)-few))
+// headline returns a prefix and the first of some reasons, in a line that fits a terminal.
+func headline(prefix string, reasons []string) string {
+	const width = 100
+	more := ""
+	if len(reasons) > 1 {
+		more = fmt.Sprintf("; and %d more", len(reasons)-1)
 	}
-	return strings.Join(reasons, "; ")
+	return phrase.Truncate(prefix+reasons[0], width-len(more)) + more
 }
 
 // firstLine returns an error without the log that may follow it.

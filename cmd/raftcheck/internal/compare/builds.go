@@ -51,8 +51,8 @@ func readBuild(name string, common config.Config) (s build, err error) {
 func (b build) program() string { return cmp.Or(b.cfg.Binary, b.cfg.Image) }
 
 // onOld returns the settings with which OLD repeats a run of NEW.
-func (g *gate) onOld(cfg config.Config) config.Config {
-	from, to := g.sides[1].cfg, g.sides[0].cfg
+func (c *comparer) onOld(cfg config.Config) config.Config {
+	from, to := c.sides[newSide].cfg, c.sides[oldSide].cfg
 	old := cfg
 	for field, value := range reflect.ValueOf(to).Fields() {
 		if !reflect.DeepEqual(value.Interface(), reflect.ValueOf(from).FieldByIndex(field.Index).
@@ -60,7 +60,9 @@ func (g *gate) onOld(cfg config.Config) config.Config {
 			reflect.ValueOf(&old).Elem().FieldByIndex(field.Index).Set(value)
 		}
 	}
-	old.Seed, old.Faults, old.TimeLimit = cfg.Seed, cfg.Faults, cfg.TimeLimit
+	if old.Seed = cfg.Seed; c.opts.Search { // without a search, each build keeps its own settings
+		old.Faults, old.TimeLimit = cfg.Faults, cfg.TimeLimit
+	}
 	old.SystemOptions = changeOptions(cfg.SystemOptions, from.SystemOptions, to.SystemOptions)
 	if from.System != to.System {
 		old.SystemSpec, old.SystemFiles = to.SystemSpec, to.SystemFiles

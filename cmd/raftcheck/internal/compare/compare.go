@@ -9,28 +9,30 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // Options are the flags of `raftcheck compare` that are not settings of a run.
 type Options struct {
-	// Pairs is the maximum number of plans, each of which runs on both builds.
+	// Pairs is the maximum number of drawn plans, each of which runs on both builds.
 	Pairs int
-	// AllPairs runs all pairs, even if the answer is clear earlier.
+	// AllPairs runs all pairs, even if speed is settled earlier.
 	AllPairs bool
 	// Budget is the time after which runs are cut; 0 means no limit.
 	Budget time.Duration
-	// Tolerance is how much slower NEW may be: 0.1 is 10 %.
-	Tolerance float64
+	// Tolerance is how much slower NEW may be: 0.1 is 10 %. NEW is worse if it is shown to be slower
+	// than that. It is no worse only if it is shown to be slower by less than Margin.
+	Tolerance, Margin float64
 	// JSON prints the comparison as JSON instead of text.
 	JSON bool
 	// Fake lists the bugs to plant in NEW, see [config.Config].
@@ -45,6 +47,16 @@ type Options struct {
 	Changed func(flag string) bool
 }
 
+// The defaults of [Options]. With the usual noise between runs, an hour cannot show that equal
+// builds differ by less than DefaultTolerance.
+const (
+	DefaultPairs                    = 60
+	DefaultTolerance, DefaultMargin = 0.1, 0.25
+)
+
+// MaxPairs is the largest value of [Options.Pairs].
+const MaxPairs = 200
+
 // resultsDir is the folder of the store that has the results of the last comparison.
 const resultsDir = "compare"
 
@@ -55,40 +67,36 @@ func Retract(storeDir string) error {
 	return results.Retract(dir, results.ComparisonFile, results.JUnitFile, results.SummaryFile)
 }
 
-// comparer is a comparison in progress.
+// comparer runs pairs, and counts what they show. Drawn pairs measure speed, and replays decide
+// where the failures of NEW come from.
 type comparer struct {
 	env   run.Env
 	opts  Options
 	sides [2]build
-	seed  uint64          // the seed of the first pair; each further pair adds 1
-	runs  [2][]run.Result // the runs of OLD and of NEW, in the order of the pairs
-	// extraRuns are further runs of OLD on a plan with which only NEW broke a promise. extraRequested
-	// counts the extra runs that have started.
-	extraRuns      []run.Result
-	extraRequested int
-	// begun counts the runs of pairs that have started. inProgress counts the runs that have not
-	// ended, including extra runs.
-	begun, inProgress int
-	startErr          error // why a build did not start its first run
-	// early reports that the answer was clear before all pairs ran.
-	early bool
-	// fits reports whether a run whose clients work for limit would end within the budget. It is only
-	// called if there is a budget. outOfBudget reports that a run did not fit.
-	fits        func(limit time.Duration) bool
-	outOfBudget bool
-	// onlySpeed leaves broken promises to the caller.
-	onlySpeed bool
-	// common is the preparation of the builds, which all runs share.
-	common provision.Common
+	// request returns a run. judge returns what a run has shown, with the known issues applied.
+	// pairEnded receives each pair after it was counted.
+	request   func(config.Config, *nemesis.Schedule) (run.Request, error)
+	judge     func(run.Result) failure.Run
+	pairEnded func(*pair)
+	// campaign makes the runs; the comparer sets how many it makes at once.
+	campaign *campaign.Campaign
+
+	// drawnSettings are those of the first drawn pair on NEW; each further pair adds 1 to the seed.
+	drawnSettings config.Config
+	// drawn are the drawn pairs that have ended. drawnBegun and replays count the pairs that have
+	// begun.
+	drawn               []*pair
+	drawnBegun, replays int
+	inProgress          []*pair // the pairs that have not been counted, the oldest first
+	findings            findings
+
+	startErr    error // why there can be no drawn pairs
+	outOfBudget bool  // a drawn pair did not fit into the budget
+	notes       []string
 }
 
-// hasVerdict reports whether a run was valid or invalid.
-func hasVerdict(r run.Result) bool {
-	return r.Outcome() == report.RunValid || r.Outcome() == report.RunInvalid
-}
-
-// isComplete reports whether a run had a verdict, and all of its time.
-func isComplete(r run.Result) bool { return hasVerdict(r) && !r.Cut }
+// isComplete reports whether a run had a verdict, and worked for all of its time.
+func isComplete(r run.Result) bool { return r.Outcome().HasVerdict() && !r.Cut && r.Boot == nil }
 
 // Run compares the two builds, OLD first, prints the result, and writes it to the store. Its error
 // has the exit code.
@@ -106,14 +114,13 @@ func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, o
 			return exit.With(exit.Usage, b.from.Locate(err))
 		}
 	}
-	until, within := time.Time{}, ""
+	c, within := newPlain(env, sides, opts), ""
 	if opts.Budget > 0 {
-		until, within = time.Now().Add(opts.Budget), fmt.Sprintf(" within %v", opts.Budget)
+		within = fmt.Sprintf(" within %v", opts.Budget)
 	}
-	c := &comparer{env: env, opts: opts, sides: sides, seed: cfg.Seed}
 	fmt.Fprintf(env.Stderr, "up to %d pairs of runs%s, from seed %d on; clients work for %v in "+
 		"each run\n", opts.Pairs, within, cfg.Seed, cfg.TimeLimit)
-	if err := c.run(ctx, until); err != nil {
+	if err := c.run(ctx); err != nil {
 		return err
 	}
 	r := c.result()
@@ -128,6 +135,15 @@ func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, o
 	}
 	return exit.With(r.exitCode(), nil)
 }
+
+// fits reports whether a run whose clients work for limit would end within the budget.
+func (c *comparer) fits(limit time.Duration) bool { return c.campaign.Fits(limit) }
+
+// note adds a sentence to the report, once.
+func (c *comparer) note(text string) { c.notes = collect.AppendUnique(c.notes, text) }
+
+// say prints a line of progress.
+func (c *comparer) say(format string, args ...any) { printLine(c.env.Stderr, format, args...) }
 
 // document is a result in all its formats.
 type document interface {
@@ -148,13 +164,6 @@ func publish(env run.Env, r document, store string, opts Options) (err error) {
 		output.Write(filepath.Join(dir, results.JUnitFile), r.writeJUnit),
 		output.Write(filepath.Join(dir, results.SummaryFile), r.writeMarkdown),
 		results.AppendJobSummary(r.writeMarkdown))
-}
-
-// failed reports whether raftcheck itself failed in a run.
-func (c *comparer) failed() bool {
-	return slices.ContainsFunc(slices.Concat(c.runs[0], c.runs[1]), func(r run.Result) bool {
-		return r.Outcome() == report.RunFailed
-	})
 }
 
 // sideNames are the names of the two builds in texts.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/stats"
@@ -18,7 +19,22 @@ type figure struct {
 	higherIsBetter bool
 	measure        func(*report.Report) float64 // returns 0 if the run has no such figure
 	format         func(float64) string
+	bound          bound
 }
+
+// bound says what NEW must be shown to stay below for a figure. Any figure can show that NEW is
+// worse.
+type bound int
+
+const (
+	// unbounded figures come from a single moment of a run, and vary too much for a bound.
+	unbounded bound = iota
+	// withinMargin is [Options.Margin].
+	withinMargin
+	// withinDouble is twice the value of OLD, or the margin if that is larger. It applies only to runs
+	// without faults: with faults, the figure depends on where a fault happens to strike.
+	withinDouble
+)
 
 // figures returns the figures that are compared.
 func figures() []figure {
@@ -30,17 +46,18 @@ func figures() []figure {
 		return time.Duration(x * 1e9).Round(10 * time.Microsecond).String()
 	}
 	return []figure{
-		{"throughput", true, func(r *report.Report) float64 { return r.Figures.Rate }, perSecond},
+		{"throughput", true, func(r *report.Report) float64 { return r.Figures.Rate }, perSecond,
+			withinMargin},
 		{"latency, median", false, inSeconds(func(r *report.Report) time.Duration {
 			return r.Figures.Total.P50
-		}), seconds},
+		}), seconds, withinMargin},
 		{"latency, p99", false, inSeconds(func(r *report.Report) time.Duration {
 			return r.Figures.Total.P99
-		}), seconds},
+		}), seconds, withinDouble},
 		{"longest time without a success", false, inSeconds(func(r *report.Report) time.Duration {
 			return r.Figures.Unavailable.Length()
-		}), seconds},
-		{"back to work after the last heal", false, inSeconds(recoveryTime), seconds},
+		}), seconds, unbounded},
+		{"back to work after the last heal", false, inSeconds(recoveryTime), seconds, unbounded},
 	}
 }
 
@@ -74,22 +91,25 @@ type figureChange struct {
 	// tolerance.
 	Chance float64 `json:"chance"`
 	Worse  bool    `json:"worse"`
-	// ToTell estimates how many pairs would be conclusive, if NEW seems too slow but the difference
-	// may be chance.
+	// AtMost is how much slower NEW is at most, with 95 % confidence; nil if there are too few pairs.
+	// Open reports that this bound is required, and not low enough.
+	AtMost *float64 `json:"slower_at_most,omitempty"`
+	Open   bool     `json:"open,omitempty"`
+	// ToTell estimates how many pairs would be conclusive, if the figure is open or seems too slow.
 	ToTell int `json:"pairs_to_tell,omitempty"`
 	// Runs are the directories of the pair in which NEW did worst, with the run of OLD first.
 	Runs []string `json:"runs,omitempty"`
 
 	figure
-	canTurnWorse bool // NEW would be worse if it were much slower in all remaining pairs
 }
 
 // compare tests whether a figure got worse by more than the tolerance. It compares the ratios of
-// the pairs, so that slow and fast plans have equal weight. pairsLeft is the number of pairs that
-// have not run yet, and levelPerFigure is the significance level of this test.
+// the pairs, so that slow and fast plans have equal weight. levelPerFigure is the significance
+// level of this test.
 func (f figure) compare(
-	pairs [][2]*report.Report, pairsLeft int, tolerance, levelPerFigure float64,
+	pairs [][2]*report.Report, opts Options, levelPerFigure float64,
 ) figureChange {
+	tolerance := opts.Tolerance
 	var olds, news, changes, slower []float64
 	var worst []string
 	for _, p := range pairs {
@@ -111,8 +131,6 @@ func (f figure) compare(
 	shift, low, high := stats.Shift(changes, 0.95)
 	c := figureChange{Name: f.name, Old: median(olds), New: median(news), Change: math.Expm1(shift),
 		Chance: stats.SignedRank(slower), Runs: worst, figure: f}
-	rest := slices.Repeat([]float64{math.Inf(1)}, pairsLeft)
-	c.canTurnWorse = stats.SignedRank(slices.Concat(slower, rest)) < levelPerFigure
 	c.Paired = c.Old * (1 + c.Change)
 	if !math.IsInf(low, 0) {
 		c.Low, c.High = new(math.Expm1(low)), new(math.Expm1(high))
@@ -120,8 +138,54 @@ func (f figure) compare(
 	c.Worse = c.Chance < levelPerFigure
 	if !c.Worse {
 		c.ToTell = stats.PairsToTell(slower, levelPerFigure)
+		c.setBound(slower, math.Log1p(tolerance), f.marginFor(pairs, opts.Margin))
 	}
 	return c
+}
+
+// marginFor returns how much slower NEW must be shown to be at most; infinity if it need not.
+func (f figure) marginFor(pairs [][2]*report.Report, margin float64) float64 {
+	hasFaults := func(p [2]*report.Report) bool { return len(p[newSide].Faults) > 0 }
+	switch {
+	case f.bound == withinMargin:
+		return margin
+	case f.bound == withinDouble && !slices.ContainsFunc(pairs, hasFaults):
+		return max(margin, 1)
+	}
+	return math.Inf(1)
+}
+
+// setBound sets the upper bound of the figure. slower has the logarithms of how much slower NEW
+// was, less offset. The bound is for their mean, so a few runs that are far slower count in full,
+// which they would not in a test by ranks.
+func (c *figureChange) setBound(slower []float64, offset, margin float64) {
+	n := float64(len(slower))
+	if c.Open = !math.IsInf(margin, 0); n < 2 {
+		return
+	}
+	mean, squares := offset, 0.0
+	for _, x := range slower {
+		mean += x / n
+	}
+	for _, x := range slower {
+		squares += (x + offset - mean) * (x + offset - mean)
+	}
+	spread := strictQuantile(n-1) * math.Sqrt(squares/(n-1))
+	c.AtMost = new(math.Expm1(min(mean+spread/math.Sqrt(n), math.Log(math.MaxFloat32))))
+	c.Open = *c.AtMost > margin
+	if room := math.Log1p(margin) - mean; c.Open && room > 0 {
+		c.ToTell = max(c.ToTell, int(min(math.Ceil(spread*spread/(room*room)), campaign.MaxRuns)))
+	}
+}
+
+// strictQuantile returns the 99.5th percentile of Student's t distribution, by the expansion of
+// Fisher and Cornish (Abramowitz and Stegun, 26.7.5). The bound is looked at after each pair, and
+// with that percentile it is too low at any look in about 5 % of comparisons.
+func strictQuantile(degrees float64) float64 {
+	const z = 2.5758
+	const g1, g2 = (z*z*z + z) / 4, (5*z*z*z*z*z + 16*z*z*z + 3*z) / 96
+	const g3 = (3*z*z*z*z*z*z*z + 19*z*z*z*z*z + 17*z*z*z - 15*z) / 384
+	return z + (g1+(g2+g3/degrees)/degrees)/degrees
 }
 func median(xs []float64) float64 {
 	xs = slices.Sorted(slices.Values(xs))

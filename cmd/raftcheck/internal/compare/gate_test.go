@@ -2,9 +2,8 @@ package compare
 
 import (
 	"fmt"
-	"io"
-	"math/rand/v2"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -12,117 +11,133 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/harness"
-	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/runtest"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// verdictsOf counts how 1000 tests of up to 100 pairs end, for builds that fail at these rates.
-func verdictsOf(oldRate, newRate float64) (worse, alike int) {
-	rng := rand.New(rand.NewPCG(1, 2))
-	for range 1000 {
-		for test := (pairTest{number: 1}); test.pairs() < 100; {
-			test.add(rng.Float64() < oldRate, rng.Float64() < newRate)
-			if test.provesWorse() {
-				worse++
-				break
-			} else if test.oldShown() > 0 && test.looksAlike() {
-				alike++
-				break
-			}
+func showing(findings ...string) runtest.Run { return runtest.Run{Findings: findings} }
+
+// underFaults returns builds whose runs with a plan of faults are all alike. Other runs are valid.
+func underFaults(onOld, onNew runtest.Run) builds {
+	return func(side int, q run.Request) runtest.Run {
+		if q.Plan == nil {
+			return runtest.Run{}
 		}
+		return [2]runtest.Run{onOld, onNew}[side]
 	}
-	return worse, alike
 }
 
-func TestPairTestRarelyErrs(t *testing.T) {
-	for _, rate := range []float64{0.2, 0.5, 0.8, 1} {
-		if worse, alike := verdictsOf(rate, rate); worse > 25 || alike < 800 {
-			t.Errorf("both fail at %v: %d worse and %d alike of 1000", rate, worse, alike)
+// firstOnNew returns builds whose first run on NEW is first, and whose other runs are those of
+// rest.
+func firstOnNew(first runtest.Run, rest builds) builds {
+	made := false
+	return func(side int, q run.Request) runtest.Run {
+		if side == newSide && !made {
+			made = true
+			return first
 		}
-	}
-	for _, rates := range [][2]float64{{0, 0.2}, {0, 1}, {0.1, 0.9}} {
-		if worse, _ := verdictsOf(rates[0], rates[1]); worse < 950 {
-			t.Errorf("rates %v: %d of 1000 worse, want nearly all", rates, worse)
-		}
+		return rest(side, q)
 	}
 }
 
-// runWith returns a run that shows the named failures.
-func runWith(names ...string) run.Result {
-	rep := &report.Report{Verdict: check.Valid}
-	for _, name := range names {
-		rep.Verdict = check.Invalid
-		rep.Properties = append(rep.Properties, check.Result{Checker: name, Property: name,
-			Validity: check.Invalid, Findings: []check.Finding{{Class: name, Text: name}}})
-	}
-	return run.Result{Verdict: rep.Verdict, Report: rep}
+func textOf(d document) string {
+	var text strings.Builder
+	d.writeText(&text)
+	return text.String()
 }
 
-func testGate() *gate {
-	g := newGate(run.Env{Stderr: io.Discard}, [2]build{{cfg: config.Config{Image: "old"}},
-		{cfg: config.Config{Image: "new"}}}, Options{Budget: time.Hour})
-	g.search.Request = func(cfg config.Config, _ *nemesis.Schedule) (run.Request, error) {
-		return run.Request{Spec: run.Spec{Config: cfg}}, nil
-	}
-	g.searched, g.upgrades.runCount, g.speed.early = runCount{20, 20}, runCount{2, 2}, true
-	return g
-}
-
-func TestReplaysFindTheOrigin(t *testing.T) {
-	stale, both := runWith("stale read"), runWith("stale read", "odd")
-	cut := run.Result{Cut: true, Interrupted: true}
+func TestGateFindsTheOriginOfAFailure(t *testing.T) {
+	valid, stale, both := showing(), showing("stale read"), showing("stale read", "odd")
+	undecided := runtest.Run{Undecided: "the check ran out of time"}
 	for _, c := range []struct {
-		why             string
-		found, old, new run.Result
-		want            int
-		says            string
+		why    string
+		builds builds
+		want   int
+		says   string
 	}{
-		{"only NEW fails", stale, runWith(), stale, exit.Invalid, "(NEW in 4 of 4 replays, OLD in 0)"},
-		{"both fail", stale, stale, stale, exit.Valid, "Failing in both builds: stale read."},
-		{"an old failure hides no new one", both, stale, both, exit.Invalid, "new in this build: odd"},
-		{"a replay finds more", stale, stale, both, exit.Invalid, "new in this build: odd"},
-		{"the first run is no evidence", stale, runWith(), runWith(), exit.Unknown, "(NEW in 0 of 20"},
-		{"a cut run does not clear OLD", stale, cut, stale, exit.Unknown, "no pair of replays"},
-	} {
-		g := testGate()
-		g.ended(plan{cfg: g.sides[1].cfg}, c.found, namesOf(g.row(c.found)))
-		for range 40 {
-			if job := g.nextReplay(g.hasShare); job != nil {
-				job.Ended(map[string]run.Result{"old": c.old, "new": c.new}[job.Request.Config.Image])
+		{"nothing fails", underFaults(valid, valid), exit.Valid, "is ruled out (95 %)"},
+		{"only NEW fails", underFaults(valid, stale), exit.Invalid, "new in this build: stale read"},
+		{"only OLD fails", underFaults(stale, valid), exit.Valid, "MAY SHIP"},
+		{"both fail", underFaults(stale, stale), exit.Valid, "Failing in both builds: stale read"},
+		{"an old failure hides no new failure", underFaults(stale, both), exit.Invalid,
+			"new in this build: odd"},
+		{"a replay finds more", firstOnNew(stale, underFaults(stale, both)), exit.Invalid,
+			"new in this build: odd"},
+		{"a failure that never shows again", firstOnNew(stale, underFaults(valid, valid)), exit.Unknown,
+			"too rare to tell: stale read"},
+		{"OLD is not cleared by runs without a verdict", underFaults(undecided, stale), exit.Unknown,
+			"could not have shown it: OLD: linearizability is unknown"},
+		{"OLD is not cleared by faults that missed", underFaults(runtest.Run{FaultsMissed: true}, stale),
+			exit.Unknown, "OLD: no kill took effect"},
+		{"only NEW has no verdict", underFaults(valid, undecided), exit.Unknown,
+			"new in this build: no verdict"},
+		{"only upgrades fail", func(_ int, q run.Request) runtest.Run {
+			if q.Config.UpgradeTo != "" {
+				return stale
 			}
+			return valid
+		}, exit.Invalid, "new in this build: stale read, in an upgrade"},
+		{"a run that measures speed fails", func(side int, q run.Request) runtest.Run {
+			if side == newSide && q.Plan == nil {
+				return stale
+			}
+			return valid
+		}, exit.Invalid, "new in this build: stale read"},
+	} {
+		a := simulationOf(c.builds).gate(t)
+		if text := textOf(a); a.exitCode() != c.want || !strings.Contains(text, c.says) {
+			t.Errorf("%s: exit code %d, want %d and %q in\n%s", c.why, a.exitCode(), c.want, c.says, text)
 		}
-		a := g.result(false)
-		if a.exitCode() != c.want || !strings.Contains(a.Answer, c.says) {
-			t.Errorf("%s: got %d and %q, want %d and %q", c.why, a.exitCode(), a.Answer, c.want, c.says)
+		if n := len([]rune(a.Answer)); n > 100 {
+			t.Errorf("%s: the first line has %d characters", c.why, n)
 		}
-		if f := a.Failures[0]; (f.Entry != "") != (f.Origin == inBoth) {
-			t.Errorf("%s: %s has the entry %q", c.why, f.Origin, f.Entry)
+		for _, f := range a.Failures {
+			if f.Entry != "" && f.Worse || f.Entry == "" && f.Origin == inBoth {
+				t.Errorf("%s: %s has the entry %q", c.why, f.Origin, f.Entry)
+			}
 		}
 	}
 }
 
-func TestTooLittleEvidenceDoesNotShip(t *testing.T) {
-	for says, spoil := range map[string]func(*gate){
-		"20 of 50 runs had a verdict": func(g *gate) { g.searched.Runs = 50 },
-		"upgrades: 0 of 2":            func(g *gate) { g.upgrades.Decided = 0 },
-		"new does not start: n1 ended": func(g *gate) {
-			failed := run.Result{Failure: &harness.BootError{Text: "n1 ended", Tail: "log"}}
-			g.ended(plan{cfg: g.sides[1].cfg}, failed, nil)
-		},
-	} {
-		g := testGate()
-		spoil(g)
-		if a := g.result(false); a.Verdict != tooFew || !strings.Contains(a.Answer, says) {
-			t.Errorf("got %q, want no clearance and %q", a.Answer, says)
+// TestShortGateNamesABudgetThatWouldDo follows the advice of the gate until NEW may ship.
+func TestShortGateNamesABudgetThatWouldDo(t *testing.T) {
+	s := simulationOf(underFaults(showing(), showing()))
+	s.opts.Budget = 4 * time.Minute
+	a := s.gate(t)
+	advised := regexp.MustCompile(`--budget (\w+) should do`).FindAllStringSubmatch(textOf(a), -1)
+	if a.exitCode() != exit.Unknown || advised == nil {
+		t.Fatalf("want no clearance and a budget, got\n%s", textOf(a))
+	}
+	for _, m := range advised {
+		budget, err := time.ParseDuration(m[1])
+		if err != nil {
+			t.Fatal(err)
 		}
+		s.opts.Budget = max(s.opts.Budget, budget)
+	}
+	if a := s.gate(t); a.exitCode() != exit.Valid {
+		t.Errorf("with the advised budget of %v:\n%s", s.opts.Budget, textOf(a))
+	}
+}
+
+func TestSuspectedFailureComesBeforeSpeed(t *testing.T) {
+	runs := 0
+	s := simulationOf(func(side int, q run.Request) runtest.Run {
+		if q.Plan == nil {
+			t.Error("a run measured speed while a failure was open")
+		} else if runs += side; side == newSide && runs%6 == 1 {
+			return showing("stale read")
+		}
+		return showing()
+	})
+	if a := s.gate(t); a.exitCode() != exit.Invalid {
+		t.Errorf("got\n%s", textOf(a))
 	}
 }
 
 func TestOldRepeatsThePlanWithItsOwnSettings(t *testing.T) {
-	g := testGate()
+	g := newGate(run.Env{}, [2]build{{cfg: config.Config{Image: "old"}},
+		{cfg: config.Config{Image: "new"}}}, Options{Search: true})
 	g.sides[0].cfg.System, g.sides[0].cfg.SystemOptions = "1.yaml", map[string]string{"a": "1"}
 	g.sides[1].cfg.System, g.sides[1].cfg.SystemOptions = "2.yaml", map[string]string{"b": "2"}
 	got := g.onOld(config.Config{Image: "new", System: "2.yaml", SystemSpec: "of NEW", Rate: 5,
@@ -135,8 +150,7 @@ func TestOldRepeatsThePlanWithItsOwnSettings(t *testing.T) {
 }
 
 func TestOldRestartsWhereNewIsUpgraded(t *testing.T) {
-	g, cfg := testGate(), config.Default()
-	g.search.Request = g.env.Request
+	g, cfg := newGate(run.Env{}, testBuilds(), Options{Search: true}), config.Default()
 	cfg.Runtime, cfg.Image, cfg.UpgradeTo, cfg.Faults = "fake", "old", "new", []string{"pause"}
 	space, err := explore.SpaceOf(g.env.Catalog, cfg, func(string) bool { return true })
 	if err != nil {
@@ -145,7 +159,7 @@ func TestOldRestartsWhereNewIsUpgraded(t *testing.T) {
 	cfg, schedule := space.Draw(1)
 	var steps [2]string
 	for side := range steps {
-		q, err := g.request(plan{cfg, schedule}, side)
+		q, err := g.requestOn(side, plan{cfg: cfg, schedule: schedule})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -160,17 +174,10 @@ func TestOldRestartsWhereNewIsUpgraded(t *testing.T) {
 }
 
 func TestKnownEntriesCoverNothingNew(t *testing.T) {
-	g, cause := testGate(), "committed without a majority"
-	runs := map[string]run.Result{"old": runWith(cause), "new": runWith(cause, "stale read")}
-	g.ended(plan{cfg: g.sides[1].cfg}, runs["new"], namesOf(g.row(runs["new"])))
-	for range 2 {
-		job := g.nextReplay(g.hasShare)
-		job.Ended(runs[job.Request.Config.Image])
-	}
-	var text strings.Builder
-	g.result(false).writeText(&text)
-	_, entries, _ := strings.Cut(text.String(), "\nknown:\n  - ")
+	const cause = "committed without a majority"
+	text := textOf(simulationOf(underFaults(showing(cause), showing(cause, "stale read"))).gate(t))
+	_, entries, _ := strings.Cut(text, "\nknown:\n  - ")
 	if !strings.Contains(entries, cause) || strings.Contains(entries, "stale read") {
-		t.Errorf("want an entry only for what OLD showed, got\n%s", &text)
+		t.Errorf("want an entry only for what OLD showed, got\n%s", text)
 	}
 }

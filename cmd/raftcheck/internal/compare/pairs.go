@@ -2,142 +2,207 @@ package compare
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"runtime"
 	"slices"
-	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
-// maxAtOnce returns the maximum number of runs at once: a run for each processor, and at least a
-// pair.
-func maxAtOnce() int { return max(2, runtime.NumCPU()) }
+// The two builds, as indexes.
+const oldSide, newSide = 0, 1
 
-// run makes the pairs, and cuts them at until unless that is zero.
-func (c *comparer) run(ctx context.Context, until time.Time) error {
-	// The two runs of a pair run in parallel if there is enough CPU for both. That also gives both
-	// runs the same conditions.
-	all := campaign.Campaign{AtOnce: maxAtOnce(), InOrder: true, Until: until, Progress: c.env.Stderr}
-	c.fits = all.Fits
-	err := all.Run(ctx, c.next)
-	if !all.Fits(0) && !c.early && len(c.runs[1]) < c.opts.Pairs {
-		c.outOfBudget = true
-	}
-	return cmp.Or(err, c.startErr)
+// pair is the runs of one plan on OLD and on NEW. Every pair is evidence about every finding.
+type pair struct {
+	plan
+	// owner and replayed are the finding and the plan that a replay is made for. Both are nil for a
+	// drawn pair, which also measures speed.
+	owner    *finding
+	replayed *failingPlan
+
+	runs         [2]run.Result
+	evidence     [2]failure.Run
+	begun, ended int
+	keep         bool // the run of NEW is an example of a finding
 }
 
-// next returns the next run, or nil if no run is needed now. It waits for the runs in progress if
-// their results may make another pair unnecessary.
-func (c *comparer) next() (*campaign.Job, error) {
-	pair, side := c.begun/2, c.begun%2
-	if c.startErr != nil {
-		return nil, c.startErr
+// secondRun returns the run on NEW of a pair whose run on OLD has begun, or nil.
+func (c *comparer) secondRun() *campaign.Job {
+	if n := len(c.inProgress); n > 0 && c.inProgress[n-1].begun == 1 {
+		return c.job(c.inProgress[n-1])
 	}
-	if c.outOfBudget {
-		return nil, nil
-	}
-	if side == 1 {
-		return c.job(pair, side)
-	}
-	suspect := c.pairWhereOnlyNewBreaks()
-	fewLeft := 2*(c.opts.Pairs-pair) <= proofRuns // then pairs tell more than extra runs
-	switch {
-	case suspect >= 0 && !fewLeft && c.extraRequested < proofRuns:
-		c.extraRequested++
-		return c.job(suspect, extraRun)
-	case c.inProgress > 0 && (suspect >= 0 || pair == 1 || pair == enoughPairs ||
-		c.inProgress+2 > maxAtOnce()):
-		return nil, nil
-	}
-	c.early = c.isProven() || !c.opts.AllPairs && pair == enoughPairs && c.isSettled()
-	if c.early || pair == c.opts.Pairs {
-		return nil, nil
-	}
-	return c.job(pair, side)
+	return nil
 }
 
-// extraRun is passed as the side of a pair to request an extra run of OLD.
-const extraRun = -1
+// nextDrawn returns the first run of the next drawn pair, or nil if a build cannot run it.
+func (c *comparer) nextDrawn() *campaign.Job {
+	p := &pair{plan: plan{cfg: c.drawnSettings}}
+	p.cfg.Seed += uint64(c.drawnBegun)
+	c.drawnBegun++
+	c.inProgress = append(c.inProgress, p)
+	return c.job(p)
+}
 
-// job returns a run of the plan of a pair. side is 0 for OLD, 1 for NEW, or extraRun. If the
-// budget has no time for the run, job returns nil and the comparison ends.
-func (c *comparer) job(pair, side int) (*campaign.Job, error) {
-	s := c.sides[max(side, 0)]
-	limit := s.cfg.TimeLimit
-	if side == 0 { // half a pair is of no use
-		limit = max(limit, c.sides[1].cfg.TimeLimit)
+// wantedReplay returns the finding that has had the fewest replays among those that need one, with
+// its plan. Failures come before reasons for no verdict. It returns nil if there is none.
+func (c *comparer) wantedReplay() (next *finding, plan *failingPlan) {
+	for _, f := range c.findings {
+		p := f.nextPlan(c.fits)
+		if p != nil && (next == nil || next.isReason && !f.isReason ||
+			next.isReason == f.isReason && f.replays() < next.replays()) {
+			next, plan = f, p
+		}
 	}
-	if c.outOfBudget = c.opts.Budget > 0 && !c.fits(limit); c.outOfBudget {
-		return nil, nil
+	return next, plan
+}
+
+// nextReplay returns the first run of a replay, or nil if no finding needs one now.
+func (c *comparer) nextReplay() *campaign.Job {
+	for f, failing := c.wantedReplay(); f != nil; f, failing = c.wantedReplay() {
+		failing.begun++
+		failing.inProgress++
+		c.replays++
+		p := &pair{plan: failing.plan, owner: f, replayed: failing}
+		c.inProgress = append(c.inProgress, p)
+		if job := c.job(p); job != nil {
+			return job
+		}
 	}
-	s.cfg.Seed = c.seed + uint64(pair)
-	q, err := c.env.Request(s.cfg, nil) // a new request: a fake runtime serves one run
+	return nil
+}
+
+// job returns the next run of a pair. If a build cannot run the plan, it ends the pair and returns
+// nil.
+func (c *comparer) job(p *pair) *campaign.Job {
+	side := p.begun
+	q, err := c.requestOn(side, p.plan)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", s.name, err)
+		if p.replayed == nil {
+			c.startErr = cmp.Or(c.startErr, fmt.Errorf("%s: %w", c.sides[side].name, err))
+		} else {
+			c.note(fmt.Sprintf("%s cannot replay a failing plan: %v", sideNames[side], err))
+		}
+		p.begun, p.ended = 2, p.ended+2-p.begun
+		c.countPairs()
+		return nil
 	}
-	if side != extraRun {
-		c.begun++
+	p.begun++
+	ended := func(res run.Result) { c.runEnded(p, side, res) }
+	return &campaign.Job{Request: q, Ended: ended, Interrupted: ended}
+}
+
+// requestOn returns the run of a plan of NEW on one of the builds.
+func (c *comparer) requestOn(side int, p plan) (run.Request, error) {
+	if side == oldSide {
+		if p.cfg.UpgradeTo != "" && p.schedule != nil {
+			p = c.withoutUpgrade(p)
+		}
+		p.cfg = c.onOld(p.cfg)
 	}
-	c.inProgress++
-	q.Common = &c.common
-	ended := func(res run.Result) {
-		c.inProgress--
-		c.outOfBudget = c.outOfBudget || res.Cut
+	q, err := c.request(p.cfg, p.schedule)
+	q.Doubted = p.doubted
+	return q, err
+}
+
+// runEnded records a run of a pair.
+func (c *comparer) runEnded(p *pair, side int, res run.Result) {
+	p.runs[side], p.evidence[side] = res, c.judge(res)
+	if side == oldSide && p.cfg.UpgradeTo != "" {
+		countRestartsAsUpgrade(p.evidence[side])
+	}
+	p.ended++
+	c.outOfBudget = c.outOfBudget || res.Cut && p.replayed == nil
+	switch first := p.replayed == nil && len(c.drawn) == 0; {
+	case first && res.Boot != nil && side == oldSide: // there is nothing to compare NEW with
+		c.startErr = cmp.Or(c.startErr, fmt.Errorf("%s does not start: %w", c.sides[side].name, res.Boot))
+	case first && res.Report == nil && res.Outcome() == failure.Failed:
+		c.startErr = cmp.Or(c.startErr, fmt.Errorf("%s: %w", c.sides[side].name, res.Failure))
+	}
+	c.countPairs()
+}
+
+// countPairs counts the pairs that have ended. It does so in the order in which the pairs began,
+// since the time that a run takes depends on whether it fails.
+func (c *comparer) countPairs() {
+	for ; len(c.inProgress) > 0 && c.inProgress[0].ended == 2; c.inProgress = c.inProgress[1:] {
+		p := c.inProgress[0]
 		switch {
-		case res.Report == nil && pair == 0 && !res.Cut:
-			c.startErr = cmp.Or(c.startErr, fmt.Errorf("%s: %w", s.name, res.Failure))
+		case p.replayed != nil:
+			p.replayed.inProgress--
+		case !p.runs[oldSide].Cut && !p.runs[newSide].Cut:
+			c.drawn = append(c.drawn, p)
+		}
+		for _, name := range slices.Concat(p.evidence[newSide].Failures(),
+			p.evidence[oldSide].Failures()) {
+			c.findings.named(name)
+		}
+		for _, f := range c.findings {
+			before := f.origin()
+			if c.count(p, f); f.origin() != before {
+				c.say("%s: %s", f.origin(), f.name)
+			}
+		}
+		c.pairEnded(p)
+	}
+}
+
+// count adds a pair to the evidence about a finding, if both runs could have shown it.
+func (c *comparer) count(p *pair, f *finding) {
+	target, isReplay := failure.Named(f.name), p.owner == f
+	inOld, inNew := target.ShowsIn(p.evidence[oldSide]), target.ShowsIn(p.evidence[newSide])
+	if inOld {
+		f.inOld = p.runs[oldSide].Report
+	}
+	switch {
+	case isReplay:
+		p.replayed.learn(p, inOld, inNew)
+		target = p.replayed.target
+	case inNew:
+		target = failure.TargetOf(p.evidence[newSide], f.name)
+		if p.replayed == nil || len(f.plans) == 0 { // a plan that is replayed already needs no turn
+			p.keep = c.found(f, p.plan, p.runs[newSide], p.evidence[newSide]) || p.keep
+		}
+	case inOld:
+		target = failure.TargetOf(p.evidence[oldSide], f.name)
+	default:
+		return
+	}
+	for side, evidence := range p.evidence {
+		// A run that was cut could only count as a failure, and the other run is cut, too.
+		o, why := target.ObserveBeside(evidence, p.evidence[1-side])
+		if o == failure.Inconclusive || evidence.Cut {
+			if isReplay && !evidence.Cut {
+				p.replayed.inconclusive++
+				f.inconclusive, f.why = f.inconclusive+1, sideNames[side]+": "+why
+			}
 			return
-		case side == extraRun:
-			c.extraRuns = append(c.extraRuns, res)
-		default:
-			c.runs[side] = append(c.runs[side], res)
-		}
-		campaign.PrintResult(c.env.Stderr, fmt.Sprintf("%3d of %d  %s", pair+1, c.opts.Pairs,
-			sideNames[max(side, 0)]), res)
-	}
-	return &campaign.Job{Request: q, Ended: ended, Interrupted: func(res run.Result) {
-		if res.Cut { // it keeps its place, so that later runs stay paired
-			ended(res)
-		}
-	}}, nil
-}
-
-// enoughPairs is the number of pairs that must be valid before the remaining pairs may be skipped.
-// If NEW breaks a promise in every second run, these pairs show it with a probability of 97 %.
-const enoughPairs = 5
-
-// isSettled reports whether both builds kept all promises, and no figure can turn out worse,
-// whatever the remaining pairs show.
-func (c *comparer) isSettled() bool {
-	r := c.result()
-	broken := func(p promiseChange) bool { return p.OldBroken+p.NewBroken > 0 }
-	return r.Pairs == enoughPairs && !slices.ContainsFunc(r.Promises, broken) &&
-		!slices.ContainsFunc(r.Figures, func(f figureChange) bool { return f.canTurnWorse })
-}
-
-// proofRuns is the number of extra runs in which OLD must keep a promise, on the plan with which
-// only NEW broke that promise, before the remaining pairs are skipped. Without the extra runs, NEW
-// could be blamed for a failure that both builds have now and then.
-const proofRuns = 2
-
-// pairWhereOnlyNewBreaks returns a pair in which NEW broke a promise that OLD has kept in all runs,
-// or -1.
-func (c *comparer) pairWhereOnlyNewBreaks() (pair int) {
-	for _, p := range c.promises() {
-		if p.OldJudged > 0 && p.OldBroken == 0 && p.NewBroken > 0 {
-			return slices.IndexFunc(c.runs[1], func(r run.Result) bool {
-				return r.Report != nil && r.Report.Run.Dir == p.Runs[0]
-			})
 		}
 	}
-	return -1
+	f.pairs.Add(inOld, inNew)
 }
 
-// isProven reports whether OLD kept, in all extra runs, the promise that only NEW broke.
-func (c *comparer) isProven() bool {
-	return c.pairWhereOnlyNewBreaks() >= 0 && len(c.extraRuns) == proofRuns &&
-		!slices.ContainsFunc(c.extraRuns, func(r run.Result) bool { return !isComplete(r) })
+// learn records what a replay of the plan has shown.
+func (p *failingPlan) learn(replay *pair, inOld, inNew bool) {
+	for _, evidence := range replay.evidence {
+		p.target.Narrow(evidence)
+	}
+	if inOld {
+		p.inOld++
+	}
+	if inNew {
+		p.inNew++
+	}
+	const telling = 3 // replays in which only NEW failed
+	if inNew && p.inOld == 0 && p.inNew == telling && p.example.Dir == "" {
+		p.example, replay.keep = replay.runs[newSide], true
+	}
+}
+
+// found records a run of NEW that showed a finding, and reports whether the run is needed.
+func (c *comparer) found(f *finding, p plan, res run.Result, evidence failure.Run) (keep bool) {
+	if f.found++; f.found == 1 {
+		c.say("found  %s  %s", f.name, res.Dir)
+	}
+	return f.addPlan(p, res, evidence)
 }

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/trial"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // The results of a regression file.
@@ -25,14 +25,13 @@ const (
 type regressionFile struct {
 	File   string `json:"file"`
 	Result string `json:"result"`
-	// Passed counts the runs that had a verdict and did not show the failure; it takes Needed.
+	// Passed counts the runs that could have shown the failure and did not; it takes Needed.
 	Passed int `json:"passed"`
 	Needed int `json:"needed"`
 	// Run is the directory of a run in which the failure is back.
 	Run string `json:"run,omitempty"`
 
-	test              *regression.Test
-	begun, inProgress int
+	trial *trial.Trial
 }
 
 // readRegressions reads the regression files, and prepares them for NEW.
@@ -60,54 +59,50 @@ func (g *gate) readRegression(path string) error {
 	}
 	t.Config.SystemOptions = changeOptions(t.Config.SystemOptions, g.sides[0].cfg.SystemOptions,
 		cfg.SystemOptions)
-	g.files = append(g.files, &regressionFile{File: filepath.ToSlash(filepath.Clean(path)),
-		Result: fileUnfinished, Needed: t.Runs, test: t})
-	return t.Prepare(g.env.Catalog, campaign.OptionsFor(cfg))
+	if err := t.Prepare(g.env.Catalog, campaign.OptionsFor(cfg)); err != nil {
+		return err
+	}
+	g.addRegression(filepath.ToSlash(filepath.Clean(path)), t.Trial(g.request))
+	return nil
 }
 
-// nextRegression returns a run of the regression file that has had the fewest, or nil. A run
-// without a verdict is replaced, but the number of runs at most doubles.
-func (g *gate) nextRegression() (*campaign.Job, error) {
-	open := slices.DeleteFunc(slices.Clone(g.files), func(f *regressionFile) bool {
-		return f.Result != fileUnfinished || f.Passed+f.inProgress >= f.Needed ||
-			f.begun >= 2*(f.Needed+1) || !g.search.Campaign.Fits(f.test.Config.TimeLimit)
-	})
-	if len(open) == 0 {
-		return nil, nil
+// addRegression adds the trial of a regression file.
+func (g *gate) addRegression(file string, t *trial.Trial) {
+	f := &regressionFile{File: file, Result: fileUnfinished, Needed: t.Needed, trial: t}
+	t.Row.System, t.Known, t.Interrupted = g.search.System, g.search.Known, g.cut
+	t.Ended = func(r trial.Run) { g.regressionEnded(f, r) }
+	g.files = append(g.files, f)
+}
+
+// nextRegression returns a run of the regression file that has had the fewest, or nil.
+func (g *gate) nextRegression() *campaign.Job {
+	var all []*trial.Trial
+	for _, f := range g.files {
+		all = append(all, f.trial)
 	}
-	f := slices.MinFunc(open, func(a, b *regressionFile) int { return a.begun - b.begun })
-	f.begun++
-	f.inProgress++
-	cfg, schedule := f.test.Draw(f.begun)
-	q, err := g.search.Request(cfg, schedule)
-	return &campaign.Job{Request: q, Interrupted: g.cut, Ended: func(res run.Result) {
-		f.inProgress--
-		g.regressionEnded(f, plan{cfg, schedule}, res)
-	}}, err
+	job := trial.Next(g.campaign, all...)
+	for _, t := range all {
+		g.trouble = cmp.Or(g.trouble, t.Err)
+	}
+	return job
 }
 
 // regressionEnded records a run of a regression file. Other failures than that of the file are
 // replayed like those of the search.
-func (g *gate) regressionEnded(f *regressionFile, p plan, res run.Result) {
-	row, wanted := g.row(res), f.test.Failure
-	names := namesOf(row)
-	shows := res.Outcome() == report.RunInvalid && (wanted == "" || campaign.Shows(res, wanted))
-	isKnown := names == nil || !slices.Contains(names, wanted) &&
-		slices.ContainsFunc(row.Problems, func(p report.Problem) bool { return p.Failure() == wanted })
-	switch {
-	case shows && f.Result == fileFailed:
-		names = nil
-	case shows && !isKnown:
-		g.lap()
-		f.Result, f.Run = fileFailed, res.Dir
-		g.say("found  %s  %s", cmp.Or(wanted, names[0]), res.Dir)
+func (g *gate) regressionEnded(f *regressionFile, r trial.Run) {
+	f.Passed = f.trial.Passes()
+	switch shown := r.Row.Observed == failure.Shown; {
+	case shown && f.Result == fileFailed:
+		campaign.RemoveRun(r.Result)
 		return
-	case shows && wanted != "":
+	case shown && !f.trial.Target.IsKnownIn(r.Evidence):
+		f.Result, f.Run = fileFailed, r.Dir
+		g.say("found  %s  %s", cmp.Or(strings.Join(r.Evidence.Failures(), ", "), f.File), r.Dir)
+		return
+	case shown:
 		f.Result = fileKnown
-	case isComplete(res):
-		if f.Passed++; f.Passed >= f.Needed && f.Result == fileUnfinished {
-			f.Result = filePassed
-		}
+	case f.trial.IsRuledOut():
+		f.Result = filePassed
 	}
-	g.ended(p, res, names)
+	g.ended(plan{cfg: r.Request.Config, schedule: r.Request.Plan}, r.Result, r.Evidence)
 }

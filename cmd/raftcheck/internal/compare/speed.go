@@ -1,82 +1,125 @@
 package compare
 
 import (
-	"context"
+	"cmp"
 	"fmt"
+	"math"
+	"runtime"
 	"slices"
-	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/harness/stats"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
-// speedShare returns the part of a budget that is kept for comparing speed.
-func speedShare(budget time.Duration) time.Duration {
-	return max(min(budget/6, 5*time.Minute), budget/12)
+// maxAtOnce returns the maximum number of runs of pairs that measure speed at once: a run for each
+// CPU, and at least a pair. The two runs of a pair then have the same conditions.
+func maxAtOnce() int { return max(2, runtime.NumCPU()) }
+
+// hasRoomForPair reports whether both runs of another pair that measures speed can begin now. The
+// first pair runs alone, since a build may not start.
+func (c *comparer) hasRoomForPair() bool {
+	return len(c.inProgress) == 0 || len(c.drawn) > 0 && 2*len(c.inProgress)+2 <= c.campaign.AtOnce
 }
 
-// speedLimit returns how long clients work in a run that measures speed.
-func speedLimit(budget time.Duration) time.Duration {
-	return min(max(speedShare(budget)/30, time.Second), 10*time.Second).Round(time.Second)
+// needsSpeedPair reports whether another drawn pair may change what is known about speed.
+func (c *comparer) needsSpeedPair() bool {
+	switch undecided := len(c.drawn) - len(c.completePairs()); {
+	case c.startErr != nil, c.outOfBudget, failure.IsFutile(undecided, len(c.drawn)-undecided):
+		return false
+	case c.drawnBegun-undecided >= c.opts.Pairs: // a pair without a verdict is replaced
+		return false
+	}
+	return c.opts.AllPairs || len(c.drawn) < failure.MinRuns || c.speed().Verdict == tooFew
 }
 
-// budgetForSpeed returns a larger budget that has time for the pairs, if each takes overhead in
-// addition to the work of its clients.
-func budgetForSpeed(budget time.Duration, pairs int, overhead time.Duration) time.Duration {
-	for {
-		budget = (budget * 5 / 4).Truncate(time.Minute) + time.Minute
-		if speedShare(budget) >= time.Duration(pairs)*(speedLimit(budget)+overhead) {
-			return budget
+// nextForSpeed returns the first run of a drawn pair, or nil if none is needed or there is no time.
+func (c *comparer) nextForSpeed() *campaign.Job {
+	if !c.needsSpeedPair() {
+		return nil
+	}
+	limit := max(c.drawnSettings.TimeLimit, c.onOld(c.drawnSettings).TimeLimit)
+	if c.outOfBudget = !c.fits(limit); c.outOfBudget {
+		return nil
+	}
+	return c.nextDrawn()
+}
+
+// completePairs returns the reports of the drawn pairs that measure speed.
+func (c *comparer) completePairs() (pairs [][2]*report.Report) {
+	for _, p := range c.drawn {
+		if isComplete(p.runs[oldSide]) && isComplete(p.runs[newSide]) {
+			pairs = append(pairs, [2]*report.Report{p.runs[oldSide].Report, p.runs[newSide].Report})
 		}
 	}
+	return pairs
 }
 
-// compareSpeed runs short pairs without faults, while nothing else runs.
-func (g *gate) compareSpeed(ctx context.Context, until time.Time) error {
-	c, began, limit := g.speed, time.Now(), speedLimit(g.opts.Budget)
-	g.say("comparing speed in up to %s of runs", terminal.Count(g.opts.Pairs, "pair"))
-	cfg := g.search.Space.Base
-	cfg.Faults, cfg.OnEvents, cfg.Event, cfg.LongFault = []string{"none"}, 0, "", 0
-	cfg.TimeLimit, cfg.Paced = limit, false
-	cfg.Load = g.sides[1].cfg.Load // without the watches and leases of a search
-	if !g.search.Space.Fixed("nodes") {
-		cfg.Nodes = min(cfg.Nodes, explore.Nodes)
+// speed returns the comparison of the figures alone. Its verdict is "no worse" only if each figure
+// with a bound is shown to be within it.
+func (c *comparer) speed() *comparison {
+	pairs := c.completePairs()
+	r := &comparison{Schema: 1, Old: c.sides[oldSide].name, New: c.sides[newSide].name,
+		Pairs: len(pairs), Undecided: len(c.drawn) - len(pairs), Tolerance: c.opts.Tolerance,
+		Margin: c.opts.Margin, Promises: []promiseChange{}, Figures: []figureChange{},
+		Planned: c.opts.Pairs, Budget: c.opts.Budget,
+		OutOfBudget: c.outOfBudget || !c.fits(0) && len(c.drawn) < c.opts.Pairs}
+	measured := slices.DeleteFunc(figures(), func(f figure) bool {
+		return !slices.ContainsFunc(pairs, func(p [2]*report.Report) bool {
+			return f.measure(p[oldSide]) > 0 && f.measure(p[newSide]) > 0
+		})
+	})
+	level := significanceLevel / float64(max(len(measured), 1))
+	r.Needed = max(stats.PairsFor(level), min(failure.MinRuns, c.opts.Pairs))
+	if !c.opts.AllPairs { // each further look is another chance for a false alarm
+		const firstLook = 8.0
+		level *= math.Pow(min(firstLook/float64(len(pairs)), 1), 3)
 	}
-	c.sides[0].cfg, c.sides[1].cfg = g.onOld(cfg), cfg
-	err := c.run(ctx, until)
-	if r := c.result(); r.Pairs > 0 {
-		g.pairOverhead = time.Since(began)/time.Duration(r.Pairs) - limit
-	}
-	var evidence []string
-	for _, f := range c.result().Figures {
-		if f.Worse {
-			evidence = append(evidence, f.Runs...)
+	open := r.Pairs < r.Needed || len(measured) == 0
+	for _, f := range measured {
+		change := f.compare(pairs, c.opts, level)
+		if r.Figures, open = append(r.Figures, change), open || change.Open; change.Worse {
+			r.Worse = append(r.Worse, fmt.Sprintf("%s is worse by more than %g %%", f.name, 100*r.Tolerance))
 		}
 	}
-	for side, runs := range c.runs {
-		for i, res := range runs {
-			names := namesOf(g.row(res))
-			if side == 0 {
-				for _, name := range names {
-					g.inOld[name] = res.Report
-				}
-				names = nil
-			}
-			if p := (plan{cfg: c.sides[side].cfg}); !slices.Contains(evidence, res.Dir) {
-				p.cfg.Seed = c.seed + uint64(i)
-				g.ended(p, res, names)
-			}
-		}
+	if r.conclude(); r.Verdict == noWorse && open {
+		r.Verdict = tooFew
 	}
-	return err
+	return r
 }
 
-// whySpeedIsOpen says why r has too few pairs, and what would give it enough.
-func (g *gate) whySpeedIsOpen(r *comparison) string {
-	text := fmt.Sprintf("speed is not settled after %s", terminal.Count(r.Pairs, "pair"))
-	if !r.OutOfBudget {
-		return fmt.Sprintf("%s (use %s)", text, r.remedy())
+// pairsToSettle estimates how many pairs with a verdict would settle speed.
+func (r *comparison) pairsToSettle() int {
+	n := max(r.Needed, r.Pairs+1)
+	for _, f := range r.Figures {
+		if f.Open && r.Pairs >= r.Needed {
+			n = max(n, cmp.Or(f.ToTell, 2*r.Pairs))
+		}
 	}
-	budget := budgetForSpeed(g.opts.Budget, max(r.Needed, min(r.Planned, 2*r.Needed)), g.pairOverhead)
-	return fmt.Sprintf("%s (--budget %.0fm should do)", text, budget.Minutes())
+	return n
+}
+
+// whySpeedIsOpen says why the pairs do not settle speed.
+func (r *comparison) whySpeedIsOpen() string {
+	pairs := terminal.Count(r.Pairs, "pair")
+	for _, f := range r.Figures {
+		if f.Open && r.Pairs >= r.Needed && f.AtMost != nil {
+			return fmt.Sprintf("after %s, %s may be %.0f %% worse", pairs, f.Name, 100**f.AtMost)
+		}
+	}
+	return fmt.Sprintf("%s compared speed, and at least %d are needed", pairs, r.Needed)
+}
+
+// speedText describes the speed of a NEW that is shown to be no slower.
+func (r *comparison) speedText() string {
+	most := 0.0
+	for _, f := range r.Figures {
+		if f.bound == withinMargin && f.AtMost != nil {
+			most = max(most, *f.AtMost)
+		}
+	}
+	return fmt.Sprintf("at most %.0f %% slower (95 %%) in %s", math.Ceil(max(100*most-1e-9, 0)),
+		terminal.Count(r.Pairs, "pair"))
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
 )
 
@@ -25,9 +26,9 @@ func (r *comparison) writeText(out io.Writer) {
 		}
 	}
 	fmt.Fprintf(out, "%s.\n\n%s", report.Printable(r.conclusion()), t.Text())
-	fmt.Fprintf(out, "\nBoth builds kept %d promises. Pairs of runs: %d; figures are medians.\n", kept,
-		r.Pairs)
-	if r.Early && r.Verdict == "worse" { // which ends a comparison even with --pairs
+	fmt.Fprintf(out, "\nBoth builds kept %s. Pairs of runs: %d; figures are medians.\n",
+		terminal.Count(kept, "promise"), r.Pairs)
+	if r.Early && r.Verdict == worse { // which ends a comparison even with --pairs
 		fmt.Fprintln(out, "The other pairs were skipped, since the answer was clear.")
 	} else if r.Early {
 		fmt.Fprintln(out, "The other pairs were skipped, since the answer was clear; --pairs runs all.")
@@ -36,7 +37,8 @@ func (r *comparison) writeText(out io.Writer) {
 		fmt.Fprintln(out, r.budgetNote())
 	}
 	if r.Undecided > 0 {
-		fmt.Fprintf(out, "%d pairs do not count, since one of their runs had no verdict.\n", r.Undecided)
+		fmt.Fprintf(out, "Not counted: %s in which a run had no verdict.\n",
+			terminal.Count(r.Undecided, "pair"))
 	}
 }
 
@@ -63,12 +65,15 @@ func (r *comparison) budgetNote() string {
 
 // remedy returns the flags that give a comparison with too few runs enough of them.
 func (r *comparison) remedy() string {
-	pairs := r.Needed + r.Undecided
-	switch {
+	switch pairs := r.pairsToSettle(); {
+	case r.Undecided > r.Pairs && !r.OutOfBudget:
+		return "see why most pairs had no verdict"
+	case pairs > MaxPairs:
+		return "use a quieter machine, or a larger --tolerance"
 	case !r.OutOfBudget:
-		return fmt.Sprintf("--pairs %d", pairs)
+		return fmt.Sprintf("use --pairs %d", pairs)
 	case r.Planned < pairs:
-		return fmt.Sprintf("--pairs %d, and a larger --budget or a shorter --time-limit", pairs)
+		return fmt.Sprintf("use --pairs %d, and a larger --budget or a shorter --time-limit", pairs)
 	}
 	return "use a larger --budget or a shorter --time-limit"
 }
@@ -79,7 +84,10 @@ func (f *figureChange) remark(tolerance float64) string {
 	if f.higherIsBetter {
 		slower = -slower
 	}
-	if !f.Worse && slower > tolerance {
+	switch {
+	case f.Open && f.AtMost != nil:
+		return fmt.Sprintf("may be up to %.0f %% worse", 100**f.AtMost)
+	case !f.Worse && slower > tolerance:
 		return "may be chance"
 	}
 	return worseMark(f.Worse)
@@ -88,14 +96,18 @@ func (f *figureChange) remark(tolerance float64) string {
 // conclusion returns the answer in one sentence.
 func (r *comparison) conclusion() string {
 	switch r.Verdict {
-	case "worse":
+	case worse:
 		return "NEW is WORSE: " + r.whatIsWorse()
 	case tooFew:
-		return fmt.Sprintf("TOO FEW RUNS to tell: %d pairs, and at least %d are needed; %s",
-			r.Pairs, r.Needed, r.remedy())
+		return "TOO FEW RUNS to tell: " + strings.Join(r.Open, "; ")
 	}
-	return fmt.Sprintf("NEW is no worse: it breaks no promise more often than OLD, and is not found "+
-		"to be slower by more than %g %%", 100*r.Tolerance)
+	return "NEW is no worse: it shows no failure more often than OLD, and is " + r.speedText()
+}
+
+// counts says how often each build showed the failure.
+func (f failureChange) counts() string {
+	return fmt.Sprintf("in %d of %d runs (OLD: %d of %d)", f.NewShown, f.NewRuns, f.OldShown,
+		f.OldRuns)
 }
 
 // whatIsWorse names the failures that occur only or more often in NEW, and the figures that are
@@ -104,8 +116,7 @@ func (r *comparison) whatIsWorse() string {
 	var all []string
 	for _, f := range r.Failures {
 		if f.Worse {
-			all = append(all, fmt.Sprintf("%s in %d of %d runs (OLD: %d of %d)", f.Name, f.NewShown,
-				f.NewRuns, f.OldShown, f.OldRuns))
+			all = append(all, f.Name+" "+f.counts())
 		}
 	}
 	for _, f := range r.Figures {
@@ -118,8 +129,8 @@ func (r *comparison) whatIsWorse() string {
 }
 
 // worseMark returns the word that marks a row of the table in which NEW is worse.
-func worseMark(worse bool) string {
-	if worse {
+func worseMark(isWorse bool) string {
+	if isWorse {
 		return "WORSE"
 	}
 	return ""
@@ -143,9 +154,9 @@ func writeSummary(w io.Writer, heading, text string) error {
 // writeJUnit writes a test case for each promise and figure, and one for the conclusion.
 func (r *comparison) writeJUnit(w io.Writer) error {
 	var all []report.Case
-	add := func(name string, worse bool, text string) {
+	add := func(name string, isWorse bool, text string) {
 		c := report.Case{Name: name, Outcome: report.RunValid, Text: text}
-		if worse {
+		if isWorse {
 			c.Outcome = report.RunInvalid
 		}
 		all = append(all, c)
@@ -158,7 +169,7 @@ func (r *comparison) writeJUnit(w io.Writer) error {
 		add(f.Name, f.Worse, fmt.Sprintf("%s, then %s: %+.1f %%", f.format(f.Old), f.format(f.Paired),
 			100*f.Change))
 	}
-	add("NEW is no worse than OLD", r.Verdict == "worse", r.conclusion())
+	add("NEW is no worse than OLD", r.Verdict == worse, r.conclusion())
 	if r.OutOfBudget {
 		all[len(all)-1].Text += ". " + r.budgetNote()
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -49,7 +50,7 @@ func (g *gate) nextUpgrade() *campaign.Job {
 	if !g.isFixed("time-limit") {
 		space.Base.TimeLimit *= 2 // for faults before, between and after the steps of an upgrade
 	}
-	if u.Skipped != "" || g.drawn < u.begun*upgradePeriod+2 ||
+	if u.Skipped != "" || g.searchBegun < u.begun*upgradePeriod+2 ||
 		!g.search.Campaign.Fits(space.Base.TimeLimit) {
 		return nil
 	}
@@ -71,10 +72,10 @@ func (g *gate) nextUpgrade() *campaign.Job {
 		if q, err = g.search.Request(space.Draw(u.drawn)); err == nil {
 			u.begun++
 			return &campaign.Job{Request: q, Interrupted: g.cut, Ended: func(res run.Result) {
-				if u.add(res); !hasVerdict(res) && hasOneBuild(res) {
+				if u.add(res); !res.Outcome().HasVerdict() && hasOneBuild(res) {
 					u.Skipped = sameProgram
 				}
-				g.ended(plan{q.Config, q.Plan}, res, namesOf(g.row(res)))
+				g.ended(plan{cfg: q.Config, schedule: q.Plan}, res, g.judge(res))
 			}}
 		}
 	}
@@ -92,17 +93,29 @@ func hasOneBuild(res run.Result) bool {
 	return len(b) == 2 && b[0].Digest != "" && b[0].Digest == b[1].Digest
 }
 
+// restartFault takes the place of an upgrade in the runs of OLD.
+const restartFault = "rolling-restart"
+
+// countRestartsAsUpgrade lets a run of [comparer.withoutUpgrade] be evidence about a failure that
+// may need the upgrade.
+func countRestartsAsUpgrade(r failure.Run) {
+	if from, tookEffect := r.Faults[restartFault]; tookEffect {
+		r.Faults[nemesis.UpgradeFault] = from
+	}
+}
+
 // withoutUpgrade returns a plan that restarts nodes at the same times as an upgrade, but
 // with the build that they had.
-func (g *gate) withoutUpgrade(p plan) plan {
+func (c *comparer) withoutUpgrade(p plan) plan {
 	schedule := *p.schedule
 	schedule.Steps = slices.Clone(schedule.Steps)
 	for i, step := range schedule.Steps {
 		if step.Fault == nemesis.UpgradeFault {
-			schedule.Steps[i].Fault = "rolling-restart"
+			schedule.Steps[i].Fault = restartFault
 		}
 	}
 	p.cfg.UpgradeTo, p.cfg.Faults = "", nil
-	p.cfg.Binary, p.cfg.Image = g.sides[0].cfg.Binary, g.sides[0].cfg.Image
-	return plan{p.cfg, &schedule}
+	p.cfg.Binary, p.cfg.Image = c.sides[0].cfg.Binary, c.sides[0].cfg.Image
+	p.schedule = &schedule
+	return p
 }

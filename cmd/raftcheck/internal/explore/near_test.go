@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/sut/raftkv"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -18,7 +19,7 @@ func TestSearchContinuesUntilAFailureReproduces(t *testing.T) {
 	over := false
 	s := Search{Replays: 2, Ended: func(Run) {}, stop: func() { over = true },
 		Outcomes: map[report.Outcome]int{}, Situations: map[string]int{},
-		Fails: func(res run.Result) bool { return res.Verdict == check.Invalid },
+		Only: &failure.Target{},
 		Draw: func(n int) (config.Config, *nemesis.Schedule) {
 			return config.Config{Seed: uint64(n)}, nil
 		},
@@ -46,7 +47,7 @@ func TestSearchContinuesUntilAFailureReproduces(t *testing.T) {
 	}
 	end(valid)
 	if !over || len(s.Failures) != 2 ||
-		s.Failures[0].Reproduced != 0 || s.Failures[1].Reproduced != 1 {
+		s.Failures[0].Rate.Failed != 0 || s.Failures[1].Rate.Failed != 1 {
 		t.Errorf("over: %v, found %v", over, s.Failures)
 	}
 	if want := []uint64{1, 2, 2, 2, 3, 3, 3}; !slices.Equal(made, want) {

@@ -13,7 +13,7 @@ func Requests(env run.Env) func(config.Config, *nemesis.Schedule) (run.Request, 
 	common := &provision.Common{}
 	return func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
 		q, err := env.Request(cfg, plan)
-		q.InSearch, q.Common = true, common
+		q.InSearch, q.MustServe, q.Common = true, true, common
 		return q, err
 	}
 }

@@ -2,7 +2,6 @@ package explore
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,9 +13,9 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/scenario"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
-	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -32,11 +31,10 @@ type Search struct {
 	Draw func(n int) (config.Config, *nemesis.Schedule)
 	// Scenarios gives a share of the runs that are drawn from Space a plan of scenarios.
 	Scenarios Scenarios
-	// Fails reports whether a run shows the only failure that is looked for. If Fails is nil, every
-	// failure counts. If Fails is set, each plan that fails is repeated, and the search ends when a
-	// plan has failed again: a plan that fails once may never fail again, and then does not help to
-	// find the cause.
-	Fails func(run.Result) bool
+	// Only is the only failure that is looked for. If it is nil, every failure counts. Otherwise each
+	// plan that fails is repeated, and the search ends when a plan has failed again: a plan that fails
+	// once may never fail again, and then does not help to find the cause.
+	Only *failure.Target
 	// Campaign makes the runs, and has the time limit of the whole search.
 	Campaign campaign.Campaign
 	// Request returns the run for some settings and a plan or nil; the same arguments give the same
@@ -75,10 +73,11 @@ type Search struct {
 	// Points counts the faults that struck at a point of the disk.
 	Points Points
 
-	sets     map[string]int // how many runs had each set of failures
-	random   int            // how many settings of random runs were drawn
-	toReplay []*Find        // each failure as often as its first run is still to be repeated
-	stop     func()         // interrupts all runs
+	sets        map[string]int // how many runs had each set of failures
+	random      int            // how many settings of random runs were drawn
+	toReplay    []*Find        // each failure as often as its first run is still to be repeated
+	failedBoots int            // how many of the latest runs did not start
+	stop        func()         // interrupts all runs
 }
 
 // Find is a failure that the search has found.
@@ -91,8 +90,12 @@ type Find struct {
 	Number int
 	Config config.Config
 	Plan   *nemesis.Schedule
-	// Tried counts the repetitions of First, and Reproduced the repetitions that showed the failure.
-	Tried, Reproduced int
+	// Tried counts the repetitions of First. Rate leaves out those that could not have shown the
+	// failure.
+	Tried int
+	Rate  failure.Rate
+
+	target failure.Target
 }
 
 // Name returns the name of the failure. It does not depend on the checker that found it.
@@ -104,16 +107,20 @@ type Run struct {
 	// Config and Plan are the arguments of [Search.Request] that repeat the run.
 	Config config.Config
 	Plan   *nemesis.Schedule
-	// Row describes a drawn run, with the known issues applied.
-	Row report.SuiteRun
+	// Doubted is [run.Request.Doubted] of a drawn run.
+	Doubted []string
+	// Row and Evidence describe a drawn run, with the known issues applied.
+	Row      report.SuiteRun
+	Evidence failure.Run
 	// Keep reports that the run is worth keeping, see [Search.IsExample].
 	Keep bool
 	// Find is the failure that the run showed, or nil. New reports that the run was the first to show
 	// the failure. Replay reports that the run repeated Find.First, whatever the run showed.
 	Find        *Find
 	New, Replay bool
-	// Refused names the drawn options or the drawn size with which the cluster did not start. Such a
-	// run does not count, and the search stops drawing what never starts.
+	// Refused names the drawn options or the drawn size with which the cluster did not start. No
+	// cluster has ever started with them, so the build may not know them. Such a run does not count,
+	// and the search stops drawing what never starts.
 	Refused string
 }
 
@@ -135,7 +142,7 @@ func (s *Search) Next() (*campaign.Job, error) {
 		return &campaign.Job{Request: q, Interrupted: s.Interrupted,
 			Ended: func(res run.Result) { s.replayed(f, res) }}, err
 	}
-	if !s.hasTime() || s.FailFast && len(s.Failures) > 0 {
+	if !s.hasTime() || s.failedBoots >= maxFailedBoots || s.FailFast && len(s.Failures) > 0 {
 		return nil, nil
 	}
 	q, scenarios, err := s.draw()
@@ -145,9 +152,12 @@ func (s *Search) Next() (*campaign.Job, error) {
 	return &campaign.Job{Request: q, Interrupted: s.Interrupted,
 		Ended: func(res run.Result) {
 			counted(res)
-			s.ended(f, res)
+			s.ended(f, Run{Result: res, Config: q.Config, Plan: q.Plan, Doubted: q.Doubted})
 		}}, err
 }
+
+// maxFailedBoots is the number of clusters in a row that do not start, after which a search ends.
+const maxFailedBoots = 10
 
 // hasTime reports whether there is time for another run. The first run is always made.
 func (s *Search) hasTime() bool {
@@ -219,9 +229,10 @@ func (s *Search) triesSize(cfg config.Config) bool {
 // learnFromStart records whether the cluster of a run has started. If a drawn setting may have kept
 // it from starting, learnFromStart describes that setting.
 func (s *Search) learnFromStart(cfg config.Config, res run.Result) (refused string) {
-	boot, failed := errors.AsType[*harness.BootError](res.Failure)
+	boot, failed := res.Boot, res.Boot != nil
 	switch {
-	case res.Failure == nil:
+	case !failed && res.Failure == nil:
+		s.failedBoots = 0
 		s.Space.sizes[cfg.Nodes].started = true
 		s.Space.Options.started(cfg.SystemOptions)
 	case failed && s.triesSize(cfg):
@@ -229,6 +240,8 @@ func (s *Search) learnFromStart(cfg config.Config, res run.Result) (refused stri
 		return "--nodes " + strconv.Itoa(cfg.Nodes)
 	case failed && boot.Ended && s.Draw == nil && s.Space.Options.refuse(cfg.SystemOptions):
 		return "the options " + settings.Options(cfg.SystemOptions)
+	case failed:
+		s.failedBoots++
 	}
 	return ""
 }
@@ -243,15 +256,16 @@ func (s *Search) IsExample(row *report.SuiteRun) bool {
 	if s.sets == nil {
 		s.sets = map[string]int{}
 	}
-	set := row.Outcome.String() + row.FailureSet()
+	set := row.Outcome.String() + row.FailureSet() + failure.Reason(row.Problems)
 	s.sets[set]++
 	return row.Outcome != report.RunValid && s.sets[set] <= maxExamples
 }
 
 // ended records the result of a drawn run. If the run shows a new failure, f is added to the finds.
-func (s *Search) ended(f Find, res run.Result) {
-	r := Run{Result: res, Config: f.Config, Plan: f.Plan}
+func (s *Search) ended(f Find, r Run) {
+	res := r.Result
 	if r.Refused = s.learnFromStart(f.Config, res); r.Refused != "" {
+		r.Evidence = res.Evidence()
 		s.Ended(r)
 		return
 	}
@@ -260,16 +274,16 @@ func (s *Search) ended(f Find, res run.Result) {
 	}
 	r.Row = report.SuiteRun{Search: true, System: s.System, Workload: f.Config.Workload,
 		Seed: f.Config.Seed}
-	results.FillRow(&r.Row, res, s.Out)
-	if res.Report != nil {
-		s.Known.Apply(&r.Row, res.Report)
-	}
+	r.Evidence = results.FillRow(&r.Row, res, s.Out, s.Known)
 	s.Outcomes[r.Row.Outcome]++
 	r.Keep = s.IsExample(&r.Row)
 	s.countSituations(res.Report)
-	if cause, ok := s.causeOf(&r.Row); ok && (s.Fails == nil || s.Fails(res)) {
-		if r.Find = s.find(cause); r.Find == nil || s.Fails != nil {
-			f.Problem, f.First = cause, res
+	if cause, ok := s.causeOf(&r.Row); ok && (s.Only == nil || s.Only.ShowsIn(r.Evidence)) {
+		if r.Find = s.find(cause); r.Find == nil || s.Only != nil {
+			f.Problem, f.First, f.target = cause, res, failure.TargetOf(r.Evidence, cause.Failure())
+			if s.Only != nil {
+				f.target = failure.TargetOf(r.Evidence, s.Only.Names...)
+			}
 			r.Find, r.New, r.Keep = &f, true, true
 			s.Failures = append(s.Failures, r.Find)
 			s.toReplay = append(s.toReplay, slices.Repeat([]*Find{r.Find}, s.Replays)...)
@@ -284,11 +298,10 @@ func (s *Search) ended(f Find, res run.Result) {
 // replayed records the result of a repeated run.
 func (s *Search) replayed(f *Find, res run.Result) {
 	f.Tried++
-	if s.Fails != nil && s.Fails(res) || s.Fails == nil && campaign.Shows(res, f.Name()) {
-		f.Reproduced++
-	}
+	observed, _ := f.target.Observe(res.Evidence())
+	f.Rate.Add(observed)
 	s.Ended(Run{Result: res, Config: f.Config, Plan: f.Plan, Find: f, Replay: true})
-	if s.Fails != nil && f.Reproduced > 0 && f.Tried == s.Replays {
+	if s.Only != nil && f.Rate.Failed > 0 && f.Tried == s.Replays {
 		s.stop()
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -32,7 +33,7 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 		invalidRun("set", "lost element"),
 		invalidRun("linearizability", "non-monotonic read"),
 		{Verdict: check.Valid, Report: &report.Report{}}} {
-		s.ended(Find{}, res)
+		s.ended(Find{}, Run{Result: res})
 	}
 	if diff := cmp.Diff([]string{"stale read", "lost update"}, fresh); diff != "" {
 		t.Error(diff)
@@ -40,13 +41,12 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 	if len(s.toReplay) != 4 || s.Outcomes[report.RunInvalid] != 3 {
 		t.Errorf("%d replays queued, outcomes %v", len(s.toReplay), s.Outcomes)
 	}
-	for _, res := range []run.Result{invalidRun("set", "version went back"),
-		invalidRun("set", "lost element")} {
+	for _, res := range []run.Result{invalidRun("linearizability", "version went back"),
+		invalidRun("linearizability", "phantom value")} {
 		s.replayed(s.Failures[0], res)
 	}
-	if f := s.Failures[0]; f.Tried != 2 || f.Reproduced != 1 {
-		t.Errorf("failed again in %d of %d runs, want 1 of 2: the other is another failure",
-			f.Reproduced, f.Tried)
+	if f := s.Failures[0]; f.Tried != 2 || f.Rate != (failure.Rate{Failed: 1, Runs: 1}) {
+		t.Errorf("%d runs had the rate %v, want 1 of 1: another failure is no evidence", f.Tried, f.Rate)
 	}
 }
 
@@ -58,7 +58,7 @@ func TestACrashDoesNotHideAnotherFailure(t *testing.T) {
 	both.Report.Properties = append(both.Report.Properties,
 		invalidRun("linearizability", "stale read").Report.Properties...)
 	for _, res := range []run.Result{crash, both, crash} {
-		s.ended(Find{}, res)
+		s.ended(Find{}, Run{Result: res})
 	}
 	var names []string
 	for _, f := range s.Failures {
@@ -86,7 +86,7 @@ func TestFailFastDrawsNothingAfterAFind(t *testing.T) {
 	if !next() {
 		t.Error("nothing was drawn before there was a find")
 	}
-	s.ended(Find{}, invalidRun("linearizability", "stale read"))
+	s.ended(Find{}, Run{Result: invalidRun("linearizability", "stale read")})
 	if !next() {
 		t.Error("the failure was not repeated")
 	}
@@ -109,7 +109,7 @@ func TestFailFastWithoutReplaysInterruptsTheOtherRuns(t *testing.T) {
 		stopped := false
 		s := Search{Replays: c.replays, FailFast: true, Outcomes: map[report.Outcome]int{},
 			Situations: map[string]int{}, Ended: func(Run) {}, stop: func() { stopped = true }}
-		s.ended(Find{}, c.found)
+		s.ended(Find{}, Run{Result: c.found})
 		if stopped != c.want {
 			t.Errorf("%s: stopped: got %v", c.why, stopped)
 		}
@@ -136,7 +136,7 @@ func TestSettingsThatPreventBootAreDropped(t *testing.T) {
 	for i, c := range []struct {
 		nodes   int
 		options map[string]string
-		failure error
+		boot    *harness.BootError
 		want    string
 	}{
 		{3, nil, exited, ""}, {3, fast, silent, ""},
@@ -145,7 +145,7 @@ func TestSettingsThatPreventBootAreDropped(t *testing.T) {
 		{3, fast, exited, "the options args=--fast"},
 	} {
 		s.ended(Find{Config: config.Config{Nodes: c.nodes, SystemOptions: c.options}},
-			run.Result{Failure: c.failure})
+			Run{Result: run.Result{Boot: c.boot}})
 		if refused != c.want {
 			t.Errorf("run %d: refused %q, want %q", i, refused, c.want)
 		}
@@ -156,7 +156,7 @@ func TestSettingsThatPreventBootAreDropped(t *testing.T) {
 			t.Fatalf("drew the options %v", r.SystemOptions)
 		}
 	}
-	if seen[1] || !seen[2] || s.Outcomes[report.RunFailed] != 3 {
+	if seen[1] || !seen[2] || failure.Tally(s.Outcomes).Made() != 4 {
 		t.Errorf("drew the sizes %v, and counted %v", seen, s.Outcomes)
 	}
 }
@@ -168,7 +168,7 @@ func TestAFrequentFailureDoesNotHideARareSymptom(t *testing.T) {
 	both.Report.Properties = append(both.Report.Properties,
 		invalidRun("set", "lost element").Report.Properties...)
 	for _, res := range []run.Result{frequent, frequent, frequent, frequent, both} {
-		s.ended(Find{}, res)
+		s.ended(Find{}, Run{Result: res})
 	}
 	if len(s.Failures) != 1 {
 		t.Fatalf("got %d failures, want two leaders to explain the loss", len(s.Failures))

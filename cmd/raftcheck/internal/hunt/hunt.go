@@ -5,7 +5,6 @@ package hunt
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -20,7 +19,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
-	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/scratch"
 	"github.com/raftcheck/raftcheck/internal/runsdir"
@@ -192,9 +190,6 @@ func (h *hunter) summarize(finished []searchResult) (found int, median, foundBy 
 	return found, median, foundBy
 }
 
-// noClusterStarts is the result for a bug that keeps every cluster from starting to serve.
-const noClusterStarts = "no cluster comes up"
-
 // search looks for a bug until it is found or the budget is spent.
 func (h *hunter) search(ctx context.Context, s *searchResult) error {
 	dir, remove, err := scratch.Dir("hunt")
@@ -222,19 +217,11 @@ func (h *hunter) search(ctx context.Context, s *searchResult) error {
 			stop()
 		}
 	}
-	started, notStarted := 0, 0
 	search.Campaign = campaign.Campaign{AtOnce: h.Jobs, Until: began.Add(h.Budget),
 		Progress: h.env.Stderr}
 	search.Ended = func(r explore.Run) {
-		if _, boot := errors.AsType[*harness.BootError](r.Failure); boot {
-			notStarted++
-		} else {
-			started++
-		}
 		if r.New {
 			recordFind(r.Find.Problem.Failure())
-		} else if started == 0 && notStarted == 2*h.Jobs {
-			recordFind(noClusterStarts)
 		}
 		_ = runsdir.Remove(r.Dir) // what stays is removed with the scratch directory
 	}

@@ -15,10 +15,10 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
-	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/trial"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/shell"
-	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // Check runs the regression files that paths name, and prints the result of each. It reads all
@@ -35,7 +35,7 @@ func Check(
 	trusted := !slices.ContainsFunc(paths, func(path string) bool {
 		return !isYAML(path) && campaign.NamesHistory(path)
 	})
-	request, outcomes := explore.Requests(env), map[report.Outcome]int{}
+	request, outcomes := explore.Requests(env), failure.Tally{}
 	var lines, dirs []string
 	for _, t := range tests {
 		t.Runs = cmp.Or(runs, t.Runs)
@@ -45,10 +45,9 @@ func Check(
 		if err := plan.Announce(ctx, env); err != nil {
 			return err
 		}
-		r := &result{Test: t}
 		c := opts.Campaign(t.Config.Nodes, time.Time{})
 		c.Progress = env.Stderr
-		r.err = r.run(ctx, env.Stdout, c, request)
+		r := runTest(ctx, env.Stdout, &c, t, t.Trial(request))
 		if ctx.Err() != nil {
 			return exit.With(exit.Interrupted, errors.New("interrupted"))
 		}
@@ -64,8 +63,8 @@ func Check(
 	for _, line := range lines {
 		fmt.Fprintln(env.Stdout, terminal.Sanitize(line))
 	}
-	worst := (&report.NightGroup{Runs: outcomes}).Worst()
-	return exit.With(exit.CodeFor(worst), errors.Join(err, campaign.MarkLatest(opts.Store, dirs...)))
+	return exit.With(exit.CodeFor(outcomes.Worst()),
+		errors.Join(err, campaign.MarkLatest(opts.Store, dirs...)))
 }
 
 // prepareAll reads and prepares the files that paths name. The error has the mistakes of all files.
@@ -91,43 +90,29 @@ func prepareAll(env run.Env, paths []string, opts campaign.Options) (tests []*Te
 // result is what the runs of a test have shown.
 type result struct {
 	*Test
-	valid, ended int
-	build        string      // of the valid runs
-	failed       *run.Result // the first invalid run
-	err          error       // why raftcheck could not go on
+	proof  *failure.Proof
+	build  string     // of the runs that passed
+	failed *trial.Run // the first invalid run
+	err    error      // why raftcheck could not go on
 }
 
-// run makes runs until enough of them were valid, or a run is invalid. A run without a verdict is
-// replaced by another run, but the number of runs at most doubles.
-func (r *result) run(
-	ctx context.Context, out io.Writer, c campaign.Campaign,
-	request func(config.Config, *nemesis.Schedule) (run.Request, error),
-) error {
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	begun := 0
-	return c.Run(ctx, func() (*campaign.Job, error) {
-		const spare = 2 // for a test with very few runs
-		if running := begun - r.ended; r.valid+running >= r.Runs || begun >= 2*r.Runs+spare {
-			return nil, nil
+// runTest makes the runs of a test's trial. Any broken promise ends it.
+func runTest(
+	ctx context.Context, out io.Writer, c *campaign.Campaign, t *Test, runs *trial.Trial,
+) *result {
+	r, ended := &result{Test: t, proof: &runs.Proof}, 0
+	runs.Ended = func(res trial.Run) {
+		ended++
+		res.Print(out, fmt.Sprintf("%5d", ended))
+		if res.Row.Outcome == failure.Invalid && r.failed == nil {
+			r.failed = &res
+			runs.Stop()
+		} else if res.Row.Observed == failure.Passed {
+			r.build = buildOf(res.Result)
 		}
-		begun++
-		q, err := request(r.Draw(begun))
-		return &campaign.Job{Request: q,
-			Ended: func(res run.Result) {
-				r.ended++
-				campaign.PrintResult(out, fmt.Sprintf("%5d", r.ended), res)
-				if res.Outcome() == report.RunValid {
-					r.valid++
-					r.build = buildOf(res)
-				} else if res.Outcome() == report.RunInvalid && r.failed == nil {
-					r.failed = &res
-					stop()
-				}
-			},
-			Interrupted: campaign.RemoveRun,
-		}, err
-	})
+	}
+	r.err = errors.Join(trial.RunAll(ctx, c, runs), runs.Err)
+	return r
 }
 
 // buildOf describes the last build of a run, as the end of a sentence.
@@ -144,22 +129,22 @@ func (r *result) conclusion() (report.Outcome, string) {
 	switch {
 	case r.failed != nil:
 		what := "a promise is broken"
-		if campaign.Shows(*r.failed, r.Failure) {
-			what = fmt.Sprintf("the failure %q is back", r.Failure)
-		} else if r.Failure != "" {
-			what += fmt.Sprintf(", under another name than %q; it may still be the same bug",
-				r.Failure)
+		switch name := r.Failure(); {
+		case name == "":
+		case r.failed.Row.Observed == failure.Shown:
+			what = fmt.Sprintf("the failure %q is back", name)
+		default:
+			what += fmt.Sprintf(", under another name than %q; it may still be the same bug", name)
 		}
 		return report.RunInvalid, fmt.Sprintf("%s%s\n         raftcheck show %s", what,
-			buildOf(*r.failed), shell.Quote(r.failed.Dir))
+			buildOf(r.failed.Result), shell.Quote(r.failed.Dir))
 	case r.err != nil:
 		return report.RunFailed, "raftcheck could not make its runs"
-	case r.valid < r.Runs:
-		return report.RunUnknown, fmt.Sprintf("only %d of %d runs had a verdict, and it takes %d",
-			r.valid, r.ended, r.Runs)
+	case !r.proof.IsRuledOut():
+		return report.RunUnknown, r.proof.Shortfall()
 	}
-	text := fmt.Sprintf("no failure in %s%s", terminal.Count(r.valid, "run"), r.build)
-	if needed := r.Rate.RunsNeeded(); r.valid < needed {
+	text := fmt.Sprintf("no failure in %s%s", terminal.Count(r.proof.Passes(), "run"), r.build)
+	if needed := r.Rate.PassesNeeded(); r.proof.Passes() < needed {
 		text += fmt.Sprintf("\n         a failure that shows in %v runs needs %d to be ruled out", r.Rate,
 			needed)
 	}

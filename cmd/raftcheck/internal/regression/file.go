@@ -10,14 +10,18 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/trial"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -27,11 +31,12 @@ type Test struct {
 	// Movable makes [Test.Write] give paths from the current directory, for a file that the user will
 	// copy to another directory.
 	Movable bool
-	// Failure names the failure that the test guards against, see [campaign.Shows]; it may be empty.
-	Failure string
+	// Target is the failure that the test guards against, with at most one name. [Test.Prepare] sets
+	// its faults.
+	Target failure.Target
 	// Rate is how often the build with the bug failed. Runs is the number of valid runs with which a
 	// build passes.
-	Rate Rate
+	Rate failure.Rate
 	Runs int
 
 	Config config.Config
@@ -45,10 +50,13 @@ type Test struct {
 	steps  config.Setting // has no key if the file has no steps
 	repeat config.Setting // has no key if the file repeats nothing
 	places settings.Places
+	// optional are the kinds of fault that the failure does not need; nil if the file does not say.
+	optional []string
 }
 
 // OwnKeys are the keys of a regression file that are not settings of a run.
-var OwnKeys = []string{"failure", "failure_rate", "runs", "steps", "repeat", "repeat_every"}
+var OwnKeys = []string{"failure", "checkers", "optional_faults", "failure_rate", "runs", "steps",
+	"repeat", "repeat_every"}
 
 const (
 	// defaultRuns is the number of runs for a file that has neither runs nor a failure rate.
@@ -92,16 +100,23 @@ func Read(path string) (*Test, error) {
 	settings.Derive(&t.Config, flags)
 	t.Config.Paced = t.Config.Paced && t.steps.Key == "" // steps have their own times
 	t.resolvePaths()
-	t.Runs = cmp.Or(t.Runs, t.Rate.RunsNeeded(), defaultRuns)
+	t.Runs = cmp.Or(t.Runs, t.Rate.PassesNeeded(), defaultRuns)
 	return t, errors.Join(errs...)
 }
 
 func (t *Test) readOwnKey(s config.Setting) (err error) {
 	switch s.Key {
 	case "failure":
-		err = s.Decode(&t.Failure)
+		var name string
+		err = s.Decode(&name)
+		t.Target.Names = failure.Named(name).Names
+	case "checkers":
+		err = s.Decode(&t.Target.Checkers)
+	case "optional_faults":
+		err = s.Decode(&t.optional)
+		t.optional = append([]string{}, t.optional...)
 	case "failure_rate":
-		err = t.Rate.read(s)
+		t.Rate, err = readRate(s)
 	case "runs":
 		err = readCount(s, &t.Runs)
 	case "repeat":
@@ -116,6 +131,18 @@ func (t *Test) readOwnKey(s config.Setting) (err error) {
 		}
 	}
 	return err
+}
+
+func readRate(s config.Setting) (failure.Rate, error) {
+	text, err := s.Text()
+	if err != nil {
+		return failure.Rate{}, err
+	}
+	rate, err := failure.ParseRate(text)
+	if err != nil {
+		err = s.Wrong(err)
+	}
+	return rate, err
 }
 
 func readCount(s config.Setting, n *int) error {
@@ -198,10 +225,50 @@ func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
 	if slices.Contains(spec.Config.Faults, run.ExternalFaults) {
 		return t.places["faults"].Errorf("no program controls the faults of a regression file")
 	}
-	if t.Config, t.system = spec.Config, spec.System; plan == nil {
-		return nil
+	if t.Config, t.system = spec.Config, spec.System; plan != nil {
+		err = t.readSteps(spec)
+		spec.Plan.Steps = t.Steps
 	}
-	return t.readSteps(spec)
+	if spec.Plan != nil {
+		t.Target.Faults = t.neededFaults(spec.Plan.Steps)
+	}
+	return err
+}
+
+// neededFaults returns the kinds of fault that must take effect in a run that passes. Unless the
+// file says otherwise, these are all kinds but those of the ending, which a search adds to any
+// plan.
+func (t *Test) neededFaults(steps []nemesis.Step) []string {
+	return campaign.KindsOf(slices.DeleteFunc(slices.Clone(steps), func(s nemesis.Step) bool {
+		return slices.Contains(t.optional, s.Fault) || t.optional == nil && s.Scenario == timing.Ending
+	}))
+}
+
+// KeepOnly removes the steps with other faults than these from a prepared test. It fails if the
+// failure may need such a step.
+func (t *Test) KeepOnly(faults []nemesis.Fault) error {
+	allowed := func(kind string) bool {
+		return slices.ContainsFunc(faults, func(f nemesis.Fault) bool { return f.Name() == kind })
+	}
+	for _, kind := range t.Target.Faults {
+		if !allowed(kind) {
+			return fmt.Errorf("it needs the fault %s, which the suite no longer has", kind)
+		}
+	}
+	t.Steps = slices.DeleteFunc(t.Steps, func(s nemesis.Step) bool { return !allowed(s.Fault) })
+	return nil
+}
+
+// Failure returns the name of the failure that the test guards against, or "".
+func (t *Test) Failure() string { return strings.Join(t.Target.Names, ", ") }
+
+// Trial returns the trial of a prepared test, whose runs request makes.
+func (t *Test) Trial(
+	request func(config.Config, *nemesis.Schedule) (run.Request, error),
+) *trial.Trial {
+	return &trial.Trial{Proof: failure.Proof{Target: t.Target, Needed: t.Runs},
+		TimeLimit: t.Config.TimeLimit,
+		Request:   func(n int) (run.Request, error) { return request(t.Draw(n)) }}
 }
 
 // readSteps reads the steps for a run, and gives them enough time unless the file has a limit.

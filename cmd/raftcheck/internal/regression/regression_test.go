@@ -7,24 +7,14 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
-
-// After n failures in n runs, k more runs all pass with a probability of 1 in (n+k+1 choose k).
-func TestRunsNeeded(t *testing.T) {
-	for rate, want := range map[Rate]int{{10, 10}: 3, {100, 100}: 1, {1, 1}: 13, {0, 10}: 0} {
-		if got := rate.RunsNeeded(); got != want {
-			t.Errorf("%v: got %d runs, want %d", rate, got, want)
-		}
-	}
-	if got := (Rate{5000, 10000}).RunsNeeded(); got != 7 {
-		t.Errorf("a rate that is known to be a half: got %d runs, want 7", got)
-	}
-}
 
 func prepared(t *testing.T, path string, opts campaign.Options) *Test {
 	t.Helper()
@@ -48,16 +38,18 @@ func TestAWrittenFileHasTheRunWithoutItsBuild(t *testing.T) {
 	cfg.Binary, cfg.Runtime, cfg.Store, cfg.OnEvents = "/tmp/bad", "local", "elsewhere", 0.3
 	plan := nemesis.Schedule{Steps: []nemesis.Step{{ID: 1, Fault: "kill", Target: nemesis.Struck,
 		At: time.Second, For: time.Second, Seed: 9, On: "leader_changed", Within: time.Second}}}
-	written := Test{Path: filepath.Join(t.TempDir(), "new", "a.yaml"), Failure: "null",
-		Rate: Rate{7, 10}, Runs: 6, Config: cfg, Steps: plan.Steps, Repeat: 3, Period: 3 * time.Second}
+	target := failure.Target{Names: []string{"null"}, Checkers: []string{"set"}, Faults: []string{}}
+	rate := failure.Rate{Failed: 7, Runs: 10}
+	written := Test{Path: filepath.Join(t.TempDir(), "new", "a.yaml"), Target: target,
+		Rate: rate, Runs: 6, Config: cfg, Steps: plan.Steps, Repeat: 3, Period: 3 * time.Second}
 	if _, err := written.Write("a comment"); err != nil {
 		t.Fatal(err)
 	}
 	got := prepared(t, written.Path, campaign.Options{})
 	gotConfig, gotPlan := got.Draw(1)
 	want.Overlap, plan = 1, campaign.Repeated(plan.Steps, 3, 3*time.Second)
-	if d := cmp.Diff([]any{want, &plan, "null", Rate{7, 10}, 6},
-		[]any{gotConfig, gotPlan, got.Failure, got.Rate, got.Runs}); d != "" {
+	if d := cmp.Diff([]any{want, &plan, target, rate, 6},
+		[]any{gotConfig, gotPlan, got.Target, got.Rate, got.Runs}, cmpopts.EquateEmpty()); d != "" {
 		t.Errorf("(-want +got)\n%s", d)
 	}
 }
@@ -69,8 +61,8 @@ func TestASystemFileThatIsGoneIsRestored(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	written := Test{Path: filepath.Join(dir, "a.yaml"), Failure: "x", Rate: Rate{1, 1}, Runs: 1,
-		Config: config.Default()}
+	written := Test{Path: filepath.Join(dir, "a.yaml"), Target: failure.Named("x"),
+		Rate: failure.Rate{Failed: 1, Runs: 1}, Runs: 1, Config: config.Default()}
 	written.Config.System, written.Config.SystemSpec = "../gone/store.yaml", string(text)
 	written.Config.SystemFiles = map[string]string{"../outside.proto": "x"}
 	if _, err := written.Write(); err != nil {

@@ -10,8 +10,11 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
@@ -81,8 +84,8 @@ func (t *Test) Write(comments ...string) (restored string, err error) {
 		for _, line := range comments {
 			fmt.Fprintf(w, "# %s\n", line)
 		}
-		text := fmt.Sprintf("failure: %s\nfailure_rate: %v\nruns: %d\n%s", settings.Scalar(t.Failure),
-			t.Rate, t.Runs, settings.File(cfg))
+		text := fmt.Sprintf("%sfailure_rate: %v\nruns: %d\n%s", t.targetKeys(), t.Rate, t.Runs,
+			settings.File(cfg))
 		if t.Repeat > 1 {
 			text += fmt.Sprintf("repeat: %d\nrepeat_every: %v\n", t.Repeat, t.Period)
 		}
@@ -91,6 +94,27 @@ func (t *Test) Write(comments ...string) (restored string, err error) {
 		}
 		return nemesis.Schedule{Steps: t.Steps}.WritePlan(w)
 	})
+}
+
+// targetKeys returns the lines that describe the failure.
+func (t *Test) targetKeys() string {
+	list := func(key string, names []string) string {
+		var quoted []string
+		for _, name := range names {
+			quoted = append(quoted, strconv.Quote(name))
+		}
+		return key + ": [" + strings.Join(quoted, ", ") + "]\n"
+	}
+	text := "failure: " + settings.Scalar(t.Failure()) + "\n"
+	if len(t.Target.Checkers) > 0 {
+		text += list("checkers", t.Target.Checkers)
+	}
+	optional := slices.DeleteFunc(campaign.KindsOf(t.Steps),
+		func(kind string) bool { return slices.Contains(t.Target.Faults, kind) })
+	if !slices.Equal(t.neededFaults(t.Steps), t.Target.Faults) {
+		text += list("optional_faults", optional)
+	}
+	return text
 }
 
 // essentials returns the settings without those that draw a plan, and without those that belong to

@@ -7,8 +7,6 @@ import (
 	"io"
 	"reflect"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -21,24 +19,22 @@ import (
 
 // finish measures the failure rate of the reduced candidate, and writes its files. If the reduction
 // has made the failure much rarer, it measures the winner of the race, too, and keeps the better
-// plan.
+// plan. It writes the files even after an error, since the failure has been reproduced.
 func (s *planShrinker) finish(ctx context.Context, best *entrant, reduced candidate) error {
-	m := s.measure(ctx, measured{candidate: reduced})
-	winner := measured{candidate: best.candidate}
+	m := s.measure(ctx, s.unmeasured(reduced))
+	winner := s.unmeasured(best.candidate)
 	if reflect.DeepEqual(reduced, best.candidate) {
 		winner = m
-	} else if m.Runs > 0 && m.share() < best.evidence()/2 {
+	} else if m.Runs > 0 && m.Share() < best.evidence()/2 {
 		fmt.Fprintln(s.env.Stdout, "the smallest plan fails rarely; measuring a larger plan")
-		if winner = s.measure(ctx, winner); winner.share() > m.share() {
+		if winner = s.measure(ctx, winner); winner.Share() > m.Share() {
 			m = winner
 		}
 	}
-	if m.Failed == 0 && winner.Runs < planRuns { // too few runs to outweigh those of the race
-		m = measured{candidate: best.candidate, biased: true}
-		m.Rate = regression.Rate{Failed: best.reproduced, Runs: best.ended + winner.Runs}
-	}
-	if s.err != nil {
-		return s.err
+	if m.Failed == 0 {
+		best.ended += winner.Runs
+		best.sample.AddAll(winner.sample)
+		m = s.lastRace.fallback()
 	}
 	if s.outOfTime {
 		fmt.Fprintln(s.env.Stdout, "The time ran out; a larger --budget may give a smaller plan.")
@@ -51,24 +47,41 @@ func (s *planShrinker) finish(ctx context.Context, best *entrant, reduced candid
 			return err
 		}
 	}
-	if s.opts.OutPlan == "" {
-		return nil
+	if s.opts.OutPlan != "" {
+		if err := s.writePlan(m); err != nil {
+			return err
+		}
 	}
-	return s.writePlan(m)
+	return s.err
+}
+
+// fallback returns the best entrant with its rate in the race, for a shrinker whose later runs have
+// not failed. At worst that is the whole plan.
+func (r *race) fallback() measured {
+	e := r.best()
+	m := measured{candidate: e.candidate, sample: e.sample, Rate: e.sample.Rate(), biased: true}
+	if m.Failed == 0 { // its only failure was in a run that the budget cut
+		m.Failed, m.Runs = 1, m.Runs+1
+	}
+	return m
 }
 
 // measured is a candidate with the results of runs that played no part in choosing it.
 type measured struct {
 	candidate
-	regression.Rate
-	build  string // describes the build and the runtime of the runs
-	biased bool   // no such run failed, so the rate includes the runs that chose the candidate
+	failure.Rate
+	sample failure.Sample // the runs of Rate, except for earlier replays
+	build  string         // describes the build and the runtime of the runs
+	biased bool           // no such run failed, so the rate includes the runs that chose the candidate
 }
 
 // biasedRate is the caveat for [measured.biased].
 const biasedRate = "The failure rate includes the runs that chose this plan, so it may be too high."
 
-func (m measured) share() float64 { return float64(m.Failed) / float64(max(m.Runs, 1)) }
+// unmeasured returns a candidate without runs.
+func (s *planShrinker) unmeasured(c candidate) measured {
+	return measured{candidate: c, sample: s.newSample(c)}
+}
 
 const (
 	// planRuns is the number of runs that measure the failure rate of a plan file, if there is time.
@@ -89,9 +102,8 @@ func (s *planShrinker) measure(ctx context.Context, m measured) measured {
 	return m
 }
 
-// sample adds runs to m while there is time and more returns true. Runs without a verdict do not
-// count, just as they do not count when a regression file is run. Nor do runs that were cut, which
-// could only count as failures.
+// sample adds runs to m while there is time and more returns true. Runs that could not have
+// shown the failure do not count, just as they do not count when a regression file is run.
 func (s *planShrinker) sample(ctx context.Context, m *measured, more func(begun int) bool) {
 	begun := m.Runs
 	cfg, _ := m.plan(s.replay.Config)
@@ -101,11 +113,12 @@ func (s *planShrinker) sample(ctx context.Context, m *measured, more func(begun 
 		}
 		begun++
 		return &m.candidate, func(res run.Result) {
-			if o := res.Outcome(); res.Cut || o != report.RunValid && o != report.RunInvalid {
+			before := m.sample.Rate()
+			m.sample.Add(res.Evidence())
+			after := m.sample.Rate()
+			m.Failed, m.Runs = m.Failed+after.Failed-before.Failed, m.Runs+after.Runs-before.Runs
+			if res.Report == nil {
 				return
-			}
-			if m.Runs++; s.reproduced(res) {
-				m.Failed++
 			}
 			m.build = "--runtime " + res.Report.Run.Runtime
 			for _, b := range res.Report.Run.Builds {
@@ -131,7 +144,7 @@ func (s *planShrinker) describe(c candidate) string {
 // writePlan writes the plan to a file for raftcheck test --plan, and prints that command.
 func (s *planShrinker) writePlan(m measured) error {
 	cfg, plan := m.plan(s.replay.Config)
-	low, high := failure.Rate{Failed: m.Failed, Runs: m.Runs}.Interval()
+	low, high := m.Interval()
 	rateText := fmt.Sprintf("it broke the promise in %v runs (rate between %.0f and %.0f %%)",
 		m.Rate, 100*low, 100*high)
 	if cfg.Plan = s.opts.OutPlan; len(plan.Steps) == 0 {
@@ -152,18 +165,13 @@ func (s *planShrinker) writePlan(m measured) error {
 
 // writeRegression writes the regression file, and prints how to use it.
 func (s *planShrinker) writeRegression(m measured) error {
-	if m.Failed == 0 {
-		return exit.With(exit.Unknown, hint.Add(fmt.Errorf("the best plan failed in none of %d further "+
-			"runs, so %s was not written", m.Runs, s.opts.KeepAs),
-			"a larger --budget gives a rare failure more runs"))
-	}
 	cfg, _ := m.plan(s.replay.Config)
 	if named := s.replay.named; cfg.UpgradeTo != "" { // name the builds, and not their copies
 		cfg.Image, cfg.Binary, cfg.Dockerfile = named.Image, named.Binary, named.Dockerfile
 		cfg.UpgradeTo = named.UpgradeTo
 	}
-	t := regression.Test{Path: s.opts.KeepAs, Failure: s.failure, Rate: m.Rate, Runs: m.RunsNeeded(),
-		Config: cfg, Steps: m.firstRound(s.replay.Config), Movable: s.movable}
+	t := regression.Test{Path: s.opts.KeepAs, Target: m.sample.Target, Rate: m.Rate,
+		Runs: m.PassesNeeded(), Config: cfg, Steps: m.firstRound(s.replay.Config), Movable: s.movable}
 	t.Repeat, t.Period = m.rounds(s.replay.Config)
 	command := run.ReplayCommand(t.Path) + " --binary FILE"
 	origin := "The failure rate was measured with " + cmp.Or(m.build, "the build of the run") + "."
@@ -180,6 +188,7 @@ func (s *planShrinker) writeRegression(m measured) error {
 			cfg.System, restored))})
 	}
 	fmt.Fprintf(s.env.Stdout, "\n%s\n%q showed in %v runs of %v; %d runs miss it less than once in "+
-		"100 times:\n  %s\n", s.describe(m.candidate), t.Failure, t.Rate, cfg.TimeLimit, t.Runs, command)
+		"200 times:\n  %s\n", s.describe(m.candidate), t.Failure(), t.Rate, cfg.TimeLimit, t.Runs,
+		command)
 	return nil
 }

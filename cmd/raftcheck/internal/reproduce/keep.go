@@ -7,20 +7,20 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/scratch"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // KeepOptions are the options of [Keep].
 type KeepOptions struct {
 	campaign.Options
-	// Failure names a failure of the run, see [campaign.Shows]. Path is the file to write.
+	// Failure names a failure of the run. Path is the file to write.
 	Failure, Path string
 	// Replayed counts the replays that the plan of the run has had already.
-	Replayed regression.Rate
+	Replayed failure.Rate
 	// OneIn says that one in so many runs of any plan showed the failure. A plan that never fails
 	// again is not taken to do better.
 	OneIn int
@@ -32,7 +32,7 @@ type KeepOptions struct {
 type Kept struct {
 	// Replayed counts the new runs of the written plan; there may be none. Rate is what the file
 	// says: the same, or an estimate if no new run failed.
-	Replayed, Rate regression.Rate
+	Replayed, Rate failure.Rate
 	// Shrunk reports that the plan has fewer faults than the saved run.
 	Shrunk bool
 }
@@ -57,7 +57,8 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	s := newPlanShrinker(&replay{Plan: plan, env: env, named: plan.Config}, opts.Failure, opts.Until,
 		ShrinkOptions{Options: opts.Options, KeepAs: opts.Path, OutPlan: saved.Path(corePlanFile)})
 	s.movable = true
-	m := measured{candidate: candidate{steps: plan.Schedule.Steps, asSaved: true}, Rate: opts.Replayed}
+	m := s.unmeasured(candidate{steps: plan.Schedule.Steps, asSaved: true})
+	m.Rate = opts.Replayed
 	if time.Until(opts.Until) > plan.Config.TimeLimit {
 		s.saveCore(ctx, saved)
 		if m, err = s.improve(ctx, m); err != nil && ctx.Err() == nil {
@@ -72,7 +73,7 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	}
 	kept := Kept{Replayed: m.Rate, Shrunk: !m.asSaved}
 	if m.Failed == 0 {
-		m.Rate, m.biased = regression.Rate{Failed: 1, Runs: max(m.Runs+1, min(opts.OneIn, maxRuns))}, true
+		m.Rate, m.biased = failure.Rate{Failed: 1, Runs: max(m.Runs+1, min(opts.OneIn, maxRuns))}, true
 	}
 	kept.Rate = m.Rate
 	return kept, s.writeRegression(m)
@@ -117,8 +118,8 @@ func (s *planShrinker) improve(ctx context.Context, own measured) (measured, err
 		// The reserve must suffice for a run even if the last run of the race ends late.
 		s.reserve = max(s.reserve, 2*limit)
 		if best := s.raceParts(ctx); best != nil {
-			small := s.measure(ctx, measured{candidate: s.reduce(ctx, best)})
-			if small.Failed > 0 && small.share() >= own.share()/2 {
+			small := s.measure(ctx, s.unmeasured(s.reduce(ctx, best)))
+			if small.Failed > 0 && small.Share() >= own.Share()/2 {
 				return small, s.err
 			}
 		}

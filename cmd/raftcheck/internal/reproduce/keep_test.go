@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 func TestKeepWritesAFileWithinAnyDeadline(t *testing.T) {
@@ -30,7 +31,7 @@ func TestKeepWritesAFileWithinAnyDeadline(t *testing.T) {
 				kept := keepStaleRead(t, c.bug, c.budget)
 				want := kept.Replayed
 				if !c.fail {
-					want = regression.Rate{Failed: 1, Runs: want.Runs + 1}
+					want = failure.Rate{Failed: 1, Runs: want.Runs + 1}
 				}
 				if kept.Replayed.Runs > 0 != c.replays || kept.Rate != want || kept.Shrunk != c.shrunk {
 					t.Errorf("got %+v", kept)
@@ -64,7 +65,7 @@ func keepStaleRead(t *testing.T, bug string, budget time.Duration) Kept {
 	if err == nil {
 		err = file.Prepare(env.Catalog, opts.Options)
 	}
-	if err != nil || file.Rate != kept.Rate || file.Failure != opts.Failure {
+	if err != nil || file.Rate != kept.Rate || file.Failure() != opts.Failure {
 		t.Fatalf("got the file %+v and the error %v for %+v", file, err, kept)
 	}
 	if runs, err := store.List(cfg.Store); len(runs) != 1 {

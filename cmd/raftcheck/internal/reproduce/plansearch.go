@@ -11,8 +11,10 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // foundPlanRuns is the number of runs that measure the failure rate of a plan that the search
@@ -24,7 +26,7 @@ const foundPlanRuns = 10
 func (r *replay) search(ctx context.Context, budget time.Duration, notFound error) error {
 	out := r.env.Stdout
 	fmt.Fprintf(out, "\nlooking for another plan that reproduces the failure, for up to %v\n", budget)
-	s, err := r.searchPlans(ctx, time.Now().Add(budget), r.FailsAgain)
+	s, err := r.searchPlans(ctx, time.Now().Add(budget), r.Target)
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
@@ -51,15 +53,14 @@ func (r *replay) search(ctx context.Context, budget time.Duration, notFound erro
 func (r *replay) printFound(best *explore.Find) {
 	out := r.env.Stdout
 	fmt.Fprintf(out, "plan %d reproduces the failure", best.Number)
-	if best.Tried > 0 {
-		low, high := failure.Rate{Failed: best.Reproduced, Runs: best.Tried}.Interval()
-		fmt.Fprintf(out, ", and failed again in %d of %d runs (rate between %.1f and %.1f %%)",
-			best.Reproduced, best.Tried, 100*low, 100*high)
+	if best.Rate.Runs > 0 {
+		low, high := best.Rate.Interval()
+		fmt.Fprintf(out, ", and failed again in %v runs (rate between %.1f and %.1f %%)", best.Rate,
+			100*low, 100*high)
 	}
 	fmt.Fprintf(out, "\n  %s\n", run.ReplayCommand(best.First.Dir))
 	if saved, err := store.Open(r.Config.Store, best.First.Dir); err == nil {
-		_ = saved.WriteJSON(ratesFile,
-			rate{Invalid: best.Reproduced, Valid: best.Tried - best.Reproduced})
+		_ = saved.WriteJSON(ratesFile, rateOf(best.Rate))
 		_ = saved.Close()
 	}
 }
@@ -67,14 +68,18 @@ func (r *replay) printFound(best *explore.Find) {
 // searchPlans tries other plans until a plan has failed twice or the time is up. The result lists
 // the plans that failed, the plan with the most failures first. Runs that did not fail are removed.
 func (r *replay) searchPlans(
-	ctx context.Context, until time.Time, fails func(run.Result) bool,
+	ctx context.Context, until time.Time, target failure.Target,
 ) (*explore.Search, error) {
 	near := explore.Near{Config: r.Config, Plan: r.Schedule, Short: explore.TimeLimit,
 		System: r.System}
 	out := r.env.Stdout
-	s := &explore.Search{Fails: fails, Replays: foundPlanRuns, Campaign: r.Campaign(until),
+	s := &explore.Search{Only: &target, Replays: foundPlanRuns, Campaign: r.Campaign(until),
 		Draw: near.Draw, Space: explore.Space{Base: r.Config}, Interrupted: campaign.RemoveRun,
-		Request: r.env.Request,
+		Request: func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
+			q, err := r.env.Request(cfg, plan)
+			q.MustServe = true
+			return q, err
+		},
 		Ended: func(res explore.Run) {
 			switch {
 			case res.New:
@@ -88,6 +93,6 @@ func (r *replay) searchPlans(
 	}
 	err := s.Run(ctx)
 	slices.SortStableFunc(s.Failures,
-		func(a, b *explore.Find) int { return b.Reproduced - a.Reproduced })
+		func(a, b *explore.Find) int { return b.Rate.Failed - a.Rate.Failed })
 	return s, err
 }

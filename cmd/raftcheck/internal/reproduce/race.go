@@ -13,8 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -23,6 +23,7 @@ type entrant struct {
 	candidate
 	key                      string // equal for candidates that differ only in times and seeds
 	begun, ended, reproduced int
+	sample                   failure.Sample // of the runs that have ended
 }
 
 // hope estimates the failure rate, and is highest for the entrant that should run next. An entrant
@@ -129,7 +130,7 @@ func (s *planShrinker) race(ctx context.Context, reserve time.Duration) *entrant
 			r.add(whole.filling(fill))
 		}
 		r.add(whole)
-		r.addSuspects(whole, p.History, p.Schedule, p.Results)
+		r.addSuspects(whole, p.History, p.Schedule, p.Evidence.Results)
 	}
 	return s.runRace(ctx, r, reserve)
 }
@@ -142,20 +143,21 @@ func (s *planShrinker) raceParts(ctx context.Context) *entrant {
 	if !s.campaign.Fits(p.Config.TimeLimit + s.reserve) {
 		return nil
 	}
-	r.addSuspects(candidate{}, p.History, p.Schedule, s.rowsWithFailure(p.Results))
+	r.addSuspects(candidate{}, p.History, p.Schedule, s.rowsWithFailure(p.Evidence))
 	r.add(candidate{})
 	return s.runRace(ctx, r, s.reserve+campaign.AfterFaults)
 }
 
 // rowsWithFailure returns the results that show the failure. Another failure may have come earlier.
-func (s *planShrinker) rowsWithFailure(rows []check.Result) []check.Result {
-	return slices.DeleteFunc(slices.Clone(rows), func(row check.Result) bool {
-		return !s.reproduced(run.Result{Report: &report.Report{Properties: []check.Result{row}}})
+func (s *planShrinker) rowsWithFailure(r failure.Run) []check.Result {
+	return slices.DeleteFunc(slices.Clone(r.Results), func(row check.Result) bool {
+		return !slices.Contains(s.target.Checkers, row.Checker)
 	})
 }
 
 // runRace makes the runs of a race, and returns its winner or nil.
 func (s *planShrinker) runRace(ctx context.Context, r *race, reserve time.Duration) *entrant {
+	s.lastRace = r
 	s.runAll(ctx, func() (*candidate, func(run.Result)) {
 		if r.begun > 0 && !s.campaign.Fits(r.fill+reserve) {
 			return nil, nil
@@ -165,6 +167,10 @@ func (s *planShrinker) runRace(ctx context.Context, r *race, reserve time.Durati
 			return nil, nil
 		}
 		return &e.candidate, func(res run.Result) {
+			if e.ended == 0 {
+				e.sample = s.newSample(e.candidate)
+			}
+			e.sample.Add(res.Evidence())
 			if e.ended++; !s.reproduced(res) {
 				return
 			}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
-	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/failure"
 )
@@ -15,19 +14,21 @@ import (
 // ratesFile is the file in a saved run that holds the failure rate from its longest replay.
 const ratesFile = "replays.json"
 
-// rate counts the runs of a plan that were valid or invalid.
+// rate is the content of ratesFile. It counts the runs of a plan that showed the failure, and those
+// that passed.
 type rate struct {
 	Invalid int `json:"invalid"`
 	Valid   int `json:"valid"`
 	// Until is the time at which the plan was cut; zero means that the whole plan was run.
 	Until time.Duration `json:"until_ns,omitempty"`
+	// Optional are the kinds of fault without which the failure has shown.
+	Optional []string `json:"optional_faults,omitempty"`
 }
 
-func (r rate) decided() int { return r.Invalid + r.Valid }
+func rateOf(r failure.Rate) rate { return rate{Invalid: r.Failed, Valid: r.Runs - r.Failed} }
 
-// cleanRunsNeeded returns how many clean runs of another build show that the bug is fixed.
-func (r rate) cleanRunsNeeded() int {
-	return failure.Rate{Failed: r.Invalid, Runs: r.decided()}.PassesNeeded(0)
+func (r rate) counts() failure.Rate {
+	return failure.Rate{Failed: r.Invalid, Runs: r.Invalid + r.Valid}
 }
 
 // rateInStore returns the file in the store for the rate of a run that cannot keep it: an archive,
@@ -54,17 +55,8 @@ func (r *replay) readRate(saved *store.Run) (rate, error) {
 	if err := output.ReadState(r.rateInStore(saved), &stored); err != nil {
 		return own, err
 	}
-	if stored.decided() > own.decided() {
+	if stored.counts().Runs > own.counts().Runs {
 		return stored, nil
 	}
 	return own, nil
 }
-
-// tally counts runs by outcome.
-type tally map[report.Outcome]int
-
-// worst returns the worst outcome of the runs.
-func (t tally) worst() report.Outcome { return (&report.NightGroup{Runs: t}).Worst() }
-
-// decided returns the number of valid and invalid runs.
-func (t tally) decided() int { return t[report.RunInvalid] + t[report.RunValid] }

@@ -5,16 +5,18 @@ package reproduce
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/trial"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/failure"
 )
@@ -22,7 +24,10 @@ import (
 // ReplayOptions are the options of [Replay].
 type ReplayOptions struct {
 	campaign.Options
-	Runs int // maximum number of runs
+	// Runs is the maximum number of runs that are evidence. With UntilProved, another build gets as
+	// many runs as it takes to show a fix instead, if that number is known.
+	Runs        int
+	UntilProved bool
 	// Search is the time limit of the search for another plan, if the saved plan does not fail again.
 	// Zero means no search.
 	Search       time.Duration
@@ -50,32 +55,31 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	if r.Config.Control != "" {
 		// There is no fix to prove and no plan to search for. The plan is not cut, since a shorter run
 		// may end before the misbehaviour is planted.
-		r.OtherBuild = false
+		r.OtherBuild, r.Target = false, failure.Target{}
 		_, err := r.run(ctx, opts.Runs)
 		return err
 	}
-	if r.baseline, err = r.readRate(saved); err != nil {
+	baseline, err := r.readRate(saved)
+	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
-	if r.OtherBuild && r.baseline.Invalid == 0 {
-		terminal.PrintNotes(env.Stderr, []string{"how often the run's own build fails is not known, " +
-			"so valid runs will not prove a fix"})
+	until := r.useBaseline(baseline)
+	if r.OtherBuild && opts.UntilProved && !opts.All {
+		opts.Runs = cmp.Or(r.baseline.PassesNeeded(), opts.Runs)
 	}
-	until := r.Until
-	if r.OtherBuild && r.baseline.decided() > 0 { // the rate depends on the length of the plan
-		until = r.baseline.Until
-	}
-	until = r.Cut(until)
-	counts, err := r.run(ctx, opts.Runs)
-	if !r.OtherBuild && counts.decided() >= max(r.baseline.decided(), 1) { // keep the better rate
-		measured := rate{Invalid: counts[report.RunInvalid], Valid: counts[report.RunValid], Until: until}
-		if err := r.saveRate(saved, measured); err != nil {
+	runs, err := r.run(ctx, opts.Runs)
+	measured := runs.sample.Rate()
+	if !r.OtherBuild && measured.Runs >= max(r.baseline.Runs, 1) { // keep the better rate
+		better := rateOf(measured)
+		better.Until, better.Optional = until, without(r.Target.Faults, runs.sample.Target.Faults)
+		better.Optional = append(better.Optional, baseline.Optional...)
+		if err := r.saveRate(saved, better); err != nil {
 			terminal.PrintNotes(env.Stderr, []string{"the rate was not saved: " + err.Error()})
 		}
 	}
 	switch {
-	case r.OtherBuild || counts[report.RunInvalid] > 0 || counts.decided() == 0 ||
-		len(r.Broken) == 0 || ctx.Err() != nil:
+	case r.OtherBuild || runs.outcomes[failure.Invalid] > 0 || measured.Runs == 0 || !r.Failed() ||
+		ctx.Err() != nil:
 		return err
 	case opts.Search == 0:
 		fmt.Fprintln(env.Stdout, "--search-budget 5m looks for another plan that reproduces the failure")
@@ -91,7 +95,7 @@ type replay struct {
 	named    config.Config // the settings before copies replaced the builds that they name
 	lastDir  string        // directory of the run that ended last
 	all      bool          // do not end early
-	baseline rate          // failure rate of the saved run's build, from its longest replay
+	baseline failure.Rate  // failure rate of the saved run's build, from its longest replay
 }
 
 // openReplay opens the plan of a saved run, finds its builds, and says what its runs start. The
@@ -117,42 +121,82 @@ func (r *replay) Campaign(until time.Time) campaign.Campaign {
 	return c
 }
 
-// run runs the plan up to n times and prints the rate.
-func (r *replay) run(ctx context.Context, n int) (tally, error) {
-	out, counts := r.env.Stdout, tally{}
-	begun, ended, stopReason := 0, 0, ""
+// useBaseline takes over what the longest replay on the run's own build has measured, and cuts the
+// plan. It returns the time of the cut.
+func (r *replay) useBaseline(saved rate) (until time.Duration) {
+	r.baseline, until = saved.counts(), r.Until
+	r.Target.Faults = without(r.Target.Faults, saved.Optional)
+	if r.OtherBuild && r.baseline.Failed == 0 {
+		terminal.PrintNotes(r.env.Stderr, []string{"how often the run's own build fails is not known, " +
+			"so valid runs will not prove a fix"})
+	}
+	if r.OtherBuild && r.baseline.Runs > 0 { // the rate depends on the length of the plan
+		until = saved.Until
+	}
+	return r.Cut(until)
+}
+
+// without returns the names that are not among others.
+func without(names, others []string) []string {
+	return slices.DeleteFunc(slices.Clone(names),
+		func(name string) bool { return slices.Contains(others, name) })
+}
+
+// replayed is what the runs of a replay have shown.
+type replayed struct {
+	sample   failure.Sample
+	outcomes failure.Tally
+	proof    *failure.Proof
+}
+
+// outcome returns the outcome of the replay. A run that is no evidence does not matter, unless too
+// few runs could take its place.
+func (p *replayed) outcome() failure.Outcome {
+	switch worst := p.outcomes.Worst(); {
+	case worst == failure.Invalid, worst == failure.Failed:
+		return worst
+	case p.proof.IsFutile():
+		return failure.Unknown
+	}
+	return failure.Valid
+}
+
+// run runs the plan until n runs were evidence, and prints the rate.
+func (r *replay) run(ctx context.Context, n int) (*replayed, error) {
+	out, stopReason := r.env.Stdout, ""
+	t := &trial.Trial{Proof: failure.Proof{Target: r.Target, Needed: n}, Measure: true,
+		Request: func(int) (run.Request, error) { return r.env.Request(r.Config, &r.Schedule) }}
+	p := &replayed{sample: failure.Sample{Target: r.Target}, outcomes: failure.Tally{},
+		proof: &t.Proof}
+	t.Ended = func(res trial.Run) {
+		r.lastDir = cmp.Or(res.Dir, r.lastDir)
+		p.outcomes[res.Row.Outcome]++
+		p.sample.Add(res.Evidence)
+		t.Target = p.sample.Target
+		res.Print(out, fmt.Sprintf("%3d of %d", p.outcomes.Made(), n+t.Inconclusive))
+		if stopReason == "" && !r.all {
+			if stopReason = r.reasonToStop(t.Rate, p.outcomes); stopReason != "" {
+				t.Stop()
+			}
+		}
+	}
 	c := r.Campaign(time.Time{})
 	c.InOrder = true
-	err := c.Run(ctx, func() (*campaign.Job, error) {
-		if begun == n || stopReason != "" {
-			return nil, nil
-		}
-		begun++
-		q, err := r.env.Request(r.Config, &r.Schedule)
-		return &campaign.Job{Request: q, Ended: func(res run.Result) {
-			ended++
-			r.lastDir = cmp.Or(res.Dir, r.lastDir)
-			counts[res.Outcome()]++
-			campaign.PrintResult(out, fmt.Sprintf("%3d of %d", ended, n), res)
-			if stopReason == "" && !r.all {
-				stopReason = r.reasonToStop(counts)
-			}
-		}}, err
-	})
+	err := errors.Join(trial.RunAll(ctx, &c, t), t.Err)
 	interrupted := ctx.Err() != nil
 	if interrupted {
-		fmt.Fprintf(out, "interrupted after %d of %d runs\n", ended, n)
-	} else if stopReason != "" && ended < n {
+		fmt.Fprintf(out, "interrupted after %d of %d runs\n", t.Rate.Runs, n)
+	} else if stopReason != "" && t.Rate.Runs < n {
 		fmt.Fprintf(out, "ended early: %s; use --all to continue\n", stopReason)
 	}
-	r.printRate(out, counts)
+	r.printRate(out, p)
 	switch {
 	case interrupted:
-		return counts, exit.With(exit.Interrupted, nil)
-	case len(counts) == 0:
-		return counts, err
+		return p, exit.With(exit.Interrupted, nil)
+	case len(p.outcomes) == 0:
+		return p, err
 	}
-	return counts, exit.With(exit.CodeFor(counts.worst()), err)
+	return p, exit.With(exit.CodeFor(p.outcome()), err)
 }
 
 // decisiveRuns is how many runs in a row must break a promise to conclude that more than half of
@@ -162,50 +206,50 @@ func (r *replay) run(ctx context.Context, n int) (tally, error) {
 const decisiveRuns = 6
 
 // reasonToStop returns why more runs would not change the conclusion, or "" if they might.
-func (r *replay) reasonToStop(counts tally) string {
-	n := counts.decided()
-	switch {
-	case r.OtherBuild && counts[report.RunInvalid] > 0:
-		return "a run of this build broke a promise, so it is not fixed"
-	case r.OtherBuild && r.baseline.Invalid > 0 && n >= r.baseline.cleanRunsNeeded():
-		return fmt.Sprintf("%d clean runs rule out the previous failure rate", n)
-	case !r.OtherBuild && n == decisiveRuns && counts[report.RunInvalid] == n:
+func (r *replay) reasonToStop(rate failure.Rate, outcomes failure.Tally) string {
+	switch needed := r.baseline.PassesNeeded(); {
+	case r.OtherBuild && outcomes[failure.Invalid] > 0:
+		return "a run of this build broke a promise"
+	case r.OtherBuild && needed > 0 && rate.Runs >= needed:
+		return fmt.Sprintf("%d passes rule out the previous failure rate", rate.Runs)
+	case !r.OtherBuild && rate.Runs == decisiveRuns && rate.Failed == rate.Runs:
 		return "it breaks a promise more often than not"
 	}
 	return ""
 }
 
-// printRate prints the failure rate, and how many clean runs would show that the bug is fixed. Runs
-// without a verdict do not count.
-func (r *replay) printRate(out io.Writer, t tally) {
-	n, invalid := t.decided(), t[report.RunInvalid]
-	fmt.Fprintf(out, "\n%d of %d runs broke a promise", invalid, n)
-	if t[report.RunUnknown]+t[report.RunFailed] > 0 {
-		fmt.Fprintf(out, " (%d unknown, %d failed, not counted)", t[report.RunUnknown],
-			t[report.RunFailed])
+// printRate prints the failure rate, and how many passes would show that the bug is fixed.
+func (r *replay) printRate(out io.Writer, p *replayed) {
+	rate, invalid := p.sample.Rate(), p.outcomes[failure.Invalid]
+	fmt.Fprintf(out, "\n%d of %d runs broke a promise", invalid, p.outcomes.Made())
+	if invalid > rate.Failed {
+		fmt.Fprintf(out, ", %d of them with the failure of the saved run", rate.Failed)
 	}
 	fmt.Fprintln(out)
-	if n == 0 || r.Config.Control != "" {
+	if n := p.outcomes.Made() - rate.Runs; n > 0 {
+		fmt.Fprintf(out, "not counted: %s that could not have shown the failure (%s)\n",
+			terminal.Count(n, "run"), terminal.Clip(p.proof.Why, 200))
+	}
+	if rate.Runs == 0 || r.Config.Control != "" {
 		return
 	}
-	low, high := failure.Rate{Failed: invalid, Runs: n}.Interval()
+	low, high := rate.Interval()
 	fmt.Fprintf(out, "rate %.0f %%; with 95 %% confidence between %.1f and %.1f %%\n",
-		100*float64(invalid)/float64(n), 100*low, 100*high)
-	switch {
-	case !r.OtherBuild && invalid > 0:
-		fmt.Fprintf(out, "to call it fixed with 95 %% confidence: %d runs without a failure\n",
-			rate{Invalid: invalid, Valid: t[report.RunValid]}.cleanRunsNeeded())
-	case invalid > 0:
+		100*rate.Share(), 100*low, 100*high)
+	switch needed := r.baseline.PassesNeeded(); {
+	case !r.OtherBuild && rate.Failed > 0:
+		fmt.Fprintf(out, "to call it fixed: %d runs without a failure\n", rate.PassesNeeded())
+	case rate.Failed > 0:
 		fmt.Fprintln(out, "not fixed")
-	case r.OtherBuild && r.baseline.Invalid == 0:
+	case !r.OtherBuild:
+	case needed == 0:
 		fmt.Fprintln(out, "cannot tell whether it is fixed: how often the run's own build fails "+
 			"is not\nknown; replay it on that build first")
-	case r.OtherBuild && n < r.baseline.cleanRunsNeeded():
-		fmt.Fprintf(out, "not proven fixed yet: the run's own build failed in %d of %d, so it takes "+
-			"%d clean\nruns, %d more\n", r.baseline.Invalid, r.baseline.Invalid+r.baseline.Valid,
-			r.baseline.cleanRunsNeeded(), r.baseline.cleanRunsNeeded()-n)
-	case r.OtherBuild:
-		fmt.Fprintf(out, "fixed, with 95 %% confidence: the run's own build failed in %d of %d\n",
-			r.baseline.Invalid, r.baseline.Invalid+r.baseline.Valid)
+	case rate.Runs < needed:
+		fmt.Fprintf(out, "not proven fixed yet: the run's own build failed in %v, so it takes %d "+
+			"passes,\n%d more\n", r.baseline, needed, needed-rate.Runs)
+	default:
+		fmt.Fprintf(out, "fixed: the run's own build failed in %v, and would pass that often less than "+
+			"once in\n200 times\n", r.baseline)
 	}
 }

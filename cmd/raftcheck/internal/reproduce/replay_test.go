@@ -4,53 +4,53 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
-	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 func TestAReplayEndsWhenMoreRunsWouldNotChangeTheAnswer(t *testing.T) {
-	other := func(baseline rate) replay {
+	other := func(baseline failure.Rate) replay {
 		return replay{Plan: &campaign.Plan{OtherBuild: true}, baseline: baseline}
 	}
 	same := replay{Plan: &campaign.Plan{}}
-	always := rate{Invalid: 6} // three passes rule it out
+	always := failure.Rate{Failed: 6, Runs: 6} // four passes rule it out
 	for _, c := range []struct {
-		why    string
-		r      replay
-		counts tally
-		early  bool
+		why          string
+		r            replay
+		failed, runs int
+		early        bool
 	}{
-		{"five in a row may be chance", same, tally{report.RunInvalid: 5}, false},
-		{"six in a row are not", same, tally{report.RunInvalid: 6}, true},
-		{"one was clean", same, tally{report.RunInvalid: 6, report.RunValid: 1}, false},
-		{"stopping after any run would favour failures", same, tally{report.RunInvalid: 7}, false},
-		{"another build fails too", other(always), tally{report.RunInvalid: 1},
-			true},
-		{"it may be luck", other(always), tally{report.RunValid: 2}, false},
-		{"it is fixed", other(always), tally{report.RunValid: 3}, true},
-		{"unknown runs do not count as clean", other(always),
-			tally{report.RunValid: 2, report.RunUnknown: 9}, false},
-		{"the previous rate is unknown", other(rate{}), tally{report.RunValid: 99}, false},
+		{"five in a row may be chance", same, 5, 5, false},
+		{"six in a row are not", same, 6, 6, true},
+		{"one was clean", same, 6, 7, false},
+		{"stopping after any run would favour failures", same, 7, 7, false},
+		{"another build fails too", other(always), 1, 1, true},
+		{"it may be luck", other(always), 0, 3, false},
+		{"it is fixed", other(always), 0, 4, true},
+		{"the previous rate is unknown", other(failure.Rate{}), 0, 99, false},
 	} {
-		if got := c.r.reasonToStop(c.counts); (got != "") != c.early {
+		got := c.r.reasonToStop(failure.Rate{Failed: c.failed, Runs: c.runs},
+			failure.Tally{failure.Invalid: c.failed})
+		if (got != "") != c.early {
 			t.Errorf("%s: got %q, want an early end: %v", c.why, got, c.early)
 		}
 	}
 }
 
-func TestTheWorstOfSeveralRunsIsTheExitCode(t *testing.T) {
-	const valid, invalid, unknown, failed = report.RunValid, report.RunInvalid, report.RunUnknown,
-		report.RunFailed
+func TestTheOutcomeOfAReplay(t *testing.T) {
+	const valid, invalid, unknown, failed = failure.Valid, failure.Invalid, failure.Unknown,
+		failure.Failed
 	for _, c := range []struct {
-		runs tally
-		want int
+		runs failure.Tally
+		want failure.Outcome
 	}{
-		{tally{valid: 2}, exit.Valid}, {tally{valid: 1, unknown: 1}, exit.Unknown},
-		{tally{valid: 1, unknown: 1, failed: 1}, exit.Failure},
-		{tally{invalid: 1, unknown: 1, failed: 1}, exit.Invalid},
+		{failure.Tally{valid: 2}, valid}, {failure.Tally{valid: 1, unknown: 1}, valid},
+		{failure.Tally{valid: 1, unknown: 12}, unknown},
+		{failure.Tally{valid: 1, unknown: 1, failed: 1}, failed},
+		{failure.Tally{invalid: 1, unknown: 1, failed: 1}, invalid},
 	} {
-		if got := exit.CodeFor(c.runs.worst()); got != c.want {
-			t.Errorf("%v: %d, want %d", c.runs, got, c.want)
+		proof := failure.Proof{Rate: failure.Rate{Runs: c.runs.Decided()}, Inconclusive: c.runs[unknown]}
+		if got := (&replayed{outcomes: c.runs, proof: &proof}).outcome(); got != c.want {
+			t.Errorf("%v: %v, want %v", c.runs, got, c.want)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package reproduce
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,7 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -30,20 +29,21 @@ type planShrinker struct {
 	replay   *replay
 	campaign campaign.Campaign
 	request  func(config.Config, *nemesis.Schedule) (run.Request, error)
-	failure  string        // see [campaign.Shows]
-	budget   time.Duration // the time that was left at the beginning
-	reserve  time.Duration // the part of the budget that is kept for measuring the result
-	movable  bool          // see [regression.Test]
+	target   failure.Target // the failure to reproduce
+	budget   time.Duration  // the time that was left at the beginning
+	reserve  time.Duration  // the part of the budget that is kept for measuring the result
+	movable  bool           // see [regression.Test]
 
 	outOfTime   bool   // a smaller plan did not get its runs
 	tries       int    // maximum number of runs for a smaller plan
 	lastFailure string // directory of the latest run that showed the failure
 	runs        int    // number of runs so far
+	lastRace    *race  // the race that chose the plan
 	err         error  // the error that ends the search
 }
 
-func newPlanShrinker(r *replay, failure string, until time.Time, opts ShrinkOptions) *planShrinker {
-	s := &planShrinker{env: r.env, opts: opts, replay: r, failure: failure,
+func newPlanShrinker(r *replay, name string, until time.Time, opts ShrinkOptions) *planShrinker {
+	s := &planShrinker{env: r.env, opts: opts, replay: r, target: failure.TargetOf(r.Evidence, name),
 		request: explore.Requests(r.env), campaign: r.Campaign(until), budget: max(time.Until(until), 0)}
 	if s.reserve = s.budget / 5; opts.KeepAs != "" {
 		s.reserve = s.budget / 3
@@ -70,15 +70,19 @@ func shrinkPlan(
 	}
 	fmt.Fprintf(out, "\nshrinking the plan for up to %v, with up to %d clusters at once; a plan "+
 		"fails\nif a run shows %q again\n\nrun  faults  rounds\n", s.budget.Round(time.Second),
-		s.campaign.AtOnce, s.failure)
+		s.campaign.AtOnce, s.target.Names[0])
 	best := s.race(ctx, s.budget/2)
 	if best == nil && s.findOtherPlan(ctx) {
 		// That plan has just failed, so it is worth measuring even if no time is left for a race.
 		found := &entrant{candidate: candidate{steps: s.replay.Schedule.Steps}, ended: 1, reproduced: 1}
-		best = cmp.Or(s.race(ctx, s.budget/4), found)
+		found.sample = s.newSample(found.candidate)
+		found.sample.Add(s.replay.Evidence)
+		if best = s.race(ctx, s.budget/4); best == nil {
+			best, s.lastRace = found, &race{entrants: []*entrant{found}}
+		}
 	}
 	switch {
-	case s.err != nil:
+	case best == nil && s.err != nil:
 		return s.err
 	case best == nil && s.runs == 0:
 		return noTimeForRun(opts.Budget)
@@ -108,7 +112,7 @@ func failureOf(broken check.Result) string {
 	most := slices.MaxFunc(broken.Findings, func(a, b check.Finding) int {
 		return count(a) - count(b)
 	})
-	return (&report.Problem{Outcome: report.RunInvalid, Class: most.Class}).Failure()
+	return (&failure.Problem{Outcome: failure.Invalid, Class: most.Class}).Failure()
 }
 
 // findOtherPlan searches for another plan that reproduces the failure, and makes that the plan to
@@ -118,7 +122,7 @@ func (s *planShrinker) findOtherPlan(ctx context.Context) bool {
 		return false
 	}
 	fmt.Fprintln(s.env.Stdout, "it does not fail again; looking for another plan that does")
-	search, err := s.replay.searchPlans(ctx, s.campaign.Until, s.reproduced)
+	search, err := s.replay.searchPlans(ctx, s.campaign.Until, s.target)
 	if s.err = err; ctx.Err() != nil {
 		s.err = exit.With(exit.Interrupted, nil)
 	}
@@ -142,10 +146,15 @@ func (s *planShrinker) findOtherPlan(ctx context.Context) bool {
 }
 
 // reproduced reports whether a run showed the failure again.
-func (s *planShrinker) reproduced(res run.Result) bool {
-	// A lost write shows as a stale read, unless the run also proves that it never comes back.
-	return campaign.Shows(res, s.failure) ||
-		s.failure == string(class.StaleRead) && campaign.Shows(res, string(class.LostUpdate))
+func (s *planShrinker) reproduced(res run.Result) bool { return s.target.ShowsIn(res.Evidence()) }
+
+// newSample returns an empty sample of a candidate. The failure may need all of its faults.
+func (s *planShrinker) newSample(c candidate) failure.Sample {
+	target := s.target
+	if target.Limit(campaign.KindsOf(c.steps)); !c.asSaved {
+		target.Faults = campaign.KindsOf(c.steps)
+	}
+	return failure.Sample{Target: target}
 }
 
 // roundsOf returns how often the plan of a candidate has its steps.

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -48,8 +49,9 @@ func TestOtherFailuresOfASmallerPlanDoNotCount(t *testing.T) {
 		{"nothing was shown", []check.Result{row("disk", check.Invalid, "not saved")},
 			row("disk", check.Invalid), true},
 	} {
-		res := run.Result{Report: &report.Report{Properties: tc.rows}}
-		s := planShrinker{failure: failureOf(tc.broken)}
+		res := run.Result{Verdict: check.Invalid,
+			Report: &report.Report{Verdict: check.Invalid, Properties: tc.rows}}
+		s := planShrinker{target: failure.Named(failureOf(tc.broken))}
 		if got := s.reproduced(res); got != tc.want {
 			t.Errorf("%s: got %v", tc.why, got)
 		}

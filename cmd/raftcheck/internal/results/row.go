@@ -3,15 +3,19 @@ package results
 import (
 	"errors"
 	"path/filepath"
+	"slices"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/known"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
-// FillRow writes the result of a run into the row of that run. out is the directory of the page
-// that shows the row.
-func FillRow(row *report.SuiteRun, res run.Result, out string) {
+// FillRow writes the result of a run into the row of that run, applies the known issues, and
+// returns what the run has shown. out is the directory of the page that shows the row. Call it once
+// for each run, since the known issues count their runs.
+func FillRow(row *report.SuiteRun, res run.Result, out string, issues known.Issues) failure.Run {
 	row.Took, row.Dir, row.Outcome = res.Took, res.Dir, res.Outcome()
 	row.Cut = res.Cut
 	if res.Report != nil {
@@ -28,6 +32,12 @@ func FillRow(row *report.SuiteRun, res run.Result, out string) {
 		}
 		row.Fail(why...)
 	}
+	if res.Report != nil {
+		issues.Apply(row, res.Report)
+	}
+	evidence := res.Evidence()
+	evidence.Outcome, evidence.Problems = row.Outcome, failure.InOrder(slices.Clone(row.Problems))
+	return evidence
 }
 
 // RelativeLink returns the link to path from a page in dir, or "" if there is no relative path.

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"context"
 	"io"
 	"log/slog"
 
@@ -18,6 +19,9 @@ type Env struct {
 	Stdin io.Reader
 	// Stdout receives what the user asked for, and Stderr progress and errors.
 	Stdout, Stderr io.Writer
+	// Simulate returns the result of each run instead of a cluster, in tests of the decisions that
+	// commands take over many runs. It is nil otherwise.
+	Simulate func(context.Context, Request) Result
 }
 
 // Request returns the request for a run with this plan, or with the plan that the settings draw if
@@ -29,6 +33,6 @@ func (e Env) Request(cfg config.Config, plan *nemesis.Schedule) (Request, error)
 
 // RequestFor is [Env.Request] for settings that have been resolved.
 func (e Env) RequestFor(spec Spec) Request {
-	return Request{Spec: spec, Version: version.String(),
+	return Request{Spec: spec, Version: version.String(), simulate: e.Simulate,
 		Watch: Watch{Log: e.Stderr, Level: slog.LevelError}}
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/failure"
 )
@@ -24,10 +26,15 @@ func (r Result) Evidence() failure.Run {
 func EvidenceOf(rep *report.Report) failure.Run {
 	e := failure.Judged(rep.Verdict, rep.Properties, rep.Run.Nodes, rep.Failure)
 	e.Faults = map[string]time.Duration{}
-	for _, f := range slices.Backward(rep.Faults) {
+	for _, f := range slices.Backward(rep.Faults) { // the first of each kind is written last
 		if f.Outcome == report.Installed {
 			e.Faults[f.Name] = f.From
 		}
 	}
 	return e
+}
+
+// EvidenceIn is [Result.Evidence] for a saved history and its verdict.
+func EvidenceIn(h *history.History, v check.Verdict) failure.Run {
+	return EvidenceOf(report.Build(report.Input{History: h, Verdict: v.Validity, Results: v.Results}))
 }

@@ -58,9 +58,9 @@ func (r *running) test(h history.Header) *harness.Test {
 		},
 		Operations: generator.Unless(
 			func() bool { return r.FailFast && r.watched.found != nil }, paced),
-		Unpaced: possible,
-		Final:   ops.Final,
-		Timing:  func() timing.Timing { return r.timing }, Stopwatch: &r.stopwatch,
+		Unpaced: possible, MustWrite: r.MustServe,
+		Final:  ops.Final,
+		Timing: func() timing.Timing { return r.timing }, Stopwatch: &r.stopwatch,
 		Concurrency: clients, Roaming: harness.Roaming(c.Load.Clients), Lull: c.Load.Lull,
 		Readers:   r.readers(),
 		BootLimit: c.BootLimit, Inspect: r.inspector(),

@@ -42,6 +42,10 @@ type Request struct {
 	// InSearch shortens the run: it waits for late faults only as long as faults keep taking effect,
 	// and more clients make the final reads.
 	InSearch bool
+	// MustServe makes it a failure of the store if the cluster does not start, or never accepts a
+	// write. Commands that make many runs set it. A single run is often the first try of a system
+	// file.
+	MustServe bool
 	// Doubted lists the kinds of fault that must take effect even in a run of a search.
 	Doubted []string
 	// Digests are the beginnings of the digests that the builds must have, in order; nil for any.
@@ -59,6 +63,8 @@ type Request struct {
 	// Version is the version of raftcheck, for the history.
 	Version string
 	Watch   Watch
+
+	simulate func(context.Context, Request) Result // see [Env.Simulate]
 }
 
 // Watch receives news of a run. Fields may be nil.
@@ -93,6 +99,8 @@ type Result struct {
 	// Failure is an error of the harness. It says nothing about the system, and does not change the
 	// verdict.
 	Failure error
+	// Boot says why the cluster did not start, or is nil.
+	Boot *harness.BootError
 	// Inputs identify what the run tested, if the request asked for that.
 	Inputs []tested.Input
 	// Took is the time from the beginning of the run until its reports were written.
@@ -126,6 +134,7 @@ type running struct {
 	usage   *os.File // what each node uses
 	nodes   *provision.Ready
 	inputs  []tested.Input
+	boot    *harness.BootError // why the cluster did not start
 
 	activity atomic.Pointer[string] // what the run is doing, or was doing when it was cut
 	tornDown <-chan error           // nil unless the cluster is being removed
@@ -140,12 +149,15 @@ type running struct {
 // judges everything, and removes the cluster. If ctx has a budget, Do returns within
 // [timing.EndedBy] after it.
 func Do(ctx context.Context, q Request) Result {
+	if q.simulate != nil {
+		return q.simulate(ctx, q)
+	}
 	r := &running{Request: q, secrets: newFilter(q.secretValues()...), began: time.Now()}
 	return r.withinBudget(ctx, r.do)
 }
 
 func (r *running) do(ctx context.Context) (res Result) {
-	defer func() { res.Inputs = r.inputs }()
+	defer func() { res.Inputs, res.Boot = r.inputs, r.boot }()
 	r.stopwatch.Begin("prepare")
 	if err := r.open(); err != nil {
 		return Result{Failure: err}
@@ -192,6 +204,10 @@ func (r *running) work(ctx context.Context) (err error) {
 	}
 	r.say("bringing up %d nodes (%s)", r.AllNodes(), r.nodes.Runtime.Name())
 	outcome, err := plant.Run(ctx, r.Config, r.test(header), r.dir.WriteJSON)
+	if r.boot, _ = errors.AsType[*harness.BootError](err); r.boot != nil && r.MustServe &&
+		ctx.Err() == nil {
+		err = r.recordFailedBoot(header)
+	}
 	if r.recorder != nil {
 		err = errors.Join(err, r.recorder.Close())
 	}
@@ -254,7 +270,7 @@ func (r *running) open() (err error) {
 // save saves the configuration and the plan.
 func (r *running) save() (history.Header, error) {
 	h, err := r.header()
-	h.Planted = PlantedNotice(r.Config.Control)
+	h.Planted, h.MustServe = PlantedNotice(r.Config.Control), r.MustServe
 	return h, errors.Join(err, r.saveNotice(h.Planted), r.dir.WriteJSON(store.ConfigFile, r.Config),
 		r.dir.WriteJSON(store.ScheduleFile, r.Plan))
 }

@@ -330,8 +330,10 @@ issue:
 # Regression files
 regressionFile:
   failure: The name of the failure that the file guards against.
+  checkers: The checkers that found the failure. A run passes only if they say valid.
+  optional_faults: The kinds of fault in the steps that need not take effect for a run to pass.
   failure_rate: How often the build with the bug failed, such as 7 of 10.
-  runs: The number of valid runs with which a build passes. By default it follows from failure_rate.
+  runs: The number of runs that must pass. By default it follows from failure_rate.
   steps: *steps
   repeat: How many times the steps are played in a run.
   repeat_every: The time between the starts of two repetitions.

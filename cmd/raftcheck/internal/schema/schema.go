@@ -87,12 +87,14 @@ type (
 		Known known.Issues `json:"known"`
 	}
 	regressionFile struct {
-		Failure     string         `json:"failure"`
-		FailureRate string         `json:"failure_rate"`
-		Runs        int            `json:"runs"`
-		Steps       []nemesis.Step `json:"steps"`
-		Repeat      int            `json:"repeat"`
-		RepeatEvery time.Duration  `json:"repeat_every"`
+		Failure        string         `json:"failure"`
+		Checkers       []string       `json:"checkers"`
+		OptionalFaults []string       `json:"optional_faults"`
+		FailureRate    string         `json:"failure_rate"`
+		Runs           int            `json:"runs"`
+		Steps          []nemesis.Step `json:"steps"`
+		Repeat         int            `json:"repeat"`
+		RepeatEvery    time.Duration  `json:"repeat_every"`
 	}
 	suiteFile struct {
 		Seeds       []uint64          `json:"seeds"`

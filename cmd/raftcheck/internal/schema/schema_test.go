@@ -22,6 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/suite"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/document"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -182,8 +183,9 @@ func TestWrittenFilesNameTheirSchemaAndAreValid(t *testing.T) {
 	check(t, suite.Init(run.Env{Stdout: &night}, config.Default(), 0))
 	expect("suite", night.String())
 
-	file := regression.Test{Path: filepath.Join(t.TempDir(), "r.yaml"), Failure: "stale read",
-		Rate: regression.Rate{Failed: 7, Runs: 10}, Runs: 5, Config: config.Default(),
+	file := regression.Test{Path: filepath.Join(t.TempDir(), "r.yaml"),
+		Target: failure.Target{Names: []string{"stale read"}, Checkers: []string{"linearizability"}},
+		Rate:   failure.Rate{Failed: 7, Runs: 10}, Runs: 5, Config: config.Default(),
 		Repeat: 2, Period: time.Minute, Steps: []nemesis.Step{{
 			Fault: "network-slow", Target: "n1+n2", For: time.Second, Seed: 1<<64 - 1, On: "config",
 			Params: nemesis.Params{"delay": "1s"}, Chosen: nemesis.Choices{"nodes": []byte(`["n1"]`)},

@@ -63,7 +63,7 @@ func (s *suite) bisectNewFailures(ctx context.Context, all []report.Failure, unt
 	env.Stdout = env.Stderr
 	for _, f := range all {
 		isNew := f.State == report.New || len(s.summary.Nights) == 0 && f.Known == ""
-		if !isNew || f.Outcome != report.RunInvalid || f.Dir == "" {
+		if !isNew || f.Outcome != report.RunInvalid || !s.hasMade(f.Dir) {
 			continue
 		}
 		fmt.Fprintf(env.Stderr, "searching for the commit that introduced %s\n",

@@ -174,17 +174,14 @@ func (s *suite) rememberControls(last *report.Suite, accepted []string) {
 	}
 }
 
-// runControls runs the controls that are due, in at most a third of the time that is left. The next
-// night goes on with controls for which there was no time.
-func (s *suite) runControls(ctx context.Context) (err error) {
+// runControls runs the controls that are due, until a deadline. The next night goes on with
+// controls for which there was no time.
+func (s *suite) runControls(ctx context.Context, until time.Time) (err error) {
 	n := len(controls.Names())
 	for i, c := range s.controlled {
-		until := s.deadline()
-		if !until.IsZero() {
-			until = slice(until, 3*len(s.controlled)-i)
-		}
 		if ctx.Err() == nil && !s.failedFast() {
-			err = errors.Join(err, s.runControlsOf(ctx, c, s.summary.Controls[i*n:][:n], until))
+			err = errors.Join(err, s.runControlsOf(ctx, c, s.summary.Controls[i*n:][:n],
+				slice(until, len(s.controlled)-i)))
 			s.saveProgress()
 		}
 	}
@@ -208,8 +205,9 @@ func (s *suite) runControlsOf(
 		controls.Options{Until: until, Jobs: s.opts.SearchJobs, Out: s.opts.Out})
 	for _, result := range done {
 		row := &rows[slices.Index(controls.Names(), result.Name)]
-		if result.Result == report.ControlUndecided && row.Result == report.ControlMissed {
-			continue // a lack of time does not cure a blind setup
+		if result.Result == report.ControlUndecided && row.Result != report.ControlUndecided &&
+			(row.Result == report.ControlMissed || row.Setup == digest) {
+			continue // a lack of time does not cure a blind setup, nor undo what this setup has shown
 		}
 		result.Setup, result.Accepted, result.Ran = digest, row.Accepted, time.Now()
 		*row = result

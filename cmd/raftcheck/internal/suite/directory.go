@@ -28,7 +28,9 @@ type directory struct {
 	last *report.Suite // the suite to resume, or the suite of the last night; may be nil
 	// lastErr says why the last suite could not be read; nil if it was read or does not exist.
 	lastErr error
-	locks   []*os.File
+	// joined reports that another part has begun tonight's suite, and has given last.
+	joined bool
+	locks  []*os.File
 }
 
 // openDirectory creates and locks the output directory of a suite, and retracts the results of an
@@ -108,14 +110,24 @@ func (d *directory) close() {
 	}
 }
 
+// lockParts keeps other parts from changing the files that all parts share, until unlock is called.
+// A whole suite has the directory to itself.
+func (d *directory) lockParts() (unlock func(), err error) {
+	if d.part == "" {
+		return func() {}, nil
+	}
+	lock, err := dirlock.Lock(filepath.Join(d.out, partsFolder), dirlock.Exclusive)
+	return func() { _ = lock.Close() }, err // nothing was written to the file
+}
+
 // join adds this part to the existing parts. It starts a new night instead if this part has already
 // run, or if the existing parts belong to a different suite.
 func (d *directory) join(file string, part *Shard, resume bool) error {
-	partsLock, err := dirlock.Lock(filepath.Join(d.out, partsFolder), dirlock.Exclusive)
+	unlock, err := d.lockParts()
 	if err != nil {
 		return err
 	}
-	defer partsLock.Close()
+	defer unlock()
 	if err := d.lock(d.part, dirlock.Exclusive); err != nil {
 		return err
 	}
@@ -126,10 +138,7 @@ func (d *directory) join(file string, part *Shard, resume bool) error {
 		}
 		return nil
 	}
-	parts, err := readParts(partDirs(d.out))
-	if err != nil {
-		return cmp.Or(err, results.RetractSuite(d.out))
-	}
+	parts, _ := readParts(partDirs(d.out)) // a damaged part is missing until it runs again
 	earlier := slices.ContainsFunc(parts, func(p *report.Suite) bool {
 		var other Shard
 		_ = other.Set(p.Shard) // raftcheck wrote the value, so it is valid
@@ -139,7 +148,8 @@ func (d *directory) join(file string, part *Shard, resume bool) error {
 		return cmp.Or(results.RetractSuite(d.out), d.removeEarlierParts())
 	}
 	// Tonight's other parts have the earlier nights.
-	d.last = &report.Suite{Nights: parts[0].Nights, Plans: parts[0].Plans}
+	d.last = &report.Suite{Nights: parts[0].Nights, Plans: parts[0].Plans, Started: parts[0].Started}
+	d.joined, d.lastErr = true, nil
 	return nil
 }
 
@@ -165,27 +175,26 @@ func (d *directory) removeEarlierParts() error {
 // parts.
 func (d *directory) write(s *report.Suite) error {
 	if d.part == "" {
-		return results.WriteSuite(d.out, s)
+		return errors.Join(record(d.out, s), results.WriteSuite(d.out, s))
 	}
-	partsLock, err := dirlock.Lock(filepath.Join(d.out, partsFolder), dirlock.Exclusive)
+	unlock, err := d.lockParts()
 	if err != nil {
 		return err
 	}
-	defer partsLock.Close()
+	defer unlock()
 	if err := output.Write(filepath.Join(d.part, results.SuiteFile), s.WriteJSON); err != nil {
 		return cmp.Or(err,
 			results.Remove(d.out, results.PageFile, results.JUnitFile, results.SummaryFile))
 	}
-	parts, err := readParts(partDirs(d.out))
-	if err != nil {
-		return err
-	}
+	parts, _ := readParts(partDirs(d.out)) // a damaged part is missing until it runs again
 	whole, err := report.Merge(parts)
 	if err != nil {
 		return err
 	}
 	dropDeadLinks(whole, d.out) // another part may have removed runs
-	return results.WriteSuite(d.out, whole)
+	err = record(d.out, whole)
+	s.Lost = cmp.Or(s.Lost, whole.Lost)
+	return errors.Join(err, results.WriteSuite(d.out, whole))
 }
 
 // partName matches the name of a part's folder.
@@ -202,17 +211,16 @@ func partDirs(out string) (dirs []string) {
 	return dirs
 }
 
-// readParts reads the suite in each directory. It skips directories without a suite.
+// readParts reads the suite in each directory. It skips directories without a suite, and returns
+// the errors of the suites that it cannot read together with the other suites.
 func readParts(dirs []string) (all []*report.Suite, err error) {
 	for _, dir := range dirs {
-		s, err := results.ReadSuite(filepath.Join(dir, results.SuiteFile))
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
+		switch s, readErr := results.ReadSuite(filepath.Join(dir, results.SuiteFile)); {
+		case readErr == nil:
+			all = append(all, s)
+		case !errors.Is(readErr, fs.ErrNotExist):
+			err = errors.Join(err, readErr)
 		}
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, s)
 	}
-	return all, nil
+	return all, err
 }

@@ -31,7 +31,7 @@ const exploreFile = "explore"
 func Explore(ctx context.Context, env run.Env, space explore.Space, opts ExploreOptions) error {
 	s := &suite{env: env, began: time.Now(), dir: &directory{out: opts.Out},
 		opts: Options{Store: space.Base.Store, Out: opts.Out, Seed: space.Base.Seed, Budget: opts.Budget,
-			SearchJobs: opts.Jobs, FailFast: opts.FailFast}}
+			SearchJobs: opts.Jobs, Fake: space.Base.Fake, FailFast: opts.FailFast}}
 	if err := s.readKnown(opts.Known); err != nil {
 		return err
 	}
@@ -47,8 +47,8 @@ func Explore(ctx context.Context, env run.Env, space explore.Space, opts Explore
 	err = s.runAll(ctx)
 	for _, f := range x.Failures {
 		repeated := "its plan was not repeated"
-		if f.Tried > 0 {
-			repeated = fmt.Sprintf("its plan failed again in %d of %d", f.Reproduced, f.Tried)
+		if f.Rate.Runs > 0 {
+			repeated = fmt.Sprintf("its plan failed again in %v", f.Rate)
 		}
 		fmt.Fprintf(env.Stdout, "%s\n  %s\n  %s\n", report.Printable(f.Name()), repeated,
 			run.ReplayCommand(f.First.Dir))

@@ -28,6 +28,7 @@ func rebaseLinks(s *report.Suite, from, to string) {
 		if p.Link = rebaseLink(p.Link, from, to); p.Link != "" {
 			p.File = file
 		}
+		p.Evidence = rebaseLink(p.Evidence, from, to)
 	}
 	for i := range s.Controls {
 		s.Controls[i].Link = rebaseLink(s.Controls[i].Link, from, to)

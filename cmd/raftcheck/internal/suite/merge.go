@@ -2,6 +2,7 @@ package suite
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -41,8 +42,9 @@ func Merge(stdout io.Writer, dirs []string, out string) error {
 		}
 	}
 	whole.Notes = append(whole.Notes, notes...)
+	err = record(out, whole)
 	save := func() error { return results.WriteSuite(out, whole) }
-	return results.ExitError(whole, results.Publish(stdout, out, whole, save))
+	return results.ExitError(whole, errors.Join(err, results.Publish(stdout, out, whole, save)))
 }
 
 // tonightsParts leaves out the parts of earlier nights, and returns a note for each such part. An

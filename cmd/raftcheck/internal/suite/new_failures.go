@@ -17,27 +17,69 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/night"
 )
 
-// newFailures returns the failures of the system that are still to be followed up. A failure
-// whose plan has not failed in a replay gets another plan when it shows again.
+// openNewFailures saves the whole plan of each failure that has none, which takes no run. A night
+// that is killed then forgets nothing.
+func (s *suite) openNewFailures() {
+	if !s.summary.Results().Searches() {
+		return
+	}
+	for _, f := range s.summary.Sum() {
+		if s.summary.NeedsPlan(f) {
+			s.summary.Plans = append(s.summary.Plans,
+				report.SavedPlan{System: f.System, Failure: f.Title, Evidence: f.Link})
+			p := &s.summary.Plans[len(s.summary.Plans)-1]
+			s.savePlan(context.Background(), p, f, reproduce.KeepOptions{})
+		}
+	}
+}
+
+// hasMade reports whether this process has made the run in dir.
+func (s *suite) hasMade(dir string) bool { return dir != "" && slices.Contains(s.made, dir) }
+
+// newFailures returns the failures of the system that are still to be followed up.
 func (x *search) newFailures() []report.Failure {
+	x.night.openNewFailures()
 	return slices.DeleteFunc(x.night.summary.Sum(), func(f report.Failure) bool {
-		p := x.night.planOf(f)
-		unproven := p != nil && p.ReplaysFailed == 0 && f.Dir != "" && f.Known == ""
-		return f.System != x.System || !x.night.summary.NeedsPlan(f) && !unproven ||
-			slices.Contains(x.followedUp, f.Title)
+		return f.System != x.System || !(*night.Failure)(&f).NeedsBetterPlan() ||
+			!x.night.hasMade(f.Dir) || slices.Contains(x.followedUp, f.Title)
 	})
 }
 
 // planOf returns the saved plan of a failure, or nil.
 func (s *suite) planOf(f report.Failure) *report.SavedPlan {
+	tracked := (*night.Failure)(&f).Details().Plan
 	for i := range s.summary.Plans {
-		if p := &s.summary.Plans[i]; p.System == f.System && p.Failure == f.Title {
+		if p := &s.summary.Plans[i]; tracked != nil && p.System == f.System &&
+			p.Failure == tracked.Failure {
 			return p
 		}
 	}
 	return nil
+}
+
+// dropSurplusPlans drops the new plans of failures that have turned out to be symptoms of another.
+func (s *suite) dropSurplusPlans() {
+	chosen := s.summary.Results().ChoosePlans()
+	s.summary.Plans = slices.DeleteFunc(s.summary.Plans, func(p report.SavedPlan) bool {
+		surplus := !slices.ContainsFunc(chosen, func(c report.SavedPlan) bool {
+			return c.System == p.System && c.Failure == p.Failure
+		})
+		if surplus {
+			s.removePlanFile(p.File)
+		}
+		return surplus
+	})
+}
+
+// removePlanFile removes a regression file that the night has replaced. One that stays does no
+// harm.
+func (s *suite) removePlanFile(file string) {
+	if file != "" {
+		_ = os.Remove(filepath.Join(s.opts.Out, plansFolder, filepath.Base(file)))
+	}
 }
 
 // setReserve keeps a third of the search's time for shrinking new failures, if there are any, and
@@ -56,22 +98,20 @@ func (x *search) followUpSteps() int {
 	return 1
 }
 
-// followUp saves a plan for each new failure of the system, and looks for the commits that
-// introduced the failures. It reports whether there were any.
+// followUp replays and shrinks the plan of each new failure of the system, and looks for the
+// commits that introduced the failures. It reports whether there were any.
 func (x *search) followUp(ctx context.Context, until time.Time) bool {
-	s, all := x.night, x.newFailures()
+	s := x.night
+	s.dropSurplusPlans()
+	all := x.newFailures()
 	shrinkUntil := slice(until, x.followUpSteps())
 	if x.noShrinking {
 		shrinkUntil = time.Now()
 	}
 	for i, f := range all {
 		x.followedUp = append(x.followedUp, f.Title)
-		err := x.savePlan(ctx, f, slice(shrinkUntil, len(all)-i))
-		if ctx.Err() != nil {
+		if x.improvePlan(ctx, f, slice(shrinkUntil, len(all)-i)); ctx.Err() != nil {
 			return false
-		}
-		if err != nil {
-			s.note("could not save the plan of %s: %v", f.Name(), err)
 		}
 		s.saveProgress()
 	}
@@ -79,40 +119,70 @@ func (x *search) followUp(ctx context.Context, until time.Time) bool {
 	return len(all) > 0
 }
 
-// savePlan shrinks the plan of a failure to a regression file, and adds it to the results.
-func (x *search) savePlan(ctx context.Context, f report.Failure, until time.Time) error {
-	s, cfg := x.night, x.Space.Base
-	var replayed regression.Rate
+// improvePlan replaces the plan of a failure by a plan that has been replayed, and shrunk if there
+// is time.
+func (x *search) improvePlan(ctx context.Context, f report.Failure, until time.Time) {
+	s, opts := x.night, reproduce.KeepOptions{Until: until}
+	p := s.planOf(f)
 	for _, found := range x.Failures {
 		if found.Name() == f.Failure() && found.Tried > 0 {
-			f.Dir, replayed = found.First.Dir, regression.Rate{Failed: found.Reproduced, Runs: found.Tried}
+			f.Dir, opts.Replayed = found.First.Dir, found.Rate
 		}
 	}
-	path := s.planPath(f.System, f.Title, f.Dir)
 	if left := time.Until(until).Round(time.Second); left > 0 {
 		fmt.Fprintf(s.env.Stderr, "replaying and shrinking for up to %v: %s\n", left,
 			report.Printable(f.Name()))
 	}
-	kept, err := reproduce.Keep(ctx, s.env, f.Dir, reproduce.KeepOptions{
-		Options: campaign.Options{Store: cfg.Store, Jobs: s.opts.SearchJobs, Fake: cfg.Fake},
-		Failure: f.Failure(), Path: path, Replayed: replayed,
-		OneIn: f.Ran / max(f.Shown, 1), Until: until})
-	if err != nil {
-		return err
+	if p.Last.IsZero() { // tonight's later runs may have shown its cause
+		p.Failure = f.Title
 	}
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return err
-	}
+	s.savePlan(ctx, p, f, opts)
 	s.shrunk = append(s.shrunk, f.Dir)
-	if s.planOf(f) == nil {
-		s.summary.Plans = append(s.summary.Plans, report.SavedPlan{System: f.System, Failure: f.Title})
+}
+
+// savePlan writes the regression file of a failure, and makes it the plan p. After an error the
+// failure stays open with the plan that it had, if any.
+func (s *suite) savePlan(
+	ctx context.Context, p *report.SavedPlan, f report.Failure, opts reproduce.KeepOptions,
+) {
+	opts.Options = campaign.Options{Store: s.opts.Store, Jobs: s.opts.SearchJobs, Fake: s.opts.Fake}
+	opts.Failure, opts.Path = f.Failure(), s.planPath(f.System, f.Title, f.Dir)
+	opts.OneIn = f.Ran / max(f.Shown, 1)
+	kept, err := reproduce.Keep(ctx, s.env, f.Dir, opts)
+	var text []byte
+	if err == nil {
+		text, err = os.ReadFile(opts.Path)
 	}
-	p := s.planOf(f)
-	p.Text, p.File, p.Link = string(text), path, results.RelativeLink(s.opts.Out, path)
-	p.Shrunk, p.Needed = kept.Shrunk, kept.Rate.RunsNeeded()
+	if err != nil {
+		if ctx.Err() == nil {
+			s.note("could not save the plan of %s: %v", f.Name(), err)
+		}
+		return
+	}
+	if filepath.Base(p.File) != filepath.Base(opts.Path) {
+		s.removePlanFile(p.File)
+	}
+	p.Text, p.File, p.Link = string(text), opts.Path, results.RelativeLink(s.opts.Out, opts.Path)
+	p.Group, p.Shrunk = s.groupOf(f.Dir, p.Group), kept.Shrunk
+	p.Rate = kept.Rate
+	p.Needed = night.PassesNeeded(p)
 	p.ReplaysFailed, p.Replays = kept.Replayed.Failed, kept.Replayed.Runs
-	return nil
+}
+
+// groupOf returns the combination whose settings the run in dir had, or else fallback.
+func (s *suite) groupOf(dir, fallback string) string {
+	for i := range s.summary.Runs {
+		if r := &s.summary.Runs[i]; r.Dir == dir && r.PlanOf == "" {
+			return r.Group
+		} else if r.Dir == dir {
+			for _, p := range s.summary.Plans {
+				if p.System == r.System && p.Failure == r.PlanOf {
+					return p.Group
+				}
+			}
+		}
+	}
+	return fallback
 }
 
 // updateEntries drafts the known issues of open failures from all of tonight's runs.

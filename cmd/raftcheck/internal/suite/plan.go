@@ -12,17 +12,19 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // suiteRun is one planned run of a suite, with its row in the report.
 type suiteRun struct {
 	report.SuiteRun
-	spec       run.Spec
-	regression bool    // the run comes from a regression file
-	entries    []entry // the combination of a run of the grid
+	spec    run.Spec
+	test    *regression.Test // of a run of a regression file
+	entries []entry          // the combination of a run of the grid
 }
 
 // drawSeeds draws n new seeds that are short enough to type.
@@ -47,9 +49,6 @@ func (s *suite) plan(ctx context.Context, path string, all []*suiteRun, last *re
 		s.summary.Remember(last)
 		rebaseLinks(s.summary, s.opts.Out, s.opts.Out) // runs may have been removed since
 	}
-	if len(s.searches) == 0 { // no run could show that their failures are fixed
-		s.summary.Plans = nil
-	}
 	s.prioritize(all)
 	s.todo = all
 	for _, r := range all {
@@ -69,9 +68,16 @@ func (s *suite) planResume(
 ) error {
 	s.summary.Began, s.summary.Nights = last.Began, last.Nights
 	s.summary.Plans, s.summary.Commits = last.Plans, last.Commits
+	s.summary.Started, s.summary.Lost = last.Started, last.Lost
 	current := currentInputs{}
 	for _, r := range all {
 		i := slices.IndexFunc(last.Runs, func(old report.SuiteRun) bool { return old.Name == r.Name })
+		if i < 0 && r.test != nil { // runs that a regression file did not need have no rows
+			if !hasShown(last, r.Group) {
+				s.todo, s.summary.Runs = append(s.todo, r), append(s.summary.Runs, r.SuiteRun)
+			}
+			continue
+		}
 		if i < 0 {
 			return exit.Usagef("omit --resume to start over",
 				"%s has changed since the suite began, when it had no run %q", path, r.Name)
@@ -97,6 +103,13 @@ func (s *suite) planResume(
 		return exit.Usagef("omit --resume to start over", "the suite in %s is complete", s.opts.Out)
 	}
 	return nil
+}
+
+// hasShown reports whether a run of a regression file has shown its failure in a suite.
+func hasShown(s *report.Suite, group string) bool {
+	return slices.ContainsFunc(s.Runs, func(r report.SuiteRun) bool {
+		return r.Group == group && r.Observed == failure.Shown
+	})
 }
 
 // mustRepeat reports whether the earlier result of r does not count, and adds a note if a changed

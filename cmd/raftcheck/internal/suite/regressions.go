@@ -108,7 +108,7 @@ func (s *suiteFile) runsOn(
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, &suiteRun{spec: spec, regression: true, SuiteRun: report.SuiteRun{
+		all = append(all, &suiteRun{spec: spec, test: &t, SuiteRun: report.SuiteRun{
 			Name: fmt.Sprintf("%s run %d", group, n), Group: group, Number: n, Place: "a regression test",
 			System: system, Workload: spec.Config.Workload, FaultSet: name, Seed: spec.Config.Seed,
 			TimeLimit: spec.Config.TimeLimit,

@@ -82,7 +82,7 @@ func (s *suite) applyRetention() {
 		return
 	}
 	rule := s.file.retention
-	if s.dir.lastErr != nil {
+	if s.dir.lastErr != nil || s.summary.Lost != "" {
 		s.note("retention removed nothing, since the open failures are not known")
 		return
 	}
@@ -121,6 +121,9 @@ func (s *suite) protectedPaths() []string {
 	for _, part := range append(s.otherParts(), s.summary) {
 		paths = append(paths, evidenceOf(part, s.opts.Out)...)
 	}
+	for _, l := range ledgersIn(s.opts.Out) { // other suites may share the directory
+		paths = append(paths, evidenceOf(&report.Suite{Plans: l.Open}, s.opts.Out)...)
+	}
 	if last := s.dir.last; last != nil && s.opts.Shard.part > 1 { // only the first part has controls
 		paths = append(paths, evidenceOf(&report.Suite{Controls: last.Controls}, s.opts.Out)...)
 	}
@@ -149,6 +152,7 @@ func evidenceOf(s *report.Suite, out string) (paths []string) {
 		add(c.Link)
 	}
 	for _, p := range s.Plans {
+		add(p.Evidence)
 		paths = append(paths, filepath.Join(out, plansFolder, filepath.Base(p.File)))
 	}
 	failures, seen := s.Sum(), map[[2]string]bool{}

@@ -68,6 +68,14 @@ func (s *suite) addSearchesOf(file *suiteFile) error {
 	return nil
 }
 
+// searchOf returns the search of a system, or nil if it has none or that has ended.
+func (s *suite) searchOf(system string) *search {
+	if i := slices.IndexFunc(s.searches, func(x *search) bool { return x.System == system }); i >= 0 {
+		return s.searches[i]
+	}
+	return nil
+}
+
 // given returns a function that reports whether the file or the command line sets a flag.
 func (s *suite) given(from settings.Places) func(flag string) bool {
 	return func(flag string) bool {
@@ -119,7 +127,7 @@ func (x *search) identify(ctx context.Context) error {
 // can begin. If it cannot, the pending row says why.
 func (x *search) prepare(ctx context.Context, until time.Time) bool {
 	s := x.night
-	if ctx.Err() != nil || s.skip(x.pending) {
+	if ctx.Err() != nil || s.skip(x.pending, s.deadline()) {
 		return false
 	}
 	limited, cancel := campaign.WithBudget(ctx, until)
@@ -133,7 +141,7 @@ func (x *search) prepare(ctx context.Context, until time.Time) bool {
 	case limited.Err() != nil:
 		row.Why = []string{s.whyCut(run.Result{CutWhile: "preparing the build"})}
 	case err != nil:
-		results.FillRow(row, run.Result{Failure: err}, s.opts.Out)
+		results.FillRow(row, run.Result{Failure: err}, s.opts.Out, nil)
 	default:
 		return true
 	}
@@ -152,6 +160,7 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 		return nil
 	}
 	x.began, x.lastStatus, x.Space.Base.Seed = time.Now(), time.Now(), x.seed()
+	x.Space.RememberStarted(s.summary.Started[x.System])
 	x.Campaign = campaign.Campaign{AtOnce: s.opts.SearchJobs, Until: until, Patience: patience,
 		Progress: s.env.Stderr}
 	fmt.Fprintf(s.env.Stderr, "%s: searching for %v, up to %s at once, seed %d\n",
@@ -200,6 +209,7 @@ func (x *search) ended(r explore.Run) {
 		fmt.Fprintf(stderr, "failed  %v\n", r.Failure)
 	}
 	x.addRow(x.pending.Group, r.Row, r.Keep)
+	x.noteStarted()
 	due := time.Since(x.lastStatus) > statusInterval
 	if due {
 		x.printStatus()
@@ -208,6 +218,15 @@ func (x *search) ended(r explore.Run) {
 		x.setReserve()
 		x.night.saveProgress()
 	}
+}
+
+// noteStarted records the settings with which clusters have started, for later nights.
+func (x *search) noteStarted() {
+	summary := x.night.summary
+	if summary.Started == nil {
+		summary.Started = map[string][]string{}
+	}
+	summary.Started[x.System] = x.Space.Started()
 }
 
 // interrupted removes a run that ended early. If the search has no other runs, its row says what
@@ -228,6 +247,8 @@ func (x *search) addRow(group string, row report.SuiteRun, keep bool) {
 	if !keep {
 		campaign.RemoveRun(run.Result{Dir: row.Dir})
 		row.Dir, row.Link, row.Replay, row.Repeat = "", "", "", ""
+	} else {
+		x.night.made = append(x.night.made, row.Dir)
 	}
 	x.night.summary.Runs = append(x.night.summary.Runs, row)
 }

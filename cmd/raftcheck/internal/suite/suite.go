@@ -1,5 +1,5 @@
-// Package suite makes the runs of a night, in this order: the regression files, the saved plans of
-// failures that are still open, the controls, the grid, and a search for the rest of the budget.
+// Package suite makes the runs of a night, in this order: the controls, the regression files and
+// the saved plans of open failures, the grid, and a search, which gets at least half of the budget.
 // The grid is every combination of the systems, workloads, faults and seeds in the suite file.
 // [Explore] is a night that only searches.
 //
@@ -44,6 +44,9 @@ type suite struct {
 	// file has the retention. It is nil for [Explore].
 	file *suiteFile
 
+	// made has the directories of the runs of this process. Other runs may come from a cache, which is
+	// not trusted to name programs.
+	made []string
 	// summary has a row for each run, and the results of earlier nights.
 	summary *report.Suite
 }
@@ -80,6 +83,9 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	planning, cancel := campaign.WithBudget(ctx, s.deadline()) // a resumed suite builds its systems
 	defer cancel()
 	if err := s.plan(planning, path, all, last); err != nil {
+		return err
+	}
+	if err := s.loadOpenFailures(); err != nil {
 		return err
 	}
 	s.noteCompose(all)
@@ -141,7 +147,11 @@ func (s *suite) deadline() time.Time {
 }
 
 // slice returns the end of the first of n equal slices of the time before until.
+// The zero time is no limit.
 func slice(until time.Time, n int) time.Time {
+	if until.IsZero() {
+		return until
+	}
 	return time.Now().Add(time.Until(until) / time.Duration(n))
 }
 
@@ -159,28 +169,19 @@ func (s *suite) note(format string, args ...any) {
 // such as a full disk.
 func (s *suite) runAll(ctx context.Context) (err error) {
 	s.announce()
+	grid := slices.DeleteFunc(slices.Clone(s.todo), func(r *suiteRun) bool { return r.test != nil })
 	if len(s.searches) == 0 {
-		err = errors.Join(s.runControls(ctx), s.runListed(ctx, s.todo, s.opts.Jobs))
+		until := s.deadline()
+		err = errors.Join(s.runControls(ctx, slice(until, 3)), s.runTrials(ctx, s.opts.Jobs, until))
 		if !campaign.DiskFull(err) {
-			s.bisectNewFailures(ctx, s.summary.Sum(), s.deadline())
+			err = errors.Join(err, s.runListed(ctx, grid, until))
+		}
+		if !campaign.DiskFull(err) {
+			s.bisectNewFailures(ctx, s.summary.Sum(), until)
 		}
 		return err
 	}
-	var regressions, grid []*suiteRun
-	for _, r := range s.todo {
-		if r.regression {
-			regressions = append(regressions, r)
-		} else {
-			grid = append(grid, r)
-		}
-	}
-	if err := s.runListed(ctx, regressions, s.opts.SearchJobs); err != nil {
-		return err
-	}
-	if err := s.runSavedPlans(ctx); err != nil {
-		return err
-	}
-	err = errors.Join(s.runControls(ctx), s.runListed(ctx, grid, s.opts.Jobs))
+	err = s.runBeforeSearch(ctx, grid, s.began.Add(s.opts.Budget/2))
 	for i, x := range s.searches {
 		if !campaign.DiskFull(err) {
 			err = errors.Join(err, x.run(ctx, slice(s.deadline(), len(s.searches)-i)))
@@ -189,15 +190,34 @@ func (s *suite) runAll(ctx context.Context) (err error) {
 	return errors.Join(err, s.markLatest())
 }
 
-// runListed makes the runs of a list for which there is time. It returns an error only if a disk is
+// runBeforeSearch runs the controls, the trials and the grid. Each leaves at least half of the time
+// that is left to those after it, if they need it.
+func (s *suite) runBeforeSearch(ctx context.Context, grid []*suiteRun, until time.Time) error {
+	controlsUntil := until
+	if len(s.todo)+len(s.summary.Plans) > 0 {
+		controlsUntil = slice(until, 2)
+	}
+	controlsErr := s.runControls(ctx, controlsUntil)
+	var forGrid time.Duration
+	for _, r := range grid {
+		forGrid += 2 * s.expectedDuration(r) / time.Duration(s.opts.Jobs) // estimates are rough
+	}
+	err := s.runTrials(ctx, s.opts.SearchJobs, until.Add(-min(forGrid, time.Until(until)/2)))
+	if err == nil {
+		err = s.runListed(ctx, grid, until)
+	}
+	return errors.Join(controlsErr, err)
+}
+
+// runListed makes the runs of the grid that fit before until. It returns an error only if a disk is
 // full.
-func (s *suite) runListed(ctx context.Context, left []*suiteRun, atOnce int) error {
-	c := campaign.Campaign{AtOnce: atOnce, Until: s.deadline(), Progress: s.env.Stderr}
+func (s *suite) runListed(ctx context.Context, left []*suiteRun, until time.Time) error {
+	c := campaign.Campaign{AtOnce: s.opts.Jobs, Until: until, Progress: s.env.Stderr}
 	diskFull := c.Run(ctx, func() (*campaign.Job, error) {
 		for len(left) > 0 {
 			r := left[0]
 			left = left[1:]
-			if s.skip(r) {
+			if s.skip(r, until) {
 				continue
 			}
 			first := !slices.ContainsFunc(s.summary.Runs, func(o report.SuiteRun) bool {
@@ -205,7 +225,7 @@ func (s *suite) runListed(ctx context.Context, left []*suiteRun, atOnce int) err
 			})
 			ended := func(res run.Result) { s.ended(r, res, first) }
 			q := s.env.RequestFor(r.spec)
-			q.Identify = true
+			q.Identify, q.MustServe = true, true
 			return &campaign.Job{Request: q, Ended: ended, Interrupted: ended}, nil
 		}
 		return nil, nil
@@ -214,7 +234,7 @@ func (s *suite) runListed(ctx context.Context, left []*suiteRun, atOnce int) err
 		switch {
 		case diskFull != nil:
 			s.rowOf(r.Name).Why = []string{"the suite ended before this run, since a disk was full"}
-		case ctx.Err() != nil || !s.skip(r):
+		case ctx.Err() != nil || !s.skip(r, until):
 			s.rowOf(r.Name).Why = []string{"the suite was interrupted before this run"}
 		}
 	}
@@ -243,17 +263,28 @@ func (s *suite) announce() {
 	}
 }
 
-// skip reports whether a run must be left out, and records the reason in its row.
-func (s *suite) skip(r *suiteRun) bool {
+// skip reports whether a run must be left out, and records the reason in its row. The run must end
+// before until, unless that is zero.
+func (s *suite) skip(r *suiteRun, until time.Time) bool {
 	row := s.rowOf(r.Name)
 	switch {
 	case s.failedFast():
-		row.Why = []string{"an earlier run was invalid, and --fail-fast was given"}
-	case s.opts.Budget > 0 && time.Since(s.began)+s.expectedDuration(r) > s.opts.Budget:
-		row.Why = []string{fmt.Sprintf("the budget of %v left no time for it", s.opts.Budget)}
-		row.OutOfBudget = true
+		row.Why = []string{whyFailedFast}
+	case !until.IsZero() && time.Until(until) < s.expectedDuration(r):
+		row.Why, row.OutOfBudget = []string{s.whyNoTime(until)}, true
 	}
 	return row.Why != nil
+}
+
+const whyFailedFast = "an earlier run was invalid, and --fail-fast was given"
+
+// whyNoTime says why a run that had to end before until was not made.
+func (s *suite) whyNoTime(until time.Time) string {
+	text := fmt.Sprintf("the budget of %v left no time for it", s.opts.Budget)
+	if until.Before(s.deadline()) {
+		text += ", since the search gets half"
+	}
+	return text
 }
 
 // rowOf returns the row of the run with that name.
@@ -267,10 +298,7 @@ func (s *suite) rowOf(name string) *report.SuiteRun {
 func (s *suite) ended(r *suiteRun, res run.Result, first bool) {
 	row := r.SuiteRun
 	row.First, row.Inputs = first, s.withGroups(r, res.Inputs)
-	results.FillRow(&row, res, s.opts.Out)
-	if res.Report != nil {
-		s.known.Apply(&row, res.Report)
-	}
+	results.FillRow(&row, res, s.opts.Out, s.known)
 	if row.Outcome == report.NotRun { // partial results say nothing about the whole run
 		row.Why, row.Problems = []string{"it was interrupted, and must be repeated"}, nil
 		if res.Cut {
@@ -279,17 +307,22 @@ func (s *suite) ended(r *suiteRun, res run.Result, first bool) {
 			row.OutOfBudget = res.Took < 2*s.expectedDuration(r)
 		}
 	}
-	*s.rowOf(r.Name) = row
+	s.setRow(row)
+}
+
+// setRow replaces the row of a listed run that has ended, and prints the progress.
+func (s *suite) setRow(row report.SuiteRun) {
+	*s.rowOf(row.Name), s.made = row, append(s.made, row.Dir)
 	done, total := 0, 0
-	for i := range s.summary.Runs {
-		if o := &s.summary.Runs[i]; !o.Search && o.PlanOf == "" {
+	for _, o := range s.summary.Results().Runs {
+		if !o.IsFolded() {
 			if total++; o.Outcome != report.NotRun {
 				done++
 			}
 		}
 	}
 	fmt.Fprintf(s.env.Stderr, "%3d of %d  %-8s %s  %v\n", done, total, row.Outcome,
-		report.Printable(r.Name), row.Took.Round(time.Second/10))
+		report.Printable(row.Name), row.Took.Round(time.Second/10))
 	s.saveProgress()
 }
 
@@ -298,8 +331,10 @@ func (s *suite) whyCut(res run.Result) string {
 	return fmt.Sprintf("the budget of %v ended while the run was %s", s.opts.Budget, res.CutWhile)
 }
 
-// saveProgress writes the result files of the runs so far.
+// saveProgress writes the result files of the runs so far. A new failure is in the ledger before
+// any report shows it.
 func (s *suite) saveProgress() {
+	s.openNewFailures()
 	s.summary.Took = time.Since(s.summary.Began)
 	if err := s.dir.write(s.summary); err != nil {
 		fmt.Fprintf(s.env.Stderr, "could not save the progress of the suite: %v\n", err)
@@ -309,6 +344,7 @@ func (s *suite) saveProgress() {
 // finish prints and saves the results, and returns the error with the exit code. failed is the
 // error of runAll.
 func (s *suite) finish(ctx context.Context, failed error) error {
+	s.openNewFailures()
 	interrupted := ctx.Err() != nil
 	s.summary.Interrupted, s.summary.Took = interrupted, time.Since(s.summary.Began)
 	s.summary.Known = append(s.summary.Known, s.known.Tally()...)

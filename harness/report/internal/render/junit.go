@@ -86,9 +86,10 @@ func (s *JUnitSuite) Add(c JUnitCase) {
 	s.Cases = append(s.Cases, c)
 }
 
-// NewCase returns a test case for an outcome. failure.Invalid is a failure, failure.Known is skipped, and
-// every other outcome but failure.Valid is an error, never a pass. Some servers show only the text and
-// others only the message, so both contain message; more is appended only to the text.
+// NewCase returns a test case for an outcome. failure.Invalid is a failure, failure.Known is
+// skipped, and every other outcome but failure.Valid is an error, never a pass. Some servers show
+// only the text and others only the message, so both contain message; more is appended only to the
+// text.
 func NewCase(class, name string, o failure.Outcome, kind, message, more string) JUnitCase {
 	c, message := JUnitCase{Class: class, Name: name}, cmp.Or(message, kind)
 	out := &junitOutcome{Message: message, Type: kind, Text: message + more}

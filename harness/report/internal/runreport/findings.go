@@ -3,7 +3,6 @@ package runreport
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -41,7 +40,8 @@ func (r *Report) findings() (all []finding) {
 			}
 		}
 		slices.SortStableFunc(all[start:], func(a, b finding) int {
-			return cmp.Or(cmp.Compare(a.nth, b.nth), cmp.Compare(failure.Distance(a.Class), failure.Distance(b.Class)))
+			return cmp.Or(cmp.Compare(a.nth, b.nth),
+				cmp.Compare(failure.Distance(a.Class), failure.Distance(b.Class)))
 		})
 	}
 	return all
@@ -62,13 +62,6 @@ func byCause(rows []check.Result) []check.Result {
 	slices.SortStableFunc(rows, func(a, b check.Result) int { return nearest(a) - nearest(b) })
 	return rows
 }
-
-// anchor names the first finding of a class in the page of a run.
-func anchor(checker, class string) string {
-	return noWord.ReplaceAllString(checker+" "+class, "-")
-}
-
-var noWord = regexp.MustCompile("[^a-zA-Z0-9]")
 
 // momentOf returns the part of the history that shows f, or nil.
 func (r *Report) momentOf(f finding) *Moment {

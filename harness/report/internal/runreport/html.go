@@ -6,7 +6,6 @@ import (
 	"encoding/base64"
 	"html/template"
 	"io"
-	"path"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 )
@@ -39,12 +38,4 @@ func (r *Report) WriteHTML(w io.Writer) error {
 func scriptHash() string {
 	sum := sha256.Sum256([]byte(pageJS))
 	return "sha256-" + base64.StdEncoding.EncodeToString(sum[:])
-}
-
-// PageOf returns the link to the page of a run, given the link to its directory.
-func PageOf(link string) string {
-	if link == "" {
-		return ""
-	}
-	return path.Join(link, "report.html")
 }

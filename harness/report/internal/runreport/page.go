@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
 // Limits of the page, so that it stays small for long runs. The page says what it leaves out, and
@@ -98,7 +99,7 @@ func (p *page) addFindings(r *Report) {
 	for i, f := range fs[:min(len(fs), pageFindings)] {
 		pf := pageFinding{finding: f, MoreRefs: max(len(f.Ops)-pageRefs, 0)}
 		if f.nth == 0 {
-			pf.ID = anchor(f.checker, f.Class)
+			pf.ID = failure.Anchor(f.checker, f.Class)
 		}
 		if m := r.momentOf(f); m != nil {
 			pf.Moment = newPageMoment(r, m, fmt.Sprintf("m%d", i))
@@ -145,7 +146,7 @@ func Facts(r *Report) []render.Fact {
 	}
 	all := []render.Fact{
 		{"run", r.Run.ID}, {"started", started}, {"system", r.Run.System},
-		{"build", BuildsOf(r.Run.Builds)}, {"image", r.Run.Image}, {"runtime", r.Run.Runtime},
+		{"build", tested.Describe(r.Run.Builds)}, {"image", r.Run.Image}, {"runtime", r.Run.Runtime},
 		{"workload", r.Run.Workload},
 		{"faults", strings.Join(r.Run.Faults, ", ")},
 		{"nodes", cmp.Or(nodesByKind(r.Run.Kinds), render.List(r.Run.Nodes))},

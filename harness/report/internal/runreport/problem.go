@@ -22,13 +22,3 @@ func (r *Report) FindingsOf(p failure.Problem) []check.Finding { return r.judged
 // secondary effect. A class of findings may be given in place of the name of a failure. A name
 // without a message, such as "node crashed", stands for that failure with any message.
 func (r *Report) SignOf(f check.Finding, name string) bool { return r.judged().SignOf(f, name) }
-
-// ProblemLink returns the link to the finding in the page of a run, given the link to its
-// directory.
-func ProblemLink(p *failure.Problem, dir string) string {
-	page := PageOf(dir)
-	if page == "" || p.Outcome != failure.Invalid {
-		return page
-	}
-	return page + "#" + anchor(p.Checker, p.Class)
-}

@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/tested"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -115,7 +116,7 @@ type Report struct {
 	Missing []string `json:"missing,omitempty"`
 	Figures Figures  `json:"figures"`
 	// Tested says what happened in the run. It is nil if that is not known.
-	Tested *Tested `json:"tested,omitempty"`
+	Tested *tested.Tested `json:"tested,omitempty"`
 	// Faults lists the faults of the run in order of time.
 	Faults []Fault `json:"faults"`
 	// Leaders lists the observed leader of each term.
@@ -251,17 +252,6 @@ func withVersions(builds []history.Build, h *history.History) []history.Build {
 		builds[last].Version = versions[len(versions)-1]
 	}
 	return builds
-}
-
-// BuildsOf describes the tested builds in one line; "" if nothing is known of them.
-func BuildsOf(builds []history.Build) string {
-	var all []string
-	for _, b := range builds {
-		if s := b.String(); s != "" {
-			all = append(all, s)
-		}
-	}
-	return strings.Join(all, "; upgraded to ")
 }
 
 // WriteJSON writes report.json.

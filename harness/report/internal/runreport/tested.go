@@ -8,22 +8,10 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
-// Tested says what happened in a run, and which promises were relaxed. It is small, since a night
-// keeps it after the run is deleted.
-type Tested struct {
-	// Counts has a lower bound for each kind of event. It lacks the kinds that the run could not show.
-	Counts map[string]int `json:"counts"`
-	// These fields are those of [history.Header].
-	Traced      bool     `json:"traced,omitempty"`
-	Reads       string   `json:"reads,omitempty"`
-	Consistency string   `json:"consistency,omitempty"`
-	Waived      []string `json:"waived,omitempty"`
-	Sharded     bool     `json:"sharded,omitempty"`
-}
-
-// The keys of [Tested.Counts].
+// The keys of [tested.Tested.Counts].
 const (
 	Successes          = "ok"
 	Elections          = "elections"
@@ -36,7 +24,7 @@ const (
 
 // testedBy counts the events of a run. It returns nil unless h is a run of raftcheck with
 // successful operations.
-func testedBy(h *history.History, t *timeline.Timeline, successes int, dir fs.FS) *Tested {
+func testedBy(h *history.History, t *timeline.Timeline, successes int, dir fs.FS) *tested.Tested {
 	if successes == 0 || h.Header.Imported || h.Header.Checker != "" {
 		return nil
 	}
@@ -53,8 +41,8 @@ func testedBy(h *history.History, t *timeline.Timeline, successes int, dir fs.FS
 	if n, known := countSnapshots(dir, t.Nodes, h.Header.Installing); known {
 		counts[Snapshots] = n
 	}
-	return &Tested{counts, h.Header.Traced, h.Header.Reads, h.Header.Consistency, h.Header.Waived,
-		h.Header.Sharded}
+	return &tested.Tested{Counts: counts, Traced: h.Header.Traced, Reads: h.Header.Reads,
+		Consistency: h.Header.Consistency, Waived: h.Header.Waived, Sharded: h.Header.Sharded}
 }
 
 // countElections counts the leaders after the first. If the system reports no terms, only another

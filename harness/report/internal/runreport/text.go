@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
 // Options control the text format.
@@ -261,7 +262,7 @@ func (t *textWriter) faultReasons(fs []Fault) {
 // first.
 func (t *textWriter) end(r *Report) {
 	t.line("")
-	t.fact("build", render.Plain(BuildsOf(r.Run.Builds)))
+	t.fact("build", render.Plain(tested.Describe(r.Run.Builds)))
 	t.fact("rerun", render.Copyable(cmp.Or(r.Run.Replay, r.Run.Repeat)))
 	t.fact("recheck", render.Copyable(r.Run.Recheck))
 	if r.Run.Dir != "" {

@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/cause"
 	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
 // summaryReasons is the number of lines that say why a run is not valid, and summaryRows is the
@@ -63,7 +64,7 @@ func (t *textWriter) summary(r *Report, opt Options) {
 	}
 	t.fact("outage", r.outage())
 	if VerdictWord(r) != "VALID" {
-		t.fact("build", render.Plain(BuildsOf(r.Run.Builds)))
+		t.fact("build", render.Plain(tested.Describe(r.Run.Builds)))
 		t.fact("rerun", render.Copyable(cmp.Or(r.Run.Replay, r.Run.Repeat)))
 	}
 	if r.Run.Dir != "" {

@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/suite"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/night"
 )
 
 // daysOf treats the runs of each day (UTC) in a store as one night of a suite. It returns the suite
@@ -26,10 +27,10 @@ func daysOf(runs []siteRun) *suite.Suite {
 	}
 	s := &suite.Suite{}
 	for day, rows := range byDay {
-		s.Nights = append(s.Nights, suite.NightOf(day, rows))
+		s.Nights = append(s.Nights, (&suite.Suite{Began: day, Runs: rows}).Results().Tonight())
 	}
-	slices.SortFunc(s.Nights, func(a, b suite.Night) int { return b.Began.Compare(a.Began) })
-	s.Began, s.Nights = s.Nights[0].Began, s.Nights[1:min(len(s.Nights), suite.NightsKept)]
+	slices.SortFunc(s.Nights, func(a, b night.Night) int { return b.Began.Compare(a.Began) })
+	s.Began, s.Nights = s.Nights[0].Began, s.Nights[1:min(len(s.Nights), night.NightsKept)]
 	s.Runs = byDay[s.Began]
 	return s
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/suite"
+	"github.com/raftcheck/raftcheck/internal/night"
 )
 
 // siteFiles are the files of a run or a suite that the site serves, with their types. The browser
@@ -48,7 +49,7 @@ func (s Site) isSavedPlan(dir, name string) bool {
 	defer f.Close()
 	result, err := suite.ReadSuite(f)
 	return err == nil && fs.ValidPath(name) &&
-		slices.ContainsFunc(result.Plans, func(p suite.SavedPlan) bool { return p.Link == name })
+		slices.ContainsFunc(result.Plans, func(p night.SavedPlan) bool { return p.Link == name })
 }
 
 // file serves a file of a run or a suite. If the request names no file, it serves the HTML report.

@@ -23,30 +23,33 @@ func (s *Suite) WriteAnnotations(w io.Writer) error {
 		}
 		level := "error"
 		switch {
-		case f.Known != "" && len(f.newSymptoms) == 0:
+		case f.Known != "" && len(f.tracked().NewSymptoms) == 0:
 			level = "notice"
 		case f.Known != "", f.Outcome == failure.Unknown:
 			level = "warning"
 		}
 		lines := []string{fmt.Sprintf("%s: %s (%s)", f.Runs[0], f.Text, f.Facts()),
 			cmp.Or(f.Replay, f.Repeat)}
-		for _, n := range f.newSymptoms {
+		for _, n := range f.tracked().NewSymptoms {
 			lines = append(lines, "new symptom in "+n.Run+": "+n.Text)
 		}
 		annotate(&b, level, f.Label()+render.Prefixed(", ", f.news())+": "+f.Name(),
 			strings.Join(lines, "\n")+f.searchDetails())
 	}
-	for _, miss := range s.missedControls() {
-		annotate(&b, "warning", "UNKNOWN: a control was missed", miss)
+	for _, miss := range s.Results().ControlDoubts() {
+		annotate(&b, "warning", "UNKNOWN: controls", miss)
+	}
+	if s.Lost != "" {
+		annotate(&b, "warning", "UNKNOWN: open failures are lost", s.Lost)
 	}
 	var leftOut []render.Reason
-	for _, l := range s.lines() {
+	for _, l := range s.Results().Lines() {
 		switch {
 		case l.Outcome == failure.NotRun:
-			leftOut = render.ByReason(leftOut, strings.Join(l.reasons(), "; "), l.Name)
+			leftOut = render.ByReason(leftOut, strings.Join(l.Reasons(), "; "), l.Name)
 		case l.Search && l.Outcome == failure.Unknown:
 			annotate(&b, "warning", l.Outcome.String()+": "+l.Name,
-				l.brief()+"\n"+strings.Join(l.Undecided(), "\n"))
+				brief(l)+"\n"+strings.Join(l.Undecided(), "\n"))
 		}
 	}
 	for _, r := range leftOut {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/night"
 )
 
 // bugsJSON has what checkers found in runs of raftnode with planted bugs, on real clusters:
@@ -83,7 +84,7 @@ func apart(first, second []*bugRun) float64 {
 			s.Remember(last)
 			pairs++
 			for _, f := range s.Sum() {
-				if f.State == New {
+				if f.State == night.New {
 					fresh++
 					break
 				}

@@ -9,8 +9,9 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
-	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/night"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // section is a section of the summary: failures with the same state.
@@ -31,13 +32,14 @@ func (s *Suite) sections() []section {
 		{Title: "Not seen tonight, but not shown to be fixed"},
 		{Title: "Runs that raftcheck could not complete"}}
 	for _, f := range s.Sum() {
-		at := map[State]int{"": 0, New: 1, Still: 3, Fixed: 4, Unseen: 5}[f.State]
+		at := map[night.State]int{"": 0, night.New: 1, night.Still: 3, night.Fixed: 4,
+			night.Unseen: 5}[f.State]
 		switch {
 		case f.Outcome == failure.Failed:
 			at = 7
 		case f.isUnresolved():
 			at = 6
-		case len(f.newSymptoms) > 0:
+		case len(f.tracked().NewSymptoms) > 0:
 			at = 2
 		}
 		all[at].Failures = append(all[at].Failures, f)
@@ -59,33 +61,26 @@ func (f *Failure) ID() string {
 	return fmt.Sprintf("f%08x", h.Sum32())
 }
 
-// Name returns the system and the title.
-func (f *Failure) Name() string {
-	if f.System == "" {
-		return f.Title
-	}
-	return f.System + ": " + f.Title
-}
-
 // Page returns the link to the finding in the run that is the easiest to understand.
-func (f *Failure) Page() string { return runreport.ProblemLink(&f.Problem, f.Link) }
+func (f *Failure) Page() string { return failure.PageOfProblem(&f.Problem, f.Link) }
 
 // NewsLine counts the new, remaining and fixed failures in one line.
 func (s *Suite) NewsLine() string {
 	if len(s.Nights) == 0 {
 		return ""
 	}
-	count, changed := map[State]int{}, 0
+	count, changed := map[night.State]int{}, 0
 	for _, f := range s.Sum() {
 		count[f.State]++
-		changed += min(len(f.newSymptoms), 1)
+		changed += min(len(f.tracked().NewSymptoms), 1)
 	}
-	text := fmt.Sprintf("%d new since last night, %d still failing", count[New], count[Still])
+	text := fmt.Sprintf("%d new since last night, %d still failing", count[night.New],
+		count[night.Still])
 	if changed > 0 {
 		text += fmt.Sprintf(" (%d with a new symptom)", changed)
 	}
-	text += fmt.Sprintf(", %d fixed", count[Fixed])
-	if n := count[Unseen]; n > 0 {
+	text += fmt.Sprintf(", %d fixed", count[night.Fixed])
+	if n := count[night.Unseen]; n > 0 {
 		text += fmt.Sprintf(", %d not seen", n)
 	}
 	return text
@@ -95,7 +90,7 @@ func (s *Suite) NewsLine() string {
 // responsible for it, and which of its symptoms are new.
 func (f *Failure) Facts() string {
 	var fresh []string
-	for _, symptom := range f.newSymptoms {
+	for _, symptom := range f.tracked().NewSymptoms {
 		fresh = append(fresh, symptom.Name)
 	}
 	return f.describeOccurrences() + render.Prefixed("; first bad commit ", f.Commit) +
@@ -106,9 +101,9 @@ func (f *Failure) Facts() string {
 // news returns the words that mark a failure as news, or "".
 func (f *Failure) news() string {
 	switch {
-	case f.State == New:
-		return string(New)
-	case len(f.newSymptoms) > 0:
+	case f.State == night.New:
+		return string(night.New)
+	case len(f.tracked().NewSymptoms) > 0:
 		return "new symptom"
 	}
 	return ""
@@ -118,33 +113,34 @@ func (f *Failure) describeOccurrences() string {
 	day := func(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 	in := func(build string) string { return render.Prefixed(" in build ", build) }
 	switch {
-	case f.plan != nil && len(f.Runs) == 0:
+	case f.tracked().Plan != nil && len(f.Runs) == 0:
 		return f.describeAbsence()
-	case f.State == Unseen && f.Ran == 0:
+	case f.State == night.Unseen && f.Ran == 0:
 		return "none of its runs was made; it last showed on " + day(f.Last)
-	case f.State == Fixed:
+	case f.State == night.Fixed:
 		return fmt.Sprintf("%d %s without it%s; it last showed on %s%s", f.Ran,
 			render.Plural(f.Ran, "run"),
 			in(f.Build), day(f.Last), in(f.LastBuild))
-	case f.State == Unseen && len(f.nights) > 0 && f.nights[0].grid().ran == 0:
-		return countOf(f.Ran, "run") + " without it, but a search may miss it, and it has no saved " +
-			"plan; it last showed on " + day(f.Last)
-	case f.State == Unseen && f.Chance < chanceLimit:
+	case f.State == night.Unseen && len(f.tracked().Nights) > 0 &&
+		f.tracked().Nights[0].Grid().Ran == 0:
+		return phrase.Count(f.Ran, "run") + " without it, but a search may miss it, and it has no " +
+			"saved plan; it last showed on " + day(f.Last)
+	case f.State == night.Unseen && f.Chance < night.ChanceLimit:
 		return fmt.Sprintf("%d %s without it, though the build is the same; it last showed on %s", f.Ran,
 			render.Plural(f.Ran, "run"), day(f.Last))
-	case f.State == Unseen:
+	case f.State == night.Unseen:
 		return fmt.Sprintf("%d %s without it, which happens by chance in %.0f %% of such nights; "+
 			"it last showed on %s", f.Ran, render.Plural(f.Ran, "run"), 100*f.Chance, day(f.Last))
 	}
 	text := fmt.Sprintf("%d of %d %s", f.Shown, f.Ran, render.Plural(f.Ran, "run"))
-	if len(f.nights) > 0 { // a failure that was read from a file has none
-		text = f.nights[0].describe()
+	if len(f.tracked().Nights) > 0 { // a failure that was read from a file has none
+		text = f.tracked().Nights[0].Describe()
 	}
 	var since []string
 	switch {
-	case f.State == New && !f.Last.IsZero():
+	case f.State == night.New && !f.Last.IsZero():
 		text += ", back again: it last showed on " + day(f.Last)
-	case f.State != New && !f.First.IsZero():
+	case f.State != night.New && !f.First.IsZero():
 		since = append(since, day(f.First))
 	}
 	if f.SinceBuild != "" && f.GoodBuild != "" {
@@ -156,7 +152,7 @@ func (f *Failure) describeOccurrences() string {
 	} else if f.SinceBuild != "" && f.GoodBuild == "" {
 		text += "; first seen in build " + f.SinceBuild + ", but it may be older"
 	}
-	if f.goodBuildFailed {
+	if f.tracked().GoodBuildFailed {
 		return text + "; last good build for this failure: " + f.GoodBuild
 	}
 	return text + render.Prefixed("; last good build ", f.GoodBuild)
@@ -167,7 +163,7 @@ func (f *Failure) Label() string {
 	switch {
 	case f.isUnresolved():
 		return failure.Unknown.String()
-	case f.State == Fixed || f.State == Unseen:
+	case f.State == night.Fixed || f.State == night.Unseen:
 		return string(f.State)
 	case f.Known != "":
 		return failure.Known.String()
@@ -178,7 +174,7 @@ func (f *Failure) Label() string {
 // Examples returns the other runs in which the failure occurred, up to a limit. It names only runs
 // that were kept.
 func (f *Failure) Examples() []string {
-	kept := len(f.Runs) - f.removed
+	kept := len(f.Runs) - f.tracked().Removed
 	if kept < 2 {
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/night"
 )
 
 // nightsOf returns the last of several nights, the earliest first. Each night has a run for each
@@ -105,22 +106,26 @@ func TestNightsTellOfEachFailureOnce(t *testing.T) {
 // TestNightsOfTheReleaseBeforeAreRemembered reads problems that were counted by class.
 func TestNightsOfTheReleaseBeforeAreRemembered(t *testing.T) {
 	s := nightsOf(t, nil, "stale_read ok")
-	old := Night{Began: s.Began.AddDate(0, 0, -1), Groups: []NightGroup{{Group: "store mixed",
-		System: "store", Runs: map[failure.Outcome]int{failure.Invalid: 4}, Problems: []NightProblem{
-			{Checker: "versions", Class: "version went back", Outcome: failure.Invalid, Runs: 3},
-			{Checker: "linearizability", Class: "stale read", Outcome: failure.Invalid, Runs: 4},
-			{Checker: "linearizability", Class: "lost write", Outcome: failure.Invalid, Runs: 2}}}}}
-	first := Night{Began: old.Began.AddDate(0, 0, -1), Groups: []NightGroup{{Group: "store mixed",
-		System: "store", Runs: map[failure.Outcome]int{failure.Invalid: 1, failure.Valid: 1},
-		Problems: []NightProblem{
-			{Property: "linearizable reads and writes", Outcome: failure.Invalid, Runs: 1}}}}}
-	s.Nights = []Night{old, first}
+	old := night.Night{Began: s.Began.AddDate(0, 0, -1),
+		Groups: []night.NightGroup{{Group: "store mixed",
+			System: "store", Runs: map[failure.Outcome]int{failure.Invalid: 4},
+			Problems: []night.NightProblem{
+				{Checker: "versions", Class: "version went back", Outcome: failure.Invalid, Runs: 3},
+				{Checker: "linearizability", Class: "stale read", Outcome: failure.Invalid, Runs: 4},
+				{Checker: "linearizability", Class: "lost write", Outcome: failure.Invalid, Runs: 2}}}}}
+	first := night.Night{Began: old.Began.AddDate(0, 0, -1),
+		Groups: []night.NightGroup{{Group: "store mixed",
+			System: "store", Runs: map[failure.Outcome]int{failure.Invalid: 1, failure.Valid: 1},
+			Problems: []night.NightProblem{
+				{Property: "linearizable reads and writes", Outcome: failure.Invalid, Runs: 1}}}}}
+	s.Nights = []night.Night{old, first}
 	read, err := ReadSuite(strings.NewReader(written(t, s.WriteJSON)))
 	if err != nil {
 		t.Fatal(err)
 	}
 	all := read.Sum()
-	if len(all) != 1 || all[0].Facts() != "1 of 2 runs, since 2026-11-29" || all[0].State != Still {
+	if len(all) != 1 || all[0].Facts() != "1 of 2 runs, since 2026-11-29" ||
+		all[0].State != night.Still {
 		t.Errorf("got %+v, want one failure since the first night", all)
 	}
 }
@@ -128,7 +133,8 @@ func TestNightsOfTheReleaseBeforeAreRemembered(t *testing.T) {
 // TestEachNightLinksToARun looks at the table at the top of the page.
 func TestEachNightLinksToARun(t *testing.T) {
 	s := nightsOf(t, nil, "ok ok", "ok stale_read", "version_went_back ok")
-	s.Owners = []Owner{{"^etcd$", "others"}, {"stale", "the readers' team"}}
+	s.Owners = []night.Owner{{Pattern: "^etcd$", Name: "others"},
+		{Pattern: "stale", Name: "the readers' team"}}
 	var got []string
 	for _, c := range NewNightTable(s).Failures[0].Cells {
 		got = append(got, c.Sign+" "+c.Link)
@@ -150,16 +156,16 @@ func TestEachNightLinksToARun(t *testing.T) {
 
 // TestFiguresCompareLikeWithLike has a slow combination on the last night only.
 func TestFiguresCompareLikeWithLike(t *testing.T) {
-	night := func(day int, rates map[string]float64) Night {
-		n := Night{Began: time.Date(2026, 12, day, 0, 0, 0, 0, time.UTC)}
+	nightOf := func(day int, rates map[string]float64) night.Night {
+		n := night.Night{Began: time.Date(2026, 12, day, 0, 0, 0, 0, time.UTC)}
 		for _, group := range collect.SortedKeys(rates) {
-			n.Groups = append(n.Groups, NightGroup{Group: group, System: "store", Rate: rates[group],
+			n.Groups = append(n.Groups, night.NightGroup{Group: group, System: "store", Rate: rates[group],
 				P99: time.Millisecond})
 		}
 		return n
 	}
-	got := trendsOf("store", []Night{night(1, map[string]float64{"fast": 100}),
-		night(2, map[string]float64{"fast": 200, "slow": 1})})
+	got := trendsOf("store", []night.Night{nightOf(1, map[string]float64{"fast": 100}),
+		nightOf(2, map[string]float64{"fast": 200, "slow": 1})})
 	if len(got) != 2 || got[0].Last != "200.0" || got[0].Step != "+100 % on 2026-12-02" ||
 		got[1].Last != "1.0 ms" || got[1].Step != "" {
 		t.Errorf("got %+v", got)

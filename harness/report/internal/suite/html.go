@@ -6,8 +6,8 @@ import (
 	"io"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
-	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/night"
 )
 
 //go:embed suite.html
@@ -17,8 +17,8 @@ var suiteHTML string
 type suitePage struct {
 	*Suite
 	Table  *NightTable
-	Latest []Night
-	Lines  []*line
+	Latest []night.Night
+	Lines  []*night.Line
 	Grid   *scenarioGrid
 	// Judge and NewsLine hold the results of the suite's methods, which go through all runs.
 	Judge    failure.Outcome
@@ -28,13 +28,14 @@ type suitePage struct {
 // WriteHTML writes a page about all runs of the suite, with links to their own pages.
 func (s *Suite) WriteHTML(w io.Writer) error {
 	return render.RenderPage(w, template.FuncMap{
-		"about": (*Suite).describe, "failing": (*Suite).failing, "brief": (*line).brief,
-		"pageOf": runreport.PageOf, "cells": cellsOf, "news": (*Failure).news,
-		"doubts": (*Suite).doubts, "advice": (*Failure).advice, "plan": (*Failure).openPlan,
-		"worth": (*Suite).worth, "result": (*Control).label,
-		"listedSets":  func(f *Failure) []findingSet { listed, _ := f.splitSets(); return listed },
-		"otherSets":   func(f *Failure) []findingSet { _, rest := f.splitSets(); return rest },
-		"newSymptoms": func(f *Failure) []newSymptom { return f.newSymptoms },
+		"about": (*Suite).describe, "failing": (*Suite).failing, "brief": brief,
+		"pageOf": failure.PageOf, "cells": cellsOf, "news": (*Failure).news,
+		"doubts": func(s *Suite) []string { return s.Results().Doubts() }, "advice": (*Failure).advice,
+		"plan":  (*Failure).openPlan,
+		"worth": (*Suite).worth, "result": controlLabel,
+		"listedSets":  func(f *Failure) []night.FindingSet { listed, _ := f.splitSets(); return listed },
+		"otherSets":   func(f *Failure) []night.FindingSet { _, rest := f.splitSets(); return rest },
+		"newSymptoms": func(f *Failure) []night.NewSymptom { return f.tracked().NewSymptoms },
 	}, &suitePage{s, NewNightTable(s), s.latestNights(), s.worstFirst(), gridOf(s.Scenarios),
 		s.Judge(), s.NewsLine()}, NightsHTML, scenariosHTML, suiteHTML)
 }
@@ -43,7 +44,7 @@ func (s *Suite) WriteHTML(w io.Writer) error {
 func (p *suitePage) PageOf(run string) string {
 	for _, r := range p.Runs {
 		if r.Name == run {
-			return runreport.PageOf(r.Link)
+			return failure.PageOf(r.Link)
 		}
 	}
 	return ""
@@ -52,11 +53,11 @@ func (p *suitePage) PageOf(run string) string {
 // Tone returns the class of the failure in the style sheet.
 func (f *Failure) Tone() string {
 	switch {
-	case f.State == Fixed:
+	case f.State == night.Fixed:
 		return "valid"
 	case f.isUnresolved():
 		return "unknown"
-	case f.State == Unseen, f.Known != "":
+	case f.State == night.Unseen, f.Known != "":
 		return "unseen"
 	}
 	class, _ := render.Tone(f.Outcome)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/night"
 )
 
 // WriteJUnit writes one test case for each run of the grid, each search, each saved plan, each
@@ -29,22 +30,25 @@ func (s *Suite) WriteJUnit(w io.Writer) error {
 		Properties: []render.Fact{{"file", s.File}, {"seed", fmt.Sprint(s.Seed)}},
 	}
 	class := s.junitClass()
-	for _, l := range s.lines() {
-		if l.isFolded() {
-			x.Add(l.junitCase(class))
+	for _, l := range s.Results().Lines() {
+		if l.IsFolded() {
+			x.Add(foldedCase(class, l))
 		} else {
-			x.Add(s.junitCase(class, &l.SuiteRun))
+			x.Add(s.junitCase(class, (*SuiteRun)(&l.Run)))
 		}
 	}
 	for _, f := range s.Sum() {
 		x.Add(f.junitCase(class + ".failures"))
-		for _, n := range f.newSymptoms { // a server shows a case as new only if its name is new
+		for _, n := range f.tracked().NewSymptoms { // a server marks only cases with new names as new
 			x.Add(render.TextCase(class+".failures", f.Name()+", new symptom: "+n.Name, f.junitOutcome(),
 				f.Label(), n.Run+": "+n.Text+render.Prefixed("\ndirectory: ", n.Dir)))
 		}
 	}
 	for _, c := range s.Controls {
-		x.Add(c.junitCase(class + ".controls"))
+		x.Add(controlCase(class+".controls", c))
+	}
+	if s.Lost != "" {
+		x.Add(render.TextCase(class, "open failures", failure.Unknown, "UNKNOWN", s.Lost))
 	}
 	for _, part := range s.Missing {
 		x.Add(render.NewCase(class, "part "+part, failure.NotRun, "MISSING", "part "+part+
@@ -78,11 +82,11 @@ func junitName(file string) string {
 
 func (f *Failure) junitOutcome() failure.Outcome {
 	switch {
-	case f.State == Fixed:
+	case f.State == night.Fixed:
 		return failure.Valid
 	case f.isUnresolved():
 		return failure.Unknown
-	case f.State == Unseen, f.Known != "":
+	case f.State == night.Unseen, f.Known != "":
 		return failure.Known
 	}
 	return f.Outcome
@@ -94,13 +98,13 @@ func (f *Failure) junitCase(class string) render.JUnitCase {
 			render.Prefixed("\nrepeat: ", cmp.Or(f.Replay, f.Repeat))+f.searchDetails())
 }
 
-// junitCase returns the case of a search or of a saved plan.
-func (l *line) junitCase(class string) render.JUnitCase {
+// foldedCase returns the case of a line that sums runs.
+func foldedCase(class string, l *night.Line) render.JUnitCase {
 	outcome := l.Outcome
-	if l.isUndecidedPlan() {
+	if l.IsInconclusive() {
 		outcome = failure.Known
 	}
-	text := strings.Join(append([]string{l.brief()}, l.Undecided()...), "\n")
+	text := strings.Join(append([]string{brief(l)}, l.Undecided()...), "\n")
 	c := render.NewCase(class, l.Name, outcome, l.Outcome.String(), text, "")
 	out := []string{text}
 	for _, r := range l.Kept {
@@ -115,7 +119,8 @@ func (s *Suite) junitCase(class string, r *SuiteRun) render.JUnitCase {
 	if r.OutOfBudget && s.BudgetOK {
 		outcome = failure.Known
 	}
-	c := render.NewCase(class, r.Title(), outcome, r.Outcome.String(), strings.Join(r.reasons(), "; "),
+	c := render.NewCase(class, r.Title(), outcome, r.Outcome.String(),
+		strings.Join(r.run().Reasons(), "; "),
 		render.Prefixed("\nfirst anomaly: ", r.Anomaly)+
 			render.Prefixed("\nrepeat: ", cmp.Or(r.Replay, r.Repeat))+
 			render.Prefixed("\ndirectory: ", r.Dir))

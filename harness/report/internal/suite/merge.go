@@ -9,8 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/internal/collect"
-	"github.com/raftcheck/raftcheck/internal/failure"
-	"github.com/raftcheck/raftcheck/internal/tested"
+	"github.com/raftcheck/raftcheck/internal/night"
 )
 
 // Merge combines the parts of a suite that ran on several machines, or in parallel. If a part ran
@@ -55,9 +54,11 @@ func Merge(parts []*Suite) (*Suite, error) {
 func (s *Suite) join(parts []*Suite) {
 	first := parts[0]
 	s.File, s.Seed, s.Began, s.Owners = first.File, first.Seed, first.Began, first.Owners
-	most := 0
+	var results []*night.Results
 	for _, p := range parts {
-		most = max(most, len(p.Runs))
+		results = append(results, p.Results())
+		s.Lost = cmp.Or(s.Lost, p.Lost)
+		s.mergeStarted(p)
 		s.Interrupted = s.Interrupted || p.Interrupted
 		s.BudgetOK = s.BudgetOK && p.BudgetOK
 		if p.Began.Before(s.Began) {
@@ -74,38 +75,19 @@ func (s *Suite) join(parts []*Suite) {
 	for _, p := range parts {
 		s.Took = max(s.Took, p.Began.Add(p.Took).Sub(s.Began))
 	}
-	latest := latestInputs(parts)
-	for j := range most { // part i has every N-th run, the most valuable first
-		for _, p := range parts {
-			if j < len(p.Runs) {
-				s.Runs = append(s.Runs, p.Runs[j].countedFor(latest))
-			}
-		}
+	for _, r := range night.JoinRuns(results) {
+		s.Runs = append(s.Runs, SuiteRun(r))
 	}
-	s.choosePlans()
+	s.Plans = s.Results().ChoosePlans()
 }
 
-// choosePlans leaves one plan for each failure: the plan of earlier nights, or else a shrunk plan
-// that fails often. Failures that were merged keep all their plans of earlier nights.
-func (s *Suite) choosePlans() {
-	all := s.Plans
-	if len(all) == 0 {
-		return
-	}
-	whole := map[bool]int{false: 1}
-	slices.SortStableFunc(all, func(a, b SavedPlan) int {
-		return cmp.Or(b.Last.Compare(a.Last), whole[a.Shrunk]-whole[b.Shrunk],
-			whole[a.ReplaysFailed > 0]-whole[b.ReplaysFailed > 0], a.Needed-b.Needed)
-	})
-	failures := s.sum(all)
-	s.Plans = nil
-	for _, p := range all {
-		f := ownerOf(&p, failures)
-		if !slices.ContainsFunc(s.Plans, func(o SavedPlan) bool {
-			return f.owns(&o) && (p.Last.IsZero() || p.Failure == o.Failure)
-		}) {
-			s.Plans = append(s.Plans, p)
+// mergeStarted adds the settings with which the clusters of a part have started.
+func (s *Suite) mergeStarted(p *Suite) {
+	for system, settings := range p.Started {
+		if s.Started == nil {
+			s.Started = map[string][]string{}
 		}
+		s.Started[system] = collect.Distinct(slices.Concat(s.Started[system], settings))
 	}
 }
 
@@ -130,57 +112,6 @@ func (s *Suite) mergeScenarios(p *Suite) {
 	}
 }
 
-// partInput is an input with the part that tested it.
-type partInput struct {
-	tested.Input
-	part string
-}
-
-// inputKey identifies the inputs that must be the same.
-type inputKey struct {
-	kind  tested.Kind
-	group string
-}
-
-// latestInputs returns each input as the part that ended last has tested it.
-func latestInputs(parts []*Suite) map[inputKey]partInput {
-	latest := map[inputKey]partInput{}
-	for _, p := range slices.SortedStableFunc(slices.Values(parts), func(a, b *Suite) int {
-		return a.Began.Add(a.Took).Compare(b.Began.Add(b.Took))
-	}) {
-		for i := range p.Runs {
-			for _, in := range p.Runs[i].inputs() {
-				latest[inputKey{in.Kind, in.Group}] = partInput{in, p.Shard}
-			}
-		}
-	}
-	return latest
-}
-
-// inputs returns what the run is known to have tested.
-func (r *SuiteRun) inputs() []tested.Input {
-	if r.Inputs == nil {
-		return tested.OfBuilds(r.Group, r.Builds)
-	}
-	return r.Inputs
-}
-
-// countedFor returns the run, which counts as not run if it passed with other inputs. A failure
-// stays, since it is not known which build the user meant to test.
-func (r *SuiteRun) countedFor(latest map[inputKey]partInput) SuiteRun {
-	row := *r
-	passed := r.Outcome == failure.Valid || r.Outcome == failure.Known
-	for _, in := range r.inputs() {
-		if other := latest[inputKey{in.Kind, in.Group}]; passed && in.Contradicts(other.Input) {
-			row.Outcome, row.Problems, row.Known = failure.NotRun, nil, nil
-			row.Why = []string{fmt.Sprintf("its result does not count: part %s tested another %s "+
-				"(%.19s, not %.19s); give all parts the same", other.part, in.Kind, other.Digest, in.Digest)}
-			break
-		}
-	}
-	return row
-}
-
 // mergeNotes adds the notes, commits and known issues of a part. An issue that did not occur in one
 // part may have occurred in another.
 func (s *Suite) mergeNotes(p *Suite) {
@@ -194,8 +125,8 @@ func (s *Suite) mergeNotes(p *Suite) {
 		s.Commits = collect.AppendUnique(s.Commits, c)
 	}
 	for _, k := range p.Known {
-		all := collect.FindOrAdd(&s.Known, KnownIssue{Name: k.Name, Ended: k.Ended},
-			func(o KnownIssue) bool {
+		all := collect.FindOrAdd(&s.Known, night.KnownIssue{Name: k.Name, Ended: k.Ended},
+			func(o night.KnownIssue) bool {
 				return o.Name == k.Name
 			})
 		all.Possible, all.Seen = all.Possible+k.Possible, all.Seen+k.Seen

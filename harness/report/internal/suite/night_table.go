@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/night"
 )
 
 // NightsHTML is the template "nights" with its style sheet "nightsCSS", which the page of a suite
@@ -46,8 +47,8 @@ type systemRow struct {
 const nightsShown = 8
 
 // latestNights returns the latest nights, tonight last.
-func (s *Suite) latestNights() []Night {
-	nights := append([]Night{s.night()}, s.Nights...)
+func (s *Suite) latestNights() []night.Night {
+	nights := append([]night.Night{s.Results().Tonight()}, s.Nights...)
 	nights = nights[:min(len(nights), nightsShown)]
 	slices.Reverse(nights)
 	return nights
@@ -69,11 +70,11 @@ func NewNightTable(s *Suite) *NightTable {
 		if f.Known != "" {
 			row.Chip = f.Label()
 		}
-		if len(f.newSymptoms) > 0 {
+		if len(f.tracked().NewSymptoms) > 0 {
 			row.Chip += ", " + f.news()
 		}
 		for i, n := range nights {
-			row.Cells = append(row.Cells, f.cell(&f.nights[len(nights)-1-i], n.Began))
+			row.Cells = append(row.Cells, f.cell(&f.tracked().Nights[len(nights)-1-i], n.Began))
 		}
 		t.Failures = append(t.Failures, row)
 	}
@@ -85,31 +86,31 @@ func NewNightTable(s *Suite) *NightTable {
 	return t
 }
 
-func (f *Failure) cell(n *nightCount, began time.Time) nightCell {
+func (f *Failure) cell(n *night.Count, began time.Time) nightCell {
 	day := began.UTC().Format(time.DateOnly)
 	switch {
-	case n.shown > 0 && n.onlyInPlans:
+	case n.Shown > 0 && n.OnlyInPlans:
 		class, _ := render.Tone(f.Outcome)
-		return nightCell{class, fmt.Sprintf("plan %d/%d", n.shown, n.ran), day + ": in " + n.describe(),
-			n.link}
-	case n.shown > 0:
+		return nightCell{class, fmt.Sprintf("plan %d/%d", n.Shown, n.Ran), day + ": in " + n.Describe(),
+			n.Link}
+	case n.Shown > 0:
 		class, _ := render.Tone(f.Outcome)
-		return nightCell{class, fmt.Sprintf("%d/%d", n.shown, n.ran),
-			fmt.Sprintf("%s: in %d of %d runs", day, n.shown, n.ran), n.link}
-	case n.mayHaveOccurred():
+		return nightCell{class, fmt.Sprintf("%d/%d", n.Shown, n.Ran),
+			fmt.Sprintf("%s: in %d of %d runs", day, n.Shown, n.Ran), n.Link}
+	case n.MayHaveOccurred():
 		return nightCell{"unknown", "?", day + ": its signs occurred with those of another failure",
-			n.link}
-	case n.ran+n.plans.ran > 0:
-		return nightCell{"valid", "✓", fmt.Sprintf("%s: in none of %d runs", day, n.ran+n.plans.ran), ""}
+			n.Link}
+	case n.Ran+n.Plans.Ran > 0:
+		return nightCell{"valid", "✓", fmt.Sprintf("%s: in none of %d runs", day, n.Ran+n.Plans.Ran), ""}
 	}
 	return nightCell{"none", "·", day + ": no run could show it", ""}
 }
 
 // cellsOf returns the worst outcome of a combination on each night.
-func cellsOf(nights []Night, group string) (all []nightCell) {
+func cellsOf(nights []night.Night, group string) (all []nightCell) {
 	for i := range nights {
 		day := nights[i].Began.UTC().Format(time.DateOnly)
-		g := nights[i].group(group)
+		g := night.GroupOf(&nights[i], group)
 		if g == nil {
 			all = append(all, nightCell{"none", "–", day + ": not part of the suite", ""})
 			continue
@@ -118,9 +119,10 @@ func cellsOf(nights []Night, group string) (all []nightCell) {
 		for _, n := range g.Runs {
 			runs += n
 		}
-		class, sign := render.Tone(g.outcome())
-		all = append(all, nightCell{class, sign, fmt.Sprintf("%s: %s, %d %s", day, g.outcome(), runs,
-			render.Plural(runs, "run")), ""})
+		class, sign := render.Tone(night.OutcomeOf(g))
+		all = append(all, nightCell{class, sign,
+			fmt.Sprintf("%s: %s, %d %s", day, night.OutcomeOf(g), runs,
+				render.Plural(runs, "run")), ""})
 	}
 	return all
 }

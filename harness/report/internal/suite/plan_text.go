@@ -6,29 +6,42 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/night"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
+// planProgress is a saved plan with tonight's runs of it, and with the texts about it.
+type planProgress night.Progress
+
 // describePasses says how near to fixed a failure is that did not show tonight.
-func (p *planProgress) describePasses() string {
-	text := "its plan passed " + countOf(p.passes(), "time")
+func describePasses(p *night.Progress) string {
+	text := "its plan passed " + phrase.Count(p.Passes(), "time")
 	switch {
-	case p.unchanged > 0 && p.changed == 0:
-		text = "its plan passed " + countOf(p.unchanged, "time") +
+	case p.Unchanged > 0 && p.Changed == 0:
+		text = "its plan passed " + phrase.Count(p.Unchanged, "time") +
 			", but with a build and setup that have the failure"
-	case p.parts > 1:
+	case p.Parts > 1:
 		text += fmt.Sprintf("; a fix takes %d in all parts together", p.Needed)
 	default:
 		text += fmt.Sprintf("; a fix takes %d", p.Needed)
 	}
-	if p.made == 0 {
+	switch {
+	case p.Shown > 0:
+		return text + "; tonight it showed the failure under another name"
+	case p.Inconclusive > 0:
+		return fmt.Sprintf("%s; %d of its runs could not have shown the failure (%s)", text,
+			p.Inconclusive, phrase.Truncate(p.Why, 200))
+	case p.Why != "":
+		return text + "; " + phrase.Truncate(p.Why, 200)
+	case p.Changed+p.Unchanged == 0:
 		return text + "; no run of it finished tonight"
 	}
-	return text + render.Count(p.made-p.changed-p.unchanged, "; %d of its runs had no verdict")
+	return text
 }
 
 // describeAbsence is [Failure.describeOccurrences] for a failure with a plan that did not show.
 func (f *Failure) describeAbsence() string {
-	text := f.plan.describePasses()
+	text := describePasses(f.tracked().Plan)
 	if f.Last.IsZero() {
 		return text
 	}
@@ -41,14 +54,14 @@ func (f *Failure) advice() string {
 	if !f.isUnresolved() {
 		return ""
 	}
-	const orKnown = ", or add the failure to the known issues"
-	switch p := f.plan; {
-	case p.unchanged > 0 && p.changed == 0:
-		return "test a build with a fix" + orKnown
-	case p.made > 2*p.changed:
-		return "replay the regression file to see why its runs have no verdict" + orKnown
+	const orElse = ", add the failure to the known issues, or close it with raftcheck suite close"
+	switch p := f.tracked().Plan; {
+	case p.Unchanged > 0 && p.Changed == 0:
+		return "test a build with a fix" + orElse
+	case p.Why != "" && p.Inconclusive >= p.Changed:
+		return "remove what keeps its runs from showing the failure" + orElse
 	}
-	return "run the suite again or with a larger budget, since passes add up" + orKnown
+	return "run the suite again or with a larger budget, since passes add up" + orElse
 }
 
 // planFacts describes the plan of a failure that somebody must act on, and says what to do.
@@ -57,24 +70,25 @@ func (f *Failure) planFacts() []render.Fact {
 	if p == nil {
 		return nil
 	}
-	return render.WithValues([]render.Fact{{"to do", f.advice()}, {"rate", p.Rate()},
+	return render.WithValues([]render.Fact{{"to do", f.advice()}, {"rate", p.Replayed()},
 		{"file", strings.TrimSpace(p.File + " (" + p.About() + ")")}})
 }
 
 // openPlan returns the plan of a failure that is neither known nor fixed, or nil.
 func (f *Failure) openPlan() *planProgress {
-	if f.Known != "" || f.State == Fixed {
+	if f.Known != "" || f.State == night.Fixed {
 		return nil
 	}
-	return f.plan
+	return (*planProgress)(f.tracked().Plan)
 }
 
-// Rate says how often the plan failed when it was saved.
-func (p *planProgress) Rate() string {
+// Replayed says how often the plan failed when it was saved.
+func (p *planProgress) Replayed() string {
 	if p.Replays == 0 {
 		return "its plan was not replayed when it was saved"
 	}
-	return fmt.Sprintf("its plan failed in %d of %s", p.ReplaysFailed, countOf(p.Replays, "replay"))
+	return fmt.Sprintf("its plan failed in %d of %s", p.ReplaysFailed,
+		phrase.Count(p.Replays, "replay"))
 }
 
 // About describes the regression file.

@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/night"
 	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
@@ -90,7 +91,7 @@ func rowOf(word string) SuiteRun {
 func savePlans(s *Suite) {
 	for _, f := range s.Sum() {
 		if s.NeedsPlan(f) {
-			s.Plans = append(s.Plans, SavedPlan{System: f.System, Failure: f.Title, Needed: 5,
+			s.Plans = append(s.Plans, night.SavedPlan{System: f.System, Failure: f.Title, Needed: 5,
 				Text: "plan: []\n", File: "out/a.yaml", Link: "a.yaml", ReplaysFailed: 7, Replays: 10,
 				Entry: "  - name: '" + f.Title + "'\n    until: 2027-01-31\n"})
 		}
@@ -111,32 +112,37 @@ const foundOnce = "v1 9*ok stale_read save;"
 
 func TestNightsThatSearch(t *testing.T) {
 	for _, c := range []struct{ why, nights, want string }{
-		{"some runs have no verdict", "v1 2*ok 2*?", "valid"},
-		{"most runs have no verdict", "v1 2*ok 3*?", "UNKNOWN"},
+		{"some runs have no verdict", "v1 38*ok 2*?", "valid"},
+		{"too few runs", "v1 9*ok", "UNKNOWN"},
+		{"a reason for no verdict recurs", "v1 20*ok 10*?", "UNKNOWN; test coverage: too few in 10"},
+		{"most runs have no verdict", "v1 2*ok 3*?", "UNKNOWN; test coverage: too few in 3"},
 		{"the search made no run", "v1 - grid ok", "UNKNOWN"},
 		{"the search did not end", "v1 - 9*ok", "UNKNOWN"},
 		{"a search shows no fix", "v1 50*stale_read; v2 500*ok", "valid; not seen stale read in 0"},
 		{"the plan was not run", foundOnce + "v2 500*ok", "UNKNOWN; not seen stale read in 0"},
-		{"too few passes", foundOnce + "v2 ok plan 4*ok 3*?", "UNKNOWN; not seen stale read in 0"},
-		{"enough passes", foundOnce + "v2 ok plan 5*ok 6*?", "valid; fixed stale read in 0"},
-		{"the same build", foundOnce + "v1 ok plan 5*ok", "UNKNOWN; not seen stale read in 0"},
-		{"another setup", foundOnce + "v1/b ok plan 5*ok", "valid; fixed stale read in 0"},
-		{"an older bad build", foundOnce + "v2 stale_read; v1 ok plan 5*ok",
+		{"too few passes", foundOnce + "v2 10*ok plan 4*ok 3*?", "UNKNOWN; not seen stale read in 0"},
+		{"enough passes", foundOnce + "v2 10*ok plan 5*ok 6*?", "valid; fixed stale read in 0"},
+		{"the same build", foundOnce + "v1 10*ok plan 5*ok", "UNKNOWN; not seen stale read in 0"},
+		{"another setup", foundOnce + "v1/b 10*ok plan 5*ok", "valid; fixed stale read in 0"},
+		{"an older bad build", foundOnce + "v2 stale_read; v1 10*ok plan 5*ok",
 			"UNKNOWN; not seen stale read in 0"},
-		{"passes add up", foundOnce + "v2 ok plan 3*ok; v3 ok plan 2*ok", "valid; fixed stale read in 0"},
-		{"a failure resets them", foundOnce + "v2 ok plan 3*ok; v3 stale_read; v4 ok plan 4*ok",
+		{"passes add up", foundOnce + "v2 10*ok plan 3*ok; v3 10*ok plan 2*ok",
+			"valid; fixed stale read in 0"},
+		{"a failure resets them", foundOnce + "v2 10*ok plan 3*ok; v3 stale_read; v4 10*ok plan 4*ok",
 			"UNKNOWN; not seen stale read in 0"},
 		{"the search overrules the plan", foundOnce + "v2 stale_read plan 5*ok",
 			"INVALID; still failing stale read in 1"},
-		{"another failure is a pass", foundOnce + "v2 ok plan 5*garbage",
-			"INVALID; new phantom value in 5; fixed stale read in 0"},
-		{"a fix is told once", foundOnce + "v2 ok plan 5*ok; v2 ok", "valid"},
-		{"back again", foundOnce + "v2 ok plan 5*ok; v3 stale_read save", "INVALID; new stale read in 1"},
-		{"beyond the remembered nights", foundOnce + strings.Repeat("v1 ok;", 20) + "v1 ok plan 5*ok",
+		{"another failure is no pass", foundOnce + "v2 10*ok plan 5*garbage",
+			"INVALID; new phantom value in 5; not seen stale read in 0"},
+		{"a fix is told once", foundOnce + "v2 10*ok plan 5*ok; v2 10*ok", "valid"},
+		{"back again", foundOnce + "v2 10*ok plan 5*ok; v3 stale_read save",
+			"INVALID; new stale read in 1"},
+		{"beyond the remembered nights", foundOnce + strings.Repeat("v1 10*ok;",
+			20) + "v1 10*ok plan 5*ok",
 			"UNKNOWN; not seen stale read in 0"},
-		{"and then it shows", foundOnce + strings.Repeat("v1 ok;", 20) + "v1 ok plan stale_read",
+		{"and then it shows", foundOnce + strings.Repeat("v1 10*ok;", 20) + "v1 10*ok plan stale_read",
 			"INVALID; still failing stale read in 1"},
-		{"the title shifts", foundOnce + "v1 9*replicas_differ,stale_read; v2 ok plan 5*ok",
+		{"the title shifts", foundOnce + "v1 9*replicas_differ,stale_read; v2 10*ok plan 5*ok",
 			"valid; fixed replicas differ in 0"},
 		{"a known failure absorbs nothing",
 			"v1 40*replicas_differ,lost_update; v1 40*=replicas_differ lost_update",
@@ -158,7 +164,7 @@ func TestNightsThatSearch(t *testing.T) {
 
 func TestRunsWanted(t *testing.T) {
 	for nights, want := range map[string]int{"v2 -": 5, "v2 - plan 2*ok ?": 3, "v1 - plan 5*ok": 0,
-		"v2 - plan stale_read": 0, "v2 - plan 10*?": 0, "v2 ok plan 4*ok; v2 -": 1} {
+		"v2 - plan stale_read": 0, "v2 - plan 10*?": 0, "v2 10*ok plan 4*ok; v2 -": 1} {
 		s := searchNights(t, foundOnce+nights)
 		if got := s.RunsWanted(s.Plans[0]); got != want {
 			t.Errorf("%s: got %d, want %d", nights, got, want)
@@ -167,20 +173,20 @@ func TestRunsWanted(t *testing.T) {
 }
 
 func TestAKnownFailureNeedNotShow(t *testing.T) {
-	pasted := []KnownIssue{{Name: "#7: stale read"}}
+	pasted := []night.KnownIssue{{Name: "#7: stale read"}}
 	for _, c := range []struct {
 		why           string
-		before, after []KnownIssue
+		before, after []night.KnownIssue
 		want          failure.Outcome
 	}{
 		{"its entry was pasted", nil, pasted, failure.Valid},
 		{"the issue did not explain it", pasted, pasted, failure.Unknown},
-		{"it expired", nil, []KnownIssue{{Name: "stale read", Ended: time.Unix(1, 0)}},
+		{"it expired", nil, []night.KnownIssue{{Name: "stale read", Ended: time.Unix(1, 0)}},
 			failure.Unknown},
 	} {
 		first := searchNights(t, "v1 stale_read save")
 		first.Known = c.before
-		s := searchNight(t, first, "v1 ok plan 5*ok")
+		s := searchNight(t, first, "v1 10*ok plan 5*ok")
 		if s.Known = c.after; s.Judge() != c.want {
 			t.Errorf("%s: got %v, want %v", c.why, s.Judge(), c.want)
 		}
@@ -188,8 +194,10 @@ func TestAKnownFailureNeedNotShow(t *testing.T) {
 }
 
 func TestAPlanLeavesWithItsSystem(t *testing.T) {
-	s := searchNights(t, foundOnce+"v1 ok")
-	s.Runs[0].System, s.Runs[0].Group = "other", "other search"
+	s := searchNights(t, foundOnce+"v1 10*ok")
+	for i := range s.Runs {
+		s.Runs[i].System, s.Runs[i].Group = "other", "other search"
+	}
 	if next := searchNight(t, s, "v1 ok"); s.Judge() != failure.Valid || len(next.Plans) > 0 {
 		t.Errorf("the night is %v, and leaves the plans %v", s.Judge(), next.Plans)
 	}
@@ -245,10 +253,10 @@ func TestALongSearchHasShortReports(t *testing.T) {
 func TestPartsThatSearchAreMerged(t *testing.T) {
 	var parts []*Suite
 	for i := range 2 {
-		p := searchNights(t, foundOnce+"v2 4*ok garbage save plan 3*ok")
+		p := searchNights(t, foundOnce+"v2 5*ok garbage save plan 3*ok")
 		p.Shard, p.Plans[1].Shrunk = fmt.Sprintf("%d/2", i+1), i == 1
 		p.Scenarios = []Scenario{{Name: "a", Tried: i, Hit: i}, {Name: "b", Tried: 1 - i}}
-		if doubts := p.doubts(); doubts != nil {
+		if doubts := p.Results().Doubts(); doubts != nil {
 			t.Errorf("part %s made its share of the passes, but says %q", p.Shard, doubts)
 		}
 		parts = append(parts, p)

@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/night"
 )
 
 // TestASuiteIsNeverGreenerThanItsRuns checks that no format hides a failed run.
@@ -105,7 +106,7 @@ func TestTextOfASuiteIsEscaped(t *testing.T) {
 	r.Outcome = failure.Failed
 	s := &Suite{Schema: runreport.Schema, File: evil, Shard: evil, Notes: []string{evil},
 		Runs: []SuiteRun{r},
-		Nights: []Night{{Groups: []NightGroup{{Group: evil,
+		Nights: []night.Night{{Groups: []night.NightGroup{{Group: evil,
 			Runs: map[failure.Outcome]int{failure.Valid: 9}}}}}}
 	text, notes := written(t, s.WriteText), written(t, s.WriteAnnotations)
 	for line := range strings.Lines(text) {

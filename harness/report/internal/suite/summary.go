@@ -30,7 +30,7 @@ func (s *Suite) writeSummary(w io.Writer, b *summary) error {
 		b.markup("\n") // a paragraph, which a terminal shows on the next line
 		b.line(news)
 	}
-	for _, doubt := range s.doubts() {
+	for _, doubt := range s.Results().Doubts() {
 		b.markup("\n")
 		b.line(doubt)
 	}
@@ -156,7 +156,7 @@ func (b *summary) entry(lines []string, indent string) {
 
 // undecided writes why runs of searches and saved plans had no verdict.
 func (b *summary) undecided(s *Suite) {
-	for _, l := range s.lines() {
+	for _, l := range s.Results().Lines() {
 		for i, text := range l.Undecided() {
 			if i == 0 {
 				b.line("")
@@ -173,7 +173,7 @@ func (f *Failure) details() []render.Fact {
 		return nil
 	}
 	var fresh []render.Fact
-	for _, n := range f.newSymptoms {
+	for _, n := range f.tracked().NewSymptoms {
 		fresh = append(fresh,
 			render.Fact{"new", n.Run + render.Prefixed(": ", phrase.Truncate(n.Text, 200))},
 			render.Fact{"look", showCommand(n.Dir)})
@@ -199,7 +199,7 @@ func (b *summary) runs(s *Suite) {
 		if len(nights) == 1 {
 			signs = "" // the verdict says the same
 		}
-		why := r.brief()
+		why := brief(r)
 		if b.markdown && r.Anomaly != "" { // there is room for all reasons
 			why += "; " + phrase.Truncate(strings.Join(r.Why, "; "), 300)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/stats"
+	"github.com/raftcheck/raftcheck/internal/night"
 )
 
 // trend shows a figure night by night.
@@ -29,9 +30,9 @@ const stepLimit = 0.2
 
 // trendsOf returns the throughput and the latency of a system. They are the medians of the
 // combinations that ran on every night that tested the system, so that like is compared with like.
-func trendsOf(system string, nights []Night) []trend {
+func trendsOf(system string, nights []night.Night) []trend {
 	ran := map[string]int{}
-	var tested []Night
+	var tested []night.Night
 	for _, n := range nights {
 		hasRate := false
 		for _, g := range n.Groups {

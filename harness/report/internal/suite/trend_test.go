@@ -4,12 +4,15 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/raftcheck/raftcheck/internal/night"
 )
 
 func TestAStepHasTheColourOfItsDirection(t *testing.T) {
-	var nights []Night
+	var nights []night.Night
 	for _, x := range []int{100, 50, 100, 105} {
-		nights = append(nights, Night{Groups: []NightGroup{{Rate: float64(x), P99: time.Duration(x)}}})
+		nights = append(nights, night.Night{Groups: []night.NightGroup{{Rate: float64(x),
+			P99: time.Duration(x)}}})
 	}
 	want := map[string][]string{"ok/s": {"", "worse", "better", ""},
 		"p99": {"", "better", "worse", ""}}

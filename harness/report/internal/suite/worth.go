@@ -8,11 +8,13 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
 // The labels of the lines that say what a night is worth.
 const (
 	controlsNoticed = "controls noticed"
+	ruledOut        = "ruled out"
 	happened        = "happened"
 	neverHappened   = "never happened"
 	notSeen         = "could not be seen"
@@ -34,18 +36,29 @@ func (s *Suite) worth(verdict failure.Outcome) (facts []render.Fact) {
 	for _, system := range systems {
 		own := s.controlFacts(system)
 		if verdict != failure.Invalid && verdict != failure.Failed {
-			own = slices.Concat(s.sumTested(system).facts(), own)
+			own = slices.Concat(s.ruledOutFacts(system), s.sumTested(system).facts(), own)
 		}
 		for _, f := range render.WithValues(own) {
 			byLabel[f.Name] = render.ByReason(byLabel[f.Name], f.Value, system)
 		}
 	}
-	for _, label := range []string{controlsNoticed, happened, neverHappened, notSeen, notChecked} {
+	for _, label := range []string{ruledOut, controlsNoticed, happened, neverHappened, notSeen,
+		notChecked} {
 		for _, r := range byLabel[label] {
 			if names := render.List(r.Names); len(systems) > 1 && names != "" {
 				r.Why = names + ": " + r.Why
 			}
 			facts = append(facts, render.Fact{label, r.Why})
+		}
+	}
+	return facts
+}
+
+// ruledOutFacts says which bugs the search of a system would have found, if it is enough evidence.
+func (s *Suite) ruledOutFacts(system string) (facts []render.Fact) {
+	for _, l := range s.Results().Lines() {
+		if l.Search && l.System == system && l.Outcome.HasVerdict() {
+			facts = append(facts, render.Fact{ruledOut, l.Outcomes.RuledOut()})
 		}
 	}
 	return facts
@@ -81,7 +94,7 @@ func (s *Suite) sumTested(system string) *testedSum {
 	return sum
 }
 
-func (t *testedSum) add(run *runreport.Tested) {
+func (t *testedSum) add(run *tested.Tested) {
 	t.counted++
 	t.traced = t.traced || run.Traced
 	for kind, n := range run.Counts {

@@ -7,12 +7,14 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/night"
+	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
 func countedRow(system string, outcome failure.Outcome, counts map[string]int) SuiteRun {
 	r := SuiteRun{Name: system, Group: system, System: system, Outcome: outcome}
 	if counts != nil {
-		r.Tested = &runreport.Tested{Counts: counts}
+		r.Tested = &tested.Tested{Counts: counts}
 	}
 	return r
 }
@@ -65,26 +67,27 @@ func TestANightSaysWhatItIsWorth(t *testing.T) {
 	}
 }
 
-func TestOnlyAMissThatIsNotAcceptedMakesANightUnknown(t *testing.T) {
+func TestAMissedOrUndecidedControlMakesANightUnknown(t *testing.T) {
 	began := time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC)
 	const passed, skipped = `errors="0" skipped="0"`, `errors="0" skipped="1"`
 	for _, c := range []struct {
-		result      ControlResult
+		result      night.ControlResult
 		accepted    bool
 		verdict     failure.Outcome
 		text, junit string
 	}{
-		{ControlNoticed, false, failure.Valid, "controls noticed   crash (2026-03-01)", passed},
-		{ControlAllowed, false, failure.Valid, "control crash is allowed: <why>", skipped},
-		{ControlNotPossible, false, failure.Valid, "crash (not possible: <why>", skipped},
-		{ControlUndecided, false, failure.Valid, "be seen  control crash (undecided", skipped},
-		{ControlMissed, true, failure.Valid, "crash (missed and accepted: <why>", skipped},
-		{ControlMissed, false, failure.Unknown,
+		{night.ControlNoticed, false, failure.Valid, "controls noticed   crash (2026-03-01)", passed},
+		{night.ControlAllowed, false, failure.Valid, "control crash is allowed: <why>", skipped},
+		{night.ControlNotPossible, false, failure.Valid, "crash (not possible: <why>", skipped},
+		{night.ControlUndecided, false, failure.Unknown, "controls without a result: crash", `errors="1"`},
+		{night.ControlUndecided, true, failure.Valid, "be seen  control crash (undecided", skipped},
+		{night.ControlMissed, true, failure.Valid, "crash (missed and accepted: <why>", skipped},
+		{night.ControlMissed, false, failure.Unknown,
 			"<why>. To do: edit. To accept the miss, set controls: {accept: [crash]}", `errors="1"`},
 	} {
 		runs := []SuiteRun{countedRow("a", failure.Valid, nil)}
 		s, err := Merge([]*Suite{{Shard: "2/2", Began: began, Runs: runs},
-			{Shard: "1/2", Began: began, Runs: runs, Controls: []Control{{System: "a", Name: "crash",
+			{Shard: "1/2", Began: began, Runs: runs, Controls: []night.Control{{System: "a", Name: "crash",
 				Result: c.result, Accepted: c.accepted, Text: "<why>", Advice: "edit", Link: "c",
 				Ran: began.Add(-time.Hour)}}}})
 		if err != nil {
@@ -107,8 +110,8 @@ func TestOnlyAMissThatIsNotAcceptedMakesANightUnknown(t *testing.T) {
 }
 
 func TestOnlyItsPlanSuggestsThatAKnownIssueIsFixed(t *testing.T) {
-	s := &Suite{Known: []KnownIssue{{Name: "a", Possible: 2}, {Name: "b", Possible: 2}},
-		Plans: []SavedPlan{{Failure: "stale read", Known: "a"}}}
+	s := &Suite{Known: []night.KnownIssue{{Name: "a", Possible: 2}, {Name: "b", Possible: 2}},
+		Plans: []night.SavedPlan{{Failure: "stale read", Known: "a"}}}
 	got := s.AllNotes()
 	if len(got) != 2 || !strings.Contains(got[0], "plan decides") || !strings.HasSuffix(got[1], "?") {
 		t.Errorf("got %q, want a question only about b", got)

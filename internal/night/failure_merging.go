@@ -1,4 +1,4 @@
-package suite
+package night
 
 import (
 	"cmp"
@@ -41,10 +41,10 @@ func (f *Failure) mayMerge(o *Failure) bool {
 // isKnownWithout reports whether f is known, and already was when o last occurred without being
 // known.
 func (f *Failure) isKnownWithout(o *Failure) bool {
-	occurred := func(n nightCount) bool { return n.known || n.notKnown }
-	i, j := slices.IndexFunc(f.nights, occurred), slices.IndexFunc(o.nights, occurred)
-	return i >= 0 && j >= 0 && !f.nights[i].notKnown && o.nights[j].notKnown &&
-		slices.ContainsFunc(f.nights[j:], func(n nightCount) bool { return n.known })
+	occurred := func(n Count) bool { return n.known || n.notKnown }
+	i, j := slices.IndexFunc(f.details.Nights, occurred), slices.IndexFunc(o.details.Nights, occurred)
+	return i >= 0 && j >= 0 && !f.details.Nights[i].notKnown && o.details.Nights[j].notKnown &&
+		slices.ContainsFunc(f.details.Nights[j:], func(n Count) bool { return n.known })
 }
 
 // isSameBug reports whether one bug may show as both f and o, and the nights do not tell the two
@@ -56,7 +56,7 @@ func (f *Failure) isSameBug(o *Failure, nights []Night) bool {
 	}
 	a, b := f.earliestNight(), o.earliestNight()
 	return (f.overlaps(o, nights) || o.overlaps(f, nights)) &&
-		(a == b || sameBuilds(f.nights[a].builds, o.nights[b].builds)) &&
+		(a == b || sameBuilds(f.details.Nights[a].builds, o.details.Nights[b].builds)) &&
 		!f.outgrows(o) && !o.outgrows(f) && !f.outlasts(o, nights) && !o.outlasts(f, nights)
 }
 
@@ -87,27 +87,27 @@ func (f *Failure) overlaps(o *Failure, nights []Night) bool {
 func (f *Failure) outlasts(o *Failure, nights []Night) bool {
 	alone := *o
 	alone.countNights(nights, true)
-	last := slices.IndexFunc(alone.nights, func(n nightCount) bool { return n.shown > 0 })
-	if last < 0 || !slices.ContainsFunc(f.nights[:last], func(n nightCount) bool {
-		return n.shown > 0
+	last := slices.IndexFunc(alone.details.Nights, func(n Count) bool { return n.Shown > 0 })
+	if last < 0 || !slices.ContainsFunc(f.details.Nights[:last], func(n Count) bool {
+		return n.Shown > 0
 	}) {
 		return false
 	}
 	var without, shown, ran int
-	for i, n := range alone.nights[:alone.earliestNight()+1] {
+	for i, n := range alone.details.Nights[:alone.earliestNight()+1] {
 		if i >= last {
-			shown, ran = shown+n.shown, ran+n.ran
-		} else if !sameBuilds(n.builds, alone.nights[last].builds) {
-			without += n.ran
+			shown, ran = shown+n.Shown, ran+n.Ran
+		} else if !sameBuilds(n.builds, alone.details.Nights[last].builds) {
+			without += n.Ran
 		}
 	}
-	return stats.Fisher(0, without, shown, ran) < chanceLimit
+	return stats.Fisher(0, without, shown, ran) < ChanceLimit
 }
 
 // earliestNight returns the index of the earliest night with a symptom of the failure.
 func (f *Failure) earliestNight() int {
-	i := len(f.nights) - 1
-	for i > 0 && f.nights[i].shown == 0 && len(f.nights[i].hidden) == 0 {
+	i := len(f.details.Nights) - 1
+	for i > 0 && f.details.Nights[i].Shown == 0 && len(f.details.Nights[i].hidden) == 0 {
 		i--
 	}
 	return i

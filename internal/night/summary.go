@@ -1,14 +1,11 @@
-package suite
+package night
 
 import (
 	"cmp"
-	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/harness/stats"
 	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/failure"
@@ -29,12 +26,12 @@ type Night struct {
 type NightGroup struct {
 	Group  string `json:"group"`
 	System string `json:"system,omitempty"`
-	// Search and PlanOf are as in [SuiteRun]. Such groups have no Beside, Rate and P99, since their
+	// Search and PlanOf are as in [Run]. Such groups have no Beside, Rate and P99, since their
 	// settings vary. Fixed reports that the plan showed on this night that its failure is fixed.
 	Search bool   `json:"search,omitempty"`
 	PlanOf string `json:"plan_of,omitempty"`
 	Fixed  bool   `json:"fixed,omitempty"`
-	// Builds identifies the builds that were tested, as [runreport.Run] does.
+	// Builds identifies the builds that were tested.
 	Builds []history.Build `json:"builds,omitempty"`
 	// Runs counts the runs by outcome.
 	Runs map[failure.Outcome]int `json:"runs"`
@@ -74,48 +71,46 @@ type NightProblem struct {
 	Link string `json:"link,omitempty"`
 }
 
-// Remember takes over the history of the previous execution of the suite: its own results, the
-// nights that it remembered, and the commits and plans of failures that are not fixed yet.
-func (s *Suite) Remember(last *Suite) {
-	for _, f := range last.Sum() {
-		if f.Commit != "" && f.State != Fixed {
-			s.Commits = append(s.Commits, Commit{f.System, f.Title, f.Commit})
-		}
-	}
-	night := last.night()
-	s.Nights, s.Plans = last.Nights, last.plansToCarry(&night)
-	if last.Count(failure.NotRun) < len(last.Runs) {
-		s.Nights = slices.Concat([]Night{night}, last.Nights)
-	}
-	s.Nights = s.Nights[:min(len(s.Nights), NightsKept)]
-}
-
 // LastRun returns the results of a combination on the latest night on which it ran, and the start
 // of that night. It returns zero values if the combination never ran.
-func (s *Suite) LastRun(group string) (NightGroup, time.Time) {
+func (s *Results) LastRun(group string) (NightGroup, time.Time) {
 	for i := range s.Nights {
-		if g := s.Nights[i].group(group); g != nil && g.Worst() != failure.NotRun {
+		if g := GroupOf(&s.Nights[i], group); g != nil && g.Worst() != failure.NotRun {
 			return *g, s.Nights[i].Began
 		}
 	}
 	return NightGroup{}, time.Time{}
 }
 
+// PassesOf returns how many runs of a combination have passed on the remembered nights, since its
+// last invalid run.
+func (s *Results) PassesOf(group string) (passes int) {
+	for i := range s.Nights {
+		if g := GroupOf(&s.Nights[i], group); g != nil {
+			if g.Runs[failure.Invalid] > 0 {
+				break
+			}
+			passes += failure.Tally(g.Runs).Decided()
+		}
+	}
+	return passes
+}
+
 // LeftOut reports whether a combination was planned last night but not run.
-func (s *Suite) LeftOut(group string) bool {
+func (s *Results) LeftOut(group string) bool {
 	if len(s.Nights) == 0 {
 		return false
 	}
-	g := s.Nights[0].group(group)
+	g := GroupOf(&s.Nights[0], group)
 	return g != nil && g.Worst() == failure.NotRun
 }
 
 // Beside returns the usual overhead of a run of a combination, which is its time in addition to the
 // clients' work. That is the median of the combination's earlier runs, or else of the other
 // combinations, or 0 if nothing is known.
-func (s *Suite) Beside(group string) time.Duration {
+func (s *Results) Beside(group string) time.Duration {
 	var same, others []time.Duration
-	tonight := s.night()
+	tonight := s.Tonight()
 	for _, n := range append([]Night{tonight}, s.Nights...) {
 		for _, g := range n.Groups {
 			switch {
@@ -133,15 +128,11 @@ func (s *Suite) Beside(group string) time.Duration {
 	return stats.Median(others)
 }
 
-// night returns the summary that later executions keep of this execution.
-func (s *Suite) night() Night { return NightOf(s.Began, s.Runs) }
-
-// NightOf summarizes the runs of one night by combination.
-func NightOf(began time.Time, runs []SuiteRun) Night {
-	n := Night{Began: began}
-	byGroup := map[string][]*SuiteRun{}
-	for i := range runs {
-		r := &runs[i]
+// Tonight returns the summary that later nights keep of this night.
+func (s *Results) Tonight() Night {
+	n := Night{Began: s.Began}
+	byGroup := map[string][]*Run{}
+	for _, r := range s.Runs {
 		if byGroup[r.Group] == nil {
 			n.Groups = append(n.Groups, NightGroup{Group: r.Group, System: r.System, Search: r.Search,
 				PlanOf: r.PlanOf})
@@ -155,22 +146,25 @@ func NightOf(began time.Time, runs []SuiteRun) Night {
 }
 
 // summarize summarizes the runs of the combination.
-func (g *NightGroup) summarize(runs []*SuiteRun) {
+func (g *NightGroup) summarize(runs []*Run) {
 	g.Runs = map[failure.Outcome]int{}
 	var beside, p99 []time.Duration
 	var rate []float64
+	recurring := recurringReasons(runs)
 	for _, r := range runs {
 		g.Runs[r.Outcome]++
-		if d := r.Beside(); d > 0 && !r.First && !r.isFolded() {
+		if d := r.Beside(); d > 0 && !r.First && !r.IsFolded() {
 			beside = append(beside, d)
 		}
-		if r.Rate > 0 && r.hasVerdict() && !r.isFolded() {
+		if r.Rate > 0 && r.Outcome.HasVerdict() && !r.IsFolded() {
 			rate, p99 = append(rate, r.Rate), append(p99, r.P99)
 		}
 		if len(r.Builds) > 0 {
 			g.Builds = r.Builds
 		}
-		if r.isFolded() && !r.hasVerdict() && r.Outcome != failure.Failed {
+		recurs := func(o recurringReason) bool { return o.name == failure.Reason(r.Problems) }
+		if r.IsFolded() && !r.Outcome.HasVerdict() && r.Outcome != failure.Failed &&
+			!slices.ContainsFunc(recurring, recurs) {
 			continue // its line counts it by reason
 		}
 		all := r.problems()
@@ -199,7 +193,7 @@ func (g *NightGroup) addProblem(p *failure.Problem, nearest, link string) {
 	if p.Known != "" {
 		n.Known++
 	}
-	n.Link = cmp.Or(n.Link, runreport.ProblemLink(p, link))
+	n.Link = cmp.Or(n.Link, failure.PageOfProblem(p, link))
 	if name != nearest {
 		if n.Under == nil {
 			n.Under = &map[string]int{}
@@ -214,35 +208,6 @@ func (g *NightGroup) addChecker(p *failure.Problem) {
 		if n := &g.Problems[i]; n.Failure == p.Failure() && p.Checker != "" {
 			n.Checkers = new(collect.AppendUnique(n.checkers(), p.Checker))
 		}
-	}
-}
-
-// upgrade converts the problems that an earlier release wrote, which counted each class of findings
-// separately, to named failures.
-func (g *NightGroup) upgrade() {
-	if slices.ContainsFunc(g.Problems, func(p NightProblem) bool { return p.Failure != "" }) {
-		return
-	}
-	old := g.Problems
-	slices.SortStableFunc(old, func(a, b NightProblem) int {
-		return failure.CompareCauses(a.problem(), b.problem())
-	})
-	g.Problems = nil
-	for _, p := range old {
-		if p.Class != "" {
-			p.Failure = p.problem().Failure()
-		}
-		i := slices.IndexFunc(g.Problems, func(o NightProblem) bool {
-			return o.Failure == p.Failure && o.Outcome == p.Outcome
-		})
-		if i >= 0 {
-			g.Problems[i].Runs = max(g.Problems[i].Runs, p.Runs)
-			continue
-		}
-		if len(g.Problems) > 0 && g.Problems[0].Outcome == p.Outcome && p.Failure != "" {
-			p.Under = &map[string]int{g.Problems[0].Failure: min(p.Runs, g.Problems[0].Runs)}
-		}
-		g.Problems = append(g.Problems, p)
 	}
 }
 
@@ -269,47 +234,8 @@ func (n *NightProblem) checkers() []string {
 	return *n.Checkers
 }
 
-func (n *NightProblem) problem() *failure.Problem {
-	return &failure.Problem{Checker: n.Checker, Property: n.Property, Class: n.Class,
-		Outcome: n.Outcome}
-}
-
-// problems returns the problems of the run, sorted by [failure.InOrder]. The first release
-// recorded no problems, so for its runs they are derived from the reasons.
-func (r *SuiteRun) problems() []failure.Problem {
-	all := slices.Clone(r.Problems)
-	if r.Problems != nil || r.Outcome == failure.Valid || r.Outcome == failure.NotRun {
-		return failure.InOrder(all)
-	}
-	if r.Outcome == failure.Failed {
-		return []failure.Problem{failure.FailedBy(strings.Join(r.Why, "\n"))}
-	}
-	outcome := r.Outcome
-	if outcome == failure.Known {
-		outcome = failure.Invalid
-	}
-	for _, why := range r.Why {
-		promise, text, _ := strings.Cut(why, ": ")
-		all = append(all, failure.Problem{Property: promise, Outcome: outcome, Text: text,
-			Known: strings.Join(r.Known, ", ")})
-	}
-	return all
-}
-
-// Causes returns the problems that no other problem of the run explains, one for each failure.
-func (r *SuiteRun) Causes() []failure.Problem { return failure.Causes(r.problems()) }
-
-// Beside returns the overhead of the run, which is its time in addition to the clients' work, or 0
-// if that is not known.
-func (r *SuiteRun) Beside() time.Duration {
-	if r.Outcome == failure.NotRun || r.TimeLimit == 0 {
-		return 0
-	}
-	return max(r.Took-r.TimeLimit, 0)
-}
-
-// group returns the combination of that name, or nil.
-func (n *Night) group(name string) *NightGroup {
+// GroupOf returns the combination of a night that has this name, or nil.
+func GroupOf(n *Night, name string) *NightGroup {
 	i := slices.IndexFunc(n.Groups, func(g NightGroup) bool { return g.Group == name })
 	if i < 0 {
 		return nil
@@ -319,20 +245,6 @@ func (n *Night) group(name string) *NightGroup {
 
 // Worst returns the worst outcome of the runs, and [NotRun] only if no run was made.
 func (g *NightGroup) Worst() failure.Outcome { return failure.Tally(g.Runs).Worst() }
-
-// isFolded reports whether the group is a search or a saved plan.
-func (g *NightGroup) isFolded() bool { return g.Search || g.PlanOf != "" }
-
-// outcome returns the outcome that tables show for the group.
-func (g *NightGroup) outcome() failure.Outcome {
-	if !g.isFolded() {
-		return g.Worst()
-	}
-	l := line{SuiteRun: SuiteRun{Search: g.Search}, outcomes: maps.Clone(g.Runs)}
-	delete(l.outcomes, failure.NotRun)
-	l.judge()
-	return l.Outcome
-}
 
 // runsThatCouldShow counts the runs in which a problem with that outcome could have been seen.
 func (g *NightGroup) runsThatCouldShow(o failure.Outcome) int {

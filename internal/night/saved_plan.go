@@ -1,4 +1,4 @@
-package suite
+package night
 
 import (
 	"cmp"
@@ -16,6 +16,11 @@ type SavedPlan struct {
 	// Failure is the title that the failure of System had when the plan was saved.
 	System  string `json:"system,omitempty"`
 	Failure string `json:"failure"`
+	// Group is the combination that showed the failure. Its settings, as they are tonight, give the
+	// build, the promises and the limits of the plan's runs.
+	Group string `json:"group,omitempty"`
+	// Evidence is the link from the page of the suite to the run that showed the failure.
+	Evidence string `json:"evidence,omitempty"`
 	// Text is the content of the regression file, File its path, and Link the link to it from the
 	// page of the suite.
 	Text string `json:"text"`
@@ -26,12 +31,16 @@ type SavedPlan struct {
 	// The plan failed in ReplaysFailed of Replays new runs when it was saved.
 	ReplaysFailed int `json:"replays_failed"`
 	Replays       int `json:"replays"`
-	// Needed is the number of passes that show a fix.
+	// Rate is how often the plan has failed on builds with the bug, on all nights. Relapsed reports
+	// that the failure has shown again after passes that counted towards a fix.
+	Rate     failure.Rate `json:"rate,omitzero"`
+	Relapsed bool         `json:"relapsed,omitempty"`
+	// Needed is the number of passes that show a fix, see [failure.Rate.PassesNeeded].
 	Needed int `json:"needed"`
 	// Entry is the text that makes the failure a known issue.
 	Entry string `json:"entry,omitempty"`
 
-	// [Suite.Remember] sets the other fields. They describe the nights before tonight.
+	// [Results.HandOn] sets the other fields. They describe the nights before tonight.
 
 	// Passed counts the passes since the failure last showed, with other inputs than FailedOn.
 	Passed int `json:"passed,omitempty"`
@@ -48,23 +57,33 @@ type SavedPlan struct {
 	NameTaken bool `json:"name_taken,omitempty"`
 }
 
-// NeedsPlan reports whether a failure of [Suite.Sum] broke a promise tonight, is not known, and has
-// no saved plan.
-func (s *Suite) NeedsPlan(f Failure) bool {
+// NeedsPlan reports whether a failure of [Results.Failures] broke a promise tonight, is not known,
+// and has no saved plan.
+func (s *Results) NeedsPlan(f Failure) bool {
 	return f.Outcome == failure.Invalid && len(f.Runs) > 0 && f.Known == "" &&
 		!slices.ContainsFunc(s.Plans, func(p SavedPlan) bool { return f.owns(&p) })
 }
 
 // RunsWanted returns how many more runs of a plan could tell something tonight. That is 0 once the
 // failure has shown, or the plan has passed often enough, even with a build that has the failure.
-// Runs without a verdict may at most double the runs of a night.
-func (s *Suite) RunsWanted(plan SavedPlan) int {
+func (s *Results) RunsWanted(plan SavedPlan) int {
 	f := ownerOf(&plan, s.sum([]SavedPlan{plan}))
 	if len(f.Runs) > 0 {
 		return 0
 	}
-	p := f.plan
-	return max(min(p.Needed-p.passes()-p.unchanged, 2*p.Needed-p.made), 0)
+	p := f.details.Plan
+	passes := p.Changed + p.Unchanged
+	proof := failure.Proof{Needed: p.Needed - p.Passed, Inconclusive: p.Inconclusive,
+		Rate: failure.Rate{Failed: p.Shown, Runs: p.Shown + passes}}
+	return proof.RunsWanted()
+}
+
+// NeedsBetterPlan reports whether a failure that showed tonight has a plan that may not show it:
+// no replay failed when the plan was saved, or it has just passed as often as it would after a fix.
+func (f *Failure) NeedsBetterPlan() bool {
+	p := f.details.Plan
+	return p != nil && len(f.Runs) > 0 && f.Known == "" &&
+		(p.ReplaysFailed == 0 || p.Shown == 0 && p.Passes()+p.Unchanged >= p.Needed)
 }
 
 // owns reports whether the plan was saved for the failure, under any of its names.
@@ -72,13 +91,13 @@ func (f *Failure) owns(p *SavedPlan) bool {
 	return f.System == p.System && f.isSymptom(failure.Invalid, p.Failure)
 }
 
-// ownerOf returns the failure of a plan. all must come from [Suite.sum] with that plan.
+// ownerOf returns the failure of a plan. all must come from [Results.sum] with that plan.
 func ownerOf(p *SavedPlan, all []Failure) *Failure {
 	return &all[slices.IndexFunc(all, func(f Failure) bool { return f.owns(p) })]
 }
 
 // isPlanOf reports whether a run repeated the plan.
-func (p *SavedPlan) isPlanOf(r *SuiteRun) bool {
+func (p *SavedPlan) isPlanOf(r *Run) bool {
 	return r.System == p.System && r.PlanOf == p.Failure
 }
 
@@ -113,20 +132,20 @@ func (p *SavedPlan) isEntryOf(k KnownIssue) bool {
 }
 
 // currentPlans returns the plans of the systems that are still in the suite.
-func (s *Suite) currentPlans() []SavedPlan {
+func (s *Results) currentPlans() []SavedPlan {
 	return slices.DeleteFunc(slices.Clone(s.Plans), func(p SavedPlan) bool {
-		return len(s.Runs) > 0 && len(s.Missing) == 0 &&
-			!slices.ContainsFunc(s.Runs, func(r SuiteRun) bool { return r.System == p.System })
+		return len(s.Runs) > 0 && len(s.Missing) == 0 && !s.tests(p.System)
 	})
 }
 
 // plansToCarry returns the plans that the next night needs, updated with tonight's runs. It marks
 // the groups of the fixed plans in tonight, which is the summary of s.
-func (s *Suite) plansToCarry(tonight *Night) (open []SavedPlan) {
+func (s *Results) plansToCarry(tonight *Night) (open []SavedPlan) {
 	plans := s.currentPlans()
 	failures := s.sum(plans)
 	for _, p := range plans {
-		switch f := ownerOf(&p, failures); {
+		f := ownerOf(&p, failures)
+		switch progress := f.progressOf(s, p); {
 		case len(s.Runs) == 0 && p.Last.IsZero():
 			continue // another part saved it tonight
 		case f.State == Fixed:
@@ -135,20 +154,49 @@ func (s *Suite) plansToCarry(tonight *Night) (open []SavedPlan) {
 				g.Fixed = g.Fixed || g.System == p.System && g.PlanOf == p.Failure
 			}
 			continue
-		case len(f.Runs) > 0:
+		case len(f.Runs) > 0 || progress.Shown > 0:
+			p.recordRelapse(progress)
 			p.recordFailure(s, f)
 		default:
-			p.Passed += f.progressOf(s, p).changed
+			p.Passed += progress.Changed
+			p.addToRate(0, progress.Unchanged)
 		}
 		open = append(open, p)
 	}
 	return open
 }
 
+// addToRate counts runs of builds with the bug, and sets the passes that a fix then takes.
+func (p *SavedPlan) addToRate(failed, passed int) {
+	if p.Rate.Failed > 0 {
+		p.Rate = failure.Rate{Failed: p.Rate.Failed + failed, Runs: p.Rate.Runs + failed + passed}
+		p.Needed = PassesNeeded(p)
+	}
+}
+
+// PassesNeeded returns the value of [SavedPlan.Needed] for the rate of a plan.
+func PassesNeeded(p *SavedPlan) int {
+	if p.Relapsed {
+		return p.Rate.PassesAfterRelapse()
+	}
+	return p.Rate.PassesNeeded()
+}
+
+// recordRelapse records that the failure showed again. The passes since it last showed were then
+// runs of builds with the bug, which tell how rare it is.
+func (p *SavedPlan) recordRelapse(tonight Progress) {
+	p.Relapsed = p.Relapsed || p.Passed+tonight.Changed > 0
+	p.addToRate(tonight.Shown, p.Passed+tonight.Changed+tonight.Unchanged)
+}
+
 // recordFailure records that f showed tonight. The inputs of the system's search count even if only
 // the grid showed the failure, since the runs of the plan will have them.
-func (p *SavedPlan) recordFailure(s *Suite, f *Failure) {
+func (p *SavedPlan) recordFailure(s *Results, f *Failure) {
 	p.Passed, p.Known, p.Last, p.LastBuild = 0, f.Known, s.Began, f.Build
+	p.Evidence = cmp.Or(f.Link, p.Evidence)
+	if failure.Covers(p.Failure, f.Title) { // an earlier release knew no message
+		p.Failure = f.Title
+	}
 	p.First, p.SinceBuild = f.First, cmp.Or(f.SinceBuild, f.Build)
 	if f.State == New || f.First.IsZero() {
 		p.First = s.Began
@@ -160,9 +208,8 @@ func (p *SavedPlan) recordFailure(s *Suite, f *Failure) {
 	})
 	p.FailedOn = slices.Clone(p.FailedOn)
 	failedOn := newInputSet(p.FailedOn)
-	for i := range s.Runs {
-		r := &s.Runs[i]
-		if r.System != p.System || !r.isFolded() && f.find(r, r.problems()) < 0 {
+	for _, r := range s.Runs {
+		if r.System != p.System || !r.IsFolded() && f.find(r, r.problems()) < 0 {
 			continue
 		}
 		for _, in := range r.identity() {
@@ -172,3 +219,6 @@ func (p *SavedPlan) recordFailure(s *Suite, f *Failure) {
 		}
 	}
 }
+
+// IsPlanOfIssue reports whether a plan was saved for a failure that a known issue excuses.
+func IsPlanOfIssue(p SavedPlan, k KnownIssue) bool { return p.Known == k.Name || p.isEntryOf(k) }

@@ -1,4 +1,4 @@
-package suite
+package night
 
 import (
 	"cmp"
@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/harness/stats"
 	"github.com/raftcheck/raftcheck/internal/cause"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
 // State compares a failure with earlier nights. The zero value means that there are no earlier
@@ -29,9 +29,9 @@ const (
 	Unseen State = "not seen"
 )
 
-// chanceLimit is the significance level: a failure counts as fixed if the probability that it was
+// ChanceLimit is the significance level: a failure counts as fixed if the probability that it was
 // absent by chance is lower.
-const chanceLimit = 0.05
+const ChanceLimit = 0.05
 
 // Failure groups the runs of a system that failed for the same reason, as far as findings can tell:
 // in all of these runs, the finding nearest to the root cause is of the same kind.
@@ -72,8 +72,8 @@ type Failure struct {
 	// chance.
 	Chance float64 `json:"chance,omitempty"`
 	// Runs names the runs in which the failure occurred, the easiest to understand first. Text
-	// describes the failure in that first run, Replay and Repeat are its commands, see
-	// [runreport.Run], and Dir is its directory.
+	// describes the failure in that first run, Replay and Repeat are its commands, and
+	// Dir is its directory.
 	Runs   []string `json:"runs,omitempty"`
 	Text   string   `json:"text,omitempty"`
 	Replay string   `json:"replay,omitempty"`
@@ -88,23 +88,40 @@ type Failure struct {
 	groups map[string]bool // the combinations in which the failure ever occurred
 	// planned reports that tonight's suite has at least one of the groups.
 	planned bool
-	nights  []nightCount // tonight first
-	// newSymptoms are the symptoms that a failure of earlier nights showed for the first time.
-	newSymptoms []newSymptom
-	// goodBuildFailed reports that GoodBuild had another failure.
-	goodBuildFailed bool
-	// occurrences are tonight's runs with the failure. The last removed of Runs have no directory.
+	// occurrences are tonight's runs with the failure.
 	occurrences []occurrence
-	removed     int
-	// sets is empty in a suite without a search, which lists each run.
-	sets []findingSet
-	// plan is nil if the failure has no saved plan.
-	plan *planProgress
+	details     Details
+}
+
+// Details are the facts about a failure that are not fields of suite.json.
+type Details struct {
+	Nights []Count // tonight first
+	// NewSymptoms are the symptoms that a failure of earlier nights showed for the first time.
+	NewSymptoms []NewSymptom
+	// GoodBuildFailed reports that [Failure.GoodBuild] had another failure.
+	GoodBuildFailed bool
+	// Removed counts the last of [Failure.Runs], which have no directory.
+	Removed int
+	// Sets is empty in a suite without a search, which lists each run.
+	Sets []FindingSet
+	// Plan is nil if the failure has no saved plan.
+	Plan *Progress
+}
+
+// Details returns the details of a failure of [Results.Failures].
+func (f *Failure) Details() *Details { return &f.details }
+
+// Name returns the system and the title.
+func (f *Failure) Name() string {
+	if f.System == "" {
+		return f.Title
+	}
+	return f.System + ": " + f.Title
 }
 
 // occurrence is a run with its problems. at is the index of the first symptom of a failure.
 type occurrence struct {
-	run      *SuiteRun
+	run      *Run
 	problems []failure.Problem
 	at       int
 }
@@ -123,42 +140,41 @@ type Commit struct {
 	Commit string `json:"commit"`
 }
 
-// Sum returns the failures of tonight and of earlier nights, the worst first, and new failures
+// Failures returns the failures of tonight and of earlier nights, the worst first, and new failures
 // before older failures of the same severity.
-func (s *Suite) Sum() []Failure {
-	if !s.searches() {
+func (s *Results) Failures() []Failure {
+	if !s.Searches() {
 		return s.sum(nil)
 	}
 	return s.sum(s.currentPlans())
 }
 
-// sum is [Suite.Sum] for the given plans. Its result has a failure for each of them.
-func (s *Suite) sum(plans []SavedPlan) []Failure {
-	nights, renamed := nameOldCrashes(append([]Night{s.night()}, s.Nights...))
+// sum is [Results.Failures] for the given plans. Its result has a failure for each of them.
+func (s *Results) sum(plans []SavedPlan) []Failure {
+	nights, renamed := nameOldCrashes(append([]Night{s.Tonight()}, s.Nights...))
 	problems := make([][]failure.Problem, len(s.Runs))
 	for i := range s.Runs {
 		problems[i] = s.Runs[i].problems()
 	}
 	var all []Failure
-	for _, f := range distinctFailures(nights, plans) {
+	for _, f := range distinctFailures(nights, plans, renamed) {
 		f.addRuns(s.Runs, problems)
 		f.trackPlans(s, plans)
-		if listed := f.setState(nights); !listed && f.plan == nil {
+		if listed := f.setState(nights); !listed && f.details.Plan == nil {
 			continue
 		}
-		if f.plan != nil && (!f.plan.Last.IsZero() || len(f.Runs) == 0) {
+		if f.details.Plan != nil && (!f.details.Plan.Last.IsZero() || len(f.Runs) == 0) {
 			f.setStateByPlan(s.Known)
 		}
-		f.Owner, f.goodBuildFailed = s.owner(f), hadFailure(nights, f.System, f.GoodBuild)
+		f.Owner, f.details.GoodBuildFailed = s.owner(f), hadFailure(nights, f.System, f.GoodBuild)
 		for _, c := range s.Commits {
-			if c.System == f.System && (slices.Contains(f.names, c.Failure) ||
-				f.Title == renamed[crashKind{c.System, c.Failure}]) {
+			if c.System == f.System && slices.Contains(f.names, c.Failure) {
 				f.Commit = c.Commit
 			}
 		}
 		all = append(all, *f)
 	}
-	searches := s.searches()
+	searches := s.Searches()
 	for i := range all {
 		all[i].describeSymptoms(nights[1:], all)
 		if searches {
@@ -173,14 +189,14 @@ func (s *Suite) sum(plans []SavedPlan) []Failure {
 func hadFailure(nights []Night, system, build string) bool {
 	return build != "" && slices.ContainsFunc(nights, func(n Night) bool {
 		return slices.ContainsFunc(n.Groups, func(g NightGroup) bool {
-			return g.System == system && runreport.BuildsOf(g.Builds) == build &&
+			return g.System == system && tested.Describe(g.Builds) == build &&
 				g.Runs[failure.Invalid]+g.Runs[failure.Known] > 0
 		})
 	})
 }
 
 // owner returns the first owner whose pattern matches the system or the name of the failure.
-func (s *Suite) owner(f *Failure) string {
+func (s *Results) owner(f *Failure) string {
 	for _, o := range s.Owners {
 		re, err := regexp.Compile(o.Pattern)
 		if err == nil && (re.MatchString(f.System) || re.MatchString(f.Title) ||
@@ -193,9 +209,9 @@ func (s *Suite) owner(f *Failure) string {
 
 // find returns the index of the first symptom of the failure among the problems of a run, or -1 if
 // the run does not count for the failure.
-func (f *Failure) find(r *SuiteRun, problems []failure.Problem) int {
+func (f *Failure) find(r *Run, problems []failure.Problem) int {
 	if len(problems) == 0 || r.System != f.System || !f.groups[r.Group] ||
-		r.isFolded() && r.Outcome == failure.NotRun {
+		r.IsFolded() && r.Outcome == failure.NotRun {
 		return -1
 	}
 	return slices.IndexFunc(problems, func(p failure.Problem) bool {
@@ -205,10 +221,10 @@ func (f *Failure) find(r *SuiteRun, problems []failure.Problem) int {
 
 // addRuns adds the runs that have a symptom of the failure, the removed runs last. problems has the
 // problems of each run.
-func (f *Failure) addRuns(runs []SuiteRun, problems [][]failure.Problem) {
+func (f *Failure) addRuns(runs []*Run, problems [][]failure.Problem) {
 	var removed []occurrence
 	for i := range runs {
-		switch o := (occurrence{&runs[i], problems[i], f.find(&runs[i], problems[i])}); {
+		switch o := (occurrence{runs[i], problems[i], f.find(runs[i], problems[i])}); {
 		case o.at < 0:
 		case o.run.isRemoved():
 			removed = append(removed, o)
@@ -216,14 +232,14 @@ func (f *Failure) addRuns(runs []SuiteRun, problems [][]failure.Problem) {
 			f.occurrences = append(f.occurrences, o)
 		}
 	}
-	f.occurrences, f.removed = append(f.occurrences, removed...), len(removed)
+	f.occurrences, f.details.Removed = append(f.occurrences, removed...), len(removed)
 	for _, o := range f.occurrences {
 		f.addRun(o.run, &o.problems[o.at])
 	}
 }
 
 // addRun adds a run with the symptom p to f.Runs.
-func (f *Failure) addRun(r *SuiteRun, p *failure.Problem) {
+func (f *Failure) addRun(r *Run, p *failure.Problem) {
 	if len(f.Runs) == 0 || p.Known == "" {
 		f.Known = p.Known
 	}
@@ -241,39 +257,39 @@ func (f *Failure) addRun(r *SuiteRun, p *failure.Problem) {
 // setState sets the state of the failure from all nights, tonight first, and reports whether the
 // failure should be shown.
 func (f *Failure) setState(nights []Night) bool {
-	all := f.nights
-	f.Shown, f.Ran, f.Build = all[0].shown, all[0].ran, runreport.BuildsOf(all[0].builds)
+	all := f.details.Nights
+	f.Shown, f.Ran, f.Build = all[0].Shown, all[0].Ran, tested.Describe(all[0].builds)
 	if f.Outcome == failure.Failed { // a failure of raftcheck is neither new nor fixed in a build
 		return f.Shown > 0
 	}
 	// Only the grid counts here: a search may miss a failure for many nights.
-	rate := func(a, b int) (shown, ran int) { return sumOf(all[a:b+1], (*nightCount).grid) }
+	rate := func(a, b int) (shown, ran int) { return sumOf(all[a:b+1], (*Count).Grid) }
 	// without counts the runs from night a to night b that did not show the failure. Runs of a build
 	// that showed the failure on any night do not count: that build has the bug, and the runs only
 	// missed it.
 	without := func(a, b int) (ran int) {
 		for i := a; i <= b; i++ {
-			if !slices.ContainsFunc(all, func(n nightCount) bool {
-				return n.shown > 0 && sameBuilds(n.builds, all[i].builds)
+			if !slices.ContainsFunc(all, func(n Count) bool {
+				return n.Shown > 0 && sameBuilds(n.builds, all[i].builds)
 			}) {
-				ran += all[i].grid().ran
+				ran += all[i].Grid().Ran
 			}
 		}
 		return ran
 	}
 	last := 1
-	for last < len(all) && !all[last].mayHaveOccurred() {
+	for last < len(all) && !all[last].MayHaveOccurred() {
 		last++
 	}
 	// first is the night on which the failure began: since then, chance explains every gap between its
 	// occurrences.
 	first := last
 	for i := last + 1; i < len(all) && !all[i].fixed; i++ {
-		if !all[i].mayHaveOccurred() {
+		if !all[i].MayHaveOccurred() {
 			continue
 		}
 		shown, ran := rate(last, first)
-		if stats.Fisher(0, without(first+1, i-1), shown, ran) < chanceLimit {
+		if stats.Fisher(0, without(first+1, i-1), shown, ran) < ChanceLimit {
 			break
 		}
 		first = i
@@ -287,10 +303,10 @@ func (f *Failure) setState(nights []Night) bool {
 	seen := last < len(all)
 	if seen {
 		f.First, f.Last = nights[first].Began, nights[last].Began
-		f.LastBuild = runreport.BuildsOf(all[last].builds)
+		f.LastBuild = tested.Describe(all[last].builds)
 	}
-	wasFixed := seen && (chance(without(1, last-1)) < chanceLimit ||
-		slices.ContainsFunc(all[:last], func(n nightCount) bool { return n.fixed }))
+	wasFixed := seen && (chance(without(1, last-1)) < ChanceLimit ||
+		slices.ContainsFunc(all[:last], func(n Count) bool { return n.fixed }))
 	switch {
 	case len(nights) == 1:
 	case f.Shown > 0 && (!seen || wasFixed):
@@ -300,10 +316,10 @@ func (f *Failure) setState(nights []Night) bool {
 	case !seen || !f.planned || wasFixed:
 		return false // the failure could not occur, or was reported as fixed before
 	case sameBuilds(all[0].builds, all[last].builds):
-		f.State, f.Chance = Unseen, chance(all[0].grid().ran)
+		f.State, f.Chance = Unseen, chance(all[0].Grid().Ran)
 	default:
 		f.State, f.Chance = Unseen, chance(without(0, last-1))
-		if f.Chance < chanceLimit {
+		if f.Chance < ChanceLimit {
 			f.State = Fixed
 		}
 	}
@@ -317,49 +333,49 @@ func (f *Failure) setState(nights []Night) bool {
 // setFirstBuild sets SinceBuild to the build of night first, on which the failure began, and sets
 // GoodBuild or SameBuild from the nights before.
 func (f *Failure) setFirstBuild(first int) {
-	all := f.nights
-	rate := func(a, b int) (shown, ran int) { return sumOf(all[a:b+1], (*nightCount).drawn) }
+	all := f.details.Nights
+	rate := func(a, b int) (shown, ran int) { return sumOf(all[a:b+1], (*Count).drawn) }
 	if first >= len(all) {
 		return
 	}
-	f.SinceBuild = runreport.BuildsOf(all[first].builds)
+	f.SinceBuild = tested.Describe(all[first].builds)
 	before := first + 1
-	for before < len(all) && (all[before].ran == 0 || all[before].mayHaveOccurred()) {
+	for before < len(all) && (all[before].Ran == 0 || all[before].MayHaveOccurred()) {
 		before++
 	}
-	if before == len(all) || runreport.BuildsOf(all[before].builds) == "" {
+	if before == len(all) || tested.Describe(all[before].builds) == "" {
 		return
 	}
 	if f.SameBuild = sameBuilds(all[before].builds, all[first].builds); f.SameBuild {
 		return
 	}
 	end := before // the earliest of the nights with the last good build
-	for end+1 < len(all) && !all[end+1].mayHaveOccurred() &&
+	for end+1 < len(all) && !all[end+1].MayHaveOccurred() &&
 		sameBuilds(all[end+1].builds, all[before].builds) {
 		end++
 	}
 	_, without := rate(before, end)
 	from := 0
-	for from < first && all[from].shown == 0 {
+	for from < first && all[from].Shown == 0 {
 		from++
 	}
-	if shown, ran := rate(from, first); stats.Fisher(0, without, shown, ran) < chanceLimit {
-		f.GoodBuild = runreport.BuildsOf(all[before].builds)
+	if shown, ran := rate(from, first); stats.Fisher(0, without, shown, ran) < ChanceLimit {
+		f.GoodBuild = tested.Describe(all[before].builds)
 	}
 }
 
 // sumOf adds up a count of several nights.
-func sumOf(nights []nightCount, count func(*nightCount) tally) (shown, ran int) {
+func sumOf(nights []Count, count func(*Count) Share) (shown, ran int) {
 	for i := range nights {
 		t := count(&nights[i])
-		shown, ran = shown+t.shown, ran+t.ran
+		shown, ran = shown+t.Shown, ran+t.Ran
 	}
 	return shown, ran
 }
 
 // sameBuilds reports whether two nights are known to have tested the same builds.
 func sameBuilds(a, b []history.Build) bool {
-	return runreport.BuildsOf(a) != "" && slices.EqualFunc(a, b, history.Build.Same)
+	return tested.Describe(a) != "" && slices.EqualFunc(a, b, history.Build.Same)
 }
 
 // compareForReport compares two failures by their position in reports.
@@ -374,5 +390,6 @@ func (f *Failure) compareForReport(o *Failure) int {
 	}
 	return cmp.Or(cmp.Compare(gone(f), gone(o)), cmp.Compare(worse(f), worse(o)),
 		cmp.Compare(slices.Index(states, f.State), slices.Index(states, o.State)),
-		cmp.Compare(len(o.newSymptoms), len(f.newSymptoms)), cmp.Compare(o.Shown, f.Shown))
+		cmp.Compare(len(o.details.NewSymptoms), len(f.details.NewSymptoms)),
+		cmp.Compare(o.Shown, f.Shown))
 }

@@ -1,16 +1,15 @@
-package suite
+package night
 
 import (
 	"slices"
 
-	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
-// newSymptom is a symptom that a failure showed tonight, and on none of the earlier nights. It may
+// NewSymptom is a symptom that a failure showed tonight, and on none of the earlier nights. It may
 // be the only sign of a second bug.
-type newSymptom struct {
+type NewSymptom struct {
 	// Name is the name that the symptom would have as a failure.
 	Name string `json:"symptom"`
 	// Run is the first run with the symptom, Text its finding, Dir its directory, and Page the link to
@@ -41,8 +40,9 @@ func (f *Failure) describeSymptoms(earlier []Night, listed []Failure) {
 			if f.State == Still && len(before) > 0 && !before[name] && p.Outcome == failure.Invalid &&
 				(own || slices.Contains(f.names, failure.ExplainedBy(all, j))) {
 				before[name] = true
-				f.newSymptoms = append(f.newSymptoms, newSymptom{Name: name, Run: r.Name, Text: p.Text,
-					Dir: r.Dir, Page: runreport.ProblemLink(p, r.Link)})
+				f.details.NewSymptoms = append(f.details.NewSymptoms,
+					NewSymptom{Name: name, Run: r.Name, Text: p.Text,
+						Dir: r.Dir, Page: failure.PageOfProblem(p, r.Link)})
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-package suite
+package night
 
 import (
 	"cmp"
@@ -8,64 +8,67 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/stats"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
-// nightCount counts the occurrences of a failure on one night.
-type nightCount struct {
-	// shown counts the runs in which the failure occurred, and ran counts the runs that could have
+// Count counts the occurrences of a failure on one night.
+type Count struct {
+	// Shown counts the runs in which the failure occurred, and Ran counts the runs that could have
 	// shown it. A run in which another failure may have caused the symptoms is ambiguous: it counts in
 	// ambiguous instead, and in hidden under the name of the other failure. From the first night on
 	// which the failure occurred by itself, ambiguous runs count as occurrences.
-	shown, ran, ambiguous int
+	Shown, Ran, ambiguous int
 	hidden                map[string]int
-	link                  string
+	Link                  string
 	builds                []history.Build
-	// Saved plans were chosen to fail, so the counts above leave out their runs, unless onlyInPlans
+	// Saved plans were chosen to fail, so the counts above leave out their runs, unless OnlyInPlans
 	// is set: then the counts have only these runs, and missed counts the others.
-	plans       tally
-	onlyInPlans bool
+	Plans       Share
+	OnlyInPlans bool
 	missed      int
 	// searched counts the runs of searches among shown and ran.
-	searched tally
+	searched Share
 	// known and notKnown report that a known issue explained the failure in some run, or did not.
 	known, notKnown bool
 	// fixed reports that the saved plan showed a fix.
 	fixed bool
 }
 
-// tally says that a failure occurred in shown of ran runs.
-type tally struct{ shown, ran int }
+// Share says that a failure occurred in Shown of Ran runs.
+type Share struct{ Shown, Ran int }
 
-func (t tally) String() string { return fmt.Sprintf("%d of %s", t.shown, countOf(t.ran, "run")) }
+func (t Share) String() string {
+	return fmt.Sprintf("%d of %s", t.Shown, phrase.Count(t.Ran, "run"))
+}
 
 // drawn returns the counts without the runs of saved plans.
-func (n *nightCount) drawn() tally {
-	if n.onlyInPlans {
-		return tally{0, n.missed}
+func (n *Count) drawn() Share {
+	if n.OnlyInPlans {
+		return Share{0, n.missed}
 	}
-	return tally{n.shown, n.ran}
+	return Share{n.Shown, n.Ran}
 }
 
-// grid returns the counts of the runs that are alike each night.
-func (n *nightCount) grid() tally {
+// Grid returns the counts of the runs that are alike each night.
+func (n *Count) Grid() Share {
 	t := n.drawn()
-	return tally{max(t.shown-n.searched.shown, 0), max(t.ran-n.searched.ran, 0)}
+	return Share{max(t.Shown-n.searched.Shown, 0), max(t.Ran-n.searched.Ran, 0)}
 }
 
-// describe says in how many runs the failure occurred.
-func (n *nightCount) describe() string {
+// Describe says in how many runs the failure occurred.
+func (n *Count) Describe() string {
 	switch {
-	case n.plans.ran == 0:
+	case n.Plans.Ran == 0:
 		return n.drawn().String()
-	case n.drawn().ran == 0:
-		return n.plans.String() + " of saved plans"
+	case n.drawn().Ran == 0:
+		return n.Plans.String() + " of saved plans"
 	}
-	return fmt.Sprintf("%v and %v of saved plans", n.drawn(), n.plans)
+	return fmt.Sprintf("%v and %v of saved plans", n.drawn(), n.Plans)
 }
 
-// mayHaveOccurred reports whether the failure occurred, or may have occurred because every run was
+// MayHaveOccurred reports whether the failure occurred, or may have occurred because every run was
 // ambiguous.
-func (n *nightCount) mayHaveOccurred() bool { return n.shown > 0 || n.ambiguous > 0 && n.ran == 0 }
+func (n *Count) MayHaveOccurred() bool { return n.Shown > 0 || n.ambiguous > 0 && n.Ran == 0 }
 
 // isSymptom reports whether a problem with this outcome and this name of a failure is a symptom of
 // f.
@@ -76,8 +79,10 @@ func (f *Failure) isSymptom(o failure.Outcome, name string) bool {
 // distinctFailures returns the distinct failures of all nights, which are given tonight first. A
 // failure that is only a secondary effect of another failure is merged into that failure, and so
 // are failures that the nights do not tell apart. Each plan has a failure, even if no night shows
-// it any longer.
-func distinctFailures(nights []Night, plans []SavedPlan) (kept []*Failure) {
+// it any longer. A failure that was renamed also keeps its former name.
+func distinctFailures(
+	nights []Night, plans []SavedPlan, renamed map[crashKind]string,
+) (kept []*Failure) {
 	var all []*Failure
 	for i := range nights {
 		for _, g := range nights[i].Groups {
@@ -108,6 +113,13 @@ func distinctFailures(nights []Night, plans []SavedPlan) (kept []*Failure) {
 		}
 	}
 	kept = mergeConfusable(kept, nights)
+	for former, name := range renamed {
+		for _, f := range kept {
+			if f.System == former.system && f.isSymptom(failure.Invalid, name) {
+				f.names = append(f.names, former.name)
+			}
+		}
+	}
 	for _, p := range plans {
 		if !slices.ContainsFunc(kept, func(f *Failure) bool { return f.owns(&p) }) {
 			kept = append(kept, &Failure{System: p.System, Outcome: failure.Invalid, Title: p.Failure,
@@ -116,13 +128,13 @@ func distinctFailures(nights []Night, plans []SavedPlan) (kept []*Failure) {
 	}
 	for _, f := range kept {
 		f.countNights(nights, true)
-		began := len(f.nights) - 1
-		for f.totalShown() > 0 && f.nights[began].shown == 0 {
+		began := len(f.details.Nights) - 1
+		for f.totalShown() > 0 && f.details.Nights[began].Shown == 0 {
 			began--
 		}
-		for i := range f.nights[:began+1] {
-			n := &f.nights[i]
-			n.shown, n.ran, n.ambiguous = n.shown+n.ambiguous, n.ran+n.ambiguous, 0
+		for i := range f.details.Nights[:began+1] {
+			n := &f.details.Nights[i]
+			n.Shown, n.Ran, n.ambiguous = n.Shown+n.ambiguous, n.Ran+n.ambiguous, 0
 		}
 	}
 	return kept
@@ -130,8 +142,8 @@ func distinctFailures(nights []Night, plans []SavedPlan) (kept []*Failure) {
 
 // totalShown returns the number of runs of all nights in which the failure occurred.
 func (f *Failure) totalShown() (n int) {
-	for i := range f.nights {
-		n += f.nights[i].shown
+	for i := range f.details.Nights {
+		n += f.details.Nights[i].Shown
 	}
 	return n
 }
@@ -140,7 +152,7 @@ func (f *Failure) totalShown() (n int) {
 // had a symptom of the failure on some night. If alone is set, that must have been a symptom that
 // no other failure explains. The saved plan of the failure always counts.
 func (f *Failure) countNights(nights []Night, alone bool) {
-	f.nights, f.planned, f.groups = make([]nightCount, len(nights)), false, map[string]bool{}
+	f.details.Nights, f.planned, f.groups = make([]Count, len(nights)), false, map[string]bool{}
 	for i := range nights {
 		for _, g := range nights[i].Groups {
 			shown := slices.ContainsFunc(g.Problems, func(p NightProblem) bool {
@@ -152,7 +164,7 @@ func (f *Failure) countNights(nights []Night, alone bool) {
 		}
 	}
 	for i := range nights {
-		f.nights[i] = f.countNight(&nights[i])
+		f.details.Nights[i] = f.countNight(&nights[i])
 	}
 	f.planned = slices.ContainsFunc(nights[0].Groups, func(g NightGroup) bool {
 		return f.groups[g.Group]
@@ -165,8 +177,8 @@ func (f *Failure) isOwnPlan(g *NightGroup) bool {
 }
 
 // countNight counts the occurrences of the failure in its groups.
-func (f *Failure) countNight(night *Night) nightCount {
-	var n, plans nightCount
+func (f *Failure) countNight(night *Night) Count {
+	var n, plans Count
 	for _, g := range night.Groups {
 		switch {
 		case !f.groups[g.Group]:
@@ -177,11 +189,11 @@ func (f *Failure) countNight(night *Night) nightCount {
 			n.add(f, &g)
 		}
 	}
-	if n.shown == 0 && (plans.shown > 0 || n.ambiguous == 0 && plans.ambiguous > 0) {
-		plans.onlyInPlans, plans.missed, plans.searched = true, n.ran, n.searched
+	if n.Shown == 0 && (plans.Shown > 0 || n.ambiguous == 0 && plans.ambiguous > 0) {
+		plans.OnlyInPlans, plans.missed, plans.searched = true, n.Ran, n.searched
 		n = plans
 	}
-	n.plans, n.fixed = tally{plans.shown + plans.ambiguous, plans.ran + plans.ambiguous}, plans.fixed
+	n.Plans, n.fixed = Share{plans.Shown + plans.ambiguous, plans.Ran + plans.ambiguous}, plans.fixed
 	n.known, n.notKnown = n.known || plans.known, n.notKnown || plans.notKnown
 	if n.builds == nil {
 		n.builds = plans.builds
@@ -190,7 +202,7 @@ func (f *Failure) countNight(night *Night) nightCount {
 }
 
 // add counts the runs of a combination.
-func (n *nightCount) add(f *Failure, g *NightGroup) {
+func (n *Count) add(f *Failure, g *NightGroup) {
 	shown, hidden := 0, 0
 	for _, p := range g.Problems {
 		// The first release did not record what failed, so any problem of its suites with the same
@@ -210,15 +222,15 @@ func (n *nightCount) add(f *Failure, g *NightGroup) {
 		}
 		shown, hidden = shown+alone, max(hidden, others)
 		n.known, n.notKnown = n.known || p.Known > 0, n.notKnown || p.Known < p.Runs
-		if n.link == "" || p.Failure == f.Title && p.Link != "" {
-			n.link = p.Link
+		if n.Link == "" || p.Failure == f.Title && p.Link != "" {
+			n.Link = p.Link
 		}
 	}
 	decided := max(g.runsThatCouldShow(f.Outcome), shown)
 	hidden = min(hidden, decided-shown)
-	n.shown, n.ambiguous, n.ran = n.shown+shown, n.ambiguous+hidden, n.ran+decided-hidden
+	n.Shown, n.ambiguous, n.Ran = n.Shown+shown, n.ambiguous+hidden, n.Ran+decided-hidden
 	if g.Search {
-		n.searched = tally{n.searched.shown + shown + hidden, n.searched.ran + decided}
+		n.searched = Share{n.searched.Shown + shown + hidden, n.searched.Ran + decided}
 	}
 	if len(g.Builds) > 0 {
 		n.builds = g.Builds
@@ -250,9 +262,9 @@ func (f *Failure) effectOf(causes []*Failure) (of *Failure) {
 
 // runsUnder counts the runs of all nights in which c explains a symptom of f.
 func (f *Failure) runsUnder(c *Failure) (runs int) {
-	for i := range f.nights {
+	for i := range f.details.Nights {
 		for _, name := range c.names {
-			runs += f.nights[i].hidden[name]
+			runs += f.details.Nights[i].hidden[name]
 		}
 	}
 	return runs
@@ -262,9 +274,9 @@ func (f *Failure) runsUnder(c *Failure) (runs int) {
 // explains. The two then have different causes.
 func (f *Failure) outgrows(o *Failure) bool {
 	alone, all := f.totalShown(), f.totalShown()+o.totalShown()
-	for i := range f.nights {
-		here, of := f.nights[i].shown, f.nights[i].shown+o.nights[i].shown
-		if stats.Fisher(alone-here, all-of, here, of) < chanceLimit/float64(len(f.nights)) {
+	for i := range f.details.Nights {
+		here, of := f.details.Nights[i].Shown, f.details.Nights[i].Shown+o.details.Nights[i].Shown
+		if stats.Fisher(alone-here, all-of, here, of) < ChanceLimit/float64(len(f.details.Nights)) {
 			return true
 		}
 	}

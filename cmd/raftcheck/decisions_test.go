@@ -1,0 +1,87 @@
+package main_test
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// decisionRules lists the signs of a second rule about failures, and the only packages that may
+// have them.
+var decisionRules = []struct {
+	sign    *regexp.Regexp
+	homes   []string
+	instead string
+}{
+	{regexp.MustCompile(`^(report|runreport|suite|night)\.(Report|Night|NightGroup)\{`),
+		[]string{"harness/report", "internal/night", "cmd/raftcheck/internal/run/runtest"},
+		"ask internal/failure or internal/night, without making up a report"},
+	{regexp.MustCompile(`^(stats\.Fisher|math\.Lgamma)\(`),
+		[]string{"internal/failure", "internal/night", "harness/stats"},
+		"use failure.Rate or failure.Pairs"},
+	{regexp.MustCompile(`^math\.(Log|Pow)\(1 - `), []string{"internal/failure"},
+		"use failure.Rate.PassesNeeded"},
+	{regexp.MustCompile(`^cause\.(Of|Explains|Together)\(`),
+		[]string{"internal/failure", "internal/night", "harness/check"}, "use failure.Target"},
+	{regexp.MustCompile(`^\w+(\.\w+)*\.RunsWanted\(\)`),
+		[]string{"internal/failure", "internal/night", "cmd/raftcheck/internal/trial"},
+		"run the plan with package trial"},
+}
+
+// secondRule returns what to do instead of an expression of a package, or "" if it is allowed.
+func secondRule(path string, n ast.Node) string {
+	switch n.(type) {
+	case *ast.CallExpr, *ast.CompositeLit:
+		text := types.ExprString(n.(ast.Expr))
+		const onlyForJSON = "stats.Fisher(p.OldBroken, " // the field chance of compare.json
+		for _, r := range decisionRules {
+			if r.sign.MatchString(text) && !strings.HasPrefix(text, onlyForJSON) &&
+				!slices.ContainsFunc(r.homes, func(dir string) bool { return within(path, dir) }) {
+				return text + ": " + r.instead
+			}
+		}
+	}
+	return ""
+}
+
+func TestDecisionsAboutFailuresHaveOneHome(t *testing.T) {
+	files := token.NewFileSet()
+	for _, p := range allPackages(t) {
+		if !strings.HasPrefix(p.path(), "cmd/raftcheck") && !within(p.path(), "harness/report") {
+			continue
+		}
+		for _, name := range p.GoFiles {
+			f, err := parser.ParseFile(files, filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for n := range ast.Preorder(f) {
+				if advice := secondRule(p.path(), n); advice != "" {
+					t.Errorf("%s: %s", files.Position(n.Pos()), advice)
+				}
+			}
+		}
+	}
+}
+
+func TestTheRulesOfDecisionsCanFail(t *testing.T) {
+	for text, want := range map[string]bool{
+		"report.Report{Verdict: v}": true, "stats.Fisher(0, n, k, m)": true, "math.Log(1 - rate)": true,
+		"cause.Of(class)": true, "proof.RunsWanted()": true, "report.SuiteRun{}": false,
+		"math.Log(b / a)": false,
+	} {
+		e, err := parser.ParseExpr(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := secondRule("cmd/raftcheck/internal/suite", e) != ""; got != want {
+			t.Errorf("%s: got %v, want %v", text, got, want)
+		}
+	}
+}

@@ -1,0 +1,36 @@
+package run
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/timing"
+)
+
+// recordFailedBoot writes the history of a cluster that did not start. The run is then judged,
+// reported and replayed like any other run that broke a promise.
+func (r *running) recordFailedBoot(h history.Header) error {
+	nodes := make([]sut.Node, r.AllNodes())
+	for i := range nodes {
+		nodes[i].ID = sut.NodeID(fmt.Sprintf("n%d", i+1))
+	}
+	h.Started = r.began.UTC()
+	rec, err := r.begin(h, nodes)
+	if err != nil {
+		return err
+	}
+	var lines []string
+	for line := range strings.Lines(r.boot.Tail) {
+		lines = append(lines, strings.TrimSpace(line))
+	}
+	value, err := json.Marshal(map[string]any{"line": r.boot.Text,
+		"lines": lines})
+	if err != nil {
+		return err
+	}
+	return rec.Append(history.Op{Process: history.Observer, Type: history.Info,
+		F: timing.BootObservation, Node: string(r.boot.Node), Value: value})
+}

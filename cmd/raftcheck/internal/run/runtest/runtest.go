@@ -1,0 +1,81 @@
+// Package runtest makes up the results of runs, for tests of the decisions that commands take over
+// many runs. See [run.Env.Simulate].
+package runtest
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+// Took is how long each run takes, in a bubble of [testing/synctest]. No run then ends at the very
+// instant of a deadline.
+const Took = 14*time.Second - time.Microsecond
+
+// Checker is the checker that finds the failures of a [Run].
+const Checker = "linearizability"
+
+// Run describes what happens in a run. The zero value is a valid run whose faults take effect.
+type Run struct {
+	// Findings are the classes of the findings of [Checker], such as "stale read".
+	Findings []string
+	// Undecided is why that checker has no verdict, if it found nothing.
+	Undecided string
+	// FaultsMissed reports that no fault took effect.
+	FaultsMissed bool
+	// Latency and SlowLatency are the median and the 99th percentile; 0 means a millisecond. Clients
+	// wait for each response, so throughput falls as Latency rises.
+	Latency, SlowLatency time.Duration
+}
+
+// Make waits until the run is over or cut, and returns its result.
+func (r Run) Make(ctx context.Context, q run.Request) run.Result {
+	select {
+	case <-time.After(Took):
+	case <-ctx.Done():
+		return run.Result{Cut: true}
+	}
+	rep := &report.Report{Verdict: check.Valid, Properties: r.results(), Faults: r.faults(q)}
+	for _, row := range rep.Properties {
+		if row.Validity != check.Valid && rep.Verdict != check.Invalid {
+			rep.Verdict = row.Validity
+		}
+	}
+	rep.Run.System = q.Config.System
+	total := &rep.Figures.Total
+	total.P50, total.P99 = cmp.Or(r.Latency, time.Millisecond), cmp.Or(r.SlowLatency, time.Millisecond)
+	rep.Figures.Rate = 1 / total.P50.Seconds()
+	return run.Result{Verdict: rep.Verdict, Report: rep, Took: Took}
+}
+
+func (r Run) results() []check.Result {
+	own := check.Result{Checker: Checker, Property: "operations are linearizable",
+		Validity: check.Valid}
+	if r.Undecided != "" {
+		own.Validity, own.Reason = check.Unknown, r.Undecided
+	}
+	for _, class := range r.Findings {
+		own.Validity, own.Findings = check.Invalid, append(own.Findings, check.Finding{Class: class,
+			Text: class})
+	}
+	versions := check.Result{Checker: "versions", Property: "versions grow", Validity: check.Valid}
+	return []check.Result{own, versions}
+}
+
+func (r Run) faults(q run.Request) (all []report.Fault) {
+	switch {
+	case r.FaultsMissed:
+	case q.Plan != nil:
+		for _, step := range q.Plan.Steps {
+			all = append(all, report.Fault{Name: step.Fault, Outcome: report.Installed, From: step.At})
+		}
+	case !slices.Contains(q.Config.Faults, "none"):
+		all = []report.Fault{{Name: "kill", Outcome: report.Installed}}
+	}
+	return all
+}

@@ -1,0 +1,78 @@
+package suite
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/dirlock"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/night"
+	"github.com/raftcheck/raftcheck/internal/shell"
+)
+
+// Close closes an open failure of the suite in the file at path, whose results are in out. name is
+// the failure as reports show it, with or without its system. The error carries the exit code.
+func Close(stdout io.Writer, path, out, name, reason string) error {
+	if strings.TrimSpace(reason) == "" {
+		return exit.Usagef(`--reason "the feature was removed"`, "close requires a reason")
+	}
+	if !exists(out) {
+		return exit.Usagef("pass the --runs-dir or --out of the night", "there is no suite in %s", out)
+	}
+	if _, err := os.Stat(path); err != nil {
+		return exit.Usagef("name the suite file as the night does", "%w", err)
+	}
+	lock, err := results.Lock(out, dirlock.Exclusive)
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	f := ledgerOf(out, path)
+	if _, err := readLedger(f.path()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return exit.Usagef("the next night says how to recover", "%w", err)
+	}
+	last, _ := results.ReadLastSuite(out) // the ledger does without it
+	l, _, err := f.open(last, func(string) bool { return true })
+	if err != nil {
+		return err
+	}
+	p, err := openFailure(l, name)
+	if err != nil {
+		return err
+	}
+	if _, err := f.update(func(l *night.Ledger) { l.Close(p, reason, time.Now()) }); err != nil {
+		return err
+	}
+	fmt.Fprintf(stdout, "closed %s; a night that shows it again opens it again\n",
+		report.Printable(p.System+": "+p.Failure))
+	return nil
+}
+
+// openFailure returns the only open failure with a name. The error carries the exit code.
+func openFailure(l *night.Ledger, name string) (night.SavedPlan, error) {
+	var all []string
+	var named []night.SavedPlan
+	for _, p := range l.Open {
+		full := p.System + ": " + p.Failure
+		if all = append(all, shell.Quote(full)); name == full || name == p.Failure {
+			named = append(named, p)
+		}
+	}
+	switch advice := "name one of " + strings.Join(all, ", "); {
+	case len(named) == 1:
+		return named[0], nil
+	case len(named) > 1:
+		return night.SavedPlan{}, exit.Usagef(advice, "%q is open in several systems", name)
+	case all == nil:
+		return night.SavedPlan{}, exit.Usagef("", "%s has no open failure", l.Suite)
+	default:
+		return night.SavedPlan{}, exit.Usagef(advice, "%s has no open failure %q", l.Suite, name)
+	}
+}

@@ -1,0 +1,36 @@
+package failure
+
+import (
+	"testing"
+	"time"
+)
+
+func TestShortfallOfASearch(t *testing.T) {
+	for want, runs := range map[string]Tally{
+		"":                         {Valid: 9, Known: 1, Unknown: 10},
+		"no run had a verdict":     {Unknown: 3},
+		"most runs had no verdict": {Valid: 10, Unknown: 11},
+		"4 runs had a verdict, and it takes 10 (--budget 7m should do)": {Valid: 4},
+	} {
+		if got := runs.Shortfall(MinRuns, 2*time.Minute); got != want {
+			t.Errorf("%v: got %q, want %q", runs, got, want)
+		}
+	}
+}
+
+func TestWhatASearchRulesOut(t *testing.T) {
+	const want = "no failure in 412 runs: a bug that shows in more than 0.73 % of runs " +
+		"is ruled out (95 %)"
+	if got := (Tally{Valid: 412, Unknown: 9}).RuledOut(); got != want {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestReasonRecursOnlyBeyondBadLuck(t *testing.T) {
+	for rate, want := range map[Rate]bool{
+		{2, 2}: false, {3, 10}: true, {3, 30}: false, {15, 257}: false, {30, 257}: true} {
+		if got := rate.Recurs(); got != want {
+			t.Errorf("%v: got %v", rate, got)
+		}
+	}
+}

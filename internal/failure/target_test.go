@@ -1,0 +1,74 @@
+package failure
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+)
+
+// judgedAs returns a run with a kill at 1 s and a pause at 3 s, in which the checker "set" has this
+// result. Its findings are seen at 2 s.
+func judgedAs(validity check.Validity, classes ...string) Run {
+	row := check.Result{Checker: "set", Validity: validity, Reason: "no final read"}
+	for _, class := range classes {
+		row.Findings = append(row.Findings,
+			check.Finding{Class: class, Time: 2 * time.Second, Ops: []int64{1}})
+	}
+	r := Judged(validity, []check.Result{row}, nil, "")
+	r.Faults = map[string]time.Duration{"kill": time.Second, "pause": 3 * time.Second}
+	return r
+}
+
+func TestRunPassesOnlyIfItCouldHaveShownTheFailure(t *testing.T) {
+	target := TargetOf(judgedAs(check.Invalid, "lost element"), "lost update")
+	if !slices.Equal(target.Faults, []string{"kill"}) ||
+		!slices.Equal(target.Checkers, []string{"set"}) {
+		t.Fatalf("got %+v, want the checker, and only the fault that came before the finding", target)
+	}
+	validBut := func(change func(*Run)) Run {
+		r := judgedAs(check.Valid)
+		change(&r)
+		return r
+	}
+	for name, c := range map[string]struct {
+		run  Run
+		want Observation
+		why  string
+	}{
+		"valid":                   {judgedAs(check.Valid), Passed, ""},
+		"the failure":             {judgedAs(check.Invalid, "lost element"), Shown, ""},
+		"another of its symptoms": {judgedAs(check.Invalid, "lost write"), Shown, ""},
+		"another failure":         {judgedAs(check.Invalid, "phantom value"), Inconclusive, "may hide"},
+		"no verdict":              {judgedAs(check.Unknown), Inconclusive, "no final read"},
+		"a later fault missed":    {validBut(func(r *Run) { delete(r.Faults, "pause") }), Passed, ""},
+		"its fault missed": {validBut(func(r *Run) { delete(r.Faults, "kill") }), Inconclusive,
+			"no kill took effect"},
+		"cut":              {validBut(func(r *Run) { r.Cut = true }), Inconclusive, "budget"},
+		"raftcheck failed": {validBut(func(r *Run) { r.Outcome = Failed }), Inconclusive, "raftcheck"},
+		"waived": {validBut(func(r *Run) { r.Results[0].Waived = "by the user" }), Inconclusive,
+			"do not check set"},
+		"not checked": {validBut(func(r *Run) { r.Results = nil }), Inconclusive,
+			"do not check set"},
+		"another checker has no verdict": {validBut(func(r *Run) { r.Outcome = Unknown }), Passed, ""},
+	} {
+		if got, why := target.Observe(c.run); got != c.want || !strings.Contains(why, c.why) {
+			t.Errorf("%s: got %s (%s), want %s (%s)", name, got, why, c.want, c.why)
+		}
+	}
+}
+
+func TestFailureThatBothRunsOfAPairShowHidesNothing(t *testing.T) {
+	both := judgedAs(check.Invalid, "lost element", "phantom value")
+	target, other := TargetOf(both, "lost update"), judgedAs(check.Invalid, "phantom value")
+	if got, _ := target.ObserveBeside(other, both); got != Passed {
+		t.Errorf("beside a run with both failures: got %s", got)
+	}
+	for _, beside := range []Run{other, judgedAs(check.Invalid, "lost element")} {
+		if got, _ := target.ObserveBeside(other, beside); got != Inconclusive {
+			t.Errorf("beside a run with %v: got %s", beside.Failures(), got)
+		}
+	}
+}

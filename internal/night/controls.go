@@ -1,0 +1,93 @@
+package night
+
+import (
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/collect"
+)
+
+// Control is the result of a positive control: a run in which raftcheck made the system appear to
+// misbehave, to show that the setup would notice. A control is never a finding.
+type Control struct {
+	// System is the name of the system in the suite. Name says what was planted, such as
+	// "lost-write".
+	System string        `json:"system,omitempty"`
+	Name   string        `json:"name"`
+	Result ControlResult `json:"result"`
+	// Text is the finding of a noticed control, the cause of a missed control, and otherwise the
+	// reason for the result. Advice names the line to change.
+	Text   string `json:"text,omitempty"`
+	Advice string `json:"advice,omitempty"`
+	// Dir is the run directory, Link the link to it from the page of the suite.
+	Dir  string `json:"dir,omitempty"`
+	Link string `json:"link,omitempty"`
+	// Accepted reports that the suite file accepts a miss of this control.
+	Accepted bool `json:"accepted,omitempty"`
+	// Ran is when the control was run, which may have been in an earlier night.
+	Ran time.Time `json:"ran,omitzero"`
+	// Setup is a digest of the setup for which the result holds.
+	Setup string `json:"setup,omitempty"`
+}
+
+// ControlResult says whether a setup noticed a [Control].
+type ControlResult string
+
+// The results of a control.
+const (
+	ControlNoticed     ControlResult = "noticed"
+	ControlAllowed     ControlResult = "allowed"
+	ControlNotPossible ControlResult = "not possible"
+	ControlMissed      ControlResult = "missed"
+	ControlUndecided   ControlResult = "undecided"
+)
+
+// ControlDoubt says why a control leaves the night unknown, and what to do. It returns "" if the
+// control does not. A control that is undecided has not shown that the setup notices anything.
+func ControlDoubt(c Control) string {
+	where := ""
+	if c.System != "" {
+		where = " on " + c.System
+	}
+	text := "control " + c.Name
+	switch {
+	case c.Accepted:
+		return ""
+	case c.Result == ControlMissed:
+		text += " was missed" + where
+	case c.Result == ControlUndecided:
+		text += " is undecided" + where
+	default:
+		return ""
+	}
+	if c.Text != "" {
+		text += ": " + strings.TrimSuffix(c.Text, ".")
+	}
+	if c.Advice != "" {
+		text += ". To do: " + strings.TrimSuffix(c.Advice, ".")
+	}
+	if c.Result == ControlUndecided {
+		return text
+	}
+	return text + ". To accept the miss, set controls: {accept: [" + c.Name + "]} in the suite file"
+}
+
+// ControlDoubts describes the controls that leave the night unknown. Undecided controls share a
+// sentence.
+func (s *Results) ControlDoubts() (all []string) {
+	var undecided []string
+	for _, c := range s.Controls {
+		switch doubt := ControlDoubt(c); {
+		case doubt == "":
+		case c.Result == ControlUndecided:
+			undecided = collect.AppendUnique(undecided, c.Name)
+		default:
+			all = append(all, doubt)
+		}
+	}
+	if undecided != nil {
+		all = append(all, "controls without a result: "+strings.Join(undecided, ", ")+
+			"; the next night goes on with them, and a larger --budget gives them more time")
+	}
+	return all
+}

@@ -1,0 +1,71 @@
+package night
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/phrase"
+)
+
+// FindingSet counts the runs of a failure that had the same findings. A rare set may be the only
+// sign of a second bug.
+type FindingSet struct {
+	// Findings have the names that they would have as failures.
+	Findings []string `json:"findings"`
+	Runs     int      `json:"runs"`
+	// Run is one of the runs, Dir its directory, and Page the link to its report.
+	Run  string `json:"run"`
+	Dir  string `json:"dir,omitempty"`
+	Page string `json:"page,omitempty"`
+}
+
+// FailureSet returns a key that is the same for runs with the same causes and symptoms, of which
+// the same are known. It is empty for a run that is valid or unknown.
+func (r *Run) FailureSet() string { return setKey(findingsOf(r.problems())) }
+
+func setKey(findings []string) string {
+	return strings.Join(slices.Sorted(slices.Values(findings)), "\n")
+}
+
+// findingsOf names the failures that the problems of a run are symptoms of.
+func findingsOf(problems []failure.Problem) (names []string) {
+	for _, p := range problems {
+		switch {
+		case p.Outcome == failure.Unknown:
+		case p.Known != "":
+			names = collect.AppendUnique(names, p.Failure()+" (known)")
+		default:
+			names = collect.AppendUnique(names, p.Failure())
+		}
+	}
+	return names
+}
+
+// countSets sets f.details.Sets, the most frequent set first. It leaves f.details.Sets empty if the
+// title of the failure says it all.
+func (f *Failure) countSets() {
+	index := map[string]int{}
+	for _, o := range f.occurrences {
+		findings := findingsOf(o.problems)
+		key := setKey(findings)
+		if _, ok := index[key]; !ok {
+			index[key] = len(f.details.Sets)
+			f.details.Sets = append(f.details.Sets, FindingSet{Findings: findings})
+		}
+		set := &f.details.Sets[index[key]]
+		if set.Runs++; set.Dir == "" {
+			set.Run, set.Dir, set.Page = o.run.Name, o.run.Dir, failure.PageOf(o.run.Link)
+		}
+	}
+	if len(f.details.Sets) == 1 && len(f.details.Sets[0].Findings) <= 1 {
+		f.details.Sets = nil
+	}
+	slices.SortStableFunc(f.details.Sets, func(a, b FindingSet) int { return b.Runs - a.Runs })
+}
+
+// String returns the count and the findings.
+func (s FindingSet) String() string {
+	return phrase.Count(s.Runs, "run") + ": " + strings.Join(s.Findings, " + ")
+}

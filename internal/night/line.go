@@ -1,0 +1,205 @@
+package night
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/phrase"
+)
+
+// Line is a line of the table of runs, and a case in JUnit. It is one listed run, or the sum of all
+// runs of a search, of a saved plan, or of the replaced runs of a regression file.
+type Line struct {
+	Run
+	// Kept are the summed runs that still have a directory, and Outcomes counts all summed runs.
+	Kept     []*Run
+	Outcomes failure.Tally
+
+	// undecided counts the runs without a verdict, or without evidence, by reason.
+	undecided map[string]int
+	// missing says why runs were not made, or do not count, although there was time for them.
+	missing []string
+}
+
+// Lines returns the lines of the suite, in the order of their first runs.
+func (s *Results) Lines() (all []*Line) {
+	byGroup := map[string][]*Run{}
+	for _, r := range s.Runs {
+		if r.IsFolded() {
+			byGroup[r.Group] = append(byGroup[r.Group], r)
+		}
+	}
+	for _, r := range s.Runs {
+		switch runs := byGroup[r.Group]; {
+		case !r.IsFolded():
+			all = append(all, &Line{Run: *r})
+		case runs[0] == r:
+			all = append(all, s.fold(runs))
+		}
+	}
+	return all
+}
+
+// fold returns the line of the runs of one group.
+func (s *Results) fold(runs []*Run) *Line {
+	first := runs[0]
+	l := &Line{Outcomes: failure.Tally{}, undecided: map[string]int{}, Run: Run{Name: first.Group,
+		Group: first.Group, Number: 1, System: first.System, Search: first.Search, PlanOf: first.PlanOf}}
+	for _, r := range runs {
+		l.add(r)
+	}
+	if l.Outcomes.Made() == 0 {
+		return l
+	}
+	var doubts []string
+	if l.Search && l.Outcomes[failure.Invalid] == 0 {
+		doubts = append(l.missing, s.searchDoubts(l.Outcomes, runs)...)
+	}
+	l.Dir, l.Outcome = "", outcomeOfLine(l.Outcomes, doubts != nil)
+	l.Why = append([]string{phrase.Count(l.Outcomes.Made(), "run") + ": " + l.Outcomes.String()},
+		doubts...)
+	return l
+}
+
+// IsFolded reports whether the line is the sum of several runs.
+func (l *Line) IsFolded() bool { return l.Outcomes != nil }
+
+// add counts a run of the line's group.
+func (l *Line) add(r *Run) {
+	if r.Dir != "" {
+		l.Kept = append(l.Kept, r)
+	}
+	if r.Outcome == failure.NotRun {
+		why := strings.Join(r.Reasons(), "; ")
+		l.Why, l.Dir = []string{why}, r.Dir
+		if !r.OutOfBudget {
+			l.missing = collect.AppendUnique(l.missing,
+				cmp.Or(strings.Join(r.Why, "; "), "it has not run to its end"))
+		}
+		return
+	}
+	l.Outcomes[r.Outcome]++
+	l.Ops, l.Faults, l.Took = l.Ops+r.Ops, l.Faults+r.Faults, l.Took+r.Took
+	if r.Outcome == failure.Unknown || r.Observed == failure.Inconclusive {
+		l.undecided[r.whyUndecided()]++
+	}
+}
+
+// searchDoubts says why the runs of a search are too little evidence. A part of a suite answers for
+// its share of the runs.
+func (s *Results) searchDoubts(outcomes failure.Tally, runs []*Run) (all []string) {
+	needed := (failure.MinRuns + s.parts() - 1) / s.parts()
+	if why := outcomes.Shortfall(needed, s.Took); why != "" {
+		return []string{why}
+	}
+	for _, reason := range recurringReasons(runs) {
+		if !reason.known {
+			all = append(all, fmt.Sprintf("%v runs had no verdict for the same reason (remove its cause, "+
+				"or list it as a known issue with failure: %q)", reason.rate, reason.name))
+		}
+	}
+	return all
+}
+
+// recurringReason is a reason for no verdict that is tracked like a failure.
+type recurringReason struct {
+	name  string
+	rate  failure.Rate
+	known bool // in all of its runs
+}
+
+// recurringReasons returns the reasons for no verdict that keep recurring in the runs of a search.
+func recurringReasons(runs []*Run) (all []recurringReason) {
+	made := 0
+	for _, r := range runs {
+		if r.Outcome != failure.NotRun {
+			made++
+		}
+		if name := failure.Reason(r.Problems); name != "" && r.Search {
+			reason := collect.FindOrAdd(&all, recurringReason{name: name, known: true},
+				func(o recurringReason) bool { return o.name == name })
+			reason.rate.Failed++
+			reason.known = reason.known && r.Problems[0].Known != ""
+		}
+	}
+	for i := range all {
+		all[i].rate.Runs = made
+	}
+	return slices.DeleteFunc(all, func(r recurringReason) bool { return !r.rate.Recurs() })
+}
+
+// outcomeOfLine returns the outcome of summed runs. A few runs without a verdict do not matter.
+func outcomeOfLine(runs failure.Tally, doubted bool) failure.Outcome {
+	switch worst := runs.Worst(); {
+	case worst != failure.Invalid && worst != failure.Failed && worst != failure.NotRun &&
+		(doubted || runs.Decided() == 0):
+		return failure.Unknown
+	case worst != failure.Unknown:
+		return worst
+	case runs[failure.Known] > 0:
+		return failure.Known
+	}
+	return failure.Valid
+}
+
+// OutcomeOf returns the outcome that tables show for a group of an earlier night.
+func OutcomeOf(g *NightGroup) failure.Outcome {
+	runs := failure.Tally(g.Runs)
+	if !g.Search && g.PlanOf == "" {
+		return runs.Worst()
+	}
+	return outcomeOfLine(runs, g.Search && runs.Shortfall(failure.MinRuns, 0) != "")
+}
+
+// IsInconclusive reports whether the line has only runs of a plan or of a regression file that have
+// no verdict. That says nothing about the night: the state of the plan's failure does, or the other
+// runs of the file.
+func (l *Line) IsInconclusive() bool {
+	return l.IsFolded() && !l.Search && (l.Outcome == failure.Unknown || l.Outcome == failure.NotRun)
+}
+
+// Undecided says how many runs had no verdict, or were no evidence, for which reason, the most
+// frequent reason first.
+func (l *Line) Undecided() (all []string) {
+	const most = 10
+	reasons, others := collect.SortedKeys(l.undecided), 0
+	slices.SortStableFunc(reasons, func(a, b string) int { return l.undecided[b] - l.undecided[a] })
+	lack := " without a verdict"
+	if !l.Search {
+		lack = " without evidence"
+	}
+	for i, why := range reasons {
+		if i < most {
+			all = append(all, phrase.Count(l.undecided[why], "run")+lack+": "+why)
+		} else {
+			others += l.undecided[why]
+		}
+	}
+	if others > 0 {
+		all = append(all, phrase.Count(others, "run")+lack+" for other reasons")
+	}
+	return all
+}
+
+// whyUndecided returns why a run has no verdict, and names what was not tested.
+func (r *Run) whyUndecided() string {
+	if r.WhyInconclusive != "" {
+		return r.WhyInconclusive
+	}
+	if len(r.Problems) == 0 {
+		return cmp.Or(strings.Join(r.Why, "; "), "no reason was recorded")
+	}
+	p := &r.Problems[0]
+	if p.Known != "" {
+		return "beside a known issue, other promises were undecided"
+	}
+	if class.Class(p.Class).NamesUntested() {
+		return p.Checker + ": " + p.Text
+	}
+	return p.Checker + ": " + p.Class
+}
