@@ -50,9 +50,11 @@ func (c *plain) run(ctx context.Context) error {
 
 // next returns the next run, or nil if no run is needed now. A failure comes before speed.
 func (c *plain) next() (*campaign.Job, error) {
-	if job := c.secondRun(); job != nil || c.startErr != nil || c.findings.isWorse() ||
-		!c.hasRoomForPair() {
+	if job := c.secondRun(); job != nil || c.findings.isWorse() || !c.hasRoomForPair() {
 		return job, nil
+	}
+	if c.startErr != nil {
+		return nil, c.startErr
 	}
 	if c.replays < maxReplays {
 		if job := c.nextReplay(); job != nil {
