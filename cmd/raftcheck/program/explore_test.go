@@ -15,13 +15,13 @@ func TestExploreLeavesOutFaultsThatCannotWork(t *testing.T) {
 	}
 	t.Parallel()
 	leftOut := regexp.MustCompile("(?m)^left out.*clock-leap")
-	gaveUp := regexp.MustCompile("(?s)searching for .*ended while it booted")
+	gaveUp := regexp.MustCompile("(?s)searching for .*INVALID +raftkv: does not start")
 	for faults, want := range map[string]bool{"clock": true, "clock-leap": false} {
 		cmd := exec.CommandContext(t.Context(), testProgram(t, "raftcheck"), "explore", "--runtime",
-			"local", "--binary", "/bin/false", "--faults", faults, "--budget", "10m", "--store",
-			t.TempDir())
+			"local", "--binary", "/bin/false", "--faults", faults, "--budget", "10m", "--fail-fast",
+			"--replays", "0", "--store", t.TempDir())
 		out, err := cmd.CombinedOutput()
-		if cmd.ProcessState.ExitCode() != 255 || !gaveUp.Match(out) {
+		if cmd.ProcessState.ExitCode() != 1 || !gaveUp.Match(out) {
 			t.Errorf("--faults %s: got %v, want a search in which no node starts:\n%s", faults, err, out)
 		}
 		if got := leftOut.Match(out); got != want {
