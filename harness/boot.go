@@ -146,6 +146,27 @@ func (r *run) diedAtBoot(e cluster.Exit) error {
 	return &BootError{Node: e.Node, Text: why, Tail: r.logExcerpt(e.Node), Ended: true}
 }
 
+// asBootError returns a [BootError] if the error of a runtime says that the process of a node ended
+// as soon as it was started. Otherwise it returns err.
+func asBootError(err error, spec cluster.Spec) error {
+	ended, ok := errors.AsType[interface {
+		error
+		EndedAtOnce() (node sut.NodeID, code, lastWords string)
+	}](err)
+	if !ok {
+		return err
+	}
+	node, code, tail := ended.EndedAtOnce()
+	if spec.Hide != nil {
+		tail = string(spec.Hide([]byte(tail)))
+	}
+	if tail != "" {
+		tail = "  " + strings.ReplaceAll(tail, "\n", "\n  ")
+	}
+	return &BootError{Node: node, Tail: tail, Ended: true,
+		Text: fmt.Sprintf("node %s ended %s as soon as it was started", node, code)}
+}
+
 // notReady returns an error that names a node that was not ready within limit, and the reason.
 func (r *run) notReady(
 	all map[sut.NodeID]sut.Status, errs map[sut.NodeID]error, limit time.Duration,

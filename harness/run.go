@@ -47,7 +47,7 @@ func Run(ctx context.Context, t *Test) (*Outcome, error) {
 	})
 	if err != nil {
 		return &Outcome{Interrupted: ctx.Err() != nil, TornDown: closed()},
-			blameCrash(err, spec, patterns)
+			blameCrash(asBootError(err, spec), spec, patterns)
 	}
 	r := &run{Test: t, cluster: c, patterns: patterns, alarms: alarms, began: time.Now(),
 		system: capability.Of(t.Spec.System)}

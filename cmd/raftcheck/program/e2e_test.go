@@ -205,4 +205,9 @@ func (c command) badImage(t *testing.T) {
 			t.Errorf("%s: it says\n%s", tc.image, errs)
 		}
 	}
+	code, out, _ := c.run(t, "explore", "--nodes", "3", "--faults", "kill", "--store", t.TempDir(),
+		"--image", tools, "--jobs", "1", "--fail-fast", "--replays", "0")
+	if code != exit.Invalid || !strings.Contains(out, "does not start") {
+		t.Errorf("a search of an image that dies at boot: exit code %d", code)
+	}
 }

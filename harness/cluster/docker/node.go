@@ -104,9 +104,21 @@ func (n *node) up(ctx context.Context, member bool) (err error) {
 }
 
 // endedError says that the process of a node ended as soon as it was started.
-type endedError struct{ error }
+type endedError struct {
+	node      sut.NodeID
+	code      string // such as "with code 1"
+	lastWords string
+}
 
-func (e endedError) Unwrap() error { return e.error }
+func (e endedError) Error() string {
+	ended := fmt.Errorf("its process ended %s as soon as it was started", e.code)
+	return beside.WithLastWords(ended, e.lastWords).Error()
+}
+
+// EndedAtOnce tells the harness that the store is at fault, and not the engine.
+func (e endedError) EndedAtOnce() (node sut.NodeID, code, lastWords string) {
+	return e.node, e.code, e.lastWords
+}
 
 // unlessRestarted ignores that a node ended at once, if the Compose file restarts the node. The
 // harness receives the exit, and starts the node again.
@@ -238,9 +250,7 @@ func (n *node) mustRun(ctx context.Context) error {
 	if end, err := n.c.engine.end(ctx, n.containerID()); err == nil {
 		code = fmt.Sprintf("with code %d", end.Code)
 	}
-	ended := fmt.Errorf("its process ended %s as soon as it was started", code)
-	return endedError{&Error{Problem: beside.WithLastWords(ended, n.lastWords(ctx)).Error(),
-		Advice: "see why the image " + n.image + " does not stay up; its last words are above"}}
+	return endedError{n.ID(), code, n.lastWords(ctx)}
 }
 
 // lastWords returns the last lines of the node's output.
