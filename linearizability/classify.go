@@ -51,7 +51,7 @@ func formerNames(kind class.Class) []string {
 // happened to the value. failed holds the writes that were reported as failed.
 func classify(all, failed []register.Op, p *provenCore, converged convergence) classification {
 	v := determineClass(all, failed, p, converged)
-	v.formerly = formerNames(v.class)
+	v.formerly = append(v.formerly, formerNames(v.class)...)
 	return v
 }
 
@@ -83,6 +83,9 @@ func determineClass(
 		return v
 	}
 	if v.by = supersededBy(all, p); v.by < 0 {
+		if v.by = disagreeingRead(all, p); v.by >= 0 {
+			v.class, v.formerly = class.StaleRead, class.Names(class.NotLinearizable)
+		}
 		return v
 	}
 	newer := all[v.by].B
@@ -139,6 +142,23 @@ func conflicting(all []register.Op, p *provenCore) int32 {
 	for _, i := range p.pivots {
 		o := &all[i]
 		if x.Kind == register.CAS && o.Kind == register.CAS && !o.Maybe && i != p.step && o.A == x.A {
+			return i
+		}
+	}
+	return -1
+}
+
+// disagreeingRead returns a read of the core that found another value than the step, which is a
+// read too, although every write of the core had ended before either began. One of the two is
+// stale.
+func disagreeingRead(all []register.Op, p *provenCore) int32 {
+	x := &all[p.step]
+	for _, i := range p.core {
+		o := &all[i]
+		if x.Kind == register.Read && o.Kind == register.Read && o.A != x.A &&
+			!slices.ContainsFunc(p.core, func(j int32) bool {
+				return all[j].Mutates() && (all[j].Maybe || all[j].Ret >= min(o.Call, x.Call))
+			}) {
 			return i
 		}
 	}

@@ -2,6 +2,7 @@ package linearizability
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -88,6 +89,16 @@ func TestRefusedCASIsBlamedOnlyIfItExplainsTheRead(t *testing.T) {
 		if got := classOf(t, append(ops, "0 1-2 ok write x 7", "1 7-8 ok read x 7")...); got != want {
 			t.Errorf("%q: got %q, want %q", ops, got, want)
 		}
+	}
+}
+
+// TestOverlappingReadsThatDisagree has two concurrent writes, and two concurrent reads after them.
+func TestOverlappingReadsThatDisagree(t *testing.T) {
+	f := judge(t, script(t, "0 1-4 ok write x 1", "1 2-3 ok write x 3", "0 5-8 ok read x 1",
+		"1 6-7 ok read x 3")).Findings[0]
+	if f.Class != "stale read" || !slices.Contains(f.Formerly, "not linearizable") ||
+		!strings.Contains(f.Text, "These writes had ended, yet process 0 read 1 at ") {
+		t.Errorf("got %+v", f)
 	}
 }
 

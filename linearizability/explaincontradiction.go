@@ -35,6 +35,10 @@ func (s *explainer) contradiction(k *keyOps, p *provenCore, v classification) st
 	by := &k.ops[v.by]
 	then := s.calls[by.ID].To
 	at := timeFormatter(then, now)
+	if by.Ret >= x.Call && by.Kind == register.Read {
+		return fmt.Sprintf("These writes had ended, yet %s while another read found %s.",
+			s.action(k, x, alone), k.text(by.A))
+	}
 	if by.Ret >= x.Call {
 		return fmt.Sprintf("Only one cas from %s can have succeeded; one did at %s, the other at %s.",
 			value, at(then), at(now))
