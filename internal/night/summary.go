@@ -18,6 +18,8 @@ const NightsKept = 14
 // how long runs usually take, and what to run first.
 type Night struct {
 	Began time.Time `json:"began"`
+	// Ended is zero if only a part of the night is remembered.
+	Ended time.Time `json:"ended,omitzero"`
 	// Groups are the combinations of system, workload and faults that were planned.
 	Groups []NightGroup `json:"groups"`
 }
@@ -131,6 +133,9 @@ func (s *Results) Beside(group string) time.Duration {
 // Tonight returns the summary that later nights keep of this night.
 func (s *Results) Tonight() Night {
 	n := Night{Began: s.Began}
+	if s.Shard == "" && s.Took > 0 {
+		n.Ended = s.Began.Add(s.Took)
+	}
 	byGroup := map[string][]*Run{}
 	for _, r := range s.Runs {
 		if byGroup[r.Group] == nil {

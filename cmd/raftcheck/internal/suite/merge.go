@@ -48,17 +48,10 @@ func Merge(stdout io.Writer, dirs []string, out string) error {
 }
 
 // tonightsParts leaves out the parts of earlier nights, and returns a note for each such part. An
-// old part remains in the store of a machine that did not start tonight. A part counts as old if it
-// ended before a later part with another seed began, and if its start is nearer to the last night
-// that the later part remembers than to the start of the later part.
+// old part remains in the store of a machine that did not start tonight.
 func tonightsParts(all []*report.Suite) (parts []*report.Suite, notes []string) {
 	for _, p := range all {
-		earlier := slices.ContainsFunc(all, func(later *report.Suite) bool {
-			return later.Seed != p.Seed && len(later.Nights) > 0 &&
-				p.Began.Add(p.Took).Before(later.Began) &&
-				p.Began.Sub(later.Nights[0].Began) < later.Began.Sub(p.Began)
-		})
-		if !earlier {
+		if !slices.ContainsFunc(all, func(o *report.Suite) bool { return isFromEarlierNight(p, o) }) {
 			parts = append(parts, p)
 			continue
 		}
@@ -66,6 +59,19 @@ func tonightsParts(all []*report.Suite) (parts []*report.Suite, notes []string) 
 			p.Shard, p.Began.UTC().Format(time.DateTime)))
 	}
 	return parts, notes
+}
+
+// isFromEarlierNight reports whether part p belongs to a night that a later part remembers. That is
+// certain if that night was merged after p began. Otherwise p must be nearer to that night than to
+// the later part. A later part with the same seed may be a retry, unless it began much later.
+func isFromEarlierNight(p, later *report.Suite) bool {
+	const longestRetry = 12 * time.Hour
+	if len(later.Nights) == 0 || !p.Began.Add(p.Took).Before(later.Began) {
+		return false
+	}
+	last, gap := later.Nights[0], later.Began.Sub(p.Began)
+	return p.Began.Before(last.Ended) ||
+		(later.Seed != p.Seed || gap > longestRetry) && p.Began.Sub(last.Began) < gap
 }
 
 // findAllParts reads the parts in several directories, see [findParts].
