@@ -99,7 +99,7 @@ func (f failureChange) text() string {
 	case f.Origin == tooRare && f.whyOpen != "":
 		evidence += f.whyOpen
 	case f.Origin == tooRare:
-		evidence += "; a larger --budget makes more"
+		evidence += "; a larger --budget makes more pairs"
 	}
 	return fmt.Sprintf("%s: %s (%s)", f.Origin, name, evidence)
 }
@@ -176,7 +176,11 @@ func headline(prefix string, reasons []string) string {
 	if len(reasons) > 1 {
 		more = fmt.Sprintf("; and %d more", len(reasons)-1)
 	}
-	return phrase.Truncate(prefix+reasons[0], width-len(more)) + more
+	line := prefix + reasons[0]
+	if short, _, _ := strings.Cut(line, " ("); len(line+more) > width {
+		line = short // a later line has the details
+	}
+	return phrase.Truncate(line, width-len(more)) + more
 }
 
 // firstLine returns an error without the log that may follow it.
