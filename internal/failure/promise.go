@@ -1,5 +1,10 @@
 package failure
 
+import (
+	"cmp"
+	"strings"
+)
+
 // Promise is the name that the literature has for the property that a checker checks.
 type Promise struct {
 	// Term is the standard name, from the Raft paper if possible.
@@ -50,3 +55,12 @@ var promises = map[string]Promise{
 // PromiseOf returns the name of the promise that a checker checks. It is empty for a user's
 // checker.
 func PromiseOf(checker string) Promise { return promises[checker] }
+
+// strongest is the value of [Promised] for a store that promises all that raftcheck can check.
+const strongest = "linearizable"
+
+// Promised names what a store promises, given its weaker reads and the weaker consistency of its
+// transactions. Either may be empty.
+func Promised(reads, consistency string) string {
+	return cmp.Or(strings.TrimSpace(reads+" "+consistency), strongest)
+}

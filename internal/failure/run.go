@@ -26,6 +26,8 @@ type Run struct {
 	Problems []Problem
 	// Faults has the time at which each kind of fault first took effect.
 	Faults map[string]time.Duration
+	// Promised is what the store promised about reads and transactions, see [Promised].
+	Promised string
 
 	verdict check.Validity
 }

@@ -23,6 +23,9 @@ type Target struct {
 	Checkers []string
 	// Faults are the kinds of fault that the failure may need.
 	Faults []string
+	// Promised is [Run.Promised] of the run that showed the failure, if a weaker promise would allow
+	// the failure. It is empty otherwise, or if that is not known.
+	Promised string
 }
 
 // Named returns the target with this name, of which nothing else is known. The empty name is any
@@ -42,6 +45,9 @@ func TargetOf(r Run, names ...string) Target {
 		if t.matches(&p) && p.Checker != "" {
 			t.Checkers = collect.AppendUnique(t.Checkers, p.Checker)
 		}
+	}
+	if slices.Contains(names, string(class.StaleRead)) || slices.Contains(t.Checkers, "transactions") {
+		t.Promised = r.Promised
 	}
 	t.Narrow(r)
 	return t
@@ -170,6 +176,10 @@ func (t *Target) whyUntested(r Run) string {
 
 // whyUnchecked says which checker could not rule out the failure, or returns "".
 func (t *Target) whyUnchecked(r, beside Run) string {
+	if t.Promised != "" && !slices.Contains([]string{"", t.Promised, strongest}, r.Promised) {
+		return fmt.Sprintf("it broke the promise %q, and these settings promise %q", t.Promised,
+			r.Promised)
+	}
 	if len(t.Checkers) == 0 && r.Outcome != Valid && r.Outcome != Known {
 		if len(r.Problems) == 0 {
 			return "the run has no verdict"

@@ -55,8 +55,8 @@ type Test struct {
 }
 
 // OwnKeys are the keys of a regression file that are not settings of a run.
-var OwnKeys = []string{"failure", "checkers", "optional_faults", "failure_rate", "runs", "steps",
-	"repeat", "repeat_every"}
+var OwnKeys = []string{"failure", "checkers", "promised", "optional_faults", "failure_rate",
+	"runs", "steps", "repeat", "repeat_every"}
 
 const (
 	// defaultRuns is the number of runs for a file that has neither runs nor a failure rate.
@@ -112,6 +112,8 @@ func (t *Test) readOwnKey(s config.Setting) (err error) {
 		t.Target.Names = failure.Named(name).Names
 	case "checkers":
 		err = s.Decode(&t.Target.Checkers)
+	case "promised":
+		err = s.Decode(&t.Target.Promised)
 	case "optional_faults":
 		err = s.Decode(&t.optional)
 		t.optional = append([]string{}, t.optional...)

@@ -109,6 +109,9 @@ func (t *Test) targetKeys() string {
 	if len(t.Target.Checkers) > 0 {
 		text += list("checkers", t.Target.Checkers)
 	}
+	if t.Target.Promised != "" {
+		text += "promised: " + settings.Scalar(t.Target.Promised) + "\n"
+	}
 	optional := slices.DeleteFunc(campaign.KindsOf(t.Steps),
 		func(kind string) bool { return slices.Contains(t.Target.Faults, kind) })
 	if !slices.Equal(t.neededFaults(t.Steps), t.Target.Faults) {

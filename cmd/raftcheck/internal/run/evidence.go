@@ -25,6 +25,9 @@ func (r Result) Evidence() failure.Run {
 // EvidenceOf is [Result.Evidence] for a saved report.
 func EvidenceOf(rep *report.Report) failure.Run {
 	e := failure.Judged(rep.Verdict, rep.Properties, rep.Run.Nodes, rep.Failure)
+	if t := rep.Tested; t != nil {
+		e.Promised = failure.Promised(t.Reads, t.Consistency)
+	}
 	e.Faults = map[string]time.Duration{}
 	for _, f := range slices.Backward(rep.Faults) { // the first of each kind is written last
 		if f.Outcome == report.Installed {

@@ -89,6 +89,7 @@ type (
 	regressionFile struct {
 		Failure        string         `json:"failure"`
 		Checkers       []string       `json:"checkers"`
+		Promised       string         `json:"promised"`
 		OptionalFaults []string       `json:"optional_faults"`
 		FailureRate    string         `json:"failure_rate"`
 		Runs           int            `json:"runs"`
