@@ -149,7 +149,7 @@ func conflicting(all []register.Op, p *provenCore) int32 {
 }
 
 // disagreeingRead returns a read of the core that found another value than the step, which is a
-// read too, although every write of the core had ended before either began. One of the two is
+// read too, if every write of the core had ended before one of the two began. Then one of them is
 // stale.
 func disagreeingRead(all []register.Op, p *provenCore) int32 {
 	x := &all[p.step]
@@ -157,7 +157,7 @@ func disagreeingRead(all []register.Op, p *provenCore) int32 {
 		o := &all[i]
 		if x.Kind == register.Read && o.Kind == register.Read && o.A != x.A &&
 			!slices.ContainsFunc(p.core, func(j int32) bool {
-				return all[j].Mutates() && (all[j].Maybe || all[j].Ret >= min(o.Call, x.Call))
+				return all[j].Mutates() && (all[j].Maybe || all[j].Ret >= max(o.Call, x.Call))
 			}) {
 			return i
 		}

@@ -92,13 +92,17 @@ func TestRefusedCASIsBlamedOnlyIfItExplainsTheRead(t *testing.T) {
 	}
 }
 
-// TestOverlappingReadsThatDisagree has two concurrent writes, and two concurrent reads after them.
+// TestOverlappingReadsThatDisagree has two concurrent writes, and two concurrent reads.
 func TestOverlappingReadsThatDisagree(t *testing.T) {
-	f := judge(t, script(t, "0 1-4 ok write x 1", "1 2-3 ok write x 3", "0 5-8 ok read x 1",
-		"1 6-7 ok read x 3")).Findings[0]
-	if f.Class != "stale read" || !slices.Contains(f.Formerly, "not linearizable") ||
-		!strings.Contains(f.Text, "These writes had ended, yet process 0 read 1 at ") {
-		t.Errorf("got %+v", f)
+	for _, ops := range [][]string{
+		{"0 1-4 ok write x 1", "1 2-3 ok write x 3", "0 5-8 ok read x 1", "1 6-7 ok read x 3"},
+		{"0 1-3 ok write x 1", "1 2-5 ok write x 3", "2 4-7 ok read x 3", "0 6-8 ok read x 1"},
+	} {
+		f := judge(t, script(t, ops...)).Findings[0]
+		if f.Class != "stale read" || !slices.Contains(f.Formerly, "not linearizable") ||
+			!strings.Contains(f.Text, "while another read found 3") {
+			t.Errorf("%q: got %+v", ops, f)
+		}
 	}
 }
 

@@ -36,8 +36,8 @@ func (s *explainer) contradiction(k *keyOps, p *provenCore, v classification) st
 	then := s.calls[by.ID].To
 	at := timeFormatter(then, now)
 	if by.Ret >= x.Call && by.Kind == register.Read {
-		return fmt.Sprintf("These writes had ended, yet %s while another read found %s.",
-			s.action(k, x, alone), k.text(by.A))
+		return fmt.Sprintf("%s while another read found %s; one of the two values had been replaced.",
+			capitalize(s.action(k, x, alone)), k.text(by.A))
 	}
 	if by.Ret >= x.Call {
 		return fmt.Sprintf("Only one cas from %s can have succeeded; one did at %s, the other at %s.",
