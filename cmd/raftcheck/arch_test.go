@@ -206,7 +206,8 @@ func within(path, dir string) bool { return path == dir || strings.HasPrefix(pat
 func (r *rule) allows(path string) bool {
 	if inner, ok := strings.CutPrefix(path, module); ok {
 		if slices.Contains([]string{"internal/topology", "internal/shell", "internal/diskpoint",
-			"internal/collect", "internal/phrase", "internal/runsdir"}, inner) { // for all but the node
+			"internal/collect", "internal/phrase", "internal/runsdir", "internal/cgroup"},
+			inner) { // for all layers but the node
 			return !within(r.path, "node") && !within(r.path, "cmd/raftnode")
 		}
 		if inner == "internal/capability" { // the private part of package sut

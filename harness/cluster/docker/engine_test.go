@@ -76,3 +76,14 @@ func TestVersions(t *testing.T) {
 		}
 	}
 }
+
+func TestRemoteCPUs(t *testing.T) {
+	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"NCPU": 48, "MemTotal": 4096}`)
+	}))
+	defer srv.Close()
+	e := engineAt(t, "tcp://"+srv.Listener.Addr().String())
+	if got, err := e.RemoteCPUs(t.Context()); got != 48 || err != nil {
+		t.Errorf("got %d, %v", got, err)
+	}
+}

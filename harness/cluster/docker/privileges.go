@@ -1,6 +1,8 @@
 package docker
 
 import (
+	"context"
+	"fmt"
 	"os"
 	"strconv"
 	"strings"
@@ -37,9 +39,35 @@ const tunPath = "/dev/net/tun"
 
 // isLocal reports whether the engine seems to run on this machine, and so has the same devices.
 func (e *Engine) isLocal() bool {
+	return strings.HasPrefix(e.Host, "unix://") && e.hasThisKernel()
+}
+
+func (e *Engine) hasThisKernel() bool {
 	mine, err := os.ReadFile("/proc/sys/kernel/osrelease")
-	return err == nil && strings.HasPrefix(e.Host, "unix://") &&
-		strings.TrimSpace(string(mine)) == e.Kernel
+	return err == nil && strings.TrimSpace(string(mine)) == e.Kernel
+}
+
+// RemoteCPUs returns the number of CPUs of the engine if it runs on another machine, and otherwise
+// 0. An engine in a container beside this program, as in GitLab, has a TCP address but the same
+// CPUs. It is recognized by its kernel and the size of its memory.
+func (e *Engine) RemoteCPUs(ctx context.Context) (int, error) {
+	if e.isLocal() {
+		return 0, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	info, err := e.cli.Info(ctx)
+	if err != nil {
+		return 0, fmt.Errorf("ask the engine for its CPUs: %w", err)
+	}
+	var kilobytes int64
+	if text, err := os.ReadFile("/proc/meminfo"); err == nil {
+		_, _ = fmt.Sscanf(string(text), "MemTotal: %d", &kilobytes) // 0 matches no engine
+	}
+	if e.hasThisKernel() && kilobytes<<10 == info.MemTotal {
+		return 0, nil
+	}
+	return info.NCPU, nil
 }
 
 // sysctls returns the settings of the pod's network namespace.

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/internal/cgroup"
 )
 
 // group is the control group of one node: a directory for each controller (version 1), or one
@@ -32,7 +33,7 @@ type group struct {
 	HasCPU, HasMemory bool   `json:"-"`
 }
 
-const groupRoot = "/sys/fs/cgroup"
+const groupRoot = cgroup.Root
 
 // makeGroup creates the control group of a node, next to or below the group of this process, so
 // that limits on raftcheck also apply to the node. It omits the parts that cannot be created.
@@ -40,7 +41,7 @@ func makeGroup(run, node string) group {
 	name := filepath.Join("raftcheck-"+run, node)
 	var g group
 	var errs []error
-	own := ownGroups()
+	own := cgroup.Own()
 	if hasVersion1() {
 		for controller, dir := range map[string]*string{"freezer": &g.Freezer, "cpu": &g.CPU,
 			"memory": &g.Memory} {
@@ -70,24 +71,6 @@ func hasVersion1() bool {
 	var fs unix.Statfs_t
 	err := unix.Statfs(filepath.Join(groupRoot, "freezer"), &fs)
 	return err == nil && fs.Type == unix.CGROUP_SUPER_MAGIC
-}
-
-// ownGroups returns the control groups of this process by controller; the group of version 2 has
-// the key "".
-func ownGroups() map[string]string {
-	own := map[string]string{}
-	text, err := os.ReadFile("/proc/self/cgroup")
-	if err != nil {
-		return own
-	}
-	for line := range strings.Lines(string(text)) {
-		if f := strings.SplitN(strings.TrimSpace(line), ":", 3); len(f) == 3 {
-			for c := range strings.SplitSeq(f[1], ",") {
-				own[c] = f[2]
-			}
-		}
-	}
-	return own
 }
 
 // makeUnified creates a control group of version 2, next to the group of this process: a group with

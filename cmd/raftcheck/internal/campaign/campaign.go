@@ -8,13 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"runtime"
 	"slices"
 	"syscall"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/cgroup"
 	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -63,10 +63,10 @@ func IsCut(ctx context.Context) bool { return timing.IsCut(ctx) }
 // MaxRuns is the largest number of repeated runs that a flag or setting may ask for.
 const MaxRuns = failure.MaxRuns
 
-// Carried returns how many clusters with the given number of nodes the machine can run at once. A
-// cluster of five nodes takes 0.4 of a processor. With more clusters, timers fire late, which looks
-// like faults.
-func Carried(nodes int) int { return max(10*runtime.NumCPU()/max(nodes, 1), 1) }
+// Carried returns how many clusters with the given number of nodes the machine can run at once,
+// within its CPU quota. A cluster of five nodes takes 0.4 of a processor. With more clusters,
+// timers fire late, which looks like faults.
+func Carried(nodes int) int { return max(int(10*cgroup.CPUs())/max(nodes, 1), 1) }
 
 // Job is a run to make.
 type Job struct {
@@ -98,9 +98,9 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 	if do == nil {
 		do = run.Do
 	}
-	measure := c.measure
+	gauge, measure := newLoadGauge(), c.measure
 	if measure == nil {
-		measure = readLoad().capacity
+		measure = gauge.capacity
 	}
 	results, pending := make(chan ended), map[int]ended{}
 	begun, delivered, failures := 0, 0, 0
@@ -115,6 +115,7 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 				break
 			}
 			n, q := begun, progress.watch(begun, job.Request)
+			q.Watch.RemoteEngine = func(cpus int) { gauge.remoteCPUs.Store(int64(cpus)) }
 			begun++
 			running++
 			if !job.Request.InMemory() {

@@ -87,8 +87,42 @@ func TestRunsInMemoryIgnoreTheLoad(t *testing.T) {
 	})
 }
 
+func TestARemoteEngineGetsAClusterForEachCPU(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const cpus = 3
+		running, most := 0, 0
+		c := Campaign{AtOnce: 100, Until: time.Now().Add(time.Minute)}
+		c.do = func(ctx context.Context, q run.Request) run.Result {
+			q.Watch.RemoteEngine(cpus)
+			return lasting(ctx, q)
+		}
+		runAll(t, &c, func() (*Job, error) {
+			running++
+			most = max(most, running)
+			return job(20*time.Second, func(run.Result) { running-- }), nil
+		})
+		if most != cpus {
+			t.Errorf("up to %d runs at once, want %d", most, cpus)
+		}
+	})
+}
+
+func TestTheFullestOfMachineAndQuotaCounts(t *testing.T) {
+	idle, busy := cpuTimes{busy: 2, idle: 98}, cpuTimes{busy: 99, idle: 1}
+	usedUp, spare := timesOfQuota(0.5, time.Second, 2*time.Second),
+		timesOfQuota(8, time.Second, time.Second)
+	for _, c := range []struct {
+		all  []cpuTimes
+		want int
+	}{{[]cpuTimes{idle, spare}, 4}, {[]cpuTimes{idle, usedUp}, 2}, {[]cpuTimes{busy, spare}, 2}} {
+		if load := fullest(c.all); capacityFor(3, load.busy, load.idle) != c.want {
+			t.Errorf("%v: the load is %v, want room for %d runs", c.all, load, c.want)
+		}
+	}
+}
+
 func TestTheGaugeSeesABusyMachine(t *testing.T) {
-	if now := readLoad(); now.busy == 0 || now.idle == 0 {
+	if now := readMachine(); now.busy == 0 || now.idle == 0 {
 		t.Fatalf("got %+v", now)
 	}
 	for _, c := range []struct {

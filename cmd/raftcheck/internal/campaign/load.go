@@ -1,10 +1,15 @@
 package campaign
 
 import (
+	"cmp"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
+
+	"github.com/raftcheck/raftcheck/internal/cgroup"
 )
 
 // measureInterval is the time between two measurements of the machine's load.
@@ -19,19 +24,60 @@ const (
 	plannedLoad = 1.2
 )
 
-// loadGauge measures how busy the processors of the machine are.
+// loadGauge measures how busy the CPUs are that runs can use: those of the machine, and the share
+// of them that each CPU quota allows.
 type loadGauge struct {
-	busy, idle float64 // ticks of all processors since the machine started
+	quotas []cgroup.Quota
+	// remoteCPUs is the number of CPUs of an engine on another machine; 0 until a run has reported
+	// one.
+	remoteCPUs atomic.Int64
+
+	// The last reading.
+	at      time.Time
+	machine cpuTimes
+	used    []time.Duration // of each quota
+}
+
+// cpuTimes is the time that CPUs were busy and idle, in any unit.
+type cpuTimes struct{ busy, idle float64 }
+
+func (t cpuTimes) load() float64 { return t.busy / (t.busy + t.idle) }
+
+func newLoadGauge() *loadGauge {
+	quotas := cgroup.Quotas()
+	return &loadGauge{quotas: quotas, used: make([]time.Duration, len(quotas))}
 }
 
 // capacity returns how many runs fit on the machine, given the number of runs that have kept it
 // busy since the last measurement. The load of other programs is attributed to the runs, so a
 // campaign gives way to other programs. The result is at most runs+1, since a new cluster takes
 // time to reach its full load.
+//
+// The load of a remote engine cannot be measured. It gets a cluster for each CPU, which is about
+// what the short runs of a search take in containers.
 func (g *loadGauge) capacity(runs int) int {
-	last := *g
-	*g = *readLoad()
-	return capacityFor(runs, g.busy-last.busy, g.idle-last.idle)
+	if cpus := int(g.remoteCPUs.Load()); cpus > 0 {
+		return min(cpus, runs+1)
+	}
+	now, machine := time.Now(), readMachine()
+	all := []cpuTimes{{machine.busy - g.machine.busy, machine.idle - g.machine.idle}}
+	for i, q := range g.quotas {
+		used := q.Used()
+		all, g.used[i] = append(all, timesOfQuota(q.CPUs, used-g.used[i], now.Sub(g.at))), used
+	}
+	g.at, g.machine = now, machine
+	t := fullest(all)
+	return capacityFor(runs, t.busy, t.idle)
+}
+
+// timesOfQuota returns the times of a quota of which a part was used in a period.
+func timesOfQuota(cpus float64, used, period time.Duration) cpuTimes {
+	return cpuTimes{used.Seconds(), cpus*period.Seconds() - used.Seconds()}
+}
+
+// fullest returns the times with the highest load. Times that are not known have the lowest.
+func fullest(all []cpuTimes) cpuTimes {
+	return slices.MaxFunc(all, func(a, b cpuTimes) int { return cmp.Compare(a.load(), b.load()) })
 }
 
 // capacityFor is [loadGauge.capacity] for the given busy and idle times.
@@ -47,13 +93,12 @@ func capacityFor(runs int, busy, idle float64) int {
 	return runs
 }
 
-// readLoad reads the current counters of the processors. If the system does not provide them, they
-// are zero, and any number of runs fits.
-func readLoad() *loadGauge {
-	g := &loadGauge{}
+// readMachine reads the ticks of all CPUs since the machine started. If the system does not provide
+// them, they are zero, and any number of runs fits.
+func readMachine() (t cpuTimes) {
 	raw, err := os.ReadFile("/proc/stat")
 	if err != nil {
-		return g
+		return t
 	}
 	line, _, _ := strings.Cut(string(raw), "\n")
 	for i, text := range strings.Fields(line) {
@@ -61,10 +106,10 @@ func readLoad() *loadGauge {
 		switch {
 		case i == 0 || err != nil || i > 8: // the label, and guest times, which user times include
 		case i == 4 || i == 5: // idle, and waiting for a disk
-			g.idle += ticks
+			t.idle += ticks
 		default:
-			g.busy += ticks
+			t.busy += ticks
 		}
 	}
-	return g
+	return t
 }

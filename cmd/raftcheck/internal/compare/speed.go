@@ -4,19 +4,19 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"runtime"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/stats"
+	"github.com/raftcheck/raftcheck/internal/cgroup"
 	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // maxAtOnce returns the maximum number of runs of pairs that measure speed at once: a run for each
 // CPU, and at least a pair. The two runs of a pair then have the same conditions.
-func maxAtOnce() int { return max(2, runtime.NumCPU()) }
+func maxAtOnce() int { return max(2, int(cgroup.CPUs())) }
 
 // hasRoomForPair reports whether both runs of another pair that measures speed can begin now. The
 // first pair runs alone, since a build may not start.

@@ -64,6 +64,11 @@ func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
 		return nil, err
 	}
 	r.Engine = fmt.Sprintf("Docker %s, API %s", engine.Version, engine.Speaks)
+	r.RemoteCPUs, err = once(q.Common, "remote CPUs",
+		func() (int, error) { return engine.RemoteCPUs(ctx) })
+	if err != nil {
+		return nil, err
+	}
 	r.Abilities, r.engine = abilities, engine
 	if own, err := os.Executable(); err == nil { // otherwise there is no guardian
 		cfg.Guardian = []string{own, "guardian"}

@@ -54,6 +54,8 @@ type Ready struct {
 	Builds []history.Build
 	// Engine describes the engine.
 	Engine string
+	// RemoteCPUs is the number of CPUs of an engine on another machine, and otherwise 0.
+	RemoteCPUs int
 	// Abilities are the faults that work; nil without Probe, or if nothing answered.
 	Abilities []wire.Ability
 

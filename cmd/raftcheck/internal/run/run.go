@@ -77,6 +77,8 @@ type Watch struct {
 	Progress func(harness.Progress)
 	// Anomaly receives the first violation that is found during the run.
 	Anomaly func(*check.Finding)
+	// RemoteEngine receives the number of CPUs of the engine, if that runs on another machine.
+	RemoteEngine func(cpus int)
 	// Log receives log messages at Level or above.
 	Log   io.Writer
 	Level slog.Level
@@ -182,7 +184,9 @@ func (r *running) work(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	r.nodes = nodes
+	if r.nodes = nodes; nodes.RemoteCPUs > 0 && r.Watch.RemoteEngine != nil {
+		r.Watch.RemoteEngine(nodes.RemoteCPUs)
+	}
 	if err := r.checkDigests(); err != nil {
 		return err
 	}
