@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -133,8 +134,15 @@ func (e *BootError) Error() string {
 	return e.Text + "; from its log:\n" + e.Tail
 }
 
+// needsProcess1 matches the errors of programs that use the files of process 1, or must be it.
+var needsProcess1 = regexp.MustCompile(`/proc/1/fd/|(?i)\bas (pid|process) 1\b`)
+
 // Hint says what to do about it.
 func (e *BootError) Hint() string {
+	if needsProcess1.MatchString(e.Tail) {
+		return "process 1 of a node is raftcheck's agent, and not the store; log to /dev/stdout or " +
+			"/dev/stderr instead of /proc/1/fd, and start the store without an init system"
+	}
 	return "run the node by hand to see why it does not start, or keep the cluster with --keep"
 }
 

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -88,5 +89,18 @@ func TestANodeMayExitInAnyWayBeforeItsRestartAtBoot(t *testing.T) {
 					c.want)
 			}
 		})
+	}
+}
+
+func TestBootErrorNamesProcess1(t *testing.T) {
+	for tail, want := range map[string]bool{
+		"sh: 1: cannot create /proc/1/fd/1: Permission denied": true,
+		"s6-overlay-suexec: fatal: can only run as pid 1":      true,
+		"started as pid 12": false,
+	} {
+		hint := (&harness.BootError{Tail: tail}).Hint()
+		if strings.Contains(hint, "process 1") != want {
+			t.Errorf("%q has the hint %q", tail, hint)
+		}
 	}
 }
