@@ -159,9 +159,10 @@ func (s *Search) Next() (*campaign.Job, error) {
 // maxFailedBoots is the number of clusters in a row that do not start, after which a search ends.
 const maxFailedBoots = 10
 
-// hasTime reports whether there is time for another run. The first run is always made.
+// hasTime reports whether there is time for another run. Without a reserve, runs start until the
+// deadline, since a run that is cut is still judged for safety.
 func (s *Search) hasTime() bool {
-	return s.Drawn == 0 || s.Campaign.Fits(s.Space.Base.TimeLimit+s.Reserve)
+	return s.Drawn == 0 || s.Reserve == 0 || s.Campaign.Fits(s.Space.Base.TimeLimit+s.Reserve)
 }
 
 // maxRedraws bounds how many drawn settings in a row may be unusable.

@@ -2,6 +2,8 @@ package explore
 
 import (
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -176,4 +178,17 @@ func TestAFrequentFailureDoesNotHideARareSymptom(t *testing.T) {
 	if diff := cmp.Diff([]bool{true, true, true, false, true}, kept); diff != "" {
 		t.Error(diff)
 	}
+}
+
+func TestRunsStartUntilTheDeadlineUnlessTimeIsReserved(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := Search{Space: testSpace(), Drawn: 1}
+		s.Campaign.Until = time.Now().Add(s.Space.Base.TimeLimit / 2)
+		if !s.hasTime() {
+			t.Error("no run starts that would be cut")
+		}
+		if s.Reserve = time.Second; s.hasTime() {
+			t.Error("a run starts that would take the reserve")
+		}
+	})
 }
