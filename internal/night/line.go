@@ -94,6 +94,9 @@ func (l *Line) add(r *Run) {
 // its share of the runs.
 func (s *Results) searchDoubts(outcomes failure.Tally, runs []*Run) (all []string) {
 	needed := (failure.MinRuns + s.parts() - 1) / s.parts()
+	if s.File == ExploreFile { // it clears no build, and scripts rely on short searches
+		needed = 1
+	}
 	if why := outcomes.Shortfall(needed, s.Took); why != "" {
 		return []string{why}
 	}

@@ -19,6 +19,8 @@ import (
 // Results are the runs of one night, with what the night knows of earlier nights. The fields are
 // those of suite.json.
 type Results struct {
+	// File is the suite file, or [ExploreFile].
+	File  string
 	Began time.Time
 	Took  time.Duration
 	// Shard is the part of the suite that ran, such as "1/3". Missing names the missing parts of a
@@ -35,6 +37,9 @@ type Results struct {
 	Known    []KnownIssue
 	Controls []Control
 }
+
+// ExploreFile takes the place of the suite file in the results of raftcheck explore.
+const ExploreFile = "explore"
 
 // KnownIssue summarizes how often a known issue occurred in a suite.
 type KnownIssue struct {

@@ -42,8 +42,7 @@ func exploreCmd() *cobra.Command {
 			"the failure rate, and shrinks the plan to a regression file. This is the search of\n" +
 			"a night (raftcheck suite), with the same reports, but without earlier nights.\n\n" +
 			"Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if most runs\n" +
-			"had no verdict or fewer than ten had one, else 0; 130 if interrupted.\n\n" +
-			deadlineHelp("--budget"),
+			"had no verdict, else 0; 130 if interrupted.\n\n" + deadlineHelp("--budget"),
 		Example: "  raftcheck explore --system store.yaml --budget 30m\n" +
 			"  raftcheck explore --system etcd --binary bin/etcd-3.6.16 --workload register",
 		RunE: func(cmd *cobra.Command, _ []string) error { return runExplore(cmd, &flags) },

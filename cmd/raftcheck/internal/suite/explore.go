@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/night"
 )
 
 // ExploreOptions are the flags of `raftcheck explore` that are not settings of a run.
@@ -24,7 +25,7 @@ type ExploreOptions struct {
 }
 
 // exploreFile stands for the suite file in the reports of [Explore].
-const exploreFile = "explore"
+const exploreFile = night.ExploreFile
 
 // Explore runs a night that only searches a space, and knows no earlier nights. Its error has the
 // exit code.

@@ -19,7 +19,7 @@ type (
 // Results returns the suite as package night sees it. It shares the runs and plans of s. It is for
 // the commands of raftcheck.
 func (s *Suite) Results() *night.Results {
-	r := &night.Results{Began: s.Began, Took: s.Took, Shard: s.Shard, Missing: s.Missing,
+	r := &night.Results{File: s.File, Began: s.Began, Took: s.Took, Shard: s.Shard, Missing: s.Missing,
 		Lost: s.Lost, Nights: s.Nights, Plans: s.Plans, Commits: s.Commits, Owners: s.Owners,
 		Known: s.Known, Controls: s.Controls}
 	for i := range s.Runs {
