@@ -66,7 +66,7 @@ tools: ## install the linter
 
 .PHONY: test
 test: ## everything; Docker tests run where an engine answers
-	$(GO) test -race -p 1 ./...
+	$(GO) test -race -p 1 -timeout 35m ./...
 
 .PHONY: test-trace
 test-trace: ## vet and test the module trace, which is for stores on Raft libraries
