@@ -3,9 +3,7 @@ package main_test
 import (
 	"go/ast"
 	"go/parser"
-	"go/token"
 	"go/types"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -51,23 +49,12 @@ func secondRule(path string, n ast.Node) string {
 }
 
 func TestDecisionsAboutFailuresHaveOneHome(t *testing.T) {
-	files := token.NewFileSet()
-	for _, p := range allPackages(t) {
-		if !strings.HasPrefix(p.path(), "cmd/raftcheck") && !within(p.path(), "harness/report") {
-			continue
+	inspectSources(t, func(path string, n ast.Node) string {
+		if !strings.HasPrefix(path, "cmd/raftcheck") && !within(path, "harness/report") {
+			return ""
 		}
-		for _, name := range p.GoFiles {
-			f, err := parser.ParseFile(files, filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for n := range ast.Preorder(f) {
-				if advice := secondRule(p.path(), n); advice != "" {
-					t.Errorf("%s: %s", files.Position(n.Pos()), advice)
-				}
-			}
-		}
-	}
+		return secondRule(path, n)
+	})
 }
 
 func TestTheRulesOfDecisionsCanFail(t *testing.T) {

@@ -37,23 +37,33 @@ func TestOnlyTopologyDerivesLeadersAndMajorities(t *testing.T) {
 		"2 * len(nodes) > len(names)",       // most services of a Compose file
 		"cfg.Rate / 2 / float64(cfg.Nodes)", // half of the load
 	}
+	inspectSources(t, func(path string, n ast.Node) string {
+		if !derivesTopology(n) ||
+			slices.ContainsFunc(exempt, func(dir string) bool { return within(path, dir) }) {
+			return ""
+		}
+		text := types.ExprString(n.(ast.Expr))
+		if slices.ContainsFunc(unrelated, func(u string) bool { return strings.HasPrefix(u, text) }) {
+			return ""
+		}
+		return text + ": ask internal/topology instead"
+	})
+}
+
+// inspectSources calls objection for each syntax node of each package, without its tests, and
+// reports every result that is not empty.
+func inspectSources(t *testing.T, objection func(path string, n ast.Node) string) {
+	t.Helper()
 	files := token.NewFileSet()
 	for _, p := range allPackages(t) {
-		if slices.ContainsFunc(exempt, func(dir string) bool { return within(p.path(), dir) }) {
-			continue
-		}
 		for _, name := range p.GoFiles {
 			f, err := parser.ParseFile(files, filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
 			if err != nil {
 				t.Fatal(err)
 			}
 			for n := range ast.Preorder(f) {
-				if !derivesTopology(n) {
-					continue
-				}
-				text := types.ExprString(n.(ast.Expr))
-				if !slices.ContainsFunc(unrelated, func(u string) bool { return strings.HasPrefix(u, text) }) {
-					t.Errorf("%s: %s: ask internal/topology instead", files.Position(n.Pos()), text)
+				if text := objection(p.path(), n); text != "" {
+					t.Errorf("%s: %s", files.Position(n.Pos()), text)
 				}
 			}
 		}
