@@ -57,6 +57,8 @@ type Header struct {
 	// Nodes are the members at the start, by name. Images are the IDs of their images, by node.
 	Nodes  []string          `json:"nodes,omitempty"`
 	Images map[string]string `json:"images,omitempty"`
+	// ReusedContainers says that an earlier run of the same command ran in the nodes' containers.
+	ReusedContainers bool `json:"reused_containers,omitempty"`
 	// Kinds divides Nodes into kinds. If it is empty, every node votes and serves.
 	Kinds Kinds `json:"kinds,omitempty"`
 	// Sharded says that the nodes form several Raft groups.

@@ -95,6 +95,19 @@ func CPUs() float64 {
 	return n
 }
 
+// OOMKills returns how many processes the kernel has killed for lack of memory, in the group with
+// this directory. In a container the directory may also be [Root].
+func OOMKills(dir string) int {
+	system := os.DirFS("/")
+	for _, file := range []string{"memory.events", "memory.oom_control", "memory/memory.oom_control"} {
+		if _, count, ok := strings.Cut(read(system, dir, file), "oom_kill "); ok {
+			n, _ := strconv.Atoi(strings.SplitN(count, "\n", 2)[0]) // zero if it is not a number
+			return n
+		}
+	}
+	return 0
+}
+
 // read returns the text of a file without surrounding space, or "" if it cannot be read.
 func read(system fs.FS, elements ...string) string {
 	text, _ := fs.ReadFile(system, strings.TrimPrefix(path.Join(elements...), "/"))

@@ -45,22 +45,43 @@ func take() error {
 	if err := syscall.Connect(conn, &syscall.SockaddrUnix{Name: Socket}); err != nil {
 		return err
 	}
+	files, err := receive(func(targets, control []byte) (n, size int, err error) {
+		n, size, _, _, err = syscall.Recvmsg(conn, targets, control, syscall.MSG_CMSG_CLOEXEC)
+		return n, size, err
+	})
+	for target, f := range files {
+		err = errors.Join(err, syscall.Dup3(int(f.Fd()), int(target), 0), f.Close())
+	}
+	return err
+}
+
+// Receive returns the files that [Give] has sent, or [io.EOF] if the other end was closed.
+func Receive(conn *net.UnixConn) (map[byte]*os.File, error) {
+	return receive(func(targets, control []byte) (n, size int, err error) {
+		n, size, _, _, err = conn.ReadMsgUnix(targets, control)
+		return n, size, err
+	})
+}
+
+func receive(read func(targets, control []byte) (n, size int, err error),
+) (map[byte]*os.File, error) {
 	const streams, fdSize = 3, 4
 	targets, control := make([]byte, streams), make([]byte, syscall.CmsgSpace(streams*fdSize))
-	n, size, _, _, err := syscall.Recvmsg(conn, targets, control, 0)
+	n, size, err := read(targets, control)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	messages, err := syscall.ParseSocketControlMessage(control[:size])
 	if err != nil || len(messages) != 1 {
-		return errors.Join(io.ErrUnexpectedEOF, err)
+		return nil, errors.Join(io.ErrUnexpectedEOF, err)
 	}
 	fds, err := syscall.ParseUnixRights(&messages[0])
 	if err != nil || len(fds) != n {
-		return errors.Join(fmt.Errorf("got %d of %d pipes", len(fds), n), err)
+		return nil, errors.Join(fmt.Errorf("got %d of %d pipes", len(fds), n), err)
 	}
+	files := map[byte]*os.File{}
 	for i, fd := range fds {
-		err = errors.Join(err, syscall.Dup3(fd, int(targets[i]), 0), syscall.Close(fd))
+		files[targets[i]] = os.NewFile(uintptr(fd), "pipe")
 	}
-	return err
+	return files, nil
 }

@@ -55,3 +55,25 @@ func Discard(do func() error) error {
 	}
 	return err
 }
+
+// Enter moves a thread of [Discard] into namespaces of a process, which are named as in
+// /proc/PID/ns. "mnt" must be the last, since it changes /proc.
+func Enter(pid int, namespaces ...string) error {
+	// A thread that shares its root with others cannot enter a mount namespace.
+	if err := unix.Unshare(unix.CLONE_FS); err != nil {
+		return fmt.Errorf("unshare the root directory: %w", err)
+	}
+	for _, name := range namespaces {
+		path := fmt.Sprintf("/proc/%d/ns/%s", pid, name)
+		fd, err := unix.Open(path, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+		if err != nil {
+			return fmt.Errorf("open %s: %w", path, err)
+		}
+		err = unix.Setns(fd, 0)
+		_ = unix.Close(fd)
+		if err != nil {
+			return fmt.Errorf("enter %s: %w", path, err)
+		}
+	}
+	return nil
+}

@@ -21,10 +21,12 @@ import (
 	"io"
 	"log/slog"
 	"maps"
+	"os"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/raftcheck/raftcheck/internal/resident"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -43,34 +45,26 @@ const maxInFlight = 32
 
 // Run serves requests from in and writes replies to out until ctx ends; without [Options.Stay]
 // also until in ends. It undoes its own changes before it returns. An unreadable request ends it.
+//
+// In a pod that serves many runs, it uses the socket of the harness instead of in and out.
 func Run(ctx context.Context, in io.Reader, out io.Writer, opt Options) error {
 	if opt.Log == nil {
 		opt.Log = slog.New(slog.DiscardHandler)
 	}
-	families := newFamilies()
-	s := &server{out: out, log: opt.Log, families: families, ops: map[string]op.Handler{}}
-	for _, f := range families {
-		maps.Copy(s.ops, f.Ops)
-	}
-	s.ops[wire.OpPing], s.ops[wire.OpProbe] = s.ping, s.probe
-
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	var background sync.WaitGroup
+	defer background.Wait()
+	defer cancel()
 	background.Go(func() { reapOrphans(ctx) })
-
+	if _, err := os.Stat(resident.AgentSocket); err == nil {
+		return serveRuns(ctx, opt.Log)
+	}
+	s := newServer(out, opt.Log, newFamilies())
 	err := s.serve(ctx, in)
 	if err == nil && opt.Stay {
 		<-ctx.Done()
 	}
-	cancel()
-	background.Wait()
-	for _, f := range slices.Backward(families) {
-		if f.Close != nil {
-			err = errors.Join(err, f.Close())
-		}
-	}
-	return err
+	return errors.Join(err, s.close())
 }
 
 // server serves the requests of one stream.
@@ -81,6 +75,25 @@ type server struct {
 
 	mu  sync.Mutex // guards writes to out, so that lines do not mix
 	out io.Writer
+}
+
+func newServer(out io.Writer, log *slog.Logger, families []op.Family) *server {
+	s := &server{out: out, log: log, families: families, ops: map[string]op.Handler{}}
+	for _, f := range families {
+		maps.Copy(s.ops, f.Ops)
+	}
+	s.ops[wire.OpPing], s.ops[wire.OpProbe] = s.ping, s.probe
+	return s
+}
+
+// close undoes what the families have installed.
+func (s *server) close() (err error) {
+	for _, f := range slices.Backward(s.families) {
+		if f.Close != nil {
+			err = errors.Join(err, f.Close())
+		}
+	}
+	return err
 }
 
 // serve answers requests until in or ctx ends, and returns when all were answered.

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -29,7 +28,8 @@ import (
 type disks struct {
 	processes *processes
 
-	mounting sync.Mutex // one mount at a time
+	mounting  sync.Mutex // one mount at a time; guards mountedAt
+	mountedAt string     // in the container of a gate that stays alive; empty for nowhere
 
 	mu      sync.Mutex // guards the fields below
 	disk    *crashfs.Disk
@@ -105,11 +105,8 @@ func (d *disks) opened() (*crashfs.Disk, error) {
 func (d *disks) open(_ context.Context, args wire.DiskArgs) (any, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.disk != nil { // its undo information is no longer needed
-		if _, err := d.disk.Recover(); err != nil {
-			return nil, fmt.Errorf("discard the previous disk: %w", err)
-		}
-		d.former = plus(d.former, d.disk.Counts())
+	if err := d.discard(); err != nil {
+		return nil, err
 	}
 	if args.Wipe {
 		if err := wipe(args.Backing); err != nil {
@@ -126,7 +123,7 @@ func (d *disks) open(_ context.Context, args wire.DiskArgs) (any, error) {
 			return nil, fmt.Errorf("copy the gate to %s: %w", args.Backing, err)
 		}
 	}
-	d.disk, d.plain, d.missing = nil, args.Backing, tryMount()
+	d.plain, d.missing = args.Backing, tryMount()
 	if d.missing != nil {
 		return struct{}{}, nil
 	}
@@ -135,6 +132,26 @@ func (d *disks) open(_ context.Context, args wire.DiskArgs) (any, error) {
 		return nil, fmt.Errorf("open %s as a disk: %w", args.Backing, err)
 	}
 	return struct{}{}, nil
+}
+
+// discard drops the disk, whose undo information is no longer needed. The caller holds mu.
+func (d *disks) discard() error {
+	if d.disk == nil {
+		return nil
+	}
+	if _, err := d.disk.Recover(); err != nil {
+		return fmt.Errorf("discard the previous disk: %w", err)
+	}
+	d.former, d.disk = plus(d.former, d.disk.Counts()), nil
+	return nil
+}
+
+// remove unmounts and drops the disk of a node without processes.
+func (d *disks) remove() error {
+	err := d.unmount()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return errors.Join(err, d.discard())
 }
 
 // listen opens the gate's socket and keeps it open, so that a node that arrives early can wait. The
@@ -161,91 +178,6 @@ func copyGate(backing, libraries string) (err error) {
 		err = errors.Join(err, handover.CopyProgram(filepath.Join(backing, name), source))
 	}
 	return err
-}
-
-func (d *disks) mount(ctx context.Context, args wire.DiskArgs) (any, error) {
-	d.mu.Lock()
-	disk, plain := d.disk, d.plain
-	d.mu.Unlock()
-	d.mounting.Lock()
-	defer d.mounting.Unlock()
-	attach := func(int) error { return nil } // a node at the gate sees the plain directory already
-	if disk != nil {
-		m, err := disk.Mount()
-		if err != nil {
-			return nil, wire.Errorf(wire.Unable, "mount the disk: %v", err)
-		}
-		defer m.Close()
-		attach = func(pid int) error { return m.Attach(pid, args.Target) }
-	} else if args.Here {
-		attach = func(int) error { return unix.Mount(plain, args.Target, "", unix.MS_BIND, "") }
-	}
-	if !args.Here {
-		return struct{}{}, d.atGate(ctx, attach)
-	}
-	if err := os.MkdirAll(args.Target, 0o755); err != nil {
-		return nil, err
-	}
-	// Remove the previous start's mount: its page cache would still hold data that a crash undid.
-	if err := unix.Unmount(args.Target, unix.MNT_DETACH); err != nil && err != unix.EINVAL {
-		return nil, fmt.Errorf("unmount %s: %w", args.Target, err)
-	}
-	return struct{}{}, attach(os.Getpid())
-}
-
-// atGate waits until the node connects to the gate, calls do, and lets the node continue.
-func (d *disks) atGate(ctx context.Context, do func(pid int) error) error {
-	ctx, cancel := context.WithTimeout(ctx, proc.StartLimit)
-	defer cancel()
-	if err := d.gate.SetDeadline(time.Time{}); err != nil {
-		return err
-	}
-	stop := context.AfterFunc(ctx, func() { _ = d.gate.SetDeadline(time.Unix(1, 0)) })
-	defer stop()
-	for {
-		conn, err := d.gate.AcceptUnix()
-		if err != nil {
-			return fmt.Errorf("wait for the node at the gate: %w", err)
-		}
-		pid, err := releaseFromGate(ctx, conn, do)
-		if err == nil || unix.Kill(pid, 0) == nil {
-			return err
-		} // the process was killed while it waited
-	}
-}
-
-// releaseFromGate calls do for the process at the other end and lets it continue. It returns when
-// the process has executed the node's program: anything done to the process before that would be
-// lost, and it briefly looks as if it had ended.
-func releaseFromGate(
-	ctx context.Context, conn *net.UnixConn, do func(pid int) error,
-) (pid int, err error) {
-	defer conn.Close()
-	sys, err := conn.SyscallConn()
-	if err != nil {
-		return 0, err
-	}
-	var peer *unix.Ucred
-	var asked error
-	err = sys.Control(func(fd uintptr) {
-		peer, asked = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
-	})
-	if err := errors.Join(err, asked); err != nil {
-		return 0, fmt.Errorf("get the PID of the process at the gate: %w", err)
-	}
-	pid = int(peer.Pid)
-	if err := do(pid); err != nil {
-		return pid, err
-	}
-	if _, err = conn.Write([]byte("go\n")); err != nil {
-		return pid, err
-	}
-	stop := context.AfterFunc(ctx, func() { _ = conn.SetReadDeadline(time.Unix(1, 0)) })
-	defer stop()
-	if _, err = conn.Read(make([]byte, 1)); errors.Is(err, io.EOF) { // exec closed the other end
-		return pid, nil
-	}
-	return pid, fmt.Errorf("wait until the node's program starts: %w", err)
 }
 
 func result(disk *crashfs.Disk) wire.DiskResult {

@@ -16,10 +16,15 @@ import (
 )
 
 // newFamilies returns every family of faults. None changes the system before its first op.
-func newFamilies() []op.Family {
-	p := &processes{proc.Table{Self: os.Getpid()}}
-	d := &disks{processes: p}
-	m := &meter{self: p.Self, disks: d, began: time.Now()}
+func newFamilies() []op.Family { return familiesOf(&disks{processes: newProcesses()}) }
+
+func newProcesses() *processes { return &processes{proc.Table{Self: os.Getpid()}} }
+
+// familiesOf returns the families for the node with these disks.
+func familiesOf(d *disks) []op.Family {
+	p := d.processes
+	m := &meter{disks: d, began: time.Now()}
+	m.received, m.sent, _ = network.Bytes() // each measurement reports the error
 	measuring := op.Family{
 		Ops: map[string]op.Handler{wire.OpUsage: m.usage, wire.OpObserve: op.Takes(m.observe),
 			footprint.Op: op.Takes(m.footprint)}}

@@ -4,6 +4,8 @@ package agent
 
 import (
 	"context"
+	"errors"
+	"log/slog"
 	"os"
 
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
@@ -16,3 +18,5 @@ func newFamilies() []op.Family { return nil }
 func hello() wire.Hello { return wire.Hello{PID: os.Getpid()} }
 
 func reapOrphans(ctx context.Context) { <-ctx.Done() }
+
+func serveRuns(context.Context, *slog.Logger) error { return errors.ErrUnsupported }

@@ -13,7 +13,7 @@ import (
 // scanLimit bounds the search for written files.
 const scanLimit = 15 * time.Second
 
-// footprint returns the node's ports, and the files that it has written since the agent started.
+// footprint returns the node's ports, and the files that it has written since the run began.
 func (m *meter) footprint(ctx context.Context, args footprint.Args) (any, error) {
 	living, err := m.disks.processes.Living()
 	if err != nil {

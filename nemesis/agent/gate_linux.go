@@ -8,17 +8,23 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/raftcheck/raftcheck/internal/handover"
+	"github.com/raftcheck/raftcheck/internal/resident"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // Gate takes the harness's pipes if it offers any, waits until the agent has mounted the node's
 // disk, and then executes the program args. A node's container starts it instead of the node's own
-// program; on success it does not return.
+// program; on success it does not return. In a container that serves many runs it stays alive
+// instead, and starts the node's program whenever the harness asks for that.
 func Gate(args []string) error {
+	if slices.Equal(args, []string{resident.Flag}) {
+		return resident.Serve(resident.GateSocket)
+	}
 	if err := handover.Take(); err != nil {
 		return err
 	}

@@ -145,6 +145,9 @@ func (p *processes) send(
 	if len(sent) == 0 && p.Self == 1 && (sig == unix.SIGSTOP || sig == unix.SIGCONT) &&
 		unix.Kill(-1, sig) == nil {
 		each = 0 // only finds the processes that the agent may not signal
+		if gate := p.Gate(); gate != 0 {
+			_ = unix.Kill(gate, unix.SIGCONT) // it must report the node's exit, unless it has ended
+		}
 	}
 	for _, st := range alive {
 		key := st.Key()

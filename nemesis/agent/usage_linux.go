@@ -20,9 +20,10 @@ import (
 // that needs neither control groups nor access to the node, and works while a process is stopped or
 // waits for its disk.
 type meter struct {
-	self  int
 	disks *disks
-	began time.Time // when the agent started
+	began time.Time // when the run began
+	// received and sent are the bytes of earlier runs in this network namespace.
+	received, sent uint64
 
 	mu     sync.Mutex         // guards the fields below
 	seen   map[proc.Key]spent // usage at the last call, by process
@@ -37,7 +38,7 @@ type spent struct {
 	memory uint64                   // in use now, in bytes
 }
 
-// usage returns the total usage since the agent started. What a process used between the last call
+// usage returns the total usage since the run began. What a process used between the last call
 // and its exit is missing.
 func (m *meter) usage(context.Context, json.RawMessage) (any, error) {
 	m.mu.Lock()
@@ -64,14 +65,15 @@ func (m *meter) usage(context.Context, json.RawMessage) (any, error) {
 		res.Written, res.Syncs, res.DiskBusy = &c.Bytes, &c.Syncs, c.Busy
 	}
 	res.Received, res.Sent, err = network.Bytes()
+	res.Received, res.Sent = res.Received-m.received, res.Sent-m.sent
 	return res, err
 }
 
 // look returns the current usage of each process.
 func (m *meter) look() (map[proc.Key]spent, error) {
-	all, err := proc.List(m.self)
+	all, err := m.disks.processes.All()
 	if err != nil {
-		return nil, fmt.Errorf("list the node's processes: %w", err)
+		return nil, err
 	}
 	now := map[proc.Key]spent{}
 	for _, st := range all {

@@ -28,7 +28,8 @@ var commandSections = []section{
 // flagSections has the headings for the flags that follow a command's main flags, see [mainFlags].
 var flagSections = []section{
 	{"System and cluster",
-		"system system-option image binary dockerfile upgrade-to expect-build trust nodes runtime keep"},
+		"system system-option image binary dockerfile upgrade-to expect-build trust nodes runtime keep " +
+			newContainersFlag},
 	{"Clients", "workload time-limit rate concurrency load op-timeout"},
 	{"Faults", "measure faults plan seed fault-interval fault-duration long-fault " +
 		"max-concurrent-faults keep-majority on-events event budget markdown"},

@@ -23,7 +23,7 @@ func mutantsCmd() *cobra.Command {
 			"  raftcheck test --image $(raftcheck mutants build NAME)\n\nmust return exit code 1.",
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(mutantsList(), mutantsBuild(), mutantsScore(), mutantsHunt())
+	cmd.AddCommand(mutantsList(), mutantsBuild(), mutantsScore(), reusesContainers(mutantsHunt()))
 	return cmd
 }
 

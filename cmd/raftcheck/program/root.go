@@ -15,9 +15,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
@@ -53,14 +53,26 @@ func untilSignal() context.Context {
 	return ctx
 }
 
-// catalogKey is the key under which the context of a command has the catalog of the program.
-type catalogKey struct{}
+// envKey is the key under which the context of a command has its [run.Env], without the streams.
+type envKey struct{}
 
-// envOf returns the catalog and the streams of a command.
+// envOf returns the catalog, the machine and the streams of a command.
 func envOf(cmd *cobra.Command) run.Env {
-	c, _ := cmd.Context().Value(catalogKey{}).(catalog.Catalog) // the zero value is ready for use
-	return run.Env{Catalog: c, Stdin: cmd.InOrStdin(), Stdout: cmd.OutOrStdout(),
-		Stderr: cmd.ErrOrStderr()}
+	env, _ := cmd.Context().Value(envKey{}).(run.Env) // the zero value is ready for use
+	env.Stdin, env.Stdout, env.Stderr = cmd.InOrStdin(), cmd.OutOrStdout(), cmd.ErrOrStderr()
+	var err error
+	if env.NewContainers, err = cmd.Flags().GetBool(newContainersFlag); err != nil {
+		env.Machine = nil // the command does not make many runs
+	}
+	return env
+}
+
+const newContainersFlag = "new-containers"
+
+// reusesContainers makes a command keep its containers for later runs, unless a flag says otherwise.
+func reusesContainers(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().Bool(newContainersFlag, false, "give each run new containers, which is slower")
+	return cmd
 }
 
 // execute runs the command that args name, and returns its exit code. The end of ctx interrupts it.
@@ -71,7 +83,13 @@ func (w With) execute(
 	if err != nil {
 		return printError(fmt.Errorf("this program extends raftcheck wrongly: %w", err), stderr)
 	}
-	ctx = context.WithValue(ctx, catalogKey{}, c)
+	machine := provision.NewMachine(func(text string) { terminal.PrintNotes(stderr, []string{text}) })
+	defer func() {
+		if err := machine.Close(ctx); err != nil {
+			terminal.PrintNotes(stderr, []string{err.Error() + "; raftcheck cleanup removes the rest"})
+		}
+	}()
+	ctx = context.WithValue(ctx, envKey{}, run.Env{Catalog: c, Machine: machine})
 	root, parsed := newRoot(), false
 	root.SetArgs(args)
 	root.SetIn(stdin)
@@ -126,9 +144,12 @@ func newRoot() *cobra.Command {
 	}
 	root.SetVersionTemplate(version.Details())
 	root.SuggestionsMinimumDistance = 2
-	root.AddCommand(initCmd(), testCmd(), exploreCmd(), suiteCmd(), compareCmd(), checkCmd(),
-		convertCmd(), showCmd(), replayCmd(), bisectCmd(), shrinkCmd(), bundleCmd(), manCmd(),
-		serveCmd(), mutantsCmd(), listCmd(), doctorCmd(), controlsCmd(), cleanupCmd(), schemaCmd())
+	root.AddCommand(initCmd(), testCmd(), checkCmd(), convertCmd(), showCmd(), bundleCmd(), manCmd(),
+		serveCmd(), mutantsCmd(), listCmd(), doctorCmd(), cleanupCmd(), schemaCmd())
+	for _, c := range []*cobra.Command{exploreCmd(), suiteCmd(), compareCmd(), replayCmd(),
+		bisectCmd(), shrinkCmd(), controlsCmd()} {
+		root.AddCommand(reusesContainers(c))
+	}
 	root.AddCommand(hiddenCmds()...)
 	for _, c := range root.Commands() {
 		if c.Args == nil {

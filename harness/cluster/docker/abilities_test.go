@@ -64,7 +64,8 @@ func TestFreezeAndThawWithALateEngine(t *testing.T) {
 		e := &lateEngine{lag: lag}
 		srv := httptest.NewServer(e)
 		defer srv.Close()
-		n := &node{c: &dockerCluster{engine: engineAt(t, srv.URL)}, container: idOnly{}}
+		n := &node{c: &dockerCluster{engine: engineAt(t, srv.URL)},
+			containers: &containers{container: idOnly{}}}
 		was := false
 		for i := range 20 {
 			freeze := i%2 == 0

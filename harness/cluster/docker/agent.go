@@ -8,16 +8,20 @@ import (
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/api/types/network"
 	"github.com/testcontainers/testcontainers-go"
+
+	"github.com/raftcheck/raftcheck/internal/resident"
 )
 
 // createAgent creates the agent's container, which owns the pod's namespaces.
-func (n *node) createAgent(ctx context.Context) (testcontainers.Container, error) {
+// more may change its settings.
+func (n *node) createAgent(ctx context.Context, more func(*container.HostConfig),
+) (testcontainers.Container, error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
 	ctx, cancel := uninterruptible(ctx)
 	defer cancel()
-	if n.c.spec.Disk {
+	if n.c.mayHaveDisks() {
 		if err := n.createVolume(ctx); err != nil {
 			return nil, err
 		}
@@ -36,13 +40,14 @@ func (n *node) createAgent(ctx context.Context) (testcontainers.Container, error
 		HostConfigModifier: func(h *container.HostConfig) {
 			restrict(h)
 			n.c.engine.agentPrivileges(h)
-			if n.c.spec.Disk {
+			if n.c.mayHaveDisks() {
 				n.c.engine.diskPrivileges(h)
 				h.Mounts = []mount.Mount{{Type: mount.TypeVolume, Source: n.name(""),
-					Target: backingDir}}
+					Target: resident.DataVolume}}
 			}
 			h.NetworkMode = container.NetworkMode(n.c.network)
 			h.Sysctls, h.ExtraHosts = n.c.engine.sysctls(), n.c.relocateAll(n.service.Hosts)
+			more(h)
 		},
 		EndpointSettingsModifier: n.c.endpoint(n.Node.Addr, n.service.Aliases...),
 	})
@@ -53,7 +58,7 @@ func (n *node) createAgent(ctx context.Context) (testcontainers.Container, error
 // remove them.
 func (c *dockerCluster) restoreRequest(cfg *container.Config, image string) {
 	cfg.Image = image
-	if c.spec.Keep {
+	if c.keep {
 		for label := range testcontainers.GenericLabels() {
 			delete(cfg.Labels, label)
 		}

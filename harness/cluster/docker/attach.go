@@ -7,19 +7,19 @@ import (
 	"io"
 	"sync"
 
-	"github.com/docker/docker/api/types"
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/pkg/stdcopy"
+
 	"github.com/raftcheck/raftcheck/internal/tail"
 )
 
 // attachment is a connection to a container's standard streams; of standard error it keeps the end.
 // It does not use the network under test, and works with any engine that supports the API.
 type attachment struct {
-	hijacked types.HijackedResponse
-	in       io.WriteCloser
-	out      io.ReadCloser
-	errs     tail.Buffer
+	detach func() // ends the output
+	in     io.WriteCloser
+	out    io.ReadCloser
+	errs   tail.Buffer
 
 	closeOnce sync.Once
 	done      chan struct{} // closed when the container's output has ended
@@ -38,7 +38,7 @@ func (e *Engine) attach(ctx context.Context, id string) (*attachment, error) {
 		return nil, fmt.Errorf("attach to container %.12s: %w", id, err)
 	}
 	r, w := io.Pipe()
-	a := &attachment{hijacked: hijacked, in: hijacked.Conn, out: r, done: make(chan struct{})}
+	a := &attachment{detach: hijacked.Close, in: hijacked.Conn, out: r, done: make(chan struct{})}
 	go func() {
 		defer close(a.done)
 		_, err := stdcopy.StdCopy(w, &a.errs, hijacked.Reader)
@@ -61,7 +61,7 @@ func (a *attachment) Write(p []byte) (int, error) { return a.in.Write(p) }
 // Close detaches. It is idempotent.
 func (a *attachment) Close() error {
 	a.closeOnce.Do(func() {
-		a.hijacked.Close()
+		a.detach()
 		a.in.Close()
 		a.out.Close()
 		<-a.done

@@ -11,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/testcontainers/testcontainers-go"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -28,26 +27,20 @@ const bootGrace = 50 * time.Millisecond
 // dockerCluster is a cluster of pods.
 type dockerCluster struct {
 	*pod.Set // nil before the network exists
+	*site
 
-	engine   *Engine
-	provider *testcontainers.DockerProvider
-	cfg      Config
-	spec     cluster.Spec
-	log      *slog.Logger
+	// These belong to the run; those of the site may belong to an earlier run.
+	engine *Engine
+	log    *slog.Logger
 
-	guardians []*pod.Guardian
-	guarded   bool // by a guardian on the engine
-
-	libraries []string   // of the agents' program, which is also the gate
-	shared    *sharedDir // nil if all streams pass through the engine
-
-	network string
-	subnet  netip.Prefix
-	all     []*node
+	spec cluster.Spec
+	all  []*node
 
 	named     map[string]*member        // the nodes and the other services, by name
 	addresses map[netip.Addr]netip.Addr // the run's addresses, by the addresses of a Compose file
-	filled    sync.Map                  // by volume, a func() error that copies its files once
+
+	inspecting sync.Mutex // guards images
+	images     map[string]imageInfo
 
 	watch   context.Context // ends when exits of nodes are no longer reported
 	unwatch context.CancelFunc
@@ -64,20 +57,11 @@ var (
 	_ cluster.Reserve    = (*dockerCluster)(nil)
 )
 
-func newCluster(r *Runtime, prov *testcontainers.DockerProvider, spec cluster.Spec) *dockerCluster {
-	c := &dockerCluster{engine: r.engine, provider: prov, cfg: r.cfg, spec: spec,
-		log: r.cfg.Log.With("run", spec.Run), network: runName(spec.Run)}
+func newCluster(r *Runtime, s *site, spec cluster.Spec) *dockerCluster {
+	c := &dockerCluster{site: s, engine: r.engine, spec: spec, log: r.cfg.Log.With("run", spec.Run),
+		images: map[string]imageInfo{}}
 	c.watch, c.unwatch = context.WithCancel(context.Background())
 	return c
-}
-
-// labels returns the labels for an object of the run.
-func (c *dockerCluster) labels(node, role string) map[string]string {
-	l := labels(c.spec.Run, node, role, c.spec.Keep)
-	if c.guarded {
-		l[LabelGuarded] = "true"
-	}
-	return l
 }
 
 // uninterruptible returns a context for calls that create something. An interruption does not
@@ -89,44 +73,33 @@ func uninterruptible(ctx context.Context) (context.Context, context.CancelFunc) 
 
 // up creates the network and then all pods concurrently.
 func (c *dockerCluster) up(ctx context.Context) error {
-	if err := c.guard(ctx); err != nil {
+	if err := c.open(ctx); err != nil {
 		return err
 	}
-	making, cancel := uninterruptible(ctx)
-	defer cancel()
-	var err error
-	c.subnet, err = c.engine.createNetwork(making, c.network, c.labels("", "network"))
-	if err != nil {
+	if err := c.assign(ctx); err != nil {
 		return err
 	}
-	if c.libraries, err = c.engine.librariesIn(making, c.cfg.ToolImage); err != nil {
-		return err
-	}
-	if c.cfg.ToolBinary != "" && !c.spec.Keep { // nodes that are kept would outlive their pipes
-		if c.shared, err = newSharedDir(c.cfg.ToolBinary, c.libraries); err != nil {
-			return err
-		}
-	}
+	return c.start(ctx, func(ctx context.Context, n *node) error { return n.up(ctx) })
+}
+
+// assign gives each node and service its address and image.
+func (c *dockerCluster) assign(ctx context.Context) error {
 	c.Set = pod.NewSet(c.spec, c.subnet)
-	nodes := map[*pod.Pod]*node{}
-	for _, p := range c.All() {
-		n := &node{Pod: p, c: c}
-		p.Runner, nodes[p] = n, n
-		c.all = append(c.all, n)
+	for i, p := range c.All() {
+		n := &node{Pod: p, c: c, containers: &containers{}, isMember: i < c.spec.Nodes}
+		p.Runner, c.all = n, append(c.all, n)
 	}
-	members := c.Pods(c.Nodes()...)
 	if err := c.assignServices(); err != nil {
 		return err
 	}
-	if err := c.prepareImages(ctx); err != nil {
-		return err
-	}
+	return c.prepareImages(ctx)
+}
+
+// start starts the services, and calls up for all nodes concurrently. It returns when the processes
+// of the members run.
+func (c *dockerCluster) start(ctx context.Context, up func(context.Context, *node) error) error {
 	g, starting := errgroup.WithContext(ctx)
-	g.Go(func() error {
-		return pod.Each(starting, c.All(), func(ctx context.Context, p *pod.Pod) error {
-			return nodes[p].up(ctx, slices.Contains(members, p))
-		})
-	})
+	g.Go(func() error { return eachNode(starting, c.all, up) })
 	for _, m := range c.named {
 		if m.node == nil {
 			g.Go(func() error {
@@ -146,8 +119,19 @@ func (c *dockerCluster) up(ctx context.Context) error {
 	if wait.Sleep(ctx, bootGrace); ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	return pod.Each(ctx, members, func(ctx context.Context, p *pod.Pod) error {
-		return nodes[p].unlessRestarted(p.Hold(func() error { return nodes[p].mustRun(ctx) }))
+	return eachNode(ctx, c.all[:c.spec.Nodes], func(ctx context.Context, n *node) error {
+		return n.unlessRestarted(n.Hold(func() error { return n.mustRun(ctx) }))
+	})
+}
+
+// eachNode is [pod.Each] for nodes.
+func eachNode(ctx context.Context, all []*node, do func(context.Context, *node) error) error {
+	pods := make([]*pod.Pod, len(all))
+	for i, n := range all {
+		pods[i] = n.Pod
+	}
+	return pod.Each(ctx, pods, func(ctx context.Context, p *pod.Pod) error {
+		return do(ctx, all[slices.Index(pods, p)])
 	})
 }
 
@@ -175,7 +159,10 @@ func (c *dockerCluster) each(do func(*node) error) error {
 }
 
 // Down implements [cluster.Cluster]. With Keep it only disconnects: the pods keep running.
-func (c *dockerCluster) Down(ctx context.Context) error {
+func (c *dockerCluster) Down(ctx context.Context) error { return c.end(ctx, c.remove) }
+
+// end ends the run, and calls release for its site. After release has succeeded, end does nothing.
+func (c *dockerCluster) end(ctx context.Context, release func(context.Context) error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.down {
@@ -193,28 +180,20 @@ func (c *dockerCluster) Down(ctx context.Context) error {
 	}
 	errs = append(errs, c.each(func(n *node) error { return n.disconnect(ctx) }))
 	c.waiting.Wait()
-	if c.shared != nil {
-		c.shared.remove()
-		c.shared = nil
-	}
-	if !c.spec.Keep {
-		removed, err := c.engine.reap(ctx, c.spec.Run, func(l labelled) bool {
-			return l.labels[LabelRole] == roleGuardian // removed last
-		})
-		if err != nil {
-			return errors.Join(append(errs, err)...)
-		}
-		c.log.Debug("cluster is down", "removed", len(removed))
-	}
-	c.down = true
-	for _, g := range c.guardians {
-		errs = append(errs, g.Stop())
-	}
-	return errors.Join(errs...)
+	err := release(ctx)
+	c.down = err == nil
+	return errors.Join(append(errs, err)...)
 }
 
 // Driver implements [cluster.DriverHost].
 func (c *dockerCluster) Driver(ctx context.Context) (io.ReadWriteCloser, error) {
+	return c.addDriver(ctx, c.startDriver)
+}
+
+// addDriver calls start with the number of the new driver, counted from 0.
+func (c *dockerCluster) addDriver(
+	ctx context.Context, start func(context.Context, int) (*driver, error),
+) (io.ReadWriteCloser, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.down {
@@ -223,7 +202,7 @@ func (c *dockerCluster) Driver(ctx context.Context) (io.ReadWriteCloser, error) 
 	if len(c.drivers) == pod.MaxDrivers {
 		return nil, fmt.Errorf("start the client driver: there are %d already", pod.MaxDrivers)
 	}
-	d, err := c.startDriver(ctx, len(c.drivers))
+	d, err := start(ctx, len(c.drivers))
 	if err != nil {
 		return nil, fmt.Errorf("start the client driver: %w", err)
 	}

@@ -49,21 +49,54 @@ func withCommand(s deploy.Service, cmd sut.Command) deploy.Service {
 	return s
 }
 
+// imageInfo is what an image says about its containers.
+type imageInfo struct {
+	id, user                          string
+	entrypoint, command, env, volumes []string
+}
+
+// inspect returns what an image says. It asks the engine once in each run.
+func (c *dockerCluster) inspect(ctx context.Context, image string) (imageInfo, error) {
+	c.inspecting.Lock()
+	defer c.inspecting.Unlock()
+	if info, ok := c.images[image]; ok {
+		return info, nil
+	}
+	found, err := c.engine.cli.ImageInspect(ctx, image)
+	if err != nil {
+		return imageInfo{}, fmt.Errorf("look for image %s: %w", image, err)
+	}
+	info := imageInfo{id: found.ID}
+	if cfg := found.Config; cfg != nil {
+		info = imageInfo{id: found.ID, user: cfg.User, entrypoint: cfg.Entrypoint, command: cfg.Cmd,
+			env: cfg.Env, volumes: sortedKeys(cfg.Volumes)}
+	}
+	c.images[image] = info
+	return info, nil
+}
+
+// commandOf returns the program and the arguments with which a service of this image starts.
+func (i imageInfo) commandOf(s deploy.Service) []string {
+	switch {
+	case s.Entrypoint != nil:
+		return slices.Concat(s.Entrypoint, s.Command)
+	case len(s.Command) > 0:
+		return slices.Concat(i.entrypoint, s.Command)
+	}
+	return slices.Concat(i.entrypoint, i.command)
+}
+
 // create creates the container of a service, with its volumes and files. attach sets what differs
 // between nodes and other services. The caller has replaced the fixed addresses.
 func (c *dockerCluster) create(
 	ctx context.Context, s deploy.Service, req testcontainers.ContainerRequest,
 	attach func(*container.HostConfig),
 ) (testcontainers.Container, error) {
-	info, err := c.engine.cli.ImageInspect(ctx, req.Image)
+	info, err := c.inspect(ctx, req.Image)
 	if err != nil {
-		return nil, fmt.Errorf("look for image %s: %w", req.Image, err)
+		return nil, err
 	}
-	var declared []string
-	if info.Config != nil {
-		s.User, declared = cmp.Or(s.User, info.Config.User), sortedKeys(info.Config.Volumes)
-	}
-	s.Volumes = volumesOf(s, declared)
+	s.User, s.Volumes = cmp.Or(s.User, info.user), volumesOf(s, info.volumes)
 	mounts, err := c.mountsOf(ctx, s)
 	if err != nil {
 		return nil, err

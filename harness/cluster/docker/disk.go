@@ -12,6 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/handover"
+	"github.com/raftcheck/raftcheck/internal/resident"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -21,8 +22,9 @@ import (
 // volume, in the node's mount namespace, and lets the gate execute the node's program. So the mount
 // exists only in that namespace, and disappears with its last process.
 
-// backingDir is the path of the node's volume in the agent's container.
-const backingDir = "/disk"
+// mayHaveDisks reports whether agents mount the volumes of their nodes. In a pool, a later run may
+// need that.
+func (c *dockerCluster) mayHaveDisks() bool { return c.spec.Disk || c.pods != nil }
 
 // diskPrivileges gives an agent the privileges to mount file systems for its node.
 func (e *Engine) diskPrivileges(h *container.HostConfig) {
@@ -51,29 +53,28 @@ func (n *node) createVolume(ctx context.Context) error {
 // env is the environment of its image.
 func (n *node) passesGate(s deploy.Service, env []string) bool {
 	// The loader of a gate that is not static may fail on a library of the image.
-	preloads := s.Env["LD_PRELOAD"] != "" ||
-		slices.ContainsFunc(env, func(v string) bool { return strings.HasPrefix(v, "LD_PRELOAD=") })
+	preloads := s.Env[envPreload] != "" || preloadOf(env) != ""
 	return n.hasDisk() || n.c.shared != nil && (len(n.c.libraries) == 0 || !preloads)
+}
+
+// envPreload names libraries that the loader adds to every program.
+const envPreload = "LD_PRELOAD"
+
+// preloadOf returns the value of envPreload in an environment.
+func preloadOf(env []string) string {
+	for _, variable := range env {
+		if value, ok := strings.CutPrefix(variable, envPreload+"="); ok {
+			return value
+		}
+	}
+	return ""
 }
 
 // addGate makes s run the gate before its program if the node passes the gate, and reports that.
 func (n *node) addGate(ctx context.Context, s *deploy.Service, image string) (bool, error) {
-	info, err := n.c.engine.cli.ImageInspect(ctx, image)
-	if err != nil {
-		return false, fmt.Errorf("read the entry point of %s: %w", image, err)
-	}
-	var env, entrypoint, command []string
-	if cfg := info.Config; cfg != nil {
-		env, entrypoint, command = cfg.Env, cfg.Entrypoint, cfg.Cmd
-	}
-	if !n.passesGate(*s, env) {
-		return false, nil
-	}
-	if s.Entrypoint == nil {
-		s.Entrypoint = entrypoint
-		if len(s.Command) == 0 {
-			s.Command = command
-		}
+	info, err := n.c.inspect(ctx, image)
+	if err != nil || !n.passesGate(*s, info.env) {
+		return false, err
 	}
 	args, dir := []string{"gate"}, s.Data
 	if !n.hasDisk() {
@@ -82,7 +83,7 @@ func (n *node) addGate(ctx context.Context, s *deploy.Service, image string) (bo
 	if n.c.shared != nil {
 		dir = "/"
 	}
-	s.Command = slices.Concat(args, s.Entrypoint, s.Command)
+	s.Command = slices.Concat(args, info.commandOf(*s))
 	s.Entrypoint = wire.GateCommand(dir, n.c.libraries)
 	return true, nil
 }
@@ -94,7 +95,7 @@ func (n *node) openDisk(ctx context.Context, wipe bool) error {
 	if !n.hasDisk() {
 		return nil
 	}
-	err := n.Agent.DiskOpen(ctx, wire.DiskArgs{Backing: backingDir, Wipe: wipe,
+	err := n.Agent.DiskOpen(ctx, wire.DiskArgs{Backing: resident.DataVolume, Wipe: wipe,
 		Libraries: strings.Join(n.c.libraries, ":"), HasGate: n.c.shared != nil})
 	if err != nil {
 		return fmt.Errorf("prepare its disk for faults: %w", n.Explain(err))

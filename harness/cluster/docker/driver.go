@@ -14,23 +14,29 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/handover"
 )
 
 // driver is the client driver: a container on the run's network, with its standard streams.
 type driver struct {
 	*attachment
 	engine *Engine
-	id     string
+	id     string // of the container to remove with it; empty in a pool
 
 	once sync.Once
 	err  error
 }
 
+// driverNode returns the name and the address of a driver, counted from 0.
+func (c *dockerCluster) driverNode(i int) sut.Node {
+	return sut.Node{ID: sut.NodeID(fmt.Sprintf("driver%d", i+1)),
+		Addr: pod.Address(c.subnet, pod.FirstDriver+i)}
+}
+
 func (c *dockerCluster) startDriver(ctx context.Context, i int) (*driver, error) {
 	making, cancel := uninterruptible(ctx)
 	defer cancel()
-	self := sut.Node{ID: sut.NodeID(fmt.Sprintf("driver%d", i+1)),
-		Addr: pod.Address(c.subnet, pod.FirstDriver+i)}
+	self := c.driverNode(i)
 	var socket streamSocket
 	if c.shared != nil {
 		var err error
@@ -57,7 +63,7 @@ func (c *dockerCluster) startDriver(ctx context.Context, i int) (*driver, error)
 			h.LogConfig = container.LogConfig{Type: "none"}
 			h.Sysctls = c.engine.sysctls()
 			if c.shared != nil {
-				h.Mounts = append(h.Mounts, socket.mount())
+				h.Mounts = append(h.Mounts, socket.mountAt(handover.Socket))
 			}
 		},
 		EndpointSettingsModifier: c.endpoint(self.Addr, string(self.ID)),
@@ -100,7 +106,9 @@ func (d *driver) Read(p []byte) (int, error) {
 // Close ends the driver. It is idempotent.
 func (d *driver) Close() error {
 	d.once.Do(func() {
-		d.err = d.attachment.Close()
+		if d.err = d.attachment.Close(); d.id == "" {
+			return
+		}
 		ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 		defer cancel()
 		d.err = errors.Join(d.err, ignoreGone(d.engine.removeContainer(ctx, d.id)))

@@ -70,6 +70,7 @@ type Engine struct {
 	log  *slog.Logger
 
 	podman  bool // it is Podman, behind Docker's API
+	pooled  bool // its connections belong to a [Pool]
 	desktop bool // it is Docker Desktop, which runs in a virtual machine
 
 	// Host is where it listens, in the format of DOCKER_HOST. Context is the Docker context that
@@ -163,7 +164,12 @@ func (e *Engine) checkSupported() error {
 }
 
 // Close ends the connections to the engine.
-func (e *Engine) Close() error { return errors.Join(e.cli.Close(), e.moby.Close()) }
+func (e *Engine) Close() error {
+	if e.pooled {
+		return nil
+	}
+	return errors.Join(e.cli.Close(), e.moby.Close())
+}
 
 // apiAtLeast compares versions such as "1.41".
 func apiAtLeast(have, want string) bool {

@@ -48,7 +48,7 @@ func TestEndOfANode(t *testing.T) {
 			}))
 			defer srv.Close()
 			e := engineAt(t, "tcp://"+srv.Listener.Addr().String())
-			dc := newCluster(&Runtime{engine: e, cfg: Config{Log: e.log}}, nil, cluster.Spec{})
+			dc := newCluster(&Runtime{engine: e, cfg: Config{Log: e.log}}, &site{}, cluster.Spec{})
 			ends := make(chan pod.End, 2)
 			dc.awaitEnd("c1", func(end pod.End) { ends <- end })
 			dc.waiting.Wait()

@@ -48,30 +48,30 @@ const engineSocket = "/var/run/docker.sock"
 
 // guard starts the guardian of the run. It is called before anything else is created, since only
 // the guardian shows other processes that the run is alive.
-func (c *dockerCluster) guard(ctx context.Context) error {
-	if len(c.cfg.Guardian) == 0 {
+func (s *site) guard(ctx context.Context) error {
+	if len(s.cfg.Guardian) == 0 {
 		return nil
 	}
-	socket := mount.Mount{Type: mount.TypeBind, Source: c.engine.socket(), Target: engineSocket}
+	socket := mount.Mount{Type: mount.TypeBind, Source: s.engine.socket(), Target: engineSocket}
 	var said string
 	var errs []error
 	for _, mounts := range [][]mount.Mount{{socket}, nil} {
-		g, words, err := c.guardOnEngine(ctx, mounts)
+		g, words, err := s.guardOnEngine(ctx, mounts)
 		if err == nil {
-			c.guardians, c.guarded, said = append(c.guardians, g), true, words
+			s.guardians, s.guarded, said = append(s.guardians, g), true, words
 			break
 		}
 		errs = append(errs, err)
 	}
-	if said == ready || c.spec.Keep {
+	if said == ready || s.keep {
 		return nil
 	}
-	c.log.Debug("no container can guard the run; using a process instead", "said", said,
+	s.log.Debug("no container can guard the run; using a process instead", "said", said,
 		"err", errors.Join(errs...))
-	argv := append(slices.Clone(c.cfg.Guardian), c.spec.Run)
+	argv := append(slices.Clone(s.cfg.Guardian), s.id)
 	g, err := pod.StartGuardian(exec.Command(argv[0], argv[1:]...))
 	if err == nil {
-		c.guardians = append(c.guardians, g)
+		s.guardians = append(s.guardians, g)
 	}
 	return err
 }
@@ -86,20 +86,20 @@ func (e *Engine) socket() string {
 }
 
 // guardOnEngine starts a guardian in a container, and returns its first output.
-func (c *dockerCluster) guardOnEngine(ctx context.Context, mounts []mount.Mount,
+func (s *site) guardOnEngine(ctx context.Context, mounts []mount.Mount,
 ) (_ *pod.Guardian, said string, err error) {
 	making, cancel := uninterruptible(ctx)
 	defer cancel()
-	e := c.engine
+	e := s.engine
 	h := &container.HostConfig{AutoRemove: true, UsernsMode: "host",
 		Mounts: mounts, LogConfig: container.LogConfig{Type: "none"}}
 	restrict(h)
 	h.SecurityOpt = append(h.SecurityOpt, "label=disable") // SELinux would deny the socket
-	id, err := e.createOffline(making, c.network+"-guardian", &container.Config{
-		Image:  c.cfg.ToolImage,
-		Cmd:    append(c.cfg.GuardianArgs[:len(c.cfg.GuardianArgs):len(c.cfg.GuardianArgs)], c.spec.Run),
+	id, err := e.createOffline(making, s.network+"-guardian", &container.Config{
+		Image:  s.cfg.ToolImage,
+		Cmd:    append(s.cfg.GuardianArgs[:len(s.cfg.GuardianArgs):len(s.cfg.GuardianArgs)], s.id),
 		Env:    []string{client.EnvOverrideHost + "=unix://" + engineSocket},
-		Labels: labels(c.spec.Run, "", roleGuardian, c.spec.Keep),
+		Labels: labels(s.id, "", roleGuardian, s.keep),
 		// Its input ends when the engine loses the harness.
 		OpenStdin: true, StdinOnce: true, AttachStdin: true, AttachStdout: true, AttachStderr: true,
 	}, h)
@@ -126,19 +126,19 @@ func (c *dockerCluster) guardOnEngine(ctx context.Context, mounts []mount.Mount,
 		words := fmt.Errorf("the guardian said %q and %q", line, stream.errs.String())
 		return nil, "", errors.Join(words, err, stream.Close())
 	}
-	return &pod.Guardian{Input: stream, Close: c.watchGuardian(stream, id)}, said, nil
+	return &pod.Guardian{Input: stream, Close: s.watchGuardian(stream, id)}, said, nil
 }
 
 // watchGuardian logs an error if the guardian ends too early, since the run is then about to be
 // removed.
 // The returned function waits until the guardian has ended.
-func (c *dockerCluster) watchGuardian(stream *attachment, id string) (wait func() error) {
+func (s *site) watchGuardian(stream *attachment, id string) (wait func() error) {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		_, _ = io.Copy(io.Discard, stream) // until it ends
-		if c.watch.Err() == nil {
-			c.log.Error("the engine has lost the connection to this raftcheck, or the container that " +
+		if !s.removing.Load() {
+			s.log.Error("the engine has lost the connection to this raftcheck, or the container that " +
 				"guards this run was removed: the rest of the run is being removed from the engine")
 		}
 	}()
@@ -149,7 +149,7 @@ func (c *dockerCluster) watchGuardian(stream *attachment, id string) (wait func(
 		case <-ended:
 		case <-ctx.Done():
 		}
-		return errors.Join(stream.Close(), ignoreGone(c.engine.removeContainer(ctx, id)))
+		return errors.Join(stream.Close(), ignoreGone(s.engine.removeContainer(ctx, id)))
 	}
 }
 

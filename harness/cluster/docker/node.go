@@ -13,6 +13,7 @@ import (
 	"github.com/containerd/errdefs"
 	dockercontainer "github.com/docker/docker/api/types/container"
 	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
 	"github.com/testcontainers/testcontainers-go"
 	"golang.org/x/sync/errgroup"
 
@@ -20,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/deploy"
+	"github.com/raftcheck/raftcheck/internal/handover"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -30,21 +32,47 @@ type node struct {
 	c *dockerCluster
 	// service describes the node's container, apart from what the system's command says.
 	service deploy.Service
+	// isMember says that it starts with the cluster.
+	isMember bool
 
-	stream  *attachment // to the agent
+	log    *pod.Log
+	socket streamSocket // zero unless its processes get their pipes there
+
+	// [pod.Pod.Hold] guards the fields below.
+
+	*containers
+	image   string      // the image of its container
+	command sut.Command // the command of its container
+	logs    output      // copies its output
+	wiped   bool        // it must start with an empty disk
+	process *process    // nil before its first start
+}
+
+// containers are the containers of a pod.
+type containers struct {
 	agentID string
-	log     *pod.Log
-	socket  streamSocket // zero unless the cluster has a shared directory
+	stream  *attachment // to the agent
 
-	// The fields below are about the node's own container. [pod.Pod.Hold] guards them.
+	container testcontainers.Container // the node's; nil if there is none
+	data      string                   // the path of the node's data; empty for none
+	limits    container.Resources      // the node's resource limits; zero for none
+}
 
-	container testcontainers.Container // nil if there is none
-	image     string                   // the image of the container
-	command   sut.Command              // the command of the container
-	data      string                   // the path of its data; empty for none
-	limits    container.Resources      // resource limits; zero for none
-	logs      output                   // copies its output
-	wiped     bool                     // it must start with an empty disk
+// process is the first process of one start of a node.
+type process struct {
+	ended chan struct{}
+	code  int // set before ended is closed
+}
+
+// watch makes a new process the node's process, and returns the function to call at its end.
+func (n *node) watch(s pod.Start) func(pod.End) {
+	p := &process{ended: make(chan struct{})}
+	n.process = p
+	return func(e pod.End) {
+		p.code = e.Code
+		close(p.ended)
+		s.Ended(e)
+	}
 }
 
 var _ pod.Runner = (*node)(nil)
@@ -58,8 +86,7 @@ func (n *node) labels(role string) map[string]string {
 
 // up creates the pod, and starts the node if it is a member. It creates the node's container while
 // the agent starts.
-func (n *node) up(ctx context.Context, member bool) (err error) {
-	m := n.c.named[n.service.Name]
+func (n *node) up(ctx context.Context) (err error) {
 	if n.log, err = pod.OpenLog(n.c.spec, n.ID()); err != nil {
 		return err
 	}
@@ -68,27 +95,39 @@ func (n *node) up(ctx context.Context, member bool) (err error) {
 			return err
 		}
 	}
-	agent, err := n.createAgent(ctx)
+	agent, err := n.createAgent(ctx, func(*container.HostConfig) {})
 	if err != nil {
 		return fmt.Errorf("create the agent: %w", err)
 	}
 	n.agentID = agent.GetContainerID()
 	g, gctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
-		if err := n.startAgent(gctx, agent); err != nil {
+		err := n.startAgent(gctx, agent)
+		if err == nil {
+			err = n.Attend(gctx, wire.NewClient(n.stream, n.stream), n.stream.errs.String)
+		}
+		if err != nil {
 			return fmt.Errorf("start the agent: %w", err)
 		}
 		return nil
 	})
-	if member {
+	if n.isMember {
 		g.Go(func() error {
-			return n.createNode(gctx, n.c.spec.System.Command(n.Node, n.c.Nodes()),
-				cmp.Or(m.image, n.c.spec.Image))
+			return n.createNode(gctx, n.c.spec.System.Command(n.Node, n.c.Nodes()), n.imageOf(false))
 		})
 	}
-	if err := g.Wait(); err != nil || !member {
+	if err := g.Wait(); err != nil {
 		return err
 	}
+	return n.boot(ctx)
+}
+
+// boot starts the node if it is a member, once the services that it needs are ready.
+func (n *node) boot(ctx context.Context) error {
+	if !n.isMember {
+		return nil
+	}
+	m := n.c.named[n.service.Name]
 	if err := n.c.awaitNeeds(ctx, m); err != nil {
 		return err
 	}
@@ -98,7 +137,8 @@ func (n *node) up(ctx context.Context, member bool) (err error) {
 	if err := n.unlessRestarted(n.Boot(ctx)); err != nil {
 		return err
 	}
-	m.id = n.containerID()
+	m.id, m.process = n.containerID(), n.process
+	m.env = n.c.relocate(withCommand(n.service, n.command)).Env
 	close(m.started)
 	return nil
 }
@@ -139,7 +179,7 @@ func (n *node) startAgent(ctx context.Context, agent testcontainers.Container) e
 	if err := start(ctx, agent); err != nil {
 		return beside.WithLastWords(err, n.stream.errs.String())
 	}
-	return n.Attend(ctx, wire.NewClient(n.stream, n.stream), n.stream.errs.String)
+	return nil
 }
 
 // start starts a container that was created.
@@ -166,36 +206,47 @@ func (n *node) createNode(ctx context.Context, cmd sut.Command, image string) er
 		return err
 	}
 	piped := gated && n.c.shared != nil
-	ctr, err := n.c.create(ctx, s,
+	var mounts []mount.Mount
+	if piped {
+		mounts = append(mounts, n.c.shared.gateMount(), n.socket.mountAt(handover.Socket))
+	}
+	if err := n.createInPod(ctx, s, image, mounts); err != nil {
+		return err
+	}
+	if n.image = image; piped {
+		n.logs = newPipedOutput(n.socket, n.log)
+	} else {
+		n.logs = newFollower(n.c.engine, n.containerID(), n.log)
+	}
+	return nil
+}
+
+// createInPod creates the node's container in the namespaces of its agent, with more mounts.
+func (n *node) createInPod(ctx context.Context, s deploy.Service, image string, more []mount.Mount,
+) (err error) {
+	n.container, err = n.c.create(ctx, s,
 		testcontainers.ContainerRequest{Image: image, Name: n.name(""), Labels: n.labels("node")},
 		func(h *container.HostConfig) {
 			h.NetworkMode = container.NetworkMode("container:" + n.agentID)
 			h.PidMode = container.PidMode("container:" + n.agentID)
-			h.Resources = n.limits
-			if piped {
-				h.Mounts = append(h.Mounts, n.c.shared.gateMount(), n.socket.mount())
-			}
+			h.Resources, h.Mounts = n.limits, append(h.Mounts, more...)
 		})
-	if err != nil {
-		return err
+	return err
+}
+
+// imageOf returns the node's image before an upgrade, or with next after it.
+func (n *node) imageOf(next bool) string {
+	image := n.c.spec.Image
+	if next {
+		image = n.c.spec.Next
 	}
-	n.container, n.image = ctr, image
-	if piped {
-		n.logs = newPipedOutput(n.socket, n.log)
-	} else {
-		n.logs = newFollower(n.c.engine, ctr.GetContainerID(), n.log)
-	}
-	return nil
+	return cmp.Or(n.c.named[n.service.Name].image, image)
 }
 
 // prepare creates the node's container unless there is already a container with this image and
 // command.
 func (n *node) prepare(ctx context.Context, s pod.Start) error {
-	image := n.c.spec.Image
-	if s.Next {
-		image = n.c.spec.Next
-	}
-	image = cmp.Or(n.c.named[n.service.Name].image, image)
+	image := n.imageOf(s.Next)
 	if n.container != nil && n.image == image && reflect.DeepEqual(n.command, s.Command) {
 		return nil
 	}
@@ -225,12 +276,8 @@ func (n *node) Start(ctx context.Context, s pod.Start) (runs bool, err error) {
 	err = start(ctx, n.container)
 	runs = err == nil
 	if runs { // even if the disk could not be mounted
-		ended := make(chan struct{})
-		n.c.awaitEnd(n.containerID(), func(e pod.End) {
-			close(ended)
-			s.Ended(e)
-		})
-		err = n.logs.follow(ended)
+		n.c.awaitEnd(n.containerID(), n.watch(s))
+		err = n.logs.follow(n.process.ended)
 	}
 	if err := errors.Join(err, mounted(runs)); err != nil {
 		return runs, beside.WithLastWords(err, n.lastWords(ctx))
@@ -247,8 +294,10 @@ func (n *node) mustRun(ctx context.Context) error {
 	code := "with an unknown code"
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	if end, err := n.c.engine.end(ctx, n.containerID()); err == nil {
-		code = fmt.Sprintf("with code %d", end.Code)
+	select {
+	case <-n.process.ended:
+		code = fmt.Sprintf("with code %d", n.process.code)
+	case <-ctx.Done():
 	}
 	return endedError{n.ID(), code, n.lastWords(ctx)}
 }
@@ -300,7 +349,8 @@ func (n *node) Wipe(ctx context.Context) error {
 	n.wiped = true
 	ctx, cancel := uninterruptible(ctx)
 	defer cancel()
-	if err := n.c.removeVolumes(ctx, n.c.named[n.service.Name]); err != nil {
+	n.c.filled.Delete(n.name(""))
+	if err := n.c.removeVolumes(ctx, n.c.named[n.service.Name].volumes); err != nil {
 		return err
 	}
 	if n.c.spec.Disk {
@@ -341,7 +391,7 @@ func (n *node) disconnect(ctx context.Context) error {
 	if n.socket.UnixListener != nil {
 		n.socket.Close()
 	}
-	if n.stream != nil {
+	if n.stream != nil && n.c.pods == nil { // the agents of a pool stay attached
 		n.stream.Close()
 	}
 	if n.log != nil {

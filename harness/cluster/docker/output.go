@@ -39,19 +39,35 @@ func newPipedOutput(socket streamSocket, log io.Writer) *pipedOutput {
 
 // follow returns when the gate has executed the node's program, or has ended.
 func (o *pipedOutput) follow(ended <-chan struct{}) error {
-	files := map[byte]*os.File{}
-	for _, fd := range []byte{1, 2} {
-		w, err := o.pipes.Open()
-		if err != nil {
-			return err
-		}
-		defer w.Close()
-		files[fd] = w
+	files, err := o.open()
+	if err != nil {
+		return err
 	}
+	defer closeAll(files)
 	if err := o.socket.give(files, ended, true); err != nil && !errors.Is(err, errEnded) {
 		return fmt.Errorf("connect its output: %w", err)
 	}
 	return nil
+}
+
+// open returns the standard output and standard error for a new process. The caller closes them.
+func (o *pipedOutput) open() (map[byte]*os.File, error) {
+	files := map[byte]*os.File{}
+	for _, fd := range []byte{1, 2} {
+		w, err := o.pipes.Open()
+		if err != nil {
+			closeAll(files)
+			return nil, err
+		}
+		files[fd] = w
+	}
+	return files, nil
+}
+
+func closeAll(files map[byte]*os.File) {
+	for _, f := range files {
+		f.Close()
+	}
 }
 
 func (o *pipedOutput) drain(context.Context) error {

@@ -32,6 +32,9 @@ type Config struct {
 	// does the same if the engine does not support such a container. Both get the run as last
 	// argument, and must call [Watch]. If Guardian is empty, there is no guardian at all.
 	GuardianArgs, Guardian []string
+	// Pool keeps the containers of a cluster for later clusters; nil gives each cluster new
+	// containers. The engine of the Runtime must come from [Pool.Connect].
+	Pool *Pool
 	// Log receives what the runtime does; nil discards it.
 	Log *slog.Logger
 }
@@ -89,10 +92,7 @@ func (r *Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, e
 	if err := pod.Validate(spec); err != nil {
 		return nil, err
 	}
-	prov, err := r.testcontainers()
-	if err != nil {
-		return nil, err
-	}
+	var err error
 	if spec.Image, err = r.engine.HaveImage(ctx, spec.Image); err != nil {
 		return nil, err
 	}
@@ -101,13 +101,29 @@ func (r *Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, e
 			return nil, err
 		}
 	}
-	c := newCluster(r, prov, spec)
 	begin := time.Now()
-	if err := c.up(ctx); err != nil {
-		c.spec.Keep = false // an incomplete cluster is useless
-		return nil, errors.Join(fmt.Errorf("bring up run %s: %w", spec.Run, err), c.Down(ctx))
+	c, err := r.upInPool(ctx, spec)
+	if errors.Is(err, errNoPool) {
+		c, err = r.upAlone(ctx, spec)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("bring up run %s: %w", spec.Run, err)
 	}
 	r.cfg.Log.Debug("cluster is up", "nodes", spec.Nodes, "took", time.Since(begin))
+	return c, nil
+}
+
+// upAlone starts a cluster in containers that serve no other cluster.
+func (r *Runtime) upAlone(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
+	s, err := r.newSite(spec.Run, spec.Keep)
+	if err != nil {
+		return nil, err
+	}
+	c := newCluster(r, s, spec)
+	if err := c.up(ctx); err != nil {
+		s.keep = false // an incomplete cluster is useless
+		return nil, errors.Join(err, c.Down(ctx))
+	}
 	return c, nil
 }
 

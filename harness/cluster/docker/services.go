@@ -18,6 +18,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
@@ -45,7 +46,10 @@ type member struct {
 	volumes []string
 
 	started chan struct{} // closed when it has started for the first time
-	id      string        // its first container; set before started is closed
+	// The fields below are set before started is closed.
+	id      string            // its first container
+	process *process          // the first process of a node; nil for another service
+	env     map[string]string // the variables of a node, which a container of a pool lacks
 }
 
 // assignServices gives each node its service, and each other service an address. A node that no
@@ -63,9 +67,7 @@ func (c *dockerCluster) assignServices() error {
 		}
 	}
 	for i, n := range c.all {
-		id := string(n.ID())
-		n.service = deploy.Service{Name: id, Hostname: id, Aliases: []string{id}, ReadOnly: true,
-			CapDrop: []string{"ALL"}, Tmpfs: map[string]string{"/tmp": ""}}
+		n.service = confined(n.ID())
 		if d != nil && i < len(d.Nodes) {
 			n.service = d.Nodes[i]
 		} else if d != nil {
@@ -83,6 +85,13 @@ func (c *dockerCluster) assignServices() error {
 		}
 	}
 	return nil
+}
+
+// confined returns a service without privileges that can write only to /tmp.
+func confined(name sut.NodeID) deploy.Service {
+	id := string(name)
+	return deploy.Service{Name: id, Hostname: id, Aliases: []string{id}, ReadOnly: true,
+		CapDrop: []string{"ALL"}, Tmpfs: map[string]string{"/tmp": ""}}
 }
 
 // relocate returns a service with the run's addresses in place of the fixed addresses of the
@@ -126,7 +135,7 @@ func (c *dockerCluster) startService(ctx context.Context, m *member) error {
 	s := c.relocate(m.Service)
 	ctr, err := c.create(making, s, testcontainers.ContainerRequest{
 		Image: cmp.Or(m.image, c.spec.Image),
-		Name:  c.network + "-service-" + s.Name, Labels: c.labels("", "service"),
+		Name:  c.serviceName(m), Labels: c.labels("", "service"),
 		EndpointSettingsModifier: c.endpoint(m.addr, s.Aliases...),
 	}, func(h *container.HostConfig) {
 		h.NetworkMode, h.ExtraHosts = container.NetworkMode(c.network), s.Hosts
@@ -144,6 +153,9 @@ func (c *dockerCluster) startService(ctx context.Context, m *member) error {
 	close(m.started)
 	return nil
 }
+
+// serviceName returns the name of the container of a service that is not a node.
+func (c *dockerCluster) serviceName(m *member) string { return c.network + "-service-" + m.Name }
 
 // prepareImages builds or pulls each image other than the build under test, which replaces the
 // first node's image wherever the Compose file names that image.
@@ -213,13 +225,12 @@ func (c *dockerCluster) awaitHealth(ctx context.Context, m *member) error {
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for limited.Err() == nil {
-		code, err := c.engine.exec(limited, m.id, command)
+		code, err := c.engine.exec(limited, m.id, command, m.env)
 		if err == nil && code == 0 {
 			return nil
 		}
-		if info, err := c.engine.cli.ContainerInspect(ctx, m.id); err == nil && !info.State.Running {
-			return fmt.Errorf("that service ended with exit code %d before it was healthy",
-				info.State.ExitCode)
+		if code, ended := c.hasEnded(ctx, m); ended {
+			return fmt.Errorf("that service ended with exit code %d before it was healthy", code)
 		}
 		wait.Sleep(limited, healthInterval)
 	}
@@ -227,6 +238,23 @@ func (c *dockerCluster) awaitHealth(ctx context.Context, m *member) error {
 		return context.Cause(ctx)
 	}
 	return fmt.Errorf("its health check %q did not succeed within %v", command, limit)
+}
+
+// hasEnded reports whether a service that was started has ended, and with which exit code.
+func (c *dockerCluster) hasEnded(ctx context.Context, m *member) (code int, ended bool) {
+	if m.process != nil {
+		select {
+		case <-m.process.ended:
+			return m.process.code, true
+		default:
+			return 0, false
+		}
+	}
+	info, err := c.engine.cli.ContainerInspect(ctx, m.id)
+	if err != nil || info.State.Running {
+		return 0, false
+	}
+	return info.State.ExitCode, true
 }
 
 // healthCheck returns the health check of a service or of its image, and its time limit.
@@ -258,9 +286,14 @@ func (c *dockerCluster) healthCheck(ctx context.Context, m *member,
 	return test[1:], limit, nil
 }
 
-// exec runs a command in a container, and returns its exit code.
-func (e *Engine) exec(ctx context.Context, id string, command []string) (code int, err error) {
-	made, err := e.cli.ContainerExecCreate(ctx, id, dockercontainer.ExecOptions{Cmd: command})
+// exec runs a command with more variables in a container, and returns its exit code.
+func (e *Engine) exec(ctx context.Context, id string, command []string, env map[string]string,
+) (code int, err error) {
+	options := dockercontainer.ExecOptions{Cmd: command}
+	for name, value := range env {
+		options.Env = append(options.Env, name+"="+value)
+	}
+	made, err := e.cli.ContainerExecCreate(ctx, id, options)
 	if err == nil {
 		err = e.cli.ContainerExecStart(ctx, made.ID, dockercontainer.ExecStartOptions{Detach: true})
 	}

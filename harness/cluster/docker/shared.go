@@ -85,58 +85,54 @@ func (d *sharedDir) listen(name string) (streamSocket, error) {
 	return streamSocket{l}, nil
 }
 
-func (s streamSocket) mount() mount.Mount {
-	return mount.Mount{Type: mount.TypeBind, Source: s.Addr().String(), Target: handover.Socket,
-		ReadOnly: true}
+func (s streamSocket) mountAt(target string) mount.Mount {
+	return mount.Mount{Type: mount.TypeBind, Source: s.Addr().String(), Target: target, ReadOnly: true}
 }
 
-// errEnded says that a process ended before it had its pipes.
+// errEnded says that a process ended before it had connected or had its pipes.
 var errEnded = errors.New("the process has ended")
+
+// accept waits for a process. It returns errEnded if ended is closed before.
+func (s streamSocket) accept(ended <-chan struct{}) (conn *net.UnixConn, err error) {
+	if err := s.SetDeadline(time.Now().Add(callTimeout)); err != nil {
+		return nil, err
+	}
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		conn, err = s.AcceptUnix()
+	}()
+	select {
+	case <-done:
+		return conn, err
+	case <-ended:
+	}
+	_ = s.SetDeadline(time.Now()) // if the socket is closed, AcceptUnix fails too
+	if <-done; err == nil {
+		conn.Close()
+	}
+	return nil, errEnded
+}
 
 // give waits for a process, and gives it files; see [handover.Give]. It returns errEnded if ended
 // is closed before. With untilExec it also waits until the process has executed another program.
 func (s streamSocket) give(files map[byte]*os.File, ended <-chan struct{}, untilExec bool) error {
-	deadline := time.Now().Add(callTimeout)
-	if err := s.SetDeadline(deadline); err != nil {
-		return err
-	}
-	result := make(chan error, 1)
-	go func() {
-		conn, err := s.accept(files)
-		if err == nil {
-			defer conn.Close()
-			if err = conn.SetDeadline(deadline); err == nil && untilExec {
+	for {
+		conn, err := s.accept(ended)
+		if err != nil {
+			return err
+		}
+		if err = handover.Give(conn, files); err == nil && untilExec {
+			if err = conn.SetDeadline(time.Now().Add(callTimeout)); err == nil {
 				_, err = io.Copy(io.Discard, conn)
 			}
 		}
-		result <- err
-	}()
-	select {
-	case err := <-result:
+		conn.Close()
 		if errors.Is(err, syscall.ECONNRESET) {
 			return errEnded
 		}
-		return err
-	case <-ended:
-		_ = s.SetDeadline(time.Now()) // if the socket is closed, accept fails too
-		_ = <-result
-		return errEnded
-	}
-}
-
-// accept gives files to the next process. It skips processes that were killed while they waited.
-func (s streamSocket) accept(files map[byte]*os.File) (*net.UnixConn, error) {
-	for {
-		conn, err := s.AcceptUnix()
-		if err != nil {
-			return nil, err
-		}
-		if err = handover.Give(conn, files); err == nil {
-			return conn, nil
-		}
-		conn.Close()
-		if !errors.Is(err, syscall.EPIPE) {
-			return nil, err
+		if !errors.Is(err, syscall.EPIPE) { // or else the process was killed while it waited
+			return err
 		}
 	}
 }
@@ -185,7 +181,7 @@ func (e *Engine) CanShare(ctx context.Context, toolImage, binary string) error {
 		return err
 	}
 	defer socket.Close()
-	h := &container.HostConfig{Mounts: []mount.Mount{dir.gateMount(), socket.mount()}}
+	h := &container.HostConfig{Mounts: []mount.Mount{dir.gateMount(), socket.mountAt(handover.Socket)}}
 	restrict(h)
 	gate := wire.GateCommand("/", libraries)
 	cfg := &container.Config{Image: toolImage, User: "65534", Entrypoint: gate,

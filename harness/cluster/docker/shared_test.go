@@ -130,7 +130,7 @@ func TestPreloadingNodeAvoidsADynamicGate(t *testing.T) {
 		{"the image preloads", loader, preload, nil, false},
 		{"the service preloads", loader, nil, map[string]string{"LD_PRELOAD": "jemalloc.so"}, false},
 	} {
-		n := &node{c: &dockerCluster{shared: &sharedDir{}, libraries: c.libraries}}
+		n := &node{c: &dockerCluster{site: &site{shared: &sharedDir{}, libraries: c.libraries}}}
 		if got := n.passesGate(deploy.Service{Env: c.service}, c.env); got != c.want {
 			t.Errorf("%s: got %v, want %v", c.name, got, c.want)
 		}

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/containerd/errdefs"
 	dockercontainer "github.com/docker/docker/api/types/container"
 	dockermount "github.com/docker/docker/api/types/mount"
 	"github.com/docker/docker/api/types/volume"
@@ -52,6 +51,7 @@ func (c *dockerCluster) mountsOf(ctx context.Context, s deploy.Service) ([]mount
 	add := func(name string, v deploy.Volume) error {
 		mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Source: name, Target: v.Path,
 			ReadOnly: v.ReadOnly, VolumeOptions: &mount.VolumeOptions{NoCopy: v.HidesImage}})
+		c.volumes.Store(name, true)
 		_, err := c.engine.cli.VolumeCreate(ctx,
 			volume.CreateOptions{Name: name, Labels: c.labels("", "volume")})
 		if err == nil && v.Files != nil {
@@ -83,7 +83,7 @@ func (c *dockerCluster) mountsOf(ctx context.Context, s deploy.Service) ([]mount
 // faults hides those volumes, so the directories themselves must belong to the node's user.
 func (c *dockerCluster) mountPoints(s deploy.Service) (dirs []deploy.File) {
 	for _, v := range s.Volumes {
-		if c.spec.Disk && !isRoot(s.User) && deploy.IsBelow(v.Path, s.Data) {
+		if c.mayHaveDisks() && !isRoot(s.User) && deploy.IsBelow(v.Path, s.Data) {
 			dirs = append(dirs, deploy.File{Path: v.Path[len(s.Data):], Mode: fs.ModeDir | 0o700})
 		}
 	}
@@ -100,6 +100,21 @@ func (c *dockerCluster) sharers(name string) (all []*member) {
 		}
 	}
 	return all
+}
+
+// sharedPaths returns where a service mounts volumes that other services mount too, unless none of
+// them can write.
+func (c *dockerCluster) sharedPaths(s deploy.Service) (paths []string) {
+	for _, v := range append(volumesOf(s, nil), deploy.Volume{Name: s.DataVolume, Path: s.Data}) {
+		writes := func(m *member) bool {
+			return m.DataVolume == v.Name || slices.ContainsFunc(m.Volumes,
+				func(own deploy.Volume) bool { return own.Name == v.Name && !own.ReadOnly })
+		}
+		if all := c.sharers(v.Name); v.Name != "" && len(all) > 1 && slices.ContainsFunc(all, writes) {
+			paths = append(paths, path.Clean(v.Path))
+		}
+	}
+	return paths
 }
 
 // volumeName returns the run's volume that stands for a volume of the user.
@@ -139,17 +154,14 @@ func (c *dockerCluster) firstUser(ctx context.Context, all []*member,
 ) (image, user string, err error) {
 	for _, m := range all {
 		image, user = cmp.Or(m.image, c.spec.Image), m.User
-		info, err := c.engine.cli.ImageInspect(ctx, image)
+		info, err := c.inspect(ctx, image)
 		if err != nil {
 			return "", "", err
 		}
 		if m.node != nil {
 			user = cmp.Or(c.spec.System.Command(m.node.Node, c.Nodes()).User, user)
 		}
-		if info.Config != nil {
-			user = cmp.Or(user, info.Config.User)
-		}
-		if !isRoot(user) {
+		if user = cmp.Or(user, info.user); !isRoot(user) {
 			break
 		}
 	}
@@ -161,13 +173,13 @@ func isRoot(user string) bool {
 	return slices.Contains([]string{"", "0", "root"}, name)
 }
 
-// removeVolumes removes the volumes that only the node m uses, apart from its data.
-func (c *dockerCluster) removeVolumes(ctx context.Context, m *member) error {
-	c.filled.Delete(m.node.name("")) // the caller empties it
-	for _, name := range m.volumes {
-		if err := c.engine.cli.VolumeRemove(ctx, name, false); err != nil && !errdefs.IsNotFound(err) {
+// removeVolumes removes volumes that no container mounts.
+func (c *dockerCluster) removeVolumes(ctx context.Context, names []string) error {
+	for _, name := range names {
+		if err := ignoreGone(c.engine.cli.VolumeRemove(ctx, name, false)); err != nil {
 			return err
 		}
+		c.volumes.Delete(name)
 		c.filled.Delete(name)
 	}
 	return nil

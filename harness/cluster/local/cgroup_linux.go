@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -190,23 +191,7 @@ func (g group) kill() error {
 }
 
 // ooms returns how many processes of the group the kernel has killed for lack of memory.
-func (g group) ooms() int {
-	file := filepath.Join(g.Memory, "memory.oom_control")
-	if g.Memory == "" {
-		file = filepath.Join(g.Unified, "memory.events")
-	}
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return 0
-	}
-	for line := range strings.Lines(string(text)) {
-		if f := strings.Fields(line); len(f) == 2 && f[0] == "oom_kill" {
-			n, _ := strconv.Atoi(f[1]) // zero if it is not a number
-			return n
-		}
-	}
-	return 0
-}
+func (g group) ooms() int { return cgroup.OOMKills(cmp.Or(g.Memory, g.Unified)) }
 
 const (
 	// cpuPeriod is the period in µs for which a node's processor time is limited: the kernel's

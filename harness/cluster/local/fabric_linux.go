@@ -10,10 +10,11 @@ import (
 	"os"
 	"os/exec"
 	"sync"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/raftcheck/raftcheck/internal/process"
 )
 
 // controlFD is the file descriptor of a fabric's control socket.
@@ -174,10 +175,7 @@ func await(cmd *exec.Cmd) event {
 	err := cmd.Wait()
 	ev := event{At: time.Now(), Code: -1}
 	if cmd.ProcessState != nil {
-		ev.Code = cmd.ProcessState.ExitCode()
-		if ws, ok := cmd.ProcessState.Sys().(syscall.WaitStatus); ok && ws.Signaled() {
-			ev.Code = 128 + int(ws.Signal())
-		}
+		ev.Code = process.ExitCode(cmd.ProcessState)
 	} else if err != nil {
 		ev.Error = err.Error()
 	}

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
+	"github.com/raftcheck/raftcheck/internal/process"
 	"github.com/raftcheck/raftcheck/internal/tail"
 )
 
@@ -75,21 +76,15 @@ func launch(ctx context.Context, argv, env []string) (*remote, error) {
 	return r, nil
 }
 
-// timerSlack is how late the timers of a run's processes may be. The runtime of a busy Go program
-// polls its threads every 20 µs. With the kernel's usual slack of 50 µs that takes a fifth of the
-// processor time of a run, which many runs on one machine need for their work. The timers of an
-// idle Go program are no more exact than this anyway.
-const timerSlack = time.Millisecond
-
 // start starts the process on a locked thread that waits for it: the kernel kills the process when
 // that thread ends, which must not happen before this program ends. All processes of the run
-// inherit the thread's slack.
+// inherit the thread's relaxed timers.
 func (r *remote) start() error {
 	started := make(chan error, 1)
 	go func() {
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
-		err := unix.Prctl(unix.PR_SET_TIMERSLACK, uintptr(timerSlack), 0, 0, 0)
+		err := process.RelaxTimers()
 		if err == nil {
 			err = r.cmd.Start()
 		}

@@ -300,7 +300,7 @@ func TestProcessesInheritTheTimerSlack(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := fmt.Sprintln(timerSlack.Nanoseconds()); string(got) != want {
+	if want := fmt.Sprintln(time.Millisecond.Nanoseconds()); string(got) != want {
 		t.Errorf("got %s ns, want %s", got, want)
 	}
 }

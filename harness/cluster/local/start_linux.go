@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/internal/process"
 	"github.com/raftcheck/raftcheck/internal/thread"
 )
 
@@ -104,7 +105,7 @@ func (f *fabric) startNode(req request, out, errs *os.File) (*exec.Cmd, error) {
 		if err := cmd.Start(); err != nil || !req.Held {
 			return err
 		}
-		if err := leaveStopped(cmd.Process.Pid); err != nil {
+		if err := process.LeaveStopped(cmd.Process.Pid); err != nil {
 			return errors.Join(err, cmd.Process.Kill(), cmd.Wait())
 		}
 		return nil
@@ -113,31 +114,6 @@ func (f *fabric) startNode(req request, out, errs *os.File) (*exec.Cmd, error) {
 		return nil, fmt.Errorf("start node %s: %w", req.Name, err)
 	}
 	return cmd, nil
-}
-
-// leaveStopped detaches from a process that this thread has traced since its start. The process has
-// not run any instruction of its program, and stays stopped until it is continued.
-func leaveStopped(pid int) error {
-	var ws unix.WaitStatus
-	for {
-		_, err := unix.Wait4(pid, &ws, unix.WALL, nil)
-		if errors.Is(err, unix.EINTR) {
-			continue
-		}
-		if err == nil && !ws.Stopped() {
-			err = unix.ESRCH
-		}
-		if err != nil {
-			return fmt.Errorf("wait for its first instruction: %w", err)
-		}
-		break
-	}
-	_, _, errno := unix.RawSyscall6(unix.SYS_PTRACE, unix.PTRACE_DETACH, uintptr(pid), 0,
-		uintptr(unix.SIGSTOP), 0, 0)
-	if errno != 0 {
-		return fmt.Errorf("leave it stopped: %w", errno)
-	}
-	return nil
 }
 
 // enterGroups moves this thread into control groups, which the process that it starts inherits
@@ -163,28 +139,8 @@ func enterGroups(req request, attr *syscall.SysProcAttr) (closeAll func(), err e
 // enterPod moves this thread into the namespaces of a pod. The mount namespace is a copy, so that
 // mounts for one process disappear with it.
 func enterPod(agent int) error {
-	// A thread that shares its root with others cannot enter a mount namespace.
-	if err := unix.Unshare(unix.CLONE_FS); err != nil {
-		return fmt.Errorf("unshare the root directory: %w", err)
-	}
-	type namespace struct {
-		name string
-		kind int
-	}
-	for _, ns := range []namespace{
-		{"ipc", unix.CLONE_NEWIPC}, {"uts", unix.CLONE_NEWUTS}, {"net", unix.CLONE_NEWNET},
-		{"pid", unix.CLONE_NEWPID}, {"mnt", unix.CLONE_NEWNS}, // last, since it changes /proc
-	} {
-		path := fmt.Sprintf("/proc/%d/ns/%s", agent, ns.name)
-		fd, err := unix.Open(path, unix.O_RDONLY|unix.O_CLOEXEC, 0)
-		if err != nil {
-			return fmt.Errorf("open %s: %w", path, err)
-		}
-		err = unix.Setns(fd, ns.kind)
-		_ = unix.Close(fd)
-		if err != nil {
-			return fmt.Errorf("enter %s: %w", path, err)
-		}
+	if err := thread.Enter(agent, "ipc", "uts", "net", "pid", "mnt"); err != nil {
+		return err
 	}
 	if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
 		return fmt.Errorf("copy the mount namespace: %w", err)

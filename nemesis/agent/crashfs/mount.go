@@ -92,16 +92,8 @@ func (m *Detached) Attach(pid int, path string) error {
 }
 
 func (m *Detached) attach(pid int, path string) error {
-	ns, err := unix.Open(fmt.Sprintf("/proc/%d/ns/mnt", pid), unix.O_RDONLY|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return fmt.Errorf("open its mount namespace: %w", err)
-	}
-	defer func() { _ = unix.Close(ns) }()
-	if err := unix.Unshare(unix.CLONE_FS); err != nil {
-		return fmt.Errorf("unshare: %w", err)
-	}
-	if err := unix.Setns(ns, unix.CLONE_NEWNS); err != nil {
-		return fmt.Errorf("enter its mount namespace: %w", err)
+	if err := thread.Enter(pid, "mnt"); err != nil {
+		return err
 	}
 	if err := unix.MoveMount(m.fd, "", unix.AT_FDCWD, path, unix.MOVE_MOUNT_F_EMPTY_PATH); err != nil {
 		return fmt.Errorf("move the mount to %s: %w", path, err)

@@ -64,7 +64,7 @@ func Build(ctx context.Context, name, runtime string) (string, error) {
 		return "", err
 	}
 	if runtime == "" {
-		runtime, _ = provision.ChooseRuntime(ctx, slog.New(slog.DiscardHandler))
+		runtime, _ = provision.ChooseRuntime(ctx, nil, slog.New(slog.DiscardHandler))
 	}
 	return provision.Compile(ctx, runtime, raftkv.System{}.MainPackage(), overlay)
 }

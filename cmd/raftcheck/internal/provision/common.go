@@ -8,8 +8,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/deploy"
 )
 
-// Common is the state that runs share, so that the machine is examined and programs and images are
-// prepared only once. The zero value is ready, and may be used concurrently.
+// Common is the state that runs share, so that programs and images are prepared only once.
+// The zero value is ready, and may be used concurrently.
 type Common struct {
 	results sync.Map // of *result, by the keys of [once]
 }

@@ -18,7 +18,7 @@ import (
 
 // openDocker connects to the Docker engine, and prepares the images of tools, clients and nodes.
 func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
-	engine, err := docker.Connect(ctx, q.Log)
+	engine, err := q.Machine.connect(ctx, q.Log)
 	if err != nil {
 		return nil, err
 	}
@@ -27,17 +27,14 @@ func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
 			_ = engine.Close() // only connections
 		}
 	}()
-	reaped, reapErr := engine.ReapDead(ctx)
-	for _, r := range reaped {
-		q.Log.Info("removed the leftovers of a dead run", "run", r.ID, "items", len(r.Items))
-	}
-	if reapErr != nil {
-		q.Log.Warn("could not remove all leftovers of dead runs", "error", reapErr)
-	}
+	_, _ = once(q.Machine.facts(), "dead runs", func() (bool, error) {
+		q.reapDead(ctx, engine)
+		return true, nil
+	})
 	r, cfg, abilities := &Ready{}, docker.Config{Log: q.Log}, []wire.Ability(nil)
 	g, making := errgroup.WithContext(ctx)
 	g.Go(func() (err error) {
-		cfg.ToolImage, err = once(q.Common, "tool image", func() (string, error) {
+		cfg.ToolImage, err = once(q.Machine.facts(), "tool image", func() (string, error) {
 			return ToolImage(making, engine, "")
 		})
 		if err != nil {
@@ -64,7 +61,7 @@ func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
 		return nil, err
 	}
 	r.Engine = fmt.Sprintf("Docker %s, API %s", engine.Version, engine.Speaks)
-	r.RemoteCPUs, err = once(q.Common, "remote CPUs",
+	r.RemoteCPUs, err = once(q.Machine.facts(), "remote CPUs",
 		func() (int, error) { return engine.RemoteCPUs(ctx) })
 	if err != nil {
 		return nil, err
@@ -73,15 +70,29 @@ func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
 	if own, err := os.Executable(); err == nil { // otherwise there is no guardian
 		cfg.Guardian = []string{own, "guardian"}
 	}
+	if q.Machine != nil && !q.NewContainers {
+		cfg.Pool = q.Machine.pool
+	}
 	r.Runtime = docker.New(engine, cfg)
 	return r, nil
+}
+
+// reapDead removes what dead runs have left on the engine.
+func (q Request) reapDead(ctx context.Context, engine *docker.Engine) {
+	reaped, err := engine.ReapDead(ctx)
+	for _, r := range reaped {
+		q.Log.Info("removed the leftovers of a dead run", "run", r.ID, "items", len(r.Items))
+	}
+	if err != nil {
+		q.Log.Warn("could not remove all leftovers of dead runs", "error", err)
+	}
 }
 
 // toolBinary returns the path of this program if the engine's containers can use it to bypass the
 // engine, and otherwise "".
 func (q Request) toolBinary(ctx context.Context, e *docker.Engine, tools string) (string, error) {
 	const self = "/proc/self/exe" // still this program after its file was replaced
-	return once(q.Common, "tool binary", func() (string, error) {
+	return once(q.Machine.facts(), "tool binary", func() (string, error) {
 		if err := e.CanShare(ctx, tools, self); err != nil {
 			q.Log.Info("logs and operations pass through the engine, which is slower", "reason", err)
 			return "", nil

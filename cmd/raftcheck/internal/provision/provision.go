@@ -32,8 +32,12 @@ type Request struct {
 	Source sut.Source
 	// Next is the build that nodes can be upgraded to, see [Named]; empty for none.
 	Next string
-	// Common is shared with other runs; nil for none.
+	// Common is shared with other runs of the same builds; nil for none.
 	Common *Common
+	// Machine is shared with all other runs of the command; nil for none. With NewContainers the run
+	// does not use its pool.
+	Machine       *Machine
+	NewContainers bool
 	// With Probe, [Open] finds out which faults work, see [Ready].
 	Probe bool
 	Log   *slog.Logger
@@ -99,7 +103,7 @@ func (q Request) probe(ctx context.Context, r prober) []wire.Ability {
 	if !q.Probe {
 		return nil
 	}
-	found, err := once(q.Common, "abilities of "+q.Runtime, func() ([]wire.Ability, error) {
+	found, err := once(q.Machine.facts(), "abilities of "+q.Runtime, func() ([]wire.Ability, error) {
 		return r.Probe(ctx)
 	})
 	if err != nil {
@@ -110,12 +114,12 @@ func (q Request) probe(ctx context.Context, r prober) []wire.Ability {
 }
 
 // ChooseRuntime chooses where nodes run, unless that is set: in containers, or in namespaces where
-// no Docker engine answers. In the latter case why says what is wrong with Docker.
-func ChooseRuntime(ctx context.Context, log *slog.Logger) (name string, why error) {
+// no Docker engine answers. In the latter case why says what is wrong with Docker. m may be nil.
+func ChooseRuntime(ctx context.Context, m *Machine, log *slog.Logger) (name string, why error) {
 	if runtime.GOOS != "linux" {
 		return "docker", nil // [Open] then says how to run raftcheck in a container
 	}
-	engine, err := docker.Connect(ctx, log)
+	engine, err := m.connect(ctx, log)
 	if err == nil {
 		_ = engine.Close() // only connections
 		return "docker", nil

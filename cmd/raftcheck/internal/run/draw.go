@@ -172,7 +172,7 @@ func (r *running) provide(ctx context.Context) (*provision.Ready, error) {
 	}
 	if c.Runtime == "" {
 		var why error
-		if c.Runtime, why = provision.ChooseRuntime(ctx, r.log); why != nil {
+		if c.Runtime, why = provision.ChooseRuntime(ctx, r.Machine, r.log); why != nil {
 			r.say("%s: the nodes run in Linux namespaces (--runtime local)", provision.Brief(why))
 		}
 	}
@@ -184,6 +184,7 @@ func (r *running) provide(ctx context.Context) (*provision.Ready, error) {
 		Runtime: c.Runtime, System: r.System, Log: r.log, Say: r.say,
 		Source: sut.Source{Image: c.Image, Binary: c.Binary, Dockerfile: c.Dockerfile},
 		Next:   c.UpgradeTo, Common: r.Common, Probe: r.dependsOnMachine() || r.Inspect != nil,
+		Machine: r.Machine, NewContainers: r.NewContainers,
 	})
 }
 

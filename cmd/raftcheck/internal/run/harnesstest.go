@@ -70,6 +70,9 @@ func (r *running) test(h history.Header) *harness.Test {
 	var started time.Time // when the runtime had started the nodes and the clients
 	test.Clients = func(ctx context.Context, c cluster.Cluster, now func() time.Duration,
 	) (harness.Clients, error) {
+		if pooled, ok := c.(interface{ ReusesContainers() bool }); ok {
+			h.ReusedContainers = pooled.ReusesContainers()
+		}
 		clients, err := r.clients(ctx, c, now)
 		clock, started = now, time.Now()
 		if err != nil {

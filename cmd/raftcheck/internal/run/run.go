@@ -54,6 +54,10 @@ type Request struct {
 	Identify bool
 	// Common is what the run shares with other runs of the same campaign, or nil.
 	Common *provision.Common
+	// Machine is what it shares with all runs of the command, or nil. With NewContainers it does not
+	// use the containers of other runs, nor leave its own to them.
+	Machine       *provision.Machine
+	NewContainers bool
 	// Commands are the lines that drive external faults, and Answers gets an answer to each.
 	Commands io.Reader
 	Answers  io.Writer

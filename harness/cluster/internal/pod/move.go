@@ -35,6 +35,15 @@ func (p *Pod) Move(ctx context.Context, away bool) (at netip.Addr, err error) {
 	})
 }
 
+// MoveBack gives the pod its first address, if it has the second address. It leaves the node's
+// command as it is, so it is for the end of a run.
+func (p *Pod) MoveBack(ctx context.Context) error {
+	if other, ok := otherAddress(p.Node.Addr); ok {
+		return p.Agent.Move(ctx, wire.MoveArgs{From: other, To: p.Node.Addr})
+	}
+	return nil
+}
+
 // otherAddress returns the second address of a node. Second addresses follow the first addresses of
 // all nodes.
 func otherAddress(first netip.Addr) (other netip.Addr, ok bool) {

@@ -99,8 +99,8 @@ func Gone(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ESRCH)
 }
 
-// List returns all processes of the namespace except the agent, oldest first.
-func List(self int) ([]Stat, error) {
+// List returns all processes of the namespace except some, oldest first.
+func List(except ...int) ([]Stat, error) {
 	dirs, err := os.ReadDir("/proc")
 	if err != nil {
 		return nil, err
@@ -108,7 +108,7 @@ func List(self int) ([]Stat, error) {
 	var all []Stat
 	for _, d := range dirs {
 		pid, err := strconv.Atoi(d.Name())
-		if err != nil || pid == self {
+		if err != nil || slices.Contains(except, pid) {
 			continue
 		}
 		st, err := ReadProcess("/proc/" + d.Name())

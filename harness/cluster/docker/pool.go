@@ -1,0 +1,257 @@
+package docker
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/deploy"
+)
+
+// Pool keeps the containers of clusters that are down, so that later clusters need not create their
+// own. A cluster borrows a whole network with its pods, and gets new processes and empty data. In
+// these pods, starting and killing a node does not involve the engine. See [Config.Pool].
+//
+// A Pool may be used concurrently, and must be closed.
+type Pool struct {
+	tell func(text string)
+
+	mu       sync.Mutex // guards the fields below
+	engine   *Engine    // nil before the first call of Connect
+	idle     []*site    // the longest idle first
+	save     map[string][]string
+	told     map[string]bool
+	disabled bool // it lends and takes nothing any more
+}
+
+// maxIdle is the number of idle sites from which on a new site replaces the longest idle site. A
+// comparison of two builds needs sites of two shapes in turns.
+const maxIdle = 4
+
+// NewPool returns an empty pool. It calls tell with a sentence when it cannot reuse containers, once
+// for each kind of reason.
+func NewPool(tell func(text string)) *Pool {
+	return &Pool{tell: tell, save: map[string][]string{}, told: map[string]bool{}}
+}
+
+// Connect is like [Connect], but all its results share the connections of the pool, which stay open
+// until the pool is closed.
+func (p *Pool) Connect(ctx context.Context, log *slog.Logger) (*Engine, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.engine == nil {
+		e, err := Connect(ctx, log)
+		if err != nil {
+			return nil, err
+		}
+		p.engine = e
+	}
+	e := *p.engine
+	if e.pooled = true; log != nil {
+		e.log = log
+	}
+	return &e, nil
+}
+
+// Close removes the idle containers. A cluster that is still up removes its own when it goes down.
+func (p *Pool) Close(ctx context.Context) error {
+	p.mu.Lock()
+	idle, engine := p.idle, p.engine
+	p.idle, p.disabled = nil, true
+	p.mu.Unlock()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), downTimeout)
+	defer cancel()
+	errs := make([]error, len(idle))
+	var all sync.WaitGroup
+	for i, s := range idle {
+		all.Go(func() { errs[i] = s.remove(ctx) })
+	}
+	all.Wait()
+	if engine != nil {
+		_ = engine.Close() // only idle connections
+	}
+	return errors.Join(errs...)
+}
+
+// errNoPool says that a cluster must get containers of its own.
+var errNoPool = errors.New("the cluster cannot use a pool")
+
+// upInPool starts a cluster in the pool, or returns errNoPool.
+func (r *Runtime) upInPool(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
+	p := r.cfg.Pool
+	if p == nil || spec.Keep {
+		return nil, errNoPool
+	}
+	if r.cfg.ToolBinary == "" {
+		p.disable(errors.New("the engine cannot mount files of this machine"))
+	}
+	s, isReused, err := p.borrow(ctx, r, shapeOf(r.cfg, spec))
+	if err != nil {
+		return nil, err
+	}
+	c := &pooledCluster{dockerCluster: newCluster(r, s, spec), pool: p, isReused: isReused}
+	if err = c.assign(ctx); err == nil {
+		err = c.prepare(ctx)
+		if err != nil && ctx.Err() == nil {
+			// No process of the store has started. If the error has nothing to do with the pool, new
+			// containers have it too.
+			p.giveUp(isReused, err)
+			err = errNoPool
+		}
+	}
+	if err == nil {
+		err = c.start(ctx, func(ctx context.Context, n *node) error { return n.boot(ctx) })
+	}
+	if err == nil {
+		return c, nil
+	}
+	if downErr := c.Down(ctx); downErr != nil && errors.Is(err, errNoPool) {
+		return nil, downErr
+	} else if downErr != nil {
+		err = errors.Join(err, downErr)
+	}
+	return nil, err
+}
+
+// shapeOf returns what must be equal for two runs to share a site: the images, and what a Compose
+// file says about containers and volumes. Commands and variables may differ.
+func shapeOf(cfg Config, spec cluster.Spec) string {
+	var services []deploy.Service
+	if d := deploy.Of(spec.System); d != nil {
+		for _, s := range slices.Concat(d.Nodes, d.Others) {
+			s.Files = nil // a node's container is replaced if they differ
+			services = append(services, withoutProgram(s))
+		}
+	}
+	return digestOf(cfg.ToolImage, cfg.DriverImage, spec.Image, services)
+}
+
+// withoutProgram returns a service without the settings that its container does not depend on.
+func withoutProgram(s deploy.Service) deploy.Service {
+	s.Entrypoint, s.Command, s.Env, s.FromEnvFile, s.Health = nil, nil, nil, nil, nil
+	return s
+}
+
+// digestOf returns a text that is equal for equal values.
+func digestOf(values ...any) string {
+	sum := sha256.New()
+	_ = json.NewEncoder(sum).Encode(values) // they are plain data
+	return string(sum.Sum(nil))
+}
+
+// borrow returns an idle site of this shape, or else a new site.
+func (p *Pool) borrow(ctx context.Context, r *Runtime, shape string,
+) (s *site, isReused bool, err error) {
+	s, err = p.takeIdle(shape)
+	if err != nil || s != nil && s.shape == shape {
+		return s, true, err
+	}
+	removing, cancel := context.WithTimeout(context.WithoutCancel(ctx), downTimeout)
+	defer cancel()
+	if s != nil {
+		if err := s.remove(removing); err != nil {
+			return nil, false, err
+		}
+	}
+	if s, err = r.newSite("pool-"+strings.ToLower(rand.Text()[:10]), false); err != nil {
+		return nil, false, err
+	}
+	s.shape, s.pods = shape, map[sut.NodeID]*keptPod{}
+	if err := s.open(ctx); err != nil {
+		return nil, false, errors.Join(err, s.remove(removing))
+	}
+	return s, false, nil
+}
+
+// takeIdle returns the site of this shape that was used last. Without such a site it returns a site
+// to remove, or nil.
+func (p *Pool) takeIdle(shape string) (*site, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.disabled {
+		return nil, errNoPool
+	}
+	at := -1
+	if len(p.idle) >= maxIdle {
+		at = 0
+	}
+	for i, s := range p.idle {
+		if s.shape == shape {
+			at = i
+		}
+	}
+	if at < 0 {
+		return nil, nil
+	}
+	s := p.idle[at]
+	p.idle = slices.Delete(p.idle, at, at+1)
+	return s, nil
+}
+
+// giveBack makes a site idle, and reports whether the pool has taken it.
+func (p *Pool) giveBack(s *site) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.disabled {
+		p.idle = append(p.idle, s)
+	}
+	return !p.disabled
+}
+
+// giveUp handles a site whose pods cannot be prepared. If even new pods cannot, the pool is of no
+// use on this engine.
+func (p *Pool) giveUp(wasReused bool, why error) {
+	if wasReused {
+		p.tellOnce("some runs get new containers, since an idle container did not work", why)
+	} else {
+		p.disable(why)
+	}
+}
+
+// disable gives all later runs containers of their own.
+func (p *Pool) disable(why error) {
+	p.tellOnce("each run gets new containers, which takes longer", why)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.disabled = true
+}
+
+func (p *Pool) tellOnce(what string, why error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.told[what] {
+		p.told[what] = true
+		reason, _, _ := strings.Cut(why.Error(), "\n")
+		p.tell(fmt.Sprintf("%s: %s", what, reason))
+	}
+}
+
+// saved returns the files that runs of a shape have changed. Agents save these files in new
+// containers, so that they can restore them.
+func (p *Pool) saved(shape string) []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.save[shape])
+}
+
+// addSaved adds to the files of [Pool.saved], and reports whether any of them is new.
+func (p *Pool) addSaved(shape string, files []string) bool {
+	const most = 1000
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.save[shape], files))))
+	if len(all) == len(p.save[shape]) || len(all) > most {
+		return false
+	}
+	p.save[shape] = all
+	return true
+}

@@ -1,0 +1,119 @@
+package baseline
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/moby/sys/mountinfo"
+	"golang.org/x/sys/unix"
+
+	"github.com/raftcheck/raftcheck/internal/thread"
+)
+
+// Container is the recorded state of a container.
+type Container struct {
+	pid    int
+	mounts []*mountinfo.Info
+	trees  *trees
+}
+
+// Record records the container of a process. save lists the files whose content it keeps.
+func Record(pid int, save []string) (*Container, error) {
+	c := &Container{pid: pid}
+	err := c.enter(func(mounts []*mountinfo.Info) (err error) {
+		var all, changeable []string
+		for _, m := range mounts {
+			if all = append(all, m.Mountpoint); canChange(m) {
+				changeable = append(changeable, m.Mountpoint)
+			}
+		}
+		c.mounts = mounts
+		c.trees, err = recordTrees(changeable, all, save)
+		return err
+	})
+	return c, err
+}
+
+// canChange reports whether a mount has files that a process could change. That includes read-only
+// volumes, to which other containers may write.
+func canChange(m *mountinfo.Info) bool {
+	if m.Mountpoint == "/" {
+		return !slices.Contains(strings.Split(m.Options, ","), "ro")
+	}
+	return !slices.ContainsFunc([]string{"/proc/", "/sys/", "/dev/pts/", "/.raftcheck"},
+		func(prefix string) bool { return strings.HasPrefix(m.Mountpoint+"/", prefix) })
+}
+
+// isTemporary reports whether a restart of the container would empty a mount. A volume is a
+// directory below the root of its file system, which may be a tmpfs too.
+func isTemporary(m *mountinfo.Info) bool {
+	return (m.FSType == "tmpfs" || m.FSType == "mqueue") && m.Root == "/"
+}
+
+// Restore undoes what a restart of the container would undo. With all, it also undoes the changes
+// to the root file system and the volumes, except those mounted at except. It returns the paths
+// that it could not restore. No process may use the container meanwhile.
+func (c *Container) Restore(all bool, except []string) (changed []string, err error) {
+	err = c.enter(func(mounts []*mountinfo.Info) error {
+		if !slices.EqualFunc(mounts, c.mounts, func(a, b *mountinfo.Info) bool { return *a == *b }) {
+			return errors.New("its mounts have changed")
+		}
+		for _, m := range mounts {
+			if isTemporary(m) || all && !slices.Contains(except, m.Mountpoint) {
+				changed = append(changed, c.trees.restore(m.Mountpoint)...)
+			}
+		}
+		return removeIPC()
+	})
+	return changed, err
+}
+
+// enter calls do with the container's mounts, on a thread in its mount and IPC namespaces. So no
+// symbolic link leads out of the container.
+func (c *Container) enter(do func([]*mountinfo.Info) error) error {
+	list, err := os.Open(fmt.Sprintf("/proc/%d/mountinfo", c.pid))
+	if err != nil {
+		return err
+	}
+	defer list.Close()
+	mounts, err := mountinfo.GetMountsFromReader(list, nil)
+	if err != nil {
+		return err
+	}
+	return thread.Discard(func() error {
+		if err := thread.Enter(c.pid, "ipc", "mnt"); err != nil {
+			return err
+		}
+		return do(mounts)
+	})
+}
+
+// removeIPC removes the shared memory, message queues and semaphores of System V.
+func removeIPC() error {
+	for kind, control := range map[string]uintptr{
+		"shm": unix.SYS_SHMCTL, "msg": unix.SYS_MSGCTL, "sem": unix.SYS_SEMCTL,
+	} {
+		table, err := os.ReadFile("/proc/sysvipc/" + kind)
+		if errors.Is(err, os.ErrNotExist) { // the kernel has no such objects
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		for line := range strings.Lines(string(table)) {
+			id, err := strconv.Atoi(strings.Fields(line)[1])
+			if err != nil { // the heading
+				continue
+			}
+			// IPC_RMID is 0, so it does not matter that semctl takes it as its third argument.
+			if _, _, errno := unix.Syscall(control, uintptr(id), unix.IPC_RMID, 0); errno != 0 {
+				return fmt.Errorf("remove the System V object %s %d: %w", kind, id, errno)
+			}
+		}
+	}
+	return nil
+}

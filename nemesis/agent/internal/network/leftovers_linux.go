@@ -1,0 +1,58 @@
+package network
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/vishvananda/netlink"
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
+)
+
+// RemoveLeftovers removes what the kernel keeps of the traffic of processes that have ended: their
+// connections, and what it has learned about their peers. Faults remove their own rules and routes.
+func RemoveLeftovers(ctx context.Context) error {
+	var left []connection
+	err := eachSocket(func(c connection, state uint8) {
+		if state != netlink.TCP_LISTEN { // only the engine's name server can still listen
+			left = append(left, c)
+		}
+	})
+	if err == nil {
+		err = breakAll(ctx, left) // connections in TIME-WAIT need Linux 6.0
+	}
+	// Without its module the kernel tracks no connections, or has no way to list them.
+	_ = netlink.ConntrackTableFlush(netlink.ConntrackTable)
+	return errors.Join(err, forgetNeighbors(), forgetRoundTrips())
+}
+
+// forgetNeighbors empties the ARP table.
+func forgetNeighbors() error {
+	all, err := netlink.NeighList(0, netlink.FAMILY_V4)
+	for _, n := range all {
+		if n.State&netlink.NUD_NOARP == 0 {
+			_ = netlink.NeighDel(&n) // it may have expired
+		}
+	}
+	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
+		return fmt.Errorf("list neighbors: %w", err)
+	}
+	return nil
+}
+
+// forgetRoundTrips removes the TCP metrics. With them, a new connection would start with the
+// timeouts of a link that was slow.
+func forgetRoundTrips() error {
+	const deleteAll, version = 2, 1 // from the kernel's tcp_metrics.h
+	family, err := netlink.GenlFamilyGet("tcp_metrics")
+	if err == nil {
+		req := nl.NewNetlinkRequest(int(family.ID), unix.NLM_F_ACK)
+		req.AddRawData([]byte{deleteAll, version, 0, 0})
+		_, err = req.Execute(unix.NETLINK_GENERIC, 0)
+	}
+	if err != nil {
+		return fmt.Errorf("remove the TCP metrics: %w", err)
+	}
+	return nil
+}

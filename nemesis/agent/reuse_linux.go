@@ -1,0 +1,148 @@
+package agent
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"os"
+	"sync"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/raftcheck/raftcheck/internal/process"
+	"github.com/raftcheck/raftcheck/internal/resident"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/baseline"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+)
+
+// reusedPod is what the agent of a pod that serves many runs keeps from one run to the next; see
+// package [resident]. Everything else belongs to the families, which each run gets anew.
+type reusedPod struct {
+	processes *processes
+	nameFiles string // see [readNameFiles]
+	undoErr   error  // why the faults of an earlier run could not be undone
+
+	mu        sync.Mutex          // one op at a time; guards container
+	container *baseline.Container // nil before the first gate
+}
+
+// serveRuns serves one run on each connection to the harness, until the harness no longer listens.
+func serveRuns(ctx context.Context, log *slog.Logger) error {
+	process.RelaxAllTimers()
+	p := &reusedPod{processes: newProcesses(), nameFiles: readNameFiles()}
+	for ctx.Err() == nil {
+		conn, err := net.Dial("unix", resident.AgentSocket)
+		if err != nil {
+			return fmt.Errorf("connect to the harness: %w", err)
+		}
+		p.serveRun(ctx, conn, log)
+		conn.Close()
+	}
+	return nil
+}
+
+// serveRun serves requests until the connection ends. It then kills the node and undoes all faults.
+func (p *reusedPod) serveRun(ctx context.Context, conn net.Conn, log *slog.Logger) {
+	d := &disks{processes: p.processes}
+	s := newServer(conn, log, append(familiesOf(d), p.family(d)))
+	requests, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if err := s.serve(requests, cancelAtEnd{conn, cancel}); !errors.Is(err, unix.ECONNRESET) {
+		p.undoErr = errors.Join(p.undoErr, err)
+	}
+	// A killed process may end only when its disk is healed, and a disk can be removed only after that.
+	_, killErr := p.kill(ctx, nil)
+	closeErr := s.close()
+	_, waitErr := p.processes.signal(ctx, wire.SignalArgs{Signal: "kill"})
+	p.undoErr = errors.Join(p.undoErr, killErr, closeErr, waitErr, d.remove())
+}
+
+// cancelAtEnd calls cancel when the input has ended, so that no request keeps waiting for an event.
+type cancelAtEnd struct {
+	io.Reader
+	cancel func()
+}
+
+func (r cancelAtEnd) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	if err != nil {
+		r.cancel()
+	}
+	return n, err
+}
+
+func (p *reusedPod) family(d *disks) op.Family {
+	return op.Family{Ops: map[string]op.Handler{
+		resident.OpKill: p.kill, resident.OpResetNetwork: p.resetNetwork,
+		resident.OpAdopt: op.Takes(func(_ context.Context, args resident.AdoptArgs) (any, error) {
+			return nil, p.adopt(d, args)
+		}),
+		resident.OpRestore: op.Takes(func(_ context.Context, args resident.RestoreArgs) (any, error) {
+			return p.restore(d, args)
+		}),
+		resident.OpEmptyData: func(context.Context, json.RawMessage) (any, error) {
+			const dir = resident.DataVolume
+			return nil, errors.Join(d.remove(), wipe(dir), os.Chown(dir, 0, 0), os.Chmod(dir, 0o755))
+		},
+	}}
+}
+
+func (p *reusedPod) adopt(d *disks, args resident.AdoptArgs) (err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if err := d.unmount(); err != nil { // from the container of the previous gate
+		return err
+	}
+	p.processes.SetGate(args.PID)
+	p.container, err = baseline.Record(args.PID, args.Save)
+	return err
+}
+
+func (p *reusedPod) kill(context.Context, json.RawMessage) (any, error) {
+	p.processes.Mu.Lock()
+	defer p.processes.Mu.Unlock()
+	_, err := p.processes.send(unix.SIGKILL, map[proc.Key]wire.Process{})
+	return nil, err
+}
+
+func (p *reusedPod) restore(d *disks, args resident.RestoreArgs) (any, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.container == nil {
+		return nil, wire.Errorf(wire.Refused, "the node has no gate")
+	}
+	err := errors.Join(d.mustBeGone(), d.unmount())
+	if err == nil && args.All {
+		err = d.remove()
+	}
+	if err != nil {
+		return nil, err
+	}
+	changed, err := p.container.Restore(args.All, args.Except)
+	const most = 100 // a message is bounded, and a container with more is hardly worth saving
+	return resident.RestoreResult{Changed: changed[:min(len(changed), most)]}, err
+}
+
+func (p *reusedPod) resetNetwork(ctx context.Context, _ json.RawMessage) (any, error) {
+	if readNameFiles() != p.nameFiles {
+		return nil, errors.New("/etc/hosts, /etc/hostname or /etc/resolv.conf has changed")
+	}
+	return nil, errors.Join(p.undoErr, network.RemoveLeftovers(ctx))
+}
+
+// readNameFiles returns the content of the files that the engine mounts in all containers of a pod.
+// They outlive a node's container that is replaced.
+func readNameFiles() (all string) {
+	for _, name := range []string{"hosts", "hostname", "resolv.conf"} {
+		text, _ := os.ReadFile("/etc/" + name) // a missing file stays missing
+		all += string(text) + "\x00"
+	}
+	return all
+}
