@@ -28,6 +28,8 @@ type Run struct {
 	Faults map[string]time.Duration
 	// Promised is what the store promised about reads and transactions, see [Promised].
 	Promised string
+	// ReusedContainers reports that an earlier run had used the containers of its nodes.
+	ReusedContainers bool
 
 	verdict check.Validity
 }

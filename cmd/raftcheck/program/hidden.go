@@ -5,6 +5,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"runtime/debug"
 
 	"github.com/spf13/cobra"
 
@@ -57,9 +58,14 @@ func hiddenCmds() []*cobra.Command {
 	}
 }
 
+// helperGCPercent is the GOGC of agents and client drivers. Their heaps are so small that with the
+// default they would collect garbage many times a second.
+const helperGCPercent = 400
+
 // runAgent runs the agent beside a node. As process 1 of a pod it does not exit when its input
 // ends, since the namespaces of the node exist only as long as it does.
 func runAgent(cmd *cobra.Command, _ []string) error {
+	debug.SetGCPercent(helperGCPercent)
 	return agent.Run(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout(),
 		agent.Options{Stay: os.Getpid() == 1, Log: textLog(cmd.ErrOrStderr())})
 }
@@ -69,6 +75,7 @@ func runDriver(cmd *cobra.Command, _ []string) error {
 	if err := handover.Take(); err != nil {
 		return fmt.Errorf("driver: %w", err)
 	}
+	debug.SetGCPercent(helperGCPercent)
 	c := envOf(cmd).Catalog
 	err := driver.Serve(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout(),
 		func(system sut.Ref, workload string) (sut.System, driver.Do, error) {

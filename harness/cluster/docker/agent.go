@@ -10,11 +10,12 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/raftcheck/raftcheck/internal/resident"
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// createAgent creates the agent's container, which owns the pod's namespaces.
-// more may change its settings.
-func (n *node) createAgent(ctx context.Context, more func(*container.HostConfig),
+// createAgent creates the agent's container, which owns the pod's namespaces. It also gets
+// mounts.
+func (n *node) createAgent(ctx context.Context, mounts ...mount.Mount,
 ) (testcontainers.Container, error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
@@ -34,6 +35,9 @@ func (n *node) createAgent(ctx context.Context, more func(*container.HostConfig)
 		ConfigModifier: func(cfg *container.Config) {
 			n.c.restoreRequest(cfg, n.c.cfg.ToolImage)
 			cfg.Hostname, cfg.Domainname = n.service.Hostname, n.service.Domain
+			if n.c.pods != nil { // the same program as in the image, but in memory only once for all pods
+				cfg.Entrypoint = wire.GateCommand("/", n.c.libraries)
+			}
 			cfg.OpenStdin = true // not StdinOnce: detaching must not end the agent's input
 			cfg.AttachStdin, cfg.AttachStdout, cfg.AttachStderr = true, true, true
 		},
@@ -47,7 +51,10 @@ func (n *node) createAgent(ctx context.Context, more func(*container.HostConfig)
 			}
 			h.NetworkMode = container.NetworkMode(n.c.network)
 			h.Sysctls, h.ExtraHosts = n.c.engine.sysctls(), n.c.relocateAll(n.service.Hosts)
-			more(h)
+			if h.Mounts = append(h.Mounts, mounts...); n.c.pods != nil {
+				h.CapAdd = append(h.CapAdd, "FSETID", "SYS_NICE") // for modes of files, and its own timers
+				h.Mounts = append(h.Mounts, n.c.shared.gateMount())
+			}
 		},
 		EndpointSettingsModifier: n.c.endpoint(n.Node.Addr, n.service.Aliases...),
 	})

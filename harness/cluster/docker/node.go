@@ -95,7 +95,7 @@ func (n *node) up(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	agent, err := n.createAgent(ctx, func(*container.HostConfig) {})
+	agent, err := n.createAgent(ctx)
 	if err != nil {
 		return fmt.Errorf("create the agent: %w", err)
 	}

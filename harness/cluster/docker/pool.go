@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -11,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -31,6 +33,10 @@ type Pool struct {
 	save     map[string][]string
 	told     map[string]bool
 	disabled bool // it lends and takes nothing any more
+	// lent and mostLent count the clusters that are up, now and at most. preparation is the time that
+	// all clusters have waited for their containers.
+	lent, mostLent int
+	preparation    time.Duration
 }
 
 // maxIdle is the number of idle sites from which on a new site replaces the longest idle site. A
@@ -60,6 +66,25 @@ func (p *Pool) Connect(ctx context.Context, log *slog.Logger) (*Engine, error) {
 		e.log = log
 	}
 	return &e, nil
+}
+
+// Size returns the largest number of clusters that the pool has served at once, and about how long
+// it takes to create and remove the containers for one more. Both are zero if the pool is not in use.
+func (p *Pool) Size() (clusters int, cost time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.disabled || p.mostLent == 0 {
+		return 0, 0
+	}
+	return p.mostLent, 2 * p.preparation / time.Duration(p.mostLent)
+}
+
+// count records that some more or fewer clusters are up, and a time of waiting for containers.
+func (p *Pool) count(clusters int, waited time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.lent += clusters
+	p.mostLent, p.preparation = max(p.mostLent, p.lent), p.preparation+waited
 }
 
 // Close removes the idle containers. A cluster that is still up removes its own when it goes down.
@@ -94,11 +119,14 @@ func (r *Runtime) upInPool(ctx context.Context, spec cluster.Spec) (cluster.Clus
 	if r.cfg.ToolBinary == "" {
 		p.disable(errors.New("the engine cannot mount files of this machine"))
 	}
-	s, isReused, err := p.borrow(ctx, r, shapeOf(r.cfg, spec))
+	began := time.Now()
+	s, isReused, err := p.borrow(ctx, r, shapeOf(r.cfg, spec), spec.Nodes+spec.Spares)
 	if err != nil {
 		return nil, err
 	}
-	c := &pooledCluster{dockerCluster: newCluster(r, s, spec), pool: p, isReused: isReused}
+	c := &pooledCluster{dockerCluster: newCluster(r, s, spec), pool: p}
+	p.count(1, 0)
+	c.uncount = sync.OnceFunc(func() { p.count(-1, 0) })
 	if err = c.assign(ctx); err == nil {
 		err = c.prepare(ctx)
 		if err != nil && ctx.Err() == nil {
@@ -108,19 +136,37 @@ func (r *Runtime) upInPool(ctx context.Context, spec cluster.Spec) (cluster.Clus
 			err = errNoPool
 		}
 	}
-	if err == nil {
+	c.loan = loan{isReused, time.Since(began)}
+	if p.count(0, c.took); err == nil {
 		err = c.start(ctx, func(ctx context.Context, n *node) error { return n.boot(ctx) })
 	}
 	if err == nil {
 		return c, nil
 	}
-	if downErr := c.Down(ctx); downErr != nil && errors.Is(err, errNoPool) {
-		return nil, downErr
-	} else if downErr != nil {
-		err = errors.Join(err, downErr)
+	downErr := c.Down(ctx)
+	if errors.Is(err, errNoPool) {
+		return nil, cmp.Or(downErr, err)
 	}
-	return nil, err
+	return nil, startError{errors.Join(err, downErr), c.loan}
 }
+
+// loan describes how a cluster got its containers from a pool.
+type loan struct {
+	isReused bool
+	took     time.Duration
+}
+
+// Borrowed reports whether an earlier cluster has run in the containers, and how long it took to
+// get them. That time says nothing about how fast a node restarts.
+func (l loan) Borrowed() (isReused bool, took time.Duration) { return l.isReused, l.took }
+
+// startError says why a cluster did not start in the containers of a pool.
+type startError struct {
+	error
+	loan
+}
+
+func (e startError) Unwrap() error { return e.error }
 
 // shapeOf returns what must be equal for two runs to share a site: the images, and what a Compose
 // file says about containers and volumes. Commands and variables may differ.
@@ -148,10 +194,10 @@ func digestOf(values ...any) string {
 	return string(sum.Sum(nil))
 }
 
-// borrow returns an idle site of this shape, or else a new site.
-func (p *Pool) borrow(ctx context.Context, r *Runtime, shape string,
+// borrow returns an idle site of this shape for a number of nodes, or else a new site.
+func (p *Pool) borrow(ctx context.Context, r *Runtime, shape string, nodes int,
 ) (s *site, isReused bool, err error) {
-	s, err = p.takeIdle(shape)
+	s, err = p.takeIdle(shape, nodes)
 	if err != nil || s != nil && s.shape == shape {
 		return s, true, err
 	}
@@ -172,29 +218,27 @@ func (p *Pool) borrow(ctx context.Context, r *Runtime, shape string,
 	return s, false, nil
 }
 
-// takeIdle returns the site of this shape that was used last. Without such a site it returns a site
-// to remove, or nil.
-func (p *Pool) takeIdle(shape string) (*site, error) {
+// takeIdle returns the site of this shape that lacks the fewest pods, and of these the smallest.
+// Without such a site it returns a site to remove, or nil.
+func (p *Pool) takeIdle(shape string, nodes int) (*site, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.disabled {
 		return nil, errNoPool
 	}
-	at := -1
-	if len(p.idle) >= maxIdle {
-		at = 0
-	}
-	for i, s := range p.idle {
-		if s.shape == shape {
-			at = i
+	var best *site
+	lacks := func(s *site) int { return max(nodes+1-len(s.pods), 0) } // the client driver has a pod
+	for _, s := range p.idle {
+		if s.shape == shape &&
+			(best == nil || cmp.Or(lacks(s)-lacks(best), len(s.pods)-len(best.pods)) < 0) {
+			best = s
 		}
 	}
-	if at < 0 {
-		return nil, nil
+	if best == nil && len(p.idle) >= maxIdle {
+		best = p.idle[0]
 	}
-	s := p.idle[at]
-	p.idle = slices.Delete(p.idle, at, at+1)
-	return s, nil
+	p.idle = slices.DeleteFunc(p.idle, func(s *site) bool { return s == best })
+	return best, nil
 }
 
 // giveBack makes a site idle, and reports whether the pool has taken it.

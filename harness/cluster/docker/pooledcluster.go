@@ -20,15 +20,13 @@ import (
 // has. Services that are not nodes get new containers.
 type pooledCluster struct {
 	*dockerCluster
-	pool     *Pool
-	isReused bool // the site has served an earlier run
+	loan
+	pool    *Pool
+	uncount func() // tells the pool that the cluster is down
 
 	nodes      []*node // all nodes, and last the client driver
 	isPrepared atomic.Bool
 }
-
-// ReusesContainers reports whether an earlier cluster has run in the containers of this cluster.
-func (c *pooledCluster) ReusesContainers() bool { return c.isReused }
 
 // runnerOf returns the runner of a node of a pooledCluster.
 func runnerOf(n *node) *pooledNode { return n.Runner.(*pooledNode) }
@@ -69,6 +67,7 @@ func (c *pooledCluster) prepare(ctx context.Context) error {
 // Down implements [cluster.Cluster]. It gives the site back to the pool, or removes it if something
 // of the run may be left.
 func (c *pooledCluster) Down(ctx context.Context) error {
+	defer c.uncount()
 	return c.end(ctx, func(ctx context.Context) error {
 		if c.isPrepared.Swap(false) {
 			resetting, cancel := context.WithTimeout(ctx, downTimeout/2)

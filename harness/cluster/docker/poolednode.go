@@ -57,10 +57,7 @@ func (n *pooledNode) createPod(ctx context.Context) (err error) {
 	if p.gateSocket, err = n.c.shared.listen(string(n.ID()) + "-gate"); err != nil {
 		return err
 	}
-	agent, err := n.createAgent(ctx, func(h *container.HostConfig) {
-		h.CapAdd = append(h.CapAdd, "FSETID", "SYS_NICE") // for modes of files, and its own timers
-		h.Mounts = append(h.Mounts, p.agentSocket.mountAt(resident.AgentSocket))
-	})
+	agent, err := n.createAgent(ctx, p.agentSocket.mountAt(resident.AgentSocket))
 	if err != nil {
 		return err
 	}

@@ -78,10 +78,13 @@ func (u *undo) touch(ino uint64, f *os.File) (_ *dirty, err error) {
 }
 
 func (u *undo) newDirty(f *os.File) (*dirty, error) {
-	own, err := os.OpenFile("/proc/self/fd/"+strconv.Itoa(int(f.Fd())), os.O_RDWR, 0)
+	// This happens after every sync, and [os.OpenFile] would make five more system calls.
+	path := "/proc/self/fd/" + strconv.Itoa(int(f.Fd()))
+	fd, err := unix.Open(path, unix.O_RDWR|unix.O_CLOEXEC, 0)
 	if err != nil {
-		return nil, err
+		return nil, &fs.PathError{Op: "open", Path: path, Err: err}
 	}
+	own := os.NewFile(uintptr(fd), path)
 	st, err := own.Stat()
 	if err != nil {
 		return nil, errors.Join(err, own.Close())

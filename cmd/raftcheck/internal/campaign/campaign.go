@@ -116,6 +116,7 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 			}
 			n, q := begun, progress.watch(begun, job.Request)
 			q.Watch.RemoteEngine = func(cpus int) { gauge.remoteCPUs.Store(int64(cpus)) }
+			gauge.pool = q.Machine
 			begun++
 			running++
 			if !job.Request.InMemory() {

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/internal/cgroup"
 )
 
@@ -27,10 +28,14 @@ const (
 // loadGauge measures how busy the CPUs are that runs can use: those of the machine, and the share
 // of them that each CPU quota allows.
 type loadGauge struct {
+	cpus   float64
 	quotas []cgroup.Quota
 	// remoteCPUs is the number of CPUs of an engine on another machine; 0 until a run has reported
 	// one.
 	remoteCPUs atomic.Int64
+	// pool has the containers that runs reuse; nil for none.
+	pool   *provision.Machine
+	growth growth
 
 	// The last reading.
 	at      time.Time
@@ -45,7 +50,7 @@ func (t cpuTimes) load() float64 { return t.busy / (t.busy + t.idle) }
 
 func newLoadGauge() *loadGauge {
 	quotas := cgroup.Quotas()
-	return &loadGauge{quotas: quotas, used: make([]time.Duration, len(quotas))}
+	return &loadGauge{cpus: cgroup.CPUs(), quotas: quotas, used: make([]time.Duration, len(quotas))}
 }
 
 // capacity returns how many runs fit on the machine, given the number of runs that have kept it
@@ -65,9 +70,35 @@ func (g *loadGauge) capacity(runs int) int {
 		used := q.Used()
 		all, g.used[i] = append(all, timesOfQuota(q.CPUs, used-g.used[i], now.Sub(g.at))), used
 	}
-	g.at, g.machine = now, machine
 	t := fullest(all)
-	return capacityFor(runs, t.busy, t.idle)
+	var idle time.Duration
+	if !g.at.IsZero() && t.busy > 0 {
+		idle = time.Duration((1 - t.load()) * g.cpus * float64(now.Sub(g.at)))
+	}
+	g.at, g.machine = now, machine
+	fit := capacityFor(runs, t.busy, t.idle)
+	if size, cost := g.pool.PoolSize(); !g.growth.allows(runs, size, idle, cost) {
+		return min(fit, max(size, runs))
+	}
+	return fit
+}
+
+// growth decides when a pool gets the containers for one more cluster. They take much CPU time,
+// which a moment of idleness does not pay for.
+type growth struct {
+	size int           // of the pool at the last measurement
+	idle time.Duration // the CPU time that was idle while all of a pool of that size was in use
+}
+
+// allows counts the idle time of a period with a number of runs. It reports whether a pool of this
+// size may grow, which it may once the idle time would have paid the cost of that.
+func (g *growth) allows(runs, size int, idle, cost time.Duration) bool {
+	if size != g.size {
+		*g = growth{size: size}
+	} else if runs >= size {
+		g.idle += idle
+	}
+	return g.idle >= cost
 }
 
 // timesOfQuota returns the times of a quota of which a part was used in a period.

@@ -94,6 +94,8 @@ type Find struct {
 	// failure.
 	Tried int
 	Rate  failure.Rate
+	// Reuse divides Rate by the kind of containers.
+	Reuse failure.ReuseCheck
 
 	target failure.Target
 }
@@ -139,6 +141,7 @@ func (s *Search) Next() (*campaign.Job, error) {
 		f := s.toReplay[0]
 		s.toReplay = s.toReplay[1:]
 		q, err := s.Request(f.Config, f.Plan)
+		q.NewContainers = q.NewContainers || f.Reuse.WantsNewContainers()
 		return &campaign.Job{Request: q, Interrupted: s.Interrupted,
 			Ended: func(res run.Result) { s.replayed(f, res) }}, err
 	}
@@ -299,8 +302,10 @@ func (s *Search) ended(f Find, r Run) {
 // replayed records the result of a repeated run.
 func (s *Search) replayed(f *Find, res run.Result) {
 	f.Tried++
-	observed, _ := f.target.Observe(res.Evidence())
+	evidence := res.Evidence()
+	observed, _ := f.target.Observe(evidence)
 	f.Rate.Add(observed)
+	f.Reuse.Add(evidence, observed)
 	s.Ended(Run{Result: res, Config: f.Config, Plan: f.Plan, Find: f, Replay: true})
 	if s.Only != nil && f.Rate.Failed > 0 && f.Tried == s.Replays {
 		s.stop()

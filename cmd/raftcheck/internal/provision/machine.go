@@ -3,6 +3,7 @@ package provision
 import (
 	"context"
 	"log/slog"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 )
@@ -21,6 +22,14 @@ func NewMachine(tell func(text string)) *Machine { return &Machine{pool: docker.
 
 // Close removes the containers of the pool.
 func (m *Machine) Close(ctx context.Context) error { return m.pool.Close(ctx) }
+
+// PoolSize is [docker.Pool.Size].
+func (m *Machine) PoolSize() (clusters int, cost time.Duration) {
+	if m == nil {
+		return 0, 0
+	}
+	return m.pool.Size()
+}
 
 // facts returns where results of [once] about the machine are kept.
 func (m *Machine) facts() *Common {

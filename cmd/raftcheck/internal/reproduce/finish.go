@@ -107,14 +107,17 @@ func (s *planShrinker) measure(ctx context.Context, m measured) measured {
 func (s *planShrinker) sample(ctx context.Context, m *measured, more func(begun int) bool) {
 	begun := m.Runs
 	cfg, _ := m.plan(s.replay.Config)
-	s.runAll(ctx, func() (*candidate, func(run.Result)) {
+	s.runAll(ctx, &s.reuse, func() (*candidate, func(run.Result)) {
 		if !more(begun) || !s.campaign.Fits(cfg.TimeLimit) {
 			return nil, nil
 		}
 		begun++
 		return &m.candidate, func(res run.Result) {
 			before := m.sample.Rate()
-			m.sample.Add(res.Evidence())
+			evidence := res.Evidence()
+			m.sample.Add(evidence)
+			observed, _ := m.sample.Target.Observe(evidence)
+			s.reuse.Add(evidence, observed)
 			after := m.sample.Rate()
 			m.Failed, m.Runs = m.Failed+after.Failed-before.Failed, m.Runs+after.Runs-before.Runs
 			if res.Report == nil {

@@ -19,8 +19,10 @@ type KeepOptions struct {
 	campaign.Options
 	// Failure names a failure of the run. Path is the file to write.
 	Failure, Path string
-	// Replayed counts the replays that the plan of the run has had already.
+	// Replayed counts the replays that the plan of the run has had already, and Reuse divides them
+	// by the kind of containers.
 	Replayed failure.Rate
+	Reuse    failure.ReuseCheck
 	// OneIn says that one in so many runs of any plan showed the failure. A plan that never fails
 	// again is not taken to do better.
 	OneIn int
@@ -33,6 +35,8 @@ type Kept struct {
 	// Replayed counts the new runs of the written plan; there may be none. Rate is what the file
 	// says: the same, or an estimate if no new run failed.
 	Replayed, Rate failure.Rate
+	// Reuse counts the runs of the saved plan and of the written plan by the kind of containers.
+	Reuse failure.ReuseCheck
 	// Shrunk reports that the plan has fewer faults than the saved run.
 	Shrunk bool
 }
@@ -56,7 +60,7 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	env.Stdout = io.Discard
 	s := newPlanShrinker(&replay{Plan: plan, env: env, named: plan.Config}, opts.Failure, opts.Until,
 		ShrinkOptions{Options: opts.Options, KeepAs: opts.Path, OutPlan: saved.Path(corePlanFile)})
-	s.movable = true
+	s.movable, s.reuse = true, opts.Reuse
 	m := s.unmeasured(candidate{steps: plan.Schedule.Steps, asSaved: true})
 	m.Rate = opts.Replayed
 	if time.Until(opts.Until) > plan.Config.TimeLimit {
@@ -71,7 +75,7 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 			return Kept{}, err
 		}
 	}
-	kept := Kept{Replayed: m.Rate, Shrunk: !m.asSaved}
+	kept := Kept{Replayed: m.Rate, Reuse: s.reuse, Shrunk: !m.asSaved}
 	if m.Failed == 0 {
 		m.Rate, m.biased = failure.Rate{Failed: 1, Runs: max(m.Runs+1, min(opts.OneIn, maxRuns))}, true
 	}

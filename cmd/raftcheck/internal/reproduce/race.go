@@ -158,7 +158,7 @@ func (s *planShrinker) rowsWithFailure(r failure.Run) []check.Result {
 // runRace makes the runs of a race, and returns its winner or nil.
 func (s *planShrinker) runRace(ctx context.Context, r *race, reserve time.Duration) *entrant {
 	s.lastRace = r
-	s.runAll(ctx, func() (*candidate, func(run.Result)) {
+	s.runAll(ctx, nil, func() (*candidate, func(run.Result)) {
 		if r.begun > 0 && !s.campaign.Fits(r.fill+reserve) {
 			return nil, nil
 		}

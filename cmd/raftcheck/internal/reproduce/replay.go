@@ -164,14 +164,20 @@ func (p *replayed) outcome() failure.Outcome {
 // run runs the plan until n runs were evidence, and prints the rate.
 func (r *replay) run(ctx context.Context, n int) (*replayed, error) {
 	out, stopReason := r.env.Stdout, ""
+	var reuse failure.ReuseCheck
 	t := &trial.Trial{Proof: failure.Proof{Target: r.Target, Needed: n}, Measure: true,
-		Request: func(int) (run.Request, error) { return r.env.Request(r.Config, &r.Schedule) }}
+		Request: func(int) (run.Request, error) {
+			q, err := r.env.Request(r.Config, &r.Schedule)
+			q.NewContainers = q.NewContainers || reuse.WantsNewContainers()
+			return q, err
+		}}
 	p := &replayed{sample: failure.Sample{Target: r.Target}, outcomes: failure.Tally{},
 		proof: &t.Proof}
 	t.Ended = func(res trial.Run) {
 		r.lastDir = cmp.Or(res.Dir, r.lastDir)
 		p.outcomes[res.Row.Outcome]++
 		p.sample.Add(res.Evidence)
+		reuse.Add(res.Evidence, res.Row.Observed)
 		t.Target = p.sample.Target
 		res.Print(out, fmt.Sprintf("%3d of %d", p.outcomes.Made(), n+t.Inconclusive))
 		if stopReason == "" && !r.all {
@@ -190,6 +196,9 @@ func (r *replay) run(ctx context.Context, n int) (*replayed, error) {
 		fmt.Fprintf(out, "ended early: %s; use --all to continue\n", stopReason)
 	}
 	r.printRate(out, p)
+	if warning := reuse.Warning(); warning != "" {
+		fmt.Fprintln(out, warning)
+	}
 	switch {
 	case interrupted:
 		return p, exit.With(exit.Interrupted, nil)

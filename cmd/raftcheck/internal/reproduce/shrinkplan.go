@@ -34,6 +34,8 @@ type planShrinker struct {
 	reserve  time.Duration  // the part of the budget that is kept for measuring the result
 	movable  bool           // see [regression.Test]
 
+	reuse failure.ReuseCheck // counts the runs that measure a rate
+
 	outOfTime   bool   // a smaller plan did not get its runs
 	tries       int    // maximum number of runs for a smaller plan
 	lastFailure string // directory of the latest run that showed the failure
@@ -205,7 +207,7 @@ func (s *planShrinker) stillFails(ctx context.Context, c candidate, needed int) 
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	begun, ended, failures := 0, 0, 0
-	s.runAll(ctx, func() (*candidate, func(run.Result)) {
+	s.runAll(ctx, nil, func() (*candidate, func(run.Result)) {
 		if begun == s.tries || !s.campaign.Fits(cfg.TimeLimit+s.reserve) {
 			s.outOfTime = s.outOfTime || begun < s.tries
 			return nil, nil
@@ -225,7 +227,10 @@ func (s *planShrinker) stillFails(ctx context.Context, c candidate, needed int) 
 
 // runAll runs the candidates that next returns, and passes the result of each to the function that
 // came with it. It prints a line for each run, and removes the runs that showed no failure.
-func (s *planShrinker) runAll(ctx context.Context, next func() (*candidate, func(run.Result))) {
+// reuse chooses the runs that get new containers; nil for none.
+func (s *planShrinker) runAll(
+	ctx context.Context, reuse *failure.ReuseCheck, next func() (*candidate, func(run.Result)),
+) {
 	if s.err != nil {
 		return
 	}
@@ -236,6 +241,7 @@ func (s *planShrinker) runAll(ctx context.Context, next func() (*candidate, func
 		}
 		cfg, plan := c.plan(s.replay.Config)
 		q, err := s.request(cfg, &plan)
+		q.NewContainers = q.NewContainers || reuse != nil && reuse.WantsNewContainers()
 		return &campaign.Job{Request: q, Interrupted: s.discard, Ended: func(res run.Result) {
 			if res.Cut && !s.reproduced(res) { // the failure might still have come
 				s.discard(res)

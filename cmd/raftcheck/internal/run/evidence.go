@@ -25,6 +25,7 @@ func (r Result) Evidence() failure.Run {
 // EvidenceOf is [Result.Evidence] for a saved report.
 func EvidenceOf(rep *report.Report) failure.Run {
 	e := failure.Judged(rep.Verdict, rep.Properties, rep.Run.Nodes, rep.Failure)
+	e.ReusedContainers = rep.Run.ReusedContainers
 	if t := rep.Tested; t != nil {
 		e.Promised = failure.Promised(t.Reads, t.Consistency)
 	}

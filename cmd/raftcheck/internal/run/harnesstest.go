@@ -70,8 +70,10 @@ func (r *running) test(h history.Header) *harness.Test {
 	var started time.Time // when the runtime had started the nodes and the clients
 	test.Clients = func(ctx context.Context, c cluster.Cluster, now func() time.Duration,
 	) (harness.Clients, error) {
-		if pooled, ok := c.(interface{ ReusesContainers() bool }); ok {
-			h.ReusedContainers = pooled.ReusesContainers()
+		if pooled, ok := c.(borrower); ok {
+			var took time.Duration
+			r.isReused, took = pooled.Borrowed()
+			began = began.Add(took)
 		}
 		clients, err := r.clients(ctx, c, now)
 		clock, started = now, time.Now()
@@ -102,6 +104,11 @@ func (r *running) test(h history.Header) *harness.Test {
 		r.addFaults(test, events)
 	}
 	return test
+}
+
+// borrower is a cluster in the containers of a pool, or the error of such a cluster.
+type borrower interface {
+	Borrowed() (isReused bool, took time.Duration)
 }
 
 // optionalFaults returns [history.Header.Optional]. Only a plan with an ending has such faults, in

@@ -132,15 +132,16 @@ func (r Result) Outcome() report.Outcome {
 // running is a run in progress.
 type running struct {
 	Request
-	secrets filter
-	began   time.Time
-	dir     *store.Run
-	log     *slog.Logger // writes to logFile, and perhaps elsewhere
-	logFile *os.File
-	usage   *os.File // what each node uses
-	nodes   *provision.Ready
-	inputs  []tested.Input
-	boot    *harness.BootError // why the cluster did not start
+	secrets  filter
+	began    time.Time
+	dir      *store.Run
+	log      *slog.Logger // writes to logFile, and perhaps elsewhere
+	logFile  *os.File
+	usage    *os.File // what each node uses
+	nodes    *provision.Ready
+	inputs   []tested.Input
+	boot     *harness.BootError // why the cluster did not start
+	isReused bool               // an earlier run has used its containers
 
 	activity atomic.Pointer[string] // what the run is doing, or was doing when it was cut
 	tornDown <-chan error           // nil unless the cluster is being removed
@@ -212,6 +213,9 @@ func (r *running) work(ctx context.Context) (err error) {
 	}
 	r.say("bringing up %d nodes (%s)", r.AllNodes(), r.nodes.Runtime.Name())
 	outcome, err := plant.Run(ctx, r.Config, r.test(header), r.dir.WriteJSON)
+	if pooled := borrower(nil); errors.As(err, &pooled) {
+		r.isReused, _ = pooled.Borrowed()
+	}
 	if r.boot, _ = errors.AsType[*harness.BootError](err); r.boot != nil && r.MustServe &&
 		ctx.Err() == nil {
 		err = r.recordFailedBoot(header)
@@ -285,7 +289,7 @@ func (r *running) save() (history.Header, error) {
 
 // begin opens the history once the nodes serve.
 func (r *running) begin(h history.Header, nodes []sut.Node) (_ harness.Recorder, err error) {
-	h.Run, h.Raftcheck = r.dir.ID(), r.Version
+	h.Run, h.Raftcheck, h.ReusedContainers = r.dir.ID(), r.Version, r.isReused
 	h.Builds, h.Images = r.nodes.Builds, map[string]string{}
 	for i, n := range nodes {
 		h.Nodes = append(h.Nodes, string(n.ID))

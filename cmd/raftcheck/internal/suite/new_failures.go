@@ -126,7 +126,7 @@ func (x *search) improvePlan(ctx context.Context, f report.Failure, until time.T
 	p := s.planOf(f)
 	for _, found := range x.Failures {
 		if found.Name() == f.Failure() && found.Tried > 0 {
-			f.Dir, opts.Replayed = found.First.Dir, found.Rate
+			f.Dir, opts.Replayed, opts.Reuse = found.First.Dir, found.Rate, found.Reuse
 		}
 	}
 	if left := time.Until(until).Round(time.Second); left > 0 {
@@ -167,6 +167,9 @@ func (s *suite) savePlan(
 	p.Rate = kept.Rate
 	p.Needed = night.PassesNeeded(p)
 	p.ReplaysFailed, p.Replays = kept.Replayed.Failed, kept.Replayed.Runs
+	if p.Reuse = nil; kept.Reuse.Warning() != "" {
+		p.Reuse = &kept.Reuse
+	}
 }
 
 // groupOf returns the combination whose settings the run in dir had, or else fallback.

@@ -144,9 +144,13 @@ func Facts(r *Report) []render.Fact {
 	if r.Run.TimeLimit > 0 {
 		limit = render.Duration(r.Run.TimeLimit)
 	}
+	runtime := r.Run.Runtime
+	if r.Run.ReusedContainers {
+		runtime += ", in reused containers"
+	}
 	all := []render.Fact{
 		{"run", r.Run.ID}, {"started", started}, {"system", r.Run.System},
-		{"build", tested.Describe(r.Run.Builds)}, {"image", r.Run.Image}, {"runtime", r.Run.Runtime},
+		{"build", tested.Describe(r.Run.Builds)}, {"image", r.Run.Image}, {"runtime", runtime},
 		{"workload", r.Run.Workload},
 		{"faults", strings.Join(r.Run.Faults, ", ")},
 		{"nodes", cmp.Or(nodesByKind(r.Run.Kinds), render.List(r.Run.Nodes))},

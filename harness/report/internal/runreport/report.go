@@ -35,6 +35,8 @@ type Run struct {
 	Workload string   `json:"workload,omitempty"`
 	Runtime  string   `json:"runtime,omitempty"`
 	Faults   []string `json:"faults,omitempty"`
+	// ReusedContainers says that an earlier run of the same command ran in the nodes' containers.
+	ReusedContainers bool `json:"reused_containers,omitempty"`
 	// Image is the node image, with its ID if known.
 	Image string `json:"image,omitempty"`
 	// Build names the tested build as the user did: an image, or the file of an executable.
@@ -206,6 +208,7 @@ func (run Run) fill(h history.Header) Run {
 	run.System = cmp.Or(run.System, h.System)
 	run.Workload = cmp.Or(run.Workload, h.Workload)
 	run.Seed = cmp.Or(run.Seed, h.Seed)
+	run.ReusedContainers = run.ReusedContainers || h.ReusedContainers
 	if run.Started.IsZero() {
 		run.Started = h.Started
 	}

@@ -87,8 +87,12 @@ func (p *planProgress) Replayed() string {
 	if p.Replays == 0 {
 		return "its plan was not replayed when it was saved"
 	}
-	return fmt.Sprintf("its plan failed in %d of %s", p.ReplaysFailed,
+	text := fmt.Sprintf("its plan failed in %d of %s", p.ReplaysFailed,
 		phrase.Count(p.Replays, "replay"))
+	if p.Reuse != nil {
+		text += "; " + p.Reuse.Warning()
+	}
+	return text
 }
 
 // About describes the regression file.

@@ -1,0 +1,43 @@
+package failure
+
+import "fmt"
+
+// ReuseCheck finds out whether the replays of a failure fail only in containers that earlier runs
+// have used. Something of an earlier run may then be its cause. The zero value has seen no replay.
+type ReuseCheck struct {
+	// New and Reused count the replays in each kind of containers.
+	New    Rate `json:"new"`
+	Reused Rate `json:"reused"`
+
+	asked int // for so many replays in new containers
+}
+
+// WantsNewContainers reports whether the replay that starts now must get new containers. These are
+// slow, so only the first replay gets them, and one more for each replay that fails in reused
+// containers, until the failure has shown in new containers.
+func (c *ReuseCheck) WantsNewContainers() bool {
+	if c.New.Failed > 0 || c.asked > c.Reused.Failed {
+		return false
+	}
+	c.asked++
+	return true
+}
+
+// Add counts a replay with what it says about the failure.
+func (c *ReuseCheck) Add(r Run, o Observation) {
+	if r.ReusedContainers {
+		c.Reused.Add(o)
+	} else {
+		c.New.Add(o)
+	}
+}
+
+// Warning returns a sentence if the failure has shown again only in reused containers, and otherwise
+// "".
+func (c *ReuseCheck) Warning() string {
+	if c.Reused.Failed == 0 || c.New.Failed > 0 || c.New.Runs == 0 {
+		return ""
+	}
+	return fmt.Sprintf("it showed only in reused containers: in %v replays there, and in %v in new "+
+		"containers; check it with raftcheck replay --new-containers", c.Reused, c.New)
+}
