@@ -100,8 +100,9 @@ bench-disk: ## Badger, Pebble, bbolt and SQLite on crashfs and on the plain disk
 SEARCH ?= 3m
 
 .PHONY: bench-runtimes
-bench-runtimes: build ## Docker beside namespaces: the default run, and a search of SEARCH=3m; needs an idle machine
+bench-runtimes: build ## Docker beside namespaces: three searches of SEARCH=3m each, and restarts; needs an idle machine
 	$(GO) run ./harness/cluster/bench -raftcheck bin/raftcheck -search $(SEARCH)
+	$(GO) test -run '^$$' -bench Restart -benchtime 20x ./harness/cluster/docker
 
 .PHONY: bench-check
 bench-check: ## the checker beside plain porcupine, on the same histories; takes minutes

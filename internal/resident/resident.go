@@ -47,7 +47,7 @@ type AdoptArgs struct {
 // RestoreArgs are the arguments of OpRestore.
 type RestoreArgs struct {
 	// All restores every writable file system. Otherwise only what a restart of the container would
-	// lose is restored: temporary file systems and System V IPC.
+	// lose is restored: temporary file systems, files such as /etc/hosts, and System V IPC.
 	All bool `json:"all,omitempty"`
 	// Except lists mount points that stay as they are.
 	Except []string `json:"except,omitempty"`

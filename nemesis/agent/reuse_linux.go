@@ -130,18 +130,18 @@ func (p *reusedPod) restore(d *disks, args resident.RestoreArgs) (any, error) {
 	return resident.RestoreResult{Changed: changed[:min(len(changed), most)]}, err
 }
 
-func (p *reusedPod) resetNetwork(ctx context.Context, _ json.RawMessage) (any, error) {
+func (p *reusedPod) resetNetwork(context.Context, json.RawMessage) (any, error) {
 	if readNameFiles() != p.nameFiles {
 		return nil, errors.New("/etc/hosts, /etc/hostname or /etc/resolv.conf has changed")
 	}
-	return nil, errors.Join(p.undoErr, network.RemoveLeftovers(ctx))
+	return nil, errors.Join(p.undoErr, network.RemoveLeftovers())
 }
 
-// readNameFiles returns the content of the files that the engine mounts in all containers of a pod.
-// They outlive a node's container that is replaced.
+// readNameFiles returns the content of [baseline.NameFiles], which outlive a node's container that
+// is replaced.
 func readNameFiles() (all string) {
-	for _, name := range []string{"hosts", "hostname", "resolv.conf"} {
-		text, _ := os.ReadFile("/etc/" + name) // a missing file stays missing
+	for _, name := range baseline.NameFiles() {
+		text, _ := os.ReadFile(name) // a missing file stays missing
 		all += string(text) + "\x00"
 	}
 	return all

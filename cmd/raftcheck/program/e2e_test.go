@@ -66,6 +66,7 @@ func TestDocker(t *testing.T) {
 	t.Run("the cluster of a Compose file is valid", c.byCompose)
 	t.Run("the lines that doctor prints correct a draft", c.correctDraft)
 	t.Run("no node is blamed when one of our containers dies", c.killContainer)
+	t.Run("a search reuses containers, which kill -9 does not leave behind", c.killSearch)
 	t.Run("an image that is missing or dies at boot is reported with a hint", c.badImage)
 }
 

@@ -15,7 +15,6 @@ type group int
 const (
 	other group = iota
 	nodes
-	engine
 	harness
 )
 
@@ -23,9 +22,7 @@ func groupOf(name string) group {
 	switch name {
 	case "raftnode", "node": // on Docker, and without it
 		return nodes
-	case "dockerd", "containerd", "containerd-shim", "fuse-overlayfs":
-		return engine
-	case "raftcheck", "exe": // without Docker, raftcheck starts itself as /proc/self/exe
+	case "raftcheck", "gate", "exe": // without Docker, raftcheck starts itself as /proc/self/exe
 		return harness
 	}
 	return other

@@ -1,5 +1,5 @@
-// Command bench compares the costs of the runtimes: it makes the default run and a search, on
-// Docker and in namespaces, one after another, and prints a table in Markdown. It measures the
+// Command bench compares the costs of the runtimes: it makes a search with each of some seeds, on
+// Docker and in namespaces in turns, and prints a table in Markdown. It measures the
 // whole machine, which must run Linux and the Docker engine, and be idle otherwise.
 package main
 
@@ -9,63 +9,77 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
+	"strings"
 	"time"
 )
 
 func main() {
 	program := flag.String("raftcheck", "bin/raftcheck", "the program to measure")
 	search := flag.Duration("search", 3*time.Minute, "the length of each search")
+	seeds := flag.String("seeds", "6 7 8", "the seeds of the searches")
 	flag.Parse()
-	if err := compare(*program, *search); err != nil {
+	if err := compare(*program, *search, strings.Fields(*seeds)); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
 		os.Exit(1)
 	}
 }
 
-func compare(program string, search time.Duration) error {
+func compare(program string, search time.Duration, seeds []string) error {
 	dir, err := os.MkdirTemp("", "raftcheck-bench-")
 	if err != nil {
 		return err
 	}
-	var results [2]result
-	for i, runtime := range []string{"docker", "local"} {
-		if results[i], err = (subject{program, runtime, dir}).measure(search); err != nil {
-			return errors.Join(err, fmt.Errorf("the runs are in %s", dir))
+	var results [2][]result
+	for _, seed := range seeds {
+		for i, runtime := range []string{"docker", "local"} {
+			r, err := subject{program, runtime, filepath.Join(dir, runtime+"-"+seed)}.measure(search, seed)
+			if err != nil {
+				return errors.Join(err, fmt.Errorf("the runs are in %s", dir))
+			}
+			results[i] = append(results[i], r)
 		}
 	}
-	writeTable(os.Stdout, results[0], results[1], search)
+	writeTable(os.Stdout, results[0], results[1])
 	return os.RemoveAll(dir)
 }
 
-func writeTable(w io.Writer, docker, local result, search time.Duration) {
+func writeTable(w io.Writer, docker, local []result) {
 	fmt.Fprint(w, "| | Docker | namespaces |\n|---|--:|--:|\n")
-	row := func(name, format string, value func(result) float64) {
-		fmt.Fprintf(w, "| %s | "+format+" | "+format+" |\n", name, value(docker), value(local))
+	row := func(name string, cell func([]result) string) {
+		fmt.Fprintf(w, "| %s | %s | %s |\n", name, cell(docker), cell(local))
 	}
-	share := func(name string, seconds func(cost) float64) {
-		row(name, "%.0f %%", func(r result) float64 {
-			return 100 * seconds(r.run) / (r.run.busy + r.run.idle)
+	each := func(name, format string, value func(result) float64) {
+		row(name, func(all []result) string {
+			var cells []string
+			for _, r := range all {
+				cells = append(cells, fmt.Sprintf(format, value(r)))
+			}
+			return strings.Join(cells, ", ")
 		})
 	}
-	share("processors busy", func(c cost) float64 { return c.busy })
-	share("of that, the nodes", func(c cost) float64 { return c.by[nodes] })
-	share("the engine and its shims", func(c cost) float64 { return c.by[engine] })
-	share("raftcheck, its agents and clients", func(c cost) float64 { return c.by[harness] })
-	share("the rest: runc, the kernel, other programs", func(c cost) float64 {
-		return max(0, c.busy-c.by[nodes]-c.by[engine]-c.by[harness])
+	share := func(name string, seconds func(result) float64) {
+		row(name, func(all []result) string { return fmt.Sprintf("%.0f %%", 100*perCPU(all, seconds)) })
+	}
+	faults := func(r result) float64 { return float64(r.faults) }
+	each("runs", "%.0f", func(r result) float64 { return float64(r.runs) })
+	each("faults", "%.0f", faults)
+	each("CPU seconds", "%.0f", func(r result) float64 { return r.busy })
+	each("faults per CPU second", "%.2f", func(r result) float64 { return faults(r) / r.busy })
+	share("share of the CPU time: the nodes", func(r result) float64 { return r.by[nodes] })
+	share("raftcheck, its agents and clients", func(r result) float64 { return r.by[harness] })
+	share("the rest: the engine, runc, short-lived processes", func(r result) float64 {
+		return max(0, r.busy-r.by[nodes]-r.by[harness])
 	})
-	row("processor time", "%.1f s", func(r result) float64 { return r.run.busy })
-	row("median latency", "%.1f ms", func(r result) float64 { return 1000 * r.latency.Seconds() })
-	row("records of a starved node", "%.0f", func(r result) float64 { return float64(r.starved) })
-	row("command to verdict", "%.0f s", func(r result) float64 { return r.run.took.Seconds() })
-	row(fmt.Sprintf("runs in a search of %v", search), "%.0f",
-		func(r result) float64 { return float64(r.runs) })
-	row("processor time for each of them", "%.1f s",
-		func(r result) float64 { return r.search.busy / float64(r.runs) })
+	fmt.Fprintf(w, "\nfaults per CPU second, Docker to namespaces: %.2f\n",
+		perCPU(docker, faults)/perCPU(local, faults))
+}
 
-	fmt.Fprintf(w, "\nprocessor time, Docker to namespaces: %.2f (aim: at most 1.4)\n",
-		docker.run.busy/local.run.busy)
-	fmt.Fprintf(w, "runs in a search, Docker to namespaces: %.2f (aim: at least 0.67)\n",
-		float64(docker.runs)/float64(local.runs))
-	fmt.Fprintf(w, "records of a starved node on Docker: %d (aim: 0)\n", docker.starved)
+// perCPU returns the sum of a value over all searches, divided by their CPU seconds.
+func perCPU(all []result, value func(result) float64) float64 {
+	var sum, busy float64
+	for _, r := range all {
+		sum, busy = sum+value(r), busy+r.busy
+	}
+	return sum / busy
 }

@@ -60,12 +60,21 @@ func BenchmarkBoot(b *testing.B) {
 	b.ReportMetric(float64(median(down).Milliseconds()), "down-ms")
 }
 
-// BenchmarkRestart kills one of five nodes and starts it again, and compares that with a round trip
-// to its agent.
+// BenchmarkRestart kills one of three nodes and starts it again, in new containers and in a pool.
+// It compares that with a round trip to the node's agent.
 func BenchmarkRestart(b *testing.B) {
-	e := testEngine(b)
-	image := testImage(b, e)
-	c, _ := benchUp(b, testRuntime(b, e, image), image, 5)
+	for name, open := range map[string]func(testing.TB, *Engine) (*Runtime, string){
+		"new": sharingRuntime, "pool": pooledRuntime,
+	} {
+		b.Run(name, func(b *testing.B) {
+			rt, image := open(b, testEngine(b))
+			benchRestart(b, rt, image)
+		})
+	}
+}
+
+func benchRestart(b *testing.B, rt *Runtime, image string) {
+	c, _ := benchUp(b, rt, image, 3)
 	defer benchDown(b, c)
 	h := c.Host("n3")
 	timed := func(list *[]time.Duration, do func() error) {

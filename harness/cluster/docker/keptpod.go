@@ -26,6 +26,7 @@ type keptPod struct {
 	gate        *resident.Gate // nil if it does not run
 	settings    string         // a digest of what it was created from
 	volumes     []string       // the volumes that only this node mounts, apart from its data
+	saved       []string       // the files that the agent was asked to save
 	sharedPaths []string       // see [dockerCluster.sharedPaths]
 	// isUsed says that a process has run since the container and its volumes were new or restored.
 	isUsed bool
@@ -70,6 +71,7 @@ func (p *keptPod) startGate(ctx context.Context, e *Engine, save []string) error
 		return beside.WithLastWords(fmt.Errorf("wait for the gate: %w", errors.Join(ctx.Err(), err)),
 			words)
 	}
+	p.saved = save
 	return p.agent.Call(ctx, resident.OpAdopt, resident.AdoptArgs{PID: p.gate.PID, Save: save}, nil)
 }
 

@@ -287,13 +287,13 @@ func (p *Pool) saved(shape string) []string {
 	return slices.Clone(p.save[shape])
 }
 
-// addSaved adds to the files of [Pool.saved], and reports whether any of them is new.
+// addSaved adds to the files of [Pool.saved], unless there are none or too many.
 func (p *Pool) addSaved(shape string, files []string) bool {
 	const most = 1000
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.save[shape], files))))
-	if len(all) == len(p.save[shape]) || len(all) > most {
+	if len(files) == 0 || len(all) > most {
 		return false
 	}
 	p.save[shape] = all

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/moby/moby/api/types/container"
@@ -293,7 +294,13 @@ func (n *pooledNode) restoreAll(ctx context.Context) error {
 		err := n.restore(ctx, resident.RestoreArgs{All: true})
 		p.isUsed, p.isUnclean = err != nil, err != nil
 		changed, _ := errors.AsType[changedError](err)
-		if err != nil && !pool.addSaved(n.c.shape, changed) {
+		isSaved := func(file string) bool { return slices.Contains(p.saved, file) }
+		if i := slices.IndexFunc(changed, isSaved); i >= 0 {
+			err = changed[i:] // saving the file has not helped
+		} else if pool.addSaved(n.c.shape, changed) {
+			err = nil // the next container may last
+		}
+		if err != nil {
 			pool.tellOnce("some nodes get a new container after each run",
 				fmt.Errorf("%s: %w", n.ID(), err))
 		}

@@ -19,7 +19,7 @@ import (
 )
 
 // sharingRuntime returns a runtime whose streams bypass the engine, and the image of testnode.
-func sharingRuntime(t *testing.T, e *Engine) (*Runtime, string) {
+func sharingRuntime(t testing.TB, e *Engine) (*Runtime, string) {
 	t.Helper()
 	checkout, err := FindCheckout(".")
 	must(t, err)

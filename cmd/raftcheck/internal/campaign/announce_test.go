@@ -111,7 +111,8 @@ func TestEveryFieldOfTheHeaderIsAccountedFor(t *testing.T) {
 	const harmless = `Format Version Run Raftcheck Started Workload Model System Seed Nodes Images
 		Members Functions Faults Drawn Restart LeaderChange RecoveryLimit AvailabilityLimit MinOps
 		Serves AtomicRanges Reads Consistency Waived FinalReads Checker Imported Times Alarms Plan
-		Optional Traced Planted Installing Extra Revision Modified Digest Content Kinds Sharded MustServe`
+		Optional Traced Planted Installing Extra Revision Modified Digest Content Kinds Sharded MustServe
+		ReusedContainers`
 	for _, of := range []any{history.Header{}, history.Build{}} {
 		for f := range reflect.TypeOf(of).Fields() {
 			if !slices.Contains(strings.Fields(announced+harmless), f.Name) {

@@ -293,3 +293,24 @@ func TestACampaignGivesUpWhenRunsFailInARow(t *testing.T) {
 		t.Errorf("%d runs, then %v; want 5, then %v", runs, err, gone)
 	}
 }
+
+func TestAPoolGrowsOnceIdleTimeHasPaidForIt(t *testing.T) {
+	const cost = 5 * time.Second
+	var g growth
+	for i, c := range []struct {
+		runs, size int
+		want       bool
+	}{
+		{2, 2, false},
+		{1, 2, false}, // a larger pool would not have used this time
+		{2, 2, true}, {2, 2, true},
+		{3, 3, false}, {3, 3, true},
+	} {
+		if got := g.allows(c.runs, c.size, 3*time.Second, cost); got != c.want {
+			t.Errorf("period %d: got %v, want %v", i+1, got, c.want)
+		}
+	}
+	if !new(growth).allows(4, 0, 0, 0) {
+		t.Error("runs without a pool are limited")
+	}
+}

@@ -95,7 +95,8 @@ type growth struct {
 func (g *growth) allows(runs, size int, idle, cost time.Duration) bool {
 	if size != g.size {
 		*g = growth{size: size}
-	} else if runs >= size {
+	}
+	if runs >= size {
 		g.idle += idle
 	}
 	return g.idle >= cost

@@ -192,3 +192,25 @@ func TestRunsStartUntilTheDeadlineUnlessTimeIsReserved(t *testing.T) {
 		}
 	})
 }
+
+func TestFirstReplayOfAFailureGetsNewContainers(t *testing.T) {
+	s := Search{Space: testSpace(), Replays: 2, Ended: func(Run) {},
+		Request: func(config.Config, *nemesis.Schedule) (run.Request, error) {
+			return run.Request{}, nil
+		}}
+	failed := invalidRun("linearizability", "stale read")
+	failed.Report.Run.ReusedContainers = true
+	s.ended(Find{}, Run{Result: failed})
+	passed := run.Result{Verdict: check.Valid, Report: &report.Report{Verdict: check.Valid,
+		Properties: []check.Result{{Checker: "linearizability", Validity: check.Valid}}}}
+	for i, res := range []run.Result{passed, failed} {
+		job, err := s.Next()
+		if err != nil || job.Request.NewContainers != (i == 0) {
+			t.Fatalf("replay %d: got new containers %v, %v", i+1, job.Request.NewContainers, err)
+		}
+		job.Ended(res)
+	}
+	if reuse := s.Failures[0].Reuse; reuse.Warning() == "" {
+		t.Errorf("no warning after %+v", reuse)
+	}
+}

@@ -2,6 +2,8 @@
 // state of links, processes and disks. It is not a store.
 //
 //	testnode node    pings its peers continuously, and prints which pings arrive as JSON lines
+//	testnode litter  prints what it finds in its container, and leaves something everywhere
+//	testnode once    creates a file in each of some directories, and fails if one has it already
 //	testnode driver  runs the commands on its standard input, such as dial, and prints the results
 //	testnode agent   is the fault agent, so that one image serves a whole cluster
 package main
@@ -12,6 +14,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"syscall"
 
 	"github.com/raftcheck/raftcheck/internal/handover"
@@ -35,6 +38,10 @@ func run() error {
 	switch role {
 	case "node":
 		return runNode(ctx, os.Args[2:])
+	case "litter":
+		return runLitter(ctx, os.Args[2:])
+	case "once":
+		return runOnce(os.Args[2:])
 	case "driver":
 		if err := handover.Take(); err != nil {
 			return err
@@ -49,5 +56,16 @@ func run() error {
 	if role == "gate" {
 		return agent.Gate(os.Args[2:])
 	}
-	return fmt.Errorf("role %q: want node, driver or agent", role)
+	return fmt.Errorf("role %q: want node, litter, once, driver or agent", role)
+}
+
+func runOnce(dirs []string) error {
+	for _, dir := range dirs {
+		f, err := os.OpenFile(filepath.Join(dir, "once"), os.O_CREATE|os.O_EXCL, 0o644)
+		if err != nil {
+			return err
+		}
+		f.Close()
+	}
+	return nil
 }

@@ -32,7 +32,7 @@ func Record(pid int, save []string) (*Container, error) {
 			}
 		}
 		c.mounts = mounts
-		c.trees, err = recordTrees(changeable, all, save)
+		c.trees, err = recordTrees(changeable, all, append(NameFiles(), save...))
 		return err
 	})
 	return c, err
@@ -48,11 +48,15 @@ func canChange(m *mountinfo.Info) bool {
 		func(prefix string) bool { return strings.HasPrefix(m.Mountpoint+"/", prefix) })
 }
 
-// isTemporary reports whether a restart of the container would empty a mount. A volume is a
-// directory below the root of its file system, which may be a tmpfs too.
+// isTemporary reports whether a restart of the container would undo the changes of a mount. A volume
+// is a directory below the root of its file system, which may be a tmpfs too.
 func isTemporary(m *mountinfo.Info) bool {
-	return (m.FSType == "tmpfs" || m.FSType == "mqueue") && m.Root == "/"
+	return (m.FSType == "tmpfs" || m.FSType == "mqueue") && m.Root == "/" ||
+		slices.Contains(NameFiles(), m.Mountpoint)
 }
+
+// NameFiles returns the files that the engine mounts in all containers of a pod.
+func NameFiles() []string { return []string{"/etc/hosts", "/etc/hostname", "/etc/resolv.conf"} }
 
 // Restore undoes what a restart of the container would undo. With all, it also undoes the changes
 // to the root file system and the volumes, except those mounted at except. It returns the paths

@@ -44,9 +44,9 @@ func attributesOf(st *unix.Stat_t) attributes { return attributes{st.Mode, st.Ui
 func (a attributes) is(kind uint32) bool { return a.mode&unix.S_IFMT == kind }
 
 // recordTrees records the files below roots, down to the next mount points. It saves the files of
-// save, and roots that are regular files, such as /etc/hosts.
+// save.
 func recordTrees(roots, mountPoints, save []string) (*trees, error) {
-	t := &trees{roots: map[string]*file{}, mountPoints: mountPoints, save: slices.Concat(roots, save)}
+	t := &trees{roots: map[string]*file{}, mountPoints: mountPoints, save: save}
 	for _, root := range roots {
 		f, err := t.record(root)
 		if err != nil {
@@ -167,8 +167,8 @@ func extendedAttributes(at string) string {
 	}
 	const maxSize = 64 << 10 // of the list and of each value
 	buf := make([]byte, maxSize)
-	size, _ = unix.Llistxattr(at, buf)
-	all := strings.Split(string(buf[:max(size, 0)]), "\x00")
+	size, _ = unix.Llistxattr(at, buf) // it may be 0 now: an overlay hides its own attributes
+	all := strings.FieldsFunc(string(buf[:max(size, 0)]), func(r rune) bool { return r == 0 })
 	for i, name := range all {
 		size, _ := unix.Lgetxattr(at, name, buf)
 		all[i] += "=" + string(buf[:max(size, 0)])

@@ -1,7 +1,6 @@
 package network
 
 import (
-	"context"
 	"errors"
 	"fmt"
 
@@ -12,19 +11,35 @@ import (
 
 // RemoveLeftovers removes what the kernel keeps of the traffic of processes that have ended: their
 // connections, and what it has learned about their peers. Faults remove their own rules and routes.
-func RemoveLeftovers(ctx context.Context) error {
-	var left []connection
-	err := eachSocket(func(c connection, state uint8) {
-		if state != netlink.TCP_LISTEN { // only the engine's name server can still listen
-			left = append(left, c)
-		}
-	})
-	if err == nil {
-		err = breakAll(ctx, left) // connections in TIME-WAIT need Linux 6.0
-	}
+func RemoveLeftovers() error {
+	err := abortAll()
 	// Without its module the kernel tracks no connections, or has no way to list them.
 	_ = netlink.ConntrackTableFlush(netlink.ConntrackTable)
 	return errors.Join(err, forgetNeighbors(), forgetRoundTrips())
+}
+
+// abortAll aborts connections until there are none. Connections in TIME-WAIT need Linux 6.0.
+func abortAll() error {
+	const passes = 5 // a connection that changes its state may be missed
+	for pass := 0; ; pass++ {
+		var left []connection
+		err := eachSocket(func(c connection, state uint8) {
+			if state != netlink.TCP_LISTEN { // only the engine's name server can still listen
+				left = append(left, c)
+			}
+		})
+		if err != nil || len(left) == 0 {
+			return err
+		}
+		if pass == passes {
+			return fmt.Errorf("connection %v was aborted but still exists", left[0])
+		}
+		for _, c := range left {
+			if _, err := c.abort(); err != nil {
+				return err
+			}
+		}
+	}
 }
 
 // forgetNeighbors empties the ARP table.

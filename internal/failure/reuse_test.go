@@ -1,0 +1,33 @@
+package failure
+
+import "testing"
+
+func TestReplaysGetNewContainersUntilTheFailureShowsThere(t *testing.T) {
+	for name, c := range map[string]struct {
+		inNew, inReused Observation
+		want            string // N for each replay in new containers, R in reused containers
+		warning         string
+	}{
+		"everywhere": {Shown, Shown, "NRRRRR", ""},
+		"nowhere":    {Passed, Passed, "NRRRRR", ""},
+		"only in reused containers": {Passed, Shown, "NRNRNR", "it showed only in reused containers: " +
+			"in 3 of 3 replays there, and in 0 of 3 in new containers; check it with raftcheck replay " +
+			"--new-containers"},
+		"no evidence from new containers": {Inconclusive, Shown, "NRNRNR", ""},
+	} {
+		var check ReuseCheck
+		got := ""
+		for range c.want {
+			if check.WantsNewContainers() {
+				got += "N"
+				check.Add(Run{}, c.inNew)
+			} else {
+				got += "R"
+				check.Add(Run{ReusedContainers: true}, c.inReused)
+			}
+		}
+		if got != c.want || check.Warning() != c.warning {
+			t.Errorf("%s: got %s and %q, want %s and %q", name, got, check.Warning(), c.want, c.warning)
+		}
+	}
+}
