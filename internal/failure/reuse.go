@@ -32,8 +32,8 @@ func (c *ReuseCheck) Add(r Run, o Observation) {
 	}
 }
 
-// Warning returns a sentence if the failure has shown again only in reused containers, and otherwise
-// "".
+// Warning returns a sentence if the failure has shown again only in reused containers, and
+// otherwise "".
 func (c *ReuseCheck) Warning() string {
 	if c.Reused.Failed == 0 || c.New.Failed > 0 || c.New.Runs == 0 {
 		return ""

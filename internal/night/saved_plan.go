@@ -31,8 +31,8 @@ type SavedPlan struct {
 	// The plan failed in ReplaysFailed of Replays new runs when it was saved.
 	ReplaysFailed int `json:"replays_failed"`
 	Replays       int `json:"replays"`
-	// Reuse counts the replays by the kind of their containers, if the failure has shown only in reused
-	// containers.
+	// Reuse counts the replays by the kind of their containers, if the failure has shown only in
+	// reused containers.
 	Reuse *failure.ReuseCheck `json:"only_in_reused_containers,omitempty"`
 	// Rate is how often the plan has failed on builds with the bug, on all nights. Relapsed reports
 	// that the failure has shown again after passes that counted towards a fix.

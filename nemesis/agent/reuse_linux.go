@@ -57,7 +57,8 @@ func (p *reusedPod) serveRun(ctx context.Context, conn net.Conn, log *slog.Logge
 	if err := s.serve(requests, cancelAtEnd{conn, cancel}); !errors.Is(err, unix.ECONNRESET) {
 		p.undoErr = errors.Join(p.undoErr, err)
 	}
-	// A killed process may end only when its disk is healed, and a disk can be removed only after that.
+	// A killed process may end only when its disk is healed, and a disk can be removed only after
+	// that.
 	_, killErr := p.kill(ctx, nil)
 	closeErr := s.close()
 	_, waitErr := p.processes.signal(ctx, wire.SignalArgs{Signal: "kill"})

@@ -69,7 +69,8 @@ func envOf(cmd *cobra.Command) run.Env {
 
 const newContainersFlag = "new-containers"
 
-// reusesContainers makes a command keep its containers for later runs, unless a flag says otherwise.
+// reusesContainers makes a command keep its containers for later runs, unless a flag says
+// otherwise.
 func reusesContainers(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().Bool(newContainersFlag, false, "give each run new containers, which is slower")
 	return cmd
@@ -83,10 +84,11 @@ func (w With) execute(
 	if err != nil {
 		return printError(fmt.Errorf("this program extends raftcheck wrongly: %w", err), stderr)
 	}
-	machine := provision.NewMachine(func(text string) { terminal.PrintNotes(stderr, []string{text}) })
+	note := func(text string) { terminal.PrintNotes(stderr, []string{terminal.Sanitize(text)}) }
+	machine := provision.NewMachine(note)
 	defer func() {
 		if err := machine.Close(ctx); err != nil {
-			terminal.PrintNotes(stderr, []string{err.Error() + "; raftcheck cleanup removes the rest"})
+			note(err.Error() + "; raftcheck cleanup removes the rest")
 		}
 	}()
 	ctx = context.WithValue(ctx, envKey{}, run.Env{Catalog: c, Machine: machine})

@@ -11,7 +11,8 @@
 // as by a real machine, and a restart needs no network set-up. testcontainers-go creates and starts
 // containers, which are therefore described with the types of its client, github.com/moby/moby; the
 // client of github.com/docker/docker does the rest. Everything has the labels of labels.go, by
-// which the run itself, its guardian or a later run finds and removes it.
+// which the run itself, its guardian or a later run finds and removes it. A [Pool] keeps pods for
+// later clusters.
 //
 // This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
 // new programs should not use them.

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -14,9 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/deploy"
 )
 
 // Pool keeps the containers of clusters that are down, so that later clusters need not create their
@@ -43,8 +39,8 @@ type Pool struct {
 // comparison of two builds needs sites of two shapes in turns.
 const maxIdle = 4
 
-// NewPool returns an empty pool. It calls tell with a sentence when it cannot reuse containers, once
-// for each kind of reason.
+// NewPool returns an empty pool. It calls tell with a sentence when it cannot reuse containers,
+// once for each kind of reason.
 func NewPool(tell func(text string)) *Pool {
 	return &Pool{tell: tell, save: map[string][]string{}, told: map[string]bool{}}
 }
@@ -69,7 +65,8 @@ func (p *Pool) Connect(ctx context.Context, log *slog.Logger) (*Engine, error) {
 }
 
 // Size returns the largest number of clusters that the pool has served at once, and about how long
-// it takes to create and remove the containers for one more. Both are zero if the pool is not in use.
+// it takes to create and remove the containers for one more. Both are zero if the pool is not in
+// use.
 func (p *Pool) Size() (clusters int, cost time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -105,93 +102,6 @@ func (p *Pool) Close(ctx context.Context) error {
 		_ = engine.Close() // only idle connections
 	}
 	return errors.Join(errs...)
-}
-
-// errNoPool says that a cluster must get containers of its own.
-var errNoPool = errors.New("the cluster cannot use a pool")
-
-// upInPool starts a cluster in the pool, or returns errNoPool.
-func (r *Runtime) upInPool(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
-	p := r.cfg.Pool
-	if p == nil || spec.Keep {
-		return nil, errNoPool
-	}
-	if r.cfg.ToolBinary == "" {
-		p.disable(errors.New("the engine cannot mount files of this machine"))
-	}
-	began := time.Now()
-	s, isReused, err := p.borrow(ctx, r, shapeOf(r.cfg, spec), spec.Nodes+spec.Spares)
-	if err != nil {
-		return nil, err
-	}
-	c := &pooledCluster{dockerCluster: newCluster(r, s, spec), pool: p}
-	p.count(1, 0)
-	c.uncount = sync.OnceFunc(func() { p.count(-1, 0) })
-	if err = c.assign(ctx); err == nil {
-		err = c.prepare(ctx)
-		if err != nil && ctx.Err() == nil {
-			// No process of the store has started. If the error has nothing to do with the pool, new
-			// containers have it too.
-			p.giveUp(isReused, err)
-			err = errNoPool
-		}
-	}
-	c.loan = loan{isReused, time.Since(began)}
-	if p.count(0, c.took); err == nil {
-		err = c.start(ctx, func(ctx context.Context, n *node) error { return n.boot(ctx) })
-	}
-	if err == nil {
-		return c, nil
-	}
-	downErr := c.Down(ctx)
-	if errors.Is(err, errNoPool) {
-		return nil, cmp.Or(downErr, err)
-	}
-	return nil, startError{errors.Join(err, downErr), c.loan}
-}
-
-// loan describes how a cluster got its containers from a pool.
-type loan struct {
-	isReused bool
-	took     time.Duration
-}
-
-// Borrowed reports whether an earlier cluster has run in the containers, and how long it took to
-// get them. That time says nothing about how fast a node restarts.
-func (l loan) Borrowed() (isReused bool, took time.Duration) { return l.isReused, l.took }
-
-// startError says why a cluster did not start in the containers of a pool.
-type startError struct {
-	error
-	loan
-}
-
-func (e startError) Unwrap() error { return e.error }
-
-// shapeOf returns what must be equal for two runs to share a site: the images, and what a Compose
-// file says about containers and volumes. Commands and variables may differ.
-func shapeOf(cfg Config, spec cluster.Spec) string {
-	var services []deploy.Service
-	if d := deploy.Of(spec.System); d != nil {
-		for _, s := range slices.Concat(d.Nodes, d.Others) {
-			s.Files = nil // a node's container is replaced if they differ
-			services = append(services, withoutProgram(s))
-		}
-	}
-	return digestOf(cfg.ToolImage, cfg.DriverImage, spec.Image, services)
-}
-
-// withoutProgram returns a service without the settings that its container does not depend on.
-func withoutProgram(s deploy.Service) deploy.Service {
-	s.Entrypoint, s.Command, s.Env, s.FromEnvFile, s.Health = nil, nil, nil, nil, nil
-	return s
-}
-
-// digestOf returns a text that is equal for equal values.
-func digestOf(values ...any) string {
-	sum := sha256.New()
-	_ = json.NewEncoder(sum).Encode(values) // they are plain data
-	return string(sum.Sum(nil))
 }
 
 // borrow returns an idle site of this shape for a number of nodes, or else a new site.

@@ -22,8 +22,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
-// pooledRuntime returns a runtime with a pool, and the image of testnode. The test fails if the pool
-// says that it cannot reuse containers, or leaves something behind.
+// pooledRuntime returns a runtime with a pool, and the image of testnode. The test fails if the
+// pool says that it cannot reuse containers, or leaves something behind.
 func pooledRuntime(t testing.TB, e *Engine) (*Runtime, string) {
 	t.Helper()
 	if versionNumbers(e.Kernel)[0] < 6 {
@@ -171,7 +171,8 @@ func TestRunSeesNothingOfEarlierRun(t *testing.T) {
 	}
 }
 
-// mustBeReachable checks that the kernel of the node answers the client driver at its first address.
+// mustBeReachable checks that the kernel of the node answers the client driver at its first
+// address.
 func mustBeReachable(t *testing.T, l *littered) {
 	t.Helper()
 	d, err := l.Driver(t.Context())
@@ -253,7 +254,8 @@ func TestClustersSideBySideShareNothing(t *testing.T) {
 	mustFindSame(t, "what the other cluster finds", slices.DeleteFunc(slices.Clone(want), isHosts),
 		slices.DeleteFunc(b.survey(t, 1), isHosts))
 	must(t, a.Down(t.Context()))
-	mustFindSame(t, "what the next run finds", want, upLitterer(t, rt, spec, littering("")).survey(t, 1))
+	next := upLitterer(t, rt, spec, littering(""))
+	mustFindSame(t, "what the next run finds", want, next.survey(t, 1))
 	if state, err := b.host.State(t.Context()); state != cluster.Running {
 		t.Errorf("the other cluster's node is %s, %v", state, err)
 	}

@@ -1,19 +1,18 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
+	"sync"
 	"sync/atomic"
+	"time"
 
-	"github.com/containerd/errdefs"
-	"golang.org/x/sync/errgroup"
-
+	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/resident"
 )
 
 // pooledCluster is a cluster on a site of a [Pool]. Its first client driver has a pod, as a node
@@ -27,6 +26,67 @@ type pooledCluster struct {
 	nodes      []*node // all nodes, and last the client driver
 	isPrepared atomic.Bool
 }
+
+// errNoPool says that a cluster must get containers of its own.
+var errNoPool = errors.New("the cluster cannot use a pool")
+
+// upInPool starts a cluster in the pool, or returns errNoPool.
+func (r *Runtime) upInPool(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
+	p := r.cfg.Pool
+	if p == nil || spec.Keep {
+		return nil, errNoPool
+	}
+	if r.cfg.ToolBinary == "" {
+		p.disable(errors.New("the engine cannot mount files of this machine"))
+	}
+	began := time.Now()
+	s, isReused, err := p.borrow(ctx, r, shapeOf(r.cfg, spec), spec.Nodes+spec.Spares)
+	if err != nil {
+		return nil, err
+	}
+	c := &pooledCluster{dockerCluster: newCluster(r, s, spec), pool: p}
+	p.count(1, 0)
+	c.uncount = sync.OnceFunc(func() { p.count(-1, 0) })
+	if err = c.assign(ctx); err == nil {
+		err = c.prepare(ctx)
+		if err != nil && ctx.Err() == nil {
+			// No process of the store has started. If the error has nothing to do with the pool, new
+			// containers have it too.
+			p.giveUp(isReused, err)
+			err = errNoPool
+		}
+	}
+	c.loan = loan{isReused, time.Since(began)}
+	if p.count(0, c.took); err == nil {
+		err = c.start(ctx, func(ctx context.Context, n *node) error { return n.boot(ctx) })
+	}
+	if err == nil {
+		return c, nil
+	}
+	downErr := c.Down(ctx)
+	if errors.Is(err, errNoPool) {
+		return nil, cmp.Or(downErr, err)
+	}
+	return nil, startError{errors.Join(err, downErr), c.loan}
+}
+
+// loan describes how a cluster got its containers from a pool.
+type loan struct {
+	isReused bool
+	took     time.Duration
+}
+
+// Borrowed reports whether an earlier cluster has run in the containers, and how long it took to
+// get them. That time says nothing about how fast a node restarts.
+func (l loan) Borrowed() (isReused bool, took time.Duration) { return l.isReused, l.took }
+
+// startError says why a cluster did not start in the containers of a pool.
+type startError struct {
+	error
+	loan
+}
+
+func (e startError) Unwrap() error { return e.error }
 
 // runnerOf returns the runner of a node of a pooledCluster.
 func runnerOf(n *node) *pooledNode { return n.Runner.(*pooledNode) }
@@ -80,88 +140,4 @@ func (c *pooledCluster) Down(ctx context.Context) error {
 		}
 		return c.remove(ctx)
 	})
-}
-
-// reset removes everything of the run from the site.
-func (c *pooledCluster) reset(ctx context.Context) error {
-	// Services and nodes may share volumes, so all of them must end before any is restored.
-	hadServices, err := c.removeServices(ctx)
-	if err != nil {
-		return err
-	}
-	for _, step := range []func(*pooledNode, context.Context) error{
-		(*pooledNode).endRun, (*pooledNode).restoreAll,
-	} {
-		err := eachNode(ctx, c.nodes, func(ctx context.Context, n *node) error {
-			return n.Hold(func() error { return step(runnerOf(n), ctx) })
-		})
-		if err != nil {
-			return err
-		}
-	}
-	discarded, err := c.discardUnclean(ctx)
-	if err != nil || !hadServices && !discarded {
-		return err
-	}
-	return c.removeUnusedVolumes(ctx)
-}
-
-// removeServices removes the containers of the services that are not nodes, if there are any.
-func (c *pooledCluster) removeServices(ctx context.Context) (some bool, err error) {
-	var all []labelled
-	for _, m := range c.named {
-		if name := c.serviceName(m); m.node == nil {
-			all = append(all, labelled{Item: Item{"container", name, name}})
-		}
-	}
-	_, err = c.engine.removeAll(ctx, all)
-	return len(all) > 0, err
-}
-
-// discardUnclean removes the nodes' containers that could not be restored, and reports whether there
-// were any. A shared volume can be removed only with all containers that mount it.
-func (c *pooledCluster) discardUnclean(ctx context.Context) (some bool, err error) {
-	spoilsShared := false
-	for _, p := range c.pods {
-		spoilsShared = spoilsShared || p.isUnclean && len(p.sharedPaths) > 0
-	}
-	var all errgroup.Group
-	for _, p := range c.pods {
-		if p.isUnclean || spoilsShared && len(p.sharedPaths) > 0 {
-			some = true
-			all.Go(func() error { return c.discard(ctx, p) })
-		}
-	}
-	return some, all.Wait()
-}
-
-// discard removes the node's container of a pod, and everything that only this node has written.
-func (c *pooledCluster) discard(ctx context.Context, p *keptPod) error {
-	if err := p.removeContainer(ctx, c.engine); err != nil {
-		return err
-	}
-	c.filled.Delete(p.name)
-	if err := p.agent.Call(ctx, resident.OpEmptyData, nil, nil); err != nil {
-		return err
-	}
-	if err := c.removeVolumes(ctx, p.volumes); err != nil {
-		return err
-	}
-	p.volumes, p.sharedPaths, p.isUnclean, p.isUsed = nil, nil, false, false
-	return nil
-}
-
-// removeUnusedVolumes removes the volumes that no container mounts any more. Agents have restored
-// the other volumes.
-func (c *pooledCluster) removeUnusedVolumes(ctx context.Context) error {
-	var errs []error
-	for name := range c.volumes.Range {
-		if err := c.removeVolumes(ctx, []string{name.(string)}); !errdefs.IsConflict(err) {
-			errs = append(errs, err)
-		}
-	}
-	if err := errors.Join(errs...); err != nil {
-		return fmt.Errorf("remove a volume: %w", err)
-	}
-	return nil
 }

@@ -7,10 +7,11 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path"
+	"reflect"
 	"slices"
 	"time"
 
-	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/mount"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -72,12 +73,15 @@ func (n *pooledNode) createPod(ctx context.Context) (err error) {
 // prepare makes cmd the node's next program. It replaces the node's container if that has another
 // image, other files or other settings.
 func (n *pooledNode) prepare(ctx context.Context, cmd sut.Command, image string) error {
+	if n.kept.settings != "" && n.image == image && reflect.DeepEqual(n.command, cmd) {
+		return nil
+	}
 	info, err := n.c.inspect(ctx, image)
 	if err != nil {
 		return err
 	}
 	s := n.c.relocate(withCommand(n.service, cmd))
-	n.command, n.data = cmd, s.Data
+	n.image, n.command, n.data = "", cmd, s.Data
 	n.program = resident.Program{Args: info.commandOf(s), Env: maps.Clone(s.Env)}
 	s = withoutProgram(s)
 	if preload := preloadOf(info.env); preload != "" { // the gate may not work with these libraries
@@ -85,13 +89,12 @@ func (n *pooledNode) prepare(ctx context.Context, cmd sut.Command, image string)
 		n.program.Env[envPreload] = cmp.Or(n.program.Env[envPreload], preload)
 	}
 	settings := digestOf(info.id, s)
-	if settings == n.kept.settings {
-		return nil
+	if settings != n.kept.settings {
+		if err := n.replaceContainer(ctx, s, image); err != nil {
+			return err
+		}
 	}
-	if err := n.replaceContainer(ctx, s, image); err != nil {
-		return err
-	}
-	n.kept.settings = settings
+	n.image, n.kept.settings = image, settings
 	return nil
 }
 
@@ -245,14 +248,15 @@ func (n *pooledNode) Limit(ctx context.Context, l cluster.Limits) error {
 	return err
 }
 
-// Wipe implements [pod.Runner].
+// Wipe implements [pod.Runner]. It keeps the volumes that the node shares, apart from its data.
 func (n *pooledNode) Wipe(ctx context.Context) error {
 	p := n.kept
 	if n.wiped = true; !p.isUsed {
 		return nil
 	}
-	if !p.isUnclean &&
-		n.restore(ctx, resident.RestoreArgs{All: true, Except: p.sharedPaths}) == nil {
+	kept := slices.DeleteFunc(slices.Clone(p.sharedPaths),
+		func(at string) bool { return at == path.Clean(n.data) })
+	if !p.isUnclean && n.restore(ctx, resident.RestoreArgs{All: true, Except: kept}) == nil {
 		p.isUsed = false
 		return n.openDisk(ctx, false)
 	}
@@ -261,49 +265,4 @@ func (n *pooledNode) Wipe(ctx context.Context) error {
 	}
 	p.isUnclean = n.hasDisk() // an open disk has files in the volume
 	return n.openDisk(ctx, false)
-}
-
-// endRun ends the node's processes and undoes its faults. Afterwards nothing of this run can reach
-// the pod.
-func (n *pooledNode) endRun(ctx context.Context) error {
-	errs := []error{n.MoveBack(ctx)}
-	if n.Frozen() {
-		errs = append(errs, n.KillFrozen(ctx))
-	}
-	if n.isLimited && n.container != nil {
-		errs = append(errs, n.Limit(ctx, cluster.Limits{}))
-	}
-	n.limits = container.Resources{}
-	n.containers = &containers{}
-	if err := errors.Join(append(errs, n.kept.connectAgent())...); err != nil || n.process == nil {
-		return err
-	}
-	select {
-	case <-n.process.ended:
-		return nil
-	case <-ctx.Done():
-		return fmt.Errorf("wait for its exit: %w", context.Cause(ctx))
-	}
-}
-
-// restoreAll restores the pod after a run. It marks the node's container as unclean if only that
-// cannot be restored.
-func (n *pooledNode) restoreAll(ctx context.Context) error {
-	p, pool := n.kept, n.cluster.pool
-	if p.gate != nil && !p.isUnclean {
-		err := n.restore(ctx, resident.RestoreArgs{All: true})
-		p.isUsed, p.isUnclean = err != nil, err != nil
-		changed, _ := errors.AsType[changedError](err)
-		isSaved := func(file string) bool { return slices.Contains(p.saved, file) }
-		if i := slices.IndexFunc(changed, isSaved); i >= 0 {
-			err = changed[i:] // saving the file has not helped
-		} else if pool.addSaved(n.c.shape, changed) {
-			err = nil // the next container may last
-		}
-		if err != nil {
-			pool.tellOnce("some nodes get a new container after each run",
-				fmt.Errorf("%s: %w", n.ID(), err))
-		}
-	}
-	return p.agent.Call(ctx, resident.OpResetNetwork, nil, nil)
 }

@@ -9,8 +9,8 @@ import (
 )
 
 // Machine is what all runs of a command share, whatever builds they test: what is known about this
-// machine and its engine, and a pool of containers. It may be used concurrently, and must be closed.
-// With a nil Machine, each run examines the machine and has its own containers.
+// machine and its engine, and a pool of containers. It may be used concurrently, and must be
+// closed. With a nil Machine, each run examines the machine and has its own containers.
 type Machine struct {
 	known Common
 	pool  *docker.Pool

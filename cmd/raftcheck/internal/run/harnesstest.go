@@ -70,11 +70,7 @@ func (r *running) test(h history.Header) *harness.Test {
 	var started time.Time // when the runtime had started the nodes and the clients
 	test.Clients = func(ctx context.Context, c cluster.Cluster, now func() time.Duration,
 	) (harness.Clients, error) {
-		if pooled, ok := c.(borrower); ok {
-			var took time.Duration
-			r.isReused, took = pooled.Borrowed()
-			began = began.Add(took)
-		}
+		began = began.Add(r.noteLoan(c))
 		clients, err := r.clients(ctx, c, now)
 		clock, started = now, time.Now()
 		if err != nil {
@@ -109,6 +105,15 @@ func (r *running) test(h history.Header) *harness.Test {
 // borrower is a cluster in the containers of a pool, or the error of such a cluster.
 type borrower interface {
 	Borrowed() (isReused bool, took time.Duration)
+}
+
+// noteLoan records whether a cluster has reused containers, and returns how long it waited for the
+// containers of a pool.
+func (r *running) noteLoan(c cluster.Cluster) (took time.Duration) {
+	if pooled, ok := c.(borrower); ok {
+		r.isReused, took = pooled.Borrowed()
+	}
+	return took
 }
 
 // optionalFaults returns [history.Header.Optional]. Only a plan with an ending has such faults, in

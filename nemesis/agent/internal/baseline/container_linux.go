@@ -48,8 +48,8 @@ func canChange(m *mountinfo.Info) bool {
 		func(prefix string) bool { return strings.HasPrefix(m.Mountpoint+"/", prefix) })
 }
 
-// isTemporary reports whether a restart of the container would undo the changes of a mount. A volume
-// is a directory below the root of its file system, which may be a tmpfs too.
+// isTemporary reports whether a restart of the container would undo the changes of a mount. A
+// volume is a directory below the root of its file system, which may be a tmpfs too.
 func isTemporary(m *mountinfo.Info) bool {
 	return (m.FSType == "tmpfs" || m.FSType == "mqueue") && m.Root == "/" ||
 		slices.Contains(NameFiles(), m.Mountpoint)

@@ -39,7 +39,9 @@ type attributes struct {
 	modified       unix.Timespec
 }
 
-func attributesOf(st *unix.Stat_t) attributes { return attributes{st.Mode, st.Uid, st.Gid, st.Mtim} }
+func attributesOf(st *unix.Stat_t) attributes {
+	return attributes{st.Mode, st.Uid, st.Gid, st.Mtim}
+}
 
 func (a attributes) is(kind uint32) bool { return a.mode&unix.S_IFMT == kind }
 
