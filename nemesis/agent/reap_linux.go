@@ -11,29 +11,32 @@ import (
 )
 
 // reapOrphans reaps orphaned processes if the agent is process 1, until ctx ends: otherwise a node
-// that forks would fill the process table of its pod. It waits for each zombie by its PID, never
-// for any child, so that it does not consume events of traced threads.
+// that forks would fill the process table of its pod.
 func reapOrphans(ctx context.Context) {
-	self := os.Getpid()
-	if self != 1 {
+	if os.Getpid() != 1 {
 		return
 	}
 	children := make(chan os.Signal, 1)
 	signal.Notify(children, unix.SIGCHLD)
 	defer signal.Stop(children)
 	for {
-		if all, err := proc.List(self); err == nil {
-			for _, st := range all {
-				if st.Parent == self && st.Dead() {
-					// An error means that the process is already gone.
-					_, _ = unix.Wait4(st.PID, nil, unix.WNOHANG, nil)
-				}
-			}
-		}
+		reapZombies()
 		select {
 		case <-children:
 		case <-ctx.Done():
 			return
+		}
+	}
+}
+
+// reapZombies reaps the children that have ended. It waits for each by its PID, never for any
+// child, so that it does not consume events of traced threads.
+func reapZombies() {
+	self := os.Getpid()
+	all, _ := proc.List(self) // the next call may succeed
+	for _, st := range all {
+		if st.Parent == self && st.Dead() {
+			_, _ = unix.Wait4(st.PID, nil, unix.WNOHANG, nil) // it may be gone already
 		}
 	}
 }

@@ -126,6 +126,7 @@ func (p *reusedPod) restore(d *disks, args resident.RestoreArgs) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	reapZombies() // to a script that checks a PID file, a zombie looks alive
 	changed, err := p.container.Restore(args.All, args.Except)
 	const most = 100 // a message is bounded, and a container with more is hardly worth saving
 	return resident.RestoreResult{Changed: changed[:min(len(changed), most)]}, err

@@ -71,7 +71,7 @@ func TestBuildKitBuilds(t *testing.T) {
 	write("node.Dockerfile",
 		"FROM "+base+"\nCOPY passwd group /etc/\nRUN [\"/testnode\", \"nonsense\"]\n")
 	_, err = e.BuildDockerfile(t.Context(), path)
-	wantHint(t, err, `role "nonsense": want node, driver or agent`, "docker build")
+	wantHint(t, err, `role "nonsense": want node`, "docker build")
 }
 
 func TestInvalidNodeExecutableIsRefused(t *testing.T) {

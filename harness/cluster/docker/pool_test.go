@@ -177,7 +177,7 @@ func mustBeReachable(t *testing.T, l *littered) {
 	t.Helper()
 	d, err := l.Driver(t.Context())
 	must(t, err)
-	_, err = d.Write([]byte("dial " + l.Nodes()[0].Addr.String() + ":1\n"))
+	_, err = d.Write([]byte("send " + l.Nodes()[0].Addr.String() + ":1 hello\n"))
 	must(t, err)
 	if answer, err := bufio.NewReader(d).ReadString('\n'); !strings.Contains(answer, "refused") {
 		t.Errorf("a connection to a closed port: got %q, %v", answer, err)
