@@ -33,11 +33,12 @@ type call struct {
 	from, to int64 // the times of the start and the end, or missing
 	index    int64 // the index of the record, or missing
 	facts    facts
+	unread   facts // see [reader.keepUnread]
 	// outsider is the nemesis or the observer, or 0 for a client.
 	outsider history.Process
 
-	// The function, the key, and the argument and answer as JSON. They are derived from the facts once
-	// all operations have been read.
+	// The function, the key, and the argument and answer as JSON. They are derived from the facts
+	// once all operations have been read.
 	f, key        string
 	functionField *field // the field that gave f
 	arg, answer   []byte
@@ -285,7 +286,7 @@ func (r *reader) storeFacts(c *call, record facts) error {
 		if err != nil {
 			return inLine(c.line, fmt.Errorf("the field %.40q: %w", f.field.path, err))
 		}
-		if f.isNeeded(r, c) {
+		if r.keepUnread(c, f); f.isNeeded(r, c) {
 			record[n], size = f, size+len(f.value)
 			n++
 		}
@@ -423,6 +424,11 @@ func (r *reader) matchStart(open []*call, end *call) (*call, error) {
 		who, rule = "process "+nameOf(client), "id=.NAME"
 	}
 	switch {
+	case same == 0 && !slices.ContainsFunc(r.all, func(c *call) bool { return !c.ends }):
+		err := end.fail("the file has only the ends of operations, and does not say when they began")
+		err.hint = "add a record of the type invoke for each, or name the times: --map 'start=.NAME " +
+			"end=.NAME'; --map 'start=0 end=1' assumes nothing about their order"
+		return nil, err
 	case same == 0:
 		err := end.fail("an operation of %s ends here, but no matching operation has begun", who)
 		if r.byTime {
@@ -446,7 +452,7 @@ func (r *reader) matchStart(open []*call, end *call) (*call, error) {
 		end.facts[i].isReply = true
 	}
 	begin.facts = slices.Concat(begin.facts, end.facts)
-	begin.until, begin.to, end.facts = end.place, end.from, nil
+	begin.until, begin.to, begin.unread, end.facts = end.place, end.from, end.unread, nil
 	return begin, nil
 }
 

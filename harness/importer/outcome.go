@@ -73,8 +73,9 @@ func (r *reader) decideOutcomes(all []*call, l layout) *outcomeEvidence {
 }
 
 // outcome returns the outcome of an operation from its whole reply. One word that indicates failure
-// outweighs any words that indicate success. An outcome given by Jepsen or by the map is final,
-// except for a compare-and-set that is ok but returns false.
+// outweighs any words that indicate success. An outcome given by the map is final, except for a
+// compare-and-set that is ok but returns false. So is Jepsen's, unless the record reports a
+// failure.
 func (d *outcomeDecider) outcome(c *call) outcome {
 	if !c.hasEnded() {
 		return unsure
@@ -85,6 +86,8 @@ func (d *outcomeDecider) outcome(c *call) outcome {
 			return d.ask(c, certain)
 		case o == happened && slices.ContainsFunc(c.facts, c.isRefusal):
 			return refused
+		case o == happened && !certain.field.given:
+			return d.unlessDoubted(c, false)
 		default:
 			return o
 		}
@@ -99,16 +102,28 @@ func (d *outcomeDecider) outcome(c *call) outcome {
 		d.opts.unknownOutcomes == distrustSparseReads {
 		return unsure
 	}
-	if out == happened && d.hasUnknownWord(c) {
-		d.unknownInOtherField = true
-		switch d.opts.unknownOutcomes {
-		case assumeUnknown:
-			return unsure
-		case assumeFailed:
-			return failed
-		}
+	if out != happened {
+		return out
 	}
-	return out
+	return d.unlessDoubted(c, d.hasUnknownWord(c))
+}
+
+// unlessDoubted returns the outcome of an operation that seems to have happened. If it has an
+// unknown word, or reports a failure in a field that is not understood, the options decide.
+func (d *outcomeDecider) unlessDoubted(c *call, hasUnknownWord bool) outcome {
+	if f := d.failureIn(c); f != nil {
+		d.addUnknownWord(f.field, f.value, c)
+	} else if !hasUnknownWord {
+		return happened
+	}
+	d.unknownInOtherField = true
+	switch d.opts.unknownOutcomes {
+	case assumeUnknown:
+		return unsure
+	case assumeFailed:
+		return failed
+	}
+	return happened
 }
 
 // factOutcome returns the outcome that one fact indicates.

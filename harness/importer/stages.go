@@ -61,6 +61,7 @@ func (r *reader) interpret(all []*call) error {
 	if err := r.normalizeCalls(all, format); err != nil {
 		return err
 	}
+	r.doubtUnreadAnswers(all)
 	leftovers := r.auditFields(all, raw, format)
 	r.askEmptyDeletes(all)
 	appends := func(c *call) bool { return c.f == "append" }

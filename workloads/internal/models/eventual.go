@@ -202,7 +202,7 @@ func describeFinals(finals map[string][]int32) (summary, untested string) {
 		n += len(reads)
 	}
 	if n == 0 {
-		return "", "there is no final read: none began after all had been added"
+		return "", "no final read succeeded after all had been added"
 	}
 	return fmt.Sprintf("final reads: %d, each by itself", n), ""
 }

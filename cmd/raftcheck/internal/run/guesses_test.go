@@ -167,3 +167,30 @@ func TestJepsenLogAsJSON(t *testing.T) {
 		{"a last line is cut short", write + read[:len(read)-6], How{}, check.Valid, "read 0 0 1"},
 	})
 }
+
+func TestNoVerdictRestsOnAFieldThatWasPassedOver(t *testing.T) {
+	const valid, invalid, unknown = check.Valid, check.Invalid, check.Unknown
+	log := func(write, read string) string {
+		return `{"op":"write","key":"x","value":1,"start":1,"end":2,"client":1` + write + "}\n" +
+			`{"op":"read","key":"x","value":null,"start":3,"end":4,"client":1` + read + "}\n"
+	}
+	const seen = `{"op":"read","key":"x","value":1,"start":5,"end":6,"client":1}` + "\n"
+	edn := func(write, read string) string {
+		return "{:process 0 :type :invoke :f :write :value 1}\n{:process 0 :type :ok :f :write :value 1" +
+			write + "}\n{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read" + read + "}\n"
+	}
+	expectReports(t, []reportCase{
+		{"nothing is passed over", log("", "") + seen, How{}, invalid, "stale read"},
+		{"the only write timed out", log(`,"saw":"request timed out"`, "") + seen, How{}, unknown, ".saw"},
+		{"a nested failure", log(`,"reply":{"a":{"b":"aborted"}}`, "") + seen, How{}, unknown, ".reply"},
+		{"a field that the user dismisses", log(`,"saw":"timeout"`, "") + seen, How{Map: "unused=.saw"},
+			invalid, "stale read"},
+		{"a timeout that does not matter", strings.Replace(log("", ""), "null", "1", 1) +
+			`{"op":"write","key":"x","value":2,"start":7,"end":8,"client":1,"saw":"timeout"}`, How{}, valid, ""},
+		{"a nested answer", log("", `,"body":{"kv":{"val":1}}`), How{}, unknown, "answer=.body.kv.val"},
+		{"Jepsen's ok with a timeout", edn(" :error :timeout", " :value nil"), How{}, unknown, ".error"},
+		{"an answer beside Jepsen's value", edn("", " :saw 5"), How{}, unknown, "answer=.saw"},
+		{"a field that all operations have", edn(" :zone 3", " :value nil :zone 3"), How{}, invalid,
+			"stale read"},
+	})
+}

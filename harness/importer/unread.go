@@ -1,0 +1,101 @@
+package importer
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// The other stages ask which fields give outcomes and answers. This file asks the opposite of every
+// field that they passed over, however deeply it is nested and whatever else the record says: does
+// it report a failure, or hold the answer of a read? If it may, no verdict rests on that operation.
+
+// maxUnread bounds the bytes that are kept of a field that may be an answer.
+const maxUnread = 1 << 10
+
+// keepUnread keeps f if it is in the record that ends c, and may be passed over: a field of unknown
+// meaning, an error, or a nested value, which loses against a plain value beside it.
+func (r *reader) keepUnread(c *call, f fact) {
+	nested := isData(f.part) && (isObject(f.value) || strings.Contains(f.field.path, "."))
+	if (c.ends || r.wholeRecords) && (f.part == partUnknown || f.part == partError || nested) &&
+		!isEmpty(orNull(f.value)) && !f.isContainer() {
+		f.value = bytes.Clone(f.value[:min(len(f.value), maxUnread)])
+		c.unread = append(c.unread, f)
+	}
+}
+
+// isUnread reports whether nothing has given a field a meaning since it was kept.
+func (r *reader) isUnread(f fact) bool { return !f.field.known && !r.mapExplains(f.field) }
+
+var (
+	// stringValue matches a JSON string, and the colon after it if it is the name of a field.
+	stringValue = regexp.MustCompile(`"(?:[^"\\]|\\.)*"\s*:?`)
+	timedOut    = regexp.MustCompile(`(?i)\btime(d[ _-]?| )?out\b|deadline.?exceeded`)
+)
+
+// failureIn returns a word for a failure in an unread field of c, or nil.
+func (d *outcomeDecider) failureIn(c *call) *fact {
+	for _, f := range c.unread {
+		if isData(f.part) && (reads(c.f) || !f.isReply || same(f.value, c.arg)) {
+			continue // what clients write may be any word
+		}
+		for _, text := range stringValue.FindAll(f.value, -1) {
+			// "info" is the level of a log more often than it is an outcome.
+			o := outcomeOf(text)
+			fails := (o == unsure || o == failed || o == refused) && plainWord(nameOf(text)) != "info"
+			if text[len(text)-1] != ':' && (fails || timedOut.Match(text)) && d.isUnread(f) &&
+				!d.isProven(f.field, f.value) {
+				return &f
+			}
+		}
+	}
+	return nil
+}
+
+// doubtUnreadAnswers records a doubt if a read seems to have found nothing, but has an unread field
+// that only such reads have. If other reads have answers, the field must hold a written value.
+func (r *reader) doubtUnreadAnswers(all []*call) {
+	written := sync.OnceValue(func() map[string]bool { return writtenValues(all) })
+	foundNothing := func(c *call) bool { return reads(c.f) && c.ended == happened && isNull(c.answer) }
+	elsewhere, understood := map[*field]bool{}, false
+	for _, c := range all {
+		if c.ended != happened || foundNothing(c) {
+			continue
+		}
+		understood = understood || reads(c.f)
+		for _, f := range c.unread {
+			elsewhere[f.field] = true
+		}
+	}
+	for _, c := range all {
+		for _, f := range c.unread {
+			if !foundNothing(c) || elsewhere[f.field] || !r.isUnread(f) || outcomeOf(f.value) == absent ||
+				slices.Contains(nullWords, textOf(f.value)) || plainText(f.value) == c.key ||
+				understood && !slices.ContainsFunc(slices.Collect(scalarsIn(f.value)),
+					func(v []byte) bool { return written()[plainText(v)] }) {
+				continue
+			}
+			source := r.source(f.field)
+			r.out.doubt(Doubt{Line: c.end().line, Valid: true, Invalid: true,
+				Text: fmt.Sprintf("a %s seems to have found nothing, but its answer may be in %s", c.f, source),
+				Hint: fmt.Sprintf("--map 'answer=%s' if it is, --map 'unused=%[1]s' if not", source)})
+		}
+	}
+}
+
+// writtenValues returns the scalars in the arguments of all operations that change something.
+func writtenValues(all []*call) map[string]bool {
+	written := map[string]bool{}
+	for _, c := range all {
+		if reads(c.f) {
+			continue
+		}
+		for scalar := range scalarsIn(orNull(c.arg)) {
+			written[plainText(scalar)] = true
+		}
+	}
+	return written
+}
