@@ -188,6 +188,8 @@ type Health struct {
 	Test []string
 	// Limit is how long the service may take to become healthy.
 	Limit time.Duration
+	// Timeout ends one attempt of the test; 0 if the timeout of the image applies.
+	Timeout time.Duration `json:"-"`
 }
 
 // addresses matches IPv4 addresses in text.

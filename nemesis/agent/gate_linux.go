@@ -25,7 +25,7 @@ func Gate(args []string) error {
 	if slices.Equal(args, []string{resident.Flag}) {
 		return resident.Serve(resident.GateSocket)
 	}
-	if err := handover.Take(); err != nil {
+	if err := errors.Join(handover.Take(), handover.RestorePreload()); err != nil {
 		return err
 	}
 	hasDisk := len(args) == 0 || args[0] != handover.NoDisk

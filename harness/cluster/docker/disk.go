@@ -3,6 +3,7 @@ package docker
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -49,32 +50,34 @@ func (n *node) createVolume(ctx context.Context) error {
 	return nil
 }
 
-// passesGate reports whether the node starts through the gate, to get its disk or its pipes there.
-// env is the environment of its image.
-func (n *node) passesGate(s deploy.Service, env []string) bool {
-	// The loader of a gate that is not static may fail on a library of the image.
-	preloads := s.Env[envPreload] != "" || preloadOf(env) != ""
-	return n.hasDisk() || n.c.shared != nil && (len(n.c.libraries) == 0 || !preloads)
-}
-
-// envPreload names libraries that the loader adds to every program.
-const envPreload = "LD_PRELOAD"
-
-// preloadOf returns the value of envPreload in an environment.
-func preloadOf(env []string) string {
+// preloadOf returns the libraries that a service preloads, given the environment of its image.
+func preloadOf(s deploy.Service, env []string) string {
+	if value, set := s.Env[handover.Preload]; set {
+		return value
+	}
 	for _, variable := range env {
-		if value, ok := strings.CutPrefix(variable, envPreload+"="); ok {
+		if value, ok := strings.CutPrefix(variable, handover.Preload+"="); ok {
 			return value
 		}
 	}
 	return ""
 }
 
-// addGate makes s run the gate before its program if the node passes the gate, and reports that.
+// addGate makes s run the gate before its program if the node gets its disk or its pipes there, and
+// reports that.
 func (n *node) addGate(ctx context.Context, s *deploy.Service, image string) (bool, error) {
+	if !n.hasDisk() && n.c.shared == nil {
+		return false, nil
+	}
 	info, err := n.c.inspect(ctx, image)
-	if err != nil || !n.passesGate(*s, info.env) {
+	if err != nil {
 		return false, err
+	}
+	if preload := preloadOf(*s, info.env); preload != "" {
+		env := map[string]string{}
+		maps.Copy(env, s.Env)
+		env[handover.Preload], env[handover.LaterPreload] = "", preload
+		s.Env = env
 	}
 	args, dir := []string{"gate"}, s.Data
 	if !n.hasDisk() {

@@ -49,7 +49,11 @@ func (e *Engine) BuildContext(ctx context.Context, b deploy.Build) (string, erro
 	if err != nil {
 		return "", fmt.Errorf("build from %s: %w", path, err)
 	}
-	files, err := goarchive.TarWithOptions(dir, &goarchive.TarOptions{ExcludePatterns: ignored})
+	resolved, err := filepath.EvalSymlinks(dir) // an archive of a link has only the link
+	if err != nil {
+		return "", fmt.Errorf("build from %s: %w", path, err)
+	}
+	files, err := goarchive.TarWithOptions(resolved, &goarchive.TarOptions{ExcludePatterns: ignored})
 	if err != nil {
 		return "", fmt.Errorf("build from %s: %w", path, err)
 	}

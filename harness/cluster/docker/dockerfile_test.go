@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/raftcheck/raftcheck/internal/deploy"
 )
 
 func TestBuildDockerfile(t *testing.T) {
@@ -29,6 +31,10 @@ func TestBuildDockerfile(t *testing.T) {
 	if again, err := e.BuildDockerfile(t.Context(), path); err != nil || again != first {
 		t.Errorf("again: got %s, %v, want %s", again, err, first)
 	}
+	link := filepath.Join(t.TempDir(), "link")
+	must(t, os.Symlink(dir, link))
+	_, err = e.BuildContext(t.Context(), deploy.Build{Context: link, Dockerfile: "Dockerfile"})
+	must(t, err)
 	write("wanted", "11")
 	if other, err := e.BuildDockerfile(t.Context(), path); err != nil || other == first {
 		t.Errorf("changed: got %s, %v, want another than %s", other, err, first)

@@ -1,7 +1,6 @@
 package docker
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/deploy"
+	"github.com/raftcheck/raftcheck/internal/handover"
 	"github.com/raftcheck/raftcheck/internal/resident"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -83,10 +83,10 @@ func (n *pooledNode) prepare(ctx context.Context, cmd sut.Command, image string)
 	s := n.c.relocate(withCommand(n.service, cmd))
 	n.image, n.command, n.data = "", cmd, s.Data
 	n.program = resident.Program{Args: info.commandOf(s), Env: maps.Clone(s.Env)}
-	s = withoutProgram(s)
-	if preload := preloadOf(info.env); preload != "" { // the gate may not work with these libraries
-		s.Env = map[string]string{envPreload: ""}
-		n.program.Env[envPreload] = cmp.Or(n.program.Env[envPreload], preload)
+	preload := preloadOf(s, info.env)
+	if s = withoutProgram(s); preload != "" { // the gate may not work with these libraries
+		s.Env = map[string]string{handover.Preload: ""}
+		n.program.Env[handover.Preload] = preload
 	}
 	settings := digestOf(info.id, s)
 	if settings != n.kept.settings {

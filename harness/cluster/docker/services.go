@@ -200,6 +200,9 @@ func (c *dockerCluster) awaitNeeds(ctx context.Context, m *member) error {
 		}
 		if err != nil {
 			words, _ := c.engine.lastLines(ctx, other.id, 10) // the error is useful without them
+			if other.node != nil {                            // its output may bypass the engine
+				words = other.node.lastWords(ctx)
+			}
 			return beside.WithLastWords(fmt.Errorf("it depends on %s: %w", name, err), words)
 		}
 	}
@@ -218,14 +221,17 @@ func (c *dockerCluster) awaitCompletion(ctx context.Context, m *member) error {
 
 // awaitHealth repeats the health check of a service until it succeeds.
 func (c *dockerCluster) awaitHealth(ctx context.Context, m *member) error {
-	command, limit, err := c.healthCheck(ctx, m)
+	command, health, err := c.healthCheck(ctx, m)
 	if err != nil {
 		return err
 	}
-	limited, cancel := context.WithTimeout(ctx, limit)
+	limited, cancel := context.WithTimeout(ctx, health.Limit)
 	defer cancel()
 	for limited.Err() == nil {
-		code, err := c.engine.exec(limited, m.id, command, m.env)
+		// The engine cannot end a command, so an attempt that hangs stays until its container ends.
+		attempt, cancel := context.WithTimeout(limited, health.Timeout+engineLag)
+		code, err := c.engine.exec(attempt, m.id, command, m.env)
+		cancel()
 		if err == nil && code == 0 {
 			return nil
 		}
@@ -237,7 +243,7 @@ func (c *dockerCluster) awaitHealth(ctx context.Context, m *member) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	return fmt.Errorf("its health check %q did not succeed within %v", command, limit)
+	return fmt.Errorf("its health check %q did not succeed within %v", command, health.Limit)
 }
 
 // hasEnded reports whether a service that was started has ended, and with which exit code.
@@ -257,33 +263,39 @@ func (c *dockerCluster) hasEnded(ctx context.Context, m *member) (code int, ende
 	return info.State.ExitCode, true
 }
 
-// healthCheck returns the health check of a service or of its image, and its time limit.
+// healthTimeout is the engine's default for one attempt of a health check.
+const healthTimeout = 30 * time.Second
+
+// healthCheck returns the command of a service's health check, and the check with its times. What
+// the service does not set comes from its image.
 func (c *dockerCluster) healthCheck(ctx context.Context, m *member,
-) (command []string, limit time.Duration, err error) {
-	var test []string
-	if limit = serviceLimit; m.Health != nil {
-		test, limit = c.relocateAll(m.Health.Test), m.Health.Limit
+) (command []string, health deploy.Health, err error) {
+	if health.Limit = serviceLimit; m.Health != nil {
+		health = *m.Health
+		health.Test = c.relocateAll(health.Test)
 	}
-	if len(test) == 0 {
+	if len(health.Test) == 0 {
 		ctr, err := c.engine.cli.ContainerInspect(ctx, m.id)
 		if err != nil {
-			return nil, 0, err
+			return nil, health, err
 		}
 		image, err := c.engine.cli.ImageInspect(ctx, ctr.Image)
 		if err != nil {
-			return nil, 0, err
+			return nil, health, err
 		}
 		if image.Config != nil && image.Config.Healthcheck != nil {
-			test = image.Config.Healthcheck.Test
+			health.Test = image.Config.Healthcheck.Test
+			health.Timeout = cmp.Or(health.Timeout, image.Config.Healthcheck.Timeout)
 		}
 	}
-	switch {
+	health.Timeout = cmp.Or(health.Timeout, healthTimeout)
+	switch test := health.Test; {
 	case len(test) < 2:
-		return nil, 0, errors.New("that service must be healthy, but it has no health check")
+		return nil, health, errors.New("that service must be healthy, but it has no health check")
 	case test[0] == "CMD-SHELL":
-		return []string{"/bin/sh", "-c", test[1]}, limit, nil
+		return []string{"/bin/sh", "-c", test[1]}, health, nil
 	}
-	return test[1:], limit, nil
+	return health.Test[1:], health, nil
 }
 
 // exec runs a command with more variables in a container, and returns its exit code.

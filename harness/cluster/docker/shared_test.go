@@ -117,22 +117,13 @@ func TestLastLinesAreWhole(t *testing.T) {
 	}
 }
 
-func TestPreloadingNodeAvoidsADynamicGate(t *testing.T) {
-	loader, preload := []string{"/lib/ld.so"}, []string{"LD_PRELOAD=jemalloc.so"}
-	for _, c := range []struct {
-		name           string
-		libraries, env []string
-		service        map[string]string
-		want           bool
-	}{
-		{"nothing is preloaded", loader, nil, nil, true},
-		{"the gate is static", nil, preload, nil, true},
-		{"the image preloads", loader, preload, nil, false},
-		{"the service preloads", loader, nil, map[string]string{"LD_PRELOAD": "jemalloc.so"}, false},
+func TestPreloadOfTheServiceOverridesTheImage(t *testing.T) {
+	image := []string{"A=b", "LD_PRELOAD=image.so"}
+	for want, service := range map[string]map[string]string{
+		"image.so": nil, "own.so": {"LD_PRELOAD": "own.so"}, "": {"LD_PRELOAD": ""},
 	} {
-		n := &node{c: &dockerCluster{site: &site{shared: &sharedDir{}, libraries: c.libraries}}}
-		if got := n.passesGate(deploy.Service{Env: c.service}, c.env); got != c.want {
-			t.Errorf("%s: got %v, want %v", c.name, got, c.want)
+		if got := preloadOf(deploy.Service{Env: service}, image); got != want {
+			t.Errorf("%v: got %q, want %q", service, got, want)
 		}
 	}
 }

@@ -81,8 +81,9 @@ func TestReadsAFileAsPeopleSaveIt(t *testing.T) {
 			Files: []deploy.File{
 				{Path: "/etc/a.env", Mode: fs.FileMode(0o600), Content: "A=1", Copied: true},
 				{Path: "/etc/conf", Mode: 0o444, Content: "peers=172.20.0.2"}},
-			Needs:  map[string]deploy.Condition{"job": deploy.Completed},
-			Health: &deploy.Health{Test: []string{"CMD-SHELL", "true"}, Limit: 4 * time.Second},
+			Needs: map[string]deploy.Condition{"job": deploy.Completed},
+			Health: &deploy.Health{Test: []string{"CMD-SHELL", "true"}, Limit: 4 * time.Second,
+				Timeout: time.Second},
 		}
 		diff := cmp.Diff(c.Nodes[0], want, cmpopts.EquateEmpty(), cmpopts.EquateComparable(netip.Addr{}))
 		if diff != "" || len(c.Others) != 2 {

@@ -156,6 +156,6 @@ func healthOf(h *types.HealthCheckConfig) *deploy.Health {
 		retries = *h.Retries
 	}
 	each := duration(h.Interval, 30*time.Second) + duration(h.Timeout, 30*time.Second)
-	return &deploy.Health{Test: h.Test,
+	return &deploy.Health{Test: h.Test, Timeout: duration(h.Timeout, 0),
 		Limit: duration(h.StartPeriod, 0) + time.Duration(retries)*each}
 }
