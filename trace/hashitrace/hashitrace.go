@@ -59,8 +59,14 @@ func New(out io.Writer, cfg *raft.Config, logs raft.LogStore, stable raft.Stable
 	return t, nil
 }
 
-// Logs returns the log store to hand to the library.
-func (t *Tracer) Logs() raft.LogStore { return logStore{t.logs, t} }
+// Logs returns the log store to hand to the library. It tracks the commit index if the wrapped
+// store does.
+func (t *Tracer) Logs() raft.LogStore {
+	if tracker, ok := t.logs.(commitTracker); ok {
+		return commitTrackingLogStore{logStore{t.logs, t}, tracker}
+	}
+	return logStore{t.logs, t}
+}
 
 // Stable returns the stable store to hand to the library.
 func (t *Tracer) Stable() raft.StableStore { return stableStore{t.stable, t} }

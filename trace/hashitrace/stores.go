@@ -23,6 +23,20 @@ type logStore struct {
 	t *Tracer
 }
 
+// commitTracker has the methods that raft.CommitTrackingLogStore adds to a log store. Version 1.7.3
+// of the library does not declare that interface.
+type commitTracker interface {
+	StageCommitIndex(index uint64) error
+	GetCommitIndex() (uint64, error)
+}
+
+// commitTrackingLogStore is a type of its own, since the library refuses RestoreCommittedLogs for a
+// store without these methods, and must still do so when the store is traced.
+type commitTrackingLogStore struct {
+	logStore
+	commitTracker
+}
+
 // IsMonotonic implements [raft.MonotonicLogStore].
 func (s logStore) IsMonotonic() bool {
 	m, ok := s.LogStore.(raft.MonotonicLogStore)
