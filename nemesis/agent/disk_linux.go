@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -20,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/crashfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/synccalls"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -30,6 +32,8 @@ type disks struct {
 
 	mounting  sync.Mutex // one mount at a time; guards mountedAt
 	mountedAt string     // in the container of a gate that stays alive; empty for nowhere
+
+	syncfs atomic.Pointer[synccalls.Counter] // of the latest mount
 
 	mu      sync.Mutex // guards the fields below
 	disk    *crashfs.Disk
@@ -149,6 +153,7 @@ func (d *disks) discard() error {
 // remove unmounts and drops the disk of a node without processes.
 func (d *disks) remove() error {
 	err := d.unmount()
+	d.replaceSyncfs(nil)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return errors.Join(err, d.discard())
@@ -240,8 +245,10 @@ func (d *disks) crash(ctx context.Context, args wire.CrashArgs) (any, error) {
 		_, err = d.processes.until(ctx, unix.SIGKILL, wire.Gone)
 	}
 	lost, undone := disk.Recover()
+	syncfs := d.syncfs.Load()
 	return wire.CrashResult{Bytes: lost.Bytes, Files: lost.Files, Entries: lost.Entries,
-		Torn: lost.Torn, Killed: len(killed), Took: time.Since(begin)}, errors.Join(err, undone)
+		Torn: lost.Torn, Killed: len(killed), Took: time.Since(begin),
+		SyncfsUnseen: syncfs != nil && syncfs.Err() != nil}, errors.Join(err, undone)
 }
 
 // sector is the size that a disk writes atomically, in bytes.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/internal/thread"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/synccalls"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -31,6 +32,9 @@ func (d *disks) mount(ctx context.Context, args wire.DiskArgs) (any, error) {
 		}
 		defer m.Close()
 		attach = func(pid int) error { return m.Attach(pid, args.Target) }
+		calls := synccalls.New(d.livingIDs)
+		disk.FollowSyncfs(calls.Count)
+		d.replaceSyncfs(calls)
 	} else if args.Here {
 		attach = func(int) error { return unix.Mount(plain, args.Target, "", unix.MS_BIND, "") }
 	}
@@ -52,6 +56,22 @@ func (d *disks) mount(ctx context.Context, args wire.DiskArgs) (any, error) {
 		return nil, fmt.Errorf("unmount %s: %w", args.Target, err)
 	}
 	return struct{}{}, attach(os.Getpid())
+}
+
+// livingIDs returns the IDs of the node's processes.
+func (d *disks) livingIDs() (pids []int) {
+	all, _ := d.processes.Living() // the counter asks again if there are none
+	for _, p := range all {
+		pids = append(pids, p.PID)
+	}
+	return pids
+}
+
+// replaceSyncfs closes the counter of the previous mount, and keeps next, which may be nil.
+func (d *disks) replaceSyncfs(next *synccalls.Counter) {
+	if old := d.syncfs.Swap(next); old != nil {
+		old.Close()
+	}
 }
 
 // atGate waits until the node connects to the gate, calls do, and lets the node continue.

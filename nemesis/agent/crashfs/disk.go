@@ -46,9 +46,8 @@ type Ills = Faults
 type Counts struct {
 	Writes, Syncs, Errors, Delayed uint64
 	Bytes                          uint64 // written
-	// Busy is how long the disk has worked on changes, including the short pauses between changes that
-	// came back to back.
-	// It does not include the delays of faults.
+	// Busy is how long the disk has worked on changes, including the short pauses between changes
+	// that came back to back. It does not include the delays of faults.
 	Busy time.Duration
 }
 
@@ -93,8 +92,9 @@ type Disk struct {
 
 	writes, syncs, errors, delayed, bytes atomic.Uint64
 
-	mu   timedMutex // guards the fields below, and serializes changes of the backing directory
-	undo undo
+	mu    timedMutex // guards the fields below, and serializes changes of the backing directory
+	undo  undo
+	whole wholeSyncs
 	// dead is closed when a power failure is over; it is nil while the power is on. Calls wait for
 	// it, so that the node, which is killed meanwhile, never sees an error.
 	dead chan struct{}
@@ -163,6 +163,7 @@ func (d *Disk) FailAt(ctx context.Context, patience time.Duration, when Moment) 
 	}
 	c := &cut{Moment: when, reached: make(chan struct{})}
 	d.cut, d.torn, d.fileSystem = c, 0, cmp.Or(when.FileSystem, wire.Ext4)
+	d.applySyncfs(true)
 	d.undo.saveOld()
 	unsynced := len(d.undo.files)+len(d.undo.journals[d.fileSystem].dirs) > 0
 	if when.Tear == nil && !when.Names && when.Sync == 0 && unsynced {
@@ -202,6 +203,9 @@ func (d *Disk) Release() {
 func (d *Disk) Recover() (Lost, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	// A call of syncfs does not wait like the others while the power is off. If it came after the
+	// cut, the node may have acknowledged its data until it was killed.
+	d.applySyncfs(true)
 	lost, err := d.undo.rollBack(cmp.Or(d.fileSystem, wire.Ext4))
 	lost.Torn, d.torn = d.torn, 0
 	d.dead = nil
@@ -213,6 +217,7 @@ func (d *Disk) lock() syscall.Errno {
 	d.mu.Lock()
 	e := d.powered()
 	if e == 0 {
+		d.applySyncfs(false)
 		d.undo.saveOld()
 	}
 	return e

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -196,4 +197,19 @@ func TestIgnoredSyncMakesNothingDurable(t *testing.T) {
 	wants(t, path, "kept and lost")
 	crash(t, d, at)
 	wants(t, path, "kept")
+}
+
+func TestSyncfsSavesWhatWasChangedBeforeIt(t *testing.T) {
+	d, at := mounted(t)
+	var calls atomic.Uint64
+	d.FollowSyncfs(calls.Load)
+	put(t, at+"/new", 0, "saved", false)
+	calls.Add(1)
+	crash(t, d, at) // no change has followed the call
+	wants(t, at+"/new", "saved")
+	put(t, at+"/new", 5, " too", false)
+	calls.Add(1)
+	put(t, at+"/new", 0, "lost!", false)
+	crash(t, d, at)
+	wants(t, at+"/new", "saved too")
 }

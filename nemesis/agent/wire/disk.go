@@ -127,6 +127,8 @@ type CrashResult struct {
 	Killed int `json:"killed"`
 	// Took is the time from the power failure until the disk was ready again.
 	Took time.Duration `json:"took_ns"`
+	// SyncfsUnseen says that calls of sync and syncfs could not be seen, and so saved nothing.
+	SyncfsUnseen bool `json:"syncfs_unseen,omitempty"`
 }
 
 // DiskCopy is a copy of all files of a node at one moment, packed by the agent.
