@@ -31,8 +31,9 @@ const (
 //
 // If the system supports appends, transactions are sent as they are. Otherwise, and also for every
 // fourth transaction, the client reads the keys and then writes on the condition that nothing has
-// changed; if something has changed, the transaction fails. If the system has sessions, another
-// quarter of the transactions is sent in a session, and repeated after the answer.
+// changed; if something has changed, the transaction fails. A system with [sut.AblePlainTxn] gets
+// all transactions as they are. If the system has sessions, another quarter of the transactions is
+// sent in a session, and repeated after the answer.
 type Append struct{}
 
 // Name implements [Workload].
@@ -51,6 +52,14 @@ func (Append) Functions() []string { return []string{"append", "read", "txn"} }
 
 // Needs implements [Workload].
 func (Append) Needs() []sut.Ability { return []sut.Ability{sut.AbleKV, sut.AbleTxn} }
+
+// needsNoConditions tells [Fits] that [sut.AblePlainTxn] can replace [sut.AbleTxn].
+func (Append) needsNoConditions() {}
+
+// hasOnlyPlainTxns reports whether the transactions of conn cannot have conditions.
+func hasOnlyPlainTxns(conn sut.Conn) bool {
+	return sut.Can(conn, sut.AblePlainTxn) && !sut.Can(conn, sut.AbleTxn)
+}
 
 // Checkers implements [Workload].
 func (Append) Checkers() []check.Checker { return []check.Checker{models.Transactions{}} }
@@ -180,6 +189,8 @@ func (Append) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 		do := compareAndWrite
 		if whole {
 			do = txnByClient
+		} else if hasOnlyPlainTxns(conn) {
+			do = sendAsTxn
 		}
 		_, err := do(ctx, conn, []payload.Step{{F: "append", Key: op.Key, Value: op.Value}})
 		return Complete(op, false, nil, err)
@@ -214,7 +225,7 @@ func transact(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	switch {
 	case whole:
 		do = txnByClient
-	case !appends || sum%4 == 1 && !payload.MustFail(steps):
+	case !hasOnlyPlainTxns(conn) && (!appends || sum%4 == 1 && !payload.MustFail(steps)):
 		do = compareAndWrite
 	case retries && sum%4 == 2:
 		return sendTwice(ctx, conn, op, send)

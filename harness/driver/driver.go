@@ -93,6 +93,9 @@ func (l *Local) Do(ctx context.Context, op history.Op) Done {
 	opCtx, origin := exchange.WithOrigin(opCtx, op.Node)
 	done := l.do(opCtx, conn.Conn, op)
 	done.Start, done.Time = start, l.now()
+	for _, r := range origin.Redirects {
+		done.Redirects = append(done.Redirects, history.Redirect(r))
+	}
 	if done.Type == history.Ok {
 		done.ServedBy, done.FromRead = origin.Node, origin.Read
 	}

@@ -104,6 +104,8 @@ func (d *decoder) field(op *Op, name string, raw []byte) error {
 		return json.Unmarshal(raw, &op.Version)
 	case "served_by":
 		return json.Unmarshal(raw, &op.ServedBy)
+	case "redirects":
+		return json.Unmarshal(raw, &op.Redirects)
 	case "from_read":
 		return json.Unmarshal(raw, &op.FromRead)
 	case "value":

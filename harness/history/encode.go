@@ -56,6 +56,13 @@ func appendOp(b []byte, op *Op) ([]byte, error) {
 	}
 	b = appendField(b, `,"node":`, op.Node)
 	b = appendField(b, `,"served_by":`, op.ServedBy)
+	if len(op.Redirects) > 0 {
+		raw, err := json.Marshal(op.Redirects)
+		if err != nil {
+			return b, fmt.Errorf("its redirects: %w", err)
+		}
+		b = append(append(b, `,"redirects":`...), raw...)
+	}
 	if op.FromRead {
 		b = append(b, `,"from_read":true`...)
 	}

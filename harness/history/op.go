@@ -130,10 +130,11 @@ type Op struct {
 	// Value is the argument of an invocation and the answer of an Ok. Only the workload decodes it.
 	// null is a value: nothing was there.
 	Value json.RawMessage `json:"value,omitempty"`
-	// Version, on an Ok, is the store's number of the change that was made or read. It grows with each
-	// change of the key. Zero means unknown.
+	// Version, on an Ok, is the store's number of the change that was made or read. It grows with
+	// each change of the key. Zero means unknown.
 	Version uint64 `json:"version,omitempty"`
-	// Time is when the operation began or ended, on the monotonic clock of the run, which starts at 0.
+	// Time is when the operation began or ended, on the monotonic clock of the run, which starts at
+	// 0.
 	Time time.Duration `json:"time_ns"`
 	// Start, on a completion, is when the client really began, on the same clock. It is never before
 	// the Time of the invocation, and narrows the interval in which the operation took effect. Zero
@@ -144,6 +145,9 @@ type Op struct {
 	// ServedBy, on an Ok, is the node that served the operation after a redirect. It is empty if Node
 	// served the operation.
 	ServedBy string `json:"served_by,omitempty"`
+	// Redirects, on a completion, are the refusals after which the client sent the operation to
+	// another node, in order.
+	Redirects []Redirect `json:"redirects,omitempty"`
 	// FromRead, on an Ok, says that a read decided the answer and nothing was changed, as when a cas
 	// first reads and finds another value. The answer is only as strong as the store's reads.
 	FromRead bool `json:"from_read,omitempty"`
@@ -151,6 +155,14 @@ type Op struct {
 	Error string `json:"error,omitempty"`
 	// Extra has the fields that this version does not know. They are written as they were read.
 	Extra map[string]json.RawMessage `json:"-"`
+}
+
+// Redirect is a refusal that named another node.
+type Redirect struct {
+	// From is the node that refused, To is the node that it named, and Error is its answer.
+	From  string `json:"from"`
+	To    string `json:"to"`
+	Error string `json:"error,omitempty"`
 }
 
 // OnlyReads reports whether operations with this function change nothing, in any workload.

@@ -42,7 +42,7 @@ const (
 	hasVer    = 0x10
 	hasError  = 0x20
 	hasValue  = 0x40
-	hasExtras = 0x80 // Extra, ServedBy or FromRead
+	hasExtras = 0x80 // Extra, ServedBy, Redirects or FromRead
 )
 
 // List returns a list of these operations.
@@ -106,7 +106,7 @@ func (o *Ops) pack(b []byte, op *Op) []byte {
 	if op.Error != "" {
 		flags |= hasError
 	}
-	if op.Extra != nil || op.ServedBy != "" || op.FromRead {
+	if op.Extra != nil || op.ServedBy != "" || op.FromRead || len(op.Redirects) > 0 {
 		flags |= hasExtras
 	}
 	b = binary.LittleEndian.AppendUint64(append(b, flags), uint64(op.Time))
@@ -128,7 +128,12 @@ func (o *Ops) pack(b []byte, op *Op) []byte {
 		if op.FromRead {
 			origin |= 1
 		}
-		b = binary.AppendUvarint(b, origin)
+		b = binary.AppendUvarint(binary.AppendUvarint(b, origin), uint64(len(op.Redirects)))
+		for _, r := range op.Redirects {
+			for _, text := range []string{r.From, r.To, r.Error} {
+				b = binary.AppendUvarint(b, o.texts.number(text))
+			}
+		}
 	}
 	return append(b, op.Value...)
 }
@@ -175,6 +180,10 @@ func (o *Ops) rare(op *Op, flags byte, p *packed) {
 		origin := p.next()
 		op.ServedBy, op.FromRead = o.texts.all[origin>>1], origin&1 != 0
 		op.Extra = o.extra[int(op.Index)]
+		for range p.next() {
+			all := o.texts.all
+			op.Redirects = append(op.Redirects, Redirect{all[p.next()], all[p.next()], all[p.next()]})
+		}
 	}
 }
 

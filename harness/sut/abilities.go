@@ -31,13 +31,16 @@ const (
 	AbleOldRead Ability = "read at a version"
 	// AbleVersionedDelete means that the Conn is a [VersionedDeleter].
 	AbleVersionedDelete Ability = "delete with a version"
-	// AbleText means that the [KV] keeps any text as written, including blanks at its end, up to a MiB
-	// or an error. Without it, values must be short integers.
+	// AbleText means that the [KV] keeps any text as written, including blanks at its end, up to a
+	// MiB or an error. Without it, values must be short integers.
 	AbleText Ability = "any text"
 	// AbleTxnCount means that the [Transactor] supports [StepIncrement].
 	AbleTxnCount Ability = "increment in txn"
 	// AbleTxnFail means that the [Transactor] supports [StepFail].
 	AbleTxnFail Ability = "failing step in txn"
+	// AblePlainTxn means that the Conn is a [Transactor] for transactions without conditions, with
+	// the steps [StepGet], [StepPut] and [StepAppend]. It is for systems that lack [AbleTxn].
+	AblePlainTxn Ability = "plain txn"
 )
 
 // AbleAll returns the ability to carry out all operations of the workload with the given name. The
@@ -92,7 +95,7 @@ func Can(c Conn, a Ability) (ok bool) {
 		_, ok = c.(Ranger)
 	case AblePages:
 		_, ok = c.(Pager)
-	case AbleTxn, AbleTxnCount, AbleTxnFail:
+	case AbleTxn, AbleTxnCount, AbleTxnFail, AblePlainTxn:
 		_, ok = c.(Transactor)
 	case AbleGuard:
 		_, ok = c.(Guarder)
@@ -211,13 +214,13 @@ const (
 	StepGet    StepKind = "get"
 	StepPut    StepKind = "put"
 	StepDelete StepKind = "delete"
-	// StepAppend requires [AbleAppend].
+	// StepAppend requires [AbleAppend] or [AblePlainTxn].
 	StepAppend StepKind = "append"
 	// StepIncrement adds one to the number under a key, and fails if the value is not a number. It
 	// requires [AbleTxnCount].
 	StepIncrement StepKind = "increment"
-	// StepFail cannot be carried out, so that the whole transaction fails, if the key has a value that
-	// is not a number. It requires [AbleTxnFail].
+	// StepFail cannot be carried out, so that the whole transaction fails, if the key has a value
+	// that is not a number. It requires [AbleTxnFail].
 	StepFail StepKind = "fail"
 )
 

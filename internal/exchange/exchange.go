@@ -17,6 +17,8 @@ type Exchange struct {
 	// Rule is the position of the rule that matched the answer, as "file:line". It is empty if no
 	// rule matched, if no answer arrived, and for client programs, which have no rules.
 	Rule string
+	// FailedTemplate is the error of the first rule whose condition could not be evaluated.
+	FailedTemplate string
 	// Meaning is a word that rules use, such as "ok", "absent", "fail" or "unknown".
 	Meaning string
 	// Err says why the meaning is "fail" or "unknown".

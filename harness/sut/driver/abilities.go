@@ -68,6 +68,8 @@ func abilities() []ability {
 			no: isAbsent, results: list, optional: names{"more", "item.version"}}}},
 		{name: sut.AbleTxn, operations: ops{{name: "txn", no: isOther, flag: "succeeded",
 			results: names{"items", "item.found", "item.value"}, optional: names{"item.version"}}}},
+		{name: sut.AblePlainTxn, operations: ops{{name: "plain_txn",
+			results: names{"items", "item.found", "item.value"}, optional: names{"item.version"}}}},
 		{name: sut.AbleTxnCount, feature: "txn_increment", requires: names{"txn"}},
 		{name: sut.AbleTxnFail, feature: "txn_fail", requires: names{"txn"}, notBeside: "append"},
 		{name: sut.AbleGuard, operations: ops{{name: "put_guarded", no: isOther, flag: "applied"}}},

@@ -217,7 +217,7 @@ func (s *spec) validateSessions(wrong *mistakes) {
 		return
 	}
 	retried := []*opSpec{s.Put, s.CAS}
-	for _, name := range []string{"delete", "increment", "txn"} {
+	for _, name := range []string{"delete", "increment", "txn", "plain_txn"} {
 		if op, given := s.Operations[name]; given {
 			retried = append(retried, &op.opSpec)
 		}

@@ -16,6 +16,7 @@ type arguments struct {
 	Delta     int64  `json:"delta,omitempty"`
 	Version   uint64 `json:"version,omitempty"`
 	Txn       txn    `json:"txn,omitzero"`
+	Steps     []step `json:"steps,omitempty"` // of a plain_txn
 
 	Lease      string `json:"lease,omitempty"`
 	TTLMillis  int64  `json:"ttl_ms,omitempty"`

@@ -91,6 +91,7 @@ func (c *client) invoke(ctx context.Context, name string, q question) (outcome, 
 	}
 	attempt, origin := exchange.WithOrigin(ctx, "")
 	o, err := c.call(attempt, op, q)
+	exchange.NoteRedirects(ctx, origin.Redirects...)
 	if err != nil {
 		return nil, false, err
 	}
@@ -256,7 +257,11 @@ func (c *client) PutGuarded(ctx context.Context, prefix, key, value string) (boo
 
 // Txn implements [sut.Transactor].
 func (c *client) Txn(ctx context.Context, t sut.Txn) (sut.TxnResult, error) {
-	o, succeeded, err := c.invoke(ctx, "txn", question{arguments: arguments{Txn: txnOf(t)}})
+	name, args := "txn", arguments{Txn: txnOf(t)}
+	if !c.Offers(sut.AbleTxn) && len(t.If) == 0 {
+		name, args = "plain_txn", arguments{Steps: stepsOf(t.Then)}
+	}
+	o, succeeded, err := c.invoke(ctx, name, question{arguments: args})
 	if err != nil {
 		return sut.TxnResult{}, err
 	}

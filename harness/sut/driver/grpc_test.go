@@ -94,7 +94,12 @@ func grpcHandler(call func(path, message string) (code, answer string)) http.Han
 
 func serveGRPC(t *testing.T, s *System, call func(path, message string) (string, string)) sut.KV {
 	t.Helper()
-	server := httptest.NewUnstartedServer(grpcHandler(call))
+	return serveHTTP2(t, s, grpcHandler(call))
+}
+
+func serveHTTP2(t *testing.T, s *System, handler http.HandlerFunc) sut.KV {
+	t.Helper()
+	server := httptest.NewUnstartedServer(handler)
 	server.Config.Protocols = new(http.Protocols)
 	server.Config.Protocols.SetUnencryptedHTTP2(true)
 	server.Start()
@@ -306,6 +311,17 @@ func TestMistakesInRequestsAreReported(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), c.want) ||
 			!strings.HasPrefix(err.Error(), "store.yaml:") {
 			t.Errorf("got %v, want an error with a position and %q", err, c.want)
+		}
+	}
+}
+
+func TestAnHTTPErrorHasAGRPCStatus(t *testing.T) {
+	for status, want := range map[int]string{404: "12", 503: "14", 401: "16", 500: "2"} {
+		s := openWithFiles(t, grpcFile+"protos: kv.proto", protoFiles())
+		kv := serveHTTP2(t, s, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) })
+		_, err := kv.Get(t.Context(), "k")
+		if err == nil || !strings.HasPrefix(err.Error(), "status "+want+":") {
+			t.Errorf("HTTP %d: got %v, want the status %s", status, err, want)
 		}
 	}
 }

@@ -3,8 +3,11 @@ package driver
 import (
 	"io"
 	"net/http"
+	"strings"
 	"sync/atomic"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/exchange"
@@ -38,7 +41,49 @@ cas:
 			t.Error("the value was swapped")
 		}
 	}
-	if want := (exchange.Origin{Read: true}); *origin != want {
+	if want := (exchange.Origin{Read: true}); !cmp.Equal(*origin, want) {
 		t.Errorf("got %+v, want %+v", *origin, want)
+	}
+}
+
+func TestLaterRulesApplyAfterAFailedTemplate(t *testing.T) {
+	s := open(t, `
+name: store
+image: store
+port: 1
+get: {path: /, answers: [{is: ok}]}
+put:
+  method: PUT
+  path: /
+  answers: [{when: "{{(index .JSON.results 0).rows}}", is: ok}, {is: fail}]
+errors: [{when: '{{eq .JSON.error "not leader"}}', is: fail}]
+`, nil)
+	for body, want := range map[string]string{
+		`{"results":[],"error":"not leader"}`: "fail",
+		`{"results":[],"error":"other"}`:      "unknown", // "otherwise" is not known to apply
+	} {
+		n, _ := serve(t, s, 200, body)
+		var seen exchange.Exchange
+		ctx := exchange.WithObserver(t.Context(), func(e exchange.Exchange) { seen = e })
+		if err := dial(t, s, n).Put(ctx, "k", "1"); err == nil || seen.Meaning != want ||
+			!strings.Contains(seen.FailedTemplate, "index out of range") {
+			t.Errorf("%s: got %+v, want %s and the error of the template", body, seen, want)
+		}
+	}
+}
+
+func TestRedirectsAreRecordedEvenIfTheOperationFails(t *testing.T) {
+	s := open(t, `
+name: store
+image: store
+port: 1
+get: {path: /, answers: [{is: ok}]}
+put: {method: PUT, path: /, answers: [{status: [421], is: fail, redirect: "{{.Body}}"}]}
+`, nil)
+	n, _ := serve(t, s, 421, "n1")
+	ctx, origin := exchange.WithOrigin(t.Context(), "n1")
+	if err := dial(t, s, n).Put(ctx, "k", "1"); err == nil || len(origin.Redirects) != maxRedirects ||
+		origin.Redirects[0] != (exchange.Redirect{From: "n1", To: "n1", Error: `status 421: "n1"`}) {
+		t.Errorf("got %v after %+v", err, origin.Redirects)
 	}
 }

@@ -30,6 +30,8 @@ type judgedAnswer struct {
 	is   meaning
 	kept map[string]string // the values of the request's keep, if the meaning is ok
 	err  error
+	// badCondition is the error of a rule's condition, even if a later rule has matched.
+	badCondition error
 }
 
 // sendAndJudge sends one request, judges its answer, and tells the observer of ctx.
@@ -50,6 +52,9 @@ func (c *requestConn) sendAndJudge(
 		seen := exchange.Exchange{
 			Operation: name, Node: to.node.ID, Request: request(), Rule: o.rule.From.Position(),
 			Meaning: string(o.is), Err: o.err,
+		}
+		if o.badCondition != nil {
+			seen.FailedTemplate = o.badCondition.Error()
 		}
 		switch {
 		case got.Null:
@@ -137,11 +142,11 @@ func quoteArgs(args []string) string {
 
 // judge applies the rules of the request r and of the file to an answer.
 func (s *spec) judge(r *opSpec, a answer) judgedAnswer {
-	matched, err := firstMatch(slices.Concat(r.Answers, s.Errors), a)
-	o := judgedAnswer{answer: a, rule: matched, is: matched.Is}
+	matched, err := firstMatch(r.Answers, s.Errors, a)
+	o := judgedAnswer{answer: a, rule: matched, is: matched.Is, badCondition: err}
 	switch {
-	case err != nil:
-		o.is, o.err = isUnknown, err
+	case err != nil && o.is == isUnknown:
+		o.err = err
 	case o.is == isFail:
 		o.err = sut.Failed(answerError{status: a.Status, body: a.Body})
 	case o.is == isUnknown:
@@ -171,21 +176,27 @@ func meaningOfError(err error) meaning {
 	return isUnknown
 }
 
-// firstMatch returns the first rule that matches a, or else a rule that says unknown. An error of
-// gRPC or RESP counts as a result only by a rule that lists its status.
-func firstMatch(rules []rule, a answer) (rule, error) {
-	for _, r := range rules {
+// firstMatch returns the first rule of a request or of the file's errors that matches a, or else a
+// rule that says unknown. An error of gRPC or RESP counts as a result only by a rule that lists its
+// status.
+//
+// failed is the error of the first condition that could not be evaluated. Later rules still apply
+// then, except for the request's rules without a condition: they mean "otherwise", and it is not
+// known whether that condition holds.
+func firstMatch(own, common []rule, a answer) (_ rule, failed error) {
+	for i, r := range slices.Concat(own, common) {
 		if len(r.Status) > 0 && !slices.Contains(r.Status, a.Status) ||
-			len(r.Status) == 0 && a.isError && r.Is != isFail && r.Is != isUnknown {
+			len(r.Status) == 0 && a.isError && r.Is != isFail && r.Is != isUnknown ||
+			failed != nil && i < len(own) && r.When.Template == nil {
 			continue
 		}
 		holds, err := r.When.holds(a)
-		if err != nil {
-			return r, fmt.Errorf("judge the answer %.100q: %w", a.Body, err)
+		if err != nil && failed == nil {
+			failed = fmt.Errorf("judge the answer %.100q: %w", a.Body, err)
 		}
-		if holds {
-			return r, nil
+		if holds && err == nil {
+			return r, failed
 		}
 	}
-	return rule{Is: isUnknown}, nil
+	return rule{Is: isUnknown}, failed
 }

@@ -44,6 +44,8 @@ func (c *requestConn) doAt(ctx context.Context, op *opSpec, q question, at node)
 			o.err = fmt.Errorf("%w; not followed: %w", o.err, err)
 			return o
 		}
+		exchange.NoteRedirects(ctx, exchange.Redirect{From: at.ID, To: to.node.ID,
+			Error: fmt.Sprintf("%.200s", o.err)})
 		at, paths[o.request] = to.node, to.path
 	}
 }

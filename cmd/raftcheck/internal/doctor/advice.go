@@ -30,7 +30,7 @@ func adviceOn(e exchange.Exchange) string {
 		return "the port answers, but not in HTTP/1.1. If it is the clients' port, replace path: with\n" +
 			`  resp: [GET, "{{.Key}}"]  for the protocol of Redis, or with grpc:; see docs/REQUESTS.md`
 	}
-	if e.Operation != "put" || e.Meaning != "unknown" || e.Rule != "" {
+	if e.Operation != "put" || e.Meaning != "unknown" || e.Rule != "" || e.FailedTemplate != "" {
 		return ""
 	}
 	m := statusAndBody.FindStringSubmatch(e.Answer)

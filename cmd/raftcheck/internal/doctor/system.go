@@ -51,8 +51,8 @@ type Trial struct {
 
 // understanding is how an answer was understood.
 type understanding struct {
-	rule, meaning string
-	answered      bool
+	rule, meaning            string
+	answered, templateFailed bool
 }
 
 // Try makes a run, samples the requests that the system sends to its nodes, and looks at the nodes
@@ -109,7 +109,8 @@ func (t *Trial) observe(e exchange.Exchange) {
 	if t.samples[e.Operation] == nil {
 		t.samples[e.Operation] = map[understanding]exchange.Exchange{}
 	}
-	t.samples[e.Operation][understanding{e.Rule, e.Meaning, e.Answer != ""}] = e
+	way := understanding{e.Rule, e.Meaning, e.Answer != "", e.FailedTemplate != ""}
+	t.samples[e.Operation][way] = e
 }
 
 // WriteRequests shows each request once for each way in which its answers were understood. Requests
@@ -146,9 +147,14 @@ func writeExchange(w io.Writer, e exchange.Exchange) {
 	fmt.Fprintln(w, terminal.Sanitize(e.Operation+" on "+e.Node))
 	line("request", e.Request)
 	line("answer", e.Answer)
+	if e.FailedTemplate != "" {
+		line("skipped", "a rule whose template failed: "+e.FailedTemplate)
+	}
 	switch {
 	case e.Rule != "":
 		line("means", e.Meaning+", by the rule at "+e.Rule)
+	case e.FailedTemplate != "":
+		line("means", e.Meaning+", since no other rule applies")
 	case e.Err != nil:
 		line("means", e.Meaning+": "+e.Err.Error())
 	default:

@@ -176,7 +176,12 @@ operations:
 	if f.hasSessions() {
 		text += `  open_session: {` + request("open_session", "unknown") + `, session: ` + value + "}\n"
 	}
-	if slices.Contains(txnWorkloads, f.workload) {
+	if f.workload == "append" && f.protocol == "resp" { // the other protocols have conditions
+		text += `  plain_txn: {` + request("txn,{{b64 (printf `{%q:%s}` `then` (json .Steps))}}", "unknown") +
+			`, items: ` + value + `,
+    item: {found: "{{index .Item 0}}", value: "{{index .Item 1}}"}}
+`
+	} else if slices.Contains(txnWorkloads, f.workload) {
 		text += `  txn: {` + request("txn,{{b64 (json .Txn)}}", "other") + `, items: ` + value + `,
     item: {found: "{{index .Item 0}}", value: "{{index .Item 1}}"}}
 `

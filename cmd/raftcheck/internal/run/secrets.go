@@ -120,6 +120,7 @@ func (f filter) observed(ctx context.Context) context.Context {
 	}
 	return exchange.WithObserver(ctx, func(e exchange.Exchange) {
 		e.Request, e.Answer, e.Err = f.text(e.Request), f.text(e.Answer), f.error(e.Err)
+		e.FailedTemplate = f.text(e.FailedTemplate)
 		observe(e)
 	})
 }
@@ -184,6 +185,9 @@ func (r filteredRecorder) Append(op history.Op) error {
 			return slices.Concat(text[:1], f.bytes(text[1:end]), text[end:])
 		})
 	}
-	op.Error = r.secrets.text(op.Error)
+	op.Error, op.Redirects = r.secrets.text(op.Error), slices.Clone(op.Redirects)
+	for i := range op.Redirects {
+		op.Redirects[i].Error = r.secrets.text(op.Redirects[i].Error)
+	}
 	return r.Recorder.Append(op)
 }

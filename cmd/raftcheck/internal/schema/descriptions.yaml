@@ -64,6 +64,7 @@ spec.operations:
   range: Reads all keys with a prefix, in order.
   page: Reads a limited number of keys with a prefix, from a start key on.
   txn: Carries out a transaction.
+  plain_txn: Carries out a list of steps as a transaction without a condition, if there is no txn.
   put_guarded: Writes an absent key, under a condition on all keys with a prefix that always holds.
   get_stale: Reads what the node has, however old.
   get_at: Reads a key at an earlier version.

@@ -91,6 +91,10 @@ func (c *GRPC) call(
 		return Answer{}, err
 	}
 	code, err := strconv.ParseUint(got.Headers["grpc-status"], 10, 16)
+	if err != nil && got.Status != http.StatusOK { // from a proxy, or a server that is not gRPC
+		return Answer{Status: codeOfHTTP(got.Status), Error: true, Headers: got.Headers,
+			Body: fmt.Appendf(nil, "HTTP status %d: %.200s", got.Status, got.Body)}, nil
+	}
 	if err != nil {
 		return Answer{}, fmt.Errorf("the answer has no gRPC status: HTTP status %d: %.200q",
 			got.Status, got.Body)
@@ -117,6 +121,26 @@ func (c *GRPC) call(
 	}
 	a.Body, err = httpbody.Decode(coding, a.Body)
 	return a, sut.Unreadable(err)
+}
+
+// codeOfHTTP returns the gRPC status of a response that has only an HTTP status, as gRPC's
+// specification "HTTP to gRPC Status Code Mapping" demands.
+func codeOfHTTP(status int) int {
+	const unknown, permissionDenied, internal, unavailable, unauthenticated = 2, 7, 13, 14, 16
+	switch status {
+	case http.StatusBadRequest:
+		return internal
+	case http.StatusUnauthorized:
+		return unauthenticated
+	case http.StatusForbidden:
+		return permissionDenied
+	case http.StatusNotFound:
+		return codeUnimplemented
+	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable,
+		http.StatusGatewayTimeout:
+		return unavailable
+	}
+	return unknown
 }
 
 // encode converts a request from JSON to the wire format. An empty body is an empty message.
