@@ -39,6 +39,7 @@ type alarmReader struct {
 	found    chan timedAlarm          // the watcher receives from it
 
 	mu      sync.Mutex // guards the fields below
+	streams map[sut.NodeID]*alarm.Stream
 	last    map[alarmSource]time.Time
 	crashes map[sut.NodeID]int // alarms of the kind [alarm.Crash] so far
 }
@@ -46,7 +47,8 @@ type alarmReader struct {
 func newAlarmReader(patterns *alarm.Set, next func(sut.NodeID, []byte)) *alarmReader {
 	return &alarmReader{
 		patterns: patterns, next: next, crashes: map[sut.NodeID]int{},
-		found: make(chan timedAlarm, maxWaitingAlarms), last: map[alarmSource]time.Time{},
+		streams: map[sut.NodeID]*alarm.Stream{},
+		found:   make(chan timedAlarm, maxWaitingAlarms), last: map[alarmSource]time.Time{},
 	}
 }
 
@@ -55,22 +57,25 @@ func (r *alarmReader) read(id sut.NodeID, line []byte) {
 	if r.next != nil {
 		r.next(id, line)
 	}
-	p := r.patterns.Match(line)
-	if p == nil || p.Kind == alarm.Certain {
-		return
-	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if p.Kind == alarm.Crash {
+	if r.streams[id] == nil {
+		r.streams[id] = r.patterns.Stream()
+	}
+	a := r.streams[id].Next(line)
+	if a.Pattern == nil || a.Kind == alarm.Certain {
+		return
+	}
+	if a.Kind == alarm.Crash {
 		r.crashes[id]++
 		return
 	}
-	now, source := time.Now(), alarmSource{id, p.Name}
+	now, source := time.Now(), alarmSource{id, a.Name}
 	if now.Sub(r.last[source]) < alarmInterval {
 		return
 	}
 	select {
-	case r.found <- timedAlarm{p.Name, alarm.Quote(line), id, now}:
+	case r.found <- timedAlarm{a.Name, alarm.Quote(a.Text), id, now}:
 		r.last[source] = now
 	default:
 	}

@@ -95,9 +95,12 @@ func (r *run) awaitRecovery(ctx context.Context, in *interpreter) error {
 		return nil
 	}
 	r.Stopwatch.Begin("recover")
-	end := r.now() + r.times().ServiceWait()
-	enough := func() bool {
-		return in.worksOnEveryNode() && !owesWrite() || in.tooManyCrashed() || r.now() >= end
+	began := r.now()
+	over := func() bool { return in.worksOnEveryNode() && !owesWrite() || in.tooManyCrashed() }
+	enough := func() bool { return over() || r.now() >= began+r.times().ServiceWait() }
+	err := in.run(ctx, generator.Unless(enough, r.Operations), true)
+	if err != nil || ctx.Err() != nil || over() || r.times().ServiceWait() == 0 {
+		return err
 	}
-	return in.run(ctx, generator.Unless(enough, r.Operations), true)
+	return in.gaveUp(began, "every node to serve again what it served before the faults")
 }

@@ -237,9 +237,9 @@ func crashIn(path string, patterns *alarm.Set) string {
 	}
 	defer f.Close()
 	for lines := bufio.NewScanner(f); lines.Scan(); {
-		p := patterns.Match(lines.Bytes())
-		if p != nil && (p.Kind == alarm.Crash || p.Kind == alarm.UnlessStopping) {
-			return alarm.Quote(lines.Bytes())
+		a := patterns.Find(lines.Bytes())
+		if a.Pattern != nil && (a.Kind == alarm.Crash || a.Kind == alarm.UnlessStopping) {
+			return alarm.Quote(a.Text)
 		}
 	}
 	return ""

@@ -3,12 +3,10 @@ package harness
 import (
 	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
@@ -135,93 +133,4 @@ func (l *toLeader) Update(done history.Op) {
 	l.failed = done.Type != history.Ok
 	done.Node = "" // the generator offered the operation without a node
 	l.Generator.Update(done)
-}
-
-// finalStatus waits for quiescence, when all nodes have applied the same entries, or for its time
-// limit, and records the status of every node. Then it stops the watcher and records the watcher's
-// remaining observations.
-func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) error {
-	r.Stopwatch.Begin("final status")
-	limit := in.finalWaitLimit(r.times().QuiescenceWait())
-	limited, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	quiescentRounds := 0 // quiescent rounds in a row; some nodes report a digest only when idle
-	var failed error
-	all, quiescent := w.await(limited, func(all map[sut.NodeID]sut.Status) bool {
-		if failed = in.takeObserved(); failed != nil {
-			return true
-		}
-		quiescentRounds++
-		if _, quiescent := agreement(all, len(in.survivors(in.members)), &r.system); !quiescent {
-			quiescentRounds = 0
-		}
-		return quiescentRounds == 2
-	})
-	if failed != nil || ctx.Err() != nil { // the nodes did not get their time to catch up
-		return failed
-	}
-	for _, n := range w.members() {
-		if st, ok := all[n.ID]; ok {
-			if err := in.observe("final_status", string(n.ID), st); err != nil {
-				return err
-			}
-		}
-	}
-	if quiescent && r.system.Membership != nil {
-		if err := finalMembers(ctx, in, limit); err != nil {
-			return err
-		}
-	}
-	w.stop()
-	if err := in.takeObserved(); err != nil {
-		return err
-	}
-	return in.phase("done")
-}
-
-// takeObserved records the observations that are waiting.
-func (in *interpreter) takeObserved() error {
-	for range len(in.observed) {
-		if err := in.record(<-in.observed); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// finalMembers records the list of voters that each member reports. It waits up to limit for each
-// list to match the actual members, and records nothing for a node that does not answer.
-func finalMembers(ctx context.Context, in *interpreter, limit time.Duration) error {
-	limited, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	want := slices.Sorted(slices.Values(in.voterNames()))
-	for _, node := range want {
-		var have []string
-		var err error
-		_ = wait.Until(limited, wait.Usual, func() bool { // a checker judges the last answer
-			have, err = voters(ctx, in.clients, node)
-			return err != nil || slices.Equal(have, want)
-		})
-		if err != nil || ctx.Err() != nil { // an interrupt has cut the wait short
-			continue
-		}
-		value := map[string][]string{"members": have}
-		if err := in.observe(history.FinalMembers, node, value); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// voters asks a node for the voting members, and returns them in sorted order.
-func voters(ctx context.Context, clients Clients, node string) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
-	defer cancel()
-	ids, err := clients.Members(ctx, sut.NodeID(node))
-	var names []string
-	for _, id := range ids {
-		names = append(names, string(id))
-	}
-	slices.Sort(names)
-	return names, err
 }

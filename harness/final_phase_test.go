@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
 	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/workloads"
@@ -56,4 +57,55 @@ func TestARunEndsAtItsDeadline(t *testing.T) {
 			t.Errorf("got %v (%s), want unknown because of the deadline", res.Validity, res.Reason)
 		}
 	})
+}
+
+// laggingClients reports the applied index of n3 as a function of the time.
+type laggingClients struct {
+	harness.Clients
+	applied func() uint64
+}
+
+func (c laggingClients) Status(ctx context.Context, id sut.NodeID) (sut.Status, error) {
+	st, err := c.Clients.Status(ctx, id)
+	if id == "n3" {
+		st.Applied = min(st.Applied, c.applied())
+	}
+	st.Digest = ""
+	return st, err
+}
+
+func TestAFollowerMustCatchUpButMayBeSlow(t *testing.T) {
+	for name, c := range map[string]struct {
+		entriesPerSecond float64
+		want             check.Validity
+		says             string
+	}{
+		"stuck":    {0, check.Invalid, "n3 never caught up: its applied index stayed at 5"},
+		"too slow": {0.2, check.Unknown, "n3 was still catching up"},
+		"slow":     {5, check.NotObservable, "nothing was broken"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			dir := t.TempDir()
+			test, closeHistory := newTest(t, dir, fake.Behaviour{}, 1)
+			test.TimeLimit, test.Overtime, test.Nemesis = 5*time.Second, 0, nil
+			clients := test.Clients
+			test.Clients = func(
+				ctx context.Context, at cluster.Cluster, now func() time.Duration,
+			) (harness.Clients, error) {
+				inner, err := clients(ctx, at, now)
+				applied := func() uint64 { return 5 + uint64(now().Seconds()*c.entriesPerSecond) }
+				return laggingClients{inner, applied}, err
+			}
+			h := recorded(t, dir, test, closeHistory)
+			in := &check.Input{History: h, Promises: check.PromisesOf(h)}
+			res := check.Recovery{}.Check(t.Context(), in)
+			if res.Validity != c.want || !strings.Contains(res.Reason, c.says) {
+				t.Errorf("%s: got %v (%s), want %v (%s)", name, res.Validity, res.Reason, c.want, c.says)
+			}
+			gaveUp := len(timeline.Observed(h, timeline.GaveUp)) > 0
+			if gaveUp == (name == "slow") || h.Ops.End() < 16*time.Second {
+				t.Errorf("%s: the run took %v, and recorded that it gave up: %t", name, h.Ops.End(), gaveUp)
+			}
+		})
+	}
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/timing"
@@ -50,6 +52,7 @@ type interpreter struct {
 	startWorker  func(i int) // nil until the workers run
 
 	service     serviceTracker
+	applied     *appliedIndexes
 	readOnly    readOnlyPeriod
 	nemesis     Nemesis // nil for none
 	nemesisMax  int     // how many faults may run at once
@@ -72,6 +75,7 @@ type interpreter struct {
 	// otherwise it is 0.
 	ownErrorsSince  time.Duration
 	abort           func(error) // ends the run; may be nil
+	alarms          *alarm.Set  // is told what clients write; may be nil
 	lastFlush       time.Duration
 	lastMemberCheck time.Duration
 	lastProgress    time.Duration
@@ -86,6 +90,7 @@ func newInterpreter(
 		free:        workerQueue{all: t.Concurrency},
 		listeners:   listeners{workers: map[string][]int{}},
 		crashed:     map[string]bool{},
+		applied:     &appliedIndexes{},
 		ended:       make(chan workerResult, all+len(nodes)),
 		nemesisMax:  max(t.FaultsAtOnce, 1),
 		nemesisDone: make(chan faultResult, max(t.FaultsAtOnce, 1)),
@@ -307,6 +312,12 @@ func (in *interpreter) phase(name string) error {
 // observe records something that the harness itself saw or did.
 func (in *interpreter) observe(f, node string, value any) error {
 	return in.record(observation(in.now(), f, node, value))
+}
+
+// gaveUp records that a wait that began at the time began has reached its limit. what completes the
+// sentence "raftcheck waited for ...".
+func (in *interpreter) gaveUp(began time.Duration, what string) error {
+	return in.observe(timeline.GaveUp, "", timeline.Wait{What: what, Length: in.now() - began})
 }
 
 func observation(at time.Duration, f, node string, value any) history.Op {

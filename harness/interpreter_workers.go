@@ -115,6 +115,9 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 	}
 	in.busy++
 	in.prober.invoked(&op)
+	if in.alarms != nil {
+		in.alarms.NoteWritten(&op)
+	}
 	if err := in.record(op); err != nil {
 		in.release(i, false)
 		return err
@@ -157,6 +160,9 @@ func (in *interpreter) completed(e workerResult, gen generator.Generator) error 
 	case history.Ok:
 		in.counts.Ok++
 		in.prober.settle(e.Op.F)
+		if !e.Op.OnlyReads() && !e.Op.FromRead {
+			in.applied.acknowledged(w.began, in.now())
+		}
 		if !w.reads {
 			in.readers.done(&e.Op)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/driver"
@@ -69,7 +70,8 @@ func TestOnlyVotersOfOneGroupMustAgree(t *testing.T) {
 		{"gateways", capability.Of(tiered{}), true, ""},
 		{"several groups", capability.Set{Sharded: true}, true, "leader"},
 	} {
-		w := newWatcher(allLead{}, nodesNamed([]sut.NodeID{"n1", "n2", "n3"}), nil)
+		w := newWatcher(allLead{}, nodesNamed([]sut.NodeID{"n1", "n2", "n3"}),
+			func() time.Duration { return 0 })
 		w.system = c.system
 		all := w.ask(t.Context())
 		if agree, _ := agreement(all, 3, &c.system); agree != c.agree || all["n2"].Role != c.roleOfN2 {

@@ -133,8 +133,8 @@ func (r *run) drive(ctx context.Context) error {
 		return fmt.Errorf("begin the run: %w", err)
 	}
 	in := newInterpreter(r.Test, rec, clients, nodes, r.now)
-	in.observed, in.latestLeader = w.out, w.latestLeader
-	in.lookupNodes, in.onMembers, in.abort = r.lookupNodes, w.follow, abort
+	in.observed, in.latestLeader, in.alarms = w.out, w.latestLeader, r.patterns
+	in.lookupNodes, in.onMembers, in.abort, in.applied = r.lookupNodes, w.follow, abort, &w.applied
 	w.start(ctx, r.cluster.Exits(), r.began)
 	defer w.stop()
 	answers, cancel := timing.Linger(ctx, timing.AnswersBy)

@@ -38,6 +38,8 @@ type watcher struct {
 	grace time.Duration
 	stop  func() // stops the goroutine of start, and waits for it
 
+	applied appliedIndexes
+
 	mu         sync.Mutex // guards the fields below
 	nodes      []sut.Node // the members
 	last       map[sut.NodeID]sut.Status
@@ -221,6 +223,9 @@ func (w *watcher) askOne(ctx context.Context, id sut.NodeID) (sut.Status, error)
 	st, err := w.clients.Status(asking, id)
 	if !w.system.Kinds.Of(id).Votes {
 		st = sut.Status{ID: id}
+	}
+	if err == nil && !w.system.Sharded {
+		w.applied.observe(id, st.Applied, w.now())
 	}
 	if ctx.Err() == nil { // otherwise the request was cancelled by us
 		w.mu.Lock()

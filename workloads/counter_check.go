@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -44,6 +45,7 @@ type observation struct {
 type counter struct {
 	observed []observation
 	open     []*judge.Operation // increments without an answer
+	refused  []*judge.Operation // increments that failed
 }
 
 // counterStats are the details of the result.
@@ -95,7 +97,10 @@ func (k *counter) add(j *judge.Judgement, c *judge.Operation, f *counterStats) e
 		return checkAgain(j, c)
 	case c.Begin.F != "read" && c.Begin.F != "add" && c.Begin.F != "add-once":
 		return fmt.Errorf("a counter has no function %q", c.Begin.F)
-	case c.Outcome == history.Fail, c.Outcome == history.Info && !s.isIncrement:
+	case c.Outcome != history.Ok && !s.isIncrement:
+		return nil
+	case c.Outcome == history.Fail:
+		k.refused = append(k.refused, c)
 		return nil
 	case c.Outcome == history.Info:
 		k.open = append(k.open, c)
@@ -219,15 +224,52 @@ func (k *counter) assignGaps(made map[int64]bool, j *judge.Judgement, f *counter
 			}
 			s := first[i]
 			if used == len(k.open) || k.open[used].From > s.at {
-				missing := k.observed[i].value - value
-				j.Found(class.AppliedTwiceOrFromNowhere, s.by.Operation, nil,
-					"%s by %s, and no increment that "+
-						"was under way can have made %d: %d more were counted than were asked for.",
-					judge.Capitalized(describe(s.by)), judge.Time(s.at), value+1, missing)
+				k.reportExcess(j, i, value+1, s.by)
 				return
 			}
 			used++
 		}
 	}
 	f.Applied += used
+}
+
+// maxSuspects is the number of increments that a finding of an excess cites.
+const maxSuspects = 3
+
+// reportExcess reports that no increment is left to have made the value unexplained, which the
+// observation seen was the first to reach. k.observed[:next] are the observations of lower values.
+// An increment that was in progress must have been applied twice, or although it was refused. The
+// finding cites the slowest of these increments, since a request that is sent again takes longer.
+func (k *counter) reportExcess(j *judge.Judgement, next int, unexplained int64, seen *observation) {
+	since := time.Duration(0) // the counter was lower until then, at least
+	for _, s := range k.observed[:next] {
+		since = max(since, s.From)
+	}
+	suspects := slices.Concat(k.open, k.refused)
+	for _, s := range k.observed {
+		if s.isIncrement {
+			suspects = append(suspects, s.Operation)
+		}
+	}
+	ended := func(c *judge.Operation) time.Duration { return j.History.Ended(&c.Call) }
+	suspects = slices.DeleteFunc(suspects, func(c *judge.Operation) bool {
+		return c.From > seen.To || ended(c) < since && c.Outcome != history.Info
+	})
+	slices.SortStableFunc(suspects, func(a, b *judge.Operation) int {
+		return cmp.Or(cmp.Compare(min(ended(b), since), min(ended(a), since)),
+			cmp.Compare(ended(b)-b.From, ended(a)-a.From))
+	})
+	text := fmt.Sprintf("The counter reached %d, which is %d more than the increments can explain: "+
+		"%s by %s, and no increment that was under way can have made %d.",
+		k.observed[next].value, k.observed[next].value-unexplained+1, describe(seen),
+		judge.Time(seen.To), unexplained)
+	if len(suspects) > 0 {
+		text += fmt.Sprintf(" Probably an increment was applied twice, or although it was refused. "+
+			"The evidence has the slowest of the %s in progress.", phrase.Count(len(suspects), "increment"))
+	}
+	proof := suspects[:min(len(suspects), maxSuspects)]
+	if !slices.Contains(proof, seen.Operation) {
+		proof = append(proof, seen.Operation)
+	}
+	j.Found(class.AppliedTwiceOrFromNowhere, seen.Operation, proof, "%s", text)
 }

@@ -172,11 +172,12 @@ func (j *queueJudge) dequeued(c *judge.Operation, value string) {
 	case it == nil && !sure:
 		return
 	case it == nil, it.enqueue.From > c.To, it.enqueue.Outcome == history.Fail && sure:
-		j.Found(class.Phantom, c, nil, "Process %v got %s from %s (%s), which nobody had enqueued.",
+		j.Found(class.Phantom, c, it.withEnqueue(c),
+			"Process %v got %s from %s (%s), which nobody had enqueued.",
 			c.Begin.Process, value, c.Begin.Node, judge.Span(c.Call))
 		return
 	case sure && it.dequeueAcked:
-		j.Found(class.DequeuedTwice, c, []*judge.Operation{it.dequeue, c},
+		j.Found(class.DequeuedTwice, c, it.withEnqueue(it.dequeue, c),
 			"%s was dequeued %s and again, by process %v "+
 				"on %s, %s.", value, judge.Span(it.dequeue.Call), c.Begin.Process, c.Begin.Node,
 			judge.Span(c.Call))

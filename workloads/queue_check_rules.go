@@ -92,6 +92,15 @@ func (j *queueJudge) addMissing(f check.Finding, it *queueElement, c *judge.Oper
 	j.Add(f)
 }
 
+// withEnqueue returns a proof that consists of the enqueue of the element, which may be nil, and of
+// other operations.
+func (it *queueElement) withEnqueue(others ...*judge.Operation) []*judge.Operation {
+	if it == nil {
+		return others
+	}
+	return append([]*judge.Operation{it.enqueue}, others...)
+}
+
 // list checks the elements that a list operation returned.
 func (j *queueJudge) list(r queueList) {
 	at := map[string]bool{}
@@ -99,16 +108,16 @@ func (j *queueJudge) list(r queueList) {
 		it := j.byValue[v]
 		switch {
 		case it == nil, it.enqueue.From > r.To, it.enqueue.Outcome == history.Fail:
-			j.Found(class.Phantom, r.Operation, nil, "%s lists %s (%s), which nobody had enqueued.",
-				r.Begin.Node,
-				v, judge.Span(r.Call))
+			j.Found(class.Phantom, r.Operation, it.withEnqueue(r.Operation),
+				"%s lists %s (%s), which nobody had enqueued.", r.Begin.Node, v, judge.Span(r.Call))
 			continue
 		case at[v]:
-			j.Found(class.Duplicated, r.Operation, nil, "%s lists %s twice (%s).", r.Begin.Node, v,
-				judge.Span(r.Call))
+			j.Found(class.Duplicated, r.Operation, it.withEnqueue(r.Operation),
+				"%s lists %s twice (%s).", r.Begin.Node, v, judge.Span(r.Call))
 		case it.dequeueAcked && it.dequeue.To < r.From:
-			j.Found(class.NotGone, r.Operation, nil, "%s lists %s (%s), which had been dequeued (%s).",
-				r.Begin.Node, v, judge.Span(r.Call), judge.Span(it.dequeue.Call))
+			j.Found(class.NotGone, r.Operation, it.withEnqueue(it.dequeue, r.Operation),
+				"%s lists %s (%s), which had been dequeued (%s).", r.Begin.Node, v, judge.Span(r.Call),
+				judge.Span(it.dequeue.Call))
 		}
 		at[v] = true
 		it.enqueue.To = min(it.enqueue.To, r.To)

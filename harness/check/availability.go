@@ -70,8 +70,8 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 			Class: string(class.Unavailable), Time: worst.From, Until: worst.To,
 			Text: fmt.Sprintf("From %s to %s no %s succeeded, although clients kept trying, and %s.",
 				phrase.Time(worst.From), phrase.Time(worst.To), what, whyServiceWasOwed(in)) +
-				missedFailover(in, worst.gap) +
-				silentNodes(in, worst.To) + endedThreads(ctx, in, in.Promises.Nodes...) +
+				silentNodes(in, worst.To) + describeAttempts(in, all, worst.gap) +
+				endedThreads(ctx, in, in.Promises.Nodes...) + missedFailover(in, worst.gap) +
 				outlivedDiskErrors(in, worst.To-1),
 		}}
 	}
@@ -100,8 +100,8 @@ func missedFailover(in *Input, outage gap) string {
 	if len(out) == 0 {
 		return ""
 	}
-	return " The other nodes did not take over from " + phrase.List(out) + "; if the store is not " +
-		`meant to do so, raise "needed" of that kind in the system file.`
+	return "\n  The other nodes did not take over from " + phrase.List(out) + "; if the store is " +
+		`not meant to do so, raise "needed" of that kind in the system file.`
 }
 
 // silentNodes names the nodes that have not answered since their start, although they count as up

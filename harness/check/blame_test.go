@@ -260,8 +260,8 @@ func TestNodeIsNotBlamedForHarnessFailures(t *testing.T) {
 			run: func(r *run) {
 				healed(r).see(history.HelperLost, "", `{"helper":"client driver"}`)
 			}},
-		{name: "the last operation's error comes last", promises: limit,
-			says: "disk-full, was healed at 0.010 s. The last operation ended with: no space left",
+		{name: "the errors follow the last fault", promises: limit,
+			says: "disk-full, was healed at 0.010 s. Clients tried:\n  1 x read on n2: no space left",
 			run: func(r *run) {
 				r.ask(0, "n1", "read", "a", history.Ok)
 				for _, end := range []string{`"inject","outcome":"installed"`, `"heal","outcome":"healed"`} {

@@ -157,6 +157,10 @@ type Input struct {
 		once  sync.Once
 		doubt string
 	}
+	pauses struct {
+		once sync.Once
+		all  []gap
+	}
 	traces struct {
 		once sync.Once
 		all  *trace.Set

@@ -1,6 +1,8 @@
 package check
 
 import (
+	"cmp"
+
 	"github.com/raftcheck/raftcheck/internal/cause"
 	"github.com/raftcheck/raftcheck/internal/class"
 )
@@ -64,10 +66,10 @@ func (f Finding) Like(o Finding) bool {
 	return one == other
 }
 
-// Compare orders findings by their distance from the cause of a failure. The nearest finding of a
-// run is its headline.
+// Compare orders findings by their distance from the cause of a failure, and then by the number of
+// operations in their proofs. The first finding of a run is its headline.
 func (f Finding) Compare(o Finding) int {
 	_, one := cause.Of(f.Class)
 	_, other := cause.Of(o.Class)
-	return one - other
+	return cmp.Or(one-other, len(f.Ops)-len(o.Ops))
 }

@@ -28,6 +28,9 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 		res.Reason = "the alarms in the header of the history are not valid: " + err.Error()
 		return res
 	}
+	for op := range in.History.Ops.All() {
+		patterns.NoteWritten(&op)
+	}
 	exits, nodes := in.timeline().Exits, in.Promises.Nodes
 	res.Findings = bootFindings(in)
 	if in.Dir == nil {

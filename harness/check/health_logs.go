@@ -48,9 +48,13 @@ func scanLog(
 	log.messages = map[string]string{}
 	cutNotice := fmt.Appendf(nil, `{"seq":1,"node":%q,"ev":%q`, node, nodelog.CutEvent)
 	err = nodelog.Read(ctx, dir, node, func(n int, line []byte) bool {
-		text, p := alarm.WithoutTime(line), patterns.Match(line)
+		text, found := alarm.WithoutTime(line), patterns.Find(line)
+		p := found.Pattern
+		if p != nil && len(found.Text) < len(bytes.TrimRight(text, "\r")) {
+			line = found.Text // a finding quotes only the beginning of a line
+		}
 		if unfinished != "" {
-			log.addMessage(unfinished, alarm.Quote(line))
+			log.addMessage(unfinished, alarm.Quote(text))
 			unfinished = ""
 		}
 		if p != nil && p.Kind == alarm.Certain &&

@@ -18,13 +18,7 @@ func judgeFinalMembers(in *Input) (found findings, answered int) {
 	if len(answers) == 0 || in.timeline().Healed() == history.Never {
 		return nil, 0
 	}
-	want, first := in.votersAtTheEnd(), answers[0]
-	var open []string
-	for _, s := range timeline.Observed(in.History, "membership") {
-		if s.Change == "set-members" && s.Type == "info" {
-			open = append(open, symmetricDifference(s.Members, want)...)
-		}
-	}
+	want, first, open := in.votersAtTheEnd(), answers[0], undecidedVoters(in)
 	for _, s := range answers {
 		certain := slices.DeleteFunc(symmetricDifference(s.Members, want), func(node string) bool {
 			return slices.Contains(open, node)
@@ -43,6 +37,16 @@ func judgeFinalMembers(in *Input) (found findings, answered int) {
 		}
 	}
 	return found, len(answers)
+}
+
+// undecidedVoters returns the nodes that a request without an answer may have added or removed.
+func undecidedVoters(in *Input) (nodes []string) {
+	for _, s := range timeline.Observed(in.History, "membership") {
+		if s.Change == "set-members" && s.Type == "info" {
+			nodes = append(nodes, symmetricDifference(s.Members, in.votersAtTheEnd())...)
+		}
+	}
+	return nodes
 }
 
 func votersOf(s observation) string {

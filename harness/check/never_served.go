@@ -50,9 +50,8 @@ func neverWrote(in *Input, calls []history.Call, all []attempt) (_ Finding, foun
 	if o.explained(limit) || in.timeline().MayRefuseWrites(o.gap) {
 		return Finding{}, false
 	}
-	last := in.History.Completion(&calls[writes[len(writes)-1].call])
 	return Finding{Class: string(class.NoWriteAccepted), Time: o.From, Until: o.To,
-		Text: fmt.Sprintf("None of %s succeeded, not even from %s to %s, when no fault was in force. "+
-			"The last write ended with: %.200s", phrase.Count(len(writes), "write"), phrase.Time(o.From),
-			phrase.Time(o.To), last.Error)}, true
+		Text: fmt.Sprintf("None of %s succeeded, not even from %s to %s, when no fault was in force.",
+			phrase.Count(len(writes), "write"), phrase.Time(o.From), phrase.Time(o.To)) +
+			describeAttempts(in, writes, o.gap)}, true
 }

@@ -48,7 +48,7 @@ func TestOutageQuotesDeadThreads(t *testing.T) {
 			if len(res.Findings) != 1 {
 				t.Fatalf("got %v, want one finding", res.Findings)
 			}
-			_, got, _ := strings.Cut(res.Findings[0].Text, "communicate.")
+			_, got, _ := strings.Cut(res.Findings[0].Text, "no error is recorded")
 			if got = strings.TrimSpace(got); got != c.want {
 				t.Errorf("got  %q\nwant %q", got, c.want)
 			}

@@ -19,7 +19,8 @@ import (
 // the first fault. If a key never answers, the result is Unknown, since its state cannot be
 // checked. The result is also Unknown if a node never answers, unless the node was running and
 // refused for as long as a recovery may take, while other nodes answered. A node that need not
-// serve clients must answer requests for their status.
+// serve clients must answer requests for their status. If nodes report an applied index, each
+// member must also catch up with the others.
 type Recovery struct{}
 
 // Name implements [Checker].
@@ -27,6 +28,23 @@ func (Recovery) Name() string { return "recovery" }
 
 // Check implements [Checker].
 func (Recovery) Check(ctx context.Context, in *Input) Result {
+	res := judgeServices(ctx, in)
+	if in.timeline().Lost != nil || in.timeline().Healed() == history.Never {
+		return res
+	}
+	switch stuck, doubt := stuckMembers(ctx, in); {
+	case len(stuck) > 0 && res.Validity == Invalid:
+		res.Findings = append(res.Findings, stuck...)
+	case len(stuck) > 0:
+		res.Validity, res.Reason, res.Findings = Invalid, stuck[0].Text, stuck
+	case doubt != "" && (res.Validity == Valid || res.Validity == NotObservable):
+		res.Validity, res.Reason = Unknown, doubt
+	}
+	return res
+}
+
+// judgeServices judges whether every key and every node serves clients again.
+func judgeServices(ctx context.Context, in *Input) Result {
 	const property = "back to work after heal"
 	calls, err := in.History.Calls()
 	if err != nil {
@@ -98,6 +116,7 @@ type recoveryCheck struct {
 type service struct {
 	what         string // "operation on key k1" or "read on node n2"
 	key, node, f string // node is empty if any node may do it
+	onlyStatus   bool   // the node need not serve clients
 	attempts     []attempt
 }
 
@@ -131,8 +150,8 @@ func newRecoveryCheck(in *Input, calls []history.Call, healed time.Duration) *re
 	for _, t := range clientAttempts(in, calls) {
 		op := in.History.Invocation(&calls[t.call])
 		began := func(s timeline.Stretch) bool { return s.From <= t.From && t.From < s.To }
-		// A transaction over many keys has no key. A key that one node refuses may be available on other
-		// nodes.
+		// A transaction over many keys has no key. A key that one node refuses may be available on
+		// other nodes.
 		if op.Key != "" && (t.succeeded || slices.ContainsFunc(r.healthy(op.Node), began)) {
 			add(op.Key, "", "", t)
 		}
@@ -178,7 +197,7 @@ func (r *recoveryCheck) healthy(node string) []timeline.Stretch {
 // statusService returns the service of a node that does not have to serve clients. raftcheck asks
 // it for its status all the time, and records the first answer of each process and the last answer.
 func statusService(in *Input, node string, healed time.Duration) *service {
-	s := &service{what: "request for the status of node " + node, node: node}
+	s := &service{what: "request for the status of node " + node, node: node, onlyStatus: true}
 	back := healed
 	if x := in.timeline().LastExit(node); x != nil {
 		back = max(back, x.Back)
@@ -227,15 +246,13 @@ func (r *recoveryCheck) judge(ctx context.Context, res *Result, s *service) (too
 		if s.node != "" {
 			f.Text += describeLastFault(r.in, s.node, r.healed+1,
 				nodes.At(s.node, r.healed).State == timeline.Booting)
-			if last := r.lastError(s); last != "" {
-				f.Text += fmt.Sprintf(" The last operation ended with: %.200s", last)
-			}
-			if r.answered && s.f == "" && r.in.Promises.Serves != OnlyLeader &&
-				r.in.Promises.Kinds.Of(s.node).Serves &&
-				!slices.ContainsFunc(s.attempts, func(t attempt) bool { return t.succeeded }) {
-				f.Text += " This node never served a client; if only the leader does, the system file " +
-					`needs "serves: leader".`
-			}
+		}
+		f.Text += r.tried(s, gap{From: r.healed, To: r.in.History.Ops.End()})
+		if s.node != "" && r.answered && s.f == "" && r.in.Promises.Serves != OnlyLeader &&
+			r.in.Promises.Kinds.Of(s.node).Serves &&
+			!slices.ContainsFunc(s.attempts, func(t attempt) bool { return t.succeeded }) {
+			f.Text += "\n  This node never served a client; if only the leader does, the system file " +
+				`needs "serves: leader".`
 		}
 		if r.stuck(s, &worst) {
 			f.Class = string(class.Stuck)
@@ -249,7 +266,7 @@ func (r *recoveryCheck) judge(ctx context.Context, res *Result, s *service) (too
 			f.Class = string(class.BusyMachine)
 			f.Text += "; " + worst.explanation()
 		}
-		f.Text += "."
+		f.Text += "." + r.tried(s, worst.gap)
 		took = first - r.healed
 	default:
 		return first - r.healed - r.queued(s)
@@ -277,20 +294,19 @@ func (r *recoveryCheck) queued(s *service) time.Duration {
 	return s.attempts[i].From - r.final
 }
 
-// lastError returns the error of the last failed operation on the service's node.
-func (r *recoveryCheck) lastError(s *service) (text string) {
-	calls, _ := r.in.Calls()
-	var last time.Duration
-	for i := range calls {
-		c := &calls[i]
-		if c.Done < 0 || c.Outcome == history.Ok || c.From < r.healed {
-			continue
-		}
-		if end := r.in.History.Completion(c); end.Node == s.node && end.Time > last {
-			text, last = end.Error, end.Time
-		}
+// tried returns [describeAttempts] for a service. Requests for the status are not in the history.
+func (r *recoveryCheck) tried(s *service, outage gap) string {
+	if s.onlyStatus {
+		return ""
 	}
-	return text
+	tries := s.attempts
+	if s.node != "" && s.f == "" { // also the functions that the node does not owe
+		calls, _ := r.in.Calls()
+		tries = slices.DeleteFunc(clientAttempts(r.in, calls), func(t attempt) bool {
+			return r.in.History.Invocation(&calls[t.call]).Node != s.node
+		})
+	}
+	return describeAttempts(r.in, tries, outage)
 }
 
 // stuck reports whether a service did not work for longer than a recovery may take, while other

@@ -132,8 +132,9 @@ func (r *Run) Packed() bool { return r.bundle != nil }
 // packed is the extension of compressed files.
 const packed = ".zst"
 
-// ownLog matches the logs of nodes and of their agents. Users may keep other files beside them.
-var ownLog = regexp.MustCompile(`/n\d+(\.agent)?\.log$`)
+// ownLog matches the logs of nodes and of their agents, and the times of their lines. Users may
+// keep other files beside them.
+var ownLog = regexp.MustCompile(`/n\d+((\.agent)?\.log|\.times)$`)
 
 // Thin compresses the history and the logs of a run, to about a seventh. The run is judged and
 // shown as before. A second call changes nothing.
@@ -141,7 +142,7 @@ func (r *Run) Thin() error {
 	if r.root == nil {
 		return errSingleFile
 	}
-	logs, err := fs.Glob(r.root.FS(), NodesDir+"/*.log")
+	logs, err := fs.Glob(r.root.FS(), NodesDir+"/*")
 	if err != nil {
 		return fmt.Errorf("thin run %s: %w", r.id, err)
 	}

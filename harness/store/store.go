@@ -8,11 +8,12 @@
 //	    schedule.json   the fault plan that the seed drew
 //	    history.jsonl   the history, written as it happens
 //	    nodes/n1.log    the log of each node
+//	    nodes/n1.times  when the lines of that log were received
 //	    usage.jsonl     what each node used of the machine
 //	    timing.json     the limits of the run, and how long its phases took
 //	    raftcheck.log   the log of the harness
 //	    verdict.json    the results of the checkers
-//	    report.json     the report, also as report.txt, report.html and junit.xml
+//	    report.json     the report, also as report.txt, report.md, report.html and junit.xml
 //
 // Files that grow (the history, the logs) are written in place, so that a crash loses at most what
 // was not flushed. All other files are written under a temporary name, synced, and renamed: a file

@@ -79,9 +79,11 @@ var symptomGroups = []symptomGroup{
 	{"", []class.Class{class.AnotherAnswerThanLog, class.NotLinearizable}},
 	// The store never works.
 	{"", []class.Class{class.DoesNotStart, class.NoWriteAccepted}},
-	// The store is correct but too slow.
-	{string(class.Unavailable), []class.Class{class.NoProgress, class.Never, class.Stuck,
-		class.Unavailable, class.Slow}},
+	// The store is correct but too slow. A follower that is stuck says more than the outage that it
+	// causes.
+	{string(class.Unavailable), []class.Class{class.NoProgress}},
+	{string(class.Unavailable), []class.Class{class.Never, class.Stuck, class.Unavailable,
+		class.Slow}},
 }
 
 // unlisted is the rank of a class that is in no list: the same as for anomalies that clients see.

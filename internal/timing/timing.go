@@ -32,8 +32,8 @@ type Limit struct {
 
 // Store is how fast the store is on this machine.
 type Store struct {
-	// Start is the time from the request for the cluster until it served. Boot is the part of Start in
-	// which the nodes were running.
+	// Start is the time from the request for the cluster until it served. Boot is the part of Start
+	// in which the nodes were running.
 	Start, Boot time.Duration
 	// Election is the store's election timeout; 0 if that is not known.
 	Election time.Duration
@@ -68,8 +68,8 @@ type Faults struct {
 	LastStart  time.Duration `json:"last_start_ns"`
 	// Hold is how long a step may wait until the cluster serves.
 	Hold time.Duration `json:"hold_ns"`
-	// Stall ends the plan once that much time has passed since HurryAfter, and since a fault that took
-	// effect was last injected or healed.
+	// Stall ends the plan once that much time has passed since HurryAfter, and since a fault that
+	// took effect was last injected or healed.
 	Stall time.Duration `json:"stall_ns"`
 	// FollowStore says that each fault waits until the cluster serves again, and lasts as long as
 	// planned even if it began late.
@@ -83,8 +83,8 @@ const (
 	// autoElections is the number of elections that an automatic limit allows.
 	autoElections = 8
 
-	// maxFaultDelay is how long after the time limit a fault may still begin. On a busy machine faults
-	// come late, and clients continue until each kind was in force.
+	// maxFaultDelay is how long after the time limit a fault may still begin. On a busy machine
+	// faults come late, and clients continue until each kind was in force.
 	maxFaultDelay = 5 * time.Minute
 	// lastFaultTime suffices to inject, verify and heal a fault that began at the last moment.
 	lastFaultTime = time.Minute
@@ -120,10 +120,11 @@ func New(s Settings, store Store) Timing {
 	if s.Search {
 		t.Faults.Stall = t.Faults.Hold + retryTime
 	}
-	// Late required operations may double the work. Then each node may have to answer as many reads as
-	// the run had operations.
+	// Late required operations may double the work. Then each node may have to answer as many reads
+	// as the run had operations.
 	ending := t.Work + t.Pace.Extend(minFinalReadTime) + time.Duration(s.Nodes)*t.Work
-	waits := t.HealWait() + t.RecoveryLimit + 2*t.ServiceWait() + 2*t.QuiescenceWait()
+	waits := t.HealWait() + t.RecoveryLimit + 2*t.ServiceWait() + t.CatchUpWait() +
+		t.QuiescenceWait()
 	t.Deadline = t.Work + t.Overtime + ending + waits
 	return t
 }
@@ -156,3 +157,13 @@ func (t Timing) HealWait() time.Duration { return max(Cleanup, t.RecoveryLimit) 
 
 // QuiescenceWait returns how long the nodes may take to apply the same entries at the end.
 func (t Timing) QuiescenceWait() time.Duration { return max(ShortWait, t.RecoveryLimit) }
+
+// StallLimit returns how long a member that lacks acknowledged writes may apply nothing while all
+// faults are healed. It is at least 20 s, since a leader may back off from a follower that was
+// down: in hashicorp/raft for 10 s, and TCP adds its own delay.
+func StallLimit(recoveryLimit time.Duration) time.Duration {
+	return max(2*ShortWait, recoveryLimit*3/2)
+}
+
+// CatchUpWait returns how long the end of a run waits for a member that is behind but advances.
+func (t Timing) CatchUpWait() time.Duration { return 3 * StallLimit(t.RecoveryLimit) }

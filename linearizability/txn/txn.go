@@ -81,8 +81,8 @@ type Anomaly struct {
 	Text string
 	// Txns are the indexes of the transactions that prove it, for a cycle in its order.
 	Txns []int
-	// Shown are other transactions, whose reads prove the order of list elements that a cycle depends
-	// on.
+	// Shown are other transactions that belong to the proof: the reads that show the order of list
+	// elements that a cycle depends on, or the writer of an element that was found twice.
 	Shown []int
 	// Edges says for a cycle why each of Txns comes before the next, and the last before the first.
 	Edges []Edge

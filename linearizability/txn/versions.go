@@ -180,7 +180,13 @@ func (a *analysis) checkWritten(o *object, r read) bool {
 	for _, v := range r.values {
 		w, written := o.writers[v]
 		if times[v]++; times[v] == 2 {
-			a.reportf(class.Duplicate, o.key, []int{r.txn}, "It found %s twice in %s.", v, show(r.values))
+			twice := Anomaly{Name: string(class.Duplicate), Key: o.key, Txns: []int{r.txn},
+				Text: fmt.Sprintf("It found %s twice in %s.", v, show(r.values))}
+			if written && w.txn != r.txn {
+				twice.Shown = []int{w.txn}
+				twice.Text += fmt.Sprintf(" Only one transaction appended %s, once.", v)
+			}
+			a.report(twice)
 			good = false
 		}
 		switch {

@@ -40,16 +40,28 @@ func (k Kind) Timed() bool { return k == UnlessDamaged || k == UnlessStopping }
 // Pattern describes the lines of one kind of alarm.
 type Pattern struct {
 	// Name identifies the pattern in settings and histories. Class is the class of its findings.
-	Name    string
-	Class   class.Class
-	Kind    Kind
-	matches func(line []byte) bool
+	Name  string
+	Class class.Class
+	Kind  Kind
+	find  finder
+}
+
+// A finder returns the part of a line from where an alarm begins, or nil if the line has no alarm.
+type finder func(line []byte) []byte
+
+// Alarm is a report of a bug in a log. The zero value means that there is none.
+type Alarm struct {
+	*Pattern
+	// Text is the first line of the report, without the text that precedes it in the log's line, and
+	// without the JSON record around it.
+	Text []byte
 }
 
 // Set is the patterns that apply to a system. Its methods may be called concurrently.
 type Set struct {
 	patterns []Pattern // the first pattern that matches a line applies
 	ignore   []*regexp.Regexp
+	written  writtenTexts
 }
 
 // Of returns the patterns of a system, which may be nil.
@@ -91,9 +103,8 @@ func New(changes sut.Alarms) (*Set, error) {
 		names = append(names, own.Name)
 		expr, err := compile(own.Match)
 		errs = append(errs, err)
-		p := Pattern{Name: own.Name, Class: class.Logged(own.Name), matches: func(line []byte) bool {
-			return expr.Match(line) && !notice.Match(line)
-		}}
+		p := Pattern{Name: own.Name, Class: class.Logged(own.Name),
+			find: wholeLine(func(line []byte) bool { return expr.Match(line) && !notice.Match(line) })}
 		if own.Excusable {
 			p.Kind = UnlessStopping
 		}
@@ -121,19 +132,35 @@ func compile(text string) (*regexp.Regexp, error) {
 	return expr, err
 }
 
-// Match returns the pattern that a line matches, or nil.
-func (s *Set) Match(line []byte) *Pattern {
+// Find returns the alarm in a line. The alarm may refer to the bytes of the line.
+func (s *Set) Find(line []byte) Alarm {
 	line = bytes.TrimRight(WithoutTime(line), "\r")
-	for i := range s.patterns {
-		if !s.patterns[i].matches(line) {
-			continue
+	a := s.findInText(line)
+	if a.Pattern == nil || len(a.Text) < len(line) {
+		if quoted := s.findInStrings(line); len(quoted) > 0 {
+			a = quoted[0]
 		}
-		if slices.ContainsFunc(s.ignore, func(expr *regexp.Regexp) bool { return expr.Match(line) }) {
-			return nil
-		}
-		return &s.patterns[i]
 	}
-	return nil
+	return s.unlessDismissed(a, line)
+}
+
+// findInText returns the alarm of the first pattern that matches a line of plain text.
+func (s *Set) findInText(line []byte) Alarm {
+	for i := range s.patterns {
+		if text := s.patterns[i].find(line); text != nil {
+			return Alarm{&s.patterns[i], text}
+		}
+	}
+	return Alarm{}
+}
+
+// unlessDismissed returns a, unless the system ignores its line or a client wrote its text.
+func (s *Set) unlessDismissed(a Alarm, line []byte) Alarm {
+	if a.Pattern == nil || s.written.contain(a.Text) ||
+		slices.ContainsFunc(s.ignore, func(expr *regexp.Regexp) bool { return expr.Match(line) }) {
+		return Alarm{}
+	}
+	return a
 }
 
 // Named returns the pattern with a name, or nil.

@@ -9,7 +9,7 @@ import (
 
 // nameOf returns the name of the pattern that a line matches, or "".
 func nameOf(s *Set, line string) string {
-	if p := s.Match([]byte(line)); p != nil {
+	if p := s.Find([]byte(line)).Pattern; p != nil {
 		return p.Name
 	}
 	return ""

@@ -23,8 +23,8 @@ var (
 		`[a-z-]+-(buffer-overflow|buffer-underflow|use-after-[a-z]+|param-overlap|mismatch)|` +
 		`use-after-poison|(container|intra-object)-overflow|initialization-order-fiasco|` +
 		`invalid-pointer-pair|allocation-tail-overwritten))`)
-	threadRace  = regexp.MustCompile(`^WARNING: ThreadSanitizer: data race`)
-	threadError = regexp.MustCompile(`^WARNING: ThreadSanitizer: heap-use-after-free`)
+	threadRace  = regexp.MustCompile(`WARNING: ThreadSanitizer: data race`)
+	threadError = regexp.MustCompile(`WARNING: ThreadSanitizer: heap-use-after-free`)
 	// Any other error is a signal or a lack of memory, which also ends a program without a sanitizer.
 	// A program may abort when its disk is broken.
 	sanitizerCrash = regexp.MustCompile(
@@ -49,50 +49,102 @@ const undefinedMessages = `.*(out of bounds for|represented in|(pointer|object|v
 	`null pointer (passed as argument|returned from function)|applying (non-)?zero offset|` +
 	`.* 0x[0-9a-f]+ overflowed to 0x`
 
-// rustPanic matches the first line of a panic of Rust, which ends only its thread.
-var rustPanic = regexp.MustCompile(`^thread '.*'( \(\d+\))? panicked at `)
+// goRace matches the first line of a report of Go's race detector.
+var goRace = regexp.MustCompile(`WARNING: DATA RACE`)
+
+// loggedPanic is the name of the pattern for a Go panic that does not begin a line of its own. The
+// process may have recovered from it.
+const loggedPanic = "go-panic-logged"
+
+var (
+	// goPanic matches a panic that net/http recovered, and an error of Go's runtime.
+	goPanic = regexp.MustCompile(`http2?: panic serving |` + RuntimeError)
+	// quotedPanicTrace matches a stack trace in a string, taken while a goroutine was panicking.
+	quotedPanicTrace = regexp.MustCompile(`\\n(panic\(\{0x|runtime\.gopanic\b)`)
+)
+
+// rustPanic matches the first line of a panic of Rust, which ends only its thread. A logger may
+// leave out the thread.
+var rustPanic = regexp.MustCompile(`^thread '.*'( \(\d+\))? panicked at |` +
+	`(thread '[^']*'( \(\d+\))? )?panicked at ('|\S+\.rs:\d+)`)
 
 // javaException matches the first line of an uncaught exception of Java. The JVM prints the second
 // form if it cannot print the first, as when its memory is full.
 var javaException = regexp.MustCompile(
-	`^Exception(: \S+ thrown from the UncaughtExceptionHandler)? in thread "`)
+	`\bException(: \S+ thrown from the UncaughtExceptionHandler)? in thread "`)
 
 // builtIn returns the patterns that apply to every system.
 func builtIn() []Pattern {
-	isUndefined := containing(" runtime error: ", undefined)
+	isUndefined := matches(" runtime error: ", undefined)
 	return []Pattern{
 		{"go-panic", class.NodePanicked, Crash, beginning(Panic)},
 		{"go-fatal", class.NodeCrashed, Crash, beginning("fatal error: ")},
-		{"go-race", class.DataRace, Certain, beginning("WARNING: DATA RACE")},
-		{"asan", class.MemoryError, Certain, containing("Sanitizer: ", addressError)},
-		{"tsan-race", class.DataRace, Certain, containing("Sanitizer: ", threadRace)},
-		{"tsan-memory", class.MemoryError, Certain, containing("Sanitizer: ", threadError)},
-		{"ubsan", class.UndefinedBehaviour, Certain, func(line []byte) bool {
-			return isUndefined(line) && !containing(" runtime error: ", wellDefined)(line)
-		}},
-		{"sanitizer-crash", class.NodeCrashed, UnlessStopping, func(line []byte) bool {
-			return containing("Sanitizer: ", sanitizerCrash)(line) && !addressError.Match(line)
-		}},
-		{"rust-panic", class.NodePanicked, UnlessStopping, containing(" panicked at ", rustPanic)},
-		{"java-exception", class.UncaughtException, UnlessStopping,
-			containing(`in thread "`, javaException)},
+		{loggedPanic, class.NodePanicked, UnlessStopping, findLoggedPanic},
+		{"go-race", class.DataRace, Certain, from("DATA RACE", goRace)},
+		{"asan", class.MemoryError, Certain, wholeLine(matches("Sanitizer: ", addressError))},
+		{"tsan-race", class.DataRace, Certain, from("Sanitizer: ", threadRace)},
+		{"tsan-memory", class.MemoryError, Certain, from("Sanitizer: ", threadError)},
+		{"ubsan", class.UndefinedBehaviour, Certain, wholeLine(func(line []byte) bool {
+			return isUndefined(line) && !matches(" runtime error: ", wellDefined)(line)
+		})},
+		{"sanitizer-crash", class.NodeCrashed, UnlessStopping, wholeLine(func(line []byte) bool {
+			return matches("Sanitizer: ", sanitizerCrash)(line) && !addressError.Match(line)
+		})},
+		{"rust-panic", class.NodePanicked, UnlessStopping, from("panicked at ", rustPanic)},
+		{"java-exception", class.UncaughtException, UnlessStopping, from(`in thread "`, javaException)},
 		// Stores assert that their writes to disk succeed.
-		{"antithesis", class.AssertionFailed, UnlessDamaged, func(line []byte) bool {
+		{"antithesis", class.AssertionFailed, UnlessDamaged, wholeLine(func(line []byte) bool {
 			_, failed := failedAssertion(line)
 			return failed
-		}},
+		})},
 	}
 }
 
-// beginning returns a function that reports whether a line begins with prefix.
-func beginning(prefix string) func([]byte) bool {
-	return func(line []byte) bool { return bytes.HasPrefix(line, []byte(prefix)) }
+// findLoggedPanic is the finder of [loggedPanic].
+func findLoggedPanic(line []byte) []byte {
+	// A crash begins its line, and indents the panics that it raised again.
+	if !bytes.Contains(line, []byte("panic")) ||
+		bytes.HasPrefix(bytes.TrimSpace(line), []byte(Panic)) {
+		return nil
+	}
+	if text := from("panic", goPanic)(line); text != nil || !quotedPanicTrace.Match(line) {
+		return text
+	}
+	return line
 }
 
-// containing returns a function that reports whether a line matches expr, apart from its colours.
-// Every match contains text, and looking for text first is much faster.
-func containing(text string, expr *regexp.Regexp) func([]byte) bool {
-	return func(line []byte) bool {
-		return bytes.Contains(line, []byte(text)) && expr.MatchString(tail.WithoutColour(string(line)))
+// wholeLine returns a finder for the lines for which isAlarm is true.
+func wholeLine(isAlarm func(line []byte) bool) finder {
+	return func(line []byte) []byte {
+		if isAlarm(line) {
+			return line
+		}
+		return nil
 	}
+}
+
+// beginning returns a finder for the lines that begin with prefix.
+func beginning(prefix string) finder {
+	return wholeLine(func(line []byte) bool { return bytes.HasPrefix(line, []byte(prefix)) })
+}
+
+// from returns a finder for a report that begins with a match of expr, anywhere in a line and apart
+// from its colours. Every match contains text, and looking for text first is much faster.
+func from(text string, expr *regexp.Regexp) finder {
+	return func(line []byte) []byte {
+		if !bytes.Contains(line, []byte(text)) {
+			return nil
+		}
+		line = []byte(tail.WithoutColour(string(line)))
+		if at := expr.FindIndex(line); at != nil {
+			return line[at[0]:]
+		}
+		return nil
+	}
+}
+
+// matches returns a function that reports whether [from] finds something in a line.
+func matches(text string, expr *regexp.Regexp) func([]byte) bool {
+	find := from(text, expr)
+	return func(line []byte) bool { return find(line) != nil }
 }

@@ -11,6 +11,31 @@ import (
 // Deadline is the observation that the run was cut at its deadline.
 const Deadline = "deadline"
 
+// Behind is the observation that a member still lacked acknowledged writes at the end of the run.
+// Its value is a [Lag].
+const Behind = "behind"
+
+// Lag says how far a member is behind.
+type Lag struct {
+	// Index is the applied index of the member, which it has reported since the time Since.
+	Index uint64        `json:"index"`
+	Since time.Duration `json:"since_ns"`
+	// Ahead is the node with the highest applied index, which is AheadIndex.
+	Ahead      string `json:"ahead"`
+	AheadIndex uint64 `json:"ahead_index"`
+}
+
+// GaveUp is the observation that raftcheck stopped waiting for the store, and went on. Its value is
+// a [Wait].
+const GaveUp = "gave_up"
+
+// Wait is a wait that reached its limit.
+type Wait struct {
+	// What completes the sentence "raftcheck waited for ...", and Length says how long.
+	What   string        `json:"what"`
+	Length time.Duration `json:"length_ns"`
+}
+
 // Observation is something that raftcheck noted of a node, or of itself, without asking a client.
 // Only the fields of its kind, which is Op.F, are set. FORMAT.md of the history describes them.
 type Observation struct {
@@ -37,6 +62,9 @@ type Observation struct {
 	Type    string   `json:"type"`
 	Members []string `json:"members"`
 	Deposed bool     `json:"deposed"`
+
+	Lag  // of [Behind]
+	Wait // of [GaveUp]
 
 	// Of [history.HelperLost].
 	Helper string `json:"helper"`

@@ -151,23 +151,27 @@ func (s *setHistory) checkPresent(r *setRead, t *setTally) {
 		e, times := s.byValue[value], r.elements[value]
 		where := fmt.Sprintf("process %v read it%s (%s)", r.Begin.Process, judge.OnNode(r.Begin.Node),
 			judge.Span(r.Call))
+		proof := []*judge.Operation{r.Operation}
+		if e != nil {
+			proof = append(proof, e.add)
+		}
 		switch {
 		case e == nil:
-			t.j.Found(class.Phantom, r.Operation, nil, "Nobody has ever added %s, but %s.", value, where)
+			t.j.Found(class.Phantom, r.Operation, proof, "Nobody has ever added %s, but %s.", value, where)
 		case e.add.From > r.To:
-			t.j.Found(class.Phantom, r.Operation, nil,
+			t.j.Found(class.Phantom, r.Operation, proof,
 				"%s was read before anybody had begun to add it: %s, the "+
 					"add began at %s.", value, where, judge.Time(e.add.From))
 		case e.add.Outcome == history.Fail:
 			t.j.Found(class.RefusedButDone,
-				r.Operation, nil, "The add of %s was refused for certain at %s, "+
+				r.Operation, proof, "The add of %s was refused for certain at %s, "+
 					"but %s.", value, judge.Time(e.add.To), where)
 		default:
 			e.known, e.seen = min(e.known, r.To), true
 		}
 		if times > 1 {
 			t.j.Found(class.Duplicated,
-				r.Operation, nil, "%s was added once and is there %d times: %s.", value,
+				r.Operation, proof, "%s was added once and is there %d times: %s.", value,
 				times, where)
 		}
 	}

@@ -35,13 +35,13 @@ type object struct {
 	acknowledged []*change // in the order of their ends
 
 	writers  map[string][]*change // the changes that may have produced a value
-	refused  map[string]bool      // the values of operations that certainly did not happen
+	refused  map[string]*change   // the values of operations that certainly did not happen
 	valueOf  map[*change]string   // of every change; empty if it is not known
 	replaced map[*change]string   // the value that an acknowledged cas has replaced
 }
 
 func newObject(kind Kind) *object {
-	return &object{kind: kind, writers: map[string][]*change{}, refused: map[string]bool{},
+	return &object{kind: kind, writers: map[string][]*change{}, refused: map[string]*change{},
 		valueOf: map[*change]string{}, replaced: map[*change]string{}}
 }
 
@@ -51,6 +51,9 @@ type view struct {
 	shows *change
 	// lacks reports whether the state certainly does not include a change of the object.
 	lacks func(*change) bool
+	// impossible is set instead if no state explains the answer: it is the change that made the value
+	// too late, in vain, or only once. It is nil if there is no such change.
+	impossible *change
 }
 
 // absent is the value of a register that was never written, or was deleted.
@@ -84,7 +87,7 @@ func (o *object) add(op *judge.Operation) error {
 		}
 	}
 	if !happened {
-		o.refused[value] = true
+		o.refused[value] = op
 		return nil
 	}
 	o.changes, o.valueOf[op] = append(o.changes, op), value
@@ -121,8 +124,7 @@ func (o *object) view(read *judge.Operation) (v view, anomaly class.Class, why s
 	value := cmp.Or(string(read.Answer), absent)
 	sources := begunBy(o.writers[value], read)
 	if len(sources) == 0 && value != absent {
-		anomaly, why = o.unwritten(value)
-		return v, anomaly, why
+		return o.unwritten(value)
 	}
 	if len(sources) == 0 && len(o.changes) > 0 && o.changes[0].Begin.Process == history.Initial {
 		return v, class.PhantomValue, "the register had a value from the start, and nobody had deleted it"
@@ -156,14 +158,16 @@ func begunBy(changes []*change, read *judge.Operation) []*change {
 }
 
 // unwritten explains why a value cannot have been read.
-func (o *object) unwritten(value string) (anomaly class.Class, why string) {
+func (o *object) unwritten(value string) (v view, anomaly class.Class, why string) {
 	switch {
 	case len(o.writers[value]) > 0:
-		return class.PhantomValue, fmt.Sprintf("nobody had begun to write %.60s", value)
-	case o.refused[value]:
-		return class.RefusedButDone, fmt.Sprintf("the write of %.60s was refused for certain", value)
+		v.impossible = o.writers[value][0]
+		return v, class.PhantomValue, fmt.Sprintf("nobody had begun to write %.60s", value)
+	case o.refused[value] != nil:
+		v.impossible = o.refused[value]
+		return v, class.RefusedButDone, fmt.Sprintf("the write of %.60s was refused for certain", value)
 	}
-	return class.PhantomValue, fmt.Sprintf("nobody has ever written %.60s", value)
+	return v, class.PhantomValue, fmt.Sprintf("nobody has ever written %.60s", value)
 }
 
 func (o *object) setView(read *judge.Operation) (v view, anomaly class.Class, why string) {
@@ -177,10 +181,9 @@ func (o *object) setView(read *judge.Operation) (v view, anomaly class.Class, wh
 		adds := begunBy(o.writers[e], read)
 		switch {
 		case len(adds) == 0:
-			anomaly, why = o.unwritten(e)
-			return v, anomaly, why
+			return o.unwritten(e)
 		case has[e]:
-			return v, class.Duplicated, fmt.Sprintf("%.60s was added only once", e)
+			return view{impossible: adds[0]}, class.Duplicated, fmt.Sprintf("%.60s was added only once", e)
 		case v.shows == nil || adds[0].From > v.shows.From:
 			v.shows = adds[0]
 		}

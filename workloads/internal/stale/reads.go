@@ -55,7 +55,11 @@ func judgeReads(ctx context.Context, j *judge.Judgement, kindOf func(string) Kin
 		}
 		v, class, why := o.view(op)
 		if class != "" {
-			j.Found(class, op, nil, "Process %v%s read %.60s (%s), but %s.", op.Begin.Process,
+			proof := []*judge.Operation{op}
+			if v.impossible != nil {
+				proof = append(proof, v.impossible)
+			}
+			j.Found(class, op, proof, "Process %v%s read %.60s (%s), but %s.", op.Begin.Process,
 				judge.OnNode(op.Begin.Node), op.Answer, judge.Span(op.Call), why)
 			continue
 		}

@@ -113,6 +113,8 @@ var notLimits = map[string]string{
 	"maxVisualized":       "it only shortens a picture",
 	"maxMessages":         "it only shortens the quotation in a finding",
 	"maxAlarms":           "it only shortens the findings of a run that is invalid already",
+	"maxErrorKinds":       "it only shortens the text of a finding",
+	"maxSuspects":         "it only shortens the evidence of a finding",
 	"delaySteps":          "it is a setting of a generator",
 	"maxRequiredAttempts": "it is a setting of a generator",
 	"MaxIllegal":          "it is exported; beyond it a proof is not confirmed, and so not used",

@@ -11,15 +11,18 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logtimes"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
 // Log writes the output of one node to <id>.log, across restarts. If the log exceeds its limit,
 // only the beginning and the end are kept, with a line between them that says so. Lines of the
-// middle that checkers look for, such as crashes, are kept too, before that line.
+// middle that checkers look for, such as crashes, are kept too, before that line. A second file has
+// the times at which the lines were received; see package logtimes.
 type Log struct {
 	id       sut.NodeID
 	path     string
@@ -28,11 +31,12 @@ type Log struct {
 	hide     func(text []byte) []byte
 	patterns *alarm.Set
 
-	mu   sync.Mutex // guards the fields below
-	file *os.File   // nil if no log is wanted, or after Close
-	size int64
-	// begin is the size of the kept beginning. end is the offset of the kept end, after the line about
-	// the cut bytes. cut is the number of cut bytes. All are 0 if nothing was cut.
+	mu    sync.Mutex       // guards the fields below
+	file  *os.File         // nil if no log is wanted, or after Close
+	times *logtimes.Writer // open as long as file is
+	size  int64
+	// begin is the size of the kept beginning. end is the offset of the kept end, after the line
+	// about the cut bytes. cut is the number of cut bytes. All are 0 if nothing was cut.
 	begin, end, cut int64
 	// alarms are the lines in the cut bytes that checkers look for, which are kept. lostAlarms
 	// says that some lines were dropped, because the alarms took more than an eighth of the limit.
@@ -59,6 +63,9 @@ func OpenLog(spec cluster.Spec, id sut.NodeID) (*Log, error) {
 		return nil, err
 	}
 	info, err := l.file.Stat()
+	if err == nil {
+		l.times, err = logtimes.Open(filepath.Join(spec.LogDir, string(id)+logtimes.Extension))
+	}
 	if err != nil {
 		return nil, errors.Join(err, l.file.Close())
 	}
@@ -90,6 +97,9 @@ func (l *Log) add(text []byte) error {
 	if l.file == nil {
 		return nil
 	}
+	if err := l.times.Add(logtimes.Mark{Offset: l.size, Time: time.Now()}); err != nil {
+		return err
+	}
 	n, err := l.file.Write(text)
 	l.size += int64(n)
 	if err == nil && l.limit > 0 && l.size > l.limit {
@@ -105,7 +115,7 @@ func (l *Log) Close() error {
 	if l.file == nil {
 		return nil
 	}
-	err := l.file.Close()
+	err := errors.Join(l.file.Close(), l.times.Close())
 	l.file = nil
 	return err
 }
@@ -152,7 +162,7 @@ func (l *Log) shorten() (err error) {
 	}
 	old := l.file
 	l.file, l.size, l.end = next, size, l.begin+int64(len(notice))
-	return old.Close()
+	return errors.Join(old.Close(), l.times.Cut(l.begin, from, l.end))
 }
 
 // keepAlarms adds the alarms in a part of the log to l.alarms.
@@ -161,7 +171,7 @@ func (l *Log) keepAlarms(part io.Reader) error {
 	lines.Buffer(nil, math.MaxInt)
 	for lines.Scan() {
 		line := lines.Bytes()
-		switch p := l.patterns.Match(line); {
+		switch p := l.patterns.Find(line).Pattern; {
 		case p == nil || p.Kind.Timed():
 		case int64(len(l.alarms)+len(line)) >= l.limit/8:
 			l.lostAlarms = true

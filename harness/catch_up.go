@@ -1,0 +1,73 @@
+package harness
+
+import (
+	"sync"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+// appliedIndexes follows the applied index of each node, to tell a member that is stuck from a
+// member that is slow. Its methods may be called concurrently.
+type appliedIndexes struct {
+	mu    sync.Mutex
+	nodes map[sut.NodeID]appliedIndex
+	// required is an index that some node had applied before an acknowledged write began. A node
+	// below it lacks that write, however the store counts the entries that change no data. next
+	// becomes required when a write that begins after next.since is acknowledged.
+	required uint64
+	next     appliedIndex
+}
+
+// appliedIndex is an index with the time at which it was first seen.
+type appliedIndex struct {
+	index uint64
+	since time.Duration
+}
+
+// observe records the status of a node. A node that has only ever reported 0 has no applied index.
+func (a *appliedIndexes) observe(id sut.NodeID, index uint64, now time.Duration) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.nodes == nil {
+		a.nodes = map[sut.NodeID]appliedIndex{}
+	}
+	if index != a.nodes[id].index {
+		a.nodes[id] = appliedIndex{index, now}
+	}
+}
+
+// acknowledged records that a write that began at the time began has succeeded.
+func (a *appliedIndexes) acknowledged(began, now time.Duration) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if began < a.next.since {
+		return
+	}
+	a.required, a.next = a.next.index, appliedIndex{since: now}
+	for _, n := range a.nodes {
+		a.next.index = max(a.next.index, n.index)
+	}
+}
+
+// behind returns the nodes among these statuses that lack an acknowledged write, while another node
+// has it.
+func (a *appliedIndexes) behind(all map[sut.NodeID]sut.Status) map[sut.NodeID]timeline.Lag {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	var ahead sut.NodeID
+	for id, st := range all {
+		if st.Applied > all[ahead].Applied || st.Applied == all[ahead].Applied && id < ahead {
+			ahead = id
+		}
+	}
+	lags := map[sut.NodeID]timeline.Lag{}
+	for id := range all {
+		if n, reports := a.nodes[id]; reports && n.index < min(a.required, all[ahead].Applied) {
+			lags[id] = timeline.Lag{Index: n.index, Since: n.since, Ahead: string(ahead),
+				AheadIndex: all[ahead].Applied}
+		}
+	}
+	return lags
+}

@@ -1,0 +1,111 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/phrase"
+)
+
+// shownErrors is the number of kinds of error that the finding of an outage quotes.
+const shownErrors = 3
+
+// failedAlike is a group of attempts whose errors differ only in numbers.
+type failedAlike struct {
+	kind, example    string
+	count            int
+	functions, nodes []string
+}
+
+var digits = regexp.MustCompile(`\d+`)
+
+// describeAttempts says what clients tried in vain during an outage: whether raftcheck held writes
+// back, and on a line each, the most frequent errors with their functions and nodes.
+func describeAttempts(in *Input, tries []attempt, outage gap) string {
+	calls, _ := in.Calls() // the attempts come from them
+	var groups []failedAlike
+	for _, t := range tries {
+		if t.succeeded || t.To <= outage.From || t.From >= outage.To {
+			continue
+		}
+		op, end := in.History.Invocation(&calls[t.call]), in.History.Completion(&calls[t.call])
+		text := phrase.Truncate(strings.Join(strings.Fields(end.Error), " "), 200)
+		kind := digits.ReplaceAllString(text, "0")
+		if len(groups) == maxErrorKinds {
+			kind = groups[maxErrorKinds-1].kind
+		}
+		g := collect.FindOrAdd(&groups, failedAlike{kind: kind, example: text},
+			func(g failedAlike) bool { return g.kind == kind })
+		g.count++
+		g.functions = collect.AppendUnique(g.functions, op.F)
+		g.nodes = collect.AppendUnique(g.nodes, op.Node)
+	}
+	text := describeHeldWrites(in, outage)
+	slices.SortStableFunc(groups, func(a, b failedAlike) int { return b.count - a.count })
+	if len(groups) > 0 {
+		text += " Clients tried:"
+	}
+	for _, g := range groups[:min(len(groups), shownErrors)] {
+		slices.Sort(g.nodes)
+		text += fmt.Sprintf("\n  %d x %s on %s: %s", g.count, strings.Join(g.functions, ", "),
+			phrase.List(g.nodes), cmp.Or(g.example, "no error is recorded"))
+	}
+	if more := len(groups) - shownErrors; more > 0 {
+		text += fmt.Sprintf("\n  and %s", phrase.Count(more, "rarer error"))
+	}
+	return text
+}
+
+// maxErrorKinds bounds the groups of [describeAttempts]; the last group takes all further errors.
+const maxErrorKinds = 100
+
+// describeHeldWrites says so if no write was in progress for more than half of an outage. raftcheck
+// sends only reads after some heals and at the end, to reveal a store that needs a write to
+// recover.
+func describeHeldWrites(in *Input, outage gap) string {
+	for _, pause := range in.writePauses() {
+		held := gap{From: max(pause.From, outage.From), To: min(pause.To, outage.To)}
+		if held.Length() <= outage.Length()/2 {
+			continue
+		}
+		text := fmt.Sprintf(" Writes were held back from %s to %s: raftcheck sent only reads.",
+			phrase.Time(held.From), phrase.Time(held.To))
+		if pause.To < in.History.Ops.End() && (outage.To-pause.To).Abs() < time.Second {
+			text += " The outage ended as soon as it sent writes again."
+		}
+		return text
+	}
+	return ""
+}
+
+// writePauses returns the periods after the first write, of at least a second, in which no write
+// was in progress.
+func (in *Input) writePauses() []gap {
+	in.pauses.once.Do(func() {
+		calls, _ := in.Calls()
+		busyUntil := history.Never
+		pauseUntil := func(next time.Duration) {
+			if next-busyUntil >= time.Second {
+				in.pauses.all = append(in.pauses.all, gap{From: busyUntil, To: next})
+			}
+		}
+		for i := range calls {
+			c := &calls[i]
+			if op := in.History.Invocation(c); op.OnlyReads() {
+				continue
+			}
+			if pauseUntil(c.From); busyUntil == history.Never {
+				busyUntil = 0
+			}
+			busyUntil = max(busyUntil, min(in.History.Ended(c), in.History.Ops.End()))
+		}
+		pauseUntil(in.History.Ops.End())
+	})
+	return in.pauses.all
+}

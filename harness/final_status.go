@@ -1,0 +1,165 @@
+package harness
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/internal/wait"
+)
+
+// finalStatus waits for quiescence, and records the status of every node. Then it stops the watcher
+// and records the watcher's remaining observations.
+func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) error {
+	r.Stopwatch.Begin("final status")
+	began, limit := r.now(), in.finalWaitLimit(r.times().QuiescenceWait())
+	all, quiescent, err := r.awaitQuiescence(ctx, in, w, limit)
+	if err != nil || ctx.Err() != nil { // the nodes did not get their time to catch up
+		return err
+	}
+	if !quiescent {
+		if err := r.recordUnrest(in, w, all, began); err != nil {
+			return err
+		}
+	}
+	for _, n := range w.members() {
+		if st, ok := all[n.ID]; ok {
+			if err := in.observe("final_status", string(n.ID), st); err != nil {
+				return err
+			}
+		}
+	}
+	if quiescent && r.system.Membership != nil {
+		if err := finalMembers(ctx, in, limit); err != nil {
+			return err
+		}
+	}
+	w.stop()
+	if err := in.takeObserved(); err != nil {
+		return err
+	}
+	return in.phase("done")
+}
+
+// awaitQuiescence waits until all nodes have applied the same entries, and returns their last
+// statuses. A member that lacks acknowledged writes extends the limit: until it is proved to be
+// stuck, or for as long as a slow member may take.
+func (r *run) awaitQuiescence(ctx context.Context, in *interpreter, w *watcher, limit time.Duration,
+) (all map[sut.NodeID]sut.Status, quiescent bool, err error) {
+	began, stall := r.now(), timing.StallLimit(r.times().RecoveryLimit)
+	end := began + limit
+	rounds := 0 // quiescent rounds in a row; some nodes report a digest only when idle
+	all, _ = w.await(ctx, func(all map[sut.NodeID]sut.Status) bool {
+		rounds++
+		if _, quiescent := agreement(all, len(in.survivors(in.members)), &r.system); !quiescent {
+			rounds = 0
+		}
+		for _, lag := range w.applied.behind(all) {
+			end = max(end, min(max(lag.Since, began)+stall, began+r.times().CatchUpWait()))
+		}
+		err = in.takeObserved()
+		return err != nil || rounds == 2 || rounds == 0 && r.now() > end
+	})
+	return all, rounds == 2, err
+}
+
+// recordUnrest records why the wait for quiescence, which began at the time began, ended in vain.
+func (r *run) recordUnrest(
+	in *interpreter, w *watcher, all map[sut.NodeID]sut.Status, began time.Duration,
+) error {
+	var states []string
+	lags := w.applied.behind(all)
+	for _, n := range w.members() {
+		if lag, behind := lags[n.ID]; behind {
+			if err := in.observe(timeline.Behind, string(n.ID), lag); err != nil {
+				return err
+			}
+		}
+		if st, answered := all[n.ID]; !answered {
+			states = append(states, string(n.ID)+" did not answer")
+		} else if r.system.Kinds.Of(n.ID).Votes {
+			states = append(states, describeStatus(n.ID, st))
+		}
+	}
+	return in.gaveUp(began, "all nodes to agree on their leader and their state ("+
+		strings.Join(states, "; ")+")")
+}
+
+// describeStatus returns the fields of a status that decide about quiescence.
+func describeStatus(id sut.NodeID, st sut.Status) string {
+	text := fmt.Sprintf("%s: leader %s", id, cmp.Or(st.Leader, "unknown"))
+	for _, field := range []struct {
+		name  string
+		value uint64
+	}{{"term", st.Term}, {"commit", st.Commit}, {"applied", st.Applied}} {
+		if field.value != 0 {
+			text += fmt.Sprintf(", %s %d", field.name, field.value)
+		}
+	}
+	if st.Digest != "" {
+		text += ", digest " + st.Digest
+	}
+	return text
+}
+
+// takeObserved records the observations that are waiting.
+func (in *interpreter) takeObserved() error {
+	for range len(in.observed) {
+		if err := in.record(<-in.observed); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// finalMembers records the list of voters that each member reports. It waits up to limit for each
+// list to match the actual members.
+func finalMembers(ctx context.Context, in *interpreter, limit time.Duration) error {
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	want := slices.Sorted(slices.Values(in.voterNames()))
+	for _, node := range want {
+		var have []string
+		var err error
+		began := in.now()
+		_ = wait.Until(limited, wait.Usual, func() bool { // a checker judges the last answer
+			have, err = voters(ctx, in.clients, node)
+			return err != nil || slices.Equal(have, want)
+		})
+		switch {
+		case ctx.Err() != nil: // an interrupt has cut the wait short
+			return nil
+		case errors.Is(err, errors.ErrUnsupported):
+			continue
+		case err != nil:
+			err = in.gaveUp(began, fmt.Sprintf("%s to name the members (%.200s)", node, err))
+		default:
+			err = in.observe(history.FinalMembers, node, map[string][]string{"members": have})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// voters asks a node for the voting members, and returns them in sorted order.
+func voters(ctx context.Context, clients Clients, node string) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	ids, err := clients.Members(ctx, sut.NodeID(node))
+	var names []string
+	for _, id := range ids {
+		names = append(names, string(id))
+	}
+	slices.Sort(names)
+	return names, err
+}

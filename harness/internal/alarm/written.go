@@ -1,0 +1,55 @@
+package alarm
+
+import (
+	"regexp"
+	"strings"
+	"sync"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+// NoteWritten takes note of an operation. If a client sends a key or a value that looks like an
+// alarm, the store may log it, and that text is no alarm from then on.
+func (s *Set) NoteWritten(op *history.Op) {
+	if op.Type != history.Invoke || !op.Process.IsClient() {
+		return
+	}
+	for _, a := range append(s.findInStrings(op.Value), s.findInStrings([]byte(`"`+op.Key+`"`))...) {
+		s.written.add(a.Text)
+	}
+}
+
+// writtenTexts is the set of texts that clients sent and that look like alarms. Texts that differ
+// only in numbers count as one.
+type writtenTexts struct {
+	mu  sync.Mutex
+	all map[string]bool
+}
+
+var number = regexp.MustCompile(`\d+`)
+
+// withoutNumbers returns the beginning of a text, with # for each number.
+func withoutNumbers(text []byte) string { return number.ReplaceAllString(Quote(text), "#") }
+
+func (w *writtenTexts) add(text []byte) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.all == nil {
+		w.all = map[string]bool{}
+	}
+	w.all[withoutNumbers(text)] = true
+}
+
+// contain reports whether the text of an alarm is a text that a client sent. The log may continue
+// the text, or cut it short.
+func (w *writtenTexts) contain(text []byte) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	logged := withoutNumbers(text)
+	for sent := range w.all {
+		if strings.HasPrefix(logged, sent) || strings.HasPrefix(sent, strings.TrimRight(logged, ".…")) {
+			return true
+		}
+	}
+	return false
+}
