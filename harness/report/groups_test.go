@@ -72,12 +72,13 @@ func TestOnlyCheckersOfWorkloadsAreAboutData(t *testing.T) {
 	}
 }
 
-func TestThePictureComesFirstAndTheHeadlineLinksToTheProof(t *testing.T) {
+func TestTheFindingComesFirstAndTheHeadlineLinksToTheProof(t *testing.T) {
 	rest := string(render(t, staleRun(t, 1), renderings["html"]))
 	const proof = "linearizability-stale-read"
 	for _, want := range []string{
-		"<h1>INVALID</h1>", `href="#` + proof + `"`, "</header>", `id="charts"`, `id="nodes"`,
-		`id="properties"`, `href="#` + proof + `"`, `id="` + proof + `"`, `id="faults"`,
+		"<h1>INVALID</h1>", `href="#` + proof + `"`, "</header>", `id="` + proof + `"`,
+		"<h4>Evidence</h4>", "<h4>Faults</h4>", `class="lane proc"`, `class="lane proc folded"`,
+		`id="charts"`, `id="nodes"`, `id="properties"`, `href="#` + proof + `"`, `id="faults"`,
 	} {
 		var found bool
 		if _, rest, found = strings.Cut(rest, want); !found {

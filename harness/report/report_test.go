@@ -37,6 +37,7 @@ var renderings = map[string]func(*report.Report, io.Writer) error{
 	"json": (*report.Report).WriteJSON,
 	"html": (*report.Report).WriteHTML,
 	"xml":  (*report.Report).WriteJUnit,
+	"md":   (*report.Report).WriteMarkdown,
 	"txt": func(r *report.Report, w io.Writer) error {
 		return r.WriteText(w, report.Options{Timeline: true})
 	},

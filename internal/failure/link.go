@@ -29,3 +29,11 @@ func Anchor(checker, class string) string {
 }
 
 var noWord = regexp.MustCompile("[^a-zA-Z0-9]")
+
+// BugReportOf returns the link to the Markdown report of a run, given the link to its directory.
+func BugReportOf(link string) string {
+	if link == "" {
+		return ""
+	}
+	return path.Join(link, "report.md")
+}

@@ -18,23 +18,26 @@ func showCmd() *cobra.Command {
 	var how run.How
 	cmd := &cobra.Command{
 		Use: "show RUN|FILE...|latest", Short: "Show the report of a run in the terminal",
-		Long: "Check a run again and show its report: the promises, the findings, and the\n" +
-			"operations around them on a timeline as wide as the terminal.",
-		Example: "  raftcheck show latest\n  raftcheck show history.edn --format html > report.html",
-		Args:    historyArgs("raftcheck show latest", "show requires one run, file or \"latest\""),
+		Long: "Check a run again and show its report: the findings with their evidence, the logs\n" +
+			"around the first finding, and the promises. The format markdown is a short bug\n" +
+			"report for an issue tracker.",
+		Example: "  raftcheck show latest\n  raftcheck show latest --format markdown\n" +
+			"  raftcheck show history.edn --format html > report.html",
+		Args: historyArgs("raftcheck show latest", "show requires one run, file or \"latest\""),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if asJSON {
 				as = "json"
 			}
 			write, known := map[string]func(*report.Report, io.Writer) error{
 				"json": (*report.Report).WriteJSON, "html": (*report.Report).WriteHTML,
-				"junit": (*report.Report).WriteJUnit,
+				"junit": (*report.Report).WriteJUnit, "markdown": (*report.Report).WriteMarkdown,
 				"text": func(r *report.Report, w io.Writer) error {
 					return show(w, r, false, report.Options{Timeline: true, All: all})
 				},
 			}[as]
 			if !known {
-				return exit.Usagef("--format html", "--format %s: want text, html, json or junit", as)
+				return exit.Usagef("--format html", "--format %s: want text, markdown, html, json or junit",
+					as)
 			}
 			j, err := openAndJudge(cmd, runsDir, args, how)
 			if err != nil {
@@ -47,7 +50,7 @@ func showCmd() *cobra.Command {
 	}
 	judgingFlags(cmd, &how)
 	cmd.Flags().BoolVar(&all, "all", false, "show all findings instead of the first few")
-	cmd.Flags().StringVar(&as, "format", as, "text, html, json or junit, on stdout")
+	cmd.Flags().StringVar(&as, "format", as, "text, markdown, html, json or junit, on stdout")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "the same as --format json")
 	runsDirFlag(cmd.Flags(), &runsDir)
 	mainFlags(cmd, "all format json check-limit runs-dir")

@@ -186,7 +186,7 @@ func (j *Judged) save(rep *report.Report) error {
 		write func(io.Writer) error
 	}{
 		{store.VerdictFile, j.Verdict.WriteJSON}, {"report.json", rep.WriteJSON}, {"report.txt", text},
-		{"report.html", rep.WriteHTML}, {"junit.xml", rep.WriteJUnit},
+		{"report.html", rep.WriteHTML}, {"junit.xml", rep.WriteJUnit}, {"report.md", rep.WriteMarkdown},
 	} {
 		if err := j.Run.Write(r.name, r.write); err != nil {
 			return err

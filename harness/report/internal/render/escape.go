@@ -36,6 +36,9 @@ func MarkdownCell(s string) string {
 		"[", `\[`, "_", `\_`, "~", `\~`).Replace(Visible(s))
 }
 
+// CodeSpan returns a text as inline code of Markdown.
+func CodeSpan(s string) string { return "`" + strings.ReplaceAll(Visible(s), "`", "'") + "`" }
+
 // Fenced returns a text as a block of code, with a fence that does not occur in the text.
 func Fenced(s, indent string) string { return FencedLines([]string{s}, "sh", indent) }
 

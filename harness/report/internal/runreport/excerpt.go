@@ -20,8 +20,9 @@ const (
 	momentPad = 250 * time.Millisecond
 	// focusPad is the minimum time before and after the evidence in the initial view.
 	focusPad = 15 * time.Millisecond
-	// textLimit is the maximum length of an operation's values, in characters.
-	textLimit = 60
+	// textLimit is the maximum length of an operation's values and of its error, in characters, and
+	// evidenceLimit is that of an operation that proves a finding.
+	textLimit, evidenceLimit = 60, 200
 )
 
 // Moment is an excerpt of a history: the operations around a violation.
@@ -39,8 +40,6 @@ type Moment struct {
 	// many, some are left out, first the operations on other keys; Cut is the number left out.
 	Calls []Call `json:"calls"`
 	Cut   int    `json:"cut,omitempty"`
-
-	logs []nodeLog // what the nodes logged at that time
 }
 
 // Call is an operation of a client: its invocation and its completion.
@@ -50,8 +49,12 @@ type Call struct {
 	Index   int64           `json:"index"`
 	Done    int64           `json:"done"`
 	Process history.Process `json:"process"`
-	Node    string          `json:"node,omitempty"`
-	Key     string          `json:"key,omitempty"`
+	// Node served the operation. Asked is the node that the client asked first, if that was another
+	// node, and Redirects are the refusals that the client followed.
+	Node      string             `json:"node,omitempty"`
+	Asked     string             `json:"asked,omitempty"`
+	Redirects []history.Redirect `json:"redirects,omitempty"`
+	Key       string             `json:"key,omitempty"`
 	// Text is a short form of the operation: "read = 3", "write 4".
 	Text    string        `json:"text"`
 	Outcome history.Type  `json:"outcome"`
@@ -177,16 +180,23 @@ func newCall(h *history.History, c history.Call, evidence bool) Call {
 		Index: op.Index, Done: -1, Process: op.Process, Node: op.Node, Key: op.Key,
 		Outcome: c.Outcome, From: c.From, To: endOf(h, &c), Evidence: evidence,
 	}
+	if asked := h.Invocation(&c).Node; asked != op.Node {
+		s.Asked = asked
+	}
+	limit := textLimit
+	if evidence {
+		limit = evidenceLimit
+	}
 	var answer json.RawMessage
 	if c.Done >= 0 {
 		done := h.Completion(&c)
-		s.Done, s.Error = done.Index, phrase.Truncate(done.Error, textLimit)
+		s.Done, s.Error, s.Redirects = done.Index, phrase.Truncate(done.Error, limit), done.Redirects
 		s.Node = cmp.Or(s.Node, done.Node)
 		if done.Type == history.Ok {
 			answer = done.Value
 		}
 	}
-	s.Text = callText(op.F, op.Value, answer)
+	s.Text = phrase.Truncate(callText(op.F, op.Value, answer), limit)
 	return s
 }
 
@@ -204,7 +214,7 @@ func callText(f string, arg, answer json.RawMessage) string {
 	default:
 		f += " = " + valueText(answer)
 	}
-	return phrase.Truncate(f, textLimit)
+	return f
 }
 
 // valueText formats a JSON value for people: without quotes around a word, or braces around a

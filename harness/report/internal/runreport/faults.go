@@ -1,6 +1,7 @@
 package runreport
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"slices"
@@ -48,6 +49,9 @@ type Fault struct {
 	HealFailed string `json:"heal_failed,omitempty"`
 	// Op is the index in the history of the line that reports the outcome.
 	Op int64 `json:"op"`
+	// SyncfsUnseen says that the fault cut the power of a node whose calls of sync and syncfs could
+	// not be seen.
+	SyncfsUnseen bool `json:"syncfs_unseen,omitempty"`
 }
 
 // overtime returns how long a run went on after its time limit because faults began late.
@@ -164,6 +168,7 @@ func Faults(h *history.History) []Fault {
 			f.Nodes, f.Op = nonNil(v.Nodes), op.Index
 			f.Event, f.Missed = v.awaited()
 			f.Point = v.point()
+			f.SyncfsUnseen = bytes.Contains(v.Evidence, []byte(`"syncfs_unseen":true`))
 			if f.Outcome == Skipped {
 				f.To = op.Time
 			}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
@@ -21,8 +22,8 @@ type finding struct {
 
 // findings returns the findings in the order of the report. Findings of broken promises come before
 // findings of undecided promises, and findings of waived promises come last. Within each verdict,
-// the first finding of every class comes before the second finding of any class, and then findings
-// nearer to the root cause come first.
+// the simplest finding of every class comes before the second finding of any class, and then
+// findings that are nearer to the root cause, or simpler, come first.
 // Findings of the coverage checker are left out, since they have a section of their own.
 func (r *Report) findings() (all []finding) {
 	for _, v := range []check.Validity{check.Invalid, check.Unknown, check.Valid,
@@ -33,18 +34,28 @@ func (r *Report) findings() (all []finding) {
 				v == check.NotObservable && row.Waived == "" {
 				continue
 			}
-			seen := map[string]int{}
+			first := len(all)
 			for i, f := range row.Findings {
-				all = append(all, finding{f, row.Checker, v == check.Invalid, i, seen[f.Class]})
+				all = append(all, finding{f, row.Checker, v == check.Invalid, i, 0})
+			}
+			slices.SortStableFunc(all[first:], func(a, b finding) int { return a.Compare(b.Finding) })
+			seen := map[string]int{}
+			for i := range all[first:] {
+				f := &all[first+i]
+				f.nth = seen[f.Class]
 				seen[f.Class]++
 			}
 		}
 		slices.SortStableFunc(all[start:], func(a, b finding) int {
-			return cmp.Or(cmp.Compare(a.nth, b.nth),
-				cmp.Compare(failure.Distance(a.Class), failure.Distance(b.Class)))
+			return cmp.Or(cmp.Compare(a.nth, b.nth), a.Compare(b.Finding))
 		})
 	}
 	return all
+}
+
+// Sentences returns the text of the finding by sentences. The first says plainly what went wrong.
+func (f finding) Sentences() []string {
+	return sentences(class.Class(f.Class).Meaning() + "\n" + f.Text)
 }
 
 // byCause returns the rows sorted by the distance of their nearest finding from the root cause.

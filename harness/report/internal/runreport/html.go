@@ -23,14 +23,13 @@ var (
 // scripts but its own.
 func (r *Report) WriteHTML(w io.Writer) error {
 	return render.RenderPage(w, template.FuncMap{
-		"sentences": sentences, "name": name, "details": details, "explained": Explained,
+		"name": name, "details": details, "explained": Explained,
 		"facts": Facts, "headline": VerdictWord, "outcome": OutcomeOf, "about": (*Report).about,
 		"timesNote": (*Figures).timesNote, "overall": OverallFacts, "operations": OperationTable,
 		"used": usageTable, "injected": faultTable, "plan": planText, "hash": scriptHash,
-		"rowWord": rowWord, "onlyStaleReads": (*Report).onlyStaleReads,
-		"loggedDuring": (*Report).loggedDuring,
-		"js":           func() template.JS { return template.JS(pageJS) },
-		"pct":          func(at float64) float64 { return at * chartHigh / 100 },
+		"rowWord": rowWord, "advice": (*Report).advice,
+		"js":  func() template.JS { return template.JS(pageJS) },
+		"pct": func(at float64) float64 { return at * chartHigh / 100 },
 	}, newPage(r), pageHTML)
 }
 

@@ -22,6 +22,7 @@ const (
 	pageRefs     = 12
 	pageFaults   = 300
 	pagePlan     = 128 << 10
+	pageLogLines = 150
 )
 
 // page is the data of the template. Times are whole microseconds, so that the style sheet can
@@ -52,6 +53,10 @@ type pageFinding struct {
 	Refs     []ref
 	MoreRefs int
 	Moment   *pageMoment
+	Evidence evidence
+	// Log is the merged log, and LogCaption describes it; only the first finding has them.
+	Log        []logLine
+	LogCaption string
 }
 
 // ref is a link to an operation; Href is empty if the page does not show it.
@@ -70,6 +75,10 @@ func newPage(r *Report) *page {
 	p.Groups = p.groups()
 	if OutcomeOf(r) == failure.Invalid {
 		p.Because = p.Because[:min(len(p.Because), 1)] // the groups show the other reasons
+		if len(p.Findings) > 0 && p.Findings[0].broken {
+			f := p.Findings[0]
+			p.Because = append(f.Sentences(), f.Headline())[:1] // a finding may have no text
+		}
 		for _, row := range p.rows(byCause(r.Properties), check.Invalid) {
 			collect.FindOrAdd(&p.Violated, row, func(o pageRow) bool {
 				return name(o.Result) == name(row.Result)
@@ -97,7 +106,10 @@ func (p *page) addFindings(r *Report) {
 	fs := r.findings()
 	p.More = max(len(fs)-pageFindings, 0)
 	for i, f := range fs[:min(len(fs), pageFindings)] {
-		pf := pageFinding{finding: f, MoreRefs: max(len(f.Ops)-pageRefs, 0)}
+		pf := pageFinding{finding: f, MoreRefs: max(len(f.Ops)-pageRefs, 0), Evidence: r.evidenceOf(f)}
+		if m := r.merged; i == 0 && m != nil && m.total > 0 {
+			pf.Log, pf.LogCaption = m.Lines(pageLogLines), m.Caption(pageLogLines)
+		}
 		if f.nth == 0 {
 			pf.ID = failure.Anchor(f.checker, f.Class)
 		}

@@ -119,6 +119,7 @@
       for (let up = op.closest("details"); up; up = up.parentElement.closest("details")) {
         up.open = true;
       }
+      if (op.closest(".folded")) moment.querySelector(".others").checked = true;
       if (op.hidden) {
         filter.value = "";
         apply();

@@ -25,7 +25,8 @@ type pageMoment struct {
 	Lanes  []processLane
 	Keys   []string
 	Window string
-	Said   []nodeLog
+	// Folded is the number of lanes without evidence, which are hidden at first.
+	Folded int
 }
 
 // processLane has the operations of one process.
@@ -34,6 +35,8 @@ type processLane struct {
 	Ops     []opBar
 	// Other reports that none of the operations is on the key of the violation.
 	Other bool
+	// Evidence reports that one of the operations proves the finding.
+	Evidence bool
 }
 
 // opBar is an operation on the timeline.
@@ -51,7 +54,7 @@ type opBar struct {
 func newPageMoment(r *Report, m *Moment, id string) *pageMoment {
 	from, to := m.focus()
 	p := &pageMoment{
-		Moment: m, ID: id, Said: m.logs,
+		Moment: m, ID: id,
 		Whole: micros(m.From), WholeSpan: max(micros(m.To-m.From), 1),
 		A: micros(from), Span: max(micros(to-from), 1), Ticks: ticks(from, to),
 		Window: fmt.Sprintf("%s s to %s s", render.Seconds(from), render.Seconds(to)),
@@ -84,19 +87,29 @@ func (p *pageMoment) addLanes(m *Moment) {
 		o := newOpBar(c, m.Key)
 		p.Lanes[i].Ops = append(p.Lanes[i].Ops, o)
 		p.Lanes[i].Other = p.Lanes[i].Other && o.Other
+		p.Lanes[i].Evidence = p.Lanes[i].Evidence || c.Evidence
 		p.Keys = append(p.Keys, c.Key)
 	}
 	p.Keys = collect.Distinct(p.Keys)
 	for i := range p.Lanes {
 		p.Lanes[i].finish(p.Whole + 2*p.WholeSpan)
+		if !p.Lanes[i].Evidence {
+			p.Folded++
+		}
 	}
 	slices.SortStableFunc(p.Lanes, func(a, b processLane) int {
+		switch {
+		case a.Evidence && !b.Evidence:
+			return -1
+		case b.Evidence && !a.Evidence:
+			return 1
+		}
 		return cmp.Compare(a.Ops[0].Process, b.Ops[0].Process)
 	})
 }
 
 // finish names the lane after its process and the node that it used, and sets how far the labels in
-// the initial view may extend. An operation on another node is withLabelSpace with that node.
+// the initial view may extend. An operation on another node is labelled with that node.
 func (l *processLane) finish(end int64) {
 	first := slices.IndexFunc(l.Ops, func(o opBar) bool { return !o.Other })
 	node := l.Ops[max(first, 0)].Node

@@ -3,6 +3,7 @@ package runreport
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"io"
 	"io/fs"
 	"maps"
@@ -15,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/internal/tested"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -49,7 +51,8 @@ type Run struct {
 	Kinds history.Kinds `json:"kinds,omitempty"`
 	// Seed determines the workload's choices and the plan.
 	Seed uint64 `json:"seed"`
-	// Test tells runs with different settings apart, and is the same for the same settings each night.
+	// Test tells runs with different settings apart, and is the same for the same settings each
+	// night.
 	Test string `json:"-"`
 	// TimeLimit is how long clients worked under faults.
 	TimeLimit time.Duration `json:"time_limit_ns,omitempty"`
@@ -74,7 +77,8 @@ type Run struct {
 type Input struct {
 	Run     Run
 	History *history.History
-	// Verdict and Why are the overall verdict and its reason; Results are the results of the checkers.
+	// Verdict and Why are the overall verdict and its reason; Results are the results of the
+	// checkers.
 	Verdict check.Validity
 	Why     string
 	Results []check.Result
@@ -84,8 +88,8 @@ type Input struct {
 	KeptReads string
 	// Interrupted reports that the user ended the run early.
 	Interrupted bool
-	// Failure describes a failure of the harness itself, or is empty. Such a failure is neither a pass
-	// nor proof of a bug in the system.
+	// Failure describes a failure of the harness itself, or is empty. Such a failure is neither a
+	// pass nor proof of a bug in the system.
 	Failure string
 	// Dir is the run directory, with the nodes' logs under nodes/; it may be nil.
 	Dir fs.FS
@@ -108,15 +112,17 @@ type Report struct {
 	Interrupted bool `json:"interrupted"`
 	Complete    bool `json:"complete"`
 	Run         Run  `json:"run"`
-	// Imported reports that another tool recorded the history, so that its faults are not known. Notes
-	// say how the history was read, and which parts were not judged.
+	// Imported reports that another tool recorded the history, so that its faults are not known.
+	// Notes say how the history was read, and which parts were not judged.
 	Imported bool     `json:"imported,omitempty"`
 	Notes    []string `json:"notes,omitempty"`
 	// Properties is the property table: one row for each promise.
 	Properties []check.Result `json:"properties"`
 	// Missing lists what the run should have tested and did not.
 	Missing []string `json:"missing,omitempty"`
-	Figures Figures  `json:"figures"`
+	// Timeouts describes the waits for the store that reached their limits.
+	Timeouts []string `json:"timeouts,omitempty"`
+	Figures  Figures  `json:"figures"`
 	// Tested says what happened in the run. It is nil if that is not known.
 	Tested *tested.Tested `json:"tested,omitempty"`
 	// Faults lists the faults of the run in order of time.
@@ -137,9 +143,7 @@ type Report struct {
 	crashes  ErrorCount // how often a client program exited
 
 	pictures []picture
-
-	outageOf  check.Finding  // the first outage
-	outageLog []*loggedLines // what the nodes logged only then
+	merged   *mergedLog // nil if no promise is broken, or there are no logs
 }
 
 // coverage is the name of the checker whose findings say what was not tested.
@@ -166,6 +170,10 @@ func Build(in Input) *Report {
 				r.Missing = append(r.Missing, f.Text)
 			}
 		}
+	}
+	for _, o := range timeline.Observed(h, timeline.GaveUp) {
+		r.Timeouts = append(r.Timeouts, fmt.Sprintf("At %s, raftcheck gave up after %.0f s of waiting "+
+			"for %s.", phrase.Time(o.Op.Time), o.Length.Seconds(), o.What))
 	}
 	r.Run.Builds = withVersions(r.Run.Builds, h)
 	calls, _ := h.Calls() // empty if the history is malformed; checkers say why
@@ -194,10 +202,9 @@ func Build(in Input) *Report {
 		r.series = newSeries(h, calls)
 	}
 	r.logs = readLogs(in.Dir, r.Run.Nodes)
-	addLogs(in.Dir, r.Run, r.Moments)
 	r.pictures = pictures(in.Dir)
 	r.Usage, r.Phases = readUsage(in.Dir), readPhases(in.Dir)
-	r.addOutageLog(in.Dir)
+	r.merged = r.mergeLogs(in.Dir, h)
 	return r
 }
 

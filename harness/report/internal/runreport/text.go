@@ -33,6 +33,9 @@ type Options struct {
 // textFindings is the number of findings that are shown without [Options.All].
 const textFindings = 3
 
+// textLogLines is the number of lines of the merged log.
+const textLogLines = 30
+
 // Lines use the width of the terminal, within limits. Prose is never wider than defaultWidth, which
 // is easier to read; timelines use the full width.
 const (
@@ -60,13 +63,12 @@ func (r *Report) WriteText(w io.Writer, opt Options) error {
 		return t.w.Flush()
 	}
 	t.line(t.paint(OutcomeOf(r), VerdictWord(r)) + "  " + render.Plain(r.about()))
-	t.line("")
-	t.table(r.Properties)
 	if note := r.Figures.timesNote(); note != "" && len(r.findings()) > 0 {
-		t.line("")
 		t.para("  ", note)
 	}
 	t.findings(r, opt)
+	t.line("")
+	t.table(r.Properties)
 	if len(r.Missing) > 0 {
 		t.line("")
 		t.line("  What was not tested")
@@ -154,11 +156,13 @@ func (t *textWriter) findings(r *Report, opt Options) {
 	if opt.All {
 		shown = len(fs)
 	}
-	for _, f := range fs[:shown] {
-		t.finding(f.Finding)
-		t.outageLog(r.loggedDuring(f.Finding))
+	for i, f := range fs[:shown] {
+		t.finding(f, r.evidenceOf(f))
 		if m := r.momentOf(f); m != nil && opt.Timeline {
 			t.moment(m, r, timelineRows)
+		}
+		if i == 0 {
+			t.mergedLog(r.merged, textLogLines)
 		}
 	}
 	if more := len(fs) - shown; more > 0 {
@@ -167,13 +171,16 @@ func (t *textWriter) findings(r *Report, opt Options) {
 	}
 }
 
-func (t *textWriter) finding(f check.Finding) {
+func (t *textWriter) finding(f finding, e evidence) {
 	t.line("")
-	t.line("  " + render.Plain(failure.Headline(f)))
-	for _, s := range sentences(f.Text) {
+	t.line("  " + render.Plain(failure.Headline(f.Finding)))
+	for _, s := range f.Sentences() {
 		t.para("    ", s)
 	}
-	if len(f.Ops) > 0 && len(f.Source) == 0 { // the file of another tool has lines, not indices
+	if len(f.Source) == 0 { // the file of another tool has its own lines
+		t.list("Evidence", e.Operations)
+	}
+	if len(f.Ops) > 0 && len(f.Source) == 0 {
 		var ops []string
 		for _, op := range f.Ops {
 			ops = append(ops, fmt.Sprint(op))
@@ -182,6 +189,34 @@ func (t *textWriter) finding(f check.Finding) {
 	}
 	for _, s := range f.Source {
 		t.line("    " + render.Plain(s)) // not wrapped, so that it can be searched for
+	}
+	t.list("Faults", e.Faults)
+}
+
+// list writes a titled list below a finding, unless it is empty.
+func (t *textWriter) list(title string, items []string) {
+	if len(items) > 0 {
+		t.line("    " + title + ":")
+	}
+	for _, item := range items {
+		indent := "    - "
+		for _, l := range wrap(render.Plain(item), t.prose-len(indent)) {
+			t.line(indent + l)
+			indent = "      "
+		}
+	}
+}
+
+// mergedLog writes at most so many lines of m, which may be nil. They are not wrapped, so that they
+// can be searched for.
+func (t *textWriter) mergedLog(m *mergedLog, most int) {
+	if m == nil || m.total == 0 {
+		return
+	}
+	t.line("")
+	t.para("  ", m.Caption(most))
+	for _, l := range m.Lines(most) {
+		t.line("  " + render.Inert(render.Plain(l.String())))
 	}
 }
 
@@ -272,7 +307,6 @@ func (t *textWriter) end(r *Report) {
 		}
 	}
 	t.limits(r)
-	t.para("  ", r.onlyStaleReads())
 	indent := "  " + t.paint(OutcomeOf(r), VerdictWord(r)) + "  "
 	for _, why := range VerdictReasons(r) {
 		for _, l := range wrap(render.Plain(why), t.prose-len(VerdictWord(r))-4) {
@@ -283,10 +317,14 @@ func (t *textWriter) end(r *Report) {
 	if len(VerdictReasons(r)) == 0 {
 		t.line(indent)
 	}
+	t.para("  ", r.advice())
 }
 
-// limits writes a warning if the verdict is based on an incomplete run.
+// limits writes a warning if the verdict is based on an incomplete run, or a wait timed out.
 func (t *textWriter) limits(r *Report) {
+	for _, text := range r.Timeouts {
+		t.para("  ", text)
+	}
 	if r.Interrupted {
 		t.line("  The run was interrupted; the verdict is about what was recorded.")
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // summaryReasons is the number of lines that say why a run is not valid, and summaryRows is the
-// number of operations shown around the first finding.
+// number of operations or log lines shown around the first finding.
 const (
 	summaryReasons = 3
 	summaryRows    = 8
@@ -29,12 +29,12 @@ func (t *textWriter) summary(r *Report, opt Options) {
 	t.line(t.paint(OutcomeOf(r), VerdictWord(r)) + "  " + render.Plain(r.about()))
 	if VerdictWord(r) != "VALID" {
 		t.reasons(r)
-		t.para("  ", r.onlyStaleReads())
 	}
 	if fs := r.findings(); r.Verdict == check.Invalid && len(fs) > 0 {
-		t.finding(fs[0].Finding)
-		t.outageLog(r.loggedDuring(fs[0].Finding))
-		if m := r.momentOf(fs[0]); m != nil {
+		t.finding(fs[0], r.evidenceOf(fs[0]))
+		if cause.IsOutage(fs[0].Class) { // failed operations say less than the logs
+			t.mergedLog(r.merged, summaryRows)
+		} else if m := r.momentOf(fs[0]); m != nil {
 			t.moment(m, r, summaryRows)
 		}
 	}
@@ -72,13 +72,23 @@ func (t *textWriter) summary(r *Report, opt Options) {
 	}
 	t.fact("details", render.Copyable(opt.Details))
 	t.limits(r)
+	t.para("  ", r.advice())
 }
 
 // staleReads is the name of the checker of reads that may be stale.
 const staleReads = "reads"
 
-// onlyStaleReads says that nothing but stale reads made the run invalid, or returns "".
-func (r *Report) onlyStaleReads() string {
+// advice says what else than the usual bug may explain the findings, or returns "". It may name a
+// setting that would hide a bug, so reports put it after the findings.
+func (r *Report) advice() string {
+	if text := r.redirectAdvice(); text != "" {
+		return text
+	}
+	if r.Verdict == check.Invalid &&
+		slices.ContainsFunc(r.Faults, func(f Fault) bool { return f.SyncfsUnseen }) {
+		return "On this machine raftcheck cannot see calls of sync and syncfs; see docs/FAULTS.md. If " +
+			"the store relies on them, a power failure undid data that it had saved, and it is not to blame."
+	}
 	if r.KeptReads == "" || r.Planted != "" { // planted reads are no reason to promise less
 		return ""
 	}
@@ -86,8 +96,8 @@ func (r *Report) onlyStaleReads() string {
 	if !r.Imported {
 		advice += fmt.Sprintf(", or add \"reads: %s\" to its file", r.KeptReads)
 	}
-	return fmt.Sprintf("Only stale reads broke promises. If the store promises no more than %s "+
-		"reads, %s.", r.KeptReads, advice)
+	return fmt.Sprintf("Only stale reads broke promises. That is a bug if the store promises "+
+		"linearizable reads. If it promises no more than %s reads, %s.", r.KeptReads, advice)
 }
 
 // outage describes the longest time without any success. It returns "" if a checker found an

@@ -19,6 +19,7 @@ var siteFiles = map[string]string{
 	"report.json": "application/json", "verdict.json": "application/json",
 	"config.json": "application/json", "schedule.json": "application/json",
 	"report.txt": "text/plain; charset=utf-8", "junit.xml": "text/plain; charset=utf-8",
+	"report.md":     "text/plain; charset=utf-8",
 	"raftcheck.log": "text/plain; charset=utf-8", "history.jsonl": "text/plain; charset=utf-8",
 	"violation.svg": "image/svg+xml", "porcupine.html": "text/html; charset=utf-8",
 	"index.html": "text/html; charset=utf-8", "summary.md": "text/plain; charset=utf-8",

@@ -64,6 +64,15 @@ func (f *Failure) ID() string {
 // Page returns the link to the finding in the run that is the easiest to understand.
 func (f *Failure) Page() string { return failure.PageOfProblem(&f.Problem, f.Link) }
 
+// bugReport returns the path of the Markdown report of a new failure, given the path of the
+// directory of its example. It returns "" for any other failure.
+func (f *Failure) bugReport(dir string) string {
+	if f.Outcome != failure.Invalid || f.Known != "" || f.State != night.New {
+		return ""
+	}
+	return failure.BugReportOf(dir)
+}
+
 // NewsLine counts the new, remaining and fixed failures in one line.
 func (s *Suite) NewsLine() string {
 	if len(s.Nights) == 0 {

@@ -29,7 +29,8 @@ type suitePage struct {
 func (s *Suite) WriteHTML(w io.Writer) error {
 	return render.RenderPage(w, template.FuncMap{
 		"about": (*Suite).describe, "failing": (*Suite).failing, "brief": brief,
-		"pageOf": failure.PageOf, "cells": cellsOf, "news": (*Failure).news,
+		"pageOf": failure.PageOf, "bugReport": (*Failure).bugReport,
+		"cells": cellsOf, "news": (*Failure).news,
 		"doubts": func(s *Suite) []string { return s.Results().Doubts() }, "advice": (*Failure).advice,
 		"plan":  (*Failure).openPlan,
 		"worth": (*Suite).worth, "result": controlLabel,

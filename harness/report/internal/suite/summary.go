@@ -181,7 +181,7 @@ func (f *Failure) details() []render.Fact {
 	return render.WithValues(append(fresh, []render.Fact{
 		{"known", f.Known}, {"example", f.Runs[0] + render.Prefixed(": ", phrase.Truncate(f.Text, 200))},
 		{"repeat", cmp.Or(f.Replay, f.Repeat)}, {"look", showCommand(f.Dir)},
-		{"others", render.List(f.Examples())},
+		{"report", f.bugReport(f.Dir)}, {"others", render.List(f.Examples())},
 		{"also", phrase.Truncate(strings.Join(f.Also, "; "), 400)},
 	}...))
 }

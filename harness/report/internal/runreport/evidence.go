@@ -1,0 +1,144 @@
+package runreport
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/phrase"
+)
+
+const (
+	// evidenceCalls is the number of operations that are listed for a finding.
+	evidenceCalls = 8
+	// evidenceFaults is the number of faults that are listed for a finding, and earlierFaults is how
+	// many of them may have been healed before it.
+	evidenceFaults, earlierFaults = 8, 3
+)
+
+// evidence is what every format shows below the text of a finding.
+type evidence struct {
+	// Operations describes the operations that prove the finding, a sentence or more for each.
+	Operations []string
+	// Faults describes the faults in force at the time of the finding, and the last faults before it.
+	Faults []string
+}
+
+// evidenceOf returns the evidence of a finding.
+func (r *Report) evidenceOf(f finding) (e evidence) {
+	proof := r.proofOf(f)
+	for _, c := range proof {
+		e.Operations = append(e.Operations, c.describe(r.Figures.Times == ""))
+	}
+	if m := r.momentOf(f); m != nil && len(m.proof()) > len(proof) {
+		e.Operations = append(e.Operations, fmt.Sprintf("and %d more", len(m.proof())-len(proof)))
+	}
+	if at, known := r.timeOf(f); known && f.broken && !r.Imported {
+		e.Faults = r.describeFaults(at)
+	}
+	return e
+}
+
+// proofOf returns the first operations that prove a finding, and the last.
+func (r *Report) proofOf(f finding) []Call {
+	m := r.momentOf(f)
+	if m == nil {
+		return nil
+	}
+	proof := m.proof()
+	if len(proof) > evidenceCalls {
+		return slices.Delete(proof, evidenceCalls-1, len(proof)-1)
+	}
+	return proof
+}
+
+// timeOf returns when a finding happened: the time of its evidence, or of its outage.
+func (r *Report) timeOf(f finding) (at timeline.Stretch, known bool) {
+	if proof := r.proofOf(f); len(proof) > 0 {
+		at.From, at.To = spanOf(proof)
+		return at, true
+	}
+	at = timeline.Stretch{From: f.Time, To: max(f.Time, f.Until)}
+	if f.Until == 0 && cause.IsOutage(f.Class) {
+		at.To = r.Figures.Duration
+	}
+	return at, f.Time > 0
+}
+
+// asked returns the node to which the client sent the operation first.
+func (c *Call) asked() string { return cmp.Or(c.Asked, c.Node) }
+
+// describe says who sent the operation where, where it went from there, and how it ended.
+func (c *Call) describe(measured bool) string {
+	text := fmt.Sprintf("process %s%s: %s%s", c.Process, render.Prefixed(" on ", c.asked()),
+		c.Text, render.Prefixed(" on key ", c.Key))
+	if measured && c.Done >= 0 {
+		text = fmt.Sprintf("%s s to %s s, %s", render.Seconds(c.From), render.Seconds(c.To), text)
+	} else if measured {
+		text = fmt.Sprintf("from %s s, %s", render.Seconds(c.From), text)
+	}
+	for _, to := range c.Redirects {
+		text += fmt.Sprintf("; %s redirected it (%s), and it was sent again to %s", to.From,
+			phrase.Truncate(to.Error, errorLimit), to.To)
+	}
+	switch {
+	case c.Outcome == history.Ok && c.Asked != "":
+		return text + "; served by " + c.Node
+	case c.Outcome == history.Ok:
+		return text + "; ok"
+	case c.Outcome == history.Fail:
+		text += "; failed"
+	default:
+		text += "; outcome unknown"
+	}
+	return text + render.Prefixed(": ", c.Error)
+}
+
+// faultsBefore returns the faults that took effect and began up to a time.
+func (r *Report) faultsBefore(at time.Duration) []Fault {
+	return slices.DeleteFunc(slices.Clone(r.Faults), func(f Fault) bool {
+		return f.Outcome == Skipped || f.From > at
+	})
+}
+
+// describeFaults returns a line for each fault that was in force during a time, and for the last
+// faults before it.
+func (r *Report) describeFaults(at timeline.Stretch) (lines []string) {
+	all := r.faultsBefore(at.To)
+	if len(all) == 0 {
+		return []string{"none so far"}
+	}
+	earlier := 0
+	for _, f := range slices.Backward(all) {
+		state := "in force"
+		if f.Healed && f.To <= at.From {
+			if state, earlier = "healed before", earlier+1; earlier > earlierFaults {
+				continue
+			}
+		}
+		lines = append(lines, fmt.Sprintf("%s s to %s s, %s: %s%s%s%s", render.Seconds(f.From),
+			render.Seconds(f.To), state, f.label(), render.Prefixed(", aimed at ", f.Target),
+			render.Prefixed(", at the event ", f.Event), render.Prefixed(", at the call ", f.Point)))
+	}
+	slices.Reverse(lines)
+	return first(lines, evidenceFaults)
+}
+
+// redirectAdvice returns a hint if the proof of the first finding has a write that was sent twice.
+func (r *Report) redirectAdvice() string {
+	fs := r.findings()
+	if len(fs) == 0 || !slices.ContainsFunc(r.proofOf(fs[0]), func(c Call) bool {
+		f, _, _ := strings.Cut(c.Text, " ")
+		return len(c.Redirects) > 0 && !(&history.Op{F: f}).OnlyReads()
+	}) {
+		return ""
+	}
+	return "A write of the proof was redirected and sent again. A node that redirects a write " +
+		"promises that it has not happened and never will; check whether the store keeps that promise."
+}

@@ -1,0 +1,119 @@
+package runreport
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/phrase"
+)
+
+const (
+	// markdownLines is the length of a bug report. The merged log takes the lines that are left.
+	markdownLines = 150
+	// markdownSentences and markdownFindings bound the text of the first finding, and the list of the
+	// other findings.
+	markdownSentences, markdownFindings = 25, 6
+)
+
+// WriteMarkdown writes a bug report for an issue tracker: the first finding with its evidence, the
+// logs around it, the build and the settings, and the commands that reproduce it. Everything that
+// comes from the run is in code blocks or code spans, so that it cannot become markup, a link or a
+// mention.
+func (r *Report) WriteMarkdown(w io.Writer) error {
+	var head, tail markdown
+	r.markdownFinding(&head)
+	r.markdownRun(&tail)
+	if m := r.merged; m != nil && m.total > 0 {
+		const frame = 7 // the title, the caption, the fences and empty lines
+		most := markdownLines - frame - strings.Count(head.String()+tail.String(), "\n")
+		var lines []string
+		for _, l := range m.Lines(most) {
+			lines = append(lines, l.String())
+		}
+		head.section("Logs", m.Caption(most)+" Times are seconds of the run; `--` marks what raftcheck "+
+			"did or saw.", lines)
+	}
+	_, err := io.WriteString(w, head.String()+tail.String())
+	return err
+}
+
+// markdown builds a text of sections.
+type markdown struct{ strings.Builder }
+
+// section writes a title, a caption if there is one, and lines as a code block, unless there are no
+// lines. Only the lines may come from the run.
+func (b *markdown) section(title, caption string, lines []string) {
+	if len(lines) == 0 {
+		return
+	}
+	fmt.Fprintf(b, "\n## %s\n\n", title)
+	if caption != "" {
+		b.WriteString(caption + "\n")
+	}
+	b.WriteString(render.FencedLines(lines, "text", ""))
+}
+
+// markdownFinding writes the title, the first finding, and a line for each other class of finding.
+func (r *Report) markdownFinding(b *markdown) {
+	fs := r.findings()
+	if len(fs) == 0 || !fs[0].broken {
+		fmt.Fprintf(b, "# %s: %s\n", VerdictWord(r), render.CodeSpan(r.about()))
+		b.section("Reason", "", first(VerdictReasons(r), markdownSentences))
+		return
+	}
+	f, e := fs[0], r.evidenceOf(fs[0])
+	fmt.Fprintf(b, "# %s: %s\n\nraftcheck found this in a run of %s.\n", VerdictWord(r),
+		render.CodeSpan(failure.Headline(f.Finding)), render.CodeSpan(r.about()))
+	b.section("Finding", "", first(f.Sentences(), markdownSentences))
+	if len(f.Source) > 0 {
+		e.Operations = first(f.Source, evidenceCalls)
+	}
+	b.section("Evidence", "", e.Operations)
+	if at, known := r.timeOfFailure(nil); len(e.Faults) == 0 && known && !r.Imported {
+		e.Faults = r.describeFaults(at)
+	}
+	b.section("Faults", "", e.Faults)
+	var others []string
+	for _, o := range fs[1:] {
+		if text := sentences(o.Text); o.broken && o.nth == 0 {
+			others = append(others, phrase.Truncate(
+				failure.Headline(o.Finding)+": "+strings.Join(text, " "), maxLogLine))
+		}
+	}
+	b.section("Other findings of the run", "", first(others, markdownFindings))
+}
+
+// markdownRun writes the notes, the build and the settings, and the commands that reproduce the
+// run.
+func (r *Report) markdownRun(b *markdown) {
+	notes := slices.Concat([]string{render.Prefixed("CONTROL: ", r.Planted)}, r.Timeouts, r.Notes,
+		[]string{r.advice()})
+	b.section("Notes", "", first(slices.DeleteFunc(notes, func(s string) bool { return s == "" }), 6))
+	var facts []string
+	for _, f := range Facts(r) {
+		if f.Name != "directory" && f.Name != "started" {
+			facts = append(facts, fmt.Sprintf("%-12s %s", f.Name, phrase.Truncate(f.Value, maxLogLine)))
+		}
+	}
+	b.section("Build and settings", "", facts)
+	var commands []string
+	if r.Run.Repeat != "" {
+		commands = append(commands, r.Run.Repeat)
+	}
+	if r.Run.Replay != "" {
+		commands = append(commands, "# or, with the saved run:", r.Run.Replay)
+	}
+	b.section("To reproduce", "Timing differs between runs, so it may take several.", commands)
+}
+
+// first returns at most so many lines. If it leaves lines out, its last line says so.
+func first(lines []string, most int) []string {
+	if len(lines) <= most {
+		return lines
+	}
+	return append(lines[:most-1:most-1], fmt.Sprintf("and %d more", len(lines)-most+1))
+}
