@@ -16,7 +16,7 @@
 #             `make track-record-search`
 #   searcher  the version of raftcheck that searched
 #
-# The rates were measured with versions of raftcheck up to 28754d0. `make results` writes this list
+# The rates were measured with various versions of raftcheck. `make results` writes this list
 # into docs/RESULTS.md.
 
 - bug: etcd-io/etcd#20418
@@ -595,4 +595,48 @@
   bring: true
   affected: {3.5.13: 3 of 3}
   control: {3.5.14: 0 of 3}
+  search: not searched
+
+- bug: rqlite forwarded write
+  about: a follower sends a forwarded write again after a broken connection, and it is applied twice
+  cause: >-
+    A follower passes a write on to the leader. If the connection breaks before the response has
+    arrived, its client for other nodes sends the request again on a new connection, although the
+    leader may have committed the first.
+  finds: '^duplicate: '
+  test: >-
+    raftcheck test --system examples/rqlite.yaml --binary bin/rqlite-VERSION
+    --system-option data=/rqlite/file --workload append --faults network-reset --concurrency 20n
+    --time-limit 15s
+  bring: true
+  affected: {10.3.0-df4edc42: 3 of 3}
+  search: not searched
+
+- bug: rqlite reads after a membership change
+  about: linearizable reads time out after a change of the members, until the next write
+  cause: >-
+    A read waits until the state machine has applied the commit index. The entry that changes the
+    members never reaches the state machine, so its index stays behind until a client writes.
+  finds: 'Writes were held back'
+  test: >-
+    raftcheck test --system examples/rqlite.yaml --binary bin/rqlite-VERSION
+    --system-option data=/rqlite/file --faults membership-add --rate 50 --time-limit 6s
+    --fault-interval 2s --fault-duration 1s
+  bring: true
+  affected: {10.3.0-df4edc42: 3 of 3}
+  search: not searched
+
+- bug: hashicorp/raft#612
+  about: the leader of rqlite never replicates to a follower again after an error of that follower's disk (open)
+  cause: >-
+    The follower refuses a batch of a pipeline, and the leader sends it only heartbeats from then on.
+    The logs match those of the report; the leader's goroutines were not examined.
+  finds: never caught up
+  besides: '^duplicate: |Clients tried'
+  test: >-
+    raftcheck test --system examples/rqlite.yaml --binary bin/rqlite-VERSION
+    --system-option data=/rqlite/file --rate 300 --concurrency 10n --time-limit 12s
+    --plan examples/plans/hashicorp-612.yaml
+  bring: true
+  affected: {10.3.0-df4edc42: 2 of 3}
   search: not searched
