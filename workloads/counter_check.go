@@ -155,8 +155,8 @@ func (k *counter) judge(j *judge.Judgement, f *counterStats) {
 		return cmp.Or(cmp.Compare(a.value, b.value), cmp.Compare(incrementsFirst(a), incrementsFirst(b)),
 			cmp.Compare(a.To, b.To))
 	})
-	made := map[int64]bool{}
-	var latest *observation // of the previous observations, the last to begin
+	made := map[int64]*judge.Operation{} // by value, the increment that returned it
+	var latest *observation              // of the previous observations, the last to begin
 	for i := range k.observed {
 		s := &k.observed[i]
 		if s.value < 0 || s.isIncrement && s.value < 1 {
@@ -164,14 +164,15 @@ func (k *counter) judge(j *judge.Judgement, f *counterStats) {
 				s.Operation, nil, "The counter was %d, which it never can be.", s.value)
 			continue
 		}
-		if s.isIncrement && made[s.value] {
-			j.Found(class.AppliedOver, s.Operation, nil, "Two increments made %d: one of them was lost.",
-				s.value)
+		if other := made[s.value]; s.isIncrement && other != nil {
+			j.Found(class.AppliedOver, s.Operation, []*judge.Operation{s.Operation, other},
+				"Two increments made %d: one of them was lost.", s.value)
+		} else if s.isIncrement {
+			made[s.value] = s.Operation
 		}
-		made[s.value] = made[s.value] || s.isIncrement
 		if latest != nil && s.To < latest.From {
-			j.Found(class.OutOfOrder, latest.Operation, nil, "%s %s before %s %s.",
-				judge.Capitalized(describe(s)),
+			j.Found(class.OutOfOrder, latest.Operation, []*judge.Operation{latest.Operation, s.Operation},
+				"%s %s before %s %s.", judge.Capitalized(describe(s)),
 				judge.Span(s.Call), describe(latest), judge.Span(latest.Call))
 		}
 		if latest == nil || s.From > latest.From {
@@ -200,7 +201,7 @@ func describe(s *observation) string {
 
 // assignGaps assigns the values that no answered increment returned to increments without an
 // answer: the smallest value, which must come first, to the increment that began first.
-func (k *counter) assignGaps(made map[int64]bool, j *judge.Judgement, f *counterStats) {
+func (k *counter) assignGaps(made map[int64]*judge.Operation, j *judge.Judgement, f *counterStats) {
 	slices.SortFunc(k.open, func(a, b *judge.Operation) int { return cmp.Compare(a.From, b.From) })
 	used := 0
 	// A sighting is the first moment at which a value or a larger value was seen, and the operation
@@ -219,7 +220,7 @@ func (k *counter) assignGaps(made map[int64]bool, j *judge.Judgement, f *counter
 	value := int64(0)
 	for i := range k.observed {
 		for ; value < k.observed[i].value; value++ {
-			if made[value+1] {
+			if made[value+1] != nil {
 				continue
 			}
 			s := first[i]

@@ -31,14 +31,14 @@ type lockJudge struct {
 	*judge.Judgement
 	txnCalls []history.Call // the call of the transaction at the same index
 	txns     []txn.Txn
-	byID     map[string]int         // holds without an answer, by holder
-	tokens   map[[2]string]struct{} // the tokens given, by lock
+	byID     map[string]int                 // holds without an answer, by holder
+	tokens   map[[2]string]*judge.Operation // the tokens given, by lock
 
 	holds, lapsed, refused, unprotected int
 }
 
 func judgeLocks(_ context.Context, all *judge.Judgement) (untested string, err error) {
-	j := &lockJudge{Judgement: all, byID: map[string]int{}, tokens: map[[2]string]struct{}{}}
+	j := &lockJudge{Judgement: all, byID: map[string]int{}, tokens: map[[2]string]*judge.Operation{}}
 	for c := range j.All() {
 		if err := j.decode(c); err != nil {
 			return "", c.Errorf("%w", err)
@@ -124,13 +124,13 @@ func (j *lockJudge) hold(c *judge.Operation, a *holdResult) {
 		j.lapsed++
 	}
 	token := [2]string{c.Begin.Key, fmt.Sprint(a.Token)}
-	if _, twice := j.tokens[token]; twice {
+	if other, twice := j.tokens[token]; twice {
 		j.Result.Findings = append(j.Result.Findings,
-			judge.FindingOf(class.OneTokenForTwo, c, nil, "Process %v on "+
+			judge.FindingOf(class.OneTokenForTwo, c, []*judge.Operation{c, other}, "Process %v on "+
 				"%s took lock %s with token %d (%s), which another holder already had.", c.Begin.Process,
 				c.Begin.Node, c.Begin.Key, a.Token, judge.Span(c.Call)))
 	}
-	j.tokens[token] = struct{}{}
+	j.tokens[token] = c
 	if a.Fenced != nil {
 		found, _ := lockParts(a.Fenced.Found)
 		switch {

@@ -609,7 +609,7 @@
     --system-option data=/rqlite/file --workload append --faults network-reset --concurrency 20n
     --time-limit 15s
   bring: true
-  affected: {10.3.0-df4edc42: 3 of 3}
+  affected: {10.3.0-df4edc42: 2 of 3}
   search: not searched
 
 - bug: rqlite reads after a membership change

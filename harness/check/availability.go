@@ -126,8 +126,8 @@ func outlivedDiskErrors(in *Input, at time.Duration) string {
 	if len(nodes) == 0 {
 		return ""
 	}
-	return "\n  " + phrase.List(nodes) + " kept running after a disk error. If the store needs a " +
-		`restart then, the system file needs "restart_after_disk_error: true".`
+	return "\n  " + phrase.List(nodes) + " kept running after a disk error, and had to work again. " +
+		`If the store's manual demands a restart then, set "restart_after_disk_error: true".`
 }
 
 // longestOfFunctions returns the longest outage of a function, and the names of all functions with

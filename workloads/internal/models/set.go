@@ -257,7 +257,7 @@ func (e *element) missingFinding(
 	default:
 		text += " It was seen again later."
 	}
-	f := judge.FindingOf(kind, first.Operation, nil, "%s", text)
+	f := judge.FindingOf(kind, first.Operation, []*judge.Operation{first.Operation, e.add}, "%s", text)
 	f.Formerly = formerly
 	return f
 }

@@ -26,7 +26,7 @@ func (s *setHistory) checkSnapshots(t *setTally) {
 		if mine == "" || theirs == "" {
 			continue
 		}
-		t.j.Found(class.TornRead, many.Operation, nil,
+		t.j.Found(class.TornRead, many.Operation, []*judge.Operation{many.Operation, few.Operation},
 			"No moment explains both: process %v read %s without "+
 				"%s%s (%s), and process %v read %s without %s%s (%s).", many.Begin.Process, theirs, mine,
 			judge.OnNode(many.Begin.Node), judge.Span(many.Call), few.Begin.Process, mine, theirs,
@@ -48,7 +48,7 @@ func (s *setHistory) checkMissing(r *setRead, t *setTally) {
 	}
 	for _, e := range s.elements {
 		if e.known < last.add.From && r.elements[e.value] == 0 {
-			t.j.Found(class.TornRead, r.Operation, nil,
+			t.j.Found(class.TornRead, r.Operation, []*judge.Operation{r.Operation, e.add, last.add},
 				"Process %v read %s%s and not %s (%s). %s was there by %s, "+
 					"before the add of %s began at %s.", r.Begin.Process, last.value, judge.OnNode(r.Begin.Node),
 				e.value,

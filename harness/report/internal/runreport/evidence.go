@@ -76,17 +76,14 @@ func (c *Call) asked() string { return cmp.Or(c.Asked, c.Node) }
 
 // describe says who sent the operation where, where it went from there, and how it ended.
 func (c *Call) describe(measured bool) string {
-	text := fmt.Sprintf("process %s%s: %s%s", c.Process, render.Prefixed(" on ", c.asked()),
-		c.Text, render.Prefixed(" on key ", c.Key))
+	text := fmt.Sprintf("process %s%s%s: %s", c.Process, render.Prefixed(" on ", c.asked()),
+		render.Prefixed(", key ", c.Key), c.Text)
 	if measured && c.Done >= 0 {
 		text = fmt.Sprintf("%s s to %s s, %s", render.Seconds(c.From), render.Seconds(c.To), text)
 	} else if measured {
 		text = fmt.Sprintf("from %s s, %s", render.Seconds(c.From), text)
 	}
-	for _, to := range c.Redirects {
-		text += fmt.Sprintf("; %s redirected it (%s), and it was sent again to %s", to.From,
-			phrase.Truncate(to.Error, errorLimit), to.To)
-	}
+	text += render.Prefixed("; ", c.Redirects)
 	switch {
 	case c.Outcome == history.Ok && c.Asked != "":
 		return text + "; served by " + c.Node
@@ -98,6 +95,16 @@ func (c *Call) describe(measured bool) string {
 		text += "; outcome unknown"
 	}
 	return text + render.Prefixed(": ", c.Error)
+}
+
+// describeRedirects returns a clause for each redirect of an operation.
+func describeRedirects(all []history.Redirect) string {
+	var clauses []string
+	for _, r := range all {
+		clauses = append(clauses, fmt.Sprintf("%s redirected it (%s), and it was sent again to %s",
+			r.From, phrase.Truncate(r.Error, errorLimit), r.To))
+	}
+	return strings.Join(clauses, "; ")
 }
 
 // faultsBefore returns the faults that took effect and began up to a time.
@@ -135,7 +142,7 @@ func (r *Report) redirectAdvice() string {
 	fs := r.findings()
 	if len(fs) == 0 || !slices.ContainsFunc(r.proofOf(fs[0]), func(c Call) bool {
 		f, _, _ := strings.Cut(c.Text, " ")
-		return len(c.Redirects) > 0 && !(&history.Op{F: f}).OnlyReads()
+		return c.Redirects != "" && !(&history.Op{F: f}).OnlyReads()
 	}) {
 		return ""
 	}

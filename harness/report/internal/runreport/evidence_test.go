@@ -16,7 +16,7 @@ func TestARedirectedWriteIsNamedAndNotWaivedAway(t *testing.T) {
 			Redirects: []history.Redirect{{From: "n2", To: "n1", Error: "MOVED"}}})
 	r.KeptReads = "sequential"
 	got := r.evidenceOf(r.findings()[0]).Operations
-	want := "0.000 s to 1.000 s, process 0 on n2: write 1 on key k; n2 redirected it (MOVED), and " +
+	want := "0.000 s to 1.000 s, process 0 on n2, key k: write 1; n2 redirected it (MOVED), and " +
 		"it was sent again to n1; served by n1"
 	if len(got) != 1 || got[0] != want {
 		t.Errorf("got %q, want %q", got, want)

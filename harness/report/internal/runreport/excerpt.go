@@ -50,11 +50,11 @@ type Call struct {
 	Done    int64           `json:"done"`
 	Process history.Process `json:"process"`
 	// Node served the operation. Asked is the node that the client asked first, if that was another
-	// node, and Redirects are the refusals that the client followed.
-	Node      string             `json:"node,omitempty"`
-	Asked     string             `json:"asked,omitempty"`
-	Redirects []history.Redirect `json:"redirects,omitempty"`
-	Key       string             `json:"key,omitempty"`
+	// node, and Redirects describes the refusals that the client followed.
+	Node      string `json:"node,omitempty"`
+	Asked     string `json:"asked,omitempty"`
+	Redirects string `json:"redirects,omitempty"`
+	Key       string `json:"key,omitempty"`
 	// Text is a short form of the operation: "read = 3", "write 4".
 	Text    string        `json:"text"`
 	Outcome history.Type  `json:"outcome"`
@@ -190,7 +190,8 @@ func newCall(h *history.History, c history.Call, evidence bool) Call {
 	var answer json.RawMessage
 	if c.Done >= 0 {
 		done := h.Completion(&c)
-		s.Done, s.Error, s.Redirects = done.Index, phrase.Truncate(done.Error, limit), done.Redirects
+		s.Done, s.Error = done.Index, phrase.Truncate(done.Error, limit)
+		s.Redirects = describeRedirects(done.Redirects)
 		s.Node = cmp.Or(s.Node, done.Node)
 		if done.Type == history.Ok {
 			answer = done.Value

@@ -1,17 +1,14 @@
 package runreport
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"io/fs"
-	"iter"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
@@ -26,16 +23,12 @@ const (
 	leastLead, mostLead, logTrail = 2 * time.Second, 15 * time.Second, 500 * time.Millisecond
 	// maxLogLine bounds the length of a line, in characters.
 	maxLogLine = 300
-	// alarmLines is how many lines of an alarm's report are kept together.
-	alarmLines = 14
-	// maxShapes bounds the kinds of line that are remembered.
-	maxShapes = 100_000
 )
 
 // mergedLog is what all nodes logged around the first finding, and what raftcheck did and saw
-// meanwhile. Of the lines of a node that differ only in numbers, it has the first and the last.
+// meanwhile.
 type mergedLog struct {
-	From, To time.Duration
+	timeline.Stretch
 	// Estimated says that the run did not record when the lines were received.
 	Estimated bool
 	lines     []logLine // the most telling first
@@ -56,27 +49,13 @@ type logLine struct {
 	rank     logRank
 }
 
-// logRank says how likely a line is to lead to the cause, the most likely first.
-type logRank int
-
-const (
-	inAlarm      logRank = iota
-	newWarning           // a warning like none before the merged log begins
-	newOrWarning         // a warning, or a line like none before
-	routine
-)
-
-// warning matches the words with which logs report trouble.
-var warning = regexp.MustCompile(
-	`(?i)\b(warn(ing)?|error|fatal|panic|fail(ed|ure)?|cannot|unable)\b`)
-
 // mergeLogs returns the merged log for the first finding, or nil if no promise is broken.
 func (r *Report) mergeLogs(dir fs.FS, h *history.History) *mergedLog {
 	at, known := r.timeOfFailure(dir)
 	if dir == nil || !known {
 		return nil
 	}
-	m := &mergedLog{From: at.From - leastLead, To: at.To + logTrail}
+	m := &mergedLog{Stretch: timeline.Stretch{From: at.From - leastLead, To: at.To + logTrail}}
 	if before := r.faultsBefore(at.From); len(before) > 0 {
 		m.From = max(min(m.From, before[len(before)-1].From), at.From-mostLead)
 	}
@@ -89,105 +68,23 @@ func (r *Report) mergeLogs(dir fs.FS, h *history.History) *mergedLog {
 	if len(nodes) == 0 {
 		nodes = r.Run.Nodes
 	}
-	usual := map[uint64]bool{}
+	c := &lineChooser{period: m.Stretch, usualUntil: m.From, patterns: patterns,
+		numbers: numbersIn(r.findings()[0].Text), usual: map[uint64]bool{}}
+	if work := timeline.Phase(h, "work"); work < at.To {
+		c.usualUntil = max(m.From, work)
+	}
 	for _, node := range nodes {
 		_, err := fs.Stat(dir, timesPath(node))
 		m.Estimated = m.Estimated || err != nil
-		m.add(node, r.timedLines(dir, node), patterns.Stream(), usual)
-	}
-	for i := range m.lines {
-		if l := &m.lines[i]; l.rank != inAlarm {
-			l.rank = rankOf(l.Text, usual[l.shape])
-		}
+		c.add(node, r.timedLines(dir, node))
 	}
 	// Trouble begins before the evidence, so a line counts by its distance from the start.
-	distance := func(l logLine) time.Duration { return (l.Time - at.From).Abs() }
-	slices.SortStableFunc(m.lines, func(a, b logLine) int {
-		if a.rank == inAlarm && b.rank == inAlarm {
-			return cmp.Compare(a.inReport, b.inReport)
-		}
-		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(distance(a), distance(b)))
-	})
-	m.events = r.events(h, m.From, m.To)
-	slices.SortStableFunc(m.events, func(a, b logLine) int {
-		return cmp.Compare(distance(a), distance(b))
-	})
+	nearer := func(a, b logLine) int {
+		return cmp.Compare((a.Time - at.From).Abs(), (b.Time - at.From).Abs())
+	}
+	m.lines, m.total, m.events = c.chosen(nearer), c.total, r.events(h, m.From, m.To)
+	slices.SortStableFunc(m.events, nearer)
 	return m
-}
-
-func rankOf(text string, isUsual bool) logRank {
-	switch warns := warning.MatchString(text); {
-	case warns && !isUsual:
-		return newWarning
-	case warns || !isUsual:
-		return newOrWarning
-	}
-	return routine
-}
-
-// add adds the lines of a node, and notes in usual the shapes of its earlier lines.
-func (m *mergedLog) add(node string, lines iter.Seq2[time.Duration, []byte], alarms *alarm.Stream,
-	usual map[uint64]bool,
-) {
-	type kept struct{ count, last int } // last is the position in m.lines
-	groups, inReport := map[uint64]kept{}, alarmLines
-	for at, line := range lines {
-		if at > m.To {
-			return
-		}
-		shape := shapeOf(line)
-		if at < m.From && len(usual) < maxShapes {
-			usual[shape] = true
-		}
-		if at < m.From || len(bytes.TrimSpace(line)) == 0 {
-			continue
-		}
-		m.total++
-		g := groups[shape]
-		if inReport++; alarms.Next(line).Pattern != nil && g.count == 0 {
-			inReport = 0
-		}
-		line = alarm.WithoutTime(line[:min(len(line), 8*maxLogLine)])
-		l := logLine{Time: at, Node: node, Text: string(line), shape: shape, position: m.total,
-			rank: routine, inReport: inReport}
-		if inReport < alarmLines {
-			l.rank = inAlarm
-		}
-		switch {
-		case g.count >= 2 && l.rank != inAlarm && m.lines[g.last].rank != inAlarm:
-			l.Similar = m.lines[g.last].Similar + 1
-			m.lines[g.last] = l
-		case len(m.lines) < maxShapes:
-			g.last, m.lines = len(m.lines), append(m.lines, l)
-		default:
-			continue
-		}
-		groups[shape] = kept{g.count + 1, g.last}
-	}
-}
-
-// shapeOf returns a hash of a line without the words that have digits: times, addresses, indexes
-// and IDs. It is called for every line of every log, so it uses no regular expression.
-func shapeOf(line []byte) (hash uint64) {
-	const prime = 1099511628211 // of FNV-1a
-	var word uint64
-	hasDigit := false
-	for i := 0; i <= len(line); i++ {
-		c := byte(' ')
-		if i < len(line) {
-			c = line[i]
-		}
-		isDigit, isLetter := '0' <= c && c <= '9', 'a' <= c|0x20 && c|0x20 <= 'z' || c >= utf8.RuneSelf
-		if isDigit || isLetter || c == '.' || c == '_' {
-			word, hasDigit = (word^uint64(c))*prime, hasDigit || isDigit
-			continue
-		}
-		if !hasDigit && word != 0 {
-			hash = (hash ^ word) * prime
-		}
-		word, hasDigit = 0, false
-	}
-	return hash
 }
 
 // Lines returns at most so many lines and events, in the order of their times. Events take up to a
@@ -211,7 +108,7 @@ func (m *mergedLog) Caption(most int) string {
 	text := fmt.Sprintf("From %s to %s the nodes logged %s", phrase.Time(m.From), phrase.Time(m.To),
 		phrase.Count(m.total, "line"))
 	if shown < m.total {
-		text += fmt.Sprintf("; these are %d, chosen for being alarms, warnings or new", shown)
+		text += fmt.Sprintf("; these are the %d most unusual", shown)
 	}
 	if m.Estimated && m.total > 0 {
 		return text + ". This run did not record when lines were received, so the times are estimates."

@@ -124,3 +124,15 @@ func TestABugReportIsShortAndKeepsTextInCodeBlocks(t *testing.T) {
 		}
 	}
 }
+
+func TestLinesWithANumberOfTheFindingAreNotFolded(t *testing.T) {
+	var lines []logged
+	for i := range 900 {
+		lines = append(lines, logged{"n1", 1 + float64(i)/100, fmt.Sprint("apply index=", 2000+i)})
+	}
+	r := reportOf(check.Finding{Class: "stale read", Time: 10 * time.Second,
+		Text: "At 9.2755 s it had index 2750."}, logFiles(lines...))
+	if diff := cmp.Diff(mergedText(r, 1), []string{"8.500 n1 apply index=2750"}); diff != "" {
+		t.Errorf("lines (-got +want):\n%s", diff)
+	}
+}

@@ -84,7 +84,8 @@ func (r *Report) markdownFinding(b *markdown) {
 				failure.Headline(o.Finding)+": "+strings.Join(text, " "), maxLogLine))
 		}
 	}
-	b.section("Other findings of the run", "", first(others, markdownFindings))
+	b.section("Other findings of the run", "They may be effects of the first.",
+		first(others, markdownFindings))
 }
 
 // markdownRun writes the notes, the build and the settings, and the commands that reproduce the

@@ -65,9 +65,10 @@ func (f *Failure) ID() string {
 func (f *Failure) Page() string { return failure.PageOfProblem(&f.Problem, f.Link) }
 
 // bugReport returns the path of the Markdown report of a new failure, given the path of the
-// directory of its example. It returns "" for any other failure.
+// directory of its example. Without earlier nights every failure is new. It returns "" for any
+// other failure.
 func (f *Failure) bugReport(dir string) string {
-	if f.Outcome != failure.Invalid || f.Known != "" || f.State != night.New {
+	if f.Outcome != failure.Invalid || f.Known != "" || f.State != night.New && f.State != "" {
 		return ""
 	}
 	return failure.BugReportOf(dir)

@@ -1,0 +1,173 @@
+package runreport
+
+import (
+	"bytes"
+	"cmp"
+	"iter"
+	"regexp"
+	"slices"
+	"time"
+	"unicode/utf8"
+
+	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+)
+
+// logRank says how likely a line is to lead to the cause, the most likely first.
+type logRank int
+
+const (
+	inAlarm      logRank = iota
+	cited                // a line with a number that the finding names
+	newWarning           // a warning like none before
+	newOrWarning         // a warning, or a line like none before
+	routine
+)
+
+const (
+	// alarmLines is how many lines of an alarm's report are kept together.
+	alarmLines = 14
+	// citedLines and routineLines bound the lines of these ranks, which would bury the others.
+	citedLines, routineLines = 20, 10
+	// maxShapes bounds the kinds of line that are remembered.
+	maxShapes = 100_000
+)
+
+var (
+	// warning matches the words with which logs report trouble.
+	warning = regexp.MustCompile(`(?i)\b(warn(ing)?|error|fatal|panic|fail(ed|ure)?|cannot|unable)\b`)
+	// wholeNumber matches a number that is large enough to be an index or a value, and not a part of
+	// a time, a name or an address.
+	wholeNumber = regexp.MustCompile(`(?:^|[^\w.])(\d{3,})(?:$|[^\w.]|\.$|\.\s)`)
+)
+
+// lineChooser chooses among the lines of all nodes in a period. Of the lines of a node that differ
+// only in words with digits, it keeps the first and the last.
+type lineChooser struct {
+	period timeline.Stretch
+	// usualUntil is the end of the time whose lines count as usual: the start of the period, or the
+	// end of the boot if that is later.
+	usualUntil time.Duration
+	patterns   *alarm.Set
+	numbers    []string // that the finding names
+
+	usual map[uint64]bool // by shape
+	lines []logLine
+	total int // how many lines there were in the period
+}
+
+// numbersIn returns the first few whole numbers in a text.
+func numbersIn(text string) (numbers []string) {
+	const most = 6
+	for _, m := range wholeNumber.FindAllStringSubmatch(text, most) {
+		numbers = append(numbers, m[1])
+	}
+	return numbers
+}
+
+// add adds the lines of a node.
+func (c *lineChooser) add(node string, lines iter.Seq2[time.Duration, []byte]) {
+	type group struct {
+		shape  uint64
+		number int // the position in c.numbers of the number that its lines have, or -1
+	}
+	type kept struct{ count, last int } // last is a position in c.lines
+	groups, alarms, inReport := map[group]kept{}, c.patterns.Stream(), alarmLines
+	for at, line := range lines {
+		if at > c.period.To {
+			return
+		}
+		shape := shapeOf(line)
+		if at < c.usualUntil && len(c.usual) < maxShapes {
+			c.usual[shape] = true
+		}
+		if at < c.period.From || len(bytes.TrimSpace(line)) == 0 {
+			continue
+		}
+		c.total++
+		key := group{shape, c.numberIn(line)}
+		g := groups[key]
+		if inReport++; alarms.Next(line).Pattern != nil && g.count == 0 {
+			inReport = 0
+		}
+		l := logLine{Time: at, Node: node, shape: shape, position: c.total, rank: routine,
+			Text: string(alarm.WithoutTime(line[:min(len(line), 8*maxLogLine)])), inReport: inReport}
+		if inReport < alarmLines {
+			l.rank = inAlarm
+		} else if key.number >= 0 {
+			l.rank = cited
+		}
+		switch {
+		case g.count >= 2 && l.rank != inAlarm && c.lines[g.last].rank != inAlarm:
+			l.Similar = c.lines[g.last].Similar + 1
+			c.lines[g.last] = l
+		case len(c.lines) < maxShapes:
+			g.last, c.lines = len(c.lines), append(c.lines, l)
+		default:
+			continue
+		}
+		groups[key] = kept{g.count + 1, g.last}
+	}
+}
+
+// numberIn returns the position of the first of c.numbers that a line has, or -1.
+func (c *lineChooser) numberIn(line []byte) int {
+	return slices.IndexFunc(c.numbers, func(number string) bool {
+		return bytes.Contains(line, []byte(number)) &&
+			slices.ContainsFunc(wholeNumber.FindAllSubmatch(line, -1), func(m [][]byte) bool {
+				return string(m[1]) == number
+			})
+	})
+}
+
+// chosen returns the lines, the most telling first. Within a rank, the line that is nearer by
+// distance comes first.
+func (c *lineChooser) chosen(nearer func(a, b logLine) int) []logLine {
+	for i := range c.lines {
+		switch l := &c.lines[i]; {
+		case l.rank != routine:
+		case warning.MatchString(l.Text) && !c.usual[l.shape]:
+			l.rank = newWarning
+		case warning.MatchString(l.Text) && l.Time >= c.usualUntil || !c.usual[l.shape]:
+			l.rank = newOrWarning
+		}
+	}
+	slices.SortStableFunc(c.lines, func(a, b logLine) int {
+		if a.rank == inAlarm && b.rank == inAlarm {
+			return cmp.Compare(a.inReport, b.inReport)
+		}
+		return cmp.Or(cmp.Compare(a.rank, b.rank), nearer(a, b))
+	})
+	room := map[logRank]int{cited: citedLines, routine: routineLines}
+	return slices.DeleteFunc(c.lines, func(l logLine) bool {
+		left, bounded := room[l.rank]
+		if bounded {
+			room[l.rank]--
+		}
+		return bounded && left <= 0
+	})
+}
+
+// shapeOf returns a hash of a line without the words that have digits: times, addresses, indexes
+// and IDs. It is called for every line of every log, so it uses no regular expression.
+func shapeOf(line []byte) (hash uint64) {
+	const prime = 1099511628211 // of FNV-1a
+	var word uint64
+	hasDigit := false
+	for i := 0; i <= len(line); i++ {
+		c := byte(' ')
+		if i < len(line) {
+			c = line[i]
+		}
+		isDigit, isLetter := '0' <= c && c <= '9', 'a' <= c|0x20 && c|0x20 <= 'z' || c >= utf8.RuneSelf
+		if isDigit || isLetter || c == '.' || c == '_' {
+			word, hasDigit = (word^uint64(c))*prime, hasDigit || isDigit
+			continue
+		}
+		if !hasDigit && word != 0 {
+			hash = (hash ^ word) * prime
+		}
+		word, hasDigit = 0, false
+	}
+	return hash
+}
