@@ -13,16 +13,13 @@ import (
 // field that they passed over, however deeply it is nested and whatever else the record says: does
 // it report a failure, or hold the answer of a read? If it may, no verdict rests on that operation.
 
-// maxUnread bounds the bytes that are kept of a field that may be an answer.
-const maxUnread = 1 << 10
-
 // keepUnread keeps f if it is in the record that ends c, and may be passed over: a field of unknown
 // meaning, an error, or a nested value, which loses against a plain value beside it.
 func (r *reader) keepUnread(c *call, f fact) {
 	nested := isData(f.part) && (isObject(f.value) || strings.Contains(f.field.path, "."))
 	if (c.ends || r.wholeRecords) && (f.part == partUnknown || f.part == partError || nested) &&
 		!isEmpty(orNull(f.value)) && !f.isContainer() {
-		f.value = bytes.Clone(f.value[:min(len(f.value), maxUnread)])
+		f.value = bytes.Clone(f.value)
 		c.unread = append(c.unread, f)
 	}
 }
@@ -55,33 +52,50 @@ func (d *outcomeDecider) failureIn(c *call) *fact {
 	return nil
 }
 
-// doubtUnreadAnswers records a doubt if a read seems to have found nothing, but has an unread field
-// that only such reads have. If other reads have answers, the field must hold a written value.
+// lacksAnswer reports whether c has read something successfully, and has no answer. For a read that
+// may mean that it found nothing.
+func (c *call) lacksAnswer() bool {
+	return c.ended == happened && isNull(c.answer) &&
+		(reads(c.f) || c.f == "txn" && bytes.Contains(c.arg, []byte(`["r",`)))
+}
+
+// doubtUnreadAnswers records a doubt if an operation lacks its answer, but has an unread field that
+// only such operations have. If other reads have answers, the field must hold a written value. A
+// transaction that lacks its answer is in doubt even without such a field.
 func (r *reader) doubtUnreadAnswers(all []*call) {
 	written := sync.OnceValue(func() map[string]bool { return writtenValues(all) })
-	foundNothing := func(c *call) bool { return reads(c.f) && c.ended == happened && isNull(c.answer) }
-	elsewhere, understood := map[*field]bool{}, false
+	isWritten := func(value []byte) bool { return written()[plainText(value)] }
+	settled, understood := map[*field]bool{}, false // other operations have it, or it is in doubt
 	for _, c := range all {
-		if c.ended != happened || foundNothing(c) {
+		if c.ended != happened || c.lacksAnswer() {
 			continue
 		}
 		understood = understood || reads(c.f)
 		for _, f := range c.unread {
-			elsewhere[f.field] = true
+			settled[f.field] = true
 		}
 	}
 	for _, c := range all {
+		if !c.lacksAnswer() {
+			continue
+		}
 		for _, f := range c.unread {
-			if !foundNothing(c) || elsewhere[f.field] || !r.isUnread(f) || outcomeOf(f.value) == absent ||
+			if settled[f.field] || !r.isUnread(f) || outcomeOf(f.value) == absent ||
 				slices.Contains(nullWords, textOf(f.value)) || plainText(f.value) == c.key ||
-				understood && !slices.ContainsFunc(slices.Collect(scalarsIn(f.value)),
-					func(v []byte) bool { return written()[plainText(v)] }) {
+				understood && !slices.ContainsFunc(slices.Collect(scalarsIn(f.value)), isWritten) {
 				continue
 			}
 			source := r.source(f.field)
+			settled[f.field] = true
 			r.out.doubt(Doubt{Line: c.end().line, Valid: true, Invalid: true,
-				Text: fmt.Sprintf("a %s seems to have found nothing, but its answer may be in %s", c.f, source),
+				Text: fmt.Sprintf("a %s seems to have found nothing, but its answer may be in %s, which "+
+					"is %.80s", c.f, source, f.value),
 				Hint: fmt.Sprintf("--map 'answer=%s' if it is, --map 'unused=%[1]s' if not", source)})
+		}
+		if c.f == "txn" {
+			r.out.doubt(Doubt{Line: c.end().line, Valid: true,
+				Text: "no steps say what the reads of this transaction found",
+				Hint: "--map 'value=[.NAME[] | [.FUNCTION,.KEY,.VALUE]]' makes steps of a field"})
 		}
 	}
 }

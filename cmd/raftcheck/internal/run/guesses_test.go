@@ -175,6 +175,12 @@ func TestNoVerdictRestsOnAFieldThatWasPassedOver(t *testing.T) {
 			`{"op":"read","key":"x","value":null,"start":3,"end":4,"client":1` + read + "}\n"
 	}
 	const seen = `{"op":"read","key":"x","value":1,"start":5,"end":6,"client":1}` + "\n"
+	txn := func(answer string) string {
+		return `{"process":0,"type":"invoke","f":"txn","txn":[["append","x",1]]}
+			{"process":0,"type":"ok","f":"txn","txn":[["append","x",1]]}
+			{"process":0,"type":"invoke","f":"txn","txn":[{"f":"r","key":"x"}]}
+			{"process":0,"type":"ok","f":"txn"` + answer + "}\n"
+	}
 	edn := func(write, read string) string {
 		return "{:process 0 :type :invoke :f :write :value 1}\n{:process 0 :type :ok :f :write :value 1" +
 			write + "}\n{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read" + read + "}\n"
@@ -190,6 +196,9 @@ func TestNoVerdictRestsOnAFieldThatWasPassedOver(t *testing.T) {
 		{"a nested answer", log("", `,"body":{"kv":{"val":1}}`), How{}, unknown, "answer=.body.kv.val"},
 		{"Jepsen's ok with a timeout", edn(" :error :timeout", " :value nil"), How{}, unknown, ".error"},
 		{"an answer beside Jepsen's value", edn("", " :saw 5"), How{}, unknown, "answer=.saw"},
+		{"a step with an unknown field", txn(`,"txn":[{"f":"r","key":"x","got":[9]}]`), How{}, unknown,
+			`"got"`},
+		{"a transaction without its answer", txn(""), How{}, unknown, "no steps say what the reads"},
 		{"a field that all operations have", edn(" :zone 3", " :value nil :zone 3"), How{}, invalid,
 			"stale read"},
 	})

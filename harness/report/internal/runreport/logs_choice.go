@@ -27,8 +27,9 @@ const (
 const (
 	// alarmLines is how many lines of an alarm's report are kept together.
 	alarmLines = 14
-	// citedLines and routineLines bound the lines of these ranks, which would bury the others.
-	citedLines, routineLines = 20, 10
+	// commonLines bounds the routine lines, and the lines with each number of the finding. They would
+	// bury the others.
+	commonLines = 10
 	// maxShapes bounds the kinds of line that are remembered.
 	maxShapes = 100_000
 )
@@ -45,8 +46,8 @@ var (
 // only in words with digits, it keeps the first and the last.
 type lineChooser struct {
 	period timeline.Stretch
-	// usualUntil is the end of the time whose lines count as usual: the start of the period, or the
-	// end of the boot if that is later.
+	// usualUntil is the end of the time whose lines count as usual: the start of the period, or if
+	// that is later, the first fault or else the end of the boot.
 	usualUntil time.Duration
 	patterns   *alarm.Set
 	numbers    []string // that the finding names
@@ -54,6 +55,12 @@ type lineChooser struct {
 	usual map[uint64]bool // by shape
 	lines []logLine
 	total int // how many lines there were in the period
+}
+
+// lineKind is the same for the lines that count as alike.
+type lineKind struct {
+	shape  uint64
+	number int // the result of [lineChooser.numberIn]
 }
 
 // numbersIn returns the first few whole numbers in a text.
@@ -67,12 +74,8 @@ func numbersIn(text string) (numbers []string) {
 
 // add adds the lines of a node.
 func (c *lineChooser) add(node string, lines iter.Seq2[time.Duration, []byte]) {
-	type group struct {
-		shape  uint64
-		number int // the position in c.numbers of the number that its lines have, or -1
-	}
 	type kept struct{ count, last int } // last is a position in c.lines
-	groups, alarms, inReport := map[group]kept{}, c.patterns.Stream(), alarmLines
+	groups, alarms, inReport := map[lineKind]kept{}, c.patterns.Stream(), alarmLines
 	for at, line := range lines {
 		if at > c.period.To {
 			return
@@ -85,12 +88,12 @@ func (c *lineChooser) add(node string, lines iter.Seq2[time.Duration, []byte]) {
 			continue
 		}
 		c.total++
-		key := group{shape, c.numberIn(line)}
+		key := lineKind{shape, c.numberIn(line)}
 		g := groups[key]
 		if inReport++; alarms.Next(line).Pattern != nil && g.count == 0 {
 			inReport = 0
 		}
-		l := logLine{Time: at, Node: node, shape: shape, position: c.total, rank: routine,
+		l := logLine{Time: at, Node: node, lineKind: key, position: c.total, rank: routine,
 			Text: string(alarm.WithoutTime(line[:min(len(line), 8*maxLogLine)])), inReport: inReport}
 		if inReport < alarmLines {
 			l.rank = inAlarm
@@ -112,6 +115,9 @@ func (c *lineChooser) add(node string, lines iter.Seq2[time.Duration, []byte]) {
 
 // numberIn returns the position of the first of c.numbers that a line has, or -1.
 func (c *lineChooser) numberIn(line []byte) int {
+	if bytes.HasPrefix(line, []byte(tracePrefix)) { // the number of an event is no index
+		_, line, _ = bytes.Cut(line, []byte(","))
+	}
 	return slices.IndexFunc(c.numbers, func(number string) bool {
 		return bytes.Contains(line, []byte(number)) &&
 			slices.ContainsFunc(wholeNumber.FindAllSubmatch(line, -1), func(m [][]byte) bool {
@@ -138,13 +144,13 @@ func (c *lineChooser) chosen(nearer func(a, b logLine) int) []logLine {
 		}
 		return cmp.Or(cmp.Compare(a.rank, b.rank), nearer(a, b))
 	})
-	room := map[logRank]int{cited: citedLines, routine: routineLines}
+	kept := map[int]int{} // by number; routine lines have -1
 	return slices.DeleteFunc(c.lines, func(l logLine) bool {
-		left, bounded := room[l.rank]
-		if bounded {
-			room[l.rank]--
+		if l.rank != cited && l.rank != routine {
+			return false
 		}
-		return bounded && left <= 0
+		kept[l.number]++
+		return kept[l.number] > commonLines
 	})
 }
 

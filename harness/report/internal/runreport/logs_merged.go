@@ -45,14 +45,17 @@ type logLine struct {
 
 	position int // orders the lines that were received at the same time
 	inReport int // the number of lines since the latest alarm of the node
-	shape    uint64
-	rank     logRank
+	lineKind
+	rank logRank
 }
 
 // mergeLogs returns the merged log for the first finding, or nil if no promise is broken.
 func (r *Report) mergeLogs(dir fs.FS, h *history.History) *mergedLog {
-	at, known := r.timeOfFailure(dir)
-	if dir == nil || !known {
+	if dir == nil {
+		return nil
+	}
+	at, broken := r.timeOfFailure(dir)
+	if !broken {
 		return nil
 	}
 	m := &mergedLog{Stretch: timeline.Stretch{From: at.From - leastLead, To: at.To + logTrail}}
@@ -70,7 +73,9 @@ func (r *Report) mergeLogs(dir fs.FS, h *history.History) *mergedLog {
 	}
 	c := &lineChooser{period: m.Stretch, usualUntil: m.From, patterns: patterns,
 		numbers: numbersIn(r.findings()[0].Text), usual: map[uint64]bool{}}
-	if work := timeline.Phase(h, "work"); work < at.To {
+	if faults := r.faultsBefore(at.To); len(faults) > 0 {
+		c.usualUntil = max(m.From, faults[0].From)
+	} else if work := timeline.Phase(h, "work"); work < at.To {
 		c.usualUntil = max(m.From, work)
 	}
 	for _, node := range nodes {
@@ -139,7 +144,7 @@ func (r *Report) timeOfFailure(dir fs.FS) (at timeline.Stretch, broken bool) {
 			return at, true
 		}
 		broken = true
-		if m := lineNumber.FindStringSubmatch(f.Text); m != nil && dir != nil {
+		if m := lineNumber.FindStringSubmatch(f.Text); m != nil {
 			left, _ := strconv.Atoi(m[1])
 			for at := range r.timedLines(dir, f.Node) {
 				if left--; left == 0 {

@@ -71,8 +71,8 @@ func TestLogsAreMergedByTheTimeOfReceipt(t *testing.T) {
 	if diff := cmp.Diff(mergedText(r, 10), want); diff != "" {
 		t.Errorf("all lines (-got +want):\n%s", diff)
 	}
-	if diff := cmp.Diff(mergedText(r, 2), []string{want[0], want[3]}); diff != "" {
-		t.Errorf("new lines and warnings come first (-got +want):\n%s", diff)
+	if diff := cmp.Diff(mergedText(r, 1), want[3:4]); diff != "" {
+		t.Errorf("a new warning comes first (-got +want):\n%s", diff)
 	}
 }
 

@@ -84,6 +84,9 @@ type lineClock struct {
 	process  time.Time // when the process began, from which the times of trace events count
 }
 
+// tracePrefix begins the events of a trace.
+const tracePrefix = `{"seq":`
+
 // timestamp matches a timestamp as most programs write it.
 var timestamp = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:?\d\d)`)
 
@@ -110,7 +113,7 @@ func (c *lineClock) ownTime(line []byte) time.Time {
 		T  time.Duration `json:"t"`
 		Ev string        `json:"ev"`
 	}
-	if !bytes.HasPrefix(line, []byte(`{"seq":`)) {
+	if !bytes.HasPrefix(line, []byte(tracePrefix)) {
 		found := timestamp.Find(line[:min(len(line), 200)])
 		if t, err := time.Parse(time.RFC3339Nano, string(found)); err == nil {
 			c.stamped = t

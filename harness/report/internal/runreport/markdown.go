@@ -73,8 +73,9 @@ func (r *Report) markdownFinding(b *markdown) {
 		e.Operations = first(f.Source, evidenceCalls)
 	}
 	b.section("Evidence", "", e.Operations)
-	if at, known := r.timeOfFailure(nil); len(e.Faults) == 0 && known && !r.Imported {
-		e.Faults = r.describeFaults(at)
+	if _, known := r.timeOf(f); !known && r.merged != nil {
+		b.section("Faults", "The finding has no time. These are the faults in the time of the logs below.",
+			r.describeFaults(r.merged.Stretch))
 	}
 	b.section("Faults", "", e.Faults)
 	var others []string

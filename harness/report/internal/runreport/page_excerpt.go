@@ -35,7 +35,7 @@ type processLane struct {
 	Ops     []opBar
 	// Other reports that none of the operations is on the key of the violation.
 	Other bool
-	// Evidence reports that one of the operations proves the finding.
+	// Evidence reports that one of the operations proves the finding, or that no operation does.
 	Evidence bool
 }
 
@@ -76,7 +76,7 @@ func newPageMoment(r *Report, m *Moment, id string) *pageMoment {
 }
 
 func (p *pageMoment) addLanes(m *Moment) {
-	at := map[history.Process]int{}
+	at, hasProof := map[history.Process]int{}, len(m.proof()) > 0
 	for _, c := range m.Calls {
 		i, ok := at[c.Process]
 		if !ok {
@@ -87,7 +87,7 @@ func (p *pageMoment) addLanes(m *Moment) {
 		o := newOpBar(c, m.Key)
 		p.Lanes[i].Ops = append(p.Lanes[i].Ops, o)
 		p.Lanes[i].Other = p.Lanes[i].Other && o.Other
-		p.Lanes[i].Evidence = p.Lanes[i].Evidence || c.Evidence
+		p.Lanes[i].Evidence = p.Lanes[i].Evidence || c.Evidence || !hasProof
 		p.Keys = append(p.Keys, c.Key)
 	}
 	p.Keys = collect.Distinct(p.Keys)
