@@ -74,7 +74,7 @@ func (r *Report) markdownFinding(b *markdown) {
 	}
 	b.section("Evidence", "", e.Operations)
 	if _, known := r.timeOf(f); !known && r.merged != nil {
-		b.section("Faults", "The finding has no time. These are the faults in the time of the logs below.",
+		b.section("Faults", "The finding has no time. These faults are from the time of the logs.",
 			r.describeFaults(r.merged.Stretch))
 	}
 	b.section("Faults", "", e.Faults)
