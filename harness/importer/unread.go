@@ -30,7 +30,9 @@ func (r *reader) isUnread(f fact) bool { return !f.field.known && !r.mapExplains
 var (
 	// stringValue matches a JSON string, and the colon after it if it is the name of a field.
 	stringValue = regexp.MustCompile(`"(?:[^"\\]|\\.)*"\s*:?`)
-	timedOut    = regexp.MustCompile(`(?i)\btime(d[ _-]?| )?out\b|deadline.?exceeded`)
+	// failurePhrase matches the reports of a failure that come within longer texts.
+	failurePhrase = regexp.MustCompile(
+		`(?i)\btime(d[ _-]?| )?out\b|deadline.?exceeded|\broll(ed)?[ _-]?back\b`)
 )
 
 // failureIn returns a word for a failure in an unread field of c, or nil.
@@ -43,7 +45,7 @@ func (d *outcomeDecider) failureIn(c *call) *fact {
 			// "info" is the level of a log more often than it is an outcome.
 			o := outcomeOf(text)
 			fails := (o == unsure || o == failed || o == refused) && plainWord(nameOf(text)) != "info"
-			if text[len(text)-1] != ':' && (fails || timedOut.Match(text)) && d.isUnread(f) &&
+			if text[len(text)-1] != ':' && (fails || failurePhrase.Match(text)) && d.isUnread(f) &&
 				!d.isProven(f.field, f.value) {
 				return &f
 			}

@@ -136,7 +136,7 @@ func compile(text string) (*regexp.Regexp, error) {
 func (s *Set) Find(line []byte) Alarm {
 	line = bytes.TrimRight(WithoutTime(line), "\r")
 	a := s.findInText(line)
-	if a.Pattern == nil || len(a.Text) < len(line) {
+	if a.Pattern == nil || len(a.Text) < len(line) || a.Name == loggedPanic {
 		if quoted := s.findInStrings(line); len(quoted) > 0 {
 			a = quoted[0]
 		}

@@ -57,21 +57,28 @@ var goRace = regexp.MustCompile(`WARNING: DATA RACE`)
 const loggedPanic = "go-panic-logged"
 
 var (
-	// goPanic matches a panic that net/http recovered, and an error of Go's runtime.
-	goPanic = regexp.MustCompile(`http2?: panic serving |` + RuntimeError)
-	// quotedPanicTrace matches a stack trace in a string, taken while a goroutine was panicking.
-	quotedPanicTrace = regexp.MustCompile(`\\n(panic\(\{0x|runtime\.gopanic\b)`)
+	// goPanic matches a panic that net/http or a middleware recovered, and an error of Go's runtime.
+	goPanic = regexp.MustCompile(`http2?: panic serving |\bpanic recovered\b|` +
+		`\b[Rr]ecovered from (a )?panic\b|` + RuntimeError)
+	// A line with panicWord reports a panic if a stack trace belongs to it, which begins with
+	// traceStart or has panicFrame.
+	panicWord  = regexp.MustCompile(`(?i)\bpanic\b`)
+	traceStart = regexp.MustCompile(`goroutine \d+ [^\[]*\[running`)
+	panicFrame = regexp.MustCompile(`\\n(panic\(\{0x|runtime\.gopanic\b)`)
 )
 
 // rustPanic matches the first line of a panic of Rust, which ends only its thread. A logger may
-// leave out the thread.
+// leave out the thread. The last two forms are those of the crates tracing-panic and tokio.
 var rustPanic = regexp.MustCompile(`^thread '.*'( \(\d+\))? panicked at |` +
-	`(thread '[^']*'( \(\d+\))? )?panicked at ('|\S+\.rs:\d+)`)
+	`(thread '[^']*'( \(\d+\))? )?panicked at ('|\S+\.rs:\d+)|` +
+	`\bpanic\.payload"?[:=]|\bJoinError::Panic\(`)
 
 // javaException matches the first line of an uncaught exception of Java. The JVM prints the second
-// form if it cannot print the first, as when its memory is full.
+// form if it cannot print the first, as when its memory is full. Handlers of applications print the
+// third.
 var javaException = regexp.MustCompile(
-	`\bException(: \S+ thrown from the UncaughtExceptionHandler)? in thread "`)
+	`\bException(: \S+ thrown from the UncaughtExceptionHandler)? in thread "|` +
+		`\bUncaught exception in thread ['"]`)
 
 // builtIn returns the patterns that apply to every system.
 func builtIn() []Pattern {
@@ -90,8 +97,8 @@ func builtIn() []Pattern {
 		{"sanitizer-crash", class.NodeCrashed, UnlessStopping, wholeLine(func(line []byte) bool {
 			return matches("Sanitizer: ", sanitizerCrash)(line) && !addressError.Match(line)
 		})},
-		{"rust-panic", class.NodePanicked, UnlessStopping, from("panicked at ", rustPanic)},
-		{"java-exception", class.UncaughtException, UnlessStopping, from(`in thread "`, javaException)},
+		{"rust-panic", class.NodePanicked, UnlessStopping, from("anic", rustPanic)},
+		{"java-exception", class.UncaughtException, UnlessStopping, from(" in thread ", javaException)},
 		// Stores assert that their writes to disk succeed.
 		{"antithesis", class.AssertionFailed, UnlessDamaged, wholeLine(func(line []byte) bool {
 			_, failed := failedAssertion(line)
@@ -103,14 +110,21 @@ func builtIn() []Pattern {
 // findLoggedPanic is the finder of [loggedPanic].
 func findLoggedPanic(line []byte) []byte {
 	// A crash begins its line, and indents the panics that it raised again.
-	if !bytes.Contains(line, []byte("panic")) ||
-		bytes.HasPrefix(bytes.TrimSpace(line), []byte(Panic)) {
+	if !mentionsPanic(line) || bytes.HasPrefix(bytes.TrimSpace(line), []byte(Panic)) {
 		return nil
 	}
-	if text := from("panic", goPanic)(line); text != nil || !quotedPanicTrace.Match(line) {
+	if text := from("panic", goPanic)(line); text != nil {
 		return text
 	}
-	return line
+	if panicFrame.Match(line) || panicWord.Match(line) && traceStart.Match(line) {
+		return line
+	}
+	return nil
+}
+
+// mentionsPanic is a fast test that is true of every line with [panicWord] in a usual spelling.
+func mentionsPanic(line []byte) bool {
+	return bytes.Contains(line, []byte("anic")) || bytes.Contains(line, []byte("PANIC"))
 }
 
 // wholeLine returns a finder for the lines for which isAlarm is true.

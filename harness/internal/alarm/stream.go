@@ -2,16 +2,10 @@ package alarm
 
 import (
 	"bytes"
-	"regexp"
 )
 
 // traceWithin is how many lines after the message of a Go panic its stack trace may begin.
 const traceWithin = 4
-
-var (
-	panicWord  = regexp.MustCompile(`\bpanic\b`)
-	traceStart = regexp.MustCompile(`^goroutine \d+ .*\[running.*\]:`)
-)
 
 // Stream finds the alarms in the consecutive lines of one node. Beyond [Set.Find], it finds a Go
 // panic with any message in the middle of a line: the stack trace that follows tells it from a line
@@ -39,8 +33,7 @@ func (s *Stream) Next(line []byte) Alarm {
 			text := s.suspect[max(bytes.Index(s.suspect, []byte(Panic)), 0):]
 			a = s.set.unlessDismissed(Alarm{s.set.Named(loggedPanic), text}, s.suspect)
 		}
-	case (s.left < 0 || s.suspect != nil) && bytes.Contains(line, []byte("panic")) &&
-		panicWord.Match(line):
+	case (s.left < 0 || s.suspect != nil) && mentionsPanic(line) && panicWord.Match(line):
 		s.suspect, s.left = bytes.Clone(line), traceWithin
 	}
 	return a

@@ -188,6 +188,7 @@ func TestNoVerdictRestsOnAFieldThatWasPassedOver(t *testing.T) {
 	expectReports(t, []reportCase{
 		{"nothing is passed over", log("", "") + seen, How{}, invalid, "stale read"},
 		{"the only write timed out", log(`,"saw":"request timed out"`, "") + seen, How{}, unknown, ".saw"},
+		{"a rollback", log(`,"tag":"ROLLBACK"`, "") + seen, How{}, unknown, ".tag"},
 		{"a nested failure", log(`,"reply":{"a":{"b":"aborted"}}`, "") + seen, How{}, unknown, ".reply"},
 		{"a field that the user dismisses", log(`,"saw":"timeout"`, "") + seen, How{Map: "unused=.saw"},
 			invalid, "stale read"},
