@@ -74,6 +74,7 @@ var layout = []rule{
 	{"internal/deploy/tree", nil, []string{"github.com/moby/patternmatcher"}},
 	{"internal/capability", []string{"=harness/sut"}, nil},
 	{"internal/cause", []string{"=internal/class"}, nil},
+	{"internal/crashcheck", []string{"=harness/history"}, nil},
 	{"internal/phrase", []string{"=harness/history"}, nil},
 	// Decisions about failures know no report and no command.
 	{"internal/failure", []string{"=harness/check", "=internal/cause", "=internal/class"}, nil},
@@ -87,7 +88,7 @@ var layout = []rule{
 	{"harness", []string{"=harness/cluster", "=harness/config", "=harness/driver",
 		"=harness/generator", "=harness/history", "=harness/internal/timeline",
 		"=harness/internal/alarm", "=harness/internal/usage", "=harness/sut", "=internal/wait",
-		"=internal/deploy", "=internal/tail", "=internal/timing"}, nil},
+		"=internal/cause", "=internal/deploy", "=internal/tail", "=internal/timing"}, nil},
 	{"harness/internal", nil, nil},
 	{"harness/internal/alarm", []string{"=harness/history", "=harness/sut", "=internal/class",
 		"=internal/tail"}, nil},
@@ -213,6 +214,7 @@ func within(path, dir string) bool { return path == dir || strings.HasPrefix(pat
 func (r *rule) allows(path string) bool {
 	if inner, ok := strings.CutPrefix(path, module); ok {
 		if slices.Contains([]string{"internal/topology", "internal/shell", "internal/diskpoint",
+			"internal/crashstate", "internal/crashcheck",
 			"internal/collect", "internal/phrase", "internal/runsdir", "internal/cgroup"},
 			inner) { // for all layers but the node
 			return !within(r.path, "node") && !within(r.path, "cmd/raftnode")

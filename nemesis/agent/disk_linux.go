@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/internal/crashstate"
 	"github.com/raftcheck/raftcheck/internal/diskpoint"
 	"github.com/raftcheck/raftcheck/internal/handover"
 	"github.com/raftcheck/raftcheck/nemesis/agent/crashfs"
@@ -34,6 +35,8 @@ type disks struct {
 	mountedAt string     // in the container of a gate that stays alive; empty for nowhere
 
 	syncfs atomic.Pointer[synccalls.Counter] // of the latest mount
+	// callsAtLoad is the number of calls to the disk before it got the files of a crash state.
+	callsAtLoad atomic.Int64
 
 	mu      sync.Mutex // guards the fields below
 	disk    *crashfs.Disk
@@ -41,6 +44,9 @@ type disks struct {
 	plain   string         // the backing directory, for when disk is nil
 	former  crashfs.Counts // counts of the previous disks
 	gate    *net.UnixListener
+	// recording is nil unless crash states are captured. states captures those of disk.
+	recording *crashstate.Options
+	states    *crashfs.Recorder
 }
 
 func (d *disks) family() op.Family {
@@ -135,6 +141,7 @@ func (d *disks) open(_ context.Context, args wire.DiskArgs) (any, error) {
 	if d.disk = disk; err != nil {
 		return nil, fmt.Errorf("open %s as a disk: %w", args.Backing, err)
 	}
+	d.addRecorder()
 	return struct{}{}, nil
 }
 
@@ -146,7 +153,7 @@ func (d *disks) discard() error {
 	if _, err := d.disk.Recover(); err != nil {
 		return fmt.Errorf("discard the previous disk: %w", err)
 	}
-	d.former, d.disk = plus(d.former, d.disk.Counts()), nil
+	d.former, d.disk, d.states = plus(d.former, d.disk.Counts()), nil, nil
 	return nil
 }
 

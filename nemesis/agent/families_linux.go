@@ -29,7 +29,7 @@ func familiesOf(d *disks) []op.Family {
 		Ops: map[string]op.Handler{wire.OpUsage: m.usage, wire.OpObserve: op.Takes(m.observe),
 			footprint.Op: op.Takes(m.footprint)}}
 	return slices.Concat([]op.Family{p.family(), (&second{processes: p}).family()},
-		network.Families(), []op.Family{clock.Family(&p.Table), d.family(), measuring})
+		network.Families(), []op.Family{clock.Family(&p.Table), d.family(), d.crashStates(), measuring})
 }
 
 func hello() wire.Hello {

@@ -12,7 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"syscall"
+	"time"
 
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -23,7 +23,9 @@ type entry struct {
 	Mode     fs.FileMode
 	UID, GID int
 	Size     int64
-	Target   string // of a link
+	Modified time.Time
+	Target   string // of a symbolic link
+	SameAs   string // the earlier name of a file with several names; only crash states have it
 	Parts    []part // set by Copy; bytes outside these extents are zero
 	written  int64  // the size of a file without the zeros at its end
 }
@@ -45,20 +47,15 @@ func (d *Disk) list(read func(*entry, *os.File) error) (all []entry, err error) 
 		if err != nil {
 			return err
 		}
-		e := entry{Mode: info.Mode(), Size: info.Size()}
-		switch {
-		case e.Mode.IsRegular():
+		e, ok, err := entryOf(path, info)
+		if !ok {
+			return err
+		}
+		if e.Mode.IsRegular() {
 			var f *os.File
 			if f, err = os.Open(path); err == nil {
 				err = errors.Join(read(&e, f), f.Close())
 			}
-		case e.Mode&fs.ModeSymlink != 0:
-			e.Target, err = os.Readlink(path)
-		case !e.Mode.IsDir():
-			return nil
-		}
-		if st, ok := info.Sys().(*syscall.Stat_t); ok {
-			e.UID, e.GID = int(st.Uid), int(st.Gid)
 		}
 		e.Name, _ = filepath.Rel(d.dir, path) // path is inside d.dir
 		all = append(all, e)
@@ -143,7 +140,8 @@ func (d *Disk) Replace(packed []byte) (what Damaged, err error) {
 		return what, err
 	}
 	for _, e := range all {
-		if err := d.add(e); err != nil {
+		err := errors.Join(e.addTo(d.dir), d.undo.made(filepath.Split(filepath.Join(d.dir, e.Name))))
+		if err != nil {
 			return what, err
 		}
 	}
@@ -175,11 +173,13 @@ func (e entry) create(path string) error {
 	return errors.Join(err, f.Close())
 }
 
-// add creates a file, a directory or a symbolic link. The caller holds mu.
-func (d *Disk) add(e entry) error {
-	path := filepath.Join(d.dir, e.Name)
+// addTo creates a file, a directory or a link in the backing directory dir.
+func (e entry) addTo(dir string) error {
+	path := filepath.Join(dir, e.Name)
 	var err error
 	switch {
+	case e.SameAs != "":
+		return os.Link(filepath.Join(dir, e.SameAs), path)
 	case e.Mode.IsDir():
 		err = os.Mkdir(path, 0o700)
 	case e.Mode.IsRegular():
@@ -191,7 +191,7 @@ func (d *Disk) add(e entry) error {
 		err = os.Lchown(path, e.UID, e.GID)
 	}
 	if err == nil && e.Mode&fs.ModeSymlink == 0 {
-		err = os.Chmod(path, e.Mode)
+		err = errors.Join(os.Chmod(path, e.Mode), os.Chtimes(path, time.Time{}, e.Modified))
 	}
-	return errors.Join(err, d.undo.made(filepath.Split(path)))
+	return err
 }

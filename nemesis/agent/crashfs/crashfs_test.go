@@ -49,7 +49,7 @@ func TestMain(m *testing.M) {
 }
 
 // opened returns a disk whose time passes only with [letTimePass].
-func opened(t *testing.T) *Disk {
+func opened(t testing.TB) *Disk {
 	t.Helper()
 	d, err := Open(t.TempDir())
 	do(t, err)
@@ -75,7 +75,7 @@ func mounted(t *testing.T) (*Disk, string) {
 }
 
 // remount mounts the disk again, as after a crash, which empties the kernel's caches.
-func remount(t *testing.T, d *Disk, at string) {
+func remount(t testing.TB, d *Disk, at string) {
 	t.Helper()
 	_ = unix.Unmount(at, unix.MNT_DETACH)
 	m, err := d.Mount()
@@ -97,7 +97,7 @@ func remount(t *testing.T, d *Disk, at string) {
 
 // quietPoll lets the kernel learn that this mount does not support poll. Otherwise the Go runtime,
 // which both serves and uses the mount, could deadlock when it adds a file to its poller.
-func quietPoll(t *testing.T, at string) {
+func quietPoll(t testing.TB, at string) {
 	t.Helper()
 	fd, err := unix.Open(at+"/.go-fuse-epoll-hack", unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	do(t, err)
@@ -105,7 +105,7 @@ func quietPoll(t *testing.T, at string) {
 	do(t, errors.Join(err, unix.Close(fd)))
 }
 
-func do(t *testing.T, err error) {
+func do(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -113,7 +113,7 @@ func do(t *testing.T, err error) {
 }
 
 // put writes data at offset, and syncs the file if sync is set.
-func put(t *testing.T, path string, offset int64, data string, sync bool) {
+func put(t testing.TB, path string, offset int64, data string, sync bool) {
 	t.Helper()
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644)
 	do(t, err)

@@ -2,7 +2,8 @@
 
 // Package crashfs is a file system that simulates power failures: it passes all calls through to a
 // backing directory, and can undo everything that was not synced. It can also return errors, be
-// full, be slow to sync, and catch a single call, see [Disk.Trap].
+// full, be slow to sync, and catch a single call, see [Disk.Trap]. It can capture the states that
+// crashes would leave, see [Disk.RecordStates].
 //
 // After a crash the disk contains only what Linux file systems guarantee: the synced contents of
 // files, and the names that a sync has made durable. On ext4 and XFS these are usually all names
@@ -89,6 +90,7 @@ type Disk struct {
 	dir    string
 	faults atomic.Pointer[failing]
 	traps  traps
+	states *Recorder // nil unless states are captured; set before the first mount
 
 	writes, syncs, errors, delayed, bytes atomic.Uint64
 
@@ -127,7 +129,7 @@ func Open(dir string) (*Disk, error) {
 // At returns a disk that must not be changed. It serves to test whether a disk can be mounted.
 func At(dir string) *Disk {
 	d := &Disk{dir: dir, undo: undo{names: newNames(), files: map[uint64]*dirty{},
-		reserved: map[uint64]bool{}, changed: map[uint64]bool{}}}
+		reserved: map[uint64]bool{}, changed: map[uint64]bool{}, cache: contentCache{}}}
 	d.undo.released = d.undo.dropIfDeleted
 	d.faults.Store(&failing{over: make(chan struct{})})
 	return d
@@ -302,6 +304,7 @@ func (d *Disk) write(ino uint64, f *os.File, data []byte, offset int64) (int, sy
 		return 0, e
 	}
 	d.writes.Add(1)
+	d.undo.cache.changed(ino, span{offset, offset + int64(len(data))})
 	file, err := d.undo.touch(ino, f)
 	if err == nil {
 		err = file.write(offset, int64(len(data)))
@@ -358,9 +361,11 @@ func (d *Disk) resize(ino uint64, f *os.File, from, n int64, do func() error) sy
 	defer d.mu.Unlock()
 	file, err := d.undo.touch(ino, f)
 	if err == nil {
+		changed := span{from, from + n}
 		if n < 0 {
-			n = max(file.size-from, 0)
+			n, changed.to = max(file.size-from, 0), everything.to
 		}
+		d.undo.cache.changed(ino, changed)
 		err = file.keep(from, n)
 	}
 	if err == nil {

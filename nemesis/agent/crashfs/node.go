@@ -50,19 +50,37 @@ func (n *node) path() string {
 // ours reports whether name is our hidden directory.
 func (n *node) ours(name string) bool { return name == Hidden && n.IsRoot() }
 
-// reach is [traps.reach] for a call on the entry name, or on n itself if name is empty. The
-// kernel's own calls are at no place in the node's code, so they have no points.
-func (n *node) reach(ctx context.Context, call, name string) syscall.Errno {
-	if callerOf(ctx) == 0 {
-		return 0
-	}
+// patternOf returns the path of the entry name, or of n itself if name is empty, with its pattern.
+func (n *node) patternOf(name string) *patternOf {
 	path := filepath.Join(n.Path(n.Root()), name)
 	known := n.latest.Load()
 	if known == nil || known.path != path {
 		known = &patternOf{path, diskpoint.Pattern(path)}
 		n.latest.Store(known)
 	}
-	return n.disk.traps.reach(ctx, call, known.pattern)
+	return known
+}
+
+// reach is [traps.reach] for a call on the entry name, or on n itself if name is empty. The
+// kernel's own calls are at no place in the node's code, so they have no points.
+func (n *node) reach(ctx context.Context, call, name string) syscall.Errno {
+	if callerOf(ctx) == 0 {
+		return 0
+	}
+	return n.disk.traps.reach(ctx, call, n.patternOf(name).pattern)
+}
+
+// at is [node.reach] for a call that changes or syncs something, which do carries out. If that
+// succeeds, the state that it leaves may be captured.
+func (n *node) at(ctx context.Context, call, name string, do func() syscall.Errno) syscall.Errno {
+	e := n.reach(ctx, call, name)
+	if e == 0 {
+		e = do()
+	}
+	if r := n.disk.states; e == 0 && r != nil && callerOf(ctx) != 0 {
+		r.afterCall(call, n.patternOf(name))
+	}
+	return e
 }
 
 // room returns an error if the disk is full or cannot be written.
@@ -86,26 +104,28 @@ func (n *node) Lookup(ctx context.Context, name string, out *fuse.EntryOut,
 
 // make calls do, which creates the entry name, and records the new name.
 func (n *node) make(ctx context.Context, name string, do func() (*fs.Inode, syscall.Errno),
-) (*fs.Inode, syscall.Errno) {
+) (made *fs.Inode, _ syscall.Errno) {
 	if n.ours(name) {
 		return nil, syscall.EPERM
 	}
-	if e := n.reach(ctx, diskpoint.Create, name); e != 0 {
-		return nil, e
-	}
-	if e := n.room(); e != 0 {
-		return nil, e
-	}
-	if e := n.disk.lock(); e != 0 {
-		return nil, e
-	}
-	defer n.disk.mu.Unlock()
-	ino, e := do()
-	if e == 0 {
-		e = errno(n.disk.undo.made(n.path(), name))
-		n.disk.afterCall(changesName)
-	}
-	return ino, e
+	e := n.at(ctx, diskpoint.Create, name, func() (e syscall.Errno) {
+		if e := n.room(); e != 0 {
+			return e
+		}
+		if e := n.disk.lock(); e != 0 {
+			return e
+		}
+		defer n.disk.mu.Unlock()
+		if made, e = do(); e != 0 {
+			return e
+		}
+		if cache := n.disk.undo.cache; len(cache) > 0 { // the inode may have been another file's
+			delete(cache, inodeOf(filepath.Join(n.path(), name)))
+		}
+		defer n.disk.afterCall(changesName)
+		return errno(n.disk.undo.made(n.path(), name))
+	})
+	return made, e
 }
 
 func (n *node) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut,
@@ -163,10 +183,19 @@ func (n *node) Write(ctx context.Context, f fs.FileHandle, data []byte, offset i
 	if !ok {
 		return 0, syscall.EBADF
 	}
-	if e := n.reach(ctx, diskpoint.Write, ""); e != 0 {
-		return 0, e
-	}
-	return h.Write(ctx, data, offset)
+	var written uint32
+	e := n.at(ctx, diskpoint.Write, "", func() (e syscall.Errno) {
+		switch r := n.disk.states; {
+		case r == nil:
+		case callerOf(ctx) == 0:
+			r.hasMappedFiles.Store(true)
+		default:
+			r.beforeWrite(n.patternOf(""), h.ino, part{offset, data})
+		}
+		written, e = h.Write(ctx, data, offset)
+		return e
+	})
+	return written, e
 }
 
 func (n *node) Allocate(ctx context.Context, f fs.FileHandle, offset, size uint64, mode uint32,
@@ -175,10 +204,9 @@ func (n *node) Allocate(ctx context.Context, f fs.FileHandle, offset, size uint6
 	if !ok {
 		return syscall.EBADF
 	}
-	if e := n.reach(ctx, diskpoint.Allocate, ""); e != 0 {
-		return e
-	}
-	return h.Allocate(ctx, offset, size, mode)
+	return n.at(ctx, diskpoint.Allocate, "", func() syscall.Errno {
+		return h.Allocate(ctx, offset, size, mode)
+	})
 }
 
 // Fsync syncs the file. If a failed sync has reverted the file, it also drops the kernel's cache.
@@ -187,14 +215,13 @@ func (n *node) Fsync(ctx context.Context, f fs.FileHandle, flags uint32) syscall
 	if !ok {
 		return syscall.EBADF
 	}
-	if e := n.reach(ctx, diskpoint.Sync, ""); e != 0 {
+	return n.at(ctx, diskpoint.Sync, "", func() syscall.Errno {
+		e := h.Fsync(ctx, flags)
+		if e != 0 && n.disk.Ills().Reverts {
+			_ = n.NotifyContent(0, 0) // fails if nothing is cached
+		}
 		return e
-	}
-	e := h.Fsync(ctx, flags)
-	if e != 0 && n.disk.Ills().Reverts {
-		_ = n.NotifyContent(0, 0) // fails if nothing is cached
-	}
-	return e
+	})
 }
 
 // Tmpfile returns an error: programs that use it have a fallback.
@@ -228,16 +255,14 @@ func (n *node) remove(ctx context.Context, name string, do func(dir, name string
 	if n.ours(name) {
 		return syscall.EPERM
 	}
-	if e := n.reach(ctx, diskpoint.Remove, name); e != 0 {
-		return e
-	}
-	if e := n.disk.lock(); e != 0 {
-		return e
-	}
-	defer n.disk.mu.Unlock()
-	err := do(n.path(), name)
-	n.disk.afterCall(changesName)
-	return errno(err)
+	return n.at(ctx, diskpoint.Remove, name, func() syscall.Errno {
+		if e := n.disk.lock(); e != 0 {
+			return e
+		}
+		defer n.disk.mu.Unlock()
+		defer n.disk.afterCall(changesName)
+		return errno(do(n.path(), name))
+	})
 }
 
 func (n *node) Rename(ctx context.Context, name string, parent fs.InodeEmbedder, newName string,
@@ -249,22 +274,20 @@ func (n *node) Rename(ctx context.Context, name string, parent fs.InodeEmbedder,
 	if flags&^unix.RENAME_NOREPLACE != 0 {
 		return syscall.EINVAL
 	}
-	if e := n.reach(ctx, diskpoint.Rename, name); e != 0 {
-		return e
-	}
-	if e := n.room(); e != 0 {
-		return e
-	}
-	if e := n.disk.lock(); e != 0 {
-		return e
-	}
-	defer n.disk.mu.Unlock()
-	if flags != 0 && inodeOf(filepath.Join(to.path(), newName)) != 0 {
-		return syscall.EEXIST
-	}
-	err := n.disk.undo.rename(n.path(), name, to.path(), newName)
-	n.disk.afterCall(changesName)
-	return errno(err)
+	return n.at(ctx, diskpoint.Rename, name, func() syscall.Errno {
+		if e := n.room(); e != 0 {
+			return e
+		}
+		if e := n.disk.lock(); e != 0 {
+			return e
+		}
+		defer n.disk.mu.Unlock()
+		if flags != 0 && inodeOf(filepath.Join(to.path(), newName)) != 0 {
+			return syscall.EEXIST
+		}
+		defer n.disk.afterCall(changesName)
+		return errno(n.disk.undo.rename(n.path(), name, to.path(), newName))
+	})
 }
 
 func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, syscall.Errno) {
@@ -285,6 +308,9 @@ func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, s
 			_ = f.Close()
 			return nil, 0, e
 		}
+		if r := n.disk.states; r != nil {
+			r.afterCall(diskpoint.Truncate, n.patternOf(""))
+		}
 	}
 	return h, 0, 0
 }
@@ -293,19 +319,8 @@ func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, s
 func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut,
 ) syscall.Errno {
 	if size, ok := in.GetSize(); ok {
-		if e := n.reach(ctx, diskpoint.Truncate, ""); e != 0 {
-			return e
-		}
-		h, isOpen := f.(*file)
-		if !isOpen {
-			opened, err := os.OpenFile(n.path(), os.O_RDWR, 0)
-			if err != nil {
-				return errno(err)
-			}
-			defer opened.Close()
-			h = n.disk.newFile(opened, 0)
-		}
-		if e := h.truncate(int64(size)); e != 0 {
+		e := n.at(ctx, diskpoint.Truncate, "", func() syscall.Errno { return n.truncate(f, int64(size)) })
+		if e != 0 {
 			return e
 		}
 		in.Valid &^= fuse.FATTR_SIZE
@@ -319,6 +334,19 @@ func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn,
 	defer n.disk.mu.Unlock()
 	n.disk.undo.changed[inodeOf(n.path())] = true
 	return n.LoopbackNode.Setattr(ctx, f, in, out)
+}
+
+// truncate sets the size of the file. f is nil unless the node has opened the file for that.
+func (n *node) truncate(f fs.FileHandle, size int64) syscall.Errno {
+	if h, isOpen := f.(*file); isOpen {
+		return h.truncate(size)
+	}
+	opened, err := os.OpenFile(n.path(), os.O_RDWR, 0)
+	if err != nil {
+		return errno(err)
+	}
+	defer opened.Close()
+	return n.disk.newFile(opened, 0).truncate(size)
 }
 
 func (n *node) OpendirHandle(context.Context, uint32) (fs.FileHandle, uint32, syscall.Errno) {
@@ -352,8 +380,7 @@ func (d *directory) Readdirent(ctx context.Context) (*fuse.DirEntry, syscall.Err
 }
 
 func (d *directory) Fsyncdir(ctx context.Context, _ uint32) syscall.Errno {
-	if e := d.node.reach(ctx, diskpoint.Sync, ""); e != 0 {
-		return e
-	}
-	return d.node.disk.sync(ctx, inodeOf(d.node.path()), true, false)
+	return d.node.at(ctx, diskpoint.Sync, "", func() syscall.Errno {
+		return d.node.disk.sync(ctx, inodeOf(d.node.path()), true, false)
+	})
 }

@@ -30,6 +30,7 @@ type traps struct {
 	mu     sync.Mutex     // guards the fields below, and the traps
 	calls  map[string]int // by point
 	most   int            // the largest number in calls
+	total  int            // the sum of calls
 	caught map[diskpoint.Action][]string
 	set    []*trap
 }
@@ -102,6 +103,7 @@ func (ts *traps) catch(call, pattern string) *trap {
 		point = call + " " + otherPaths
 	}
 	ts.calls[point]++
+	ts.total++
 	ts.most = max(ts.most, ts.calls[point])
 	for _, t := range ts.set {
 		if t.Action == diskpoint.Halt && t.hit.Point != "" {

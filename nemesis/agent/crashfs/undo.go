@@ -35,6 +35,8 @@ type undo struct {
 	all   bool
 	space backupSpace
 	swept time.Time // when saveOld last looked at all files
+	// cache is empty unless crash states are captured.
+	cache contentCache
 }
 
 // dirty is a file with unsynced changes.
@@ -141,8 +143,8 @@ func (u *undo) rename(fromDir, from, toDir, to string) error {
 
 // isWritten reports whether a file system has the contents of a file that nobody synced. It has
 // them with the file's name; Btrfs may still have what was synced before.
-func (u *undo) isWritten(ino uint64, d *dirty, fileSystem string) bool {
-	return slices.Contains(d.begun, fileSystem) && !u.journals[fileSystem].involves(ino) &&
+func (d *dirty) isWritten(ino uint64, j *journal, fileSystem string) bool {
+	return slices.Contains(d.begun, fileSystem) && !j.involves(ino) &&
 		(fileSystem != wire.Btrfs || d.size == 0)
 }
 
@@ -236,6 +238,7 @@ func (u *undo) failed(ino uint64, reverts bool) (did bool, err error) {
 	}
 	if d.failed(); reverts {
 		err = d.revert()
+		delete(u.cache, ino)
 	}
 	return true, err
 }
@@ -247,32 +250,37 @@ func (u *undo) rollBack(fileSystem string) (lost Lost, err error) {
 	var errs []error
 	for ino, d := range u.files {
 		errs = append(errs, u.writeBack(d))
-		if !u.all && u.isWritten(ino, d, fileSystem) {
+		if !u.all && d.isWritten(ino, u.journals[fileSystem], fileSystem) {
 			continue
 		}
 		if lost.Bytes += d.bytes; d.moved || len(d.old.saved) > 0 {
 			lost.Files++
 		}
 		errs = append(errs, u.lose(d, fileSystem))
+		delete(u.cache, ino)
 	}
 	lost.Entries, err = u.names.rollBack(fileSystem)
 	return lost, errors.Join(append(errs, err, u.forget())...)
 }
 
-// lose returns a file to its synced contents. If it has grown within its last block, ext4 commits
-// its new size but not what was written, which leaves zeros.
+// lose returns a file to what a power failure leaves of it.
 func (u *undo) lose(d *dirty, fileSystem string) error {
 	st, err := d.f.Stat()
 	if err != nil {
 		return err
 	}
-	err = d.revert()
-	block := (d.size + blockSize - 1) / blockSize * blockSize
-	if size := min(st.Size(), block); err == nil && size > d.size && fileSystem == wire.Ext4 &&
-		d.grown > 0 && u.journals[wire.Ext4].commits >= d.grown {
-		err = d.f.Truncate(size)
+	return errors.Join(d.revert(),
+		d.f.Truncate(d.sizeAfterLoss(st.Size(), u.journals[fileSystem], fileSystem)))
+}
+
+// sizeAfterLoss returns the size of a file after a power failure, given its current size. If it has
+// grown within its last block, ext4 commits its new size but not what was written, which leaves
+// zeros.
+func (d *dirty) sizeAfterLoss(size int64, j *journal, fileSystem string) int64 {
+	if fileSystem != wire.Ext4 || d.grown == 0 || j.commits < d.grown {
+		return d.size
 	}
-	return err
+	return max(d.size, min(size, (d.size+blockSize-1)/blockSize*blockSize))
 }
 
 // forget makes the current state the baseline to which changes are undone.

@@ -1,0 +1,106 @@
+// Package crashstate describes crash states, and chooses which to test. A crash state is the data
+// directory that a node would find if it were killed, or if its power failed, after one of its
+// calls to the disk.
+//
+// During a run, the agent of each node captures some of these states. After the run, the harness
+// has the agent put each state on the disk, and starts the node alone on it. This package has the
+// protocol between the two; package crashcheck has the results.
+package crashstate
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// Options say which states an agent captures.
+type Options struct {
+	// Power adds the states that power failures leave to the states that kills leave.
+	Power bool `json:"power,omitempty"`
+	// Points are the points of the disk whose states come first, see package diskpoint.
+	Points []string `json:"points,omitempty"`
+	Seed   uint64   `json:"seed"`
+	// Tried says what earlier runs have tested.
+	Tried Tried `json:"tried,omitempty"`
+	// Saved, if it is not empty, has the only states to test.
+	Saved []Saved `json:"-"`
+}
+
+// Saved is a state on which a node failed in an earlier run.
+type Saved struct {
+	Node string
+	Launch
+	State State
+	// Files and Baseline are the archives of the state, and of the baseline of that run.
+	Files, Baseline []byte
+}
+
+// Launch says how a node was started, if that differs from the beginning of its run.
+type Launch struct {
+	// Joined says that it had the command of a new member, and Upgraded that it ran the new build.
+	Joined   bool `json:"joined,omitempty"`
+	Upgraded bool `json:"upgraded,omitempty"`
+}
+
+// Crash is a way in which a node ends.
+type Crash string
+
+// The kinds of crash.
+const (
+	Kill  Crash = "kill"  // everything that the node wrote stays
+	Power Crash = "power" // what it had not synced is lost
+	Torn  Crash = "torn"  // the power fails in the middle of a write
+)
+
+// State says how a crash state came about.
+type State struct {
+	Crash Crash `json:"crash"`
+	// Call is the last call before the crash, with its path, and Point is the point of that call. Both
+	// are empty if the node was idle.
+	Call  string `json:"call,omitempty"`
+	Point string `json:"point,omitempty"`
+	// Before has the points of the calls before Call, the latest last.
+	Before []string `json:"before,omitempty"`
+	// FileSystem is the file system whose behaviour a power failure follows, and Lost lists what it
+	// undid.
+	FileSystem string   `json:"fs,omitempty"`
+	Lost       []string `json:"lost,omitempty"`
+	// SyncfsUnseen says that calls of sync and syncfs could not be seen, and so saved nothing.
+	SyncfsUnseen bool      `json:"syncfs_unseen,omitempty"`
+	At           time.Time `json:"at"`
+	// Earlier is the state from which the node was recovering alone, or nil if it was in its cluster.
+	Earlier *State `json:"earlier,omitempty"`
+}
+
+// First returns the first crash in the series that led to s.
+func (s *State) First() *State {
+	for s.Earlier != nil {
+		s = s.Earlier
+	}
+	return s
+}
+
+// Describe returns sentences that tell the crashes of a node that led to s.
+func (s *State) Describe(node string) string {
+	var text string
+	if s.Earlier != nil {
+		text = s.Earlier.Describe(node) + " Then " + node + " started on that state. "
+	}
+	switch {
+	case s.Call == "":
+		return text + fmt.Sprintf("When it had recovered, %s was killed.", node)
+	case s.Crash == Kill:
+		text += fmt.Sprintf("The process of %s was killed after its call %.200q", node, s.Call)
+	case s.Crash == Torn:
+		text += fmt.Sprintf("The power of %s failed during its call %.200q", node, s.Call)
+	default:
+		text += fmt.Sprintf("The power of %s failed after its call %.200q", node, s.Call)
+	}
+	if len(s.Before) > 0 {
+		text += ", which followed " + strings.Join(s.Before, " and ")
+	}
+	if len(s.Lost) == 0 {
+		return text + ". Nothing was lost."
+	}
+	return text + fmt.Sprintf(". On %s, that lost %s.", s.FileSystem, strings.Join(s.Lost, "; "))
+}

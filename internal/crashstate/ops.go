@@ -1,0 +1,76 @@
+package crashstate
+
+import "time"
+
+// The operations of an agent. Those from OpLoad to OpImport need a node without processes.
+const (
+	// OpRecord takes [Options], and makes the agent capture states of the node's disk, and of every
+	// disk that replaces it.
+	OpRecord = "crash-record"
+	// OpMark takes a [Mark].
+	OpMark = "crash-mark"
+	// OpLoad takes a [Source], puts its files on the disk, and returns a [Loaded].
+	OpLoad = "crash-load"
+	// OpExport takes [Baseline] or [Current], and returns its files as a tar archive with gzip.
+	OpExport = "crash-export"
+	// OpImport takes an [Import].
+	OpImport = "crash-import"
+	// OpAwaitIdle takes a duration, and returns an [Activity] when the node is idle or has no process,
+	// or when the duration has passed.
+	OpAwaitIdle = "await-idle"
+)
+
+// MaxArchive bounds the length of an archive, so that two of them fit into a request to an agent.
+const MaxArchive = 10 << 20
+
+// Mark tells an agent of an event that may change the node's data but no file name, such as a fault.
+// The agent captures a state soon after it.
+type Mark struct {
+	Event string `json:"event"`
+	// IsMember says that the node is a member. The first such mark of a disk gives its [Baseline].
+	IsMember bool `json:"is_member,omitempty"`
+}
+
+// Source names a set of files that an agent has.
+type Source string
+
+// The sources.
+const (
+	// Next is the best state that has not been loaded yet. It becomes the current state. The agent
+	// captures further states while the node recovers from it.
+	Next Source = "next"
+	// AsItIs is the disk itself, and becomes the current state.
+	AsItIs Source = "as-it-is"
+	// Current is the current state.
+	Current Source = "current"
+	// Baseline is a state from the time when the node began to serve, in which nothing is lost. It is
+	// older than most states, so a node that also keeps data elsewhere is likely to refuse it, too.
+	Baseline Source = "baseline"
+	// Empty is an empty directory.
+	Empty Source = "empty"
+)
+
+// Loaded describes the files that an agent has put on the disk.
+type Loaded struct {
+	// Found is false if the agent has no such files. Why may give the reason.
+	Found bool   `json:"found"`
+	Why   string `json:"why,omitempty"`
+	// State and Keys describe a state from [Next].
+	State State `json:"state"`
+	Keys  []Key `json:"keys,omitempty"`
+}
+
+// Import gives an agent the archives of a [Saved]. They replace its baseline and all its states.
+type Import struct {
+	State    State  `json:"state"`
+	Files    []byte `json:"files"`
+	Baseline []byte `json:"baseline"`
+}
+
+// Activity is what a node has done since its start.
+type Activity struct {
+	Gone     bool          `json:"gone,omitempty"`
+	Idle     bool          `json:"idle,omitempty"`
+	UsedDisk bool          `json:"used_disk,omitempty"`
+	CPU      time.Duration `json:"cpu_ns"`
+}
