@@ -157,10 +157,7 @@ func (r *run) diedAtBoot(e cluster.Exit) error {
 // asBootError returns a [BootError] if the error of a runtime says that the process of a node ended
 // as soon as it was started. Otherwise it returns err.
 func asBootError(err error, spec cluster.Spec) error {
-	ended, ok := errors.AsType[interface {
-		error
-		EndedAtOnce() (node sut.NodeID, code, lastWords string)
-	}](err)
+	ended, ok := errors.AsType[endedError](err)
 	if !ok {
 		return err
 	}

@@ -4,8 +4,9 @@
 // A run starts the cluster and waits until every node knows a leader. Clients work, at first
 // without faults, then while the nemesis injects them. When the time is over the clients stop, all
 // faults are healed, and the harness waits for the cluster to recover. It then reads every key on
-// every node, and asks the nodes for the digests of their states. Everything is written to the
-// history as it happens. Checkers need nothing but that history; they are not part of this package.
+// every node, and asks the nodes for the digests of their states. Last, it may start each node
+// alone on states that crashes could have left. Everything is written to the history as it happens.
+// Checkers need nothing but that history; they are not part of this package.
 //
 // This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
 // new programs should not use them.

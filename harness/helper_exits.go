@@ -65,11 +65,7 @@ func (r *run) watchHelpers(
 	if c, ok := clients.(exiter); ok {
 		watch(c.Gone(), &HelperError{Helper: "client driver"}, c.Err)
 	}
-	nodes := r.cluster.Nodes()
-	if reserve, ok := r.cluster.(cluster.Reserve); ok {
-		nodes = append(nodes, reserve.Spares()...)
-	}
-	for _, n := range nodes {
+	for _, n := range r.allNodes() {
 		if h, ok := r.cluster.Host(n.ID).(cluster.Attended); ok {
 			watch(h.Unattended(), &HelperError{Helper: "agent", Node: n.ID}, h.AgentErr)
 		}

@@ -67,7 +67,8 @@ type interpreter struct {
 	members              []sut.Node // the voters, and the nodes of the other kinds
 	serving              []sut.Node // the members that clients use
 	lookupNodes          func([]sut.NodeID) []sut.Node
-	onMembers            func([]sut.Node) // called when the members change
+	onMembers            func([]sut.Node)  // called when the members change
+	onFault              func(name string) // called when a step of the nemesis has ended; may be nil
 	observed             <-chan history.Op
 	latestLeader         func() (leader sut.NodeID, term uint64)
 	counts               Progress

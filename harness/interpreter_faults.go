@@ -58,6 +58,9 @@ func (in *interpreter) recordFault(s faultResult) error {
 		return s.err
 	}
 	in.nemesis.Update(s.op)
+	if in.onFault != nil {
+		in.onFault(s.op.F)
+	}
 	in.awaitService(s.op.Time)
 	in.readOnly.faultEnds(s.op.Time)
 	in.counts.Broken = in.nemesis.Active()

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"runtime/debug"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -85,6 +86,7 @@ type run struct {
 	alarms   *alarmReader
 	began    time.Time
 	out      Outcome
+	marking  sync.WaitGroup // see [run.markCrashStates]
 }
 
 func (r *run) now() time.Duration { return time.Since(r.began) }
@@ -117,6 +119,7 @@ func (r *run) drive(ctx context.Context) error {
 		}
 	}()
 	ctx, abort := context.WithCancelCause(ctx)
+	defer r.marking.Wait()
 	defer abort(nil)
 	defer r.watchHelpers(ctx, clients, abort)()
 	w := newWatcher(clients, nodes, r.now)
@@ -135,6 +138,8 @@ func (r *run) drive(ctx context.Context) error {
 	in := newInterpreter(r.Test, rec, clients, nodes, r.now)
 	in.observed, in.latestLeader, in.alarms = w.out, w.latestLeader, r.patterns
 	in.lookupNodes, in.onMembers, in.abort, in.applied = r.lookupNodes, w.follow, abort, &w.applied
+	in.onFault = func(name string) { r.markCrashStates(ctx, name, in.members) }
+	in.onFault("boot")
 	w.start(ctx, r.cluster.Exits(), r.began)
 	defer w.stop()
 	answers, cancel := timing.Linger(ctx, timing.AnswersBy)
@@ -156,6 +161,9 @@ func (r *run) drive(ctx context.Context) error {
 	incomplete := r.collect(ctx)
 	if cut || incomplete != nil && timing.IsCut(ctx) {
 		err = errors.Join(err, in.observe(timing.CutObservation, "", struct{}{}))
+	}
+	if err == nil && incomplete == nil && ctx.Err() == nil && in.counts.Phase == "done" {
+		return r.checkCrashStates(ctx, in)
 	}
 	return errors.Join(err, incomplete)
 }
@@ -227,13 +235,18 @@ func (r *run) ownFailure(ctx context.Context, in *interpreter) error {
 	return nil
 }
 
-// lookupNodes returns the nodes with these names, spares included.
-func (r *run) lookupNodes(ids []sut.NodeID) []sut.Node {
+// allNodes returns the nodes and the spares. The caller owns the slice.
+func (r *run) allNodes() []sut.Node {
 	all := r.cluster.Nodes()
 	if reserve, ok := r.cluster.(cluster.Reserve); ok {
 		all = append(all, reserve.Spares()...)
 	}
-	return slices.DeleteFunc(all, func(n sut.Node) bool { return !slices.Contains(ids, n.ID) })
+	return all
+}
+
+// lookupNodes returns the nodes with these names, spares included.
+func (r *run) lookupNodes(ids []sut.NodeID) []sut.Node {
+	return slices.DeleteFunc(r.allNodes(), func(n sut.Node) bool { return !slices.Contains(ids, n.ID) })
 }
 
 // heal heals all faults, in whatever state the run is.

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path"
-	"regexp"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/nodelog"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
@@ -15,9 +13,6 @@ import (
 	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/internal/tail"
 )
-
-// stackFrame matches a call in a stack trace of Go.
-var stackFrame = regexp.MustCompile(`^([\w./-]+\.\S+)\([^()]*\)\s*$`)
 
 // logAlarm is a line of a log that reports a crash, or a bug that nothing excuses.
 type logAlarm struct {
@@ -43,7 +38,8 @@ const maxMessages = 1000
 func scanLog(
 	ctx context.Context, dir fs.FS, patterns *alarm.Set, node string,
 ) (log scannedLog, err error) {
-	nameless, inHandler, unfinished := false, false, ""
+	var unfinished string
+	var top alarm.TopFrame
 	var certain alarmQuota
 	log.messages = map[string]string{}
 	cutNotice := fmt.Appendf(nil, `{"seq":1,"node":%q,"ev":%q`, node, nodelog.CutEvent)
@@ -70,18 +66,13 @@ func scanLog(
 			log.alarms = append(log.alarms, logAlarm{
 				Finding{Class: string(p.Class), Node: node, Text: quoteLogLine(node, n, line)},
 				fmt.Sprintf("%.200s", bytes.TrimSpace(text)), p.Kind == alarm.Crash})
-			nameless = bytes.HasPrefix(text, []byte(alarm.RuntimeError))
-			inHandler = bytes.Contains(text, []byte("[recovered"))
+			top = alarm.TopFrameAfter(text)
 		case bytes.Contains(line, cutNotice):
 			log.incomplete = log.incomplete || !bytes.Contains(line, []byte(alarm.Kept))
-			nameless, inHandler = false, false
-		case inHandler: // the stack trace begins with the calls that raised the panic again
-			inHandler = !bytes.HasPrefix(text, []byte("panic("))
-		case nameless:
-			if m := stackFrame.FindSubmatch(text); m != nil && !bytes.HasPrefix(m[1], []byte("runtime.")) {
-				last := &log.alarms[len(log.alarms)-1]
-				last.Text += fmt.Sprintf(", in %.200s", path.Base(string(m[1])))
-				nameless = false
+			top = alarm.TopFrame{}
+		default:
+			if function := top.Next(text); function != "" {
+				log.alarms[len(log.alarms)-1].Text += function
 			}
 		}
 		return true

@@ -3,6 +3,8 @@ package check
 import (
 	"cmp"
 	"slices"
+
+	"github.com/raftcheck/raftcheck/internal/crashcheck"
 )
 
 // Kind says what is at stake if a promise is broken.
@@ -24,7 +26,8 @@ func KindOf(checker string) Kind {
 	switch checker {
 	case Coverage{}.Name():
 		return ""
-	case "availability", "recovery", "node-health", "membership-changes", "membership":
+	case "availability", "recovery", "node-health", "membership-changes", "membership",
+		crashcheck.Checker:
 		return Liveness
 	case "rest", "slow-minority", "round-trips", "trace-stickiness", "trace-leadership",
 		"trace-timeouts":

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/crashstate"
 )
 
 // Spec describes the cluster to start.
@@ -39,6 +40,8 @@ type Spec struct {
 	// Disk gives each node a disk that supports faults: its host is a [DiskBreaker]. Otherwise the
 	// runtime stores the node's files wherever that works best.
 	Disk bool
+	// CrashStates makes the agents capture crash states of these disks; nil for none.
+	CrashStates *crashstate.Options
 	// LogDir receives one file per node, <id>.log, with everything the node writes, across restarts.
 	LogDir string
 	// LogLimit is the largest size of each of these files in bytes; 0 for no limit. Of a longer log

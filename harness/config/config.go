@@ -8,9 +8,12 @@ package config
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/raftcheck/raftcheck/internal/diskpoint"
 )
 
 // Config is the configuration of a run. [Default] returns the default values, [Config.Validate]
@@ -88,6 +91,11 @@ type Config struct {
 	// event to happen counts. If Event is empty, each fault draws an event.
 	OnEvents float64 `json:"on_events,omitempty"`
 	Event    string  `json:"event,omitempty"`
+	// CrashStates says on which of their crash states the nodes are started after the run: "all",
+	// those that a "kill" leaves, or "none". Empty means none, but lets a search choose. CrashPoints
+	// are points of the disk whose states come first.
+	CrashStates string   `json:"crash_states,omitempty"`
+	CrashPoints []string `json:"crash_points,omitempty"`
 	// OpTimeout is how long a client waits for the answer to an operation.
 	OpTimeout time.Duration `json:"op_timeout_ns"`
 	// BootLimit bounds the time until every node knows a leader.
@@ -205,6 +213,12 @@ func (c Config) Validate() error {
 		"on events %v: want a fraction from 0 to 1", c.OnEvents)
 	wrong("event", c.Event != "" && c.OnEvents == 0,
 		"event %q: no fault waits for it; set --on-events to the fraction that should", c.Event)
+	wrong("crash_states", !slices.Contains([]string{"", "all", "kill", "none"}, c.CrashStates),
+		"crash states %q: want all, kill or none", c.CrashStates)
+	for _, text := range c.CrashPoints {
+		_, err := diskpoint.Parse(text)
+		wrong("crash_points", err != nil, "crash point %v", err)
+	}
 	wrong("op_timeout", c.OpTimeout <= 0,
 		"operation timeout %v: want a positive duration", c.OpTimeout)
 	wrong("boot_limit", c.BootLimit <= 0, "boot limit %v: want a positive duration", c.BootLimit)

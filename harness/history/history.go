@@ -92,6 +92,8 @@ type Header struct {
 	// MustServe says that the store is at fault if it never accepts a write. In a single run, the
 	// system file may be wrong instead.
 	MustServe bool `json:"must_serve,omitempty"`
+	// CrashStates says that the nodes were to be started on their crash states after the run.
+	CrashStates bool `json:"crash_states,omitempty"`
 	// Serves says which nodes serve clients: "leader", or "" for all.
 	Serves string `json:"serves,omitempty"`
 	// Traced says that each node must print a trace.

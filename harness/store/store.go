@@ -9,6 +9,7 @@
 //	    history.jsonl   the history, written as it happens
 //	    nodes/n1.log    the log of each node
 //	    nodes/n1.times  when the lines of that log were received
+//	    nodes/n1.*.tar.gz  the crash states on which the node failed, and their baseline
 //	    usage.jsonl     what each node used of the machine
 //	    timing.json     the limits of the run, and how long its phases took
 //	    raftcheck.log   the log of the harness

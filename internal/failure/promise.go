@@ -41,6 +41,7 @@ var promises = map[string]Promise{
 	"availability":         {"availability", true},
 	"recovery":             {"recovery after heal", true},
 	"node-health":          {"node health", false},
+	"crash-states":         {"crash recovery", false},
 	"rest":                 {"idle nodes", false},
 	"membership-changes":   {"membership changes", false},
 	"coverage":             {"test coverage", true},

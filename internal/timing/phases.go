@@ -54,6 +54,7 @@ var activities = map[string]string{
 	"final status": "waiting for the nodes to apply the same entries",
 	"idle":         "waiting for the nodes to become idle",
 	"collect":      "collecting the logs",
+	"crash states": "starting the nodes alone on their crash states",
 	"remove":       "removing the cluster",
 	"judge":        "judging the history",
 }

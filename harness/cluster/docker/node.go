@@ -242,6 +242,14 @@ func (n *node) Start(ctx context.Context, s pod.Start) (runs bool, err error) {
 	return true, n.mustRun(ctx)
 }
 
+// DrainLog implements [pod.Runner].
+func (n *node) DrainLog(ctx context.Context) (*pod.Log, error) {
+	if n.logs == nil { // a spare without a container
+		return n.log, nil
+	}
+	return n.log, n.logs.drain(ctx)
+}
+
 // containerID returns the ID of the node's container, or "" if there is none.
 func (n *node) containerID() string {
 	if n.container == nil {

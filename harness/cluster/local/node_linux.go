@@ -99,6 +99,12 @@ func (n *node) Start(ctx context.Context, s pod.Start) (runs bool, err error) {
 	return err == nil, err
 }
 
+// DrainLog implements [pod.Runner].
+func (n *node) DrainLog(context.Context) (*pod.Log, error) {
+	n.pipes.Drain()
+	return n.log, nil
+}
+
 // Freeze implements [pod.Runner] with the freezer of the node's control group. The agent is in
 // another group.
 func (n *node) Freeze(ctx context.Context, freeze, was bool) (frozen bool, err error) {

@@ -69,3 +69,22 @@ func (t *Timeline) stopping(node string, at time.Duration) bool {
 			x.Provoked || powerFailed)
 	})
 }
+
+// ExcusesCrashState reports whether a node may fail to start on the state that its disk had at a
+// time. The excuses are those of a restart at that time: the node had wrong settings, or it was not
+// a member and only gave up. pattern is the alarm that it raised and code its exit code; either may
+// be nil.
+func (t *Timeline) ExcusesCrashState(
+	node string, at time.Duration, pattern *alarm.Pattern, code *int,
+) bool {
+	if pattern != nil && pattern.Kind == alarm.Certain {
+		return false
+	}
+	gaveUp := (pattern == nil || pattern.Kind == alarm.UnlessStopping) && (code == nil || *code <= 1)
+	return gaveUp && slices.ContainsFunc(t.troubles[node], func(s Span) bool {
+		return s.State == Outside && s.covers(at)
+	}) || slices.ContainsFunc(t.Faults, func(f history.Fault) bool {
+		return f.Harms.Any(history.Misconfigures) && slices.Contains(f.Nodes, node) &&
+			f.Asked <= at && at <= f.To
+	})
+}

@@ -18,6 +18,7 @@ type life struct {
 	// alone says that there was only one process when they were killed.
 	alone bool
 	ended chan struct{} // closed when its end was reported
+	last  cluster.Exit  // set before ended is closed
 }
 
 // exit returns the exit that ended a life, and whether the harness caused it.
@@ -58,6 +59,7 @@ func (p *Pod) end(l *life, e End) {
 	defer cancel()
 	_, _ = p.Agent.Signal(ctx, string(cluster.Kill)) // it fails if the whole pod has ended
 	p.set.exits.report(x)
+	l.last = x
 	close(l.ended)
 }
 

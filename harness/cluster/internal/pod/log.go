@@ -35,6 +35,8 @@ type Log struct {
 	file  *os.File         // nil if no log is wanted, or after Close
 	times *logtimes.Writer // open as long as file is
 	size  int64
+	// diverted receives all lines instead of the file and onLine, unless it is nil.
+	diverted func(line []byte)
 	// begin is the size of the kept beginning. end is the offset of the kept end, after the line
 	// about the cut bytes. cut is the number of cut bytes. All are 0 if nothing was cut.
 	begin, end, cut int64
@@ -81,9 +83,13 @@ func (l *Log) Write(lines []byte) (int, error) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.onLine != nil {
+	onLine := l.onLine
+	if l.diverted != nil {
+		onLine = l.diverted
+	}
+	if onLine != nil {
 		for line := range bytes.Lines(text) {
-			l.onLine(bytes.TrimSuffix(line, []byte("\n")))
+			onLine(bytes.TrimSuffix(line, []byte("\n")))
 		}
 	}
 	if err := l.add(text); err != nil {
@@ -94,7 +100,7 @@ func (l *Log) Write(lines []byte) (int, error) {
 
 // add writes text to the file. The caller holds mu.
 func (l *Log) add(text []byte) error {
-	if l.file == nil {
+	if l.file == nil || l.diverted != nil {
 		return nil
 	}
 	if err := l.times.Add(logtimes.Mark{Offset: l.size, Time: time.Now()}); err != nil {

@@ -39,6 +39,8 @@ type Runner interface {
 	Limit(ctx context.Context, l cluster.Limits) error
 	// Wipe deletes the data of a node that has no processes.
 	Wipe(ctx context.Context) error
+	// DrainLog copies what the node has written so far to its log, and returns the log.
+	DrainLog(ctx context.Context) (*Log, error)
 }
 
 // Start describes what to start, and how.
@@ -77,6 +79,7 @@ type Pod struct {
 	command  *sut.Command // how it is started; nil for a spare that has not joined
 	build    build
 	damaged  bool // its last process started on damaged files
+	joined   bool // it has the command of a new member
 
 	mu      sync.Mutex // guards the fields below, and is held during a kill
 	life    *life      // the latest life; nil before the first start

@@ -37,6 +37,9 @@ func (p *Pod) start(ctx context.Context) error {
 	if err := p.await(ctx); err != nil { // it may have just exited by itself
 		return err
 	}
+	if err := p.recordCrashStates(ctx); err != nil {
+		return err
+	}
 	s := Start{Command: *p.command, Next: p.build != first}
 	if p.build == upgrading {
 		s.Preface = beside.UpgradeLine(p.ID(), p.set.spec.Next)
@@ -80,7 +83,7 @@ func (p *Pod) Join(ctx context.Context, cmd sut.Command) error {
 		if err := p.wipe(ctx); err != nil {
 			return err
 		}
-		p.command = &cmd
+		p.command, p.joined = &cmd, true
 		return p.start(ctx)
 	})
 }

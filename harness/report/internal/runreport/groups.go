@@ -6,6 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/crashcheck"
 )
 
 // group is the heading of related promises on the page of a run.
@@ -22,7 +23,7 @@ const (
 func groupOf(checker string) group {
 	switch checker {
 	case "availability", "recovery", "node-health", "rest", "membership-changes", "slow-minority",
-		"round-trips", "rotation", "membership", coverage:
+		"round-trips", "rotation", "membership", crashcheck.Checker, coverage:
 		return serviceGroup
 	case "one-leader-per-term", "replicas-agree", "re-execution", "traces":
 		return raftGroup

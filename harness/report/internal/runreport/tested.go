@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/crashcheck"
 	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
@@ -20,6 +21,7 @@ const (
 	LossyPowerFailures = "lossy_power_failures"
 	Snapshots          = "snapshots"
 	MemberChanges      = "member_changes"
+	CrashStates        = "crash_states"
 )
 
 // testedBy counts the events of a run. It returns nil unless h is a run of raftcheck with
@@ -40,6 +42,9 @@ func testedBy(h *history.History, t *timeline.Timeline, successes int, dir fs.FS
 	}
 	if n, known := countSnapshots(dir, t.Nodes, h.Header.Installing); known {
 		counts[Snapshots] = n
+	}
+	if n := crashcheck.Read(h).Recovered; n > 0 {
+		counts[CrashStates] = n
 	}
 	return &tested.Tested{Counts: counts, Traced: h.Header.Traced, Reads: h.Header.Reads,
 		Consistency: h.Header.Consistency, Waived: h.Header.Waived, Sharded: h.Header.Sharded}

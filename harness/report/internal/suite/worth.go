@@ -207,5 +207,6 @@ func (t *testedSum) kinds() []eventKind {
 		{key: runreport.MemberChanges, noun: "change", rest: " of members",
 			never:  "no fault changed the members",
 			advice: t.toGet("membership", "members")},
+		{key: runreport.CrashStates, noun: "crash state", rest: " recovered"},
 	}
 }

@@ -1,0 +1,69 @@
+package pod
+
+import (
+	"context"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/internal/crashstate"
+)
+
+// This file has what the harness needs to start a node alone on its crash states.
+
+// recordCrashStates tells the agent what to capture, before the first start of the node.
+func (p *Pod) recordCrashStates(ctx context.Context) error {
+	p.mu.Lock()
+	isFirst := p.life == nil
+	p.mu.Unlock()
+	if p.set.spec.CrashStates == nil || !isFirst {
+		return nil
+	}
+	options := *p.set.spec.CrashStates
+	options.Seed += uint64(crashstate.KeyOf(string(p.ID()))) // so that nodes choose other states
+	return p.Agent.Call(ctx, crashstate.OpRecord, options, nil)
+}
+
+// CallAgent sends an op to the agent, and decodes the result into out unless that is nil.
+func (p *Pod) CallAgent(ctx context.Context, op string, args, out any) error {
+	return p.Explain(p.Agent.Call(ctx, op, args, out))
+}
+
+// Divert ends the node's log. All later lines go to onLine, which must not keep a line, and must
+// not block.
+func (p *Pod) Divert(ctx context.Context, onLine func(line []byte)) error {
+	return p.change("end the log of", func() error {
+		log, err := p.Runner.DrainLog(ctx)
+		if err == nil {
+			log.mu.Lock()
+			defer log.mu.Unlock()
+			log.diverted = onLine
+		}
+		return err
+	})
+}
+
+// Finish kills the node, unless it has exited, and waits for its last output. It returns the exit
+// of its last process, which is zero if the node never ran.
+func (p *Pod) Finish(ctx context.Context) (exit cluster.Exit, _ error) {
+	err := p.change("kill", func() error {
+		if err := p.kill(ctx); err != nil {
+			return err
+		}
+		p.mu.Lock()
+		if p.life != nil {
+			exit = p.life.last
+		}
+		p.mu.Unlock()
+		_, err := p.Runner.DrainLog(ctx)
+		return err
+	})
+	return exit, err
+}
+
+// Launched says how the node is started now.
+func (p *Pod) Launched() (how crashstate.Launch) {
+	_ = p.Hold(func() error {
+		how = crashstate.Launch{Joined: p.joined, Upgraded: p.build != first}
+		return nil
+	})
+	return how
+}

@@ -1,0 +1,201 @@
+package harness
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/internal/crashcheck"
+	"github.com/raftcheck/raftcheck/internal/crashstate"
+)
+
+const (
+	// minStatesPerNode is the number of states that a node tests however long they take.
+	minStatesPerNode = 3
+	// maxFailuresPerNode is the number of failing states after which the check of a node ends.
+	maxFailuresPerNode = 2
+)
+
+// nodeCheck starts one node alone on its crash states. It blames the store only for failures that
+// two other starts do not show: a state in which nothing was lost, and an empty directory.
+type nodeCheck struct {
+	loneNode
+	run *run
+	// limit is how long a start may take.
+	limit time.Duration
+	// hasSavedStates says that the states come from an earlier run.
+	hasSavedStates bool
+
+	baseline loneStart
+	// withoutData is the symptom of a start on an empty directory, if that has failed. Many nodes need
+	// their peers until they have joined the cluster.
+	withoutData string
+
+	summary  crashcheck.Summary
+	failures []crashcheck.Failure
+}
+
+// untestableError says why the crash states of a node cannot be tested.
+type untestableError string
+
+func (e untestableError) Error() string { return string(e) }
+
+// checkAll checks up to most states, for about the given time after the baseline.
+func (c *nodeCheck) checkAll(ctx context.Context, most int, within time.Duration) error {
+	began := time.Now()
+	err := c.startBaseline(ctx)
+	end := time.Now().Add(within)
+	for n := 0; err == nil && n < most && len(c.failures) < maxFailuresPerNode &&
+		(n < minStatesPerNode || time.Now().Before(end)); n++ {
+		var next crashstate.Loaded
+		if next, err = c.load(ctx, crashstate.Next); err != nil || !next.Found {
+			break
+		}
+		if err = c.check(ctx, next.State); err == nil {
+			c.summary.Keys = append(c.summary.Keys, next.Keys...)
+		}
+	}
+	c.summary.Took += time.Since(began)
+	_, isUnable := errors.AsType[cluster.Unable](err)
+	if _, is := errors.AsType[untestableError](err); is || isUnable {
+		c.summary.Untestable, err = fmt.Sprintf("%s: %v", c.id, err), nil
+	}
+	return err
+}
+
+// startBaseline learns what the node does alone when nothing is wrong.
+func (c *nodeCheck) startBaseline(ctx context.Context) (err error) {
+	c.baseline, err = c.startOnBaseline(ctx, c.limit,
+		func(s *loneStart) bool { return s.UsedDisk && c.answers(ctx, s) })
+	if err == nil && !c.baseline.UsedDisk {
+		return untestableError(fmt.Sprintf("without its peers, it opens no file in its data directory "+
+			"within %v", c.limit.Round(time.Second)))
+	}
+	return err
+}
+
+// startOnBaseline is [loneNode.start] on the baseline. A failure is an error.
+func (c *nodeCheck) startOnBaseline(
+	ctx context.Context, limit time.Duration, isReady func(*loneStart) bool,
+) (loneStart, error) {
+	switch loaded, err := c.load(ctx, crashstate.Baseline); {
+	case err != nil:
+		return loneStart{}, err
+	case !loaded.Found:
+		return loneStart{}, untestableError("no state in which nothing was lost could be captured: " +
+			cmp.Or(loaded.Why, "it became a member too late"))
+	}
+	s, err := c.start(ctx, limit, isReady)
+	if err == nil && s.failed() {
+		err = untestableError("without its peers, it does not start even on a state in which nothing " +
+			"was lost (" + s.symptom() + ")")
+	}
+	return s, err
+}
+
+// hasRecovered reports whether a start got as far as the baseline. If the baseline did not answer,
+// all that shows is that the node has used its disk and a good part of the CPU time. A start script
+// that sleeps has not.
+func (c *nodeCheck) hasRecovered(s *loneStart) bool {
+	const cpuShare = 3
+	if c.baseline.answered {
+		return s.answered
+	}
+	return s.UsedDisk && s.CPU >= c.baseline.CPU/cpuShare
+}
+
+// startAndSettle starts the node on the files of its disk, and waits until it has recovered.
+func (c *nodeCheck) startAndSettle(ctx context.Context) (loneStart, error) {
+	return c.start(ctx, c.limit, func(s *loneStart) bool {
+		return (!c.baseline.answered || c.answers(ctx, s)) && c.hasRecovered(s)
+	})
+}
+
+// check starts the node on the state that was loaded, and then on what its recovery has left.
+func (c *nodeCheck) check(ctx context.Context, state crashstate.State) error {
+	s, err := c.startAndSettle(ctx)
+	if err == nil && !s.failed() && c.hasRecovered(&s) {
+		var left crashstate.Loaded
+		if left, err = c.load(ctx, crashstate.AsItIs); err != nil || !left.Found {
+			c.summary.Undecided++
+			return err
+		}
+		state = crashstate.State{Crash: crashstate.Kill, At: left.State.At, Earlier: new(state)}
+		s, err = c.startAndSettle(ctx)
+	}
+	switch {
+	case err != nil:
+		return err
+	case s.failed():
+		return c.confirm(ctx, state, &s)
+	case c.hasRecovered(&s):
+		c.summary.Recovered++
+	default:
+		c.summary.Undecided++
+	}
+	return nil
+}
+
+// confirm records a failed start on the current state, unless it may have another cause than the
+// state. An exit without an alarm must also repeat.
+func (c *nodeCheck) confirm(ctx context.Context, state crashstate.State, s *loneStart) error {
+	needsPeers, err := c.needsPeers(ctx, s)
+	if err != nil {
+		return err
+	}
+	var again loneStart
+	if !needsPeers {
+		if _, err = c.load(ctx, crashstate.Current); err == nil {
+			again, err = c.start(ctx, patienceAfter(s), never)
+		}
+	}
+	switch {
+	case err != nil:
+		return err
+	case needsPeers, s.exit != nil && s.exit.OOM, s.pattern == nil && !again.failed():
+		c.summary.Undecided++
+		return nil
+	}
+	// The node may give up some time after it has answered.
+	if _, err := c.startOnBaseline(ctx, patienceAfter(s), never); err != nil {
+		return err
+	}
+	f := crashcheck.Failure{Launch: c.host.Launched(), State: state, Line: s.line,
+		Once: !again.failed(), Lines: lastLinesOf(linesOf(s.text))}
+	if !c.hasSavedStates { // a node may write before the clock of the run starts
+		f.Time = max(state.First().At.Sub(c.run.began), time.Millisecond)
+	}
+	if s.exit != nil {
+		f.Code = &s.exit.Code
+	}
+	if s.pattern != nil {
+		f.Pattern = s.pattern.Name
+	}
+	err = c.save(ctx, &f, s.text)
+	c.failures = append(c.failures, f)
+	return err
+}
+
+// needsPeers reports whether the node fails in the same way on an empty directory.
+func (c *nodeCheck) needsPeers(ctx context.Context, s *loneStart) (bool, error) {
+	if c.withoutData == "" {
+		if _, err := c.load(ctx, crashstate.Empty); err != nil {
+			return false, err
+		}
+		empty, err := c.start(ctx, patienceAfter(s), never)
+		if err != nil {
+			return false, err
+		}
+		c.withoutData = empty.symptom()
+	}
+	return c.withoutData == s.symptom(), nil
+}
+
+// patienceAfter returns how long another start must live to show that it does not fail as s did.
+func patienceAfter(s *loneStart) time.Duration { return 2*s.took + time.Second }
+
+// never keeps a node running until its limit.
+func never(*loneStart) bool { return false }

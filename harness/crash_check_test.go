@@ -1,0 +1,194 @@
+package harness
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/crashstate"
+)
+
+// conduct is what a scripted node does on some files.
+type conduct struct {
+	prints     string
+	exitsAfter time.Duration // 0 for never
+	silent     bool          // it does not answer
+	sleeps     bool          // it uses neither its disk nor the CPU
+}
+
+// scriptedHost has a single crash state, named "state". A start adds "+" to the name of its files.
+type scriptedHost struct {
+	cluster.Host
+	Clients
+	script func(files string, starts int) conduct
+	output *outputReader
+
+	files, current string
+	starts         map[string]int
+	now            conduct
+	began          time.Time
+}
+
+func (h *scriptedHost) Start(context.Context) error {
+	h.starts[h.files]++
+	h.now, h.began = h.script(h.files, h.starts[h.files]), time.Now()
+	h.files += "+"
+	for line := range strings.Lines(h.now.prints) {
+		h.output.read([]byte(strings.TrimSuffix(line, "\n")))
+	}
+	return nil
+}
+
+func (h *scriptedHost) isGone() bool {
+	return h.now.exitsAfter > 0 && time.Since(h.began) >= h.now.exitsAfter
+}
+
+func (h *scriptedHost) CallAgent(_ context.Context, op string, args, out any) error {
+	switch op {
+	case crashstate.OpAwaitIdle:
+		time.Sleep(20 * time.Millisecond)
+		a := crashstate.Activity{Gone: h.isGone(), Idle: true}
+		if !h.now.sleeps {
+			a.UsedDisk, a.CPU = true, time.Second
+		}
+		*out.(*crashstate.Activity) = a
+	case crashstate.OpExport:
+		*out.(*[]byte) = []byte(h.current)
+	case crashstate.OpLoad:
+		out.(*crashstate.Loaded).Found = args != crashstate.Next || h.current == ""
+		switch source := args.(crashstate.Source); source {
+		case crashstate.Next:
+			h.files, h.current = "state", "state"
+		case crashstate.AsItIs:
+			h.current = h.files
+		case crashstate.Current:
+			h.files = h.current
+		default:
+			h.files = string(source)
+		}
+	}
+	return nil
+}
+
+func (h *scriptedHost) Finish(context.Context) (cluster.Exit, error) {
+	return cluster.Exit{Code: 1, Actions: cluster.Actions{Killed: !h.isGone()}}, nil
+}
+
+func (h *scriptedHost) Status(context.Context, sut.NodeID) (sut.Status, error) {
+	if h.now.silent {
+		return sut.Status{}, errors.New("no answer")
+	}
+	return sut.Status{}, nil
+}
+
+func (*scriptedHost) Divert(context.Context, func([]byte)) error { return nil }
+func (*scriptedHost) Launched() crashstate.Launch                { return crashstate.Launch{} }
+
+func TestOnlyTheStateIsBlamedOnTheStore(t *testing.T) {
+	exits := func(text string) conduct { return conduct{prints: text, exitsAfter: time.Millisecond} }
+	const trace = "panic: runtime error: index out of range\n\ngoroutine 1 [running]:\n" +
+		"example.com/wal.Open(0x1)\n"
+	type script = map[string]conduct
+	for _, c := range []struct {
+		name   string
+		script script
+		once   bool // only the first start on any files follows the script
+		want   string
+	}{
+		{name: "a node that always starts", want: "1 recovered"},
+		{name: "a node that never answers alone", want: "1 recovered",
+			script: script{"baseline": {silent: true}, "state": {silent: true}, "state+": {silent: true}}},
+		{name: "an exit", script: script{"state": exits("bad log")}, want: "failed on state: "},
+		{name: "an exit at the second start", script: script{"state+": exits("bad log")},
+			want: "failed on state+: "},
+		{name: "a panic names its function", script: script{"state": exits(trace)},
+			want: "failed on state: panic: runtime error: index out of range, in wal.Open"},
+		{name: "an exit that does not repeat", script: script{"state": exits("bad log")}, once: true,
+			want: "1 undecided"},
+		{name: "a panic that does not repeat", script: script{"state": exits("panic: bad")}, once: true,
+			want: "failed on state: panic: bad"},
+		{name: "a node that needs its peers until it has joined", want: "1 undecided",
+			script: script{"state": exits("no peer at 12:00"), "empty": exits("no peer at 12:01")}},
+		{name: "such a node with another error", want: "failed on state: ",
+			script: script{"state": exits("bad log"), "empty": exits("no peer")}},
+		{name: "a node that always needs its peers", want: "nothing was lost (exit code 1: no peer)",
+			script: script{"baseline": exits("no peer"), "state": exits("no peer")}},
+		{name: "a node that gives up after it has answered", want: "does not start even on a state",
+			script: script{"baseline": {exitsAfter: time.Second},
+				"state": {exitsAfter: time.Second, silent: true}}},
+		{name: "a start script that waits for peers", want: "opens no file",
+			script: script{"baseline": {silent: true, sleeps: true}}},
+		{name: "a start script that waits only on this state", want: "1 undecided",
+			script: script{"baseline": {silent: true}, "state": {silent: true, sleeps: true}}},
+		{name: "a node that hangs", script: script{"state": {silent: true}}, want: "1 undecided"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			got := checkScripted(t, func(files string, starts int) conduct {
+				if c.once && starts > 1 {
+					return conduct{}
+				}
+				return c.script[files]
+			})
+			if !strings.Contains(got, c.want) || strings.Contains(got, ";") {
+				t.Errorf("got %q, want only %q", got, c.want)
+			}
+		})
+	}
+}
+
+// checkScripted checks a scripted node, and returns its results with semicolons between them.
+func checkScripted(t *testing.T, script func(string, int) conduct) string {
+	patterns, err := alarm.Of(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	h := &scriptedHost{script: script, output: &outputReader{patterns: patterns},
+		starts: map[string]int{}}
+	c := &nodeCheck{loneNode: loneNode{"n1", h, h, h.output}, limit: minStartLimit,
+		run: &run{Test: &Test{Spec: cluster.Spec{LogDir: t.TempDir()}}}}
+	synctest.Test(t, func(t *testing.T) {
+		if err := c.checkAll(t.Context(), 1, time.Minute); err != nil {
+			t.Fatal(err)
+		}
+	})
+	var all []string
+	for text, holds := range map[string]bool{
+		"1 recovered": c.summary.Recovered == 1, "1 undecided": c.summary.Undecided == 1,
+		c.summary.Untestable: c.summary.Untestable != "",
+	} {
+		if holds {
+			all = append(all, text)
+		}
+	}
+	for _, f := range c.failures {
+		all = append(all, fmt.Sprintf("failed on %s: %s", h.current, f.Line))
+	}
+	return strings.Join(all, ";")
+}
+
+func TestASecretIsFoundAnywhereInAnArchive(t *testing.T) {
+	hide := func(text []byte) []byte { return bytes.ReplaceAll(text, []byte("hunter2"), nil) }
+	for _, c := range []struct {
+		at   int
+		text string
+	}{{0, "hunter2"}, {1<<20 - 64<<10 - 3, "hunter2"}, {3 << 20, "hunter2"}, {100, "harmless"}} {
+		var packed bytes.Buffer
+		zip := gzip.NewWriter(&packed)
+		_, err := zip.Write(append(make([]byte, c.at), c.text...))
+		if err = errors.Join(err, zip.Close()); err != nil {
+			t.Fatal(err)
+		}
+		if got := hasSecret(packed.Bytes(), hide); got != (c.text == "hunter2") {
+			t.Errorf("%s at %d: got %v", c.text, c.at, got)
+		}
+	}
+}

@@ -1,0 +1,65 @@
+package harness
+
+import (
+	"bytes"
+	"sync"
+
+	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+)
+
+// processOutput is what one process of a node has written.
+type processOutput struct {
+	text []byte // the end of the output
+	// pattern and line describe the first alarm; pattern is nil if there was none.
+	pattern *alarm.Pattern
+	line    string
+}
+
+// outputReader reads the output of a node that is started alone. Its methods may be called
+// concurrently.
+type outputReader struct {
+	patterns *alarm.Set
+
+	mu         sync.Mutex // guards the fields below
+	output     processOutput
+	stream     *alarm.Stream
+	top        alarm.TopFrame
+	unfinished bool // the message of the alarm is on the next line
+}
+
+// read takes a line. It quotes an alarm as the checker of logs does, so that a bug has the same name
+// whether a restart or a crash state shows it.
+func (r *outputReader) read(line []byte) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	o := &r.output
+	if o.text = append(append(o.text, line...), '\n'); len(o.text) > 2*logEndBytes {
+		_, rest, _ := bytes.Cut(o.text[len(o.text)-logEndBytes:], []byte("\n"))
+		o.text = bytes.Clone(rest)
+	}
+	if r.stream == nil {
+		r.stream = r.patterns.Stream()
+	}
+	switch {
+	case r.unfinished:
+		o.line, r.unfinished = o.line+" "+alarm.Quote(line), false
+	case o.pattern != nil:
+		o.line += r.top.Next(alarm.WithoutTime(line))
+	default:
+		if a := r.stream.Next(line); a.Pattern != nil {
+			o.pattern, o.line = a.Pattern, alarm.Quote(a.Text)
+			if r.unfinished = a.Kind.Timed() && bytes.HasSuffix(a.Text, []byte(":")); !a.Kind.Timed() {
+				r.top = alarm.TopFrameAfter(a.Text)
+			}
+		}
+	}
+}
+
+// take returns the output since the last call.
+func (r *outputReader) take() processOutput {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	o := r.output
+	r.output, r.stream, r.top, r.unfinished = processOutput{}, nil, alarm.TopFrame{}, false
+	return o
+}

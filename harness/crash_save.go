@@ -1,0 +1,66 @@
+package harness
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/internal/crashcheck"
+	"github.com/raftcheck/raftcheck/internal/crashstate"
+)
+
+// save writes the output of a failed start, the current state and the baseline beside the logs, and
+// sets their names in f.
+func (c *nodeCheck) save(ctx context.Context, f *crashcheck.Failure, output []byte) error {
+	write := func(name string, data []byte) error {
+		return os.WriteFile(filepath.Join(c.run.Spec.LogDir, name), data, 0o644)
+	}
+	name := fmt.Sprintf("%s.crash-%d", c.id, len(c.failures)+1)
+	if err := write(name+".txt", output); err != nil {
+		return err
+	}
+	f.Output = name + ".txt"
+	var files, baseline []byte
+	err := errors.Join(c.host.CallAgent(ctx, crashstate.OpExport, crashstate.Current, &files),
+		c.host.CallAgent(ctx, crashstate.OpExport, crashstate.Baseline, &baseline))
+	switch _, isUnable := errors.AsType[cluster.Unable](err); {
+	case isUnable:
+		f.Unsaved = "its files are too large"
+	case err != nil:
+		return err
+	case hasSecret(files, c.run.Spec.Hide) || hasSecret(baseline, c.run.Spec.Hide):
+		f.Unsaved = "its files contain a secret"
+	default:
+		f.Files, f.Baseline = name+".tar.gz", string(c.id)+".baseline.tar.gz"
+		return errors.Join(write(f.Files, files), write(f.Baseline, baseline))
+	}
+	return nil
+}
+
+// hasSecret reports whether hide, which may be nil, would change the contents of an archive. In
+// doubt it returns true.
+func hasSecret(archive []byte, hide func([]byte) []byte) bool {
+	if hide == nil {
+		return false
+	}
+	in, err := gzip.NewReader(bytes.NewReader(archive))
+	if err != nil {
+		return true
+	}
+	const window, overlap = 1 << 20, 64 << 10
+	for buf := make([]byte, window); ; copy(buf, buf[window-overlap:]) {
+		n, err := io.ReadFull(in, buf[overlap:])
+		if text := bytes.Trim(buf[:overlap+n], "\x00"); !bytes.Equal(hide(text), text) {
+			return true
+		}
+		if err != nil {
+			return !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF)
+		}
+	}
+}

@@ -1,0 +1,119 @@
+package harness
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/crashstate"
+)
+
+// crashHost is a host whose node can be started on its crash states.
+type crashHost interface {
+	cluster.Host
+	// CallAgent sends an op to the agent, and decodes the result into out unless that is nil.
+	CallAgent(ctx context.Context, op string, args, out any) error
+	// Divert ends the node's log, and passes all later lines to onLine.
+	Divert(ctx context.Context, onLine func(line []byte)) error
+	// Finish kills the node unless it has exited, waits for its last output, and returns its exit.
+	Finish(ctx context.Context) (cluster.Exit, error)
+	// Launched says how the node is started now.
+	Launched() crashstate.Launch
+}
+
+// loneNode is a node that is cut off from all others.
+type loneNode struct {
+	id      sut.NodeID
+	host    crashHost
+	clients Clients
+	output  *outputReader
+}
+
+// loneStart is what a lone node did from a start until it exited or was killed.
+type loneStart struct {
+	processOutput
+	crashstate.Activity // the last activity while it lived
+	answered            bool
+	exit                *cluster.Exit // nil if it was killed
+	took                time.Duration
+}
+
+// failed reports whether the node exited or raised an alarm.
+func (s *loneStart) failed() bool { return s.exit != nil || s.pattern != nil }
+
+// symptom describes a failure without the words that differ from start to start.
+func (s *loneStart) symptom() string {
+	switch lines := lastLinesOf(linesOf(s.text)); {
+	case s.pattern != nil:
+		return cause.Stable(s.line)
+	case s.exit == nil:
+		return ""
+	case len(lines) == 0:
+		return fmt.Sprintf("exit code %d", s.exit.Code)
+	default:
+		return fmt.Sprintf("exit code %d: %s", s.exit.Code, cause.Stable(lines[len(lines)-1]))
+	}
+}
+
+// load puts files on the disk of the node, which has no process.
+func (n *loneNode) load(ctx context.Context, s crashstate.Source) (l crashstate.Loaded, err error) {
+	err = n.host.CallAgent(ctx, crashstate.OpLoad, s, &l)
+	return l, err
+}
+
+// start starts the node, and kills it when limit has passed, or when it is idle and isReady returns
+// true. isReady is also called at the limit.
+func (n *loneNode) start(
+	ctx context.Context, limit time.Duration, isReady func(*loneStart) bool,
+) (s loneStart, err error) {
+	began := time.Now()
+	if err := n.host.Start(ctx); err != nil && !endedAtOnce(err) {
+		return s, err
+	}
+	for end := time.Now().Add(limit); ; {
+		var a crashstate.Activity
+		if err := n.host.CallAgent(ctx, crashstate.OpAwaitIdle, time.Until(end), &a); err != nil {
+			return s, err
+		}
+		if a.Gone {
+			break
+		}
+		if s.Activity = a; isReady(&s) || time.Now().After(end) {
+			break
+		}
+	}
+	exit, err := n.host.Finish(ctx)
+	if !exit.Actions.Killed {
+		s.exit = &exit
+	}
+	s.processOutput, s.took = n.output.take(), time.Since(began)
+	return s, err
+}
+
+// loneStatusTimeout bounds a status request to a lone node. Many stores accept the request, and
+// then wait for their peers.
+const loneStatusTimeout = statusTimeout / 4
+
+// answers asks the node for its status, and records whether it answered.
+func (n *loneNode) answers(ctx context.Context, s *loneStart) bool {
+	ctx, cancel := context.WithTimeout(ctx, loneStatusTimeout)
+	defer cancel()
+	_, err := n.clients.Status(ctx, n.id)
+	s.answered = err == nil
+	return s.answered
+}
+
+// endedError is the error of a runtime for a process that ended as soon as it was started.
+type endedError interface {
+	error
+	EndedAtOnce() (node sut.NodeID, code, lastWords string)
+}
+
+func endedAtOnce(err error) bool {
+	_, ok := errors.AsType[endedError](err)
+	return ok
+}
