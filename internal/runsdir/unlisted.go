@@ -14,7 +14,7 @@ import (
 // usualPatterns name the results in a directory of runs, apart from runs and suites. They are
 // exact, since the directory and its folders may have sources too.
 var usualPatterns = []string{
-	"hunt.json", "reports.json", "scenarios.json", BisectionPattern,
+	"hunt.json", "reports.json", "scenarios.json", "crash-states.json", BisectionPattern,
 	"compare/compare.json", "compare/junit.xml", "compare/summary.md",
 	"controls/controls.json", "controls/junit.xml",
 	"replays/" + runGlob + ".json", "replays/history-*.json",

@@ -62,6 +62,7 @@ func TestDocker(t *testing.T) {
 		t.Skip("the others take a minute, for which .ci/run has time")
 	}
 	t.Run("a planted bug is found and explained", c.planted)
+	t.Run("a crash state fails without any fault, and again in a replay", c.crashState)
 	t.Run("a store that a file describes is judged like any other", c.byFile)
 	t.Run("the cluster of a Compose file is valid", c.byCompose)
 	t.Run("the lines that doctor prints correct a draft", c.correctDraft)
@@ -177,6 +178,25 @@ func (c command) planted(t *testing.T) {
 		if !strings.Contains(out, want) {
 			t.Errorf("the report does not say %q", want)
 		}
+	}
+}
+
+// crashState tests a node that refuses its lock file if that is empty.
+func (c command) crashState(t *testing.T) {
+	code, image, _ := c.run(t, "mutants", "build", "U13")
+	if code != exit.Valid {
+		t.Fatalf("build: exit code %d", code)
+	}
+	store := t.TempDir()
+	code, out, _ := c.run(t, "test", "--nodes", "1", "--time-limit", "3s", "--store", store,
+		"--workload", "register", "--faults", "none", "--crash-states", "kill",
+		"--crash-points", "create LOCK", "--quiet", "--image", strings.TrimSpace(image))
+	if code != exit.Invalid || !strings.Contains(out, "it is locked by") {
+		t.Fatalf("exit code %d, want %d and the node's last words", code, exit.Invalid)
+	}
+	code, out, _ = c.run(t, "replay", "latest", "--store", store, "-n", "1")
+	if code != exit.Invalid || !strings.Contains(out, "of the saved run: 0 crash states recovered, ") {
+		t.Errorf("replay: exit code %d, want %d and a failure on the saved state", code, exit.Invalid)
 	}
 }
 

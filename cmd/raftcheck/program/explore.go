@@ -37,7 +37,8 @@ func exploreCmd() *cobra.Command {
 			"the store, clients, faults and their durations; values that a flag sets stay fixed.\n" +
 			"Half of the time goes to scenarios, which strike during a window in which Raft is\n" +
 			"weak, beginning with those that earlier searches have tried least. At the end of\n" +
-			"each run a bare majority must serve, other nodes lead, and all nodes restart.\n\n" +
+			"each run a bare majority must serve, other nodes lead, and all nodes restart.\n" +
+			"Then each node starts alone on states that crashes could have left on its disk.\n\n" +
 			"When a run breaks a promise in a new way, explore runs its plan again to measure\n" +
 			"the failure rate, and shrinks the plan to a regression file. This is the search of\n" +
 			"a night (raftcheck suite), with the same reports, but without earlier nights.\n\n" +

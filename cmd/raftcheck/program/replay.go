@@ -32,6 +32,7 @@ func replayCmd() *cobra.Command {
 			"it is when one run did, since the bug is not fixed then, or when enough clean runs\n" +
 			"exclude the former rate. Several clusters run at once, and each run ends soon after\n" +
 			"the time at which the saved run broke its promise.\n\n" +
+			"If a node failed on a crash state, replay first starts it on the saved state.\n\n" +
 			"If the plan of a failed run does not fail again, replay tries other plans: denser\n" +
 			"ones, with other seeds, and with short timeouts of the store. With -n it only does\n" +
 			"so if --search-budget is set.\n\n" + deadlineHelp("--search-budget") + "\n\n" +

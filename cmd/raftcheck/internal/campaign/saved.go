@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/crashcheck"
 	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -97,6 +98,7 @@ func OpenPlan(
 		p.Config.Faults = slices.DeleteFunc(p.Config.Faults,
 			func(name string) bool { return name == run.ExternalFaults })
 	}
+	p.Config = run.Result{CrashStates: crashcheck.Read(h)}.Aim(p.Config)
 	p.Config.Plan, p.Config.Keep = "", false
 	if err := p.resolve(env, plan); err != nil {
 		return nil, fmt.Errorf("%s: %w", saved.ID(), err)

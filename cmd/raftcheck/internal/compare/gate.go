@@ -68,8 +68,10 @@ func runGate(ctx context.Context, env run.Env, sides [2]build, store string, opt
 	err := g.run(ctx)
 	g.trouble = cmp.Or(g.trouble, err)
 	if g.searched().Decided() > 0 {
-		space := g.search.Space
-		g.trouble = cmp.Or(g.trouble, g.search.Scenarios.Save(space.Base.Store, space.System.Name()))
+		g.trouble = cmp.Or(g.trouble, g.search.Save())
+	}
+	if text := g.search.CrashStates.Untestable(); text != "" {
+		g.note("In the search, " + text)
 	}
 	r := g.result(ctx.Err() != nil)
 	g.removeSpeedRuns(r)
@@ -134,7 +136,7 @@ func (g *gate) prepare(ctx context.Context) (err error) {
 	if err := s.Space.DropUnsupported(ctx, g.env); err != nil && ctx.Err() == nil {
 		return err
 	}
-	return s.Scenarios.Load(s.Space.Base.Store, s.Space.System.Name())
+	return s.Load()
 }
 
 // searchEnded records a drawn run.

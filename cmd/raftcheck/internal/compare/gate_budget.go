@@ -133,6 +133,7 @@ func (g *gate) compareSpeed(ctx context.Context) error {
 		cfg := g.search.Space.Base
 		cfg.Faults, cfg.OnEvents, cfg.Event, cfg.LongFault = []string{"none"}, 0, "", 0
 		cfg.TimeLimit, cfg.Paced = speedLimit(g.opts.Budget), false
+		cfg.CrashStates = ""                 // capturing them takes a slower disk
 		cfg.Load = g.sides[newSide].cfg.Load // without the watches and leases of a search
 		if !g.search.Space.Fixed("nodes") {
 			cfg.Nodes = min(cfg.Nodes, explore.Nodes)

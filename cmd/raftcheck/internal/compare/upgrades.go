@@ -75,7 +75,7 @@ func (g *gate) nextUpgrade() *campaign.Job {
 				if u.add(res); !res.Outcome().HasVerdict() && hasOneBuild(res) {
 					u.Skipped = sameProgram
 				}
-				g.ended(plan{cfg: q.Config, schedule: q.Plan}, res, g.judge(res))
+				g.ended(plan{cfg: res.Aim(q.Config), schedule: q.Plan}, res, g.judge(res))
 			}}
 		}
 	}

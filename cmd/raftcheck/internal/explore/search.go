@@ -2,6 +2,7 @@ package explore
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -72,6 +73,8 @@ type Search struct {
 	EventCoverage EventCoverage
 	// Points counts the faults that struck at a point of the disk.
 	Points Points
+	// CrashStates counts the crash states that the drawn runs have tested.
+	CrashStates CrashStates
 
 	sets        map[string]int // how many runs had each set of failures
 	random      int            // how many settings of random runs were drawn
@@ -126,6 +129,18 @@ type Run struct {
 	Refused string
 }
 
+// Load reads what earlier searches of the system have tried from the directory of runs.
+func (s *Search) Load() error {
+	store, system := s.Space.Base.Store, s.Space.System.Name()
+	return errors.Join(s.Scenarios.Load(store, system), s.CrashStates.load(store, system))
+}
+
+// Save adds what this search has tried to the directory of runs.
+func (s *Search) Save() error {
+	store, system := s.Space.Base.Store, s.Space.System.Name()
+	return errors.Join(s.Scenarios.Save(store, system), s.CrashStates.save(store, system))
+}
+
 // Run searches. It returns an error if the settings are invalid, or if the campaign gives up.
 // Another call continues the search.
 func (s *Search) Run(ctx context.Context) error {
@@ -149,13 +164,15 @@ func (s *Search) Next() (*campaign.Job, error) {
 		return nil, nil
 	}
 	q, scenarios, err := s.draw()
-	q.Doubted = s.Effects.doubted()
+	q.Doubted, q.TriedCrashStates = s.Effects.doubted(), s.CrashStates.all
 	counted := s.Scenarios.began(scenarios, q.Config.TimeLimit)
 	f := Find{Number: s.Drawn, Config: q.Config, Plan: q.Plan} // used if the run shows a new failure
 	return &campaign.Job{Request: q, Interrupted: s.Interrupted,
 		Ended: func(res run.Result) {
 			counted(res)
-			s.ended(f, Run{Result: res, Config: q.Config, Plan: q.Plan, Doubted: q.Doubted})
+			s.CrashStates.add(res)
+			f.Config = res.Aim(q.Config)
+			s.ended(f, Run{Result: res, Config: f.Config, Plan: q.Plan, Doubted: q.Doubted})
 		}}, err
 }
 
@@ -221,6 +238,9 @@ func (s *Search) drawNth(n int, short bool) (config.Config, *nemesis.Schedule) {
 func (s *Search) request(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
 	if s.triesSize(cfg) && !s.Space.fixed("boot-limit") {
 		cfg.BootLimit = min(cfg.BootLimit, trialBootLimit)
+	}
+	if s.Space.Base.CrashStates == "" && !s.CrashStates.isDue() {
+		cfg.CrashStates = ""
 	}
 	return s.Request(cfg, plan)
 }

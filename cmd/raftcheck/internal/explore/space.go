@@ -130,6 +130,7 @@ func (d *draft) complete(plan nemesis.Schedule, takes time.Duration) config.Conf
 	}
 	d.drawWorkload(slices.ContainsFunc(faults, changesMembers))
 	d.drawClients(takes)
+	d.drawCrashStates()
 	return d.cfg
 }
 

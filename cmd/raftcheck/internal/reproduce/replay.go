@@ -63,6 +63,10 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
+	stateFails, err := r.runSavedStates(ctx, saved)
+	if err != nil {
+		return exit.With(exit.Usage, err)
+	}
 	until := r.useBaseline(baseline)
 	if r.OtherBuild && opts.UntilProved && !opts.All {
 		opts.Runs = cmp.Or(r.baseline.PassesNeeded(), opts.Runs)
@@ -78,6 +82,8 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 		}
 	}
 	switch {
+	case stateFails && ctx.Err() == nil:
+		return exit.With(exit.Invalid, nil)
 	case r.OtherBuild || runs.outcomes[failure.Invalid] > 0 || measured.Runs == 0 || !r.Failed() ||
 		ctx.Err() != nil:
 		return err

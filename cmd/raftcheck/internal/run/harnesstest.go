@@ -51,10 +51,10 @@ func (r *running) test(h history.Header) *harness.Test {
 			// each other's cluster.
 			Run:    r.dir.ID() + "-" + strconv.Itoa(os.Getpid()),
 			System: r.System, Image: r.nodes.Image, Next: r.nodes.Next,
-			Images: r.nodes.Images, Nodes: r.AllNodes(), Spares: r.spares(),
+			Images: r.nodes.Images, Nodes: r.AllNodes(), Spares: max(r.spares(), r.sparesForSavedStates()),
 			LogDir: r.dir.Path("nodes"), LogLimit: int64(c.NodeLogLimit) << 20, Lines: events.Feed,
 			Keep: c.Keep, Disk: r.needsDisks() || r.countsSyncs(),
-			Hide: r.secrets.bytes,
+			Hide: r.secrets.bytes, CrashStates: r.crashStateOptions(),
 		},
 		Operations: generator.Unless(
 			func() bool { return r.FailFast && r.watched.found != nil }, paced),
@@ -195,6 +195,7 @@ func (s *Spec) header() (history.Header, error) {
 		Workload: s.Workload.Name(), Model: s.Workload.Model(), System: s.System.Name(),
 		Seed: cfg.Seed, Functions: s.Workload.Functions(), Config: raw,
 		Restart: s.Plan.Uses("kill"), Drawn: s.drawn, Waived: s.Promises.Waive,
+		CrashStates: TestsCrashStates(cfg),
 	}
 	if h.Plan, err = json.Marshal(s.Plan); err != nil {
 		return history.Header{}, fmt.Errorf("save the plan: %w", err)
@@ -253,9 +254,10 @@ func (s *Spec) clients(
 	})
 }
 
-// needsDisks reports whether the plan breaks the disks of nodes, or waits for what happens on them.
+// needsDisks reports whether the plan breaks the disks of nodes, or waits for what happens on them,
+// or whether crash states are captured.
 func (s *Spec) needsDisks() bool {
-	return slices.ContainsFunc(s.Faults, breaksDisks) ||
+	return TestsCrashStates(s.Config) || slices.ContainsFunc(s.Faults, breaksDisks) ||
 		s.Plan != nil && slices.ContainsFunc(s.Plan.Steps, func(step nemesis.Step) bool {
 			return slices.Contains(strings.Split(step.On, "+"), wire.DiskSync)
 		})

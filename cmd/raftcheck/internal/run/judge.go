@@ -151,6 +151,9 @@ func checkersOf(c catalog.Catalog, h history.Header, model string) ([]check.Chec
 	}
 	all := workloads.CheckersFor(w, sut.Reads(h.Reads))
 	all = slices.Insert(all, len(all)-1, slices.Concat(check.Stock(), check.Traces())...)
+	if h.CrashStates {
+		all = slices.Insert(all, len(all)-1, check.Checker(check.CrashStates{}))
+	}
 	if h.Checker == "" {
 		return all, nil
 	}

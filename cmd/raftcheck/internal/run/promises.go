@@ -41,7 +41,8 @@ func (s *Spec) validateWaived() error {
 	if len(s.Promises.Waive) == 0 {
 		return nil
 	}
-	names := []string{string(check.Safety), string(check.Liveness), string(check.Conduct)}
+	names := []string{string(check.Safety), string(check.Liveness), string(check.Conduct),
+		check.CrashStates{}.Name()}
 	for _, w := range s.catalog.Workloads() {
 		for _, c := range slices.Concat(workloads.CheckersFor(w, sut.Eventual), check.Stock(),
 			check.Traces()) {

@@ -28,6 +28,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/crashcheck"
+	"github.com/raftcheck/raftcheck/internal/crashstate"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/runsdir"
 	"github.com/raftcheck/raftcheck/internal/tested"
@@ -48,6 +50,9 @@ type Request struct {
 	MustServe bool
 	// Doubted lists the kinds of fault that must take effect even in a run of a search.
 	Doubted []string
+	// TriedCrashStates and SavedCrashStates are as in [crashstate.Options].
+	TriedCrashStates crashstate.Tried
+	SavedCrashStates []crashstate.Saved
 	// Digests are the beginnings of the digests that the builds must have, in order; nil for any.
 	Digests []string
 	// Identify asks for [Result.Inputs].
@@ -107,6 +112,8 @@ type Result struct {
 	Failure error
 	// Boot says why the cluster did not start, or is nil.
 	Boot *harness.BootError
+	// CrashStates are the results of the starts on crash states, whether faults excuse them or not.
+	CrashStates crashcheck.Results
 	// Inputs identify what the run tested, if the request asked for that.
 	Inputs []tested.Input
 	// Took is the time from the beginning of the run until its reports were written.
@@ -339,7 +346,7 @@ func (r *running) judge(ctx context.Context, failed error) Result {
 		return res
 	}
 	res.Cut = recordsCut(j.History) || timing.IsCut(ctx) && j.Verdict.Validity == check.Unknown
-	j.interrupted = res.Interrupted
+	j.interrupted, res.CrashStates = res.Interrupted, crashcheck.Read(j.History)
 	if failed != nil {
 		j.failure = failed.Error()
 	}

@@ -120,6 +120,9 @@ func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Sp
 				suggest.Name(name, events)))
 		}
 	}
+	if err := s.checkCrashStates(); err != nil {
+		return s, mistake("crash_states", err)
+	}
 	if err := s.addUpgrade(); err != nil {
 		return s, mistake("upgrade_to", fmt.Errorf("upgrade to %s: %w", cfg.UpgradeTo, err))
 	}

@@ -59,6 +59,11 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 			"happens")
 	f.StringVar(&cfg.Event, "event", cfg.Event,
 		"the event that --on-events waits for, or several joined by + (default: drawn for each fault)")
+	f.StringVar(&cfg.CrashStates, "crash-states", cfg.CrashStates,
+		"after the run, start each node alone on states that crashes could have left:\n"+
+			"all, kill (no power failures) or none (default: none, but all in a search)")
+	f.StringSliceVar(&cfg.CrashPoints, "crash-points", cfg.CrashPoints,
+		`test the crash states at these points of the disk first, such as "rename snap/*.tmp"`)
 	f.StringVar(&cfg.Image, "image", cfg.Image,
 		"node image (default: that of the system, or built from the checkout)")
 	f.StringVar(&cfg.Binary, "binary", cfg.Binary,

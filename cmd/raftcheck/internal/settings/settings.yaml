@@ -47,6 +47,8 @@ max_concurrent_faults: 1 # number of faults that may be in force at once
 keep_majority: false # skip faults that would leave no working majority
 on_events: 0 # share of the faults that wait for an event, such as an election, and hit its node
 #event: disk_sync # the event that they wait for; otherwise each draws one
+#crash_states: all # start each node alone on what crashes could have left: all, kill or none
+#crash_points: ["rename snap/*.tmp"] # the points of the disk whose crash states come first
 quiet_time: 1500ms # time without faults at the beginning and at the end
 
 # Time limits.

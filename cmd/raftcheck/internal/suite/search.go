@@ -97,7 +97,7 @@ func (s *suite) addSearch(system string, space explore.Space) (*search, error) {
 		FailFast: s.opts.FailFast, Scenarios: explore.Scenarios{Share: explore.ScenarioShare},
 		Request: explore.Requests(s.env), Ended: x.ended, Interrupted: x.interrupted}
 	s.searches, s.whole = append(s.searches, x), append(s.whole, x.pending)
-	return x, x.Scenarios.Load(space.Base.Store, space.System.Name())
+	return x, x.Load()
 }
 
 // seed returns the seed of the search. Each part, and each resumption, draws other runs.
@@ -175,6 +175,9 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 	for _, text := range x.Effects.Missing() {
 		s.note("in the search of %s, %s", x.System, text)
 	}
+	if text := x.CrashStates.Untestable(); text != "" {
+		s.note("in the search of %s, %s", x.System, text)
+	}
 	if err != nil && !campaign.DiskFull(err) && x.Outcomes[report.RunFailed] == 0 {
 		err = exit.With(exit.Usage, err) // no drawn settings go with the fixed settings
 	}
@@ -185,7 +188,7 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 	if x.Scenarios.Share > 0 && len(s.searches) == 1 { // a page has one table
 		s.summary.Scenarios = x.Scenarios.Table(x.Space.Cluster())
 	}
-	return errors.Join(err, x.Scenarios.Save(x.Space.Base.Store, x.Space.System.Name()))
+	return errors.Join(err, x.Save())
 }
 
 // statusInterval is how often a search prints and saves its progress.
@@ -278,6 +281,9 @@ func (x *search) printStatus() {
 	}
 	if tried, hit := x.Scenarios.Covered(); tried > 0 {
 		status += fmt.Sprintf("; %s, %d hit", terminal.Count(tried, "scenario"), hit)
+	}
+	if n := x.CrashStates.Recovered; n > 0 {
+		status += "; " + terminal.Count(n, "crash state") + " recovered"
 	}
 	fmt.Fprintln(x.night.env.Stderr, status)
 }

@@ -1,0 +1,133 @@
+package explore
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/crashstate"
+)
+
+// drawCrashStates gives a run the states of those crashes that its faults may cause. disk-slow
+// stands for any disk that crashfs can serve.
+func (d *draft) drawCrashStates() {
+	waived := slices.Concat(d.cfg.Waive, capability.Of(d.System).Promises.Waive)
+	switch {
+	case d.cfg.CrashStates != "" || d.cfg.Keep:
+	case slices.ContainsFunc([]string{string(check.Liveness), check.NodeHealth{}.Name(),
+		check.CrashStates{}.Name()}, func(name string) bool { return slices.Contains(waived, name) }):
+	case d.has("disk-power"):
+		d.cfg.CrashStates = "all"
+	case d.has("kill") && d.has("disk-slow"):
+		d.cfg.CrashStates = "kill"
+	}
+}
+
+const (
+	// crashStateShare is the share of the time of a search that crash states may take.
+	crashStateShare = 0.2
+	// maxUntestableRuns is the number of runs in which no node could be tested, after which a search
+	// that has never tested a state gives up.
+	maxUntestableRuns = 3
+)
+
+// CrashStates records which crash states a search has tested, and decides which runs test some. The
+// zero value is ready for use. Calls must not overlap.
+type CrashStates struct {
+	// Recovered counts the states on which a node has started.
+	Recovered int
+
+	// all includes the counts of earlier searches, and own has those of this search.
+	all, own crashstate.Tried
+	// spent is the part of total, the time of all runs, that crash states have taken.
+	spent, total time.Duration
+	// untestable counts the runs in which no node could be tested, and why has the last reason.
+	untestable int
+	why        string
+}
+
+// Untestable says why the search has given up on crash states, or returns "".
+func (c *CrashStates) Untestable() string {
+	if c.Recovered > 0 || c.untestable < maxUntestableRuns {
+		return ""
+	}
+	return "crash states cannot be tested alone for this store, so they were left out; " + c.why
+}
+
+// isDue reports whether the next run should test crash states.
+func (c *CrashStates) isDue() bool {
+	return c.Untestable() == "" && c.spent.Seconds() <= crashStateShare*c.total.Seconds()
+}
+
+// add counts a run.
+func (c *CrashStates) add(res run.Result) {
+	r := res.CrashStates
+	c.Recovered, c.spent, c.total = c.Recovered+r.Recovered, c.spent+r.Took, c.total+res.Took
+	if r.Untestable != "" && len(r.Keys) == 0 {
+		c.untestable, c.why = c.untestable+1, r.Untestable
+	}
+	tried := crashstate.Tried{}
+	for _, key := range r.Keys {
+		tried[key]++
+	}
+	c.all, c.own = plus(c.all, tried), plus(c.own, tried)
+}
+
+// plus returns the sum of two counts in a new map, since runs that are in progress read the first.
+func plus(a, b crashstate.Tried) crashstate.Tried {
+	sum := crashstate.Tried{}
+	maps.Copy(sum, a)
+	sum.Add(b)
+	return sum
+}
+
+// crashStatesFile is the file in the directory of runs that holds a [crashStateMemory], and
+// crashStatesSchema is the version of its format.
+const crashStatesFile, crashStatesSchema = "crash-states.json", 1
+
+// crashStateMemory holds the counts of all earlier searches, by the name of the system.
+type crashStateMemory struct {
+	Schema  int                         `json:"schema"`
+	Systems map[string]crashstate.Tried `json:"systems"`
+}
+
+func readCrashStates(store string) (crashStateMemory, error) {
+	path, m := filepath.Join(store, crashStatesFile), crashStateMemory{Schema: crashStatesSchema}
+	err := output.ReadState(path, &m)
+	if err == nil && m.Schema != crashStatesSchema {
+		err = hint.Add(fmt.Errorf("%s has the schema %d; this raftcheck reads %d", path, m.Schema,
+			crashStatesSchema), "remove the file to start over")
+	}
+	return m, err
+}
+
+// load reads what earlier searches of a system have tested from the directory of runs.
+func (c *CrashStates) load(store, system string) error {
+	m, err := readCrashStates(store)
+	c.all = plus(nil, m.Systems[system])
+	return err
+}
+
+// save adds the counts of this search to the directory of runs. It reads the file again, since
+// another search may have ended meanwhile.
+func (c *CrashStates) save(store, system string) error {
+	if len(c.own) == 0 {
+		return nil
+	}
+	m, err := readCrashStates(store)
+	if err != nil {
+		return err
+	}
+	if m.Systems == nil {
+		m.Systems = map[string]crashstate.Tried{}
+	}
+	m.Systems[system] = plus(m.Systems[system], c.own)
+	return output.SaveState(filepath.Join(store, crashStatesFile), m)
+}

@@ -1,0 +1,62 @@
+package run
+
+import (
+	"errors"
+	"strconv"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/crashstate"
+	"github.com/raftcheck/raftcheck/internal/diskpoint"
+)
+
+// TestsCrashStates reports whether a run with these settings starts its nodes on crash states.
+func TestsCrashStates(cfg config.Config) bool {
+	return cfg.CrashStates != "" && cfg.CrashStates != "none"
+}
+
+// checkCrashStates returns an error if the settings ask for crash states that the run cannot have.
+func (s *Spec) checkCrashStates() error {
+	switch {
+	case !TestsCrashStates(s.Config):
+		return nil
+	case s.InMemory():
+		return errors.New("crash states need disks; the fake runtime has none")
+	case s.Config.Keep:
+		return errors.New("crash states replace the data of the nodes, so the cluster cannot be kept")
+	}
+	return nil
+}
+
+// crashStateOptions returns what the agents capture, or nil.
+func (r *running) crashStateOptions() *crashstate.Options {
+	if !TestsCrashStates(r.Config) {
+		return nil
+	}
+	o := &crashstate.Options{Power: r.Config.CrashStates == "all", Seed: r.Config.Seed,
+		Tried: r.TriedCrashStates, Saved: r.SavedCrashStates}
+	for _, text := range r.Config.CrashPoints {
+		point, _ := diskpoint.Parse(text) // the settings are valid
+		o.Points = append(o.Points, point)
+	}
+	return o
+}
+
+// sparesForSavedStates returns how many spares the nodes of the saved crash states need.
+func (q *Request) sparesForSavedStates() (spares int) {
+	for _, saved := range q.SavedCrashStates {
+		n, _ := strconv.Atoi(strings.TrimPrefix(saved.Node, "n")) // an unknown node is not tested
+		spares = max(spares, n-q.AllNodes())
+	}
+	return spares
+}
+
+// Aim returns settings with which a plan is more likely to reach the crash states that failed in
+// this run. Other runs of the plan capture their own states, since a fix may change what a node
+// writes.
+func (r Result) Aim(cfg config.Config) config.Config {
+	if points := r.CrashStates.Points(); points != nil {
+		cfg.CrashPoints = points
+	}
+	return cfg
+}
