@@ -290,6 +290,8 @@ func TestLeasesExpireInTime(t *testing.T) {
 		lines []string
 		class string
 	}{
+		{"a read that arrived within the lease and waited",
+			[]string{"ask_read t 500 mid r3", "read index 1 t 2000 mid r3"}, ""},
 		{"within the lease", []string{"ask_read t 500 mid r3", "read index 1 t 500 mid r3"}, ""},
 		{"after it expires", []string{"ask_read t 741 mid r3", "read index 1 t 741 mid r3"},
 			"read after its lease"},

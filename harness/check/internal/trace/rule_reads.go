@@ -132,26 +132,27 @@ func (j *readJudge) judge(i int, n *nodeState, e *event, q *pendingRead) {
 		j.findings.add(n.node, class.LeaseKeptDuringTransfer, "Node %s, leader of term %d, answered a "+
 			"read by its lease after it had told another node to campaign.", n.node, n.term)
 	default:
-		j.leased(i, n, e, sets)
+		j.leased(i, n, r.times[q.at-1], sets)
 	}
 }
 
-// leased judges a read that was answered by a lease.
-func (j *readJudge) leased(i int, n *nodeState, e *event, sets []members) {
+// leased judges a read that was answered by a lease. The lease must last until the read arrived: a
+// write that another leader acknowledges after that may be ordered after the read.
+func (j *readJudge) leased(i int, n *nodeState, arrived time.Duration, sets []members) {
 	r := &j.nodes[i]
 	var half []string
 	for k := range sets {
 		half = sets[k].lackingMajority(func(id string) bool {
 			at := j.heard(i, id)
-			return at >= r.since && e.Time-r.times[at-1] < n.guarantees.lease
+			return at >= r.since && arrived-r.times[at-1] < n.guarantees.lease
 		})
 		if half == nil {
 			return
 		}
 	}
 	j.findings.add(n.node, class.ReadAfterItsLease, "Node %s, leader of term %d, answered a read by "+
-		"its lease although no majority of %s had answered it for %v.", n.node, n.term, phrase.List(half),
-		n.guarantees.lease)
+		"its lease although no majority of %s had answered it for %v when the read arrived.", n.node,
+		n.term, phrase.List(half), n.guarantees.lease)
 }
 
 // heard returns the last event of node i of which i knows that node id has heard of it; 0 for none.
