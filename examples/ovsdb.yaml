@@ -18,10 +18,12 @@ node:
         "reads": {"isRoot": true, "columns": {"n": {"type": "integer"}}}}}
       END
       me=tcp:{{.Node.Addr}}:6644 first=tcp:{{(index .Nodes 0).Addr}}:6644
-      if [ ! -s /data/db ]; then
-        rm -f /data/.db*
-        if [ $me = $first ]; then ovsdb-tool create-cluster /data/db /tmp/schema $me
-        else ovsdb-tool join-cluster /data/db KV $me $first; fi
+      if [ ! -e /data/db ]; then
+        # A crash in ovsdb-tool leaves a part of a file, so the file gets its name afterwards.
+        rm -f /data/.new* /data/new
+        if [ $me = $first ]; then ovsdb-tool create-cluster /data/new /tmp/schema $me
+        else ovsdb-tool join-cluster /data/new KV $me $first; fi
+        sync /data/new && mv /data/new /data/db && sync /data
       fi
       rm -f /data/.db.~lock~
       exec ovsdb-server --remote=ptcp:6640:{{.Node.Addr}} --unixctl=/tmp/ctl /data/db

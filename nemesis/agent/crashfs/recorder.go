@@ -9,6 +9,7 @@ import (
 	"path"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -160,7 +161,7 @@ func (r *Recorder) afterCall(call string, file *patternOf) {
 	r.disk.mu.Lock()
 	defer r.disk.mu.Unlock()
 	m := newMoment(call, file)
-	if call != diskpoint.Write && call != diskpoint.Sync {
+	if changesShape(m.point) {
 		r.shape = ""
 	}
 	if r.mayCapture() {
@@ -169,6 +170,12 @@ func (r *Recorder) afterCall(call string, file *patternOf) {
 	if n := len(r.recent); n == 0 || r.recent[n-1] != m.point {
 		r.recent = append(slices.Clone(r.recent[max(n+1-contextLength, 0):]), m.point)
 	}
+}
+
+// changesShape reports whether the call at a point changes a name or sets the size of a file.
+func changesShape(point string) bool {
+	call, _, _ := strings.Cut(point, " ")
+	return call != diskpoint.Write && call != diskpoint.Sync
 }
 
 // offerAll offers the state of a kill, and the state of a power failure on each file system that
@@ -211,6 +218,9 @@ func (r *Recorder) offer(m *moment, fileSystem, crash string, after *event) {
 		})
 	}
 	what, context := []string{m.point, crash}, append([]string{r.shape}, r.recent...)
+	if n := len(r.recent); n > 0 && changesShape(r.recent[n-1]) {
+		what = append(what, r.recent[n-1]) // the first write to a file is other code than the later ones
+	}
 	if after != nil {
 		what, context = []string{"after", after.name, crash}, []string{after.previous, m.point}
 	}

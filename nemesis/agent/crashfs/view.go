@@ -166,12 +166,14 @@ func (v *view) setContents(ino uint64, e *entry) (err error) {
 	changed := slices.Clone(d.old.saved)
 	changed.add(span{d.size, everything.to})
 	size := d.sizeAfterLoss(e.Size, v.journal, v.fileSystem)
-	text := fmt.Sprintf("%d unsynced bytes of %.200q", d.bytes, e.Name)
-	if size != e.Size {
-		text += fmt.Sprintf(", which has %d bytes instead of %d", size, e.Size)
+	switch {
+	case size != e.Size:
+		v.lost = append(v.lost, fmt.Sprintf("the unsynced changes of %.200q, which has %d bytes instead "+
+			"of %d", e.Name, size, e.Size))
+	case len(d.old.saved) > 0:
+		v.lost = append(v.lost, fmt.Sprintf("%d unsynced bytes of %.200q", d.bytes, e.Name))
 	}
 	e.Parts, e.Size = append(without(e.Parts, changed), d.old.memory...), size
-	v.lost = append(v.lost, text)
 	return nil
 }
 
