@@ -27,8 +27,8 @@ type outputReader struct {
 	unfinished bool // the message of the alarm is on the next line
 }
 
-// read takes a line. It quotes an alarm as the checker of logs does, so that a bug has the same name
-// whether a restart or a crash state shows it.
+// read takes a line. It quotes an alarm as the checker of logs does, so that a bug has the same
+// name whether a restart or a crash state shows it.
 func (r *outputReader) read(line []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -70,7 +70,8 @@ func (r *run) checkCrashStates(ctx context.Context, in *interpreter) error {
 		for _, f := range c.failures {
 			err = errors.Join(err, in.record(observation(ended, crashcheck.FailureObservation, node, f)))
 		}
-		err = errors.Join(err, in.record(observation(ended, crashcheck.SummaryObservation, node, c.summary)))
+		summary := observation(ended, crashcheck.SummaryObservation, node, c.summary)
+		err = errors.Join(err, in.record(summary))
 	}
 	return err
 }

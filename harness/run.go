@@ -246,7 +246,8 @@ func (r *run) allNodes() []sut.Node {
 
 // lookupNodes returns the nodes with these names, spares included.
 func (r *run) lookupNodes(ids []sut.NodeID) []sut.Node {
-	return slices.DeleteFunc(r.allNodes(), func(n sut.Node) bool { return !slices.Contains(ids, n.ID) })
+	isOther := func(n sut.Node) bool { return !slices.Contains(ids, n.ID) }
+	return slices.DeleteFunc(r.allNodes(), isOther)
 }
 
 // heal heals all faults, in whatever state the run is.

@@ -102,7 +102,8 @@ func crashStateFinding(f crashcheck.Failure, pattern *alarm.Pattern) Finding {
 	switch {
 	case pattern != nil:
 		found.Class = string(pattern.Class)
-		found.Text = fmt.Sprintf("%s printed at its start on a crash state: %s\n  %s", f.Node, f.Line, story)
+		found.Text = fmt.Sprintf("%s printed at its start on a crash state: %s\n  %s",
+			f.Node, f.Line, story)
 	case f.Code != nil:
 		found.Text = fmt.Sprintf("The process of %s ended with exit code %d, when it was started alone "+
 			"on a crash state. %s", f.Node, *f.Code, story)

@@ -23,8 +23,8 @@ const (
 // MaxArchive bounds the length of an archive, so that two of them fit into a request to an agent.
 const MaxArchive = 10 << 20
 
-// Mark tells an agent of an event that may change the node's data but no file name, such as a fault.
-// The agent captures a state soon after it.
+// Mark tells an agent of an event that may change the node's data but no file name, such as a
+// fault. The agent captures a state soon after it.
 type Mark struct {
 	Event string `json:"event"`
 	// IsMember says that the node is a member. The first such mark of a disk gives its [Baseline].

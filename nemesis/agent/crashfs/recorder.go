@@ -207,8 +207,8 @@ func (r *Recorder) offerAll(m *moment) {
 	}
 }
 
-// offer offers one state to the chooser. fileSystem is empty for a kill, and crash names the kind of
-// crash for the keys. after may be nil.
+// offer offers one state to the chooser. fileSystem is empty for a kill, and crash names the kind
+// of crash for the keys. after may be nil.
 func (r *Recorder) offer(m *moment, fileSystem, crash string, after *event) {
 	if r.shape == "" {
 		r.timed(func() error {

@@ -157,8 +157,11 @@ func (v *view) setContents(ino uint64, e *entry) (err error) {
 	if d == nil || v.fileSystem == "" {
 		return nil
 	}
-	if err := v.undo.writeBack(d); err != nil || !d.moved || d.isWritten(ino, v.journal, v.fileSystem) {
+	if err := v.undo.writeBack(d); err != nil {
 		return err
+	}
+	if !d.moved || d.isWritten(ino, v.journal, v.fileSystem) {
+		return nil
 	}
 	if d.old.file != nil {
 		return errTooMuch

@@ -22,11 +22,12 @@ import (
 
 // crashStatesRow returns the result of the checker of crash states, which is zero if there is none.
 func crashStatesRow(results []check.Result) check.Result {
-	i := slices.IndexFunc(results, func(r check.Result) bool { return r.Checker == crashcheck.Checker })
-	if i < 0 {
-		return check.Result{}
+	for _, r := range results {
+		if r.Checker == crashcheck.Checker {
+			return r
+		}
 	}
-	return results[i]
+	return check.Result{}
 }
 
 // savedStates reads the crash states that are findings of the saved run. The error names those that
@@ -59,7 +60,8 @@ func readArchive(saved *store.Run, name string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	return io.ReadAll(io.LimitReader(f, crashstate.MaxArchive)) // the agent refuses a part of an archive
+	// The agent refuses an archive that is cut short.
+	return io.ReadAll(io.LimitReader(f, crashstate.MaxArchive))
 }
 
 // runSavedStates starts the nodes on the crash states that failed in the saved run, and prints the
