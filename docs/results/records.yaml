@@ -123,3 +123,19 @@
       count: 5
       of: 6
       note: H03 got no file. Each file caught its bug in all three replays
+
+- block: crash-states
+  head: [bugs and search, found]
+  records:
+    - what: ten planted bugs in persistence, at the first try; `--budget 1m --fail-fast --replays 0`
+      commit: 221f402
+      count: 9
+      of: 10
+      note: >-
+        a model that had not read raftcheck's code wrote them after public reports. The bug that was missed needs a
+        torn write that keeps a later sector and loses an earlier one, which crashfs does not model
+    - what: the same bugs and seeds, with `--crash-states none`
+      commit: 221f402
+      count: 5
+      of: 10
+      note: the four other bugs need a crash between two particular calls

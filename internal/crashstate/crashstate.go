@@ -96,8 +96,9 @@ func (s *State) Describe(node string) string {
 	default:
 		text += fmt.Sprintf("The power of %s failed after its call %.200q", node, s.Call)
 	}
-	if len(s.Before) > 0 {
-		text += ", which followed " + strings.Join(s.Before, " and ")
+	separator := ", which followed"
+	for _, point := range s.Before {
+		text, separator = fmt.Sprintf("%s%s %q", text, separator, point), " and"
 	}
 	if len(s.Lost) == 0 {
 		return text + ". Nothing was lost."
