@@ -214,7 +214,7 @@ func within(path, dir string) bool { return path == dir || strings.HasPrefix(pat
 func (r *rule) allows(path string) bool {
 	if inner, ok := strings.CutPrefix(path, module); ok {
 		if slices.Contains([]string{"internal/topology", "internal/shell", "internal/diskpoint",
-			"internal/crashstate", "internal/crashcheck",
+			"internal/crashstate", "internal/crashcheck", "internal/coverage", "internal/antithesis",
 			"internal/collect", "internal/phrase", "internal/runsdir", "internal/cgroup"},
 			inner) { // for all layers but the node
 			return !within(r.path, "node") && !within(r.path, "cmd/raftnode")

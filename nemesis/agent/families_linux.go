@@ -7,8 +7,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/internal/coverage"
 	"github.com/raftcheck/raftcheck/internal/footprint"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/clock"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/cover"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
@@ -18,7 +20,7 @@ import (
 // newFamilies returns every family of faults. None changes the system before its first op.
 func newFamilies() []op.Family { return familiesOf(&disks{processes: newProcesses()}) }
 
-func newProcesses() *processes { return &processes{proc.Table{Self: os.Getpid()}} }
+func newProcesses() *processes { return &processes{Table: proc.Table{Self: os.Getpid()}} }
 
 // familiesOf returns the families for the node with these disks.
 func familiesOf(d *disks) []op.Family {
@@ -28,8 +30,11 @@ func familiesOf(d *disks) []op.Family {
 	measuring := op.Family{
 		Ops: map[string]op.Handler{wire.OpUsage: m.usage, wire.OpObserve: op.Takes(m.observe),
 			footprint.Op: op.Takes(m.footprint)}}
+	covering := cover.New(coverage.Dir, p.Living)
+	p.beforeEnd = func() { covering.Sample() }
 	return slices.Concat([]op.Family{p.family(), (&second{processes: p}).family()},
-		network.Families(), []op.Family{clock.Family(&p.Table), d.family(), d.crashStates(), measuring})
+		network.Families(), []op.Family{clock.Family(&p.Table), d.family(), d.crashStates(), measuring,
+			covering.Family()})
 }
 
 func hello() wire.Hello {

@@ -17,7 +17,11 @@ import (
 // processes stops, continues and kills all processes of the namespace except the agent. A node may
 // consist of several processes (a launcher and its children), and any process left running would
 // keep talking to its peers.
-type processes struct{ proc.Table }
+type processes struct {
+	proc.Table
+	// beforeEnd is called before the processes get a signal that ends them. It may be nil.
+	beforeEnd func()
+}
 
 // signalTimeout bounds the wait until a signal takes effect. A process in an uninterruptible sleep
 // can take long to stop.
@@ -134,6 +138,9 @@ func (p *processes) until(ctx context.Context, sig unix.Signal, want string) (wi
 func (p *processes) send(
 	sig unix.Signal, sent map[proc.Key]wire.Process,
 ) (some bool, err error) {
+	if len(sent) == 0 && (sig == unix.SIGKILL || sig == unix.SIGTERM) && p.beforeEnd != nil {
+		p.beforeEnd()
+	}
 	alive, err := p.Living()
 	if err != nil {
 		return false, err

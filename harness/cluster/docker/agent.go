@@ -9,6 +9,7 @@ import (
 	"github.com/moby/moby/api/types/network"
 	"github.com/testcontainers/testcontainers-go"
 
+	"github.com/raftcheck/raftcheck/internal/coverage"
 	"github.com/raftcheck/raftcheck/internal/resident"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -22,10 +23,13 @@ func (n *node) createAgent(ctx context.Context, mounts ...mount.Mount,
 	}
 	ctx, cancel := uninterruptible(ctx)
 	defer cancel()
-	if n.c.mayHaveDisks() {
-		if err := n.createVolume(ctx); err != nil {
-			return nil, err
-		}
+	mounts = append(mounts, n.coverageMount())
+	err := n.createVolume(ctx, n.coverageMount().Source)
+	if err == nil && n.c.mayHaveDisks() {
+		err = n.createVolume(ctx, n.name(""))
+	}
+	if err != nil {
+		return nil, err
 	}
 	return n.c.provider.CreateContainer(ctx, testcontainers.ContainerRequest{
 		Image:  n.c.cfg.ToolImage,
@@ -58,6 +62,12 @@ func (n *node) createAgent(ctx context.Context, mounts ...mount.Mount,
 		},
 		EndpointSettingsModifier: n.c.endpoint(n.Node.Addr, n.service.Aliases...),
 	})
+}
+
+// coverageMount returns the mount of [coverage.Dir], for the agent and for the node.
+func (n *node) coverageMount() mount.Mount {
+	return mount.Mount{Type: mount.TypeVolume, Source: n.name("-coverage"), Target: coverage.Dir,
+		VolumeOptions: &mount.VolumeOptions{NoCopy: true}}
 }
 
 // restoreRequest undoes changes that testcontainers makes to a request: the prefix of a registry

@@ -20,10 +20,12 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/coverage"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 )
 
-// withCommand returns a service with the settings of a command, which take precedence.
+// withCommand returns a node's service with the settings of a command, which take precedence, and
+// with the variables for coverage.
 func withCommand(s deploy.Service, cmd sut.Command) deploy.Service {
 	if len(cmd.Entrypoint) > 0 {
 		s.Entrypoint = cmd.Entrypoint
@@ -34,6 +36,7 @@ func withCommand(s deploy.Service, cmd sut.Command) deploy.Service {
 	env := map[string]string{}
 	maps.Copy(env, s.Env)
 	maps.Copy(env, cmd.Env)
+	maps.Copy(env, coverage.Env())
 	s.Env, s.Data = env, cmp.Or(s.Data, cmd.DataDir)
 	s.User, s.WorkDir = cmp.Or(cmd.User, s.User), cmp.Or(cmd.WorkDir, s.WorkDir)
 	s.Files, s.Volumes = slices.Clone(s.Files), slices.Clone(s.Volumes)

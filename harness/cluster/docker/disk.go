@@ -40,10 +40,10 @@ func (e *Engine) diskPrivileges(h *container.HostConfig) {
 // fusePath is the device file of FUSE, which disk faults need.
 const fusePath = "/dev/fuse"
 
-// createVolume creates the node's volume unless it exists.
-func (n *node) createVolume(ctx context.Context) error {
+// createVolume creates a volume of the pod unless it exists.
+func (n *node) createVolume(ctx context.Context, name string) error {
 	_, err := n.c.engine.cli.VolumeCreate(ctx, volume.CreateOptions{
-		Name: n.name(""), Labels: n.labels("volume")})
+		Name: name, Labels: n.labels("volume")})
 	if err != nil {
 		return fmt.Errorf("create volume: %w", err)
 	}

@@ -35,7 +35,6 @@ type node struct {
 	// isMember says that it starts with the cluster.
 	isMember bool
 
-	log    *pod.Log
 	socket streamSocket // zero unless its processes get their pipes there
 
 	// [pod.Pod.Hold] guards the fields below.
@@ -70,7 +69,7 @@ func (n *node) labels(role string) map[string]string {
 // up creates the pod, and starts the node if it is a member. It creates the node's container while
 // the agent starts.
 func (n *node) up(ctx context.Context) (err error) {
-	if n.log, err = pod.OpenLog(n.c.spec, n.ID()); err != nil {
+	if n.Log, err = pod.OpenLog(n.c.spec, n.ID()); err != nil {
 		return err
 	}
 	if n.c.shared != nil {
@@ -171,9 +170,9 @@ func (n *node) createNode(ctx context.Context, cmd sut.Command, image string) er
 		return err
 	}
 	if n.image = image; piped {
-		n.logs = newPipedOutput(n.socket, n.log)
+		n.logs = newPipedOutput(n.socket, n.Log)
 	} else {
-		n.logs = newFollower(n.c.engine, n.containerID(), n.log)
+		n.logs = newFollower(n.c.engine, n.containerID(), n.Log)
 	}
 	return nil
 }
@@ -186,7 +185,8 @@ func (n *node) createInPod(ctx context.Context, s deploy.Service, image string, 
 		func(h *container.HostConfig) {
 			h.NetworkMode = container.NetworkMode("container:" + n.agentID)
 			h.PidMode = container.PidMode("container:" + n.agentID)
-			h.Resources, h.Mounts = n.limits, append(h.Mounts, more...)
+			h.Resources = n.limits
+			h.Mounts = slices.Concat(h.Mounts, more, []mount.Mount{n.coverageMount()})
 		})
 	return err
 }
@@ -226,7 +226,7 @@ func (n *node) Start(ctx context.Context, s pod.Start) (runs bool, err error) {
 	if piped, ok := n.logs.(*pipedOutput); ok {
 		piped.pipes.Drain() // the last process's lines come first
 	}
-	if _, err := n.log.Write([]byte(s.Preface)); err != nil {
+	if _, err := n.Log.Write([]byte(s.Preface)); err != nil {
 		return false, err
 	}
 	mounted := n.mountDisk(ctx)
@@ -243,11 +243,11 @@ func (n *node) Start(ctx context.Context, s pod.Start) (runs bool, err error) {
 }
 
 // DrainLog implements [pod.Runner].
-func (n *node) DrainLog(ctx context.Context) (*pod.Log, error) {
+func (n *node) DrainLog(ctx context.Context) error {
 	if n.logs == nil { // a spare without a container
-		return n.log, nil
+		return nil
 	}
-	return n.log, n.logs.drain(ctx)
+	return n.logs.drain(ctx)
 }
 
 // containerID returns the ID of the node's container, or "" if there is none.
@@ -301,6 +301,7 @@ func (n *node) collect(ctx context.Context, dir string) error {
 	if n.container == nil {
 		return n.SaveLastWords(dir)
 	}
+	n.LogAssertions()
 	errs := []error{n.SaveLastWords(dir), n.logs.drain(ctx)}
 	info, err := n.c.engine.cli.ContainerInspect(ctx, n.containerID())
 	if err == nil {
@@ -331,8 +332,8 @@ func (n *node) disconnect(ctx context.Context) error {
 	if n.stream != nil && n.c.pods == nil { // the agents of a pool stay attached
 		n.stream.Close()
 	}
-	if n.log != nil {
-		errs = append(errs, n.log.Close())
+	if n.Log != nil {
+		errs = append(errs, n.Log.Close())
 	}
 	return errors.Join(errs...)
 }

@@ -43,10 +43,10 @@ func (n *pooledNode) attend(ctx context.Context) (err error) {
 		}
 	}
 	if n.c.Host(n.ID()) != nil { // the client driver has no log
-		if n.log, err = pod.OpenLog(n.c.spec, n.ID()); err != nil {
+		if n.Log, err = pod.OpenLog(n.c.spec, n.ID()); err != nil {
 			return err
 		}
-		n.logs = newPipedOutput(streamSocket{}, n.log)
+		n.logs = newPipedOutput(streamSocket{}, n.Log)
 	}
 	return n.Attend(ctx, n.kept.agent, n.stream.errs.String)
 }
@@ -149,7 +149,7 @@ func (n *pooledNode) Start(ctx context.Context, s pod.Start) (runs bool, err err
 	}
 	logs := n.logs.(*pipedOutput)
 	logs.pipes.Drain() // the last process's lines come first
-	if _, err := n.log.Write([]byte(s.Preface)); err != nil {
+	if _, err := n.Log.Write([]byte(s.Preface)); err != nil {
 		return false, err
 	}
 	streams, err := logs.open()

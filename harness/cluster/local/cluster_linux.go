@@ -147,7 +147,8 @@ func (c *localCluster) hosts() string {
 func (c *localCluster) Collect(_ context.Context, dir string) error {
 	var errs []error
 	for _, n := range c.all {
-		if n.log != nil {
+		if n.Log != nil {
+			n.LogAssertions()
 			n.pipes.Drain()
 		}
 		errs = append(errs, n.SaveLastWords(dir))
@@ -195,9 +196,9 @@ func (c *localCluster) tearDown() error {
 		c.fabric.end()
 	}
 	for _, n := range c.all {
-		if n.log != nil {
+		if n.Log != nil {
 			n.pipes.Close()
-			errs = append(errs, n.log.Close())
+			errs = append(errs, n.Log.Close())
 		}
 	}
 	errs = append(errs, c.home.remove())

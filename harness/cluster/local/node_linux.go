@@ -12,6 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/internal/coverage"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -23,7 +24,6 @@ type node struct {
 	group group
 
 	stream *streams // to the agent
-	log    *pod.Log
 	pipes  *pod.Pipes
 }
 
@@ -35,7 +35,7 @@ func (n *node) up(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.log, n.pipes = log, pod.NewPipes(log)
+	n.Log, n.pipes = log, pod.NewPipes(log)
 	s, theirs, err := newStreams()
 	if err != nil {
 		return err
@@ -81,8 +81,10 @@ func (n *node) Start(ctx context.Context, s pod.Start) (runs bool, err error) {
 		return false, err
 	}
 	env := append(environment(n.c.spec.Run), "HOSTNAME="+string(n.ID()))
-	for _, name := range slices.Sorted(maps.Keys(s.Command.Env)) {
-		env = append(env, name+"="+s.Command.Env[name])
+	for _, variables := range []map[string]string{s.Command.Env, coverage.Env()} {
+		for _, name := range slices.Sorted(maps.Keys(variables)) {
+			env = append(env, name+"="+variables[name])
+		}
 	}
 	program, name := podProgram, filepath.Base(n.program())
 	if s.Next {
@@ -100,9 +102,9 @@ func (n *node) Start(ctx context.Context, s pod.Start) (runs bool, err error) {
 }
 
 // DrainLog implements [pod.Runner].
-func (n *node) DrainLog(context.Context) (*pod.Log, error) {
+func (n *node) DrainLog(context.Context) error {
 	n.pipes.Drain()
-	return n.log, nil
+	return nil
 }
 
 // Freeze implements [pod.Runner] with the freezer of the node's control group. The agent is in

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/raftcheck/raftcheck/internal/coverage"
 )
 
 // Pod prepares the current namespaces for a node, as described by the argument from the fabric: it
@@ -60,8 +62,10 @@ func buildRoot(spec podSpec) error {
 	if err := mountPodFiles(spec); err != nil {
 		return err
 	}
-	if err := mountTemporary(filepath.Join(root, "tmp")); err != nil {
-		return err
+	for _, dir := range []string{"/tmp", coverage.Dir} {
+		if err := mountTemporary(root + dir); err != nil {
+			return err
+		}
 	}
 	proc := filepath.Join(root, "proc")
 	if err := os.Mkdir(proc, 0o755); err != nil {

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/antithesis"
 	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/tail"
@@ -174,7 +175,7 @@ func (s *Set) Named(name string) *Pattern {
 // Quote returns the part of an alarm's line that a finding shows.
 func Quote(line []byte) string {
 	line = bytes.TrimSpace(WithoutTime(line))
-	if a, failed := failedAssertion(line); failed {
+	if a := antithesis.Parse(line); a.Failed() {
 		line = []byte(a.String())
 	}
 	return strings.ToValidUTF8(fmt.Sprintf("%.200s", tail.WithoutColour(string(line))), "?")

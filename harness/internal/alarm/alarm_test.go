@@ -85,6 +85,8 @@ func TestOnlyFailedAssertionsAreAlarms(t *testing.T) {
 		`"always","hit":true,"must_hit":true,"condition":true`:   "",
 		`"always","hit":false,"must_hit":true,"condition":false`: "",
 		`"always","hit":true`: "",
+		`"always","hit":true,"condition":false,` +
+			`"message":"Go application under test compiled with CGO enabled"`: "",
 		`"sometimes","hit":true,"must_hit":true,"condition":false`:      "",
 		`"reachability","hit":true,"must_hit":true,"condition":true`:    "",
 		`"reachability","hit":false,"must_hit":false,"condition":false`: "",

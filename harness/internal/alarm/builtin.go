@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"regexp"
 
+	"github.com/raftcheck/raftcheck/internal/antithesis"
 	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/tail"
 )
@@ -101,8 +102,7 @@ func builtIn() []Pattern {
 		{"java-exception", class.UncaughtException, UnlessStopping, from(" in thread ", javaException)},
 		// Stores assert that their writes to disk succeed.
 		{"antithesis", class.AssertionFailed, UnlessDamaged, wholeLine(func(line []byte) bool {
-			_, failed := failedAssertion(line)
-			return failed
+			return antithesis.Parse(line).Failed()
 		})},
 	}
 }

@@ -9,19 +9,6 @@ import (
 
 // This file has what the harness needs to start a node alone on its crash states.
 
-// recordCrashStates tells the agent what to capture, before the first start of the node.
-func (p *Pod) recordCrashStates(ctx context.Context) error {
-	p.mu.Lock()
-	isFirst := p.life == nil
-	p.mu.Unlock()
-	if p.set.spec.CrashStates == nil || !isFirst {
-		return nil
-	}
-	options := *p.set.spec.CrashStates
-	options.Seed += uint64(crashstate.KeyOf(string(p.ID()))) // so that nodes choose other states
-	return p.Agent.Call(ctx, crashstate.OpRecord, options, nil)
-}
-
 // CallAgent sends an op to the agent, and decodes the result into out unless that is nil.
 func (p *Pod) CallAgent(ctx context.Context, op string, args, out any) error {
 	return p.Explain(p.Agent.Call(ctx, op, args, out))
@@ -31,11 +18,11 @@ func (p *Pod) CallAgent(ctx context.Context, op string, args, out any) error {
 // not block.
 func (p *Pod) Divert(ctx context.Context, onLine func(line []byte)) error {
 	return p.change("end the log of", func() error {
-		log, err := p.Runner.DrainLog(ctx)
+		err := p.Runner.DrainLog(ctx)
 		if err == nil {
-			log.mu.Lock()
-			defer log.mu.Unlock()
-			log.diverted = onLine
+			p.Log.mu.Lock()
+			defer p.Log.mu.Unlock()
+			p.Log.diverted = onLine
 		}
 		return err
 	})
@@ -53,8 +40,7 @@ func (p *Pod) Finish(ctx context.Context) (exit cluster.Exit, _ error) {
 			exit = p.life.last
 		}
 		p.mu.Unlock()
-		_, err := p.Runner.DrainLog(ctx)
-		return err
+		return p.Runner.DrainLog(ctx)
 	})
 	return exit, err
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
+	"github.com/raftcheck/raftcheck/internal/coverage"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -58,6 +59,7 @@ func (p *Pod) end(l *life, e End) {
 	ctx, cancel := context.WithTimeout(context.Background(), leftoverLimit)
 	defer cancel()
 	_, _ = p.Agent.Signal(ctx, string(cluster.Kill)) // it fails if the whole pod has ended
+	p.poll(coverage.PollArgs{Ended: true})
 	p.set.exits.report(x)
 	l.last = x
 	close(l.ended)

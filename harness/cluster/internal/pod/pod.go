@@ -39,8 +39,8 @@ type Runner interface {
 	Limit(ctx context.Context, l cluster.Limits) error
 	// Wipe deletes the data of a node that has no processes.
 	Wipe(ctx context.Context) error
-	// DrainLog copies what the node has written so far to its log, and returns the log.
-	DrainLog(ctx context.Context) (*Log, error)
+	// DrainLog copies what the node has written so far to its log.
+	DrainLog(ctx context.Context) error
 }
 
 // Start describes what to start, and how.
@@ -71,6 +71,8 @@ type Pod struct {
 	Runner Runner
 	// Holds says that the Runner can start a program stopped.
 	Holds bool
+	// Log is the node's log; nil for a pod without a node.
+	Log *Log
 
 	set      *Set
 	ownBuild bool // it does not run the build under test, and is never upgraded
@@ -80,6 +82,8 @@ type Pod struct {
 	build    build
 	damaged  bool // its last process started on damaged files
 	joined   bool // it has the command of a new member
+
+	polling sync.Mutex // serializes the polls for coverage
 
 	mu      sync.Mutex // guards the fields below, and is held during a kill
 	life    *life      // the latest life; nil before the first start

@@ -6,6 +6,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/coverage"
+	"github.com/raftcheck/raftcheck/internal/crashstate"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -37,7 +39,7 @@ func (p *Pod) start(ctx context.Context) error {
 	if err := p.await(ctx); err != nil { // it may have just exited by itself
 		return err
 	}
-	if err := p.recordCrashStates(ctx); err != nil {
+	if err := p.prepareAgent(ctx); err != nil {
 		return err
 	}
 	s := Start{Command: *p.command, Next: p.build != first}
@@ -62,10 +64,28 @@ func (p *Pod) start(ctx context.Context) error {
 		p.mu.Unlock()
 		return err
 	}
+	go p.pollCoverage(next)
 	if p.damaged = damaged; p.build == upgrading {
 		p.build = upgraded
 	}
 	return err
+}
+
+// prepareAgent tells the agent what to record, before the first start of the node.
+func (p *Pod) prepareAgent(ctx context.Context) error {
+	p.mu.Lock()
+	isFirst := p.life == nil
+	p.mu.Unlock()
+	if !isFirst {
+		return nil
+	}
+	_ = p.Agent.Call(ctx, coverage.OpPrepare, nil, nil) // coverage must not affect a run
+	if p.set.spec.CrashStates == nil {
+		return nil
+	}
+	options := *p.set.spec.CrashStates
+	options.Seed += uint64(crashstate.KeyOf(string(p.ID()))) // so that nodes choose other states
+	return p.Agent.Call(ctx, crashstate.OpRecord, options, nil)
 }
 
 // begin starts a new life, and returns the previous life and the new life.

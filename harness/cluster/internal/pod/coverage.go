@@ -1,0 +1,56 @@
+package pod
+
+import (
+	"context"
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/coverage"
+)
+
+// This file has the pod's part of package coverage. It ignores errors, since coverage must not
+// affect a run, and other calls notice an agent that has ended.
+
+// The time between two polls of a running node. For a node without instrumentation it doubles up to
+// the maximum.
+const pollInterval, maxPollInterval = 100 * time.Millisecond, 5 * time.Second
+
+// pollLimit bounds a poll.
+const pollLimit = 2 * time.Second
+
+// pollCoverage polls until a life has ended, or the agent does not respond. The counters of a
+// process that crashes are lost since the last poll.
+func (p *Pod) pollCoverage(l *life) {
+	for wait := pollInterval; ; {
+		select {
+		case <-l.ended:
+			return
+		case <-p.Agent.Done():
+			return
+		case <-time.After(wait):
+		}
+		if wait = min(2*wait, maxPollInterval); p.poll(coverage.PollArgs{}) {
+			wait = pollInterval
+		}
+	}
+}
+
+// poll has the agent read the node's counters, and writes the assertions that have failed to the
+// node's log. It reports whether the node is instrumented.
+func (p *Pod) poll(args coverage.PollArgs) bool {
+	p.polling.Lock() // so that all lines are in the log when any poll returns
+	defer p.polling.Unlock()
+	ctx, cancel := context.WithTimeout(context.Background(), pollLimit)
+	defer cancel()
+	var res coverage.PollResult
+	if p.Agent.Call(ctx, coverage.OpPoll, args, &res) == nil && res.Failed != nil && p.Log != nil {
+		_, _ = p.Log.Write(res.Failed)
+	}
+	return res.Instrumented
+}
+
+// LogAssertions writes the assertions that have failed since the last poll to the node's log.
+func (p *Pod) LogAssertions() {
+	if p.lives() {
+		p.poll(coverage.PollArgs{})
+	}
+}
