@@ -13,11 +13,12 @@
 #   examples/build.sh dragonboat 4.0.0-20221229082114-168790480b9e    likewise; the newest that the
 #                                         proxy has of version 4
 #
-# `go version -m FILE` names the modules that are in it, with their checksums.
+# `go version -m FILE` names the modules that are in it, with their checksums. The variable COVERPKG
+# names packages to instrument for coverage, such as go.etcd.io/raft/v3/...
 set -eu
 
 usage() {
-	sed -n '2,16s/^# \{0,1\}//p' "$0" >&2
+	sed -n '2,17s/^# \{0,1\}//p' "$0" >&2
 	exit 254
 }
 
@@ -122,5 +123,5 @@ hashicorp | hashicorp-traced | etcdraft | dragonboat)
 *) usage ;;
 esac
 
-go build -trimpath -ldflags='-s -w' -o "$out" "$package"
+go build -trimpath -ldflags='-s -w' ${COVERPKG:+-cover "-coverpkg=$package,$COVERPKG"} -o "$out" "$package"
 echo "$out"

@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/coverage"
 )
 
 // ListFile lists what raftcheck has written into a directory. After listHeader, each line is a
@@ -98,7 +100,7 @@ func IsResults(file string) bool {
 	case !info.IsDir():
 		return temporary.MatchString(info.Name()) && hasAny(filepath.Dir(file), ListFile)
 	}
-	return IsRun(file) || isUnlistedReports(file) || hasOnlyResults(file)
+	return IsRun(file) || coverage.IsFolder(file) || isUnlistedReports(file) || hasOnlyResults(file)
 }
 
 // temporary matches the names under which files and [Latest] are written. A kill leaves them.

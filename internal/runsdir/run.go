@@ -52,8 +52,8 @@ func IsOriginal(dir string) bool {
 
 // runFile matches the names of the files at the top of a run, also the compressed and the temporary
 // ones. It lists types of data, so that a new file of a run usually needs no change here.
-var runFile = regexp.MustCompile(`^\.?([a-z-]+\.(jsonl?|html|svg)|nodes|running|raftcheck\.log|` +
-	`report\.(txt|md)|junit\.xml|PLANTED\.txt|core-plan\.yaml)(\.zst)?(\.tmp|-\d+)?$`)
+var runFile = regexp.MustCompile(`^\.?([a-z-]+\.(jsonl?|html|svg)|nodes|coverage|running|` +
+	`raftcheck\.log|report\.(txt|md)|junit\.xml|PLANTED\.txt|core-plan\.yaml)(\.zst)?(\.tmp|-\d+)?$`)
 
 // hasOnlyRunFiles reports whether dir is a directory, and not a link, with only the files of a run.
 func hasOnlyRunFiles(dir string) bool {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -64,6 +65,7 @@ func TestDocker(t *testing.T) {
 	t.Run("a planted bug is found and explained", c.planted)
 	t.Run("a crash state fails without any fault, and again in a replay", c.crashState)
 	t.Run("a store that a file describes is judged like any other", c.byFile)
+	t.Run("the coverage of killed nodes is collected", c.coverage)
 	t.Run("the cluster of a Compose file is valid", c.byCompose)
 	t.Run("the lines that doctor prints correct a draft", c.correctDraft)
 	t.Run("no node is blamed when one of our containers dies", c.killContainer)
@@ -132,6 +134,27 @@ func (c command) byFile(t *testing.T) {
 	}
 	if h.Header.System != "raftkv-by-file" || done["cas"] == 0 {
 		t.Errorf("system %q, operations %v", h.Header.System, done)
+	}
+}
+
+func (c command) coverage(t *testing.T) {
+	node := filepath.Join(t.TempDir(), "raftnode")
+	build := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s", "-o", node,
+		"-coverpkg=../../raftnode,../../../node/raft", "../../raftnode")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("build: %v\n%s", err, out)
+	}
+	store := t.TempDir()
+	code, _, stderr := c.run(t, "test", "--nodes", "3", "--time-limit", "8s", "--store", store,
+		"--seed", "1", "--faults", "kill", "--quiet", "--binary", node)
+	if code != exit.Valid || !strings.Contains(stderr, "statements ran") {
+		t.Fatalf("exit code %d, want %d and a line on coverage", code, exit.Valid)
+	}
+	out, err := exec.CommandContext(t.Context(), "go", "tool", "cover", "-func",
+		filepath.Join(store, "latest", "coverage", "coverage.out")).CombinedOutput()
+	if !regexp.MustCompile(`\sbecomeLeader\s+[1-9]`).Match(out) {
+		t.Errorf("becomeLeader did not run according to go tool cover: %v\n%s", err, out)
 	}
 }
 

@@ -177,6 +177,9 @@ func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
 			return err
 		}
 	}
+	for _, line := range res.Coverage.Lines(res.Dir) {
+		fmt.Fprintf(cmd.ErrOrStderr(), "coverage: %s\n", terminal.Sanitize(line))
+	}
 	if opts.known == "" || res.Outcome() != report.RunInvalid || res.Failure != nil {
 		return ended(res)
 	}

@@ -24,6 +24,8 @@ type answer struct {
 	// Known names the known issues that occurred.
 	Known []string `json:"known,omitempty"`
 	Notes []string `json:"notes,omitempty"`
+	// Coverage is nil unless NEW is instrumented.
+	Coverage *newCoverage `json:"coverage,omitempty"`
 
 	// parts has the result of each part of the comparison that was made, for JUnit.
 	parts []report.Case

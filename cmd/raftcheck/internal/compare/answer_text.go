@@ -34,6 +34,9 @@ func (a *answer) writeText(out io.Writer) {
 	for _, text := range a.Notes {
 		line("%s.", text)
 	}
+	for _, text := range a.Coverage.lines() {
+		line("%s", text)
+	}
 	a.writeFailures(line)
 	if len(a.Figures) > 0 {
 		t := report.Table{Head: []string{"", "OLD", "NEW", "change", "", "report"}, Rows: a.figureRows()}

@@ -4,6 +4,7 @@
 package compare
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/coverage"
 	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -64,7 +66,8 @@ const resultsDir = "compare"
 // raftcheck did not write has the name of a result.
 func Retract(storeDir string) error {
 	dir := filepath.Join(storeDir, resultsDir)
-	return results.Retract(dir, results.ComparisonFile, results.JUnitFile, results.SummaryFile)
+	return cmp.Or(results.Retract(dir, results.ComparisonFile, results.JUnitFile, results.SummaryFile),
+		coverage.Remove(dir))
 }
 
 // comparer runs pairs, and counts what they show. Drawn pairs measure speed, and replays decide

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -26,8 +27,9 @@ import (
 // to the open question that matters most: failures, then speed, then more of the search.
 type gate struct {
 	comparer
-	search *explore.Search
-	files  []*regressionFile
+	search   *explore.Search
+	files    []*regressionFile
+	coverage gateCoverage
 
 	// searchBegun counts the runs of the search that have begun, and otherBegun the replays and the
 	// runs of regression files.
@@ -74,6 +76,7 @@ func runGate(ctx context.Context, env run.Env, sides [2]build, store string, opt
 		g.note("In the search, " + text)
 	}
 	r := g.result(ctx.Err() != nil)
+	r.Coverage = g.coverage.save(filepath.Join(store, resultsDir))
 	g.removeSpeedRuns(r)
 	err = errors.Join(publish(env, r, store, opts), campaign.MarkLatest(store, r.keptRuns()...))
 	switch {
@@ -88,6 +91,7 @@ func runGate(ctx context.Context, env run.Env, sides [2]build, store string, opt
 func newGate(env run.Env, sides [2]build, opts Options) *gate {
 	g := &gate{reasons: map[string]int{}, lastStatus: time.Now(),
 		upgrades: upgrades{Skipped: whyNoUpgrade(sides[oldSide], sides[newSide])}}
+	g.coverage.newBuild, env.Coverage = sides[newSide].cfg, g.coverage.add
 	g.search = &explore.Search{Request: explore.Requests(env), Ended: g.searchEnded,
 		Interrupted: g.cut, Scenarios: explore.Scenarios{Share: explore.ScenarioShare},
 		Campaign: campaign.Campaign{AtOnce: campaign.Carried(explore.Nodes), Progress: env.Stderr,

@@ -28,9 +28,10 @@ type builds func(side int, q run.Request) runtest.Run
 
 // simulation is a comparison whose runs are made up, one at a time.
 type simulation struct {
-	builds builds
-	opts   Options
-	known  known.Issues
+	builds   builds
+	opts     Options
+	known    known.Issues
+	coverage run.CoverageFunc
 	// made counts the runs of each build.
 	made [2]int
 }
@@ -42,6 +43,7 @@ func simulationOf(b builds) *simulation {
 
 func (s *simulation) env() run.Env {
 	return run.Env{Stderr: io.Discard, Simulate: func(ctx context.Context, q run.Request) run.Result {
+		q.Coverage = s.coverage
 		side := newSide
 		if q.Config.Image == "old" && q.Config.UpgradeTo == "" {
 			side = oldSide
@@ -88,11 +90,13 @@ func (s *simulation) gate(t *testing.T) (a *answer) {
 			return cfg, plan
 		}
 		g.search.Space, g.search.Request, g.search.Known = space, s.request, s.known
+		s.coverage = g.env.Coverage
 		g.search.Scenarios.Share, g.campaign.AtOnce = 0, 1
 		if err := g.run(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		a = g.result(false)
+		a.Coverage = g.coverage.save(t.TempDir())
 	})
 	return a
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/coverage"
 	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
@@ -44,7 +45,7 @@ func RetractSuite(dir string) error {
 	case isResult(dir, SuiteFile), isResult(dir, PageFile): // raftcheck wrote it, but it is damaged
 		err = os.Remove(state)
 	}
-	err = cmp.Or(err, Remove(dir, PageFile, JUnitFile, SummaryFile),
+	err = cmp.Or(err, Remove(dir, PageFile, JUnitFile, SummaryFile), coverage.Remove(dir),
 		checkReplaceable(dir, PageFile, JUnitFile, SummaryFile, SuiteFile))
 	if err == nil {
 		_ = runsdir.ClaimReports(dir) // writing the results reports a full disk

@@ -20,9 +20,10 @@ type Env struct {
 	Stdin io.Reader
 	// Stdout receives what the user asked for, and Stderr progress and errors.
 	Stdout, Stderr io.Writer
-	// Machine and NewContainers are those of each [Request].
+	// Machine, NewContainers and Coverage are those of each [Request].
 	Machine       *provision.Machine
 	NewContainers bool
+	Coverage      CoverageFunc
 	// Simulate returns the result of each run instead of a cluster, in tests of the decisions that
 	// commands take over many runs. It is nil otherwise.
 	Simulate func(context.Context, Request) Result
@@ -38,6 +39,6 @@ func (e Env) Request(cfg config.Config, plan *nemesis.Schedule) (Request, error)
 // RequestFor is [Env.Request] for settings that have been resolved.
 func (e Env) RequestFor(spec Spec) Request {
 	return Request{Spec: spec, Version: version.String(), simulate: e.Simulate,
-		Machine: e.Machine, NewContainers: e.NewContainers,
+		Machine: e.Machine, NewContainers: e.NewContainers, Coverage: e.Coverage,
 		Watch: Watch{Log: e.Stderr, Level: slog.LevelError}}
 }

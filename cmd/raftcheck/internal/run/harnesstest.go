@@ -28,7 +28,7 @@ import (
 )
 
 // test describes the run to the harness.
-func (r *running) test(h history.Header) *harness.Test {
+func (r *running) test(ctx context.Context, h history.Header) *harness.Test {
 	c := r.Config
 	events := &nemesis.Events{}
 	load := workloads.Load{
@@ -52,8 +52,9 @@ func (r *running) test(h history.Header) *harness.Test {
 			Run:    r.dir.ID() + "-" + strconv.Itoa(os.Getpid()),
 			System: r.System, Image: r.nodes.Image, Next: r.nodes.Next,
 			Images: r.nodes.Images, Nodes: r.AllNodes(), Spares: max(r.spares(), r.sparesForSavedStates()),
-			LogDir: r.dir.Path("nodes"), LogLimit: int64(c.NodeLogLimit) << 20, Lines: events.Feed,
-			Keep: c.Keep, Disk: r.needsDisks() || r.countsSyncs(),
+			LogDir: r.dir.Path("nodes"), LogLimit: int64(c.NodeLogLimit) << 20,
+			Lines: r.printed.before(events.Feed),
+			Keep:  c.Keep, Disk: r.needsDisks() || r.countsSyncs(),
 			Hide: r.secrets.bytes, CrashStates: r.crashStateOptions(),
 		},
 		Operations: generator.Unless(
@@ -63,7 +64,7 @@ func (r *running) test(h history.Header) *harness.Test {
 		Timing: func() timing.Timing { return r.timing }, Stopwatch: &r.stopwatch,
 		Concurrency: clients, Roaming: harness.Roaming(c.Load.Clients), Lull: c.Load.Lull,
 		Readers:   r.readers(),
-		BootLimit: c.BootLimit, Inspect: r.inspector(),
+		BootLimit: c.BootLimit, Inspect: r.inspector(ctx),
 		Usage: r.usage, Progress: r.Watch.Progress, Log: r.log,
 	}
 	began, clock := time.Now(), func() time.Duration { return 0 }
@@ -286,9 +287,15 @@ func (r *running) countsSyncs() bool {
 }
 
 // inspector returns [harness.Test.Inspect].
-func (r *running) inspector() func(cluster.Cluster) func() {
-	if r.Inspect == nil {
-		return nil
+func (r *running) inspector(ctx context.Context) func(cluster.Cluster) func() {
+	return func(c cluster.Cluster) func() {
+		last := func() {}
+		if r.Inspect != nil {
+			last = r.Inspect(c, r.nodes.Runtime.Name())
+		}
+		return func() {
+			last()
+			r.collectCoverage(ctx, c)
+		}
 	}
-	return func(c cluster.Cluster) func() { return r.Inspect(c, r.nodes.Runtime.Name()) }
 }

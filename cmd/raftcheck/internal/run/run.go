@@ -28,6 +28,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/coverage"
 	"github.com/raftcheck/raftcheck/internal/crashcheck"
 	"github.com/raftcheck/raftcheck/internal/crashstate"
 	"github.com/raftcheck/raftcheck/internal/deploy"
@@ -69,6 +70,8 @@ type Request struct {
 	// Inspect is [harness.Test.Inspect], with the name of the runtime. If it is set, nodes get disks
 	// that count syncs, where the machine supports them.
 	Inspect func(c cluster.Cluster, runtime string) (last func())
+	// Coverage receives the coverage of the store's code. If it is nil, that is saved with the run.
+	Coverage CoverageFunc
 	// Version is the version of raftcheck, for the history.
 	Version string
 	Watch   Watch
@@ -114,6 +117,8 @@ type Result struct {
 	Boot *harness.BootError
 	// CrashStates are the results of the starts on crash states, whether faults excuse them or not.
 	CrashStates crashcheck.Results
+	// Coverage describes the coverage that was saved with the run, or is nil.
+	Coverage *coverage.Summary
 	// Inputs identify what the run tested, if the request asked for that.
 	Inputs []tested.Input
 	// Took is the time from the beginning of the run until its reports were written.
@@ -150,6 +155,9 @@ type running struct {
 	boot     *harness.BootError // why the cluster did not start
 	isReused bool               // an earlier run has used its containers
 
+	printed  printedGoals
+	coverage *coverage.Summary
+
 	activity atomic.Pointer[string] // what the run is doing, or was doing when it was cut
 	tornDown <-chan error           // nil unless the cluster is being removed
 
@@ -171,7 +179,7 @@ func Do(ctx context.Context, q Request) Result {
 }
 
 func (r *running) do(ctx context.Context) (res Result) {
-	defer func() { res.Inputs, res.Boot = r.inputs, r.boot }()
+	defer func() { res.Inputs, res.Boot, res.Coverage = r.inputs, r.boot, r.coverage }()
 	r.stopwatch.Begin("prepare")
 	if err := r.open(); err != nil {
 		return Result{Failure: err}
@@ -219,7 +227,7 @@ func (r *running) work(ctx context.Context) (err error) {
 		return err
 	}
 	r.say("bringing up %d nodes (%s)", r.AllNodes(), r.nodes.Runtime.Name())
-	outcome, err := plant.Run(ctx, r.Config, r.test(header), r.dir.WriteJSON)
+	outcome, err := plant.Run(ctx, r.Config, r.test(ctx, header), r.dir.WriteJSON)
 	if pooled := borrower(nil); errors.As(err, &pooled) {
 		r.isReused, _ = pooled.Borrowed()
 	}

@@ -60,7 +60,7 @@ func (s *suite) bisectNewFailures(ctx context.Context, all []report.Failure, unt
 	ctx, cancel := campaign.WithBudget(ctx, until)
 	defer cancel()
 	env := s.env
-	env.Stdout = env.Stderr
+	env.Stdout, env.Coverage = env.Stderr, nil
 	for _, f := range all {
 		isNew := f.State == report.New || len(s.summary.Nights) == 0 && f.Known == ""
 		if !isNew || f.Outcome != report.RunInvalid || !s.hasMade(f.Dir) {

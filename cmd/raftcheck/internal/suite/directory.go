@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/coverage"
 )
 
 // partsFolder is the folder for the parts of a suite that share an output directory. Each part has
@@ -83,7 +84,7 @@ func (d *directory) takeOver(resume bool) error {
 	}
 	dirs := partDirs(d.out)
 	for _, dir := range dirs {
-		if err := results.Remove(dir, results.SuiteFile); err != nil {
+		if err := removePart(dir); err != nil {
 			return err
 		}
 		_ = os.Remove(dir) // the folder stays if it has other files
@@ -164,12 +165,20 @@ func (d *directory) removeEarlierParts() error {
 			}
 			_ = lock.Close() // no part can start now, since the caller has locked the folder of all parts
 		}
-		if err := results.Remove(dir, results.SuiteFile); err != nil {
+		if err := removePart(dir); err != nil {
 			return err
 		}
 	}
 	return nil
 }
+
+// removePart removes the results from the folder of a part.
+func removePart(dir string) error {
+	return errors.Join(results.Remove(dir, results.SuiteFile), coverage.Remove(dir))
+}
+
+// own returns the directory that only this suite or part writes to.
+func (d *directory) own() string { return cmp.Or(d.part, d.out) }
 
 // write saves the progress of the suite. For a part, it also writes the files that combine all
 // parts.
@@ -191,6 +200,7 @@ func (d *directory) write(s *report.Suite) error {
 	if err != nil {
 		return err
 	}
+	whole.Coverage = results.SaveCoverage(d.out, coverageOf(parts))
 	dropDeadLinks(whole, d.out) // another part may have removed runs
 	err = record(d.out, whole)
 	s.Lost = cmp.Or(s.Lost, whole.Lost)
@@ -217,6 +227,7 @@ func readParts(dirs []string) (all []*report.Suite, err error) {
 	for _, dir := range dirs {
 		switch s, readErr := results.ReadSuite(filepath.Join(dir, results.SuiteFile)); {
 		case readErr == nil:
+			s.Dir = dir
 			all = append(all, s)
 		case !errors.Is(readErr, fs.ErrNotExist):
 			err = errors.Join(err, readErr)

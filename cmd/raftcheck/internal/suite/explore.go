@@ -33,6 +33,7 @@ func Explore(ctx context.Context, env run.Env, space explore.Space, opts Explore
 	s := &suite{env: env, began: time.Now(), dir: &directory{out: opts.Out},
 		opts: Options{Store: space.Base.Store, Out: opts.Out, Seed: space.Base.Seed, Budget: opts.Budget,
 			SearchJobs: opts.Jobs, Fake: space.Base.Fake, FailFast: opts.FailFast}}
+	s.env.Coverage = s.coverage.add
 	if err := s.readKnown(opts.Known); err != nil {
 		return err
 	}

@@ -24,10 +24,11 @@ func Merge(stdout io.Writer, dirs []string, out string) error {
 		return err
 	}
 	defer lock.Close()
+	parts, notes := tonightsParts(parts)
+	covered := coverageOf(parts)
 	if err := cmp.Or(readErr, results.RetractSuite(out)); err != nil {
 		return err
 	}
-	parts, notes := tonightsParts(parts)
 	whole, err := report.Merge(parts)
 	if err != nil {
 		return exit.Usagef("raftcheck suite --shard 1/4 makes a part", "%w", err)
@@ -42,6 +43,7 @@ func Merge(stdout io.Writer, dirs []string, out string) error {
 		}
 	}
 	whole.Notes = append(whole.Notes, notes...)
+	whole.Coverage = results.SaveCoverage(out, covered)
 	err = record(out, whole)
 	save := func() error { return results.WriteSuite(out, whole) }
 	return results.ExitError(whole, errors.Join(err, results.Publish(stdout, out, whole, save)))

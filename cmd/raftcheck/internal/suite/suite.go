@@ -48,13 +48,15 @@ type suite struct {
 	// not trusted to name programs.
 	made []string
 	// summary has a row for each run, and the results of earlier nights.
-	summary *report.Suite
+	summary  *report.Suite
+	coverage nightCoverage
 }
 
 // Run runs the suite in the file at path, prints its results, and writes them to opts.Out. Its
 // error has the exit code.
 func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	s := &suite{env: env, began: time.Now()}
+	s.env.Coverage = s.coverage.add
 	file, usageErr := s.read(path, &opts)
 	if _, err := os.Stat(opts.Out); usageErr != nil && err != nil {
 		return usageErr // there are no results to retract
@@ -70,6 +72,7 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	last := s.dir.last
 	if opts.Resume {
 		opts.Seed = last.Seed
+		s.resumeCoverage()
 	}
 	s.opts, s.file = opts, file
 	all, skipped, err := s.resolve(file)
@@ -335,6 +338,7 @@ func (s *suite) whyCut(res run.Result) string {
 // any report shows it.
 func (s *suite) saveProgress() {
 	s.openNewFailures()
+	s.saveCoverage()
 	s.summary.Took = time.Since(s.summary.Began)
 	if err := s.dir.write(s.summary); err != nil {
 		fmt.Fprintf(s.env.Stderr, "could not save the progress of the suite: %v\n", err)
@@ -345,6 +349,7 @@ func (s *suite) saveProgress() {
 // error of runAll.
 func (s *suite) finish(ctx context.Context, failed error) error {
 	s.openNewFailures()
+	s.saveCoverage()
 	interrupted := ctx.Err() != nil
 	s.summary.Interrupted, s.summary.Took = interrupted, time.Since(s.summary.Began)
 	s.summary.Known = append(s.summary.Known, s.known.Tally()...)

@@ -13,6 +13,9 @@ import (
 //go:embed suite.html
 var suiteHTML string
 
+//go:embed coverage.html
+var coverageHTML string
+
 // suitePage is the data of the template of the suite's page.
 type suitePage struct {
 	*Suite
@@ -38,7 +41,7 @@ func (s *Suite) WriteHTML(w io.Writer) error {
 		"otherSets":   func(f *Failure) []night.FindingSet { _, rest := f.splitSets(); return rest },
 		"newSymptoms": func(f *Failure) []night.NewSymptom { return f.tracked().NewSymptoms },
 	}, &suitePage{s, NewNightTable(s), s.latestNights(), s.worstFirst(), gridOf(s.Scenarios),
-		s.Judge(), s.NewsLine()}, NightsHTML, scenariosHTML, suiteHTML)
+		s.Judge(), s.NewsLine()}, NightsHTML, scenariosHTML, coverageHTML, suiteHTML)
 }
 
 // PageOf returns the link to the page of a run, by its name.

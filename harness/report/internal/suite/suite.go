@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/coverage"
 	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/night"
 	"github.com/raftcheck/raftcheck/internal/phrase"
@@ -69,6 +70,8 @@ type Suite struct {
 	Scenarios []Scenario `json:"scenarios,omitempty"`
 	// Controls has the latest result of each control, which may be from an earlier night.
 	Controls []night.Control `json:"controls,omitempty"`
+	// Coverage says which of the store's code has run; nil unless that is instrumented.
+	Coverage *coverage.Summary `json:"coverage,omitempty"`
 }
 
 // Tell fills the row from the report of the run.

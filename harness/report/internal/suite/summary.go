@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -35,7 +36,11 @@ func (s *Suite) writeSummary(w io.Writer, b *summary) error {
 		b.line(doubt)
 	}
 	b.line("")
-	b.worth(s.worth(verdict))
+	facts := s.worth(verdict)
+	for _, line := range s.Coverage.Lines(filepath.ToSlash(s.Dir)) {
+		facts = append(facts, render.Fact{"coverage", line})
+	}
+	b.worth(facts)
 	for _, c := range s.sections() {
 		b.markup("#### ")
 		b.line(c.Title)
