@@ -60,7 +60,8 @@ func controlsCmd() *cobra.Command {
 		}
 	})
 	// Each control has a plan of its own.
-	hideFlags(f, "keep", "upgrade-to", "long-fault", "max-concurrent-faults", "on-events", "event")
+	hideFlags(f, "keep", "upgrade-to", "long-fault", "max-concurrent-faults", "on-events", "event",
+		"crash-states", "crash-points")
 	f.Lookup("time-limit").Usage = "how long clients work in your test; most controls are shorter"
 	f.Lookup("known").Usage = "your file of known issues (YAML), to see whether it hides a control"
 	mainFlags(cmd, "system image binary workload faults known config json")

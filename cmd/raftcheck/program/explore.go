@@ -66,6 +66,7 @@ func exploreCmd() *cobra.Command {
 	hideFlags(f, "plan", "keep")
 	f.Lookup("time-limit").Usage = runTimeUsage
 	describeDefault(f, "drawn for each run", explore.DrawnSettings()...)
+	describeDefault(f, "drawn for each run, to fit its faults", "crash-states")
 	mainFlags(cmd, "system image binary budget jobs workload faults known fail-fast config")
 	return cmd
 }

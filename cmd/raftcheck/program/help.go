@@ -32,7 +32,8 @@ var flagSections = []section{
 			newContainersFlag},
 	{"Clients", "workload time-limit rate concurrency load op-timeout"},
 	{"Faults", "measure faults plan seed fault-interval fault-duration long-fault " +
-		"max-concurrent-faults keep-majority on-events event budget markdown"},
+		"max-concurrent-faults keep-majority on-events event crash-states crash-points budget " +
+		"markdown"},
 	{"Promises", "reads consistency waive known recovery-limit availability-limit"},
 	{"Histories of other tools", "model map keyed initial refused explain-import"},
 	{"Search", "scenarios replays"},

@@ -209,6 +209,8 @@ func TestCapturesShareTheirBytesAndSkipPreallocatedSpace(t *testing.T) {
 	for _, name := range []string{"one", "two", "three", "four"} {
 		put(t, at+"/"+name, 0, "data", true)
 	}
+	r.disk.mu.Lock()
+	defer r.disk.mu.Unlock()
 	if r.failure != nil || r.kept < written || r.kept > written+100 {
 		t.Errorf("%d bytes are kept, want about %d; error %v", r.kept, written, r.failure)
 	}

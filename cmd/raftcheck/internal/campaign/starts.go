@@ -34,7 +34,8 @@ var (
 		"TimeLimit", "Rate", "Load", "Concurrency", "Seed", "SeedDrawn", "Quiet", "FaultInterval",
 		"FaultDuration", "LongFault", "Overlap", "KeepMajority", "Paced", "OnEvents", "Event",
 		"OpTimeout", "BootLimit", "RecoveryLimit", "AvailabilityLimit", "CheckLimit", "NodeLogLimit",
-		"RecoveryLimitFixed", "AvailabilityLimitFixed", "Secrets", "Store", "Fake", "Control"}
+		"RecoveryLimitFixed", "AvailabilityLimitFixed", "Secrets", "Store", "Fake", "Control",
+		"CrashStates", "CrashPoints"}
 )
 
 // starts lists the runtime, the builds, and the system with its options and files.
