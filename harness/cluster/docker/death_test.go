@@ -112,8 +112,8 @@ func mustBeLeft(t *testing.T, e *Engine, run string, want int) {
 }
 
 // itemsOfTwo is the number of objects of a cluster with two nodes: a network, and for each node two
-// containers and a volume.
-const itemsOfTwo = 7
+// containers and two volumes.
+const itemsOfTwo = 9
 
 // TestJobIsKilledWhole kills a harness without any other process beside it, as when its container
 // is killed. Until then the run must look alive even from another machine; afterwards it must

@@ -78,6 +78,7 @@ func WriteSuite(dir string, s *report.Suite) error {
 
 // Publish prints the results of a suite, and calls save to write its files into dir.
 func Publish(out io.Writer, dir string, s *report.Suite, save func() error) error {
+	s.Dir = dir
 	err := errors.Join(s.WriteText(out), save())
 	if os.Getenv("GITHUB_ACTIONS") == "true" {
 		err = errors.Join(err, s.WriteAnnotations(out), AppendJobSummary(s.WriteMarkdown))
