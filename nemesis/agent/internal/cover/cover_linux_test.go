@@ -2,6 +2,7 @@ package cover
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -164,6 +165,18 @@ func TestBuildsOnOneNodeStayApart(t *testing.T) {
 		"[store.restore (main.go:35) store.shutDown (main.go:42)]"}
 	if !slices.Equal(got, want) {
 		t.Errorf("never ran: got %q, want %q", got, want)
+	}
+}
+
+func TestABuildNeedNotRecordItsFlag(t *testing.T) {
+	path, n := build(t, "-cover"), newNode(t)
+	program, err := os.ReadFile(path)
+	must(t, err)
+	program = bytes.ReplaceAll(program, []byte("-cover=true"), []byte("-other=true"))
+	must(t, os.WriteFile(path, program, 0o755))
+	n.start(t, path, n.dir, "put")
+	if set := n.collect(t); len(set.Programs) != 1 || set.Problems != nil {
+		t.Errorf("got %+v, want one program", set)
 	}
 }
 

@@ -26,12 +26,14 @@ type span struct{ start, size uint64 }
 
 // executable is a file that a process of the node runs.
 type executable struct {
-	id                             fileID
-	hasGoCounters, hasLLVMCounters bool
+	id              fileID
+	hasLLVMCounters bool
 
-	// The fields below are about Go programs with counters.
+	// The fields below are about Go programs.
 
-	goVersion string
+	goVersion string // empty for other programs
+	// recordsCover says that its build settings have -cover. Older versions of Go do not record that.
+	recordsCover bool
 	// isMovable says that it is position-independent, and base is its lowest address.
 	isMovable bool
 	base      uint64
@@ -79,7 +81,7 @@ func inspect(pid int) (*executable, error) {
 	}
 	if info, err := buildinfo.Read(f); err == nil {
 		e.goVersion, e.bss = info.GoVersion, span{bss.Addr, bss.Size}
-		e.hasGoCounters = slices.Contains(info.Settings, debug.BuildSetting{Key: "-cover", Value: "true"})
+		e.recordsCover = slices.Contains(info.Settings, debug.BuildSetting{Key: "-cover", Value: "true"})
 	}
 	for _, name := range []string{".go.module", ".noptrdata"} { // since and before Go 1.26
 		if s := file.Section(name); s != nil {

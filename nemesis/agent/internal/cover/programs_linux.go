@@ -43,7 +43,8 @@ func (p *programs) sample(process proc.Stat) {
 		}
 		return
 	}
-	if p.executables[e.id] = e; !e.hasGoCounters {
+	p.executables[e.id] = e
+	if e.goVersion == "" || !e.recordsCover && filesIn(p.dir, coverage.GoMetaPrefix, "") == nil {
 		return
 	}
 	if e.process != process.Key() {
@@ -52,8 +53,11 @@ func (p *programs) sample(process proc.Stat) {
 	// A process needs some time to write its metadata.
 	const startTime = 2 * time.Second
 	err = p.readCounters(e, process.PID)
-	if err != nil && !proc.Gone(err) &&
-		(!errors.Is(err, errNoMeta) || time.Since(e.seenSince) > startTime) {
+	switch {
+	case err == nil, proc.Gone(err):
+	case e.meta == nil && !e.recordsCover: // it may have no counters
+	case errors.Is(err, errNoMeta) && time.Since(e.seenSince) < startTime:
+	default:
 		e.err = err
 	}
 }
