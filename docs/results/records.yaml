@@ -55,16 +55,18 @@
 - block: searches
   head: [store and flags, runs with a known false alarm]
   records:
-    - what: raftnode, `--runtime local`
-      commit: before 32ee2e6
+    - what: raftnode, `--runtime local`; 15 min, and 6 min with `--nodes 3 --time-limit 5s --crash-states all`
+      commit: 70e74a5
       count: 0
-      of: 147
-      note: all VALID
-    - what: raftnode, `--runtime local --seed 22`
-      commit: before 2e4f02e
-      count: 0
-      of: 151
-      note: 2 UNKNOWN
+      of: 203
+      note: 1 UNKNOWN; 4723 crash states recovered, and none failed
+    - what: raftnode on Docker
+      commit: up to 2db6a6f
+      count: 1
+      of: 116
+      note: >-
+        1 UNKNOWN; 400 crash states recovered, and none failed. In the false alarm, a checker of traces judged a lease
+        by the time of a read's answer, and not of its arrival. That has been corrected
     - what: etcd 3.6.16, `--system etcd --runtime local`
       commit: before 32ee2e6
       count: 2
@@ -72,12 +74,16 @@
       note: >-
         48 VALID. In the false alarms, a member that was never started counted towards the majority. The other
         runs show etcd #21966, the symptoms of #18667, and a lease that ended early, whose cause is not known
-    - what: etcd 3.7.4, `--system etcd --runtime local --seed 21`
-      commit: before 2e4f02e
+    - what: etcd 3.7.4, `--system etcd --runtime local`
+      commit: up to 70e74a5
       count: 0
-      of: 95
-      note: >-
-        65 VALID, 2 UNKNOWN, 27 with etcd #21966; one panic (`failed to update; member unknown`) was not examined
+      of: 162
+      note: "the INVALID runs show etcd #21966; 874 crash states recovered, and none failed"
+    - what: "`--system examples/ovsdb.yaml --runtime local --nodes 3 --crash-states all`"
+      commit: 70e74a5
+      count: 0
+      of: 27
+      note: 556 crash states recovered; the INVALID runs show the two problems of OVSDB that are listed above
     - what: "`--system examples/etcd-proxies.yaml --budget 10m --seed 1`"
       commit: 59f840a
       count: 0
@@ -114,6 +120,20 @@
       count: 12
       of: 15
       note: model-labelled; the drafts for Nebula, Neo4j and MongoDB were wrong
+    - what: bugs whose mechanism a reader named, given only `report.md` and the store's source
+      commit: up to a081bef
+      count: 8
+      of: 8
+      note: model-labelled; the readers were models that did not know the bugs
+    - what: new histories of other tools that `raftcheck check` judged correctly, at the first try
+      commit: before 46cbec8
+      count: 15
+      of: 16
+      note: model-labelled, as is the next row; the misses of both rows have been corrected
+    - what: new logs with panics, or with text that looks like a panic, that were judged correctly at the first try
+      commit: before a081bef
+      count: 3
+      of: 10
 
 - block: regression-files
   head: [bugs, got a file]
@@ -139,3 +159,13 @@
       count: 5
       of: 10
       note: the four other bugs need a crash between two particular calls
+    - what: real bugs after which a node does not start, in three minutes and without a hint
+      commit: 2db6a6f
+      count: 3
+      of: 7
+      note: "kube-ovn #1968 after 86 s, raft-wal #31 after 34 s, etcd #15068 after 83 s"
+    - what: the same bugs, with the last release, which has no crash states
+      commit: c25ebf3
+      count: 3
+      of: 7
+      note: "kube-ovn #1968 after 74 s, raft-wal #31 after 24 s, ZooKeeper's snapshot after 97 s"
