@@ -47,11 +47,7 @@ func (r *run) newUsageMeter() *usageMeter {
 		return g
 	}
 	g.enc = json.NewEncoder(r.Usage)
-	nodes := r.cluster.Nodes()
-	if reserve, ok := r.cluster.(cluster.Reserve); ok {
-		nodes = append(nodes, reserve.Spares()...)
-	}
-	for _, n := range nodes {
+	for _, n := range r.allNodes() {
 		if h, ok := r.cluster.Host(n.ID).(cluster.Metered); ok {
 			g.hosts[n.ID] = h
 		}

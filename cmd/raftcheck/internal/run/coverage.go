@@ -42,12 +42,8 @@ const collectCoverageLimit = 10 * time.Second
 // collectCoverage fetches the coverage from the agents of a cluster. It passes the coverage on, or
 // saves it with the run if nobody has asked for it.
 func (r *running) collectCoverage(ctx context.Context, c cluster.Cluster) {
-	nodes := c.Nodes()
-	if reserve, ok := c.(cluster.Reserve); ok {
-		nodes = append(nodes, reserve.Spares()...)
-	}
 	var agents []coverage.Agent
-	for _, n := range nodes {
+	for _, n := range nodesAndSpares(c) {
 		if agent, ok := c.Host(n.ID).(coverage.Agent); ok {
 			agents = append(agents, agent)
 		}

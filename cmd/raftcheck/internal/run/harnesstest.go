@@ -238,10 +238,7 @@ func (s *Spec) header() (history.Header, error) {
 func (s *Spec) clients(
 	ctx context.Context, c cluster.Cluster, now func() time.Duration,
 ) (plant.Driver, error) {
-	timeout, nodes := s.Config.OpTimeout, c.Nodes()
-	if r, ok := c.(cluster.Reserve); ok { // spares may become members
-		nodes = append(nodes, r.Spares()...)
-	}
+	timeout, nodes := s.Config.OpTimeout, nodesAndSpares(c)
 	host, ok := c.(cluster.DriverHost)
 	if !ok {
 		return driver.NewLocal(s.System, nodes, s.doWithLatency(now), timeout, now), nil
@@ -253,6 +250,14 @@ func (s *Spec) clients(
 	return driver.NewRemote(ctx, stream, driver.Config{
 		System: s.ref, Workload: s.Workload.Name(), Nodes: nodes, Timeout: timeout, Now: now,
 	})
+}
+
+// nodesAndSpares returns the nodes of a cluster, and the spares that may become members.
+func nodesAndSpares(c cluster.Cluster) []sut.Node {
+	if r, ok := c.(cluster.Reserve); ok {
+		return append(c.Nodes(), r.Spares()...)
+	}
+	return c.Nodes()
 }
 
 // needsDisks reports whether the plan breaks the disks of nodes, or waits for what happens on them,
