@@ -85,18 +85,21 @@ type Agent interface {
 }
 
 // Collect returns the coverage of one run of a system. printed has the goals from the nodes' logs.
-// It leaves out agents that do not respond, since the run itself reports those.
+// An agent that does not respond is a problem only if the store is known to be instrumented.
 func Collect(ctx context.Context, system string, agents []Agent, printed Goals) *Set {
 	s := &Set{}
 	s.Goals.add(printed)
+	someAreMissing := false
 	for _, agent := range agents {
 		var r Report
 		if agent.CallAgent(ctx, OpReport, nil, &r) != nil {
-			continue
-		}
-		if err := s.addReport(ctx, agent, r); err != nil && ctx.Err() == nil {
+			someAreMissing = true
+		} else if err := s.addReport(ctx, agent, r); err != nil {
 			s.addProblems("the coverage of a node could not be fetched: " + err.Error())
 		}
+	}
+	if someAreMissing && !s.IsEmpty() {
+		s.addProblems("the coverage lacks a node of a run, since its agent did not respond")
 	}
 	for _, p := range s.Programs {
 		p.System, p.Runs = system, 1

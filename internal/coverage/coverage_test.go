@@ -2,6 +2,7 @@ package coverage
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"io"
 	"os"
@@ -173,4 +174,21 @@ func FuzzFiles(f *testing.F) {
 			s.Summary()
 		}
 	})
+}
+
+// silentAgent never responds.
+type silentAgent struct{}
+
+func (silentAgent) CallAgent(context.Context, string, any, any) error {
+	return context.DeadlineExceeded
+}
+
+func TestAMissingNodeIsReportedIfTheStoreIsInstrumented(t *testing.T) {
+	agents := []Agent{silentAgent{}}
+	if s := Collect(t.Context(), "store", agents, nil); !s.IsEmpty() {
+		t.Errorf("without instrumentation: got %+v", s)
+	}
+	if s := Collect(t.Context(), "store", agents, Goals{"x": {}}); len(s.Problems) != 1 {
+		t.Errorf("with instrumentation: got the problems %q, want one", s.Problems)
+	}
 }
