@@ -23,6 +23,9 @@ type Load struct {
 	// the values have this size; the next smaller size is half as large and half as frequent, and so
 	// on.
 	ValueBytes int
+	// Volume is the number of bytes in values of these sizes after which all further values are
+	// short. Zero means no limit. Each part of [Mixed] counts for itself.
+	Volume int
 	// AllParts adds watches and leases to [Mixed]. They need linearizable reads.
 	AllParts bool
 }
@@ -131,11 +134,16 @@ func (l Load) sizes(rng *rand.Rand) func() int {
 	if largest == 0 {
 		return func() int { return 0 }
 	}
+	drawn := 0 // bytes
 	return func() int {
+		if l.Volume > 0 && drawn >= l.Volume {
+			return 0
+		}
 		size := largest
 		for size > 1 && rng.IntN(2) == 0 {
 			size--
 		}
+		drawn += 1 << size
 		return size
 	}
 }

@@ -90,6 +90,19 @@ func TestPaddedValuesRoundTrip(t *testing.T) {
 	}
 }
 
+func TestValuesAreShortAfterTheVolume(t *testing.T) {
+	load := Load{ValueBytes: 1024, Volume: 10_000}
+	next, total := load.sizes(rand.New(rand.NewPCG(1, 2))), 0
+	for range 1000 {
+		if size := next(); size > 0 {
+			total += 1 << size
+		}
+	}
+	if total < load.Volume || total >= load.Volume+load.ValueBytes {
+		t.Errorf("the padded values have %d bytes, want about %d", total, load.Volume)
+	}
+}
+
 func TestLostPaddingIsDescribed(t *testing.T) {
 	value := strconv.FormatInt(sized(1, 5), 10)
 	got := registerValue(sut.Value{Data: value, Present: true})

@@ -24,6 +24,9 @@ type Load struct {
 	Reads float64 `json:"reads,omitempty"`
 	// ValueBytes is the size of the largest value, for workloads whose values can be padded.
 	ValueBytes int `json:"value_bytes,omitempty"`
+	// Volume is the number of bytes in padded values after which all further values are short. Zero
+	// means no limit.
+	Volume int `json:"volume,omitempty"`
 	// Burst multiplies the rate in the last fifth of every BurstEvery; the average rate does not
 	// change. Zero means no bursts.
 	Burst      float64       `json:"burst,omitempty"`
@@ -56,8 +59,9 @@ type property struct {
 
 func (l *Load) properties() []property {
 	return []property{{"keys", &l.Keys}, {"skew", &l.Skew}, {"reads", &l.Reads},
-		{"value-bytes", &l.ValueBytes}, {"burst", &l.Burst}, {"burst-every", &l.BurstEvery},
-		{"lull", &l.Lull}, {"clients", &l.Clients}, {"readers", &l.Readers}, {"parts", &l.Parts}}
+		{"value-bytes", &l.ValueBytes}, {"volume", &l.Volume}, {"burst", &l.Burst},
+		{"burst-every", &l.BurstEvery}, {"lull", &l.Lull}, {"clients", &l.Clients},
+		{"readers", &l.Readers}, {"parts", &l.Parts}}
 }
 
 // LoadNames returns the names that [Load.Set] accepts.
@@ -138,6 +142,7 @@ func (l Load) validate() error {
 		"reads %v: want more than 0 and less than 1", l.Reads)
 	wrong(l.ValueBytes < 0 || l.ValueBytes > maxValueBytes,
 		"value bytes %d: want at most %d", l.ValueBytes, maxValueBytes)
+	wrong(l.Volume < 0, "volume %d: want a number of bytes, or 0 for no limit", l.Volume)
 	wrong(l.Burst != 0 && !(l.Burst > 1 && l.Burst <= 1000),
 		"burst %v: want more than 1 and at most 1000, or 0 for none", l.Burst)
 	wrong(l.BurstEvery < 0 || l.BurstEvery > 0 && l.BurstEvery < 10*time.Millisecond,

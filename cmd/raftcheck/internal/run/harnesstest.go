@@ -33,6 +33,7 @@ func (r *running) test(ctx context.Context, h history.Header) *harness.Test {
 	events := &nemesis.Events{}
 	load := workloads.Load{
 		Keys: c.Load.Keys, Skew: c.Load.Skew, Reads: c.Load.Reads, ValueBytes: c.Load.ValueBytes,
+		Volume:   c.Load.Volume,
 		AllParts: c.Load.Parts == "all" && !r.Promises.Reads.MayBeStale(),
 	}
 	if load.ValueBytes > 0 && len(sut.Missing(r.System, []sut.Ability{sut.AbleText})) > 0 {

@@ -267,6 +267,7 @@ Load:
   skew: The exponent of Zipf's law that makes some keys hot; more than 1 and at most 10.
   reads: The share of operations that read, between 0 and 1.
   value_bytes: The size of the largest value.
+  volume: The number of bytes in large values after which all further values are short.
   burst: Multiplies the rate in the last fifth of every burst_every.
   burst_every: The time between the starts of two bursts.
   lull: The length of periods in which clients only read.

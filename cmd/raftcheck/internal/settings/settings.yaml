@@ -28,6 +28,7 @@ concurrency: 2n # number of clients; 2n means two for each node
 #  skew: 1.2 # some keys are hot: Zipf's exponent
 #  reads: 0.5 # share of operations that read
 #  value_bytes: 100 # size of the largest value
+#  volume: 1000000 # bytes in large values, after which values are short
 #  burst: 5 # how many times the rate is higher in the last fifth of every burst_every
 #  burst_every: 5s
 #  lull: 2s # periods of this length without writes alternate with ordinary work
