@@ -44,7 +44,8 @@ func memberships() []fault {
 		onMembers(swapMembers), All)
 	swap.spares = onePerMember
 	transfer := change("transfer", "the leader transfers leadership to a follower", 2,
-		onMembers(transferLeader), Follower)
+		nil, Follower)
+	transfer.configure = configureTransfer
 	transfer.harms = history.HarmsNothing // the members stay
 	transfer.lacks, transfer.usual = lacksTransfer, true
 	exchange := change("exchange", "a minority of the members is replaced by other nodes in one "+
@@ -414,21 +415,4 @@ func (e *Env) endRemoved(ctx context.Context, ids []sut.NodeID) error {
 		}
 		return e.Cluster.Host(id).Signal(ctx, cluster.Kill)
 	})
-}
-
-// transferLeader asks the leader to transfer leadership to the target.
-func transferLeader(
-	ctx context.Context, env *Env, _ *chooser, target []sut.NodeID,
-) (Effect, error) {
-	eff := Effect{Nodes: target}
-	via, err := env.leader(ctx)
-	if err != nil {
-		return eff, err
-	}
-	if via == target[0] {
-		return eff, Skip("%s leads already", via)
-	}
-	ctx, cancel := env.within(ctx, defaultRetry.try) // a leader that gives up may never answer
-	defer cancel()
-	return eff, env.transfer(ctx, via, target[0])
 }

@@ -1,0 +1,86 @@
+package nemesis
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/wait"
+)
+
+// configureTransfer returns an injector that asks the leader to transfer leadership to the target.
+func configureTransfer(s *settings) injector {
+	race, _ := s.choice("race", "whether further transfers are requested meanwhile, from and to any "+
+		"member", "no", "yes")
+	return onMembers(func(
+		ctx context.Context, env *Env, c *chooser, target []sut.NodeID,
+	) (Effect, error) {
+		eff, heir := Effect{Nodes: target}, target[0]
+		leader, err := env.leader(ctx)
+		if err != nil {
+			return eff, err
+		}
+		if leader == heir {
+			return eff, Skip("%s leads already", leader)
+		}
+		ctx, cancel := env.within(ctx, defaultRetry.try) // a leader that gives up may never answer
+		defer cancel()
+		if race != "yes" {
+			return eff, env.transfer(ctx, leader, heir)
+		}
+		members := sorted(union(env.ids(), env.topology().Learners))
+		rng := rand.New(rand.NewPCG(choose(c, "race", (*rand.Rand).Uint64), 0))
+		return eff, env.raceTransfers(ctx, drawRacingTransfers(leader, heir, members, rng))
+	})
+}
+
+// racingTransfer is a request to the node via to make the node to the leader.
+type racingTransfer struct {
+	via, to sut.NodeID
+	delay   time.Duration // after the first request
+}
+
+const (
+	// racingTransfers is the number of requests in a race, and maxRacingDelay is the time in which
+	// they are sent. A transfer to a follower that has caught up takes only a few round trips.
+	racingTransfers = 4
+	maxRacingDelay  = 20 * time.Millisecond
+)
+
+// drawRacingTransfers returns a transfer from the leader to the heir, followed by transfers to any
+// of the members, which include the leader and learners. The last request is sent to any member.
+func drawRacingTransfers(
+	leader, heir sut.NodeID, members []sut.NodeID, rng *rand.Rand,
+) []racingTransfer {
+	anyMember := func() sut.NodeID { return members[rng.IntN(len(members))] }
+	requests := []racingTransfer{{via: leader, to: heir}}
+	for len(requests) < racingTransfers {
+		delay := time.Duration(rng.Int64N(int64(maxRacingDelay))) >> rng.IntN(5) // mostly short
+		requests = append(requests, racingTransfer{via: leader, to: anyMember(), delay: delay})
+	}
+	requests[len(requests)-1].via = anyMember()
+	return requests
+}
+
+// raceTransfers sends the requests concurrently. The store may refuse or abort any of them, so the
+// race has taken effect if one request succeeds; otherwise the result is that of the first request.
+func (e *Env) raceTransfers(ctx context.Context, requests []racingTransfer) error {
+	ctx, cancel := e.within(ctx, transferLimit) // a transfer that was replaced may get no response
+	defer cancel()
+	errs := make([]error, len(requests))
+	var all sync.WaitGroup
+	for i, r := range requests {
+		all.Go(func() {
+			wait.Sleep(ctx, r.delay)
+			errs[i] = e.transfer(ctx, r.via, r.to)
+		})
+	}
+	all.Wait()
+	if slices.Contains(errs, nil) {
+		return nil
+	}
+	return errs[0]
+}
