@@ -17,8 +17,7 @@ const (
 	// minOperations is the least number of operations that a drawn rate leaves to a run, which needs
 	// evidence for a verdict. maxOperations keeps long runs about as cheap as short runs.
 	minOperations, maxOperations = 150, 4000
-	// largeValue is the largest value for a store that states no limit. It makes a log grow by a MiB
-	// within seconds, so that the store starts new files.
+	// largeValue is the largest value for a store that states no limit.
 	largeValue = 64 << 10
 	// maxThroughput bounds the bytes a second that the nodes of a cluster may have to store together.
 	// No store promises to serve under any load, and such a run would starve the other runs.
@@ -84,7 +83,7 @@ func (d *draft) drawLoad() {
 		return millis(logUniform(rng, d.cfg.TimeLimit/20, d.cfg.TimeLimit/3))
 	}
 	l.Keys = oneOf(rng, 0, usualOr(rng, 3, 1, 30))
-	largest := cmp.Or(capability.Of(d.System).MaxValueBytes, largeValue)
+	largest := d.largestValue()
 	for _, vary := range []func(){
 		func() { l.Reads = float64(5+rng.IntN(91)) / 100 },
 		func() { l.Skew = float64(logUniform(rng, 11, 30)) / 10 },
@@ -100,13 +99,20 @@ func (d *draft) drawLoad() {
 	}
 }
 
-// bytesPerSecond returns how much the clients of a run that takes the given time may write. A trace
-// must also fit into a node's log, since a run whose trace is cut has no verdict.
+func (d *draft) largestValue() int {
+	return cmp.Or(capability.Of(d.System).MaxValueBytes, largeValue)
+}
+
+// bytesPerSecond returns how much the clients of a run that takes the given time may write.
 func (d *draft) bytesPerSecond(takes time.Duration) float64 {
-	most := maxThroughput / float64(d.cfg.Nodes)
+	return min(maxThroughput/float64(d.cfg.Nodes), d.roomInTrace()/takes.Seconds())
+}
+
+// roomInTrace returns how many bytes clients may write in total. A trace may print them, and must
+// fit into a node's log, since a run whose trace is cut has no verdict.
+func (d *draft) roomInTrace() float64 {
 	if !capability.Of(d.System).Traced || d.cfg.NodeLogLimit == 0 {
-		return most
+		return math.Inf(1)
 	}
-	room := float64(d.cfg.NodeLogLimit<<20) / 2 // a node that restarts prints its entries again
-	return min(most, room/takes.Seconds())
+	return float64(d.cfg.NodeLogLimit<<20) / 2 // a node that restarts prints its entries again
 }

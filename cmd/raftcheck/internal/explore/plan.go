@@ -194,8 +194,9 @@ func (d *draft) step(f nemesis.Fault, at, lasts time.Duration) nemesis.Step {
 	// The other steps get values that a fault never draws by itself.
 	delay := min(logUniform(d.rng, d.election()/10, 4*d.election()), time.Minute)
 	wider := map[string]nemesis.Params{
-		"network": {"way": oneOf(d.rng, "hear", "speak"), "delay": millis(delay).String()},
-		"disk":    {"survivor": "restart"}, // which shows what an error has left in the files
+		"network":    {"way": oneOf(d.rng, "hear", "speak"), "delay": millis(delay).String()},
+		"disk":       {"survivor": "restart"}, // which shows what an error has left in the files
+		"membership": {"race": "yes"},
 	}[f.Family()]
 	params := nemesis.Params{}
 	maps.Copy(params, step.Params)

@@ -73,7 +73,7 @@ func (s *Scenarios) draw(space Space) (config.Config, *scenario.Run) {
 	if !ok {
 		return d.cfg, nil
 	}
-	return d.complete(r.Plan, scenarioStretch*d.cfg.TimeLimit), &r
+	return d.complete(&r.Plan, scenarioStretch*d.cfg.TimeLimit), &r
 }
 
 // timingSettings lists the settings that say when faults come. A scenario cannot follow them.

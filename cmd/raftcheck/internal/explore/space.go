@@ -65,7 +65,7 @@ func (s Space) Draw(n int) (config.Config, *nemesis.Schedule) { return s.draw(n,
 func (s Space) draw(n int, covered *EventCoverage) (config.Config, *nemesis.Schedule) {
 	d := s.newDraft(rand.New(rand.NewPCG(s.Base.Seed, uint64(n))), s.Base.KeepMajority)
 	plan := d.drawPlan(n, covered)
-	return d.complete(plan, d.cfg.TimeLimit), &plan
+	return d.complete(&plan, d.cfg.TimeLimit), &plan
 }
 
 // draft is a run that is being drawn. Its Space has only the system and the faults of this run.
@@ -119,7 +119,8 @@ func (d *draft) fits(f nemesis.Fault) bool {
 }
 
 // complete draws the clients for a plan that takes about the given time, and returns all settings.
-func (d *draft) complete(plan nemesis.Schedule, takes time.Duration) config.Config {
+// It may postpone the steps of the plan.
+func (d *draft) complete(plan *nemesis.Schedule, takes time.Duration) config.Config {
 	faults := plan.Faults()
 	d.cfg.Faults, d.cfg.OnEvents, d.cfg.Event = nil, 0, "" // the plan has the events
 	for _, f := range faults {
@@ -128,8 +129,12 @@ func (d *draft) complete(plan nemesis.Schedule, takes time.Duration) config.Conf
 	if len(faults) == 0 {
 		d.cfg.Faults = []string{"none"} // an empty list means the default faults
 	}
-	d.drawWorkload(slices.ContainsFunc(faults, changesMembers))
-	d.drawClients(takes)
+	if d.allowsBulkLoad() && oneIn(d.rng, bulkOneIn) {
+		d.setBulkLoad(plan)
+	} else {
+		d.drawWorkload(slices.ContainsFunc(faults, changesMembers))
+		d.drawClients(takes)
+	}
 	d.drawCrashStates()
 	return d.cfg
 }

@@ -82,6 +82,8 @@ func TestRangesHaveNoHoles(t *testing.T) {
 		"mostly reads":     func(r drawnRun) bool { return r.Load.Reads > 0.9 },
 		"bursts and lulls": func(r drawnRun) bool { return r.Load.Burst > 0 && r.Load.Lull > 0 },
 		"patient clients":  func(r drawnRun) bool { return r.OpTimeout > 10*time.Second },
+		"a bulk load":      func(r drawnRun) bool { return r.Load.Volume > 0 },
+		"racing transfers": has(func(s nemesis.Step) bool { return s.Params["race"] == "yes" }),
 		"an event":         has(func(s nemesis.Step) bool { return s.On != "" }),
 		"an outage":        has(func(s nemesis.Step) bool { return s.For >= shortestOutage }),
 		"a long one-way delay": has(func(s nemesis.Step) bool {
@@ -159,10 +161,30 @@ func TestFixedSettingsAreKept(t *testing.T) {
 func TestLargeValuesFitIntoTheLogOfATracedNode(t *testing.T) {
 	most := 0.0
 	for _, r := range drawRuns(t, testSpace(), 200) {
-		most = max(most, float64(r.Load.ValueBytes)*r.Rate*r.TimeLimit.Seconds()/(1<<20))
+		written := float64(r.Load.ValueBytes) * r.Rate * r.TimeLimit.Seconds()
+		if r.Load.Volume > 0 {
+			written = 2 * float64(r.Load.Volume) // a compare-and-set has two values
+		}
+		most = max(most, written/(1<<20))
 	}
 	if most <= 25 || most > 50 {
 		t.Errorf("runs write up to %.0f MiB; want 25 to 50", most)
+	}
+}
+
+func TestABulkLoadFillsALogFileBeforeTheFirstFault(t *testing.T) {
+	runs := slices.DeleteFunc(drawRuns(t, defaultSpace(t, "etcd", false), 100),
+		func(r drawnRun) bool { return r.Load.Volume == 0 })
+	if len(runs) == 0 {
+		t.Fatal("no run has a bulk load")
+	}
+	for _, r := range runs {
+		first, last := r.steps[0], r.steps[len(r.steps)-1]
+		written := min(float64(r.Load.ValueBytes)*r.Rate*first.At.Seconds(), float64(r.Load.Volume))
+		if written < 64<<20 || last.At+last.For > r.TimeLimit {
+			t.Errorf("clients write %.0f bytes before the first fault; the last fault ends at %v of %v",
+				written, last.At+last.For, r.TimeLimit)
+		}
 	}
 }
 
@@ -203,7 +225,9 @@ func TestNoFaultWaitsForSyncsThatCannotBeSeen(t *testing.T) {
 func TestRunsDoNotOverwhelmTheMachine(t *testing.T) {
 	for _, r := range drawRuns(t, defaultSpace(t, examples+"zookeeper.yaml", false), 200) {
 		clients, _ := r.Clients()
-		if clients > 10*r.Nodes || float64(r.Load.ValueBytes*r.Nodes)*r.Rate > maxThroughput {
+		isBounded := r.Load.Volume > 0 && clients <= 2*r.Nodes ||
+			float64(r.Load.ValueBytes*r.Nodes)*r.Rate <= maxThroughput
+		if clients > 10*r.Nodes || !isBounded {
 			t.Errorf("%d nodes have %d client processes, and %v values of %d bytes a second", r.Nodes,
 				clients, r.Rate, r.Load.ValueBytes)
 		}

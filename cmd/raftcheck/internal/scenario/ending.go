@@ -92,11 +92,13 @@ func (b *builder) finish() {
 // what it remembers of an earlier term. A leader that is cut off keeps entries that its successor
 // replaces, so that every run has logs that diverge.
 func (b *builder) changeLeaders() {
+	endSoon := func(s step) {
+		b.wait(50*time.Millisecond, 100*time.Millisecond)
+		b.end(s)
+	}
 	turn := func(target nemesis.Target, faults ...string) {
 		if fault, ok := b.oneOf(faults...); ok {
-			s := b.begin(fault, target)
-			b.wait(50*time.Millisecond, 100*time.Millisecond)
-			b.end(s)
+			endSoon(b.begin(fault, target))
 		}
 	}
 	switch {
@@ -105,7 +107,7 @@ func (b *builder) changeLeaders() {
 		turn(subject, transfer)
 		turn(nemesis.Leader, cut)
 		turn(subject, transfer)
-		turn(nemesis.Follower, transfer)
+		endSoon(b.begin(transfer, nemesis.Follower, "race", []string{"no", "yes"}[b.rng.IntN(2)]))
 	case b.Nodes >= 3: // each turn costs an election
 		turn(nemesis.Leader, pause, cut)
 		turn(nemesis.Leader, cut)

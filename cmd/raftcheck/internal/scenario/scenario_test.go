@@ -78,6 +78,24 @@ func TestEveryScenarioIsAValidPlanOfTheFaultsThatTheClusterHas(t *testing.T) {
 	}
 }
 
+func TestFormerLeadersAreCutOffOrPausedAndMayNeedASnapshot(t *testing.T) {
+	seen, rng := map[string]bool{}, rand.New(rand.NewPCG(1, 2))
+	for range 50 {
+		b := builder{Cluster: clusterWith(), rng: rng, longest: time.Second}
+		b.depose()
+		way := b.steps[0].Fault
+		if b.uses("maintenance") {
+			way += " and a snapshot"
+		}
+		seen[way] = true
+	}
+	want := map[string]bool{cut: true, pause: true,
+		cut + " and a snapshot": true, pause + " and a snapshot": true}
+	if diff := cmp.Diff(want, seen); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestRunsAtTheSameTimeRepeatNoScenario(t *testing.T) {
 	p, rng, seen := &Progress{}, rand.New(rand.NewPCG(1, 2)), map[string]bool{}
 	firstWindows := map[*window]bool{}

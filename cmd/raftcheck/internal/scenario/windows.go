@@ -99,20 +99,31 @@ func (b *builder) leaveBehind(far bool) opening {
 	away := b.begin(b.killOr(cut), sameNode(holds, nemesis.Follower))
 	b.outage(300 * time.Millisecond)
 	if far {
-		compacting := b.hold(maintenance, third)
-		b.wait(600*time.Millisecond, 900*time.Millisecond)
-		b.end(compacting...)
+		b.outgrowLog()
 	}
 	b.end(away)
 	b.together()
 	return opening{holds: holds}
 }
 
-// depose cuts off the leader until another node leads, and brings it back over a slow link.
+// outgrowLog keeps the subject away until it is likely to need a snapshot.
+func (b *builder) outgrowLog() {
+	compacting := b.hold(maintenance, third)
+	b.wait(600*time.Millisecond, 900*time.Millisecond)
+	b.end(compacting...)
+}
+
+// depose cuts off or pauses the leader until another node leads, and brings it back over a slow
+// link. A paused leader wakes up to the requests of clients and the messages of its successor at
+// once. Half of the former leaders need a snapshot, which replaces entries that clients wait for.
 func (b *builder) depose() opening {
-	away := b.begin(cut, nemesis.Leader)
+	fault, _ := b.oneOf(cut, pause) // the window needs a cut
+	away := b.begin(fault, nemesis.Leader)
 	holds := b.slowHearing(subject)
 	b.outage(min(b.Election*3/2, b.longest))
+	if b.Snapshots && b.rng.IntN(2) == 0 {
+		b.outgrowLog()
+	}
 	b.end(away)
 	b.together()
 	return opening{holds: holds}

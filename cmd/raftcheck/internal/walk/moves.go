@@ -40,6 +40,7 @@ type move struct {
 func (k Cluster) moves(rng *rand.Rand) (allowed []move) {
 	do := func(what string) nemesis.Params { return nemesis.Params{"do": what} }
 	all, one := []nemesis.Target{nemesis.All}, []nemesis.Target{nemesis.Leader, nemesis.Follower}
+	follower := []nemesis.Target{nemesis.Follower}
 	faults, has := nemesis.Faults(), capability.Of(k.System)
 	for _, m := range []move{
 		{change, do("add"), all, add, members{1, 0}, 2},
@@ -48,7 +49,8 @@ func (k Cluster) moves(rng *rand.Rand) (allowed []move) {
 		{change, do("demote"), one, demote, members{-1, 1}, 2},
 		{change, do("remove"), append(one, nemesis.Follower), remove, members{-1, 0}, 3},
 		{change, do("remove-learner"), all, learner, members{0, -1}, 1},
-		{transfer, nemesis.Params{}, []nemesis.Target{nemesis.Follower}, transfer, members{}, 1},
+		{transfer, nemesis.Params{}, follower, transfer, members{}, 1},
+		{transfer, nemesis.Params{"race": "yes"}, follower, transfer, members{}, 1},
 		{maintenance, nemesis.Params{"off": "1h"}, append(one, nemesis.All), maintenance, members{}, 1},
 	} {
 		if !k.allows(m, faults, has.Without) {
