@@ -19,6 +19,11 @@
       count: 6
       of: 20
       note: V01 69 s, V02 30 s, V03 49 s, V05 69 s, V07 84 s, V13 35 s
+    - what: series W, without traces, each with its number as the seed
+      commit: "b96c3f1"
+      count: 7
+      of: 20
+      note: W01 39 s, W02 44 s, W04 92 s, W07 at the deadline, W08 111 s, W12 45 s, W18 141 s
 
 - block: first-local
   head: [bugs, found]
