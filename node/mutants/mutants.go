@@ -135,12 +135,15 @@ func (m *Mutant) Overlay(root, dir string) (string, error) {
 	}
 	replace := map[string]string{}
 	for _, f := range m.files {
-		name := filepath.FromSlash(f.OldName)
+		name := filepath.FromSlash(f.NewName)
 		to := filepath.Join(tree, name)
+		replace[filepath.Join(root, name)] = to
+		if f.IsNew {
+			continue
+		}
 		if err := copyFile(to, filepath.Join(root, name)); err != nil {
 			return "", fmt.Errorf("overlay %s: %w", m.ID, err)
 		}
-		replace[filepath.Join(root, name)] = to
 	}
 	if err := m.apply(tree); err != nil {
 		return "", fmt.Errorf("overlay %s: %w", m.ID, err)
