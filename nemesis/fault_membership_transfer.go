@@ -37,7 +37,7 @@ func configureTransfer(s *settings) injector {
 	})
 }
 
-// racingTransfer is a request to the node via to make the node to the leader.
+// racingTransfer is a request for a transfer: via is the node that is asked, and to is the heir.
 type racingTransfer struct {
 	via, to sut.NodeID
 	delay   time.Duration // after the first request
