@@ -25,8 +25,8 @@ const (
 
 // allowsBulkLoad reports whether the system and the user's settings allow [draft.setBulkLoad].
 func (d *draft) allowsBulkLoad() bool {
-	changed := []string{"workload", "concurrency", "load", "rate", "time-limit"}
-	return d.cfg.Nodes <= maxBulkNodes && !slices.ContainsFunc(changed, d.fixed) &&
+	settings := []string{"workload", "concurrency", "load", "rate", "time-limit"}
+	return d.cfg.Nodes <= maxBulkNodes && !slices.ContainsFunc(settings, d.fixed) &&
 		slices.Contains(d.Workloads, workloads.Register{}.Name()) &&
 		len(sut.Missing(d.System, []sut.Ability{sut.AbleText})) == 0
 }

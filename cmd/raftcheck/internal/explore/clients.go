@@ -21,6 +21,7 @@ const (
 	largeValue = 64 << 10
 	// maxThroughput bounds the bytes a second that the nodes of a cluster may have to store together.
 	// No store promises to serve under any load, and such a run would starve the other runs.
+	// A bulk load may be faster, since it has few clients and a limited volume.
 	maxThroughput = 12 << 20
 )
 

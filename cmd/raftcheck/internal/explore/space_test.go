@@ -225,7 +225,7 @@ func TestNoFaultWaitsForSyncsThatCannotBeSeen(t *testing.T) {
 func TestRunsDoNotOverwhelmTheMachine(t *testing.T) {
 	for _, r := range drawRuns(t, defaultSpace(t, examples+"zookeeper.yaml", false), 200) {
 		clients, _ := r.Clients()
-		isBounded := r.Load.Volume > 0 && clients <= 2*r.Nodes ||
+		isBounded := r.Load.Volume > 0 && r.Load.Volume <= 128<<20 && clients <= 2*r.Nodes ||
 			float64(r.Load.ValueBytes*r.Nodes)*r.Rate <= maxThroughput
 		if clients > 10*r.Nodes || !isBounded {
 			t.Errorf("%d nodes have %d client processes, and %v values of %d bytes a second", r.Nodes,
