@@ -101,6 +101,18 @@ func TestRoundsBeginEarlyAndFillTheirTime(t *testing.T) {
 	}
 }
 
+func TestRoundsLeaveTheTimeToWriteAVolume(t *testing.T) {
+	bulk := config.Default()
+	bulk.Load.ValueBytes, bulk.Load.Volume = 64<<10, 128<<20
+	steps := []nemesis.Step{{Fault: "kill", At: 6000 * ms, For: 1000 * ms}}
+	for shortValues, want := range map[bool]time.Duration{false: 6000 * ms, true: bulk.Quiet} {
+		_, plan := candidate{steps: steps, shortValues: shortValues}.plan(bulk)
+		if got := plan.Steps[0].At; got != want {
+			t.Errorf("shortValues %t: the first step is at %v, want %v", shortValues, got, want)
+		}
+	}
+}
+
 func TestTheLastStepsIncludeThoseStillInForce(t *testing.T) {
 	got := lastSteps([]nemesis.Step{{Fault: "long", For: 5000 * ms},
 		{Fault: "over", At: 1000 * ms, For: 1000 * ms}, {Fault: "last", At: 3000 * ms, For: ms}}, 1)
