@@ -206,7 +206,9 @@ func TestRealFileSystems(t *testing.T) {
 		t.Skip("makes some thirty file systems")
 	}
 	for system, how := range map[string]struct{ force, size, mount string }{
-		wire.Ext4:  {"-F", "64M", "loop,commit=300"},
+		// Without dioread_lock, a commit does not wait for the data that a rename has begun to write,
+		// and the file now and then has zeros. A disk does not imitate that race.
+		wire.Ext4:  {"-F", "64M", "loop,commit=300,dioread_lock"},
 		wire.XFS:   {"-f", "320M", "loop,nouuid"}, // mkfs.xfs makes none that are smaller
 		wire.Btrfs: {"-f", "128M", "loop,commit=300"},
 	} {
