@@ -3,6 +3,7 @@ package coverage
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/raftcheck/raftcheck/internal/antithesis"
 )
@@ -84,19 +85,28 @@ type Agent interface {
 	CallAgent(ctx context.Context, op string, args, out any) error
 }
 
+// collectLimit bounds the time to fetch the coverage of a run.
+const collectLimit = 10 * time.Second
+
 // Collect returns the coverage of one run of a system. printed has the goals from the nodes' logs.
 // An agent that does not respond is a problem only if the store is known to be instrumented.
+// If ctx ends, the run was cut short and the result is empty.
 func Collect(ctx context.Context, system string, agents []Agent, printed Goals) *Set {
+	limited, cancel := context.WithTimeout(ctx, collectLimit)
+	defer cancel()
 	s := &Set{}
 	s.Goals.add(printed)
 	someAreMissing := false
 	for _, agent := range agents {
 		var r Report
-		if agent.CallAgent(ctx, OpReport, nil, &r) != nil {
+		if agent.CallAgent(limited, OpReport, nil, &r) != nil {
 			someAreMissing = true
-		} else if err := s.addReport(ctx, agent, r); err != nil {
+		} else if err := s.addReport(limited, agent, r); err != nil {
 			s.addProblems("the coverage of a node could not be fetched: " + err.Error())
 		}
+	}
+	if ctx.Err() != nil {
+		return &Set{}
 	}
 	if someAreMissing && !s.IsEmpty() {
 		s.addProblems("the coverage lacks a node of a run, since its agent did not respond")

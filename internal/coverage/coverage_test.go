@@ -192,3 +192,11 @@ func TestAMissingNodeIsReportedIfTheStoreIsInstrumented(t *testing.T) {
 		t.Errorf("with instrumentation: got the problems %q, want one", s.Problems)
 	}
 }
+
+func TestARunThatWasCutShortReportsNoMissingNode(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if s := Collect(ctx, "store", []Agent{silentAgent{}}, Goals{"x": {}}); !s.IsEmpty() {
+		t.Errorf("got %+v, want no coverage and no problem", s)
+	}
+}

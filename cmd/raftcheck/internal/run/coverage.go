@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"sync"
-	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -36,9 +35,6 @@ func (p *printedGoals) before(next func(sut.NodeID, []byte)) func(sut.NodeID, []
 	}
 }
 
-// collectCoverageLimit bounds the time to fetch the coverage of a run.
-const collectCoverageLimit = 10 * time.Second
-
 // collectCoverage fetches the coverage from the agents of a cluster. It passes the coverage on, or
 // saves it with the run if nobody has asked for it.
 func (r *running) collectCoverage(ctx context.Context, c cluster.Cluster) {
@@ -48,8 +44,6 @@ func (r *running) collectCoverage(ctx context.Context, c cluster.Cluster) {
 			agents = append(agents, agent)
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, collectCoverageLimit)
-	defer cancel()
 	r.printed.mu.Lock()
 	printed := maps.Clone(r.printed.goals)
 	r.printed.mu.Unlock()
