@@ -60,11 +60,11 @@
 - block: searches
   head: [store and flags, runs with a known false alarm]
   records:
-    - what: raftnode, `--runtime local`; 15 min, and 6 min with `--nodes 3 --time-limit 5s --crash-states all`
-      commit: 70e74a5
+    - what: raftnode, `--runtime local`; 15 min with seed 1, and 8.5 min with seed 2
+      commit: f27b442
       count: 0
       of: 203
-      note: 1 UNKNOWN; 4723 crash states recovered, and none failed
+      note: all VALID; 4854 crash states recovered, and none failed
     - what: raftnode on Docker
       commit: up to 2db6a6f
       count: 1
@@ -80,10 +80,10 @@
         48 VALID. In the false alarms, a member that was never started counted towards the majority. The other
         runs show etcd #21966, the symptoms of #18667, and a lease that ended early, whose cause is not known
     - what: etcd 3.7.4, `--system etcd --runtime local`
-      commit: up to 70e74a5
+      commit: f27b442
       count: 0
-      of: 162
-      note: "the INVALID runs show etcd #21966; 874 crash states recovered, and none failed"
+      of: 62
+      note: "2 UNKNOWN; 14 INVALID runs show etcd #21966, and in one a node crashed with a memory fault"
     - what: "`--system examples/ovsdb.yaml --runtime local --nodes 3 --crash-states all`"
       commit: 70e74a5
       count: 0
