@@ -1,4 +1,4 @@
-# What is run before a push, and by the continuous build: `make`.
+# What is run before a push, and by CI: `make`.
 #
 # `make help` lists the targets, and says which need more than Go.
 
@@ -73,14 +73,14 @@ test-trace: ## vet and test the module trace, which is for stores on Raft librar
 	cd trace && $(GO) vet ./... && $(GO) test ./...
 
 .PHONY: short
-short: ## what takes no time
+short: ## the tests with smaller samples
 	$(GO) test -short ./...
 
 # CORPUS is a directory of runs, other than those of the repository; OLD is a raftcheck whose verdicts
 # are expected of them, in place of those that they got when they ended; RUN selects runs by a regular
 # expression. UPDATE=1 expects from now on what the checkers say today.
 .PHONY: regress
-regress: ## judge saved runs again and show what differs; CORPUS=DIR OLD=bin/raftcheck RUN=NAME UPDATE=1
+regress: ## check saved runs again and show what differs; CORPUS=DIR OLD=bin/raftcheck RUN=NAME UPDATE=1
 	@RAFTCHECK_CORPUS="$(abspath $(CORPUS))" RAFTCHECK_OLD="$(abspath $(OLD))" \
 		$(GO) test -count=1 -timeout 0 ./cmd/raftcheck/internal/regress -run 'TestRegress/run/$(RUN)' \
 		$(if $(UPDATE),-update)
@@ -136,7 +136,7 @@ build: ## bin/raftcheck
 	CGO_ENABLED=0 $(GO) build -trimpath -ldflags='-X $(VERSION_VARIABLE)=$(VERSION)' \
 		-o bin/raftcheck ./cmd/raftcheck
 
-# Runs need Linux; macOS gets what judges, shows and serves saved ones.
+# Runs need Linux; macOS gets what checks, shows and serves saved ones.
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 
 .PHONY: release
@@ -199,7 +199,7 @@ SWEEP_JOBS    ?= 4
 SWEEP_RUNTIME ?= local
 
 .PHONY: sweep
-sweep: ## SWEEP_RUNS runs of the clean node with flags drawn at random; none may be invalid
+sweep: ## SWEEP_RUNS runs of the clean node with random flags; none may be invalid
 	mkdir -p store/sweep
 	CGO_ENABLED=0 $(GO) test -count=1 -v -timeout 0 -parallel $(SWEEP_JOBS) -run 'TestSweep$$' \
 		-artifacts -outputdir $(CURDIR)/store/sweep ./cmd/raftcheck/program \
@@ -220,15 +220,14 @@ track-record-search: build ## search for the same bugs without a hint, for BUDGE
 	PATH="$(CURDIR)/bin:$$PATH" RAFTCHECK_BUDGET=$(BUDGET) RAFTCHECK_FLAGS="$(FLAGS)" \
 		$(GO) test -count=1 -v -timeout 0 -run 'TestSearches/($(BUGS))' ./cmd/raftcheck/internal/trackrecord
 
-PART  ?= planted|real|clean
 SEED  ?= 1
 SIZE  ?= 0
 UNTIL ?= 0
 
 .PHONY: sample
-sample: build ## measure this commit into docs/results; PART=planted SIZE=16 BUDGET=1m; see docs/RESULTS.md
+sample: build ## search for a random sample of the mutants; SIZE=16 BUDGET=1m; see node/mutants/HUNT.md
 	PATH="$(CURDIR)/bin:$$PATH" RAFTCHECK_FLAGS="$(FLAGS)" \
-		$(GO) test -count=1 -v -timeout 0 -run 'TestSample/($(PART))' ./cmd/raftcheck/internal/trackrecord \
+		$(GO) test -count=1 -v -timeout 0 -run TestSample ./cmd/raftcheck/internal/trackrecord \
 		-sample.commit $(VERSION) -sample.seed $(SEED) -sample.size $(SIZE) -sample.budget $(BUDGET) \
 		-sample.until $(UNTIL)
 
@@ -261,7 +260,7 @@ cores: build ## SEEDS runs with each bug of CORES, whose proofs are held against
 	RAFTCHECK_CORES=$(CURDIR)/store/cores $(GO) test -v -timeout 0 -run TestCoresOfRuns ./cmd/raftcheck/program
 
 .PHONY: hunt
-hunt: build ## search for planted bugs; hours, or HUNT="E10 F04 --budget 1m"
+hunt: build ## search for mutants; hours, or HUNT="E10 F04 --budget 1m"
 	bin/raftcheck mutants hunt $(HUNT)
 
 .PHONY: five
@@ -285,7 +284,7 @@ arm64: ## prove clock faults on an arm64 kernel under qemu; takes minutes; KERNE
 	.ci/arm64 $(KERNEL)
 
 .PHONY: ci
-ci: ## what the continuous build does
+ci: ## what CI runs
 	.ci/run
 
 .PHONY: clean

@@ -9,9 +9,11 @@
 #   test      the command. VERSION stands for a version from the lists below. A missing bin/NAME-VERSION
 #             is built by examples/build.sh NAME VERSION
 #   bring     true if examples/build.sh does not build the program: the bug is skipped unless you bring
-#             your own bin/NAME-VERSION
+#             your own bin/NAME-VERSION. Consul needs modules without an open-source licence, and rqlite
+#             needs Docker and a static build of the commit that its version names
 #   affected  versions that have the bug, and how many runs showed it
-#   control   versions that do not have it, with the same command; but: replaces parts of the command
+#   control   the baseline: versions that must not show the bug with the same command; but: replaces
+#             parts of the command
 #   search    begins with "found" if `raftcheck explore` found the bug without a hint:
 #             `make track-record-search`
 #   searcher  the version of raftcheck that searched
@@ -20,7 +22,7 @@
 # into docs/RESULTS.md.
 
 - bug: etcd-io/etcd#20418
-  about: a leader that was paused answers linearizable reads from an old state
+  about: a leader that was paused serves linearizable reads from an old state
   cause: >-
     A leader asks a quorum before it answers a read, but a follower that waited too long asks
     again under the same name, so answers to the first question count for later reads. The
@@ -52,7 +54,7 @@
   searcher: up to 28754d0
 
 - bug: etcd-io/etcd#13766
-  about: writes are missing on one member for ever
+  about: writes are missing on one member forever
   cause: >-
     etcd noted that an entry was applied before the change was on disk; a member that is
     killed in between skips it for ever.
@@ -66,7 +68,7 @@
   searcher: up to 28754d0
 
 - bug: etcd-io/etcd#14370
-  about: a cluster of one loses acknowledged writes when the power fails
+  about: a single-node cluster loses acknowledged writes when the power fails
   cause: >-
     A single member commits an entry as soon as it has it, and answered before its log was on
     disk. Only a power failure during that `fsync` shows it.
@@ -108,7 +110,7 @@
   searcher: up to 28754d0
 
 - bug: dragonboat clock
-  about: a clock that is set right cuts off a follower; the control has no wrong clock
+  about: correcting a wrong clock cuts off a follower
   cause: >-
     The leader's clock is two minutes ahead when a follower dies, and is set right before it
     is back. Then the follower hears nothing for two minutes, and one more failure costs the
@@ -126,7 +128,7 @@
   but: {--plan examples/plans/dragonboat-clock.yaml: "--faults kill:target=follower"}
 
 - bug: dragonboat copies
-  about: a leader floods a restarted follower with copies of its log; the control has no slow link
+  about: a leader floods a restarted follower with copies of its log over a slow link
   cause: >-
     Until a follower has confirmed where its log ends, each answer to a heartbeat makes the leader
     send all that it lacks, up to 64 MiB (`handleLeaderHeartbeatResp`), and each read causes a
@@ -179,7 +181,7 @@
     message. The old one refuses it at once ("wrong last sequence", 10164), since it still holds an
     unfinished write of that key; the new one stores it. The client takes the first answer. Searches
     also show it just after a partition of the leader is healed. We found no report of it. In the
-    control the disk of a follower hangs.
+    baseline the disk of a follower hangs.
   finds: aborted read
   besides: stale read|version went back|non-monotonic read
   test: >-
@@ -197,7 +199,7 @@
     A follower whose last entry conflicts with the leader's log removes only that entry, ends its
     catch-up, and waits for the leader's next message (`processAppendEntry`). If the leader needs
     this follower for its quorum, only heartbeats come: 50 entries took 97 s. We found no report
-    of it. In the control the second leader stays.
+    of it. In the baseline the second leader stays.
   finds: unavailable
   besides: stale read|version went back|non-monotonic read|lost write|lost update|aborted read
   test: >-
@@ -213,7 +215,7 @@
 - bug: hashicorp/consul#3489
   about: a node does not start after a power failure (open)
   cause: >-
-    Consul does not sync the file `node-id`, and refuses to start when it is empty. The control
+    Consul does not sync the file `node-id`, and refuses to start when it is empty. The baseline
     gives each node its ID by a flag.
   finds: uuid string is wrong length
   test: raftcheck test --system examples/consul.yaml --binary bin/consul-VERSION --nodes 3
@@ -224,7 +226,7 @@
   search: not searched
 
 - bug: etcd-io/etcd#14382
-  about: members of a cluster that only answers health checks do not start again
+  about: members of a cluster that only serves health checks do not start again
   cause: >-
     Each health check adds an entry to the log that changes no data. After enough of them the
     log is cut, and the database still has the index of the last change.
@@ -266,7 +268,7 @@
   searcher: up to 28754d0
 
 - bug: etcd-io/etcd#20221
-  about: a watcher that asked for later revisions gets old ones after a snapshot
+  about: a watcher that asked for later revisions gets old revisions after a snapshot
   cause: >-
     A member that installs a snapshot sends old events to watchers of later revisions.
   finds: too old
@@ -297,7 +299,7 @@
     Clients look for the leader at one node after the other, and wait 15 s for each
     (`AttemptTimeout`). The others had elected a leader long before. In one of seven such runs
     a write was also carried out twice: the driver reports a lost connection as `ErrBadConn`,
-    and `database/sql` sends the statement again. In the control the node is dead, and refuses
+    and `database/sql` sends the statement again. In the baseline the node is dead, and refuses
     connections.
   finds: unavailable
   test: >-
@@ -347,7 +349,7 @@
   searcher: up to 28754d0
 
 - bug: etcd-io/etcd#20340
-  about: members do not start again after one that joined as a learner was promoted and left
+  about: members do not start again after a promoted learner has left
   cause: >-
     A member that starts carries out its log again. It skips the promotion of a learner that has
     left since, counts it as a learner still, and so refuses the next one. Then it finds only half
@@ -398,7 +400,7 @@
   cause: >-
     The leader is asked to hand over to a node that hangs, and loses its majority meanwhile. The
     goroutine that hands over then waits for one that has ended. When the node leads again, it
-    believes that the transfer goes on. The control has transfers and pauses, but no partition.
+    believes that the transfer goes on. The baseline has transfers and pauses, but no partition.
   finds: unavailable
   test: >-
     raftcheck test --system hashicorp --binary bin/hashicorp-VERSION --nodes 3 --workload register
@@ -410,7 +412,7 @@
   searcher: up to 28754d0
 
 - bug: etcd-io/etcd#13119
-  about: members do not start again after another one left
+  about: members do not start again after another member has left
   cause: >-
     A member that starts carries out its log again from its last snapshot. If another member left
     after that, it is no longer in the database, and its second removal panics.
@@ -455,7 +457,7 @@
   searcher: up to 28754d0
 
 - bug: etcd-io/etcd#20051
-  about: members do not start again after one that joined as a learner and was promoted has left
+  about: members do not start again after a promoted learner has left
   cause: >-
     A member that starts carries out its log again, and promotes a member that it no longer has.
   finds: nil pointer dereference
@@ -488,7 +490,7 @@
   about: a node stops working for good after an entry that is larger than its log
   cause: >-
     `ResizableFile.write` doubles the file of the log only once, however large the entry is. The
-    thread that runs Raft ends with an exception, and the process stays. The control has short values.
+    thread that runs Raft ends with an exception, and the process stays. The baseline has short values.
   finds: mmap slice assignment is wrong size
   test: >-
     raftcheck test --system examples/pysyncobj.yaml --nodes 3 --workload register --rate 30
@@ -535,7 +537,7 @@
   cause: >-
     raft-wal 0.4.0, which the store in examples/hashicorp uses, marks a segment as sealed when it
     cuts off its end, but writes no index. It cannot read that segment after a restart. In the
-    control the leader stays, so no node has to drop entries.
+    baseline the leader stays, so no node has to drop entries.
   finds: sealed segment has no index block
   test: >-
     raftcheck test --system hashicorp --binary bin/hashicorp-VERSION --nodes 3 --workload register
@@ -552,7 +554,7 @@
     `raft_write_entry` adds an entry to the log in memory before it writes it, and keeps it if
     that fails. The server later writes further entries, or a commit index beyond those in its
     file, and refuses that file at its next start. The source of June 2026 still keeps the entry.
-    In the control the power fails instead.
+    In the baseline the power fails instead.
   finds: advances commit index to|skips past expected index
   test: >-
     raftcheck test --system examples/ovsdb.yaml --nodes 3 --rate 30 --concurrency 1n
@@ -567,7 +569,7 @@
   about: committed transactions are lost when all nodes are killed, with the setting that Galera recommends
   cause: >-
     With `innodb_flush_log_at_trx_commit=0` a node writes its log once a second, and relies on the
-    others to have what it loses. Jepsen reported this for MariaDB 12.1.2. The control sets it to 1.
+    others to have what it loses. Jepsen reported this for MariaDB 12.1.2. The baseline sets it to 1.
   finds: lost element
   test: >-
     raftcheck test --system examples/galera.yaml --system-option flush=0 --nodes 3 --workload set

@@ -8,12 +8,12 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/document"
 	"github.com/raftcheck/raftcheck/internal/failure"
@@ -24,7 +24,7 @@ var update = flag.Bool("update", false, "rewrite the generated blocks of the pag
 // blockPattern matches a generated block of a page, with its name.
 var blockPattern = regexp.MustCompile(`(?s)<!-- make results: (\S+) -->\n.*?<!-- end -->`)
 
-// TestPagesHaveTheData fails unless each block stands exactly once in the pages, as the data files
+// TestPagesHaveTheData fails unless each block appears exactly once in the pages, as the data files
 // give it.
 func TestPagesHaveTheData(t *testing.T) {
 	left := blocks(t)
@@ -37,7 +37,7 @@ func TestPagesHaveTheData(t *testing.T) {
 			name := blockPattern.FindStringSubmatch(old)[1]
 			block, ok := left[name]
 			if !ok {
-				t.Fatalf("%s: the block %s has no data, or stands twice", page, name)
+				t.Fatalf("%s: the block %s has no data, or appears twice", page, name)
 			}
 			delete(left, name)
 			return fmt.Sprintf("<!-- make results: %s -->\n\n%s\n<!-- end -->", name, block)
@@ -84,19 +84,16 @@ func blocks(t *testing.T) map[string]string {
 	}
 	bugs := readList(t)
 	all := map[string]string{"bugs": bugTable(bugs)}
-	records, samples := map[string][]record{}, map[string]sample{}
+	records := map[string][]record{}
 	for _, tab := range tables {
 		all[tab.Block], records[tab.Block] = tab.markdown(t), tab.Records
 	}
-	for part, counted := range map[string]string{"planted": "Bugs found",
-		"real": "Bugs that one run showed", "clean": "INVALID runs"} {
-		var s sample
-		if err := output.ReadState(sampleFile(part), &s); err != nil {
-			t.Fatal(err)
-		}
-		all[part], samples[part] = s.markdown(part, counted), s
+	var s sample
+	if err := readJSON(sampleFile, &s); err != nil {
+		t.Fatal(err)
 	}
-	all["headline"] = headline(bugs, records, samples)
+	all["sample"] = s.markdown()
+	all["headline"] = headline(bugs, records["mutants"][0], records["false-alarms"][0])
 	return all
 }
 
@@ -105,27 +102,20 @@ func (tab table) markdown(t *testing.T) string {
 	if len(tab.Head) != 2 {
 		t.Fatalf("%s: head is %q, want two columns", tab.Block, tab.Head)
 	}
-	text := fmt.Sprintf("| %s | raftcheck | notes |\n|---|--:|---|---|\n",
-		strings.Join(tab.Head, " | "))
+	text := fmt.Sprintf("| %s | notes |\n|---|--:|---|\n", strings.Join(tab.Head, " | "))
 	for _, r := range tab.Records {
 		if r.Commit == "" || r.Of < max(r.Count, 1) {
 			t.Fatalf("%s: %+v has no commit, or an impossible count", tab.Block, r)
 		}
-		text += fmt.Sprintf("| %s | %s | %s | %s |\n", r.What, share(r.Count, r.Of), r.Commit, r.Note)
+		text += fmt.Sprintf("| %s | %s | %s |\n", r.What, share(r.Count, r.Of), r.Note)
 	}
 	return text
 }
 
-func (s sample) markdown(part, counted string) string {
-	if s.Of == 0 {
-		return fmt.Sprintf("No sample is recorded. `make sample PART=%s` measures it.\n", part)
-	}
-	text := fmt.Sprintf("    %s\n\n%s: **%s**, at commit %s on %s.\n", s.Command, counted,
-		share(s.Count, s.Of), s.Commit, s.Machine)
-	if s.Of < s.Pool {
-		text += fmt.Sprintf("The bugs were drawn by lot from %d.\n", s.Pool)
-	}
-	return text + "\n" + (&report.Table{Head: s.Head, Rows: s.Rows}).Markdown()
+func (s sample) markdown() string {
+	return fmt.Sprintf("    %s\n\nOn %s, the search found **%s**, chosen at random from %d.\n\n",
+		s.Command, s.Machine, share(s.Count, s.Of), s.Pool) +
+		(&report.Table{Head: s.Head, Rows: s.Rows}).Markdown()
 }
 
 // share formats a count with its 95 % interval, which it rounds outwards.
@@ -136,43 +126,17 @@ func share(count, of int) string {
 }
 
 // headline returns the figures of the README.
-func headline(bugs []bug, records map[string][]record, samples map[string]sample) string {
-	found, searched := 0, 0
-	for _, b := range bugs {
-		if b.Searcher != "" {
-			searched++
-		}
-		if strings.HasPrefix(b.Search, "found") {
-			found++
-		}
-	}
-	text := fmt.Sprintf("- **Real bugs:** %d, each with a command that has shown it. Searches "+
-		"without a hint found %d of %d, over several\n  versions of raftcheck that were improved "+
-		"with these bugs at hand.\n", len(bugs), found, searched)
-	if s := samples["real"]; s.Of > 0 {
-		text += fmt.Sprintf("  At %s, one run of the command showed %s bugs drawn by lot.\n",
-			s.Commit, share(s.Count, s.Of))
-	}
-	text += "- **Planted bugs:** of bugs that it had never seen, a search of 3 min on Docker found\n  "
-	var tries []string
-	for _, r := range records["first-docker"] {
-		tries = append(tries, share(r.Count, r.Of)+" at "+r.Commit)
-	}
-	text += strings.Join(tries, ", and later ") + ".\n"
-	if s := samples["planted"]; s.Of > 0 {
-		text += fmt.Sprintf("  At %s, a search of %s found %s known bugs, drawn by lot from %d.\n",
-			s.Commit, s.Budget, share(s.Count, s.Of), s.Pool)
-	}
-	text += "- **False alarms** have occurred, so read the evidence of a finding.\n"
-	if s := samples["clean"]; s.Of > 0 {
-		text += fmt.Sprintf("  At %s, %s runs of our store without a planted bug were INVALID.\n",
-			s.Commit, share(s.Count, s.Of))
-	}
-	return text
+func headline(bugs []bug, mutants, falseAlarms record) string {
+	return fmt.Sprintf(`- **%d real bugs** in unmodified stores, each with a command that has shown it.
+- **%d of %d new bugs** that were put into our own Raft store were found, each in three minutes on
+  Docker. raftcheck had not been tuned on them.
+- **%d false alarms in %d runs** of that store without a bug. False alarms have occurred, so read
+  the evidence of a finding.
+`, len(bugs), mutants.Count, mutants.Of, falseAlarms.Count, falseAlarms.Of)
 }
 
 func bugTable(bugs []bug) string {
-	text := "| bug | found in | control | by the search |\n|---|---|---|---|\n"
+	text := "| bug | affected | not affected | found by a search |\n|---|---|---|---|\n"
 	for _, b := range bugs {
 		name := b.Bug
 		if repository, number, ok := strings.Cut(name, "#"); ok {
@@ -182,20 +146,31 @@ func bugTable(bugs []bug) string {
 		if b.Bring {
 			b.About += "; bring your own binary"
 		}
-		if b.Searcher != "" {
-			b.Search += " (" + b.Searcher + ")"
-		}
-		text += fmt.Sprintf("| %s: %s | %s | %s | %s |\n", name, b.About, rates(b.Affected),
-			rates(b.Control), b.Search)
+		affected := b.Affected.names()
+		// A baseline may also be an affected version with other settings or faults.
+		fixed := slices.DeleteFunc(b.Control.names(), func(version string) bool {
+			return slices.Contains(affected, version)
+		})
+		text += fmt.Sprintf("| %s: %s | %s | %s | %s |\n", name, b.About, strings.Join(affected, ", "),
+			strings.Join(fixed, ", "), b.searchResult())
 	}
 	return text
 }
 
-// rates writes versions with their rates.
-func rates(all versions) string {
-	var texts []string
-	for _, v := range all {
-		texts = append(texts, v.version+": "+v.rate)
+// searchResult says in a word whether a search found the bug. It is empty if there was no search.
+func (b bug) searchResult() string {
+	switch {
+	case strings.HasPrefix(b.Search, "found"):
+		return "yes"
+	case b.Searcher != "":
+		return "no"
 	}
-	return strings.Join(texts, ", ")
+	return ""
+}
+
+func (all versions) names() (names []string) {
+	for _, v := range all {
+		names = append(names, v.version)
+	}
+	return names
 }
