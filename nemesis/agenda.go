@@ -27,6 +27,7 @@ const (
 
 // agenda decides what is injected or healed next. Its zero value has nothing to do.
 type agenda struct {
+	mode   mode
 	steps  []*planned
 	atOnce int // how many steps may be open; 0 for any number
 	// times says what happens when the plan is late. HurryAfter and LastStart are on the run's clock.
@@ -156,7 +157,7 @@ func (a *agenda) waitsForService(p *planned, since, now time.Duration) bool {
 // Other steps of a search may come in the middle of a recovery, and wait only if it is overdue. If
 // a search waits in vain, no further step begins, and the end of the run finds the node as it is.
 func (a *agenda) waitsForRecovery(p *planned, now time.Duration) bool {
-	overdue := now >= a.healed+a.times.Hold/suspectAfter && !p.inScenario() && a.isOfSearch()
+	overdue := now >= a.healed+a.times.Hold/suspectAfter && !p.inScenario() && a.mode == searchMode
 	// Only a cluster without any fault owes service on every node.
 	healed := a.isAlone(p) &&
 		!slices.ContainsFunc(a.steps, func(q *planned) bool { return q.open && q.isBackground() })
@@ -167,7 +168,7 @@ func (a *agenda) waitsForRecovery(p *planned, now time.Duration) bool {
 	if now < a.healed+a.times.Hold {
 		return true
 	}
-	a.down = a.down || p.fault.when != last && a.isOfSearch()
+	a.down = a.down || p.fault.when != last && a.mode == searchMode
 	return a.down
 }
 
@@ -178,7 +179,7 @@ func (a *agenda) isTooLate(p *planned, now time.Duration) bool {
 	switch {
 	case a.down:
 		return true
-	case p.again && !p.heal && len(a.tested) > 0 && a.isOfSearch():
+	case p.again && !p.heal && len(a.tested) > 0 && a.mode == searchMode:
 		return true // other runs have this kind of fault
 	case p.fault.when == last:
 		return false
@@ -284,7 +285,7 @@ func (a *agenda) ended(v Value, now time.Duration, retry bool) {
 		return
 	}
 	p.over, p.again = false, true
-	p.leaveScenario()
+	a.leaveScenario(p)
 	p.tries++
 }
 

@@ -1,10 +1,6 @@
 package nemesis
 
-import (
-	"slices"
-
-	"github.com/raftcheck/raftcheck/internal/timing"
-)
+import "github.com/raftcheck/raftcheck/internal/timing"
 
 // The ending of a plan is a scenario that also keeps its place after the steps of no scenario,
 // however late they are. These steps never wait for the ending.
@@ -37,9 +33,4 @@ func (a *agenda) waitsForPlan(p *planned) bool {
 		}
 	}
 	return !injected || !healed && (p.heal || !overlaps)
-}
-
-// isOfSearch reports whether a search has drawn the plan. Another run may be replaying it.
-func (a *agenda) isOfSearch() bool {
-	return slices.ContainsFunc(a.steps, func(p *planned) bool { return p.step.inEnding() })
 }

@@ -25,6 +25,7 @@ func orderOf(t *testing.T, a agenda, took time.Duration, steps ...Step) string {
 	t.Helper()
 	plan := Schedule{Steps: steps}.Number()
 	a.atOnce, a.tested, a.deposes = plan.AtOnce(), map[string]bool{}, func(Step) bool { return false }
+	a.mode = plan.mode()
 	for _, s := range plan.Steps {
 		f, err := s.configured()
 		if err != nil {
@@ -85,6 +86,9 @@ func TestTheOrderOfThePlanOfASearch(t *testing.T) {
 		{"but it is in a plan without an ending, as regression files have it", search, 0,
 			[]Step{lasting("freeze", 0, 100, ""), lasting("kill", 200, 300, "")},
 			"+1 -1 +2 -2" + strings.Repeat(" +1 -1", maxTries)},
+		{"and once the only step of the ending is to be retried", search, 0,
+			[]Step{lasting("kill", 0, 100, ""), lasting("freeze", 200, 300, timing.Ending)},
+			"+1 -1 +2 -2" + strings.Repeat(" +2 -2", maxTries)},
 		{"and if nothing took effect", search, 0, []Step{lasting("freeze", 0, 100, "")},
 			"+1 -1" + strings.Repeat(" +1 -1", maxTries)},
 		{"a solitary fault ignores the background", search, 0,
@@ -92,6 +96,26 @@ func TestTheOrderOfThePlanOfASearch(t *testing.T) {
 	} {
 		if got := orderOf(t, c.a, c.took, c.steps...); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
+		}
+	}
+}
+
+func TestASavedPlanKeepsItsMode(t *testing.T) {
+	for scenario, want := range map[string]mode{
+		"": testMode, ", scenario: catch-up/kill/subject": testMode, ", scenario: ending": searchMode,
+	} {
+		env := up(t, 3)
+		text := "steps:\n  - {at: 0s, for: 1s, fault: kill" + scenario + "}"
+		plan, err := ReadPlan(strings.NewReader(text), time.Minute, 3, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		n, err := New(env, plan, 0, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if n.agenda.mode != want {
+			t.Errorf("%s: got mode %d, want %d", text, n.agenda.mode, want)
 		}
 	}
 }

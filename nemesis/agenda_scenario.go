@@ -17,13 +17,17 @@ const sameTime = 10 * time.Millisecond
 func (p *planned) inScenario() bool { return p.step.Scenario != "" }
 
 // leaveScenario makes p an ordinary step, for another attempt after its scenario has ended.
-func (p *planned) leaveScenario() {
+func (a *agenda) leaveScenario(p *planned) {
 	if !p.inScenario() {
 		return
 	}
 	p.step.Scenario, p.step.During, p.step.Target = "", "", Follower
 	if targets := p.fault.Targets(); !slices.Contains(targets, Follower) {
 		p.step.Target = targets[0]
+	}
+	// Saved plans rely on this: without a liveness phase, the rest of a plan runs as a test.
+	if !slices.ContainsFunc(a.steps, func(q *planned) bool { return q.step.inEnding() }) {
+		a.mode = testMode
 	}
 }
 

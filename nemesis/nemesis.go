@@ -75,8 +75,8 @@ func New(env *Env, s Schedule, start time.Duration, log *slog.Logger) (*Nemesis,
 		}
 	}
 	n := &Nemesis{env: env, catalog: catalog, log: log, start: start, tasks: map[int]*task{}}
-	n.agenda = agenda{atOnce: s.AtOnce(), tested: map[string]bool{}, deposes: n.deposes,
-		healed: start, hasStruck: env.hasStruck}
+	n.agenda = agenda{mode: s.mode(), atOnce: s.AtOnce(), tested: map[string]bool{},
+		deposes: n.deposes, healed: start, hasStruck: env.hasStruck}
 	for _, step := range s.Steps {
 		f, err := n.add(step)
 		if err != nil {
