@@ -38,11 +38,6 @@ const Hidden = ".raftcheck"
 // Faults is the set of faults of a disk. The zero value is a healthy disk.
 type Faults = wire.DiskFaults
 
-// Ills is the former name of Faults.
-//
-// Deprecated: use [Faults].
-type Ills = Faults
-
 // Counts counts the operations of a disk. The counts only grow.
 type Counts struct {
 	Writes, Syncs, Errors, Delayed uint64

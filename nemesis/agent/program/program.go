@@ -38,11 +38,6 @@ func IsGo(path string) bool {
 	})
 }
 
-// IsStaticGo reports whether a file is a Go program in which only Go code waits until a time.
-//
-// Deprecated: use [IsGo], which is the same function.
-func IsStaticGo(path string) bool { return IsGo(path) }
-
 // isLibC reports whether a library is a part of the C library.
 func isLibC(lib string) bool {
 	name, _, _ := strings.Cut(lib, ".")

@@ -17,11 +17,6 @@ import (
 // The longest lines hold a [DiskCopy].
 const MaxMessage = 32 << 20
 
-// MaxLine was the bound of earlier releases.
-//
-// Deprecated: use [MaxMessage].
-const MaxLine = 1 << 20
-
 // ErrClosed is returned by calls after the stream to the agent has ended.
 var ErrClosed = errors.New("the stream to the agent has ended")
 

@@ -72,11 +72,6 @@ type DiskFaults struct {
 // Stall is the SyncDelay of a disk on which no fsync returns until the disk is healed.
 const Stall = 24 * time.Hour
 
-// DiskIlls is the former name of DiskFaults.
-//
-// Deprecated: use [DiskFaults].
-type DiskIlls = DiskFaults
-
 // DiskResult is the state of a disk. Its counts only grow.
 type DiskResult struct {
 	Ills    DiskFaults `json:"ills"`

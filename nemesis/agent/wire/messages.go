@@ -51,11 +51,6 @@ type MessageFaults struct {
 	Delay time.Duration `json:"delay_ns,omitempty"`
 }
 
-// Mail is the former name of MessageFaults.
-//
-// Deprecated: use [MessageFaults].
-type Mail = MessageFaults
-
 // MessageArgs replaces the faults of all messages that the node sends. Messages to an address that
 // is not in To are not changed.
 type MessageArgs struct {
@@ -64,11 +59,6 @@ type MessageArgs struct {
 	// Seed is the seed for choosing which messages are affected.
 	Seed uint64 `json:"seed,omitempty"`
 }
-
-// MailArgs is the former name of MessageArgs.
-//
-// Deprecated: use [MessageArgs].
-type MailArgs = MessageArgs
 
 // MessageCount counts the messages to one address and their faults. The counts only grow.
 type MessageCount struct {
@@ -85,22 +75,12 @@ type MessageCount struct {
 	Unsplit uint64 `json:"unsplit,omitempty"`
 }
 
-// MailCount is the former name of MessageCount.
-//
-// Deprecated: use [MessageCount].
-type MailCount = MessageCount
-
 // MessageResult lists the peers whose messages pass through the agent, as read back from the
 // kernel, and the counts of all peers for which they ever did.
 type MessageResult struct {
 	Installed []netip.Addr                `json:"installed"`
 	Counts    map[netip.Addr]MessageCount `json:"counts"`
 }
-
-// MailResult is the former name of MessageResult.
-//
-// Deprecated: use [MessageResult].
-type MailResult = MessageResult
 
 // SetMessageFaults replaces the faults of the node's messages.
 func (c *Client) SetMessageFaults(ctx context.Context, args MessageArgs) (MessageResult, error) {
@@ -111,15 +91,3 @@ func (c *Client) SetMessageFaults(ctx context.Context, args MessageArgs) (Messag
 func (c *Client) MessageCounts(ctx context.Context) (MessageResult, error) {
 	return call[MessageResult](ctx, c, OpMailed, nil)
 }
-
-// Mail is the former name of SetMessageFaults.
-//
-// Deprecated: use [Client.SetMessageFaults].
-func (c *Client) Mail(ctx context.Context, args MessageArgs) (MessageResult, error) {
-	return c.SetMessageFaults(ctx, args)
-}
-
-// Mailed is the former name of MessageCounts.
-//
-// Deprecated: use [Client.MessageCounts].
-func (c *Client) Mailed(ctx context.Context) (MessageResult, error) { return c.MessageCounts(ctx) }
