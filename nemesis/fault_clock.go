@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -24,34 +25,36 @@ func clockFaults() []fault {
 	wrong := func(
 		name, doc, key string, harms history.Harms, draw func(*rand.Rand) clocks, needs ...string,
 	) fault {
-		return fault{name: "clock-" + name, family: "clock", doc: doc, harms: harms,
+		return fault{name: name, family: "clock", doc: doc, harms: harms,
 			targets: []Target{Leader, Follower, Minority}, needs: append(needs, wire.SkewClocks),
 			configure: func(s *settings) injector {
 				return skewClocks(draw, clockSetting(s, key, false))
 			}}
 	}
-	jumps := wrong("jump", "the wall clock jumps by 0.1 s to an hour, either way", "offset",
+	jumps := wrong("clock-jump", "the wall clock jumps by 0.1 s to an hour, either way", "offset",
 		history.SetsWallClock, jump)
 	jumps.essential = true
-	boot := wrong("boot",
+	boot := wrong("clock-boot",
 		"the process is restarted with a wrong wall clock from its first instruction on",
 		"offset", history.SetsWallClock|history.RestartsProcess, jump)
 	boot.configure = func(s *settings) injector {
 		return bootWithWrongClock(clockSetting(s, "offset", false))
 	}
-	ahead := wrong("leap", "the monotonic clock jumps ahead by 0.1 to 10 s for good", "offset",
+	ahead := wrong(faultname.ClockLeap,
+		"the monotonic clock jumps ahead by 0.1 to 10 s for good", "offset",
 		history.SetsMonotonicClock, leap, wire.SkewMonotonic)
 	ahead.configure = func(s *settings) injector {
 		return skewClocks(leap, clockSetting(s, "offset", true))
 	}
 	return []fault{
 		jumps, boot,
-		wrong("rate", "the wall and monotonic clocks run at 0.5 to 2 times their speed", "rate",
+		wrong(faultname.ClockRate,
+			"the wall and monotonic clocks run at 0.5 to 2 times their speed", "rate",
 			history.SetsMonotonicClock, drift, wire.SkewMonotonic),
-		wrong("rate-wall", "only the wall clock runs at 0.5 to 2 times its speed", "rate",
+		wrong("clock-rate-wall", "only the wall clock runs at 0.5 to 2 times its speed", "rate",
 			history.SetsWallClock,
 			func(rng *rand.Rand) clocks { return clocks{Wall: drift(rng).Wall} }),
-		wrong("rate-monotonic",
+		wrong(faultname.ClockRateMonotonic,
 			"only the monotonic clock, and timers with it, run at 0.5 to 2 times their speed", "rate",
 			history.SetsMonotonicClock,
 			func(rng *rand.Rand) clocks { return clocks{Monotonic: drift(rng).Monotonic} },

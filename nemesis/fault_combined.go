@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/internal/wait"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -98,7 +99,7 @@ func cutLeadersWhileMessagesAreLate(ctx context.Context, env *Env, step Step) (E
 }
 
 func slowClockLeader() fault {
-	return fault{name: "clock-leader", family: "clock",
+	return fault{name: faultname.ClockLeader, family: "clock",
 		doc: "the leader's clock is slow, and it is cut off with a minority, where clients keep " +
 			"reading",
 		harms: history.SetsMonotonicClock | history.CutsLinks,

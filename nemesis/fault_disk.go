@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/internal/wait"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -19,7 +20,7 @@ func disks() []fault {
 	disk := func(
 		name, doc string, harms history.Harms, configure func(*settings) injector, targets ...Target,
 	) fault {
-		return fault{name: "disk-" + name, family: "disk", doc: doc, harms: harms, targets: targets,
+		return fault{name: name, family: "disk", doc: doc, harms: harms, targets: targets,
 			needs: []string{wire.BreakDisks}, requires: keepsData, configure: configure}
 	}
 	some := []Target{Leader, Follower, Minority}
@@ -36,43 +37,47 @@ func disks() []fault {
 		f.optional = true
 		return f
 	}
-	power := disk("power", "the power fails: what was not synced is lost",
+	power := disk(faultname.DiskPower, "the power fails: what was not synced is lost",
 		history.EndsProcess|history.LosesData, powerFailure(false), most...)
 	power.usual = true
 	return []fault{
 		power,
-		disk("torn", "the power fails in the middle of a write, and tears it",
+		disk(faultname.DiskTorn, "the power fails in the middle of a write, and tears it",
 			history.EndsProcess|history.LosesData, powerFailure(true), most...),
-		disk("eio", "writes or fsync fail with EIO",
+		disk(faultname.DiskEIO, "writes or fsync fail with EIO",
 			history.FailsDisk|history.LosesData,
 			func(s *settings) injector {
 				fs, _ := s.choice("fs", "the file system whose errors are imitated", wire.FileSystems()...)
 				return breakDisk(badDisk{draw: failing, fails: true, reverts: fs == wire.Btrfs,
 					restart: s.restartsSurvivor()})
 			}, some...),
-		disk("read", "the node is restarted on a disk whose reads fail with EIO",
+		disk("disk-read", "the node is restarted on a disk whose reads fail with EIO",
 			history.FailsDisk,
 			func(s *settings) injector {
 				return breakDisk(badDisk{draw: unreadable, fails: true, reread: true,
 					restart: s.restartsSurvivor()})
 			}, some...),
-		disk("full", "writes fail with ENOSPC",
+		disk("disk-full", "writes fail with ENOSPC",
 			history.FailsDisk|history.LosesData|history.FillsDisk,
 			func(s *settings) injector {
 				return breakDisk(badDisk{draw: full, fails: true, restart: s.restartsSurvivor()})
 			}, some...),
-		disk("slow", "each fsync takes 20 to 300 ms longer", history.SlowsDisk, slowDisk, some...),
-		disk("stall", "no fsync returns until the disk is healed", history.SlowsDisk,
+		disk(faultname.DiskSlow,
+			"each fsync takes 20 to 300 ms longer", history.SlowsDisk, slowDisk, some...),
+		disk("disk-stall", "no fsync returns until the disk is healed", history.SlowsDisk,
 			fixed(breakDisk(badDisk{draw: stalled})), Leader, Leader, Follower, Minority),
-		damaged("flip", "a bit in a stopped node's files flips; it is started alone, then repaired",
+		damaged("disk-flip", "a bit in a stopped node's files flips; it is started alone, then repaired",
 			history.FailsDisk, fixed(damage(inFiles("flip")))),
-		damaged("truncate", "a stopped node's file loses its end; it is started alone, then repaired",
+		damaged("disk-truncate",
+			"a stopped node's file loses its end; it is started alone, then repaired",
 			history.ShortensFiles, fixed(damage(inFiles("truncate")))),
-		mistake("empty", "a node is started alone without its files", fixed(damage(inFiles("empty")))),
-		mistake("old", "a node is started alone with its files of some time ago", backup),
-		mistake("foreign", "a node is started alone with the files of another member",
+		mistake("disk-empty",
+			"a node is started alone without its files", fixed(damage(inFiles("empty")))),
+		mistake("disk-old", "a node is started alone with its files of some time ago", backup),
+		mistake("disk-foreign", "a node is started alone with the files of another member",
 			fixed(swap(copyOtherMember))),
-		disk("fsync", "fsync fails twice, a node that exits is started again, and then the power fails",
+		disk(faultname.DiskFsync,
+			"fsync fails twice, a node that exits is started again, and then the power fails",
 			history.FailsDisk|history.LosesData, fixed(aimedAt(keepsData, failSyncs)),
 			All, Majority, Leader, Minority),
 	}

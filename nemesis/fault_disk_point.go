@@ -14,13 +14,14 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/diskpoint"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // diskPoints returns the faults that strike at one call to the disk, see package [diskpoint].
 func diskPoints() []fault {
 	at := func(name, doc string, action diskpoint.Action, harms history.Harms, more ...Target) fault {
-		return fault{name: "disk-point-" + name, family: "disk", doc: doc, harms: harms,
+		return fault{name: name, family: "disk", doc: doc, harms: harms,
 			targets: append([]Target{Leader, Follower}, more...), needs: []string{wire.BreakDisks},
 			requires: keepsData,
 			configure: func(s *settings) injector {
@@ -28,12 +29,14 @@ func diskPoints() []fault {
 			}}
 	}
 	return []fault{
-		at("crash", "the process is killed, or the power fails, at a rarely tried call to the disk",
+		at(faultname.DiskPointCrash,
+			"the process is killed, or the power fails, at a rarely tried call to the disk",
 			diskpoint.Halt, history.EndsProcess|history.LosesData, All),
 		// As on a full disk the node reads nothing wrong, so it may exit, but not with a runtime error.
-		at("fail", "a rarely tried call to the disk fails once, with EIO or ENOSPC",
+		at(faultname.DiskPointFail, "a rarely tried call to the disk fails once, with EIO or ENOSPC",
 			diskpoint.Fail, history.FailsDisk|history.FillsDisk),
-		at("hang", "a rarely tried call to the disk does not return until the fault is healed",
+		at(faultname.DiskPointHang,
+			"a rarely tried call to the disk does not return until the fault is healed",
 			diskpoint.Hang, history.SlowsDisk),
 	}
 }

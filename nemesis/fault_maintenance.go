@@ -13,11 +13,12 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 func maintenances() []fault {
-	return []fault{{name: "maintenance", family: "maintenance", harms: history.HarmsNothing,
+	return []fault{{name: faultname.Maintenance, family: "maintenance", harms: history.HarmsNothing,
 		doc: "the node repeatedly does maintenance work: it compacts, defragments, takes a snapshot " +
 			"or whatever its system defines",
 		targets: []Target{Leader, Follower, All}, lacks: lacksMaintenance, prefersVoters: true,

@@ -12,60 +12,68 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 func memberships() []fault {
 	change := func(name, doc string, min int, inject injector, targets ...Target) fault {
-		return fault{name: "membership-" + name, family: "membership", doc: doc, min: min,
+		return fault{name: name, family: "membership", doc: doc, min: min,
 			harms:   history.ChangesMembers,
 			targets: targets, needs: []string{wire.SignalProcesses}, lacks: lacksMembership,
 			majority: always, available: true, changesMembers: true, configure: fixed(inject)}
 	}
 	one := func(int) int { return 1 }
-	add := change("add", "another node becomes a member, and leaves again", 1,
+	add := change(faultname.MembershipAdd, "another node becomes a member, and leaves again", 1,
 		withMembers(addMember(false)), All)
 	add.spares, add.usual, add.lengthy = one, true, true
-	remove := change("remove", "a member is removed while its process runs, and is added again", 3,
+	remove := change(faultname.MembershipRemove,
+		"a member is removed while its process runs, and is added again", 3,
 		onMembers(removeMember(false)), Leader, Follower)
 	remove.usual = true
-	replace := change("replace", "a member is killed and its disk is lost; another node "+
+	replace := change("membership-replace", "a member is killed and its disk is lost; another node "+
 		"replaces it permanently", 3, onMembers(replaceMember), Leader, Follower)
 	replace.loses, replace.available = true, false
-	rotate := change("rotate", "each member in turn is permanently replaced by another node", 1,
-		nil, All)
+	rotate := change(faultname.MembershipRotate,
+		"each member in turn is permanently replaced by another node", 1, nil, All)
 	rotate.spares = one
 	rotate.configure = func(s *settings) injector {
 		as, _ := s.choice("as", "what newcomers are at first", "member", "learner")
 		return onMembers(rotateMembers(as))
 	}
-	swap := change("swap", "all members are permanently replaced by other nodes at once", 1,
-		onMembers(swapMembers), All)
+	swap := change(faultname.MembershipSwap,
+		"all members are permanently replaced by other nodes at once", 1, onMembers(swapMembers), All)
 	swap.spares = onePerMember
-	transfer := change("transfer", "the leader transfers leadership to a follower", 2,
-		nil, Follower)
+	transfer := change(faultname.MembershipTransfer,
+		"the leader transfers leadership to a follower", 2, nil, Follower)
 	transfer.configure = configureTransfer
 	transfer.harms = history.HarmsNothing // the members stay
 	transfer.lacks, transfer.usual = lacksTransfer, true
-	exchange := change("exchange", "a minority of the members is replaced by other nodes in one "+
-		"change, and later changed back", 5, onMembers(exchangeMembers),
+	exchange := change("membership-exchange",
+		"a minority of the members is replaced by other nodes in one change, and later changed back",
+		5, onMembers(exchangeMembers),
 		LeaderMinority, FollowerMinority)
 	exchange.lacks, exchange.spares = lacksJointChange, topology.Minority
-	crash := change("crash", "a node crashes while it joins: it restarts, is given up, or another "+
-		"joins instead; and a node joins while a member is down", 3, onMembers(crashNewcomer), Follower)
+	crash := change("membership-crash",
+		"a node crashes while it joins: it restarts, is given up, or another "+
+			"joins instead; and a node joins while a member is down", 3, onMembers(crashNewcomer), Follower)
 	crash.lacks, crash.spares = lacksJointChange, func(int) int { return 2 }
 	crash.usual, crash.lengthy, crash.solitary, crash.available = true, true, true, false
-	beside := change("beside-dead", "another node becomes a member while one is down, and leaves "+
-		"again", 5, onMembers(addWithMemberDown), Follower)
+	beside := change("membership-beside-dead",
+		"another node becomes a member while one is down, and leaves again",
+		5, onMembers(addWithMemberDown), Follower)
 	beside.spares, beside.solitary, beside.available = one, true, false
-	race := change("race", "two administrators change the members at the same time: one adds a "+
-		"node, the other removes one", 3, onMembers(raceAdmins), Follower)
+	race := change("membership-race",
+		"two administrators change the members at the same time: one adds a node, the other removes one",
+		3, onMembers(raceAdmins), Follower)
 	race.spares, race.solitary, race.available = one, true, false
-	learner := change("learner", "another node joins as a learner, becomes a voting member, and "+
-		"leaves again", 1, withMembers(addMember(true)), All)
+	learner := change(faultname.MembershipLearner,
+		"another node joins as a learner, becomes a voting member, and leaves again",
+		1, withMembers(addMember(true)), All)
 	learner.lacks, learner.spares = lacksLearners, one
-	demote := change("demote", "a member becomes a learner, and later votes again", 3,
+	demote := change(faultname.MembershipDemote,
+		"a member becomes a learner, and later votes again", 3,
 		onMembers(removeMember(true)), Leader, Follower)
 	demote.lacks = lacksDemotion
 	return []fault{add, remove, replace, rotate, swap, transfer, exchange, crash, learner, demote,

@@ -10,13 +10,12 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-const memberStepFault = "membership-step"
-
 func memberStep() fault {
-	return fault{name: memberStepFault, family: "membership", optional: true,
+	return fault{name: faultname.MembershipStep, family: "membership", optional: true,
 		doc:   "one node is added, promoted, demoted or removed, and that is not undone",
 		harms: history.ChangesMembers, targets: []Target{Leader, Follower},
 		needs: []string{wire.SignalProcesses}, lacks: lacksMembership,
@@ -75,7 +74,7 @@ func (s Schedule) growth() (most int) {
 	byTime := func(a, b Step) int { return cmp.Compare(a.At, b.At) }
 	for _, step := range slices.SortedStableFunc(slices.Values(s.Steps), byTime) {
 		switch m, known := memberMoveNamed(step.Params["do"]); {
-		case step.Fault != memberStepFault:
+		case step.Fault != faultname.MembershipStep:
 		case !known:
 			most = max(most, now+1)
 		case m.from == outside:

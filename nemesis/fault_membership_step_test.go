@@ -20,7 +20,7 @@ import (
 // walkOf returns a plan of single steps, all of which are aimed at n2.
 func walkOf(moves ...string) (s Schedule) {
 	for i, do := range moves {
-		s.Steps = append(s.Steps, Step{ID: i + 1, Fault: memberStepFault, Target: "n2",
+		s.Steps = append(s.Steps, Step{ID: i + 1, Fault: "membership-step", Target: "n2",
 			At: time.Duration(i), Params: Params{"do": do, "when": inTurn}})
 	}
 	return s
@@ -171,7 +171,7 @@ func TestALateStepHoldsUpOnlyTheStepsThatTakeTurns(t *testing.T) {
 				begun = append(begun, op.F)
 			}
 		}
-		if want := []string{memberStepFault, "kill"}; !cmp.Equal(begun, want) {
+		if want := []string{"membership-step", "kill"}; !cmp.Equal(begun, want) {
 			t.Errorf("got %v, want %v", begun, want)
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -17,7 +18,7 @@ func networks() []fault {
 		name, doc string, harms history.Harms, draw func(*rand.Rand) cluster.Link, keys []string,
 		targets ...Target,
 	) fault {
-		return fault{name: "network-" + name, family: "network", doc: doc, min: 2, targets: targets,
+		return fault{name: name, family: "network", doc: doc, min: 2, targets: targets,
 			harms: harms, needs: []string{wire.ShapeLinks}, configure: func(s *settings) injector {
 				set := linkSettings(s, keys)
 				way, _ := s.choice("way", "on which way only, for the target", "hear", "speak")
@@ -25,15 +26,15 @@ func networks() []fault {
 			}}
 	}
 	return []fault{
-		links("slow", "packets are late by 20 to 400 ms, with jitter", history.SlowsNode,
+		links(faultname.NetworkSlow, "packets are late by 20 to 400 ms, with jitter", history.SlowsNode,
 			slow, []string{"delay", "jitter"}, Leader, Follower, All),
-		links("loss", "5 to 40 % of packets are lost", history.DisturbsMessages,
+		links("network-loss", "5 to 40 % of packets are lost", history.DisturbsMessages,
 			lossy, []string{"loss"}, Leader, Minority, All),
-		links("rate", "links carry 64 to 512 kbit/s", history.SlowsNode,
+		links("network-rate", "links carry 64 to 512 kbit/s", history.SlowsNode,
 			lowRate, []string{"rate"}, Leader, Follower, All),
-		links("jam", "packets are held back, and arrive late, all at once", history.SlowsNode,
+		links("network-jam", "packets are held back, and arrive late, all at once", history.SlowsNode,
 			func(*rand.Rand) cluster.Link { return cluster.Link{Hold: true} }, nil, Leader, Follower),
-		links("chaos", "packets are delayed, lost, duplicated and reordered, all at once",
+		links("network-chaos", "packets are delayed, lost, duplicated and reordered, all at once",
 			history.SlowsNode|history.DisturbsMessages, chaotic,
 			[]string{"delay", "jitter", "loss", "duplicate", "reorder"}, Leader, Follower, All),
 		flap(), resetLinks(),

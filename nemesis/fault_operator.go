@@ -7,6 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -19,7 +20,7 @@ func operators() []fault {
 		available: true,
 		configure: fixed(onTarget(func(*chooser) impact { return impact{doubled: true} }))}
 	// Other faults find a node by its first address. Some stores take it for the node's identity.
-	elsewhere := fault{name: "start-elsewhere", family: "operator",
+	elsewhere := fault{name: faultname.StartElsewhere, family: "operator",
 		doc:     "the node is started with its data at another address, and later at its own again",
 		harms:   history.EndsProcess | history.CutsLinks | history.Misconfigures,
 		targets: []Target{Leader, Follower}, needs: []string{wire.SignalProcesses, wire.CutLinks},

@@ -11,26 +11,29 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 func partitions() []fault {
 	links := func(name, doc string, min int, inject injector, targets ...Target) fault {
-		return fault{name: "partition-" + name, family: "partition", doc: doc, min: min,
+		return fault{name: name, family: "partition", doc: doc, min: min,
 			harms:   history.CutsLinks,
 			targets: targets, needs: []string{wire.CutLinks}, configure: fixed(inject)}
 	}
-	leader := links("leader", "the leader can talk to no other node", 2, isolate, Leader)
+	leader := links(faultname.PartitionLeader,
+		"the leader can talk to no other node", 2, isolate, Leader)
 	leader.essential = true
 	standard := func(f fault, deposes bool) fault {
 		f.standard, f.deposes = true, deposes
 		return f
 	}
-	oneway := links("oneway", "the target can send but not receive, or receive but not send", 2, nil,
-		Leader, Leader, Follower)
+	oneway := links("partition-oneway",
+		"the target can send but not receive, or receive but not send", 2, nil, Leader, Leader, Follower)
 	oneway.configure = cutOneWay
-	clients := links("clients", "clients cannot reach the target, but the other nodes can", 0,
+	clients := links("partition-clients",
+		"clients cannot reach the target, but the other nodes can", 0,
 		aimedAt(serves, cutClients), Leader, Follower, Minority)
 	clients.majority, clients.requires = never, serves
 	ofVoters := func(f fault) fault {
@@ -39,27 +42,30 @@ func partitions() []fault {
 	}
 	return []fault{
 		standard(leader, true),
-		standard(links("minority", "the leader is left with a minority", 5, isolate,
+		standard(links("partition-minority", "the leader is left with a minority", 5, isolate,
 			LeaderMinority), true),
-		standard(links("halves", "a minority and a majority cannot talk to each other", 3, isolate,
-			Minority), false),
-		links("majority", "the leader is left with a majority, without the others", 3, isolate,
+		standard(links(faultname.PartitionHalves,
+			"a minority and a majority cannot talk to each other", 3, isolate, Minority), false),
+		links("partition-majority", "the leader is left with a majority, without the others", 3, isolate,
 			FollowerMinority),
-		standard(ofVoters(links("ring", "every node sees a majority, and no two see the same one", 4,
+		standard(ofVoters(links("partition-ring",
+			"every node sees a majority, and no two see the same one", 4,
 			aimedAt(votes, cutRing), All)), false),
-		ofVoters(links("bridge", "two halves can talk to one node between them, but not to each other", 3,
+		ofVoters(links("partition-bridge",
+			"two halves can talk to one node between them, but not to each other", 3,
 			cut(dropPackets, func(env *Env, c *chooser, target []sut.NodeID) []link {
 				rest := shuffle(c, "halves", without(env.ids(), target))
 				return linksAround(rest, rest[:len(rest)/2])
 			}), Leader, Follower)),
 		standard(oneway, false),
-		links("data", "the target receives data from the others, but they get none from it; TCP "+
-			"acknowledgements pass", 2,
+		links("partition-data",
+			"the target receives data from the others, but they get none from it; TCP acknowledgements pass",
+			2,
 			cut(dropData, func(env *Env, _ *chooser, target []sut.NodeID) []link {
 				return oneWay(env.all(), target, false)
 			}), Leader, Follower),
 		clients,
-		links("all", "no node can talk to another", 2,
+		links(faultname.PartitionAll, "no node can talk to another", 2,
 			cut(dropPackets, func(env *Env, _ *chooser, _ []sut.NodeID) []link {
 				return everyLink(env.all())
 			}), All),

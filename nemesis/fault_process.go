@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -20,10 +21,10 @@ func processes() []fault {
 			needs: []string{wire.SignalProcesses}, configure: fixed(inject)}
 	}
 	some := []Target{Leader, Leader, Follower, Minority}
-	paused := process("pause", "the process is suspended without noticing it",
+	paused := process(faultname.Pause, "the process is suspended without noticing it",
 		history.PausesProcess, pause, some...)
 	paused.standard, paused.essential, paused.deposes = true, true, true
-	killed := process("kill", "the process is killed, and started again with its data",
+	killed := process(faultname.Kill, "the process is killed, and started again with its data",
 		history.EndsProcess, kill, append(some, All)...)
 	killed.standard, killed.deposes = true, true
 	frozen := process("freeze", "the process is suspended, and signals cannot continue it",
@@ -31,7 +32,7 @@ func processes() []fault {
 	frozen.needs = []string{wire.FreezeProcesses}
 	return []fault{
 		paused, killed,
-		process("kill-all", "all processes are killed at once", history.EndsProcess,
+		process(faultname.KillAll, "all processes are killed at once", history.EndsProcess,
 			withLearners(kill), All),
 		killLoop(),
 		process("stop", "the process gets SIGTERM, as from its operator, and is started again",

@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/internal/logevent"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -20,17 +21,17 @@ const reactionHarms = history.EndsProcess | history.CutsLinks | history.PausesPr
 // which random faults rarely hit.
 func reactions() []fault {
 	reaction := func(name, doc string, provoke injector, on string, strike injector) fault {
-		return fault{name: "reactive-" + name, family: "reactive", doc: doc, reacts: true,
+		return fault{name: name, family: "reactive", doc: doc, reacts: true,
 			harms:   reactionHarms,
 			min:     5, // two nodes fail
 			targets: []Target{Leader}, needs: []string{wire.CutLinks, wire.SignalProcesses},
 			lacks:     lacksEvent(on),
 			configure: fixed(react(provoke, on, strike, false))}
 	}
-	first := reaction("leader-kill", "the leader is cut off, and the next one is killed when it wins",
-		isolate, "become_leader", kill)
+	first := reaction("reactive-leader-kill",
+		"the leader is cut off, and the next one is killed when it wins", isolate, "become_leader", kill)
 	first.standard = true
-	config := reaction("config-kill",
+	config := reaction(faultname.ReactiveConfigKill,
 		"all members are replaced, and the leader is killed when both sets begin to decide",
 		nil, "joint", nil)
 	config.configure = fixed(react(onMembers(swapMembers), "joint", kill, true))
@@ -41,13 +42,15 @@ func reactions() []fault {
 	config.min, config.targets, config.spares = 3, []Target{All}, onePerMember // no other node is down
 	return []fault{
 		first,
-		reaction("leader-cut", "the leader is killed, and the next one is cut off when it wins",
+		reaction("reactive-leader-cut", "the leader is killed, and the next one is cut off when it wins",
 			kill, "become_leader", isolate),
-		reaction("leader-pause", "the leader is killed, and the next one is suspended when it wins",
+		reaction("reactive-leader-pause",
+			"the leader is killed, and the next one is suspended when it wins",
 			kill, "become_leader", pause),
-		reaction("voter-kill", "the leader is killed, and then a voter when it grants its vote",
+		reaction("reactive-voter-kill", "the leader is killed, and then a voter when it grants its vote",
 			kill, "vote_granted", kill),
-		reaction("commit-cut", "the leader is killed, and the next one is cut off at its first commit",
+		reaction("reactive-commit-cut",
+			"the leader is killed, and the next one is cut off at its first commit",
 			kill, "first_commit", isolate),
 		config,
 		staleFollower(), leaderReturns(), transferToPausedFault(),

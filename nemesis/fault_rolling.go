@@ -9,11 +9,12 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 func rollingRestart() fault {
-	return fault{name: "rolling-restart", family: "process", usual: true, lengthy: true,
+	return fault{name: faultname.RollingRestart, family: "process", usual: true, lengthy: true,
 		doc:   "the nodes are restarted one after the other, as in an upgrade",
 		harms: history.RestartsProcess, majority: always,
 		targets: []Target{All}, needs: []string{wire.SignalProcesses},

@@ -215,7 +215,8 @@ func (r *rule) allows(path string) bool {
 	if inner, ok := strings.CutPrefix(path, module); ok {
 		if slices.Contains([]string{"internal/topology", "internal/shell", "internal/diskpoint",
 			"internal/crashstate", "internal/crashcheck", "internal/coverage", "internal/antithesis",
-			"internal/collect", "internal/phrase", "internal/runsdir", "internal/cgroup"},
+			"internal/collect", "internal/phrase", "internal/runsdir", "internal/cgroup",
+			"internal/faultname"},
 			inner) { // for all layers but the node
 			return !within(r.path, "node") && !within(r.path, "cmd/raftnode")
 		}

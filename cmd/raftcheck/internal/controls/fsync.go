@@ -18,13 +18,14 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 const (
-	powerFault = "disk-power"
+	powerFault = faultname.DiskPower
 	// The power fails after powerFailsAt, for powerOffFor, in a run of fsyncRun.
 	powerFailsAt = 3 * time.Second
 	powerOffFor  = 500 * time.Millisecond
@@ -92,7 +93,7 @@ func (t *trial) whyNoPowerFailure() outcome {
 }
 
 func cutsPower(fault string) bool {
-	return fault == powerFault || fault == "disk-torn" || fault == "disk-fsync"
+	return fault == powerFault || fault == faultname.DiskTorn || fault == faultname.DiskFsync
 }
 
 // cutsPowerOfMajority reports whether a power failure of the user's test may hit a majority.

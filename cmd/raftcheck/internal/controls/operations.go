@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -86,7 +87,9 @@ func (t *trial) userFaults() (names []string) {
 // lightFaults returns at most n of the user's faults, from which a cluster recovers quickly.
 func (t *trial) lightFaults(n int) (names []string) {
 	used := t.userFaults()
-	for _, name := range []string{"partition-leader", "kill", "partition-halves", "pause"} {
+	for _, name := range []string{
+		faultname.PartitionLeader, faultname.Kill, faultname.PartitionHalves, faultname.Pause,
+	} {
 		cfg := t.setup.Config
 		cfg.Plan, cfg.Faults = "", []string{name}
 		if !slices.Contains(used, name) || len(names) >= min(n, 2) {

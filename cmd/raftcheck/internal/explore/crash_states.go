@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/crashstate"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 )
 
 // drawCrashStates gives a run the states of those crashes that its faults may cause. disk-slow
@@ -23,9 +24,9 @@ func (d *draft) drawCrashStates() {
 	case d.cfg.CrashStates != "" || d.cfg.Keep:
 	case slices.ContainsFunc([]string{string(check.Liveness), check.NodeHealth{}.Name(),
 		check.CrashStates{}.Name()}, func(name string) bool { return slices.Contains(waived, name) }):
-	case d.has("disk-power"):
+	case d.has(faultname.DiskPower):
 		d.cfg.CrashStates = "all"
-	case d.has("kill") && d.has("disk-slow"):
+	case d.has(faultname.Kill) && d.has(faultname.DiskSlow):
 		d.cfg.CrashStates = "kill"
 	}
 }

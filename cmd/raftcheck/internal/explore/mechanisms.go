@@ -3,9 +3,9 @@ package explore
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -17,13 +17,18 @@ type mechanism []nemesis.Fault
 // of points and a step tries only one point, so half of the runs have this mechanism in addition.
 const atPoints = "point"
 
+// failpointFaults lists the faults of the class atPoints.
+var failpointFaults = []string{
+	faultname.DiskPointCrash, faultname.DiskPointFail, faultname.DiskPointHang,
+}
+
 // mechanismOf returns the name of the mechanism of f. That is its family, except where the faults
 // of a family do very different harm.
 func mechanismOf(f nemesis.Fault) string {
 	switch family, harms := f.Family(), harmsOf(f); {
 	case family == "process" && harms.Any(history.PausesProcess):
 		return "hang"
-	case strings.HasPrefix(f.Name(), "disk-point-"):
+	case slices.Contains(failpointFaults, f.Name()):
 		return atPoints
 	case family == "disk" && harms.Any(history.EndsProcess):
 		return "power"

@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/scenario"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/walk"
 	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -145,8 +146,8 @@ func (d *draft) drawBackground(t tempo) (steps []nemesis.Step) {
 		oneIn  int
 		params nemesis.Params
 	}{
-		{"maintenance", 3, nemesis.Params{"when": "throughout"}},
-		{"disk-slow", 4, nemesis.Params{"when": "throughout", "delay": delay.String()}},
+		{faultname.Maintenance, 3, nemesis.Params{"when": "throughout"}},
+		{faultname.DiskSlow, 4, nemesis.Params{"when": "throughout", "delay": delay.String()}},
 	} {
 		if f := d.fault(b.fault); f != nil && oneIn(d.rng, b.oneIn) {
 			step := d.step(f, t.from, t.to-t.from)
@@ -159,7 +160,7 @@ func (d *draft) drawBackground(t tempo) (steps []nemesis.Step) {
 
 // drawOutage returns an outage to follow the other faults, and extends the time limit.
 func (d *draft) drawOutage(t tempo) []nemesis.Step {
-	f := d.fault("partition-all")
+	f := d.fault(faultname.PartitionAll)
 	if f == nil || d.fixed("time-limit") || d.fixed("fault-duration") {
 		return nil
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -23,19 +24,19 @@ const (
 
 // The faults that scenarios consist of.
 const (
-	kill        = "kill"
-	killAll     = "kill-all"
-	pause       = "pause"
-	cut         = "partition-halves" // cuts off its target
-	slowLinks   = "network-slow"
-	powerLoss   = "disk-power"
-	tornWrite   = "disk-torn"
-	failingDisk = "disk-eio"
-	slowDisk    = "disk-slow"
-	add         = "membership-add"
-	remove      = "membership-remove"
-	transfer    = "membership-transfer"
-	maintenance = "maintenance"
+	kill        = faultname.Kill
+	killAll     = faultname.KillAll
+	pause       = faultname.Pause
+	cut         = faultname.PartitionHalves // cuts off its target
+	slowLinks   = faultname.NetworkSlow
+	powerLoss   = faultname.DiskPower
+	tornWrite   = faultname.DiskTorn
+	failingDisk = faultname.DiskEIO
+	slowDisk    = faultname.DiskSlow
+	add         = faultname.MembershipAdd
+	remove      = faultname.MembershipRemove
+	transfer    = faultname.MembershipTransfer
+	maintenance = faultname.Maintenance
 )
 
 // strike is the fault that comes during a window.
