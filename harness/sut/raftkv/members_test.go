@@ -36,13 +36,13 @@ func TestRequestsShareAConnection(t *testing.T) {
 		t.Fatal(err)
 	}
 	dials := 0
-	s.client.Transport.(*http.Transport).DialContext = func(
+	s.client.Dial = func(
 		ctx context.Context, network, _ string,
 	) (net.Conn, error) {
 		dials++
 		return (&net.Dialer{}).DialContext(ctx, network, node.Listener.Addr().String())
 	}
-	defer s.client.CloseIdleConnections()
+	defer s.client.Close()
 	n := sut.Node{ID: "n1", Addr: netip.MustParseAddr("127.0.0.1")}
 	for range 3 {
 		st, err := s.Status(t.Context(), n)

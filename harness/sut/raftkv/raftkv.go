@@ -6,13 +6,10 @@
 package raftkv
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/netip"
 	"slices"
@@ -20,6 +17,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/internal/httpclient"
 )
 
 // clientPort is the port for clients, peerPort the port for other nodes.
@@ -30,13 +28,6 @@ const (
 
 // dataDir is the data directory of a node.
 const dataDir = "/data"
-
-// dialTimeout is shorter than any operation may take, so that a node which does not even accept a
-// connection gives a definite error.
-const dialTimeout = 500 * time.Millisecond
-
-// maxIdleConns is how many connections to a node are kept: more than there are clients.
-const maxIdleConns = 1000
 
 // Nodes take a snapshot every snapshotEntries entries, and keep the last keepTail of these entries.
 // So a node that misses a second of a run needs a snapshot; with the defaults of raftnode it would
@@ -57,7 +48,7 @@ type System struct {
 	snapshotEntries, keepTail string
 	// client sends all requests, so that clients that go from node to node find open connections. If
 	// client is nil, each [Conn] has its own client.
-	client *http.Client
+	client *httpclient.Client
 }
 
 // Name implements [sut.System].
@@ -118,7 +109,7 @@ func (s System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 // Conn is a client of one node.
 type Conn struct {
 	base   string
-	client *http.Client
+	client *httpclient.Client
 	shared bool        // client is shared with other connections
 	leader *sut.NodeID // shared with views
 
@@ -143,16 +134,7 @@ func (s System) conn(n sut.Node) *Conn {
 	return c
 }
 
-func newClient() *http.Client {
-	return &http.Client{
-		Transport: &http.Transport{
-			DialContext:         (&net.Dialer{Timeout: dialTimeout}).DialContext,
-			MaxIdleConnsPerHost: maxIdleConns,
-			DisableCompression:  true,
-		},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}
-}
+func newClient() *httpclient.Client { return &httpclient.Client{RetryReads: true} }
 
 // Leader returns the leader that the node named when it last refused a request because it does not
 // lead.
@@ -161,7 +143,7 @@ func (c *Conn) Leader() sut.NodeID { return *c.leader }
 // Close implements [sut.Conn].
 func (c *Conn) Close() error {
 	if !c.shared {
-		c.client.CloseIdleConnections()
+		c.client.Close()
 	}
 	return nil
 }
@@ -236,14 +218,12 @@ func (c *Conn) post(ctx context.Context, op string, body, answer any) error {
 	if err != nil {
 		return sut.Failed(fmt.Errorf("%s: %w", op, err))
 	}
-	url := c.base + "/v1/" + op
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(raw))
+	req, err := httpclient.NewRequest(ctx, c.base, httpclient.Request{
+		Method: http.MethodPost, Path: "/v1/" + op, Type: "application/json", Body: raw,
+	})
 	if err != nil {
 		return sut.Failed(fmt.Errorf("%s: %w", op, err))
 	}
-	req.Header.Set("Content-Type", "application/json")
-	// Without GetBody, net/http cannot send the request a second time.
-	req.GetBody = nil
 	c.sendCompanion(ctx)
 	return c.send(req, answer)
 }
@@ -262,9 +242,6 @@ func (c *Conn) send(req *http.Request, answer any) error {
 	*c.leader = ""
 	resp, err := c.client.Do(req)
 	if err != nil {
-		if dial, ok := errors.AsType[*net.OpError](err); ok && dial.Op == "dial" {
-			return sut.Failed(dial)
-		}
 		return err
 	}
 	defer resp.Body.Close()

@@ -33,13 +33,13 @@ const prefixSize = 5
 // GRPC is a client for unary gRPC methods. The protocol is described in
 // https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md.
 type GRPC struct {
-	http   HTTP
+	http   *HTTP
 	schema *Schema
 }
 
 // NewGRPC returns a client for the methods of schema. The first request connects.
 func NewGRPC(to Endpoint, schema *Schema) *GRPC {
-	return &GRPC{http: HTTP{to: to, http2: true}, schema: schema}
+	return &GRPC{http: newHTTP(to, "h2"), schema: schema}
 }
 
 // Close closes the connection. The next request connects again.

@@ -12,15 +12,11 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/harness/sut/internal/httpclient"
 	"github.com/raftcheck/raftcheck/internal/exchange"
 )
-
-// dialTimeout is shorter than any operation may take, so that a node which does not even accept a
-// connection gives a definite error.
-const dialTimeout = 500 * time.Millisecond
 
 // Endpoint is a port of a node.
 type Endpoint struct {
@@ -52,7 +48,7 @@ type Answer struct {
 
 // dial connects to the endpoint, and offers protocols in the TLS handshake.
 func (e Endpoint) dial(ctx context.Context, protocols ...string) (net.Conn, error) {
-	conn, err := exchange.Dial(ctx, e.Addr, dialTimeout)
+	conn, err := exchange.Dial(ctx, e.Addr, httpclient.DialTimeout)
 	if err != nil || e.CA == nil {
 		return conn, err
 	}
