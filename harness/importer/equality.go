@@ -5,9 +5,10 @@ import (
 	"iter"
 	"math"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
 )
 
 // This file is the one place that decides whether two values are equal. Programs write one value in
@@ -42,7 +43,7 @@ func same(a, b []byte) bool { return plainText(orNull(a)) == plainText(orNull(b)
 func nullAnswers(all []*call) {
 	written := map[string]bool{}
 	saysNothing := func(value []byte) bool {
-		return len(value) > 0 && value[0] == '"' && slices.Contains(nullWords, textOf(value))
+		return len(value) > 0 && value[0] == '"' && formats.IsNullWord(textOf(value))
 	}
 	for _, c := range all {
 		if value := c.written(); saysNothing(value) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
 	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
@@ -104,7 +105,7 @@ func (f *field) member(name []byte) *field {
 	}
 	if m == nil {
 		m = &field{path: string(name), source: f.source + "." + string(name), part: partOf(string(name))}
-		if string(name) == namelessColumn(0) { // where pandas and R number the rows
+		if string(name) == formats.NamelessColumn(0) { // where pandas and R number the rows
 			m.part = irrelevant
 		}
 		if !plainName.Match(name) {
@@ -340,7 +341,7 @@ func unwrapped(p part, value []byte) (part, []byte) {
 			p = partError
 		}
 	}
-	if text := textOf(value); len(text) > 1 && slices.Contains(nullWords, text) {
+	if text := textOf(value); len(text) > 1 && formats.IsNullWord(text) {
 		value = []byte("null")
 	}
 	return p, value

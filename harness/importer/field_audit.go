@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
 )
 
 // Every field that varies either ends up in an operation or is named in a note. The stages do not
@@ -166,7 +168,7 @@ func (a *fieldAudit) isAnswer(c *call, raw rawValues, f fact) bool {
 	switch {
 	case isSum(c.answer):
 		return f.isReply
-	case reads(c.f) && (c.ended != happened || slices.Contains(nullWords, textOf(f.value))):
+	case reads(c.f) && (c.ended != happened || formats.IsNullWord(textOf(f.value))):
 		return true
 	case reads(c.f), roleOf(c.f) == roleOther && c.f != "transfer", isCounterStep(c.f) && c.arg == nil:
 		return bytes.Equal(f.value, raw.answer) || same(printedList(f.value), raw.answer) ||

@@ -6,7 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/raftcheck/raftcheck/harness/internal/scan"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
 // listElements holds the elements of a compact JSON list, or none if the value is not a list.
@@ -42,31 +43,14 @@ func isInteger(value []byte) bool {
 	return ok
 }
 
-// members iterates over the members of a compact JSON object or list. List elements have no names.
-// It stops at the first syntax error.
-func members(object []byte) iter.Seq2[[]byte, []byte] {
-	return func(yield func(name, value []byte) bool) {
-		if len(object) < 2 || object[0] != '{' && object[0] != '[' {
-			return
-		}
-		for i := 1; i < len(object)-1; {
-			n := scan.Extent(object[i:])
-			var name []byte
-			if object[0] == '{' {
-				if n < 2 || i+n+1 >= len(object) {
-					return
-				}
-				name = object[i+1 : i+n-1]
-				i += n + 1 // the colon
-				n = scan.Extent(object[i:])
-			}
-			if n == 0 || !yield(name, object[i:i+n]) {
-				return
-			}
-			i += n + 1 // the comma
-		}
-	}
-}
+// members is [forms.Members].
+func members(object []byte) iter.Seq2[[]byte, []byte] { return forms.Members(object) }
+
+// quoted returns text as a JSON string.
+func quoted(text []byte) []byte { return forms.Quote(text) }
+
+// cellValue is [formats.CellValue].
+func cellValue(cell string) []byte { return formats.CellValue(cell) }
 
 // member returns the first member of a JSON object that has one of the names, or nil.
 func member(object []byte, names ...string) []byte {

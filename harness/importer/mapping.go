@@ -10,6 +10,7 @@ import (
 
 	"github.com/itchyny/gojq"
 
+	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
 	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
@@ -203,7 +204,7 @@ func beginsRule(text string) bool {
 
 // mappedRecords applies a map to records.
 type mappedRecords struct {
-	records
+	formats.Records
 	*mapping
 	// rest holds the remaining operations of the last record. again is set if the operation that was
 	// just returned came from rest.
@@ -221,15 +222,15 @@ func (m *mappedRecords) repeats() bool {
 	if m == nil {
 		return false
 	}
-	inner, _ := m.records.(*mappedRecords)
+	inner, _ := m.Records.(*mappedRecords)
 	return m.again || inner.repeats()
 }
 
-// Next implements records. It returns no entries for an ignored record.
+// Next implements [formats.Records]. It returns no entries for an ignored record.
 func (m *mappedRecords) Next() ([]forms.Entry, int, error) {
 	m.ignored = nil
 	if m.again = len(m.rest) > 0; !m.again {
-		entries, line, err := m.records.Next()
+		entries, line, err := m.Records.Next()
 		if m.line = line; err != nil {
 			return nil, line, err
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
 	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
@@ -19,7 +20,7 @@ func pathTo(head []byte) []string {
 	if len(file) == 0 || file[0] != '{' {
 		return nil
 	}
-	entries := entriesOf(file)
+	entries := forms.EntriesOf(file)
 	top, alone := factsIn(entries), len(bytes.TrimSpace(rest)) == 0
 	if isWatch(entries) || top.isWhole() || top.phaseField() != nil || top.namesFunction() && !alone {
 		return nil
@@ -44,7 +45,7 @@ const columns = "(. as $all | [.[] | keys?] | max_by(length) | sort_by(tonumber?
 
 // hasColumns reports whether a file that begins with head is an object of columns; see [columns].
 func hasColumns(head []byte) bool {
-	if !bytes.HasPrefix(skipComments(head), []byte{'{'}) {
+	if !bytes.HasPrefix(formats.SkipComments(head), []byte{'{'}) {
 		return false
 	}
 	file, _ := forms.Begin(head)
@@ -57,7 +58,7 @@ func hasColumns(head []byte) bool {
 			break
 		}
 	}
-	return listed > 2 && factsIn(entriesOf(file)).isWhole()
+	return listed > 2 && factsIn(forms.EntriesOf(file)).isWhole()
 }
 
 // searchOperations looks for a list of operations, first in the members of objects and then deeper.
@@ -91,7 +92,7 @@ func searchOperations(objects [][]byte, path []string) []string {
 }
 
 // looksLikeOperation reports whether an object looks like an operation.
-func looksLikeOperation(object []byte) bool { return isOperation(entriesOf(object)) }
+func looksLikeOperation(object []byte) bool { return isOperation(forms.EntriesOf(object)) }
 
 // isOperation reports whether entries look like an operation.
 func isOperation(entries []forms.Entry) bool {
@@ -107,15 +108,4 @@ func (all facts) namesFunction() bool {
 	return slices.ContainsFunc(all, func(f fact) bool {
 		return f.part == partFunction && f.field.functions > 0
 	})
-}
-
-// entriesOf returns the members of a JSON object, or nil for any other value.
-func entriesOf(object []byte) (all []forms.Entry) {
-	if object[0] != '{' {
-		return nil
-	}
-	for name, value := range members(object) {
-		all = append(all, forms.Entry{Key: name, Value: value})
-	}
-	return all
 }

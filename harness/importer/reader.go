@@ -77,10 +77,10 @@ func (r *reader) read(in io.Reader) error {
 		if err != nil {
 			return err
 		}
-		from = &mappedRecords{records: from, mapping: rows}
+		from = &mappedRecords{Records: from, mapping: rows}
 	}
 	if r.rules != nil {
-		from = &mappedRecords{records: from, mapping: r.rules}
+		from = &mappedRecords{Records: from, mapping: r.rules}
 	}
 	return r.readRecords(from)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
 // Every record that is read either becomes part of an operation or is skipped for a reason that a
@@ -147,7 +148,7 @@ func (r *reader) doubtUnreadMember(name string, value []byte, line int) {
 // holdsOperations reports whether a JSON value has an operation in it, at any depth.
 func holdsOperations(value []byte) bool {
 	if isObject(value) {
-		record := factsIn(entriesOf(value))
+		record := factsIn(forms.EntriesOf(value))
 		if record.namesFunction() && (record.isWhole() || record.phaseField() != nil) {
 			return true
 		}

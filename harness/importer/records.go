@@ -4,20 +4,12 @@ import (
 	"errors"
 	"io"
 
+	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
 	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
-// records yields the operations of a file, each as the fields of an object. Next also returns the
-// line number, and its result is valid until the next call. At the end it returns [io.EOF] or
-// [forms.ErrCut].
-type records interface {
-	Next() ([]forms.Entry, int, error)
-	// Text returns the source text of the last record.
-	Text() string
-}
-
 // readRecords reads operations, or events of operations.
-func (r *reader) readRecords(from records) error {
+func (r *reader) readRecords(from formats.Records) error {
 	for {
 		entries, line, err := from.Next()
 		switch {
@@ -27,7 +19,7 @@ func (r *reader) readRecords(from records) error {
 			r.out.complete = false
 			return nil
 		case err != nil:
-			return r.withFormatHint(err)
+			return r.withFormatHint(formatError(err))
 		}
 		m, _ := from.(*mappedRecords)
 		if !m.repeats() {
@@ -55,7 +47,7 @@ func (r *reader) skipUnmapped(m *mappedRecords, line int) {
 		r.recordSpans(r.names.factsOf(nil, m.ignored))
 	default:
 		r.count.skip(skipNoFields, line)
-		if _, isText := m.records.(*lineReader); isText {
+		if _, isText := m.Records.(*formats.LineReader); isText {
 			r.noteUnmatched(m.Text(), line)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
 )
 
 // The other stages ask which fields give outcomes and answers. This file asks the opposite of every
@@ -83,7 +85,7 @@ func (r *reader) doubtUnreadAnswers(all []*call) {
 		}
 		for _, f := range c.unread {
 			if settled[f.field] || !r.isUnread(f) || outcomeOf(f.value) == absent ||
-				slices.Contains(nullWords, textOf(f.value)) || plainText(f.value) == c.key ||
+				formats.IsNullWord(textOf(f.value)) || plainText(f.value) == c.key ||
 				understood && !slices.ContainsFunc(slices.Collect(scalarsIn(f.value)), isWritten) {
 				continue
 			}

@@ -1,4 +1,4 @@
-package importer
+package formats
 
 import (
 	"bytes"
@@ -18,7 +18,7 @@ func parsePairs(line []byte) []forms.Entry {
 	if date := lineDate.FindSubmatch(line); date != nil {
 		text := bytes.Join(bytes.Fields(date[1]), []byte(" "))
 		entries = append(entries, forms.Entry{Key: []byte("level"), Value: []byte(`"log"`)},
-			forms.Entry{Key: []byte("time"), Value: quoted(text)})
+			forms.Entry{Key: []byte("time"), Value: forms.Quote(text)})
 	}
 	return entries
 }
@@ -29,7 +29,7 @@ var object = regexp.MustCompile(`\{\s*["']`)
 var pair = regexp.MustCompile(`(?:^|\s)([A-Za-z_][\w.\-]*)=("(?:[^"\\]|\\.)*"|\S*)`)
 
 // hasPairs reports whether head has a line whose pairs give a function or a duration.
-func hasPairs(head []byte) bool {
+func hasPairs(head []byte, isOperation func([]forms.Entry) bool) bool {
 	for line := range bytes.Lines(head) {
 		if all := entriesIn(line); len(all) >= 3 && isOperation(all) {
 			return true
@@ -43,7 +43,7 @@ func entriesIn(line []byte) (all []forms.Entry) {
 	if at := object.FindIndex(line); at != nil {
 		value, rest, err := forms.JSONValue(line[at[0]:])
 		if err == nil && len(bytes.TrimSpace(rest)) == 0 {
-			return entriesOf(value)
+			return forms.EntriesOf(value)
 		}
 	}
 	for _, p := range pair.FindAllSubmatch(line, -1) {
@@ -51,7 +51,7 @@ func entriesIn(line []byte) (all []forms.Entry) {
 		if text, err := strconv.Unquote(value); err == nil && value[0] == '"' {
 			value = text
 		}
-		all = append(all, forms.Entry{Key: p[1], Value: cellValue(value)})
+		all = append(all, forms.Entry{Key: p[1], Value: CellValue(value)})
 	}
 	return all
 }

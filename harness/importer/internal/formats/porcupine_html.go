@@ -1,4 +1,4 @@
-package importer
+package formats
 
 import (
 	"bufio"
@@ -14,7 +14,7 @@ import (
 
 // newPictureReader reads porcupine's HTML visualization of a history. There, each operation has the
 // description that the test program gave it, such as get('x') -> 'y'.
-func newPictureReader(in *bufio.Reader) (records, error) {
+func newPictureReader(in *bufio.Reader) (Records, error) {
 	for lines := 0; ; lines++ {
 		line, err := in.ReadString('\n')
 		if _, data, found := strings.Cut(line, "const data = "); found {

@@ -1,4 +1,4 @@
-package importer
+package formats
 
 import (
 	"bufio"
@@ -52,7 +52,7 @@ func newJepsenLogReader(in io.Reader, skip func(line int)) *jepsenLogReader {
 	return r
 }
 
-// Text implements records.
+// Text implements [Records].
 func (r *jepsenLogReader) Text() string { return string(r.text) }
 
 // scan advances to the next line that has not been used.
@@ -65,7 +65,7 @@ func (r *jepsenLogReader) scan() bool {
 	return r.lines.Scan()
 }
 
-// Next implements records.
+// Next implements [Records].
 func (r *jepsenLogReader) Next() ([]forms.Entry, int, error) {
 	for r.scan() {
 		if op := matchOperation(r.lines.Bytes()); op != nil {
@@ -84,7 +84,7 @@ func (r *jepsenLogReader) Next() ([]forms.Entry, int, error) {
 	case r.lines.Err() != nil:
 		return nil, r.line, inLine(r.line, r.lines.Err())
 	case r.text == nil:
-		return nil, r.line, errUnknown()
+		return nil, r.line, ErrUnknown
 	}
 	return nil, r.line, io.EOF
 }
@@ -93,9 +93,9 @@ func (r *jepsenLogReader) Next() ([]forms.Entry, int, error) {
 func (r *jepsenLogReader) parse(op [][]byte) ([]forms.Entry, error) {
 	failed := string(op[2]) == ":fail" || string(op[2]) == ":info"
 	all := []forms.Entry{
-		{Key: []byte("process"), Value: quoted(op[1])},
-		{Key: []byte("type"), Value: quoted(op[2])},
-		{Key: []byte("f"), Value: quoted(op[3])},
+		{Key: []byte("process"), Value: forms.Quote(op[1])},
+		{Key: []byte("type"), Value: forms.Quote(op[2])},
+		{Key: []byte("f"), Value: forms.Quote(op[3])},
 	}
 	value, rest, err := forms.Value(bytes.TrimRight(op[4], " \t"))
 	if errors.Is(err, forms.ErrUnfinished) {
@@ -104,7 +104,7 @@ func (r *jepsenLogReader) parse(op [][]byte) ([]forms.Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	why := quoted(bytes.TrimSpace(rest))
+	why := forms.Quote(bytes.TrimSpace(rest))
 	if failed && string(why) == `""` && len(value) > 1 && value[1] == ':' {
 		value, why = nil, value
 	}

@@ -1,4 +1,4 @@
-package importer
+package formats
 
 import (
 	"bufio"
@@ -8,25 +8,22 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
-// quoted returns text as a JSON string.
-func quoted(text []byte) []byte { return forms.Quote(text) }
-
-// lineReader reads a text line by line.
-type lineReader struct {
+// LineReader reads a text line by line.
+type LineReader struct {
 	*bufio.Scanner
 	line int
 	// parse returns the fields of a line.
 	parse func(line []byte) []forms.Entry
 }
 
-func newLineReader(in io.Reader, parse func([]byte) []forms.Entry) *lineReader {
-	r := &lineReader{Scanner: bufio.NewScanner(in), parse: parse}
+func newLineReader(in io.Reader, parse func([]byte) []forms.Entry) *LineReader {
+	r := &LineReader{Scanner: bufio.NewScanner(in), parse: parse}
 	r.Buffer(nil, forms.MaxForm)
 	return r
 }
 
-// Next implements records.
-func (r *lineReader) Next() ([]forms.Entry, int, error) {
+// Next implements [Records].
+func (r *LineReader) Next() ([]forms.Entry, int, error) {
 	for r.Scan() {
 		r.line++
 		if len(bytes.TrimSpace(r.Bytes())) > 0 {
@@ -41,5 +38,5 @@ func (r *lineReader) Next() ([]forms.Entry, int, error) {
 
 // wholeLine returns the whole line as a field named "line".
 func wholeLine(line []byte) []forms.Entry {
-	return []forms.Entry{{Key: []byte("line"), Value: quoted(line)}}
+	return []forms.Entry{{Key: []byte("line"), Value: forms.Quote(line)}}
 }

@@ -1,4 +1,4 @@
-package importer
+package formats
 
 import (
 	"archive/zip"
@@ -88,7 +88,7 @@ func unzipped(in io.Reader) (*bufio.Reader, error) {
 	})
 	if len(files) != 1 {
 		return nil, &Error{Text: fmt.Sprintf("the archive has %d files, not one", len(files)),
-			hint: "unpack it, and name the file with the history"}
+			Hint: "unpack it, and name the file with the history"}
 	}
 	file, err := files[0].Open()
 	if err != nil {

@@ -1,4 +1,4 @@
-package importer
+package formats
 
 import (
 	"bufio"
@@ -34,14 +34,14 @@ func delimiterOf(line []byte) (delimiter string, n int) {
 // headerOf returns the line with the column names, or nil. Since spreadsheets put titles above it,
 // this is the first line with two recognised names, or else the first line with several cells that
 // is followed by a line with as many cells.
-func headerOf(head []byte) (header []byte, above int) {
+func headerOf(head []byte, isFieldName func(string) bool) (header []byte, above int) {
 	const most = 20
 	n, at := 0, 0
 	for line := range bytes.Lines(head) {
 		delimiter, cells := delimiterOf(line)
 		known := 0
 		for cell := range strings.SplitSeq(string(line), delimiter) {
-			if partOf(strings.Trim(cell, "\" \r\n")) != partUnknown {
+			if isFieldName(strings.Trim(cell, "\" \r\n")) {
 				known++
 			}
 		}
@@ -58,8 +58,8 @@ func headerOf(head []byte) (header []byte, above int) {
 }
 
 // isTable reports whether a file begins with the names of columns.
-func isTable(head []byte) bool {
-	header, _ := headerOf(head)
+func isTable(head []byte, isFieldName func(string) bool) bool {
+	header, _ := headerOf(head, isFieldName)
 	return header != nil && !bytes.ContainsAny(header, "<>{}")
 }
 
@@ -77,18 +77,18 @@ type tableReader struct {
 	skip  func(line int) // counts a line that is not a row
 }
 
-// Text implements records.
+// Text implements [Records].
 func (r *tableReader) Text() string { return string(r.row.text) }
 
-func newTableReader(in *bufio.Reader, head []byte, skip func(line int)) (*tableReader, error) {
-	header, above := headerOf(head)
+func newTableReader(in *bufio.Reader, head []byte, opts Options) (*tableReader, error) {
+	header, above := headerOf(head, opts.IsFieldName)
 	for i := range above {
 		title, err := in.ReadString('\n')
 		if err != nil {
 			return nil, err
 		}
 		if strings.Trim(title, delimiters+" \r\n") != "" {
-			skip(i + 1)
+			opts.SkipLine(i + 1)
 		}
 	}
 	row := &rowText{in: in}
@@ -99,7 +99,7 @@ func newTableReader(in *bufio.Reader, head []byte, skip func(line int)) (*tableR
 	r := csv.NewReader(row)
 	r.Comma = rune(delimiter[0])
 	r.FieldsPerRecord = -1
-	return &tableReader{in: r, row: row, above: above, skip: skip}, nil
+	return &tableReader{in: r, row: row, above: above, skip: opts.SkipLine}, nil
 }
 
 // rowText reads one line at a time and keeps the text of the current row. It rejects a row that is
@@ -134,7 +134,7 @@ func (r *rowText) Read(b []byte) (int, error) {
 // decimal matches a number with a decimal comma, as in semicolon-separated spreadsheets.
 var decimal = regexp.MustCompile(`^\s*-?\d+,\d+\s*$`)
 
-// Next implements records.
+// Next implements [Records].
 func (r *tableReader) Next() ([]forms.Entry, int, error) {
 	for {
 		r.row.text = r.row.text[:0]
@@ -164,12 +164,12 @@ func (r *tableReader) Next() ([]forms.Entry, int, error) {
 				if (r.in.Comma == ';' || r.row.aligned) && decimal.MatchString(cell) {
 					cell = strings.Replace(cell, ",", ".", 1)
 				}
-				name, value := strings.TrimSpace(r.names[i]), cellValue(cell)
-				if name == "" && isNull(value) {
+				name, value := strings.TrimSpace(r.names[i]), CellValue(cell)
+				if name == "" && string(value) == "null" {
 					continue
 				}
 				if name == "" {
-					name = namelessColumn(i)
+					name = NamelessColumn(i)
 				}
 				r.entries = append(r.entries, forms.Entry{Key: []byte(name), Value: value})
 			}
@@ -178,20 +178,23 @@ func (r *tableReader) Next() ([]forms.Entry, int, error) {
 	}
 }
 
-// namelessColumn returns the name for the column at index i if the table gives it none.
-func namelessColumn(i int) string { return fmt.Sprintf("column%d", i+1) }
+// NamelessColumn returns the name for the column at index i if the table gives it none.
+func NamelessColumn(i int) string { return fmt.Sprintf("column%d", i+1) }
 
 // nullWords lists how people, databases and languages spell null.
 var nullWords = []string{"", "-", "NULL", `\N`, "(nil)", "nil", "<nil>", "None", "(none)", "NaN",
 	"N/A", "undefined", "()"}
 
-// cellValue converts a cell to JSON: a number, a list, a string, or null if it is empty.
-func cellValue(cell string) []byte {
+// IsNullWord reports whether text is a common spelling of null.
+func IsNullWord(text string) bool { return slices.Contains(nullWords, text) }
+
+// CellValue converts a cell to JSON: a number, a list, a string, or null if it is empty.
+func CellValue(cell string) []byte {
 	cell = strings.TrimSpace(cell)
 	if n := len(cell); n > 1 && cell[0] == '\'' && cell[n-1] == '\'' {
-		return quoted([]byte(cell[1 : n-1]))
+		return forms.Quote([]byte(cell[1 : n-1]))
 	}
-	if slices.Contains(nullWords, cell) {
+	if IsNullWord(cell) {
 		return []byte("null")
 	}
 	if word := strings.ToLower(cell); word == "true" || word == "false" { // Python has True
@@ -201,5 +204,5 @@ func cellValue(cell string) []byte {
 	if json.Compact(&b, []byte(cell)) == nil {
 		return b.Bytes()
 	}
-	return quoted([]byte(cell))
+	return forms.Quote([]byte(cell))
 }
