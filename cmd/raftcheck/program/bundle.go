@@ -24,8 +24,9 @@ func bundleCmd() *cobra.Command {
 		Short: "Pack a run into one archive, to share it",
 		Long: "Pack a run into one archive: the report, the history, the plan and the logs. Anyone\n" +
 			"can open its report.html in a browser, and check, show, replay and shrink accept the\n" +
-			"archive itself. The same run always gives the same bytes.\n\n" +
-			"The archive does not contain the program of the nodes; the report names it.",
+			"archive itself. The same run always produces an identical archive.\n\n" +
+			"The archive does not contain the store's executable or image; the report names the\n" +
+			"build.",
 		Example: "  raftcheck bundle latest\n  raftcheck check 20261221T071500Z-register-7.zip",
 		Args:    wantArgs(1, "raftcheck bundle latest", "bundle requires one run or \"latest\""),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -42,7 +43,7 @@ func bundleCmd() *cobra.Command {
 			}
 			if info, err := os.Lstat(path); err == nil && info.Size() > 0 && !isBundle(path) {
 				return exit.Usagef("name another file with --out; nothing is overwritten",
-					"%s already exists, and is not an archive that bundle wrote", path)
+					"%s already exists, and was not written by raftcheck bundle", path)
 			}
 			if err := output.Write(path, run.Pack); err != nil {
 				return err
@@ -57,7 +58,7 @@ func bundleCmd() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVarP(&path, "out", "o", "", "file to write (default: the run's name, .zip)")
+	cmd.Flags().StringVarP(&path, "out", "o", "", "file to write (default: the run's name with .zip)")
 	runsDirFlag(cmd.Flags(), &runsDir)
 	return cmd
 }

@@ -25,12 +25,12 @@ func checkCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check RUN|FILE...|latest",
 		Short: "Check a saved history again, without a cluster",
-		Long: "Check a saved history again. The verdict is the same as that of the run, byte for\n" +
-			"byte, unless raftcheck has changed. In that case it lists the promises with another\n" +
-			"result. Nothing is overwritten.\n\n" +
+		Long: "Check a saved history again. The verdict is identical to the run's saved verdict\n" +
+			"unless raftcheck has changed. In that case, check lists the promises whose result\n" +
+			"differs. Nothing is overwritten.\n\n" +
 			"Histories of other tools are checked against the model that --model names:\n  " +
 			modelNames() + "\n" +
-			"Several files, or a directory with a file for each client, are one history.\n" +
+			"Several files, or a directory with a file for each client, are read as one history.\n" +
 			"docs/HISTORIES.md says which files can be read, and how.\n\n" +
 			exit.Help,
 		Example: "  raftcheck check latest\n  raftcheck check history.jsonl --json\n" +
@@ -102,7 +102,7 @@ func differences(then, today *check.Verdict) (all []string) {
 		switch {
 		case !judged && r.Validity == check.NotObservable: // neither result says anything
 		case !judged:
-			tell(r.Checker, "not judged", report.Word(r.Validity), r.Reason)
+			tell(r.Checker, "not checked", report.Word(r.Validity), r.Reason)
 		case old.Validity != r.Validity && r.Validity == check.Valid:
 			tell(r.Checker, report.Word(old.Validity), report.Word(r.Validity), "then: "+old.Reason)
 		case old.Validity != r.Validity:
@@ -111,7 +111,7 @@ func differences(then, today *check.Verdict) (all []string) {
 	}
 	for _, r := range then.Results {
 		if _, left := byName[r.Checker]; left {
-			tell(r.Checker, report.Word(r.Validity), "not judged", "")
+			tell(r.Checker, report.Word(r.Validity), "not checked", "")
 		}
 	}
 	return all
@@ -139,8 +139,9 @@ func printDifferences(w io.Writer, j *run.Judged) {
 	if by == "" {
 		by = "an unknown version"
 	}
-	fmt.Fprintf(w, "note: when it ended, the run was %s, judged by raftcheck %s; today it is %s, "+
-		"by %s:\n", report.Word(then.Validity), by, report.Word(j.Verdict.Validity), version.String())
+	fmt.Fprintf(w, "note: the run was %s when it ended (raftcheck %s), and is %s today "+
+		"(raftcheck %s):\n",
+		report.Word(then.Validity), by, report.Word(j.Verdict.Validity), version.String())
 	for _, d := range diff {
 		fmt.Fprintf(w, "  %s\n", d)
 	}

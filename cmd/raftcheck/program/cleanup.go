@@ -9,10 +9,10 @@ import (
 func cleanupCmd() *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
-		Use: "cleanup", Short: "Remove what interrupted runs left behind",
-		Long: "Remove what runs left behind if their raftcheck process is gone. Running runs are\n" +
-			"never touched, even if their raftcheck is on another machine, nor is anything that\n" +
-			"raftcheck did not create.",
+		Use: "cleanup", Short: "Remove the leftovers of interrupted runs",
+		Long: "Remove the leftovers of runs whose raftcheck process has exited. Cleanup never\n" +
+			"touches a run in progress, even if it was started on another machine. It removes\n" +
+			"nothing that raftcheck did not create.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			log := textLog(cmd.ErrOrStderr())
 			return doctor.Cleanup(cmd.Context(), cmd.OutOrStdout(), all, log)

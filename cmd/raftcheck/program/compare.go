@@ -20,24 +20,26 @@ import (
 )
 
 const compareHelp = `Compare two builds. A build is a static executable, an image, or a
-settings file (YAML) with the differences, such as another version of a system.
+YAML file with the settings that differ, such as another version of a system.
 
 With --search, run the regression files on NEW and search it as explore does; some
 runs upgrade from OLD to NEW. The first line says whether NEW may ship. Without
 --search, run the same plans on both builds.
 
-Each failure of NEW is replayed on both builds until a sequential test finds it new
-in this build, more frequent, or in both, or until the time is up and it is too rare
-to tell. Speed comes after failures; with --search it is compared in short runs
-without faults. NEW is slower if Wilcoxon's signed-rank test says so, at a level of
-5 % for all figures together. It is no slower only if an upper confidence bound is
-within the tolerance. With a fixed --rate, throughput only shows losses; with a rate
-that is out of reach it shows the capacity of a build.
+Each failure of NEW is replayed on both builds until a sequential test decides that the
+failure is new, more frequent, or present in both builds. If time runs out first, the
+failure is reported as too rare to tell.
 
-Exit code 0 if NEW is no worse; 1 if a failure is new, more frequent or back, or NEW
-is slower by more than --tolerance; 2 if there were too few runs to tell; 130, 254
-and 255 as for other commands. The folder compare in --runs-dir has the result as
-compare.json, junit.xml and summary.md.`
+Speed is compared after failures; --search uses short runs without faults for this. NEW
+counts as slower if Wilcoxon's signed-rank test is significant at 5 %, over all metrics
+together. It counts as no slower only if the upper confidence bound of the slowdown is
+within the tolerance. Throughput cannot exceed --rate; to compare capacity, set a rate
+that neither build can reach.
+
+Exit code 0 if NEW is no worse; 1 if a failure is new, is more frequent or has returned,
+or if NEW is slower by more than --tolerance; 2 if there were too few runs to tell; 130,
+254 and 255 as for other commands. The results are written to the directory compare in
+--runs-dir: compare.json, junit.xml and summary.md.`
 
 func compareCmd() *cobra.Command {
 	cfg := config.Default()
@@ -73,14 +75,14 @@ func compareCmd() *cobra.Command {
 	f.StringArrayVar(&opts.Regressions, "regressions", nil,
 		"with --search, the `path` of a regression file or a directory; may be given more than once")
 	f.IntVarP(&opts.Pairs, "pairs", "n", compare.DefaultPairs,
-		"number of plans, each run on both builds; without\n"+
-			"this flag fewer are enough if the answer is clear")
+		"number of plans, each run on both builds; without\nthis flag, compare stops early if the "+
+			"result is clear")
 	f.DurationVar(&opts.Budget, "budget", 0,
 		"time limit for the whole comparison (default: 1h with --search, else no limit)")
 	f.Var((*percent)(&opts.Tolerance), "tolerance", "how much slower NEW may be")
 	f.BoolVar(&opts.JSON, "json", false, "print the comparison as JSON, on stdout; see docs/NIGHTS.md")
 	f.StringVar(&configFile, "config", "",
-		"a settings file for both (YAML); flags take precedence")
+		"a settings file for both builds (YAML); flags take precedence")
 	settings.Flags(&cfg).VisitAll(func(flag *pflag.Flag) {
 		if !slices.Contains([]string{"image", "binary", "dockerfile", "keep"}, flag.Name) {
 			f.AddFlag(flag)
@@ -99,7 +101,7 @@ func describeSearchDefaults(f *pflag.FlagSet) {
 	f.Lookup("time-limit").Usage = runTimeUsage
 	for _, name := range explore.DrawnSettings() {
 		if value := f.Lookup(name).DefValue; value != "" {
-			describeDefault(f, value+"; drawn with --search", name)
+			describeDefault(f, value+"; random with --search", name)
 		}
 	}
 	describeDefault(f, "partitions, pauses and kills; all with --search", "faults")

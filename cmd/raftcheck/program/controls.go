@@ -21,16 +21,17 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 )
 
-const controlsHelp = `Show that a green result could have been red.
+const controlsHelp = `Run positive controls, which show that your setup can detect a bug.
 
-Run your unmodified store, and make it appear to misbehave, rarely, as a bug would: a
-lost write, a stale read, a write that is refused but done or applied twice, a missing
-fsync, a crash, an outage. Your workload, waivers and known issues then judge each run.
-The settings are those of raftcheck test, or those of the night in the file SUITE.
+Each control runs your unmodified store and simulates a rare bug: a lost write, a stale
+read, a refused write that takes effect, a write that is applied twice, a missing fsync,
+a crash or an outage. The run is then checked with your workload, waivers and known
+issues. The command takes the same settings as raftcheck test, or reads them from the
+suite file SUITE.
 
-Each control is noticed, allowed by what the store promises, not possible, or missed; a
-miss names its cause and what to change. The runs, controls.json and junit.xml are in
-the folder controls in --runs-dir.
+The result of a control is noticed, allowed (by the store's promises), not possible, or
+missed. For a missed control, the report gives the cause and the fix. The runs,
+controls.json and junit.xml are written to the directory controls in --runs-dir.
 
 Exit code 0 if nothing was missed, 2 if a control was missed or undecided, 255 if
 raftcheck failed; 130 if interrupted.`
@@ -40,7 +41,7 @@ func controlsCmd() *cobra.Command {
 	all := opts.flags()
 	cmd := &cobra.Command{
 		Use:   "controls [SUITE]",
-		Short: "Plant misbehaviour, to show that your setup would notice it",
+		Short: "Simulate bugs, to show that your setup would detect them",
 		Long:  controlsHelp,
 		Example: "  raftcheck controls --system store.yaml\n" +
 			"  raftcheck controls nightly.yaml --known known.yaml",
@@ -93,14 +94,14 @@ func runControls(cmd *cobra.Command, opts *testOptions, args []string) error {
 }
 
 // controlSetups returns the setups that the arguments describe, and the controls that may be
-// missed. Every error is about the arguments.
+// missed. Every error is a usage error.
 func controlSetups(
 	cmd *cobra.Command, opts *testOptions, args []string,
 ) (setups []controls.Setup, accepted []string, err error) {
 	flags := cmd.Flags()
 	if len(args) == 1 {
 		if opts.configFile != "" {
-			return nil, nil, exit.Usagef("use only one of them", "--config and %s both have settings",
+			return nil, nil, exit.Usagef("use only one of them", "--config and %s both contain settings",
 				args[0])
 		}
 		if !flags.Changed("seed") {

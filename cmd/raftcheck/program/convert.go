@@ -29,10 +29,10 @@ func convertCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "convert RUN|FILE|latest OUT",
 		Short: "Convert a history to raftcheck's or Jepsen's format",
-		Long: "Convert a history to another format. The format of the input is detected by its\n" +
-			"content, that of the output by the extension of OUT or by --to:\n\n" +
+		Long: "Convert a history to another format. The input format is detected from the content.\n" +
+			"The extension of OUT, or --to, selects the output format:\n\n" +
 			"  .jsonl, .jsonl.zst  raftcheck's format, plain or compressed\n" +
-			"  .edn                Jepsen's EDN, a map on each line\n" +
+			"  .edn                Jepsen's EDN, one map per line\n" +
 			"  .log                Jepsen's text log of 2014\n\n" +
 			"OUT must not exist; \"-\" is stdout. Information that the format does not support is\n" +
 			"lost. Jepsen's formats lack the value that a refused cas found, and the observations\n" +
@@ -91,10 +91,11 @@ func convertCmd() *cobra.Command {
 	return cmd
 }
 
-// formatOf returns the format of a file: the requested one, or that of its extension.
+// formatOf returns the format of a file: the requested format, or else the format that its
+// extension implies.
 func formatOf(path, asked string) (string, error) {
 	if path == "-" && (asked == "" || asked == "jsonl.zst") {
-		return "", exit.Usagef("--to jsonl, edn or log", "the format of stdout must be named")
+		return "", exit.Usagef("--to jsonl, edn or log", "writing to stdout requires a format")
 	}
 	formats := []string{"jsonl.zst", "jsonl", "edn", "log"}
 	for _, f := range formats {
@@ -106,7 +107,8 @@ func formatOf(path, asked string) (string, error) {
 		return "", exit.Usagef("raftcheck convert --help", "unknown format %q: want one of %s", asked,
 			strings.Join(formats, ", "))
 	}
-	return "", exit.Usagef("end it in ."+strings.Join(formats, ", .")+", or name one with --to",
+	return "", exit.Usagef(
+		"give it the extension ."+strings.Join(formats, ", .")+", or name a format with --to",
 		"cannot infer a format from the name %q", filepath.Base(path))
 }
 

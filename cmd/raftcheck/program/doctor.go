@@ -33,13 +33,14 @@ func doctorCmd() *cobra.Command {
 	trialFlags := trial.flags()
 	cmd := &cobra.Command{
 		Use: "doctor", Short: "Check this machine, or try a system file on a small cluster",
-		Long: "Show for each runtime whether it works here, why not, and which faults it supports.\n" +
-			"With --measure, try every fault on a cluster of raftcheck's own store, which takes\n" +
-			"minutes.\n\n" +
-			"With --system, start one small cluster of that system. Show each of its requests with\n" +
-			"the answer and how that was understood, and then the workloads, faults and promises\n" +
-			"that the system gets. Compare the file with the ports, data directories and IDs that\n" +
-			"the nodes use, and print corrected lines. The exit code is that of the short run.",
+		Long: "Show whether each runtime works on this machine, and which faults it supports. If a\n" +
+			"runtime does not work, show the reason. With --measure, try every fault on a cluster of\n" +
+			"raftcheck's own store, which takes minutes.\n\n" +
+			"With --system, start one small cluster of that system. Show each request, its response\n" +
+			"and how raftcheck interpreted the response. Then list the workloads, faults and promises\n" +
+			"that apply to the system. Compare the file with the ports, data directories and IDs that\n" +
+			"the nodes use, and print corrected lines. The exit code reflects the verdict of this\n" +
+			"short run.",
 		Example: "  raftcheck doctor\n  raftcheck doctor --system store.yaml\n" +
 			"  raftcheck doctor --measure 20 --faults disk",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -81,7 +82,7 @@ func doctorCmd() *cobra.Command {
 		f.AddFlag(trialFlags.Lookup(name))
 	}
 	describeDefault(f, "none, which checks the machine", "system")
-	describeDefault(f, "docker, or local if no Docker engine answers; both with --measure", "runtime")
+	describeDefault(f, "docker, or local if no Docker engine responds; both with --measure", "runtime")
 	describeDefault(f, fmt.Sprintf("%v, or %v if the nodes are idle", trial.cfg.BootLimit,
 		bootPatience), "boot-limit")
 	mainFlags(cmd, "system system-option image binary dockerfile workload runtime boot-limit runs-dir")
@@ -98,7 +99,7 @@ func trySystem(
 ) error {
 	if cmd.Flags().Changed("measure") || cmd.Flags().Changed("faults") {
 		return exit.Usagef("raftcheck test runs a system with faults",
-			"--system does not go with --measure or --faults")
+			"--system cannot be combined with --measure or --faults")
 	}
 	c, system, err := openSystem(envOf(cmd).Catalog, opts.cfg)
 	if err != nil {
@@ -155,7 +156,7 @@ func trySystem(
 		next.System, next.Runtime = opts.cfg.System, opts.cfg.Runtime
 		next.SystemOptions = q.Config.SystemOptions // without secrets
 		next.Binary, next.Image, next.Dockerfile = opts.cfg.Binary, opts.cfg.Image, opts.cfg.Dockerfile
-		fmt.Fprintf(out, "last, see whether this setup would notice a bug: raftcheck controls %s\n",
+		fmt.Fprintf(out, "finally, check that this setup would detect a bug: raftcheck controls %s\n",
 			settings.Arguments(next))
 	}
 	return ended(trial.Result)

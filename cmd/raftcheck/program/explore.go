@@ -33,15 +33,16 @@ func exploreCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "explore",
 		Short: "Search for bugs with many short, varied runs",
-		Long: "Make many short runs, several at once. Each run draws its own cluster, options of\n" +
-			"the store, clients, faults and their durations; values that a flag sets stay fixed.\n" +
-			"Half of the time goes to scenarios, which strike during a window in which Raft is\n" +
-			"weak, beginning with those that earlier searches have tried least. At the end of\n" +
-			"each run a bare majority must serve, other nodes lead, and all nodes restart.\n" +
-			"Then each node starts alone on states that crashes could have left on its disk.\n\n" +
-			"When a run breaks a promise in a new way, explore runs its plan again to measure\n" +
-			"the failure rate, and shrinks the plan to a regression file. This is the search of\n" +
-			"a night (raftcheck suite), with the same reports, but without earlier nights.\n\n" +
+		Long: "Make many short runs, several at once. Each run chooses its cluster, store options,\n" +
+			"clients, faults and fault durations at random; values that you set with flags stay\n" +
+			"fixed. Half of the time goes to scenarios, which inject faults during a window in which\n" +
+			"Raft is vulnerable. The scenarios that earlier searches have tried least come first.\n\n" +
+			"Each run ends with a liveness phase: a minimal quorum must serve clients, leadership\n" +
+			"moves to other nodes, and all nodes restart. Then each node starts alone on disk states\n" +
+			"that a crash could have left.\n\n" +
+			"When a run breaks a promise in a new way, explore runs its plan again to measure the\n" +
+			"failure rate, and shrinks the plan to a regression file. raftcheck suite runs the same\n" +
+			"search and writes the same reports, but it also tracks failures from night to night.\n\n" +
 			"Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if most runs\n" +
 			"had no verdict, else 0; 130 if interrupted.\n\n" + deadlineHelp("--budget"),
 		Example: "  raftcheck explore --system store.yaml --budget 30m\n" +
@@ -51,13 +52,13 @@ func exploreCmd() *cobra.Command {
 	f := cmd.Flags()
 	f.DurationVar(&flags.Budget, "budget", 10*time.Minute, "time limit for the whole search")
 	f.IntVar(&flags.Jobs, "jobs", campaign.Carried(explore.Nodes),
-		"maximum number of clusters at once; fewer while the processors are busy")
+		"maximum number of clusters at once; fewer while the CPUs are busy")
 	f.Float64Var(&flags.Scenarios, "scenarios", explore.ScenarioShare,
 		"share of the time for scenarios, from 0 to 1; the other runs are random")
-	f.IntVar(&flags.Replays, "replays", 5, "number of further runs of a plan that fails in a new way")
+	f.IntVar(&flags.Replays, "replays", 5, "how many times to replay a plan that fails in a new way")
 	f.BoolVar(&flags.FailFast, "fail-fast", false,
-		"start no new run after an invalid one; with --replays 0,\n"+
-			"end there at once, without shrinking its plan")
+		"start no new run after an invalid one; with --replays 0,\nstop immediately, without shrinking "+
+			"its plan")
 	f.StringVar(&flags.Known, "known", "", knownUsage)
 	f.StringVar(&flags.Out, "out", "", "directory of the reports (default: explore in --runs-dir)")
 	f.StringVar(&flags.configFile, "config", "", "a settings file (YAML); flags take precedence")
@@ -65,8 +66,8 @@ func exploreCmd() *cobra.Command {
 	fakeFlag(f, &flags.cfg.Fake)
 	hideFlags(f, "plan", "keep")
 	f.Lookup("time-limit").Usage = runTimeUsage
-	describeDefault(f, "drawn for each run", explore.DrawnSettings()...)
-	describeDefault(f, "drawn for each run, to fit its faults", "crash-states")
+	describeDefault(f, "random for each run", explore.DrawnSettings()...)
+	describeDefault(f, "chosen for each run, to fit its faults", "crash-states")
 	mainFlags(cmd, "system image binary budget jobs workload faults known fail-fast config")
 	return cmd
 }
@@ -91,7 +92,7 @@ func runExplore(cmd *cobra.Command, flags *exploreFlags) error {
 	return suite.Explore(cmd.Context(), envOf(cmd), space, flags.ExploreOptions)
 }
 
-// space reads the settings, and returns what the search varies. Every error is about the arguments.
+// space reads the settings, and returns what the search varies. Every error is a usage error.
 func (f *exploreFlags) space(cmd *cobra.Command) (space explore.Space, err error) {
 	from, err := readSettings(&f.cfg, f.configFile, cmd.Flags())
 	switch {

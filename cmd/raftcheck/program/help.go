@@ -64,8 +64,8 @@ func hideFlags(f *pflag.FlagSet, names ...string) {
 	}
 }
 
-// describeDefault makes the help show text as the default of flags whose initial value is not what
-// the command uses.
+// describeDefault makes the help show text as the default of the named flags. It is for flags whose
+// effective default differs from their initial value.
 func describeDefault(f *pflag.FlagSet, text string, names ...string) {
 	zero := map[string]string{"int": "0", "uint64": "0", "float64": "0", "duration": "0",
 		"stringSlice": "[]"}

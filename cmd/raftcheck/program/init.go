@@ -14,12 +14,12 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
-const initHelp = `Print a file to start from, with comments that say what is left to fill in.
+const initHelp = `Print a draft of a file. Its comments mark the parts that you must fill in.
 
 With SOURCE, print a system file, which tells raftcheck how to start your store and how
-to talk to it. SOURCE is a Compose file, a Dockerfile, a directory with either, a binary,
-or the name of an image. Save the file in the current directory, since its paths begin
-there, and try it with raftcheck doctor --system FILE.`
+to talk to it. SOURCE is a Compose file, a Dockerfile, a directory with either, a
+binary, or the name of an image. Save the file in the current directory, because its
+paths are relative to that directory. Then try it with raftcheck doctor --system FILE.`
 
 const (
 	initSystemExample = "raftcheck init docker-compose.yml > store.yaml"
@@ -36,14 +36,14 @@ func initCmd() *cobra.Command {
 	ofSuite := slices.Concat(suiteSystemFlags, []string{"runtime", "budget"})
 	cmd := &cobra.Command{
 		Use:   "init SOURCE|--suite|--settings",
-		Short: "Draft the file that describes your store, a suite, or settings",
+		Short: "Draft a system file, a suite file or a settings file",
 		Long:  initHelp,
 		Example: "  " + initSystemExample + "\n  " + initSuiteExample +
 			"\n  raftcheck init --settings > run.yaml",
 		Args: func(cmd *cobra.Command, args []string) error {
 			switch i := slices.IndexFunc(ofSuite, cmd.Flags().Changed); {
 			case i >= 0 && !wantSuite:
-				return exit.Usagef(initSuiteExample, "--%s goes with --suite", ofSuite[i])
+				return exit.Usagef(initSuiteExample, "--%s requires --suite", ofSuite[i])
 			case !wantSuite && !wantSettings:
 				return wantArgs(1, initSystemExample,
 					"init requires a Compose file, a Dockerfile, an image or a binary")(cmd, args)
@@ -66,7 +66,7 @@ func initCmd() *cobra.Command {
 		},
 	}
 	f, all := cmd.Flags(), settings.Flags(&cfg)
-	f.BoolVar(&wantSuite, "suite", false, "print the file of a night, for raftcheck suite")
+	f.BoolVar(&wantSuite, "suite", false, "print a suite file, for raftcheck suite")
 	f.BoolVar(&wantSettings, "settings", false,
 		"print a file for --config, with all settings and their meaning")
 	all.DurationVar(&budget, "budget", 0, "time limit for the night (default: 1h)")

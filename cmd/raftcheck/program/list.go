@@ -51,7 +51,7 @@ func items(c catalog.Catalog) []item {
 		item{Kind: "runtime", Name: "docker",
 			Doc: "a container for each node, on the Docker engine of the environment"},
 		item{Kind: "runtime", Name: "local",
-			Doc: "Linux namespaces, without Docker; the default if no Docker engine answers"},
+			Doc: "Linux namespaces, without Docker; the default if no Docker engine responds"},
 		item{Kind: "runtime", Name: "fake",
 			Doc: "an in-memory store without dependencies, for trying out raftcheck"})
 }
@@ -90,15 +90,16 @@ func listCmd() *cobra.Command {
 	cfg := config.Default()
 	cmd := &cobra.Command{
 		Use: "list [KIND|FAMILY]", Short: "List faults, workloads, systems, runtimes and models",
-		Long: "List the families of faults, the workloads, the systems and the runtimes. With an\n" +
-			"argument, describe each fault of a family, or everything of one kind: faults,\n" +
-			"workloads, systems, runtimes or models.\n\n" +
+		Long: "List the fault families, workloads, systems and runtimes. With an argument, describe\n" +
+			"each fault of a family, or every entry of one category: faults, workloads, systems,\n" +
+			"runtimes or models.\n\n" +
 			"With --system, show what raftcheck has found in that system's adapter or file, and\n" +
 			"which workloads and faults it supports.",
 		Example: "  raftcheck list\n  raftcheck list disk\n  raftcheck list --system store.yaml",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 || len(args) == 1 && cfg.System != "" {
-				return exit.Usagef("raftcheck list disk", "list takes one kind or family, or --system")
+				return exit.Usagef("raftcheck list disk", "list takes one category or fault family, or "+
+					"--system")
 			}
 			return nil
 		},
@@ -149,7 +150,7 @@ func listItems(out io.Writer, c catalog.Catalog, args []string, asJSON bool) err
 	})
 	switch {
 	case len(all) == 0:
-		return exit.Usagef("raftcheck list", "unknown kind or family %q%s", args[0],
+		return exit.Usagef("raftcheck list", "unknown category or fault family %q%s", args[0],
 			suggest.Name(args[0], topicsOf(c)))
 	case asJSON:
 		return output.WriteJSON(out, all)
@@ -160,8 +161,9 @@ func listItems(out io.Writer, c catalog.Catalog, args []string, asJSON bool) err
 	err := writeItems(out, slices.DeleteFunc(all, func(it item) bool {
 		return it.Kind == "faults" || it.Kind == "model"
 	}))
-	fmt.Fprint(out, "\nraftcheck list FAMILY describes the faults of a family, and raftcheck list "+
-		"faults all of them.\nraftcheck list models shows the models for histories of other tools.\n")
+	fmt.Fprint(out, "\nraftcheck list FAMILY describes the faults of a family; "+
+		"raftcheck list faults describes all faults.\n"+
+		"raftcheck list models shows the models for histories of other tools.\n")
 	return err
 }
 
@@ -170,14 +172,14 @@ var familyDocs = map[string]string{
 	"partition":   "nodes cannot reach each other",
 	"process":     "nodes crash, pause or restart",
 	"network":     "links are slow or unreliable",
-	"messages":    "single messages between nodes are disturbed",
+	"messages":    "individual messages are dropped, delayed or duplicated",
 	"clock":       "clocks are wrong",
 	"disk":        "the power fails, or disks fail",
 	"resources":   "nodes run short of resources",
 	"membership":  "members join and leave",
 	"maintenance": "the store does maintenance work",
 	"operator":    "an operator makes a mistake",
-	"reactive":    "faults strike at an event in a node",
+	"reactive":    "an event in a node triggers a fault",
 }
 
 // writeFamilies lists the families with the names of their faults.
@@ -220,9 +222,9 @@ func writeItems(out io.Writer, all []item) error {
 		}
 	}
 	if kind == "faults" {
-		fmt.Fprint(w, "\nParameters follow a name, as in name:key=value:key=value; the keys are "+
-			"target, for, when,\nand those in brackets above. With raftcheck test --faults external, "+
-			"lines on stdin\ncontrol the faults. See docs/FAULTS.md.\n")
+		fmt.Fprint(w, "\nParameters follow a fault's name, as in name:key=value:key=value. The keys\n"+
+			"are target, for, when, and the keys in brackets above. With raftcheck test --faults\n"+
+			"external, lines on stdin control the faults. See docs/FAULTS.md.\n")
 	}
 	return w.Flush()
 }

@@ -93,7 +93,7 @@ func (s *systemSummary) writeText(out io.Writer) error {
 		}
 		abilities = append(abilities, string(a))
 	}
-	fmt.Fprintf(&text, "%s\n\nabilities of its clients\n  %s\n", s.Name,
+	fmt.Fprintf(&text, "%s\n\nclient capabilities\n  %s\n", s.Name,
 		strings.Join(abilities, ", "))
 	if err := writeKinds(&text, s.Kinds); err != nil {
 		return err
@@ -168,7 +168,7 @@ func (s *systemSummary) writeSupport(out io.Writer, kind string, all []support) 
 	fmt.Fprintf(out, "\n%s\n", kind)
 	writeWrapped(out, "  ", supported)
 	if len(reasons) > 0 && s.details != "" {
-		fmt.Fprintf(out, "  for what %d more would need: %s\n", len(all)-len(supported), s.details)
+		fmt.Fprintf(out, "  to see what %d more require: %s\n", len(all)-len(supported), s.details)
 		return
 	}
 	if len(reasons) > 0 {

@@ -14,7 +14,7 @@ import (
 func manCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "man", Short: "Print the manual page",
-		Long:    "Print the manual page: the output of --help of all commands.",
+		Long:    "Print the manual page, which contains the help of all commands.",
 		Example: "  raftcheck man > /usr/local/share/man/man1/raftcheck.1\n  raftcheck man | man -l -",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return writeMan(cmd.OutOrStdout(), cmd.Root())

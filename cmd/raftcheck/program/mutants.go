@@ -18,9 +18,10 @@ import (
 
 func mutantsCmd() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "mutants", Short: "Test raftcheck itself, with known bugs planted in its built-in store",
-		Long: "Each patch in node/mutants plants one known bug in raftnode. raftcheck must find it:\n\n" +
-			"  raftcheck test --image $(raftcheck mutants build NAME)\n\nmust return exit code 1.",
+		Use: "mutants", Short: "Test raftcheck itself with mutants of its built-in store",
+		Long: "Each patch in node/mutants makes a mutant: raftnode with one known bug. raftcheck must\n" +
+			"find that bug, so this command must return exit code 1:\n\n" +
+			"  raftcheck test --image $(raftcheck mutants build NAME)",
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(mutantsList(), mutantsBuild(), mutantsScore(), reusesContainers(mutantsHunt()))
@@ -29,7 +30,7 @@ func mutantsCmd() *cobra.Command {
 
 func mutantsList() *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Short: "List the planted bugs", Args: noArgs,
+		Use: "list", Short: "List the mutants", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			_, all, err := hunt.FindMutants(cmd.Context())
 			if err != nil {
@@ -47,9 +48,9 @@ func mutantsList() *cobra.Command {
 func mutantsBuild() *cobra.Command {
 	var where string
 	cmd := &cobra.Command{
-		Use: "build NAME", Short: "Build a node with a bug planted, and print its image's name",
-		Long: "Build a node with a bug planted, and print the name of its image; without Docker, the " +
-			"path of\nits program. Either can be passed to --image.",
+		Use: "build NAME", Short: "Build a mutant, and print the name of its image",
+		Long: "Build a mutant, and print the name of its image. Without Docker, print the path of\n" +
+			"its executable. Either can be passed to --image.",
 		Args: wantArgs(1, "raftcheck mutants list", "build requires one mutant"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			image, err := hunt.Build(cmd.Context(), args[0], where)
@@ -66,7 +67,7 @@ func mutantsBuild() *cobra.Command {
 // runtimeFlag adds the flag for where mutants run.
 func runtimeFlag(cmd *cobra.Command, where *string) {
 	cmd.Flags().StringVar(where, "runtime", "",
-		"docker or local (default: docker, or local where no engine answers)")
+		"docker or local (default: docker, or local if no engine responds)")
 }
 
 func mutantsScore() *cobra.Command {
@@ -74,9 +75,9 @@ func mutantsScore() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "score [NAME...] [-- FLAGS]",
 		Short: "Run each mutant once, and print which checkers find it",
-		Long: "Run each mutant once, or only the named ones, and print a table (Markdown) of the\n" +
-			"checkers that find it. FLAGS are those of raftcheck test. Exit code 1 if a mutant\n" +
-			"was not found.",
+		Long: "Run each mutant once, and print a Markdown table of the checkers that find it. With\n" +
+			"NAME, run only the named mutants. FLAGS are passed to raftcheck test. Exit code 1 if a\n" +
+			"mutant was not found.",
 		Example: "  raftcheck mutants score B02 B27 -- --time-limit 20s --seed 1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			names, flags := args, []string(nil)
@@ -109,13 +110,15 @@ func mutantsHunt() *cobra.Command {
 	var opts hunt.Options
 	cmd := &cobra.Command{
 		Use:   "hunt [NAME...]",
-		Short: "Search for each planted bug, and print how long it took to find",
-		Long: "Search for each planted bug as raftcheck explore does, or only for the named ones,\n" +
-			"and print a table (Markdown): how many searches found it, the median time until\n" +
-			"then, and the checker that did. Exit code 1 if a bug was never found.\n\n" +
-			"Each row is printed as soon as it is known, and each search is saved in the file of\n" +
-			"--results. The same command continues an interrupted hunt. It repeats searches if\n" +
-			"the node, the file of --system or raftcheck has changed.\n\n" + deadlineHelp("--budget"),
+		Short: "Search for each mutant's bug, and print how long it took to find",
+		Long: "Run a mutation test: search each mutant, or only the named mutants, as raftcheck\n" +
+			"explore does. Print a Markdown table that shows how many searches found the bug, the\n" +
+			"median time to find it, and the checker that found it. Exit code 1 if a bug was\n" +
+			"never found.\n\n" +
+			"Each row is printed as soon as it is known, and each search is saved in the\n" +
+			"--results file. To resume after an interruption, run the same command again. It\n" +
+			"repeats searches if the node, the --system file or raftcheck has changed.\n\n" +
+			deadlineHelp("--budget"),
 		Example: "  raftcheck mutants hunt E10 F04 --budget 5m --searches 3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if opts.Budget <= 0 || opts.Searches < 1 || opts.Jobs < 1 {
@@ -128,7 +131,7 @@ func mutantsHunt() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.DurationVar(&opts.Budget, "budget", 5*time.Minute, "time limit for each search")
-	f.IntVar(&opts.Searches, "searches", 3, "number of searches for each bug")
+	f.IntVar(&opts.Searches, "searches", 3, "number of searches for each mutant")
 	f.IntVar(&opts.Jobs, "jobs", campaign.Carried(explore.Nodes), "clusters at once")
 	f.Uint64Var(&opts.Seed, "seed", 1, "seed of the first search")
 	f.StringVar(&opts.System, "system", config.Default().System,

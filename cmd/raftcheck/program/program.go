@@ -10,7 +10,7 @@
 // The result has all commands of raftcheck, on both runtimes. docs/EXTENDING.md walks through an
 // example.
 //
-// This package is for users. Its own code is that of the commands: flags, output and exit codes.
+// This package is for users. It contains only the command line: flags, output and exit codes.
 package program
 
 import (

@@ -31,27 +31,27 @@ func readingFlags(cmd *cobra.Command, how *run.How) {
 		levels = append(levels, string(c))
 	}
 	cmd.Flags().StringVar(&how.Model, "model", how.Model,
-		"what the history is checked against; see raftcheck list models")
+		"the model to check the history against; see raftcheck list models")
 	cmd.Flags().StringVar(&how.Consistency, "consistency", "",
 		"isolation level of transactions: "+strings.Join(levels, ", "))
 	cmd.Flags().StringVar(&how.Keyed, "keyed", "auto",
 		"whether the values of another tool's history are [key value]: auto, yes or no")
 	cmd.Flags().Var((*mapFlag)(&how.Map), "map",
-		"what the fields of the history mean, as jq expressions or a file that has them:\n"+
+		"what the fields of the history mean, as jq expressions or a file of such expressions:\n"+
 			`'f=.op key=.k value=.val ok=.status=="done"'`)
 	cmd.Flags().StringVar(&how.Initial, "initial", "",
-		"initial value of all objects, in JSON; a JSON object has one for each key")
+		"initial value of all objects, in JSON; a JSON object gives a value for each key")
 	cmd.Flags().BoolVar(&how.Refused, "refused", how.Refused,
-		"in Jepsen's format, a cas that failed without an error found another value")
+		"in Jepsen's format, assume that a cas that failed without an error found another value")
 }
 
-// judgingFlags adds the flags of the commands that read histories and judge them.
+// judgingFlags adds the flags of the commands that read histories and check them.
 func judgingFlags(cmd *cobra.Command, how *run.How) {
 	readingFlags(cmd, how)
 	cmd.Flags().StringVar((*string)(&how.Reads), "reads", "",
 		"what the store promises about reads: linearizable, sequential or eventual")
 	cmd.Flags().DurationVar(&how.Limit, "check-limit", how.Limit,
-		"how long checking the history may take")
+		"time limit for checking the history")
 }
 
 // mapFlag is a mapping of fields, or the path of a file that contains the mapping.
@@ -116,7 +116,7 @@ func historyArgs(example, wants string) cobra.PositionalArgs {
 	}
 }
 
-// openAndJudge opens a saved run or a single history file, and judges it. The caller closes the
+// openAndJudge opens a saved run or a single history file, and checks it. The caller closes the
 // run.
 func openAndJudge(
 	cmd *cobra.Command, runsDir string, refs []string, how run.How,
@@ -189,7 +189,7 @@ func printLaterRuns(w io.Writer, runsDir, ref string, latest *store.Run) {
 		case store.Running(dir):
 			fmt.Fprintf(w, "note: run %s is in progress; using the latest finished run\n", e.ID)
 		default:
-			fmt.Fprintf(w, "note: run %s was killed before it was judged; using the previous run. "+
+			fmt.Fprintf(w, "note: run %s was killed before it was checked; using the previous run. "+
 				"raftcheck check %s\nchecks its partial history\n", e.ID, shell.Quote(dir))
 		}
 	}

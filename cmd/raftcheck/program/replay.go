@@ -19,25 +19,26 @@ func replayCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "replay RUN|FILE|DIR|latest",
 		Short: "Run the plan of a saved run again, or run regression files",
-		Long: "Run the plan of a saved run again, from its directory, its bundle or its history\n" +
-			"file. The same operations are drawn, and the same faults start at the same times,\n" +
-			"with newly selected targets. Real processes never behave exactly the same twice, so\n" +
+		Long: "Run the plan of a saved run again, from its directory, its bundle or its history file.\n" +
+			"The clients send the same operations, and the same faults start at the same times, but\n" +
+			"their targets are selected again. Real processes never behave exactly the same twice, so\n" +
 			"the result is a rate: how many of n runs broke a promise, with the 95 % confidence\n" +
-			"interval of the true rate (Clopper and Pearson).\n\n" +
-			"The runs use the build of the saved run, of which raftcheck keeps a copy, even if there\n" +
-			"is now a different build at its path. If the copy is gone, replay says what it uses.\n" +
-			"It asks before it starts a program that only a history file names, see --trust.\n\n" +
-			"It ends early when more runs would not change the conclusion. On the same build that\n" +
-			"is when the first six runs all broke a promise. On another build (--image, --binary)\n" +
-			"it is when one run did, since the bug is not fixed then, or when enough clean runs\n" +
-			"exclude the former rate. Several clusters run at once, and each run ends soon after\n" +
-			"the time at which the saved run broke its promise.\n\n" +
+			"interval of the true rate (Clopper-Pearson).\n\n" +
+			"The runs use raftcheck's copy of the saved run's build, even if the original has been\n" +
+			"replaced. If the copy is gone, replay says which build it uses. If only a history file\n" +
+			"names the program, replay asks before starting it; see --trust.\n\n" +
+			"Replay stops early when more runs would not change the conclusion. On the same build, it\n" +
+			"stops if the first six runs all break a promise. On another build (--image, --binary),\n" +
+			"it stops as soon as one run breaks a promise, which shows that the bug is not fixed. It\n" +
+			"also stops when enough valid runs rule out the original failure rate. Several clusters\n" +
+			"run at once, and each run ends soon after the time at which the saved run broke its\n" +
+			"promise.\n\n" +
 			"If a node failed on a crash state, replay first starts it on the saved state.\n\n" +
-			"If the plan of a failed run does not fail again, replay tries other plans: denser\n" +
-			"ones, with other seeds, and with short timeouts of the store. With -n it only does\n" +
-			"so if --search-budget is set.\n\n" + deadlineHelp("--search-budget") + "\n\n" +
-			"Regression files, which shrink --keep-as writes, are named by their paths or by\n" +
-			"their directory. Each runs until a run is invalid or enough runs were valid.\n\n" +
+			"If the plan of a failed run does not fail again, replay tries variations of the plan:\n" +
+			"more frequent faults, other seeds, and short timeouts in the store. With -n, it does so\n" +
+			"only if --search-budget is set.\n\n" + deadlineHelp("--search-budget") + "\n\n" +
+			"To run regression files, which shrink --keep-as writes, pass their paths or their\n" +
+			"directory. Each file is replayed until a run is invalid or enough runs were valid.\n\n" +
 			"A run that could not have shown the failure is replaced by another run.\n\n" +
 			"Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if too few\n" +
 			"runs could have shown the failure, else 0.",
@@ -59,7 +60,7 @@ func replayCmd() *cobra.Command {
 		"time to search for another plan, if this one does not fail again")
 	f.BoolVar(&opts.ExactTargets, "exact-targets", false,
 		"hit the same nodes as before, whatever their roles are now")
-	f.BoolVar(&opts.All, "all", false, "do not end early")
+	f.BoolVar(&opts.All, "all", false, "do not stop early")
 	buildFlags(f, &opts.Options)
 	savedPlanFlags(f, &opts.Options)
 	describeDefault(f, f.Lookup("runs").DefValue+", or as many as it takes to show a fix", "runs")
@@ -73,14 +74,14 @@ func isRun(arg string) bool { return !regression.Names(arg) }
 
 // buildFlags adds the flags that name the build on which a saved plan runs.
 func buildFlags(f *pflag.FlagSet, opts *campaign.Options) {
-	f.StringVar(&opts.Image, "image", "", "the build to run, an image (default: that of the run)")
-	f.StringVar(&opts.Binary, "binary", "", "the build to run, a static Linux executable")
+	f.StringVar(&opts.Image, "image", "", "the image to run (default: the run's build)")
+	f.StringVar(&opts.Binary, "binary", "", "the static Linux executable to run")
 }
 
 // savedPlanFlags adds the flags of all commands that run a saved plan.
 func savedPlanFlags(f *pflag.FlagSet, opts *campaign.Options) {
 	f.StringVar(&opts.UpgradeTo, "upgrade-to", "",
-		"the build to upgrade to, if the plan has an upgrade (default: that of the run)")
+		"the build to upgrade to, if the plan has an upgrade (default: as in the run)")
 	f.StringVar(&opts.System, "system", "",
 		"the system file on this machine (default: the copy in the run)")
 	f.StringVar(&opts.Runtime, "runtime", "", "where nodes run (default: as in the run)")

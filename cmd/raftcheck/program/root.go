@@ -82,7 +82,8 @@ func (w With) execute(
 ) int {
 	c, err := w.catalog()
 	if err != nil {
-		return printError(fmt.Errorf("this program extends raftcheck wrongly: %w", err), stderr)
+		return printError(fmt.Errorf("this program has an invalid extension of raftcheck: %w",
+			err), stderr)
 	}
 	note := func(text string) { terminal.PrintNotes(stderr, []string{terminal.Sanitize(text)}) }
 	machine := provision.NewMachine(note)
@@ -165,7 +166,7 @@ func newRoot() *cobra.Command {
 	return root
 }
 
-// suggestFlag adds to the error for an unknown flag the one that was probably meant.
+// suggestFlag adds the most similar flag to the error for an unknown flag.
 func suggestFlag(cmd *cobra.Command, err error) error {
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok {
@@ -198,12 +199,12 @@ func noSuchCommand(cmd *cobra.Command, args []string) error {
 
 // runsDirFlag adds the flag --runs-dir, which sets dir.
 func runsDirFlag(f *pflag.FlagSet, dir *string) {
-	f.StringVar(dir, "runs-dir", config.Default().Store, "directory of all runs")
+	f.StringVar(dir, "runs-dir", config.Default().Store, "directory in which runs are saved")
 }
 
 // fakeFlag adds the hidden flag --fake, see [config.Config].
 func fakeFlag(f *pflag.FlagSet, mistakes *string) {
-	f.StringVar(mistakes, "fake", "", "bugs to plant in the store of the fake runtime")
+	f.StringVar(mistakes, "fake", "", "bugs to enable in the store of the fake runtime")
 	hideFlags(f, "fake")
 }
 

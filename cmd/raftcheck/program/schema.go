@@ -15,8 +15,8 @@ func schemaCmd() *cobra.Command {
 	kinds := strings.Join(schema.Kinds(), ", ")
 	return &cobra.Command{
 		Use:   "schema KIND",
-		Short: "Print the JSON Schema of a kind of YAML file, for editors",
-		Long: "Print the JSON Schema with which an editor completes and checks a YAML file.\n" +
+		Short: "Print the JSON Schema of a YAML file format, for editors",
+		Long: "Print a JSON Schema that lets an editor complete and check a YAML file.\n" +
 			"KIND is one of " + kinds + ".\n\n" +
 			"Files that raftcheck writes name the published schema in their first line. To work\n" +
 			"offline, save the schema beside the file, and change that line to\n\n" +

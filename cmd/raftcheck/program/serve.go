@@ -29,7 +29,7 @@ func serveCmd() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			root, err := os.OpenRoot(runsDir)
 			if err != nil {
-				return exit.With(exit.Usage, hint.Add(err, "--runs-dir names the directory of all runs"))
+				return exit.With(exit.Usage, hint.Add(err, "--runs-dir names the runs directory"))
 			}
 			defer root.Close()
 			l, err := net.Listen("tcp", listen)

@@ -15,8 +15,8 @@ import (
 
 // deadlineHelp returns the paragraph of a command's help about the flag that sets its budget.
 func deadlineHelp(flag string) string {
-	return flag + " is a deadline: runs in progress are cut, and judged for safety on what\n" +
-		"they recorded. Cleaning up and reporting take at most " +
+	return flag + " is a deadline: runs in progress are stopped, and their partial histories\nare " +
+		"checked for safety. Cleaning up and reporting take at most " +
 		campaign.CleanupTime.String() + " more."
 }
 
@@ -29,11 +29,11 @@ func judgeWithin(
 	ctx, cancel := campaign.WithBudget(whole, until)
 	defer cancel()
 	cmd.SetContext(ctx)
-	defer campaign.Waiting(cmd.ErrOrStderr(), "judging the history")()
+	defer campaign.Waiting(cmd.ErrOrStderr(), "checking the history")()
 	j, err := openAndJudge(cmd, runsDir, refs, how)
 	if err != nil && ctx.Err() != nil && whole.Err() == nil {
 		err = exit.With(exit.Unknown, hint.Add(
-			errors.New("the budget ended while the history was being judged"), "use a larger --budget"))
+			errors.New("the budget ran out while the history was being checked"), "use a larger --budget"))
 	}
 	return j, err
 }
@@ -44,15 +44,16 @@ func shrinkCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "shrink RUN|FILE|latest",
 		Short: "Reduce a failure to a few operations and faults",
-		Long: "Reduce the history of a run that broke a promise to the few operations that prove\n" +
-			"it, and write them to a file. raftcheck check finds the same violation in that file.\n\n" +
-			"--with-plan also reduces the plan. Parts of it run again and again, repeated in\n" +
-			"each run, until a part shows the same failure often; that part then gets fewer and\n" +
-			"shorter faults. The result is written to a file for raftcheck test --plan, with its\n" +
-			"failure rate.\n\n" +
-			"--keep-as reduces the plan in the same way, and writes a regression file for the\n" +
-			"repository of the store, which raftcheck replay, a suite and raftchecktest run. Ten\n" +
-			"or more runs measure its failure rate, if there is time.\n\n" + deadlineHelp("--budget"),
+		Long: "Reduce the history of a run that broke a promise to a minimal counterexample, and\n" +
+			"write it to a file. raftcheck check finds the same violation in that file.\n\n" +
+			"--with-plan also reduces the plan. Shrink tries parts of the plan, each repeated\n" +
+			"several times in a run, until one part reproduces the failure often. It then removes\n" +
+			"and shortens the faults of that part. The result and its failure rate are written to\n" +
+			"a file for raftcheck test --plan.\n\n" +
+			"--keep-as reduces the plan in the same way, and writes a regression file to commit\n" +
+			"to the store's repository. You can run that file with raftcheck replay, in a suite,\n" +
+			"or with raftchecktest. If there is time, shrink measures its failure rate with ten\n" +
+			"or more runs.\n\n" + deadlineHelp("--budget"),
 		Example: "  raftcheck shrink latest\n  raftcheck shrink latest --with-plan --budget 15m\n" +
 			"  raftcheck shrink history.jsonl --binary bin/store --keep-as regressions/stale-read.yaml",
 		Args: wantArgs(1, "raftcheck shrink latest", "shrink requires one run, file or \"latest\""),
@@ -76,7 +77,7 @@ func shrinkCmd() *cobra.Command {
 	}
 	judgingFlags(cmd, &how)
 	f := cmd.Flags()
-	f.StringVar(&opts.Out, "out", "", "file for the operations (default: core.jsonl in the run)")
+	f.StringVar(&opts.Out, "out", "", "file for the counterexample (default: core.jsonl in the run)")
 	f.BoolVar(&opts.Faults, "with-plan", false, "also shrink the plan, which takes many runs")
 	f.StringVar(&opts.OutPlan, "out-plan", "",
 		"file for the plan (default: core-plan.yaml in the run)")

@@ -16,20 +16,20 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
-const suiteHelp = `Test a store for a night.
+const suiteHelp = `Run a suite. One execution of a suite is called a night.
 
-Up to half of the budget goes to controls, to regression files and the plans of open
-failures, and to the grid (every combination of the systems, workloads, sets of faults and
-seeds in the file). The rest goes to a search for bugs. A file without the key search has
-only regression files and a grid.
+Up to half of the budget goes to these steps, in order: the controls that are due, the
+regression files and the plans of open failures, and the matrix (every combination of
+the systems, workloads, fault sets and seeds in the file). The rest goes to a search for
+bugs. A file without the key search runs no search.
 
 At the end it shows which failures are new, remaining or fixed, and writes index.html,
-junit.xml, summary.md and suite.json to --out. Keep that directory between nights: it
-has the earlier results, and the open failures in the folder open.
+junit.xml, summary.md and suite.json to --out. Keep that directory between nights. It
+holds the earlier results, and its subdirectory open holds the open failures.
 
 Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if the night
-proves too little or lacked time (see --budget-exhausted), else 0; 130 if interrupted.
---resume continues an interrupted suite.`
+tested too little or ran out of time (see --budget-exhausted), else 0; 130 if
+interrupted. --resume continues an interrupted suite.`
 
 const knownUsage = "a file of known issues (YAML), which are not failures; see docs/CI.md"
 
@@ -39,12 +39,11 @@ func suiteCmd() *cobra.Command {
 	cfg := config.Default()
 	cmd := &cobra.Command{
 		Use:   "suite FILE",
-		Short: "Run a night from a YAML file: regression files, a grid of runs, a search",
+		Short: "Run a nightly suite: controls, regression files, a test matrix, a search",
 		Long:  suiteHelp + "\n\n" + deadlineHelp("--budget"),
-		Example: "  " + initSuiteExample + "\n" +
-			"  raftcheck suite nightly.yaml\n" +
+		Example: "  " + initSuiteExample + "\n  raftcheck suite nightly.yaml\n" +
 			"  raftcheck suite nightly.yaml --budget 2h --shard 1/4 --known known.yaml\n" +
-			"  raftcheck suite merge part-*/",
+			"  raftcheck suite merge shard-*/",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if i := slices.IndexFunc(suiteSystemFlags, cmd.Flags().Changed); i >= 0 && !printFile {
 				return exit.Usagef("set it under systems in the file", "suite does not take --%s",
@@ -85,21 +84,21 @@ func suiteCmd() *cobra.Command {
 	addSuiteFlags(f, &opts)
 	cmd.AddCommand(suiteMergeCmd(), suiteCloseCmd())
 	f.Lookup("time-limit").Usage = runTimeUsage
-	describeDefault(f, "that of the file, or else as for test and explore", "time-limit", "runtime")
+	describeDefault(f, "as in the file, or else as for test and explore", "time-limit", "runtime")
 	mainFlags(cmd, "budget known jobs shard resume seed runs-dir out keep-last")
 	return cmd
 }
 
 // addSuiteFlags adds the flags with which a night is run.
 func addSuiteFlags(f *pflag.FlagSet, opts *suite.Options) {
-	f.DurationVar(&opts.Budget, "budget", 0, "time limit for the night (default: that of the file)")
+	f.DurationVar(&opts.Budget, "budget", 0, "time limit for the night (default: as in the file)")
 	f.StringVar(&opts.BudgetExhausted, "budget-exhausted", "unknown",
-		"what it means if the budget left no time for some runs and\n"+
-			"all others were valid: ok (exit code 0) or unknown (2)")
-	f.IntVar(&opts.Jobs, "jobs", 0, "maximum number of runs at once (default: 1 in the grid, "+
-		"so that\nspeed can be compared, and in a search as many as the CPUs allow)")
+		"the result if the budget left no time for some runs and\nall others were valid: ok (exit code "+
+			"0) or unknown (2)")
+	f.IntVar(&opts.Jobs, "jobs", 0, "maximum number of runs at once (default: 1 in the matrix, so "+
+		"that\nspeed can be compared, and in a search as many as the CPUs allow)")
 	f.BoolVar(&opts.FailFast, "fail-fast", false, "start no run after an invalid one")
-	f.Var(&opts.Shard, "shard", "run only part I of N, such as 1/4")
+	f.Var(&opts.Shard, "shard", "run only shard I of N, such as 1/4")
 	f.BoolVar(&opts.Resume, "resume", false, "continue the interrupted suite in --out")
 	f.Uint64Var(&opts.Seed, "seed", 0, "seed for the new seeds and the search (default: random)")
 	f.StringVar(&opts.Known, "known", "", knownUsage)
@@ -115,16 +114,16 @@ func suiteMergeCmd() *cobra.Command {
 	var runsDir, out string
 	cmd := &cobra.Command{
 		Use:   "merge DIR...",
-		Short: "Merge the parts of a suite that ran with --shard",
-		Long: "Merge the parts of a suite that ran on several machines into one page, one\n" +
-			"junit.xml, one summary and one exit code. DIR is the --out directory of a part, or\n" +
-			"the --runs-dir that has it. If a part is missing, the suite is unknown. Keep the\n" +
-			"merged suite.json for the next night: all parts need it.\n\n" + exit.Help,
-		Example: "  raftcheck suite merge part-1 part-2 part-3 part-4 --out night",
+		Short: "Merge the shards of a suite that ran with --shard",
+		Long: "Merge the shards of a suite that ran on several machines into one page, one junit.xml,\n" +
+			"one summary and one exit code. DIR is the --out directory of a shard, or the --runs-dir\n" +
+			"that contains it. If a shard is missing, the verdict is unknown. Keep the merged\n" +
+			"suite.json, because every shard needs it in the next night.\n\n" + exit.Help,
+		Example: "  raftcheck suite merge shard-1 shard-2 shard-3 shard-4 --out night",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return exit.Usagef("raftcheck suite merge part-*/",
-					"merge requires the directories of the parts")
+				return exit.Usagef("raftcheck suite merge shard-*/",
+					"merge requires the directories of the shards")
 			}
 			return nil
 		},
@@ -147,10 +146,10 @@ func suiteCloseCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "close FILE FAILURE",
 		Short: "Close an open failure of a suite by hand",
-		Long: "Close a failure that its saved plan cannot show to be fixed, for example because the\n" +
-			"store no longer has the feature or makes the promise. FILE is the suite file, and\n" +
-			"FAILURE the name in the reports. The next night reports the reason. A night that\n" +
-			"shows the failure again opens it again.",
+		Long: "Close a failure whose fix cannot be confirmed by replaying its saved plan, for example\n" +
+			"because the store has dropped the feature or the promise. FILE is the suite file, and\n" +
+			"FAILURE is the failure's name in the reports. The next night reports the reason. If the\n" +
+			"failure occurs again, it is reopened.",
 		Example: "  " + example,
 		Args:    wantArgs(2, example, "close requires a suite file and a failure"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -167,9 +166,9 @@ func suiteCloseCmd() *cobra.Command {
 // addSuiteBisectFlags adds the flags with which a suite searches for the commits that introduced
 // its new failures.
 func addSuiteBisectFlags(f *pflag.FlagSet, bisect *suite.Bisect) {
-	f.StringVar(&bisect.Good, "bisect-from", "", "a revision without failures: the rest of the "+
-		"budget is spent\non finding the commits since then that introduced new ones")
+	f.StringVar(&bisect.Good, "bisect-from", "", "a revision without failures; the rest of the "+
+		"budget is spent on\nfinding the later commits that introduced new failures")
 	f.StringVar(&bisect.Build, "bisect-build", "", "the shell command that builds a revision")
 	f.StringVar(&bisect.Binary, "bisect-binary", "",
-		"the executable that the command creates, in the repository (default: that of the run)")
+		"path of the built executable in the repository (default: as in the run)")
 }

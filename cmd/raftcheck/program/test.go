@@ -44,7 +44,7 @@ func (o *testOptions) flags() *pflag.FlagSet {
 	f.StringVar(&o.known, "known", "", knownUsage)
 	f.BoolVar(&o.failFast, "fail-fast", false, "end the run at the first anomaly (registers only)")
 	f.StringSliceVar(&o.digests, run.DigestFlag, nil,
-		"run only if the digest of the build, as reports show it, has this prefix")
+		"run only if the build's digest (shown in reports) has this prefix")
 	f.BoolVar(&o.json, "json", false, "print the report as JSON, on stdout")
 	f.BoolVar(&o.quiet, "quiet", false, "print nothing but the report")
 	f.BoolVarP(&o.verbose, "verbose", "v", false,
@@ -53,8 +53,7 @@ func (o *testOptions) flags() *pflag.FlagSet {
 	return f
 }
 
-// request returns the requested run once flags have been parsed. Every error is about the
-// arguments.
+// request returns the requested run once flags have been parsed. Every error is a usage error.
 func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.Request, err error) {
 	from, err := readSettings(&o.cfg, o.configFile, flags)
 	if err != nil {
@@ -89,8 +88,8 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 	return q, nil
 }
 
-// readSettings adds the settings in a file, if one is named, to those that flags have set. It draws
-// a seed unless one is set.
+// readSettings merges the settings file, if there is one, with the flags. It chooses a random seed
+// if none is set.
 func readSettings(
 	cfg *config.Config, file string, flags *pflag.FlagSet,
 ) (from settings.Places, err error) {

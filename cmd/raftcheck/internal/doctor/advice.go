@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
-// WriteAdvice says what the answers suggest changing in the system file, if anything.
+// WriteAdvice writes the changes to the system file that the responses suggest, if any.
 func (t *Trial) WriteAdvice(w io.Writer) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -27,7 +27,8 @@ var statusAndBody = regexp.MustCompile(`(?s)^(-?\d+) (.+)`)
 func adviceOn(e exchange.Exchange) string {
 	// net/http has no type for this error.
 	if e.Answer == "" && e.Err != nil && strings.Contains(e.Err.Error(), "malformed HTTP") {
-		return "the port answers, but not in HTTP/1.1. If it is the clients' port, replace path: with\n" +
+		return "the port responds, but not with HTTP/1.1. If it is the client port, replace " +
+			"path: with\n" +
 			`  resp: [GET, "{{.Key}}"]  for the protocol of Redis, or with grpc:; see docs/REQUESTS.md`
 	}
 	if e.Operation != "put" || e.Meaning != "unknown" || e.Rule != "" || e.FailedTemplate != "" {
@@ -39,9 +40,11 @@ func adviceOn(e exchange.Exchange) string {
 	}
 	text, _, _ := strings.Cut(m[2], "\n")
 	when := fmt.Sprintf("{{hasPrefix .Body %.60q}}", strings.TrimSpace(text))
-	return fmt.Sprintf("put got an answer that reads like a refusal but counts as unknown, so a "+
-		"write that is refused\nbut done would go unnoticed. This rule is right only if such a request "+
-		"surely had no effect;\notherwise it causes false alarms. Cut its text before any part that "+
-		"varies:\n  errors:\n    - {status: [%s], when: '%s', is: fail}",
+	return fmt.Sprintf("put got a response that looks like a refusal but counts as unknown, so\n"+
+		"raftcheck would miss a refused write that takes effect. Add the rule below only if such a\n"+
+		"request never has an effect; otherwise it causes false alarms. Remove any part of its text\n"+
+		"that varies, and everything after that part:\n"+
+		"  errors:\n"+
+		"    - {status: [%s], when: '%s', is: fail}",
 		m[1], strings.ReplaceAll(when, "'", "''"))
 }

@@ -12,7 +12,7 @@ func TestDoctorAdvisesOnAnswers(t *testing.T) {
 	for _, c := range []struct{ answer, rule, err, want string }{
 		{answer: "-1 I'm not the leader",
 			want: `{status: [-1], when: '{{hasPrefix .Body "I''m not the leader"}}', is: fail}`},
-		{answer: "503 no leader", want: "only if such a request surely had no effect"},
+		{answer: "503 no leader", want: "request never has an effect"},
 		{answer: "503 no leader", rule: "store.yaml:3"},
 		{answer: "503 not leader: leadership lost"},
 		{answer: "504 no leader"},

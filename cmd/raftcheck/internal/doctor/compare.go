@@ -20,7 +20,7 @@ import (
 type comparison struct {
 	kind  topology.Kind[sut.NodeID] // without a name if the file has no kinds
 	nodes []node
-	// keys lead to the kind in the file, and section is what they lead to.
+	// keys is the path of the kind in the file, and section is the value at that path.
 	keys          []string
 	section, file document.Value
 
@@ -128,15 +128,17 @@ func (c *comparison) compareData(i int) (has, want string) {
 			c.remark("No file in %s was synced, so a power failure may lose them all.", n.data)
 		}
 		if outside.Files > 0 {
-			c.remark("Disk faults do not affect %s. If it has data, make the store keep that below %s.",
+			c.remark("Disk faults do not affect %s. If it holds data, make the store keep that data "+
+				"under %s.",
 				outside.Path, n.data)
 		}
 	case n.Unseen != "", n.data == "" && !c.kind.Votes && (outside.Files == 0 || outside.Shared):
 	case outside.Files == 0:
 		c.remark("No data was written. Unless the store writes later, disk faults test nothing.")
 	case outside.Shared:
-		c.remark("The store writes to %s, which disk faults do not affect. If it can begin with that "+
-			"directory empty, set node.data to it; otherwise make it write to %s.", outside.Path,
+		c.remark("The store writes to %s, which disk faults do not affect. If the store can start with "+
+			"that directory empty, set node.data to the directory; otherwise make the store write to %s.",
+			outside.Path,
 			cmp.Or(n.data, "a directory of its own"))
 	default:
 		c.remark("The store writes its data outside of node.data, where disk faults do not affect it.")
@@ -166,7 +168,7 @@ func (c *comparison) comparePort(i int, served bool) (has, want string) {
 	}
 	switch {
 	case slices.Contains(ports, port):
-		c.remark("The port is open. If the nodes did not answer as expected, correct the requests.")
+		c.remark("The port is open. If the nodes did not respond as expected, correct the requests.")
 	case slices.Contains(n.ports(), port):
 		c.remark("The nodes use port %d among themselves. If clients have another port, try %s.", port,
 			joinPorts(ports))
@@ -180,7 +182,7 @@ func (c *comparison) comparePort(i int, served bool) (has, want string) {
 	default:
 		c.remark("Nothing listens on port %d.", port)
 		if len(ports) > 1 {
-			c.remark("Clients may use any of the ports %s; the correction takes the first.",
+			c.remark("Clients may use any of the ports %s; the correction uses the first port.",
 				joinPorts(ports))
 		}
 		return has, fmt.Sprint(ports[0])

@@ -45,7 +45,7 @@ func TestCompare(t *testing.T) {
 		}, "[{[node data] [/s0, /s1]}]", "outside of node.data"},
 		{"a volume must not hide the program", func(_ int, n *node) {
 			n.Written = []footprint.Directory{{Path: "/app", Files: 1, Shared: true}}
-		}, "[]", "make it write to /data"},
+		}, "[]", "make the store write to /data"},
 		{"a store that never syncs keeps its directory", func(_ int, n *node) {
 			n.syncs, n.Written = new(uint64), append(n.Written, footprint.Directory{Path: "/x", Files: 1})
 		}, "[]", "No file in /data was synced"},

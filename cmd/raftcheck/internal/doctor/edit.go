@@ -111,8 +111,8 @@ type replacement struct {
 	lines       []string
 }
 
-// replacements returns what turns old into corrected, from the end of the text to its beginning, so
-// that no replacement moves the lines of a later replacement.
+// replacements returns the edits that turn old into corrected. They are in reverse order, so that
+// no replacement moves the lines of a later replacement.
 func replacements(old, corrected string) (all []replacement) {
 	a, b := strings.Split(old, "\n"), strings.Split(corrected, "\n")
 	for i, j := 0, 0; i < len(a) && j < len(b); {

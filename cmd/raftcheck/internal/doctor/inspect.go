@@ -17,7 +17,7 @@ import (
 // inspectLimit bounds the last look at the nodes.
 const inspectLimit = 30 * time.Second
 
-// node is what was seen of a node.
+// node holds the results of inspecting a node.
 type node struct {
 	sut.Node
 	footprint.Footprint
@@ -38,7 +38,7 @@ func (n node) ports() (ports []uint16) {
 	return slices.Compact(ports)
 }
 
-// inspect looks at all nodes. elsewhere says that each node has a file system of its own, which can
+// inspect looks at all nodes. If elsewhere is set, each node has a separate file system, which can
 // be searched.
 func inspect(ctx context.Context, c cluster.Cluster, system sut.System, elsewhere bool) []node {
 	ctx, cancel := context.WithTimeout(ctx, inspectLimit)
@@ -67,7 +67,7 @@ func (n *node) look(ctx context.Context, host cluster.Host, args footprint.Args)
 		cluster.Metered
 	})
 	if !ok {
-		n.Unseen = "this runtime cannot look at nodes"
+		n.Unseen = "this runtime cannot inspect nodes"
 		return u
 	}
 	var err error
@@ -81,7 +81,7 @@ func (n *node) look(ctx context.Context, host cluster.Host, args footprint.Args)
 }
 
 // awaitStall waits until the nodes have ports, and for a whole period have opened no other port and
-// have hardly used a processor. It returns false if ctx ends first.
+// have used almost no CPU time. It returns false if ctx ends first.
 func awaitStall(ctx context.Context, c cluster.Cluster, period time.Duration) bool {
 	var (
 		since time.Time

@@ -54,7 +54,7 @@ func Measure(ctx context.Context, env run.Env, opts MeasureOptions) error {
 		}
 	}
 	t := report.Table{Head: []string{"fault", "runtime", "outcome", "tries", "seen", "heal",
-		"evidence, of the last"}}
+		"evidence (last attempt)"}}
 	for _, f := range opts.Faults {
 		for i, name := range opts.Runtimes {
 			res := cmp.Or(all[i][f.Name()], &faultTimings{failure: "the budget ran out"})
@@ -152,7 +152,7 @@ func (f *faultTimings) outcome() string {
 	case len(f.seen) > 0 && f.failure == "":
 		return "installed"
 	case len(f.seen) > 0:
-		return "installed; last other: " + oneLine(f.failure)
+		return "installed; last failed attempt: " + oneLine(f.failure)
 	}
 	return "not installed: " + oneLine(f.failure)
 }
@@ -169,14 +169,14 @@ func (opts MeasureOptions) writeHeader(w io.Writer) error {
 
     raftcheck doctor --measure %d --budget %v --runtime %s --markdown
 
-Measured with raftcheck %s on %d processors, kernel %s, %s/%s, in one run on each runtime.
+Measured with raftcheck %s on %d CPUs, kernel %s, %s/%s, in one run on each runtime.
 The times are medians of the attempts that were installed (*tries*); a few attempts give only the
 order of magnitude.
 
-*Seen* is the time until a node has run into the fault: for a partition, until a packet was dropped.
+*Seen* is the time until the fault has affected a node: for a partition, until a packet was dropped.
 Only then does the fault count as installed. If the fault targets the leader, the time includes
-asking the nodes who leads. *Heal* is the time to remove the fault, until any node that the fault
-had stopped answers again.
+finding the leader. *Heal* is the time to remove the fault, until any node that the fault
+had stopped responds again.
 
 `, opts.Attempts, opts.Budget, strings.Join(opts.Runtimes, ","), version.String(),
 		runtime.NumCPU(), oneLine(string(kernel)), runtime.GOOS, runtime.GOARCH)

@@ -11,8 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/document"
 )
 
-// WriteNodes shows what the nodes were seen to do, and the lines that make the system file agree
-// with that. It reports whether the file needs corrections.
+// WriteNodes shows the observed behaviour of the nodes, and the corrections that the system file
+// needs to match it. It reports whether the file needs corrections.
 func (t *Trial) WriteNodes(w io.Writer) (wrong bool) {
 	if len(t.nodes) == 0 {
 		return false
@@ -41,7 +41,7 @@ func (c *comparison) write(w io.Writer) {
 			title += ", service " + n.service
 		}
 		if n.storeID != "" {
-			title += ", calls itself " + n.storeID
+			title += ", reports the ID " + n.storeID
 		}
 		writeLine(w, "  %s", title)
 		var ports []string
@@ -66,7 +66,7 @@ func (c *comparison) write(w io.Writer) {
 			writeLine(w, "    wrote    %s: %s", d.Path, text)
 		}
 		if n.Unseen != "" {
-			writeLine(w, "    not all was seen: %s", n.Unseen)
+			writeLine(w, "    incomplete: %s", n.Unseen)
 		}
 	}
 	for _, text := range c.remarks {

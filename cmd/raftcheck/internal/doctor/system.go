@@ -114,13 +114,13 @@ func (t *Trial) observe(e exchange.Exchange) {
 }
 
 // WriteRequests shows each request once for each way in which its answers were understood. Requests
-// without an answer are shown only for an operation that never got one, since nodes that are still
+// without a response are shown only for an operation that never got one, since nodes that are still
 // starting do not answer.
 func (t *Trial) WriteRequests(w io.Writer) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(t.samples) == 0 {
-		fmt.Fprintln(w, "no requests were seen; only those of a system file can be shown")
+		fmt.Fprintln(w, "no requests were recorded; doctor can show only the requests of a system file")
 	}
 	for _, operation := range slices.Sorted(maps.Keys(t.samples)) {
 		samples := t.samples[operation]
@@ -146,7 +146,7 @@ func writeExchange(w io.Writer, e exchange.Exchange) {
 	}
 	fmt.Fprintln(w, terminal.Sanitize(e.Operation+" on "+e.Node))
 	line("request", e.Request)
-	line("answer", e.Answer)
+	line("response", e.Answer)
 	if e.FailedTemplate != "" {
 		line("skipped", "a rule whose template failed: "+e.FailedTemplate)
 	}
@@ -195,7 +195,7 @@ func (t *Trial) WritePromises(w io.Writer) {
 	}
 }
 
-// remedies says, by checker, what a system file needs for it.
+// remedies maps each checker to the addition to a system file that enables it.
 var remedies = map[string]string{
 	"one-leader-per-term": `status needs a role and a term, as in  role: "{{.JSON.role}}"  and  ` +
 		`term: "{{.JSON.term}}"`,

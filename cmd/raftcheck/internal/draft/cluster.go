@@ -135,7 +135,7 @@ func whyNoNode(g group, nodes []group) string {
 	case g.size() > 1:
 		return ""
 	case !related:
-		return "a single container of another program"
+		return "a single container that runs another program"
 	case len(s.Ports)+len(s.Directories)+len(s.Config) == 0 && !all.uses(g) && !g.mentions(all),
 		s.Program != all[0].Program && vocabulary("client app web frontend").in(s.Name):
 		return "seems to be a client"
@@ -168,7 +168,8 @@ func guessServices(g group) guess {
 func guessVotes(g group, nodes []group) guess {
 	if g[0] == nodes[0][0] {
 		_, reasons := g.voteScore(nodes)
-		return guess{"true", cmp.Or(strings.Join(reasons, "; "), "no other service is more likely")}
+		return guess{"true", cmp.Or(strings.Join(reasons, "; "), "no other service is a better "+
+			"candidate")}
 	}
 	if word := cmp.Or(learnerWords.find(g[0].label()), outerWords.find(g[0].Name)); word != "" {
 		return guess{"false", "the name or command has the word " + word}
@@ -184,7 +185,7 @@ func guessServes(g group, nodes []group) guess {
 	isLearner := func(o group) bool { return learnerWords.in(o[0].label()) }
 	for _, o := range nodes[slices.IndexFunc(nodes, func(o group) bool { return o[0] == g[0] })+1:] {
 		if !isLearner(o) && o.standsOn(g) && (hasPorts(o) || !hasPorts(g)) {
-			return guess{"false", o[0].Name + " seems to stand between them and the clients"}
+			return guess{"false", o[0].Name + " seems to be a proxy in front of them"}
 		}
 	}
 	for _, o := range nodes[1:] {
@@ -193,5 +194,5 @@ func guessServes(g group, nodes []group) guess {
 			return guess{"false", "they publish no port, and " + o[0].Name + " does"}
 		}
 	}
-	return guess{"true", "no other kind seems to stand between them and the clients"}
+	return guess{"true", "no other kind seems to be a proxy in front of them"}
 }

@@ -54,7 +54,7 @@ func Write(ctx context.Context, w io.Writer, source string) error {
 	return t.Execute(w, d)
 }
 
-// imageName matches what can be the name of an image, and fileName what is meant as a path.
+// imageName matches valid image names, and fileName matches arguments that look like paths.
 var (
 	imageName = regexp.MustCompile(`^[a-z0-9][\w.:/@-]*$`)
 	fileName  = regexp.MustCompile(`(?i)\.ya?ml$|(docker|container)file`)

@@ -56,11 +56,11 @@ func (v vocabulary) find(text string) string {
 
 func (v vocabulary) in(text string) bool { return v.find(text) != "" }
 
-// service is a service of a Compose file, with what its command and its variables say.
+// service is a service of a Compose file, with the settings from its command and its variables.
 type service struct {
 	compose.Outline
 	settings []setting
-	// stem is the name without what tells equal nodes apart.
+	// stem is the name without the words that distinguish otherwise equal nodes.
 	stem string
 	// role has the words of the command and the settings that select what the program does.
 	role string

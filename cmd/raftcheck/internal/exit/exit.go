@@ -21,12 +21,12 @@ const (
 
 // Help explains the exit codes to users.
 const Help = `Exit codes:
-  0    valid: every promise that could be observed was kept, except for waivers and known issues
+  0    valid: every observable promise was kept, except for waivers and known issues
   1    invalid: a promise was broken, and there is proof
-  2    unknown: it could not be decided, or the run did not test everything it should
+  2    unknown: a check was inconclusive, or the run did not test everything it should
   130  interrupted
   254  invalid arguments
-  255  raftcheck's own failure; it says nothing about the system`
+  255  raftcheck itself failed; this says nothing about the system`
 
 // Error is an error with an exit code. Any other error is a failure of raftcheck itself. If Err is
 // nil, nothing is printed.

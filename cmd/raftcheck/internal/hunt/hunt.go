@@ -47,7 +47,7 @@ type hunter struct {
 	finished []searchResult // the searches of this hunt, including reused searches
 }
 
-// searchResult is a search for a planted bug, with its result.
+// searchResult is a search for a mutant's bug, with its result.
 type searchResult struct {
 	Mutant string `json:"mutant"`
 	// Build identifies the build of the node, and Raftcheck the version of raftcheck that searched.
@@ -112,7 +112,7 @@ func Run(ctx context.Context, env run.Env, names []string, opts Options) error {
 	}
 	h.printTotals(out)
 	if missed > 0 {
-		return exit.With(exit.Invalid, fmt.Errorf("%d of %d bugs were not found", missed, len(all)))
+		return exit.With(exit.Invalid, fmt.Errorf("%d of %d mutants were not found", missed, len(all)))
 	}
 	return nil
 }

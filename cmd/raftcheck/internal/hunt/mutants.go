@@ -14,8 +14,8 @@ import (
 	"github.com/raftcheck/raftcheck/node/mutants"
 )
 
-// FindMutants returns the planted bugs with these names or IDs, or all planted bugs if there are no
-// names. It also returns the checkout that has their patches.
+// FindMutants returns the mutants with these names or IDs, or all mutants if there are no names. It
+// also returns the checkout that has their patches.
 func FindMutants(
 	ctx context.Context, names ...string,
 ) (checkout string, chosen []*mutants.Mutant, err error) {
@@ -38,7 +38,7 @@ func FindMutants(
 	return checkout, chosen, nil
 }
 
-// Name returns the name of a planted bug: the name of its patch file, without the extension.
+// Name returns the name of a mutant: the name of its patch file, without the extension.
 func Name(m *mutants.Mutant) string {
 	return strings.TrimSuffix(filepath.Base(m.Path), ".patch")
 }

@@ -56,7 +56,7 @@ type clients struct {
 	save func(name string, v any) error
 	do   doFunc
 
-	// mu guards the fields below, and what do remembers. It is released during requests.
+	// mu guards the fields below, and the state that do keeps. It is released during requests.
 	mu      sync.Mutex
 	began   time.Duration // when the first operation succeeded
 	ops     int           // how many have succeeded

@@ -111,7 +111,7 @@ func (c *clients) repeatWrites() doFunc {
 	}
 }
 
-// hasChanged reports whether an operation has changed the store, as far as its answer tells.
+// hasChanged reports whether an operation has changed the store, according to its response.
 func hasChanged(done history.Op) bool {
 	answer := string(done.Value)
 	return done.Type == history.Ok && !done.OnlyReads() && !done.FromRead && done.F != "add-again" &&

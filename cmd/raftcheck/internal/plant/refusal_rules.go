@@ -8,7 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/document"
 )
 
-// RefusalRules is what the file of a system makes of a write that the store refuses.
+// RefusalRules describes how a system file classifies a write that the store refuses.
 type RefusalRules struct {
 	// CanFail says that some answer counts as a failure. That is assumed of adapters and programs.
 	CanFail bool

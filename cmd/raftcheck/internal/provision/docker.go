@@ -108,8 +108,8 @@ type withClientProgram interface {
 	Program() sut.Source
 }
 
-// driverImage returns the image of the client driver: that of the tools, with the client program of
-// the system.
+// driverImage returns the image of the client driver: the tool image plus the system's client
+// program.
 func (q Request) driverImage(ctx context.Context, e *docker.Engine, tools string) (string, error) {
 	p, ok := q.System.(withClientProgram)
 	if !ok {
@@ -136,7 +136,7 @@ func ToolImage(ctx context.Context, e *docker.Engine, from string) (string, erro
 }
 
 // ownImage returns an image with this program. If the engine cannot run it, since it has another
-// system or processor, the main package is compiled.
+// system or CPU architecture, the main package is compiled.
 func ownImage(
 	ctx context.Context, e *docker.Engine, mainPackage string, spec docker.ImageSpec,
 ) (string, error) {
@@ -149,8 +149,8 @@ func ownImage(
 		spec.Binary = own
 		return e.BuildImage(ctx, spec)
 	case version.IsExtended() && mainPackage != nodePackage: // raftcheck's sources lack the extensions
-		return "", hint.Add(fmt.Errorf("this program is its own client driver, but %w", err),
-			"build it for the processor of the Docker engine, and run it there")
+		return "", hint.Add(fmt.Errorf("this executable also runs the clients, but %w", err),
+			"build it for the CPU architecture of the Docker engine, and run it there")
 	}
 	return compileImage(ctx, e, docker.GoBuild{Package: mainPackage}, spec)
 }

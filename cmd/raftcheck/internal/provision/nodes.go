@@ -95,8 +95,8 @@ func (q Request) node(ctx context.Context, m maker, src sut.Source) (string, err
 			"--binary FILE, or on Docker --image NAME or --dockerfile FILE; examples/build.sh builds "+
 				"some real systems")
 	}
-	// The node in this program is used, unless the current directory is in a checkout with other
-	// sources of it: then those are tested.
+	// The node in this program is used, unless the current directory is in a checkout whose node
+	// sources differ. In that case the checkout is tested.
 	checkout, err := FindCheckout()
 	if builder.MainPackage() == nodePackage && (err != nil || raftcheck.ContainsNodeOf(checkout)) {
 		return m.own(ctx)

@@ -87,7 +87,7 @@ func (q Request) open(ctx context.Context, goos string) (*Ready, error) {
 	}
 	if deploy.Of(q.System) != nil {
 		return nil, hint.Add(errors.New("a Compose file needs Docker, but the runtime is local"),
-			"raftcheck doctor says whether a Docker engine answers")
+			"raftcheck doctor says whether a Docker engine responds")
 	}
 	return q.openLocal(ctx)
 }
@@ -114,7 +114,7 @@ func (q Request) probe(ctx context.Context, r prober) []wire.Ability {
 }
 
 // ChooseRuntime chooses where nodes run, unless that is set: in containers, or in namespaces where
-// no Docker engine answers. In the latter case why says what is wrong with Docker. m may be nil.
+// no Docker engine responds. In the latter case why says what is wrong with Docker. m may be nil.
 func ChooseRuntime(ctx context.Context, m *Machine, log *slog.Logger) (name string, why error) {
 	if runtime.GOOS != "linux" {
 		return "docker", nil // [Open] then says how to run raftcheck in a container
@@ -128,7 +128,7 @@ func ChooseRuntime(ctx context.Context, m *Machine, log *slog.Logger) (name stri
 	return "local", err
 }
 
-// Named finds out what the name of a build refers to: an executable, or else an image.
+// Named resolves the name of a build to an executable, or else to an image.
 func Named(build, runtime string) (sut.Source, error) {
 	info, err := os.Stat(build)
 	switch {
@@ -145,8 +145,8 @@ func Named(build, runtime string) (sut.Source, error) {
 // source returns where the nodes of the request come from, see [SourceOf].
 func (q Request) source() sut.Source { return SourceOf(q.Source, q.System) }
 
-// SourceOf returns where nodes come from: the named source, or else that of the system. It is empty
-// if the nodes are compiled from source code, or come from a Compose file.
+// SourceOf returns where nodes come from: the named source, or else the system's source. It is
+// empty if the nodes are compiled from source code, or come from a Compose file.
 func SourceOf(named sut.Source, system sut.System) sut.Source {
 	if named == (sut.Source{}) {
 		return capability.Of(system).Source()

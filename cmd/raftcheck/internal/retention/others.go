@@ -10,13 +10,13 @@ import (
 	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
-// registryFile is the file in a directory of runs that holds a [registry].
+// registryFile is the file in a runs directory that holds a [registry].
 const registryFile = "reports.json"
 
-// registry lists the directories of reports that are not folders of their directory of runs.
+// registry lists the directories of reports that are not folders of their runs directory.
 type registry struct {
 	Schema int `json:"schema"`
-	// Reports are relative to the directory of runs.
+	// Reports are relative to the runs directory.
 	Reports []string `json:"reports"`
 }
 

@@ -1,6 +1,6 @@
-// Package retention bounds the size of a directory of runs.
+// Package retention bounds the size of a runs directory.
 //
-// It removes only what raftcheck wrote and the user has left as it was: runs, the builds of
+// It removes only files that raftcheck wrote and the user has not changed: runs, the builds of
 // bisections, measured failure rates, and the regression files that a suite no longer needs.
 package retention
 
@@ -21,7 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
-// Limits say what stays in a directory of runs.
+// Limits say what stays in a runs directory.
 type Limits struct {
 	// Tonight is the start of the night. Nothing that began since then is removed.
 	Tonight time.Time
@@ -39,14 +39,14 @@ type Result struct {
 	FreedBytes, LeftBytes int64
 }
 
-// Prune removes from the directory of runs what is older than the limits allow, and then the oldest
-// of the rest until it is small enough. It keeps
+// Prune removes from the runs directory what is older than the limits allow, and then the oldest of
+// the rest until it is small enough. It keeps
 //
 //  1. the protected paths, and the runs in which they are;
 //  2. what is in use, or began tonight;
 //  3. what the reports of other suites and commands name. out has the caller's own reports.
 //
-// Prune goes on after an error.
+// Prune continues after an error.
 func Prune(runsDir, out string, limits Limits, protected []string) (res Result, err error) {
 	all, named := itemsOf(runsDir), namedByOthers(runsDir, out)
 	keep := newPathSet(protected)
@@ -98,7 +98,7 @@ type item struct {
 // errInUse says that another process is working with an item.
 var errInUse = errors.New("in use")
 
-// itemsOf returns what may be removed from a directory of runs, the oldest first.
+// itemsOf returns what may be removed from a runs directory, the oldest first.
 func itemsOf(runsDir string) (all []item) {
 	add := func(path, run string, remove func(string) error) {
 		began, ok := runsdir.Began(run) // unlike the time of a file, a name survives an archive

@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// recordFailedBoot writes the history of a cluster that did not start. The run is then judged,
+// recordFailedBoot writes the history of a cluster that did not start. The run is then checked,
 // reported and replayed like any other run that broke a promise.
 func (r *running) recordFailedBoot(h history.Header) error {
 	nodes := make([]sut.Node, r.AllNodes())

@@ -133,7 +133,7 @@ func TestIdleNodesThatCannotBeAskedAreGivenUpSoon(t *testing.T) {
 	if took := last.Sub(first); took < 15*time.Second || took > 17*time.Second {
 		t.Errorf("the nodes were asked for %v, want 15 s", took)
 	}
-	if res.Failure == nil || !strings.Contains(res.Failure.Error(), "not its doing") ||
+	if res.Failure == nil || !strings.Contains(res.Failure.Error(), "no fault of the node") ||
 		!strings.Contains(res.Failure.Error(), "the program of n5 crashed") {
 		t.Errorf("got %v, want an error with the answer of each node", res.Failure)
 	}

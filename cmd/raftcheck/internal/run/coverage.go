@@ -36,7 +36,7 @@ func (p *printedGoals) before(next func(sut.NodeID, []byte)) func(sut.NodeID, []
 }
 
 // collectCoverage fetches the coverage from the agents of a cluster. It passes the coverage on, or
-// saves it with the run if nobody has asked for it.
+// saves it with the run if the user has not asked for it.
 func (r *running) collectCoverage(ctx context.Context, c cluster.Cluster) {
 	var agents []coverage.Agent
 	for _, n := range nodesAndSpares(c) {

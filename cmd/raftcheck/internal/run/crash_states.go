@@ -28,7 +28,7 @@ func (s *Spec) checkCrashStates() error {
 	return nil
 }
 
-// crashStateOptions returns what the agents capture, or nil.
+// crashStateOptions returns the options with which agents capture crash states, or nil.
 func (r *running) crashStateOptions() *crashstate.Options {
 	if !TestsCrashStates(r.Config) {
 		return nil

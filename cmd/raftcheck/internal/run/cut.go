@@ -54,7 +54,7 @@ func (r *running) awaitRemoval(ctx context.Context, by time.Duration) bool {
 	select {
 	case err := <-r.tornDown:
 		if r.tornDown = nil; err != nil {
-			r.log.Error("take the cluster down", "error", err)
+			r.log.Error("remove the cluster", "error", err)
 			r.say("could not remove everything: %v; raftcheck cleanup tries again", err)
 		}
 		return true

@@ -60,7 +60,8 @@ func TestADefaultRunSaysInOneLineThatItSkewsNoClock(t *testing.T) {
 	s, dropped := drawGroup(t, DefaultFaults, 30*time.Second, 1,
 		Missing{wire.SkewClocks: "ptrace is forbidden"})
 	want := []string{
-		"left out, since this machine cannot do them: clock-jump (skew clocks: ptrace is forbidden)"}
+		"skipped faults that this machine does not support: clock-jump " +
+			"(skew clocks: ptrace is forbidden)"}
 	if d := cmp.Diff(want, dropped.Sentences()); d != "" || s.Plan.Uses("clock-jump") {
 		t.Errorf("the plan skews a clock: %v (-want +got)\n%s", s.Plan.Uses("clock-jump"), d)
 	}

@@ -75,14 +75,14 @@ const jobFile = "job.json"
 type jobTest struct {
 	// Job identifies the job of the build server; it is empty if there is none.
 	Job string `json:"job,omitempty"`
-	// Test identifies the settings, without what differs from night to night.
+	// Test identifies the settings, ignoring the values that change from night to night.
 	Test string `json:"test"`
 	// Began is the start of the run.
 	Began time.Time `json:"began"`
 }
 
-// jobVariables are the environment variables that tell a job from all others on GitLab, GitHub,
-// Jenkins, Buildkite, CircleCI and Azure.
+// jobVariables are the environment variables that identify a CI job on GitLab, GitHub, Jenkins,
+// Buildkite, CircleCI and Azure.
 var jobVariables = []string{"CI_JOB_ID", "GITHUB_RUN_ID", "GITHUB_RUN_ATTEMPT", "GITHUB_JOB",
 	"BUILD_TAG", "BUILDKITE_JOB_ID", "CIRCLE_WORKFLOW_JOB_ID", "SYSTEM_JOBID"}
 

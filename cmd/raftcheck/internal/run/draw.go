@@ -42,7 +42,7 @@ type Dropped struct {
 // Sentences says which faults the machine does not support, and why.
 func (d *Dropped) Sentences() (all []string) {
 	for _, why := range slices.Sorted(maps.Keys(d.Lacking)) {
-		all = append(all, fmt.Sprintf("left out, since this machine cannot do them: %s (%s)",
+		all = append(all, fmt.Sprintf("skipped faults that this machine does not support: %s (%s)",
 			strings.Join(d.Lacking[why], ", "), why))
 	}
 	return all
@@ -224,7 +224,7 @@ func (r *running) missing() Missing {
 		node = r.nodes.Image
 	}
 	if node != "" && program.IsBinary(node) && !program.IsGo(node) {
-		missing[wire.SkewMonotonic] = "the node is not written in Go alone"
+		missing[wire.SkewMonotonic] = "the node is not a pure Go program"
 	}
 	return missing
 }
@@ -235,13 +235,13 @@ func (r *running) tellDropped(d Dropped) {
 		r.say("%s", text)
 	}
 	if d.NoTime > 0 {
-		r.say("there is time for %d of %d kinds of fault, drawn by the seed: %s", len(r.Faults),
+		r.say("there is time for %d of %d faults, chosen at random from the seed: %s", len(r.Faults),
 			len(r.Faults)+d.NoTime, strings.Join(r.Config.Faults, ", "))
 	}
 }
 
-// tellUntestedWorkloads names the other workloads of a system on which a single workload stands in
-// for mixed.
+// tellUntestedWorkloads lists a system's other workloads if the run uses a single workload in place
+// of mixed.
 func (r *running) tellUntestedWorkloads() {
 	asked, chosen := r.Config.Workload, r.Workload.Name()
 	if asked == chosen {

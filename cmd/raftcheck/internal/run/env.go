@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// Env is what a command gives to the code that makes its runs.
+// Env holds the dependencies that a command passes to its runs.
 type Env struct {
 	// Catalog has the systems, workloads and faults of the program.
 	Catalog catalog.Catalog

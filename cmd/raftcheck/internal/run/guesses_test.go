@@ -149,7 +149,7 @@ func TestReportsShowWhatWasRecorded(t *testing.T) {
 		{"a refused cas", jepsen("write 1\ncas [2 3] !"), How{Refused: true}, valid, "cas 0 1 0"},
 		{"a duration beside a rounded time", "op,value,start,took_ms\nput,1,10:00:00,7\n", How{},
 			valid, "put 1 0 0 7"},
-		{"a clock that began a little earlier", timed(30_000), How{}, valid, "; 2.00 s in all"},
+		{"a clock that began a little earlier", timed(30_000), How{}, valid, "; 2.00 s in total"},
 		{"a clock that began at boot", timed(9_000_000), How{}, valid, "2.00 s, from 0.000 s"},
 	})
 }

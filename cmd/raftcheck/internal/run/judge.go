@@ -24,7 +24,7 @@ type Judged struct {
 	Run     *store.Run
 	History *history.History
 	Verdict *check.Verdict
-	// Model is the model whose checkers judged the history; empty if those of the workload did.
+	// Model is the model whose checkers checked the history; empty if those of the workload did.
 	Model string
 	// Notes say how a history of another tool was read.
 	Notes []string
@@ -38,8 +38,8 @@ type Judged struct {
 	versions    map[string]string // of the programs that took part, except raftcheck
 }
 
-// Judge reads a run back from disk and judges it. A history of another tool is judged once for each
-// way in which it can be read.
+// Judge reads a run back from disk and checks it. A history of another tool is checked once for
+// each way in which it can be read.
 func Judge(ctx context.Context, run *store.Run, how How) (*Judged, error) {
 	limitMemory()
 	how.paced = true
@@ -79,8 +79,8 @@ func Judge(ctx context.Context, run *store.Run, how How) (*Judged, error) {
 	return j, err
 }
 
-// judgeReading judges a history as it was read. If the history names no model, it
-// chooses one by the functions of the operations, and records the choice in how.
+// judgeReading checks a history as it was read. If the history names no model, it chooses one by
+// the functions of the operations, and records the choice in how.
 func judgeReading(
 	ctx context.Context, r *importer.Reading, how *How, dir fs.FS,
 ) (*check.Verdict, error) {
@@ -89,9 +89,10 @@ func judgeReading(
 		case suggested == "" || suggested == how.Model:
 		case how.Model == "":
 			how.Model, how.suggested = suggested, true
-			r.Notes = append(r.Notes, "judged as "+suggested+", by its functions; --model names another")
+			r.Notes = append(r.Notes, "checked as "+suggested+", based on its functions; use --model to "+
+				"choose another model")
 		case suggested == "etcd": // only this model knows the function of etcd's requests
-			r.Notes = append(r.Notes, "judged as etcd, which keeps all that "+how.Model+" promises")
+			r.Notes = append(r.Notes, "checked as etcd, which includes all that "+how.Model+" promises")
 			how.Model = suggested
 		}
 	}
@@ -129,7 +130,7 @@ func (j *Judged) Report() *report.Report {
 	})
 }
 
-// Checkers returns the checkers that judged the run, in the order of their results.
+// Checkers returns the checkers that checked the run, in the order of their results.
 func (j *Judged) Checkers() ([]check.Checker, error) {
 	return checkersOf(j.catalog, j.History.Header, j.Model)
 }
@@ -159,12 +160,12 @@ func checkersOf(c catalog.Catalog, h history.Header, model string) ([]check.Chec
 	}
 	at := slices.IndexFunc(all, func(c check.Checker) bool { return c.Name() == h.Checker })
 	if at < 0 {
-		return nil, fmt.Errorf("the history is only for the checker %q, which does not exist", h.Checker)
+		return nil, fmt.Errorf("the history requires the checker %q, which does not exist", h.Checker)
 	}
 	return all[at : at+1], nil
 }
 
-// judge judges a history, by its own model unless another one is named. It uses only the history
+// judge checks a history, by its own model unless another one is named. It uses only the history
 // and the run's directory with the nodes' logs, so the verdict does not change over time.
 func judge(
 	ctx context.Context, h *history.History, model string, dir fs.FS, how *How,

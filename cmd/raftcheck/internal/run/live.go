@@ -10,18 +10,18 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// watched is a recorder that also judges each operation. Only the goroutine that records may use
+// watched is a recorder that also checks each operation. Only the goroutine that records may use
 // it.
 type watched struct {
 	harness.Recorder
-	judge  *linearizability.Live  // nil for models that cannot be judged live
-	isLive func(*history.Op) bool // whether the judge can judge an operation of a client
+	judge  *linearizability.Live  // nil for models that cannot be checked live
+	isLive func(*history.Op) bool // whether the judge can check an operation of a client
 	next   int64
 	found  *check.Finding       // the first violation
 	tell   func(*check.Finding) // may be nil
 }
 
-// CanFailFast reports whether operations of a workload can be judged during the run.
+// CanFailFast reports whether operations of a workload can be checked during the run.
 func CanFailFast(w workloads.Workload) bool { return workloads.TraitsOf(w).Live != nil }
 
 // watch adds a live checker to a recorder, if the workload has one.

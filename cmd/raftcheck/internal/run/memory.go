@@ -7,8 +7,8 @@ import (
 	"runtime/metrics"
 )
 
-// softMemoryLimit is how much memory judging may take before the garbage collector works harder.
-// A history of a million operations fits into it, and so a small build machine can judge one.
+// softMemoryLimit is how much memory checking may take before the garbage collector works harder. A
+// history of a million operations fits into it, and so a small CI machine can check one.
 const softMemoryLimit = 850 << 20
 
 // limitMemory sets the soft memory limit of the Go runtime, unless the user has set GOMEMLIMIT.

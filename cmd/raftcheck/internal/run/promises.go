@@ -17,7 +17,8 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// choosePromises combines what the settings and the system say that the store promises.
+// choosePromises combines the promises from the settings with the promises that the system
+// declares.
 func (s *Spec) choosePromises() error {
 	p := s.Capabilities.Promises
 	p.Reads = cmp.Or(sut.Reads(s.Config.Reads), p.Reads)
@@ -55,7 +56,7 @@ func (s *Spec) validateWaived() error {
 		if !slices.Contains(names, name) {
 			return mistake("waive", hint.Add(
 				fmt.Errorf("waive: there is no promise %q%s", name, suggest.Name(name, names)),
-				"name a kind (safety, liveness, conduct), or a checker that reports show in brackets"))
+				"name a category (safety, liveness, conduct), or a checker that reports show in brackets"))
 		}
 	}
 	return nil

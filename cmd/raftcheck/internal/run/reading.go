@@ -17,7 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// judgeAlternatives judges the history again under the other interpretation of each ambiguity in
+// judgeAlternatives checks the history again under the other interpretation of each ambiguity in
 // its file. If that changes the verdict, the verdict becomes UNKNOWN. INVALID must also hold when
 // all the more lenient interpretations are combined. It returns the interpretation on which the
 // final verdict is based, and the ambiguities that affect the verdict.
@@ -137,10 +137,10 @@ func Explain(path string, how How) error {
 	return nil
 }
 
-// How controls how a history is read and judged. If only Catalog and Limit are set, the history
+// How controls how a history is read and checked. If only Catalog and Limit are set, the history
 // gets the same checks as in its run.
 type How struct {
-	// Catalog has the workload whose checkers judge the history.
+	// Catalog has the workload whose checkers check the history.
 	Catalog catalog.Catalog
 	// Limit is the time for the checkers.
 	Limit time.Duration

@@ -12,7 +12,7 @@ import (
 // recording is a history as it was recorded, before operations were rewritten for a model.
 type recording struct {
 	history *history.History
-	// position maps an index in the judged history to an index in history.
+	// position maps an index in the checked history to an index in history.
 	position func(int64) int64
 }
 

@@ -1,5 +1,5 @@
 // Package run makes one run: it starts a cluster, lets clients work while it injects faults, heals
-// everything, and judges what the clients saw. [Do] shows the order.
+// everything, and checks what the clients saw. [Do] shows the order.
 package run
 
 import (
@@ -98,9 +98,9 @@ type Watch struct {
 
 // Result is the result of a run.
 type Result struct {
-	// Verdict is Unknown unless the run was judged.
+	// Verdict is Unknown unless the run was checked.
 	Verdict check.Validity
-	// Report is nil if the run did not start, or could not be judged.
+	// Report is nil if the run did not start, or could not be checked.
 	Report *report.Report
 	// Dir is the directory of the run, or "" if it was removed.
 	Dir string
@@ -164,11 +164,11 @@ type running struct {
 	timing    timing.Timing // set once the cluster serves
 	stopwatch timing.Stopwatch
 	recorder  *history.Recorder
-	watched   *watched // the recorder, with a checker that judges each operation
+	watched   *watched // the recorder, with a checker that checks each operation
 }
 
 // Do makes a run, from its directory to its reports. If ctx ends early, Do still heals, saves and
-// judges everything, and removes the cluster. If ctx has a budget, Do returns within
+// checks everything, and removes the cluster. If ctx has a budget, Do returns within
 // [timing.EndedBy] after it.
 func Do(ctx context.Context, q Request) Result {
 	if q.simulate != nil {
@@ -239,7 +239,7 @@ func (r *running) work(ctx context.Context) (err error) {
 		err = errors.Join(err, r.recorder.Close())
 	}
 	r.tornDown = outcome.TornDown
-	r.awaitRemoval(ctx, timing.LogsBy) // a slow removal must not take the time for judging
+	r.awaitRemoval(ctx, timing.LogsBy) // a slow removal must not take the time for checking
 	return err
 }
 
@@ -319,7 +319,7 @@ func (r *running) begin(h history.Header, nodes []sut.Node) (_ harness.Recorder,
 	if r.recorder, err = history.Create(r.dir.HistoryPath(), h); err != nil {
 		return nil, err
 	}
-	r.say("working for %v; first operation %v after the command",
+	r.say("working for %v; first operation %v after the command started",
 		r.Config.TimeLimit.Round(time.Millisecond), time.Since(r.began).Round(time.Millisecond))
 	r.watched = watch(r.recorder, r.Workload, r.Watch.Anomaly)
 	if isLive := r.watched.isLive; r.Promises.Reads.MayBeStale() {
@@ -337,17 +337,17 @@ func (r *running) imageOf(index int, id sut.NodeID) string {
 	return cmp.Or(r.nodes.Images[id], image)
 }
 
-// judge judges the history and writes the reports. failed is the error of the run itself, or nil.
+// judge checks the history and writes the reports. failed is the error of the run itself, or nil.
 func (r *running) judge(ctx context.Context, failed error) Result {
 	res := Result{Dir: r.dir.Dir(), Interrupted: isInterrupted(ctx), Failure: failed}
 	if comesFromCut(ctx, failed) {
-		r.log.Info("the budget ended a step of the run", "error", failed)
+		r.log.Info("the budget ran out during a step of the run", "error", failed)
 		res.Failure, failed = nil, nil
 	}
 	ctx, cancel := timing.Linger(ctx, timing.JudgedBy)
 	defer cancel()
 	r.stopwatch.Begin("judge")
-	r.say("judging %d lines of history", r.recorder.Len())
+	r.say("checking %d lines of history", r.recorder.Len())
 	j, err := Judge(ctx, r.dir, How{Catalog: r.catalog, Limit: r.Config.CheckLimit})
 	if err != nil {
 		res.Failure = errors.Join(failed, err)

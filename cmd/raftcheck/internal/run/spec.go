@@ -28,9 +28,9 @@ type Spec struct {
 	Config   config.Config
 	Workload workloads.Workload
 	System   sut.System
-	// Capabilities is what System says through its optional interfaces.
+	// Capabilities holds the features that System declares through its optional interfaces.
 	Capabilities capability.Set
-	// Promises is what the store promises, by the settings and by the system.
+	// Promises holds the store's promises, as declared by the settings and the system.
 	Promises sut.Promises
 	// Faults are the kinds of fault that the run has to show.
 	Faults []nemesis.Fault
@@ -56,7 +56,7 @@ func (s *Spec) CheckVoters(asked int) error {
 	if len(s.Capabilities.Kinds) == 0 || asked == s.Config.Nodes {
 		return nil
 	}
-	return mistake("nodes", hint.Add(fmt.Errorf("--nodes %d: the kinds of %s have %d nodes that vote",
+	return mistake("nodes", hint.Add(fmt.Errorf("--nodes %d: the kinds of %s have %d voters",
 		asked, s.System.Name(), s.Config.Nodes), "omit --nodes, or change the kinds of the system"))
 }
 
@@ -68,9 +68,9 @@ func (s *Spec) external() bool {
 	return s.Config.Plan == "" && slices.Contains(s.Config.Faults, ExternalFaults)
 }
 
-// Resolve finds what cfg names, and refuses settings that contradict each other; every error is
-// about the arguments. It uses the given plan of an earlier run as it is; if that is nil, the plan
-// is drawn, or read from the file that cfg names. A fake runtime serves one run.
+// Resolve looks up the names in cfg, and rejects settings that contradict each other; every error
+// is a usage error. It uses the given plan of an earlier run as it is; if that is nil, the plan is
+// drawn, or read from the file that cfg names. A fake runtime serves one run.
 func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Spec, err error) {
 	s = Spec{Config: cfg, Plan: plan, catalog: c}
 	if s.Workload, err = c.Workload(cfg.Workload); err != nil {
@@ -97,7 +97,7 @@ func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Sp
 		}
 	default:
 		return s, mistake("runtime", hint.Add(fmt.Errorf(
-			"unknown runtime %q: there is docker, local, fake", cfg.Runtime), "raftcheck list"))
+			"unknown runtime %q: want docker, local or fake", cfg.Runtime), "raftcheck list"))
 	}
 	s.Capabilities = capability.Of(s.System)
 	if most := s.Capabilities.MaxNodes; most > 0 && cfg.Nodes > most {
@@ -244,7 +244,7 @@ func (s *Spec) ReadSteps(steps config.Setting) error {
 func (s *Spec) useWrittenPlan(plan nemesis.Schedule, name string) error {
 	if s.Config.UpgradeTo != "" && !plan.Uses(nemesis.UpgradeFault) {
 		return hint.Add(fmt.Errorf("%s upgrades no node", name),
-			"a step with fault: upgrade, or no --upgrade-to")
+			"add a step with fault: upgrade, or omit --upgrade-to")
 	}
 	s.Plan, s.Faults = &plan, plan.Faults()
 	for _, f := range s.Faults {
@@ -259,7 +259,7 @@ func (s *Spec) useWrittenPlan(plan nemesis.Schedule, name string) error {
 func (s *Spec) Allows(f nemesis.Fault) error {
 	cfg := s.Config
 	if f.Name() == nemesis.UpgradeFault && cfg.UpgradeTo == "" {
-		return hint.Add(errors.New("nothing says what nodes are upgraded to"), "--upgrade-to BUILD")
+		return hint.Add(errors.New("no build to upgrade to is set"), "--upgrade-to BUILD")
 	}
 	if cfg.KeepMajority {
 		if err := nemesis.SparesMajority(f); err != nil {
@@ -267,7 +267,7 @@ func (s *Spec) Allows(f nemesis.Fault) error {
 		}
 	}
 	if breaksDisks(f) && cfg.Runtime == "fake" {
-		return fmt.Errorf("%s needs a disk that can be broken; the fake runtime has none", f.Name())
+		return fmt.Errorf("%s needs a disk that supports faults; the fake runtime has none", f.Name())
 	}
 	if cfg.Plan == "" && !s.isNamed(f) && slices.Contains(s.Capabilities.Without, f.Name()) {
 		return fmt.Errorf("%s promises less under %s with these options", s.System.Name(), f.Name())
@@ -304,7 +304,7 @@ func behaviour(names string) (b fake.Behaviour, err error) {
 	for name := range strings.FieldsFuncSeq(names, func(r rune) bool { return r == ',' }) {
 		set, ok := all[name]
 		if !ok {
-			return b, fmt.Errorf("unknown behaviour %q: there is %s", name,
+			return b, fmt.Errorf("unknown behaviour %q: want one of %s", name,
 				strings.Join(slices.Sorted(maps.Keys(all)), ", "))
 		}
 		set()

@@ -28,7 +28,7 @@ func (how How) modelOf(h *history.Header) string {
 }
 
 // applyReads selects the checkers for how.Reads. The promise becomes a part of the header if a
-// workload judges the history, and of the model's name otherwise.
+// workload checks the history, and of the model's name otherwise.
 func applyReads(h *history.Header, how *How) error {
 	switch {
 	case sut.Reads(how.Consistency).MayBeStale():

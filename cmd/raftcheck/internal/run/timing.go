@@ -20,7 +20,7 @@ func (r *running) setTiming(h history.Header, store timing.Store) (_ history.Hea
 	asked.Recovery, asked.Availability = settings.Limits(&r.Config)
 	r.timing = timing.New(asked, store)
 	if by := r.timing.Stretch; by != 1 {
-		r.say("the nodes served only %v after their start: work and faults last %v times as long",
+		r.say("the nodes took %v to start serving, so the workload and faults last %v times as long",
 			store.Boot.Round(time.Second/10), by)
 		r.Plan = new(r.Plan.Stretch(by))
 		r.Config.Stretch(by)

@@ -32,7 +32,8 @@ func (r *running) refuseMisnamedNodes(nodes []string) error {
 		for i, service := range d.Nodes {
 			order = append(order, fmt.Sprintf("%s is n%d", service.Name, i+1))
 		}
-		advice = "list compose.nodes in the order of the store's IDs; now " + strings.Join(order, ", ")
+		advice = "list compose.nodes in the order of the store's IDs; " +
+			"currently " + strings.Join(order, ", ")
 	}
 	return exit.Usagef(advice, "%s", res.Reason)
 }

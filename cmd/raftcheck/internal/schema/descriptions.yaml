@@ -9,10 +9,10 @@ spec:
   binary: The executable of the nodes. Set at most one of image, binary and dockerfile.
   dockerfile: The Dockerfile of the nodes. Set at most one of image, binary and dockerfile.
   compose: A Compose file that describes the nodes.
-  options: The options that --system-option sets, each with its default, or with a list of values for a search that starts with the default.
-  max_value_bytes: The size of the largest value that clients can write; a template that sees .Options.
+  options: The options that --system-option sets. Each has a default, or a list of values for a search to choose from, of which the first is the default.
+  max_value_bytes: The size of the largest value that clients can write; a template that can use .Options.
   secret: The options that hold passwords, tokens or keys. Their values are not shown.
-  quick: Values of options with which nodes elect and take snapshots quickly, for a search.
+  quick: Option values that make nodes hold elections and take snapshots quickly. A search uses them.
   node: How a node starts, and where it keeps its data.
   election_timeout: How long a majority takes to notice that its leader is gone. The default is 1s.
   max_nodes: The largest cluster in which every node votes, if the store has such a limit.
@@ -28,10 +28,10 @@ spec:
   get: The request that reads .Key.
   put: The request that writes .Value to .Key.
   cas: The request that changes .Key from .Old to .New. Optional.
-  status: The request for what a node reports about itself. Leave out what the store does not report exactly.
+  status: The request for a node's status. Omit any field that the store does not report exactly.
   maintenance: Named requests that make a node do maintenance work, for the fault maintenance.
   transfer: The request that makes the leader hand over to the node .To.
-  errors: Rules for the answers to all requests, tried after the request's own rules.
+  errors: Rules for the responses to all requests, tried after the request's own rules.
   program: A client program, in place of the requests.
   kinds: The kinds of node, such as voters and gateways.
   sharded: Whether the store has several Raft groups.
@@ -41,10 +41,10 @@ spec:
   operations: Requests for further operations, which enable further workloads.
   workloads: Requests for the store's own queues, sets and other objects.
   features: What the store promises about its operations, such as versions or atomic_range.
-  versions: Where answers have their version, for the feature versions.
+  versions: Where to find the version in a response, for the feature versions.
   leader_hint: A template that finds the leader in a refusal.
   variants: Other configurations of the store to test.
-  without: Faults to leave out, since the store promises less under them; templates that see .Options.
+  without: Faults to skip, because the store's promises do not hold under them; templates that can use .Options.
   alarms: Lines of a node's log that report a bug.
   events: Lines of a node's log that faults can wait for.
   reads: "What reads promise: linearizable (the default), sequential or eventual; a template."
@@ -63,10 +63,10 @@ spec.operations:
   increment: Adds to the number under a key, and returns the new number. An absent key counts as 0.
   range: Reads all keys with a prefix, in order.
   page: Reads a limited number of keys with a prefix, from a start key on.
-  txn: Carries out a transaction.
-  plain_txn: Carries out a list of steps as a transaction without a condition, if there is no txn.
-  put_guarded: Writes an absent key, under a condition on all keys with a prefix that always holds.
-  get_stale: Reads what the node has, however old.
+  txn: Executes a transaction.
+  plain_txn: Executes a list of steps as a transaction without a condition, if there is no txn.
+  put_guarded: Writes an absent key, guarded by a condition on all keys with a prefix. The condition is always true.
+  get_stale: Reads the node's local value, which may be stale.
   get_at: Reads a key at an earlier version.
   grant: &grant Creates a key with a new lease.
   renew: &renew Renews a lease.
@@ -84,7 +84,7 @@ spec.workloads:
   lease: The requests for leases.
 spec.workloads.queue:
   enqueue: Adds an element.
-  dequeue: Removes and returns an element. The answer absent means that the queue is empty.
+  dequeue: Removes and returns an element. The outcome absent means that the queue is empty.
 spec.workloads.set:
   add: Adds an element.
   read: Returns the elements as a list of numbers.
@@ -92,7 +92,7 @@ spec.workloads.counter:
   add: Adds to the counter, and returns the new number.
   read: Returns the number.
 spec.workloads.append:
-  txn: Carries out the steps, and returns them with what the reads found.
+  txn: Executes the steps, and returns them with the results of the reads.
 spec.workloads.lease:
   grant: *grant
   renew: *renew
@@ -107,10 +107,10 @@ spec.variants:
   nodes: The size of the cluster that this variant needs.
 composeSpec:
   file: The Compose file, or a list of files that override each other.
-  nodes: The services that faults break.
+  nodes: The services that faults are injected into.
   services: Further services to start. No fault touches them.
   profiles: The profiles whose services also start.
-  env: Variables for interpolation; templates that see .Options.
+  env: Variables for interpolation; templates that can use .Options.
 nodeSpec:
   entrypoint: Replaces the entry point of the image; a list of templates.
   args: The arguments of a node; a list of templates.
@@ -120,14 +120,14 @@ nodeSpec:
   user: The user that a node runs as.
   files: Files to create for a node, by path; their contents are templates.
   writable: Further directories that a node may write to. They survive kills, and disk faults do not affect them.
-  unconfined: Whether a node gets the privileges that docker run gives, as start scripts that chown need.
+  unconfined: Whether a node gets the privileges that docker run gives, for example because its start script runs chown.
 kindSpec:
   name: The name of the kind in reports and in targets.
   services: With compose, the services of the kind. Each replica is a node.
   count: Without compose, the number of nodes.
   votes: Whether the nodes are voters of Raft. Required.
   serves: Whether clients send their requests to the nodes. Required.
-  needed: How many of the nodes must work for the cluster to owe service.
+  needed: The cluster must be available only while at least this many of these nodes work.
   image: The image of this kind.
   binary: The executable of this kind.
   dockerfile: The Dockerfile of this kind.
@@ -143,25 +143,25 @@ opSpec: &request
   type: The content type of the HTTP body.
   headers: HTTP headers or gRPC metadata, which override the headers of the file; templates.
   body: A template for the HTTP body, or for the gRPC message in JSON.
-  answers: Rules that say what answers mean. The first matching rule applies; without a match, the outcome is unknown.
-  value: A template for the value in the answer.
+  answers: Rules that interpret the response. The first matching rule applies; without a match, the outcome is unknown.
+  value: A template for the value in the response.
   grpc: The name of the gRPC method.
   resp: A RESP command and its arguments; a list of templates.
   port: Overrides the port of the file.
-  plaintext: Whether the request does without the file's TLS.
+  plaintext: Whether the request is sent without TLS, even if the file sets tls.
   before: Requests that are sent first, as a part of the same operation.
-  keep: Named templates for values of an ok answer, which later requests find in .Kept.
-  prepares: Whether this request alone does no part of the operation.
+  keep: Named templates that extract values from an ok response. Later requests find the values in .Kept.
+  prepares: Whether this request only prepares the operation, and has no effect by itself.
 rule:
   status: The statuses that the rule matches. The default is every status.
   when: A template for a condition that must hold, such as {{eq .Body "OK"}}.
-  is: What a matching answer means.
+  is: The outcome of an operation whose response matches.
   redirect: A template for the node at which a failed operation is tried again.
 rule.is:
   ok: The operation happened.
   absent: The key does not exist.
   other: A cas found another value.
-  follower: The node is not the leader, as an answer to status.
+  follower: The node is not the leader. Only for responses to status.
   fail: The operation did not happen, and never will.
   unknown: The operation may have happened.
 initSpec:
@@ -179,13 +179,13 @@ statusSpec:
   version: A template for the version of the program.
 operationSpec:
   <<: *request
-  version: A template for the version in the answer.
+  version: A template for the version in the response.
   more: A template that says whether there are further keys.
   lease: A template for the ID of the lease.
   ttl_ms: A template for the granted lifetime of the lease, in milliseconds.
   session: A template for the ID of the session.
   items: A template that yields the results as a JSON list.
-  item: Templates that see an element of items as .Item.
+  item: Templates that get an element of items as .Item.
 operationSpec.item:
   key: A template for the key of the item.
   found: A template that says whether the key exists.
@@ -195,8 +195,8 @@ programSpec:
   image: The image in which the client program runs.
   binary: The executable of the client program.
   command: The command of the client program; a list of templates.
-  workloads: The workloads whose operations the program carries out. The default is register.
-  lacks: "What the program does not have: cas, status, or leader if its status names no leader."
+  workloads: The workloads whose operations the program implements. The default is register.
+  lacks: "The features that the program lacks: cas, status, or leader (its status names no leader)."
   operations: The operations that the program has besides get, put and cas.
   maintenance: The maintenance tasks that the program can run on its node.
   transfer: Whether the program can transfer leadership.
@@ -205,21 +205,21 @@ membersSpec:
   add_first: Whether a node must be added before its process starts.
   wipe: Whether a former member rejoins with an empty disk.
   learners: Whether set also makes .Learners the members without a vote.
-  join: How a node starts that joins. These keys take precedence over node.
+  join: How a joining node starts. These keys take precedence over node.
   list: The request for the members that a node knows.
   add: The request that makes .Member a voting member.
   add_learner: The request that adds .Member without a vote.
-  promote: The request that gives .Member the vote.
-  demote: The request that takes the vote from .Member, and keeps it as a learner.
+  promote: The request that promotes .Member to a voter.
+  demote: The request that demotes .Member to a learner.
   remove: The request that removes .Member.
   set: The request that makes .Voters the voting members in one change, in place of add and remove.
-  functions: What a client program can do with members, in place of the requests.
+  functions: The membership operations that a client program implements, in place of the requests.
 joinSpec:
-  entrypoint: The entry point of a node that joins.
-  args: The arguments of a node that joins.
+  entrypoint: The entry point of a joining node.
+  args: The arguments of a joining node.
   more_args: Arguments that follow the other arguments.
-  env: The environment variables of a node that joins.
-  files: The files of a node that joins, by path.
+  env: The environment variables of a joining node.
+  files: The files of a joining node, by path.
 listSpec:
   <<: *request
   voters: A template for the voting members.
@@ -228,17 +228,17 @@ framingSpec:
   port: The port on which nodes listen for each other. For HTTP and gRPC, the default is every port.
   opening: The first bytes of a connection with messages. Other connections are left alone.
   opening_size: The number of bytes before the first message. The default is the size of opening.
-  opening_texts: How many texts follow the opening, each a length byte and that many bytes.
+  opening_texts: The number of strings that follow the opening. Each is a length byte followed by that many bytes.
   header_size: The number of bytes before each message, which the length does not count.
   length_at: The offset of the length in the header.
   length_size: "The number of bytes of the length: 1, 2, 4 or 8."
   big_endian: Whether the length is big-endian.
   lines: Whether each message is a line.
   repeatable: The paths or gRPC methods whose requests may arrive twice.
-  unordered: The gRPC streams whose messages may be lost or overtaken.
+  unordered: The gRPC streams whose messages may be lost or reordered.
 faultSpec:
   doc: A line that describes the fault.
-  targets: The roles from which plans draw. The default is leader, follower and minority.
+  targets: The roles from which plans choose a random target. The default is leader, follower and minority.
   harms: What the fault may do to its nodes, or [] for nothing. Checkers excuse nothing else.
   inject: The action that starts the fault on a node.
   verify: An action that succeeds while the fault is in effect. Optional.
@@ -267,10 +267,10 @@ Load:
   skew: The exponent of Zipf's law that makes some keys hot; more than 1 and at most 10.
   reads: The share of operations that read, between 0 and 1.
   value_bytes: The size of the largest value.
-  volume: The number of bytes in large values after which all further values are short.
+  volume: The total size of large values, in bytes. After that, all values are short.
   burst: Multiplies the rate in the last fifth of every burst_every.
   burst_every: The time between the starts of two bursts.
-  lull: The length of periods in which clients only read.
+  lull: The length of write pauses, in which clients only read.
   clients: "Which clients change their node after a failure: half, roaming (all) or pinned (none)."
   readers: "Additional clients that only read: each (a client for each node) or none."
   parts: Whether the workload mixed has watches and leases (all) or not (basic).
@@ -290,26 +290,26 @@ Step:
   within: How long the fault waits for its event or window.
   during: The window that the fault waits for, such as catch-up.
   scenario: The scenario that the step is a part of. Such steps wait for the earlier steps.
-  keep_majority: Whether to skip the fault if it would leave no working majority.
+  keep_majority: Whether to skip the fault if it would leave no healthy quorum.
   params: The parameters of the fault, by name.
-  chosen: Random choices of an earlier run that the fault makes again.
+  chosen: The fault's random choices in an earlier run, which it repeats.
 
 # Suites
 suiteFile:
   systems: The systems to test. An entry is a name, a file, or a map of settings.
-  workloads: The workloads of the grid. An entry is a name or a map of settings.
-  faults: The sets of faults of the grid. An entry is a value of --faults or a map of settings.
+  workloads: The workloads of the matrix. An entry is a name or a map of settings.
+  faults: The sets of faults of the matrix. An entry is a value of --faults or a map of settings.
   seeds: The fixed seeds with which every combination runs.
   new_seeds: The number of random seeds with which every combination runs.
   owners: The owners of failures, by a regular expression for the name of a failure or a system.
   regressions: Regression files to run, or their directories.
   budget: How long the suite may take. With a search, the default is 1h.
-  search: Whether to search for bugs until the budget ends, or the settings that only the search has.
-  controls: Whether to run the controls, which show that the setup notices planted misbehaviour.
-  retention: Which runs of earlier nights stay in the directory of runs. Without it, all do.
+  search: Whether to search for bugs until the budget ends, or a map of settings that apply only to the search.
+  controls: Whether to run the controls, which show that the setup detects simulated bugs.
+  retention: Which runs of earlier nights stay in the runs directory. By default, all runs stay.
 suiteRetention:
   nights: The number of nights whose runs stay, including tonight; 1 to 14.
-  size: The size down to which the oldest runs are removed, such as 500MB.
+  size: A size limit, such as 500MB. The oldest runs are removed until the rest fit.
 suiteControls:
   accept: The controls that the setup may miss.
 suiteEntry:
@@ -317,7 +317,7 @@ suiteEntry:
 
 # Known issues
 knownFile:
-  known: Failures that are known, and do not turn the result red.
+  known: Known failures, which do not make the result invalid.
 issue:
   name: The name of the issue in reports.
   property: The former name of promise.
@@ -327,14 +327,14 @@ issue:
   failure: The name that a suite gives to a failure. It matches the effects of the failure too.
   finding: The name of a failure or of a class of findings. It matches no effects. An issue needs finding, failure or evidence.
   evidence: A regular expression for the text of findings.
-  until: The last day on which the issue excuses anything, such as 2027-01-31.
+  until: The last day on which the issue applies, such as 2027-01-31.
 
 # Regression files
 regressionFile:
   failure: The name of the failure that the file guards against.
   checkers: The checkers that found the failure. A run passes only if they say valid.
   promised: The reads and the consistency that the failure broke. A run that promises less does not pass.
-  optional_faults: The kinds of fault in the steps that need not take effect for a run to pass.
+  optional_faults: The faults in the steps that need not take effect for a run to pass.
   failure_rate: How often the build with the bug failed, such as 7 of 10.
   runs: The number of runs that must pass. By default it follows from failure_rate.
   steps: *steps

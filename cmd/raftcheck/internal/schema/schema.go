@@ -51,7 +51,7 @@ func Kinds() (names []string) {
 func Generate(name string) ([]byte, error) {
 	i := slices.Index(Kinds(), name)
 	if i < 0 {
-		return nil, fmt.Errorf("unknown kind of file %q%s", name, suggest.Name(name, Kinds()))
+		return nil, fmt.Errorf("unknown file format %q%s", name, suggest.Name(name, Kinds()))
 	}
 	b, err := newBuilder()
 	if err != nil {

@@ -116,8 +116,8 @@ func readSaved(path string, flags *pflag.FlagSet, given map[string]bool) error {
 		return err
 	}
 	if cfg.Control != "" {
-		return fmt.Errorf("%s has the settings of the control %q, in which raftcheck planted "+
-			"misbehaviour; repeat that run with raftcheck replay", path, cfg.Control)
+		return fmt.Errorf("%s has the settings of the control %q, in which raftcheck simulated a bug; "+
+			"repeat that run with raftcheck replay", path, cfg.Control)
 	}
 	given["faults"] = given["faults"] || cfg.Plan != ""
 	var errs []error

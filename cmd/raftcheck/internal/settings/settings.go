@@ -31,9 +31,9 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 		"faults and families from raftcheck list, or default, all or none")
 	f.StringVar(&cfg.Plan, "plan", cfg.Plan, "a YAML file with the faults and their times")
 	f.DurationVar(&cfg.TimeLimit, "time-limit", cfg.TimeLimit,
-		"how long clients work; up to 5m more on a busy machine, where faults come late.\n"+
-			"Without it, and without times of faults, a slow cluster gets up to four times as long")
-	f.Float64Var(&cfg.Rate, "rate", cfg.Rate, "operations a second, of all clients together")
+		"how long clients work; up to 5m more if a busy machine delays the faults.\n"+
+			"If neither this flag nor fault times are set, a slow cluster gets up to four times as long")
+	f.Float64Var(&cfg.Rate, "rate", cfg.Rate, "total operations per second of all clients")
 	f.Var(loadFlag{&cfg.Load}, "load", "shape of the load, as comma-separated name=value pairs: "+
 		strings.Join(config.LoadNames(), ", "))
 	f.StringVar(&cfg.Concurrency, "concurrency", cfg.Concurrency,
@@ -44,50 +44,51 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 	f.DurationVar(&cfg.FaultDuration, "fault-duration", cfg.FaultDuration,
 		"how long a fault lasts, plus or minus a quarter")
 	f.DurationVar(&cfg.LongFault, "long-fault", cfg.LongFault,
-		"let the first fault last this long, while the others come and go")
+		"let the first fault last this long, while other faults start and end")
 	f.StringVar(&cfg.System, "system", cfg.System,
 		"system under test: a name from raftcheck list, or a YAML file that describes it")
 	f.Var(&optionsFlag{all: &cfg.SystemOptions}, "system-option",
 		"an option of the system, NAME=VALUE; may be given more than once")
 	addPromiseFlags(f, cfg)
 	f.IntVar(&cfg.Overlap, "max-concurrent-faults", max(cfg.Overlap, 1),
-		"number of faults that may be in force at once")
+		"number of faults that may be active at once")
 	f.BoolVar(&cfg.KeepMajority, "keep-majority", cfg.KeepMajority,
-		"skip faults that would leave no working majority")
+		"skip faults that would leave no healthy quorum")
 	f.Float64Var(&cfg.OnEvents, "on-events", cfg.OnEvents,
 		"share of the faults that wait for an event, such as an election, and hit the node where it "+
 			"happens")
 	f.StringVar(&cfg.Event, "event", cfg.Event,
-		"the event that --on-events waits for, or several joined by + (default: drawn for each fault)")
+		"the event that --on-events waits for, or several joined by + (default: random for each fault)")
 	f.StringVar(&cfg.CrashStates, "crash-states", cfg.CrashStates,
 		"after the run, start each node alone on states that crashes could have left:\n"+
 			"all, kill (no power failures) or none (default: none, but all in a search)")
 	f.StringSliceVar(&cfg.CrashPoints, "crash-points", cfg.CrashPoints,
-		`test the crash states at these points of the disk first, such as "rename snap/*.tmp"`)
+		`test the crash states at these disk failpoints first, such as "rename snap/*.tmp"`)
 	f.StringVar(&cfg.Image, "image", cfg.Image,
-		"node image (default: that of the system, or built from the checkout)")
+		"node image (default: the system's image, or built from the checkout)")
 	f.StringVar(&cfg.Binary, "binary", cfg.Binary,
 		"build the node image from this static Linux executable")
 	f.StringVar(&cfg.Dockerfile, "dockerfile", cfg.Dockerfile,
 		"build the node image from this Dockerfile, with its directory as context")
 	f.StringVar(&cfg.UpgradeTo, "upgrade-to", cfg.UpgradeTo,
 		"upgrade all nodes to this build while clients work: an executable or an image")
-	f.StringVar(&cfg.Store, "runs-dir", cfg.Store, "directory of all runs")
+	f.StringVar(&cfg.Store, "runs-dir", cfg.Store, "directory in which runs are saved")
 	f.StringVar(&cfg.Runtime, "runtime", cfg.Runtime,
-		"where nodes run; see raftcheck list (default: docker, or local\nif no Docker engine answers)")
+		"where nodes run; see raftcheck list (default: docker, or local\nif no Docker engine responds)")
 	f.BoolVar(&cfg.Keep, "keep", cfg.Keep, "leave the cluster running; raftcheck cleanup --all "+
 		"removes it")
 	f.DurationVar(&cfg.Quiet, "quiet-time", cfg.Quiet,
 		"time without faults at the beginning and at the end")
-	f.DurationVar(&cfg.OpTimeout, "op-timeout", cfg.OpTimeout, "how long a client waits for an answer")
+	f.DurationVar(&cfg.OpTimeout, "op-timeout", cfg.OpTimeout,
+		"how long a client waits for a response")
 	f.DurationVar(&cfg.BootLimit, "boot-limit", cfg.BootLimit,
 		"how long nodes may take to start and to elect a leader")
-	f.Var(recoveryFlag(cfg), "recovery-limit", "longest time from the last heal to a success on each "+
-		"node and key;\nauto is eight election timeouts plus the time to start, up to 15s")
-	f.Var(availabilityFlag(cfg), "availability-limit", "longest time without a success while a "+
-		"majority can communicate;\n0 for no limit; auto is as for --recovery-limit, up to 10s")
-	f.DurationVar(&cfg.CheckLimit, "check-limit", cfg.CheckLimit, "how long checking the history "+
-		"may take")
+	f.Var(recoveryFlag(cfg), "recovery-limit", "time limit for each node and key to serve a request "+
+		"after the last heal;\nauto is eight election timeouts plus the startup time, up to 15s")
+	f.Var(availabilityFlag(cfg), "availability-limit", "longest allowed outage while a majority can "+
+		"communicate;\n0 for no limit; auto is as for --recovery-limit, up to 10s")
+	f.DurationVar(&cfg.CheckLimit, "check-limit", cfg.CheckLimit,
+		"time limit for checking the history")
 	f.IntVar(&cfg.NodeLogLimit, "node-log-limit", cfg.NodeLogLimit,
 		"MiB of each node's log to keep, from its beginning and its end; 0 keeps all")
 	_ = f.MarkHidden("quiet-time") // the flag exists
@@ -101,7 +102,7 @@ func addPromiseFlags(f *pflag.FlagSet, cfg *config.Config) {
 	f.StringVar(&cfg.Consistency, "consistency", cfg.Consistency, "the isolation of transactions, as "+
 		"for raftcheck check\n(default: what the system file says, or strict-serializable)")
 	f.StringSliceVar(&cfg.Waive, "waive", cfg.Waive, "promises that are shown but do not affect the "+
-		"verdict: checkers,\nor the kinds safety, liveness and conduct")
+		"verdict: checkers,\nor the categories safety, liveness and conduct")
 }
 
 // Derive adjusts the settings that depend on which durations the user has set. If the user has set

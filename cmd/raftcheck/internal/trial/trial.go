@@ -23,7 +23,8 @@ import (
 // Trial is the runs of one plan for one [failure.Proof].
 type Trial struct {
 	failure.Proof
-	// Measure goes on after a run has shown the failure, until Needed runs were evidence.
+	// Measure makes the trial continue after a run has shown the failure, until Needed runs count as
+	// evidence.
 	Measure bool
 	// Request returns the nth run, counted from 1. Its clients work for TimeLimit.
 	Request   func(n int) (run.Request, error)

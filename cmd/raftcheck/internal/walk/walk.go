@@ -1,6 +1,6 @@
-// Package walk draws what an operator does during a run: single steps that add, promote, demote and
-// remove members, transfer leadership, start maintenance work and upgrade nodes. No step is undone,
-// so each starts from the cluster that the earlier steps have left.
+// Package walk generates random operator actions for a run: single steps that add, promote, demote
+// and remove members, transfer leadership, start maintenance work and upgrade nodes. No step is
+// undone, so each starts from the cluster that the earlier steps have left.
 package walk
 
 import (
