@@ -130,7 +130,7 @@ type ClockSkewer interface {
 
 // Limits bounds the resources of a node. Zero means no limit.
 type Limits struct {
-	// CPU is in processors: 0.1 is a tenth of a processor.
+	// CPU is a number of CPUs: 0.1 is a tenth of a CPU.
 	CPU float64
 	// Memory is in bytes. The kernel kills a node that needs more, see [Exit.OOM].
 	Memory int64

@@ -138,7 +138,7 @@ type Actions struct {
 	MemoryLimited bool `json:"memory_limited,omitempty"`
 }
 
-// Clients stands for all clients where nodes are counted, see [Host].
+// Clients is the key for all clients in counts by node, see [Host].
 const Clients sut.NodeID = "clients"
 
 // Host controls one node; faults use its methods. The methods may be called concurrently, return

@@ -9,11 +9,6 @@ import (
 // DiskFaults is the set of faults of a disk.
 type DiskFaults = wire.DiskFaults
 
-// DiskIlls is the former name of DiskFaults.
-//
-// Deprecated: use [DiskFaults].
-type DiskIlls = DiskFaults
-
 // DiskCounts counts the operations of a disk. The counts only grow.
 type DiskCounts struct{ Writes, Syncs, Errors, Delayed uint64 }
 

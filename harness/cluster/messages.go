@@ -10,18 +10,8 @@ import (
 // MessageFaults describes the faults of the messages from one node to another.
 type MessageFaults = wire.MessageFaults
 
-// Mail is the former name of MessageFaults.
-//
-// Deprecated: use [MessageFaults].
-type Mail = MessageFaults
-
 // MessageCount counts the messages to one node and their faults.
 type MessageCount = wire.MessageCount
-
-// MailCount is the former name of MessageCount.
-//
-// Deprecated: use [MessageCount].
-type MailCount = MessageCount
 
 // MessageBreaker is a [Host] that can delay, duplicate and drop single messages between nodes.
 type MessageBreaker interface {
@@ -33,8 +23,3 @@ type MessageBreaker interface {
 	// Mailed returns the message counts by receiver.
 	Mailed(ctx context.Context) (map[sut.NodeID]MessageCount, error)
 }
-
-// Postman is the former name of MessageBreaker.
-//
-// Deprecated: use [MessageBreaker].
-type Postman = MessageBreaker

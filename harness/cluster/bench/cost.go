@@ -69,7 +69,7 @@ func costOf(do func() error) (cost, error) {
 	return c, errors.Join(err, readErr)
 }
 
-// idleTime returns the idle seconds of all processors since the machine started, and their number.
+// idleTime returns the idle seconds of all CPUs since the machine started, and their number.
 func idleTime() (seconds float64, processors int, err error) {
 	text, err := os.ReadFile("/proc/stat")
 	if err != nil {

@@ -46,11 +46,6 @@ type Host struct {
 	disk diskExcuse // if it supports faults
 }
 
-// Hand is the former name of Host.
-//
-// Deprecated: use [Host].
-type Hand = Host
-
 var (
 	_ cluster.Attended     = (*Host)(nil)
 	_ cluster.DataCutter   = (*Host)(nil)
@@ -92,12 +87,12 @@ func (h *Host) AgentErr() error {
 	return nil
 }
 
-// WithLastWords adds to err what a program wrote before it ended.
+// WithLastWords adds a program's last output to err.
 func WithLastWords(err error, words string) error {
 	if words == "" {
 		return fmt.Errorf("%w (it wrote nothing)", err)
 	}
-	return fmt.Errorf("%w; its last words:\n  %s", err, strings.ReplaceAll(words, "\n", "\n  "))
+	return fmt.Errorf("%w; its last output:\n  %s", err, strings.ReplaceAll(words, "\n", "\n  "))
 }
 
 // cuts holds the addresses that a node is cut off from, by reason. The agent has one set for all of

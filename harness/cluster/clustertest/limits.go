@@ -30,7 +30,7 @@ func testLimits(t *testing.T, cfg Config) {
 		return float64(now.CPU-before.CPU) / float64(now.Mono-before.Mono)
 	}
 	isBusy := func() error {
-		// On a busy machine every node gets little processor time.
+		// On a busy machine every node gets little CPU time.
 		if one, other := busy("n1"), busy("n2"); one < min(2*cpu, other/2) {
 			return fmt.Errorf("it computes %.3f of the time, and n2 %.3f", one, other)
 		}

@@ -17,7 +17,7 @@ import (
 // testLogs checks that no line is missing or duplicated across restarts.
 func testLogs(t *testing.T, cfg Config) {
 	needPrograms(t, cfg)
-	var mu sync.Mutex // guards told
+	var mu sync.Mutex // guards received
 	var received []byte
 	c, spec := upWith(t, cfg, 3, func(spec *cluster.Spec) {
 		spec.Lines = func(id sut.NodeID, line []byte) {

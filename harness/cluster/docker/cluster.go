@@ -200,7 +200,7 @@ func (c *dockerCluster) addDriver(
 		return nil, errors.New("start the client driver: the cluster is down")
 	}
 	if len(c.drivers) == pod.MaxDrivers {
-		return nil, fmt.Errorf("start the client driver: there are %d already", pod.MaxDrivers)
+		return nil, fmt.Errorf("start the client driver: %d drivers are already running", pod.MaxDrivers)
 	}
 	d, err := start(ctx, len(c.drivers))
 	if err != nil {

@@ -33,7 +33,7 @@ func contextAddress(name string) (address, error) {
 	}
 	if err != nil {
 		return a, &Error{Problem: fmt.Sprintf("read the Docker context %q", name), Err: err,
-			Advice: "choose another: docker context ls, docker context use NAME"}
+			Advice: "choose another context: docker context ls, docker context use NAME"}
 	}
 	return a, nil
 }

@@ -41,14 +41,14 @@ func (e *Engine) Examine(ctx context.Context, toolImage func(context.Context) (s
 	fs = append(fs, e.examineHost(ctx)...)
 	image, err := toolImage(ctx)
 	if err != nil {
-		return append(fs, failed("tool image", err, "without it neither faults nor clients work"))
+		return append(fs, failed("tool image", err, "faults and clients cannot work without it"))
 	}
 	fs = append(fs, Finding{Name: "tool image", OK: true, Detail: image})
 	abilities, err := e.probe(ctx, image)
 	if err != nil {
 		hint := "its container needs the capabilities NET_ADMIN, NET_RAW, KILL and SYS_PTRACE"
 		if errors.Is(err, context.DeadlineExceeded) {
-			hint = fmt.Sprintf("the engine took more than %v for it: check what keeps this machine busy",
+			hint = fmt.Sprintf("the engine took more than %v; check the load on this machine",
 				callTimeout)
 		}
 		return append(fs, failed("fault agent", err, hint))
@@ -82,9 +82,9 @@ func groupAbilities(info system.Info) []wire.Ability {
 		freeze.Missing = "the engine has no control groups"
 	}
 	limit := wire.Ability{Name: wire.LimitNodes,
-		Needs: "docker update, control groups for processor time and memory"}
+		Needs: "docker update, control groups for CPU time and memory"}
 	if !canLimit(info) {
-		limit.Missing = "the engine cannot limit both processor time and memory"
+		limit.Missing = "the engine cannot limit both CPU time and memory"
 	}
 	return []wire.Ability{freeze, limit}
 }
@@ -110,7 +110,7 @@ func (e *Engine) examineHost(ctx context.Context) []Finding {
 		fs = append(fs, Finding{Name: "cgroups", OK: info.CgroupVersion != "", Optional: true,
 			Detail: fmt.Sprintf("version %s, driver %s", info.CgroupVersion, info.CgroupDriver)})
 		fs = append(fs, Finding{Name: "size", OK: true,
-			Detail: fmt.Sprintf("%d processors, %d MiB", info.NCPU, info.MemTotal>>20)})
+			Detail: fmt.Sprintf("%d CPUs, %d MiB", info.NCPU, info.MemTotal>>20)})
 		for _, a := range groupAbilities(info) {
 			fs = append(fs, OfAbility(a))
 		}

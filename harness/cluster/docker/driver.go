@@ -97,7 +97,7 @@ func (d *driver) Read(p []byte) (int, error) {
 	case <-time.After(engineLag):
 	}
 	if d.errs.String() != "" {
-		err = beside.WithLastWords(fmt.Errorf("the client driver ended: %w", io.ErrUnexpectedEOF),
+		err = beside.WithLastWords(fmt.Errorf("the client driver exited: %w", io.ErrUnexpectedEOF),
 			d.errs.String())
 	}
 	return n, err

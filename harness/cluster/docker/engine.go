@@ -109,12 +109,13 @@ func Connect(ctx context.Context, log *slog.Logger) (*Engine, error) {
 	if forbidden != nil {
 		return nil, forbidden
 	}
-	none := &Error{Problem: "no Docker engine answers", Err: first,
+	none := &Error{Problem: "no Docker engine responds", Err: first,
 		Advice: "start Docker, or set DOCKER_HOST to its address"}
 	if name := where[0].context; name != "" {
-		none.Problem = fmt.Sprintf("no Docker engine answers at %s, the address of the context %q",
+		none.Problem = fmt.Sprintf("no Docker engine responds at %s, the address of the context %q",
 			where[0].host, name)
-		none.Advice = "start it, or choose another: docker context ls, docker context use NAME"
+		none.Advice = "start the engine, or choose another context: docker context ls, docker context " +
+			"use NAME"
 	}
 	return nil, none
 }

@@ -24,7 +24,7 @@ func (c *dockerCluster) awaitEnd(id string, ended func(pod.End)) {
 				return
 			}
 			if c.watch.Err() == nil {
-				c.log.Warn("wait for the end of a node; trying again", "container", id, "err", err)
+				c.log.Warn("could not wait for a node to exit; trying again", "container", id, "err", err)
 				wait.Sleep(c.watch, time.Second)
 			}
 		}

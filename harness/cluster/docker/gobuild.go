@@ -60,7 +60,7 @@ type GoBuild struct {
 // began is when this process started. Programs compiled since then are not compiled again.
 var began = time.Now()
 
-// Build compiles a binary for the engine's processor and calls use with its path, which is
+// Build compiles a binary for the engine's CPU architecture and calls use with its path, which is
 // valid only until use returns. Without an overlay the binary is stored in the user's cache
 // directory, and each process compiles it only once: the go command takes a while to find that
 // nothing has changed, and all runs of a search must use the same program even if the sources
@@ -69,7 +69,7 @@ func (e *Engine) Build(ctx context.Context, b GoBuild, use func(binary string) e
 	return b.Run(ctx, e.Arch, use)
 }
 
-// Run is [Engine.Build] for a Linux machine with the processor arch, as in GOARCH.
+// Run is [Engine.Build] for a Linux machine with the CPU architecture arch, as in GOARCH.
 func (b GoBuild) Run(ctx context.Context, arch string, use func(binary string) error) error {
 	goTool, err := exec.LookPath("go")
 	if err != nil {

@@ -22,11 +22,12 @@ import (
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
-// A guardian removes everything that a run has created after its harness has ended for whatever
-// reason. It is a container on the engine, so that it outlives the harness's machine or container,
-// and reads a stream from the harness. The line "done" ends the guardian; if the stream ends
-// without that line, the harness has died or lost its connection to the engine. A harness that is
-// paused, or whose machine sleeps, keeps the stream open.
+// A guardian, which messages and the manual call the reaper, removes everything that a run has
+// created after its harness has exited for whatever reason. It is a container on the engine, so
+// that it outlives the harness's machine or container, and reads a stream from the harness. The
+// line "done" ends the guardian; if the stream ends without that line, the harness has died or lost
+// its connection to the engine. A harness that is paused, or whose machine sleeps, keeps the stream
+// open.
 //
 // A running guardian also shows other raftcheck processes, on any machine or in any container, that
 // the run is alive.
@@ -66,7 +67,7 @@ func (s *site) guard(ctx context.Context) error {
 	if said == ready || s.keep {
 		return nil
 	}
-	s.log.Debug("no container can guard the run; using a process instead", "said", said,
+	s.log.Debug("the reaper cannot run in a container; using a process instead", "said", said,
 		"err", errors.Join(errs...))
 	argv := append(slices.Clone(s.cfg.Guardian), s.id)
 	g, err := pod.StartGuardian(exec.Command(argv[0], argv[1:]...))
@@ -123,7 +124,7 @@ func (s *site) guardOnEngine(ctx context.Context, mounts []mount.Mount,
 	unblock()
 	said, _, _ = strings.Cut(strings.TrimSpace(line), ":")
 	if err != nil || said != ready && said != powerless {
-		words := fmt.Errorf("the guardian said %q and %q", line, stream.errs.String())
+		words := fmt.Errorf("the reaper printed %q and %q", line, stream.errs.String())
 		return nil, "", errors.Join(words, err, stream.Close())
 	}
 	return &pod.Guardian{Input: stream, Close: s.watchGuardian(stream, id)}, said, nil
@@ -138,8 +139,8 @@ func (s *site) watchGuardian(stream *attachment, id string) (wait func() error) 
 		defer close(ended)
 		_, _ = io.Copy(io.Discard, stream) // until it ends
 		if !s.removing.Load() {
-			s.log.Error("the engine has lost the connection to this raftcheck, or the container that " +
-				"guards this run was removed: the rest of the run is being removed from the engine")
+			s.log.Error("the engine lost its connection to raftcheck, or the run's reaper container was " +
+				"removed; the rest of the run is being removed from the engine")
 		}
 	}()
 	return func() error {
@@ -151,13 +152,6 @@ func (s *site) watchGuardian(stream *attachment, id string) (wait func() error) 
 		}
 		return errors.Join(stream.Close(), ignoreGone(s.engine.removeContainer(ctx, id)))
 	}
-}
-
-// Guard is [Watch] without the report that it is ready.
-//
-// Deprecated: use [Watch].
-func Guard(ctx context.Context, run string, in io.Reader, log *slog.Logger) error {
-	return Watch(ctx, run, in, io.Discard, log)
 }
 
 // Watch is the main function of a guardian. It writes to out when it is ready, and reads in until
@@ -190,7 +184,7 @@ func Watch(ctx context.Context, run string, in io.Reader, out io.Writer, log *sl
 			return l.labels[LabelKeep] == "true" || l.labels[LabelRole] == roleGuardian
 		})
 		if err != nil {
-			e.log.Warn("the guardian could not remove everything", "run", run, "err", err)
+			e.log.Warn("the reaper could not remove everything", "run", run, "err", err)
 		}
 	}
 	return err

@@ -32,7 +32,7 @@ import (
 type ImageSpec struct {
 	// Name is the name of the image; its tag is derived from its content.
 	Name string
-	// Binary is the path of a Linux executable for the engine's processor.
+	// Binary is the path of a Linux executable for the engine's CPU architecture.
 	Binary string
 	// Guest is the path of another program that will run in the image and whose libraries are needed,
 	// too; it may be empty.
@@ -272,7 +272,7 @@ func archive(files map[string][]byte) (io.Reader, error) {
 	return &buf, w.Close()
 }
 
-// machines maps Go's names of the processors of engines to their names in ELF files.
+// machines maps Go's names of CPU architectures to their names in ELF files.
 var machines = map[string]elf.Machine{
 	"386": elf.EM_386, "amd64": elf.EM_X86_64, "arm": elf.EM_ARM, "arm64": elf.EM_AARCH64,
 	"ppc64le": elf.EM_PPC64, "riscv64": elf.EM_RISCV, "s390x": elf.EM_S390,

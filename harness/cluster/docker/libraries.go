@@ -34,7 +34,8 @@ func librariesOf(spec ImageSpec) (libraries, error) {
 		needs, err := dynamic.Of(program)
 		if err != nil {
 			return libs, &Error{Problem: "make an image of " + program, Err: err,
-				Advice: "install what is missing, or link it statically: for Go, set CGO_ENABLED=0"}
+				Advice: "install the missing libraries, or link the executable statically: for Go, set " +
+					"CGO_ENABLED=0"}
 		}
 		if needs.Loader == "" {
 			continue

@@ -72,8 +72,7 @@ func (n *node) KillFrozen(ctx context.Context) error {
 }
 
 const (
-	// cpuPeriod is the period in µs for which a node's processor time is limited: the kernel's
-	// default.
+	// cpuPeriod is the period in µs for which a node's CPU time is limited: the kernel's default.
 	cpuPeriod = 100_000
 	// minQuota is the smallest quota that the kernel accepts, in µs.
 	minQuota = 1000
@@ -132,10 +131,11 @@ func (n *node) Limit(ctx context.Context, l cluster.Limits) error {
 // necessary control groups only warns and sets no limits.
 func verifyLimits(want, got container.Resources) error {
 	if want.CPUQuota > 0 && got.CPUQuota <= 0 || want.Memory > 0 && got.Memory <= 0 {
-		return cluster.Unable{Err: errors.New("the engine cannot limit processor and memory here")}
+		return cluster.Unable{Err: errors.New("the engine cannot limit CPU and memory here")}
 	}
 	if max(0, want.CPUQuota) != max(0, got.CPUQuota) || want.Memory > 0 && got.Memory != want.Memory {
-		return fmt.Errorf("the engine says %d µs of %d and %d bytes", got.CPUQuota, cpuPeriod,
+		return fmt.Errorf("the engine reports a CPU quota of %d µs per %d µs, and %d bytes of memory",
+			got.CPUQuota, cpuPeriod,
 			got.Memory)
 	}
 	return nil

@@ -96,7 +96,7 @@ func examineLogins() Finding {
 		f.OK = false
 		f.Detail = fmt.Sprintf("%s names %s, which is not installed", cfg.Filename,
 			strings.Join(missing, " and "))
-		f.Hint = "install it, or take it out of that file and log in again: docker login"
+		f.Hint = "install it, or remove it from that file and log in again: docker login"
 	case err != nil:
 		f.OK = false
 		f.Detail = err.Error()

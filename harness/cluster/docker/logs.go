@@ -188,7 +188,7 @@ func readFrame(r io.Reader) (stdcopy.StdType, []byte, error) {
 	}
 	payload := make([]byte, size)
 	if _, err := io.ReadFull(r, payload); err != nil {
-		return 0, nil, fmt.Errorf("a frame cut short: %w", err)
+		return 0, nil, fmt.Errorf("truncated frame: %w", err)
 	}
 	if stream != stdcopy.Stdout && stream != stdcopy.Stderr {
 		return 0, nil, fmt.Errorf("the engine says: %s", payload)

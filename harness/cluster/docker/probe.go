@@ -15,11 +15,11 @@ import (
 func (r *Runtime) Probe(ctx context.Context) ([]wire.Ability, error) {
 	found, err := r.engine.probe(ctx, r.cfg.ToolImage)
 	if err != nil {
-		return nil, fmt.Errorf("read the abilities of an agent: %w", err)
+		return nil, fmt.Errorf("read the capabilities of an agent: %w", err)
 	}
 	info, err := r.engine.cli.Info(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("read the abilities of the engine: %w", err)
+		return nil, fmt.Errorf("read the capabilities of the engine: %w", err)
 	}
 	return append(found, groupAbilities(info)...), nil
 }

@@ -37,7 +37,7 @@ type endedError struct {
 }
 
 func (e endedError) Error() string {
-	ended := fmt.Errorf("its process ended %s as soon as it was started", e.code)
+	ended := fmt.Errorf("its process exited %s immediately after it started", e.code)
 	return beside.WithLastWords(ended, e.lastWords).Error()
 }
 

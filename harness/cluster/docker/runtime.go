@@ -78,7 +78,7 @@ func (r *Runtime) Check(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	if _, err := r.engine.cli.Ping(ctx); err != nil {
-		return &Error{Problem: "the Docker engine does not answer any more", Err: err,
+		return &Error{Problem: "the Docker engine has stopped responding", Err: err,
 			Advice: "see whether it still runs: docker version"}
 	}
 	if _, err := r.engine.cli.ImageInspect(ctx, r.cfg.ToolImage); err != nil {

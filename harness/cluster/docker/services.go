@@ -214,7 +214,7 @@ func (c *dockerCluster) awaitCompletion(ctx context.Context, m *member) error {
 	defer cancel()
 	end, err := c.engine.end(ctx, m.id)
 	if err == nil && end.Code != 0 {
-		err = fmt.Errorf("that service ended with exit code %d", end.Code)
+		err = fmt.Errorf("that service exited with code %d", end.Code)
 	}
 	return err
 }
@@ -236,7 +236,7 @@ func (c *dockerCluster) awaitHealth(ctx context.Context, m *member) error {
 			return nil
 		}
 		if code, ended := c.hasEnded(ctx, m); ended {
-			return fmt.Errorf("that service ended with exit code %d before it was healthy", code)
+			return fmt.Errorf("that service exited with code %d before it was healthy", code)
 		}
 		wait.Sleep(limited, healthInterval)
 	}

@@ -22,7 +22,7 @@ func shapeOf(cfg Config, spec cluster.Spec) string {
 	return digestOf(cfg.ToolImage, cfg.DriverImage, spec.Image, services)
 }
 
-// withoutProgram returns a service without what its processes are started with, and without the
+// withoutProgram returns a service without the settings that start its processes and without the
 // source of its image.
 func withoutProgram(s deploy.Service) deploy.Service {
 	s.Entrypoint, s.Command, s.Env, s.FromEnvFile = nil, nil, nil, nil

@@ -24,8 +24,8 @@ import (
 
 // sharedDir is a temporary directory whose files are mounted into the containers of a cluster: the
 // gate, and the sockets of package [handover]. With them nodes and the client driver write to pipes
-// of the harness. An engine needs more processor time to pass on a trace than the nodes need for
-// their work. Other users of this machine cannot enter the directory.
+// of the harness. An engine needs more CPU time to pass on a trace than the nodes need for their
+// work. Other users of this machine cannot enter the directory.
 type sharedDir struct {
 	path   string
 	remove func()
@@ -90,7 +90,7 @@ func (s streamSocket) mountAt(target string) mount.Mount {
 }
 
 // errEnded says that a process ended before it had connected or had its pipes.
-var errEnded = errors.New("the process has ended")
+var errEnded = errors.New("the process has exited")
 
 // accept waits for a process. It returns errEnded if ended is closed before.
 func (s streamSocket) accept(ended <-chan struct{}) (conn *net.UnixConn, err error) {

@@ -194,8 +194,7 @@ func (g group) kill() error {
 func (g group) ooms() int { return cgroup.OOMKills(cmp.Or(g.Memory, g.Unified)) }
 
 const (
-	// cpuPeriod is the period in µs for which a node's processor time is limited: the kernel's
-	// default.
+	// cpuPeriod is the period in µs for which a node's CPU time is limited: the kernel's default.
 	cpuPeriod = 100_000
 	// minQuota is the smallest quota that the kernel accepts, in µs.
 	minQuota = 1000
@@ -231,7 +230,7 @@ func (g group) limit(l cluster.Limits) error {
 			writeVerified(filepath.Join(g.Unified, "memory.max"), memory),
 			writeIfExists(filepath.Join(g.Unified, "memory.swap.max"), swap))
 	}
-	return cluster.Unable{Err: fmt.Errorf("there are no control groups for processor and memory: %s",
+	return cluster.Unable{Err: fmt.Errorf("there are no control groups for CPU and memory: %s",
 		g.Missing)}
 }
 

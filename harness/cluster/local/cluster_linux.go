@@ -217,7 +217,7 @@ func (c *localCluster) Driver(ctx context.Context) (io.ReadWriteCloser, error) {
 	}
 	i := len(c.drivers)
 	if i == pod.MaxDrivers {
-		return nil, fmt.Errorf("start the client driver: there are %d already", pod.MaxDrivers)
+		return nil, fmt.Errorf("start the client driver: %d drivers are already running", pod.MaxDrivers)
 	}
 	s, theirs, err := newStreams()
 	if err != nil {

@@ -42,9 +42,9 @@ func (g group) abilities() []wire.Ability {
 		freeze.Missing = g.Missing
 	}
 	limit := wire.Ability{Name: wire.LimitNodes,
-		Needs: "control groups for processor time and memory"}
+		Needs: "control groups for CPU time and memory"}
 	if (g.CPU == "" || g.Memory == "") && (!g.HasCPU || !g.HasMemory) {
-		limit.Missing = "raftcheck may not create control groups here"
+		limit.Missing = "raftcheck has no permission to create control groups here"
 		if g.Missing != "" {
 			limit.Missing = g.Missing
 		}

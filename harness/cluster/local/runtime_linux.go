@@ -45,8 +45,8 @@ func (r *Runtime) Check(ctx context.Context) error {
 // advice returns how to allow namespaces, as far as the cause can be seen.
 func advice() string {
 	if os.Geteuid() == 0 {
-		return "this may be a container that lacks rights: docs/RUNTIMES.md has the needed options; " +
-			"or use Docker, or a plain machine"
+		return "this may be a container without the required privileges; add the options from " +
+			"docs/RUNTIMES.md, use Docker, or run raftcheck outside a container"
 	}
 	for _, s := range []struct{ path, bad, to string }{
 		{"kernel/apparmor_restrict_unprivileged_userns", "1", "0"},
@@ -68,7 +68,7 @@ func (r *Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, e
 		return nil, err
 	}
 	if spec.Keep {
-		return nil, &Error{Problem: "a local cluster cannot be kept: it ends with raftcheck",
+		return nil, &Error{Problem: "a local cluster cannot be kept: it stops when raftcheck exits",
 			Advice: "leave out --keep, or use --runtime docker"}
 	}
 	example := sut.Node{ID: "n1", Addr: pod.Address(subnet(), pod.FirstNode)}

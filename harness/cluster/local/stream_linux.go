@@ -56,7 +56,7 @@ func (s *streams) Read(p []byte) (int, error) {
 	if errors.Is(err, io.EOF) {
 		<-s.ended
 		if words := s.errs.String(); words != "" {
-			err = fmt.Errorf("%w; its last words:\n  %s", io.ErrUnexpectedEOF,
+			err = fmt.Errorf("%w; its last output:\n  %s", io.ErrUnexpectedEOF,
 				strings.ReplaceAll(words, "\n", "\n  "))
 		}
 	}

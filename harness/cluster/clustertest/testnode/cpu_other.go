@@ -2,5 +2,5 @@
 
 package main
 
-// cpuTime returns 0: the processor time is unknown on this system.
+// cpuTime returns 0: the CPU time is unknown on this system.
 func cpuTime() int64 { return 0 }

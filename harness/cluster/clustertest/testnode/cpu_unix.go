@@ -4,7 +4,7 @@ package main
 
 import "golang.org/x/sys/unix"
 
-// cpuTime returns the processor time of the process in ns.
+// cpuTime returns the CPU time of the process in ns.
 func cpuTime() int64 {
 	var u unix.Rusage
 	if unix.Getrusage(unix.RUSAGE_SELF, &u) != nil {

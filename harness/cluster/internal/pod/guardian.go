@@ -30,7 +30,7 @@ func StartGuardian(cmd *exec.Cmd) (*Guardian, error) {
 		err = cmd.Start()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("start the guardian: %w", err)
+		return nil, fmt.Errorf("start the reaper: %w", err)
 	}
 	return &Guardian{Input: pipe, PID: cmd.Process.Pid,
 		Close: func() error { return errors.Join(pipe.Close(), cmd.Wait()) }}, nil
@@ -40,7 +40,7 @@ func StartGuardian(cmd *exec.Cmd) (*Guardian, error) {
 func (g *Guardian) Stop() error {
 	_, err := fmt.Fprintln(g.Input, Dismissal)
 	if err := errors.Join(err, g.Close()); err != nil {
-		return fmt.Errorf("stop the guardian: %w", err)
+		return fmt.Errorf("stop the reaper: %w", err)
 	}
 	return nil
 }

@@ -77,7 +77,8 @@ func (p *Pipes) read(fd uintptr, lines *Lines) (int, error) {
 	return n, nil
 }
 
-// Drain copies the lines that the node has written so far. It returns even if the node goes on.
+// Drain copies the lines that the node has written so far. It returns even if the node keeps
+// writing.
 func (p *Pipes) Drain() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
